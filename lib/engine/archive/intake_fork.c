@@ -81,7 +81,8 @@ tc_err intake__follow_fork(struct intake *in, struct intake_group *g,
     TC_TRY(parts(in, g, o, &other));
     if (!other)
         return TC_OK;
-    memset(g->replicas, 0, sizeof g->replicas); /* what they were asked for was of that line */
+    memset(g->replicas, 0, sizeof g->replicas);   /* what they were asked for was of that line */
+    archive_tails_forget(in->tails, g->group_id); /* nor may it go on from where both part */
     tc_err err = go_back(in, g, o->segment.first - 1);
     if (err != TC_OK) {
         intake__drop(g);

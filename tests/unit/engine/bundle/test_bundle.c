@@ -231,6 +231,7 @@ int main(void) {
         cmocka_unit_test(test_damaged_bundle),
         cmocka_unit_test(test_random),
         cmocka_unit_test(test_requests),
+        cmocka_unit_test(test_forks),
     };
     if (getenv("TERCET_BUNDLE_GROUPS")) /* see test_requests.c */
         cmocka_set_test_filter("test_requests");

@@ -68,5 +68,6 @@ tc_err world_flush(struct world *w, size_t archiver);
 void world_check(struct world *w, uint64_t group_id);
 
 void test_requests(void **state); /* test_requests.c */
+void test_forks(void **state);    /* test_forks.c */
 
 #endif
