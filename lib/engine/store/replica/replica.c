@@ -151,3 +151,10 @@ void store__replica_damaged(struct replica *r, const char *why) {
     r->store->counters.damage_found++;
     store__replica_notice(r, why, bad);
 }
+
+void store__replica_note_read(struct replica *r, tc_err err) {
+    if (err == TC_ECORRUPT)
+        store__replica_damaged(r, "a B-tree page failed its check");
+    else if (err == TC_EIO)
+        store__replica_damaged(r, "a B-tree page cannot be read");
+}

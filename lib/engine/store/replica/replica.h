@@ -47,6 +47,9 @@ void store__replica_free(struct replica *r);
 void store__replica_wants_copy(struct replica *r, const char *why);
 /* The B-tree is not to be trusted any more: stop serving and leading, and ask for a snapshot. */
 void store__replica_damaged(struct replica *r, const char *why);
+/* What a read of its B-tree answered: a page that is damaged or not given makes it a damaged one.
+ */
+void store__replica_note_read(struct replica *r, tc_err err);
 /* How it is, for people. */
 const char *store__replica_state_text(const struct replica *r);
 /* One line for the operator, through store_env.notice; bad may be NULL. */

@@ -95,10 +95,11 @@ static bool repeated(struct write_op *op) {
 /* What the request meets; auxiliary rows first, for the item is borrowed from the B-tree. */
 static tc_err find_old(struct write_op *op) {
     struct tc_slice key = proto_slice(op->req->key);
-    if (store__derives(op->r)) {
+    if (store__derives(op->r))
         TC_TRY(store__derive_read(op->r, key, &op->derivation));
-        if (op->derivation)
-            op->seen_index = op->derivation->seen_index;
+    if (op->derivation) {
+        TC_TRY(store__txn_reserve(op->r, NULL, op->derivation));
+        op->seen_index = op->derivation->seen_index;
     }
     return store__newest(op->r, key, &op->old, &op->seen_index);
 }

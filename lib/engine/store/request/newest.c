@@ -8,10 +8,7 @@ tc_err store__newest_applied(struct replica *r, struct tc_slice key, struct tc_s
         *ret_value = TC_SLICE_EMPTY;
         return TC_OK;
     }
-    if (err == TC_ECORRUPT)
-        store__replica_damaged(r, "a B-tree page failed its check");
-    else if (err == TC_EIO)
-        store__replica_damaged(r, "a B-tree page cannot be read");
+    store__replica_note_read(r, err);
     return err;
 }
 

@@ -59,10 +59,13 @@ static bool decide(struct txn_op *op, size_t i, struct tc_slice *ret_item) {
 static bool conflicts(struct txn_op *op, size_t i, struct txn_lock *lock, bool *ret_own) {
     struct tc_buf message = {0};
     *ret_own = false;
-    if (!store__txn_find(op->r, proto_slice(op->req->actions[i]->key), lock,
-                         &op->entry.seen_index) ||
-        TC_MUTANT(216))
+    tc_err err =
+        store__txn_find(op->r, proto_slice(op->req->actions[i]->key), lock, &op->entry.seen_index);
+    if (err == TC_ENOTFOUND || TC_MUTANT(216))
         return false;
+    op->failure = err;
+    if (err != TC_OK)
+        return true;
     *ret_own = memcmp(lock->txid, op->req->txid.data, TXN_ID_BYTES) == 0;
     if (*ret_own)
         return false;
@@ -176,7 +179,7 @@ static tc_err prepare_one(struct txn_op *op, size_t i, Tercet__Pb__TxnPart *part
     part->key = op->req->actions[i]->key;
     part->table_id = op->r->desc->partition->table_id;
     if (conflicts(op, i, &lock, &own))
-        return TC_OK;
+        return op->failure;
     if (own) { /* asked before: the answer was lost */
         part->lock = lock.lock;
         return TC_OK;
@@ -222,7 +225,7 @@ static tc_err write_one(struct txn_op *op, size_t i) {
     struct tc_buf message = {0};
     bool own;
     if (conflicts(op, i, &lock, &own))
-        return TC_OK;
+        return op->failure;
     if (!decide(op, i, &item))
         return op->failure;
     if (a->op == TERCET__PB__ITEM_OP__ITEM_GET)
@@ -244,17 +247,13 @@ static tc_err write_one(struct txn_op *op, size_t i) {
 /* The commit point: one entry with the home's items and the outcome. */
 void store__txn_decide(struct txn_op *op) {
     struct txn_passes *passes = &store__txn_state(op->r)->passes;
-    static _Thread_local struct txn_outcome before;
     struct txn_pass pass = {0};
     if (op->req->pass)
         pass =
             (struct txn_pass){op->req->pass->group_id, op->req->pass->term, op->req->pass->number};
     tc_err err = store__txn_begin_actions(op);
-    if (err == TC_OK &&
-        (store__txn_find_outcome(op, &before) || store__txn_find_token(op, &before))) {
-        store__txn_answer_outcome(op, &before);
+    if (err == TC_OK && store__txn_answer_by_outcome(op))
         return;
-    }
     if (err == TC_OK && !txn_passes_valid(passes, &pass, op->req->token.data) && !TC_MUTANT(242)) {
         store__txn_answer(op, TERCET__PB__TXN_OUTCOME__TXN_FENCED, 0);
         return;

@@ -74,6 +74,8 @@ tc_err store__txn_entry_item(struct txn_entry *e, struct tc_slice key, struct tc
     e->derivation = NULL;
     if (store__derives(e->r))
         TC_TRY(store__derive_read(e->r, key, &d));
+    if (d && !forced)
+        TC_TRY(store__txn_reserve(e->r, e, d));
     if (d && d->seen_index > e->seen_index)
         e->seen_index = d->seen_index;
     TC_TRY(store__newest(e->r, key, &old, &e->seen_index));

@@ -27,8 +27,11 @@ tc_err store__txn_finish(struct replica *r, const uint8_t txid[TXN_ID_BYTES],
     *ret_index = 0;
     TC_TRY(store__txn_entry(r, &e));
     bool any = (part->lock == 0 && !commit) || TC_MUTANT(240);
-    if (!store__txn_find(r, part->key, &lock, &e.seen_index) ||
-        memcmp(lock.txid, txid, TXN_ID_BYTES) != 0 || (!any && lock.lock != part->lock)) {
+    tc_err err = store__txn_find(r, part->key, &lock, &e.seen_index);
+    if (err == TC_EUNAVAILABLE)
+        return err;
+    if (err == TC_ENOTFOUND || memcmp(lock.txid, txid, TXN_ID_BYTES) != 0 ||
+        (!any && lock.lock != part->lock)) {
         *ret_index = e.seen_index > r->applied.index ? e.seen_index : 0;
         return TC_OK; /* resolved already, or another one's */
     }
@@ -38,7 +41,7 @@ tc_err store__txn_finish(struct replica *r, const uint8_t txid[TXN_ID_BYTES],
     if (commit && lock.writes)
         TC_TRY(put_item(&e, part->key, item));
     index_lock_key(part->key, &row);
-    tc_err err = store__txn_entry_row(&e, ENTRY_DELETE, &row, NULL);
+    err = store__txn_entry_row(&e, ENTRY_DELETE, &row, NULL);
     tc_buf_deinit(&row);
     return err == TC_OK ? store__txn_entry_propose(&e, ret_index) : err;
 }

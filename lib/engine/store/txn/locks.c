@@ -1,6 +1,7 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "core/key/key.h"
+#include "engine/store/replica/replica.h"
 #include "engine/store/request/newest.h"
 #include "engine/store/txn/txn.h"
 
@@ -28,7 +29,7 @@ void store__txn_lock(struct replica *r, struct tc_slice key) {
 }
 
 /* All rows of this kind that are applied: a leader serves only when everything before it is. */
-static void load_locks(struct replica *r) {
+static bool load_locks(struct replica *r) {
     struct btree_cursor c;
     struct tc_buf from = {0}, to = {0};
     index_kind_range(INDEX_KIND_LOCK, &from, &to);
@@ -41,12 +42,14 @@ static void load_locks(struct replica *r) {
     btree_cursor_deinit(&c);
     tc_buf_deinit(&from);
     tc_buf_deinit(&to);
+    if (TC_MUTANT(256))
+        return true;
+    store__replica_note_read(r, err);
+    return err == TC_OK || err == TC_EEND;
 }
 
-struct store_txn *store__txn_state(struct replica *r) {
+static void begin_term(struct replica *r) {
     struct store_txn *t = r->txn;
-    if (t && t->term == r->term_ballot)
-        return t;
     if (t == NULL) {
         t = r->txn = calloc(1, sizeof *t);
         TC_ASSERT(t != NULL);
@@ -59,9 +62,15 @@ struct store_txn *store__txn_state(struct replica *r) {
     t->confirmed_count = 0;
     tc_map_deinit(&t->gone);
     txn_passes_begin(&t->passes, r->group_id, t->term, r->term_ns);
-    if (r->aux.count > 0 && !TC_MUTANT(212))
-        load_locks(r);
-    return t;
+    t->locks_known = r->aux.count == 0 || TC_MUTANT(212);
+}
+
+struct store_txn *store__txn_state(struct replica *r) {
+    if (r->txn == NULL || r->txn->term != r->term_ballot)
+        begin_term(r);
+    if (!r->txn->locks_known && r->state == REPLICA_OK)
+        r->txn->locks_known = load_locks(r);
+    return r->txn;
 }
 
 void store__txn_free(struct replica *r) {
@@ -76,14 +85,16 @@ void store__txn_free(struct replica *r) {
     r->txn = NULL;
 }
 
-bool store__txn_find(struct replica *r, struct tc_slice key, struct txn_lock *ret_lock,
-                     uint64_t *ret_index) {
+tc_err store__txn_find(struct replica *r, struct tc_slice key, struct txn_lock *ret_lock,
+                       uint64_t *ret_index) {
     struct store_txn *t = store__txn_state(r);
     struct tc_slice value = TC_SLICE_EMPTY;
     struct tc_buf at = {0};
     uint64_t index = 0;
-    if (tc_map_get(&t->locks, key) == NULL)
-        return false;
+    if (!t->locks_known)
+        return TC_EUNAVAILABLE;
+    if (t->locks.count == 0 || tc_map_get(&t->locks, key) == NULL)
+        return TC_ENOTFOUND;
     index_lock_key(key, &at);
     tc_err err = store__newest(r, tc_buf_slice(&at), &value, &index);
     tc_buf_deinit(&at);
@@ -91,21 +102,24 @@ bool store__txn_find(struct replica *r, struct tc_slice key, struct txn_lock *re
         *ret_index = index;
     if (err == TC_OK && value.len == 0 && index <= r->applied.index)
         free(tc_map_del(&t->locks, key));
-    return err == TC_OK && value.len > 0 && txn_lock_decode(value, ret_lock) == TC_OK;
+    if (value.len == 0 && (err == TC_OK || TC_MUTANT(255)))
+        return TC_ENOTFOUND;
+    return err == TC_OK && txn_lock_decode(value, ret_lock) == TC_OK ? TC_OK : TC_EUNAVAILABLE;
 }
 
 bool store__txn_is_locked(struct replica *r, struct tc_slice key) {
     struct txn_lock lock;
     uint64_t index = 0;
-    return store__txn_state(r)->locks.count > 0 && store__txn_find(r, key, &lock, &index) &&
-           !TC_MUTANT(213);
+    return store__txn_find(r, key, &lock, &index) != TC_ENOTFOUND && !TC_MUTANT(213);
 }
 
 enum txn_sight store__txn_look(struct replica *r, struct tc_slice key, struct txn_lock *ret_lock,
                                uint64_t *ret_index) {
     *ret_index = 0;
-    bool locked = store__txn_find(r, key, ret_lock, ret_index);
-    if (locked && ret_lock->writes)
+    tc_err err = store__txn_find(r, key, ret_lock, ret_index);
+    if (err == TC_EUNAVAILABLE)
+        return TXN_SIGHT_UNKNOWN;
+    if (err == TC_OK && ret_lock->writes)
         return TXN_SIGHT_LOCKED;
     /* Also when somebody only checks the item now: a lock before that one may have written it. */
     return *ret_index > r->applied.index && !TC_MUTANT(220) ? TXN_SIGHT_PENDING : TXN_SIGHT_CLEAR;
@@ -117,9 +131,8 @@ void store__txn_applied(struct replica *r, const struct entry_mutation *m, uint6
         struct tc_slice key = index_key_home(m->key);
         struct txn_lock lock;
         uint64_t newest = 0;
-        if (m->op == ENTRY_DELETE)
-            (void)store__txn_find(r, key, &lock,
-                                  &newest); /* forgets it, if no newer one is there */
+        if (m->op == ENTRY_DELETE) /* it is forgotten, if no newer one is there */
+            TC_IGNORE(store__txn_find(r, key, &lock, &newest));
         else if (tc_map_get(&t->locks, key) == NULL)
             store__txn_lock(r, key);
     }

@@ -5,6 +5,7 @@
 #include "core/item/item.h"
 #include "engine/store/group/group.h"
 #include "engine/store/members/directory.h"
+#include "engine/store/replica/replica.h"
 #include "engine/store/request/admit.h"
 #include "engine/store/request/answer.h"
 #include "engine/store/request/newest.h"
@@ -12,38 +13,44 @@
 #include "engine/store/txn/step.h"
 #include "proto/bytes.h"
 
-bool store__txn_find_outcome(struct txn_op *op, struct txn_outcome *ret) {
+/* What was committed under the token, of a request with this first item. TC_ENOTFOUND: nothing. */
+static tc_err find_outcome(struct txn_op *op, struct txn_outcome *ret) {
     struct tc_buf key = {0};
     struct tc_slice value = TC_SLICE_EMPTY;
     index_outcome_key(op->req->token.data, proto_slice(op->req->home_key), &key);
     tc_err err = store__newest(op->r, tc_buf_slice(&key), &value, &op->entry.seen_index);
     tc_buf_deinit(&key);
-    return err == TC_OK && value.len > 0 && txn_outcome_decode(value, ret) == TC_OK;
+    if (err != TC_OK)
+        return err;
+    return value.len > 0 ? txn_outcome_decode(value, ret) : TC_ENOTFOUND;
 }
 
-bool store__txn_find_token(struct txn_op *op, struct txn_outcome *ret) {
+/* ... with any first item of this group; only what is applied. */
+static tc_err find_token(struct txn_op *op, struct txn_outcome *ret) {
     struct btree_cursor c;
     struct tc_buf from = {0};
     struct tc_slice value;
-    bool found = false;
     if (op->r->aux.count == 0)
-        return false;
+        return TC_ENOTFOUND;
     index_outcome_key(op->req->token.data, TC_SLICE_EMPTY, &from);
     btree_cursor_init(&c, op->r->tree);
-    if (btree_cursor_seek(&c, BTREE_GE, tc_buf_slice(&from)) == TC_OK &&
-        tc_slice_has_prefix(tc_buf_slice(&c.key), tc_buf_slice(&from)) &&
-        btree_cursor_value(&c, &value) == TC_OK) {
-        value = tc_arena_dup(&op->r->store->scratch, value);
-        found = txn_outcome_decode(value, ret) == TC_OK;
-    }
+    tc_err err = btree_cursor_seek(&c, BTREE_GE, tc_buf_slice(&from));
+    if (err == TC_EEND ||
+        (err == TC_OK && !tc_slice_has_prefix(tc_buf_slice(&c.key), tc_buf_slice(&from))))
+        err = TC_ENOTFOUND;
+    if (err == TC_OK)
+        err = btree_cursor_value(&c, &value);
+    store__replica_note_read(op->r, err);
+    if (err == TC_OK)
+        err = txn_outcome_decode(tc_arena_dup(&op->r->store->scratch, value), ret);
     btree_cursor_deinit(&c);
     tc_buf_deinit(&from);
-    return found;
+    return err;
 }
 
 /* This token was committed: by this attempt, or by another one, whose copies must not come after
  * the outcome is forgotten. */
-void store__txn_answer_outcome(struct txn_op *op, const struct txn_outcome *o) {
+static void answer_outcome(struct txn_op *op, const struct txn_outcome *o) {
     bool own = memcmp(o->txid, op->req->txid.data, TXN_ID_BYTES) == 0;
     Tercet__Pb__TxnPart parts[TXN_PARTS_MAX], *list[TXN_PARTS_MAX];
     for (size_t i = 0; i < o->part_count; i++) {
@@ -61,6 +68,20 @@ void store__txn_answer_outcome(struct txn_op *op, const struct txn_outcome *o) {
         txn_passes_fence(&store__txn_state(op->r)->passes, op->req->token.data);
     store__txn_answer(
         op, own ? TERCET__PB__TXN_OUTCOME__TXN_COMMITTED : TERCET__PB__TXN_OUTCOME__TXN_BEFORE, 0);
+}
+
+bool store__txn_answer_by_outcome(struct txn_op *op) {
+    static _Thread_local struct txn_outcome o;
+    tc_err err = find_outcome(op, &o);
+    if (err == TC_ENOTFOUND)
+        err = find_token(op, &o);
+    if (err == TC_ENOTFOUND || (err != TC_OK && TC_MUTANT(254)))
+        return false;
+    if (err == TC_OK)
+        answer_outcome(op, &o);
+    else
+        store__txn_answer_err(op, TC_EUNAVAILABLE);
+    return true;
 }
 
 tc_err store__txn_add_outcome(struct txn_op *op) {
@@ -82,11 +103,8 @@ tc_err store__txn_add_outcome(struct txn_op *op) {
 }
 
 void store__txn_fence(struct txn_op *op) {
-    static _Thread_local struct txn_outcome o;
-    if (store__txn_find_outcome(op, &o) || store__txn_find_token(op, &o)) {
-        store__txn_answer_outcome(op, &o);
+    if (store__txn_answer_by_outcome(op))
         return;
-    }
     if (!TC_MUTANT(244) || op->req->n_parts == 0) /* whoever holds a lock leaves none */
         txn_passes_fence(&store__txn_state(op->r)->passes, op->req->token.data);
     store__txn_fill_pass(op);
@@ -95,8 +113,12 @@ void store__txn_fence(struct txn_op *op) {
 
 void store__txn_status(struct txn_op *op) {
     static _Thread_local struct txn_outcome o;
-    bool committed =
-        store__txn_find_outcome(op, &o) && memcmp(o.txid, op->req->txid.data, TXN_ID_BYTES) == 0;
+    tc_err err = find_outcome(op, &o);
+    if (err != TC_OK && err != TC_ENOTFOUND) {
+        store__txn_answer_err(op, TC_EUNAVAILABLE);
+        return;
+    }
+    bool committed = err == TC_OK && memcmp(o.txid, op->req->txid.data, TXN_ID_BYTES) == 0;
     for (size_t i = 0; committed && i < op->req->n_parts; i++) {
         const Tercet__Pb__TxnPart *p = op->req->parts[i];
         committed = txn_outcome_names(&o, p->table_id, proto_slice(p->key), p->lock);

@@ -41,7 +41,7 @@ void store__txn_read(struct txn_op *op) {
         w->floor = op->r->applied.index;
     }
     for (size_t i = 0; i < op->req->n_actions && err == TC_OK; i++) {
-        struct tc_slice key = proto_slice(op->req->actions[i]->key), item;
+        struct tc_slice key = proto_slice(op->req->actions[i]->key), item = TC_SLICE_EMPTY;
         locked = locked || is_written(op, key);
         err = store__newest_applied(op->r, key, &item);
         op->sizes[i].found = err == TC_OK && item.len > 0;

@@ -132,7 +132,7 @@ static void look_at_locks(struct replica *r, uint64_t now_ns) {
         if (a == NULL)
             return;
         tc_buf_append_slice(&a->key, key); /* the map may forget it */
-        if (!store__txn_find(r, tc_buf_slice(&a->key), &lock, &index)) {
+        if (store__txn_find(r, tc_buf_slice(&a->key), &lock, &index) != TC_OK) {
             take_out(r->store, a);
             ask_free(a);
             continue;
@@ -226,6 +226,10 @@ static struct txn_ask *keep_read(struct replica *r, uint64_t token, const Protob
 
 static void defer(struct replica *r, const struct sight *met, uint64_t token,
                   const ProtobufCMessage *req, bool is_range) {
+    if (met->sight == TXN_SIGHT_UNKNOWN) {
+        store__answer_moved(r->store, token, TC_EUNAVAILABLE, r, is_range);
+        return;
+    }
     struct txn_ask *a = keep_read(r, token, req, is_range);
     if (a == NULL)
         return;
@@ -260,14 +264,14 @@ static bool settle(struct replica *r, uint64_t token, const Tercet__Pb__RangeReq
 static bool look(struct replica *r, struct tc_slice key, struct sight *met) {
     met->sight = store__txn_look(r, key, &met->lock, &met->index);
     met->key = key;
-    return (met->sight == TXN_SIGHT_PENDING && r->store->txn_read == NULL) ||
+    return met->sight == TXN_SIGHT_UNKNOWN ||
+           (met->sight == TXN_SIGHT_PENDING && r->store->txn_read == NULL) ||
            (met->sight == TXN_SIGHT_LOCKED && !is_ignored(r, key, &met->lock));
 }
 
 bool store__txn_defers_item(struct replica *r, uint64_t token, const Tercet__Pb__ItemRequest *req) {
     struct sight met;
-    if (store__txn_state(r)->locks.count == 0 || !look(r, proto_slice(req->key), &met) ||
-        TC_MUTANT(219))
+    if (!look(r, proto_slice(req->key), &met) || TC_MUTANT(219))
         return false;
     defer(r, &met, token, &req->base, /* is_range= */ false);
     return true;
@@ -277,11 +281,11 @@ bool store__txn_defers_range(struct replica *r, uint64_t token,
                              const Tercet__Pb__RangeRequest *req) {
     const struct store_txn *t = store__txn_state(r);
     struct tc_buf own = {0};
-    struct sight met;
+    struct sight met = {.sight = TXN_SIGHT_UNKNOWN};
     size_t at = 0;
     struct tc_slice key;
     void *value;
-    bool found = false;
+    bool found = !t->locks_known;
     while (!found && tc_map_next(&t->locks, &at, &key, &value)) {
         if (!key_in_range(key, proto_slice(req->start), proto_slice(req->end)))
             continue;
@@ -383,15 +387,16 @@ static bool outcome_answered(struct replica *r, struct txn_ask *a, tc_err err) {
 
 /* ---- when */
 
-/* Locks and outcomes that a new leader inherits. */
+/* Locks and outcomes that a new leader inherits; in doubt there are some. */
 static bool has_rows(struct replica *r) {
     struct btree_cursor c;
     struct tc_buf from = {0}, to = {0}, unused = {0};
     index_kind_range(INDEX_KIND_LOCK, &from, &unused);
     index_kind_range(INDEX_KIND_OUTCOME, &unused, &to);
     btree_cursor_init(&c, r->tree);
-    bool found = btree_cursor_seek(&c, BTREE_GE, tc_buf_slice(&from)) == TC_OK &&
-                 tc_slice_cmp(tc_buf_slice(&c.key), tc_buf_slice(&to)) < 0;
+    tc_err err = btree_cursor_seek(&c, BTREE_GE, tc_buf_slice(&from));
+    bool found =
+        err == TC_OK ? tc_slice_cmp(tc_buf_slice(&c.key), tc_buf_slice(&to)) < 0 : err != TC_EEND;
     btree_cursor_deinit(&c);
     tc_buf_deinit(&from);
     tc_buf_deinit(&to);

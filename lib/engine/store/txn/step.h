@@ -16,7 +16,7 @@ struct txn_op {
     Tercet__Pb__ItemReply *sizes;
     uint64_t local_bytes; /* that local indexes grow by */
     bool refused;
-    tc_err failure; /* an item could not be read */
+    tc_err failure; /* an item or its lock could not be read */
 };
 
 /* ---- steps.c */
@@ -35,11 +35,8 @@ void store__txn_prepare(struct txn_op *op);
 void store__txn_decide(struct txn_op *op);
 
 /* ---- outcome.c */
-/* What was committed under the token, of a request with this first item. */
-bool store__txn_find_outcome(struct txn_op *op, struct txn_outcome *ret);
-/* ... with any first item of this group; only what is applied. */
-bool store__txn_find_token(struct txn_op *op, struct txn_outcome *ret);
-void store__txn_answer_outcome(struct txn_op *op, const struct txn_outcome *o);
+/* True: it was answered, for something was committed under its token, or that is not known. */
+bool store__txn_answer_by_outcome(struct txn_op *op);
 TC_MUST_USE tc_err store__txn_add_outcome(struct txn_op *op);
 void store__txn_fence(struct txn_op *op);
 void store__txn_status(struct txn_op *op);

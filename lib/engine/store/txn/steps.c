@@ -41,12 +41,10 @@ void store__txn_answer(struct txn_op *op, Tercet__Pb__TxnOutcome outcome, uint64
 }
 
 void store__txn_answer_err(struct txn_op *op, tc_err err) {
-    bool known = err == TC_ELIMIT || err == TC_ENOMEM || err == TC_EINVAL;
-    store__answer_moved(op->r->store, op->token,
-                        known          ? err
-                        : err == TC_OK ? TC_EINTERNAL
-                                       : err,
-                        op->r, /* is_range= */ false);
+    if (err == TC_ECORRUPT || err == TC_EIO) /* of this replica: the next leader can read it */
+        err = TC_EUNAVAILABLE;
+    store__answer_moved(op->r->store, op->token, err == TC_OK ? TC_EINTERNAL : err, op->r,
+                        /* is_range= */ false);
 }
 
 tc_err store__txn_begin_actions(struct txn_op *op) {

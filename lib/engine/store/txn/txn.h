@@ -3,6 +3,9 @@
  * Locks and outcomes are rows of the B-tree (core/txn), written by ordinary entries. What stands
  * here is a leader's memory of them: which keys are locked, who may still decide, and which items
  * changed of late. It begins anew with each term, from the rows.
+ *
+ * A row that cannot be read is never taken for one that is not there: the answer is
+ * TC_EUNAVAILABLE, and whoever asked does so again.
  */
 #ifndef TC_ENGINE_STORE_TXN_H
 #define TC_ENGINE_STORE_TXN_H
@@ -29,6 +32,7 @@ struct store_txn {
     uint64_t term;
     struct txn_passes passes;
     struct tc_map locks; /* base key -> struct txn_note; a row may be gone already */
+    bool locks_known;    /* false: the rows could not be read, so any key may be locked */
     struct txn_watch {
         bool on;
         uint64_t floor; /* what changed up to this index is not known */
@@ -51,9 +55,11 @@ struct store_txn *store__txn_state(struct replica *r);
 void store__txn_free(struct replica *r);
 /* A lock was proposed. */
 void store__txn_lock(struct replica *r, struct tc_slice key);
-bool store__txn_find(struct replica *r, struct tc_slice key, struct txn_lock *ret_lock,
-                     uint64_t *ret_index);
-/* The key is locked by a transaction under way: for every write that is none. Cheap. */
+/* The newest lock of an item; ret_index as in store__newest.
+ *   Errors   TC_ENOTFOUND  it has none; TC_EUNAVAILABLE  that is not known */
+TC_MUST_USE tc_err store__txn_find(struct replica *r, struct tc_slice key,
+                                   struct txn_lock *ret_lock, uint64_t *ret_index);
+/* The key is locked by a transaction, or may be: for every write that is none. Cheap. */
 static inline bool store__txn_may_lock(const struct replica *r) {
     return __builtin_expect(r->txn != NULL || r->aux.count > 0, 0);
 }
@@ -63,6 +69,7 @@ enum txn_sight {
     TXN_SIGHT_CLEAR,
     TXN_SIGHT_LOCKED,  /* the item may have been written: its home knows */
     TXN_SIGHT_PENDING, /* the lock was resolved, by an entry that is not applied yet */
+    TXN_SIGHT_UNKNOWN, /* the lock cannot be read */
 };
 enum txn_sight store__txn_look(struct replica *r, struct tc_slice key, struct txn_lock *ret_lock,
                                uint64_t *ret_index);
@@ -93,6 +100,14 @@ TC_MUST_USE tc_err store__txn_entry_item(struct txn_entry *e, struct tc_slice ke
                                          struct tc_buf *message);
 /* TC_ELIMIT: too much for one entry. */
 TC_MUST_USE tc_err store__txn_entry_propose(struct txn_entry *e, uint64_t *ret_index);
+
+/* ---- reserve.c */
+
+/* Lower the bound of d's item collection by what its prepared items will grow by. After
+ * store__derive_read, before the item is read. e: locks that are not proposed yet; may be NULL.
+ *   Errors   those of store__newest */
+TC_MUST_USE tc_err store__txn_reserve(struct replica *r, const struct txn_entry *e,
+                                      struct store_derivation *d);
 
 /* ---- finish.c */
 
