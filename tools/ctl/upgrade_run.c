@@ -8,6 +8,7 @@
 #include <string.h>
 
 enum {
+    SLOW_AGAIN = 2, /* times that slow answers are watched anew before they count */
     WHOLE_TIMEOUT_MS = 120000,
 };
 
@@ -88,6 +89,14 @@ static int go_back(const struct run *r, size_t last, const char *why) {
     return 1;
 }
 
+/* One stall of a disk spoils the mean of few answers; a slow version stays slow. */
+static bool is_only_slow(const struct run *r, struct upgrade_figures now) {
+    char why[UPGRADE_REASON_BYTES];
+    bool worse = upgrade_worse(&r->usual, &now, why);
+    now.answer_s = 0;
+    return worse && !upgrade_worse(&r->usual, &now, why);
+}
+
 static bool next_one(const struct run *r, size_t part, char why[UPGRADE_REASON_BYTES]) {
     const struct upgrade_target *t = r->target;
     uint64_t began_ms = process_now_ms();
@@ -96,6 +105,8 @@ static bool next_one(const struct run *r, size_t part, char why[UPGRADE_REASON_B
         return false;
     uint64_t took_ms = process_now_ms() - began_ms;
     struct upgrade_figures now = watch(r);
+    for (int again = 0; again < SLOW_AGAIN && is_only_slow(r, now); again++)
+        now = watch(r);
     bool worse = upgrade_worse(&r->usual, &now, why);
     printf("replaced in %llu ms; %.0f requests since, %.0f failed; canaries wait %.1f ms\n",
            (unsigned long long)took_ms, now.requests, now.failed,
