@@ -1,6 +1,7 @@
-"""Money moves between accounts in two tables of several partitions, by transactions; all accounts are read at one moment.
+"""Money moves between accounts in two tables of several partitions, by transactions; all accounts of a branch, as many as one
+transaction may have, are read at one moment. Money stays in its branch.
 
-Records have the table "bank". An account is written as [money, moves]: `moves` counts the writes to it, so that reads can be ordered.
+Records have the table "bank" and the branch as their key. An account is written as [money, moves]: `moves` counts the writes to it, so that reads can be ordered.
 
   kind        argument               result if ok
   transfer    [from, to, amount]     null
@@ -8,11 +9,11 @@ Records have the table "bank". An account is written as [money, moves]: `moves` 
   statement   null                   every account
   account     account                it alone, by a strong read
 """
-TABLES, ACCOUNTS = ("bank-0", "bank-1"), 100
+TABLES, BRANCHES, ACCOUNTS = ("bank-0", "bank-1"), ("north", "south"), 100
 
 
-def where(account):
-    return {"TableName": TABLES[account % 2], "Key": {"pk": {"S": f"account-{account}"}}}
+def where(branch, account):
+    return {"TableName": TABLES[account % 2], "Key": {"pk": {"S": f"{branch}-{account}"}}}
 
 
 def state_of(item):
@@ -25,20 +26,21 @@ class Bank:
 
     def step(self, seconds):
         dice, account = self.random.random(), self.random.randrange(ACCOUNTS)
+        branch = self.random.choice(BRANCHES)
         if dice < 0.55:
-            return ("all", "transfer", *self.transfer(account, self.random.randrange(ACCOUNTS - 1), self.random.randrange(1, 100)))
+            return (branch, "transfer", *self.transfer(branch, account, self.random.randrange(ACCOUNTS - 1), self.random.randrange(1, 100)))
         if dice < 0.65:
             update = {"UpdateExpression": "ADD moves :one", "ExpressionAttributeValues": {":one": {"N": "1"}}}
-            return ("all", "touch", account, *self.client.call("UpdateItem", {**where(account), **update}), None)
+            return (branch, "touch", account, *self.client.call("UpdateItem", {**where(branch, account), **update}), None)
         if dice < 0.85:
-            outcome, a = self.client.call("TransactGetItems", {"TransactItems": [{"Get": where(i)} for i in range(ACCOUNTS)]})
-            return "all", "statement", None, outcome, a, ([state_of(r.get("Item")) for r in a["Responses"]] if outcome == "ok" else None)
-        outcome, a = self.client.call("GetItem", {**where(account), "ConsistentRead": True})
-        return "all", "account", account, outcome, a, (state_of(a.get("Item")) if outcome == "ok" else None)
+            outcome, a = self.client.call("TransactGetItems", {"TransactItems": [{"Get": where(branch, i)} for i in range(ACCOUNTS)]})
+            return branch, "statement", None, outcome, a, ([state_of(r.get("Item")) for r in a["Responses"]] if outcome == "ok" else None)
+        outcome, a = self.client.call("GetItem", {**where(branch, account), "ConsistentRead": True})
+        return branch, "account", account, outcome, a, (state_of(a.get("Item")) if outcome == "ok" else None)
 
-    def transfer(self, giver, taker, amount):
+    def transfer(self, branch, giver, taker, amount):
         taker += taker >= giver
-        actions = [{"Update": {**where(account), "UpdateExpression": "ADD money :m, moves :one",
+        actions = [{"Update": {**where(branch, account), "UpdateExpression": "ADD money :m, moves :one",
                                "ExpressionAttributeValues": {":m": {"N": str(money)}, ":one": {"N": "1"}}}}
                    for account, money in ((giver, -amount), (taker, amount))]
         return [giver, taker, amount], *self.client.call("TransactWriteItems", {"TransactItems": actions}), None
