@@ -21,6 +21,8 @@
       "read and write units of one table at most, as provisioned, maximum or warm throughput")     \
     X(U64, account_units_max, "80000", 1, 1000000000, "units",                                     \
       "read and write units that all provisioned tables have together")                            \
+    X(U64, on_demand_units_max, "0", 0, 1000000, "units",                                          \
+      "read and write units a second that each on-demand table or index is served; 0: no limit")   \
     X(U64, tables_max, "2500", 1, 1000000, "tables", "tables that may exist")                      \
     X(DURATION, increment_min_ms, "15m", 1000, 86400000, "ms",                                     \
       "an incremental export covers at least so long")                                             \

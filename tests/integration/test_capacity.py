@@ -2,9 +2,10 @@
 import concurrent.futures
 import time
 
+import pytest
 from botocore.exceptions import ClientError
 
-from conftest import make_table
+from conftest import make_table, start
 
 SAVED_S = 300  # unused throughput that a table may use later
 
@@ -44,3 +45,26 @@ def test_two_routers_share_one_limit(cluster):
     print(f"asked {asked:.0f}/s, accepted {rate:.1f}/s of {limit}")
     assert asked > 1.5 * limit
     assert 0.9 * limit <= rate <= 1.1 * limit
+
+
+@pytest.fixture
+def small_account(request):
+    yield from start(request, env={"TERCET_ON_DEMAND_UNITS_MAX": "20"})
+
+
+def test_the_account_holds_on_demand_tables(small_account):
+    db = small_account.client(retries={"total_max_attempts": 1})
+
+    def refusal(table, **settings):
+        make_table(db, table, **settings)
+        try:
+            for _ in range(5):
+                db.put_item(TableName=table, Item={"pk": {"S": "k"}, "v": {"S": "x" * 200_000}})
+        except ClientError as e:
+            return e.response["Error"]["Code"], (e.response.get("ThrottlingReasons") or e.response["throttlingReasons"])[0]["reason"]
+        return None
+
+    by_account = ("RequestLimitExceeded", "TableWriteAccountLimitExceeded")
+    assert refusal("plain") == refusal("higher", OnDemandThroughput={"MaxWriteRequestUnits": 5000}) == by_account
+    assert refusal("lower", OnDemandThroughput={"MaxWriteRequestUnits": 10}) == ("ThrottlingException", "TableWriteMaxOnDemandThroughputExceeded")
+    assert refusal("provisioned", BillingMode="PROVISIONED", ProvisionedThroughput={"ReadCapacityUnits": 1, "WriteCapacityUnits": 2000}) is None

@@ -4,16 +4,26 @@
 
 #include <stdlib.h>
 
+bool admit_is_held_by_account(const struct admit *a, const Tercet__Pb__TableDescriptor *table,
+                              bool write) {
+    uint64_t own = write ? table->max_write_units : table->max_read_units;
+    return a->on_demand_units_max > 0 && (own == 0 || own > a->on_demand_units_max) &&
+           table->billing != TERCET__PB__BILLING_MODE__BILLING_PROVISIONED;
+}
+
 /* What the table as a whole may use per second; 0: it is held by its partitions alone. */
-static uint64_t limit_of(const Tercet__Pb__TableDescriptor *d, bool write) {
+static uint64_t limit_of(const struct admit *a, const Tercet__Pb__TableDescriptor *d, bool write) {
     if (d->billing == TERCET__PB__BILLING_MODE__BILLING_PROVISIONED)
         return (write ? d->wcu : d->rcu) * QUOTA_UNIT_MU;
+    if (admit_is_held_by_account(a, d, write))
+        return a->on_demand_units_max * QUOTA_UNIT_MU;
     return (write ? d->max_write_units : d->max_read_units) * QUOTA_UNIT_MU;
 }
 
 /* What was provisioned and not used is saved up; a maximum is one at any time. */
-static struct quota_limit quota_of(const Tercet__Pb__TableDescriptor *d, bool write) {
-    uint64_t rate_mu = limit_of(d, write);
+static struct quota_limit quota_of(const struct admit *a, const Tercet__Pb__TableDescriptor *d,
+                                   bool write) {
+    uint64_t rate_mu = limit_of(a, d, write);
     return (struct quota_limit){rate_mu < BUCKET_RATE_MU_MAX ? rate_mu : BUCKET_RATE_MU_MAX,
                                 d->billing == TERCET__PB__BILLING_MODE__BILLING_PROVISIONED
                                     ? ADMIT_SAVED_MS
@@ -32,7 +42,7 @@ static struct admit_table *find_table(struct admit *a, const Tercet__Pb__TableDe
         *t = (struct admit_table){.table_id = id, .version = d->version};
         tc_list_init(&t->active);
         for (int k = 0; k < 2; k++) {
-            struct quota_limit limit = quota_of(d, k);
+            struct quota_limit limit = quota_of(a, d, k);
             quota_share_init(&t->shares[k], &limit, now_ns);
         }
         tc_map_put(&a->tables, tc_map_u64_key(&id), t);
@@ -40,7 +50,7 @@ static struct admit_table *find_table(struct admit *a, const Tercet__Pb__TableDe
     if (d->version > t->version) {
         t->version = d->version;
         for (int k = 0; k < 2; k++) {
-            struct quota_limit limit = quota_of(d, k);
+            struct quota_limit limit = quota_of(a, d, k);
             quota_share_set_limit(&t->shares[k], &limit, now_ns);
         }
     }
@@ -64,7 +74,7 @@ static void wake(struct admit *a) {
 }
 
 bool admit_open(struct admit *a, const Tercet__Pb__TableDescriptor *table, bool write) {
-    if (limit_of(table, write) == 0)
+    if (limit_of(a, table, write) == 0)
         return true;
     uint64_t now_ns = daemon_now_ns();
     pthread_mutex_lock(&a->lock);
@@ -79,7 +89,7 @@ bool admit_open(struct admit *a, const Tercet__Pb__TableDescriptor *table, bool 
 
 void admit_charge(struct admit *a, const Tercet__Pb__TableDescriptor *table, bool write,
                   uint64_t cost_mu) {
-    if (limit_of(table, write) == 0)
+    if (limit_of(a, table, write) == 0)
         return;
     uint64_t now_ns = daemon_now_ns();
     pthread_mutex_lock(&a->lock);
@@ -97,6 +107,7 @@ tc_err admit_new(const struct admit_config *config, struct admit **ret_admit) {
     if (a == NULL)
         return TC_ENOMEM;
     a->router = config->router;
+    a->on_demand_units_max = config->on_demand_units_max;
     a->swept_ns = daemon_now_ns();
     tc_list_init(&a->active);
     pthread_mutex_init(&a->lock, NULL);

@@ -32,6 +32,7 @@ struct admit {
     const char *gac_names[ADMIT_GAC_MAX];
     size_t gac_count;
     const char *router;
+    uint64_t on_demand_units_max;
     struct daemon_worker *worker;
     bool woken;       /* the worker will look at once */
     uint64_t next_ns; /* otherwise then */

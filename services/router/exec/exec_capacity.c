@@ -81,25 +81,35 @@ static bool is_provisioned(const Tercet__Pb__TableDescriptor *d) {
     return d->billing == TERCET__PB__BILLING_MODE__BILLING_PROVISIONED;
 }
 
+static bool is_by_account(const struct exec *e, const Tercet__Pb__TableDescriptor *d,
+                          const struct exec_throttle *t) {
+    Tercet__Pb__TableDescriptor held = t->index ? as_table(d, t->index) : *d;
+    return !t->partition && admit_is_held_by_account(e->admit, &held, t->write);
+}
+
 /* The API's name of what refused: resource, operation, limit. */
-static void write_reason(const Tercet__Pb__TableDescriptor *d, const struct exec_throttle *t,
-                         char reason[REASON_BYTES_MAX]) {
-    const char *limit = t->partition        ? "KeyRange"
-                        : is_provisioned(d) ? "Provisioned"
-                                            : "MaxOnDemand";
-    snprintf(reason, REASON_BYTES_MAX, "%s%s%sThroughputExceeded", t->index ? "Index" : "Table",
+static void write_reason(const struct exec *e, const Tercet__Pb__TableDescriptor *d,
+                         const struct exec_throttle *t, char reason[REASON_BYTES_MAX]) {
+    const char *limit = t->partition             ? "KeyRangeThroughput"
+                        : is_provisioned(d)      ? "ProvisionedThroughput"
+                        : is_by_account(e, d, t) ? "AccountLimit"
+                                                 : "MaxOnDemandThroughput";
+    snprintf(reason, REASON_BYTES_MAX, "%s%s%sExceeded", t->index ? "Index" : "Table",
              t->write ? "Write" : "Read", limit);
 }
 
 void exec__count_throttle(struct exec *e, const Tercet__Pb__TableDescriptor *d,
                           const struct exec_throttle *t) {
     char reason[REASON_BYTES_MAX];
-    write_reason(d, t, reason);
+    write_reason(e, d, t, reason);
     daemon_metric_add_in(e->metrics->throttled_total, d->name, reason, 1);
 }
 
-const char *exec__throttle_text(const Tercet__Pb__TableDescriptor *d,
+const char *exec__throttle_text(const struct exec *e, const Tercet__Pb__TableDescriptor *d,
                                 const struct exec_throttle *t) {
+    if (is_by_account(e, d, t))
+        return "Throughput exceeds the current throughput limit for your account. The routers' "
+               "option --on-demand-units-max raises it.";
     if (!is_provisioned(d))
         return t->partition ? "Throughput exceeds the current capacity of your table or index. "
                               "Tercet is automatically scaling your table or index so please try "
@@ -116,21 +126,22 @@ const char *exec__throttle_text(const Tercet__Pb__TableDescriptor *d,
 
 void exec__answer_throttle(struct exec_op *op, const struct exec_throttle *t) {
     const Tercet__Pb__TableDescriptor *d = op->table->descriptor;
-    bool provisioned = is_provisioned(d);
+    enum api_error exception = is_provisioned(d)               ? API_PROVISIONED_THROUGHPUT_EXCEEDED
+                               : is_by_account(op->exec, d, t) ? API_REQUEST_LIMIT_EXCEEDED
+                                                               : API_THROTTLING;
     char reason[REASON_BYTES_MAX];
     struct tc_buf more = {0};
-    write_reason(d, t, reason);
-    /* The two exceptions spell the member differently. */
+    write_reason(op->exec, d, t, reason);
+    /* The exceptions spell the member differently. */
     tc_buf_printf(&more, ",\"%chrottlingReasons\":[{\"reason\":\"%s\",\"resource\":\"",
-                  provisioned ? 'T' : 't', reason);
+                  exception == API_THROTTLING ? 't' : 'T', reason);
     api_write_table_arn(&more, op->req->region, tc_slice_str(d->name));
     if (t->index)
         tc_buf_printf(&more, "/index/%s", t->index->name);
     tc_buf_append_str(&more, "\"}]");
-    struct tc_slice text = tc_slice_str(exec__throttle_text(d, t));
+    struct tc_slice text = tc_slice_str(exec__throttle_text(op->exec, d, t));
     exec__op_deinit(op);
-    api_fail_with(op->req, provisioned ? API_PROVISIONED_THROUGHPUT_EXCEEDED : API_THROTTLING, text,
-                  tc_buf_slice(&more));
+    api_fail_with(op->req, exception, text, tc_buf_slice(&more));
     tc_buf_deinit(&more);
 }
 

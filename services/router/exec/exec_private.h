@@ -123,7 +123,7 @@ uint32_t exec__promised(const Tercet__Pb__TableDescriptor *d,
 void exec__charge(struct exec *e, const Tercet__Pb__TableDescriptor *d,
                   const Tercet__Pb__IndexDescriptor *index, bool write, uint64_t mu);
 /* Which limit refused a request: one partition's, or that of the whole table or global index, as it
- * is provisioned or as the maximum of one on demand. */
+ * is provisioned or as the maximum of one on demand, its own or the account's. */
 struct exec_throttle {
     const Tercet__Pb__IndexDescriptor *index;
     bool write;
@@ -132,7 +132,7 @@ struct exec_throttle {
 void exec__count_throttle(struct exec *e, const Tercet__Pb__TableDescriptor *d,
                           const struct exec_throttle *t);
 /* What clients are told of it. */
-const char *exec__throttle_text(const Tercet__Pb__TableDescriptor *d,
+const char *exec__throttle_text(const struct exec *e, const Tercet__Pb__TableDescriptor *d,
                                 const struct exec_throttle *t);
 /* Answer with the exception of op->table's billing mode, which names the limit. */
 void exec__answer_throttle(struct exec_op *op, const struct exec_throttle *t);

@@ -31,17 +31,17 @@ static const char *code_of(const struct transact_action *a) {
     }
 }
 
-static struct tc_slice message_of(const struct transact_action *a) {
+static struct tc_slice message_of(const struct exec *e, const struct transact_action *a) {
     if (a->err == TC_ECONDITION)
         return TC_SLICE_LIT("The conditional request failed");
     if (a->err == TC_ECONFLICT)
         return TC_SLICE_LIT("Transaction is ongoing for the item");
     if (a->err == TC_ETHROTTLED)
-        return tc_slice_str(exec__throttle_text(a->table->descriptor, &a->throttle));
+        return tc_slice_str(exec__throttle_text(e, a->table->descriptor, &a->throttle));
     return a->message.len ? tc_buf_slice(&a->message) : tc_slice_str(tc_err_text(a->err));
 }
 
-static void append_reason(struct tc_buf *text, struct tc_buf *members,
+static void append_reason(const struct exec *e, struct tc_buf *text, struct tc_buf *members,
                           const struct transact_action *a) {
     const char *code = code_of(a);
     tc_buf_append_str(text, code);
@@ -50,7 +50,7 @@ static void append_reason(struct tc_buf *text, struct tc_buf *members,
         api_write_condition_item(members, tc_buf_slice(&a->item));
     if (a->err != TC_OK) {
         tc_buf_append_str(members, ",\"Message\":");
-        json_put_string(members, message_of(a));
+        json_put_string(members, message_of(e, a));
     }
     tc_buf_append_str(members, "}");
 }
@@ -80,7 +80,7 @@ void exec__transact_cancel(struct transact *t) {
                                  t->actions[i].table->descriptor->name, "", 1);
         tc_buf_append_str(&text, i ? ", " : "");
         tc_buf_append_str(&members, i ? "," : "");
-        append_reason(&text, &members, &t->actions[i]);
+        append_reason(t->op->exec, &text, &members, &t->actions[i]);
     }
     tc_buf_append_str(&text, "]");
     tc_buf_append_str(&members, "]");
