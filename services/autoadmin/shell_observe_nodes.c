@@ -97,6 +97,8 @@ static struct plan_replica held_by(size_t node, const Tercet__Pb__ReplicaInfo *r
         .large = limits->partition_bytes > 0 && r->item_bytes > limits->partition_bytes,
         .cold = limits->merge_after_ms > 0 && r->cold_ms >= limits->merge_after_ms &&
                 r->item_bytes <= MERGE_BYTES_MAX,
+        .warm = r->warm_ago_ms > 0 && r->warm_ago_ms < limits->merge_after_ms,
+        .room_key = proto_slice(r->room_key),
         .unarchived = r->archive_waits,
         .unsplit = unsplit,
         .here_ms = r->here_ms,

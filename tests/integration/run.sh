@@ -27,7 +27,6 @@ if (($#)); then
   exit
 fi
 # All of them. Much of the time a test waits for something, so two files run at once, each with clusters of its own.
-tests test_hot.py # asks for as much as the machine can do
 one() {
   local out code=0
   out=$(TERCET_TEST_PORTS=${SLOT}0000-${SLOT}9999 tests "$1" 2>&1) || code=$?
@@ -36,5 +35,5 @@ one() {
 }
 export build
 export -f one tests
-slow=(test_{disaster,heal,archive_size,restore,increments,deploy,survival}.py) # first, so that none is left over at the end
-printf '%s\n' "${slow[@]}" $(ls test_*.py | grep -vxF "$(printf '%s\n' test_hot.py "${slow[@]}")") | xargs -n 1 -P 2 --process-slot-var=SLOT bash -c 'SLOT=$((SLOT + 1)) one "$1"' _
+slow=(test_{disaster,heal,archive_size,restore,increments,deploy,survival,recover}.py) # first, so that none is left over at the end
+printf '%s\n' "${slow[@]}" $(ls test_*.py | grep -vxF "$(printf '%s\n' "${slow[@]}")") | xargs -n 1 -P 2 --process-slot-var=SLOT bash -c 'SLOT=$((SLOT + 1)) one "$1"' _

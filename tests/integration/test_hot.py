@@ -1,4 +1,5 @@
 """A partition near its limit is split where that halves its load, and only there; `tercet hot` says which keys are meant."""
+import itertools
 import json
 import threading
 import time
@@ -12,20 +13,20 @@ UNITS = 40  # of one partition
 
 @pytest.fixture
 def narrow(request):
-    yield from start(request, env={"TERCET_PARTITION_WRITE_UNITS": str(UNITS)})
+    yield from start(request, env={"TERCET_PARTITION_WRITE_UNITS": str(UNITS), "TERCET_PARTITION_READ_UNITS": str(UNITS // 8)})
 
 
 class Writer(threading.Thread):
-    """Twice what one partition gives."""
+    """Twice what one partition gives, in few requests of four units: a busy machine keeps that pace, too."""
 
     def __init__(self, cluster, table, key):
         super().__init__()
         self.db, self.table, self.key, self.stopped = cluster.client(), table, key, threading.Event()
 
     def run(self):
-        n = 0
-        while not self.stopped.wait(1 / (2 * UNITS)):
-            self.db.put_item(TableName=self.table, Item=self.key(n))
+        n, began = 0, time.monotonic()
+        while not self.stopped.wait(began + 4 * n / (2 * UNITS) - time.monotonic()):
+            self.db.put_item(TableName=self.table, Item={**self.key(n), "v": {"S": "x" * 4000}})
             n += 1
 
 
@@ -56,3 +57,29 @@ def test_what_a_split_divides_is_split(narrow):
     assert told["item"]["then"] == "stays: one item is hot" and told["item"]["top_key"] == "the one" and told["item"]["top_percent"] > 80
     assert told["front"]["then"] == "stays: the load moves on through the keys"
     assert all(len({r["gid"] for _, r in narrow.replicas(t)}) == 1 for t in ("item", "front"))
+
+
+def test_every_kind_of_load_splits(narrow):
+    """Transactions, the rows that follow in an index, and eventually consistent reads that a follower serves."""
+    dbs, units = [narrow.client(router=0), narrow.client(router=1)], {"ProvisionedThroughput": {"ReadCapacityUnits": 300, "WriteCapacityUnits": 500}}
+    make_table(dbs[0], "read", BillingMode="PROVISIONED", **units)
+    dbs[0].create_table(TableName="written", KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}], **units,
+                        AttributeDefinitions=[{"AttributeName": name, "AttributeType": "S"} for name in ("pk", "g")],
+                        GlobalSecondaryIndexes=[{"IndexName": "by-g", "KeySchema": [{"AttributeName": "g", "KeyType": "HASH"}],
+                                                 "Projection": {"ProjectionType": "ALL"}, **units}])
+    dbs[0].get_waiter("table_exists").wait(TableName="written", WaiterConfig={"Delay": 1})
+    beside_a_follower = dbs[any(node == "storage-a" and r["serving"] for node, r in narrow.replicas("read"))]
+    numbers = itertools.count()
+
+    def all_are_split():
+        for _ in range(10):
+            items = [{"pk": {"S": str(n)}, "g": {"S": str(n % 100)}, "v": {"S": "x" * 1500}} for n in itertools.islice(numbers, 4)]
+            dbs[0].transact_write_items(TransactItems=[{"Put": {"TableName": "written", "Item": item}} for item in items])
+            beside_a_follower.batch_get_item(RequestItems={"read": {"Keys": [{"pk": item["pk"]} for item in items]}})
+            time.sleep(0.05)
+        rows = narrow.partitions()
+        return all(len({r["gid"] for r in rows if r["table"] == name}) > 1 for name in ("read", "written", "written/by-g"))
+
+    wait_for("both tables and the index are split", 60, all_are_split)
+    written, pages = next(numbers), dbs[0].get_paginator("scan").paginate(TableName="written", IndexName="by-g", Select="COUNT")
+    wait_for("every row is in the index", 20, lambda: sum(page["Count"] for page in pages) == written)

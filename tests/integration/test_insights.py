@@ -166,3 +166,5 @@ def test_keys_that_a_table_has_no_throughput_for_are_told(cluster):
     db.get_item(TableName="i-refused", Key={"pk": {"S": "modest"}})
     all_told = told(cluster, "i-refused")
     assert [k["key"] for k in all_told["throttled_keys"]] == ["greedy"] and "accessed_keys" not in all_told
+    by = all_told["throttled_by"]
+    assert by["table"] > 0 and by["partition"] == 0

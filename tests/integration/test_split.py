@@ -195,7 +195,7 @@ def test_retired_groups_go(cluster, old_split):
 
 
 def test_an_on_demand_table_grows_with_its_traffic(request):
-    """One partition at first, of the table and of its index; four once they are asked for more than one gives."""
+    """One partition at first, of the table and of its index; four or more once they are asked for more than one gives."""
     for cluster in start(request, env={"TERCET_PARTITION_WRITE_UNITS": "10"}):  # 3,000 in reserve
         db = cluster.client(retries={"mode": "standard", "max_attempts": 30})
         table = make_table(db, "grows", GlobalSecondaryIndexes=[{"IndexName": "by-pk", "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
@@ -205,13 +205,16 @@ def test_an_on_demand_table_grows_with_its_traffic(request):
         assert (units["ReadUnitsPerSecond"], units["WriteUnitsPerSecond"]) == (12000, 4000)
         written = 0
 
+        def partitions(name):
+            return len({r["gid"] for r in cluster.partitions() if r["table"] == name} & set(leaves(cluster, table)))
+
         def grown():
             nonlocal written
             left = {table: [{"PutRequest": {"Item": {"pk": {"S": str(written + i)}}}} for i in range(25)]}
             while left:
                 left = db.batch_write_item(RequestItems=left)["UnprocessedItems"]
             written += 25
-            return written % 500 == 0 and len(leaves(cluster, table)) == 8
+            return written % 500 == 0 and min(partitions(table), partitions(f"{table}/by-pk")) >= 4
         wait_for("four partitions each", 90, grown)
         for name in (None, "by-pk"):
             pages = db.get_paginator("scan").paginate(TableName=table, Select="COUNT", **({"IndexName": name} if name else {}))

@@ -55,6 +55,8 @@ static void take_report(struct group *g, const struct reported *r) {
     const Tercet__Pb__Partition *p = r->info->partition;
     if (g->members == NULL || p->epoch > g->members->epoch)
         g->members = p;
+    if (g->busiest == NULL || r->info->load_permille > g->busiest->load_permille)
+        g->busiest = r->info;
     if (r->info->role != 2 || (g->leader && g->leader->partition->leader_round >= p->leader_round))
         return;
     g->leader = r->info;

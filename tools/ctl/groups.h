@@ -14,10 +14,11 @@ enum {
 struct group {
     uint64_t group_id;
     uint64_t table_id;
-    const Tercet__Pb__ReplicaInfo *leader; /* NULL: none answers */
-    size_t leader_node;                    /* index of the cluster's storage list */
-    const Tercet__Pb__Partition *members;  /* the newest membership reported */
-    unsigned storage_count;                /* storage replicas that answer their leader */
+    const Tercet__Pb__ReplicaInfo *leader;  /* NULL: none answers */
+    size_t leader_node;                     /* index of the cluster's storage list */
+    const Tercet__Pb__Partition *members;   /* the newest membership reported */
+    const Tercet__Pb__ReplicaInfo *busiest; /* the replica that is asked for most */
+    unsigned storage_count;                 /* storage replicas that answer their leader */
 };
 
 struct groups {

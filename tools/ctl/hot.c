@@ -80,8 +80,8 @@ static void print_all(const struct cluster *c, const struct groups *g,
     const Tercet__Pb__ReplicaInfo **hot = calloc(g->count + 1, sizeof(void *));
     size_t count = 0;
     for (size_t i = 0; hot && i < g->count; i++)
-        if (g->at[i].leader && g->at[i].leader->load_permille >= SHOWN_PERMILLE)
-            hot[count++] = g->at[i].leader;
+        if (g->at[i].busiest->load_permille >= SHOWN_PERMILLE)
+            hot[count++] = g->at[i].busiest;
     if (count)
         qsort(hot, count, sizeof(void *), by_load);
     printf(c->json ? "[" : "%-24s %7s %6s %9s  %-37s %s\n", "TABLE", "GROUP", "LOAD", "REFUSED",

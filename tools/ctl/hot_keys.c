@@ -5,6 +5,7 @@
 #include "json.h"
 #include "proto/bytes.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -161,6 +162,29 @@ static void print_list(const struct cluster *c, const struct subject *s, bool re
     free(l.keys);
 }
 
+static void print_limits(const struct cluster *c, const struct subject *s) {
+    uint64_t table = 0, partition = 0, node = 0;
+    for (size_t i = 0; i < c->storage_count; i++)
+        for (size_t k = 0; c->reports[i] && k < c->reports[i]->n_replicas; k++) {
+            const Tercet__Pb__ReplicaInfo *r = c->reports[i]->replicas[k];
+            if (r->partition == NULL || r->partition->table_id != s->table_id)
+                continue;
+            table += r->throttled_by_table;
+            partition += r->throttled - r->throttled_by_node;
+            node += r->throttled_by_node;
+        }
+    if (c->json)
+        printf(",\n \"throttled_by\":{\"table\":%" PRIu64 ",\"partition\":%" PRIu64
+               ",\"node\":%" PRIu64 "}",
+               table, partition, node);
+    else if (table + partition + node > 0)
+        printf("\n%18s  THROTTLED SO FAR BY\n"
+               "%18" PRIu64 "  the throughput of the table or of an index: raise it\n"
+               "%18" PRIu64 "  the limit of a partition: spread hot keys\n"
+               "%18" PRIu64 "  a crowded node: add nodes\n",
+               "REQUESTS", table, partition, node);
+}
+
 static int print_off(const struct subject *s, const char *index) {
     fprintf(stderr,
             "tercet: Contributor Insights of %s are off. To sample its keys from now on:\n"
@@ -180,6 +204,7 @@ static int print_subject(struct cluster *c, const struct subject *s) {
     for (int refused = all ? 0 : 1; refused < 2; refused++)
         for (int items = 0; items < 2; items++)
             print_list(c, s, refused, items);
+    print_limits(c, s);
     if (c->json)
         printf("}\n");
     return code;

@@ -41,7 +41,7 @@ static uint32_t up(uint32_t value, uint32_t step) {
 void fair_adjust(struct fair *f, uint64_t waited_ms) {
     if (waited_ms >= FAIR_LONG_MS && f->share > FAIR_SHARE_MIN)
         f->share = down(f->share, SHARE_DOWN, FAIR_SHARE_MIN);
-    else if (waited_ms >= FAIR_LONG_MS)
+    else if (waited_ms >= FAIR_LONG_MS && !TC_MUTANT(284))
         f->kept = down(f->kept, KEPT_DOWN, FAIR_KEPT_MIN);
     if (waited_ms >= FAIR_SHORT_MS)
         return;

@@ -1,5 +1,6 @@
-/* Splits for a table or an index that was promised more partitions than it has: the widest of its
- * groups are split in the middle of their hashes, a few at a time, until there are as many. */
+/* How many partitions a table or a global index has. One that was promised more has the widest of
+ * its groups split in the middle of their hashes, a few at a time. Beyond that load and size decide
+ * what is split, and what is merged again. */
 #include "core/plan/plan_private.h"
 
 static bool is_among(const uint64_t *group_ids, uint32_t count, uint64_t group_id) {
@@ -61,37 +62,58 @@ void plan__grow(const struct plan_snapshot *s, const struct plan_growth *g, stru
     }
 }
 
-/* One more split of the table's own accord; a group with an order keeps its place until it ends. */
-static void split_one(const struct plan_snapshot *s, const struct plan_growth *g,
-                      const struct plan_replica *leader, struct plan_out *out) {
-    const struct plan_partition *p = plan__record(s, leader->group_id);
-    bool by_key = leader->split_key.len > 0;
-    if (p == NULL || (!by_key && width(p) == 0) ||
-        is_among(s->refused, s->refused_count, leader->group_id) ||
-        is_among(s->reshaped, s->reshaped_count, leader->group_id))
+/* One more split of the table's own accord, before key, or without one in the middle; a group with
+ * an order keeps its place until it ends. */
+static void split_one(const struct plan_snapshot *s, const struct plan_growth *g, uint64_t group_id,
+                      struct tc_slice key, struct plan_out *out) {
+    const struct plan_partition *p = plan__record(s, group_id);
+    if (p == NULL || (key.len == 0 && width(p) == 0) ||
+        is_among(s->refused, s->refused_count, group_id) ||
+        is_among(s->reshaped, s->reshaped_count, group_id))
         return;
     struct plan_action *a = plan__add(out, PLAN_SPLIT);
     if (a == NULL)
         return;
     a->table_index = g->table_index;
     a->table_id = g->table_id;
-    a->group_id = leader->group_id;
-    a->key = leader->split_key;
-    a->hash = by_key ? 0 : p->first_hash + width(p) / 2 + 1;
+    a->group_id = group_id;
+    a->key = key;
+    a->hash = key.len ? 0 : p->first_hash + width(p) / 2 + 1;
+}
+
+static bool is_reshaped(const struct plan_snapshot *s, const struct plan_growth *g) {
+    for (uint32_t i = 0; i < g->group_id_count; i++)
+        if (is_among(s->reshaped, s->reshaped_count, g->group_ids[i]))
+            return true;
+    return false;
+}
+
+/* Room for twice the peak, where the load lies: a group that was asked for more than half of what
+ * it gives is split, and two are merged only if they stay below that together. False: there is
+ * room. */
+static bool make_room(const struct plan_snapshot *s, const struct plan_growth *g,
+                      struct plan_out *out) {
+    struct plan_replica d;
+    for (uint32_t i = 0; i < g->group_id_count && g->group_id_count < PLAN_PARTITIONS_AHEAD_MAX;
+         i++) {
+        if (!plan__demand(s, g->group_ids[i], &d) || d.room_key.len == 0 ||
+            is_among(s->refused, s->refused_count, d.group_id))
+            continue;
+        split_one(s, g, d.group_id, d.room_key, out);
+        return true;
+    }
+    return false;
 }
 
 static bool is_cold(const struct plan_snapshot *s, uint64_t group_id) {
-    const struct plan_replica *leader = plan__leader(s, group_id);
-    return leader && leader->cold && !leader->over_rate &&
+    struct plan_replica d;
+    return plan__demand(s, group_id, &d) && d.cold &&
            !is_among(s->refused, s->refused_count, group_id);
 }
 
 /* groups stand in the order of their keys. */
 static void shrink(const struct plan_snapshot *s, const struct plan_growth *g,
                    struct plan_out *out) {
-    for (uint32_t i = 0; i < g->group_id_count; i++)
-        if (is_among(s->reshaped, s->reshaped_count, g->group_ids[i]))
-            return;
     for (uint32_t i = 0; i + 1 < g->group_id_count; i++) {
         if (!is_cold(s, g->group_ids[i]) || !is_cold(s, g->group_ids[i + 1]))
             continue;
@@ -106,26 +128,29 @@ static void shrink(const struct plan_snapshot *s, const struct plan_growth *g,
     }
 }
 
-/* What leaders say of the load on a table's groups, and what is done about it: a hot or large one
+/* What replicas say of the load on a table's groups, and what is done about it: a hot or large one
  * is split, and an on-demand table that lives on its reserve is given one partition more at a time.
- * Load that no split would divide is left alone. */
+ * Load that no split would divide is left alone. What is not urgent waits until no order of the
+ * table is open. */
 static void grow_one(const struct plan_snapshot *s, struct plan_growth g, bool on_demand,
                      struct plan_out *out) {
     uint32_t splits = 0;
     bool over_rate = false, judged = false;
     for (uint32_t i = 0; i < g.group_id_count; i++) {
-        const struct plan_replica *leader = plan__leader(s, g.group_ids[i]);
-        over_rate = over_rate || plan__over_rate(s, g.group_ids[i]);
-        if (leader == NULL)
-            continue;
-        judged = judged || leader->unsplit || leader->split_key.len > 0;
-        if ((leader->large || leader->split_key.len > 0) && splits < PLAN_SPLITS_AT_ONCE &&
+        struct plan_replica d;
+        bool led = plan__demand(s, g.group_ids[i], &d);
+        over_rate = over_rate || d.over_rate;
+        judged = judged || d.unsplit || d.split_key.len > 0;
+        if (led && (d.large || d.split_key.len > 0) && splits < PLAN_SPLITS_AT_ONCE &&
             g.group_id_count + splits < PLAN_PARTITIONS_PER_TABLE_MAX) {
-            split_one(s, &g, leader, out);
+            split_one(s, &g, d.group_id, d.split_key, out);
             splits++;
         }
     }
-    if (splits == 0 && !over_rate && g.group_id_count > (g.wanted > 1 ? g.wanted : 1))
+    bool at_rest = splits == 0 && !is_reshaped(s, &g);
+    if (at_rest && on_demand && make_room(s, &g, out))
+        return;
+    if (at_rest && !over_rate && g.group_id_count > (g.wanted > 1 ? g.wanted : 1))
         shrink(s, &g, out);
     if (!on_demand || !over_rate || judged || g.group_id_count >= PLAN_ON_DEMAND_PARTITIONS)
         return;

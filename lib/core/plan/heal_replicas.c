@@ -54,7 +54,8 @@ static uint32_t busiest(const struct plan_snapshot *s) {
 
 static bool is_settled(const struct plan_snapshot *s, const struct plan_group *g, uint32_t node) {
     const struct plan_replica *r = plan__replica(s, g->group_id, node);
-    return r && r->here_ms >= STOOD_MS && !g->retired && !g->changing && g->load < SPLITS;
+    return r && r->here_ms >= STOOD_MS && !g->retired && !g->changing &&
+           (g->load < SPLITS || TC_MUTANT(283));
 }
 
 struct move {

@@ -30,6 +30,7 @@ enum {
     PLAN_MEMBERS_MAX = 8,    /* three; during a joint change one more */
     PLAN_NODES_MAX = 64,
     PLAN_PARTITIONS_PER_TABLE_MAX = 64,
+    PLAN_PARTITIONS_AHEAD_MAX = 56, /* made before they are needed; the rest is for hot ones */
     PLAN_SYSTEM_GID = 1,
     PLAN_SYSTEM_TABLE_ID = 1,
     PLAN_FIRST_ID = 100,           /* ids below are reserved for the system */
@@ -66,11 +67,14 @@ struct plan_replica {
     bool leader;
     bool over_rate;   /* it is asked for more than one partition gives, and lives on its reserve */
     bool large;       /* it holds more than one partition should */
-    bool cold;        /* nobody has asked much of it for long, and it is small */
+    bool cold;        /* a leader: nobody has asked much of it for long, and it is small */
+    bool warm;        /* any replica: somebody has */
     bool unsplit;     /* it is hot, and no split would help: one item, or a moving front */
     uint64_t here_ms; /* it has been on this node for so long, as far as its process knows */
     bool unarchived;  /* a leader: it has writes that the archive lacks */
     struct tc_slice split_key; /* it is hot, and a split before this key halves its load */
+    struct tc_slice
+        room_key; /* the same of one that is not hot, but could not take twice as much */
 };
 
 enum plan_status {

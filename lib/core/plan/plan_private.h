@@ -16,7 +16,9 @@ bool plan__all_answer(const struct plan_snapshot *s);
 /* Answering nodes that have a replica of the group. */
 uint32_t plan__holders(const struct plan_snapshot *s, uint64_t group_id);
 bool plan__has_leader(const struct plan_snapshot *s, uint64_t group_id);
-bool plan__over_rate(const struct plan_snapshot *s, uint64_t group_id);
+/* What its replicas say of its load together, for each serves eventually consistent reads; the
+ * leader's keys come first. False: it has no leader. */
+bool plan__demand(const struct plan_snapshot *s, uint64_t group_id, struct plan_replica *ret);
 /* Its leader's, as its node reports it; NULL: none answers. */
 const struct plan_replica *plan__leader(const struct plan_snapshot *s, uint64_t group_id);
 /* The replica on that node; NULL: none. */

@@ -219,8 +219,10 @@ struct replica {
     struct replica_use {  /* served by this replica since it was opened */
         uint64_t read_mu; /* capacity, in milli-units */
         uint64_t write_mu;
-        uint64_t refused_reads; /* by its bucket */
+        uint64_t refused_reads; /* by its bucket, or for a crowded node */
         uint64_t refused_writes;
+        uint64_t refused_by_node;  /* of these two */
+        uint64_t refused_by_table; /* in routers, as they told for Contributor Insights */
     } use;
     struct replica_asked { /* see request/load.h */
         uint64_t look_ns;

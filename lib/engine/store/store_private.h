@@ -155,7 +155,7 @@ struct store {
     uint64_t next_txn_ask;
     const struct txn_ask *txn_read; /* the read that comes again; NULL: none */
     struct store_crowd crowd;
-    uint64_t asked_ns; /* when a client last asked a group that this store leads */
+    uint64_t asked_ns; /* when a client last asked a replica of this store */
     uint64_t fill_ns;  /* from then on a busy node takes first items of a table again */
 };
 

@@ -163,7 +163,9 @@ static void all_found(struct transact *t) {
     }
     for (size_t i = 0; i < t->count; i++) {
         Tercet__Pb__ItemRequest *r = t->requests[i];
-        r->insight = exec__watch(op, t->sorted[i]->table->descriptor, NULL, &r->refused);
+        const Tercet__Pb__TableDescriptor *d = t->sorted[i]->table->descriptor;
+        r->promised = exec__promised(d, NULL, /* write= */ t->actions[0].get == NULL);
+        r->insight = exec__watch(op, d, NULL, &r->refused);
     }
     if (t->actions[0].get)
         exec__transact_read(t);

@@ -19,6 +19,7 @@ enum {
     COPY_S = 120,
     UNDONE_S = 1800,
     FIRST_ID = 100,
+    SPLIT_LOAD = 800,
     PEAK_S = 1200,
     ROOM = 3, /* partitions at their limit that a node can lead */
 };
@@ -43,7 +44,8 @@ struct day {
     struct plan_out out;
     char names[NODES][4];
     unsigned transfers, moves, undone;
-    double uneven; /* the busiest node's load over the average, summed over the steps */
+    unsigned hot_moves; /* of groups that wait to be split, and cannot be meanwhile */
+    double uneven;      /* the busiest node's load over the average, summed over the steps */
     double now_s;
 };
 
@@ -152,6 +154,7 @@ static void act(struct day *d, const struct plan_action *a) {
         g->from_member = a->replica_id - 1;
         g->copy_s = now_s + COPY_S;
         d->moves++;
+        d->hot_moves += g->steady >= SPLIT_LOAD;
     }
 }
 
@@ -199,6 +202,7 @@ bool scene_balance(uint64_t seed) {
     bool fine = capacity_within("busiest node over the average", uneven, 1.2);
     fine = capacity_within("hand-overs", d->transfers, 900) && fine;
     fine = capacity_within("moves", d->moves, 200) && fine;
+    fine = capacity_within("moves that hold up a split", d->hot_moves, 0) && fine;
     free(d);
     return capacity_within("undone", undone, 0.45) && fine;
 }

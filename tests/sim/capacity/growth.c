@@ -1,6 +1,6 @@
-/* An on-demand table with two peaks a day, of 20,000 and 16,000 writes a second, spread evenly over
- * its keys. core/plan splits its partitions while they are hot and merges them when they have been
- * cold for long; a split serves after five seconds. */
+/* An on-demand table with two peaks a day, of 10,000 and 8,000 writes a second, spread evenly over
+ * its keys. core/plan splits its partitions while they are hot or have no room for twice their
+ * load, and merges them when they have been cold for long; a split serves after five seconds. */
 #include "base/mutant.h"
 #include "capacity.h"
 #include "core/plan/plan_private.h"
@@ -13,7 +13,9 @@ enum {
     STEP_S = 5,
     DAY_S = 24 * 3600,
     DAYS = 4, /* the first two are for finding its size */
+    PEAK = 10000,
     GIVES = 1000,
+    HALF_S = 60,
     SPLIT_LOAD = 800,
     SPLIT_S = 10,
     COLD_LOAD = 250,
@@ -23,6 +25,7 @@ enum {
 struct partition {
     uint64_t group_id, first, last; /* hashes */
     double saved;                   /* units of its reserve */
+    double half_s;                  /* above half of GIVES since */
     double hot_s, warm_s;           /* above SPLIT_LOAD since; above COLD_LOAD last */
 };
 
@@ -36,7 +39,7 @@ struct table {
 
 static double wanted(double now_s) {
     double hour = now_s / 3600 - 24 * (double)(uint64_t)(now_s / DAY_S);
-    return hour >= 8 && hour < 10 ? 20000 : hour >= 18 && hour < 20 ? 16000 : 500;
+    return hour >= 8 && hour < 10 ? PEAK : hour >= 18 && hour < 20 ? 8000 : 500;
 }
 
 static double share(const struct partition *p) {
@@ -54,6 +57,8 @@ static bool serve(struct table *t) {
         p->saved = left < 0 ? 0 : left > SAVED_S * GIVES ? SAVED_S * GIVES : left;
         if (load < SPLIT_LOAD)
             p->hot_s = t->now_s;
+        if (2 * load < GIVES)
+            p->half_s = t->now_s;
         if (load >= COLD_LOAD)
             p->warm_s = t->now_s;
     }
@@ -81,6 +86,7 @@ static void split(struct table *t, const struct plan_action *a, bool counts) {
     right->group_id = t->next_id++;
     left->saved = right->saved = left->saved / 2;
     left->hot_s = right->hot_s = left->warm_s = right->warm_s = t->now_s;
+    left->half_s = right->half_s = t->now_s;
     t->splits += counts;
 }
 
@@ -114,13 +120,14 @@ static void plan(const struct table *t, struct plan_out *out) {
     double cold_after_s = TC_MUTANT(239) ? 600 : DAY_S;
     for (uint32_t i = 0; i < t->count; i++) {
         const struct partition *p = &t->at[i];
-        bool hot = t->now_s - p->hot_s >= SPLIT_S;
+        bool hot = t->now_s - p->hot_s >= SPLIT_S, half = t->now_s - p->half_s >= HALF_S;
         group_ids[i] = p->group_id;
         records[i] = (struct plan_partition){
             .group_id = p->group_id, .first_hash = p->first, .last_hash = p->last};
         leaders[i] = (struct plan_replica){.group_id = p->group_id,
                                            .leader = true,
                                            .split_key = hot ? TC_SLICE_LIT("k") : TC_SLICE_EMPTY,
+                                           .room_key = half ? TC_SLICE_LIT("k") : TC_SLICE_EMPTY,
                                            .cold = t->now_s - p->warm_s >= cold_after_s};
     }
     qsort(leaders, t->count, sizeof leaders[0], by_group_id);
@@ -158,5 +165,8 @@ bool scene_growth(uint64_t seed) {
            "partitions");
     printf("%-40s %8.2f %% %11.0f %10u\n", "", 100 * throttled, changes, t.count);
     bool fine = capacity_within("throttled", throttled, 0.001);
+    for (uint32_t i = 0; i < t.count && fine; i++)
+        fine = capacity_within("a partition's part of twice the peak", 2 * PEAK * share(&t.at[i]),
+                               GIVES);
     return capacity_within("splits and merges a day", changes, 4) && fine;
 }

@@ -22,7 +22,8 @@ enum {
 
 struct load {
     const char *name;
-    double table;      /* units a second that each table asks for; it is provisioned for 500 */
+    double table; /* units a second that each table asks for */
+    unsigned provisioned;
     double greedy;     /* the tenant, on demand */
     unsigned jumps_s;  /* 95 % of a table's load go to one of its partitions, every so often to the
                           other one */
@@ -32,12 +33,13 @@ struct load {
 };
 
 static const struct load loads[] = {
-    {"tables within their rate, alone", 450, 0, 0, 0, 0, 0.01, 0},
-    {"... and a tenant that wants 30,000", 450, 30000, 0, 0, 0.003, 0.3, 0.85},
-    {"... each table on one partition", 450, 30000, 60, 0, 0.01, 0.3, 0.85},
-    {"tables at 1.3 of the node", 1300, 0, 0, 0, 0.35, 0.4, 0.85},
-    {"small tables want twice their rate", 1000, 30000, 0, 0, 0.35, 0.4, 0.85},
-    {"a follower that can do half", 450, 5000, 0, 2500, 0.003, 0.6, 0},
+    {"tables within their rate, alone", 450, 500, 0, 0, 0, 0, 0.01, 0},
+    {"... and a tenant that wants 30,000", 450, 500, 30000, 0, 0, 0.003, 0.3, 0.85},
+    {"... each table on one partition", 450, 500, 30000, 60, 0, 0.01, 0.3, 0.85},
+    {"tables at 1.3 of the node", 1300, 500, 0, 0, 0, 0.35, 0.4, 0.85},
+    {"... and all of that is provisioned", 1300, 1300, 0, 0, 0, 0.35, 0.4, 0.85},
+    {"small tables want twice their rate", 1000, 500, 30000, 0, 0, 0.35, 0.4, 0.85},
+    {"a follower that can do half", 450, 500, 5000, 0, 2500, 0.003, 0.6, 0},
 };
 
 struct run {
@@ -102,7 +104,7 @@ static void step(struct run *r) {
             .owner = table_of(i),
             .share = greedy && r->l->follower ? r->follower.share : FAIR_ALL,
             .asked = fair_meter_follow(&r->meters[i], r->asked_mu[i], FAIR_STEP_MS),
-            .promised = greedy ? 0 : 250 * UNIT_MU};
+            .promised = greedy ? 0 : r->l->provisioned / 2 * (uint64_t)UNIT_MU};
     }
     if (!fair_is_short(&r->fair) && !fair_is_short(&r->follower))
         for (size_t i = 0; i < PARTS; i++)

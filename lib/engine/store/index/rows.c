@@ -12,6 +12,7 @@
 #include "engine/store/group/group.h"
 #include "engine/store/request/admit.h"
 #include "engine/store/request/answer.h"
+#include "engine/store/request/load.h"
 #include "engine/store/request/newest.h"
 #include "engine/store/reshape/split.h"
 #include "proto/bytes.h"
@@ -87,7 +88,10 @@ static tc_err admit(struct replica *r, const Tercet__Pb__IndexRequest *req) {
     TC_TRY(store__admit_route(r, req->epoch, proto_slice(req->rows[req->n_rows - 1]->key)));
     if (r->schema == NULL || r->schema->kind != INDEX_GLOBAL)
         return TC_EINVAL;
-    return store__admit_write(r, /* deletes= */ false);
+    tc_err err = store__admit_write(r, /* deletes= */ false);
+    for (size_t i = 0; i < req->n_rows; i++)
+        store__load_note_row(r, proto_slice(req->rows[i]->key), err);
+    return err;
 }
 
 /* ---- one row */

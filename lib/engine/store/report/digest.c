@@ -46,8 +46,8 @@ static uint64_t digest_replica(const struct replica *r, uint64_t now_ns) {
                               r->status.ballot,
                               r->status.seal_index,
                               r->seal ? 2u * (uint64_t)r->seal->type + r->seal->done : 0u,
-                              r->over_rate,
-                              (uint64_t)store__load_point(r).kind,
+                              r->over_rate && !store__load_is_rising(r),
+                              (uint64_t)store__load_point(r).kind << 1 | store__load_is_hot(r),
                               store__load_steady(r) / LOAD_STEP};
     uint64_t digest = mix(0, words, sizeof words / sizeof words[0]);
     return r->paxos && store__group_leads(r) ? mix_leader(digest, r, now_ns) : digest;

@@ -143,17 +143,21 @@ static void fill_load(const struct replica *r, Tercet__Pb__ReplicaInfo *info) {
     struct heat_point point = store__load_point(r), top = store__load_top(r);
     info->load_permille = store__load_now(r);
     info->steady_permille = store__load_steady(r);
-    if (point.kind != HEAT_FEW) {
+    if (point.kind != HEAT_FEW && store__load_is_hot(r)) {
         info->split_kind = 1 + (uint32_t)point.kind;
         info->split_key = binary(point.key);
+    } else if (point.kind == HEAT_SPLITS) {
+        info->room_key = binary(point.key);
     }
     if (top.kind != HEAT_FEW) {
         info->top_key = binary(top.key);
         info->top_permille = top.permille;
     }
+    uint64_t now_ns = store__now_ns(r->store);
+    if (r->asked.warm_ns != 0)
+        info->warm_ago_ms = 1 + (now_ns - r->asked.warm_ns) / STORE_MS_NS;
     if (r->term_ballot == 0)
         return;
-    uint64_t now_ns = store__now_ns(r->store);
     uint64_t warm_ns = r->asked.warm_ns > r->term_ns ? r->asked.warm_ns : r->term_ns;
     info->term_ms = 1 + (now_ns - r->term_ns) / STORE_MS_NS;
     info->cold_ms = (now_ns - warm_ns) / STORE_MS_NS;
@@ -164,10 +168,12 @@ static void fill_replica(struct replica *r, Tercet__Pb__ReplicaInfo *info,
     tercet__pb__replica_info__init(info);
     info->partition = store__group_partition(r);
     info->replica_id = r->replica_id;
-    info->over_rate = r->over_rate;
+    info->over_rate = r->over_rate && !store__load_is_rising(r); /* no blind split before */
     info->read_mu = r->use.read_mu;
     info->write_mu = r->use.write_mu;
     info->throttled = r->use.refused_reads + r->use.refused_writes;
+    info->throttled_by_node = r->use.refused_by_node;
+    info->throttled_by_table = r->use.refused_by_table;
     info->log_bytes = r->checkpoint.log_bytes;
     info->here_ms = (store__now_ns(r->store) - r->made_ns) / STORE_MS_NS;
     fill_load(r, info);

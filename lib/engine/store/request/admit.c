@@ -1,5 +1,6 @@
 #include "engine/store/request/admit.h"
 
+#include "base/mutant.h"
 #include "core/item/capacity.h"
 #include "core/key/key.h"
 #include "engine/store/disk.h"
@@ -7,6 +8,8 @@
 #include "engine/store/replica/replica.h"
 #include "engine/store/report/digest.h"
 #include "engine/store/request/crowd.h"
+#include "engine/store/request/insight.h"
+#include "engine/store/request/load.h"
 #include "engine/store/request/staleness.h"
 #include "engine/store/reshape/split.h"
 
@@ -38,8 +41,9 @@ enum {
 
 static struct bucket_config limits(uint64_t units_per_s) {
     uint64_t rate_mu = units_per_s * CAPACITY_UNIT_MU;
-    return (struct bucket_config){
-        .rate_mu_per_s = rate_mu, .burst_mu = rate_mu * BURST_S, .debt_mu_max = rate_mu * DEBT_S};
+    return (struct bucket_config){.rate_mu_per_s = rate_mu,
+                                  .burst_mu = rate_mu * BURST_S * (TC_MUTANT(280) ? 2 : 1),
+                                  .debt_mu_max = rate_mu * DEBT_S};
 }
 
 void store__admit_init(struct replica *r) {
@@ -92,6 +96,7 @@ static tc_err check_bucket(struct replica *r, bool limited, struct bucket *b) {
     if (open && store__crowd_admits(r))
         return TC_OK;
     r->store->counters.throttled += !open;
+    r->use.refused_by_node += open;
     r->use.refused_reads += b == &r->reads;
     r->use.refused_writes += b == &r->writes;
     return TC_ETHROTTLED;
@@ -131,4 +136,12 @@ tc_err store__admit_room(struct replica *r, bool deletes) {
 tc_err store__admit_write(struct replica *r, bool deletes) {
     TC_TRY(store__admit_room(r, deletes));
     return check_bucket(r, r->limits_writes, &r->writes);
+}
+
+void store__admit_note(struct replica *r, const Tercet__Pb__ItemRequest *req, bool write,
+                       tc_err admitted) {
+    store__load_note(r, proto_slice(req->key), admitted);
+    store__crowd_promise(r, req->promised, write);
+    store__insight_note(r, req->insight, proto_slice(req->key), admitted);
+    store__insight_told(r, req->refused);
 }

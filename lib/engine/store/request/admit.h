@@ -18,6 +18,10 @@ TC_MUST_USE tc_err store__admit_read(struct replica *r, bool consistent);
 /* As for a consistent read (a failed condition is one), and there is room for a write.
  *   Errors   ... TC_EBUSY, TC_EFULL */
 TC_MUST_USE tc_err store__admit_write(struct replica *r, bool deletes);
+/* A client's request for one item met this answer of admission: for the partition's load, its part
+ * of a crowded node, and Contributor Insights. */
+void store__admit_note(struct replica *r, const Tercet__Pb__ItemRequest *req, bool write,
+                       tc_err admitted);
 /* The same, but for capacity. */
 TC_MUST_USE tc_err store__admit_room(struct replica *r, bool deletes);
 /* Take what was used from the partition's bucket; reads are admitted before their cost is known. */

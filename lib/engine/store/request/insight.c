@@ -90,8 +90,10 @@ void store__insight_take(struct replica *r, uint32_t mode, struct tc_slice key, 
 }
 
 void store__insight_told(struct replica *r, const Tercet__Pb__RefusedKey *refused) {
-    if (refused)
-        note(r, REFUSED, proto_slice(refused->key), refused->requests);
+    if (refused == NULL)
+        return;
+    r->use.refused_by_table += refused->requests;
+    note(r, REFUSED, proto_slice(refused->key), refused->requests);
 }
 
 /* ---- what is told */

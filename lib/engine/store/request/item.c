@@ -9,10 +9,7 @@
 #include "engine/store/replica/replica.h"
 #include "engine/store/request/admit.h"
 #include "engine/store/request/answer.h"
-#include "engine/store/request/crowd.h"
 #include "engine/store/request/derive.h"
-#include "engine/store/request/insight.h"
-#include "engine/store/request/load.h"
 #include "engine/store/request/newest.h"
 #include "engine/store/reshape/split.h"
 #include "engine/store/txn/txn.h"
@@ -59,8 +56,7 @@ static void answer_get(struct store *s, struct replica *r, uint64_t token,
 static void get(struct store *s, struct replica *r, uint64_t token,
                 const Tercet__Pb__ItemRequest *req) {
     tc_err err = store__admit_read(r, req->consistent);
-    store__insight_note(r, req->insight, proto_slice(req->key), err);
-    store__insight_told(r, req->refused);
+    store__admit_note(r, req, /* write= */ false, err);
     if (err != TC_OK) {
         store__answer_moved(s, token, err, r, /* is_range= */ false);
         return;
@@ -206,8 +202,7 @@ static tc_err derive(struct write_op *op) {
 /* False: it was answered. */
 static bool admit(const struct write_op *op) {
     tc_err err = store__admit_write(op->r, op->req->op == TERCET__PB__ITEM_OP__ITEM_DELETE);
-    store__insight_note(op->r, op->req->insight, proto_slice(op->req->key), err);
-    store__insight_told(op->r, op->req->refused);
+    store__admit_note(op->r, op->req, /* write= */ true, err);
     if (err != TC_OK) {
         store__answer_moved(op->s, op->token, err, op->r, /* is_range= */ false);
         return false;
@@ -252,10 +247,6 @@ void store_item_request(struct store *s, uint64_t token, const Tercet__Pb__ItemR
     }
     struct replica *r = store__find(s, req->group_id);
     err = store__admit_route(r, req->epoch, proto_slice(req->key));
-    if (err == TC_OK && store__group_leads(r)) {
-        store__load_note(r, proto_slice(req->key));
-        store__crowd_promise(r, req->promised, req->op != TERCET__PB__ITEM_OP__ITEM_GET);
-    }
     if (err != TC_OK) {
         r = store__seal_target(r, proto_slice(req->key), /* before= */ false);
         store__answer_moved(s, token, err, r, /* is_range= */ false);

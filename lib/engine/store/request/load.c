@@ -1,6 +1,7 @@
 #include "engine/store/request/load.h"
 
 #include "base/assert.h"
+#include "base/mutant.h"
 #include "core/item/capacity.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/report/digest.h"
@@ -15,14 +16,15 @@ enum {
     STALE_MS = 3000,   /* nobody asks any more */
     REPEAT_MS = 60000, /* a load that cannot be split may change; each time twice as long */
     REPEAT_MAX = 6,    /* ... up to an hour */
-    COLD = STORE_LOAD_SAMPLE / 2,
 };
 
 struct store_load {
     struct heat heat;
     struct heat_point point;
     uint8_t key[HEAT_KEY_BYTES_MAX]; /* of point */
-    uint64_t over_ns;                /* above STORE_LOAD_SPLIT since; 0: it is not */
+    uint64_t half_ns;                /* above STORE_LOAD_HALF since; 0: it is not */
+    uint64_t hot_ns;                 /* the same of STORE_LOAD_HOT */
+    bool hot;                        /* ... for long enough */
     uint64_t next_ns;                /* no look for a split point before */
     uint32_t refusals;
 };
@@ -37,8 +39,9 @@ static uint32_t permille(uint64_t mu, uint64_t ms, const struct bucket *b) {
 /* What was asked for since the last look. */
 static uint32_t asked(struct replica *r, uint64_t ms) {
     struct replica_asked *a = &r->asked;
-    uint64_t read_mu = r->use.read_mu + r->use.refused_reads * CAPACITY_UNIT_MU;
-    uint64_t write_mu = r->use.write_mu + r->use.refused_writes * CAPACITY_UNIT_MU;
+    uint64_t refused_mu = TC_MUTANT(282) ? 0 : CAPACITY_UNIT_MU;
+    uint64_t read_mu = r->use.read_mu + r->use.refused_reads * refused_mu;
+    uint64_t write_mu = r->use.write_mu + r->use.refused_writes * refused_mu;
     uint32_t reads = r->limits_reads ? permille(read_mu - a->read_mu, ms, &r->reads) : 0;
     uint32_t writes = r->limits_writes ? permille(write_mu - a->write_mu, ms, &r->writes) : 0;
     a->read_mu = read_mu;
@@ -70,7 +73,7 @@ static struct heat_point keep(struct store_load *l, struct heat_point p) {
 
 static void look_for_point(struct replica *r, uint64_t now_ns) {
     struct store_load *l = r->load;
-    if (now_ns < l->over_ns + STORE_LOAD_SPLIT_MS * (uint64_t)STORE_MS_NS || now_ns < l->next_ns)
+    if (now_ns < l->next_ns)
         return;
     l->point = keep(l, heat_split_point(&l->heat));
     bool refused = l->point.kind != HEAT_SPLITS && l->point.kind != HEAT_FEW;
@@ -80,8 +83,14 @@ static void look_for_point(struct replica *r, uint64_t now_ns) {
     store__digest_note(r, now_ns);
 }
 
+static bool has_lasted(uint64_t *since_ns, bool holds, uint64_t ms, uint64_t now_ns) {
+    if (!holds || *since_ns == 0)
+        *since_ns = holds ? now_ns : 0;
+    return holds && now_ns >= *since_ns + ms * STORE_MS_NS;
+}
+
 static void follow(struct replica *r, uint32_t load, uint64_t now_ns) {
-    if (r->load == NULL && load >= STORE_LOAD_SAMPLE) {
+    if (r->load == NULL && load >= STORE_LOAD_HALF) {
         r->load = calloc(1, sizeof *r->load);
         TC_ASSERT(r->load != NULL);
         r->load->point.kind = HEAT_FEW;
@@ -91,26 +100,26 @@ static void follow(struct replica *r, uint32_t load, uint64_t now_ns) {
     if (l == NULL)
         return;
     heat_pace(&l->heat, r->asked.requests * WINDOW_S);
-    if (load >= STORE_LOAD_SPLIT) {
-        l->over_ns = l->over_ns ? l->over_ns : now_ns;
+    bool half = has_lasted(&l->half_ns, load >= STORE_LOAD_HALF, STORE_LOAD_HALF_MS, now_ns);
+    bool hot = has_lasted(&l->hot_ns, load >= STORE_LOAD_HOT, STORE_LOAD_HOT_MS, now_ns);
+    if (hot != l->hot)
+        l->next_ns = 0; /* it may be another load than the one that was judged */
+    l->hot = hot;
+    if (hot || (half && !TC_MUTANT(285))) {
         look_for_point(r, now_ns);
         return;
     }
     bool told = l->point.kind != HEAT_FEW;
-    l->over_ns = 0;
     l->point.kind = HEAT_FEW;
-    if (load < COLD)
+    if (load < STORE_LOAD_COLD)
         store__load_free(r);
     if (told)
         store__digest_note(r, now_ns);
 }
 
-void store__load_note(struct replica *r, struct tc_slice key) {
-    uint64_t now_ns = store__now_ns(r->store);
+static void note(struct replica *r, struct tc_slice key, uint64_t now_ns) {
     uint64_t ms = (now_ns - r->asked.look_ns) / STORE_MS_NS;
     r->asked.requests++;
-    if (r->group_id != STORE_SYSTEM_GID)
-        r->store->asked_ns = now_ns;
     if (r->load && key.len)
         heat_note(&r->load->heat, key);
     if (ms < LOOK_MS)
@@ -130,6 +139,30 @@ void store__load_note(struct replica *r, struct tc_slice key) {
     r->asked.load = load;
     follow(r, load, now_ns);
     r->asked.requests = 0;
+}
+
+static bool counts(tc_err admitted) {
+    return admitted == TC_OK || (admitted == TC_ETHROTTLED && !TC_MUTANT(281));
+}
+
+void store__load_note(struct replica *r, struct tc_slice key, tc_err admitted) {
+    if (!counts(admitted) || r->group_id == STORE_SYSTEM_GID)
+        return;
+    r->store->asked_ns = store__now_ns(r->store);
+    note(r, key, r->store->asked_ns);
+}
+
+void store__load_note_row(struct replica *r, struct tc_slice key, tc_err admitted) {
+    if (counts(admitted))
+        note(r, key, store__now_ns(r->store));
+}
+
+bool store__load_is_hot(const struct replica *r) {
+    return r->load && r->load->hot;
+}
+
+bool store__load_is_rising(const struct replica *r) {
+    return r->load && r->load->hot_ns != 0 && !r->load->hot;
 }
 
 struct heat_point store__load_point(const struct replica *r) {

@@ -209,12 +209,10 @@ static struct tc_slice first_key(const Tercet__Pb__RangeRequest *req) {
 void store_range_request(struct store *s, uint64_t token, const Tercet__Pb__RangeRequest *req) {
     struct replica *r = store__find(s, req->group_id);
     tc_err err = store__admit_route(r, req->epoch, TC_SLICE_EMPTY);
-    if (err == TC_OK && store__group_leads(r)) {
-        store__load_note(r, first_key(req));
-        store__crowd_promise(r, req->promised, /* write= */ false);
-    }
     if (err == TC_OK) {
         err = store__admit_read(r, req->consistent);
+        store__load_note(r, first_key(req), err);
+        store__crowd_promise(r, req->promised, /* write= */ false);
         store__insight_note(r, req->insight, proto_slice(req->insight_key), err);
         store__insight_told(r, req->refused);
     }

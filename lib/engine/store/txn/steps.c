@@ -8,7 +8,6 @@
 #include "engine/store/members/directory.h"
 #include "engine/store/request/admit.h"
 #include "engine/store/request/answer.h"
-#include "engine/store/request/insight.h"
 #include "engine/store/request/newest.h"
 #include "engine/store/reshape/split.h"
 #include "engine/store/txn/step.h"
@@ -135,11 +134,8 @@ static tc_err admit(struct replica *r, const Tercet__Pb__TxnRequest *req) {
                    : store__group_may_read(r);
     tc_err err = writes ? store__admit_write(r, /* deletes= */ false)
                         : store__admit_read(r, /* consistent= */ true);
-    for (size_t i = 0; i < req->n_actions; i++) {
-        const Tercet__Pb__ItemRequest *a = req->actions[i];
-        store__insight_note(r, a->insight, proto_slice(a->key), err);
-        store__insight_told(r, a->refused);
-    }
+    for (size_t i = 0; i < req->n_actions; i++)
+        store__admit_note(r, req->actions[i], writes, err);
     return err;
 }
 

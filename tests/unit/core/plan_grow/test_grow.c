@@ -275,6 +275,45 @@ static void cold_neighbours_are_merged(void **state) {
     assert_int_equal(w.out.count, 0);
 }
 
+/* Routers of a follower's zone read there. */
+static void a_followers_load_counts(void **state) {
+    (void)state;
+    struct world w;
+    struct plan_replica held[] = {{.group_id = 101, .leader = true, .cold = true},
+                                  {.group_id = 101, .warm = true},
+                                  {.group_id = 102, .leader = true, .cold = true}};
+    setup(&w, 1, (unsigned[]){4, 4}, 2);
+    w.s.replicas = held;
+    w.s.replica_count = 3;
+    plan__grow_busy(&w.s, 0, &w.out);
+    assert_int_equal(w.out.count, 0);
+    held[1].split_key = TC_SLICE_LIT("middle");
+    plan__grow_busy(&w.s, 0, &w.out);
+    assert_int_equal(w.out.count, 1);
+    assert_true(tc_slice_eq(w.out.actions[0].key, held[1].split_key));
+}
+
+static void room_is_made_on_demand_and_after_what_is_hot(void **state) {
+    (void)state;
+    struct world w;
+    struct plan_replica held[] = {{.group_id = 101, .leader = true},
+                                  {.group_id = 102, .leader = true}};
+    setup(&w, 1, (unsigned[]){4, 4}, 2);
+    held[0].room_key = TC_SLICE_LIT("middle");
+    w.s.replicas = held;
+    w.s.replica_count = 2;
+    plan__grow_busy(&w.s, 0, &w.out);
+    assert_int_equal(w.out.count, 0);
+    w.table.on_demand = true;
+    plan__grow_busy(&w.s, 0, &w.out);
+    assert_int_equal(w.out.count, 1);
+    assert_true(tc_slice_eq(w.out.actions[0].key, held[0].room_key));
+    held[1].split_key = TC_SLICE_LIT("hot");
+    plan__grow_busy(&w.s, 0, &w.out);
+    assert_int_equal(w.out.count, 2);
+    assert_int_equal(w.out.actions[1].group_id, 102);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(on_demand_table_begins_with_one_group),
@@ -290,6 +329,8 @@ int main(void) {
         cmocka_unit_test(a_group_of_all_hashes),
         cmocka_unit_test(throughput_needs_partitions),
         cmocka_unit_test(cold_neighbours_are_merged),
+        cmocka_unit_test(a_followers_load_counts),
+        cmocka_unit_test(room_is_made_on_demand_and_after_what_is_hot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -271,12 +271,36 @@ static void outcomes_go_faster_than_they_come(void **state) {
     cluster_deinit(&cluster);
 }
 
+/* ---- load */
+
+static void transactions_are_load(void **state) {
+    (void)state;
+    start(0);
+    struct store *s = cluster.nodes[leader()].store; /* not asked again: that is a read */
+    struct attempt a = begin(1, 1);
+    Tercet__Pb__TxnRequest req = step_of(&a, TERCET__PB__TXN_STEP__TXN_READ);
+    Tercet__Pb__ItemRequest get = TERCET__PB__ITEM_REQUEST__INIT, *list = &get;
+    get.request_id = req.txid;
+    get.key = proto_bytes(tc_buf_slice(&keys[X]));
+    req.group_id = GID;
+    req.actions = &list;
+    req.n_actions = 1;
+    cluster_put(&cluster, X, "there");
+    for (int i = 0; i < 1000; i++) {
+        store_txn_request(s, ++cluster.next_token, &req);
+        run(TURN_MS);
+    }
+    assert_true(store__load_now(store__find(s, GID)) > 20);
+    cluster_deinit(&cluster);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_rule_holds),
         cmocka_unit_test(each_fault_breaks_its_rule),
         cmocka_unit_test(outcome_goes_although_a_table_was_deleted),
         cmocka_unit_test(outcomes_go_faster_than_they_come),
+        cmocka_unit_test(transactions_are_load),
     };
     for (int i = X; i < KEYS; i++)
         cluster_make_key(&keys[i], i);
