@@ -142,7 +142,8 @@ static tc_err visit_groups(struct past *p, struct walk *w, const Tercet__Pb__Tab
     tc_err err = past__lineage(p, d, &m, ret_why);
     while (err == TC_OK && (err = lineage_next(m, &rows, ret_why)) == TC_OK) {
         err = past__locks_take(p, &w->locks, rows);
-        past__locks_decide(&w->locks, d->table_id, d->table_id, m, rows);
+        if (err == TC_OK)
+            err = past__locks_decide(&w->locks, d->table_id, d->table_id, m, rows);
         if (err == TC_OK)
             err = reference_rows(rows, TC_SLICE_EMPTY, TC_SLICE_EMPTY, visit_row, w);
     }

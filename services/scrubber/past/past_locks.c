@@ -56,22 +56,26 @@ void past__locks_free(struct tc_map *locks) {
 
 /* ---- what became of their transactions */
 
-static bool was_committed(struct reference *home, const struct txn_lock *l, uint64_t table_id,
-                          struct tc_slice key) {
+static tc_err decide(struct reference *home, struct past_locked *l, uint64_t table_id,
+                     struct tc_slice key) {
     static _Thread_local struct txn_outcome o;
     struct tc_buf at = {0};
     struct tc_slice value;
-    index_outcome_key(l->token, l->home_key, &at);
-    bool committed = !TC_MUTANT(270) && reference_get(home, tc_buf_slice(&at), &value) == TC_OK &&
-                     txn_outcome_decode(value, &o) == TC_OK &&
-                     memcmp(o.txid, l->txid, TXN_ID_BYTES) == 0 &&
-                     txn_outcome_names(&o, table_id, key, l->lock);
+    index_outcome_key(l->words.token, l->words.home_key, &at);
+    tc_err err = reference_get(home, tc_buf_slice(&at), &value);
     tc_buf_deinit(&at);
-    return committed;
+    l->decided = true;
+    if (err == TC_ENOTFOUND || TC_MUTANT(270))
+        return TC_OK;
+    TC_TRY(err);
+    TC_TRY(txn_outcome_decode(value, &o));
+    l->committed = memcmp(o.txid, l->words.txid, TXN_ID_BYTES) == 0 &&
+                   txn_outcome_names(&o, table_id, key, l->words.lock);
+    return TC_OK;
 }
 
-void past__locks_decide(struct tc_map *locks, uint64_t table_id, uint64_t home_table_id,
-                        const struct lineage *m, struct reference *rows) {
+tc_err past__locks_decide(struct tc_map *locks, uint64_t table_id, uint64_t home_table_id,
+                          const struct lineage *m, struct reference *rows) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
@@ -80,9 +84,9 @@ void past__locks_decide(struct tc_map *locks, uint64_t table_id, uint64_t home_t
         if (l->decided || l->words.home_table_id != home_table_id ||
             !lineage_covers(m, l->words.home_key))
             continue;
-        l->decided = true;
-        l->committed = was_committed(rows, &l->words, table_id, key);
+        TC_TRY(decide(rows, l, table_id, key));
     }
+    return TC_OK;
 }
 
 struct homes {
@@ -117,7 +121,7 @@ static tc_err decide_in(struct past *p, struct homes *h, uint64_t table_id,
     if (m)
         lineage_narrow(m, is_home, h);
     while (err == TC_OK && (err = lineage_next(m, &rows, ret_why)) == TC_OK)
-        past__locks_decide(h->locks, table_id, h->table_id, m, rows);
+        err = past__locks_decide(h->locks, table_id, h->table_id, m, rows);
     lineage_free(m);
     while (err == TC_EEND && tc_map_next(h->locks, &at, &key, &value)) {
         struct past_locked *l = value;

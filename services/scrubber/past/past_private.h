@@ -33,9 +33,10 @@ struct past_locked {
 TC_MUST_USE tc_err past__locks_take(const struct past *p, struct tc_map *locks,
                                     struct reference *rows);
 /* Look in the family's rows, of home_table_id, for what became of the transactions of locks of
- * table_id that have their home there. */
-void past__locks_decide(struct tc_map *locks, uint64_t table_id, uint64_t home_table_id,
-                        const struct lineage *m, struct reference *rows);
+ * table_id that have their home there. Errors: an outcome cannot be read. */
+TC_MUST_USE tc_err past__locks_decide(struct tc_map *locks, uint64_t table_id,
+                                      uint64_t home_table_id, const struct lineage *m,
+                                      struct reference *rows);
 /* The same for all that are not decided yet, wherever their homes are. */
 TC_MUST_USE tc_err past__locks_decide_all(struct past *p, struct tc_map *locks, uint64_t table_id,
                                           struct tc_buf *ret_why);
