@@ -175,6 +175,22 @@ static void propose_final(struct paxos *p, const struct quorum_config *joint, ui
     TC_ASSERT(err == TC_OK);
 }
 
+/* One of the new members can lead, and knows it: it holds the joint entry. Two log replicas commit
+ * without a newcomer, which would stay a learner for ever if the old leader left then. */
+static bool has_successor(struct paxos *p, const struct quorum_config *joint, uint64_t index) {
+    for (uint32_t i = 0; i < joint->sets[1].count; i++) {
+        const struct quorum_member *m = &joint->sets[1].members[i];
+        if (m->role != QUORUM_STORAGE)
+            continue;
+        if (m->replica_id == p->replica_id)
+            return true;
+        const struct peer *f = paxos__peer(p, m->replica_id);
+        if (f && f->match >= index)
+            return true;
+    }
+    return PAXOS_MUTANT(106);
+}
+
 void paxos__advance_config(struct paxos *p) {
     const struct quorum_config *now = paxos__config(p);
     uint64_t index = paxos__config_index(p);
@@ -187,7 +203,7 @@ void paxos__advance_config(struct paxos *p) {
     if (!settled && !(PAXOS_MUTANT(13) && quorum_is_joint(now)))
         return;
     if (quorum_is_joint(now)) {
-        if (p->log.count < PAXOS_LOG_COUNT_MAX)
+        if (p->log.count < PAXOS_LOG_COUNT_MAX && has_successor(p, now, index))
             propose_final(p, now, index);
     } else if (removed) {
         TC_PROBE("paxos: a leader led its own removal to the end");

@@ -242,13 +242,14 @@ struct paxos_event {
             /* One step from the configuration in force, which must be committed and not joint, as
              * the LEAD of this ballot must be committed. Either joint (sets[0] as in force, sets[1]
              * the new members; the machine itself proposes the final one, with the same driver
-             * bytes, as soon as the joint one is committed, whoever leads then; a leader whose log
-             * begins behind the joint entry proposes it without driver bytes), or the same members
-             * with one role changed from LOG to STORAGE, of a peer that has a B-tree, or the same
-             * members as they are, for the driver's bytes alone. version must be one above. Members
-             * that are new must be learners whose match reached commit; new STORAGE members must
-             * have a B-tree too. Members that stay keep role, store and zone. One of the new
-             * members can lead and was heard of within two leases. */
+             * bytes, once the joint one is committed and a storage replica of sets[1] has it,
+             * whoever leads then; a leader whose log begins behind the joint entry proposes it
+             * without driver bytes), or the same members with one role changed from LOG to STORAGE,
+             * of a peer that has a B-tree, or the same members as they are, for the driver's bytes
+             * alone. version must be one above. Members that are new must be learners whose match
+             * reached commit; new STORAGE members must have a B-tree too. Members that stay keep
+             * role, store and zone. One of the new members can lead and was heard of within two
+             * leases. */
             const struct quorum_config *config;
             struct tc_slice driver; /* kept behind the configuration in the entry's body */
         } configure;
