@@ -301,13 +301,13 @@ Tercet__Pb__TxnRequest *exec__transact_call(struct transact_part *p, Tercet__Pb_
 }
 
 uint64_t exec__transact_patience(struct transact *t) {
-    uint64_t now_ns = daemon_now_ns(), wait_us = (uint64_t)WAIT_MIN_US << t->tries;
+    uint64_t now_ns = daemon_now_ns(), wait_us = WAIT_MAX_US;
     if (t->conflict_until_ns == 0)
         t->conflict_until_ns = now_ns + CONFLICT_MS * UINT64_C(1000000);
     if (now_ns >= t->conflict_until_ns)
         return 0;
-    if (t->tries > 10 || wait_us > WAIT_MAX_US)
-        wait_us = WAIT_MAX_US;
+    if (t->tries <= 10 && (uint64_t)WAIT_MIN_US << t->tries < wait_us)
+        wait_us = (uint64_t)WAIT_MIN_US << t->tries;
     /* Two that met do not meet again. */
     uint64_t draw = tc_hash64(tc_slice(t->txid, sizeof t->txid), now_ns);
     return (wait_us / 2 + draw % wait_us) * 1000;

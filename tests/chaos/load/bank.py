@@ -1,7 +1,8 @@
 """Money moves between accounts in two tables of several partitions, by transactions; all accounts of a branch, as many as one
 transaction may have, are read at one moment. Money stays in its branch.
 
-Records have the table "bank" and the branch as their key. An account is written as [money, moves]: `moves` counts the writes to it, so that reads can be ordered.
+Records have the table "bank" and the branch as their key.
+An account is written as [money, moves]: `moves` counts the writes to it, so that reads can be ordered.
 
   kind        argument               result if ok
   transfer    [from, to, amount]     null
