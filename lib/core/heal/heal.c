@@ -107,10 +107,10 @@ static struct heal_action grow(const struct heal_input *in) {
 }
 
 /* A log replica becomes a storage replica where it stands. */
-static struct heal_action upgrade(const struct heal_input *in) {
+static struct heal_action upgrade(const struct heal_input *in, const struct quorum_set *set) {
     struct heal_action wait = act(HEAL_NOTHING, 0, "whole");
-    for (uint32_t i = 0; i < in->config->sets[0].count; i++) {
-        const struct quorum_member *m = &in->config->sets[0].members[i];
+    for (uint32_t i = 0; i < set->count; i++) {
+        const struct quorum_member *m = &set->members[i];
         const struct heal_peer *p = m->role == QUORUM_LOG ? peer_of(in, m->replica_id) : NULL;
         if (p == NULL)
             continue;
@@ -126,16 +126,30 @@ static struct heal_action upgrade(const struct heal_input *in) {
     return wait;
 }
 
+/* A joint configuration lasts until one of its new members can lead. If their storage replicas are
+ * lost, a log replica needs a copy for that. */
+static struct heal_action settle(const struct heal_input *in) {
+    const struct heal_action wait = act(HEAL_NOTHING, 0, "the configuration is not settled");
+    const struct quorum_set *next = &in->config->sets[1];
+    for (uint32_t i = 0; i < next->count; i++) {
+        const struct heal_peer *p = peer_of(in, next->members[i].replica_id);
+        if (next->members[i].role == QUORUM_STORAGE && (p == NULL || !is_dead(in, p)))
+            return wait;
+    }
+    struct heal_action a = upgrade(in, next);
+    return a.type == HEAL_SHIP ? a : wait;
+}
+
 struct heal_action heal_next(const struct heal_input *in) {
     if (!in->settled)
-        return act(HEAL_NOTHING, 0, "the configuration is not settled");
+        return settle(in);
     if (in->change.replica_id != 0)
         return go_on(in);
     const struct heal_peer *dead = longest_dead(in);
     struct heal_action a = dead ? replace(in, dead) : grow(in);
     if (a.type != HEAL_NOTHING)
         return a;
-    struct heal_action other = upgrade(in);
+    struct heal_action other = upgrade(in, &in->config->sets[0]);
     return other.type != HEAL_NOTHING || a.replica_id == 0 ? other : a;
 }
 

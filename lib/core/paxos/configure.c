@@ -160,11 +160,34 @@ void paxos__committed(struct paxos *p, uint64_t before) {
     }
 }
 
+/* One of the new members must be able to lead, and know that it is one: it holds the joint entry at
+ * index. Two log replicas commit without it, and if the old leader left then, nobody would follow.
+ * Where no storage replica does, a log replica with a B-tree becomes one. False: not yet. */
+static bool find_successor(struct paxos *p, struct quorum_set *set, uint64_t index) {
+    struct quorum_member *copy = NULL;
+    for (uint32_t i = 0; i < set->count; i++) {
+        struct quorum_member *m = &set->members[i];
+        if (m->replica_id == p->replica_id)
+            return true;
+        const struct peer *f = paxos__peer(p, m->replica_id);
+        if (f == NULL || f->match < index)
+            continue;
+        if (m->role == QUORUM_STORAGE)
+            return true;
+        copy = f->has_tree ? m : copy;
+    }
+    if (copy)
+        copy->role = QUORUM_STORAGE;
+    return copy != NULL;
+}
+
 static void propose_final(struct paxos *p, const struct quorum_config *joint, uint64_t index) {
     struct quorum_config next = {.version = joint->version + 1, .sets[0] = joint->sets[1]};
     struct quorum_config ignored;
     struct tc_slice driver = TC_SLICE_EMPTY;
     const struct paxos_entry *e = paxos__log_at(&p->log, index);
+    if (!PAXOS_MUTANT(106) && !find_successor(p, &next.sets[0], index))
+        return;
     if (e == NULL || e->body == NULL)
         TC_PROBE("paxos: a final configuration was proposed without the driver's bytes");
     else if (paxos_conf_decode(tc_blob_slice(e->body), &ignored, &driver) != TC_OK)
@@ -173,22 +196,6 @@ static void propose_final(struct paxos *p, const struct quorum_config *joint, ui
         TC_PROBE("paxos: a later leader finished the change of another one");
     tc_err err = paxos__append_conf(p, &next, driver);
     TC_ASSERT(err == TC_OK);
-}
-
-/* One of the new members can lead, and knows it: it holds the joint entry. Two log replicas commit
- * without a newcomer, which would stay a learner for ever if the old leader left then. */
-static bool has_successor(struct paxos *p, const struct quorum_config *joint, uint64_t index) {
-    for (uint32_t i = 0; i < joint->sets[1].count; i++) {
-        const struct quorum_member *m = &joint->sets[1].members[i];
-        if (m->role != QUORUM_STORAGE)
-            continue;
-        if (m->replica_id == p->replica_id)
-            return true;
-        const struct peer *f = paxos__peer(p, m->replica_id);
-        if (f && f->match >= index)
-            return true;
-    }
-    return PAXOS_MUTANT(106);
 }
 
 void paxos__advance_config(struct paxos *p) {
@@ -203,7 +210,7 @@ void paxos__advance_config(struct paxos *p) {
     if (!settled && !(PAXOS_MUTANT(13) && quorum_is_joint(now)))
         return;
     if (quorum_is_joint(now)) {
-        if (p->log.count < PAXOS_LOG_COUNT_MAX && has_successor(p, now, index))
+        if (p->log.count < PAXOS_LOG_COUNT_MAX)
             propose_final(p, now, index);
     } else if (removed) {
         TC_PROBE("paxos: a leader led its own removal to the end");

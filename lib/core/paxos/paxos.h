@@ -242,7 +242,7 @@ struct paxos_event {
             /* One step from the configuration in force, which must be committed and not joint, as
              * the LEAD of this ballot must be committed. Either joint (sets[0] as in force, sets[1]
              * the new members; the machine itself proposes the final one, with the same driver
-             * bytes, once the joint one is committed and a storage replica of sets[1] has it,
+             * bytes, once the joint one is committed and one of sets[1] who can lead has it,
              * whoever leads then; a leader whose log begins behind the joint entry proposes it
              * without driver bytes), or the same members with one role changed from LOG to STORAGE,
              * of a peer that has a B-tree, or the same members as they are, for the driver's bytes

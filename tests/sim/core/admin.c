@@ -75,7 +75,7 @@ static bool look(const struct sim_cluster *c, struct view *v) {
     v->status = paxos_status(p);
     v->config = *paxos_config(p);
     v->count = paxos_peers(p, v->peers, PEERS_MAX);
-    return v->status.serving && v->status.config_settled;
+    return v->status.serving;
 }
 
 static const struct paxos_peer_status *find_peer(const struct view *v, uint32_t replica_id) {
@@ -170,6 +170,20 @@ static void heal(struct sim_cluster *c, const struct view *v) {
     }
 }
 
+/* The new members of a joint configuration have lost their storage replicas: the others get the
+ * B-tree. */
+static void settle(struct sim_cluster *c, const struct view *v) {
+    const struct quorum_set *next = &v->config.sets[1];
+    for (uint32_t i = 0; i < next->count; i++) {
+        const struct paxos_peer_status *peer = find_peer(v, next->members[i].replica_id);
+        if (next->members[i].role == QUORUM_STORAGE && (peer == NULL || !is_dead(c, v, peer)))
+            return;
+    }
+    for (uint32_t i = 0; i < next->count; i++)
+        if (next->members[i].role == QUORUM_LOG)
+            push_tree(c, v, next->members[i].replica_id);
+}
+
 static void abandon(struct sim_cluster *c, const struct view *v) {
     int store = sim_store_of(c, c->change.newcomer);
     sim_note(c, "    the administrator gives %u up", c->change.newcomer);
@@ -226,6 +240,10 @@ void sim_admin(struct sim_cluster *c) {
     struct view v;
     if (!look(c, &v))
         return;
+    if (!v.status.config_settled) {
+        settle(c, &v);
+        return;
+    }
     clean_up(c, &v);
     if (!c->nodes[v.leader].up || restate(c, &v)) /* it may have been cleaned up itself */
         return;

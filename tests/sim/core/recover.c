@@ -149,11 +149,16 @@ static bool choose(struct sim_cluster *c, struct loss *l) {
     return l->survivor_count == left;
 }
 
-static void lose(struct sim_cluster *c, const struct loss *l) {
+/* False: the one who was to be left has been replaced meanwhile, and nobody is lost. */
+static bool lose(struct sim_cluster *c, const struct loss *l) {
     uint64_t lease = c->swarm.paxos.lease_ns;
     if (tc_prng_chance(&c->prng, 2, 3)) { /* it misses the last writes */
         sim_net_isolate(&c->net, l->survivor, c->swarm.nodes, true, true);
         run_for(c, tc_prng_below(&c->prng, 2 * lease));
+    }
+    if (!quorum_may_vote(&c->chosen_config, l->survivors[0])) {
+        sim_net_heal(&c->net);
+        return false;
     }
     for (uint32_t i = 0; i < l->lost_count; i++) {
         int at = sim_store_of(c, l->lost[i]);
@@ -169,6 +174,7 @@ static void lose(struct sim_cluster *c, const struct loss *l) {
     for (uint32_t n = 0; n < c->swarm.nodes; n++)
         if (!c->nodes[n].given_up && !c->nodes[n].up)
             sim_schedule(c, SIM_EV_START, n, 0, 0, NULL);
+    return true;
 }
 
 /* `tercet recover` names whoever the survivor takes for a voter and does not answer: members that
@@ -243,7 +249,8 @@ void sim_lose_quorum(struct sim_cluster *c) {
     if (c->failed || !is_whole(c) || !choose(c, &l))
         return;
     sim_note(c, "    a quorum is lost for good, %u is left", c->nodes[l.survivor].replica_id);
-    lose(c, &l);
+    if (!lose(c, &l))
+        return;
     for (int i = 0; i < 4 * PATIENCE_LEASES && !c->failed && !c->forced; i++) {
         run_for(c, lease / 4);
         if (!c->forced && c->nodes[l.survivor].up && order(c, &l) == TC_ENOTFOUND)

@@ -52,14 +52,17 @@ static void test_kept_seeds(void **state) {
                 */
         31406, /* a log that ended below its leader's base was offered the same copy for ever */
         50175, /* likewise */
-        107507, /* the only one that could lead had an unreadable entry that was never chosen */
-        110743, /* the atlas lost the disk with the last copy of an entry that had rotted */
-        305852, /* a candidate asked for the same page again, of which it held all */
-        207220, /* an unreadable CONF below the leader's base: nothing could give it back */
-        509474, /* a hand-over by choice was given up after the leader had been removed */
-        703511, /* a better log came while an unreadable entry of a worse one was looked for */
-        711151, /* the administrator cleaned up the leader it looked at, and spoke to it */
-        708608, /* a snapshot from before its removal made an outcast forget that */
+        107507,  /* the only one that could lead had an unreadable entry that was never chosen */
+        110743,  /* the atlas lost the disk with the last copy of an entry that had rotted */
+        305852,  /* a candidate asked for the same page again, of which it held all */
+        207220,  /* an unreadable CONF below the leader's base: nothing could give it back */
+        509474,  /* a hand-over by choice was given up after the leader had been removed */
+        703511,  /* a better log came while an unreadable entry of a worse one was looked for */
+        711151,  /* the administrator cleaned up the leader it looked at, and spoke to it */
+        708608,  /* a snapshot from before its removal made an outcast forget that */
+        2002462, /* the only storage replica left before its successor knew that it was a member */
+        2006509, /* who was to survive a lost quorum had been replaced */
+        2018028, /* the new members of a joint configuration lost their only storage replica */
         706075, /* a read and the resignation that was due in one step: the judge looked after it */
         205435, /* the administrator replaced the last replica that could lead: itself */
         1001662, /* the others were lost before the log behind a snapshot had come, and the survivor

@@ -127,6 +127,22 @@ static void unsettled_configuration_is_left_alone(void **state) {
     expect(HEAL_NOTHING, 0);
 }
 
+static void new_members_without_a_storage_replica_get_a_copy(void **state) {
+    (void)state;
+    struct quorum_config joint = *in.config;
+    joint.sets[0].members[1].role = QUORUM_LOG;
+    joint.sets[1] = joint.sets[0];
+    joint.sets[1].members[0] = (struct quorum_member){.replica_id = 9, .role = QUORUM_LOG};
+    peers[0].has_tree = false;
+    in.config = &joint;
+    in.settled = false;
+    expect(HEAL_NOTHING, 0);
+    silence(3, 30);
+    expect(HEAL_SHIP, 2);
+    peers[0].has_tree = true; /* the final configuration gives it its role */
+    expect(HEAL_NOTHING, 0);
+}
+
 static void no_usable_store_means_waiting(void **state) {
     (void)state;
     silence(3, 3);
@@ -368,6 +384,7 @@ int main(void) {
         T(the_longest_silence_comes_first),
         T(missing_members_are_added),
         T(unsettled_configuration_is_left_alone),
+        T(new_members_without_a_storage_replica_get_a_copy),
         T(no_usable_store_means_waiting),
         T(zone_of_the_lost_one_comes_first),
         T(least_loaded_store_of_the_zone),
