@@ -3,13 +3,17 @@
 themselves, as a table and a picture. On a virtual machine the host gives its processors to others at times; every answer waits
 meanwhile, so the table says how much of them it took.
 
-Usage: bench/macro/saturation.py BUILD_DIR [--workloads ab] [--seconds 10] [--store-threads N]
+The client has a processor to itself, as it would on a machine of its own; with --shared it waits for the daemons' threads, and that is
+counted as theirs. Each load is asked for in several rounds: figures are medians, with the least and the most of p99/p50.
+
+Usage: bench/macro/saturation.py BUILD_DIR [--workloads ab] [--seconds 6] [--rounds 3] [--shared] [--store-threads N]
 TERCET_BENCH_PORT: first port of the cluster; TERCET_BENCH_DIR: where its data goes.
 """
 import argparse
 import os
 import pathlib
 import re
+import statistics
 import subprocess
 import tempfile
 from typing import Any
@@ -51,6 +55,22 @@ def processors() -> tuple[int, int]:
     return sum(ticks), ticks[7]
 
 
+def measure(tercet: pathlib.Path, url: str, workload: str, rate: int, args: argparse.Namespace) -> Kinds:
+    """Prints the rest of a row."""
+    before = processors()
+    rounds = [ask(tercet, url, workload, args.seconds, rate) for _ in range(args.rounds)]
+    ticks, taken = (now - then for now, then in zip(processors(), before))
+    print(f"{statistics.median(served for served, _ in rounds):>9.0f} {taken / ticks:>9.1%}", end="")
+    medians = {}
+    for kind in rounds[0][1]:
+        times = [kinds[kind] for _, kinds in rounds]
+        ratios = [slow / usual for usual, slow in times]
+        p50, p99 = medians[kind] = statistics.median(t[0] for t in times), statistics.median(t[1] for t in times)
+        print(f"   {kind} {p50:.2f} {p99:.2f} {statistics.median(ratios):.1f} ({min(ratios):.1f}..{max(ratios):.1f})", end="")
+    print(flush=True)
+    return medians
+
+
 def draw(rows: dict[str, list[Kinds]], path: pathlib.Path) -> None:
     import matplotlib
     matplotlib.use("Agg")
@@ -70,15 +90,21 @@ def main() -> None:
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("build", type=pathlib.Path)
     p.add_argument("--workloads", default="ab")
-    p.add_argument("--seconds", type=int, default=10, help="of each load")
+    p.add_argument("--seconds", type=int, default=6, help="of each load")
+    p.add_argument("--rounds", type=int, default=3)
+    p.add_argument("--shared", action="store_true", help="client and daemons use all processors")
     p.add_argument("--store-threads", type=int, default=1)
     args = p.parse_args()
     tercet, url = args.build.resolve() / "bin/tercet", f"http://127.0.0.1:{PORT}"
     rows: dict[str, list[Kinds]] = {}
+    cpus = sorted(os.sched_getaffinity(0))
+    apart = len(cpus) > 1 and not args.shared
+    os.sched_setaffinity(0, cpus[:-1] if apart else cpus)  # children inherit it
     with tempfile.TemporaryDirectory(prefix="saturation-", dir=os.environ.get("TERCET_BENCH_DIR")) as data:
         subprocess.run([tercet, "local", "up", "--data", data, "--port", str(PORT), "--store-threads", str(args.store_threads)], check=True,
                        stdout=subprocess.DEVNULL)
         try:
+            os.sched_setaffinity(0, cpus[-1:] if apart else cpus)
             make_table(url)
             for workload in args.workloads:
                 ask(tercet, url, workload, 3, None)
@@ -86,12 +112,8 @@ def main() -> None:
                 print(f"\nworkload {workload}: {full} a second\n{'load':>5} {'a second':>9}  {'host took':>9}  p50 ms, p99 ms, p99/p50")
                 rows[workload] = []
                 for percent in PERCENTS:
-                    before = processors()
-                    rate, kinds = ask(tercet, url, workload, args.seconds, full * percent // 100)
-                    ticks, taken = (now - then for now, then in zip(processors(), before))
-                    rows[workload].append(kinds)
-                    told = "   ".join(f"{kind} {p50:.2f} {p99:.2f} {p99 / p50:.1f}" for kind, (p50, p99) in kinds.items())
-                    print(f"{percent:>4}% {rate:>9} {taken / ticks:>9.1%}  {told}", flush=True)
+                    print(f"{percent:>4}% ", end="")
+                    rows[workload].append(measure(tercet, url, workload, full * percent // 100, args))
         finally:
             subprocess.run([tercet, "local", "down", "--data", data], check=True, stdout=subprocess.DEVNULL)
     picture = args.build.resolve() / "bench/saturation.png"
