@@ -154,12 +154,12 @@ LATER_ON = {
     "backups that a new table has to wait for": ["ContinuousBackupsUnavailableException"],
     "global tables": ["GlobalTableAlreadyExistsException", "IndexNotFoundException", "ReplicaAlreadyExistsException",
                       "ReplicaNotFoundException", "ReplicatedWriteConflictException"],
-    "limits of the account": ["RequestLimitExceeded"],
     "PartiQL": ["DuplicateItemException"],
     "streams": ["ExpiredIteratorException", "TrimmedDataAccessException"],
 }
 ELSEWHERE = {"TransactionConflictException",  # test_transact.py: it takes a router that dies
              "TransactionInProgressException",  # tests/sim/suite/call.c: it takes a leader that changes meanwhile
+             "RequestLimitExceeded",  # test_capacity.py: it takes an option
              "BackupInUseException", "InvalidRestoreTimeException", "TableAlreadyExistsException", "TableInUseException",  # test_backup_api.py
              "ExportConflictException", "ImportConflictException", "InvalidExportTimeException"}
 
