@@ -1,4 +1,5 @@
 """Fixtures: a local cluster of real daemons in a scratch folder, and clients for it."""
+import contextlib
 import json
 import os
 import pathlib
@@ -140,6 +141,15 @@ def http_get(port, path):
     import urllib.request
     with urllib.request.urlopen(f"http://127.0.0.1:{port}{path}", timeout=5) as answer:
         return answer.read().decode()
+
+
+def file_sizes(folder):
+    """{path: bytes} of the files below a folder in which daemons work: what goes while it is walked is left out."""
+    sizes = {}
+    for path in (pathlib.Path(parent, name) for parent, _, names in os.walk(folder) for name in names):
+        with contextlib.suppress(FileNotFoundError):
+            sizes[path] = path.stat().st_size
+    return sizes
 
 
 def wait_for(what, seconds, check):

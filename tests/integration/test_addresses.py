@@ -1,4 +1,5 @@
 """Who a node is does not hang on where it answers: nodes come back at other addresses, new ones are found through one that is known."""
+import contextlib
 import os
 import signal
 import subprocess
@@ -36,6 +37,16 @@ class ByHand:
             self.running[node].send_signal(by)
         for node in nodes:
             assert self.running.pop(node).wait(20) is not None
+
+    @contextlib.contextmanager
+    def paused(self, node):
+        daemon = self.running[node]
+        daemon.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, daemon.pid, os.WSTOPPED)
+        try:
+            yield
+        finally:
+            daemon.send_signal(signal.SIGCONT)
 
     def storage(self, node, **kwargs):
         self.start("storage", node, "--memds", self.rpc["memds-a"], **kwargs)
@@ -204,7 +215,8 @@ def test_a_folder_has_one_process(hand):
 def test_a_copied_folder_is_refused(hand):
     """The copy begins later than the node that it was taken from, and ends."""
     wait_for("the node has begun", 10, lambda: (hand.folder / "storage-a/addresses").exists())
-    subprocess.run(["cp", "-r", hand.folder / "storage-a", hand.folder / "copy"], check=True)
+    with hand.paused("storage-a"):  # as a snapshot of its disk would have it
+        subprocess.run(["cp", "-r", hand.folder / "storage-a", hand.folder / "copy"], check=True)
     hand.start("storage", "storage-x", "--data", hand.folder / "copy", "--memds", hand.rpc["memds-a"])
     assert hand.running.pop("storage-x").wait(10) != 0
     assert "copy of its folder" in hand.log("storage-x")

@@ -10,7 +10,7 @@ import urllib.request
 
 import pytest
 
-from conftest import connectable, make_table, start, wait_for
+from conftest import connectable, file_sizes, make_table, start, wait_for
 from workload import Load
 
 OUTAGE_S = float(os.environ.get("TERCET_OUTAGE_S", "8"))
@@ -134,7 +134,7 @@ def test_s3_server_goes_away_under_load(request, s3):
     for cluster in start(request, "--archive", url, env={**QUICK, "TERCET_S3_KEY_ID": S3_KEY, "TERCET_S3_SECRET": S3_SECRET}):
         tables = [outage(cluster, OUTAGE_S / 3, s3.kill, s3.start).table, outage(cluster, OUTAGE_S / 3, s3.freeze, s3.thaw).table]
         groups = all_clean(cluster, sorted({r["gid"] for t in tables for _, r in cluster.replicas(t)}))
-        segments = sum(1 for p in (s3.folder / "tercet-archive").rglob("*") if p.parent.name == "log")
+        segments = sum(1 for p in file_sizes(s3.folder / "tercet-archive") if p.parent.name == "log")
         assert segments >= len(groups)
         print(f"{len(groups)} groups clean, {segments} segments in the bucket")
     with pytest.raises(urllib.error.HTTPError, match="403"):

@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from conftest import make_table, start, wait_for
+from conftest import file_sizes, make_table, start, wait_for
 
 ITEMS, ITEM_BYTES = 100, 20_000
 ROUNDS = int(os.environ.get("TERCET_OVERWRITES", "15"))
@@ -26,7 +26,7 @@ def trimming(request):
 def archived_bytes(cluster, name):
     """Of the groups that the table has now: if it became too hot for one, that was split."""
     folders = [cluster.data / "archive" / "groups" / f"{gid:016x}" for gid in gids_of(cluster, name)]
-    return sum(p.stat().st_size for f in folders for p in f.rglob("*") if p.is_file())
+    return sum(size for f in folders for size in file_sizes(f).values())
 
 
 def gids_of(cluster, name):

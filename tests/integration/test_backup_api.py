@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from conftest import make_table, start, wait_for
+from conftest import file_sizes, make_table, start, wait_for
 
 
 @pytest.fixture(scope="module")
@@ -223,7 +223,7 @@ def test_the_end_of_a_deleted_table_is_archived_first(cluster, db, table):
     db.delete_table(TableName=table)
     wait_for("the table to go", 30, lambda: table not in [t for page in db.get_paginator("list_tables").paginate() for t in page["TableNames"]])
     for gid, index in written.items():
-        ends = [int(f.name.split("-")[1]) for f in cluster.data.rglob(f"groups/{gid:016x}/log/*")]
+        ends = [int(f.name.split("-")[1]) for f in file_sizes(cluster.data / "archive" / "groups" / f"{gid:016x}" / "log")]
         assert ends and max(ends) >= index, (gid, index, ends)
 
 

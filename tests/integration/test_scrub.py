@@ -7,7 +7,7 @@ import sys
 import pytest
 
 import damage
-from conftest import start, wait_for
+from conftest import file_sizes, start, wait_for
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools" / "demo"))
 import demo  # noqa: E402
@@ -127,8 +127,9 @@ def up_to_date(cluster, gid, node):
 def test_an_archived_segment_rots(loaded):
     cluster, want = loaded
     gid = largest_group(cluster)
-    segment = max((cluster.data / "archive" / "groups" / f"{gid:016x}" / "log").iterdir(), key=lambda p: p.stat().st_size)
-    offset = segment.stat().st_size // 2
+    sizes = file_sizes(cluster.data / "archive" / "groups" / f"{gid:016x}" / "log")
+    segment = max(sizes, key=sizes.get)
+    offset = sizes[segment] // 2
     damage.flip(segment, offset)
     code, groups = cluster.scrub(gid)
     finding = next(f for f in groups[0]["findings"] if f["check"] == "archive")
