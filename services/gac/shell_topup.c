@@ -161,8 +161,9 @@ static void answer(struct topup *t, struct rpc_conn *conn, uint64_t id,
         list[i] = &shares[i].pb;
     }
     daemon_metric_set(t->metrics->tables, (int64_t)t->tables.count);
-    pthread_mutex_unlock(&t->lock);
     Tercet__Pb__TopUpReply reply = TERCET__PB__TOP_UP_REPLY__INIT;
+    reply.routers = t->routers;
+    pthread_mutex_unlock(&t->lock);
     reply.shares = list;
     reply.n_shares = request->n_tables;
     rpc_conn_reply_message(conn, id, TERCET__PB__FRAME_KIND__FRAME_TOPUP, TC_OK, &reply.base);

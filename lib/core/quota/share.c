@@ -49,16 +49,19 @@ void quota_share_set_limit(struct quota_share *s, const struct quota_limit *limi
     s->lease_ns = 0;
 }
 
-/* The lease is over, or nobody has answered for as long as one lasts. */
+/* The lease is over, or nobody answers: for as long as a lease lasts, if one was in force. */
 static void settle(struct quota_share *s, uint64_t now_ns) {
     if (s->leased && now_ns >= s->lease_ns) {
         s->leased = false;
         set_rate(s, s->bucket.rate_mu_per_s, allowance(s), now_ns);
     }
-    if (s->alone || s->silent_ns == 0 || now_ns < s->silent_ns + (uint64_t)QUOTA_LEASE_MS * MS_NS)
+    bool held = s->silent_ns < s->lease_ns;
+    if (s->alone || s->silent_ns == 0 ||
+        (held && now_ns < s->silent_ns + (uint64_t)QUOTA_LEASE_MS * MS_NS))
         return;
-    uint64_t rate_mu = s->limit.rate_mu * QUOTA_ALONE_TIMES / most(s->routers, 1);
-    if (s->silent_ns < s->lease_ns)
+    uint64_t rate_mu =
+        s->routers ? s->limit.rate_mu * QUOTA_ALONE_TIMES / s->routers : s->limit.rate_mu;
+    if (held)
         rate_mu = most(rate_mu, s->grant.hold_mu);
     s->alone = true;
     set_rate(s, rate_mu, most(allowance(s), rate_mu / 1000 * KEEP_MS), now_ns);
@@ -145,11 +148,13 @@ void quota_share_answered(struct quota_share *s, const struct quota_grant *grant
     bucket_add(&s->bucket, grant->rate_mu / 1000 * GRANT_MS);
 }
 
-void quota_share_unanswered(struct quota_share *s, uint64_t now_ns) {
-    (void)now_ns;
+void quota_share_unanswered(struct quota_share *s, uint32_t routers, uint64_t now_ns) {
+    if (routers > 0 && !TC_MUTANT(209))
+        s->routers = routers;
     s->asking = false;
     if (s->asked_first_ns != 0)
         s->first_ns = s->asked_first_ns;
     if (s->silent_count++ == 0)
         s->silent_ns = s->asked_ns;
+    settle(s, now_ns);
 }

@@ -4,7 +4,8 @@
  * afterwards. The owner asks a gac when quota_share_due says so, and hands the answer in. Without
  * answers the share goes on:
  *   a rate was in force when they ended   at most that part of the limit, or what follows
- *   none was                              QUOTA_ALONE_TIMES of an even part of the limit
+ *   none was                              QUOTA_ALONE_TIMES of an even part of the limit, at once
+ *   nor is the number of routers known    the limit
  *
  * Pure: time is an argument; nothing is allocated.
  */
@@ -55,6 +56,7 @@ struct quota_report quota_share_ask(struct quota_share *s, uint64_t now_ns);
 /* routers: how many the cluster has. */
 void quota_share_answered(struct quota_share *s, const struct quota_grant *grant, uint32_t routers,
                           uint64_t now_ns);
-void quota_share_unanswered(struct quota_share *s, uint64_t now_ns);
+/* routers: as the owner heard it last, for whatever table; 0: it never has. */
+void quota_share_unanswered(struct quota_share *s, uint32_t routers, uint64_t now_ns);
 
 #endif

@@ -12,8 +12,10 @@ enum {
     GATHER_MS = 10, /* tables that are due within so long ask together */
 };
 
-#define FORGET_NS UINT64_C(60000000000)
-#define SWEEP_NS  (FORGET_NS / 6)
+#define FORGET_NS      UINT64_C(60000000000)
+#define SWEEP_NS       (FORGET_NS / 6)
+#define COUNT_NS       UINT64_C(10000000000)
+#define COUNT_AGAIN_NS UINT64_C(1000000000)
 
 /* One message to one gac. It is freed with its answer. */
 struct ask {
@@ -66,7 +68,7 @@ static void take_share(struct admit *a, const Tercet__Pb__TableShare *share,
         else if (early)
             take_early_rate(t, k, rates[k], now_ns);
         else
-            quota_share_unanswered(&t->shares[k], now_ns);
+            quota_share_unanswered(&t->shares[k], a->routers, now_ns);
     }
 }
 
@@ -79,6 +81,10 @@ static void answered(void *user, const struct rpc_reply *reply) {
             : NULL;
     uint64_t now_ns = daemon_now_ns();
     pthread_mutex_lock(&a->lock);
+    if (pb && pb->routers > 0) {
+        a->routers = pb->routers;
+        a->count_ns = now_ns + COUNT_NS;
+    }
     for (size_t i = 0; i < ask->count; i++) {
         bool matches =
             pb && i < pb->n_shares && pb->shares[i]->table_id == ask->tables[i].demand.table_id;
@@ -100,6 +106,16 @@ static size_t node_of(const struct admit *a, uint64_t table_id) {
             return i;
     }
     return a->gac_count;
+}
+
+/* The message to that node; it is begun if there is none. */
+static struct ask *ask_of(struct admit *a, struct ask **asks, size_t node) {
+    if (asks[node] == NULL) {
+        asks[node] = calloc(1, sizeof *asks[node]);
+        TC_ASSERT(asks[node] != NULL);
+        asks[node]->admit = a;
+    }
+    return asks[node];
 }
 
 static void fill(Tercet__Pb__KindReport *pb, const struct quota_share *s,
@@ -146,9 +162,9 @@ static void divide_here(const struct admit *a, struct admit_table *t, int k, uin
     quota_share_answered(&t->shares[k], &g, /* routers= */ 1, now_ns);
 }
 
-static void no_gac_answers(struct admit_table *t, int k, uint64_t now_ns) {
+static void no_gac_answers(const struct admit *a, struct admit_table *t, int k, uint64_t now_ns) {
     (void)quota_share_ask(&t->shares[k], now_ns);
-    quota_share_unanswered(&t->shares[k], now_ns);
+    quota_share_unanswered(&t->shares[k], a->routers, now_ns);
 }
 
 /* Returns when the table wants to be looked at again; UINT64_MAX: when it is used again. */
@@ -160,18 +176,13 @@ static uint64_t look_at(struct admit *a, struct admit_table *t, struct ask **ask
     if (due[0] || due[1]) {
         size_t node = a->gac_count ? node_of(a, t->table_id) : 0;
         bool sends = node < a->gac_count;
-        if (sends && asks[node] == NULL) {
-            asks[node] = calloc(1, sizeof *asks[node]);
-            TC_ASSERT(asks[node] != NULL);
-            asks[node]->admit = a;
-        }
-        if (sends && asks[node]->count == TABLES_PER_MESSAGE_MAX)
+        if (sends && ask_of(a, asks, node)->count == TABLES_PER_MESSAGE_MAX)
             return soon_ns;
         if (sends)
             add_to(asks[node], t, due, now_ns);
         for (int k = 0; !sends && k < 2; k++)
             if (due[k])
-                (a->gac_count ? no_gac_answers(t, k, now_ns) : divide_here(a, t, k, now_ns));
+                (a->gac_count ? no_gac_answers(a, t, k, now_ns) : divide_here(a, t, k, now_ns));
     }
     for (int k = 0; k < 2; k++) {
         uint64_t at_ns = t->shares[k].asking ? now_ns + ANSWER_MS * UINT64_C(1000000)
@@ -199,11 +210,26 @@ static void sweep(struct admit *a, uint64_t now_ns) {
     }
 }
 
+/* A router without traffic asks, too: should every gac go, its part of a table depends on how many
+ * routers there are. Returns when it will ask next. */
+static uint64_t count_routers(struct admit *a, struct ask **asks, uint64_t now_ns) {
+    if (a->gac_count == 0)
+        return UINT64_MAX;
+    if (now_ns >= a->count_ns) {
+        size_t node = node_of(a, 0);
+        if (node < a->gac_count)
+            (void)ask_of(a, asks, node);
+        a->count_ns = now_ns + (node < a->gac_count ? COUNT_NS : COUNT_AGAIN_NS);
+    }
+    return a->count_ns;
+}
+
 static uint64_t look_at_all(struct admit *a, struct ask **asks, uint64_t now_ns) {
-    uint64_t next_ns = a->swept_ns + SWEEP_NS;
     pthread_mutex_lock(&a->lock);
     a->woken = false;
     sweep(a, now_ns);
+    uint64_t next_ns = count_routers(a, asks, now_ns);
+    next_ns = a->swept_ns + SWEEP_NS < next_ns ? a->swept_ns + SWEEP_NS : next_ns;
     struct tc_list *at = a->active.next;
     while (at != &a->active) {
         struct admit_table *t = TC_CONTAINER(at, struct admit_table, active);

@@ -37,6 +37,8 @@ struct admit {
     bool woken;       /* the worker will look at once */
     uint64_t next_ns; /* otherwise then */
     uint64_t swept_ns;
+    uint32_t routers;  /* of the cluster, as a gac told it last; 0: none has */
+    uint64_t count_ns; /* then a gac is asked for that number */
 };
 
 void admit__free_table(struct admit_table *t);

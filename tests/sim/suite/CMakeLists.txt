@@ -7,7 +7,7 @@ if(TERCET_FUZZ OR TERCET_SANITIZE MATCHES thread)
 endif()
 
 find_package(CURL REQUIRED) # what the canary links
-set(suite_kinds storage 6 memds 2 gac 2 router 2 archiver 1 scrubber 1 autoadmin 2 canary 1)
+set(suite_kinds storage 6 memds 2 gac 3 router 2 archiver 1 scrubber 1 autoadmin 2 canary 1)
 set(suite_objects)
 set(suite_externs "")
 set(suite_rows "")
@@ -85,7 +85,7 @@ set(suite_wraps pthread_create pthread_join pthread_self pthread_setname_np pthr
     pthread_cond_broadcast clock_gettime time getrandom nanosleep sched_yield gettid _exit alarm daemon_wait
     daemon_log_write daemon_log_text curl_global_init curl_global_cleanup curl_easy_init curl_easy_setopt
     curl_easy_perform curl_easy_getinfo curl_easy_header curl_easy_cleanup posix_starved_ns
-    store__crowd_admits)
+    store__crowd_admits quota_share_init)
 list(TRANSFORM suite_wraps PREPEND "LINKER:--wrap=")
 
 # The same with deliberate faults (base/mutant.h, mutants.txt) in core, engine and router; never installed.
@@ -116,7 +116,7 @@ foreach(flavour "" "_mutant")
     target_include_directories(${target} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}
         ${PROJECT_SOURCE_DIR}/services ${PROJECT_SOURCE_DIR}/tests)
     target_link_options(${target} PRIVATE ${suite_wraps})
-    target_link_libraries(${target} PRIVATE ${suite_faults${flavour}} ${suite_links} sim_kit env_sim
+    target_link_libraries(${target} PRIVATE ${suite_faults${flavour}} ${suite_links} sim_kit sim_load env_sim
         sigv4 proto base)
     set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 endforeach()
@@ -130,6 +130,8 @@ add_test(NAME sim_suite_hanging_disk COMMAND tercet-sim-suite --scenario hanging
 add_test(NAME sim_suite_bank COMMAND tercet-sim-suite --scenario bank --seeds 2)
 # Recovery was switched on after the scrubber had read what is wanted, and it trimmed what was wanted since.
 add_test(NAME sim_suite_restore COMMAND tercet-sim-suite --scenario restore --seeds 1)
+# Routers that met a table while no gac answered each took all of its limit, twice.
+add_test(NAME sim_suite_kept_admission COMMAND tercet-sim-suite --scenario admission --seed 19)
 # A seed that once failed: replicas that were alone asked the same nodes in step, and none its leader.
 add_test(NAME sim_suite_kept COMMAND tercet-sim-suite --seed 40308)
 # A row of the outbox reached an index before its backfill, and the next write did not know of it.
@@ -143,4 +145,4 @@ add_test(NAME sim_suite_kept_scrub COMMAND tercet-sim-suite --seed 60097)
 # A merge whose right side was sealed waited for a replica of the left one that was being moved.
 add_test(NAME sim_suite_kept_merge COMMAND tercet-sim-suite --scenario bank --seed 331)
 set_tests_properties(sim_suite_bank sim_suite_kept_merge sim_suite_kept_unmade sim_suite_kept_scrub sim_suite sim_suite_kept sim_suite_kept_index sim_suite_kept_schema sim_suite_one_way sim_suite_rolling sim_suite_hanging_disk PROPERTIES LABELS sim TIMEOUT 300)
-set_tests_properties(sim_suite_restore PROPERTIES LABELS sim TIMEOUT 300)
+set_tests_properties(sim_suite_restore sim_suite_kept_admission PROPERTIES LABELS sim TIMEOUT 300)

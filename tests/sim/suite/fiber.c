@@ -15,6 +15,7 @@
 
 enum {
     STACK_BYTES = 1 << 20,
+    QUEUE_BITS = 12,
 };
 
 enum fiber_state {
@@ -25,7 +26,8 @@ enum fiber_state {
 };
 
 struct suite_fiber {
-    struct tc_list link; /* in its process */
+    struct tc_list link;   /* in its process */
+    struct tc_list queued; /* while it is parked, in the queue of what it waits for */
     struct suite_proc *proc;
     char name[SUITE_FIBER_NAME_BYTES];
     enum fiber_state state;
@@ -49,6 +51,7 @@ static struct {
     struct suite_fiber *self;
     uint64_t parkings;
     int tids;
+    struct tc_list queues[1 << QUEUE_BITS]; /* of parked fibers, the longest waiting first */
 } fibers;
 
 struct suite_fiber *suite_fiber_self(void) {
@@ -118,6 +121,7 @@ static void run(struct suite *s, struct suite_fiber *f) {
 /* ---- life */
 
 static void make_ready(struct suite_fiber *f) {
+    tc_list_remove(&f->queued);
     f->state = FIBER_READY;
     f->on = NULL;
     tc_buf_append(&f->proc->suite->ready, &f, sizeof(struct suite_fiber *));
@@ -127,6 +131,7 @@ struct suite_fiber *suite_fiber_new(struct suite_proc *proc, const char *name,
                                     void *(*fn)(void *arg), void *arg) {
     struct suite_fiber *f = calloc(1, sizeof *f);
     TC_ASSERT(f != NULL);
+    tc_list_init(&f->queued);
     f->proc = proc;
     f->fn = fn;
     f->arg = arg;
@@ -176,6 +181,7 @@ void suite_fibers_drop(struct suite_proc *proc) {
     while ((l = tc_list_pop_front(&proc->fibers)) != NULL) {
         struct suite_fiber *f = TC_CONTAINER(l, struct suite_fiber, link);
         f->state = FIBER_ENDED;
+        tc_list_remove(&f->queued);
         if (f != fibers.self)
             munmap(f->stack, STACK_BYTES);
     }
@@ -198,6 +204,15 @@ static void ring(struct suite *s, void *arg) {
     free(a);
 }
 
+/* Addresses may share one. */
+static struct tc_list *queue_of(const void *on) {
+    struct tc_list *queue =
+        &fibers.queues[(uintptr_t)on * UINT64_C(0x9e3779b97f4a7c15) >> (64 - QUEUE_BITS)];
+    if (queue->next == NULL)
+        tc_list_init(queue);
+    return queue;
+}
+
 bool suite_park(const void *on, uint64_t until_ns) {
     struct suite_fiber *f = fibers.self;
     TC_ASSERT(f != NULL);
@@ -206,6 +221,8 @@ bool suite_park(const void *on, uint64_t until_ns) {
     f->on = on;
     f->parked = ++fibers.parkings;
     f->timed_out = false;
+    if (on != NULL) /* else its process has ended, and nobody may wake it */
+        tc_list_push_back(queue_of(on), &f->queued);
     if (until_ns != UINT64_MAX) {
         struct alarm *a = malloc(sizeof *a);
         TC_ASSERT(a != NULL);
@@ -222,16 +239,13 @@ void suite_sleep(uint64_t ns) {
 }
 
 void suite_wake(struct suite_proc *proc, const void *on, bool all) {
-    for (;;) {
-        struct suite_fiber *first = NULL;
-        for (struct tc_list *l = proc->fibers.next; l != &proc->fibers; l = l->next) {
-            struct suite_fiber *f = TC_CONTAINER(l, struct suite_fiber, link);
-            if (f->state == FIBER_PARKED && f->on == on && (!first || f->parked < first->parked))
-                first = f;
-        }
-        if (first == NULL)
-            return;
-        make_ready(first);
+    struct tc_list *queue = queue_of(on);
+    for (struct tc_list *l = queue->next; l != queue;) {
+        struct suite_fiber *f = TC_CONTAINER(l, struct suite_fiber, queued);
+        l = l->next;
+        if (f->on != on || f->proc != proc)
+            continue;
+        make_ready(f);
         if (!all)
             return;
     }

@@ -149,6 +149,18 @@ static void args_of(struct suite_proc *p) {
         args_scrubber(p);
 }
 
+static void start_all(struct suite *s) {
+    for (uint32_t i = 0; i < s->proc_count; i++) {
+        args_of(&s->procs[i]);
+        suite_proc_start(&s->procs[i]);
+    }
+}
+
+void suite_layout_gacs(struct suite *s, uint32_t count) {
+    add(s, "gac", count);
+    start_all(s);
+}
+
 void suite_layout(struct suite *s) {
     add(s, "storage", s->swarm.storage_count);
     add(s, "memds", 2);
@@ -161,8 +173,5 @@ void suite_layout(struct suite *s) {
     s->archive_fs = sim_fs_new(s->seed * 131);
     tc_err err = tc_fs_mkdir(sim_fs_fs(s->archive_fs), "archive");
     TC_ASSERT(err == TC_OK);
-    for (uint32_t i = 0; i < s->proc_count; i++) {
-        args_of(&s->procs[i]);
-        suite_proc_start(&s->procs[i]);
-    }
+    start_all(s);
 }

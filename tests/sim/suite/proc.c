@@ -48,12 +48,16 @@ static struct suite_image image_of(const struct suite *s, const char *kind) {
 }
 
 struct suite_proc *suite_proc_add(struct suite *s, const char *kind, const char *name, char zone) {
+    return suite_proc_add_program(s, image_of(s, kind), name, zone);
+}
+
+struct suite_proc *suite_proc_add_program(struct suite *s, struct suite_image image,
+                                          const char *name, char zone) {
     TC_ASSERT(s->proc_count < SUITE_PROCS_MAX);
-    struct suite_image image = image_of(s, kind);
     struct suite_proc *p = &s->procs[s->proc_count];
     p->suite = s;
     p->id = s->proc_count++;
-    p->kind = kind;
+    p->kind = image.kind;
     p->image = image;
     snprintf(p->name, sizeof p->name, "%s", name);
     p->zone[0] = zone;

@@ -3,30 +3,26 @@
 #include "sim/suite/wire.h"
 
 #include "base/assert.h"
+#include "base/map.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+
+static struct tc_map open_peers; /* by number; those of processes that died stay */
 
 /* ---- connecting */
 
 struct rpc_peer *wire_peer_still(const struct wire_peer_ref *a) {
     if (!a->proc->alive || a->proc->life != a->life)
         return NULL;
-    for (struct tc_list *r = a->proc->rpcs.next; r != &a->proc->rpcs; r = r->next) {
-        struct rpc *rpc = TC_CONTAINER(r, struct rpc, link);
-        for (struct tc_list *l = rpc->peers.next; l != &rpc->peers; l = l->next) {
-            struct rpc_peer *p = TC_CONTAINER(l, struct rpc_peer, link);
-            if (p == a->peer && p->number == a->number && p->state != RPC_PEER_CLOSED)
-                return p;
-        }
-    }
-    return NULL;
+    struct rpc_peer *p = tc_map_get(&open_peers, tc_map_u64_key(&a->number));
+    return p && p->state != RPC_PEER_CLOSED ? p : NULL;
 }
 
 static void again_after(struct rpc_peer *p, uint64_t ns, suite_fn fn) {
     struct wire_peer_ref *a = calloc(1, sizeof *a);
     TC_ASSERT(a != NULL);
-    *a = (struct wire_peer_ref){p, p->rpc->proc, p->rpc->life, p->number};
+    *a = (struct wire_peer_ref){p->rpc->proc, p->rpc->life, p->number};
     suite_after(suite_now, ns, fn, a);
 }
 
@@ -68,7 +64,7 @@ static void try_later(struct suite *s, void *arg) {
 static void refused(struct rpc_peer *p) {
     struct wire_peer_ref *a = calloc(1, sizeof *a);
     TC_ASSERT(a != NULL);
-    *a = (struct wire_peer_ref){p, p->rpc->proc, p->rpc->life, p->number};
+    *a = (struct wire_peer_ref){p->rpc->proc, p->rpc->life, p->number};
     p->failures++;
     wire_post(p->rpc, fell_back, a);
     again_after(p, backoff_ns(p), try_later);
@@ -146,6 +142,7 @@ tc_err rpc_peer_open(struct rpc *rpc, const struct rpc_peer_config *config,
     tc_list_init(&p->early);
     tc_list_init(&p->slots);
     tc_list_push_back(&rpc->peers, &p->link);
+    tc_map_put(&open_peers, tc_map_u64_key(&p->number), p);
     again_after(p, suite_net_delay_ns(suite_now), connect);
     *ret_peer = p;
     return TC_OK;
@@ -172,6 +169,7 @@ void rpc_peer_close(struct rpc_peer *peer) {
         (void)suite_park(peer, UINT64_MAX);
     wire_poll_resume(peer->rpc, paused);
     tc_list_remove(&peer->link);
+    tc_map_del(&open_peers, tc_map_u64_key(&peer->number));
     free(peer);
 }
 

@@ -69,7 +69,7 @@ static void expires(struct suite *s, void *arg) {
 static void expire_after(struct rpc_peer *p, uint64_t id, uint32_t deadline_ms) {
     struct expiry *e = calloc(1, sizeof *e);
     TC_ASSERT(e != NULL);
-    *e = (struct expiry){{p, p->rpc->proc, p->rpc->life, p->number}, id};
+    *e = (struct expiry){{p->rpc->proc, p->rpc->life, p->number}, id};
     suite_after(suite_now, deadline_ms * SUITE_MS, expires, e);
 }
 

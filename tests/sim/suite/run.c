@@ -1,4 +1,5 @@
 /* One seed: safety under faults, then calm, then what must hold. */
+#include "sim/suite/admission.h"
 #include "sim/suite/bank.h"
 #include "sim/suite/client.h"
 #include "sim/suite/restore.h"
@@ -127,22 +128,29 @@ static bool serves(const struct suite *s) {
            (s->scenario != SCENARIO_RESTORE || suite_restore_is_open());
 }
 
+static void run_cluster(struct suite *s) {
+    suite_layout(s);
+    suite_clients_begin(s);
+    for (uint64_t t = 0; t < 60 && !serves(s) && !s->failed; t++)
+        pass(s, SUITE_S);
+    if (!serves(s))
+        suite_fail(s, "a new cluster serves no table within 60 s");
+    faults(s);
+    suite_calm(s);
+    pass(s, 20 * SUITE_S);
+    s->judging = true;
+    if (!s->failed)
+        suite_judge(s);
+}
+
 struct suite_result suite_run(uint64_t seed, enum suite_scenario scenario, bool trace) {
     static struct suite s;
     s.scenario = scenario;
     world_begin(&s, seed, trace);
-    suite_layout(&s);
-    suite_clients_begin(&s);
-    for (uint64_t t = 0; t < 60 && !serves(&s) && !s.failed; t++)
-        pass(&s, SUITE_S);
-    if (!serves(&s))
-        suite_fail(&s, "a new cluster serves no table within 60 s");
-    faults(&s);
-    suite_calm(&s);
-    pass(&s, 20 * SUITE_S);
-    s.judging = true;
-    if (!s.failed)
-        suite_judge(&s);
+    if (scenario == SCENARIO_ADMISSION)
+        suite_admission_run(&s);
+    else
+        run_cluster(&s);
     struct suite_result r = {.ok = !s.failed,
                              .hash = s.hash,
                              .simulated_ns = s.now_ns,
@@ -151,8 +159,8 @@ struct suite_result suite_run(uint64_t seed, enum suite_scenario scenario, bool 
                              .messages = s.message_count,
                              .faults = s.fault_count,
                              .kills = s.kill_count,
-                             .ops = s.clients->ok,
-                             .unknowns = s.clients->unknown,
+                             .ops = s.clients ? s.clients->ok : 0,
+                             .unknowns = s.clients ? s.clients->unknown : 0,
                              .undecided = s.undecided,
                              .orders = s.order_count,
                              .lost_elections = s.lost_elections,

@@ -15,6 +15,8 @@
  *
  * Restore: the same, and tables are restored to moments of the run; restore.h.
  *
+ * Admission: no cluster, but gacs and up to a thousand routers that ask them; admission.h.
+ *
  * Crowd: a cluster with many idle groups ends whole and starts again on busy machines; crowd.h says
  * what is judged.
  *

@@ -16,6 +16,7 @@
  *   curl.c   what the canary asks of libcurl
  *   ledger.c writers whose every write is known     restore*.c what was there at moments of the run
  *   scenario.c  one kind of fault again and again, counted
+ *   admission.c  a thousand routers share a table's limit
  *   cpu.c    what code costs            crowd.c  thousands of groups start on busy machines
  *
  * Threads: one. One suite per process (fibers need a current one); seeds run in child processes.
@@ -125,7 +126,10 @@ struct suite_proc {
     struct http_server *http; /* routers */
 };
 
+/* Its program is the daemon of that kind. */
 struct suite_proc *suite_proc_add(struct suite *s, const char *kind, const char *name, char zone);
+struct suite_proc *suite_proc_add_program(struct suite *s, struct suite_image image,
+                                          const char *name, char zone);
 void suite_proc_arg(struct suite_proc *p, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 void suite_proc_start(struct suite_proc *p);
@@ -196,9 +200,10 @@ enum suite_scenario {
     SCENARIO_ROLLING,
     SCENARIO_CROWD,
     SCENARIO_HANGING,
-    SCENARIO_STORES,  /* as without one, but with several stores in each storage process */
-    SCENARIO_BANK,    /* as without one, with transactions; see bank.h */
-    SCENARIO_RESTORE, /* as without one, and moments are restored; see restore.h */
+    SCENARIO_STORES,    /* as without one, but with several stores in each storage process */
+    SCENARIO_BANK,      /* as without one, with transactions; see bank.h */
+    SCENARIO_RESTORE,   /* as without one, and moments are restored; see restore.h */
+    SCENARIO_ADMISSION, /* no cluster: gacs, and routers by the hundred; see admission.h */
 };
 
 struct suite_swarm {
@@ -269,6 +274,8 @@ uint64_t suite_below(struct suite *s, uint64_t bound);
 /* layout.c */
 struct suite_swarm suite_swarm_draw(uint64_t seed);
 void suite_layout(struct suite *s);
+/* Instead of it: so many gacs and nothing else. */
+void suite_layout_gacs(struct suite *s, uint32_t count);
 /* fault.c */
 void suite_faults_begin(struct suite *s);
 void suite_calm(struct suite *s);

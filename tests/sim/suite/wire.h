@@ -148,9 +148,8 @@ void wire_session_push(struct wire_session *w, enum wire_way way, struct wire_fr
 void wire_session_leave(struct wire_session *w, enum wire_way from_end);
 
 /* rpc_peer.c */
-/* Events name a peer by where it stands and its number: it may be gone when they come. */
+/* Events name a peer by its number: it may be gone when they come. */
 struct wire_peer_ref {
-    struct rpc_peer *peer;
     struct suite_proc *proc;
     uint64_t life;
     uint64_t number;

@@ -2,6 +2,7 @@
  *
  * Exit 0: every seed held. A failing seed is run a second time, its trace to a file. */
 #include "base/mutant.h"
+#include "sim/quota/load.h"
 #include "sim/suite/scenario.h"
 #include "sim/suite/tool/probes.h"
 
@@ -48,6 +49,8 @@ static int usage(FILE *to, int code) {
         "                   stores: all kinds, with two stores in each storage process;\n"
         "                   bank: all kinds, with transactions\n"
         "                   restore: all kinds, and tables are restored to moments of the run\n"
+        "                   admission: gacs and up to 1,000 routers; each seed is a row of a "
+        "table\n"
         "  --lasts S   the faults last so many seconds of simulated time\n"
         "  --probes    rare branches that were reached; a demanded one that was not is a failure\n"
         "  --twice     run each seed again: both runs must be the same to the byte\n");
@@ -179,6 +182,8 @@ int main(int argc, char **argv) {
                 "tercet-sim-suite: this build has no mutants; tercet-sim-suite_mutant has\n");
         return 2;
     }
+    if (o.scenario == SCENARIO_ADMISSION)
+        sim_load_print_head();
     double began = now_s();
     for (uint64_t i = 0; i < o.seeds && !(o.mutant && t.failures); i++) /* one says it all */
         one(&o, o.from + i, &t);
@@ -197,8 +202,8 @@ int main(int argc, char **argv) {
                "%lu ms after the start\n",
                (unsigned long)s->crowd_groups, (unsigned long)s->lost_elections,
                (unsigned long)s->crowd_slowest_ms, (unsigned long)s->crowd_led_ms);
-    else if (o.scenario && o.scenario != SCENARIO_STORES && o.scenario != SCENARIO_BANK &&
-             o.scenario != SCENARIO_RESTORE)
+    else if (o.scenario == SCENARIO_ONE_WAY || o.scenario == SCENARIO_ROLLING ||
+             o.scenario == SCENARIO_HANGING)
         printf("%s: %lu faults, %lu elections because no leader was heard, %lu by choice, longest "
                "stand of a partition %lu ms\n",
                suite_scenario_name(o.scenario), (unsigned long)s->faults,

@@ -72,6 +72,30 @@ static void a_dry_share_asks_again_soon(void **state) {
     assert_true(quota_share_due(&s, S) == S + S / 10);
 }
 
+/* What a share that meets no gac admits of a request each millisecond, in ten seconds. */
+static unsigned admitted_alone(uint32_t routers) {
+    struct quota_share s;
+    unsigned admitted = 0;
+    quota_share_init(&s, &limit, S);
+    for (uint64_t now = S; now < 11 * S; now += S / 1000) {
+        if (quota_share_open(&s, now)) {
+            quota_share_charge(&s, QUOTA_UNIT_MU, now);
+            admitted++;
+        }
+        if (quota_share_due(&s, now) <= now) {
+            (void)quota_share_ask(&s, now);
+            quota_share_unanswered(&s, routers, now);
+        }
+    }
+    return admitted;
+}
+
+static void a_share_without_gac_takes_twice_an_even_part(void **state) {
+    (void)state;
+    assert_in_range(admitted_alone(20), 100, 110);
+    assert_in_range(admitted_alone(0), 1000, 1060); /* the limit, where their number is not known */
+}
+
 /* A raise is in force before any gac has heard of it. */
 static void a_new_limit_holds_at_once(void **state) {
     (void)state;
@@ -105,6 +129,7 @@ int main(void) {
         cmocka_unit_test(who_wants_little_gets_it_all),
         cmocka_unit_test(a_share_without_limit_asks_nobody),
         cmocka_unit_test(a_dry_share_asks_again_soon),
+        cmocka_unit_test(a_share_without_gac_takes_twice_an_even_part),
         cmocka_unit_test(a_new_limit_holds_at_once),
         cmocka_unit_test(ring_moves_only_the_dead_nodes_tables),
     };
