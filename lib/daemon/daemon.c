@@ -188,6 +188,8 @@ bool daemon_setup(struct daemon *d, const struct daemon_spec *spec, int argc, ch
         daemon_options_deinit(&d->options);
         return false;
     }
+    if (!spec->serves_requests)
+        daemon_turns_behind(&d->turns);
     set_up_parts(d);
     return true;
 }

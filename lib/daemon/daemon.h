@@ -63,7 +63,8 @@ struct daemon_spec {
      * restart. After that reload (or NULL) brings them into force, and looks at changed files. */
     const char *const *live;
     void (*reload)(void *user);
-    bool keeps_files; /* --data is used */
+    bool serves_requests; /* clients wait for it; the others come behind it (turns.h) */
+    bool keeps_files;     /* --data is used */
     void *user;
 };
 

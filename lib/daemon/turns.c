@@ -3,8 +3,11 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <sched.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -18,6 +21,9 @@ enum {
     WAIT_NS_MIN = 10000000,
     RUN_NS_MIN = 5000000, /* less in one look: nothing to gain */
     LOOKS_MIN = 3, /* in a row: a cluster that begins to be busy waits for itself for a moment */
+    URGENT_MAX = 64,
+    URGENT_SLICE_NS = 100000,
+    BEHIND_NICE = 5, /* a third of the weight: later in the queue, and never starved */
 };
 
 int daemon_turns_decide(struct daemon_turns *t, uint64_t run_ns, uint64_t wait_ns) {
@@ -74,6 +80,55 @@ static uint64_t all_waited_ns(void) {
     return sum;
 }
 
+/* struct sched_attr of sched_setattr(2), version 0; glibc 2.36 has no wrapper. */
+struct sched_attr_v0 {
+    uint32_t size;
+    uint32_t sched_policy;
+    uint64_t sched_flags;
+    int32_t sched_nice;
+    uint32_t sched_priority;
+    uint64_t sched_runtime;
+    uint64_t sched_deadline;
+    uint64_t sched_period;
+};
+
+static _Atomic pid_t urgent[URGENT_MAX];
+static atomic_size_t urgent_count;
+
+static bool is_urgent(pid_t tid) {
+    for (size_t i = 0; i < urgent_count && i < URGENT_MAX; i++)
+        if (urgent[i] == tid)
+            return true;
+    return false;
+}
+
+/* Of an urgent thread; 0: the calling one. While threads take turns, a short slice would only have
+ * it interrupted in the middle of a round. A kernel before 6.12 knows no slices, and does without.
+ */
+static void fit_slice(pid_t tid) {
+    int class = sched_getscheduler(tid);
+    if (class != SCHED_OTHER && class != SCHED_BATCH)
+        return;
+    struct sched_attr_v0 attr = {.size = sizeof attr,
+                                 .sched_policy = (uint32_t) class,
+                                 .sched_nice = getpriority(PRIO_PROCESS, (id_t)tid),
+                                 .sched_runtime = class == SCHED_OTHER ? URGENT_SLICE_NS : 0};
+    (void)syscall(SYS_sched_setattr, tid, &attr, 0);
+}
+
+void daemon_turns_urgent(void) {
+    size_t at = urgent_count++;
+    if (at < URGENT_MAX)
+        urgent[at] = gettid();
+    fit_slice(0);
+}
+
+void daemon_turns_behind(struct daemon_turns *t) {
+    t->behind = true;
+    if (sched_getscheduler(0) == SCHED_BATCH && getpriority(PRIO_PROCESS, 0) == 0)
+        (void)setpriority(PRIO_PROCESS, 0, BEHIND_NICE);
+}
+
 /* Threads that begin meanwhile have the class of the one that made them. */
 static void set_class(int class) {
     const struct sched_param none = {0};
@@ -82,6 +137,8 @@ static void set_class(int class) {
         pid_t tid = e->d_name[0] != '.' ? (pid_t)strtol(e->d_name, NULL, 10) : 0;
         if (tid != 0 && sched_getscheduler(tid) != SCHED_IDLE)
             (void)sched_setscheduler(tid, class, &none);
+        if (tid != 0 && is_urgent(tid))
+            fit_slice(tid);
     }
     if (d)
         (void)closedir(d);
@@ -101,7 +158,7 @@ static uint64_t ran_ns(void) {
 
 int daemon_turns_look(struct daemon_turns *t) {
     uint64_t run_ns = ran_ns();
-    if (t->run_ns == 0 && sched_getscheduler(0) != SCHED_BATCH)
+    if (t->behind || (t->run_ns == 0 && sched_getscheduler(0) != SCHED_BATCH))
         return -1;
     if (t->run_ns == 0)
         t->taken = true;

@@ -199,6 +199,7 @@ int main(int argc, char **argv) {
         .keeps_files = true,
         .ready = ready,
         .status = status,
+        .serves_requests = true,
         .user = &st,
     };
     int code = 0;

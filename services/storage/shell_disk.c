@@ -1,24 +1,11 @@
 /* Writes to the log, and the thread that waits for all other work of the disk. */
 #include "base/assert.h"
+#include "daemon/turns.h"
 #include "shell.h"
 
-#include <sched.h>
 #include <stdatomic.h>
 #include <stdlib.h>
-#include <sys/syscall.h>
 #include <unistd.h>
-
-/* struct sched_attr of sched_setattr(2), version 0; glibc 2.36 has no wrapper. */
-struct sched_attr_v0 {
-    uint32_t size;
-    uint32_t sched_policy;
-    uint64_t sched_flags;
-    int32_t sched_nice;
-    uint32_t sched_priority;
-    uint64_t sched_runtime;
-    uint64_t sched_deadline;
-    uint64_t sched_period;
-};
 
 enum {
     QUICK_NS = 200000, /* on average; then a write holds others up less than a hand-over costs */
@@ -26,17 +13,6 @@ enum {
     LONG_NS = 4000000, /* no write counts for more: one in a hundred may wait for the device */
     WEIGHT = 8,        /* the last write makes up so much of the average */
 };
-
-/* Ask for a short slice: beside CPU-bound processes the thread is otherwise woken at the next tick
- * only, 4 ms after its disk write is done. A kernel that knows no slices refuses,
- * and that is all right. */
-static void hint_short_slice(struct shell *s) {
-    struct sched_attr_v0 attr = {.size = sizeof attr,
-                                 .sched_policy = (uint32_t)sched_getscheduler(0),
-                                 .sched_runtime = 100000};
-    if (syscall(SYS_sched_setattr, 0, &attr, 0) != 0)
-        DAEMON_DEBUG(s->daemon->log, "no short slice for the log thread: kernel=old");
-}
 
 static void post_back(struct shell *s, struct shell_post *post) {
     if (daemon_worker_post_reserved(s->worker, post) == TC_OK)
@@ -56,7 +32,7 @@ void shell_thread_started(void *user) {
     int none = 0;
     if (!atomic_compare_exchange_strong(&s->tids[0], &none, gettid()))
         s->tids[1] = gettid();
-    hint_short_slice(s);
+    daemon_turns_urgent();
 }
 
 void shell_write_batch(void *user, void *batch) {

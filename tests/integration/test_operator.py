@@ -184,6 +184,13 @@ def read(path):
         return ""
 
 
+def test_daemons_that_clients_wait_for_come_first(cluster):
+    ours = os.getpriority(os.PRIO_PROCESS, 0)
+    for d in cluster.ps():
+        serves = d["daemon"] in ("tercet-router", "tercet-storage")
+        assert os.getpriority(os.PRIO_PROCESS, d["pid"]) == (ours if serves or ours else 5), d
+
+
 def test_daemons_share_a_session_that_is_not_ours(cluster):
     """Linux divides processors among sessions; a terminal's hang-up and Ctrl-C reach its own session only."""
     sessions = [os.getsid(d["pid"]) for d in cluster.ps() if d["running"]]
