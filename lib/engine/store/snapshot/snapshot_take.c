@@ -11,6 +11,7 @@
 #include "engine/store/members/members.h"
 #include "engine/store/replica/learner.h"
 #include "engine/store/replica/replica.h"
+#include "engine/store/reshape/split_ahead.h"
 #include "engine/store/snapshot/checkpoint.h"
 #include "engine/store/snapshot/snapshot.h"
 #include "engine/store/store_private.h"
@@ -196,6 +197,7 @@ static tc_err take_begin(struct replica *r, const Tercet__Pb__SnapshotChunk *c) 
     take->config_version = c->config_version;
     r->take = take;
     r->state = REPLICA_INSTALLING;
+    store__ahead_drop(r); /* they follow what is applied, and would lack what this copy brings */
     return TC_OK;
 }
 

@@ -1,5 +1,6 @@
-/* Merges on three stores: every refusal, a crash between seal and merge, and a store that lacks the
- * right side. What clients see under faults is the simulator's (tests/sim/store). */
+/* A split and a merge on three stores: halves and snapshots, every refusal, a crash between seal
+ * and merge, and a store that lacks the right side. What clients see under faults is the
+ * simulator's (tests/sim/store). */
 #include "cluster.h"
 
 #include <stdlib.h>
@@ -9,6 +10,7 @@ enum {
     RIGHT = 21,
     MERGED = 22,
     KEYS = 40,
+    MANY_KEYS = 700,
     PATIENCE = 400, /* steps of 50 ms */
     STEP_MS = 50,
 };
@@ -55,7 +57,8 @@ static uint64_t items_of(struct cluster *c, int n, uint64_t group_id) {
 
 /* ---- asking */
 
-static tc_err ask_split(struct cluster *c, int n) {
+/* ahead: for the halves alone, as a leader asks its members. */
+static tc_err ask_split(struct cluster *c, int n, bool ahead) {
     Tercet__Pb__SplitRequest req = TERCET__PB__SPLIT_REQUEST__INIT;
     uint8_t middle[1] = {0x80};
     struct tc_buf out = {0};
@@ -63,6 +66,7 @@ static tc_err ask_split(struct cluster *c, int n) {
     req.key = (ProtobufCBinaryData){.len = 1, .data = middle};
     req.left_group_id = LEFT;
     req.right_group_id = RIGHT;
+    req.ahead = ahead;
     tc_err err = store_split(c->nodes[n].store, &req, &out);
     tc_buf_deinit(&out);
     return err;
@@ -107,7 +111,7 @@ static void wait_split(struct cluster *c) {
     for (int i = 0; i < PATIENCE && !done; i++) {
         int leader = leader_of(c, GID);
         if (leader >= 0)
-            (void)ask_split(c, leader);
+            (void)ask_split(c, leader, /* ahead= */ false);
         cluster_run(c, STEP_MS);
         done = leader_of(c, LEFT) >= 0 && leader_of(c, RIGHT) >= 0;
         for (int n = 0; n < NODES; n++)
@@ -144,7 +148,7 @@ static void wait_state(struct cluster *c, int n, uint64_t group_id, const char *
     assert_true(state_is(c, n, group_id, state));
 }
 
-static int setup(void **state) {
+static int setup_unsplit(void **state) {
     struct store_options o = store_options_default();
     o.segment_bytes = 4u << 20;
     o.wal_max_bytes = 64u << 20;
@@ -156,14 +160,42 @@ static int setup(void **state) {
     (void)cluster_wait_leader(&cluster);
     for (int k = 0; k < KEYS; k++)
         cluster_put(&cluster, k, "v");
-    wait_split(&cluster);
     *state = &cluster;
+    return 0;
+}
+
+static int setup(void **state) {
+    (void)setup_unsplit(state);
+    wait_split(*state);
     return 0;
 }
 
 static int teardown(void **state) {
     cluster_deinit(*state);
     return 0;
+}
+
+/* ---- the split before it */
+
+/* What comes with a snapshot was never applied, so halves that followed the old B-tree lack it. */
+static void halves_do_not_outlive_a_snapshot(void **state) {
+    struct cluster *c = *state;
+    int behind = (cluster_leader(c) + 1) % NODES;
+    for (int i = 0; i < PATIENCE && ask_split(c, behind, /* ahead= */ true) != TC_OK; i++)
+        cluster_run(c, STEP_MS);
+    c->nodes[behind].cut = true;
+    for (int k = KEYS; k < MANY_KEYS; k++)
+        cluster_put(c, k, "v");
+    for (int s = 0; s < 40; s++) { /* request ids expire, and the others trim their logs */
+        assert_int_equal(ask_split(c, behind, /* ahead= */ true), TC_OK);
+        cluster_run(c, 1000);
+    }
+    c->nodes[behind].cut = false;
+    cluster_run(c, 8000);
+    assert_int_equal(store_counters(c->nodes[behind].store)->snapshots_installed, 1);
+    wait_split(c);
+    for (int n = 0; n < NODES; n++)
+        assert_int_equal(items_of(c, n, LEFT) + items_of(c, n, RIGHT), MANY_KEYS);
 }
 
 /* ---- what is refused */
@@ -271,6 +303,7 @@ int merge_tests(void);
 
 int merge_tests(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(halves_do_not_outlive_a_snapshot, setup_unsplit, teardown),
         cmocka_unit_test_setup_teardown(what_is_no_merge_is_refused, setup, teardown),
         cmocka_unit_test_setup_teardown(what_was_sealed_is_merged_no_other_way, setup, teardown),
         cmocka_unit_test_setup_teardown(both_go_when_nothing_needs_them, setup, teardown),
