@@ -91,6 +91,9 @@ static void finish(struct call *c, enum suite_class class, struct tc_slice body)
     if (c->over)
         return;
     c->over = true;
+    if (class != CLASS_OK)
+        suite_trace(c->suite, "client  asked %.*s, is told %.*s",
+                    TC_SLICE_ARGS(tc_buf_slice(&c->body)), TC_SLICE_ARGS(body));
     c->done(c->user, class, body);
     tc_buf_deinit(&c->head);
     tc_buf_deinit(&c->body);

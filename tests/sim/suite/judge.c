@@ -8,15 +8,54 @@
 #include "proto/scrubber.pb-c.h"
 #include "proto/storage.pb-c.h"
 
+#include <math.h>
 #include <string.h>
 
 #define HEAL_NS       (90 * SUITE_S)
 #define LIN_STEPS_MAX UINT64_C(3000000)
 
+/* The first answer that no order explains, with the later ones taken as unknown. */
+static size_t first_unexplained(const struct suite_history *h) {
+    static struct suite_lin_op ops[SUITE_LIN_OPS_MAX];
+    size_t low = 0, high = h->count - 1;
+    while (low < high) {
+        size_t last = (low + high) / 2, count = 0;
+        uint64_t now_ns = 0;
+        for (size_t i = 0; i <= last; i++)
+            now_ns = h->ops[i].return_ns != UINT64_MAX ? h->ops[i].return_ns : now_ns;
+        for (size_t i = 0; i < h->count; i++) {
+            ops[count] = h->ops[i];
+            if (i > last)
+                ops[count].return_ns = UINT64_MAX;
+            count += i <= last || h->ops[i].call_ns <= now_ns;
+        }
+        if (suite_lin_check(ops, count, LIN_STEPS_MAX) == LIN_VIOLATED)
+            high = last;
+        else
+            low = last + 1;
+    }
+    return low;
+}
+
+static void trace_history(struct suite *s, const struct suite_history *h) {
+    static const char *const kinds[] = {"read", "write", "exchange", "cas", "increment", "miss"};
+    size_t wrong = first_unexplained(h);
+    for (size_t i = 0; i < h->count; i++) {
+        const struct suite_lin_op *op = &h->ops[i];
+        double return_s = op->return_ns == UINT64_MAX ? INFINITY : (double)op->return_ns / 1e9;
+        suite_trace(s, "%.6f to %.6f: %s value=%lu expected=%lu result=%lu won=%d%s",
+                    (double)op->call_ns / 1e9, return_s, kinds[op->kind], (unsigned long)op->value,
+                    (unsigned long)op->expected, (unsigned long)op->result, op->won,
+                    i == wrong ? "  <- no order explains this" : "");
+    }
+}
+
 static void judge_histories(struct suite *s) {
     for (uint32_t k = 0; k < s->swarm.keys && !s->failed; k++) {
         const struct suite_history *h = &s->clients->keys[k];
         enum suite_lin_verdict v = suite_lin_check(h->ops, h->count, LIN_STEPS_MAX);
+        if (v == LIN_VIOLATED && s->trace)
+            trace_history(s, h);
         if (v == LIN_VIOLATED)
             suite_fail(s, "key %u: no order explains its %zu operations", k, h->count);
         s->undecided += v == LIN_GAVE_UP;
