@@ -9,6 +9,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 cd "$dir"
+cp "$here"/*.pml . # a verifier names its source: by the same name in every clone, it is compiled once
 large=0
 failed=0
 
@@ -23,8 +24,9 @@ search() {
     run=(-a -f -E -m400000)
   fi
   [[ $expect == clean ]] || flags[-1]=-O1 # a short search: compiling is most of it
-  spin -a "$@" "$here/$model.pml" >spin.out 2>&1 || { cat spin.out >&2; exit 1; }
-  gcc -w -DCOLLAPSE -DMEMLIM="${TERCET_MODEL_MB:-6000}" "${flags[@]}" -o pan pan.c
+  spin -a "$@" "$model.pml" >spin.out 2>&1 || { cat spin.out >&2; exit 1; }
+  $(command -v ccache) gcc -w -DCOLLAPSE -DMEMLIM="${TERCET_MODEL_MB:-6000}" "${flags[@]}" -c pan.c
+  gcc -o pan pan.o
   at=$(date +%s%N)
   out=$(./pan "${run[@]}") || code=$?
   errors=$(sed -n 's/.*errors: \([0-9]*\).*/\1/p' <<<"$out")
