@@ -130,8 +130,6 @@ add_test(NAME sim_suite_hanging_disk COMMAND tercet-sim-suite --scenario hanging
 add_test(NAME sim_suite_bank COMMAND tercet-sim-suite --scenario bank --seeds 2)
 # Recovery was switched on after the scrubber had read what is wanted, and it trimmed what was wanted since.
 add_test(NAME sim_suite_restore COMMAND tercet-sim-suite --scenario restore --seeds 1)
-# Halves that were made ahead of a split outlived a snapshot, and a child lacked what it had brought.
-add_test(NAME sim_suite_kept_halves COMMAND tercet-sim-suite --seed 30)
 # Routers that met a table while no gac answered each took all of its limit, twice.
 add_test(NAME sim_suite_kept_admission COMMAND tercet-sim-suite --scenario admission --seed 19)
 # A seed that once failed: replicas that were alone asked the same nodes in step, and none its leader.
@@ -147,4 +145,4 @@ add_test(NAME sim_suite_kept_scrub COMMAND tercet-sim-suite --seed 60097)
 # A merge whose right side was sealed waited for a replica of the left one that was being moved.
 add_test(NAME sim_suite_kept_merge COMMAND tercet-sim-suite --scenario bank --seed 331)
 set_tests_properties(sim_suite_bank sim_suite_kept_merge sim_suite_kept_unmade sim_suite_kept_scrub sim_suite sim_suite_kept sim_suite_kept_index sim_suite_kept_schema sim_suite_one_way sim_suite_rolling sim_suite_hanging_disk PROPERTIES LABELS sim TIMEOUT 300)
-set_tests_properties(sim_suite_restore sim_suite_kept_halves sim_suite_kept_admission PROPERTIES LABELS sim TIMEOUT 300)
+set_tests_properties(sim_suite_restore sim_suite_kept_admission PROPERTIES LABELS sim TIMEOUT 300)

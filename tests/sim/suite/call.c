@@ -55,10 +55,23 @@ static bool has(struct tc_slice body, const char *word) {
     return body.len > 0 && memmem(body.data, body.len, word, strlen(word)) != NULL;
 }
 
-/* The routers have both clocks' word that it is another time: they are the majority. */
-static bool is_outvoted(const struct suite *s, struct tc_slice body) {
+static bool reaches_memds(const struct suite *s, const struct suite_proc *p) {
+    bool reaches = p->alive && p->paused_until_ns <= s->now_ns;
+    for (uint32_t i = 0; i < s->proc_count; i++)
+        if (strcmp(s->procs[i].kind, "memds") == 0)
+            reaches = reaches && suite_net_open(s, p->id, i) && suite_net_open(s, i, p->id);
+    return reaches;
+}
+
+/* The routers have both clocks' word that it is another time: they are the majority, until the
+ * node whose clock was mended has had time to say so. */
+static bool is_outvoted(struct suite *s) {
     const uint64_t told_ns = 10 * SUITE_S;
-    return s->clocks_ns > 0 && s->now_ns < s->clocks_ns + told_ns && has(body, "InvalidSignature");
+    if (s->clocks_ns == 0 || s->now_ns >= s->clocks_ns + told_ns)
+        return false;
+    if (!reaches_memds(s, s->clock_mended))
+        s->clocks_ns = s->now_ns;
+    return true;
 }
 
 static enum suite_class class_of(const struct call *c, const struct suite_answer *a) {
@@ -71,13 +84,14 @@ static enum suite_class class_of(const struct call *c, const struct suite_answer
                                           "Cannot read from backfilling",
                                           "ThrottlingError",
                                           "TransactionConflict"};
+    bool outvoted = is_outvoted(s);
     if (a->status == 200)
         return CLASS_OK;
     if (a->status >= 500 || has(a->body, "TransactionInProgress"))
         return CLASS_UNKNOWN;
     if (has(a->body, "ConditionalCheckFailed"))
         return CLASS_CONDITION;
-    if (c->orders || is_outvoted(s, a->body))
+    if (c->orders || (outvoted && has(a->body, "InvalidSignature")))
         return CLASS_NOTHING;
     for (size_t i = 0; i < sizeof nothing / sizeof nothing[0]; i++)
         if (has(a->body, nothing[i]))

@@ -110,6 +110,7 @@ static void wall_jumps(struct suite *s, struct suite_proc *p) {
             if (is_far(&s->procs[i])) {
                 s->procs[i].wall_skew_ns = 0;
                 s->clocks_ns = s->now_ns;
+                s->clock_mended = &s->procs[i];
             }
         p->wall_skew_ns = far_s[draw / 3 % 4] * (int64_t)SUITE_S;
     }

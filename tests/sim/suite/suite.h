@@ -256,6 +256,7 @@ struct suite {
     uint64_t stood_ms;    /* longest time without a success of a partition */
     uint64_t crowd_groups, crowd_slowest_ms, crowd_led_ms; /* crowd.h */
     uint64_t clocks_ns; /* a second clock is far off, and the first was until just then */
+    const struct suite_proc *clock_mended; /* the first */
     bool disk_lost;
     bool calm;    /* no faults any more */
     bool judging; /* and time enough to recover has passed */
