@@ -39,6 +39,9 @@ static uint32_t up(uint32_t value, uint32_t step) {
 }
 
 void fair_adjust(struct fair *f, uint64_t waited_ms) {
+    f->long_steps = waited_ms >= FAIR_LONG_MS ? f->long_steps + 1 : 0;
+    if (!fair_is_short(f) && f->long_steps < FAIR_LONG_STEPS)
+        return;
     if (waited_ms >= FAIR_LONG_MS && f->share > FAIR_SHARE_MIN)
         f->share = down(f->share, SHARE_DOWN, FAIR_SHARE_MIN);
     else if (waited_ms >= FAIR_LONG_MS && !TC_MUTANT(284))

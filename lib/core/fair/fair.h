@@ -25,14 +25,16 @@ enum {
     FAIR_STEP_MS = 100,  /* between two adjustments */
     FAIR_LONG_MS = 50,   /* a queue that never was shorter in a step */
     FAIR_SHORT_MS = 25,  /* ... that was */
+    FAIR_LONG_STEPS = 3, /* in a row, before the first refusal: fewer may be one stall */
     FAIR_ALL = 1000,     /* permille */
     FAIR_SHARE_MIN = 20, /* of what is asked beyond promises, in permille */
     FAIR_KEPT_MIN = 300, /* of promises */
 };
 
 struct fair {
-    uint32_t share; /* of what is asked beyond promises, in permille */
-    uint32_t kept;  /* of promises */
+    uint32_t share;      /* of what is asked beyond promises, in permille */
+    uint32_t kept;       /* of promises */
+    uint32_t long_steps; /* in a row */
 };
 
 /* Everybody is served. */

@@ -44,6 +44,25 @@ static void a_crowded_node_refuses_and_recovers(void **state) {
     cluster_deinit(&c);
 }
 
+/* A node that stood still for a moment is not one that is asked for too much. */
+static void a_stall_throttles_nobody(void **state) {
+    (void)state;
+    static struct cluster c;
+    struct store_options o = store_options_default();
+    o.archive_required = false;
+    cluster_init(&c, 61, &o);
+    cluster_create_group(&c);
+    int leader = cluster_wait_leader(&c);
+    for (int i = 0; i < 5; i++) {
+        assert_int_equal(write_on(&c, leader, 1, 500), 0);
+        cluster_run(&c, 200);
+        store_waited(c.nodes[leader].store, 200 * MS);
+        cluster_run(&c, 100);
+        assert_int_equal(store_room(c.nodes[leader].store).share, 1000);
+    }
+    cluster_deinit(&c);
+}
+
 static void a_leader_heeds_its_followers_node(void **state) {
     (void)state;
     static struct cluster c;
@@ -128,6 +147,7 @@ static void first_items_give_way_and_come_in(void **state) {
 int crowd_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_crowded_node_refuses_and_recovers),
+        cmocka_unit_test(a_stall_throttles_nobody),
         cmocka_unit_test(a_leader_heeds_its_followers_node),
         cmocka_unit_test(first_items_give_way_and_come_in),
     };
