@@ -10,6 +10,13 @@ enum {
     STEP_MS = 10,
 };
 
+static void start(struct cluster *c, uint64_t seed) {
+    struct store_options o = store_options_default();
+    o.archive_required = false;
+    cluster_init(c, seed, &o);
+    cluster_create_group(c);
+}
+
 /* So many milliseconds of writes, one each STEP_MS, while requests wait so long at a node; how many
  * were refused. */
 static int write_on(struct cluster *c, int crowded, uint64_t waited_ms, int ms) {
@@ -26,10 +33,7 @@ static int write_on(struct cluster *c, int crowded, uint64_t waited_ms, int ms) 
 static void a_crowded_node_refuses_and_recovers(void **state) {
     (void)state;
     static struct cluster c;
-    struct store_options o = store_options_default();
-    o.archive_required = false;
-    cluster_init(&c, 61, &o);
-    cluster_create_group(&c);
+    start(&c, 61);
     int leader = cluster_wait_leader(&c);
     struct store *s = c.nodes[leader].store;
     assert_int_equal(write_on(&c, leader, 1, 2000), 0);
@@ -48,10 +52,7 @@ static void a_crowded_node_refuses_and_recovers(void **state) {
 static void a_stall_throttles_nobody(void **state) {
     (void)state;
     static struct cluster c;
-    struct store_options o = store_options_default();
-    o.archive_required = false;
-    cluster_init(&c, 61, &o);
-    cluster_create_group(&c);
+    start(&c, 61);
     int leader = cluster_wait_leader(&c);
     for (int i = 0; i < 5; i++) {
         assert_int_equal(write_on(&c, leader, 1, 500), 0);
@@ -66,10 +67,7 @@ static void a_stall_throttles_nobody(void **state) {
 static void a_leader_heeds_its_followers_node(void **state) {
     (void)state;
     static struct cluster c;
-    struct store_options o = store_options_default();
-    o.archive_required = false;
-    cluster_init(&c, 62, &o);
-    cluster_create_group(&c);
+    start(&c, 62);
     int leader = cluster_wait_leader(&c), follower = (leader + 1) % NODES;
     assert_true(write_on(&c, follower, 200, 8000) > 20);
     assert_int_equal(store_room(c.nodes[leader].store).share, 1000); /* it has time itself */
@@ -116,10 +114,7 @@ static int fill(struct cluster *c, int node, int first) {
 static void first_items_give_way_and_come_in(void **state) {
     (void)state;
     static struct cluster c;
-    struct store_options o = store_options_default();
-    o.archive_required = false;
-    cluster_init(&c, 63, &o);
-    cluster_create_group(&c);
+    start(&c, 63);
     int leader = cluster_wait_leader(&c), refused = 0;
     cluster_run(&c, 100);
     for (int i = 0; i < 10; i++)
