@@ -1,2 +1,2 @@
-file(GLOB jobs CONFIGURE_DEPENDS jobs/*.c)
-tc_daemon(tercet-scrubber SOURCES ${jobs} LINK scrubber_changes scrubber_past scrubber_moments scrubber_pass scrubber_wants core_plan transfer schema env_posix catalog daemon daemon_rpc rpc proto base)
+file(GLOB jobs CONFIGURE_DEPENDS ../backup/jobs/*.c)
+tc_daemon(tercet-scrubber SOURCES ${jobs} LINK backup_changes restore_past scrubber_moments scrub_pass scrubber_wants core_plan transfer schema env_posix catalog daemon daemon_rpc rpc proto base)

@@ -1,7 +1,7 @@
+#include "backup/jobs/jobs.h"
 #include "daemon/daemon.h"
 #include "daemon/folder.h"
 #include "daemon/rpc/daemon_rpc.h"
-#include "scrubber/jobs/jobs.h"
 #include "scrubber/shell_moment.h"
 #include "scrubber/shell_run.h"
 

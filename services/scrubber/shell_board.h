@@ -7,8 +7,8 @@
 #ifndef TC_SERVICES_SCRUBBER_SHELL_BOARD_H
 #define TC_SERVICES_SCRUBBER_SHELL_BOARD_H
 
+#include "scrub/pass/pass.h"
 #include "scrubber/metrics.h"
-#include "scrubber/pass/pass.h"
 
 struct board;
 

@@ -8,7 +8,7 @@
 
 #include "proto/common.pb-c.h"
 #include "proto/table.pb-c.h"
-#include "scrubber/pass/pass.h"
+#include "scrub/pass/pass.h"
 
 struct archive_tails;
 struct reference;

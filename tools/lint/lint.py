@@ -25,6 +25,8 @@ LAYERS = {
     "daemon": ["rpc", "env", "core", "base", "proto"],
     "schema": ["core", "base", "proto"],
     "transfer": ["engine", "env", "core", "base"],
+    "scrub": ["engine", "env", "core", "base", "proto"],
+    "restore": ["scrub", "engine", "env", "core", "base", "proto"],
     "route": ["daemon", "rpc", "engine", "core", "base", "proto"],
 }
 # Names a pure folder must not mention at all (lib/core).

@@ -18,7 +18,7 @@
 #include "engine/reference/reference.h"
 #include "engine/system/system.h"
 #include "env/sim/sim.h"
-#include "scrubber/pass/pass.h"
+#include "scrub/pass/pass.h"
 
 #define OK(call) assert_int_equal(call, TC_OK)
 

@@ -1,1 +1,1 @@
-tc_test(scrubber_changes LINK scrubber_changes engine_system env_sim)
+tc_test(backup_changes LINK backup_changes engine_system env_sim)

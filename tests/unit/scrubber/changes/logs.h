@@ -14,7 +14,7 @@
 #include "core/txn/txn.h"
 #include "engine/archive/tails.h"
 #include "env/sim/sim.h"
-#include "scrubber/pass/pass.h"
+#include "scrub/pass/pass.h"
 
 enum {
     LOGS_TABLE = 3,

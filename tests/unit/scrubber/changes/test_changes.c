@@ -1,8 +1,8 @@
 /* What differs between two moments, from logs that say exactly what a cluster rarely does. */
 #include "logs.h"
 
+#include "backup/changes/changes.h"
 #include "engine/archive/trim.h"
-#include "scrubber/changes/changes.h"
 
 #include <stdio.h>
 #include <string.h>

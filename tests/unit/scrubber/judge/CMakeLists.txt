@@ -1,1 +1,1 @@
-tc_test(scrubber_judge LINK scrubber_judge)
+tc_test(scrub_judge LINK scrub_judge)

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "scrubber/judge/judge.h"
+#include "scrub/judge/judge.h"
 
 static struct judge_copy good(void) {
     struct judge_copy c = {.item_count = 10, .chain = 77};

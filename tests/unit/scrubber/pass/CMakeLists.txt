@@ -1,1 +1,1 @@
-tc_test(scrubber_pass LINK scrubber_pass env_sim)
+tc_test(scrub_pass LINK scrub_pass env_sim)

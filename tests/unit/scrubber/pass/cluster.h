@@ -13,7 +13,7 @@
 #include "engine/archive/snapshot.h"
 #include "engine/btree/btree.h"
 #include "env/sim/sim.h"
-#include "scrubber/pass/pass.h"
+#include "scrub/pass/pass.h"
 
 enum {
     CLUSTER_NODES = 3,

@@ -1,1 +1,1 @@
-tc_test(scrubber_past LINK scrubber_past env_sim)
+tc_test(restore_past LINK restore_past env_sim)

@@ -13,7 +13,7 @@
 #include "core/paxos/paxos.h"
 #include "engine/archive/tails.h"
 #include "env/sim/sim.h"
-#include "scrubber/past/past.h"
+#include "restore/past/past.h"
 
 enum {
     SHELF_LOGS_MAX = 8,

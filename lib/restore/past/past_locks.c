@@ -1,0 +1,145 @@
+/* Locks that stood at the moment. The home's outcome row stays until every lock is gone. */
+#include "base/assert.h"
+#include "base/mutant.h"
+#include "core/key/key.h"
+#include "restore/past/past_private.h"
+
+#include <stdlib.h>
+
+/* ---- the locks of a table */
+
+struct taking {
+    const struct past *past;
+    struct tc_map *locks;
+};
+
+static tc_err take_lock(void *user, struct tc_slice key, struct tc_slice value) {
+    const struct taking *t = user;
+    struct past_locked *l = calloc(1, sizeof *l);
+    TC_ASSERT(l != NULL);
+    tc_buf_append_slice(&l->lock, value);
+    tc_err err = txn_lock_decode(tc_buf_slice(&l->lock), &l->words);
+    if (err == TC_OK && l->words.writes) {
+        l = tc_map_put(t->locks, index_key_home(key), l); /* NULL: an item has one lock */
+        if (t->past->locked)
+            err = t->past->locked(t->past->locked_user, index_key_home(key));
+    }
+    if (l) {
+        tc_buf_deinit(&l->lock);
+        free(l);
+    }
+    return err;
+}
+
+tc_err past__locks_take(const struct past *p, struct tc_map *locks, struct reference *rows) {
+    struct taking t = {.past = p, .locks = locks};
+    struct tc_buf start = {0}, end = {0};
+    index_kind_range(INDEX_KIND_LOCK, &start, &end);
+    tc_err err = reference_rows(rows, tc_buf_slice(&start), tc_buf_slice(&end), take_lock, &t);
+    tc_buf_deinit(&start);
+    tc_buf_deinit(&end);
+    return err;
+}
+
+void past__locks_free(struct tc_map *locks) {
+    size_t at = 0;
+    struct tc_slice key;
+    void *value;
+    while (tc_map_next(locks, &at, &key, &value)) {
+        struct past_locked *l = value;
+        tc_buf_deinit(&l->lock);
+        tc_buf_deinit(&l->before);
+        free(l);
+    }
+    tc_map_deinit(locks);
+}
+
+/* ---- what became of their transactions */
+
+static tc_err decide(struct reference *home, struct past_locked *l, uint64_t table_id,
+                     struct tc_slice key) {
+    static _Thread_local struct txn_outcome o;
+    struct tc_buf at = {0};
+    struct tc_slice value;
+    index_outcome_key(l->words.token, l->words.home_key, &at);
+    tc_err err = reference_get(home, tc_buf_slice(&at), &value);
+    tc_buf_deinit(&at);
+    l->decided = true;
+    if (err == TC_ENOTFOUND || TC_MUTANT(270))
+        return TC_OK;
+    TC_TRY(err);
+    TC_TRY(txn_outcome_decode(value, &o));
+    l->committed = memcmp(o.txid, l->words.txid, TXN_ID_BYTES) == 0 &&
+                   txn_outcome_names(&o, table_id, key, l->words.lock);
+    return TC_OK;
+}
+
+tc_err past__locks_decide(struct tc_map *locks, uint64_t table_id, uint64_t home_table_id,
+                          const struct lineage *m, struct reference *rows) {
+    size_t at = 0;
+    struct tc_slice key;
+    void *value;
+    while (tc_map_next(locks, &at, &key, &value)) {
+        struct past_locked *l = value;
+        if (l->decided || l->words.home_table_id != home_table_id ||
+            !lineage_covers(m, l->words.home_key))
+            continue;
+        TC_TRY(decide(rows, l, table_id, key));
+    }
+    return TC_OK;
+}
+
+struct homes {
+    struct tc_map *locks;
+    uint64_t table_id; /* theirs */
+};
+
+static bool is_home(void *user, struct tc_slice start, struct tc_slice end) {
+    const struct homes *h = user;
+    size_t at = 0;
+    struct tc_slice key;
+    void *value;
+    while (tc_map_next(h->locks, &at, &key, &value)) {
+        const struct past_locked *l = value;
+        if (!l->decided && l->words.home_table_id == h->table_id &&
+            key_in_range(l->words.home_key, start, end))
+            return true;
+    }
+    return false;
+}
+
+/* A table that there was not decided nothing; nor did a group that is not there. */
+static tc_err decide_in(struct past *p, struct homes *h, uint64_t table_id,
+                        struct tc_buf *ret_why) {
+    const Tercet__Pb__TableDescriptor *d = past_table(p, h->table_id);
+    struct lineage *m = NULL;
+    struct reference *rows = NULL;
+    size_t at = 0;
+    struct tc_slice key;
+    void *value;
+    tc_err err = d ? past__lineage(p, d, &m, ret_why) : TC_EEND;
+    if (m)
+        lineage_narrow(m, is_home, h);
+    while (err == TC_OK && (err = lineage_next(m, &rows, ret_why)) == TC_OK)
+        err = past__locks_decide(h->locks, table_id, h->table_id, m, rows);
+    lineage_free(m);
+    while (err == TC_EEND && tc_map_next(h->locks, &at, &key, &value)) {
+        struct past_locked *l = value;
+        l->decided = l->decided || l->words.home_table_id == h->table_id;
+    }
+    return err == TC_EEND ? TC_OK : err;
+}
+
+tc_err past__locks_decide_all(struct past *p, struct tc_map *locks, uint64_t table_id,
+                              struct tc_buf *ret_why) {
+    size_t at = 0;
+    struct tc_slice key;
+    void *value;
+    while (tc_map_next(locks, &at, &key, &value)) {
+        const struct past_locked *l = value;
+        struct homes h = {.locks = locks, .table_id = l->words.home_table_id};
+        if (!l->decided)
+            TC_TRY(decide_in(p, &h, table_id, ret_why));
+    }
+    return TC_OK;
+}

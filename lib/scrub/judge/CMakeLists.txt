@@ -1,0 +1,1 @@
+tc_library(scrub_judge LINK engine_btree base)

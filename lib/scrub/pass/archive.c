@@ -1,0 +1,291 @@
+#include "scrub/pass/archive_private.h"
+
+#include "base/assert.h"
+#include "base/crc32c.h"
+#include "engine/archive/trim.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define CLEAN   TERCET__PB__SCRUB_STATE__SCRUB_CLEAN
+#define DAMAGED TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED
+#define NOT_RUN TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN
+
+void pass__archive_give_up(struct pass *p, const char *why) {
+    reference_free(p->reference);
+    p->reference = NULL;
+    pass__check(p, "reference", NOT_RUN, "%s", why);
+}
+
+tc_err pass__archive_read(struct pass *p, const char *key, uint32_t crc, struct tc_buf *object) {
+    tc_buf_clear(object);
+    tc_err err = objstore_get(p->env->store, key, object);
+    if (err == TC_ENOTFOUND)
+        pass__finding(p, "archive", key, "the object is missing");
+    else if (err == TC_ECORRUPT)
+        pass__finding(p, "archive", key, "the object fails its checksum");
+    else if (err == TC_OK && tc_crc32c(0, object->data, object->len) != crc) {
+        pass__finding(p, "archive", key, "the object is not the one that was stored");
+        err = TC_ECORRUPT;
+    }
+    return err == TC_ENOTFOUND ? TC_ECORRUPT : err;
+}
+
+tc_err pass__archive_log(const struct pass *p, uint64_t group_id,
+                         struct archive_manifest *ret_manifest) {
+    return archive_log_load(p->env->store, p->env->tails, group_id, ret_manifest);
+}
+
+static uint64_t last_of(const struct archive_manifest *m) {
+    uint64_t chain = 0;
+    return archive_manifest_last(m, &chain);
+}
+
+static void report_lag(const struct pass *p, const struct archive_manifest *m, tc_err err) {
+    if (err == TC_OK)
+        pass__waits(p, p->env->archive_wait_ms,
+                    "the archive to reach index %" PRIu64 " (it has %" PRIu64 ")", p->index,
+                    last_of(m));
+    else
+        pass__waits(p, p->env->archive_wait_ms,
+                    "the archive to reach index %" PRIu64 " (it has nothing of the group yet)",
+                    p->index);
+}
+
+/* The newest manifest, once it covers the mark or the wait is over; without a mark, as it is. */
+static tc_err wait_manifest(struct pass *p, struct archive_manifest *m) {
+    for (uint32_t waited_ms = 0;; waited_ms += PASS_POLL_MS) {
+        tc_err err = pass__archive_log(p, p->group_id, m);
+        bool covers = err == TC_OK && last_of(m) >= p->index;
+        bool lags = err == TC_ENOTFOUND || (err == TC_OK && !covers);
+        bool waits = lags && p->index != 0 && waited_ms < p->env->archive_wait_ms;
+        if (waits && waited_ms == 0)
+            report_lag(p, m, err);
+        if (!waits || !p->env->pause(p->env->user, PASS_POLL_MS)) {
+            pass__waits_over(p);
+            return err;
+        }
+        archive_manifest_deinit(m);
+    }
+}
+
+static bool same_place(const struct archive_segment *s, const struct archive_segment_ref *ref,
+                       uint64_t group_id) {
+    return s->group_id == group_id && s->first == ref->first && s->last == ref->last &&
+           s->chain_before == ref->chain_before && s->chain_after == ref->chain_after;
+}
+
+/* Feed the reference what it still needs of a sound segment. */
+static void apply_segment(struct pass *p, const char *key, const struct archive_segment *s,
+                          uint64_t last) {
+    struct tc_slice rest = s->entries;
+    struct archive_entry e;
+    while (archive_entry_next(&rest, &e)) {
+        p->out->archive_entries++;
+        if (p->reference == NULL || e.index <= reference_mark(p->reference).index || e.index > last)
+            continue;
+        const struct paxos_entry entry = {.index = e.index,
+                                          .ballot = e.ballot,
+                                          .chain = e.chain,
+                                          .body_crc = e.body_crc,
+                                          .body_len = (uint32_t)e.body.len,
+                                          .type = e.type,
+                                          .flags = e.flags};
+        tc_err err = reference_apply(p->reference, &entry, e.body);
+        if (err == TC_ECORRUPT)
+            pass__finding(p, "archive", key, "%s", reference_problem(p->reference));
+        if (err == TC_ECORRUPT || err == TC_EUNSUPPORTED)
+            pass__archive_give_up(p, reference_problem(p->reference));
+        else if (err != TC_OK)
+            pass__archive_give_up(p, tc_err_text(err));
+    }
+}
+
+tc_err pass__archive_load(struct pass *p, const struct archive_manifest *m,
+                          const struct archive_segment_ref *ref,
+                          struct archive_segment *ret_segment) {
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    if (archive_tail_segment(m, ref, ret_segment))
+        return TC_OK;
+    archive_segment_key(m->group_id, ref->first, ref->last, ref->chain_after, key);
+    TC_TRY(pass__archive_read(p, key, ref->crc, &p->object));
+    tc_err err = archive_segment_decode(tc_buf_slice(&p->object), &p->scratch, ret_segment);
+    if (err == TC_OK && same_place(ret_segment, ref, m->group_id))
+        return TC_OK;
+    pass__finding(p, "archive", key, "%s",
+                  err != TC_OK ? "the segment's content fails its checks"
+                               : "the segment is not what the manifest says of it");
+    return TC_ECORRUPT;
+}
+
+tc_err pass__archive_segment(struct pass *p, const struct archive_manifest *m,
+                             const struct archive_segment_ref *ref, uint64_t last) {
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    struct archive_segment s;
+    TC_TRY(pass__archive_load(p, m, ref, &s));
+    archive_segment_key(m->group_id, ref->first, ref->last, ref->chain_after, key);
+    apply_segment(p, key, &s, last);
+    return TC_OK;
+}
+
+static bool feeds_reference(const struct pass *p, const struct archive_segment_ref *s) {
+    return p->reference && s->first <= p->index && s->last > reference_mark(p->reference).index;
+}
+
+/* What the reference needs, and what was not looked at lately. */
+static tc_err read_segments(struct pass *p, const struct archive_manifest *m) {
+    tc_err result = TC_OK;
+    for (size_t i = 0; i < m->segment_count; i++) {
+        if (!feeds_reference(p, &m->segments[i]) && m->segments[i].last <= p->known.log)
+            continue;
+        tc_err err = pass__archive_segment(p, m, &m->segments[i], p->index);
+        if (err != TC_OK && feeds_reference(p, &m->segments[i]))
+            pass__archive_give_up(p, "a segment it needs cannot be read");
+        if (err != TC_OK && err != TC_ECORRUPT)
+            result = err;
+        if (p->env->pace_ms && !p->env->pause(p->env->user, p->env->pace_ms))
+            result = TC_ECLOSED;
+        if (result == TC_ECLOSED)
+            break;
+    }
+    return result;
+}
+
+void pass__archive_begin(struct pass *p, const struct archive_manifest *m) {
+    char path[TC_FS_PATH_MAX];
+    struct reference_opts opts = {.group_id = p->group_id};
+    if (p->index == 0) {
+        pass__archive_give_up(p, "no mark could be set in the log");
+        return;
+    }
+    if (last_of(m) < p->index) {
+        (void)snprintf(path, sizeof path, "archived to %" PRIu64 ", the mark is at %" PRIu64,
+                       last_of(m), p->index);
+        pass__archive_give_up(p, path);
+        return;
+    }
+    (void)snprintf(path, sizeof path, "%s/reference-%" PRIu64, p->env->dir, p->group_id);
+    tc_err err = reference_new(p->env->fs, path, &opts, &p->reference);
+    if (err != TC_OK)
+        pass__archive_give_up(p, tc_err_text(err));
+}
+
+static void finish_reference(struct pass *p) {
+    if (p->reference == NULL)
+        return;
+    if (reference_mark(p->reference).index != p->index) {
+        pass__archive_give_up(p, "the archive does not lead to the mark");
+        return;
+    }
+    reference_sums(p->reference, &p->reference_copy.sums);
+    p->reference_copy.item_count = reference_item_count(p->reference);
+    p->reference_copy.chain = reference_mark(p->reference).chain;
+}
+
+static void conclude(struct pass *p, const struct archive_manifest *m, tc_err err) {
+    size_t count = pass__findings(p, "archive");
+    if (count > 0)
+        pass__check(p, "archive", DAMAGED, "%zu findings", count);
+    else if (err != TC_OK)
+        pass__check(p, "archive", NOT_RUN, "not all of it could be read: %s", tc_err_text(err));
+    else
+        pass__check(p, "archive", CLEAN, "%zu segments, %zu snapshots, up to index %" PRIu64,
+                    m->segment_count, m->snapshot_count, p->out->archive_index);
+}
+
+void pass__archive_tell(struct pass *p, const struct archive_manifest *m) {
+    if (p->out->archive == NULL) {
+        p->out->archive = calloc(1, sizeof *p->out->archive);
+        TC_ASSERT(p->out->archive != NULL);
+        tercet__pb__scrub_archive__init(p->out->archive);
+    }
+    Tercet__Pb__ScrubArchive *a = p->out->archive;
+    a->segments = m->segment_count;
+    a->snapshots = m->snapshot_count;
+    a->waste = m->waste_count;
+    a->restorable_ms = archive_trim_restorable_ms(m);
+    a->segment_bytes = a->snapshot_bytes = 0;
+    for (size_t i = 0; i < m->snapshot_count; i++) {
+        a->snapshot_bytes += m->snapshots[i].bytes;
+        a->last_ms = m->snapshots[i].wall_ms;
+    }
+    for (size_t i = 0; i < m->segment_count; i++) {
+        a->segment_bytes += m->segments[i].bytes;
+        a->last_ms = m->segments[i].last_ms > a->last_ms ? m->segments[i].last_ms : a->last_ms;
+    }
+}
+
+void pass__archive_tell_problem(struct pass *p, const char *why) {
+    if (p->out->archive == NULL || p->out->archive->problem[0])
+        return;
+    p->out->archive->problem = strdup(why);
+    TC_ASSERT(p->out->archive->problem != NULL);
+}
+
+/* Damage is looked at again every time, and so is what could not be read. */
+static void note_seen(const struct pass *p, const struct archive_manifest *m, tc_err err) {
+    struct pass_known all = {.log = last_of(m), .since_ms = p->known.since_ms};
+    const struct pass_known nothing = {0};
+    if (m->tail.len > 0) /* what bundles have will be an object, which is to be read once */
+        all.log = m->segments[m->segment_count - 1].first - 1;
+    if (m->snapshot_count > 0)
+        all.snapshot = m->snapshots[m->snapshot_count - 1].index;
+    if (all.since_ms == 0)
+        all.since_ms = p->env->wall_ms(p->env->user);
+    if (pass__findings(p, "archive") > 0)
+        pass__seen_note(p, &nothing);
+    else if (err == TC_OK)
+        pass__seen_note(p, &all);
+}
+
+/* The group's log goes on behind a bundle that nobody can read. */
+static void look_for_lost_bundle(struct pass *p, const struct archive_manifest *m) {
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    const struct archive_tails *t = p->env->tails;
+    const struct archive_tail *tail = t ? archive_tails_find(t, p->group_id) : NULL;
+    if (tail == NULL || t->damaged == 0 || tail->run.first <= last_of(m) + 1)
+        return;
+    archive_bundle_key(t->damaged, key);
+    pass__finding(p, "archive", key, "the bundle is missing or damaged");
+}
+
+static void read_all(struct pass *p, const struct archive_manifest *m) {
+    p->out->archive_index = last_of(m);
+    struct tc_buf hole = {0};
+    if (archive_manifest_check(m, &hole) != TC_OK)
+        pass__finding(p, "archive", "manifest", "%.*s", TC_SLICE_ARGS(tc_buf_slice(&hole)));
+    tc_buf_deinit(&hole);
+    look_for_lost_bundle(p, m);
+    p->known = pass__seen(p);
+    pass__archive_tell(p, m);
+    pass__archive_begin(p, m);
+    tc_err err = pass__archive_snapshots(p, m);
+    tc_err segments = err == TC_ECLOSED ? err : read_segments(p, m);
+    finish_reference(p);
+    err = err != TC_OK ? err : segments;
+    note_seen(p, m, err);
+    conclude(p, m, err);
+}
+
+void pass__archive(struct pass *p) {
+    if (p->env->store == NULL) {
+        pass__check(p, "archive", NOT_RUN, "no archive is configured");
+        pass__check(p, "reference", NOT_RUN, "no archive is configured");
+        return;
+    }
+    struct archive_manifest m = {0};
+    tc_err err = wait_manifest(p, &m);
+    if (err == TC_OK) {
+        read_all(p, &m);
+    } else if (err == TC_ECORRUPT) {
+        pass__finding(p, "archive", "manifest", "the newest manifest is damaged");
+        pass__check(p, "archive", DAMAGED, "the newest manifest is damaged");
+        pass__check(p, "reference", NOT_RUN, "the newest manifest is damaged");
+    } else {
+        const char *why = err == TC_ENOTFOUND ? "nothing is archived yet" : tc_err_text(err);
+        pass__check(p, "archive", NOT_RUN, "%s", why);
+        pass__check(p, "reference", NOT_RUN, "%s", why);
+    }
+    archive_manifest_deinit(&m);
+}

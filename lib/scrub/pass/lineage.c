@@ -1,0 +1,318 @@
+#include "scrub/pass/lineage.h"
+
+#include "base/assert.h"
+#include "base/probe.h"
+#include "core/key/key.h"
+#include "scrub/pass/lineage_private.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    CATCH_UP_MAX = 50, /* one after the other, until the logs' clock is past the moment */
+};
+
+/* ---- life */
+
+/* What was found wrong says more than the error. */
+static tc_err explain(const struct lineage *m, tc_err err, struct tc_buf *ret_why) {
+    const Tercet__Pb__ScrubGroup *found = m->p->out;
+    if (ret_why->len > 0)
+        return err;
+    if (m->behind != 0)
+        tc_buf_printf(ret_why, "group %" PRIu64 ": the archive lags behind", m->behind);
+    else if (found->n_findings > 0)
+        tc_buf_printf(ret_why, "%s: %s", found->findings[0]->copy, found->findings[0]->what);
+    else
+        tc_buf_append_str(ret_why, err == TC_ENOTFOUND ? "the archive does not reach back so far"
+                                                       : objstore_why(m->p->env->store, err));
+    return err;
+}
+
+/* Logs that have been found whole stay so, and are not read again. */
+static tc_err place_all(struct lineage *m, const struct lineage_config *config) {
+    m->behind = 0;
+    for (size_t i = 0; i < m->count; i++)
+        m->groups[i].placed = m->groups[i].holds = false;
+    for (size_t i = 0; i < config->group_count; i++)
+        TC_TRY(lineage__place(m, config->group_ids[i]));
+    return TC_OK;
+}
+
+tc_err lineage_open(const struct lineage_config *config, struct lineage **ret_lineage,
+                    struct tc_buf *ret_why) {
+    struct lineage *m = calloc(1, sizeof *m);
+    TC_ASSERT(m != NULL && config->env->tails != NULL);
+    m->p = pass__new(config->env, config->group_count > 0 ? config->group_ids[0] : 0);
+    m->at_ms = config->at_ms;
+    m->as_archived = config->nodes == NULL;
+    tc_err err = place_all(m, config);
+    for (int tries = 0; m->behind != 0 && config->nodes && tries < CATCH_UP_MAX; tries++) {
+        tc_err caught = lineage__catch_up(m, config, tries > 0, ret_why);
+        if (caught == TC_ECLOSED || caught == TC_ENOTFOUND) {
+            err = caught;
+            break;
+        }
+        err = place_all(m, config); /* even so: a log that has ended takes no mark */
+        if (caught != TC_OK && m->behind != 0) {
+            err = caught;
+            break;
+        }
+        tc_buf_clear(ret_why);
+    }
+    if (err != TC_OK) {
+        err = explain(m, err, ret_why);
+        lineage_free(m);
+        return err;
+    }
+    *ret_lineage = m;
+    return TC_OK;
+}
+
+static void end_family(struct lineage *m) {
+    for (size_t i = 0; i < m->count; i++) {
+        reference_free(m->groups[i].reference);
+        m->groups[i].reference = NULL;
+    }
+}
+
+void lineage_free(struct lineage *m) {
+    if (m == NULL)
+        return;
+    end_family(m);
+    for (size_t i = 0; i < m->count; i++)
+        archive_manifest_deinit(&m->groups[i].m);
+    reference_free(pass__end(m->p));
+    tc_buf_deinit(&m->gone);
+    free(m);
+}
+
+void lineage_narrow(struct lineage *m,
+                    bool (*is_asked)(void *user, struct tc_slice start, struct tc_slice end),
+                    void *user) {
+    for (size_t i = 0; i < m->count; i++) {
+        struct lineage__group *g = &m->groups[i];
+        g->holds = g->holds && is_asked(user, tc_buf_slice(&g->m.start), tc_buf_slice(&g->m.end));
+    }
+}
+
+/* ---- who is in a family */
+
+static tc_err want(struct lineage *m, uint64_t group_id) {
+    struct lineage__group *g = NULL;
+    if (group_id == 0)
+        return TC_OK;
+    TC_TRY(lineage__group(m, group_id, &g));
+    g->wanted = true;
+    return TC_OK;
+}
+
+/* Parts that were not given yet, and all that they need; parents may become known only here. */
+static tc_err want_lines(struct lineage *m) {
+    for (size_t i = 0; i < m->count; i++)
+        m->groups[i].wanted = m->groups[i].holds && !m->groups[i].given;
+    for (bool more = true; more;) {
+        size_t before = 0, after = 0;
+        for (size_t i = 0; i < m->count; i++) {
+            const struct lineage__group *g = &m->groups[i];
+            before += g->wanted;
+            if (!g->wanted || !lineage__needs_parents(g))
+                continue;
+            TC_TRY(want(m, g->m.parent_group_id));
+            TC_TRY(want(m, g->m.right_group_id));
+        }
+        for (size_t i = 0; i < m->count; i++)
+            after += m->groups[i].wanted;
+        more = after != before;
+    }
+    return TC_OK;
+}
+
+static struct lineage__group *inside(struct lineage *m, uint64_t group_id) {
+    for (size_t i = 0; group_id != 0 && i < m->count; i++)
+        if (m->groups[i].inside && m->groups[i].m.group_id == group_id)
+            return &m->groups[i];
+    return NULL;
+}
+
+static bool take_in(struct lineage *m, uint64_t group_id) {
+    for (size_t i = 0; group_id != 0 && i < m->count; i++)
+        if (!m->groups[i].inside && m->groups[i].m.group_id == group_id)
+            return m->groups[i].inside = true;
+    return false;
+}
+
+/* Parents and children of who is in it are in it. False: nobody was added. */
+static bool spread(struct lineage *m) {
+    bool added = false;
+    for (size_t i = 0; i < m->count; i++) {
+        struct lineage__group *g = &m->groups[i];
+        if (!g->wanted || !lineage__needs_parents(g))
+            continue;
+        if (!g->inside && !inside(m, g->m.parent_group_id) && !inside(m, g->m.right_group_id))
+            continue;
+        added = !g->inside || added;
+        g->inside = true;
+        added = take_in(m, g->m.parent_group_id) || added;
+        added = take_in(m, g->m.right_group_id) || added;
+    }
+    return added;
+}
+
+static tc_err gather(struct lineage *m) {
+    struct lineage__group *first = NULL;
+    TC_TRY(want_lines(m));
+    for (size_t i = 0; i < m->count; i++) {
+        struct lineage__group *g = &m->groups[i];
+        g->inside = false;
+        if (first == NULL && g->holds && !g->given)
+            first = g;
+    }
+    if (first == NULL)
+        return TC_EEND;
+    first->inside = true;
+    while (spread(m))
+        TC_PROBE("scrubber: groups of a table are read together");
+    return TC_OK;
+}
+
+/* ---- reading it */
+
+static struct reference *any_reference(const struct lineage *m) {
+    for (size_t i = 0; i < m->count; i++)
+        if (m->groups[i].reference)
+            return m->groups[i].reference;
+    return NULL;
+}
+
+static tc_err begin_empty(struct lineage *m, struct lineage__group *g) {
+    char path[TC_FS_PATH_MAX];
+    struct reference_opts opts = {.group_id = g->m.group_id};
+    struct reference *other = any_reference(m);
+    if (other) {
+        g->reference = reference_beside(other, g->m.group_id);
+        return TC_OK;
+    }
+    (void)snprintf(path, sizeof path, "%s/lineage-%" PRIu64, m->p->env->dir, m->p->group_id);
+    return reference_new(m->p->env->fs, path, &opts, &g->reference);
+}
+
+/* TC_ECORRUPT: the snapshot is not used again, and the family has to be gathered anew. */
+static tc_err begin_at_snapshot(struct lineage *m, struct lineage__group *g) {
+    struct pass *p = m->p;
+    p->reference = g->reference;
+    g->reference = NULL;
+    tc_err err = pass__archive_snapshot(p, g->m.group_id, &g->m.snapshots[0], /* feed= */ true);
+    g->reference = p->reference;
+    p->reference = NULL;
+    if (err == TC_ECORRUPT)
+        g->snapshots_below = g->m.snapshots[0].index;
+    return err;
+}
+
+static tc_err begin_at_parents(struct lineage *m, struct lineage__group *g) {
+    struct lineage__group *left = inside(m, g->m.parent_group_id);
+    struct lineage__group *right = inside(m, g->m.right_group_id);
+    if (left == NULL || left->reference == NULL || (right && right->reference == NULL))
+        return TC_ECORRUPT; /* the line runs in a circle */
+    tc_err err =
+        right ? reference_unite(left->reference, right->reference, g->m.group_id, &g->reference)
+              : reference_branch(left->reference, g->m.group_id, &g->reference);
+    if (err == TC_OK && reference_mark(g->reference).chain == g->m.base_chain)
+        return TC_OK;
+    if (err != TC_OK && err != TC_EINVAL)
+        return err;
+    pass__finding(m->p, "archive", "manifest", "the log does not begin where its parents end");
+    return TC_ECORRUPT;
+}
+
+static tc_err begin(struct lineage *m, struct lineage__group *g) {
+    uint64_t from = g->m.snapshot_count > 0 ? g->m.snapshots[0].index : g->m.base_index;
+    if (!archive_manifest_leads(&g->m, from, g->end))
+        return TC_ENOTFOUND; /* what was there is trimmed */
+    if (lineage__needs_parents(g))
+        return begin_at_parents(m, g);
+    TC_TRY(begin_empty(m, g));
+    return g->m.snapshot_count > 0 ? begin_at_snapshot(m, g) : TC_OK;
+}
+
+/* A half that nobody here goes on from is another family's, or begins at a snapshot. */
+static tc_err drop_halves(struct lineage *m, struct lineage__group *g) {
+    for (int i = 0; i < 2 && g->next[1] != 0; i++) {
+        const struct lineage__group *child = inside(m, g->next[i]);
+        if (child == NULL || !lineage__needs_parents(child))
+            TC_TRY(reference_drop_child(g->reference, g->next[i], tc_buf_slice(&g->m.start),
+                                        tc_buf_slice(&g->m.end)));
+    }
+    return TC_OK;
+}
+
+static tc_err read_group(struct lineage *m, struct lineage__group *g) {
+    struct pass *p = m->p;
+    TC_TRY(begin(m, g));
+    p->reference = g->reference;
+    g->reference = NULL;
+    tc_err err = pass__archive_replay(p, &g->m, g->end);
+    g->reference = p->reference;
+    p->reference = NULL;
+    TC_TRY(err);
+    if (!g->holds)
+        return drop_halves(m, g);
+    return reference_times(g->reference).write_ms <= m->at_ms ? TC_OK : TC_ENOTFOUND;
+}
+
+/* Along every line of descent the log's base rises: parents first. */
+static struct lineage__group *next_to_read(struct lineage *m) {
+    struct lineage__group *next = NULL;
+    for (size_t i = 0; i < m->count; i++) {
+        struct lineage__group *g = &m->groups[i];
+        if (g->inside && g->reference == NULL &&
+            (next == NULL || g->m.base_index < next->m.base_index))
+            next = g;
+    }
+    return next;
+}
+
+static tc_err read_family(struct lineage *m) {
+    struct lineage__group *g = NULL;
+    while ((g = next_to_read(m)) != NULL) {
+        tc_err err = read_group(m, g);
+        if (err == TC_ECORRUPT && g->m.snapshot_count > 0 &&
+            g->snapshots_below == g->m.snapshots[0].index) {
+            end_family(m);
+            TC_TRY(lineage__reload(m, g));
+            return TC_EBUSY;
+        }
+        TC_TRY(err);
+    }
+    return TC_OK;
+}
+
+tc_err lineage_next(struct lineage *m, struct reference **ret_rows, struct tc_buf *ret_why) {
+    tc_err err = TC_EBUSY;
+    end_family(m);
+    while (err == TC_EBUSY) { /* a snapshot was damaged: without it */
+        err = gather(m);
+        if (err == TC_EEND)
+            return err;
+        if (err == TC_OK)
+            err = read_family(m);
+    }
+    if (err != TC_OK)
+        return explain(m, err, ret_why);
+    for (size_t i = 0; i < m->count; i++)
+        m->groups[i].given = m->groups[i].given || (m->groups[i].inside && m->groups[i].holds);
+    *ret_rows = any_reference(m);
+    return TC_OK;
+}
+
+bool lineage_covers(const struct lineage *m, struct tc_slice key) {
+    for (size_t i = 0; i < m->count; i++) {
+        const struct lineage__group *g = &m->groups[i];
+        if (g->inside && g->holds &&
+            key_in_range(key, tc_buf_slice(&g->m.start), tc_buf_slice(&g->m.end)))
+            return true;
+    }
+    return false;
+}

@@ -1,0 +1,217 @@
+/* Which groups a table had at a moment. Manifests name parents, the last entry of a log names what
+ * came of its group. */
+#include "base/mutant.h"
+#include "core/entry/entry.h"
+#include "scrub/pass/lineage_private.h"
+
+#include <stdlib.h>
+
+enum {
+    NS_PER_MS = 1000000,
+};
+
+/* ---- where a group's log ends */
+
+/* What an entry says about that. */
+struct ending {
+    bool is_end; /* its group ends here */
+    uint64_t next[2];
+    uint64_t left_group_id; /* of a SEAL */
+    uint64_t at_ms;         /* 0: the entry states no time that counts */
+};
+
+static struct ending read_entry(const struct archive_entry *e) {
+    struct ending out = {.is_end = false};
+    struct entry_write w;
+    struct entry_split split;
+    struct entry_seal seal;
+    struct entry_merge merge;
+    uint64_t hlc_ns = 0;
+    if (e->type == PAXOS_WRITE && entry_write_decode(e->body, &w) == TC_OK)
+        out.at_ms = w.hlc_ns / NS_PER_MS;
+    if (e->type == PAXOS_SCRUB && entry_scrub_decode(e->body, &hlc_ns) == TC_OK)
+        out.at_ms = hlc_ns / NS_PER_MS;
+    if (e->type == PAXOS_SPLIT && entry_split_decode(e->body, &split) == TC_OK)
+        out = (struct ending){true, {split.group_ids[0], split.group_ids[1]}, 0, split.hlc_ns};
+    if (e->type == PAXOS_SEAL && entry_seal_decode(e->body, &seal) == TC_OK)
+        out = (struct ending){true, {seal.merged_group_id}, seal.left_group_id, seal.hlc_ns};
+    if (e->type == PAXOS_MERGE && entry_merge_decode(e->body, &merge) == TC_OK)
+        out = (struct ending){true, {merge.merged_group_id}, 0, merge.hlc_ns};
+    if (out.is_end)
+        out.at_ms /= NS_PER_MS;
+    return out;
+}
+
+/* Look through a segment for the first entry behind the moment, or the one that ends the log. */
+static tc_err look_into(struct lineage *m, struct lineage__group *g,
+                        const struct archive_segment_ref *ref, bool *ret_found) {
+    struct archive_segment s;
+    struct archive_entry e;
+    TC_TRY(pass__archive_load(m->p, &g->m, ref, &s));
+    while (!*ret_found && archive_entry_next(&s.entries, &e)) {
+        struct ending at = read_entry(&e);
+        g->later = at.at_ms > m->at_ms;
+        *ret_found = g->later || at.is_end;
+        if (*ret_found)
+            g->end = g->later ? e.index - 1 + TC_MUTANT(271) - TC_MUTANT(272) : e.index;
+        if (*ret_found && !g->later) {
+            memcpy(g->next, at.next, sizeof g->next);
+            g->left_group_id = at.left_group_id;
+        }
+    }
+    return TC_OK;
+}
+
+/* A log that does not say where it ends may go on in a bundle that nobody can read. */
+static tc_err check_bundles(const struct lineage *m) {
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    uint64_t damaged = m->p->env->tails->damaged;
+    if (damaged == 0)
+        return TC_OK;
+    archive_bundle_key(damaged, key);
+    pass__finding(m->p, "archive", key, "the bundle is missing or damaged");
+    return TC_ECORRUPT;
+}
+
+/* TC_ETIMEOUT: the log does not say that it has all of the moment: m->behind. */
+static tc_err find_end(struct lineage *m, struct lineage__group *g) {
+    const struct archive_manifest *a = &g->m;
+    size_t begun = pass__archive_begun(a, m->at_ms), end = pass__archive_end(a);
+    uint64_t chain = 0;
+    bool found = false;
+    g->end = archive_manifest_last(a, &chain);
+    for (size_t i = begun; i < a->segment_count && !found; i++)
+        if (a->segments[i].last_ms > m->at_ms || i == begun || i >= end)
+            TC_TRY(look_into(m, g, &a->segments[i], &found));
+    bool whole = found || m->as_archived || lineage__is_gone(m, a->group_id) || TC_MUTANT(276);
+    m->behind = whole ? 0 : a->group_id;
+    if (!whole)
+        return TC_ETIMEOUT;
+    return found ? TC_OK : check_bundles(m);
+}
+
+/* ---- what is to be read of it */
+
+static bool is_start(const struct lineage *m, const struct lineage__group *g,
+                     const struct archive_snapshot_ref *s) {
+    return s->index <= g->end && s->index < g->snapshots_below && s->wall_ms <= m->at_ms &&
+           archive_manifest_leads(&g->m, s->index, g->end);
+}
+
+/* One snapshot at most, and the segments behind it: a manifest may name a month of log. */
+static void keep_needed(const struct lineage *m, struct lineage__group *g) {
+    struct archive_manifest *a = &g->m;
+    size_t start = a->snapshot_count, kept = 0;
+    uint64_t last = a->segment_count > 0 ? a->segments[a->segment_count - 1].last : 0;
+    while (start > 0 && !is_start(m, g, &a->snapshots[start - 1]))
+        start--;
+    uint64_t from = start > 0 ? a->snapshots[start - 1].index : a->base_index;
+    for (size_t i = 0; i < a->segment_count; i++)
+        if (a->segments[i].last > from && a->segments[i].first <= g->end)
+            a->segments[kept++] = a->segments[i];
+    if (kept == 0 || a->segments[kept - 1].last != last)
+        tc_buf_deinit(&a->tail); /* it was the last one's */
+    a->segment_count = kept;
+    if (start > 0)
+        a->snapshots[0] = a->snapshots[start - 1];
+    a->snapshot_count = start > 0;
+    struct archive_segment_ref *less = realloc(a->segments, (kept + 1) * sizeof *less);
+    if (less) {
+        a->segments = less;
+        a->segment_cap = kept + 1;
+    }
+}
+
+tc_err lineage__reload(struct lineage *m, struct lineage__group *g) {
+    uint64_t group_id = g->m.group_id;
+    archive_manifest_deinit(&g->m);
+    g->m = (struct archive_manifest){0};
+    tc_err err = pass__archive_log(m->p, group_id, &g->m);
+    g->m.group_id = group_id;
+    if (err == TC_OK)
+        keep_needed(m, g);
+    return err;
+}
+
+tc_err lineage__group(struct lineage *m, uint64_t group_id, struct lineage__group **ret) {
+    for (size_t i = 0; i < m->count; i++)
+        if (m->groups[i].m.group_id == group_id) {
+            *ret = &m->groups[i];
+            return TC_OK;
+        }
+    if (m->count == LINEAGE_GROUPS_MAX)
+        return TC_ELIMIT;
+    struct lineage__group *g = &m->groups[m->count];
+    tc_err err = pass__archive_log(m->p, group_id, &g->m);
+    if (err == TC_ENOTFOUND && !m->as_archived)
+        m->behind = group_id; /* it is new */
+    if (err == TC_OK)
+        err = find_end(m, g);
+    if (err != TC_OK) {
+        archive_manifest_deinit(&g->m);
+        *g = (struct lineage__group){.end = 0};
+        return err;
+    }
+    m->count++;
+    g->snapshots_below = UINT64_MAX;
+    keep_needed(m, g);
+    *ret = g;
+    return TC_OK;
+}
+
+/* ---- which of them held the table */
+
+static tc_err parents_of(struct lineage *m, const struct lineage__group *g,
+                         struct lineage__group *ret[2]) {
+    ret[0] = ret[1] = NULL;
+    if (!lineage__needs_parents(g))
+        return TC_OK;
+    TC_TRY(lineage__group(m, g->m.parent_group_id, &ret[0]));
+    return g->m.right_group_id ? lineage__group(m, g->m.right_group_id, &ret[1]) : TC_OK;
+}
+
+/* One that was made after the moment held nothing yet. */
+static tc_err was_made(struct lineage *m, const struct lineage__group *g, bool *ret) {
+    struct lineage__group *parents[2];
+    TC_TRY(parents_of(m, g, parents));
+    *ret = !(parents[0] && parents[0]->later) && !(parents[1] && parents[1]->later);
+    return TC_OK;
+}
+
+/* It held a part, or what it was made from did. */
+static tc_err hold(struct lineage *m, struct lineage__group *g) {
+    struct lineage__group *parents[2];
+    TC_TRY(was_made(m, g, &g->holds));
+    TC_TRY(parents_of(m, g, parents));
+    for (int i = 0; i < 2 && !g->holds; i++)
+        if (parents[i])
+            TC_TRY(hold(m, parents[i]));
+    return TC_OK;
+}
+
+/* Between the seal of the right one and the merge there is no merged group yet, not even in the
+ * archive. */
+static tc_err waits_for_merge(struct lineage *m, const struct lineage__group *g, bool *ret) {
+    struct lineage__group *left = NULL;
+    *ret = false;
+    if (g->left_group_id == 0)
+        return TC_OK;
+    TC_TRY(lineage__group(m, g->left_group_id, &left));
+    *ret = left->next[0] != g->next[0];
+    return TC_OK;
+}
+
+tc_err lineage__place(struct lineage *m, uint64_t group_id) {
+    struct lineage__group *g = NULL;
+    bool made = false, waits = false;
+    TC_TRY(lineage__group(m, group_id, &g));
+    if (g->placed)
+        return TC_OK; /* both halves of a merge lead to it */
+    g->placed = true;
+    TC_TRY(was_made(m, g, &made));
+    TC_TRY(waits_for_merge(m, g, &waits));
+    if (!made || waits || g->next[0] == 0 || TC_MUTANT(275))
+        return hold(m, g);
+    TC_TRY(lineage__place(m, g->next[0]));
+    return g->next[1] ? lineage__place(m, g->next[1]) : TC_OK;
+}

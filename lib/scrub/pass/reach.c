@@ -1,0 +1,146 @@
+/* The archive reaches the present of a table. What that takes is the archiver's turn, once, and not
+ * once for each group. */
+#include "base/assert.h"
+#include "engine/archive/tails.h"
+#include "scrub/pass/pass_private.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+enum {
+    MARK_TRIES_MAX = 20, /* groups are being split, or elect a leader */
+};
+
+struct awaited {
+    uint64_t group_id;
+    uint64_t index; /* that the archive has to reach; 0: not known yet */
+    bool there;     /* a node has it */
+};
+
+struct reaching {
+    const struct pass_env *env;
+    uint64_t table_id;
+    struct awaited *all;
+    size_t count;
+    size_t cap;
+};
+
+static struct awaited *await(struct reaching *r, uint64_t group_id) {
+    for (size_t i = 0; i < r->count; i++)
+        if (r->all[i].group_id == group_id)
+            return &r->all[i];
+    if (r->count == r->cap) {
+        r->cap = 2 * r->cap + 16;
+        r->all = realloc(r->all, r->cap * sizeof *r->all);
+        TC_ASSERT(r->all != NULL);
+    }
+    r->all[r->count] = (struct awaited){.group_id = group_id};
+    return &r->all[r->count++];
+}
+
+/* A group that was split or merged logs no mark any more; its last entry is asked for instead. */
+static uint64_t end_of(const Tercet__Pb__ReplicaInfo *r) {
+    if (r->split && r->split->n_children > 0)
+        return r->split->index;
+    if (r->merge && r->merge->state >= TERCET__PB__MERGE_STATE__MERGE_MADE)
+        return r->merge->index;
+    return r->seal && r->seal->state == TERCET__PB__SEAL_STATE__SEAL_DONE ? r->seal->index : 0;
+}
+
+static void take_replicas(struct reaching *r, const Tercet__Pb__NodeInfoReply *info) {
+    for (size_t i = 0; info && i < info->n_replicas; i++) {
+        const Tercet__Pb__ReplicaInfo *replica = info->replicas[i];
+        if (replica->partition == NULL || replica->partition->table_id != r->table_id)
+            continue;
+        struct awaited *a = await(r, replica->partition->group_id);
+        uint64_t end = end_of(replica);
+        a->there = true;
+        a->index = end > a->index ? end : a->index;
+    }
+}
+
+/* False: a group has none yet. */
+static bool mark_all(struct reaching *r, const struct pass_nodes *nodes, tc_err *ret_err) {
+    bool all = true;
+    for (size_t i = 0; i < r->count; i++) {
+        struct awaited *a = &r->all[i];
+        if (!a->there || a->index != 0)
+            continue;
+        struct pass *p = pass__new(r->env, a->group_id);
+        *ret_err = pass__gather(p, nodes) ? pass__mark(p) : TC_EUNAVAILABLE;
+        a->index = p->index;
+        all = all && a->index != 0;
+        reference_free(pass__end(p));
+        if (*ret_err == TC_ECLOSED)
+            return false;
+    }
+    return all;
+}
+
+/* Groups come and go meanwhile, so the nodes are asked anew each time. */
+static tc_err mark(struct reaching *r, const struct pass_nodes *known) {
+    for (int tries = 0; tries < MARK_TRIES_MAX; tries++) {
+        struct pass_nodes nodes;
+        tc_err err = TC_OK;
+        for (size_t i = 0; i < r->count; i++)
+            r->all[i].there = false;
+        pass__nodes_ask_same(r->env, known, &nodes);
+        for (size_t i = 0; i < nodes.count; i++)
+            take_replicas(r, nodes.node[i].info);
+        bool all = mark_all(r, &nodes, &err);
+        pass_nodes_deinit(&nodes);
+        if (all)
+            return TC_OK;
+        if (err == TC_ECLOSED || !r->env->pause(r->env->user, PASS_POLL_MS))
+            return TC_ECLOSED;
+    }
+    return TC_EUNAVAILABLE;
+}
+
+static bool is_archived(const struct reaching *r, const struct awaited *a) {
+    struct archive_manifest m = {0};
+    uint64_t chain = 0, last = 0;
+    if (a->index != 0 && archive_log_load(r->env->store, r->env->tails, a->group_id, &m) == TC_OK)
+        last = archive_manifest_last(&m, &chain);
+    archive_manifest_deinit(&m);
+    return last >= a->index;
+}
+
+static tc_err wait_for_archive(struct reaching *r) {
+    uint32_t waited_ms = 0;
+    for (size_t i = 0; i < r->count;) {
+        if (is_archived(r, &r->all[i])) {
+            i++;
+            continue;
+        }
+        if (waited_ms >= r->env->archive_wait_ms)
+            return TC_ETIMEOUT;
+        if (!r->env->pause(r->env->user, PASS_POLL_MS))
+            return TC_ECLOSED;
+        waited_ms += PASS_POLL_MS;
+    }
+    return TC_OK;
+}
+
+static void explain(const struct reaching *r, tc_err err, struct tc_buf *ret_why) {
+    for (size_t i = 0; i < r->count; i++) {
+        const struct awaited *a = &r->all[i];
+        if (err == TC_EUNAVAILABLE ? a->there && a->index == 0 : !is_archived(r, a)) {
+            tc_buf_printf(ret_why, "group %" PRIu64 ": %s", a->group_id,
+                          err == TC_EUNAVAILABLE ? "nobody leads it" : "the archive lags behind");
+            return;
+        }
+    }
+}
+
+tc_err pass__reach(const struct pass_env *env, const struct pass_nodes *nodes, uint64_t table_id,
+                   struct tc_buf *ret_why) {
+    struct reaching r = {.env = env, .table_id = table_id};
+    tc_err err = mark(&r, nodes);
+    if (err == TC_OK)
+        err = wait_for_archive(&r);
+    if (err == TC_EUNAVAILABLE || err == TC_ETIMEOUT)
+        explain(&r, err, ret_why);
+    free(r.all);
+    return err;
+}

@@ -1,0 +1,135 @@
+/* A group as the archive alone holds it, to its very end or to a moment: for whoever has lost every
+ * copy, or wants to go back in time. */
+#include "base/assert.h"
+#include "core/entry/entry.h"
+#include "scrub/pass/archive_private.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+struct pass *pass__new(const struct pass_env *env, uint64_t group_id) {
+    struct pass *p = calloc(1, sizeof *p);
+    TC_ASSERT(p != NULL);
+    p->env = env;
+    p->group_id = group_id;
+    p->out = calloc(1, sizeof *p->out);
+    TC_ASSERT(p->out != NULL);
+    tercet__pb__scrub_group__init(p->out);
+    return p;
+}
+
+struct reference *pass__end(struct pass *p) {
+    struct reference *made = p->reference;
+    tercet__pb__scrub_group__free_unpacked(p->out, NULL);
+    tc_buf_deinit(&p->object);
+    tc_buf_deinit(&p->scratch);
+    free(p);
+    return made;
+}
+
+static void report_problem(const Tercet__Pb__ScrubGroup *g, struct tc_buf *ret_problem) {
+    for (size_t i = 0; i < g->n_findings; i++) {
+        tc_buf_printf(ret_problem, "%s: %s", g->findings[i]->copy, g->findings[i]->what);
+        return;
+    }
+    tc_buf_append_str(ret_problem, "the archive does not lead to its end");
+}
+
+/* A write, or the end of the log by a split or merge, that came after the moment. */
+static bool is_later(const struct archive_entry *e, uint64_t at_ms) {
+    struct entry_write w;
+    struct entry_split split;
+    struct entry_seal seal;
+    struct entry_merge merge;
+    uint64_t hlc_ns = 0;
+    if (e->type == PAXOS_WRITE && entry_write_decode(e->body, &w) == TC_OK)
+        hlc_ns = w.hlc_ns;
+    else if (e->type == PAXOS_SPLIT && entry_split_decode(e->body, &split) == TC_OK)
+        hlc_ns = split.hlc_ns;
+    else if (e->type == PAXOS_SEAL && entry_seal_decode(e->body, &seal) == TC_OK)
+        hlc_ns = seal.hlc_ns;
+    else if (e->type == PAXOS_MERGE && entry_merge_decode(e->body, &merge) == TC_OK)
+        hlc_ns = merge.hlc_ns;
+    return hlc_ns / 1000000 > at_ms;
+}
+
+/* Of a segment the last entry before the first one that is later. */
+static tc_err cut_segment(struct pass *p, const struct archive_manifest *m,
+                          const struct archive_segment_ref *ref, uint64_t at_ms,
+                          uint64_t *ret_index) {
+    struct archive_segment s;
+    struct archive_entry e;
+    TC_TRY(pass__archive_load(p, m, ref, &s));
+    while (archive_entry_next(&s.entries, &e)) {
+        if (!is_later(&e, at_ms))
+            continue;
+        *ret_index = e.index - 1;
+        return TC_OK;
+    }
+    return TC_ENOTFOUND;
+}
+
+size_t pass__archive_end(const struct archive_manifest *m) {
+    size_t at = m->segment_count;
+    while (at > 1 && m->segments[at - 1].last_ms == 0)
+        at--;
+    return at ? at - 1 : 0;
+}
+
+size_t pass__archive_begun(const struct archive_manifest *m, uint64_t at_ms) {
+    size_t at = 0;
+    for (size_t i = 0; i < m->segment_count && m->segments[i].first_ms <= at_ms; i++)
+        if (m->segments[i].first_ms != 0)
+            at = i;
+    return at;
+}
+
+/* The last index up to that moment. */
+static tc_err find_index(struct pass *p, const struct archive_manifest *m, uint64_t at_ms,
+                         uint64_t *ret_index) {
+    uint64_t chain = 0;
+    size_t begun = pass__archive_begun(m, at_ms), end = pass__archive_end(m);
+    size_t from = at_ms == UINT64_MAX ? m->segment_count : begun;
+    tc_err err = TC_ENOTFOUND;
+    for (size_t i = from; i < m->segment_count && err == TC_ENOTFOUND; i++)
+        if (m->segments[i].last_ms > at_ms || i == begun || i >= end)
+            err = cut_segment(p, m, &m->segments[i], at_ms, ret_index);
+    if (err != TC_ENOTFOUND)
+        return err;
+    *ret_index = archive_manifest_last(m, &chain);
+    return TC_OK;
+}
+
+/* at_ms UINT64_MAX: all of it. */
+static struct reference *rebuild(const struct pass_env *env, uint64_t group_id, uint64_t at_ms,
+                                 struct tc_buf *ret_problem) {
+    struct archive_manifest m = {0};
+    struct pass *p = pass__new(env, group_id);
+    tc_err err = pass__archive_log(p, group_id, &m);
+    if (err == TC_OK)
+        err = find_index(p, &m, at_ms, &p->index);
+    archive_manifest_deinit(&m);
+    if (err != TC_OK) {
+        tc_buf_append_str(ret_problem,
+                          err == TC_ENOTFOUND ? "nothing of it is archived" : tc_err_text(err));
+    } else {
+        pass__archive(p);
+        if (p->reference == NULL || reference_mark(p->reference).index != p->index)
+            report_problem(p->out, ret_problem);
+    }
+    struct reference *made = pass__end(p);
+    if (ret_problem->len == 0)
+        return made;
+    reference_free(made);
+    return NULL;
+}
+
+struct reference *pass_rebuild(const struct pass_env *env, uint64_t group_id,
+                               struct tc_buf *ret_problem) {
+    return rebuild(env, group_id, UINT64_MAX, ret_problem);
+}
+
+struct reference *pass_rebuild_at(const struct pass_env *env, uint64_t group_id, uint64_t at_ms,
+                                  struct tc_buf *ret_problem) {
+    return rebuild(env, group_id, at_ms, ret_problem);
+}

@@ -1,0 +1,173 @@
+/* The next snapshot of a group in the archive: the rows of the reference that was just found equal
+ * to the replicas. Parts first, then the index that names them, then the manifest that names the
+ * index: whatever comes between leaves objects that nobody reads. */
+#include "engine/archive/snapshot.h"
+
+#include "base/crc32c.h"
+#include "engine/archive/trim.h"
+#include "scrub/pass/archive_private.h"
+
+enum {
+    PART_BYTES = 8 * 1024 * 1024,  /* what a part may hold before the next one begins */
+    SEGMENT_BYTES_MIN = 64 * 1024, /* a small one costs requests and a place in the manifest too */
+    TRIES_MAX = 10,
+};
+
+struct writing {
+    struct pass *p;
+    uint32_t part;        /* the one that is being filled */
+    uint64_t part_items;  /* in it */
+    struct tc_buf items;  /* their encoding */
+    struct tc_buf first;  /* its first key */
+    struct tc_buf object; /* scratch */
+    struct tc_buf parts;  /* references of those before it */
+    uint64_t item_count;
+    uint64_t bytes; /* of all part objects */
+};
+
+/* ---- when */
+
+/* A group that came from others is read together with all their archives until it has one. */
+static bool is_due(const struct pass *p, const struct archive_manifest *m) {
+    const struct archive_snapshot_ref *newest =
+        m->snapshot_count ? &m->snapshots[m->snapshot_count - 1] : NULL;
+    uint64_t behind = 0, from = newest ? newest->index : 0;
+    if (newest == NULL && m->parent_group_id != 0)
+        return true;
+    for (size_t i = m->segment_count; i-- > 0 && m->segments[i].last > from;)
+        behind +=
+            m->segments[i].bytes > SEGMENT_BYTES_MIN ? m->segments[i].bytes : SEGMENT_BYTES_MIN;
+    return from < p->index && behind >= p->env->snapshot_bytes &&
+           (newest == NULL || behind >= newest->bytes);
+}
+
+/* ---- the objects */
+
+static tc_err put_part(struct writing *w) {
+    struct pass *p = w->p;
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    const struct archive_part part = {.group_id = p->group_id,
+                                      .index = p->index,
+                                      .part = w->part,
+                                      .item_count = w->part_items,
+                                      .items = tc_buf_slice(&w->items)};
+    tc_buf_clear(&w->object);
+    TC_TRY(archive_part_encode(&part, /* compress= */ true, &w->object));
+    archive_part_key(p->group_id, p->index, w->part, key);
+    TC_TRY(objstore_put(p->env->store, key, tc_buf_slice(&w->object)));
+    const struct archive_part_ref ref = {.first_key = tc_buf_slice(&w->first),
+                                         .item_count = w->part_items,
+                                         .bytes = w->object.len,
+                                         .crc = tc_crc32c(0, w->object.data, w->object.len)};
+    archive_part_ref_encode(&ref, &w->parts);
+    w->part++;
+    w->bytes += w->object.len;
+    w->part_items = 0;
+    tc_buf_clear(&w->items);
+    tc_buf_clear(&w->first);
+    return p->env->pause(p->env->user, p->env->pace_ms) ? TC_OK : TC_ECLOSED;
+}
+
+static tc_err put_parts(struct writing *w) {
+    struct tc_buf key = {0};
+    struct tc_slice value;
+    tc_err err = TC_OK;
+    while (err == TC_OK && (err = reference_next(w->p->reference, &key, &value)) == TC_OK) {
+        if (w->part_items == 0)
+            tc_buf_append_slice(&w->first, tc_buf_slice(&key));
+        archive_item_encode(tc_buf_slice(&key), value, &w->items);
+        w->part_items++;
+        w->item_count++;
+        if (w->items.len >= PART_BYTES)
+            err = put_part(w);
+    }
+    tc_buf_deinit(&key);
+    if (err != TC_EEND)
+        return err;
+    return w->part_items > 0 || w->part == 0 ? put_part(w) : TC_OK;
+}
+
+static tc_err put_index(struct writing *w, const struct archive_manifest *m,
+                        struct archive_snapshot_ref *ret_ref) {
+    struct pass *p = w->p;
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    const struct paxos_mark at = reference_mark(p->reference);
+    const struct btree_sums *sums = &p->reference_copy.sums;
+    const struct archive_snapshot s = {.group_id = p->group_id,
+                                       .table_id = m->table_id,
+                                       .index = at.index,
+                                       .ballot = at.ballot,
+                                       .chain = at.chain,
+                                       .wall_ms = reference_times(p->reference).write_ms,
+                                       .item_count = w->item_count,
+                                       .sums = tc_slice(sums->sum, sizeof sums->sum),
+                                       .part_count = w->part,
+                                       .parts = tc_buf_slice(&w->parts)};
+    tc_buf_clear(&w->object);
+    TC_TRY(archive_snapshot_encode(&s, &w->object));
+    archive_snapshot_key(p->group_id, at.index, key);
+    TC_TRY(objstore_put(p->env->store, key, tc_buf_slice(&w->object)));
+    *ret_ref = (struct archive_snapshot_ref){
+        .index = at.index,
+        .ballot = at.ballot,
+        .chain = at.chain,
+        .wall_ms = s.wall_ms,
+        .key_count = w->item_count,
+        .bytes = w->bytes,
+        .part_count = w->part,
+        .crc = tc_crc32c(0, w->object.data, w->object.len),
+    };
+    return TC_OK;
+}
+
+static tc_err put_objects(struct pass *p, const struct archive_manifest *m,
+                          struct archive_snapshot_ref *ret_ref) {
+    struct writing w = {.p = p};
+    tc_err err = put_parts(&w);
+    if (err == TC_OK)
+        err = put_index(&w, m, ret_ref);
+    tc_buf_deinit(&w.items);
+    tc_buf_deinit(&w.first);
+    tc_buf_deinit(&w.object);
+    tc_buf_deinit(&w.parts);
+    return err;
+}
+
+/* ---- the manifest */
+
+/* The archiver adds to it meanwhile; m becomes the newest one. */
+static tc_err name_snapshot(struct pass *p, const struct archive_snapshot_ref *ref,
+                            struct archive_manifest *m) {
+    tc_err err = TC_EEXISTS;
+    for (int tries = 0; err == TC_EEXISTS && tries < TRIES_MAX; tries++) {
+        archive_manifest_deinit(m);
+        TC_TRY(pass__archive_log(p, p->group_id, m));
+        if (archive_trim_is_waste(m, &(struct archive_waste){.first = ref->index, .parts = 1}))
+            return TC_ESTALE; /* another scrubber took it for one that nobody will finish */
+        TC_TRY(archive_manifest_add_snapshot(m, ref));
+        TC_TRY(archive_tail_settle(p->env->store, m, /* compress= */ true));
+        err = archive_manifest_store(p->env->store, m);
+    }
+    return err;
+}
+
+void pass__snapshot(struct pass *p) {
+    struct archive_manifest m = {0};
+    struct archive_snapshot_ref ref;
+    if (p->env->snapshot_bytes == 0 || p->reference == NULL || reference_is_sealed(p->reference) ||
+        !pass__is_clean(p, "vectors") || !pass__is_clean(p, "reference"))
+        return;
+    tc_err err = pass__archive_log(p, p->group_id, &m);
+    bool due = err == TC_OK && is_due(p, &m);
+    if (due)
+        err = put_objects(p, &m, &ref);
+    if (due && err == TC_OK)
+        err = name_snapshot(p, &ref, &m);
+    if (err == TC_OK)
+        pass__archive_tell(p, &m);
+    if (err == TC_OK && due)
+        p->out->archive->written_bytes = ref.bytes;
+    if (err != TC_OK && err != TC_ECLOSED)
+        pass__archive_tell_problem(p, objstore_why(p->env->store, err));
+    archive_manifest_deinit(&m);
+}

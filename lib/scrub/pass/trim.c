@@ -1,0 +1,202 @@
+/* The archive does not grow for ever: what no wanted moment needs leaves the manifest, and its
+ * objects are deleted by a later pass.
+ *
+ * Only a group whose copies were all found equal just now, the one from the archive among them, is
+ * touched. So no replica is behind that could want old entries, and every snapshot that takes the
+ * place of log has been read back. Whatever cannot be read or is not known means that all stays. */
+#include "engine/archive/trim.h"
+
+#include "engine/archive/snapshot.h"
+#include "scrub/pass/archive_private.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    TRIES_MAX = 10,
+    DELETED_MAX = 10000, /* of one pass; the next one goes on */
+    REST_AFTER = 100,
+};
+
+/* One clock that runs ahead must not make the past older than it is. */
+struct now {
+    uint64_t low_ms;  /* by which things are old */
+    uint64_t high_ms; /* by which they are new */
+};
+
+static struct now now_of(const struct pass *p) {
+    uint64_t wall_ms = p->env->wall_ms(p->env->user);
+    const struct reference_times t = reference_times(p->reference);
+    uint64_t log_ms = t.mark_ms > t.write_ms ? t.mark_ms : t.write_ms;
+    bool behind = wall_ms < log_ms;
+    return (struct now){behind ? wall_ms : log_ms, behind ? log_ms : wall_ms};
+}
+
+/* ---- objects that nobody needs */
+
+static tc_err delete_snapshot(struct pass *p, const struct archive_waste *w) {
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    archive_snapshot_key(p->group_id, w->first, key);
+    TC_TRY(objstore_remove(p->env->store, key)); /* it names the parts */
+    for (uint32_t part = 0; part < w->parts; part++) {
+        archive_part_key(p->group_id, w->first, part, key);
+        TC_TRY(objstore_remove(p->env->store, key));
+    }
+    return TC_OK;
+}
+
+static tc_err delete_waste(struct pass *p, const struct archive_waste *w) {
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    if (w->parts > 0)
+        return delete_snapshot(p, w);
+    archive_segment_key(p->group_id, w->first, w->last, w->chain, key);
+    return objstore_remove(p->env->store, key);
+}
+
+/* Deleted first and forgotten then: whatever comes between, the next pass deletes them again. */
+static tc_err delete_due(struct pass *p, struct archive_manifest *m, const struct now *now,
+                         uint64_t *ret_deleted) {
+    size_t left = 0;
+    tc_err err = TC_OK;
+    *ret_deleted = 0;
+    for (size_t i = 0; i < m->waste_count; i++) {
+        const struct archive_waste w = m->wastes[i];
+        bool due = now->low_ms >= w.since_ms && now->low_ms - w.since_ms >= p->env->delete_after_ms;
+        bool named = due && !archive_trim_may_delete(m, &w); /* then it is no waste */
+        if (due && !named && err == TC_OK && *ret_deleted < DELETED_MAX) {
+            err = delete_waste(p, &w);
+            *ret_deleted += err == TC_OK;
+            due = err == TC_OK;
+            if (*ret_deleted % REST_AFTER == 0 && !p->env->pause(p->env->user, p->env->pace_ms))
+                err = TC_ECLOSED;
+        } else {
+            due = named;
+        }
+        if (!due)
+            m->wastes[left++] = w;
+    }
+    m->waste_count = left;
+    return err;
+}
+
+/* ---- objects that no manifest names */
+
+struct leftovers {
+    const struct archive_manifest *m;
+    uint64_t end;                   /* of its log */
+    struct archive_waste found[32]; /* another time it finds more */
+    size_t count;
+    char last[OBJSTORE_KEY_BYTES_MAX + 1];
+};
+
+static void add(struct leftovers *l, const struct archive_waste *w) {
+    if (l->count < sizeof l->found / sizeof *l->found && archive_trim_may_delete(l->m, w) &&
+        !archive_trim_is_waste(l->m, w))
+        l->found[l->count++] = *w;
+}
+
+/* Whoever writes a snapshot at this moment will not get it into the manifest, and writes another.
+ */
+static void note_part(struct leftovers *l, uint64_t index, const char *part) {
+    bool is_index = strcmp(part, "index") == 0;
+    uint32_t parts = is_index ? 1 : (uint32_t)strtoul(part, NULL, 10) + 1;
+    struct archive_waste *newest = l->count > 0 ? &l->found[l->count - 1] : NULL;
+    if (newest && newest->parts > 0 && newest->first == index)
+        newest->parts = newest->parts < parts ? parts : newest->parts;
+    else
+        add(l, &(struct archive_waste){.first = index, .last = index, .parts = parts});
+}
+
+/* Log is left by an archiver that was killed, or that another one was ahead of. Above the
+ * manifest's end it may still be named. */
+static void note_object(void *user, const char *key, uint64_t size_bytes) {
+    struct leftovers *l = user;
+    struct archive_waste w = {0};
+    uint64_t index = 0;
+    char part[8] = "";
+    (void)size_bytes;
+    memcpy(l->last, key, strlen(key) + 1);
+    if (sscanf(key, "groups/%*16[0-9a-f]/snapshot/%20" SCNu64 "/%7s", &index, part) == 2)
+        note_part(l, index, part);
+    else if (sscanf(key, "groups/%*16[0-9a-f]/log/%20" SCNu64 "-%20" SCNu64 "-%16" SCNx64, &w.first,
+                    &w.last, &w.chain) == 3 &&
+             w.first <= l->end)
+        add(l, &w);
+}
+
+static tc_err note_leftovers(struct pass *p, struct archive_manifest *m, const struct now *now,
+                             bool *changes) {
+    static const char *const folders[] = {"log/", "snapshot/"};
+    uint64_t chain = 0;
+    struct leftovers l = {.m = m, .end = archive_manifest_last(m, &chain)};
+    for (size_t i = 0; i < sizeof folders / sizeof *folders; i++) {
+        char prefix[ARCHIVE_OBJECT_KEY_BYTES];
+        (void)snprintf(prefix, sizeof prefix, "groups/%016" PRIx64 "/%s", p->group_id, folders[i]);
+        l.last[0] = 0;
+        for (bool more = true; more;)
+            TC_TRY(objstore_list(p->env->store, prefix, l.last[0] ? l.last : NULL, note_object, &l,
+                                 &more));
+    }
+    for (size_t i = 0; i < l.count; i++) {
+        l.found[i].since_ms = now->high_ms;
+        TC_TRY(archive_trim_note(m, &l.found[i]));
+        *changes = true;
+    }
+    return TC_OK;
+}
+
+/* ---- one pass */
+
+static bool may_trim(const struct pass *p) {
+    return p->env->wants && p->env->seen && p->reference && pass__is_clean(p, "vectors") &&
+           pass__is_clean(p, "reference") && pass__is_clean(p, "archive");
+}
+
+/* TC_EEXISTS: somebody else has changed the manifest meanwhile. */
+static tc_err try_trim(struct pass *p, const struct pass_wants *wants, struct archive_manifest *m) {
+    const struct now now = now_of(p);
+    const struct archive_moments moments = {
+        .since_ms = now.low_ms > wants->window_ms ? now.low_ms - wants->window_ms : 0,
+        .at_ms = wants->at_ms,
+        .at_count = wants->at_count};
+    uint64_t deleted = 0;
+    bool changes;
+    TC_TRY(archive_manifest_load(p->env->store, p->group_id, m));
+    size_t wastes = m->waste_count;
+    tc_err err = delete_due(p, m, &now, &deleted);
+    p->out->archive->deleted += deleted;
+    changes = m->waste_count < wastes;
+    if (err == TC_OK && p->known.since_ms == 0) /* all of it was read: now and then */
+        err = note_leftovers(p, m, &now, &changes);
+    if (err == TC_OK)
+        changes |= archive_trim(m, &moments, pass__seen(p).snapshot, now.high_ms);
+    tc_err stored = changes ? archive_manifest_store(p->env->store, m) : TC_OK;
+    return err != TC_OK ? err : stored;
+}
+
+/* What bundles have of the group is told too, but never taken away here. */
+static void tell(struct pass *p, struct archive_manifest *m) {
+    const struct archive_tails *t = p->env->tails;
+    const struct archive_tail *tail = t ? archive_tails_find(t, p->group_id) : NULL;
+    if (tail != NULL)
+        (void)archive_tail_join(tail, m);
+    pass__archive_tell(p, m);
+}
+
+void pass__trim(struct pass *p) {
+    struct pass_wants wants = {0};
+    if (!may_trim(p) || p->out->archive == NULL ||
+        !p->env->wants(p->env->user, p->group_id, p->out->table_id, &wants))
+        return;
+    tc_err err = TC_EEXISTS;
+    for (int tries = 0; err == TC_EEXISTS && tries < TRIES_MAX; tries++) {
+        struct archive_manifest m = {0};
+        err = try_trim(p, &wants, &m);
+        if (err == TC_OK)
+            tell(p, &m);
+        archive_manifest_deinit(&m);
+    }
+    if (err != TC_OK && err != TC_ECLOSED)
+        pass__archive_tell_problem(p, objstore_why(p->env->store, err));
+}

@@ -1,0 +1,201 @@
+#include "backup/changes/changes_private.h"
+
+#include "env/fs.h"
+
+#include <stdio.h>
+
+enum {
+    DIRTY_BYTES = 64 << 20,
+    ASK_ITEMS = 1000, /* between two questions whether to go on */
+};
+
+#define MARK 'm'
+#define OLD  'o'
+
+/* ---- the scratch tree */
+
+static struct tc_slice own_key(struct changes *c, char kind, struct tc_slice key) {
+    tc_buf_clear(&c->key);
+    tc_buf_append_u8(&c->key, (uint8_t)kind);
+    tc_buf_append_slice(&c->key, key);
+    return tc_buf_slice(&c->key);
+}
+
+static tc_err put(struct changes *c, char kind, struct tc_slice key, struct tc_slice value) {
+    const struct tc_slice own = own_key(c, kind, key);
+    tc_err err = btree_put(c->tree, own, value);
+    if (err != TC_EBUSY)
+        return err;
+    TC_TRY(btree_checkpoint(c->tree, &(struct btree_stamp){.index = 1}));
+    return btree_put(c->tree, own, value);
+}
+
+static tc_err find_mark(struct changes *c, struct tc_slice key, struct changes_mark *ret) {
+    struct tc_slice value;
+    TC_TRY(btree_get(c->tree, own_key(c, MARK, key), &value));
+    if (value.len != sizeof *ret)
+        return TC_ECORRUPT;
+    memcpy(ret, value.data, sizeof *ret);
+    return TC_OK;
+}
+
+uint64_t changes__hash(struct tc_slice key, struct tc_slice item) {
+    return btree_item_hash(key, item).lo;
+}
+
+tc_err changes__mark(struct changes *c, struct tc_slice key, const struct changes_mark *mark) {
+    struct changes_mark m = {0};
+    tc_err err = find_mark(c, key, &m);
+    if (err != TC_OK && err != TC_ENOTFOUND)
+        return err;
+    if (mark->written_us) {
+        m.written_us = mark->written_us;
+        m.hash = mark->hash;
+    }
+    if (mark->locked_us)
+        m.locked_us = mark->locked_us;
+    return put(c, MARK, key, tc_slice(&m, sizeof m));
+}
+
+static tc_err open_tree(struct changes *c) {
+    const struct pass_env *env = c->config.env;
+    const struct btree_opts opts = {
+        .group_id = 1, .dirty_bytes_max = DIRTY_BYTES, .scratch = true, .create = true};
+    char path[TC_FS_PATH_MAX];
+    (void)snprintf(path, sizeof path, "%s/changes", env->dir);
+    tc_err err = tc_fs_unlink(env->fs, path);
+    if (err != TC_OK && err != TC_ENOTFOUND)
+        return err;
+    return btree_open(env->fs, path, &opts, &c->tree);
+}
+
+static void close_tree(struct changes *c) {
+    char path[TC_FS_PATH_MAX];
+    if (c->tree == NULL)
+        return;
+    btree_close(c->tree);
+    (void)snprintf(path, sizeof path, "%s/changes", c->config.env->dir);
+    TC_IGNORE(tc_fs_unlink(c->config.env->fs, path)); /* or the next one replaces it */
+}
+
+/* ---- both moments */
+
+struct walk {
+    struct changes *c;
+    uint64_t count;
+};
+
+static tc_err go_on(struct walk *w) {
+    const struct changes_config *config = &w->c->config;
+    return ++w->count % ASK_ITEMS || config->go_on(config->user) ? TC_OK : TC_ECLOSED;
+}
+
+/* A transaction may have been decided since, and its item not written even now. */
+static tc_err mark_locked(void *user, struct tc_slice key) {
+    const struct walk *w = user;
+    return changes__mark(w->c, key, &(struct changes_mark){0});
+}
+
+static tc_err keep_old(void *user, struct tc_slice key, struct tc_slice item) {
+    struct walk *w = user;
+    struct changes_mark m;
+    TC_TRY(go_on(w));
+    tc_err err = find_mark(w->c, key, &m);
+    if (err == TC_OK)
+        err = put(w->c, OLD, key, item);
+    return err == TC_ENOTFOUND ? TC_OK : err;
+}
+
+/* What the log says of the item that is there; else a transaction's lock stands for it, and one
+ * that is older than the period was decided in it. */
+static uint64_t time_of(const struct changes *c, const struct changes_mark *m, struct tc_slice key,
+                        struct tc_slice item) {
+    if (m->written_us && m->hash == changes__hash(key, item))
+        return m->written_us;
+    if (m->locked_us)
+        return m->locked_us;
+    return m->written_us ? m->written_us : (c->config.from_ms + 1) * 1000;
+}
+
+static tc_err tell(struct changes *c, const struct changes_mark *m, struct tc_slice key,
+                   struct tc_slice item) {
+    struct change change = {.item = item, .written_us = time_of(c, m, key, item)};
+    tc_err err = btree_get(c->tree, own_key(c, OLD, key), &change.old);
+    if (err != TC_OK && err != TC_ENOTFOUND)
+        return err;
+    if (err == TC_ENOTFOUND)
+        change.old = TC_SLICE_EMPTY;
+    return tc_slice_eq(change.old, item) ? TC_OK : c->config.visit(c->config.user, &change);
+}
+
+static tc_err tell_new(void *user, struct tc_slice key, struct tc_slice item) {
+    struct walk *w = user;
+    struct changes_mark m;
+    TC_TRY(go_on(w));
+    tc_err err = find_mark(w->c, key, &m);
+    if (err == TC_OK)
+        err = tell(w->c, &m, key, item);
+    if (err == TC_OK)
+        err = btree_delete(w->c->tree, own_key(w->c, MARK, key)); /* what is left is gone */
+    return err == TC_ENOTFOUND ? TC_OK : err;
+}
+
+static tc_err tell_deleted(struct changes *c) {
+    struct walk w = {.c = c};
+    struct btree_cursor at;
+    struct changes_mark m;
+    struct tc_buf key = {0};
+    btree_cursor_init(&at, c->tree);
+    tc_err err = btree_cursor_seek(&at, BTREE_GE, TC_SLICE_LIT("m"));
+    while (err == TC_OK && at.key.data[0] == MARK) {
+        tc_buf_clear(&key);
+        tc_buf_append_slice(&key, tc_slice_from(tc_buf_slice(&at.key), 1));
+        err = go_on(&w);
+        if (err == TC_OK)
+            err = find_mark(c, tc_buf_slice(&key), &m);
+        if (err == TC_OK)
+            err = tell(c, &m, tc_buf_slice(&key), TC_SLICE_EMPTY);
+        if (err == TC_OK)
+            err = btree_cursor_next(&at);
+    }
+    btree_cursor_deinit(&at);
+    tc_buf_deinit(&key);
+    return err == TC_EEND ? TC_OK : err;
+}
+
+/* ---- all of it */
+
+/* The log is read first: of the items as they were, only those stay that may have changed. */
+static tc_err read_before(struct changes *c) {
+    const struct changes_config *config = &c->config;
+    struct past *past = NULL;
+    struct walk w = {.c = c};
+    TC_TRY(past_open(config->env, config->nodes, config->from_ms, &past, c->why));
+    const Tercet__Pb__TableDescriptor *d = past_table(past, config->table_id);
+    tc_err err = d ? changes__read_log(c, d) : TC_OK;
+    past_watch_locks(past, mark_locked, &w);
+    if (err == TC_OK)
+        err = past_items(past, config->table_id, keep_old, &w, c->why);
+    past_close(past);
+    return err;
+}
+
+tc_err changes_between(const struct changes_config *config, struct tc_buf *ret_why) {
+    struct changes c = {.config = *config, .why = ret_why};
+    struct walk w = {.c = &c};
+    struct past *past = NULL;
+    /* The later moment first: it may have to be waited for. */
+    tc_err err = past_open(config->env, config->nodes, config->to_ms, &past, ret_why);
+    if (err == TC_OK)
+        err = open_tree(&c);
+    if (err == TC_OK)
+        err = read_before(&c);
+    if (err == TC_OK)
+        err = past_items(past, config->table_id, tell_new, &w, ret_why);
+    if (err == TC_OK)
+        err = tell_deleted(&c);
+    past_close(past);
+    close_tree(&c);
+    tc_buf_deinit(&c.key);
+    return err;
+}

@@ -1,0 +1,191 @@
+/* A table as it stood at a moment, or what changed in it between two, as the files that DynamoDB
+ * exports. */
+#include "transfer/export.h"
+#include "backup/changes/changes.h"
+#include "backup/jobs/jobs_private.h"
+#include "base/hash.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define GZIP_LEVEL 1 /* a third of the default's time, for files a tenth larger */
+#define ARN        "arn:aws:dynamodb:%s:000000000000:table/%s"
+
+struct exporting {
+    struct jobs *jobs;
+    struct job_record *record;
+    Tercet__Pb__ExportRecord *e;
+    struct transfer_place *place;
+    struct transfer_export *out;
+    const char *code; /* of a failure */
+    struct tc_buf why;
+    struct item_builder key_builder;
+    struct tc_buf keys; /* of the item that changed */
+};
+
+static tc_err note_place(struct exporting *x, tc_err err) {
+    if (err != TC_OK) {
+        x->code = err == TC_EAUTH ? "S3AccessDenied" : "S3NoSuchBucket";
+        tc_buf_append_str(&x->why, transfer_place_why(x->place, err));
+    }
+    return err;
+}
+
+static tc_err add(struct exporting *x, const struct transfer_record *r) {
+    transfer_export_add(x->out, r);
+    if (!transfer_export_is_full(x->out))
+        return TC_OK;
+    return jobs__go_on(x->jobs) ? note_place(x, transfer_export_flush(x->out)) : TC_ECLOSED;
+}
+
+static tc_err add_item(void *user, struct tc_slice key, struct tc_slice item) {
+    (void)key;
+    return add(user, &(struct transfer_record){.item = item});
+}
+
+/* The item's primary key, as an item. */
+static tc_err find_keys(struct exporting *x, struct tc_slice item) {
+    const Tercet__Pb__TableDescriptor *d = x->e->table;
+    struct item_value v;
+    x->key_builder.count = 0;
+    tc_buf_clear(&x->keys);
+    for (size_t i = 0; i < d->n_keys; i++) {
+        struct tc_slice name = tc_slice_str(d->keys[i]->name);
+        if (!item_get(item, name, &v))
+            return TC_ECORRUPT;
+        item_builder_add(&x->key_builder, name, v.encoded);
+    }
+    return item_builder_finish(&x->key_builder, &x->keys);
+}
+
+static tc_err add_change(void *user, const struct change *c) {
+    struct exporting *x = user;
+    TC_TRY(find_keys(x, c->item.len ? c->item : c->old));
+    return add(x, &(struct transfer_record){.is_change = true,
+                                            .item = c->item,
+                                            .keys = tc_buf_slice(&x->keys),
+                                            .old = x->e->old_images ? c->old : TC_SLICE_EMPTY,
+                                            .written_us = c->written_us});
+}
+
+static tc_err finish(struct exporting *x, const char *id) {
+    const Tercet__Pb__ExportRecord *e = x->e;
+    char table_arn[512], export_arn[640], manifest[TRANSFER_NAME_BYTES_MAX];
+    (void)snprintf(table_arn, sizeof table_arn, ARN, e->region, e->table->name);
+    (void)snprintf(export_arn, sizeof export_arn, "%s/export/%s", table_arn, id);
+    struct transfer_summary s = {.export_arn = tc_slice_str(export_arn),
+                                 .table_arn = tc_slice_str(table_arn),
+                                 .table_id = tc_slice_str(e->table->uuid),
+                                 .started_ms = e->asked_ms,
+                                 .ended_ms = jobs__now_ms(x->jobs),
+                                 .at_ms = e->at_ms,
+                                 .from_ms = e->from_ms,
+                                 .to_ms = e->from_ms ? e->at_ms : 0,
+                                 .old_images = e->old_images,
+                                 .bucket = tc_slice_str(e->bucket),
+                                 .prefix = tc_slice_str(e->prefix),
+                                 .sse_algorithm = tc_slice_str(e->sse_algorithm),
+                                 .sse_kms_key = tc_slice_str(e->sse_kms_key)};
+    TC_TRY(note_place(x, transfer_export_finish(x->out, &s)));
+    (void)snprintf(manifest, sizeof manifest, "%s%s" TRANSFER_FOLDER "%s/" TRANSFER_SUMMARY,
+                   e->prefix, e->prefix[0] ? "/" : "", id);
+    x->e->manifest = strdup(manifest);
+    x->e->items = transfer_export_items(x->out, /* gathered= */ true);
+    x->e->bytes = transfer_export_billed_bytes(x->out, /* gathered= */ true);
+    return TC_OK;
+}
+
+static bool go_on(void *user) {
+    const struct exporting *x = user;
+    return jobs__go_on(x->jobs);
+}
+
+static tc_err write_changes(struct exporting *x) {
+    const struct changes_config config = {.env = &x->jobs->env,
+                                          .nodes = &x->jobs->nodes,
+                                          .table_id = x->e->table->table_id,
+                                          .from_ms = x->e->from_ms,
+                                          .to_ms = x->e->at_ms,
+                                          .visit = add_change,
+                                          .go_on = go_on,
+                                          .user = x};
+    return changes_between(&config, &x->why);
+}
+
+static tc_err write_items(struct exporting *x) {
+    struct past *past = NULL;
+    tc_err err = past_open(&x->jobs->env, &x->jobs->nodes, x->e->at_ms, &past, &x->why);
+    if (err == TC_OK)
+        err = past_items(past, x->e->table->table_id, add_item, x, &x->why);
+    past_close(past);
+    return err;
+}
+
+static tc_err write_all(struct exporting *x, const char *id) {
+    char folder[TRANSFER_NAME_BYTES_MAX];
+    const char *prefix = x->e->prefix;
+    (void)snprintf(folder, sizeof folder, "%s%s", prefix, prefix[0] ? "/" : "");
+    /* Files of an attempt that was cut short are written again, not beside new ones. */
+    const uint64_t seed = tc_hash64(tc_slice_str(id), 0);
+    const struct transfer_export_config config = {.place = x->place,
+                                                  .folder = folder,
+                                                  .bucket_folder = "",
+                                                  .id = id,
+                                                  .format = TRANSFER_FORMAT_JSON,
+                                                  .codec = TRANSFER_GZIP,
+                                                  .level = GZIP_LEVEL,
+                                                  .incremental = x->e->from_ms != 0,
+                                                  .seed = seed};
+    x->out = transfer_export_new(&config);
+    TC_TRY(note_place(x, transfer_export_begin(x->out)));
+    TC_TRY(x->e->from_ms ? write_changes(x) : write_items(x));
+    return finish(x, id);
+}
+
+static void end(struct exporting *x, tc_err err) {
+    Tercet__Pb__ExportRecord *e = x->e;
+    tc_buf_append_u8(&x->why, 0);
+    e->state = err == TC_OK ? TERCET__PB__JOB_STATE__JOB_DONE : TERCET__PB__JOB_STATE__JOB_FAILED;
+    e->ended_ms = jobs__now_ms(x->jobs);
+    if (err != TC_OK) {
+        e->failure_code = strdup(x->code);
+        e->failure_text = strdup(x->why.len > 1 ? (const char *)x->why.data : tc_err_text(err));
+        DAEMON_WARN(x->jobs->config.log, "export failed: table=%s code=%s why=\"%s\"",
+                    e->table->name, e->failure_code, e->failure_text);
+    } else {
+        DAEMON_INFO(x->jobs->config.log, "exported: table=%s items=%" PRIu64 " ms=%" PRIu64,
+                    e->table->name, e->items, e->ended_ms - e->asked_ms);
+    }
+    TC_IGNORE(jobs__write(x->jobs, x->record, &e->base)); /* or it is looked at again */
+}
+
+/* Nodes and the archive may come back. */
+static bool may_pass(tc_err err, const char *code) {
+    return code[0] == 0 && (err == TC_EUNAVAILABLE || err == TC_ETIMEOUT || err == TC_EUNKNOWN);
+}
+
+void jobs__export(struct jobs *j, struct job_record *r, Tercet__Pb__ExportRecord *e) {
+    struct exporting x = {.jobs = j, .record = r, .e = e, .code = ""};
+    char id[TRANSFER_ID_BYTES];
+    (void)snprintf(id, sizeof id, "%.*s", TC_SLICE_ARGS(r->name));
+    tc_err err = jobs__bucket(j, e->bucket, /* create= */ true, &x.place, &x.code, &x.why);
+    if (err == TC_OK) {
+        x.code = "";
+        err = write_all(&x, id);
+    }
+    if (may_pass(err, x.code)) {
+        DAEMON_WARN(
+            j->config.log, "export waits: table=%s why=\"%.*s\"", e->table->name,
+            TC_SLICE_ARGS(x.why.len ? tc_buf_slice(&x.why) : tc_slice_str(tc_err_text(err))));
+    } else if (err != TC_ECLOSED) {
+        if (x.code[0] == 0)
+            x.code = "InternalError";
+        end(&x, err);
+    }
+    transfer_export_free(x.out);
+    transfer_place_free(x.place);
+    item_builder_deinit(&x.key_builder);
+    tc_buf_deinit(&x.keys);
+    tc_buf_deinit(&x.why);
+}

@@ -1,0 +1,90 @@
+/* jobs, private: what its files share. */
+#ifndef TC_SERVICES_BACKUP_JOBS_PRIVATE_H
+#define TC_SERVICES_BACKUP_JOBS_PRIVATE_H
+
+#include "backup/jobs/jobs.h"
+#include "catalog/stores.h"
+#include "core/plan/lease.h"
+#include "env/posix/posix.h"
+#include "proto/recovery.pb-c.h"
+#include "restore/past/past.h"
+#include "scrubber/shell_call.h"
+#include "transfer/place.h"
+
+#include <pthread.h>
+
+struct jobs {
+    struct jobs_config config;
+    pthread_t thread;
+    struct bell *bell;
+    struct posix_fs fs;
+    struct posix_clock clock;
+    struct objstore *store; /* the archive; NULL: none configured */
+    char dir[TC_FS_PATH_MAX];
+    struct pass_env env;
+    struct catalog_stores stores;
+    struct catalog catalog; /* of stores, once some are known */
+    bool connected;
+    bool moved; /* the catalog does not know yet that stores are others */
+    struct plan_lease lease;
+    uint64_t leased_ns;
+    bool holds;
+    uint64_t cpu_ns;         /* the thread's own, when the job began */
+    bool last;               /* the job is long: others go first */
+    struct pass_nodes nodes; /* as they answered at the beginning of the job */
+};
+
+/* A record that a job is about. */
+struct job_record {
+    const char *kind;
+    struct tc_slice name;
+    uint64_t version;
+};
+
+/* ---- jobs.c */
+/* It is still this process's turn, and not to stop. Cheap: to be asked again and again. */
+bool jobs__go_on(struct jobs *j);
+/* Write the message if the record is as it was read; r has the new version then. */
+TC_MUST_USE tc_err jobs__write(struct jobs *j, struct job_record *r,
+                               const ProtobufCMessage *message);
+uint64_t jobs__now_ms(const struct jobs *j);
+/* Look for the storage nodes again; the catalog goes on with those that are found. */
+void jobs__find_stores(struct jobs *j);
+
+/* ---- one file each. Done or failed, the record says so; else they come again. */
+void jobs__restore(struct jobs *j, struct job_record *r, Tercet__Pb__TableDescriptor *d);
+void jobs__backup(struct jobs *j, struct job_record *r, Tercet__Pb__BackupRecord *b);
+void jobs__export(struct jobs *j, struct job_record *r, Tercet__Pb__ExportRecord *e);
+/* table: the record of its new table. */
+void jobs__import(struct jobs *j, struct job_record *r, Tercet__Pb__ImportRecord *i,
+                  struct job_record *table, Tercet__Pb__TableDescriptor *d);
+/* For an import whose ended_ms says that nothing more is read: let its table serve, then tell the
+ * end. To be called until the record's state is one of an end. d: NULL if the table is gone. */
+void jobs__import_end(struct jobs *j, struct job_record *r, Tercet__Pb__ImportRecord *i,
+                      struct job_record *table, Tercet__Pb__TableDescriptor *d);
+
+/* ---- buckets.c */
+/* The bucket that an export or import names. ret_code, ret_why: of a failure, as the API tells it.
+ */
+TC_MUST_USE tc_err jobs__bucket(struct jobs *j, const char *bucket, bool create,
+                                struct transfer_place **ret_place, const char **ret_code,
+                                struct tc_buf *ret_why);
+/* What the API calls a failure there; other: if nothing tells. why is what the place said. */
+const char *jobs__bucket_code(tc_err err, const char *why, const char *other);
+
+/* ---- loader.c: writes first items into a table that serves nobody yet */
+
+struct loader;
+/* Errors   TC_EUNAVAILABLE  its partitions are not led yet */
+TC_MUST_USE tc_err loader_open(struct jobs *j, const Tercet__Pb__TableDescriptor *d,
+                               struct loader **ret);
+void loader_free(struct loader *l); /* NULL is a no-op */
+/* Any order; of two items with one key the later one stays. Waits where storage has better things
+ * to do. Errors   TC_ECLOSED  not to go on; those of storage that do not pass */
+TC_MUST_USE tc_err loader_add(struct loader *l, struct tc_slice key, struct tc_slice item);
+TC_MUST_USE tc_err loader_flush(struct loader *l);
+/* Written, and refused by indexes of the table, until now. */
+uint64_t loader_count(const struct loader *l);
+uint64_t loader_refused(const struct loader *l);
+
+#endif

@@ -1,0 +1,311 @@
+#include "backup/jobs/jobs_private.h"
+#include "base/assert.h"
+#include "core/key/key.h"
+#include "engine/store/store.h"
+#include "proto/bytes.h"
+
+#include <stdlib.h>
+
+#define METHOD "/tercet.Storage/Fill"
+
+enum {
+    BATCH_ITEMS = 100,
+    BATCH_BYTES = 1 << 20,
+    PIECES = 100, /* written to a node that serves clients before a whole batch is tried again */
+    ALL_BYTES = 64 << 20, /* of all batches, whatever the number of partitions */
+    CALL_MS = 10000,
+    BUSY_MS = 5, /* between two questions whether it has time */
+    LOST_MS = 500,
+    LOST_MAX = 600, /* five minutes without a leader */
+};
+
+struct batch {
+    struct tc_buf bytes;
+    size_t ends[BATCH_ITEMS * 2]; /* of keys and items in bytes */
+    size_t count;
+    bool rising; /* each key is above the one before */
+};
+
+/* A partition of the table. While one batch is written there, the next one is filled. */
+struct part {
+    uint64_t group_id;
+    const char *addr; /* of its leader; borrowed from stores */
+    struct tc_buf start, end;
+    struct batch batches[2];
+    struct batch *next; /* is being filled */
+    struct call *call;  /* writes the other one; NULL: none is under way */
+    size_t call_count;  /* items in it */
+    size_t pieces;      /* the next calls have few items: the node serves clients, too */
+};
+
+struct loader {
+    struct jobs *jobs;
+    uint64_t table_id;
+    struct part *parts; /* the table is not reshaped while it is being filled */
+    size_t part_count;
+    size_t at;    /* the one that the last item was for */
+    size_t bytes; /* in all batches */
+    uint64_t written, refused;
+};
+
+/* ---- where the table's partitions are led */
+
+static struct part *part_of(const struct loader *l, uint64_t group_id) {
+    for (size_t i = 0; i < l->part_count; i++)
+        if (l->parts[i].group_id == group_id)
+            return &l->parts[i];
+    return NULL;
+}
+
+static void take_replica(struct loader *l, const char *addr, const Tercet__Pb__ReplicaInfo *r) {
+    const Tercet__Pb__Partition *p = r->partition;
+    struct part *part = p && p->table_id == l->table_id ? part_of(l, p->group_id) : NULL;
+    if (part == NULL || r->role != 2)
+        return;
+    part->addr = addr;
+    if (part->start.len + part->end.len > 0)
+        return;
+    tc_buf_append_slice(&part->start, proto_slice(p->start));
+    tc_buf_append_slice(&part->end, proto_slice(p->end));
+}
+
+/* TC_EUNAVAILABLE: some are not led now. */
+static tc_err find_leaders(struct loader *l) {
+    struct jobs *j = l->jobs;
+    struct pass_nodes nodes;
+    jobs__find_stores(j);
+    pass_nodes_ask(&j->env, j->stores.addrs, j->stores.count, &nodes);
+    for (size_t i = 0; i < l->part_count; i++)
+        l->parts[i].addr = NULL;
+    for (size_t i = 0; i < nodes.count; i++)
+        for (size_t k = 0; nodes.node[i].info && k < nodes.node[i].info->n_replicas; k++)
+            take_replica(l, nodes.node[i].addr, nodes.node[i].info->replicas[k]);
+    pass_nodes_deinit(&nodes);
+    for (size_t i = 0; i < l->part_count; i++)
+        if (l->parts[i].addr == NULL)
+            return TC_EUNAVAILABLE;
+    return TC_OK;
+}
+
+tc_err loader_open(struct jobs *j, const Tercet__Pb__TableDescriptor *d, struct loader **ret) {
+    struct loader *l = calloc(1, sizeof *l);
+    TC_ASSERT(l != NULL);
+    l->jobs = j;
+    l->table_id = d->table_id;
+    l->part_count = d->n_group_ids;
+    l->parts = calloc(d->n_group_ids + 1, sizeof *l->parts);
+    TC_ASSERT(l->parts != NULL);
+    for (size_t i = 0; i < d->n_group_ids; i++)
+        l->parts[i] = (struct part){.group_id = d->group_ids[i], .next = &l->parts[i].batches[0]};
+    tc_err err = d->table_id != 0 && l->part_count > 0 ? find_leaders(l) : TC_EUNAVAILABLE;
+    if (err != TC_OK) {
+        loader_free(l);
+        return err;
+    }
+    *ret = l;
+    return TC_OK;
+}
+
+void loader_free(struct loader *l) {
+    if (l == NULL)
+        return;
+    for (size_t i = 0; i < l->part_count; i++) {
+        struct part *p = &l->parts[i];
+        struct tc_buf reply = {0};
+        if (p->call)
+            (void)bell_call_end(p->call, &reply); /* the job has failed */
+        tc_buf_deinit(&reply);
+        tc_buf_deinit(&p->start);
+        tc_buf_deinit(&p->end);
+        tc_buf_deinit(&p->batches[0].bytes);
+        tc_buf_deinit(&p->batches[1].bytes);
+    }
+    free(l->parts);
+    free(l);
+}
+
+uint64_t loader_count(const struct loader *l) {
+    return l->written;
+}
+
+uint64_t loader_refused(const struct loader *l) {
+    return l->refused;
+}
+
+/* ---- batches */
+
+static struct tc_slice piece(const struct batch *b, size_t i) {
+    size_t from = i ? b->ends[i - 1] : 0;
+    return tc_slice(b->bytes.data + from, b->ends[i] - from);
+}
+
+static void pack(uint64_t group_id, const struct batch *b, size_t first, size_t count,
+                 struct tc_buf *out) {
+    Tercet__Pb__FillRequest req = TERCET__PB__FILL_REQUEST__INIT;
+    ProtobufCBinaryData keys[BATCH_ITEMS], items[BATCH_ITEMS];
+    for (size_t i = 0; i < count; i++) {
+        keys[i] = proto_bytes(piece(b, 2 * (first + i)));
+        items[i] = proto_bytes(piece(b, 2 * (first + i) + 1));
+    }
+    req.group_id = group_id;
+    req.keys = keys;
+    req.items = items;
+    req.n_keys = req.n_items = count;
+    proto_append(out, &req.base);
+}
+
+/* Of the items that are left, so many go into the next call. */
+static size_t next_count(struct part *p, size_t left) {
+    size_t max = p->pieces > 0 ? STORE_FILL_SERVING : BATCH_ITEMS;
+    p->pieces -= p->pieces > 0;
+    return left < max ? left : max;
+}
+
+static tc_err begin(const struct loader *l, struct part *p, const struct batch *b, size_t first,
+                    size_t count) {
+    struct tc_buf request = {0};
+    if (p->addr == NULL)
+        return TC_EUNAVAILABLE;
+    pack(p->group_id, b, first, count, &request);
+    tc_err err = bell_call_begin(l->jobs->bell, l->jobs->config.rpc, p->addr, METHOD,
+                                 tc_buf_slice(&request), CALL_MS, &p->call);
+    tc_buf_deinit(&request);
+    p->call_count = count;
+    return err;
+}
+
+static tc_err end(struct loader *l, struct part *p) {
+    struct tc_buf reply = {0};
+    tc_err err = bell_call_end(p->call, &reply);
+    p->call = NULL;
+    Tercet__Pb__FillReply *told =
+        err == TC_OK ? tercet__pb__fill_reply__unpack(NULL, reply.len, reply.data) : NULL;
+    if (err == TC_OK && told == NULL)
+        err = TC_ECORRUPT;
+    if (told) {
+        l->written += p->call_count - told->n_refused;
+        l->refused += told->n_refused;
+        tercet__pb__fill_reply__free_unpacked(told, NULL);
+    }
+    tc_buf_deinit(&reply);
+    return err;
+}
+
+/* Until they are written. The call for the first of them may be under way. */
+static tc_err write_all(struct loader *l, struct part *p, const struct batch *b, size_t first,
+                        size_t count);
+
+/* The same with one call, unless the node wants fewer. */
+static tc_err write_items(struct loader *l, struct part *p, const struct batch *b, size_t first,
+                          size_t count) {
+    const struct pass_env *env = &l->jobs->env;
+    for (int lost = 0; lost < LOST_MAX;) {
+        tc_err err = p->call ? TC_OK : begin(l, p, b, first, count);
+        if (err == TC_OK)
+            err = end(l, p);
+        if (!jobs__go_on(l->jobs))
+            return TC_ECLOSED;
+        if (err == TC_OK)
+            return TC_OK;
+        if (err == TC_ELIMIT && count > 1) { /* the rows of its indexes do not fit either */
+            TC_TRY(write_all(l, p, b, first, count / 2));
+            return write_all(l, p, b, first + count / 2, count - count / 2);
+        }
+        if (err == TC_EINVAL || err == TC_ELIMIT || err == TC_ECLOSED || err == TC_ECORRUPT)
+            return err;
+        if (err == TC_EBUSY && count > STORE_FILL_SERVING) {
+            p->pieces = PIECES;
+            return write_all(l, p, b, first, count);
+        }
+        bool busy = err == TC_EBUSY || err == TC_EFULL;
+        if (!env->pause(env->user, busy ? BUSY_MS : LOST_MS))
+            return TC_ECLOSED;
+        if (!busy) {
+            TC_IGNORE(find_leaders(l)); /* somebody is being elected: the next time */
+            lost++;
+        }
+    }
+    return TC_EUNAVAILABLE;
+}
+
+static tc_err write_all(struct loader *l, struct part *p, const struct batch *b, size_t first,
+                        size_t count) {
+    tc_err err = TC_OK;
+    for (size_t done = 0, now = 0; done < count && err == TC_OK; done += now) {
+        now = p->call ? p->call_count : next_count(p, count - done);
+        err = write_items(l, p, b, first + done, now);
+    }
+    return err;
+}
+
+static struct batch *other(struct part *p) {
+    return p->next == &p->batches[0] ? &p->batches[1] : &p->batches[0];
+}
+
+/* The batch that is under way is written, and empty. */
+static tc_err settle(struct loader *l, struct part *p) {
+    struct batch *b = other(p);
+    tc_err err = write_all(l, p, b, 0, b->count);
+    b->count = 0;
+    l->bytes -= b->bytes.len;
+    tc_buf_deinit(&b->bytes);
+    return err;
+}
+
+/* The next batch is on its way. */
+static tc_err flush(struct loader *l, struct part *p) {
+    TC_TRY(settle(l, p));
+    struct batch *b = p->next;
+    p->next = other(p);
+    if (b->count > 0) /* what fails is tried again when it is waited for */
+        TC_IGNORE(begin(l, p, b, 0, next_count(p, b->count)));
+    return TC_OK;
+}
+
+tc_err loader_flush(struct loader *l) {
+    tc_err err = TC_OK;
+    for (size_t i = 0; i < l->part_count && err == TC_OK; i++)
+        err = flush(l, &l->parts[i]);
+    for (size_t i = 0; i < l->part_count && err == TC_OK; i++)
+        err = settle(l, &l->parts[i]);
+    return err;
+}
+
+/* The later one of two items with one key counts, so they must not be in one batch. */
+static bool has_key(struct batch *b, struct tc_slice key) {
+    if (b->count == 0)
+        b->rising = true;
+    else if (b->rising && tc_slice_cmp(piece(b, 2 * (b->count - 1)), key) < 0)
+        return false;
+    b->rising = b->count == 0;
+    for (size_t i = 0; i < b->count; i++)
+        if (tc_slice_eq(piece(b, 2 * i), key))
+            return true;
+    return false;
+}
+
+static bool holds(const struct part *p, struct tc_slice key) {
+    return key_in_range(key, tc_buf_slice(&p->start), tc_buf_slice(&p->end));
+}
+
+tc_err loader_add(struct loader *l, struct tc_slice key, struct tc_slice item) {
+    for (size_t i = 0; i < l->part_count && !holds(&l->parts[l->at], key); i++)
+        l->at = i;
+    struct part *p = &l->parts[l->at];
+    if (!holds(p, key))
+        return TC_ECORRUPT; /* no partition of the table is to have it */
+    if (p->next->count == BATCH_ITEMS || p->next->bytes.len + key.len + item.len > BATCH_BYTES ||
+        has_key(p->next, key))
+        TC_TRY(flush(l, p));
+    if (l->bytes + key.len + item.len > ALL_BYTES)
+        TC_TRY(loader_flush(l));
+    struct batch *b = p->next;
+    l->bytes += key.len + item.len;
+    tc_buf_append_slice(&b->bytes, key);
+    b->ends[2 * b->count] = b->bytes.len;
+    tc_buf_append_slice(&b->bytes, item);
+    b->ends[2 * b->count + 1] = b->bytes.len;
+    b->rising = b->count == 0 || b->rising;
+    b->count++;
+    return TC_OK;
+}

@@ -1,2 +1,0 @@
-tc_library(scrubber_changes LINK scrubber_past scrubber_pass engine_archive engine_btree core_txn core_entry core_index base)
-target_include_directories(scrubber_changes PUBLIC ${PROJECT_SOURCE_DIR}/services)

@@ -1,1 +1,0 @@
-tc_library(scrubber_pass LINK scrubber_judge engine_reference engine_archive core_index proto)

@@ -1,1 +1,0 @@
-tc_library(scrubber_past LINK scrubber_pass engine_reference engine_archive engine_system core_txn core_index core_key proto base)
