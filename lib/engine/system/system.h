@@ -33,7 +33,7 @@ enum {
     SYSTEM_GID = 1,
     SYSTEM_TABLE_ID = 1,
     SYSTEM_NAME_BYTES_MAX = 255,
-    SYSTEM_FORMAT_LEVEL = 2, /* of the newest formats that this build reads: docs/formats */
+    SYSTEM_FORMAT_LEVEL = 3, /* of the newest formats that this build reads: docs/formats */
 };
 
 /* Tables of the cluster's own: their names begin so, and ListTables leaves them out. */
