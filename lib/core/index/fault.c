@@ -44,10 +44,23 @@ static bool are_sound(struct tc_slice item, const struct index_attr *attrs, size
     return true;
 }
 
-/* Everything is there and as it must be, and still no key comes out of it: it is too long. */
-static bool length_check(const struct index_def *d, struct tc_slice item, struct tc_slice base_key,
-                         struct index_fault *ret) {
+static bool are_unchanged(struct tc_slice item, struct tc_slice kept,
+                          const struct index_attr *attrs, size_t count) {
+    struct item_value v, before;
+    for (size_t i = 0; i < count; i++)
+        if (!item_get(item, attrs[i].name, &v) || !item_get(kept, attrs[i].name, &before) ||
+            !tc_slice_eq(v.encoded, before.encoded))
+            return false;
+    return true;
+}
+
+/* Reject valid key attributes whose row key is too long, unless the item already had them. */
+static bool length_check(const struct index_def *d, struct tc_slice item, struct tc_slice kept,
+                         struct tc_slice base_key, struct index_fault *ret) {
     struct tc_buf key = {0};
+    if (kept.len && are_unchanged(item, kept, d->hash, d->hash_count) &&
+        are_unchanged(item, kept, d->range, d->range_count))
+        return true;
     const bool fits = !are_sound(item, d->hash, d->hash_count) ||
                       !are_sound(item, d->range, d->range_count) ||
                       index_row_key(d, item, base_key, &key);
@@ -100,7 +113,7 @@ bool index_item_check(const struct index_schema *s, struct tc_slice item, struct
     for (size_t i = 0; i < s->def_count; i++) {
         const struct index_def *d = &s->defs[i];
         ret_fault->def = d;
-        if (!length_check(d, item, base_key, ret_fault) ||
+        if (!length_check(d, item, kept, base_key, ret_fault) ||
             !size_check(s, d, item, item_bytes, base_key, ret_fault))
             return false;
     }
