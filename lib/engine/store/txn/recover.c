@@ -19,6 +19,7 @@ enum {
     TICK_MS = 500,
     ASKS_MAX = 1024, /* of a store, at a time */
     IGNORED_MAX = 64,
+    HASH_BYTES = 8,    /* at the start of every storage key */
     READ_MS = 2000,    /* a read waits for no longer */
     MISSING_MAX = 100, /* each takes seconds: then the home's table is gone */
 };
@@ -277,6 +278,18 @@ bool store__txn_defers_item(struct replica *r, uint64_t token, const Tercet__Pb_
     return true;
 }
 
+/* Return true if writing the item could change the result of the range request. The bounds of a
+ * request on a local index are index keys, which share only the partition key's hash with the item.
+ * A write may move the item into or out of the bounds, so its whole item collection counts. */
+static bool affects_range(struct tc_slice key, const Tercet__Pb__RangeRequest *req) {
+    struct tc_slice start = proto_slice(req->start);
+    if (req->auxiliary && !TC_MUTANT(311)) {
+        key.len = key.len < HASH_BYTES ? key.len : HASH_BYTES;
+        start.len = start.len < HASH_BYTES ? start.len : HASH_BYTES;
+    }
+    return key_in_range(key, start, proto_slice(req->end));
+}
+
 bool store__txn_defers_range(struct replica *r, uint64_t token,
                              const Tercet__Pb__RangeRequest *req) {
     const struct store_txn *t = store__txn_state(r);
@@ -287,7 +300,7 @@ bool store__txn_defers_range(struct replica *r, uint64_t token,
     void *value;
     bool found = !t->locks_known;
     while (!found && tc_map_next(&t->locks, &at, &key, &value)) {
-        if (!key_in_range(key, proto_slice(req->start), proto_slice(req->end)))
+        if (!affects_range(key, req))
             continue;
         tc_buf_clear(&own);
         tc_buf_append_slice(&own, key); /* the map may forget it */
