@@ -202,7 +202,8 @@ tc_err index_derive(const struct index_schema *s, const struct index_write *w,
     ret_derived->unit_count = 0;
     ret_derived->collection_bytes = w->collection_bytes;
     const struct tc_slice kept = w->updated ? w->old_item : TC_SLICE_EMPTY;
-    if (w->new_item.len && !index_item_check(s, w->new_item, kept, w->key, &ret_derived->fault))
+    if (w->new_item.len && !w->allow_violations &&
+        !index_item_check(s, w->new_item, kept, w->key, &ret_derived->fault))
         return TC_EINVAL;
     tc_err err = derive(&d);
     tc_buf_deinit(&d.buf);

@@ -26,6 +26,10 @@ struct index_write {
     struct tc_slice old_item; /* empty: none */
     struct tc_slice new_item; /* empty: deleted */
     bool updated;             /* by an update expression: what it left alone is not checked again */
+    /* Accept an item whose attributes are not valid keys of an index. The item gets no row in that
+     * index, and all other derived rows are maintained as usual. For items that were accepted
+     * before the index existed: prepared writes and restored items. */
+    bool allow_violations;
     uint64_t hlc_ns;
     uint64_t collection_bytes;     /* before; read where index_schema_has_local */
     uint64_t collection_bytes_max; /* beyond it no write lets the collection grow */
@@ -48,7 +52,7 @@ struct index_derived {
 };
 
 /* ret_derived is meaningful with TC_OK; fault with TC_EINVAL too.
- *   Errors   TC_EINVAL      the new item must not be written: fault
+ *   Errors   TC_EINVAL      the new item must not be written: fault; never with allow_violations
  *            TC_ELIMIT      the item collection would grow beyond collection_bytes_max
  *            TC_ETHROTTLED  too much waits for the global indexes
  *            TC_ECORRUPT    the outbox row is damaged

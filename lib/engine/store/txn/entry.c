@@ -56,11 +56,12 @@ static tc_err derive(struct txn_entry *e, struct store_derivation *d, struct tc_
                      struct tc_slice old, struct tc_slice item, bool updated, bool forced,
                      struct tc_buf *message) {
     see_earlier(e, d, key);
+    d->write.allow_violations = e->allow_violations;
     if (forced) {
         d->write.collection_bytes_max = UINT64_MAX;
         d->write.outbox_full = false;
     }
-    TC_TRY(store__derive(e->r, d, updated || forced, old, item, e->hlc_ns, message));
+    TC_TRY(store__derive(e->r, d, updated, old, item, e->hlc_ns, message));
     for (size_t i = 0; i < d->derived.count; i++)
         TC_TRY(add(e, d->derived.mutations[i].op, d->derived.mutations[i].key,
                    d->derived.mutations[i].item));

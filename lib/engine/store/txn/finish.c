@@ -1,22 +1,20 @@
 #include "core/txn/txn.h"
 
 #include "base/mutant.h"
-#include "base/probe.h"
 #include "engine/store/txn/txn.h"
 
-/* What was prepared takes its place. A newer schema may forbid what was allowed then: the item is
- * written all the same, without rows in indexes. */
+/* Write a prepared item. An index that was added since the item was prepared cannot reject it. */
 static tc_err put_item(struct txn_entry *e, struct tc_slice key, struct tc_slice item) {
     struct tc_buf message = {0};
+    e->allow_violations = !TC_MUTANT(312);
     tc_err err =
         store__txn_entry_item(e, key, item, /* updated= */ true, /* forced= */ true, &message);
     tc_buf_deinit(&message);
-    if (err != TC_EINVAL)
-        return err;
-    TC_PROBE("txn: an item was prepared before an index that forbids it");
-    e->m[e->count++] = (struct entry_mutation){
-        .op = item.len ? ENTRY_PUT : ENTRY_DELETE, .key = key, .item = item};
-    return TC_OK;
+    if (err == TC_EINVAL && TC_MUTANT(312)) { /* the item is written without its derived rows */
+        e->m[e->count++] = (struct entry_mutation){.op = ENTRY_PUT, .key = key, .item = item};
+        return TC_OK;
+    }
+    return err;
 }
 
 tc_err store__txn_finish(struct replica *r, const uint8_t txid[TXN_ID_BYTES],

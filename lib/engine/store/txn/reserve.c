@@ -27,7 +27,7 @@ static tc_err read_lock(struct replica *r, const struct txn_entry *e, struct tc_
 static tc_err reserve_item(struct replica *r, const struct txn_entry *e, struct tc_slice key,
                            struct tc_arena *memory, struct store_derivation *d) {
     struct index_write w = {.key = key,
-                            .updated = true,
+                            .allow_violations = true,
                             .collection_bytes = d->write.collection_bytes,
                             .collection_bytes_max = UINT64_MAX};
     struct index_derived after;

@@ -87,14 +87,17 @@ struct txn_entry {
     const struct store_derivation *derivation; /* of the last item; NULL: nothing follows from it */
     struct entry_mutation *m;
     size_t count;
+    /* Set before adding items to store those that violate an index's key schema, instead of failing
+     * with TC_EINVAL. They are left out of that index only (index_write.allow_violations). */
+    bool allow_violations;
 };
 
 /* In the store's scratch memory, which is reset. TC_ENOMEM. */
 TC_MUST_USE tc_err store__txn_entry(struct replica *r, struct txn_entry *ret_entry);
 TC_MUST_USE tc_err store__txn_entry_row(struct txn_entry *e, enum entry_op op, struct tc_buf *key,
                                         struct tc_buf *value);
-/* Put or delete an item (empty), and all rows that follow. forced: it was promised before; what
- * would refuse a new write does not. */
+/* Put or delete (empty) an item, with all its derived rows. Set `forced` when committing a prepared
+ * write: it skips the item collection and outbox limits. */
 TC_MUST_USE tc_err store__txn_entry_item(struct txn_entry *e, struct tc_slice key,
                                          struct tc_slice item, bool updated, bool forced,
                                          struct tc_buf *message);

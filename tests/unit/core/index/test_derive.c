@@ -281,6 +281,31 @@ static void hash_values_hold_2048_bytes(void **state) {
     end(&t);
 }
 
+/* The item was written before the index existed, with a value that is too long for its key. */
+static void an_item_with_an_oversized_index_key_can_be_updated_and_deleted(void **state) {
+    (void)state;
+    struct trial t = {.w = {.updated = true, .collection_bytes = 10000}};
+    static char before[3000], after[3000], g[2050];
+    memset(g, 'g', 2049);
+    snprintf(before, sizeof before, "{" KEYS ",\"g\":{\"S\":\"%s\"}}", g);
+    snprintf(after, sizeof after, "{" KEYS ",\"g\":{\"S\":\"%s\"},\"z\":{\"N\":\"1\"}}", g);
+    assert_int_equal(derive(&t, before, after), TC_OK);
+    assert_int_equal(count_of(&t, INDEX_KIND_OUTBOX, ENTRY_PUT), 0);
+    assert_int_equal(derive(&t, before, NULL), TC_OK);
+    assert_int_equal(derive(&t, "{" KEYS "}", after), TC_EINVAL);
+    end(&t);
+}
+
+static void an_allowed_violation_omits_only_the_violated_index(void **state) {
+    (void)state;
+    struct trial t = {.w.allow_violations = true};
+    assert_int_equal(derive(&t, NULL, "{" KEYS ",\"l\":{\"N\":\"1\"},\"g\":{\"N\":\"1\"}}"), TC_OK);
+    assert_int_equal(count_of(&t, INDEX_KIND_LOCAL, ENTRY_PUT), 1);
+    assert_int_equal(count_of(&t, INDEX_KIND_COLLECTION, ENTRY_PUT), 1);
+    assert_int_equal(count_of(&t, INDEX_KIND_OUTBOX, ENTRY_PUT), 0);
+    end(&t);
+}
+
 /* An item and its row in a local index may take 400 KiB together; without a row, the item alone. */
 static void item_and_local_row_hold_400_kib(void **state) {
     (void)state;
@@ -342,6 +367,8 @@ int derive_tests(void) {
         cmocka_unit_test(a_full_outbox_throttles_what_changes_an_index),
         cmocka_unit_test(key_attributes_of_indexes_are_checked),
         cmocka_unit_test(hash_values_hold_2048_bytes),
+        cmocka_unit_test(an_item_with_an_oversized_index_key_can_be_updated_and_deleted),
+        cmocka_unit_test(an_allowed_violation_omits_only_the_violated_index),
         cmocka_unit_test(item_and_local_row_hold_400_kib),
         cmocka_unit_test(answers_come_back_as_they_were),
     };

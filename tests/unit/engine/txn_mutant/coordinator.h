@@ -63,5 +63,8 @@ bool unreadable_lock_is_not_denied(void);
 bool unreadable_locks_hold_for_a_new_leader(void);
 /* collections.c */
 bool growth_is_reserved(void);
+/* indexes.c */
+bool local_index_reads_see_commits(void);
+bool violating_item_keeps_other_indexes(void);
 
 #endif

@@ -206,6 +206,8 @@ static const struct rule {
     {255, unreadable_lock_is_not_denied, NULL},
     {256, unreadable_locks_hold_for_a_new_leader, NULL},
     {257, growth_is_reserved, NULL},
+    {311, local_index_reads_see_commits, NULL},
+    {312, violating_item_keeps_other_indexes, NULL},
 };
 
 static bool try_rule(const struct rule *rule, unsigned fault) {
