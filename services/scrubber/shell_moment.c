@@ -2,13 +2,13 @@
 
 #include "base/assert.h"
 #include "catalog/stores.h"
+#include "daemon/rpc/bell.h"
 #include "daemon/worker.h"
 #include "engine/archive/url.h"
 #include "env/posix/posix.h"
 #include "proto/bytes.h"
 #include "proto/storage.pb-c.h"
 #include "scrubber/moments/moments.h"
-#include "scrubber/shell_call.h"
 
 #include <inttypes.h>
 #include <stdio.h>

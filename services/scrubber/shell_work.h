@@ -7,8 +7,8 @@
 #define TC_SERVICES_SCRUBBER_SHELL_WORK_H
 
 #include "catalog/stores.h"
+#include "daemon/rpc/bell.h"
 #include "env/posix/posix.h"
-#include "scrubber/shell_call.h"
 #include "scrubber/shell_progress.h"
 #include "scrubber/shell_records.h"
 #include "scrubber/shell_run.h"

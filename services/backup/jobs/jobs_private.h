@@ -5,10 +5,10 @@
 #include "backup/jobs/jobs.h"
 #include "catalog/stores.h"
 #include "core/plan/lease.h"
+#include "daemon/rpc/bell.h"
 #include "env/posix/posix.h"
 #include "proto/recovery.pb-c.h"
 #include "restore/past/past.h"
-#include "scrubber/shell_call.h"
 #include "transfer/place.h"
 
 #include <pthread.h>

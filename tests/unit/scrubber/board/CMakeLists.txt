@@ -1,6 +1,5 @@
-tc_test(scrubber_board LINK scrub_pass daemon rpc LABELS unit daemon
+tc_test(scrubber_board LINK scrub_pass daemon daemon_rpc rpc LABELS unit daemon
     SOURCES ${PROJECT_SOURCE_DIR}/services/scrubber/shell_board.c
         ${PROJECT_SOURCE_DIR}/services/scrubber/shell_board_json.c
-        ${PROJECT_SOURCE_DIR}/services/scrubber/shell_call.c
         ${PROJECT_SOURCE_DIR}/services/scrubber/shell_progress.c)
 target_include_directories(test_scrubber_board PRIVATE ${PROJECT_SOURCE_DIR}/services)

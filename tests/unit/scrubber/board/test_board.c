@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
+#include "daemon/rpc/bell.h"
 #include "scrubber/shell_board.h"
-#include "scrubber/shell_call.h"
 #include "scrubber/shell_progress.h"
 
 #define CLEAN   TERCET__PB__SCRUB_STATE__SCRUB_CLEAN

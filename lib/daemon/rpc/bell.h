@@ -1,11 +1,11 @@
-/* shell_call: the scrubber's thread and how it waits: for answers, for time, for the stop.
+/* bell: blocking waits and RPC calls for a background thread, interrupted by shutdown.
  *
- * Threads: bell_ring from any thread; the waits belong to the scrub thread. A wait ends at once
+ * Threads: bell_ring from any thread; the waits belong to one thread. A wait ends at once
  * when the bell is stopped, also in the middle of a call, whose answer is then dropped when it
  * comes.
  */
-#ifndef TC_SERVICES_SCRUBBER_SHELL_CALL_H
-#define TC_SERVICES_SCRUBBER_SHELL_CALL_H
+#ifndef TC_DAEMON_RPC_BELL_H
+#define TC_DAEMON_RPC_BELL_H
 
 #include "base/buf.h"
 #include "rpc/rpc.h"

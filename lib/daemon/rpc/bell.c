@@ -1,4 +1,4 @@
-#include "scrubber/shell_call.h"
+#include "daemon/rpc/bell.h"
 
 #include "base/assert.h"
 #include "daemon/worker.h"
