@@ -185,7 +185,7 @@ def run_restore(cluster: Cluster, client: Client, items: int, quiet: int) -> boo
     phase = Phase(cluster, client, "restore", items)
     cluster.db.restore_table_to_point_in_time(SourceTableName="first", TargetTableName="restored", RestoreDateTime=at)
     during_ms = phase.until(lambda: cluster.status("restored") == "ACTIVE")
-    logged = (cluster.data / "log/scrubber-a.log").read_text().count(f'"table restored" table=restored from=first items={items} ')
+    logged = (cluster.data / "log/backup-a.log").read_text().count(f'"table restored" table=restored from=first items={items} ')
     ratios = {op: during_ms[op] / quiet_ms[op] for op in quiet_ms}
     print("p99 during the restore, times that before it: " + ", ".join(f"{op} {ratio:.2f}" for op, ratio in ratios.items()))
     if logged != 1:

@@ -17,6 +17,8 @@ scrape_configs:
     static_configs: [{targets: ["127.0.0.1:8209"]}]
   - job_name: tercet-scrubber
     static_configs: [{targets: ["127.0.0.1:8210"]}]
+  - job_name: tercet-backup
+    static_configs: [{targets: ["127.0.0.1:8227"]}]
   - job_name: tercet-autoadmin
     static_configs: [{targets: ["127.0.0.1:8211"]}]
   - job_name: tercet-canary

@@ -234,6 +234,20 @@ groups:
         annotations:
           summary: "log entries wait for the archive for {{ $value | humanizeDuration }}; logs grow until it takes them"
           runbook: docs/runbooks/archive-down.md
+      - alert: TercetJobStalled
+        expr: max(tercet_backup_job_stalled_seconds) > 900 or max(tercet_scrubber_job_stalled_seconds) > 900
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "a backup, restore, export or import has made no progress for {{ $value | humanizeDuration }}"
+          runbook: docs/runbooks/job-stalled.md
+      - alert: TercetNoJobRunner
+        expr: max(tercet_scrubber_jobs_enabled) == 0 unless max(process_ready{job="tercet-backup"}) == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "no tercet-backup is ready, so backups, restores, exports and imports are waiting"
+          runbook: docs/runbooks/job-stalled.md
       - alert: TercetMomentOld
         expr: max(tercet_scrubber_moment_seconds) > 900
         for: 1m

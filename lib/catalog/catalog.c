@@ -145,15 +145,14 @@ static tc_err read_page(struct catalog *s, Tercet__Pb__RangeRequest *request,
     return err == TC_OK && *ret_page == NULL ? TC_ECORRUPT : err;
 }
 
-tc_err catalog_read(struct catalog *s, const char *kind, struct tc_arena *arena,
-                    struct catalog_records *ret_records) {
+static tc_err read_range(struct catalog *s, const struct tc_buf *start, const struct tc_buf *end,
+                         struct tc_arena *arena, struct catalog_records *ret_records) {
     struct catalog_records records = {0};
-    struct tc_buf start = {0}, end = {0}, after = {0};
-    system_kind_range(kind, &start, &end);
+    struct tc_buf after = {0};
     Tercet__Pb__RangeRequest request = TERCET__PB__RANGE_REQUEST__INIT;
     request.group_id = SYSTEM_GID;
-    request.start = (ProtobufCBinaryData){start.len, start.data};
-    request.end = (ProtobufCBinaryData){end.len, end.data};
+    request.start = (ProtobufCBinaryData){start->len, start->data};
+    request.end = (ProtobufCBinaryData){end->len, end->data};
     request.consistent = true;
     request.max_bytes = 1024 * 1024;
     bool more = true;
@@ -170,10 +169,45 @@ tc_err catalog_read(struct catalog *s, const char *kind, struct tc_arena *arena,
         if (page)
             tercet__pb__range_reply__free_unpacked(page, NULL);
     }
-    tc_buf_deinit(&start);
-    tc_buf_deinit(&end);
     tc_buf_deinit(&after);
     if (err == TC_OK)
         *ret_records = records;
+    return err;
+}
+
+tc_err catalog_read_from(struct catalog *s, const char *kind, struct tc_slice first,
+                         struct tc_arena *arena, struct catalog_records *ret_records) {
+    struct tc_buf start = {0}, end = {0};
+    system_kind_range(kind, &start, &end);
+    if (first.len > 0) {
+        tc_buf_clear(&start);
+        system_key(&start, kind, first);
+    }
+    tc_err err = read_range(s, &start, &end, arena, ret_records);
+    tc_buf_deinit(&start);
+    tc_buf_deinit(&end);
+    return err;
+}
+
+tc_err catalog_read(struct catalog *s, const char *kind, struct tc_arena *arena,
+                    struct catalog_records *ret_records) {
+    return catalog_read_from(s, kind, TC_SLICE_EMPTY, arena, ret_records);
+}
+
+tc_err catalog_get(struct catalog *s, const char *kind, struct tc_slice name,
+                   struct tc_arena *arena, struct system_record *ret_record) {
+    struct catalog_records found = {0};
+    struct tc_buf start = {0}, end = {0};
+    *ret_record = (struct system_record){0};
+    if (name.len == 0 || name.len > SYSTEM_NAME_BYTES_MAX)
+        return TC_OK; /* no record can have such a name */
+    system_key(&start, kind, name);
+    system_key(&end, kind, name);
+    tc_buf_append_u8(&end, 0);
+    tc_err err = read_range(s, &start, &end, arena, &found);
+    if (err == TC_OK && found.count > 0)
+        *ret_record = found.at[0];
+    tc_buf_deinit(&start);
+    tc_buf_deinit(&end);
     return err;
 }

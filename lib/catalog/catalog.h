@@ -44,6 +44,12 @@ TC_MUST_USE tc_err catalog_move(struct catalog *s, const char *const *addrs, siz
 /* Every record of a kind. Errors: TC_EUNAVAILABLE (no leader in time), TC_ECORRUPT. */
 TC_MUST_USE tc_err catalog_read(struct catalog *s, const char *kind, struct tc_arena *arena,
                                 struct catalog_records *ret_records);
+/* The same, but only records whose name is `first` or sorts after it. Empty: all of them. */
+TC_MUST_USE tc_err catalog_read_from(struct catalog *s, const char *kind, struct tc_slice first,
+                                     struct tc_arena *arena, struct catalog_records *ret_records);
+/* Read one record. If it does not exist, *ret_record is zeroed. Errors: as catalog_read. */
+TC_MUST_USE tc_err catalog_get(struct catalog *s, const char *kind, struct tc_slice name,
+                               struct tc_arena *arena, struct system_record *ret_record);
 /* Write r if the stored version is `expected` (0: absent).
  * Errors: TC_ESTALE (another version is there), TC_EUNAVAILABLE, TC_EUNKNOWN */
 TC_MUST_USE tc_err catalog_write(struct catalog *s, const struct system_record *r,

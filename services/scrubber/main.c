@@ -1,7 +1,7 @@
-#include "backup/jobs/jobs.h"
 #include "daemon/daemon.h"
 #include "daemon/folder.h"
 #include "daemon/rpc/daemon_rpc.h"
+#include "scrubber/shell_jobs.h"
 #include "scrubber/shell_moment.h"
 #include "scrubber/shell_run.h"
 
@@ -13,7 +13,7 @@ struct scrubber {
     struct rpc_server *server;
     struct board *board;
     struct run *run;
-    struct jobs *jobs;
+    struct fallback fallback;
     struct moment *moment;
 };
 
@@ -28,9 +28,8 @@ static tc_err check(void *user, struct tc_buf *ret_problem) {
         tc_buf_append_str(ret_problem, "--data: a folder for the scratch copy is needed");
     else if (s->options.storage.count == 0)
         tc_buf_append_str(ret_problem, "--storage: at least one storage node is needed");
-    else if (s->options.buckets[0] && strncmp(s->options.buckets, "dir:", 4) != 0 &&
-             strncmp(s->options.buckets, "s3:", 3) != 0)
-        tc_buf_append_str(ret_problem, "--buckets must be dir:PATH or s3:?endpoint=URL");
+    else
+        (void)fallback_check(&s->options, ret_problem);
     return ret_problem->len ? TC_EINVAL : TC_OK;
 }
 
@@ -46,13 +45,7 @@ static tc_err start(struct scrubber *s) {
                                    .dir = d->common.data,
                                    .node = d->node};
     TC_TRY(run_start(&run, &s->run));
-    const struct jobs_config jobs = {.rpc = s->rpc.rpc,
-                                     .log = d->log,
-                                     .board = s->board,
-                                     .options = &s->options,
-                                     .dir = d->common.data,
-                                     .node = d->node};
-    TC_TRY(jobs_start(&jobs, &s->jobs));
+    TC_TRY(fallback_start(&s->fallback, &run));
     TC_TRY(moment_start(&run, &s->moment));
     const struct rpc_method methods[] = {
         {"/tercet.Scrubber/Run", run_method_run, s->run},
@@ -80,10 +73,10 @@ static int serve(struct scrubber *s) {
     daemon_drain(d);
     rpc_server_stop(s->server); /* no method runs any more */
     run_halt(s->run); /* all three at once: each may wait for a node that does not answer */
-    jobs_halt(s->jobs);
+    jobs_halt(s->fallback.runner);
     moment_halt(s->moment);
     run_stop(s->run);
-    jobs_stop(s->jobs);
+    jobs_stop(s->fallback.runner);
     moment_stop(s->moment);
     daemon_rpc_stop(&s->rpc);
     return err == TC_OK ? 0 : 1;
@@ -112,6 +105,7 @@ int main(int argc, char **argv) {
         return code;
     code = serve(&s);
     int left = daemon_teardown(&s.daemon);
+    jobs_free(s.fallback.runner);
     board_free(s.board); /* the admin thread showed it until now */
     return code != 0 ? code : left;
 }

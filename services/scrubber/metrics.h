@@ -25,6 +25,9 @@
     X(COUNTER, jobs_total, "", "kind",                                                             \
       "backups, restores, exports and imports begun; what has to wait is begun again and again")   \
     X(GAUGE, job_running, "", "", "1: one of them is under way")                                   \
+    X(GAUGE, jobs_enabled, "", "", "1: this scrubber runs jobs in place of tercet-backup")         \
+    X(GAUGE, job_stalled_seconds, "seconds", "",                                                   \
+      "longest time for which one of its jobs has been failing, or running without progress")      \
     X(GAUGE, nodes_silent, "", "", "storage nodes that did not answer the last pass")              \
     X(GAUGE, groups_clean, "", "", "groups whose last results are all clean")                      \
     X(GAUGE, groups_damaged, "", "", "groups with damage in their last results")                   \

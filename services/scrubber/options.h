@@ -9,9 +9,13 @@
       "one or two storage nodes, or memds, which tell of all others")                              \
     X(STRING, archive, "", 0, 1024, "URL",                                                         \
       "dir:PATH or s3://BUCKET/PREFIX?endpoint=URL; empty: the archive is not checked")            \
+    X(STRING, jobs, "auto", 4, 6, "when",                                                          \
+      "when to run backups, restores, exports and imports: auto (until a tercet-backup has "       \
+      "registered), always or never")                                                              \
     X(STRING, buckets, "", 0, 1024, "URL",                                                         \
-      "where tables are exported to and imported from: dir:PATH, with a folder for each bucket, "  \
-      "or s3:?endpoint=URL; empty: the folder buckets in --data")                                  \
+      "export and import buckets while the scrubber runs jobs: dir:PATH, one directory per "       \
+      "bucket, "                                                                                   \
+      "or s3:?endpoint=URL; empty: the directory buckets in --data")                               \
     X(DURATION, quick_interval_ms, "1m", 100, 86400000, "ms",                                      \
       "time between comparisons of the replicas' content sums")                                    \
     X(DURATION, deep_interval_ms, "10m", 100, 2592000000, "ms",                                    \

@@ -170,8 +170,6 @@ void board_job(struct board *b, const char *kind, const char *table, uint64_t no
     (void)snprintf(b->job.table, sizeof b->job.table, "%s", table);
     pthread_mutex_unlock(&b->lock);
     daemon_metric_set(b->metrics->job_running, kind[0] != 0);
-    if (kind[0])
-        daemon_metric_add(daemon_metric_with(b->metrics->jobs_total, kind, ""), 1);
 }
 
 void board_problem(struct board *b, struct tc_slice text) {

@@ -9,7 +9,7 @@ MINUTES = 60
 DAEMONS = {
     "storage": ["storage-a", "storage-b", "storage-c"], "router": ["router-a", "router-b"], "memds": ["memds-a", "memds-b"],
     "gac": ["gac-a", "gac-b"], "archiver": ["archiver-a"], "scrubber": ["scrubber-a"], "autoadmin": ["autoadmin-a"],
-    "canary": ["canary-a"],
+    "canary": ["canary-a"], "backup": ["backup-a"],
 }
 GAUGES = {
     "storage": {
@@ -18,7 +18,8 @@ GAUGES = {
         "transaction_age_seconds": 0, "extra_refused_permille": 0},
     "router": {"serving": 1, "https_certificate_end_seconds": 0},
     "archiver": {"late_seconds": 0},
-    "scrubber": {"groups_damaged": 0, "groups_not_run": 0, "moment_seconds": 6},
+    "scrubber": {"jobs_enabled": 0, "job_stalled_seconds": 0, "groups_damaged": 0, "groups_not_run": 0, "moment_seconds": 6},
+    "backup": {"job_stalled_seconds": 0},
     "autoadmin": {"holder": 1, "halted": 0, "heal_halted": 0, "groups_blocked": 0},
 }
 COUNTERS = {
@@ -133,6 +134,11 @@ CASES = {
     "a scrub found damage": ({metric("scrubber-a", "groups_damaged"): "1"}, {0: "TercetScrubFoundDamage"}),
     "no scrub ran": ({metric("scrubber-a", "groups_not_run"): "1"}, {30: "", 61: "TercetScrubNotRun"}),
     "nobody knows whether the archive is whole": ({metric("scrubber-a", "moment_seconds"): "0+60"}, {10: "", 18: "TercetMomentOld"}),
+    "a job keeps failing": ({metric("backup-a", "job_stalled_seconds"): "0+60"}, {10: "", 18: "TercetJobStalled"}),
+    "a job in the scrubber keeps failing": ({metric("scrubber-a", "job_stalled_seconds"): "0+60"}, {10: "", 18: "TercetJobStalled"}),
+    "tercet-backup was removed": ({process("backup-a", "up"): None, process("backup-a", "process_ready"): None}, {2: "", 12: "TercetNoJobRunner"}),
+    "the scrubber runs the jobs": (
+        {process("backup-a", "up"): None, process("backup-a", "process_ready"): None, metric("scrubber-a", "jobs_enabled"): "1"}, {12: ""}),
     "a transaction is stuck": (storage("transaction_age_seconds", "0+60"), {2: "", 4: "TercetTransactionStuck"}),
     "a wrong clock": (storage("clock_wrong", "1"), {0: "TercetClockWrong"}),
     "the object store fails": ({metric("archiver-a", "late_seconds"): "0+60"}, {3: "", 7: "TercetArchiveFails"}),

@@ -10,9 +10,9 @@ from conftest import file_sizes, make_table, start, wait_for
 
 @pytest.fixture(scope="module")
 def cluster(request):
-    """Without a scrubber: what is asked for stays asked for."""
+    """No daemon runs jobs, so every request stays pending."""
     for cluster in start(request):
-        cluster.kill("scrubber-a")
+        cluster.kill("scrubber-a", "backup-a")
         yield cluster
 
 

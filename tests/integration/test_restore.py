@@ -100,7 +100,7 @@ def test_an_export_is_imported(cluster, db):
 
 
 def test_an_import_does_not_come_again(cluster, db):
-    """A scrubber that dies when the table serves already tells the end later, and writes over nothing."""
+    """A backup daemon that dies when the table serves already tells the end later, and writes over nothing."""
     folder = cluster.data / "scrubber-a" / "buckets" / "again"
     folder.mkdir(parents=True)
     (folder / "list.csv").write_text("pk;n\na;1\n;2\nb;3\n")
@@ -108,9 +108,9 @@ def test_an_import_does_not_come_again(cluster, db):
     arn = db.import_table(S3BucketSource={"S3Bucket": "again"}, InputFormat="CSV", TableCreationParameters=creation("t-again"))[
         "ImportTableDescription"]["ImportArn"]
     wait_for("the table is ACTIVE", 30, lambda: db.describe_table(TableName="t-again")["Table"]["TableStatus"] == "ACTIVE")
-    cluster.kill("scrubber-a")
+    cluster.kill("backup-a")
     db.put_item(TableName="t-again", Item={"pk": {"S": "a"}, "n": {"S": "mine"}})
-    cluster.one("start", "scrubber-a")
+    cluster.one("start", "backup-a")
     done = ended(db.describe_import, "ImportTableDescription", ImportArn=arn)
     assert (done["ImportStatus"], done["FailureCode"], done["ImportedItemCount"], done["ErrorCount"]) == ("FAILED", "ItemValidationError", 2, 1)
     assert "not imported: list.csv, line 3: One or more parameter values were invalid: Missing the key pk" in done["FailureMessage"]

@@ -23,6 +23,7 @@ enum {
     PORT_SCRUBBER = 7105,
     PORT_AUTOADMIN = 7106,
     PORT_CANARY = 7107,
+    PORT_BACKUP = 7108,
     PORT_STORAGE = 7110,
     PORT_HTTP = 8000,
 };
@@ -235,7 +236,7 @@ static void head(FILE *f, const struct plan *p, size_t at) {
             "tls-cert = /etc/tercet/node.crt\ntls-key = /etc/tercet/node.key\n"
             "tls-ca = /etc/tercet/ca.crt\n\n",
             m->host, m->zone, is_core(p, at) ? " tercet@memds tercet@gac tercet@autoadmin" : "",
-            at == 0 ? " tercet@archiver tercet@scrubber" : "", p->cluster, m->zone);
+            at == 0 ? " tercet@archiver tercet@scrubber tercet@backup" : "", p->cluster, m->zone);
     address_list(f, p, "memds", PORT_MEMDS, false);
     address_list(f, p, "peers", PORT_MEMDS, false);
     address_list(f, p, "gac", PORT_GAC, false);
@@ -272,6 +273,9 @@ static void sections(FILE *f, const struct plan *p, size_t at) {
         section(f, m, "archiver", PORT_ARCHIVER);
         section(f, m, "scrubber", PORT_SCRUBBER);
         fputs("data = /var/lib/tercet/scrubber\n", f);
+        section(f, m, "backup", PORT_BACKUP);
+        /* The scrubber's default, because `init` also rewrites the files of older clusters. */
+        fputs("data = /var/lib/tercet/backup\nbuckets = dir:/var/lib/tercet/scrubber/buckets\n", f);
     }
 }
 
@@ -320,7 +324,7 @@ static void tell(const struct plan *p) {
                "tercet@canary%s%s\n",
                p->folder, host, host, host,
                is_core(p, i) ? " tercet@memds tercet@gac tercet@autoadmin" : "",
-               i == 0 ? " tercet@archiver tercet@scrubber" : "");
+               i == 0 ? " tercet@archiver tercet@scrubber tercet@backup" : "");
     }
     if (p->known > 0)
         printf(

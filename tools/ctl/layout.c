@@ -15,15 +15,23 @@ static const struct {
     {"archiver", "a"},  {"scrubber", "a"}, {"autoadmin", "a"}, {"canary", "abc"},
 };
 
+enum {
+    BACKUP_SLOT = 27, /* after the slots of the largest cluster, so that no other port moves */
+};
+
+static void set_ports(const struct layout *l, struct layout_daemon *d, size_t slot) {
+    d->rpc_port = (uint16_t)(l->port + 100 + slot);
+    d->admin_port = (uint16_t)(l->port + 200 + slot);
+}
+
 /* number: which of the zone's daemons of that kind, from 1. */
 static void add_daemon(struct layout *l, const char *kind, char zone, unsigned number) {
     TC_ASSERT(l->count < LAYOUT_DAEMONS_MAX);
-    uint16_t slot = (uint16_t)l->count;
+    size_t slot = l->count;
     struct layout_daemon *d = &l->daemons[l->count++];
     *d = (struct layout_daemon){.kind = kind, .zone = zone};
     snprintf(d->node, sizeof d->node, number > 1 ? "%s-%c%u" : "%s-%c", kind, zone, number);
-    d->rpc_port = (uint16_t)(l->port + 100 + slot);
-    d->admin_port = (uint16_t)(l->port + 200 + slot);
+    set_ports(l, d, strcmp(kind, "backup") == 0 ? BACKUP_SLOT : slot);
     if (strcmp(kind, "router") == 0)
         d->http_port = (uint16_t)(l->port + (zone - 'a'));
 }
@@ -56,6 +64,8 @@ tc_err layout_init(struct layout *l) {
     for (unsigned number = 2; number <= l->nodes_per_zone; number++)
         for (const char *z = rows[0].zones; *z; z++)
             add_daemon(l, rows[0].kind, *z, number);
+    TC_ASSERT(l->count <= BACKUP_SLOT);
+    add_daemon(l, "backup", 'a', 1);
     if (l->store_threads > 1)
         spread_storage(l);
     return TC_OK;
@@ -169,13 +179,10 @@ void layout_args(const struct layout *l, const struct layout_daemon *d, struct l
         const char *option;
         const char *of;
     } links[] = {
-        {"storage", "--memds", "memds"},
-        {"storage", "--archiver", "archiver"},
-        {"memds", "--peers", "memds"},
-        {"router", "--memds", "memds"},
-        {"router", "--gac", "gac"},
-        {"scrubber", "--storage", "storage"},
-        {"autoadmin", "--storage", "storage"},
+        {"storage", "--memds", "memds"},    {"storage", "--archiver", "archiver"},
+        {"memds", "--peers", "memds"},      {"router", "--memds", "memds"},
+        {"router", "--gac", "gac"},         {"scrubber", "--storage", "storage"},
+        {"backup", "--storage", "storage"}, {"autoadmin", "--storage", "storage"},
         {"canary", "--routers", "router"},
     };
     args_common(l, d, out);
@@ -190,9 +197,16 @@ void layout_args(const struct layout *l, const struct layout_daemon *d, struct l
         arg(out, "--http-listen");
         arg(out, "%s:%u", l->listen[0] ? l->listen : "127.0.0.1", d->http_port);
     }
-    if (strcmp(d->kind, "archiver") == 0 || strcmp(d->kind, "scrubber") == 0) {
+    bool backup = strcmp(d->kind, "backup") == 0;
+    if (backup || strcmp(d->kind, "archiver") == 0 || strcmp(d->kind, "scrubber") == 0) {
         arg(out, "--archive");
         arg(out, "%s", l->archive);
+    }
+    /* Share the scrubber's default, where older clusters have their exports and import sources. */
+    const char *buckets = getenv("TERCET_BUCKETS");
+    if (backup && (buckets == NULL || buckets[0] == '\0')) {
+        arg(out, "--buckets");
+        arg(out, "dir:%s/scrubber-a/buckets", l->data);
     }
 }
 

@@ -6,6 +6,7 @@
  * before.
  * The second and further storage nodes of each zone come last, so that a cluster that grows keeps
  * the ports it has: storage-a, storage-b, storage-c, ..., storage-a2, storage-b2, storage-c2, ...
+ * backup-a follows them and always has slot 27.
  *
  *   HTTP   port, port + 1            routers a and b
  *   RPC    port + 100 + slot         every daemon, slot = its row below

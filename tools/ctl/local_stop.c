@@ -14,7 +14,7 @@ enum {
 /* Who asks stops before who answers: a router finishes its requests at once while there is storage,
  * and only after ten seconds of retries when there is none. */
 int local_stop_stage(const struct layout_daemon *d) {
-    static const char *const early[] = {"canary", "autoadmin", "scrubber"};
+    static const char *const early[] = {"canary", "autoadmin", "scrubber", "backup"};
     for (size_t i = 0; i < sizeof early / sizeof early[0]; i++)
         if (strcmp(d->kind, early[i]) == 0)
             return 0;

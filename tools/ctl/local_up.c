@@ -141,8 +141,8 @@ static void greet(const struct layout *l, uint64_t took_ms) {
                l->listen, l->port);
 }
 
-/* The cluster has grown: autoadmin and the scrubber are told of storage nodes by their arguments.
- * Neither is on a request's path. */
+/* The cluster has grown: autoadmin, the scrubber and the backup daemon get the storage nodes as
+ * arguments. None of them is on a request's path. */
 static void stop_outdated(const struct layout *l) {
     for (size_t i = 0; i < l->count; i++) {
         const struct layout_daemon *d = &l->daemons[i];

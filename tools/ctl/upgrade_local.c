@@ -7,12 +7,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 struct target {
     const struct layout *layout;
     size_t parts[LAYOUT_DAEMONS_MAX]; /* which daemon each part is */
     char old_bin[LAYOUT_DAEMONS_MAX][LAYOUT_PATH_BYTES_MAX];
-    uint32_t missing; /* looks in a row in which the last one replaced was not there */
+    bool without_backup; /* the release that runs has no tercet-backup */
+    uint32_t missing;    /* looks in a row in which the last one replaced was not there */
 };
 
 enum {
@@ -21,8 +23,8 @@ enum {
 };
 
 /* Who is asked comes before who asks, and the canaries, which watch, last. */
-static const char *const order[] = {"memds",    "gac",       "storage", "archiver",
-                                    "scrubber", "autoadmin", "router",  "canary"};
+static const char *const order[] = {"memds",  "gac",       "storage", "archiver", "scrubber",
+                                    "backup", "autoadmin", "router",  "canary"};
 
 static const struct layout_daemon *daemon_of(const struct target *t, size_t part) {
     return &t->layout->daemons[t->parts[part]];
@@ -32,8 +34,33 @@ static const char *name(void *user, size_t part) {
     return daemon_of(user, part)->node;
 }
 
+static bool is_backup(const struct layout_daemon *d) {
+    return strcmp(d->kind, "backup") == 0;
+}
+
+static bool has_backup_program(const char *bin) {
+    char path[LAYOUT_PATH_BYTES_MAX + 32];
+    snprintf(path, sizeof path, "%s/tercet-backup", bin);
+    return bin[0] != '\0' && access(path, X_OK) == 0;
+}
+
+/* Return true if tercet-backup is not running because an older release started the cluster. */
+static bool predates_backup(const struct layout *l) {
+    const struct layout_daemon *backup = layout_find(l, "backup-a");
+    char path[LAYOUT_PATH_BYTES_MAX + 64], bin[LAYOUT_PATH_BYTES_MAX];
+    if (process_find(l, backup) != 0)
+        return false;
+    snprintf(path, sizeof path, "%s/%s", l->data, backup->node);
+    return access(path, F_OK) != 0 ||
+           (process_bin(l, layout_find(l, "scrubber-a"), bin) == TC_OK && !has_backup_program(bin));
+}
+
+static bool is_absent(const struct target *t, const struct layout_daemon *d) {
+    return t->without_backup && is_backup(d);
+}
+
 static bool replace(void *user, size_t part, bool back, char ret_why[UPGRADE_REASON_BYTES]) {
-    const struct target *t = user;
+    struct target *t = user;
     const struct layout_daemon *d = daemon_of(t, part);
     struct layout with = *t->layout;
     if (back)
@@ -43,6 +70,10 @@ static bool replace(void *user, size_t part, bool back, char ret_why[UPGRADE_REA
         TC_IGNORE(process_signal(&with, d, SIGKILL)); /* the wait below tells */
         TC_IGNORE(process_wait_gone(&with, d, DRAIN_TIMEOUT_MS));
     }
+    if (is_backup(d))
+        t->without_backup = !has_backup_program(with.bin);
+    if (is_absent(t, d))
+        return true; /* the scrubber of that release runs the jobs */
     snprintf(ret_why, UPGRADE_REASON_BYTES, "%s does not start: log %.200s/log/%s.log", d->node,
              with.data, d->node);
     return local_start(&with, d, 1) == 0;
@@ -70,10 +101,11 @@ static enum upgrade_state look(void *user, size_t latest, struct upgrade_figures
         const char *metrics = told ? (const char *)text.data : "";
         if (figures)
             upgrade_figures_add(&figures[i], metrics);
-        whole = whole && is_whole(d, metrics, ret_why);
+        whole = whole && (is_absent(t, d) || is_whole(d, metrics, ret_why));
     }
     tc_buf_deinit(&text);
-    bool there = latest == SIZE_MAX || process_find(t->layout, daemon_of(t, latest)) != 0;
+    bool there = latest == SIZE_MAX || is_absent(t, daemon_of(t, latest)) ||
+                 process_find(t->layout, daemon_of(t, latest)) != 0;
     t->missing = there ? 0 : t->missing + 1;
     if (t->missing > MISSING_MAX) {
         snprintf(ret_why, UPGRADE_REASON_BYTES, "%s has ended", name(user, latest));
@@ -84,6 +116,8 @@ static enum upgrade_state look(void *user, size_t latest, struct upgrade_figures
 
 static bool find_way_back(struct target *t, size_t part, const char *back) {
     const struct layout_daemon *d = daemon_of(t, part);
+    if (is_absent(t, d))
+        return true; /* going back only stops it */
     if (back)
         snprintf(t->old_bin[part], sizeof t->old_bin[part], "%s", back);
     else if (process_bin(t->layout, d, t->old_bin[part]) != TC_OK) {
@@ -108,6 +142,7 @@ int upgrade_local(const struct layout *l, const struct upgrade_local_order *o) {
     int code = 1;
     bool fine = true;
     t->layout = l;
+    t->without_backup = predates_backup(l);
     for (size_t k = 0; k < sizeof order / sizeof order[0]; k++)
         for (size_t i = 0; i < l->count && fine; i++) {
             const struct layout_daemon *d = &l->daemons[i];

@@ -13,4 +13,4 @@ _tercet() {
     compopt -o default
   fi
 }
-complete -F _tercet tercet tercet-{archiver,autoadmin,canary,gac,memds,router,scrubber,storage}
+complete -F _tercet tercet tercet-{archiver,autoadmin,backup,canary,gac,memds,router,scrubber,storage}

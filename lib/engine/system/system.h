@@ -19,6 +19,9 @@
  *   "backup"     id            BackupRecord (recovery.proto)
  *   "export"     id            ExportRecord
  *   "import"     id            ImportRecord; an id is "<created_ms>-<8 hex digits>"
+ *   "job"        kind/hash     holder of a long job's lease (docs/protocols/jobs.md)
+ *   "worker"     "archive"     holder of the global job lease that older scrubbers use
+ *   "service"    "backup"      name of the first tercet-backup; scrubbers leave the jobs to it
  *
  * Every write is conditional on the version that the writer read, so that two writers never undo
  * each other. Pure but for heap buffers; decoded slices borrow from the item.
@@ -53,6 +56,9 @@ enum {
 #define SYSTEM_KIND_BACKUP    "backup"
 #define SYSTEM_KIND_EXPORT    "export"
 #define SYSTEM_KIND_IMPORT    "import"
+#define SYSTEM_KIND_JOB       "job"
+#define SYSTEM_KIND_WORKER    "worker"
+#define SYSTEM_KIND_SERVICE   "service"
 
 struct system_record {
     struct tc_slice kind;

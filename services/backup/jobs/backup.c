@@ -2,6 +2,11 @@
  * until then. */
 #include "backup/jobs/jobs_private.h"
 
+enum job_need jobs__backup_needs(const Tercet__Pb__BackupRecord *b, uint64_t now_ms) {
+    (void)now_ms;
+    return b->state == TERCET__PB__BACKUP_STATE__BACKUP_CREATING ? JOB_NEED_QUICK : JOB_NEED_NONE;
+}
+
 void jobs__backup(struct jobs *j, struct job_record *r, Tercet__Pb__BackupRecord *b) {
     struct tc_buf why = {0};
     tc_err err = j->store && b->table ? past_reach(&j->env, &j->nodes, b->at_ms, b->table, &why)

@@ -1,33 +1,96 @@
-/* jobs: what records of the system tables ask of the archive: tables are restored, backups become
- * available, tables are exported and imported (proto/recovery.proto, TableSource in table.proto).
+/* jobs: runs the backups, restores, exports and imports that routers record in the system tables
+ * (proto/recovery.proto, TableSource in table.proto).
  *
- * Threads: one of its own does one job after the other. Several scrubbers may run: a lease says
- * which one works, and every record is written on the condition that nobody changed it. A job that
- * was cut short is begun anew; its first half is written again, as the same items.
+ * Any number of processes may run jobs. A lease for each long job selects the worker, but
+ * correctness does not depend on it: every record write is conditional, and a worker that starts a
+ * restore, export or import first raises the version of its record, which fences earlier workers.
+ * An interrupted job starts again from the beginning. docs/protocols/jobs.md has the protocol.
+ *
+ * Threads: one scans for jobs, one renews leases, JOBS_QUICK_WORKERS run quick steps and
+ * options.workers run long ones. The functions below may be called from any thread.
  */
 #ifndef TC_SERVICES_BACKUP_JOBS_H
 #define TC_SERVICES_BACKUP_JOBS_H
 
 #include "daemon/log.h"
+#include "daemon/options.h"
 #include "rpc/rpc.h"
-#include "scrubber/options.h"
-#include "scrubber/shell_board.h"
 
-struct jobs;
+enum {
+    JOBS_QUICK_WORKERS = 3,
+    JOBS_WORKERS_MAX = 64,
+};
 
+struct jobs_options {
+    const struct daemon_addrs *storage;
+    const char *archive; /* URL; empty: none is configured */
+    const char *buckets; /* URL; empty: the directory "buckets" in jobs_config.dir */
+    uint64_t workers;    /* for long jobs, 1 to JOBS_WORKERS_MAX */
+    uint64_t apply_wait_ms;
+    uint64_t archive_wait_ms;
+};
+
+enum jobs_role {
+    JOBS_REGISTERED, /* records in the system tables that the cluster has a tercet-backup */
+    JOBS_FALLBACK,   /* starts jobs only while that record does not exist */
+    JOBS_ALWAYS,     /* runs jobs and does not register */
+};
+
+enum jobs_event_type {
+    JOBS_STARTED,
+    JOBS_FINISHED, /* the attempt completed its step, possibly by recording a permanent failure */
+    JOBS_FAILED,   /* the step will be retried */
+};
+
+struct jobs_event {
+    enum jobs_event_type type;
+    const char *kind; /* "backup", "restore", "export" or "import"; static */
+    bool takeover;    /* the attempt took over an expired lease */
+    /* The oldest attempt that is running after this event. kind is "" if there is none. */
+    struct {
+        const char *kind;
+        const char *table;
+        uint64_t began_ms; /* wall clock */
+    } oldest;
+};
+
+/* Everything that the pointers refer to must outlive the runner. */
 struct jobs_config {
     struct rpc *rpc;
     struct daemon_log *log;
-    const struct scrubber_options *options;
-    struct board *board; /* to show the job under way */
-    const char *dir;     /* for scratch files, in a folder of their own; exists */
-    const char *node;    /* its name */
+    const struct jobs_options *options;
+    enum jobs_role role;
+    const char *dir;  /* exists; each worker gets a scratch directory below it */
+    const char *node; /* name of this daemon */
+    /* Called with the runner's lock held, so it must not call the runner. */
+    void (*observe)(void *user, const struct jobs_event *event);
+    void *user;
 };
 
-/* Errors: TC_EINVAL (archive URL), TC_EIO (folder), TC_EUNAVAILABLE (no thread) */
-TC_MUST_USE tc_err jobs_start(const struct jobs_config *config, struct jobs **ret_jobs);
-/* Its thread is to end, soon; jobs_stop waits for that. NULL is a no-op for both. */
-void jobs_halt(struct jobs *j);
-void jobs_stop(struct jobs *j);
+struct jobs_stats {
+    bool enabled; /* this process starts jobs */
+    uint64_t running;
+    uint64_t waiting;    /* includes jobs that another process runs */
+    uint64_t stalled_ms; /* the longest time that a job has made no progress here */
+};
+
+struct job_runner;
+
+/* Return false and append the reason if buckets is not a valid value of --buckets. */
+bool jobs_check_buckets(const char *buckets, struct tc_buf *ret_problem);
+
+/* Errors: TC_EINVAL (archive URL), TC_EIO (scratch directory), TC_EUNAVAILABLE (no thread) */
+TC_MUST_USE tc_err jobs_start(const struct jobs_config *config, struct job_runner **ret_runner);
+/* jobs_halt asks the threads to end, jobs_stop waits for them, and jobs_free frees a stopped
+ * runner. The functions further below work until jobs_free. NULL is a no-op for all three. */
+void jobs_halt(struct job_runner *r);
+void jobs_stop(struct job_runner *r);
+void jobs_free(struct job_runner *r);
+
+/* Return false and append the reason if the runner cannot reach the system tables. */
+bool jobs_ready(struct job_runner *r, struct tc_buf *ret_why);
+struct jobs_stats jobs_stats(struct job_runner *r);
+/* Append the JSON object of /status. */
+void jobs_status(struct job_runner *r, struct tc_buf *ret_json);
 
 #endif

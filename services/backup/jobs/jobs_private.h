@@ -3,8 +3,8 @@
 #define TC_SERVICES_BACKUP_JOBS_PRIVATE_H
 
 #include "backup/jobs/jobs.h"
+#include "backup/queue/queue.h"
 #include "catalog/stores.h"
-#include "core/plan/lease.h"
 #include "daemon/rpc/bell.h"
 #include "env/posix/posix.h"
 #include "proto/recovery.pb-c.h"
@@ -13,27 +13,6 @@
 
 #include <pthread.h>
 
-struct jobs {
-    struct jobs_config config;
-    pthread_t thread;
-    struct bell *bell;
-    struct posix_fs fs;
-    struct posix_clock clock;
-    struct objstore *store; /* the archive; NULL: none configured */
-    char dir[TC_FS_PATH_MAX];
-    struct pass_env env;
-    struct catalog_stores stores;
-    struct catalog catalog; /* of stores, once some are known */
-    bool connected;
-    bool moved; /* the catalog does not know yet that stores are others */
-    struct plan_lease lease;
-    uint64_t leased_ns;
-    bool holds;
-    uint64_t cpu_ns;         /* the thread's own, when the job began */
-    bool last;               /* the job is long: others go first */
-    struct pass_nodes nodes; /* as they answered at the beginning of the job */
-};
-
 /* A record that a job is about. */
 struct job_record {
     const char *kind;
@@ -41,15 +20,60 @@ struct job_record {
     uint64_t version;
 };
 
-/* ---- jobs.c */
-/* It is still this process's turn, and not to stop. Cheap: to be asked again and again. */
+struct job_lease {
+    bool held;
+    bool lost;               /* another worker or an old scrubber has taken over */
+    uint64_t valid_until_ms; /* monotonic; the job pauses here until a renewal succeeds */
+    char name[32];
+    char holder[160]; /* node name and a random number, unique to this attempt */
+};
+
+/* One worker thread. It shares no connection, cache or scratch file with the others. */
+struct jobs {
+    struct jobs_config config;
+    struct bell *bell;
+    struct posix_fs fs;
+    struct posix_clock clock;
+    struct objstore *store;   /* the archive; NULL: none configured */
+    char dir[TC_FS_PATH_MAX]; /* for scratch files */
+    struct pass_env env;
+    struct catalog_stores stores;
+    struct catalog catalog;  /* of stores, once some are known */
+    struct pass_nodes nodes; /* their responses at the start of the attempt */
+    enum job_need serves;    /* the kind of step that this worker runs */
+
+    /* The rest belongs to the scheduling code. */
+    struct job_runner *runner;
+    pthread_t thread;
+    bool started;
+    bool connected;
+    bool moved;        /* the catalog still uses an earlier list of stores */
+    uint64_t found_ms; /* latest refresh of that list */
+    uint64_t cpu_ns;   /* this thread's CPU time at the start of the attempt */
+    bool low_priority;
+    struct job *job; /* NULL: idle */
+    struct job_record record;
+    struct job_lease lease;
+    uint64_t began_ms; /* wall clock; 0: the attempt has not begun its work */
+};
+
+/* ---- worker.c */
+/* Return true if this worker may continue: it has not lost its lease and is not shutting down.
+ * Blocks while the lease is unconfirmed. Cheap enough to call in a loop; counts as progress. */
 bool jobs__go_on(struct jobs *j);
 /* Write the message if the record is as it was read; r has the new version then. */
 TC_MUST_USE tc_err jobs__write(struct jobs *j, struct job_record *r,
                                const ProtobufCMessage *message);
+/* Delete the record if it is as it was read. Errors: those of catalog_delete. */
+TC_MUST_USE tc_err jobs__delete(struct jobs *j, const struct job_record *r);
 uint64_t jobs__now_ms(const struct jobs *j);
-/* Look for the storage nodes again; the catalog goes on with those that are found. */
+/* Refresh the list of storage nodes that the catalog uses. */
 void jobs__find_stores(struct jobs *j);
+
+/* ---- backup.c */
+/* Return the step that jobs__backup would run next. A quick step runs without a lease, so several
+ * daemons may run it at the same time. */
+enum job_need jobs__backup_needs(const Tercet__Pb__BackupRecord *b, uint64_t now_ms);
 
 /* ---- one file each. Done or failed, the record says so; else they come again. */
 void jobs__restore(struct jobs *j, struct job_record *r, Tercet__Pb__TableDescriptor *d);

@@ -42,10 +42,6 @@ endfunction()
 
 function(suite_shell kind)
     file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/services/${kind}/*.c)
-    if(kind STREQUAL scrubber)
-        file(GLOB jobs CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/services/backup/jobs/*.c)
-        list(APPEND sources ${jobs})
-    endif()
     list(FILTER sources EXCLUDE REGEX "/main\\.c$")
     get_target_property(links tercet-${kind} LINK_LIBRARIES)
     add_library(suite_${kind}_shell_usage INTERFACE)
@@ -101,6 +97,7 @@ target_link_libraries(suite_router_mutants PUBLIC router_api router_admit engine
     core_key core_item proto base)
 
 file(GLOB suite_archive_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/scrub/pass/*.c
+    ${PROJECT_SOURCE_DIR}/services/backup/jobs/*.c ${PROJECT_SOURCE_DIR}/services/backup/queue/*.c
     ${PROJECT_SOURCE_DIR}/lib/restore/past/*.c)
 add_library(suite_archive_mutants STATIC ${suite_archive_sources}
     ${PROJECT_SOURCE_DIR}/lib/engine/archive/trim.c)
@@ -109,6 +106,8 @@ target_compile_definitions(suite_archive_mutants PRIVATE _GNU_SOURCE TC_MUTANTS)
 target_include_directories(suite_archive_mutants PRIVATE ${PROJECT_SOURCE_DIR}/services)
 target_link_libraries(suite_archive_mutants PUBLIC scrub_judge engine_reference engine_archive
     engine_system core_txn core_index core_key proto base)
+get_target_property(suite_jobs_links backup_jobs LINK_LIBRARIES)
+target_link_libraries(suite_archive_mutants PUBLIC ${suite_jobs_links})
 
 set(suite_faults_mutant suite_router_mutants suite_archive_mutants engine_mutants core_paxos_mutants)
 foreach(flavour "" "_mutant")

@@ -1,0 +1,215 @@
+/* Leases of long jobs: workers take and release them, and the keeper thread renews them.
+ *
+ * Scrubbers of release 3817545 and earlier know only one global lease, called the gate here. All
+ * processes that run long jobs hold the gate together, under one shared name, so such a scrubber
+ * never runs a job at the same time as they do. */
+#include "backup/jobs/runner_private.h"
+#include "base/hash.h"
+#include "daemon/worker.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/random.h>
+
+#define GATE_NAME   TC_SLICE_LIT("archive")
+#define GATE_HOLDER TC_SLICE_LIT("(per-job leases)")
+
+enum {
+    RENEW_MS = PLAN_LEASE_RENEW_NS / 1000000,
+    VALID_MS = (PLAN_LEASE_NS - PLAN_LEASE_RENEW_NS) / 1000000, /* ends before others take over */
+    SWEEP_MS = 30000, /* a lease that is unchanged for this long is deleted */
+};
+
+static tc_err put(struct jobs *j, const char *kind, struct tc_slice name, struct tc_slice holder,
+                  uint64_t version, uint64_t expected) {
+    const struct system_record record = {tc_slice_str(kind), name, version, holder};
+    return catalog_write(&j->catalog, &record, expected);
+}
+
+/* ---- the gate */
+
+/* Make sure that the gate is ours and that its version rose after this call began.
+ * Errors: TC_EBUSY (an old scrubber has it; with may_take, only while that scrubber renews it). */
+static tc_err hold_gate(struct jobs *j, bool may_take, struct tc_arena *arena) {
+    struct job_runner *r = j->runner;
+    struct system_record gate;
+    TC_TRY(catalog_get(&j->catalog, SYSTEM_KIND_WORKER, GATE_NAME, arena, &gate));
+    if (!tc_slice_eq(gate.data, GATE_HOLDER)) {
+        pthread_mutex_lock(&r->lock);
+        bool expired = plan_lease_step(&r->gate, gate.version, /* mine= */ false,
+                                       daemon_now_ns()) == PLAN_LEASE_TAKE;
+        if (!expired)
+            r->gate_shut_ms = jobs__mono_ms() + JOB_QUEUE_LEASED_MS;
+        pthread_mutex_unlock(&r->lock);
+        if (!expired || !may_take)
+            return TC_EBUSY;
+    }
+    tc_err err = put(j, SYSTEM_KIND_WORKER, GATE_NAME, GATE_HOLDER, gate.version + 1, gate.version);
+    if (err != TC_ESTALE)
+        return err;
+    TC_TRY(catalog_get(&j->catalog, SYSTEM_KIND_WORKER, GATE_NAME, arena, &gate));
+    return tc_slice_eq(gate.data, GATE_HOLDER) ? TC_OK : TC_EBUSY;
+}
+
+/* ---- a worker's side */
+
+/* A table name can be as long as a record name, so the lease is named by a hash. Two jobs whose
+ * names collide merely run one after the other. */
+static void name_lease(const struct job *job, struct job_lease *lease) {
+    (void)snprintf(lease->name, sizeof lease->name, "%s/%016" PRIx64, jobs__kinds[job->kind].name,
+                   tc_hash64(tc_slice_str(job->name), 0));
+}
+
+static tc_err take(struct jobs *j, struct job_lease *lease, struct tc_arena *arena,
+                   bool *ret_takeover) {
+    struct tc_slice name = tc_slice_str(lease->name);
+    struct system_record found;
+    uint64_t nonce;
+    if (getrandom(&nonce, sizeof nonce, 0) != (ssize_t)sizeof nonce)
+        return TC_EIO;
+    (void)snprintf(lease->holder, sizeof lease->holder, "%.128s/%016" PRIx64, j->config.node,
+                   nonce);
+    TC_TRY(catalog_get(&j->catalog, SYSTEM_KIND_JOB, name, arena, &found));
+    if (plan_lease_step(&j->job->watch, found.version, /* mine= */ false, daemon_now_ns()) !=
+        PLAN_LEASE_TAKE)
+        return TC_EBUSY;
+    lease->valid_until_ms = jobs__mono_ms() + VALID_MS;
+    TC_TRY(hold_gate(j, /* may_take= */ true, arena));
+    /* A new lease starts at a random version, so that a delayed write of a deleted lease's holder
+     * does not match it. */
+    uint64_t version = found.version ? found.version + 1 : (nonce >> 16) + 1;
+    tc_err err = put(j, SYSTEM_KIND_JOB, name, tc_slice_str(lease->holder), version, found.version);
+    *ret_takeover = found.version != 0;
+    if (err == TC_OK && *ret_takeover)
+        DAEMON_WARN(j->config.log,
+                    "took over a job whose lease expired: kind=%s table=%s from=%.*s",
+                    jobs__kinds[j->job->kind].name, j->job->step.table, TC_SLICE_ARGS(found.data));
+    return err == TC_ESTALE ? TC_EBUSY : err;
+}
+
+static void set_lease(struct jobs *j, const struct job_lease *lease) {
+    pthread_mutex_lock(&j->runner->lock);
+    j->lease = *lease;
+    pthread_mutex_unlock(&j->runner->lock);
+}
+
+tc_err jobs__lease_take(struct jobs *j, bool *ret_takeover) {
+    struct job_lease lease = {.held = true};
+    struct tc_arena arena = {0};
+    name_lease(j->job, &lease);
+    tc_arena_init(&arena, JOBS_ARENA_BYTES);
+    tc_err err = take(j, &lease, &arena, ret_takeover);
+    tc_arena_deinit(&arena);
+    if (err == TC_OK)
+        set_lease(j, &lease);
+    return err;
+}
+
+static struct job_lease lease_of(struct jobs *worker) {
+    pthread_mutex_lock(&worker->runner->lock);
+    struct job_lease lease = worker->lease;
+    pthread_mutex_unlock(&worker->runner->lock);
+    return lease;
+}
+
+/* Errors: TC_EBUSY (the lease is gone or has another holder), those of the catalog. */
+static tc_err read_own(struct jobs *j, const struct job_lease *lease, struct tc_arena *arena,
+                       struct system_record *ret) {
+    TC_TRY(catalog_get(&j->catalog, SYSTEM_KIND_JOB, tc_slice_str(lease->name), arena, ret));
+    return tc_slice_eq(ret->data, tc_slice_str(lease->holder)) ? TC_OK : TC_EBUSY;
+}
+
+void jobs__lease_release(struct jobs *j) {
+    const struct job_lease lease = lease_of(j);
+    struct tc_arena arena = {0};
+    struct system_record found;
+    tc_err err = TC_ESTALE;
+    set_lease(j, &(struct job_lease){0});
+    tc_arena_init(&arena, JOBS_ARENA_BYTES);
+    /* One renewal may be in flight. A lease that cannot be deleted expires and is swept. */
+    for (int tries = 0; tries < 2 && err == TC_ESTALE; tries++) {
+        err = read_own(j, &lease, &arena, &found);
+        if (err == TC_OK)
+            err = catalog_delete(&j->catalog, SYSTEM_KIND_JOB, found.name, found.version);
+    }
+    tc_arena_deinit(&arena);
+}
+
+/* ---- the keeper */
+
+static void record_renewal(struct jobs *worker, const struct job_lease *lease, tc_err err,
+                           uint64_t began_ms) {
+    pthread_mutex_lock(&worker->runner->lock);
+    bool same = worker->lease.held && strcmp(worker->lease.holder, lease->holder) == 0;
+    if (same && err == TC_OK)
+        worker->lease.valid_until_ms = began_ms + VALID_MS;
+    if (same && err == TC_EBUSY) {
+        worker->lease.lost = true;
+        DAEMON_WARN(worker->config.log, "lost the lease of a job and stopped it: kind=%s table=%s",
+                    jobs__kinds[worker->job->kind].name, worker->job->step.table);
+    }
+    pthread_mutex_unlock(&worker->runner->lock);
+}
+
+static tc_err renew(struct jobs *keeper, const struct job_lease *lease, struct tc_arena *arena) {
+    struct system_record found;
+    TC_TRY(read_own(keeper, lease, arena, &found));
+    return put(keeper, SYSTEM_KIND_JOB, found.name, found.data, found.version + 1, found.version);
+}
+
+static void renew_all(struct jobs *keeper, struct tc_arena *arena) {
+    struct job_runner *r = keeper->runner;
+    uint64_t began_ms = 0;
+    tc_err gate = TC_OK;
+    for (size_t i = 0; i < r->worker_count && bell_pause(keeper->bell, 0); i++) {
+        const struct job_lease lease = lease_of(r->workers[i]);
+        if (!lease.held || lease.lost)
+            continue;
+        if (began_ms == 0) {
+            gate = jobs__connect(keeper);
+            began_ms = jobs__mono_ms();
+            gate = gate == TC_OK ? hold_gate(keeper, /* may_take= */ false, arena) : gate;
+        }
+        tc_err err = gate == TC_OK ? renew(keeper, &lease, arena) : gate;
+        record_renewal(r->workers[i], &lease, err, began_ms);
+    }
+}
+
+/* Delete the leases that have the same version as in the previous sweep. Their holders died after
+ * finishing the job, or the job was deleted, so no worker will ever take them over. Lease versions
+ * start at random numbers, so the version alone identifies a lease. */
+static void sweep(struct jobs *keeper, struct tc_arena *arena, struct tc_map *versions) {
+    struct catalog_records found = {0};
+    struct tc_map current = {0};
+    if (jobs__connect(keeper) != TC_OK ||
+        catalog_read(&keeper->catalog, SYSTEM_KIND_JOB, arena, &found) != TC_OK)
+        return;
+    for (size_t i = 0; i < found.count && bell_pause(keeper->bell, 0); i++) {
+        const struct system_record *lease = &found.at[i];
+        struct tc_slice version = tc_map_u64_key(&lease->version);
+        if (tc_map_get(versions, version) == NULL ||
+            catalog_delete(&keeper->catalog, SYSTEM_KIND_JOB, lease->name, lease->version) != TC_OK)
+            (void)tc_map_put(&current, version, keeper);
+    }
+    tc_map_deinit(versions);
+    *versions = current;
+}
+
+void *jobs__keeper_thread(void *user) {
+    struct jobs *keeper = user;
+    struct tc_map versions = {0};
+    uint64_t swept_ms = jobs__mono_ms();
+    while (bell_pause(keeper->bell, RENEW_MS)) {
+        struct tc_arena arena = {0};
+        tc_arena_init(&arena, JOBS_ARENA_BYTES);
+        renew_all(keeper, &arena);
+        if (jobs__mono_ms() >= swept_ms + SWEEP_MS) {
+            if (jobs_stats(keeper->runner).enabled)
+                sweep(keeper, &arena, &versions);
+            swept_ms = jobs__mono_ms();
+        }
+        tc_arena_deinit(&arena);
+    }
+    tc_map_deinit(&versions);
+    return NULL;
+}

@@ -1,0 +1,86 @@
+/* jobs, private: the state that the threads of one process share, and the scheduling code's
+ * functions. The code of the jobs themselves needs only jobs_private.h. */
+#ifndef TC_SERVICES_BACKUP_JOBS_RUNNER_PRIVATE_H
+#define TC_SERVICES_BACKUP_JOBS_RUNNER_PRIVATE_H
+
+#include "backup/jobs/jobs_private.h"
+
+#define JOBS_ARENA_BYTES ((size_t)256 << 20) /* for the records of one read */
+
+enum job_kind {
+    JOB_KIND_BACKUP,
+    JOB_KIND_RESTORE,
+    JOB_KIND_EXPORT,
+    JOB_KIND_IMPORT,
+    JOB_KINDS,
+};
+
+struct job_runner {
+    struct jobs_config config;
+    struct jobs *scanner, *keeper;
+    struct jobs *workers[JOBS_QUICK_WORKERS + JOBS_WORKERS_MAX];
+    size_t worker_count;
+
+    pthread_mutex_t lock; /* guards what follows, and the job and lease of each worker */
+    pthread_cond_t work[JOB_NEED_LONG + 1]; /* by need: a job is due */
+    struct job_queue queue;
+    bool stopping;
+    bool enabled;
+    uint64_t scanned_ms;    /* latest scan in which every read succeeded; 0: none */
+    tc_err scan_err;        /* of the latest scan */
+    struct plan_lease gate; /* the global lease of released scrubbers, as last seen */
+    uint64_t gate_shut_ms;  /* no long job starts before this time */
+};
+
+/* ---- worker.c */
+
+/* Monotonic time. */
+uint64_t jobs__mono_ms(void);
+/* Create the state of one thread. number > 0 makes it a worker, which has the archive and a scratch
+ * directory. Errors: those of jobs_start. */
+TC_MUST_USE tc_err jobs__new(struct job_runner *r, enum job_need serves, size_t number,
+                             struct jobs **ret);
+/* Close the connections. Call it before RPC stops. */
+void jobs__disconnect(struct jobs *j);
+void jobs__free(struct jobs *j); /* NULL is a no-op */
+/* Make j->catalog usable, and refresh the list of storage nodes every few seconds. */
+TC_MUST_USE tc_err jobs__connect(struct jobs *j);
+/* Run one attempt of j->job. ret_next is what its record needs afterwards. */
+enum job_outcome jobs__attempt(struct jobs *j, struct job_step *ret_next);
+
+/* ---- runner.c */
+
+/* Wake a worker for each kind of job that is due. The caller holds the lock. */
+void jobs__wake(struct job_runner *r);
+/* Report that the worker's attempt has passed its lease check and begins its work. */
+void jobs__announce(struct jobs *j, bool takeover);
+
+/* ---- kinds.c */
+
+struct job_kind_info {
+    const char *name;
+    const char *record_kind;
+    const ProtobufCMessageDescriptor *type;
+};
+
+extern const struct job_kind_info jobs__kinds[JOB_KINDS];
+
+/* Decode a record. NULL: it is damaged. */
+ProtobufCMessage *jobs__unpack(enum job_kind kind, struct tc_slice data);
+/* Return the step that the record needs; none if message is NULL. */
+struct job_step jobs__step(enum job_kind kind, const ProtobufCMessage *message, uint64_t now_ms);
+/* Run that step. The record shows whether it succeeded. */
+void jobs__run(struct jobs *j, enum job_kind kind, struct job_record *r, ProtobufCMessage *message);
+
+/* ---- scan.c */
+
+void *jobs__scan_thread(void *scanner);
+
+/* ---- lease.c */
+
+/* Take the lease of j->job. Errors: TC_EBUSY (another process has it), those of the catalog. */
+TC_MUST_USE tc_err jobs__lease_take(struct jobs *j, bool *ret_takeover);
+void jobs__lease_release(struct jobs *j);
+void *jobs__keeper_thread(void *keeper);
+
+#endif

@@ -1,0 +1,159 @@
+/* The scanner thread: finds records that need a job, and decides whether this process runs jobs.
+ *
+ * The names of backup, export and import records begin with their creation time, so a new one is
+ * found by reading only the last few seconds of names. A full scan finds the rest: records from
+ * before the start, records from a router with a slow clock, and steps that become due with time.
+ * The interval between full scans grows with the number of records, which bounds their cost. */
+#include "backup/jobs/runner_private.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define REGISTRATION TC_SLICE_LIT("backup")
+
+enum {
+    TICK_MS = 200,
+    RECENT_MS = 5000,       /* age of the records that count as new */
+    REGISTRATION_MS = 5000, /* between checks of the registration */
+    FALLBACK_MS = 1000,     /* the same, while a scrubber runs the jobs */
+};
+
+static const struct {
+    uint32_t recent_ms; /* between scans for new records; 0: names do not begin with a time */
+    uint32_t full_ms;   /* between full scans */
+    uint32_t per_record_ms;
+} intervals[JOB_KINDS] = {
+    [JOB_KIND_BACKUP] = {TICK_MS, 5000, 10},
+    [JOB_KIND_RESTORE] = {0, 1000, 2},
+    [JOB_KIND_EXPORT] = {1000, 5000, 10},
+    [JOB_KIND_IMPORT] = {1000, 5000, 10},
+};
+
+struct scan {
+    struct jobs *jobs;
+    bool enabled;
+    bool decided; /* enabled reflects a registration that was read */
+    bool missed;  /* an earlier check found no registration */
+    uint64_t registration_due_ms;
+    uint64_t recent_due_ms[JOB_KINDS], full_due_ms[JOB_KINDS];
+    uint64_t covered_ms[JOB_KINDS]; /* wall clock at the start of the latest scan */
+};
+
+/* ---- whether this process runs jobs */
+
+static void log_fallback(const struct scan *s, bool enabled) {
+    if (enabled)
+        DAEMON_INFO(s->jobs->config.log,
+                    "running backup, restore, export and import jobs because no tercet-backup has "
+                    "registered: help=\"%s\"",
+                    "start tercet-backup to move them out of the scrubber");
+    else
+        DAEMON_INFO(s->jobs->config.log,
+                    "leaving jobs to tercet-backup, which has registered: help=\"%s\"",
+                    "if it was removed for good, restart the scrubber with --jobs always");
+}
+
+/* The registration has no expiry. A scrubber that took over from a daemon that is merely down might
+ * have other buckets, so it would export to the wrong place and fail imports permanently. */
+static tc_err check_registration(struct scan *s, struct tc_arena *arena) {
+    struct jobs *j = s->jobs;
+    enum jobs_role role = j->config.role;
+    struct system_record found = {0};
+    if (role != JOBS_ALWAYS)
+        TC_TRY(catalog_get(&j->catalog, SYSTEM_KIND_SERVICE, REGISTRATION, arena, &found));
+    if (role == JOBS_REGISTERED && found.version == 0) {
+        const struct system_record record = {tc_slice_str(SYSTEM_KIND_SERVICE), REGISTRATION, 1,
+                                             tc_slice_str(j->config.node)};
+        tc_err err = catalog_write(&j->catalog, &record, 0);
+        if (err != TC_OK && err != TC_ESTALE)
+            return err;
+    }
+    if (role == JOBS_FALLBACK && found.version == 0 && !s->missed) {
+        /* In a new cluster, a tercet-backup may be about to register. */
+        s->missed = true;
+        s->registration_due_ms = jobs__mono_ms() + FALLBACK_MS;
+        return TC_OK;
+    }
+    bool enabled = role != JOBS_FALLBACK || found.version == 0;
+    if (role == JOBS_FALLBACK && (!s->decided || enabled != s->enabled))
+        log_fallback(s, enabled);
+    s->decided = true;
+    s->enabled = enabled;
+    s->registration_due_ms =
+        jobs__mono_ms() + (role == JOBS_FALLBACK && enabled ? FALLBACK_MS : REGISTRATION_MS);
+    pthread_mutex_lock(&j->runner->lock);
+    j->runner->enabled = enabled;
+    if (!enabled)
+        job_queue_drop_waiting(&j->runner->queue);
+    pthread_mutex_unlock(&j->runner->lock);
+    return TC_OK;
+}
+
+/* ---- finding jobs */
+
+static void consider(struct jobs *j, enum job_kind kind, const struct system_record *record) {
+    struct job_runner *r = j->runner;
+    ProtobufCMessage *message = jobs__unpack(kind, record->data);
+    struct job_step step = jobs__step(kind, message, jobs__now_ms(j));
+    protobuf_c_message_free_unpacked(message, NULL);
+    if (step.need == JOB_NEED_NONE || record->name.len == 0)
+        return;
+    pthread_mutex_lock(&r->lock);
+    job_queue_add(&r->queue, (uint8_t)kind, record->name, &step, jobs__mono_ms());
+    pthread_mutex_unlock(&r->lock);
+}
+
+static tc_err scan_kind(struct scan *s, enum job_kind kind, struct tc_arena *arena) {
+    struct jobs *j = s->jobs;
+    struct catalog_records found = {0};
+    uint64_t now_ms = jobs__mono_ms(), wall_ms = jobs__now_ms(j);
+    bool full = now_ms >= s->full_due_ms[kind];
+    char first[32] = "";
+    if (!full && (intervals[kind].recent_ms == 0 || now_ms < s->recent_due_ms[kind]))
+        return TC_OK;
+    uint64_t from_ms = s->covered_ms[kind] < wall_ms ? s->covered_ms[kind] : wall_ms;
+    if (!full && from_ms > RECENT_MS)
+        (void)snprintf(first, sizeof first, "%014" PRIu64, from_ms - RECENT_MS);
+    TC_TRY(catalog_read_from(&j->catalog, jobs__kinds[kind].record_kind, tc_slice_str(first), arena,
+                             &found));
+    for (size_t i = 0; i < found.count; i++)
+        consider(j, kind, &found.at[i]);
+    s->covered_ms[kind] = wall_ms;
+    s->recent_due_ms[kind] = now_ms + intervals[kind].recent_ms;
+    if (full)
+        s->full_due_ms[kind] =
+            now_ms + intervals[kind].full_ms + found.count * intervals[kind].per_record_ms;
+    return TC_OK;
+}
+
+static tc_err scan_once(struct scan *s, struct tc_arena *arena) {
+    TC_TRY(jobs__connect(s->jobs));
+    if (jobs__mono_ms() >= s->registration_due_ms)
+        TC_TRY(check_registration(s, arena));
+    tc_err first = TC_OK;
+    for (size_t kind = 0; s->enabled && kind < JOB_KINDS && bell_pause(s->jobs->bell, 0); kind++) {
+        tc_err err = scan_kind(s, (enum job_kind)kind, arena);
+        first = first != TC_OK ? first : err;
+    }
+    return first;
+}
+
+void *jobs__scan_thread(void *scanner) {
+    struct scan s = {.jobs = scanner};
+    struct job_runner *r = s.jobs->runner;
+    uint64_t wait_ms = 0;
+    while (bell_pause(s.jobs->bell, wait_ms)) {
+        struct tc_arena arena = {0};
+        tc_arena_init(&arena, JOBS_ARENA_BYTES);
+        tc_err err = scan_once(&s, &arena);
+        tc_arena_deinit(&arena);
+        pthread_mutex_lock(&r->lock);
+        r->scan_err = err;
+        if (err == TC_OK)
+            r->scanned_ms = jobs__mono_ms();
+        jobs__wake(r);
+        pthread_mutex_unlock(&r->lock);
+        wait_ms = s.decided && !s.enabled ? REGISTRATION_MS : TICK_MS;
+    }
+    return NULL;
+}

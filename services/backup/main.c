@@ -1,0 +1,128 @@
+#include "backup/jobs/jobs.h"
+#include "backup/metrics.h"
+#include "backup/options.h"
+#include "daemon/daemon.h"
+#include "daemon/folder.h"
+#include "daemon/rpc/daemon_rpc.h"
+
+struct backup {
+    struct daemon daemon;
+    struct backup_options options;
+    struct backup_metrics metrics;
+    struct daemon_rpc rpc;
+    struct jobs_options jobs_options;
+    struct job_runner *runner;
+};
+
+static bool ready(void *user, struct tc_buf *ret_why) {
+    struct backup *b = user;
+    return jobs_ready(b->runner, ret_why);
+}
+
+static void status(void *user, struct tc_buf *ret_json) {
+    struct backup *b = user;
+    jobs_status(b->runner, ret_json);
+}
+
+static tc_err check(void *user, struct tc_buf *ret_problem) {
+    struct backup *b = user;
+    if (b->daemon.common.data[0] == 0)
+        tc_buf_append_str(ret_problem, "--data: a directory for scratch files is required");
+    else if (b->options.storage.count == 0)
+        tc_buf_append_str(ret_problem, "--storage: at least one storage node is required");
+    else if (b->options.archive[0] == 0)
+        tc_buf_append_str(ret_problem,
+                          "--archive must be dir:PATH or s3://BUCKET/PREFIX?endpoint=URL");
+    else
+        (void)jobs_check_buckets(b->options.buckets, ret_problem);
+    return ret_problem->len ? TC_EINVAL : TC_OK;
+}
+
+static void observe(void *user, const struct jobs_event *event) {
+    const struct backup_metrics *m = user;
+    if (event->type == JOBS_STARTED)
+        daemon_metric_add_in(m->attempts_total, event->kind, "", 1);
+    if (event->type == JOBS_FAILED)
+        daemon_metric_add_in(m->retries_total, event->kind, "", 1);
+    daemon_metric_add(m->takeovers_total, event->takeover);
+}
+
+static int64_t read_running(void *runner) {
+    return (int64_t)jobs_stats(runner).running;
+}
+
+static int64_t read_waiting(void *runner) {
+    return (int64_t)jobs_stats(runner).waiting;
+}
+
+static int64_t read_stalled_ns(void *runner) {
+    return (int64_t)jobs_stats(runner).stalled_ms * 1000000;
+}
+
+static tc_err start(struct backup *b) {
+    struct daemon *d = &b->daemon;
+    TC_TRY(daemon_folder_own(d->log, d->common.data));
+    TC_TRY(daemon_rpc_start(&b->rpc, d));
+    b->jobs_options = (struct jobs_options){.storage = &b->options.storage,
+                                            .archive = b->options.archive,
+                                            .buckets = b->options.buckets,
+                                            .workers = b->options.workers,
+                                            .apply_wait_ms = b->options.apply_wait_ms,
+                                            .archive_wait_ms = b->options.archive_wait_ms};
+    const struct jobs_config config = {.rpc = b->rpc.rpc,
+                                       .log = d->log,
+                                       .options = &b->jobs_options,
+                                       .role = JOBS_REGISTERED,
+                                       .dir = d->common.data,
+                                       .node = d->node,
+                                       .observe = observe,
+                                       .user = &b->metrics};
+    TC_TRY(jobs_start(&config, &b->runner));
+    daemon_metric_set_read(b->metrics.jobs_running, read_running, b->runner);
+    daemon_metric_set_read(b->metrics.jobs_waiting, read_waiting, b->runner);
+    daemon_metric_set_read(b->metrics.job_stalled_seconds, read_stalled_ns, b->runner);
+    return TC_OK;
+}
+
+static int serve(struct backup *b) {
+    struct daemon *d = &b->daemon;
+    tc_err err = start(b);
+    if (err != TC_OK)
+        DAEMON_ERROR(d->log, "cannot start: data=\"%s\" archive=\"%s\" err=%s", d->common.data,
+                     b->options.archive, tc_err_name(err));
+    if (err == TC_OK && (err = daemon_serve(d)) == TC_OK)
+        daemon_wait(d);
+    daemon_drain(d);
+    jobs_stop(b->runner);
+    daemon_rpc_stop(&b->rpc);
+    daemon_serve_end(d);
+    jobs_free(b->runner);
+    return err == TC_OK ? 0 : 1;
+}
+
+int main(int argc, char **argv) {
+    static struct backup b;
+    const struct daemon_spec spec = {
+        .name = "backup",
+        .summary = "Runs backups, restores, exports and imports.",
+        .example = "--storage 10.0.0.5:7000,10.0.1.5:7000 --archive dir:/archive "
+                   "--data /var/lib/tercet/backup",
+        .options = backup_options_table(),
+        .options_values = &b.options,
+        .metrics = backup_metrics_table(),
+        .metrics_values = &b.metrics,
+        .shared_metrics = daemon_rpc_metrics_table(),
+        .shared_metrics_values = &b.rpc.metrics,
+        .check = check,
+        .keeps_files = true,
+        .ready = ready,
+        .status = status,
+        .user = &b,
+    };
+    int code = 0;
+    if (!daemon_setup(&b.daemon, &spec, argc, argv, &code))
+        return code;
+    code = serve(&b);
+    int left = daemon_teardown(&b.daemon);
+    return code != 0 ? code : left;
+}

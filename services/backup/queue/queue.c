@@ -1,0 +1,130 @@
+#include "backup/queue/queue.h"
+
+#include "base/assert.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct key {
+    uint8_t bytes[1 + JOB_NAME_BYTES_MAX];
+};
+
+static struct tc_slice key_of(struct key *key, uint8_t kind, struct tc_slice name) {
+    TC_ASSERT(name.len > 0 && name.len <= JOB_NAME_BYTES_MAX);
+    key->bytes[0] = kind;
+    memcpy(key->bytes + 1, name.data, name.len);
+    return tc_slice(key->bytes, 1 + name.len);
+}
+
+static struct job *each(const struct job_queue *q, size_t *at) {
+    struct tc_slice key;
+    void *job;
+    return tc_map_next(&q->jobs, at, &key, &job) ? job : NULL;
+}
+
+static void drop(struct job_queue *q, struct job *job) {
+    struct key key;
+    (void)tc_map_del(&q->jobs, key_of(&key, job->kind, tc_slice_str(job->name)));
+    free(job);
+}
+
+void job_queue_deinit(struct job_queue *q) {
+    size_t at = 0;
+    for (struct job *job; (job = each(q, &at)) != NULL;)
+        free(job);
+    tc_map_deinit(&q->jobs);
+}
+
+void job_queue_add(struct job_queue *q, uint8_t kind, struct tc_slice name,
+                   const struct job_step *step, uint64_t now_ms) {
+    struct key bytes;
+    struct tc_slice key = key_of(&bytes, kind, name);
+    /* A name with a zero byte comes from a damaged record and cannot be read back. */
+    if (step->need == JOB_NEED_NONE || memchr(name.data, 0, name.len) || tc_map_get(&q->jobs, key))
+        return;
+    struct job *job = calloc(1, sizeof *job);
+    TC_ASSERT(job != NULL);
+    *job = (struct job){.kind = kind, .step = *step, .due_ms = now_ms};
+    memcpy(job->name, name.data, name.len);
+    (void)tc_map_put(&q->jobs, key, job);
+}
+
+static uint64_t since(uint64_t then_ms, uint64_t now_ms) {
+    return now_ms > then_ms ? now_ms - then_ms : 0;
+}
+
+static bool is_background(const struct job *job, uint64_t now_ms) {
+    return job->step.background ||
+           (job->failures > 0 && since(job->failing_ms, now_ms) >= JOB_QUEUE_FAILING_MS);
+}
+
+static bool is_before(const struct job *a, const struct job *b) {
+    if (b == NULL)
+        return true;
+    return a->due_ms != b->due_ms ? a->due_ms < b->due_ms : strcmp(a->name, b->name) < 0;
+}
+
+struct job *job_queue_next(const struct job_queue *q, enum job_need need, uint64_t now_ms) {
+    struct job *foreground = NULL, *background = NULL;
+    size_t at = 0, running_background = 0;
+    for (struct job *job; (job = each(q, &at)) != NULL;) {
+        if (job->step.need != need)
+            continue;
+        struct job **best = is_background(job, now_ms) ? &background : &foreground;
+        if (job->running)
+            running_background += best == &background;
+        else if (job->due_ms <= now_ms && is_before(job, *best))
+            *best = job;
+    }
+    if (foreground)
+        return foreground;
+    return running_background == 0 || running_background + 1 < q->workers[need] ? background : NULL;
+}
+
+void job_queue_start(struct job *job, uint64_t now_ms) {
+    TC_ASSERT(!job->running);
+    job->running = true;
+    job->began_ms = job->active_ms = now_ms;
+}
+
+static uint64_t retry_delay_ms(const struct job *job, uint64_t now_ms) {
+    uint64_t delay_ms = JOB_QUEUE_RETRY_MIN_MS + since(job->failing_ms, now_ms) / 4;
+    uint64_t max_ms = job->step.need == JOB_NEED_QUICK ? JOB_QUEUE_RETRY_QUICK_MAX_MS
+                                                       : JOB_QUEUE_RETRY_LONG_MAX_MS;
+    return delay_ms < max_ms ? delay_ms : max_ms;
+}
+
+bool job_queue_finish(struct job_queue *q, struct job *job, enum job_outcome outcome,
+                      const struct job_step *next, uint64_t now_ms) {
+    TC_ASSERT(job->running);
+    if (next->need == JOB_NEED_NONE) {
+        drop(q, job);
+        return false;
+    }
+    bool failed = outcome == JOB_ATTEMPTED && next->need == job->step.need;
+    job->running = false;
+    job->step = *next;
+    if (!failed) {
+        job->failures = 0;
+        job->due_ms = now_ms + (outcome == JOB_LEASED ? JOB_QUEUE_LEASED_MS : 0);
+        return false;
+    }
+    if (job->failures++ == 0)
+        job->failing_ms = now_ms;
+    job->due_ms = now_ms + retry_delay_ms(job, now_ms);
+    return true;
+}
+
+void job_queue_drop_waiting(struct job_queue *q) {
+    size_t at = 0;
+    for (struct job *job; (job = each(q, &at)) != NULL;)
+        if (!job->running)
+            drop(q, job);
+}
+
+uint64_t job_stalled_ms(const struct job *job, uint64_t now_ms) {
+    bool recovered = job->running && since(job->began_ms, now_ms) >= JOB_QUEUE_RECOVERED_MS;
+    if (job->failures > 0 && !recovered)
+        return since(job->failing_ms, now_ms);
+    return job->running ? since(job->active_ms, now_ms) : 0;
+}

@@ -1,0 +1,80 @@
+/* job_queue: the jobs that one process knows to be unfinished, and which of them runs next.
+ *
+ * Quick jobs and long jobs have separate workers, so neither kind waits for the other. Within each
+ * kind, background jobs come last and leave one worker free, unless there is only one. A background
+ * job is one that no client waits for, or one that has been failing for JOB_QUEUE_FAILING_MS. A
+ * failed job is retried after a quarter of the time for which it has been failing.
+ *
+ * Pure except for heap memory: the caller passes the time and provides the locking.
+ */
+#ifndef TC_SERVICES_BACKUP_QUEUE_H
+#define TC_SERVICES_BACKUP_QUEUE_H
+
+#include "base/map.h"
+#include "core/plan/lease.h"
+
+enum {
+    JOB_NAME_BYTES_MAX = 255,
+    JOB_QUEUE_RETRY_MIN_MS = 100,
+    JOB_QUEUE_RETRY_QUICK_MAX_MS = 5000,
+    JOB_QUEUE_RETRY_LONG_MAX_MS = 60000,
+    JOB_QUEUE_FAILING_MS = 10000,
+    JOB_QUEUE_LEASED_MS = 500,       /* between checks of a job that another process runs */
+    JOB_QUEUE_RECOVERED_MS = 600000, /* an attempt that lasts this long is no longer failing */
+};
+
+/* The next step that a record needs. */
+enum job_need {
+    JOB_NEED_NONE,
+    JOB_NEED_QUICK, /* reads no table data; its only effect is a conditional write of a record */
+    JOB_NEED_LONG,  /* runs under a lease */
+};
+
+struct job_step {
+    enum job_need need;
+    bool background;                    /* no client waits for it */
+    char table[JOB_NAME_BYTES_MAX + 1]; /* for status pages and logs */
+};
+
+struct job {
+    uint8_t kind; /* the caller's number for the kind of record */
+    char name[JOB_NAME_BYTES_MAX + 1];
+    struct job_step step;
+    bool running;
+    uint32_t failures;       /* consecutive attempts that did not finish the step */
+    uint64_t due_ms;         /* earliest start of the next attempt */
+    uint64_t failing_ms;     /* when the first of these failures happened */
+    uint64_t began_ms;       /* start of the running attempt */
+    uint64_t active_ms;      /* its latest sign of life; the caller updates this */
+    struct plan_lease watch; /* another process's lease; belongs to the worker that took the job */
+};
+
+enum job_outcome {
+    JOB_ATTEMPTED, /* the step ran, or its record could not be read */
+    JOB_LEASED,    /* another process holds the lease */
+};
+
+/* A zeroed struct with the worker counts set is an empty queue. */
+struct job_queue {
+    struct tc_map jobs;
+    size_t workers[JOB_NEED_LONG + 1]; /* by need */
+};
+
+void job_queue_deinit(struct job_queue *q);
+/* Add a job unless it is already known. name has 1 to JOB_NAME_BYTES_MAX bytes. */
+void job_queue_add(struct job_queue *q, uint8_t kind, struct tc_slice name,
+                   const struct job_step *step, uint64_t now_ms);
+/* Return the job that a free worker should run now, or NULL. */
+struct job *job_queue_next(const struct job_queue *q, enum job_need need, uint64_t now_ms);
+/* Mark the job as running. It stays valid until job_queue_finish. */
+void job_queue_start(struct job *job, uint64_t now_ms);
+/* End an attempt. next is what the record needs now; JOB_NEED_NONE frees the job. Returns true if
+ * the attempt counts as a failure, because the record still needs the same step. */
+bool job_queue_finish(struct job_queue *q, struct job *job, enum job_outcome outcome,
+                      const struct job_step *next, uint64_t now_ms);
+/* Forget every job that is not running. */
+void job_queue_drop_waiting(struct job_queue *q);
+/* Return how long the job has been failing, or running without a sign of life. */
+uint64_t job_stalled_ms(const struct job *job, uint64_t now_ms);
+
+#endif
