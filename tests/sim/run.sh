@@ -16,6 +16,7 @@ usage: ./dev sim [--seeds N] [--seed FIRST] [--core | --store | --suite] [--trac
   --scenario NAME  whole clusters under one kind of fault, counted: one-way, rolling, hanging-disk, crowd;
                    stores: under all kinds, with two stores in each storage process; bank: with transactions;
                    restore: tables are restored to moments of the run;
+                   lifetime: 400 days of tables, backups, restores and disasters;
                    admission: gacs and up to 1,000 routers, each seed a row of a table
   --mutant ack-before-sync   whole nodes that acknowledge before the log is synced: must be caught
   --mutant M       the core with fault M of tests/sim/core/mutants.txt (with --store: whole nodes with

@@ -48,6 +48,9 @@ function(suite_shell kind)
     target_link_libraries(suite_${kind}_shell_usage INTERFACE ${links})
     add_library(suite_${kind}_shell OBJECT ${sources})
     target_compile_definitions(suite_${kind}_shell PRIVATE _GNU_SOURCE)
+    if(kind MATCHES "^(archiver|scrubber|backup)$") # tc_mutant is always 0 in tercet-sim-suite
+        target_compile_definitions(suite_${kind}_shell PRIVATE TC_MUTANTS)
+    endif()
     target_compile_options(suite_${kind}_shell PRIVATE ${TC_WARNINGS})
     target_include_directories(suite_${kind}_shell PRIVATE ${PROJECT_SOURCE_DIR}/services)
     target_link_libraries(suite_${kind}_shell PRIVATE suite_${kind}_shell_usage)
@@ -64,6 +67,26 @@ while(rest)
         suite_image(${kind} ${slot})
     endforeach()
 endwhile()
+
+# The tercet command, for the lifetime scenario. The two files that use the real file system are
+# replaced by lifetime/tool_restore.c.
+set(tool_objects "$<FILTER:$<TARGET_OBJECTS:tercet>,EXCLUDE,/restore_(place|state)[.]c[.]o$>")
+set(tool_out ${CMAKE_CURRENT_BINARY_DIR}/suite_tool.o)
+add_custom_command(
+    OUTPUT ${tool_out}
+    COMMAND ${CMAKE_LINKER} -r -o ${tool_out}.all ${tool_objects}
+    COMMAND ${CMAKE_OBJCOPY} --redefine-sym main=suite_tool --keep-global-symbol=suite_tool
+        --set-section-flags .bss=alloc,load,contents,data
+        --rename-section .bss=suite_tool_bss,alloc,load,contents,data ${tool_out}.all ${tool_out}
+    DEPENDS tercet ${tool_objects}
+    COMMAND_EXPAND_LISTS VERBATIM)
+list(APPEND suite_objects ${tool_out})
+string(APPEND suite_externs "int suite_tool(int argc, char **argv);\n"
+    "extern uint8_t __start_suite_tool_bss[], __stop_suite_tool_bss[];\n")
+string(APPEND suite_rows
+    "    {\"tool\", suite_tool, __start_suite_tool_bss, __stop_suite_tool_bss},\n")
+get_target_property(links tercet LINK_LIBRARIES)
+list(APPEND suite_links ${links})
 list(REMOVE_DUPLICATES suite_links)
 
 file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/sim/suite/images.h CONTENT
@@ -76,7 +99,8 @@ static const struct suite_image suite_images[] = {
 #endif
 " @ONLY)
 
-file(GLOB suite_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
+file(GLOB suite_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c
+    ${CMAKE_CURRENT_SOURCE_DIR}/lifetime/*.c)
 set(suite_wraps pthread_create pthread_join pthread_self pthread_setname_np pthread_sigmask
     pthread_mutex_init pthread_mutex_destroy pthread_mutex_lock pthread_mutex_unlock
     pthread_condattr_init pthread_condattr_destroy pthread_condattr_setclock pthread_cond_init
@@ -84,7 +108,7 @@ set(suite_wraps pthread_create pthread_join pthread_self pthread_setname_np pthr
     pthread_cond_broadcast clock_gettime time getrandom nanosleep sched_yield gettid _exit alarm daemon_wait
     daemon_log_write daemon_log_text curl_global_init curl_global_cleanup curl_easy_init curl_easy_setopt
     curl_easy_perform curl_easy_getinfo curl_easy_header curl_easy_cleanup posix_starved_ns
-    store__crowd_admits quota_share_init)
+    store__crowd_admits quota_share_init transfer_place_dir)
 list(TRANSFORM suite_wraps PREPEND "LINKER:--wrap=")
 
 # The same with deliberate faults (base/mutant.h, mutants.txt) in core, engine and router; never installed.
@@ -96,11 +120,11 @@ target_compile_definitions(suite_router_mutants PRIVATE _GNU_SOURCE TC_MUTANTS)
 target_link_libraries(suite_router_mutants PUBLIC router_api router_admit engine_system core_expr
     core_key core_item proto base)
 
-file(GLOB suite_archive_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/scrub/pass/*.c
-    ${PROJECT_SOURCE_DIR}/services/backup/jobs/*.c ${PROJECT_SOURCE_DIR}/services/backup/queue/*.c
-    ${PROJECT_SOURCE_DIR}/lib/restore/past/*.c)
-add_library(suite_archive_mutants STATIC ${suite_archive_sources}
-    ${PROJECT_SOURCE_DIR}/lib/engine/archive/trim.c)
+# An object library, so that the linker never prefers a file of the ordinary libraries.
+file(GLOB suite_archive_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/scrub/*/*.c
+    ${PROJECT_SOURCE_DIR}/lib/restore/*/*.c ${PROJECT_SOURCE_DIR}/services/scrubber/*/*.c
+    ${PROJECT_SOURCE_DIR}/services/backup/*/*.c ${PROJECT_SOURCE_DIR}/lib/engine/archive/*.c)
+add_library(suite_archive_mutants OBJECT ${suite_archive_sources})
 target_compile_options(suite_archive_mutants PRIVATE ${TC_WARNINGS})
 target_compile_definitions(suite_archive_mutants PRIVATE _GNU_SOURCE TC_MUTANTS)
 target_include_directories(suite_archive_mutants PRIVATE ${PROJECT_SOURCE_DIR}/services)
@@ -116,7 +140,7 @@ foreach(flavour "" "_mutant")
     target_compile_options(${target} PRIVATE ${TC_WARNINGS})
     target_compile_definitions(${target} PRIVATE _GNU_SOURCE)
     target_include_directories(${target} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}
-        ${PROJECT_SOURCE_DIR}/services ${PROJECT_SOURCE_DIR}/tests)
+        ${PROJECT_SOURCE_DIR}/services ${PROJECT_SOURCE_DIR}/tests ${PROJECT_SOURCE_DIR}/tools)
     target_link_options(${target} PRIVATE ${suite_wraps})
     target_link_libraries(${target} PRIVATE ${suite_faults${flavour}} ${suite_links} sim_kit sim_load env_sim
         sigv4 proto base)

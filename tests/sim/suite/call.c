@@ -11,7 +11,7 @@ struct call {
     struct suite *suite;
     struct tc_buf head;
     struct tc_buf body;
-    bool orders; /* about a whole table: may come too late, or twice */
+    bool orders; /* the caller decides whether a rejection is a failure */
     suite_call_fn done;
     void *user;
     bool over;
@@ -152,7 +152,7 @@ void suite_call_for(struct suite *s, uint64_t patience_ns, const char *operation
     struct call *c = calloc(1, sizeof *c);
     TC_ASSERT(c != NULL);
     *c = (struct call){.suite = s, .done = done, .user = user};
-    c->orders = is_order(operation);
+    c->orders = is_order(operation) || s->scenario == SCENARIO_LIFETIME;
     tc_buf_append_slice(&c->body, body);
     sign(c, operation);
     suite_after(s, suite_net_delay_ns(s), send, c);

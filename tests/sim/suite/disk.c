@@ -22,6 +22,11 @@ static struct sim_fs *of_path(const char *path) {
     return strncmp(path, "archive", 7) == 0 ? p->suite->archive_fs : p->fs;
 }
 
+static bool is_out(const char *path) {
+    return of_path(path) == suite_now->archive_fs &&
+           suite_now->now_ns < suite_now->archive_down_until_ns;
+}
+
 /* What the call cost; sixteen times that while the disk is slow. */
 static tc_err spent(struct sim_fs *fs, tc_err err) {
     struct suite_proc *p = suite_proc_self();
@@ -98,6 +103,8 @@ static const struct tc_file_ops file_ops = {
 static tc_err disk_open(struct tc_fs *fs, const char *path, unsigned flags,
                         struct tc_file **ret_file) {
     (void)fs;
+    if (is_out(path))
+        return TC_EIO;
     struct sim_fs *sim = of_path(path);
     struct tc_file *inner = NULL;
     TC_TRY(tc_fs_open(sim_fs_fs(sim), path, flags, &inner));
@@ -110,31 +117,43 @@ static tc_err disk_open(struct tc_fs *fs, const char *path, unsigned flags,
 
 static tc_err disk_rename(struct tc_fs *fs, const char *from, const char *to) {
     (void)fs;
+    if (is_out(from))
+        return TC_EIO;
     return tc_fs_rename(sim_fs_fs(of_path(from)), from, to);
 }
 
 static tc_err disk_rename_new(struct tc_fs *fs, const char *from, const char *to) {
     (void)fs;
+    if (is_out(from))
+        return TC_EIO;
     return tc_fs_rename_new(sim_fs_fs(of_path(from)), from, to);
 }
 
 static tc_err disk_unlink(struct tc_fs *fs, const char *path) {
     (void)fs;
+    if (is_out(path))
+        return TC_EIO;
     return tc_fs_unlink(sim_fs_fs(of_path(path)), path);
 }
 
 static tc_err disk_mkdir(struct tc_fs *fs, const char *path) {
     (void)fs;
+    if (is_out(path))
+        return TC_EIO;
     return tc_fs_mkdir(sim_fs_fs(of_path(path)), path);
 }
 
 static tc_err disk_list(struct tc_fs *fs, const char *dir, tc_fs_visit *visit, void *user) {
     (void)fs;
+    if (is_out(dir))
+        return TC_EIO;
     return tc_fs_list(sim_fs_fs(of_path(dir)), dir, visit, user);
 }
 
 static tc_err disk_sync_dir(struct tc_fs *fs, const char *dir) {
     (void)fs;
+    if (is_out(dir))
+        return TC_EIO;
     struct sim_fs *sim = of_path(dir);
     return spent(sim, tc_fs_sync_dir(sim_fs_fs(sim), dir));
 }
@@ -164,4 +183,8 @@ tc_err posix_lock(const char *folder, long *ret_pid) {
     (void)folder;
     *ret_pid = 0;
     return TC_OK;
+}
+
+tc_err posix_lock_holder(const char *folder, long *ret_pid) {
+    return posix_lock(folder, ret_pid);
 }

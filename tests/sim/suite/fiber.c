@@ -282,12 +282,18 @@ bool suite_step(struct suite *s, uint64_t until_ns) {
         s->now_ns = until_ns;
         return false;
     }
-    TC_ASSERT(ev.at_ns >= s->now_ns);
-    s->now_ns = ev.at_ns;
+    TC_ASSERT(ev.at_ns >= s->now_ns || s->skipped_ns > 0);
+    if (ev.at_ns > s->now_ns)
+        s->now_ns = ev.at_ns;
     s->event_count++;
     suite_mix(s, &ev.at_ns, sizeof ev.at_ns);
     ((suite_fn)(uintptr_t)ev.arg)(s, ev.data);
     return true;
+}
+
+void suite_skip(struct suite *s, uint64_t ns) {
+    s->now_ns += ns;
+    s->skipped_ns += ns;
 }
 
 void suite_after(struct suite *s, uint64_t delay_ns, suite_fn fn, void *arg) {

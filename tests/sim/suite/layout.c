@@ -117,6 +117,19 @@ static void args_scrubber(struct suite_proc *p) {
     suite_proc_arg(p, "--trim-ended-ms=10s");
 }
 
+/* Retention keeps its defaults. Snapshots are written for small tables too, and the archive follows
+ * within a second, because every second of waiting costs CPU time. */
+static void args_lifetime(struct suite_proc *p) {
+    if (strcmp(p->kind, "scrubber") == 0) {
+        suite_proc_arg(p, "--snapshot-bytes=%s", p->suite->seed % 4 ? "64K" : "256K");
+        suite_proc_arg(p, "--moment-interval-ms=1s");
+    }
+    if (strcmp(p->kind, "storage") == 0)
+        suite_proc_arg(p, "--bundle-age-ms=300ms");
+    if (strcmp(p->kind, "archiver") == 0)
+        suite_proc_arg(p, "--bundle-wait-ms=200ms");
+}
+
 static void args_of(struct suite_proc *p) {
     static const struct {
         const char *kind, *option, *of;
@@ -145,7 +158,9 @@ static void args_of(struct suite_proc *p) {
     }
     if (strcmp(p->kind, "archiver") == 0 || strcmp(p->kind, "scrubber") == 0)
         suite_proc_arg(p, "--archive=dir:archive");
-    if (strcmp(p->kind, "scrubber") == 0)
+    if (p->suite->scenario == SCENARIO_LIFETIME)
+        args_lifetime(p);
+    else if (strcmp(p->kind, "scrubber") == 0)
         args_scrubber(p);
 }
 

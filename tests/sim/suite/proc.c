@@ -65,6 +65,8 @@ struct suite_proc *suite_proc_add_program(struct suite *s, struct suite_image im
     p->prng = tc_prng(s->seed * 77 + p->id);
     p->origin_ns = tc_prng_between(&s->prng, 1, 1000) * SUITE_S;
     p->drift_ppm = (int32_t)suite_below(s, 8001) - 4000;
+    if (s->scenario == SCENARIO_LIFETIME) /* over months, NTP corrects the rate of both clocks */
+        p->drift_ppm = 0;
     tc_list_init(&p->fibers);
     tc_list_init(&p->rpcs);
     return p;
@@ -95,6 +97,7 @@ static void *process_main(void *arg) {
     argv[p->arg_count] = NULL;
     int code = p->image.main((int)p->arg_count, argv);
     suite_trace(p->suite, "%s  exits with %d", p->name, code);
+    p->exit_code = code;
     if (code != 0 && !p->stop_asked && p->suite->calm)
         suite_fail(p->suite, "%s does not start: exit code %d", p->name, code);
     p->alive = false;

@@ -2,6 +2,7 @@
 #include "sim/suite/admission.h"
 #include "sim/suite/bank.h"
 #include "sim/suite/client.h"
+#include "sim/suite/lifetime/lifetime.h"
 #include "sim/suite/restore.h"
 #include "sim/suite/scenario.h"
 
@@ -35,9 +36,9 @@ void suite_fail(struct suite *s, const char *fmt, ...) {
 }
 
 static void print(const struct suite *s, const char *fmt, va_list args) {
-    printf("%10.6f ", (double)s->now_ns / 1e9);
-    vprintf(fmt, args);
-    putchar('\n');
+    fprintf(s->trace_to, "%10.6f ", (double)s->now_ns / 1e9);
+    vfprintf(s->trace_to, fmt, args);
+    fputc('\n', s->trace_to);
 }
 
 void suite_trace(struct suite *s, const char *fmt, ...) {
@@ -76,6 +77,8 @@ void __wrap_daemon_log_write(struct daemon_log *log, enum daemon_log_level level
     if (level > daemon_log_level(log))
         return;
     suite_trace(p->suite, "%s  %s: %s", p->name, daemon_log_level_name(level), text);
+    if (p->suite->scenario == SCENARIO_LIFETIME)
+        suite_lifetime_log(p, level, text);
     bool canary = strcmp(p->kind, "canary") == 0;
     if (is_about_a_clock_that_is_off(p->suite, text))
         return;
@@ -93,6 +96,7 @@ void __wrap_daemon_log_text(struct daemon_log *log, enum daemon_log_level level,
 static void world_begin(struct suite *s, uint64_t seed, bool trace) {
     s->seed = seed;
     s->trace = trace;
+    s->trace_to = stdout;
     s->hash = UINT64_C(0xcbf29ce484222325);
     s->swarm = suite_swarm_draw(seed);
     s->prng = tc_prng(seed);
@@ -149,11 +153,13 @@ struct suite_result suite_run(uint64_t seed, enum suite_scenario scenario, bool 
     world_begin(&s, seed, trace);
     if (scenario == SCENARIO_ADMISSION)
         suite_admission_run(&s);
+    else if (scenario == SCENARIO_LIFETIME)
+        suite_lifetime_run(&s);
     else
         run_cluster(&s);
     struct suite_result r = {.ok = !s.failed,
                              .hash = s.hash,
-                             .simulated_ns = s.now_ns,
+                             .simulated_ns = s.now_ns - s.skipped_ns,
                              .events = s.event_count,
                              .switches = s.switch_count,
                              .messages = s.message_count,

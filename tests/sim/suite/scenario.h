@@ -17,6 +17,8 @@
  *
  * Admission: no cluster, but gacs and up to a thousand routers that ask them; admission.h.
  *
+ * Lifetime: 400 days of tables, backups, restores and disasters; lifetime/lifetime.h.
+ *
  * Crowd: a cluster with many idle groups ends whole and starts again on busy machines; crowd.h says
  * what is judged.
  *

@@ -16,6 +16,7 @@
  *   curl.c   what the canary asks of libcurl
  *   ledger.c writers whose every write is known     restore*.c what was there at moments of the run
  *   scenario.c  one kind of fault again and again, counted
+ *   lifetime/   400 days of tables, backups and restores
  *   admission.c  a thousand routers share a table's limit
  *   cpu.c    what code costs            crowd.c  thousands of groups start on busy machines
  *
@@ -30,6 +31,8 @@
 #include "base/prng.h"
 #include "env/sim/sim.h"
 #include "sim/kit/heap.h"
+
+#include <stdio.h>
 
 enum {
     SUITE_PROCS_MAX = 24,
@@ -68,6 +71,9 @@ void suite_fibers_drop(struct suite_proc *proc);
 /* Run every fiber that can, and then the next event; false when the next one lies after until_ns.
  */
 bool suite_step(struct suite *s, uint64_t until_ns);
+/* Advance all clocks by ns without running anything, as if every machine were suspended. Events
+ * that fall due in the meantime run at the end, in their order. */
+void suite_skip(struct suite *s, uint64_t ns);
 
 /* ---- cpu.c ------------------------------------------------------------------------------------
  */
@@ -109,6 +115,7 @@ struct suite_proc {
     size_t arg_count;
     bool alive;
     bool stop_asked;
+    int exit_code; /* of the last main() that returned */
     uint64_t life; /* rises with every start and end */
     uint64_t paused_until_ns;
     struct sim_fs *fs; /* of its node */
@@ -204,6 +211,7 @@ enum suite_scenario {
     SCENARIO_BANK,      /* as without one, with transactions; see bank.h */
     SCENARIO_RESTORE,   /* as without one, and moments are restored; see restore.h */
     SCENARIO_ADMISSION, /* no cluster: gacs, and routers by the hundred; see admission.h */
+    SCENARIO_LIFETIME,  /* 400 days with every feature; see lifetime/lifetime.h */
 };
 
 struct suite_swarm {
@@ -235,12 +243,14 @@ struct suite {
     struct tc_prng prng;       /* scheduling and network */
     struct tc_prng fault_prng; /* faults, so that they do not shift the rest */
     uint64_t now_ns;
+    uint64_t skipped_ns; /* the part of now_ns that suite_skip added */
     struct sim_heap heap;
     struct tc_buf ready; /* struct suite_fiber *[] */
     struct suite_net net;
     struct suite_proc procs[SUITE_PROCS_MAX];
     uint32_t proc_count;
-    struct sim_fs *archive_fs; /* the object store's disk: outlives every node */
+    struct sim_fs *archive_fs;      /* the object store's disk: outlives every node */
+    uint64_t archive_down_until_ns; /* until then every request to the object store fails */
     struct suite_clients *clients;
     uint64_t hash; /* of everything that happened */
     uint64_t event_count;
@@ -263,6 +273,7 @@ struct suite {
     bool failed;
     char failure[SUITE_FAILURE_BYTES];
     bool trace;
+    FILE *trace_to; /* stdout, which is redirected while the tercet command runs */
 };
 
 extern struct suite *suite_now; /* the one that runs */

@@ -2,6 +2,7 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/hash.h"
+#include "base/mutant.h"
 #include "base/probe.h"
 #include "base/reader.h"
 #include "engine/store/group/group.h"
@@ -197,7 +198,8 @@ static tc_err take_begin(struct replica *r, const Tercet__Pb__SnapshotChunk *c) 
     take->config_version = c->config_version;
     r->take = take;
     r->state = REPLICA_INSTALLING;
-    store__ahead_drop(r); /* they follow what is applied, and would lack what this copy brings */
+    if (!TC_MUTANT(390))
+        store__ahead_drop(r); /* they follow what is applied, and lack what this copy brings */
     return TC_OK;
 }
 

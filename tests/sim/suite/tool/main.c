@@ -51,6 +51,7 @@ static int usage(FILE *to, int code) {
         "                   restore: all kinds, and tables are restored to moments of the run\n"
         "                   admission: gacs and up to 1,000 routers; each seed is a row of a "
         "table\n"
+        "                   lifetime: 400 days of tables, backups, restores and disasters\n"
         "  --lasts S   the faults last so many seconds of simulated time\n"
         "  --probes    rare branches that were reached; a demanded one that was not is a failure\n"
         "  --twice     run each seed again: both runs must be the same to the byte\n");
@@ -130,8 +131,9 @@ static void one(const struct options *o, uint64_t seed, struct totals *t) {
            o->scenario ? suite_scenario_name(o->scenario) : "", (unsigned long)seed);
 }
 
+unsigned tc_mutant; /* both programs share the daemons' objects, which read it */
+
 #ifdef TC_MUTANTS
-unsigned tc_mutant;
 extern unsigned paxos_mutant;
 
 /* Faults of the core have the numbers of tests/sim/core/mutants.txt and add 1000 here. */

@@ -1,0 +1,93 @@
+/* Faults. Each starts after a short random delay and ends by itself, so that it hits the actions
+ * that follow. */
+#include "sim/suite/lifetime/world.h"
+
+#include <string.h>
+
+#define SUPERVISE_NS (250 * SUITE_MS)
+
+enum {
+    DELAY_MAX_MS = 1500,
+    DOWN_MAX_MS = 3000,
+    OUTAGE_MAX_MS = 6000,
+};
+
+static uint64_t down_until_ns[SUITE_PROCS_MAX];
+static uintptr_t generation; /* life_heal cancels the faults of earlier generations */
+
+static bool is_daemon(const struct suite_proc *p) {
+    return strcmp(p->kind, "tool") != 0;
+}
+
+static void supervise(struct suite *s, void *arg) {
+    (void)arg;
+    for (uint32_t i = 0; i < s->proc_count; i++)
+        if (is_daemon(&s->procs[i]) && s->now_ns >= down_until_ns[i])
+            suite_proc_start(&s->procs[i]);
+    suite_after(s, SUPERVISE_NS, supervise, NULL);
+}
+
+void life_faults_init(void) {
+    suite_after(life.suite, SUPERVISE_NS, supervise, NULL);
+}
+
+void life_stop(struct suite_proc *p) {
+    life.disturbed = true;
+    down_until_ns[p->id] = UINT64_MAX;
+    suite_proc_kill(p, /* power= */ life_one_in(2));
+}
+
+void life_start(struct suite_proc *p) {
+    down_until_ns[p->id] = 0;
+    suite_proc_start(p);
+}
+
+void life_stop_some(void) {
+    struct suite *s = life.suite;
+    uint32_t percent = life_one_in(5) ? 100 : 10 + life_below(50);
+    for (uint32_t i = 0; i < s->proc_count; i++)
+        if (is_daemon(&s->procs[i]) && life_below(100) < percent)
+            life_stop(&s->procs[i]);
+}
+
+void life_heal(void) {
+    struct suite *s = life.suite;
+    generation++;
+    s->archive_down_until_ns = 0;
+    for (uint32_t i = 0; i < s->proc_count; i++)
+        if (is_daemon(&s->procs[i]))
+            life_start(&s->procs[i]);
+}
+
+static void restart(struct suite *s, void *arg) {
+    if ((uintptr_t)arg != generation)
+        return;
+    s->fault_count++;
+    life_stop_some();
+    for (uint32_t i = 0; i < s->proc_count; i++)
+        if (down_until_ns[i] == UINT64_MAX)
+            down_until_ns[i] = s->now_ns + life_below(DOWN_MAX_MS) * SUITE_MS;
+}
+
+static void begin_outage(struct suite *s, void *arg) {
+    if ((uintptr_t)arg != generation)
+        return;
+    s->fault_count++;
+    s->archive_down_until_ns = s->now_ns + life_below(OUTAGE_MAX_MS) * SUITE_MS;
+    suite_trace(s, "---- the object store is down until %.3f",
+                (double)s->archive_down_until_ns / 1e9);
+}
+
+static void schedule(suite_fn fault) {
+    life.disturbed = true;
+    uint32_t delay_ms = life_below(life_one_in(2) ? DELAY_MAX_MS : DELAY_MAX_MS / 20);
+    suite_after(life.suite, delay_ms * SUITE_MS, fault, (void *)generation);
+}
+
+void life_act_restart(void) {
+    schedule(restart);
+}
+
+void life_act_outage(void) {
+    schedule(begin_outage);
+}

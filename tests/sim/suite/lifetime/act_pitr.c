@@ -1,0 +1,149 @@
+/* Actions that need point-in-time recovery (PITR): restores to a time, exports and imports. */
+#include "sim/suite/lifetime/world.h"
+
+#include <inttypes.h>
+
+#define SECONDS        "%" PRIu64 ".%03u"
+#define SECONDS_OF(ms) (ms) / 1000, (unsigned)((ms) % 1000)
+
+enum {
+    MARGIN_MS = 300000, /* the start of a full window moves while a request is retried */
+};
+
+void life_act_switch_pitr(void) {
+    struct life_table *t = life_any_table();
+    struct life_call c = {0};
+    bool enable = t->pitr_since_ms == 0;
+    if (!enable && !life_one_in(3))
+        return;
+    t->pitr_days = life_one_in(3) ? 1 + life_below(LIFE_RETENTION_DAYS) : LIFE_RETENTION_DAYS;
+    char setting[48] = "false";
+    if (enable)
+        snprintf(setting, sizeof setting, "true,'RecoveryPeriodInDays':%u", t->pitr_days);
+    life_call_start(&c, "UpdateContinuousBackups",
+                    "{'TableName':'%s','PointInTimeRecoverySpecification':"
+                    "{'PointInTimeRecoveryEnabled':%s}}",
+                    t->name, setting);
+    (void)life_call_require(&c, NULL);
+    t->pitr_since_ms = enable ? c.span.until_ms : 0;
+    life_call_deinit(&c);
+}
+
+static struct life_table *any_table_with_pitr(void) {
+    size_t first = life_below(life.table_count);
+    for (size_t i = 0; i < life.table_count; i++)
+        if (life.tables[(first + i) % life.table_count]->pitr_since_ms)
+            return life.tables[(first + i) % life.table_count];
+    return NULL;
+}
+
+/* The restorable times that the API reports. They must cover the period that was configured. */
+static struct life_span read_window(const struct life_table *t) {
+    struct life_call c = {0};
+    struct life_span window;
+    uint64_t since_ns = life.suite->now_ns;
+    do {
+        life_call_start(&c, "DescribeContinuousBackups", "{'TableName':'%s'}", t->name);
+        (void)life_call_require(&c, NULL);
+        struct tc_slice d =
+            life_call_get(&c, "ContinuousBackupsDescription.PointInTimeRecoveryDescription");
+        window = (struct life_span){life_json_ms(d, "EarliestRestorableDateTime"),
+                                    life_json_ms(d, "LatestRestorableDateTime")};
+    } while ((window.until_ms < window.from_ms || window.until_ms > life_now_ms()) &&
+             life_poll(since_ns, "the PITR window of %s stays empty", t->name));
+    uint64_t oldest_ms = life_now_ms() - t->pitr_days * LIFE_DAY_MS;
+    uint64_t promised_ms = oldest_ms > t->pitr_since_ms ? oldest_ms : t->pitr_since_ms;
+    if (window.from_ms == 0 || window.from_ms > promised_ms + 2000)
+        suite_fail(life.suite, "the PITR window of %s begins at %" PRIu64 ", not at %" PRIu64,
+                   t->name, window.from_ms, promised_ms);
+    if (window.from_ms < oldest_ms + MARGIN_MS)
+        window.from_ms = oldest_ms + MARGIN_MS;
+    life_call_deinit(&c);
+    return window;
+}
+
+/* One end of the window, a random time in it, or a time at which a write was in flight. */
+static uint64_t draw_time(const struct life_table *t) {
+    struct life_span window = read_window(t);
+    size_t count, seen = 0;
+    const struct life_change *all = life_model_changes(t, &count);
+    if (!life_ok() || life_one_in(4))
+        return life_one_in(3) ? window.until_ms : window.from_ms;
+    struct life_span span = window;
+    for (size_t i = life_one_in(4) ? count : 0; i < count; i++)
+        if (all[i].span.from_ms >= window.from_ms && all[i].span.until_ms <= window.until_ms &&
+            all[i].span.from_ms <= all[i].span.until_ms && life_below(++seen) == 0)
+            span = all[i].span;
+    return tc_prng_between(&life.prng, span.from_ms, span.until_ms);
+}
+
+void life_restore_point(struct life_table *t) {
+    struct life_call c = {0};
+    char name[LIFE_NAME_BYTES], origin[LIFE_WHY_BYTES];
+    uint64_t at_ms = draw_time(t);
+    life_new_name(name, "restored");
+    snprintf(origin, sizeof origin, "from %s at %" PRIu64, t->name, at_ms);
+    life_call_start(&c, "RestoreTableToPointInTime",
+                    "{'SourceTableName':'%s','TargetTableName':'%s','RestoreDateTime':" SECONDS "}",
+                    t->name, name, SECONDS_OF(at_ms));
+    (void)life_call_require(&c, "InUse|AlreadyExists");
+    life_check_copy(name, origin, t, (struct life_span){at_ms, at_ms}, t->indexes);
+    life_call_deinit(&c);
+}
+
+void life_act_restore_point(void) {
+    struct life_table *t = any_table_with_pitr();
+    if (t)
+        life_restore_point(t);
+}
+
+/* ---- exports and imports; kind is "Export" or "Import" */
+
+/* Wait for the job whose description the response in c contains, under the member `description`. */
+static void await_job(struct life_call *c, const char *kind, const char *description) {
+    char operation[32], arn[32], status[32];
+    uint64_t since_ns = life.suite->now_ns;
+    snprintf(operation, sizeof operation, "Describe%s", kind);
+    snprintf(arn, sizeof arn, "%sArn", kind);
+    snprintf(status, sizeof status, "%sStatus", kind);
+    while (life_call_require(c, NULL) &&
+           life_json_is(life_call_get(c, description), status, "IN_PROGRESS") &&
+           life_poll(since_ns, "%s does not finish", kind))
+        life_call_start(c, operation, "{'%s':'%.*s'}", arn,
+                        TC_SLICE_ARGS(life_json_get(life_call_get(c, description), arn)));
+    if (!life_json_is(life_call_get(c, description), status, "COMPLETED"))
+        suite_fail(life.suite, "%s failed: %.*s", kind, TC_SLICE_ARGS(tc_buf_slice(&c->response)));
+}
+
+void life_act_export_import(void) {
+    struct life_table *t = any_table_with_pitr();
+    struct life_call c = {0};
+    struct tc_buf definition = {0};
+    char name[LIFE_NAME_BYTES], origin[LIFE_WHY_BYTES];
+    if (t == NULL)
+        return;
+    uint64_t at_ms = draw_time(t);
+    life_new_name(name, "imported");
+    snprintf(origin, sizeof origin, "from an export of %s at %" PRIu64, t->name, at_ms);
+    life_call_start(&c, "DescribeTable", "{'TableName':'%s'}", t->name);
+    (void)life_call_require(&c, NULL);
+    life_call_start(&c, "ExportTableToPointInTime",
+                    "{'TableArn':'%.*s','S3Bucket':'exports','S3Prefix':'%s','ClientToken':'%s',"
+                    "'ExportTime':" SECONDS "}",
+                    TC_SLICE_ARGS(life_call_get(&c, "Table.TableArn")), name, name,
+                    SECONDS_OF(at_ms));
+    await_job(&c, "Export", "ExportDescription");
+    struct tc_slice directory = life_call_get(&c, "ExportDescription.ExportManifest");
+    while (directory.len > 0 && directory.data[directory.len - 1] != '/')
+        directory.len--;
+    life_table_definition(&definition, name, 0);
+    life_call_start(&c, "ImportTable",
+                    "{'S3BucketSource':{'S3Bucket':'exports','S3KeyPrefix':'%.*sdata/'},"
+                    "'InputFormat':'DYNAMODB_JSON','InputCompressionType':'GZIP',"
+                    "'ClientToken':'%s','TableCreationParameters':%.*s}",
+                    TC_SLICE_ARGS(directory), name, TC_SLICE_ARGS(tc_buf_slice(&definition)));
+    await_job(&c, "Import", "ImportTableDescription");
+    life_check_copy(name, origin, t, (struct life_span){at_ms, at_ms}, 0);
+    tc_buf_deinit(&definition);
+    life_call_deinit(&c);
+}

@@ -1,0 +1,64 @@
+/* The table of actions. A new feature joins the scenario by adding a row.
+ *
+ * An action uses the API or the `tercet` command, updates the model, and checks what it can. It
+ * does nothing if it does not apply, and must tolerate faults that other actions have started. */
+#include "base/assert.h"
+#include "sim/suite/lifetime/world.h"
+
+static const struct action {
+    const char *name;
+    uint32_t weight;
+    uint32_t seeds_percent; /* that enable it */
+    void (*run)(void);
+} actions[] = {
+    {"write", 10, 100, life_act_write},
+    {"transact", 6, 75, life_act_transact},
+    {"check a table", 2, 100, life_act_check_table},
+    {"create a table", 4, 100, life_act_create_table},
+    {"delete a table", 4, 75, life_act_delete_table},
+    {"add or drop an index", 5, 60, life_act_change_index},
+    {"enable TTL", 2, 40, life_act_enable_ttl},
+    {"create a backup", 7, 85, life_act_create_backup},
+    {"delete a backup", 1, 50, life_act_delete_backup},
+    {"restore a backup", 2, 70, life_act_restore_backup},
+    {"switch PITR", 4, 70, life_act_switch_pitr},
+    {"restore to a point in time", 4, 85, life_act_restore_point},
+    {"export and import", 2, 50, life_act_export_import},
+    {"split", 3, 55, life_act_split},
+    {"merge", 3, 55, life_act_merge},
+    {"lagging replica", 2, 30, life_act_lagging_replica},
+    {"restart daemons", 4, 55, life_act_restart},
+    {"object store outage", 2, 45, life_act_outage},
+    {"recover", 1, 30, life_act_recover},
+    {"restore the cluster", 2, 30, life_act_restore_cluster},
+};
+
+enum {
+    ACTIONS = sizeof actions / sizeof actions[0],
+};
+
+_Static_assert(ACTIONS <= 64, "life.enabled has one bit for each action");
+
+static uint32_t weight_of(size_t i) {
+    return life.enabled >> i & 1 ? actions[i].weight : 0;
+}
+
+void life_actions_choose(void) {
+    for (size_t i = 0; i < ACTIONS; i++)
+        if (life_below(100) < actions[i].seeds_percent) {
+            life.enabled |= UINT64_C(1) << i;
+            suite_trace(life.suite, "---- enabled: %s", actions[i].name);
+        }
+}
+
+void life_actions_step(void) {
+    uint32_t total = 0;
+    size_t i = 0;
+    for (size_t k = 0; k < ACTIONS; k++)
+        total += weight_of(k);
+    for (uint32_t draw = life_below(total); draw >= weight_of(i); i++)
+        draw -= weight_of(i);
+    TC_ASSERT(i < ACTIONS);
+    suite_trace(life.suite, "---- %s", actions[i].name);
+    actions[i].run();
+}

@@ -1,0 +1,59 @@
+/* api: a client of the DynamoDB API that retries as an SDK does, and the JSON that it needs.
+ *
+ * Functions that wait run the simulation in the meantime. They return at once after the run has
+ * failed. JSON formats use ' in place of ", to be readable in C strings.
+ */
+#ifndef TC_SIM_SUITE_LIFETIME_API_H
+#define TC_SIM_SUITE_LIFETIME_API_H
+
+#include "sim/suite/lifetime/model.h"
+#include "sim/suite/suite.h"
+
+/* A zeroed struct is valid, and can be reused after the response. */
+struct life_call {
+    const char *operation;
+    struct tc_buf request;
+    struct tc_buf response;
+    struct life_span span; /* from the first attempt to the response */
+    bool done;
+    bool ok;
+    bool retried; /* an earlier attempt may have taken effect */
+};
+
+void life_json_append(struct tc_buf *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* The value at a path such as "Table.TableStatus"; strings lose their quotes. Empty if missing. */
+struct tc_slice life_json_get(struct tc_slice json, const char *path);
+bool life_json_is(struct tc_slice json, const char *path, const char *text);
+/* A number of seconds at that path, in milliseconds. */
+uint64_t life_json_ms(struct tc_slice json, const char *path);
+uint64_t life_json_u64(struct tc_slice json, const char *path);
+/* Element i of an array; empty beyond the end. */
+struct tc_slice life_json_at(struct tc_slice array, size_t i);
+
+/* Start a request. It is retried in the background until it succeeds or is rejected for good. */
+void life_call_start(struct life_call *c, const char *operation, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Wait for the response; return true on success. */
+bool life_call_wait(struct life_call *c);
+/* Start a request and wait for it. */
+#define life_call(c, ...) (life_call_start(c, __VA_ARGS__), life_call_wait(c))
+/* Fail the run unless the request succeeded, or a retry was rejected with an error that contains
+ * `already` (may be NULL) because an earlier attempt had taken effect. */
+bool life_call_require(struct life_call *c, const char *already);
+/* Return true if the response contains one of the texts, which are separated by |. */
+bool life_call_says(const struct life_call *c, const char *text);
+struct tc_slice life_call_get(const struct life_call *c, const char *path);
+void life_call_deinit(struct life_call *c);
+
+/* ---- items.c */
+
+extern const char *const life_attribute_names[LIFE_INDEXES];
+
+void life_key_write(struct tc_buf *b, uint32_t key);
+void life_item_write(struct tc_buf *b, uint32_t key, const struct life_item *item);
+/* Read the Items of a Scan or Query response. Fails the run on an item that no client wrote. */
+void life_items_read(const struct life_call *c, struct life_content *ret_content);
+/* Scan a table, or with index >= 0 one of its indexes. Strongly consistent where the API allows. */
+bool life_scan(const char *table, int index, struct life_content *ret_content);
+
+#endif

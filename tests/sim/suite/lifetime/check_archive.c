@@ -1,0 +1,122 @@
+/* The archive holds nothing that no restore point needs. The checks read the object store as an
+ * operator could, and take the restore points from the model. */
+#include "base/assert.h"
+#include "engine/archive/manifest.h"
+#include "engine/archive/url.h"
+#include "engine/system/system.h"
+#include "sim/suite/lifetime/world.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+/* Any table may keep this much log, for example for the transactions of another table. */
+#define RECENT_MS ((LIFE_RETENTION_DAYS + 6) * LIFE_DAY_MS)
+
+struct walk {
+    struct objstore *store;
+    void (*check)(struct walk *w, const char *key);
+    struct tc_buf keys; /* of one page, each ended by a zero */
+    uint64_t group_id;  /* of the last key */
+};
+
+static void add_key(void *user, const char *key, uint64_t size_bytes) {
+    (void)size_bytes;
+    tc_buf_append(&((struct walk *)user)->keys, key, strlen(key) + 1);
+}
+
+static void walk_archive(void (*check)(struct walk *w, const char *key)) {
+    struct sim_clock clock;
+    struct walk w = {.check = check};
+    char after[OBJSTORE_KEY_BYTES_MAX + 1] = "";
+    sim_clock_init(&clock, 0, suite_true_ns(life.suite));
+    const struct archive_url_env env = {.fs = sim_fs_fs(life.suite->archive_fs),
+                                        .clock = &clock.clock,
+                                        .writer = "checker",
+                                        .shared = true};
+    tc_err err = archive_url_open("dir:archive", &env, &w.store);
+    for (bool more = true; err == TC_OK && more && life_ok();) {
+        tc_buf_clear(&w.keys);
+        err = objstore_list(w.store, "", after[0] ? after : NULL, add_key, &w, &more);
+        for (size_t at = 0; at < w.keys.len; at += strlen(after) + 1) {
+            snprintf(after, sizeof after, "%s", (const char *)w.keys.data + at);
+            w.check(&w, after);
+        }
+    }
+    TC_ASSERT(err == TC_OK);
+    objstore_free(w.store);
+    tc_buf_deinit(&w.keys);
+}
+
+/* 0: the object belongs to no group. */
+static uint64_t group_of(const char *key) {
+    uint64_t group_id = 0;
+    return sscanf(key, "groups/%16" SCNx64, &group_id) == 1 ? group_id : 0;
+}
+
+/* ---- old log */
+
+static bool has_backup_in(struct life_span span) {
+    for (size_t i = 0; i < life.backup_count; i++)
+        if (life.backups[i].span.until_ms + LIFE_DAY_MS >= span.from_ms &&
+            life.backups[i].span.from_ms <= span.until_ms + LIFE_DAY_MS)
+            return true;
+    return false;
+}
+
+/* The restore points that could need segment i: from the write before it to the first snapshot that
+ * contains it. Returns false if there is no such snapshot. */
+static bool span_of_segment(const struct archive_manifest *m, size_t i, struct life_span *ret) {
+    const struct archive_segment_ref *s = &m->segments[i];
+    *ret = (struct life_span){0};
+    for (size_t k = 0; k < i; k++)
+        if (m->segments[k].last_ms > ret->from_ms)
+            ret->from_ms = m->segments[k].last_ms;
+    for (size_t k = 0; k < m->snapshot_count; k++) {
+        const struct archive_snapshot_ref *snapshot = &m->snapshots[k];
+        ret->until_ms = snapshot->wall_ms;
+        if (snapshot->index >= s->last)
+            return true;
+        if (snapshot->index < s->first && snapshot->wall_ms > ret->from_ms)
+            ret->from_ms = snapshot->wall_ms;
+    }
+    return false;
+}
+
+static void check_old_log(struct walk *w, const char *key) {
+    struct archive_manifest m = {0};
+    struct life_span span;
+    if (group_of(key) == 0 || group_of(key) == w->group_id)
+        return;
+    w->group_id = group_of(key);
+    if (archive_manifest_load(w->store, w->group_id, &m) != TC_OK)
+        return; /* its first segment is being stored, or its last object deleted */
+    /* A group that has ended is deleted as a whole, and the newest segment always stays. */
+    bool trimmed = life_group_is_live(w->group_id);
+    for (size_t i = 0; trimmed && i + 1 < m.segment_count; i++)
+        if (m.segments[i].last_ms != 0 && span_of_segment(&m, i, &span) &&
+            span.until_ms + RECENT_MS < life_now_ms() && !has_backup_in(span))
+            suite_fail(life.suite,
+                       "the archive keeps entries %" PRIu64 " to %" PRIu64 " of group %" PRIu64
+                       ", which a snapshot replaced %" PRIu64 " days ago and no backup needs",
+                       m.segments[i].first, m.segments[i].last, w->group_id,
+                       (life_now_ms() - span.until_ms) / LIFE_DAY_MS);
+    archive_manifest_deinit(&m);
+}
+
+void life_check_archive_is_trimmed(void) {
+    life_groups_refresh();
+    walk_archive(check_old_log);
+}
+
+/* ---- nothing but the cluster's own objects */
+
+static void check_leftover(struct walk *w, const char *key) {
+    (void)w;
+    if (group_of(key) > SYSTEM_GID || strncmp(key, "backups/", strlen("backups/")) == 0)
+        suite_fail(life.suite, "the archive keeps %s, weeks after the last table and backup", key);
+}
+
+void life_check_archive_is_empty(void) {
+    walk_archive(check_leftover);
+    life_check_archive_is_trimmed();
+}

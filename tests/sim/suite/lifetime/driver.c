@@ -1,0 +1,101 @@
+/* The course of one run: 400 days of actions and idle periods, then the final checks. */
+#include "sim/suite/client.h"
+#include "sim/suite/lifetime/lifetime.h"
+#include "sim/suite/lifetime/world.h"
+
+#include <string.h>
+
+enum {
+    DAYS = 400,
+    ACTIONS_MAX = 8,    /* between two idle periods */
+    CLEANUP_ROUNDS = 3, /* daily rounds of the scrubber until unneeded objects are gone */
+};
+
+struct life life;
+
+void suite_lifetime_log(struct suite_proc *p, enum daemon_log_level level, const char *text) {
+    bool runs_jobs = strcmp(p->kind, "scrubber") == 0 || strcmp(p->kind, "backup") == 0;
+    if (runs_jobs && level <= DAEMON_LOG_WARN)
+        snprintf(life.warning, sizeof life.warning, "%s", text);
+    /* No fault of this scenario damages data. */
+    if (level == DAEMON_LOG_ERROR && strstr(text, "damage"))
+        suite_fail(p->suite, "%s reports: %s", p->name, text);
+}
+
+/* Hours, days or months: each is longer than another retention period. */
+static uint64_t draw_idle_ms(void) {
+    switch (life_below(5)) {
+    case 0:
+        return tc_prng_between(&life.prng, LIFE_HOUR_MS / 4, 6 * LIFE_HOUR_MS);
+    case 1:
+        return tc_prng_between(&life.prng, LIFE_DAY_MS, 4 * LIFE_DAY_MS);
+    case 2:
+        return tc_prng_between(&life.prng, 4 * LIFE_DAY_MS, 36 * LIFE_DAY_MS);
+    default:
+        return tc_prng_between(&life.prng, 36 * LIFE_DAY_MS, 110 * LIFE_DAY_MS);
+    }
+}
+
+static void live(void) {
+    uint64_t end_ms = life_now_ms() + DAYS * LIFE_DAY_MS;
+    life_act_create_table();
+    while (life_ok() && life_now_ms() < end_ms) {
+        for (uint32_t n = 1 + life_below(ACTIONS_MAX); n > 0 && life_ok(); n--)
+            life_actions_step();
+        uint64_t idle_ms = draw_idle_ms(), now_ms = life_now_ms();
+        if (now_ms + idle_ms > end_ms + LIFE_DAY_MS && now_ms < end_ms)
+            idle_ms = end_ms + LIFE_DAY_MS - now_ms;
+        life_idle(idle_ms);
+        life_check_backup_list();
+    }
+}
+
+static void let_scrubber_clean_up(void) {
+    for (int i = 0; i < CLEANUP_ROUNDS; i++)
+        life_idle(LIFE_DAY_MS + LIFE_HOUR_MS);
+    life_check_backup_list();
+}
+
+static void check_everything(void) {
+    suite_trace(life.suite, "---- final checks");
+    let_scrubber_clean_up();
+    life_check_archive_is_trimmed();
+    for (size_t i = life.table_count; i-- > 0;) {
+        life_check_table(life.tables[i]);
+        if (life.tables[i]->pitr_since_ms)
+            life_restore_point(life.tables[i]);
+    }
+    for (size_t i = life.backup_count; i-- > 0;)
+        life_retire_backup(i);
+}
+
+static void delete_everything(void) {
+    suite_trace(life.suite, "---- delete everything");
+    while (life.table_count > 0 && life_ok())
+        life_delete_table(life.tables[0]);
+    life_idle(LIFE_HOUR_MS); /* autoadmin and the archiver finish the deletions */
+    life_idle((LIFE_RETENTION_DAYS + 2) * LIFE_DAY_MS);
+    let_scrubber_clean_up();
+    life_check_archive_is_empty();
+}
+
+void suite_lifetime_run(struct suite *s) {
+    static struct suite_clients counters;
+    s->clients = &counters;
+    life = (struct life){.suite = s, .prng = tc_prng(s->seed ^ UINT64_C(0x6c69666574696d65))};
+    life.wrong_types = !life_one_in(4);
+    s->swarm.storage_count = 3;
+    s->swarm.canary = false;
+    s->swarm.timed = true;
+    s->net.delay_max_ns = tc_prng_between(&life.prng, 200, 3000) * 1000;
+    s->net.window_ns = 0;
+    suite_layout(s);
+    life_tool_init();
+    life_faults_init();
+    life_actions_choose();
+    live();
+    if (life_ok())
+        check_everything();
+    if (life_ok())
+        delete_everything();
+}

@@ -1,0 +1,74 @@
+/* The model's items as DynamoDB JSON. */
+#include "sim/suite/lifetime/api.h"
+
+#include <inttypes.h>
+
+const char *const life_attribute_names[LIFE_INDEXES] = {"l", "g", "h"};
+
+static void write_key_attributes(struct tc_buf *b, uint32_t key) {
+    life_json_append(b, "'pk':{'S':'p%u'},'sk':{'N':'%u'}", key % LIFE_PARTITION_KEYS, key);
+}
+
+void life_key_write(struct tc_buf *b, uint32_t key) {
+    life_json_append(b, "{");
+    write_key_attributes(b, key);
+    life_json_append(b, "}");
+}
+
+void life_item_write(struct tc_buf *b, uint32_t key, const struct life_item *item) {
+    life_json_append(b, "{");
+    write_key_attributes(b, key);
+    life_json_append(b, ",'stamp':{'N':'%u'}", item->stamp);
+    for (unsigned i = 0; i < LIFE_INDEXES; i++)
+        if (item->attributes[i] != LIFE_ABSENT)
+            life_json_append(b, ",'%s':{'%s':'%u'}", life_attribute_names[i],
+                             item->attributes[i] == LIFE_NUMBER ? "N" : "S", item->attributes[i]);
+    if (item->expires_s)
+        life_json_append(b, ",'expires':{'N':'%" PRIu64 "'}", item->expires_s);
+    life_json_append(b, "}");
+}
+
+static struct life_item read_item(struct tc_slice json) {
+    struct life_item item = {.stamp = (uint32_t)life_json_u64(json, "stamp.N"),
+                             .expires_s = life_json_u64(json, "expires.N")};
+    for (unsigned i = 0; i < LIFE_INDEXES; i++) {
+        struct tc_slice value = life_json_get(json, life_attribute_names[i]);
+        item.attributes[i] =
+            life_json_get(value, "N").len ? LIFE_NUMBER : (uint8_t)life_json_u64(value, "S");
+    }
+    return item;
+}
+
+void life_items_read(const struct life_call *c, struct life_content *ret_content) {
+    struct tc_slice items = life_call_get(c, "Items"), json;
+    struct tc_buf again = {0};
+    *ret_content = (struct life_content){0};
+    for (size_t i = 0; (json = life_json_at(items, i)).len > 0; i++) {
+        uint32_t key = (uint32_t)life_json_u64(json, "sk.N");
+        struct life_item item = read_item(json);
+        tc_buf_clear(&again); /* the same length proves that there is no other attribute */
+        life_item_write(&again, key, &item);
+        if (key >= LIFE_KEYS || item.stamp == 0 || again.len != json.len ||
+            ret_content->items[key].stamp != 0)
+            suite_fail(suite_now, "%s %.*s returned a duplicate or unknown item: %.*s",
+                       c->operation, TC_SLICE_ARGS(tc_buf_slice(&c->request)), TC_SLICE_ARGS(json));
+        else
+            ret_content->items[key] = item;
+    }
+    if (life_call_get(c, "LastEvaluatedKey").len > 0)
+        suite_fail(suite_now, "%s of at most %d items has a second page", c->operation, LIFE_KEYS);
+    tc_buf_deinit(&again);
+}
+
+bool life_scan(const char *table, int index, struct life_content *ret_content) {
+    struct life_call c = {0};
+    if (index < 0)
+        life_call_start(&c, "Scan", "{'TableName':'%s','ConsistentRead':true}", table);
+    else
+        life_call_start(&c, "Scan", "{'TableName':'%s','IndexName':'by-%s','ConsistentRead':%s}",
+                        table, life_attribute_names[index], index == LIFE_LOCAL ? "true" : "false");
+    (void)life_call_require(&c, NULL);
+    life_items_read(&c, ret_content);
+    life_call_deinit(&c);
+    return !suite_now->failed;
+}

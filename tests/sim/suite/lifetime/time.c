@@ -1,0 +1,84 @@
+/* Waiting, and skipping idle periods.
+ *
+ * A skip looks to the daemons as if all machines had been suspended together: both clocks jump,
+ * leases and connections expire, and every timer is overdue. */
+#include "proto/scrubber.pb-c.h"
+#include "sim/suite/ask.h"
+#include "sim/suite/lifetime/world.h"
+
+#include <stdarg.h>
+
+enum {
+    POLL_MS = 200,
+    ELECTIONS_MS = 2500, /* until every group has a leader after a skip */
+};
+
+void life_sleep_ms(uint64_t ms) {
+    uint64_t until_ns = life.suite->now_ns + ms * SUITE_MS;
+    while (suite_step(life.suite, until_ns)) {
+    }
+}
+
+bool life_poll(uint64_t since_ns, const char *fmt, ...) {
+    if (life.suite->now_ns - since_ns > LIFE_PATIENCE_NS) {
+        char text[SUITE_FAILURE_BYTES];
+        va_list args;
+        va_start(args, fmt);
+        vsnprintf(text, sizeof text, fmt, args);
+        va_end(args);
+        suite_fail(life.suite, "%s", text);
+    }
+    life_sleep_ms(POLL_MS);
+    return life_ok();
+}
+
+/* A message that carries the time must not spend weeks on the network. If no event occurs for
+ * longer than the longest delay, no message is in flight. */
+static void await_silence(void) {
+    struct suite *s = life.suite;
+    uint64_t events;
+    do {
+        events = s->event_count;
+        life_sleep_ms(s->net.delay_max_ns / SUITE_MS + 1);
+    } while (s->event_count != events);
+}
+
+void life_skip(uint64_t ms) {
+    struct suite *s = life.suite;
+    await_silence();
+    suite_trace(s, "---- %.2f days pass", (double)ms / (double)LIFE_DAY_MS);
+    suite_skip(s, ms * SUITE_MS);
+    /* The scrubber's overdue pass would find no leaders, and the next one is ten minutes later. */
+    suite_proc_pause(suite_proc_find(s, "scrubber-a"), ELECTIONS_MS * SUITE_MS);
+    life_sleep_ms(ELECTIONS_MS);
+}
+
+static bool scrubber_is_busy(void) {
+    struct suite_question q = {.asker = "router-a", .deadline_ms = 2000};
+    Tercet__Pb__ScrubProgressReply *reply = NULL;
+    if (suite_ask(life.suite, &q, "scrubber-a", "/tercet.Scrubber/Progress"))
+        reply = tercet__pb__scrub_progress_reply__unpack(NULL, q.reply.len, q.reply.data);
+    bool busy = reply == NULL || reply->running;
+    if (reply)
+        tercet__pb__scrub_progress_reply__free_unpacked(reply, NULL);
+    suite_question_deinit(&q);
+    return busy;
+}
+
+void life_idle(uint64_t ms) {
+    if (!life_ok())
+        return;
+    life_heal();
+    if (life.disturbed && life_one_in(2)) {
+        life_stop_some();
+        life_skip(ms);
+        life_heal();
+        life_sleep_ms(ELECTIONS_MS);
+        ms = LIFE_HOUR_MS;
+    }
+    life.disturbed = false;
+    life_skip(ms);
+    uint64_t since_ns = life.suite->now_ns;
+    while (life_poll(since_ns, "the scrubber does not finish its pass") && scrubber_is_busy()) {
+    }
+}

@@ -1,0 +1,180 @@
+/* world: the state and functions that the files of the lifetime scenario share.
+ *
+ * The scenario is sequential code on the scheduler's stack. A function that waits runs the
+ * simulation in the meantime, and returns at once after the run has failed.
+ */
+#ifndef TC_SIM_SUITE_LIFETIME_WORLD_H
+#define TC_SIM_SUITE_LIFETIME_WORLD_H
+
+#include "sim/suite/lifetime/api.h"
+
+#define LIFE_HOUR_MS     UINT64_C(3600000)
+#define LIFE_DAY_MS      (24 * LIFE_HOUR_MS)
+#define LIFE_PATIENCE_NS (120 * SUITE_S) /* for anything that must happen eventually */
+
+enum {
+    LIFE_TABLES_MAX = 3,
+    LIFE_BACKUPS_MAX = 64,
+    LIFE_RETENTION_DAYS = 35,
+};
+
+struct life {
+    struct suite *suite;
+    struct tc_prng prng;
+    struct life_table *tables[LIFE_TABLES_MAX]; /* deleted ones live on in their backups */
+    size_t table_count;
+    struct life_backup backups[LIFE_BACKUPS_MAX];
+    size_t backup_count;
+    uint32_t names;               /* tables and backups named so far */
+    uint32_t stamps;              /* write requests so far */
+    uint64_t enabled;             /* bit i: this seed uses row i of the table of actions */
+    bool wrong_types;             /* items may have numbers where indexes need strings */
+    bool disturbed;               /* a fault was injected since the last idle period */
+    char warning[LIFE_WHY_BYTES]; /* the last one about the archive, to explain a failure */
+};
+
+extern struct life life;
+
+static inline uint64_t life_now_ms(void) {
+    return suite_true_ns(life.suite) / SUITE_MS;
+}
+
+static inline uint32_t life_below(uint64_t bound) {
+    return (uint32_t)tc_prng_below(&life.prng, bound);
+}
+
+static inline bool life_one_in(uint32_t n) {
+    return life_below(n) == 0;
+}
+
+static inline bool life_ok(void) {
+    return !life.suite->failed;
+}
+
+/* A random table. There is always at least one. */
+static inline struct life_table *life_any_table(void) {
+    return life.tables[life_below(life.table_count)];
+}
+
+/* ---- actions.c */
+
+/* Choose the actions of this seed. */
+void life_actions_choose(void);
+/* Run one of them. */
+void life_actions_step(void);
+
+/* ---- time.c */
+
+void life_sleep_ms(uint64_t ms);
+/* Sleep before the next poll of something that began at since_ns. Return false, and fail the run
+ * with the message, if it has taken too long. */
+bool life_poll(uint64_t since_ns, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Skip time and wait until the cluster has leaders again. Stopped daemons stay stopped. */
+void life_skip(uint64_t ms);
+/* Skip an idle period, start all daemons, and let the scrubber do the work that has fallen due. */
+void life_idle(uint64_t ms);
+
+/* ---- tool.c */
+
+/* Add the process of the `tercet` command to the cluster. */
+void life_tool_init(void);
+/* Run `tercet` with these space-separated arguments on the machine of storage-a, and return its
+ * exit status. ret_output is replaced by its standard output and, after a failure, its errors. */
+int life_tool(struct tc_buf *ret_output, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+/* The options with which the command finds the cluster. */
+const char *life_tool_cluster(void);
+
+/* ---- check.c */
+
+/* Wait until the table and all its indexes are ACTIVE, and return the bits of the indexes. */
+unsigned life_await_table(const char *name, const char *origin);
+/* Check a table's items and indexes, and wait for TTL to delete what is due. */
+void life_check_table(struct life_table *t);
+/* Wait for a restored or imported table. Check that it has these indexes and what `source` held
+ * during the span. Then the table joins the model, or is deleted. */
+void life_check_copy(const char *name, const char *origin, const struct life_table *source,
+                     struct life_span span, unsigned indexes);
+
+/* ---- check_archive.c */
+
+/* The following checks expect that the scrubber has had some days since the last change. */
+void life_check_archive_is_trimmed(void);
+void life_check_archive_is_empty(void);
+
+/* ---- act_items.c */
+
+void life_act_write(void);
+void life_act_transact(void);
+/* Write about `count` log entries to the table. */
+void life_write_many(struct life_table *t, uint32_t count);
+/* Run one transaction that writes to t and, if there is one, to another table. Its items in t have
+ * a number in the attribute `wrong`, unless that is -1. Return false if it was rejected. */
+bool life_transact(struct life_table *t, int wrong);
+
+/* ---- act_tables.c */
+
+void life_act_create_table(void);
+void life_act_delete_table(void);
+void life_act_change_index(void);
+void life_act_enable_ttl(void);
+void life_act_check_table(void);
+/* Delete a table of the model. */
+void life_delete_table(struct life_table *t);
+/* The same, but create another table if it was the last one. */
+void life_retire_table(struct life_table *t);
+/* Send DeleteTable, and return when it took effect. */
+struct life_span life_drop_table(const char *name);
+/* Append the body of a CreateTable request. A new table has at most the first global index. */
+void life_table_definition(struct tc_buf *b, const char *name, unsigned indexes);
+void life_new_name(char ret_name[LIFE_NAME_BYTES], const char *prefix);
+struct life_table *life_add_table(const char *name, unsigned indexes);
+
+/* ---- act_backups.c */
+
+void life_act_create_backup(void);
+void life_act_delete_backup(void);
+void life_act_restore_backup(void);
+void life_add_backup(const struct life_backup *b);
+/* Check that ListBackups returns the model's backups, and forget expired ones. */
+void life_check_backup_list(void);
+/* Restore backup i and check the result, then delete it unless it is a system backup. */
+void life_retire_backup(size_t i);
+
+/* ---- act_pitr.c */
+
+void life_act_switch_pitr(void);
+void life_act_restore_point(void);
+void life_act_export_import(void);
+/* Restore a table that has point-in-time recovery to a random time, and check the result. */
+void life_restore_point(struct life_table *t);
+
+/* ---- act_reshape.c */
+
+void life_act_split(void);
+void life_act_merge(void);
+void life_act_lagging_replica(void);
+/* Run `tercet partitions`. life_group_is_live returns whether it listed a leader of the group. */
+void life_groups_refresh(void);
+bool life_group_is_live(uint64_t group_id);
+
+/* ---- act_faults.c */
+
+/* Start the supervisor, which restarts daemons that have exited. */
+void life_faults_init(void);
+void life_act_restart(void);
+void life_act_outage(void);
+/* Kill a daemon. The supervisor leaves it alone until life_start or life_heal. */
+void life_stop(struct suite_proc *p);
+void life_start(struct suite_proc *p);
+/* Stop a random subset of the daemons. */
+void life_stop_some(void);
+/* End all faults and start all daemons. */
+void life_heal(void);
+
+/* ---- act_disasters.c */
+
+void life_act_recover(void);
+void life_act_restore_cluster(void);
+
+#endif
