@@ -1,4 +1,5 @@
-"""The daemons of a released version are replaced by this build's while clients write and read, and back, and again."""
+"""The daemons of a released version are replaced by this build's while clients write and read, and back, and again. Then the upgrade is finalized."""
+import contextlib
 import json
 import pathlib
 import time
@@ -23,8 +24,13 @@ class Upgrade(Scenario):
         self.replaced, self.late = [], []
 
     def run(self, runner):
+        released_level, _ = self.levels(runner.cluster)
         for to in (runner.cluster.build, self.released, runner.cluster.build):
             self.replace(runner, to)
+        level, _ = self.levels(runner.cluster)
+        if level != released_level:
+            runner.problems.append(f"the format level changed from {released_level} to {level} without `tercet upgrade finalize`")
+        self.finalize(runner)
 
     def replace(self, runner, build):
         cluster, load = runner.cluster, runner.load
@@ -41,23 +47,39 @@ class Upgrade(Scenario):
             if d.kind == "storage" and not cluster.settle(d):
                 runner.problems.append(f"{d.node} was not whole 30 s after it was replaced ({name})")
         one.ended = runner.episodes[-1].recovered = load.seconds()
-        wrong = [d.node for d in daemons if self.tells_its_build(d) != (build == cluster.build)]
+        wrong = [d.node for d in daemons if not self.runs_build(d, build)]
         runner.problems += [f"{node} runs another version than it should" for node in wrong]
         self.replaced.append((name, one.ended - began))
         runner.say(f"{began:7.1f} s  {len(daemons)} daemons replaced, {name}, in {one.ended - began:.1f} s")
         runner.pause(2.0)
 
     @staticmethod
-    def tells_its_build(d):
-        """What 1bad699 did not. The last daemons were started just now."""
-        until = time.monotonic() + 10
-        while True:
-            try:
-                return "tercet_build_info" in d.get("/metrics")
-            except OSError:
-                if time.monotonic() > until:
-                    raise
-                time.sleep(0.05)
+    def runs_build(d, build):
+        """Whether the process executes the program of this build. It may still be in a launcher such as nsenter at first."""
+        program, until = build / "bin" / f"tercet-{d.kind}", time.monotonic() + 10
+        while d.running() and time.monotonic() < until:
+            with contextlib.suppress(FileNotFoundError):
+                if program.samefile(f"/proc/{d.process.pid}/exe"):
+                    return True
+            time.sleep(0.05)
+        return False
+
+    @staticmethod
+    def levels(cluster):
+        """The format level in force, and the highest level that every storage node can read."""
+        status = json.loads(cluster.tercet("upgrade", "status", "--json").stdout)
+        return status["format_level"], min(node["format_level"] for node in status["nodes"])
+
+    def finalize(self, runner):
+        """Only `tercet upgrade finalize` raises the format level. The clients keep running while the new formats come into use."""
+        before, readable = self.levels(runner.cluster)
+        done = runner.cluster.tercet("upgrade", "finalize")
+        after, _ = self.levels(runner.cluster)
+        if done.returncode != 0 or after != readable:
+            runner.problems.append(f"the format level is {after} instead of {readable} after `tercet upgrade finalize`: {done.stderr}")
+        runner.say(f"{runner.load.seconds():7.1f} s  format level {before} finalized to {after}")
+        runner.pause(2.0)
+        self.use_new_table(runner, "finalized")
 
     @staticmethod
     def use_new_table(runner, name):

@@ -34,23 +34,47 @@ def content(db, name):
     return {"count": len(rows), "sha256": hashlib.sha256("\n".join(rows).encode()).hexdigest()}
 
 
+def unpack(commit, data):
+    """Unpack a release's data directory. Returns the expected content of its tables and indexes, and that of its backups."""
+    subprocess.run(["tar", "-C", data, "-I", "zstd -d --long=27", "-xf", RELEASED / commit / "data.tar.zst"], check=True)
+    conf = data / "cluster.conf"
+    conf.write_text(conf.read_text().replace("@DATA@", str(data)))
+    expected = json.loads((RELEASED / commit / "content.json").read_text())
+    backups = {name.removeprefix("backup:"): expected.pop(name) for name in list(expected) if name.startswith("backup:")}
+    return expected, backups
+
+
+def check_backups(db, backups, prefix):
+    """Restore every backup into a new table and compare its content."""
+    arns = {b["BackupName"]: b["BackupArn"] for b in db.list_backups(BackupType="USER")["BackupSummaries"]}
+    assert arns.keys() == backups.keys()
+    for name, arn in arns.items():
+        db.restore_table_from_backup(BackupArn=arn, TargetTableName=f"{prefix}-{name}")
+    for name, expected in backups.items():
+        table = f"{prefix}-{name}"
+        wait_for(f"{table} is restored", 120, lambda t=table: db.describe_table(TableName=t)["Table"]["TableStatus"] == "ACTIVE")
+        assert content(db, table) == expected, name
+
+
 @pytest.mark.parametrize("commit", COMMITS)
 def test_data_opens_whole(commit, tmp_path):
-    subprocess.run(["tar", "-C", tmp_path, "-I", "zstd -d --long=27", "-xf", RELEASED / commit / "data.tar.zst"], check=True)
-    conf = tmp_path / "cluster.conf"
-    conf.write_text(conf.read_text().replace("@DATA@", str(tmp_path)))
-    wanted = json.loads((RELEASED / commit / "content.json").read_text())
+    """At the format level of the release, and again after `tercet upgrade finalize` and a restart."""
+    tables, backups = unpack(commit, tmp_path)
     cluster = Cluster(tmp_path, free_base())
-    assert f"port = {cluster.port}\n" not in conf.read_text()
+    assert f"port = {cluster.port}\n" not in (tmp_path / "cluster.conf").read_text()
     key = {"customer": {"S": "new"}, "number": {"N": "1"}}
     try:
-        for _ in range(2):
+        for phase in ("opened", "finalized"):
             cluster.up()
             db = cluster.client()
-            for name, expected in wanted.items():
+            for name, expected in tables.items():
                 wait_for(f"{name} holds what it held", 20, lambda d=db, n=name, e=expected: content(d, n) == e)
+            check_backups(db, backups, phase)
             db.put_item(TableName="orders", Item={**key, "state": {"S": "new"}, "day": {"S": "2027-01-01"}})
             db.delete_item(TableName="orders", Key=key)
+            cluster.tercet("upgrade", "finalize", "--data", tmp_path)
+            status = json.loads(cluster.tercet("upgrade", "status", "--json", "--data", tmp_path).stdout)
+            assert {node["format_level"] for node in status["nodes"]} == {status["format_level"]}
             cluster.down()
     finally:
         cluster.down()
