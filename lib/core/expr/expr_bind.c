@@ -55,7 +55,8 @@ static tc_err check_binding(const struct expr_binding *b, char sigil, struct tc_
         return fail_long_key(diag, sigil, b->token.len);
     if (sigil == '#' && (b->target.len == 0 || b->target.len > ITEM_NAME_BYTES_MAX)) {
         tc_buf_printf(diag, "%s contains invalid value: %s for key %.*s", map_name(sigil),
-                      b->target.len ? "Attribute name is too long" : "Attribute name is empty",
+                      b->target.len ? "Attribute name is too large, must be less than 65536 bytes"
+                                    : "Attribute name is empty",
                       TC_SLICE_ARGS(b->token));
         return TC_EINVAL;
     }

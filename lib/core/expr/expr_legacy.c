@@ -38,8 +38,18 @@ static tc_err add_path(struct expr_parser *p, struct tc_slice name, struct expr_
     return TC_OK;
 }
 
+static const char CONDITIONS_TOO_LARGE[] =
+    "One or more parameter values were invalid: Conditions have exceeded the maximum allowed size";
+
 static tc_err add_value(struct expr_parser *p, struct tc_slice encoded, struct expr_node *parent) {
     TC_ASSERT(encoded.len > 0);
+    /* Storage rejects a program with such a value. Key conditions have smaller limits of their own.
+     */
+    if (encoded.len > ITEM_ENCODED_BYTES_MAX && p->kind != EXPR_KEY_CONDITION) {
+        tc_buf_append_str(p->diag,
+                          p->kind == EXPR_UPDATE ? EXPR_TEXT_TOO_LARGE : CONDITIONS_TOO_LARGE);
+        return TC_EINVAL;
+    }
     struct expr_node *value;
     TC_TRY(expr__new_node(p, OP_VALUE, &value));
     value->text = encoded;
@@ -116,10 +126,7 @@ tc_err expr_legacy_compile(enum expr_kind kind, const struct expr_legacy_conditi
     TC_TRY(build_conditions(&p, c, &root));
     expr__emit_header(out, kind);
     expr__emit_condition(out, root);
-    return check_size(out, start,
-                      "One or more parameter values were invalid: Conditions have exceeded the "
-                      "maximum allowed size",
-                      diag);
+    return check_size(out, start, CONDITIONS_TOO_LARGE, diag);
 }
 
 static bool is_indexable(enum expr_compare op) {

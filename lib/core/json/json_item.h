@@ -4,7 +4,8 @@
  * path does not allocate; one per thread.
  *
  * Errors come in the API's order: a SerializationException anywhere in the value wins over a
- * ValidationException found earlier.
+ * ValidationException found earlier. After a ValidationException the reader has consumed the whole
+ * value unless it has failed itself (r->err), so the caller can continue with what follows.
  */
 #ifndef TC_CORE_JSON_ITEM_H
 #define TC_CORE_JSON_ITEM_H
@@ -15,6 +16,7 @@
 enum {
     JSON_DIAG_TEXT_BYTES_MAX = 1024,
     JSON_ITEM_DEPTH = 2 * (ITEM_DEPTH_MAX + 2), /* JSON depth that a legal item needs */
+    JSON_ITEM_ENTRIES_MAX = 1 << 20, /* of the open maps and sets; bounds the scratch memory */
 };
 
 /* Which exception the client gets, and its message. */
@@ -30,17 +32,21 @@ struct json_diag {
                                             the bytes are not JSON at all */
 };
 
-/* A zeroed struct is ready for use. */
 /* Java's package of the shapes of the model. */
 #define JSON_DIAG_MODEL "com.amazonaws.dynamodb.v20120810."
 
+/* A zeroed struct is ready for use. */
 struct json_item {
+    /* Encoded size above which a value is rejected; 0: ITEM_ENCODED_BYTES_MAX. A caller that raises
+     * it must check the size itself before it passes the value on: item_check rejects it. */
+    size_t bytes_max;
     struct tc_buf spans;  /* stack of the entries of open maps and sets */
     struct tc_buf copy;   /* body of a container while it is put in order */
     struct tc_buf sorted; /* views into copy */
     struct tc_buf *out;
     struct json_diag *diag;
     size_t base; /* of this value in out */
+    bool too_large;
 };
 
 void json_item_deinit(struct json_item *j);

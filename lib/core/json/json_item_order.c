@@ -27,7 +27,20 @@ static struct tc_slice key_of(const struct json_item *j, const struct json_span 
     return tc_slice(j->out->data + s->key_at, s->key_len);
 }
 
+bool json__drop_excess(struct json_item *j, size_t at) {
+    const size_t bytes_max = j->bytes_max ? j->bytes_max : ITEM_ENCODED_BYTES_MAX;
+    if (!j->too_large && j->out->len - j->base <= bytes_max &&
+        j->spans.len < JSON_ITEM_ENTRIES_MAX * sizeof(struct json_span))
+        return false;
+    j->too_large = true;
+    json__invalid(j, "Item size has exceeded the maximum allowed size", TC_SLICE_EMPTY);
+    j->out->len = at;
+    return true;
+}
+
 void json__entry(struct json_item *j, struct json_open *open, struct json_span span) {
+    if (json__drop_excess(j, span.at))
+        return;
     span.end = j->out->len;
     TC_ASSERT(span.at < span.end && span.key_at >= span.at);
     if (open->count > 0) {

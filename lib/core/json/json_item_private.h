@@ -32,8 +32,11 @@ enum {
 };
 
 struct json_open json__open(struct json_item *j, bool is_item);
-/* An entry [at, out->len) with its key was appended. */
+/* An entry [at, out->len) with its key was appended. It is dropped if the value is too large. */
 void json__entry(struct json_item *j, struct json_open *open, struct json_span span);
+/* If the value has exceeded a size limit: report that, remove the bytes from at on and return true.
+ * Reading continues, so that the reader ends after the value, in bounded memory. */
+bool json__drop_excess(struct json_item *j, size_t at);
 /* Write the head and move the entries in order behind it. TC_EEXISTS: two keys are equal; out is
  * then only good for being cut off. */
 TC_MUST_USE tc_err json__close(struct json_item *j, struct json_open *open);

@@ -12,7 +12,6 @@ static const char EMPTY_TEXT[] =
     "supported datatypes";
 static const char MANY_TEXT[] = "Supplied AttributeValue has more than one datatypes set, must "
                                 "contain exactly one of the supported datatypes";
-static const char SIZE_TEXT[] = "Item size has exceeded the maximum allowed size";
 
 static tc_err read_value(struct json_item *j, struct json_reader *r, unsigned level);
 
@@ -206,11 +205,9 @@ static tc_err read_value(struct json_item *j, struct json_reader *r, unsigned le
     const tc_err err = json_object_begin(r);
     if (err != TC_OK)
         return json__refuse(j, r, "AttributeValue", err);
+    const size_t at = j->out->len;
     TC_TRY(read_members(j, r, level));
-    if (j->out->len - j->base > ITEM_ENCODED_BYTES_MAX) {
-        json__diag_set(j->diag, JSON_DIAG_VALIDATION, SIZE_TEXT);
-        return TC_ELIMIT;
-    }
+    (void)json__drop_excess(j, at);
     return TC_OK;
 }
 
@@ -218,6 +215,7 @@ static void start(struct json_item *j, struct tc_buf *out, struct json_diag *dia
     j->out = out;
     j->diag = diag;
     j->base = out->len;
+    j->too_large = false;
     tc_buf_clear(&j->spans);
     diag->kind = JSON_DIAG_NONE;
     diag->text[0] = 0;
@@ -225,7 +223,7 @@ static void start(struct json_item *j, struct tc_buf *out, struct json_diag *dia
 
 static tc_err finish(struct json_item *j, tc_err err) {
     if (err == TC_OK && j->diag->kind != JSON_DIAG_NONE)
-        err = TC_EINVAL;
+        err = j->too_large ? TC_ELIMIT : TC_EINVAL;
     if (err != TC_OK)
         j->out->len = j->base;
     TC_ASSERT(err == TC_OK || j->diag->kind != JSON_DIAG_NONE);

@@ -15,7 +15,10 @@ static bool check_action(struct api_decoder *d, const struct api_transact_action
         if (!(w == a->update ? api_mix_update_item : api_mix_write_item)(d, w) ||
             !(w == a->update ? api_check_update_item : api_check_write_item)(d, w))
             return false;
-        *total += w->item.data != NULL ? item_size_bytes(w->item) : 0;
+        size_t bytes = w->item.data != NULL ? item_size_bytes(w->item) : 0;
+        if (bytes > ITEM_BYTES_MAX)
+            return api_invalid(d, "Item size has exceeded the maximum allowed size");
+        *total += bytes;
     }
     if (count != 1)
         return api_invalid(d, "TransactItems can only contain one of Check, Put, Update or Delete");
@@ -30,7 +33,7 @@ bool api_check_transact(struct api_decoder *d, const void *input) {
         if (!check_action(d, &actions[i], &total))
             return false;
     if (total > API_TRANSACT_BYTES_MAX)
-        return api_invalid(d, "The aggregate size of the items in the transaction is larger than "
-                              "4 MB");
+        return api_invalid(d, "Transaction payload size cannot exceed 4MB. Payload Size: %zu",
+                           total);
     return true;
 }

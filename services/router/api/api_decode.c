@@ -3,6 +3,13 @@
 #include "base/assert.h"
 #include "router/api/api_decode_private.h"
 
+enum {
+    /* The rules of each operation reject oversized items, keys and values with their own messages,
+     * so the JSON layer accepts whatever fits into a request. */
+    VALUE_BYTES_MAX = 32 * 1024 * 1024,
+    KEPT_BYTES_MAX = 4 * 1024 * 1024, /* of scratch memory between requests */
+};
+
 void api_decoder_deinit(struct api_decoder *d) {
     json_item_deinit(&d->item);
     tc_buf_deinit(&d->scratch);
@@ -229,7 +236,15 @@ static void reset(struct api_decoder *d, struct tc_slice body, struct tc_arena *
     d->is_whole = false;
     d->error = API_OK;
     d->arena = arena;
+    d->item.bytes_max = VALUE_BYTES_MAX;
     d->reader = json_reader(body, arena, API_JSON_DEPTH_MAX);
+}
+
+static void trim_scratch(struct api_decoder *d) {
+    if (d->scratch.cap + d->item.spans.cap <= KEPT_BYTES_MAX)
+        return;
+    json_item_deinit(&d->item);
+    tc_buf_deinit(&d->scratch);
 }
 
 void *api_decode(struct api_decoder *d, const struct api_op_info *op, struct tc_slice body,
@@ -244,6 +259,7 @@ void *api_decode(struct api_decoder *d, const struct api_op_info *op, struct tc_
         return NULL;
     }
     tc_err err = api__read_struct(d, op->shape, input);
+    trim_scratch(d);
     if (err == TC_OK) {
         err = json_end(&d->reader);
         if (err != TC_OK)

@@ -305,7 +305,8 @@ static void malformed_placeholders(void **state) {
     refuse_bindings(&unnamed, 1, '#',
                     "ExpressionAttributeNames contains invalid value: Attribute name is empty");
     refuse_bindings(&wide, 1, '#',
-                    "ExpressionAttributeNames contains invalid value: Attribute name is too long");
+                    "ExpressionAttributeNames contains invalid value: Attribute name is too large, "
+                    "must be less than 65536 bytes");
     refuse_bindings(&huge, 1, ':', "ExpressionAttributeValues exceeds max size");
     refuse_bindings(twice, 2, '#', "ExpressionAttributeNames contains invalid key: Duplicate");
     tc_buf_deinit(&large);

@@ -181,6 +181,40 @@ static void nesting_is_bounded(void **state) {
     fixture_deinit(&f);
 }
 
+/* The caller continues after a ValidationException, so the reader must stand after the item. */
+static void an_oversized_item_is_read_to_its_end(void **state) {
+    (void)state;
+    static const struct {
+        const char *before, *repeated, *after;
+        enum json_diag_kind kind;
+    } cases[] = {
+        {"{\"a\":{\"S\":\"", "xxx", "\"},\"b\":{\"N\":\"1\"}}", JSON_DIAG_VALIDATION},
+        {"{\"a\":{\"M\":{\"b\":{\"L\":[", "{\"S\":\"x\"},", "{\"M\":{}}]}}}}",
+         JSON_DIAG_VALIDATION},
+        {"{\"a\":{\"SS\":[", "\"\",", "\"b\"]}}", JSON_DIAG_VALIDATION},
+        {"{\"a\":{\"S\":\"", "xxx", "\"},\"b\":{\"N\":1}}", JSON_DIAG_SERIALIZATION},
+    };
+    struct fixture f = {0};
+    struct tc_buf json = {0};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        tc_buf_clear(&json);
+        tc_buf_append_str(&json, cases[i].before);
+        for (size_t n = 0; n <= JSON_ITEM_ENTRIES_MAX; n++)
+            tc_buf_append_str(&json, cases[i].repeated);
+        tc_buf_append_str(&json, cases[i].after);
+        struct json_reader r = json_reader(tc_buf_slice(&json), &f.arena, JSON_ITEM_DEPTH);
+        assert_int_not_equal(json_item_read(&f.j, &r, &f.out, &f.diag), TC_OK);
+        assert_int_equal(f.diag.kind, cases[i].kind);
+        assert_int_equal(f.out.len, 0);
+        if (cases[i].kind != JSON_DIAG_VALIDATION)
+            continue;
+        assert_string_equal(f.diag.text, "Item size has exceeded the maximum allowed size");
+        assert_int_equal(json_end(&r), TC_OK);
+    }
+    tc_buf_deinit(&json);
+    fixture_deinit(&f);
+}
+
 static void size_and_names_are_bounded(void **state) {
     (void)state;
     struct fixture f = {0};
@@ -417,6 +451,7 @@ int main(void) {
         cmocka_unit_test(reads_every_type_in_canonical_order),
         cmocka_unit_test(refusals_in_the_words_of_the_api),
         cmocka_unit_test(nesting_is_bounded),
+        cmocka_unit_test(an_oversized_item_is_read_to_its_end),
         cmocka_unit_test(size_and_names_are_bounded),
         cmocka_unit_test(items_round_trip),
         cmocka_unit_test(mutants_are_refused_or_canonical),
