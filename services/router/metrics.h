@@ -27,6 +27,12 @@
     X(GAUGE, connections, "", "", "clients connected now")                                         \
     X(GAUGE, requests_in_flight, "", "", "requests being served now")                              \
     X(GAUGE, http_faults, "", "", "requests refused by the HTTP parser since the start")           \
+    X(GAUGE, response_memory_bytes, "bytes", "",                                                   \
+      "memory held by responses that are being produced or that clients have not read yet")        \
+    X(COUNTER, response_memory_rejections_total, "", "",                                           \
+      "responses and items of batches rejected because --response-memory-bytes was reached")       \
+    X(COUNTER, slow_clients_closed_total, "", "",                                                  \
+      "connections closed because the client did not read its responses")                          \
     X(GAUGE, route_finds, "", "", "uses of a table record")                                        \
     X(GAUGE, route_find_misses, "", "", "of those, not in the cache")                              \
     X(GAUGE, route_calls, "", "", "storage requests")                                              \

@@ -13,6 +13,10 @@
       "threads that serve clients, and as many that talk to other nodes; 0: a pair for two "       \
       "processors")                                                                                \
     X(U64, connections_max, "4096", 16, 1000000, "connections", "clients at once, then refusal")   \
+    X(U64, response_memory_bytes, "512M", 16777216, 1099511627776, "bytes",                        \
+      "memory for responses that are being produced or that clients have not read yet")            \
+    X(DURATION, client_write_timeout_ms, "30s", 100, 3600000, "ms",                                \
+      "a connection is closed when its client reads nothing of a response for this long")          \
     X(ADDRS, memds, "127.0.0.1:7103", 1, 16, "host:port,...", "metadata nodes")                    \
     X(ADDRS, gac, "", 0, 16, "host:port,...", "global admission control nodes")                    \
     X(STRING, region, "us-east-1", 1, 64, "name",                                                  \

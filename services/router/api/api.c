@@ -84,8 +84,37 @@ static void observe(const struct api_request *req, enum api_error error) {
         o->done(o->user, req, error);
 }
 
+bool api_reserve_output(struct api_request *req) {
+    size_t len = req->out->len, reserved = req->http->reserved_bytes;
+    return len <= HTTP_SMALL_RESPONSE_BYTES || len <= reserved ||
+           http_response_reserve(req->http, len - reserved);
+}
+
+static bool reads_items(const struct api_op_info *op) {
+    return op->op == API_OP_GET_ITEM || op->op == API_OP_QUERY || op->op == API_OP_SCAN ||
+           op->op == API_OP_BATCH_GET_ITEM || op->shape == &api_shape_transact_get;
+}
+
+/* How large the response usually gets at most. It limits how many requests one connection runs at
+ * once, before their responses exist. */
+static size_t expected_bytes(const struct api_op_info *op) {
+    if (op->op == API_OP_BATCH_GET_ITEM)
+        return HTTP_BODY_BYTES_MAX;
+    if (op->op == API_OP_TRANSACT)
+        return API_TRANSACT_BYTES_MAX;
+    if (op->op == API_OP_QUERY || op->op == API_OP_SCAN)
+        return API_RESPONSE_PAGE_BYTES_MAX;
+    return ITEM_BYTES_MAX;
+}
+
 void api_complete(struct api_request *req) {
     TC_ASSERT(req->out == &req->http->answer && req->out->len != 1);
+    if (reads_items(req->op) && !api_reserve_output(req)) {
+        tc_buf_deinit(req->out);
+        api_fail_with(req, API_SERVICE_UNAVAILABLE, TC_SLICE_LIT(API_NO_MEMORY_TEXT),
+                      TC_SLICE_EMPTY);
+        return;
+    }
     observe(req, API_OK);
     api__respond(req->http, 200, req->content_type, req->request_id);
 }
@@ -95,6 +124,11 @@ void api_fail_with(struct api_request *req, enum api_error error, struct tc_slic
     TC_ASSERT(error != API_OK);
     tc_buf_clear(req->out);
     api_error_write(req->out, error, text, more_members);
+    if (!api_reserve_output(req)) {
+        error = API_SERVICE_UNAVAILABLE;
+        tc_buf_deinit(req->out);
+        api_error_write(req->out, error, TC_SLICE_LIT(API_NO_MEMORY_TEXT), TC_SLICE_EMPTY);
+    }
     observe(req, error);
     api__respond(req->http, api_error_status(error), req->content_type, req->request_id);
 }
@@ -163,6 +197,7 @@ static void execute(struct api_request *req) {
             api_fail_request(req, d->error, tc_buf_slice(&d->text));
         return;
     }
+    req->http->expected_bytes = expected_bytes(req->op);
     req->api->config.executor.execute(req->api->config.executor.user, req);
 }
 

@@ -96,7 +96,14 @@ void api_free(struct api *a);
 /* The http_handler; user is the struct api. */
 void api_handle(void *user, struct http_request *r);
 
-/* Answer 200 with what was written to req->out. req is gone afterwards. */
+/* Count what was written to req->out so far against the router's response memory. False: there is
+ * no room, and the executor should fail the request with API_SERVICE_UNAVAILABLE. */
+bool api_reserve_output(struct api_request *req);
+#define API_NO_MEMORY_TEXT "Too many large responses at once; retry the request"
+
+/* Answer 200 with what was written to req->out. req is gone afterwards. When response memory is
+ * exhausted, the result of a read or an exception is replaced by ServiceUnavailable; the result of
+ * a write never is. */
 void api_complete(struct api_request *req);
 /* Answer with an exception; what was written to req->out is dropped. */
 void api_fail(struct api_request *req, enum api_error error, const char *fmt, ...)

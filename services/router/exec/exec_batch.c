@@ -43,6 +43,10 @@ static void finish(struct batch *b) {
             exec__answer_throttle(op, &last->throttle);
             return;
         }
+        if (last->no_memory) {
+            exec__fail(op, API_SERVICE_UNAVAILABLE, API_NO_MEMORY_TEXT);
+            return;
+        }
         /* Items were measured before: what is too large is an item collection. */
         exec__storage_error(op, worst, worst == TC_ELIMIT ? INDEX_COLLECTION_FULL_TEXT : NULL);
         return;
@@ -65,6 +69,27 @@ static void settle_indexes(struct part *p, const Tercet__Pb__ItemReply *reply) {
                          reply->index_units, reply->n_index_units, p->index_mu);
 }
 
+/* Keep an item until the response is written. An item beyond the size of a response, or for which
+ * the router has no memory, is returned as an unprocessed key. */
+static void keep_item(struct part *p, struct tc_slice item, uint64_t item_bytes) {
+    struct batch *b = p->batch;
+    p->state = PART_LEFT;
+    if (item_check(item) != TC_OK) {
+        p->err = TC_ECORRUPT;
+        return;
+    }
+    if (__atomic_add_fetch(&b->read_bytes, item_bytes, __ATOMIC_RELAXED) > BATCH_RESPONSE_BYTES_MAX)
+        return;
+    /* Twice its size: JSON is larger than the encoding. */
+    if (!http_response_reserve(b->op->req->http, 2 * item.len)) {
+        p->err = TC_EBUSY;
+        p->no_memory = true;
+        return;
+    }
+    tc_buf_append_slice(&p->item, item);
+    p->state = PART_DONE;
+}
+
 static void settle(struct part *p, const Tercet__Pb__ItemReply *reply) {
     struct batch *b = p->batch;
     const struct batch_table *t = &b->tables[p->table_index];
@@ -75,12 +100,9 @@ static void settle(struct part *p, const Tercet__Pb__ItemReply *reply) {
     if (b->write && t->table->descriptor->n_indexes)
         settle_indexes(p, reply);
     p->found = reply->found && !b->write;
-    p->item_bytes = larger;
-    if (p->found && item_check(proto_slice(reply->new_item)) != TC_OK)
-        p->err = TC_ECORRUPT;
-    else if (p->found)
-        tc_buf_append_slice(&p->item, proto_slice(reply->new_item));
-    p->state = p->err == TC_OK ? PART_DONE : PART_LEFT;
+    p->state = PART_DONE;
+    if (p->found)
+        keep_item(p, proto_slice(reply->new_item), larger);
 }
 
 static void part_finished(struct batch *b) {

@@ -4,6 +4,10 @@
 
 #include "exec_index.h"
 
+enum {
+    BATCH_RESPONSE_BYTES_MAX = 16 * 1024 * 1024, /* of items, as they are measured */
+};
+
 enum part_state {
     PART_LEFT,
     PART_DONE
@@ -14,9 +18,9 @@ struct part {
     size_t table_index;
     size_t item_index;
     struct tc_buf key;
-    struct tc_buf item;  /* a read's answer */
-    uint64_t item_bytes; /* as items are measured, whatever is projected */
+    struct tc_buf item; /* a read's answer */
     bool found;
+    bool no_memory; /* with TC_EBUSY: the item was read, and the router had no room for it */
     enum part_state state;
     tc_err err;
     struct exec_throttle throttle; /* with TC_ETHROTTLED */
@@ -42,7 +46,8 @@ struct batch {
     size_t table_at; /* being looked up */
     struct part *parts;
     size_t part_count;
-    size_t pending; /* atomic */
+    size_t pending;      /* atomic */
+    uint64_t read_bytes; /* atomic: of the items that have arrived, as they are measured */
 };
 
 const struct api_batch_get_table *exec__batch_get_table(const struct batch *b, size_t i);

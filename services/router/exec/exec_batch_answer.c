@@ -2,8 +2,7 @@
 #include "exec_batch.h"
 
 enum {
-    RESPONSE_BYTES_MAX = 16 * 1024 * 1024, /* of items, as they are measured */
-    JSON_BYTES_MAX = 2 * RESPONSE_BYTES_MAX,
+    JSON_BYTES_MAX = 2 * BATCH_RESPONSE_BYTES_MAX,
 };
 
 const struct api_batch_get_table *exec__batch_get_table(const struct batch *b, size_t i) {
@@ -70,7 +69,6 @@ static void write_end(struct batch *b, unsigned detail) {
 void exec__batch_answer_get(struct batch *b) {
     const struct api_batch_get *in = b->op->req->input;
     struct tc_buf *out = b->op->req->out;
-    uint64_t bytes = 0;
     api_write_batch_get_begin(out);
     for (size_t t = 0; t < b->table_count; t++) {
         api_write_batch_table_begin(out, exec__batch_get_table(b, t)->given_name);
@@ -78,11 +76,11 @@ void exec__batch_answer_get(struct batch *b) {
             struct part *p = &b->parts[i];
             if (p->table_index != t || p->state != PART_DONE || !p->found)
                 continue;
-            bytes += p->item_bytes;
-            if (bytes > RESPONSE_BYTES_MAX || out->len > JSON_BYTES_MAX)
+            if (out->len > JSON_BYTES_MAX)
                 p->state = PART_LEFT;
             else
                 api_write_page_item(out, tc_buf_slice(&p->item));
+            tc_buf_deinit(&p->item);
         }
         api_write_batch_table_end(out);
     }

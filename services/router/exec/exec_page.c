@@ -119,8 +119,10 @@ static void part_done(struct route_call *c, tc_err err, const ProtobufCMessage *
         tc_buf_clear(&p->last);
     if (paused || ended)
         finish(op);
-    else
+    else if (api_reserve_output(op->req))
         send_page(op);
+    else
+        exec__fail(op, API_SERVICE_UNAVAILABLE, API_NO_MEMORY_TEXT);
 }
 
 /* Only what was not read yet: the partition that is found there may have been merged with the one

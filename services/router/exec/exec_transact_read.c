@@ -18,6 +18,9 @@ static void take_items(struct transact_part *p, const Tercet__Pb__TxnReply *repl
         Tercet__Pb__ItemReply sizes = *reply->items[i];
         if (sizes.found && item_check(proto_slice(sizes.new_item)) != TC_OK)
             p->err = TC_ECORRUPT;
+        else if (sizes.new_item.len > a->item.cap &&
+                 !http_response_reserve(p->transact->op->req->http, sizes.new_item.len))
+            p->err = TC_EBUSY;
         else if (sizes.found)
             tc_buf_append_slice(&a->item, proto_slice(sizes.new_item));
         sizes.new_item = (ProtobufCBinaryData){0};

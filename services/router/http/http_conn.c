@@ -21,6 +21,7 @@ static struct http_conn *conn_new(struct http_loop *l, int fd) {
     c->readable = true;
     tc_list_init(&c->dirty);
     tc_list_init(&c->timer);
+    tc_list_init(&c->stalled);
     tc_list_init(&c->queue);
     tc_list_push_back(&l->conns, &c->link);
     atomic_fetch_add_explicit(&l->accepted_count, 1, memory_order_relaxed);
@@ -72,6 +73,7 @@ void http__conn_kill(struct http_conn *c) {
     if (c->state != HTTP__DEAD) {
         c->state = HTTP__DEAD;
         tc_list_remove(&c->timer);
+        tc_list_remove(&c->stalled);
         SSL_free(c->ssl);
         c->ssl = NULL;
         (void)close(c->fd);
@@ -152,12 +154,15 @@ void http__conn_expire(struct http_conn *c) {
         http__conn_mark(c);
         return;
     }
-    http__conn_kill(c);
+    if (kind == HTTP__TIMER_WRITE)
+        http__conn_evict(c);
+    else
+        http__conn_kill(c);
 }
 
 /* Parse what was held back while the pipeline was full. */
 static void feed_held(struct http_conn *c) {
-    if (!c->held || c->queue_count >= HTTP_PIPELINE_COUNT_MAX)
+    if (!c->held || !http__conn_has_room(c))
         return;
     struct tc_buf held = c->in;
     c->in = (struct tc_buf){0};
@@ -212,11 +217,13 @@ void http__conn_pump(struct http_conn *c) {
     do {
         feed_held(c);
         ok = pump_read(c) && http__send(c);
-    } while (ok && c->held && c->queue_count < HTTP_PIPELINE_COUNT_MAX && c->state < HTTP__CLOSING);
+    } while (ok && c->held && http__conn_has_room(c) && c->state < HTTP__CLOSING);
     if (!ok || is_over(c)) {
         http__conn_kill(c);
         return;
     }
+    if (c->blocked)
+        http__conn_stall(c);
     if (c->state == HTTP__LINGER && before != HTTP__LINGER)
         http__io_finish(c);
     /* Answers given on this very thread marked the connection again; they have left already. */

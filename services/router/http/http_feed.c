@@ -55,12 +55,27 @@ void http__request_free(struct http_request *r) {
     free(r);
 }
 
+void http__request_shrink(struct http_request *r) {
+    tc_buf_deinit(&r->decoded);
+    tc_buf_deinit(&r->plain);
+    tc_arena_deinit(&r->arena);
+    r->body = TC_SLICE_EMPTY;
+    discharge(r);
+    if (r->answer.cap <= 2 * r->answer.len + HTTP__KEEP_BYTES_MAX)
+        return;
+    struct tc_buf exact = {0}; /* the handler replaced a larger response by this one */
+    tc_buf_append_slice(&exact, tc_buf_slice(&r->answer));
+    tc_buf_deinit(&r->answer);
+    r->answer = exact;
+}
+
 void http__request_recycle(struct http_request *r) {
     struct http_loop *l = r->loop;
     TC_ASSERT(r->conn->queue_count > 0);
     tc_list_remove(&r->link);
     r->conn->queue_count--;
     discharge(r);
+    http__reserve_exactly(r, 0);
     if (l->pool_count == HTTP__POOL_COUNT_MAX) {
         http__request_free(r);
         return;
@@ -78,6 +93,7 @@ void http__request_recycle(struct http_request *r) {
     r->head = NULL;
     r->body = TC_SLICE_EMPTY;
     r->user = NULL;
+    r->expected_bytes = 0;
     r->fault_status = r->status = 0;
     r->continue_due = r->dispatched = r->done = r->close_after = false;
     tc_list_push_front(&l->pool, &r->link);
@@ -216,9 +232,7 @@ void http__feed(struct http_conn *c, struct tc_slice bytes) {
     TC_ASSERT(!c->held);
     while (bytes.len > 0 && c->state < HTTP__CLOSING) {
         size_t used;
-        if (c->state == HTTP__HEAD && c->queue_count >= HTTP_PIPELINE_COUNT_MAX) {
-            /* in is empty here: the head before these bytes was complete. */
-            TC_ASSERT(c->in.len == 0);
+        if (c->state == HTTP__HEAD && c->in.len == 0 && !http__conn_has_room(c)) {
             tc_buf_append_slice(&c->in, bytes);
             c->held = true;
             return;

@@ -15,17 +15,18 @@ enum {
     EVENTS_MAX = 256,
 };
 
-static uint64_t clock_ms(void) {
+uint64_t http__clock_ms(void) {
     return posix_mono_ns() / 1000000;
 }
 
 tc_err http__loop_init(struct http_loop *l, struct http_server *s, unsigned index) {
     l->server = s;
     l->index = index;
-    l->now_ms = clock_ms();
+    l->now_ms = http__clock_ms();
     l->date_s = -1;
     tc_list_init(&l->conns);
     tc_list_init(&l->dirty);
+    tc_list_init(&l->stalled);
     tc_list_init(&l->pool);
     tc_list_init(&l->mailbox);
     for (size_t i = 0; i < HTTP__TIMER_COUNT; i++)
@@ -77,6 +78,7 @@ bool http_request_hung_up(const struct http_request *r) {
 void http_respond(struct http_request *r) {
     struct http_loop *l = r->loop;
     TC_ASSERT(r->dispatched && !r->done);
+    http__reserve_exactly(r, r->answer.len);
     if (pthread_equal(l->self, pthread_self())) {
         r->done = true;
         http__conn_answered(r->conn);
@@ -222,7 +224,7 @@ void *http__loop_main(void *arg) {
         int wait_ms = tc_list_empty(&l->dirty) ? HTTP__TICK_MS : 0;
         int count = epoll_wait(l->epoll_fd, events, EVENTS_MAX, wait_ms);
         bool accept_ready = false;
-        l->now_ms = clock_ms();
+        l->now_ms = http__clock_ms();
         for (int i = 0; i < count; i++) {
             if (events[i].data.ptr == l->server)
                 accept_ready = true;
@@ -235,6 +237,7 @@ void *http__loop_main(void *arg) {
         note_drain(l);
         pump(l);
         expire(l);
+        http__evict_stalled(l);
     }
     close_all(l);
     return NULL;

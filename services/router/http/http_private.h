@@ -17,6 +17,7 @@ enum {
     HTTP__IOV_COUNT_MAX = 2 * HTTP_PIPELINE_COUNT_MAX,
     HTTP__LINGER_MS = 1000, /* reading on after a refusal, so that the client can read it */
     HTTP__TICK_MS = 250,
+    HTTP__SHORTAGE_MS = 1000, /* response memory counts as short for so long after a refusal */
     HTTP__ACCEPT_BATCH = 64,
     HTTP__ACCEPT_PAUSE_MS = 100, /* after running out of file descriptors */
 };
@@ -42,9 +43,11 @@ enum http__state {
 
 struct http_conn {
     struct http_loop *loop;
-    struct tc_list link;  /* all connections of the loop */
-    struct tc_list dirty; /* to be pumped in this round */
-    struct tc_list timer; /* in loop->timers[timer_kind] */
+    struct tc_list link;    /* all connections of the loop */
+    struct tc_list dirty;   /* to be pumped in this round */
+    struct tc_list timer;   /* in loop->timers[timer_kind] */
+    struct tc_list stalled; /* in loop->stalled: the socket did not take its first response */
+    uint64_t stalled_ms;    /* since when */
     uint64_t deadline_ms;
     enum http__timer timer_kind;
     enum http__state state;
@@ -80,6 +83,7 @@ struct http_loop {
     struct tc_list conns;
     struct tc_list dirty;
     struct tc_list timers[HTTP__TIMER_COUNT]; /* each in order of deadline: durations are fixed */
+    struct tc_list stalled;                   /* connections, in order of stalled_ms */
     struct tc_list pool;
     unsigned pool_count;
     uint8_t *scratch;
@@ -87,7 +91,7 @@ struct http_loop {
     struct tc_list mailbox;
     bool accepting;
     _Atomic uint64_t accepted_count, refused_count, request_count, fault_count, timeout_count;
-    _Atomic uint64_t open_count, in_flight_count;
+    _Atomic uint64_t open_count, in_flight_count, slow_reader_count;
 };
 
 struct http_server {
@@ -96,8 +100,11 @@ struct http_server {
     SSL_CTX *tls; /* NULL: plain; each connection keeps the one that it began with */
     int listen_fd;
     uint16_t port;
-    _Atomic uint64_t open_count; /* over all loops, held against the maximum */
-    _Atomic size_t large_bytes;  /* held against options.large_bytes_max */
+    _Atomic uint64_t open_count;   /* over all loops, held against the maximum */
+    _Atomic size_t large_bytes;    /* held against options.large_bytes_max */
+    _Atomic size_t response_bytes; /* held against options.response_bytes_max */
+    _Atomic uint64_t shed_count;
+    _Atomic uint64_t short_until_ms; /* set by a refused reservation */
     _Atomic bool draining;
     _Atomic bool stopping;
     unsigned started_count;
@@ -122,6 +129,20 @@ void http__refuse(struct http_conn *c, unsigned status);
 struct http_request *http__request_new(struct http_conn *c);
 void http__request_recycle(struct http_request *r);
 void http__request_free(struct http_request *r);
+/* r was answered and must wait for the client: free everything but its response. */
+void http__request_shrink(struct http_request *r);
+
+/* http_memory.c: the limits on response memory. */
+/* Make r's reservation exactly len bytes. */
+void http__reserve_exactly(struct http_request *r, size_t len);
+/* Whether the connection may start another request now. True if it has none in progress. */
+bool http__conn_has_room(const struct http_conn *c);
+/* The socket takes no more, and responses remain. */
+void http__conn_stall(struct http_conn *c);
+/* Close a connection that does not read its responses. */
+void http__conn_evict(struct http_conn *c);
+/* While response memory is short, close the connections that have been stalled for too long. */
+void http__evict_stalled(struct http_loop *l);
 
 /* http_send.c: responses into the socket. False: the connection must be killed. */
 bool http__send(struct http_conn *c);
@@ -142,6 +163,7 @@ void http__io_finish(struct http_conn *c);
 TC_MUST_USE tc_err http__tls_new(const char *cert_file, const char *key_file, SSL_CTX **ret_tls);
 
 /* http_loop.c */
+uint64_t http__clock_ms(void);
 void *http__loop_main(void *arg);
 TC_MUST_USE tc_err http__loop_init(struct http_loop *l, struct http_server *s, unsigned index);
 void http__loop_deinit(struct http_loop *l);

@@ -103,6 +103,7 @@ static void advance(struct http_conn *c, size_t len) {
         if (!r->done || r->out.len == 0 || c->sent_bytes < total)
             return;
         c->sent_bytes -= total;
+        tc_list_remove(&c->stalled);
         if (r->close_after)
             c->state = HTTP__LINGER;
         http__request_recycle(r);

@@ -30,10 +30,12 @@ struct http_options http_options_default(void) {
         .connection_count_max = 4096,
         .body_bytes_max = HTTP_BODY_BYTES_MAX,
         .large_bytes_max = 512u * 1024 * 1024,
+        .response_bytes_max = 512u * 1024 * 1024,
         .head_ms_max = 10 * 1000,
         .body_ms_max = 30 * 1000,
         .idle_ms_max = 120 * 1000,
         .write_ms_max = 30 * 1000,
+        .stall_ms_max = 2 * 1000,
     };
 }
 
@@ -129,7 +131,10 @@ struct http_stats http_server_stats(struct http_server *s) {
         t.timeout_count += atomic_load_explicit(&l->timeout_count, memory_order_relaxed);
         t.open_count += atomic_load_explicit(&l->open_count, memory_order_relaxed);
         t.in_flight_count += atomic_load_explicit(&l->in_flight_count, memory_order_relaxed);
+        t.slow_reader_count += atomic_load_explicit(&l->slow_reader_count, memory_order_relaxed);
     }
+    t.response_bytes = atomic_load(&s->response_bytes);
+    t.shed_count = atomic_load(&s->shed_count);
     return t;
 }
 

@@ -9,6 +9,12 @@
  * Limits: heads of 16 KiB (431), bodies of body_bytes_max (413) and of all connections together
  * (503), slow heads and bodies (408), 16 pipelined requests per connection (then reading waits),
  * connections (refused beyond).
+ *
+ * Response memory: a response counts from the moment it is produced until it was written to the
+ * socket. A connection starts no further request while its responses, unsent or expected, take
+ * HTTP_CONN_RESPONSE_BYTES_MAX. All connections share response_bytes_max (http_response_reserve).
+ * When that runs short, each connection is served one request at a time, and those that have not
+ * read a response for stall_ms_max are closed.
  */
 #ifndef TC_ROUTER_HTTP_SERVER_H
 #define TC_ROUTER_HTTP_SERVER_H
@@ -23,6 +29,9 @@ enum {
     HTTP_LOOP_COUNT_MAX = 64,
     HTTP_PIPELINE_COUNT_MAX = 16,
     HTTP_BODY_BYTES_MAX = 16 * 1024 * 1024,
+    HTTP_CONN_RESPONSE_BYTES_MAX = 8 * 1024 * 1024,
+    HTTP_SMALL_RESPONSE_BYTES = 16 * 1024,       /* never refused */
+    HTTP_LARGE_RESPONSE_BYTES = 2 * 1024 * 1024, /* larger ones get three quarters of the limit */
 };
 
 struct http_server;
@@ -44,6 +53,7 @@ struct http_request {
     unsigned status;
     struct tc_buf headers; /* whole lines "Name: value\r\n"; framing headers are added */
     struct tc_buf answer;
+    size_t expected_bytes; /* how large the answer may become; set on the loop thread */
 
     /* The server's own. */
     struct tc_list link; /* in the connection's queue, in request order */
@@ -58,7 +68,8 @@ struct http_request {
     bool dispatched;
     bool done;
     bool close_after;
-    size_t charged_bytes; /* of decoded and plain, held against large_bytes_max */
+    size_t charged_bytes;          /* of decoded and plain, held against large_bytes_max */
+    _Atomic size_t reserved_bytes; /* held against response_bytes_max */
 };
 
 typedef void (*http_handler)(void *user, struct http_request *r);
@@ -73,10 +84,12 @@ struct http_options {
     unsigned connection_count_max;
     size_t body_bytes_max;
     size_t large_bytes_max; /* large and chunked bodies in memory, all connections together; 503 */
+    size_t response_bytes_max; /* responses being produced or unsent, all connections together */
     unsigned head_ms_max;
     unsigned body_ms_max;
     unsigned idle_ms_max;
-    unsigned write_ms_max;
+    unsigned write_ms_max; /* without any progress of a response */
+    unsigned stall_ms_max; /* for reading one response while response memory is short */
     const char *cert_file; /* PEM; with key_file: TLS */
     const char *key_file;
     http_handler handler;
@@ -97,10 +110,14 @@ struct http_stats {
     uint64_t timeout_count; /* slow heads, bodies and readers */
     uint64_t open_count;    /* connections now */
     uint64_t in_flight_count;
+    uint64_t response_bytes;    /* held against response_bytes_max now */
+    uint64_t shed_count;        /* reservations of response memory that were refused */
+    uint64_t slow_reader_count; /* connections closed because they did not read */
 };
 
 /* 127.0.0.1, any port, 1 loop, 4096 connections; bodies of 16 MiB, 512 MiB in all; 10 s for a head,
- * 30 s for a body, 120 s idle, 30 s without progress of a writer. */
+ * 30 s for a body, 120 s idle, 30 s without progress of a writer; responses of 512 MiB in all, 2 s
+ * for a stalled one. */
 struct http_options http_options_default(void);
 
 /* Bind, listen and start the loop threads.
@@ -124,6 +141,11 @@ void http_server_free(struct http_server *s);
 /* Hold len bytes that the handler keeps for r against large_bytes_max, until r is answered. False:
  * all connections together hold too much. */
 bool http_request_charge(struct http_request *r, size_t len);
+
+/* Count len more bytes, which the handler is about to keep for r's response, against
+ * response_bytes_max. False: there is no room and nothing was counted. Any thread, concurrently.
+ * http_respond replaces all reservations by the size of the response, whatever the limit. */
+bool http_response_reserve(struct http_request *r, size_t len);
 
 /* The client sends no more: it may have given r up before it was read. Only before the handler
  * returns. */

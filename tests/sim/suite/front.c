@@ -123,6 +123,17 @@ bool http_request_hung_up(const struct http_request *r) {
     return v->hung_up && *v->hung_up;
 }
 
+/* Simulated clients read every response, so memory is never short. */
+bool http_request_charge(struct http_request *r, size_t len) {
+    (void)r, (void)len;
+    return true;
+}
+
+bool http_response_reserve(struct http_request *r, size_t len) {
+    (void)r, (void)len;
+    return true;
+}
+
 void http_respond(struct http_request *r) {
     struct visit *v = TC_CONTAINER(r, struct visit, request);
     v->server->in_flight--;

@@ -1,0 +1,174 @@
+/* The limits on response memory, over loopback. A path is the size of the response in MiB; the
+ * handler keeps a request for /later until the test answers it. */
+#include "test_http.h"
+
+#include "router/http/http_server.h"
+
+#include <arpa/inet.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <time.h>
+#include <unistd.h>
+
+enum {
+    MIB = 1024 * 1024,
+    POLLS_MAX = 30 * 1000,
+};
+
+#define GET(path) "GET /" path " HTTP/1.1\r\nHost: a\r\n\r\n"
+#define WAIT_UNTIL(condition)                                                                      \
+    for (int polls = 0; !(condition); pause_briefly())                                             \
+    assert_true(polls++ < POLLS_MAX)
+
+struct fixture {
+    struct http_server *server;
+    struct http_request *_Atomic later;
+};
+
+static void pause_briefly(void) {
+    (void)nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
+}
+
+static void respond(struct http_request *r, size_t len) {
+    r->status = http_response_reserve(r, len) ? 200 : 503;
+    if (r->status == 200 && len > 0)
+        memset(tc_buf_extend(&r->answer, len), 'x', len);
+    http_respond(r);
+}
+
+static void handle(void *user, struct http_request *r) {
+    struct fixture *f = user;
+    if (tc_slice_eq(r->head->path, TC_SLICE_LIT("/later"))) {
+        r->expected_bytes = HTTP_CONN_RESPONSE_BYTES_MAX;
+        f->later = r;
+        return;
+    }
+    respond(r, strtoul((const char *)r->head->path.data + 1, NULL, 10) * MIB);
+}
+
+static void start(struct fixture *f, struct http_options o) {
+    o.handler = handle;
+    o.user = f;
+    assert_int_equal(http_server_start(&o, &f->server), TC_OK);
+}
+
+static int request(struct fixture *f, const char *text) {
+    int fd = socket(AF_INET, SOCK_STREAM, 0), window = 64 * 1024;
+    struct sockaddr_in a = {.sin_family = AF_INET,
+                            .sin_port = htons(http_server_port(f->server)),
+                            .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    struct timeval limit = {.tv_sec = POLLS_MAX / 1000};
+    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
+    setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &window, sizeof window);
+    assert_int_equal(connect(fd, (struct sockaddr *)&a, sizeof a), 0);
+    assert_int_equal(send(fd, text, strlen(text), MSG_NOSIGNAL), (ssize_t)strlen(text));
+    return fd;
+}
+
+/* Read one response completely and return its status. */
+static long receive(int fd) {
+    static char body[64 * 1024];
+    char head[512] = {0};
+    for (size_t len = 0; strstr(head, "\r\n\r\n") == NULL; len++) {
+        assert_true(len + 1 < sizeof head);
+        assert_int_equal(recv(fd, head + len, 1, 0), 1);
+    }
+    const char *length = strstr(head, "Content-Length:");
+    size_t left = length ? strtoul(length + strlen("Content-Length:"), NULL, 10) : 0;
+    while (left > 0) {
+        ssize_t got = recv(fd, body, left < sizeof body ? left : sizeof body, 0);
+        assert_true(got > 0);
+        left -= (size_t)got;
+    }
+    return strtol(head + strlen("HTTP/1.1"), NULL, 10);
+}
+
+/* A request on a connection of its own. The loop has handled earlier events when it returns. */
+static long exchange(struct fixture *f, const char *text) {
+    int fd = request(f, text);
+    long status = receive(fd);
+    close(fd);
+    return status;
+}
+
+static struct http_stats stats(struct fixture *f) {
+    return http_server_stats(f->server);
+}
+
+static void unsent_and_expected_responses_hold_back_the_pipeline(void **state) {
+    (void)state;
+    struct fixture f = {0};
+    start(&f, http_options_default());
+    int fd = request(&f, GET("later") GET("12") GET("12") GET("0"));
+    WAIT_UNTIL(f.later != NULL);
+    assert_int_equal(exchange(&f, GET("0")), 200);
+    assert_int_equal(stats(&f).request_count, 2);
+    respond(f.later, 0);
+    WAIT_UNTIL(stats(&f).response_bytes == 12 * MIB);
+    assert_int_equal(exchange(&f, GET("0")), 200);
+    assert_int_equal(stats(&f).request_count, 4);
+    for (int i = 0; i < 4; i++)
+        assert_int_equal(receive(fd), 200);
+    WAIT_UNTIL(stats(&f).response_bytes == 0);
+    close(fd);
+    http_server_free(f.server);
+}
+
+static void large_responses_leave_room_for_smaller_ones(void **state) {
+    (void)state;
+    struct fixture f = {0};
+    struct http_options o = http_options_default();
+    o.response_bytes_max = 16 * MIB;
+    o.stall_ms_max = o.write_ms_max;
+    start(&f, o);
+    int fd = request(&f, GET("12"));
+    WAIT_UNTIL(stats(&f).response_bytes == 12 * MIB);
+    assert_int_equal(exchange(&f, GET("3")), 503);
+    assert_int_equal(exchange(&f, GET("1")), 200);
+    assert_int_equal(stats(&f).shed_count, 1);
+    close(fd);
+    WAIT_UNTIL(stats(&f).response_bytes == 0);
+    assert_int_equal(exchange(&f, GET("3")), 200);
+    http_server_free(f.server);
+}
+
+static void stalled_clients_are_closed_only_when_memory_is_short(void **state) {
+    (void)state;
+    struct fixture f = {0};
+    struct http_options o = http_options_default();
+    o.response_bytes_max = 16 * MIB;
+    o.stall_ms_max = 0;
+    start(&f, o);
+    int fd = request(&f, GET("12"));
+    WAIT_UNTIL(stats(&f).response_bytes == 12 * MIB);
+    assert_int_equal(exchange(&f, GET("0")), 200);
+    assert_int_equal(stats(&f).slow_reader_count, 0);
+    assert_int_equal(exchange(&f, GET("3")), 503);
+    WAIT_UNTIL(stats(&f).response_bytes == 0);
+    assert_int_equal(stats(&f).slow_reader_count, 1);
+    assert_int_equal(stats(&f).timeout_count, 0);
+    assert_int_equal(exchange(&f, GET("3")), 200);
+    close(fd);
+    http_server_free(f.server);
+}
+
+static void a_client_that_reads_nothing_times_out(void **state) {
+    (void)state;
+    struct fixture f = {0};
+    struct http_options o = http_options_default();
+    o.write_ms_max = 1;
+    start(&f, o);
+    int fd = request(&f, GET("12"));
+    WAIT_UNTIL(stats(&f).slow_reader_count == 1);
+    WAIT_UNTIL(stats(&f).response_bytes == 0 && stats(&f).open_count == 0);
+    close(fd);
+    http_server_free(f.server);
+}
+
+const struct CMUnitTest http_memory_tests[HTTP_MEMORY_TESTS] = {
+    cmocka_unit_test(unsent_and_expected_responses_hold_back_the_pipeline),
+    cmocka_unit_test(large_responses_leave_room_for_smaller_ones),
+    cmocka_unit_test(stalled_clients_are_closed_only_when_memory_is_short),
+    cmocka_unit_test(a_client_that_reads_nothing_times_out),
+};
