@@ -9,8 +9,11 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
+#ifndef MUTANTS_PER_FILE /* a target whose inputs are slow defines fewer */
+#define MUTANTS_PER_FILE 400
+#endif
+
 enum {
-    MUTANTS_PER_FILE = 400,
     FILE_BYTES_MAX = 1 << 20,
 };
 

@@ -1,0 +1,24 @@
+/* What stands behind the router in this fuzzer: one real store on a simulated disk, in virtual
+ * time, with one single-replica group per table and global index. node.c takes the place of
+ * lib/route's calls, catalog.c that of memds and autoadmin. One thread; one node at a time. */
+#ifndef TC_FUZZ_REQUEST_NODE_H
+#define TC_FUZZ_REQUEST_NODE_H
+
+#include "route/route.h"
+
+/* Start with an empty store that has the system group. */
+void node_open(void);
+void node_close(void);
+/* Run until every call was answered. */
+void node_run(void);
+/* The group has the id of its table. */
+void node_create_group(uint64_t table_id, struct tc_slice schema);
+void node_call(struct route_call *c, uint64_t delay_ns);
+
+/* An item was stored in the system table. */
+void catalog_observe(struct tc_slice item);
+/* Create the groups of new tables and make them ACTIVE. Not from a callback. */
+void catalog_activate(void);
+void catalog_clear(void);
+
+#endif
