@@ -1,6 +1,6 @@
 #include "backup/jobs/jobs.h"
-#include "backup/metrics.h"
 #include "backup/options.h"
+#include "backup/shell_metrics.h"
 #include "daemon/daemon.h"
 #include "daemon/folder.h"
 #include "daemon/rpc/daemon_rpc.h"
@@ -38,27 +38,6 @@ static tc_err check(void *user, struct tc_buf *ret_problem) {
     return ret_problem->len ? TC_EINVAL : TC_OK;
 }
 
-static void observe(void *user, const struct jobs_event *event) {
-    const struct backup_metrics *m = user;
-    if (event->type == JOBS_STARTED)
-        daemon_metric_add_in(m->attempts_total, event->kind, "", 1);
-    if (event->type == JOBS_FAILED)
-        daemon_metric_add_in(m->retries_total, event->kind, "", 1);
-    daemon_metric_add(m->takeovers_total, event->takeover);
-}
-
-static int64_t read_running(void *runner) {
-    return (int64_t)jobs_stats(runner).running;
-}
-
-static int64_t read_waiting(void *runner) {
-    return (int64_t)jobs_stats(runner).waiting;
-}
-
-static int64_t read_stalled_ns(void *runner) {
-    return (int64_t)jobs_stats(runner).stalled_ms * 1000000;
-}
-
 static tc_err start(struct backup *b) {
     struct daemon *d = &b->daemon;
     TC_TRY(daemon_folder_own(d->log, d->common.data));
@@ -75,12 +54,10 @@ static tc_err start(struct backup *b) {
                                        .role = JOBS_REGISTERED,
                                        .dir = d->common.data,
                                        .node = d->node,
-                                       .observe = observe,
+                                       .observe = backup_metrics_count,
                                        .user = &b->metrics};
     TC_TRY(jobs_start(&config, &b->runner));
-    daemon_metric_set_read(b->metrics.jobs_running, read_running, b->runner);
-    daemon_metric_set_read(b->metrics.jobs_waiting, read_waiting, b->runner);
-    daemon_metric_set_read(b->metrics.job_stalled_seconds, read_stalled_ns, b->runner);
+    backup_metrics_watch(&b->metrics, b->runner);
     return TC_OK;
 }
 

@@ -134,13 +134,10 @@ static void args_of(struct suite_proc *p) {
     static const struct {
         const char *kind, *option, *of;
     } links[] = {
-        {"storage", "--memds", "memds"},
-        {"storage", "--archiver", "archiver"},
-        {"memds", "--peers", "memds"},
-        {"router", "--memds", "memds"},
-        {"router", "--gac", "gac"},
-        {"scrubber", "--storage", "storage"},
-        {"autoadmin", "--storage", "storage"},
+        {"storage", "--memds", "memds"},    {"storage", "--archiver", "archiver"},
+        {"memds", "--peers", "memds"},      {"router", "--memds", "memds"},
+        {"router", "--gac", "gac"},         {"scrubber", "--storage", "storage"},
+        {"backup", "--storage", "storage"}, {"autoadmin", "--storage", "storage"},
     };
     args_common(p);
     for (size_t i = 0; i < sizeof links / sizeof links[0]; i++)
@@ -148,6 +145,8 @@ static void args_of(struct suite_proc *p) {
             arg_list(p, links[i].option, links[i].of, /* http= */ false);
     if (strcmp(p->kind, "storage") == 0)
         args_storage(p);
+    if (strcmp(p->kind, "backup") == 0)
+        suite_proc_arg(p, "--archive=dir:archive");
     if (strcmp(p->kind, "canary") == 0)
         arg_list(p, "--routers", "router", /* http= */ true);
     if (strcmp(p->kind, "router") == 0)
@@ -185,6 +184,9 @@ void suite_layout(struct suite *s) {
     add(s, "scrubber", 1);
     add(s, "autoadmin", 2);
     add(s, "canary", s->swarm.canary);
+    /* The timed scenarios are those that use jobs. Without a backup daemon the scrubber runs them.
+     */
+    add(s, "backup", s->swarm.timed ? (uint32_t)((s->seed + 1) % 3) : 0);
     s->archive_fs = sim_fs_new(s->seed * 131);
     tc_err err = tc_fs_mkdir(sim_fs_fs(s->archive_fs), "archive");
     TC_ASSERT(err == TC_OK);
