@@ -7,6 +7,7 @@
  * 64] [--seconds 5]
  *                   [--keys 100000] [--bytes 900] [--sequential] [--ranged] [--rate N]
  *                   [--timeline FILE] [--stored] [--first N]
+ * --tokens: each write transaction has a new ClientRequestToken, as it has from an SDK.
  * --ranged: the table has a sort key "sk" (N) and ten items to each "pk"; query reads all ten.
  * --rate: at most so many requests a second over all connections; a slot in which every connection
  * waits for its answer is lost. --timeline: one line per answer: wall clock in ms when it was sent,
@@ -62,6 +63,7 @@ static struct {
     int sequential;
     int ranged;
     int stored;
+    int tokens;
 } opt = {.table = "bench",
          .op = "get",
          .connections = 64,
@@ -105,11 +107,19 @@ static enum request_op pick_op(struct tc_prng *p) {
 
 static uint64_t *stored; /* --stored: the order */
 
+/* Tokens begin at the current time, so that a later run does not repeat them. */
+static uint64_t next_token(void) {
+    static uint64_t token;
+    token = token ? token + 1 : wall_ms() * 1000000;
+    return token;
+}
+
 static void send_next(struct connection *c, struct sigv4 *signer, struct tc_prng *p) {
     static struct tc_buf out;
     tc_buf_clear(&out);
-    struct request_shape shape = {opt.hosts[c->host], opt.table,   opt.bytes,
-                                  opt.ranged,         opt.actions, opt.keys};
+    struct request_shape shape = {
+        opt.hosts[c->host],           opt.table, opt.bytes, opt.ranged, opt.actions, opt.keys,
+        opt.tokens ? next_token() : 0};
     uint64_t key = opt.sequential ? next_key++ % opt.keys : tc_prng_below(p, opt.keys);
     if (stored)
         key = stored[key];
@@ -204,6 +214,8 @@ static bool parse_flag(const char *name) {
         opt.ranged = 1;
     else if (strcmp(name, "--stored") == 0)
         opt.stored = 1;
+    else if (strcmp(name, "--tokens") == 0)
+        opt.tokens = 1;
     else
         return false;
     return true;
@@ -243,7 +255,8 @@ static void parse(int argc, char **argv) {
                 "usage: bench_load --host HOST:PORT[,..] --table T --op put|get|get-eventual|"
                 "query|mixed|transact-put|transact-get [--actions N] [--connections N] [--seconds "
                 "N] [--keys N] [--bytes N]"
-                " [--sequential] [--stored] [--first N] [--ranged] [--rate N] [--timeline FILE]\n");
+                " [--sequential] [--stored] [--first N] [--ranged] [--tokens] [--rate N] "
+                "[--timeline FILE]\n");
         exit(2);
     }
 }

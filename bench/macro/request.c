@@ -41,7 +41,10 @@ static uint64_t key_of(const struct request_shape *shape, uint64_t first, uint32
 
 static void append_transact(struct tc_buf *body, const struct request_shape *shape, bool put,
                             uint64_t key) {
-    tc_buf_append_str(body, "{\"TransactItems\":[");
+    tc_buf_append_str(body, "{");
+    if (put && shape->token != 0)
+        tc_buf_printf(body, "\"ClientRequestToken\":\"%llx\",", (unsigned long long)shape->token);
+    tc_buf_append_str(body, "\"TransactItems\":[");
     for (uint32_t i = 0; i < shape->actions; i++) {
         tc_buf_append_str(body, i ? "," : "");
         if (put) {

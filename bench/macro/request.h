@@ -22,6 +22,7 @@ struct request_shape {
     uint32_t actions;    /* of a transaction */
     uint64_t keys;       /* a transaction's items are spread over so many; ranged: they follow each
                             other */
+    uint64_t token;      /* ClientRequestToken of a write transaction; 0: none */
 };
 
 /* The partition key numbered key. */

@@ -19,6 +19,7 @@ for verb, op in (("write", "transact-put"), ("read", "transact-get")):
     ROWS += [(f"{verb} 2 items, near", "ranged", ["--op", op, "--actions", "2", "--ranged"]),
              (f"{verb} 10 items, near", "ranged", ["--op", op, "--actions", "10", "--ranged"])]
     ROWS += [(f"{verb} {n} items, far", "plain", ["--op", op, "--actions", str(n)]) for n in (2, 10, 100)]
+ROWS += [(f"{name}, token", table, [*options, "--tokens"]) for name, table, options in ROWS if name.startswith(("write 2 ", "write 10 "))]
 
 
 def main() -> None:
@@ -41,12 +42,12 @@ def main() -> None:
             side.tercet("local", "down")
     put = statistics.median(r["cpu_us_per_op"] for r in results["PutItem"])
     print(f"{args.connections} connections, median of {args.rounds} rounds (least..most)")
-    print(f"{'':<22} {'a second':>8} {'p50 ms':>7} {'p99 ms':>7} {'CPU us':>22} {'x PutItem':>9} {'failed':>6}")
+    print(f"{'':<28} {'a second':>8} {'p50 ms':>7} {'p99 ms':>7} {'CPU us':>22} {'x PutItem':>9} {'failed':>6}")
     for name, rounds in results.items():
         def median(key: str, rounds: list[dict[str, Any]] = rounds) -> float:
             return float(statistics.median(r[key] for r in rounds))
         cpu = compare.spread([r["cpu_us_per_op"] for r in rounds], 0)
-        print(f"{name:<22} {median('rate'):>8.0f} {median('p50_us') / 1e3:>7.1f} {median('p99_us') / 1e3:>7.1f} {cpu:>22} "
+        print(f"{name:<28} {median('rate'):>8.0f} {median('p50_us') / 1e3:>7.1f} {median('p99_us') / 1e3:>7.1f} {cpu:>22} "
               f"{median('cpu_us_per_op') / put:>9.1f} {sum(r['errors'] for r in rounds):>6}")
 
 

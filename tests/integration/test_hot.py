@@ -83,3 +83,34 @@ def test_every_kind_of_load_splits(narrow):
     wait_for("both tables and the index are split", 60, all_are_split)
     written, pages = next(numbers), dbs[0].get_paginator("scan").paginate(TableName="written", IndexName="by-g", Select="COUNT")
     wait_for("every row is in the index", 20, lambda: sum(page["Count"] for page in pages) == written)
+
+
+@pytest.fixture
+def tiny(request):
+    """A claim counts as one unit, so a few transactions per second make a partition of the token table hot."""
+    yield from start(request, env={"TERCET_PARTITION_WRITE_UNITS": "8"})
+
+
+def test_the_token_table_splits_and_keeps_its_tokens(tiny):
+    """Claims are not throttled. They survive the split, a restart, and the deletion of the transaction's table."""
+    db = tiny.client()
+    make_table(db, "first")
+    make_table(db, "second")
+    numbers = itertools.count()
+
+    def write(table, n):
+        db.transact_write_items(TransactItems=[{"Put": {"TableName": table, "Item": {"pk": {"S": str(n)}}}}], ClientRequestToken=f"token-{n}")
+
+    def is_split():
+        for n in itertools.islice(numbers, 10):
+            write("first", n)
+            time.sleep(0.03)
+        return len({r["gid"] for r in tiny.partitions() if r["table"] == "tercet-canary-txn.tokens"}) > 1
+
+    wait_for("the token table is split", 60, is_split)
+    db.delete_table(TableName="first")
+    tiny.down()
+    tiny.up()
+    for n in range(20):
+        with pytest.raises(db.exceptions.IdempotentParameterMismatchException):
+            write("second", n)

@@ -5,6 +5,7 @@ import signal
 import socket
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from botocore.exceptions import ClientError
@@ -99,6 +100,63 @@ def test_a_token_counts_once_although_its_conditions_do_not_hold_any_more(db):
         for _ in range(2):
             db.transact_write_items(TransactItems=actions, ClientRequestToken=token)
         assert said(refusal(db.transact_write_items, actions))[0] == "TransactionCanceledException"
+
+
+def outcome_of(client, token, actions):
+    """The error code of a write transaction, or "ok"."""
+    try:
+        client.transact_write_items(TransactItems=actions, ClientRequestToken=token)
+    except ClientError as e:
+        return e.response["Error"]["Code"]
+    return "ok"
+
+
+def put_other(n, **rest):
+    return {"Put": {"TableName": "other", "Item": {"pk": {"S": n}}, **rest}}
+
+
+def test_a_token_is_recognized_wherever_its_items_are(cluster, db):
+    actions = [update("w", "ADD v :a", a=1), put_other("w", ConditionExpression="attribute_not_exists(pk)")]
+    assert outcome_of(db, "anywhere", actions) == "ok"
+    for client in (db, cluster.client(1)):
+        assert outcome_of(client, "anywhere", actions[::-1]) == "IdempotentParameterMismatchException"
+        assert outcome_of(client, "anywhere", [put_other("w2")]) == "IdempotentParameterMismatchException"
+        assert outcome_of(client, "anywhere", [put_other("w2"), put("w2")]) == "IdempotentParameterMismatchException"
+        assert outcome_of(client, "anywhere", actions) == "ok"
+    assert item(db, "w")["v"] == {"N": "1"}
+    assert item(db, "w2") is None
+    assert "Item" not in db.get_item(TableName="other", Key={"pk": {"S": "w2"}}, ConsistentRead=True)
+    assert not [name for name in db.list_tables()["TableNames"] if name.startswith("tercet-")]
+
+
+def test_a_cancelled_request_keeps_its_token(db):
+    actions = [put_other("k", ConditionExpression="attribute_exists(pk)")]
+    assert outcome_of(db, "kept", actions) == "TransactionCanceledException"
+    assert outcome_of(db, "kept", [put("k")]) == "IdempotentParameterMismatchException"
+    db.put_item(TableName="other", Item={"pk": {"S": "k"}})
+    assert outcome_of(db, "kept", actions) == "ok"
+
+
+def test_one_of_two_concurrent_requests_gets_the_token(cluster, db):
+    clients = [db, cluster.client(1)]
+    with ThreadPoolExecutor(2) as pool:
+        for n in range(20):
+            outcomes = pool.map(outcome_of, clients, [f"race-{n}"] * 2, [[put(f"race-{n}")], [put_other(f"race-{n}")]])
+            assert sorted(outcomes) == ["IdempotentParameterMismatchException", "ok"]
+
+
+def test_a_consistent_query_of_a_local_index_sees_the_transaction(db):
+    def schema(sort):
+        return [{"AttributeName": "pk", "KeyType": "HASH"}, {"AttributeName": sort, "KeyType": "RANGE"}]
+    db.create_table(TableName="transact-local", BillingMode="PAY_PER_REQUEST", KeySchema=schema("sk"),
+                    AttributeDefinitions=[{"AttributeName": name, "AttributeType": "S"} for name in ("pk", "sk", "day")],
+                    LocalSecondaryIndexes=[{"IndexName": "by-day", "KeySchema": schema("day"), "Projection": {"ProjectionType": "ALL"}}])
+    db.get_waiter("table_exists").wait(TableName="transact-local", WaiterConfig={"Delay": 1})
+    for n in range(50):
+        written = {**key(), "day": {"S": str(n)}}
+        db.transact_write_items(TransactItems=[put_other("local"), {"Put": {"TableName": "transact-local", "Item": written}}])
+        assert db.query(TableName="transact-local", IndexName="by-day", ConsistentRead=True, KeyConditionExpression="pk = :p",
+                        ExpressionAttributeValues={":p": written["pk"]})["Items"] == [written]
 
 
 def test_what_is_not_in_order_is_told(db):
@@ -231,7 +289,7 @@ def test_a_router_that_dies_leaves_no_half(request):
 def test_a_request_that_was_given_up_before_it_was_read_is_not_begun(cluster):
     """Its router stood still; another one may have answered "cancelled" meanwhile."""
     name = make_table(cluster.client(), "given-up")
-    body = json.dumps({"ClientRequestToken": "once", "TransactItems": [{"Put": {"TableName": name, "Item": {"pk": {"S": "a"}}}}]}).encode()
+    body = json.dumps({"ClientRequestToken": "given-up", "TransactItems": [{"Put": {"TableName": name, "Item": {"pk": {"S": "a"}}}}]}).encode()
     for waits in (False, True):
         os.kill(cluster.pid("router-a"), signal.SIGSTOP)
         try:

@@ -89,8 +89,8 @@ def without_storage(cluster, op, body, status=None):
 
 def with_a_used_token(cluster):
     put = {"TableName": "wire", "Item": {"pk": {"S": "once"}}}
-    ask(cluster, "TransactWriteItems", {"TransactItems": [{"Put": put}], "ClientRequestToken": "once"})
-    return ask(cluster, "TransactWriteItems", {"TransactItems": [{"Put": put}, {"Put": PUT}], "ClientRequestToken": "once"})
+    ask(cluster, "TransactWriteItems", {"TransactItems": [{"Put": put}], "ClientRequestToken": "wire"})
+    return ask(cluster, "TransactWriteItems", {"TransactItems": [{"Put": put}, {"Put": PUT}], "ClientRequestToken": "wire"})
 
 
 PUT = {"TableName": "wire", "Item": {"pk": {"S": "a"}}}

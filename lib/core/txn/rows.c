@@ -87,3 +87,16 @@ bool txn_outcome_names(const struct txn_outcome *o, uint64_t table_id, struct tc
             return true;
     return false;
 }
+
+void txn_claim_init(struct txn_outcome *ret_claim, const uint8_t hash[TXN_HASH_BYTES],
+                    uint64_t hlc_ns) {
+    memset(ret_claim->txid, 0, sizeof ret_claim->txid);
+    memcpy(ret_claim->hash, hash, sizeof ret_claim->hash);
+    ret_claim->hlc_ns = hlc_ns;
+    ret_claim->part_count = 0;
+}
+
+bool txn_outcome_is_claim(const struct txn_outcome *o) {
+    static const uint8_t zero[TXN_ID_BYTES];
+    return o->part_count == 0 && memcmp(o->txid, zero, sizeof zero) == 0;
+}

@@ -60,6 +60,12 @@ TC_MUST_USE tc_err txn_outcome_decode(struct tc_slice value, struct txn_outcome 
 bool txn_outcome_names(const struct txn_outcome *o, uint64_t table_id, struct tc_slice key,
                        uint64_t lock);
 
+/* A claim binds a token to the hash of one request. It is stored in the token table as an outcome
+ * that has no parts and a txid of zero. */
+void txn_claim_init(struct txn_outcome *ret_claim, const uint8_t hash[TXN_HASH_BYTES],
+                    uint64_t hlc_ns);
+bool txn_outcome_is_claim(const struct txn_outcome *o);
+
 /* ---- passes
  *
  * Who decides must have asked the home's leader before it locked the first item: the leader's

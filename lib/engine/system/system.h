@@ -41,6 +41,8 @@ enum {
 
 /* Tables of the cluster's own: their names begin so, and ListTables leaves them out. */
 #define SYSTEM_TABLE_PREFIX "tercet-canary-"
+/* Holds the claims of ClientRequestTokens (docs/protocols/transactions.md). */
+#define SYSTEM_TOKEN_TABLE SYSTEM_TABLE_PREFIX "txn.tokens"
 
 #define SYSTEM_KIND_TABLE     "table"
 #define SYSTEM_KIND_PARTITION "partition"

@@ -21,6 +21,7 @@ static void programs_deinit(struct exec_programs *p) {
 
 static void free_transact(void *state) {
     struct transact *t = state;
+    tc_buf_deinit(&t->claim.key);
     for (size_t i = 0; i < t->count; i++) {
         struct transact_action *a = &t->actions[i];
         tc_buf_deinit(&a->key);

@@ -39,6 +39,21 @@ struct transact_part {
     Tercet__Pb__TxnPass pass;
 };
 
+/* The claim of the client's token in the token table. */
+struct transact_claim {
+    enum {
+        CLAIM_UNKNOWN,
+        CLAIM_MATCH,    /* the token is not bound to a different request */
+        CLAIM_MISMATCH, /* it is, so this request must not commit */
+    } state;
+    tc_err err;        /* TC_EUNAVAILABLE: the token table could not be reached */
+    uint64_t table_id; /* of the token table; 0: not found yet */
+    uint64_t hlc_ns;   /* of the claim's entry */
+    struct tc_buf key;
+    struct route_call call;
+    void (*then)(struct transact *t);
+};
+
 struct transact {
     struct exec_op *op;
     struct transact_action *actions;
@@ -55,6 +70,7 @@ struct transact {
     uint8_t token[TXN_ID_BYTES]; /* of the client's request */
     uint8_t hash[TXN_HASH_BYTES];
     uint8_t txid[TXN_ID_BYTES]; /* of this attempt */
+    struct transact_claim claim;
     struct route_pass pass;
     bool has_pass;
     bool fenced;           /* other attempts that began before this one cannot be committed */
@@ -90,6 +106,17 @@ void exec__transact_write(struct transact *t);
 /* Its actions have errors, although an earlier attempt of the same request may have had none. */
 void exec__transact_refuse(struct transact *t);
 void exec__transact_read(struct transact *t);
+/* The deadline of a write's attempts. It leaves time to ask the home for the outcome afterwards. */
+uint64_t exec__transact_deadline_ns(const struct transact *t);
+
+/* exec_transact_token.c: `then` finds the result in t->claim. */
+/* Return true if the client sent a token, t->pass requires a claim, and none was made yet. */
+bool exec__transact_must_claim(const struct transact *t);
+/* Find the token table. Creates it and waits for it if necessary. */
+void exec__transact_find_tokens(struct transact *t, void (*then)(struct transact *t));
+/* Bind the token to this request, or only look it up if `write` is false. The token table must have
+ * been found. May run concurrently with the calls of the parts. */
+void exec__transact_claim(struct transact *t, bool write, void (*then)(struct transact *t));
 
 /* exec_transact_finish.c: the latest hybrid time of its parts' entries: what follows from them is
  * to be later, so that a restore to any moment has all of it or nothing. */

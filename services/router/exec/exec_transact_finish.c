@@ -108,7 +108,7 @@ static void add_lock(struct finish *f, const struct transact_action *a) {
 }
 
 uint64_t exec__transact_newest(const struct transact *t) {
-    uint64_t newest_ns = 0;
+    uint64_t newest_ns = t->claim.hlc_ns;
     for (size_t i = 0; i < t->part_count; i++)
         if (t->parts[i].hlc_ns > newest_ns)
             newest_ns = t->parts[i].hlc_ns;

@@ -1,6 +1,7 @@
 /* The coordinator of TransactWriteItems. An attempt goes through these steps:
  *   begin     a pass of the home, which decides
- *   prepare   the items of all other partitions are locked, all at once
+ *   prepare   the items of all other partitions are locked concurrently,
+ *             and the client's token is claimed in the token table
  *   decide    the home writes its own items and the outcome in one entry
  *   finish    the locks are resolved while the client is answered
  * One that met other transactions, moved partitions or an old pass starts anew.
@@ -25,7 +26,7 @@ static void begin(struct transact *t, uint64_t delay_ns);
 static void prepare(struct transact *t);
 static void decide(struct transact *t);
 
-static uint64_t deadline_of(const struct transact *t) {
+uint64_t exec__transact_deadline_ns(const struct transact *t) {
     return t->op->deadline_ns - RESERVE_MS * UINT64_C(1000000);
 }
 
@@ -57,6 +58,32 @@ static void committed_before(struct transact *t, const Tercet__Pb__TxnReply *rep
                           t->repeated ? exec__transact_answer_write : answer_mismatch);
 }
 
+static void take_pass(struct transact *t, const Tercet__Pb__TxnPass *pass) {
+    t->has_pass = pass != NULL;
+    if (pass)
+        t->pass =
+            (struct route_pass){pass->group_id, pass->term, pass->number, pass->claims_tokens};
+}
+
+/* The home has fenced the token and has no outcome for it. */
+static void answer_rejected(struct transact *t) {
+    if (t->claim.err != TC_OK) {
+        t->verdict = t->claim.err;
+        answer_error(t);
+    } else if (t->claim.state == CLAIM_MISMATCH && !TC_MUTANT(371)) {
+        answer_mismatch(t);
+    } else {
+        exec__transact_cancel(t);
+    }
+}
+
+static void look_up_claim(struct transact *t) {
+    if (t->claim.err == TC_OK)
+        exec__transact_claim(t, /* write= */ false, answer_rejected);
+    else
+        answer_rejected(t);
+}
+
 static void stopped(struct route_call *c, tc_err err, const ProtobufCMessage *message,
                     const Tercet__Pb__Partition *partition) {
     struct transact *t = c->user;
@@ -68,12 +95,17 @@ static void stopped(struct route_call *c, tc_err err, const ProtobufCMessage *me
     } else if (reply->outcome == TERCET__PB__TXN_OUTCOME__TXN_BEFORE) {
         committed_before(t, reply);
     } else {
-        exec__transact_cancel(t);
+        take_pass(t, reply->pass);
+        if (exec__transact_must_claim(t)) /* the router throttled the request before any attempt */
+            exec__transact_find_tokens(t, look_up_claim);
+        else
+            answer_rejected(t);
     }
 }
 
+/* A mismatch goes to the home too: this request may have committed before tokens were claimed. */
 static void cancel(struct transact *t) {
-    if (t->fenced || TC_MUTANT(261))
+    if ((t->fenced || TC_MUTANT(261)) && t->claim.state != CLAIM_MISMATCH)
         exec__transact_cancel(t);
     else
         exec__transact_ask_home(t, TERCET__PB__TXN_STEP__TXN_FENCE, t->op->deadline_ns, 0, stopped);
@@ -81,7 +113,7 @@ static void cancel(struct transact *t) {
 
 /* All locks are gone. */
 static void conclude(struct transact *t) {
-    bool again = t->tries < TRIES_MAX && daemon_now_ns() < deadline_of(t);
+    bool again = t->tries < TRIES_MAX && daemon_now_ns() < exec__transact_deadline_ns(t);
     uint64_t wait_ns;
     if (t->verdict == TC_ECONFLICT && again && (wait_ns = exec__transact_patience(t)) > 0)
         begin(t, wait_ns);
@@ -108,12 +140,6 @@ static tc_err judge(const struct transact *t) {
         verdict = err != TC_OK ? TC_ECONFLICT : verdict;
     }
     return verdict;
-}
-
-static void take_pass(struct transact *t, const Tercet__Pb__TxnPass *pass) {
-    t->has_pass = pass != NULL;
-    if (pass)
-        t->pass = (struct route_pass){pass->group_id, pass->term, pass->number};
 }
 
 /* ---- answers of parts */
@@ -172,7 +198,8 @@ static void prepared(struct route_call *c, tc_err err, const ProtobufCMessage *r
 }
 
 static void send_prepare(struct transact_part *p) {
-    (void)exec__transact_call(p, TERCET__PB__TXN_STEP__TXN_PREPARE, deadline_of(p->transact));
+    (void)exec__transact_call(p, TERCET__PB__TXN_STEP__TXN_PREPARE,
+                              exec__transact_deadline_ns(p->transact));
     p->call.done = prepared;
     route_call(p->transact->op->exec->route, &p->call);
 }
@@ -215,22 +242,26 @@ static void refused(struct route_call *c, tc_err err, const ProtobufCMessage *me
 
 static void all_prepared(struct transact *t) {
     tc_err worst = worst_of(t), verdict = judge(t);
-    if (worst == TC_OK && verdict == TC_OK) {
+    if (t->claim.state == CLAIM_MISMATCH) {
+        give_up(t, TC_ECONDITION);
+    } else if (t->claim.err != TC_OK) {
+        give_up(t, t->claim.err);
+    } else if (worst == TC_OK && verdict == TC_OK) {
         decide(t);
     } else if (worst == TC_OK && verdict == TC_ECONDITION) {
-        exec__transact_ask_home(t, TERCET__PB__TXN_STEP__TXN_FENCE, deadline_of(t), 0, refused);
+        exec__transact_ask_home(t, TERCET__PB__TXN_STEP__TXN_FENCE, exec__transact_deadline_ns(t),
+                                0, refused);
     } else {
         give_up(t, worst != TC_OK ? worst : verdict);
     }
 }
 
 static void prepare(struct transact *t) {
-    if (t->part_count == 1) {
-        decide(t);
-        return;
-    }
+    bool claims = exec__transact_must_claim(t);
     t->answered = all_prepared;
-    t->pending = t->part_count; /* 1 more than calls: t outlives this loop */
+    t->pending = t->part_count + claims; /* 1 more than calls: t outlives this loop */
+    if (claims)
+        exec__transact_claim(t, /* write= */ true, exec__transact_ended);
     for (size_t i = 0; i < t->part_count; i++)
         if (i != t->home)
             send_prepare(&t->parts[i]);
@@ -292,7 +323,7 @@ static void decided(struct route_call *c, tc_err err, const ProtobufCMessage *me
 static void decide(struct transact *t) {
     struct transact_part *home = &t->parts[t->home];
     Tercet__Pb__TxnRequest *req =
-        exec__transact_call(home, TERCET__PB__TXN_STEP__TXN_DECIDE, deadline_of(t));
+        exec__transact_call(home, TERCET__PB__TXN_STEP__TXN_DECIDE, exec__transact_deadline_ns(t));
     tercet__pb__txn_pass__init(&t->pass_pb);
     t->pass_pb.group_id = t->pass.group_id;
     t->pass_pb.term = t->pass.term;
@@ -330,8 +361,15 @@ static void forget_attempt(struct transact *t) {
 }
 
 static void go_on(struct transact *t) {
-    exec__transact_divide(t); /* the home is cached now */
-    prepare(t);
+    if (t->claim.err != TC_OK) {
+        t->verdict = t->claim.err;
+        answer_error(t);
+    } else if (exec__transact_must_claim(t) && t->claim.table_id == 0) {
+        exec__transact_find_tokens(t, go_on); /* before any item is locked */
+    } else {
+        exec__transact_divide(t); /* the home is cached now */
+        prepare(t);
+    }
 }
 
 /* Since the request came. */
@@ -381,8 +419,8 @@ static void begin(struct transact *t, uint64_t delay_ns) {
     if (delay_ns == 0 && t->has_pass)
         go_on(t);
     else
-        exec__transact_ask_home(t, TERCET__PB__TXN_STEP__TXN_BEGIN, deadline_of(t), delay_ns,
-                                have_pass);
+        exec__transact_ask_home(t, TERCET__PB__TXN_STEP__TXN_BEGIN, exec__transact_deadline_ns(t),
+                                delay_ns, have_pass);
 }
 
 /* ---- the client's request */

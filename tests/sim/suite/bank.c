@@ -15,6 +15,8 @@ enum {
     TELLERS = 8,
     OVERDRAFT = 9, /* who owes more gives nothing */
     KEPT = 64,     /* reads that a new one is held against */
+    RECENT = 32,   /* tokens that a second request may reuse */
+    AMOUNT_MAX = 9,
     PATIENCE_MIN_MS = 150,
     PATIENCE_MAX_MS = 2500,
 };
@@ -23,20 +25,37 @@ struct statement {
     uint64_t counts[COUNTS];
 };
 
+#define TOKEN_WINDOW_NS (540 * SUITE_S) /* a minute less than a token lasts, for retries */
+
+struct transfer {
+    uint32_t from, to;
+    int amount;
+    bool checks;   /* it also has a condition on a third account */
+    bool reversed; /* the first two actions are swapped */
+};
+
+struct token {
+    struct transfer first;
+    uint64_t sent_ns;
+    bool reused;    /* a second, different request was sent with it */
+    bool committed; /* one of its requests has succeeded */
+};
+
 static struct bank {
     bool open;
     uint64_t begun[COUNTS];           /* that may show */
     struct statement answered, known; /* that must show; known: by answers or reads */
     struct statement kept[KEPT];
     uint64_t reads;
-    uint64_t tokens;
+    struct tc_buf tokens; /* of struct token, by number */
 } bank;
 
 struct teller {
     struct suite *suite;
     uint32_t from, to;
-    bool committed; /* it counts once, whatever comes */
-    uint64_t number;
+    bool committed;  /* it counts once, whatever comes */
+    bool too_late;   /* the token's other request had succeeded before this one was sent */
+    uint64_t number; /* of its token */
     struct tc_buf body;
     struct statement known; /* when the read began */
     uint32_t account;       /* read by itself */
@@ -217,6 +236,31 @@ static void touch(struct teller *t) {
 
 static void send_transfer(struct teller *t);
 
+static uint64_t token_count(void) {
+    return bank.tokens.len / sizeof(struct token);
+}
+
+static struct token *token_at(uint64_t number) {
+    return (struct token *)(void *)bank.tokens.data + number;
+}
+
+/* At most one request succeeds under a token, and a later one gets the mismatch error. */
+static void check_token(struct teller *t, enum suite_class class, struct tc_slice body) {
+    static const char error[] = "IdempotentParameterMismatch";
+    struct token *token = token_at(t->number);
+    bool mismatch = body.len > 0 && memmem(body.data, body.len, error, strlen(error)) != NULL;
+    bool unsigned_request = body.len > 0 && memmem(body.data, body.len, "Signature", 9) != NULL;
+    if (class == CLASS_OK && token->committed && !t->committed)
+        suite_fail(t->suite, "two different requests succeeded with token %lu",
+                   (unsigned long)t->number);
+    else if (class != CLASS_UNKNOWN && !unsigned_request &&
+             (mismatch ? !token->reused : t->too_late))
+        suite_fail(t->suite, "wrong response for token %lu, which was %s: %.*s",
+                   (unsigned long)t->number, token->reused ? "reused" : "not reused",
+                   TC_SLICE_ARGS(body));
+    token->committed = token->committed || class == CLASS_OK;
+}
+
 /* Whoever hears nothing asks again with the same token, of some router, until it is known what
  * became of the transfer. Then it is so for good: what was refused never shows. */
 static void moved(void *user, enum suite_class class, struct tc_slice body) {
@@ -224,6 +268,7 @@ static void moved(void *user, enum suite_class class, struct tc_slice body) {
     struct suite *s = t->suite;
     suite_trace(s, "bank: transfer %lu, %u to %u: answered %d", (unsigned long)t->number, t->from,
                 t->to, (int)class);
+    check_token(t, class, body);
     if (class == CLASS_OK && !t->committed) {
         count_answered(t->from);
         count_answered(t->to);
@@ -267,24 +312,55 @@ static void put_update(struct tc_buf *b, uint32_t account, int amount) {
     suite_client_json(b, "}}}");
 }
 
+static void put_transfer(struct tc_buf *b, uint64_t number, const struct transfer *x) {
+    suite_client_json(b, "{\"ClientRequestToken\":\"t%lu\",\"TransactItems\":[",
+                      (unsigned long)number);
+    put_update(b, x->reversed ? x->to : x->from, x->reversed ? x->amount : -x->amount);
+    suite_client_json(b, ",");
+    put_update(b, x->reversed ? x->from : x->to, x->reversed ? -x->amount : x->amount);
+    if (x->checks) {
+        suite_client_json(b, ",{\"ConditionCheck\":{");
+        put_key(b, (x->from + 3) % ACCOUNTS);
+        suite_client_json(b, ",\"ConditionExpression\":\"attribute_not_exists(nothing)\"}}");
+    }
+    suite_client_json(b, "]}");
+}
+
+/* Turn x into a second request under a recent token, whose first request may still be running. It
+ * has either the same actions in another order or unrelated ones. False: no token was chosen. */
+static bool reuse_token(struct teller *t, struct transfer *x) {
+    struct suite *s = t->suite;
+    uint64_t back = suite_below(s, 2) ? 0 : suite_below(s, RECENT);
+    if (back >= token_count())
+        return false;
+    t->number = token_count() - 1 - back;
+    struct token *token = token_at(t->number);
+    if (token->reused || s->now_ns > token->sent_ns + TOKEN_WINDOW_NS)
+        return false;
+    token->reused = true;
+    t->too_late = token->committed;
+    if (suite_below(s, 2)) {
+        *x = token->first;
+        x->reversed = true;
+    } else {
+        x->amount = token->first.amount % AMOUNT_MAX + 1;
+    }
+    return true;
+}
+
 static void move(struct teller *t) {
     struct suite *s = t->suite;
-    int amount = (int)suite_below(s, 9) + 1;
-    uint32_t other = (t->from + 1 + (uint32_t)suite_below(s, ACCOUNTS - 1)) % ACCOUNTS;
-    t->to = other;
-    suite_client_json(&t->body, "{\"ClientRequestToken\":\"t%lu\",\"TransactItems\":[",
-                      (unsigned long)++bank.tokens);
-    t->number = bank.tokens;
-    put_update(&t->body, t->from, -amount);
-    suite_client_json(&t->body, ",");
-    put_update(&t->body, t->to, amount);
-    uint32_t third = (t->from + 3) % ACCOUNTS;
-    if (third != t->to && suite_below(s, 3) == 0) {
-        suite_client_json(&t->body, ",{\"ConditionCheck\":{");
-        put_key(&t->body, third);
-        suite_client_json(&t->body, ",\"ConditionExpression\":\"attribute_not_exists(nothing)\"}}");
+    struct transfer x = {.from = t->from, .amount = (int)suite_below(s, AMOUNT_MAX) + 1};
+    x.to = (x.from + 1 + (uint32_t)suite_below(s, ACCOUNTS - 1)) % ACCOUNTS;
+    x.checks = (x.from + 3) % ACCOUNTS != x.to && suite_below(s, 3) == 0;
+    if (suite_below(s, 6) != 0 || !reuse_token(t, &x)) {
+        const struct token token = {.first = x, .sent_ns = s->now_ns};
+        t->number = token_count();
+        tc_buf_append(&bank.tokens, &token, sizeof token);
     }
-    suite_client_json(&t->body, "]}");
+    t->from = x.from;
+    t->to = x.to;
+    put_transfer(&t->body, t->number, &x);
     bank.begun[t->from]++;
     bank.begun[t->to]++;
     send_transfer(t);
@@ -342,6 +418,7 @@ static void opened(struct suite *s) {
 }
 
 void suite_bank_begin(struct suite *s) {
+    tc_buf_deinit(&bank.tokens);
     bank = (struct bank){0};
     suite_table_create(s, "bank", opened);
 }

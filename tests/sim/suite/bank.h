@@ -8,7 +8,9 @@
  *   - all money together is none;
  *   - an account has the counts that were answered before the read began, or that another read saw,
  *     and none that never began or were refused: so nothing is lost, done twice or by halves;
- *   - of two reads one shows the earlier state of all accounts.
+ *   - of two reads one shows the earlier state of all accounts;
+ *   - of two different requests with one token at most one succeeds, and one that is sent after the
+ *     other's success gets IdempotentParameterMismatchException.
  */
 #ifndef TC_SIM_SUITE_BANK_H
 #define TC_SIM_SUITE_BANK_H

@@ -76,14 +76,10 @@ static bool is_outvoted(struct suite *s) {
 
 static enum suite_class class_of(const struct call *c, const struct suite_answer *a) {
     struct suite *s = c->suite;
-    static const char *const nothing[] = {"ThrottlingException",
-                                          "ProvisionedThroughputExceeded",
-                                          "RequestLimitExceeded",
-                                          "ResourceInUse",
-                                          "does not have the specified index",
-                                          "Cannot read from backfilling",
-                                          "ThrottlingError",
-                                          "TransactionConflict"};
+    static const char *const nothing[] = {
+        "ThrottlingException", "ProvisionedThroughputExceeded",     "RequestLimitExceeded",
+        "ResourceInUse",       "does not have the specified index", "Cannot read from backfilling",
+        "ThrottlingError",     "IdempotentParameterMismatch",       "TransactionConflict"};
     bool outvoted = is_outvoted(s);
     if (a->status == 200)
         return CLASS_OK;

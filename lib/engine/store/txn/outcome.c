@@ -13,8 +13,7 @@
 #include "engine/store/txn/step.h"
 #include "proto/bytes.h"
 
-/* What was committed under the token, of a request with this first item. TC_ENOTFOUND: nothing. */
-static tc_err find_outcome(struct txn_op *op, struct txn_outcome *ret) {
+tc_err store__txn_find_outcome(struct txn_op *op, struct txn_outcome *ret) {
     struct tc_buf key = {0};
     struct tc_slice value = TC_SLICE_EMPTY;
     index_outcome_key(op->req->token.data, proto_slice(op->req->home_key), &key);
@@ -25,7 +24,7 @@ static tc_err find_outcome(struct txn_op *op, struct txn_outcome *ret) {
     return value.len > 0 ? txn_outcome_decode(value, ret) : TC_ENOTFOUND;
 }
 
-/* ... with any first item of this group; only what is applied. */
+/* Find an applied outcome of the token, whichever item of this group was the first one. */
 static tc_err find_token(struct txn_op *op, struct txn_outcome *ret) {
     struct btree_cursor c;
     struct tc_buf from = {0};
@@ -72,7 +71,7 @@ static void answer_outcome(struct txn_op *op, const struct txn_outcome *o) {
 
 bool store__txn_answer_by_outcome(struct txn_op *op) {
     static _Thread_local struct txn_outcome o;
-    tc_err err = find_outcome(op, &o);
+    tc_err err = store__txn_find_outcome(op, &o);
     if (err == TC_ENOTFOUND)
         err = find_token(op, &o);
     if (err == TC_ENOTFOUND || (err != TC_OK && TC_MUTANT(254)))
@@ -113,7 +112,7 @@ void store__txn_fence(struct txn_op *op) {
 
 void store__txn_status(struct txn_op *op) {
     static _Thread_local struct txn_outcome o;
-    tc_err err = find_outcome(op, &o);
+    tc_err err = store__txn_find_outcome(op, &o);
     if (err != TC_OK && err != TC_ENOTFOUND) {
         store__txn_answer_err(op, TC_EUNAVAILABLE);
         return;

@@ -34,7 +34,12 @@ void store__txn_prepare(struct txn_op *op);
 /* The commit point: one entry with the home's items and the outcome. */
 void store__txn_decide(struct txn_op *op);
 
+/* ---- claim.c */
+void store__txn_claim(struct txn_op *op);
+
 /* ---- outcome.c */
+/* Read the newest outcome row of the request's token and home key. TC_ENOTFOUND: there is none. */
+TC_MUST_USE tc_err store__txn_find_outcome(struct txn_op *op, struct txn_outcome *ret);
 /* True: it was answered, for something was committed under its token, or that is not known. */
 bool store__txn_answer_by_outcome(struct txn_op *op);
 TC_MUST_USE tc_err store__txn_add_outcome(struct txn_op *op);

@@ -25,6 +25,7 @@ void store__txn_fill_pass(struct txn_op *op) {
     op->pass.group_id = p.group_id;
     op->pass.term = p.term;
     op->pass.number = p.number;
+    op->pass.claims_tokens = store__directory_level(op->r->store) >= STORE_TXN_CLAIM_LEVEL;
     op->reply.pass = &op->pass;
 }
 
@@ -90,11 +91,13 @@ static bool is_sound(const Tercet__Pb__TxnRequest *req) {
     bool reads =
         req->step == TERCET__PB__TXN_STEP__TXN_READ || req->step == TERCET__PB__TXN_STEP__TXN_SAME;
     bool begins = req->step == TERCET__PB__TXN_STEP__TXN_BEGIN;
+    bool hashed = req->step == TERCET__PB__TXN_STEP__TXN_DECIDE ||
+                  req->step == TERCET__PB__TXN_STEP__TXN_CLAIM;
     bool sound =
         req->n_actions <= TXN_PARTS_MAX && req->n_parts <= TXN_PARTS_MAX &&
         (reads || req->home_key.len > 8) &&
         (reads || begins || (req->txid.len == TXN_ID_BYTES && req->token.len == TXN_ID_BYTES)) &&
-        (req->step != TERCET__PB__TXN_STEP__TXN_DECIDE || req->hash.len == TXN_HASH_BYTES);
+        (!hashed || req->hash.len == TXN_HASH_BYTES);
     for (size_t i = 0; sound && i < req->n_actions; i++)
         sound = store__decide_check(req->actions[i], &message) == TC_OK;
     for (size_t i = 0; sound && i < req->n_parts; i++)
@@ -162,6 +165,9 @@ static void run(struct txn_op *op) {
         return;
     case TERCET__PB__TXN_STEP__TXN_SAME:
         store__txn_same(op);
+        return;
+    case TERCET__PB__TXN_STEP__TXN_CLAIM:
+        store__txn_claim(op);
         return;
     case TERCET__PB__TXN_STEP__TXN_BEGIN:
     case _TERCET__PB__TXN_STEP_IS_INT_SIZE:

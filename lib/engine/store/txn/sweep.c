@@ -6,6 +6,7 @@
 #include "core/entry/entry.h"
 #include "engine/store/group/apply.h"
 #include "engine/store/index/leader_write.h"
+#include "engine/store/request/newest.h"
 #include "engine/store/txn/txn.h"
 
 #include <string.h>
@@ -18,9 +19,12 @@ enum {
     GONE_COUNT = 30,          /* a minute apart: then the table was deleted */
 };
 
-/* It is ten minutes old by this leader's clock. */
+/* Return true if the row's retention has passed by this leader's clock. */
 static bool is_old(const struct store_txn *t, struct tc_slice value, struct txn_outcome *ret) {
-    return txn_outcome_decode(value, ret) == TC_OK && ret->hlc_ns <= t->marks[STORE_TXN_MARKS - 1];
+    if (txn_outcome_decode(value, ret) != TC_OK)
+        return false;
+    bool claim = txn_outcome_is_claim(ret) && !TC_MUTANT(373);
+    return ret->hlc_ns <= t->marks[claim ? STORE_TXN_CLAIM_MINUTES : STORE_TXN_OUTCOME_MINUTES];
 }
 
 /* One entry for all; if it is refused, the next sweep meets the rows again. */
@@ -35,8 +39,9 @@ static void forget(struct replica *r) {
         tc_arena_calloc(&r->store->scratch, t->confirmed_count + 1, sizeof *m);
     for (size_t i = 0; i < t->confirmed_count && m != NULL; i++) {
         struct tc_slice value, key = tc_reader_bytes(&from, tc_reader_u32(&from));
-        /* Two may have confirmed it, and the token have been used again in between. */
-        if (btree_get(r->tree, key, &value) == TC_OK && is_old(t, value, &o))
+        uint64_t pending = 0;
+        /* The row may have been rewritten since it was confirmed, even by a pending entry. */
+        if (store__newest(r, key, &value, &pending) == TC_OK && is_old(t, value, &o))
             m[count++] = (struct entry_mutation){.op = ENTRY_DELETE, .key = key};
     }
     if (count > 0)
@@ -108,7 +113,7 @@ void store__txn_sweep(struct replica *r, uint64_t now_ns) {
         memmove(&t->marks[1], &t->marks[0], (STORE_TXN_MARKS - 1) * sizeof t->marks[0]);
         t->marks[0] = r->applied_hlc_ns;
     }
-    if (t->marks[STORE_TXN_MARKS - 1] > 0 && now_ns >= t->swept_ns)
+    if (t->marks[STORE_TXN_OUTCOME_MINUTES] > 0 && now_ns >= t->swept_ns)
         sweep(r, now_ns);
     if (t->confirmed_count > 0)
         forget(r);

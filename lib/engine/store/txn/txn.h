@@ -14,10 +14,13 @@
 #include "engine/store/store_private.h"
 
 enum {
-    STORE_TXN_LEVEL = 2, /* of formats, from which on there are transactions */
+    STORE_TXN_LEVEL = 2,       /* of formats, from which on there are transactions */
+    STORE_TXN_CLAIM_LEVEL = 3, /* format level from which tokens are claimed */
     STORE_TXN_BUCKETS = 256,
-    STORE_TXN_SHOWN_MAX = 16, /* locks that a leader tells of */
-    STORE_TXN_MARKS = 11,     /* an outcome answers repeats for ten minutes at least */
+    STORE_TXN_SHOWN_MAX = 16,       /* locks that a leader tells of */
+    STORE_TXN_OUTCOME_MINUTES = 10, /* minimum retention of an outcome */
+    STORE_TXN_CLAIM_MINUTES = 11,   /* longer, because a claim is written before the commit */
+    STORE_TXN_MARKS = STORE_TXN_CLAIM_MINUTES + 1,
 };
 
 /* A lock as its leader knows it. */

@@ -63,6 +63,11 @@ bool unreadable_lock_is_not_denied(void);
 bool unreadable_locks_hold_for_a_new_leader(void);
 /* collections.c */
 bool growth_is_reserved(void);
+/* claims.c */
+bool claim_is_renewed_by_a_retry(void);
+bool claim_outlasts_the_idempotency_window(void);
+void a_claim_binds_one_request(void **state);
+void claims_begin_with_format_level_3(void **state);
 /* indexes.c */
 bool local_index_reads_see_commits(void);
 bool violating_item_keeps_other_indexes(void);

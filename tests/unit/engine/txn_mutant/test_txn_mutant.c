@@ -208,6 +208,8 @@ static const struct rule {
     {257, growth_is_reserved, NULL},
     {311, local_index_reads_see_commits, NULL},
     {312, violating_item_keeps_other_indexes, NULL},
+    {372, claim_is_renewed_by_a_retry, NULL},
+    {373, claim_outlasts_the_idempotency_window, NULL},
 };
 
 static bool try_rule(const struct rule *rule, unsigned fault) {
@@ -303,6 +305,8 @@ int main(void) {
         cmocka_unit_test(outcome_goes_although_a_table_was_deleted),
         cmocka_unit_test(outcomes_go_faster_than_they_come),
         cmocka_unit_test(transactions_are_load),
+        cmocka_unit_test(a_claim_binds_one_request),
+        cmocka_unit_test(claims_begin_with_format_level_3),
     };
     for (int i = X; i < KEYS; i++)
         cluster_make_key(&keys[i], i);
