@@ -2,10 +2,10 @@
 # Makes /tls/{ca,node}.{crt,key} once: a private authority and one certificate that names every service.
 set -eu
 cd /tls
-chown nobody /archive
+chown nobody /archive /buckets
 [ -f node.crt ] && exit 0
 names=""
-for kind in storage memds gac router archiver scrubber autoadmin canary; do
+for kind in storage memds gac router archiver scrubber backup autoadmin canary; do
   for zone in a b c; do names="$names,DNS:$kind-$zone,DNS:$kind-${zone}2"; done # the second: nodes that are added later
 done
 openssl ecparam -name prime256v1 -genkey -noout -out ca.key

@@ -17,7 +17,7 @@ services:
   certificates:
     image: tercet
     user: root
-    volumes: [tls:/tls, archive:/archive, "./certificates.sh:/certificates.sh:ro"]
+    volumes: [tls:/tls, archive:/archive, buckets:/buckets, "./certificates.sh:/certificates.sh:ro"]
     entrypoint: [sh, /certificates.sh]
 
   storage-a:
@@ -254,6 +254,28 @@ services:
       - --archive=${TERCET_ARCHIVE:-dir:/archive}
       - --storage=storage-a:7000,memds-a:7000
 
+  backup-a:
+    <<: *daemon
+    hostname: backup-a
+    volumes: [tls:/tls:ro, archive:/archive, buckets:/buckets]
+    environment:
+      TERCET_S3_KEY_ID: ${TERCET_S3_KEY_ID:-tercetkey}
+      TERCET_S3_SECRET: ${TERCET_S3_SECRET:-tercetsecret}
+    command:
+      - tercet-backup
+      - --node=backup-a
+      - --zone=a
+      - --cluster=compose
+      - --data=/var/lib/tercet
+      - --rpc-listen=0.0.0.0:7000
+      - --admin-listen=0.0.0.0:7001
+      - --tls-cert=/tls/node.crt
+      - --tls-key=/tls/node.key
+      - --tls-ca=/tls/ca.crt
+      - --archive=${TERCET_ARCHIVE:-dir:/archive}
+      - --buckets=${TERCET_BUCKETS:-dir:/buckets}
+      - --storage=storage-a:7000,memds-a:7000
+
   autoadmin-a:
     <<: *daemon
     hostname: autoadmin-a
@@ -333,6 +355,7 @@ volumes:
   s3:
   tls:
   archive:
+  buckets:
   storage-a:
   storage-b:
   storage-b2:

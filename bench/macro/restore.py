@@ -3,7 +3,7 @@
 
 A local three-zone cluster imports ITEMS items of 900 bytes, exports that table and restores it to a moment. With --again the export is
 imported as well, as a table that is deleted before the restore. All the while a client reads and writes another table at a steady rate. Printed for each
-phase: items and MB a second, CPU seconds by daemon, the most memory that the scrubber had, and the client's 99th percentiles. The last one
+phase: items and MB a second, CPU seconds by daemon, the most memory that tercet-backup had, and the client's 99th percentiles. The last one
 is held against the quiet minute before the restore: more than RATIO_MAX of that, or a table that is not whole, and the exit status is 1.
 
 Usage: bench/macro/restore.py BUILD_DIR [--items 100000] [--rate 100] [--quiet 60] [--again] [--keep]
@@ -52,7 +52,7 @@ class Cluster:
         self.db: Any = boto3.client("dynamodb", endpoint_url=f"http://127.0.0.1:{PORT}", region_name="us-east-1", aws_access_key_id="tercet",
                                     aws_secret_access_key="tercet-local-secret")
         self.daemons: list[dict[str, Any]] = json.loads(self.tercet("ps", "--json"))
-        self.scrubber = next(d["pid"] for d in self.daemons if d["daemon"] == "tercet-scrubber")
+        self.backup = next(d["pid"] for d in self.daemons if d["daemon"] == "tercet-backup")
 
     def tercet(self, *args: str) -> str:
         done = subprocess.run([self.build / "bin/tercet", "local", *args, "--data", self.data], capture_output=True, text=True)
@@ -69,7 +69,7 @@ class Cluster:
         return total
 
     def memory_mb(self) -> float:
-        return int(pathlib.Path(f"/proc/{self.scrubber}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE") / 1e6
+        return int(pathlib.Path(f"/proc/{self.backup}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE") / 1e6
 
     def restorable(self, table: str) -> float:
         """The newest moment."""
@@ -124,7 +124,7 @@ class Phase:
             self.memory = max(self.memory, self.cluster.memory_mb())
             if time.time() - told >= TELL_SECONDS:
                 told = time.time()
-                print(f"  {self.name}: {told - self.began:.0f} s, scrubber {self.memory:.0f} MB, free disk "
+                print(f"  {self.name}: {told - self.began:.0f} s, backup {self.memory:.0f} MB, free disk "
                       f"{shutil.disk_usage(self.cluster.data).free / 1e9:.0f} GB", flush=True)
         return self.end()
 
@@ -206,7 +206,7 @@ def main() -> int:
     try:
         client = Client(cluster, args.rate)
         print(f"{args.items:,} items of {ITEM_BYTES} bytes, beside {args.rate} reads and as many writes a second of another table\n\n"
-              "| | seconds | items/s | MB/s | CPU seconds | scrubber, MB | reads; writes beside, p99 ms |\n|---|---|---|---|---|---|---|", flush=True)
+              "| | seconds | items/s | MB/s | CPU seconds | tercet-backup, MB | reads; writes beside, p99 ms |\n|---|---|---|---|---|---|---|", flush=True)
         run_import(cluster, client, "import", "first", "source", "", "NONE", args.items)
         shutil.rmtree(source)
         cluster.db.update_continuous_backups(TableName="first", PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})

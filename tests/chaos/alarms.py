@@ -22,7 +22,7 @@ import urllib.request
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 RULES = ROOT / "docs/alerts/tercet.rules.yml"
 SETTLE_S = 1500  # at most, until everything that must fire has, and until all is over again
-KINDS = ("storage", "memds", "gac", "router", "archiver", "scrubber", "autoadmin", "canary")
+KINDS = ("storage", "memds", "gac", "router", "archiver", "scrubber", "backup", "autoadmin", "canary")
 
 # name: (what happens, nodes killed one after the other, alarms that must fire, others that may)
 FAULTS = {
@@ -30,7 +30,8 @@ FAULTS = {
     "quorum": ("two storage nodes are killed", ["storage-b", "storage-c"],
                {"TercetNothingServed", "TercetGroupsLeaderless", "TercetCanaryFails", "TercetDaemonDown", "TercetGroupsShort",
                 "TercetNoAutoadmin"},
-               {"TercetHealingHalted", "TercetRouterErrors", "TercetRouterSlow", "TercetDaemonNotReady", "TercetArchiveLate", "TercetMomentOld"}),
+               {"TercetHealingHalted", "TercetRouterErrors", "TercetRouterSlow", "TercetDaemonNotReady", "TercetArchiveLate", "TercetMomentOld",
+                "TercetNoJobRunner"}),
     "routers": ("both routers are killed", ["router-a", "router-b"],
                 {"TercetNothingServed", "TercetCanaryFails", "TercetKindGone", "TercetDaemonDown"}, set()),
     "keepers": ("archiver and autoadmin are killed", ["archiver-a", "autoadmin-a"],

@@ -1,6 +1,6 @@
 """Every daemon of a three-zone cluster as a process, each storage node and router on a host of its own.
 
-  hub          memds a b, gac a b, archiver, scrubber, autoadmin, a canary, and the clients
+  hub          memds a b, gac a b, archiver, scrubber, autoadmin, a canary, backup a b, and the clients
   storage-*    a host, a disk and a shim each;  router-a, router-b: a host each
 """
 import json
@@ -24,7 +24,7 @@ OPTIONS = {
     "scrubber": ["--quick-interval-ms", "1h", "--deep-interval-ms", "10h"],
 }
 GROWN_WITH = {"storage": ("memds", "archiver"), "router": ("memds", "gac"), "scrubber": ("storage",), "autoadmin": ("storage",),
-              "memds": ("memds",), "canary": ("router",)}
+              "backup": ("storage",), "memds": ("memds",), "canary": ("router",)}
 FLAG = {("memds", "memds"): "--peers", ("canary", "router"): "--routers"}
 
 
@@ -62,7 +62,8 @@ class Cluster:
         for zone in "abc":
             for i in range(nodes_per_zone):
                 self.add_storage(zone, f"storage-{zone}{i + 1 if nodes_per_zone > 1 else ''}")
-        for kind, zones in (("memds", "ab"), ("gac", "ab"), ("router", "ab"), ("archiver", "a"), ("scrubber", "a"), ("autoadmin", "a"), ("canary", "a")):
+        for kind, zones in (("memds", "ab"), ("gac", "ab"), ("router", "ab"), ("archiver", "a"), ("scrubber", "a"), ("autoadmin", "a"), ("canary", "a"),
+                            ("backup", "ab")):
             for zone in zones:
                 node = f"{kind}-{zone}"
                 self.add(kind, zone, node, Host(node, 10 + len(self.daemons)) if kind == "router" else None)
@@ -93,8 +94,10 @@ class Cluster:
             args += [FLAG.get((d.kind, other), f"--{other}"), ",".join(o.address(other) for o in self.of(other))]
         if d.kind == "router":
             args += ["--http-listen", f"{d.ip}:{d.http}"]
-        if d.kind in ("archiver", "scrubber"):
+        if d.kind in ("archiver", "scrubber", "backup"):
             args += ["--archive", f"dir:{self.work}/data/archive/store"]
+        if d.kind == "backup":
+            args += ["--buckets", f"dir:{self.work}/data/buckets"]
         if d.control:
             args = ["env", f"LD_PRELOAD={self.build}/chaos/chaos_shim.so", f"TERCET_CHAOS_CONTROL={d.control.path}", *args]
         return d.host.enter(*args) if d.host else args
@@ -151,7 +154,7 @@ class Cluster:
         self.start(*self.daemons)
 
     def down(self):
-        for kinds in (("canary", "autoadmin", "scrubber"), ("router",), ("storage", "memds", "gac", "archiver")):
+        for kinds in (("canary", "autoadmin", "scrubber", "backup"), ("router",), ("storage", "memds", "gac", "archiver")):
             some = [d for d in self.daemons if d.kind in kinds]
             for d in some:
                 d.wanted = False

@@ -9,7 +9,7 @@ import schedule
 from clients import make_table
 from scenario import Scenario
 
-ORDER = ("memds", "gac", "storage", "archiver", "scrubber", "autoadmin", "router", "canary")  # as `tercet upgrade run` has it
+ORDER = ("memds", "gac", "storage", "archiver", "scrubber", "backup", "autoadmin", "router", "canary")  # as `tercet upgrade run` has it
 
 
 class Upgrade(Scenario):
@@ -20,6 +20,9 @@ class Upgrade(Scenario):
         if not self.o.released:
             raise ValueError("--released is needed: tests/chaos/released.sh builds one and prints its folder")
         self.released = pathlib.Path(self.o.released).resolve()
+        # Daemons that the release does not have exist only while this build runs.
+        self.added = [d for d in cluster.daemons if not (self.released / f"bin/tercet-{d.kind}").exists()]
+        cluster.daemons = [d for d in cluster.daemons if d not in self.added]
         cluster.builds = {d.node: self.released for d in cluster.daemons}
         self.replaced, self.late = [], []
 
@@ -37,6 +40,12 @@ class Upgrade(Scenario):
         began, name = load.seconds(), "forward" if build == cluster.build else "back"
         one = schedule.Injected(faults.ALL["rolling"](), {"to": name}, began)
         runner.episodes.append(schedule.Episode([one], 0.0, 0.0))
+        if build == cluster.build:
+            cluster.daemons = cluster.daemons + self.added
+        else:
+            for d in self.added:
+                cluster.stop(d)
+            cluster.daemons = [d for d in cluster.daemons if d not in self.added]
         daemons = [d for kind in ORDER for d in cluster.of(kind)]
         for at, d in enumerate(daemons):
             if at == len(daemons) // 2:

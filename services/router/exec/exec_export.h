@@ -1,4 +1,4 @@
-/* Exports and imports: jobs on record that the scrubber carries out (proto/recovery.proto). */
+/* Exports and imports: jobs on record that tercet-backup runs (proto/recovery.proto). */
 #ifndef TC_ROUTER_EXEC_EXPORT_H
 #define TC_ROUTER_EXEC_EXPORT_H
 

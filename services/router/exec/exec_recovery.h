@@ -1,5 +1,5 @@
 /* Point-in-time recovery, backups and what tables are restored from: what requests make of their
- * records. Whoever reads the archive (services/scrubber) does the work that a record asks for.
+ * records. The backup daemon (services/backup) does the work that a record asks for.
  *
  * Pure, like exec_settings.h, where no op is an argument.
  */
@@ -57,7 +57,7 @@ enum api_error exec__restore_table(const struct exec_settings *c, const struct a
 enum api_error exec__restore_indexes(const struct exec_settings *c, const struct api_restore *in,
                                      Tercet__Pb__TableDescriptor *from,
                                      Tercet__Pb__TableDescriptor *d);
-/* What its first items are to be; the scrubber fills them in. record: name of a backup's or an
+/* What its first items are to be; tercet-backup fills them in. record: name of a backup's or an
  * import's, or empty; from: the table that is restored, or NULL. */
 void exec__set_source(const struct exec_settings *c, Tercet__Pb__SourceKind kind,
                       struct tc_slice record, const Tercet__Pb__TableDescriptor *from,

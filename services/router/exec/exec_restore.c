@@ -1,5 +1,5 @@
 /* RestoreTableToPointInTime, RestoreTableFromBackup: the record of a new table that says what it is
- * to hold. autoadmin places its partitions, the scrubber fills them from the archive. */
+ * to hold. autoadmin places its partitions, tercet-backup fills them from the archive. */
 #include "exec_recovery.h"
 
 #include "router/api/api_arn.h"

@@ -59,7 +59,7 @@ class Pause(Fault):
     NAME, HOLD_S = "pause", (0.5, 4.0)
 
     def draw(self, rng, cluster):
-        kinds = ("storage",) * 3 + ("router", "memds", "gac", "archiver", "autoadmin")
+        kinds = ("storage",) * 3 + ("router", "memds", "gac", "archiver", "autoadmin", "backup")
         kind = rng.choice(kinds)
         return {"node": rng.choice([d.node for d in cluster.of(kind)])}
 
@@ -135,7 +135,7 @@ class KillAround(Kill):
     NAME, HOLD_S, MILD = "kill-around", (0.0, 3.0), True
 
     def draw(self, rng, cluster):
-        return {"node": rng.choice([d.node for d in cluster.daemons if d.kind in ("memds", "gac", "router", "autoadmin", "scrubber")])}
+        return {"node": rng.choice([d.node for d in cluster.daemons if d.kind in ("memds", "gac", "router", "autoadmin", "scrubber", "backup")])}
 
 
 FAULTS = (Kill, KillAll, LeaderKill, Pause, Rolling, Drain, ArchiveOutage, KillAround)
