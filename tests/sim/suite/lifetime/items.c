@@ -48,10 +48,11 @@ void life_items_read(const struct life_call *c, struct life_content *ret_content
         struct life_item item = read_item(json);
         tc_buf_clear(&again); /* the same length proves that there is no other attribute */
         life_item_write(&again, key, &item);
-        if (key >= LIFE_KEYS || item.stamp == 0 || again.len != json.len ||
-            ret_content->items[key].stamp != 0)
-            suite_fail(suite_now, "%s %.*s returned a duplicate or unknown item: %.*s",
-                       c->operation, TC_SLICE_ARGS(tc_buf_slice(&c->request)), TC_SLICE_ARGS(json));
+        if (key >= LIFE_KEYS || item.stamp == 0 || again.len != json.len)
+            suite_fail(suite_now, "%s %.*s returned an unknown item: %.*s", c->operation,
+                       TC_SLICE_ARGS(tc_buf_slice(&c->request)), TC_SLICE_ARGS(json));
+        else if (ret_content->items[key].stamp != 0)
+            ret_content->items[key].stamp = UINT32_MAX;
         else
             ret_content->items[key] = item;
     }
