@@ -1,5 +1,6 @@
 /* One round's view: nodes are asked, records are read, and all is put together. */
 #include "base/assert.h"
+#include "proto/recovery.pb-c.h"
 #include "shell_fan.h"
 #include "shell_groups.h"
 #include "shell_observe_private.h"
@@ -55,6 +56,25 @@ static bool read_tables(struct shell_view *v, struct catalog *c) {
     return read_kind(v, c, SYSTEM_KIND_TABLE, &v->table_records) && shell_view_unpack_tables(v);
 }
 
+/* Read after the tables, so that a backup from before a DeleteTable is seen. */
+static bool read_backups(struct shell_view *v, struct catalog *c) {
+    struct catalog_records backups = {0};
+    bool deleting = false;
+    for (uint32_t i = 0; i < v->snapshot.table_count; i++)
+        deleting |= v->snapshot.tables[i].status == PLAN_DELETING;
+    if (deleting && !read_kind(v, c, SYSTEM_KIND_BACKUP, &backups))
+        return false;
+    for (size_t i = 0; i < backups.count && !v->snapshot.backup_pending; i++) {
+        struct tc_slice data = backups.at[i].data;
+        Tercet__Pb__BackupRecord *b = tercet__pb__backup_record__unpack(NULL, data.len, data.data);
+        if (b == NULL)
+            continue;
+        v->snapshot.backup_pending = b->state == TERCET__PB__BACKUP_STATE__BACKUP_CREATING;
+        tercet__pb__backup_record__free_unpacked(b, NULL);
+    }
+    return true;
+}
+
 static bool read_placement(struct shell_view *v, struct catalog *c) {
     if (!read_kind(v, c, SYSTEM_KIND_PARTITION, &v->partition_records) ||
         !read_kind(v, c, SYSTEM_KIND_COUNTER, &v->counters))
@@ -102,7 +122,7 @@ void shell_view_init(struct shell_view *v, struct catalog *system,
     /* A cluster without group 1 is not asked for its tables: nobody could answer. */
     bool read = (!whole || somebody_has_system(v)) && read_tables(v, system);
     if (read && whole)
-        read = read_placement(v, system) && read_steering(v, system);
+        read = read_placement(v, system) && read_steering(v, system) && read_backups(v, system);
     v->snapshot.tables_read = read;
     shell_view_add_nodes(v, system, limits);
     shell_view_add_system(v, system);

@@ -190,6 +190,9 @@ struct plan_snapshot {
      * more has an empty name. group_id 0: nobody reports it. */
     struct plan_partition system;
     bool tables_read; /* the system group answered: the three lists below are true */
+    /* A backup waits for the archive. It may need the last log of any table that is being deleted:
+     * its own table's, or the outcome of a transaction. */
+    bool backup_pending;
     const struct plan_table *tables;
     uint32_t table_count;
     const struct plan_partition *partitions; /* ascending by group_id */

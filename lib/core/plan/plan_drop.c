@@ -46,7 +46,8 @@ bool plan__gone(const struct plan_snapshot *s, uint64_t table_id, struct plan_ou
 /* Its last writes are on their way into the archive, or nobody can say: two replicas that answer
  * elect a leader. One that is alone, or the last one left here, has none and is not waited for. */
 static bool awaits_archive(const struct plan_snapshot *s, const struct plan_table *t) {
-    for (uint32_t i = 0; t->restorable && i < t->group_id_count; i++) {
+    bool needed = t->restorable || s->backup_pending;
+    for (uint32_t i = 0; needed && i < t->group_id_count; i++) {
         const struct plan_replica *leader = plan__leader(s, t->group_ids[i]);
         if (leader ? leader->unarchived : plan__holders(s, t->group_ids[i]) > 1)
             return true;

@@ -128,6 +128,12 @@ static void a_restorable_table_goes_when_its_end_is_archived(void **state) {
     held[0].unarchived = true;
     plan_step(&s, &out);
     assert_int_equal(out.count, 2);
+    s.backup_pending = true; /* a backup does not need point-in-time recovery */
+    plan_step(&s, &out);
+    assert_int_equal(out.count, 0);
+    held[0].unarchived = false;
+    plan_step(&s, &out);
+    assert_int_equal(out.count, 2);
 }
 
 int main(void) {
