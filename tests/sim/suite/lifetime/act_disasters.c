@@ -65,7 +65,7 @@ void life_act_recover(void) {
         (void)life_tool(&out, "%s --json", command);
         snprintf(plan, sizeof plan, "0%.*s",
                  TC_SLICE_ARGS(life_json_get(tc_buf_slice(&out), "plan")));
-    } while (life_tool(&out, "%s --apply %s", command, plan + 1) != 0 &&
+    } while (life_tool(&out, "%s --apply=%s", command, plan + 1) != 0 &&
              life_poll(since_ns, "tercet recover fails: %.*s", TC_SLICE_ARGS(tc_buf_slice(&out))));
     life_heal();
     await_healing();
