@@ -182,7 +182,9 @@ enum progress {
 static enum progress advance(struct job *j, struct recover_group *g) {
     Tercet__Pb__RecoverReply *reply = NULL;
     tc_err err = recover_call(&j->cluster, g, g->node, &j->options, &reply);
-    bool done = reply && reply->state == TERCET__PB__RECOVER_STATE__RECOVER_DONE;
+    /* Once the system group is back, autoadmin resumes deleting tables and retired partitions. */
+    bool deleted = err == TC_ENOTFOUND;
+    bool done = deleted || (reply && reply->state == TERCET__PB__RECOVER_STATE__RECOVER_DONE);
     snprintf(g->why_not, sizeof g->why_not, "%s",
              done                       ? ""
              : reply && reply->waits[0] ? reply->waits
