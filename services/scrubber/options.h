@@ -33,13 +33,19 @@
       "archived log after which a group's next snapshot is written, if the last one is not "       \
       "larger; "                                                                                   \
       "0: none is written")                                                                        \
+    X(DURATION, verify_interval_ms, "24h", 100, 2592000000, "ms",                                  \
+      "interval between test restores of each backup, and of a random point in each table's "      \
+      "recovery window")                                                                           \
+    X(U64, verify_bytes_per_s, "8M", 1024, 1099511627776, "bytes",                                 \
+      "rate at which test restores read the archive")                                              \
     X(BOOL, trim, "true", 0, 0, "", "delete what nobody needs of the archive")                     \
     X(DURATION, trim_window_ms, "1h", 0, 2592000000, "ms",                                         \
       "of every table the archive keeps the last moments, also without point-in-time recovery")    \
     X(DURATION, trim_delay_ms, "1h", 0, 2592000000, "ms",                                          \
       "an object is deleted so long after the manifest has ceased to name it")                     \
     X(DURATION, trim_ended_ms, "840h", 0, 31536000000, "ms",                                       \
-      "of a deleted table, or a partition that was split or merged, all is kept so long after "    \
+      "of a deleted table, or a partition that was split or merged, all is kept at least so long " \
+      "after "                                                                                     \
       "its newest write")
 
 DAEMON_OPTIONS(scrubber_options, "Scrubber", SCRUBBER_OPTIONS)

@@ -8,6 +8,7 @@
 
 enum {
     MANIFESTS_LEVEL = 2, /* of formats, from which on others than the archiver write manifests */
+    PLANS_LEVEL = 3,     /* from which on every daemon restores backups from their plans */
 };
 
 void archive_note(struct work *w, const Tercet__Pb__ScrubGroup *g) {
@@ -62,17 +63,27 @@ static uint64_t records_age_max_ms(const struct work *w) {
     return half_ms < RECORDS_AGE_MAX_MS ? half_ms : RECORDS_AGE_MAX_MS;
 }
 
+/* The restore points that every table retains. */
+static uint64_t last_ms(const struct work *w) {
+    return w->config.options->trim_window_ms + since_whole_ms(w);
+}
+
+static void retained(struct work *w, uint64_t group_id, uint64_t table_id,
+                     struct pass_wants *ret_wants) {
+    const struct wants_answer a =
+        wants_of(&w->records.wants, table_id, w->env.wall_ms(w), last_ms(w));
+    *ret_wants = (struct pass_wants){
+        .window_ms = a.window_ms, .at_ms = a.at_ms, .at_count = a.at_count, .frozen = a.frozen};
+    ret_wants->pins = pins_of(&w->records.pins, group_id, &ret_wants->pin_count);
+}
+
 static bool what_is_wanted(void *user, uint64_t group_id, uint64_t table_id,
                            struct pass_wants *ret_wants) {
     struct work *w = user;
-    struct wants_answer a;
-    uint64_t last_ms = w->config.options->trim_window_ms + since_whole_ms(w);
-    (void)group_id;
     if (records_renew(&w->records, &w->stores, records_age_max_ms(w)) != TC_OK ||
-        !wants_of(&w->records.wants, table_id, w->env.wall_ms(w), last_ms, &a))
+        !wants_has_table(&w->records.wants, table_id))
         return false;
-    *ret_wants =
-        (struct pass_wants){.window_ms = a.window_ms, .at_ms = a.at_ms, .at_count = a.at_count};
+    retained(w, group_id, table_id, ret_wants);
     return true;
 }
 
@@ -99,14 +110,9 @@ static bool on_record(void *user, uint64_t group_id) {
     return tc_map_get(&r->groups, tc_map_u64_key(&group_id)) != NULL;
 }
 
-static void moments(void *user, uint64_t table_id, struct pass_wants *ret_wants) {
-    struct work *w = ((struct rules *)user)->work;
-    struct wants_answer a;
-    /* Of a table that is there the window of its recovery too, however short --trim-ended-ms is. */
-    if (!wants_of(&w->records.wants, table_id, w->env.wall_ms(w), /* last_ms= */ 0, &a))
-        a = wants_moments(&w->records.wants, table_id, w->env.wall_ms(w));
-    *ret_wants =
-        (struct pass_wants){.window_ms = a.window_ms, .at_ms = a.at_ms, .at_count = a.at_count};
+static void wanted_of_ended(void *user, uint64_t group_id, uint64_t table_id,
+                            struct pass_wants *ret_wants) {
+    retained(((struct rules *)user)->work, group_id, table_id, ret_wants);
 }
 
 static void report(struct work *w, const struct pass_ended_counts *c, tc_err err) {
@@ -118,23 +124,51 @@ static void report(struct work *w, const struct pass_ended_counts *c, tc_err err
                     objstore_why(w->store, err));
 }
 
-void archive_sweep(struct work *w, const struct pass_nodes *nodes) {
+static void sweep_groups(struct work *w, const struct pass_nodes *nodes) {
     struct rules rules = {.work = w};
     struct pass_ended_counts counts;
     uint64_t now_ns = daemon_now_ns();
     const struct scrubber_options *o = w->config.options;
     bool due = w->swept_ns == 0 || now_ns - w->swept_ns >= o->idle_interval_ms * 1000000;
-    if (w->env.wants == NULL || !w->system_is_clean || !due ||
-        records_read(&w->records, &w->stores) != TC_OK ||
-        records_groups(&w->stores, &rules.groups) != TC_OK)
+    if (!due || records_groups(&w->stores, &rules.groups) != TC_OK)
         return;
     const struct pass_ended_rules r = {.on_record = on_record,
-                                       .moments = moments,
+                                       .wants = wanted_of_ended,
                                        .user = &rules,
-                                       .keep_ms = o->trim_ended_ms + since_whole_ms(w)};
-    tc_err err = pass_ended_run(w->ended, &w->env, nodes, &r, &counts);
-    report(w, &counts, err);
+                                       .keep_ms = o->trim_ended_ms + since_whole_ms(w),
+                                       .prunes = w->records.level >= PLANS_LEVEL};
+    /* A backup may be made just before its table is deleted, so the backups are read last. */
+    if (records_read(&w->records, &w->stores) == TC_OK) {
+        tc_err err = pass_ended_run(&w->env, nodes, &r, &counts);
+        report(w, &counts, err);
+        w->swept_ns = err == TC_OK ? now_ns : w->swept_ns;
+    }
     tc_map_deinit(&rules.groups);
-    if (err == TC_OK)
-        w->swept_ns = now_ns;
+}
+
+/* ---- plans of deleted backups */
+
+/* The record of a frozen table's backup may be about to name the plan. */
+static bool plan_is_needed(void *user, const char *key, uint64_t table_id) {
+    struct work *w = user;
+    return wants_names_plan(&w->records.wants, key) ||
+           wants_of(&w->records.wants, table_id, w->env.wall_ms(w), /* last_ms= */ 0).frozen;
+}
+
+static void sweep_plans(struct work *w) {
+    const struct pins_rules rules = {
+        .is_needed = plan_is_needed, .user = w, .now_ms = w->env.wall_ms(w), .keep_ms = last_ms(w)};
+    if (records_read(&w->records, &w->stores) != TC_OK)
+        return;
+    tc_err err = pins_collect(&w->records.pins, w->store, &rules);
+    if (err != TC_OK)
+        DAEMON_WARN(w->config.log, "failed to delete unused restore plans: why=\"%s\"",
+                    objstore_why(w->store, err));
+}
+
+void archive_sweep(struct work *w, const struct pass_nodes *nodes) {
+    if (w->env.wants == NULL || !w->system_is_clean)
+        return;
+    sweep_plans(w);
+    sweep_groups(w, nodes);
 }

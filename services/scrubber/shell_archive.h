@@ -11,8 +11,9 @@
 void archive_prepare(struct work *w, const struct work_what *what);
 /* A group was scrubbed in full. */
 void archive_note(struct work *w, const Tercet__Pb__ScrubGroup *g);
-/* After a pass over all groups, in which every node answered: delete what ended groups left, once
- * in an idle_interval_ms. Only if the system tables are those that the archive holds. */
+/* After a pass over all groups, in which every node answered: delete the plans of deleted backups,
+ * and once in an idle_interval_ms what ended groups left. Only if the system tables are those that
+ * the archive holds. */
 void archive_sweep(struct work *w, const struct pass_nodes *nodes);
 
 #endif

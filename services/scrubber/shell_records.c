@@ -8,6 +8,7 @@
 
 void records_deinit(struct records *r) {
     wants_deinit(&r->wants);
+    pins_deinit(&r->pins);
     *r = (struct records){0};
 }
 
@@ -28,11 +29,24 @@ static tc_err read_wants(struct records *r, struct catalog *c, struct tc_arena *
     return TC_OK;
 }
 
+static bool has_plan(void *user, const char *key) {
+    return pins_has_plan(user, key);
+}
+
+/* A plan is stored before its backup's record names it, so the plans are read after the records. */
+static tc_err read_plans(struct records *r) {
+    if (r->store)
+        TC_TRY(pins_refresh(&r->pins, r->store));
+    wants_check_plans(&r->wants, has_plan, &r->pins);
+    return TC_OK;
+}
+
 tc_err records_read(struct records *r, const struct catalog_stores *stores) {
     struct catalog c;
     struct tc_arena arena;
     uint64_t now_ns = daemon_now_ns();
-    records_deinit(r);
+    wants_deinit(&r->wants);
+    r->read_ns = 0;
     TC_TRY(catalog_init(&c, stores->rpc, stores->addrs, stores->count));
     tc_arena_init(&arena, RECORDS_BYTES_MAX);
     tc_err err = read_level(r, &c, &arena);
@@ -41,9 +55,8 @@ tc_err records_read(struct records *r, const struct catalog_stores *stores) {
     tc_arena_deinit(&arena);
     catalog_deinit(&c);
     if (err == TC_OK)
-        r->read_ns = now_ns;
-    else
-        records_deinit(r);
+        err = read_plans(r);
+    r->read_ns = err == TC_OK ? now_ns : 0;
     return err;
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/map.h"
 #include "catalog/stores.h"
+#include "restore/plan/pins.h"
 #include "scrubber/wants/wants.h"
 
 enum {
@@ -19,6 +20,8 @@ struct records {
     uint64_t level;   /* of the formats that may be written (docs/formats/README.md) */
     uint64_t read_ns; /* 0: what follows is not known */
     struct wants wants;
+    struct objstore *store; /* the archive, set by the owner; NULL: there is none */
+    struct pins pins;       /* of the restore plans in it */
 };
 
 /*   Errors   those of catalog_read, TC_ECORRUPT: nothing is known then */

@@ -223,7 +223,7 @@ tc_err work_init(struct work *w, const struct run_config *config) {
     TC_TRY(open_archive(w, o->archive));
     w->bell = bell_new();
     w->seen = pass_seen_new(o->idle_interval_ms);
-    w->ended = pass_ended_new();
+    w->records.store = w->store;
     progress_init(&w->progress);
     catalog_stores_init(&w->stores, config->rpc, o->storage.items, o->storage.count);
     w->env = (struct pass_env){.ask = call_node,
@@ -248,7 +248,6 @@ void work_deinit(struct work *w) {
     objstore_free(w->store);
     pass_seen_free(w->seen);
     records_deinit(&w->records);
-    pass_ended_free(w->ended);
     bell_unref(w->bell);
     progress_deinit(&w->progress);
 }

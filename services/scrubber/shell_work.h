@@ -21,11 +21,10 @@ struct work {
     struct objstore *store; /* NULL: none configured */
     struct pass_seen *seen; /* of its objects */
     struct records records; /* what is said about it */
-    struct pass_ended *ended;
-    uint64_t swept_ns;    /* when ended groups were looked for; 0: not yet */
-    bool system_is_clean; /* group 1, the last time it was scrubbed in full */
-    uint64_t whole_ms;    /* the moment that a lost cluster would be brought back to */
-    bool shared;          /* "if absent" holds there: the archiver is not the only writer */
+    uint64_t swept_ns;      /* when ended groups were looked for; 0: not yet */
+    bool system_is_clean;   /* group 1, the last time it was scrubbed in full */
+    uint64_t whole_ms;      /* the moment that a lost cluster would be brought back to */
+    bool shared;            /* "if absent" holds there: the archiver is not the only writer */
     struct pass_env env;
     uint64_t rested_ns;           /* since then it works */
     bool hurries;                 /* somebody waits for this pass */

@@ -14,14 +14,11 @@ struct need {
 
 /* ---- what is needed */
 
-/* The newest sound snapshot that holds no write behind the moment; snapshot_count: none. */
-static size_t base_of(const struct need *n, uint64_t at_ms) {
-    const struct archive_manifest *m = n->m;
+static uint64_t snapshot_at(const struct archive_manifest *m, uint64_t at_ms, uint64_t index_max) {
     for (size_t i = m->snapshot_count; i-- > 0;)
-        if ((m->snapshots[i].wall_ms <= at_ms || TC_MUTANT(273)) &&
-            m->snapshots[i].index <= n->sound_index)
-            return i;
-    return m->snapshot_count;
+        if (m->snapshots[i].wall_ms <= at_ms && m->snapshots[i].index <= index_max)
+            return m->snapshots[i].index;
+    return 0;
 }
 
 /* The last entry that may have been written by then. Segments without a write have no time. */
@@ -29,29 +26,61 @@ static uint64_t end_of(const struct archive_manifest *m, uint64_t at_ms) {
     for (size_t i = m->segment_count; i-- > 0;)
         if (m->segments[i].first_ms != 0 && m->segments[i].first_ms <= at_ms)
             return m->segments[i].last;
-    return 0;
+    return m->base_index;
 }
 
-static void need_log(const struct need *n, size_t base, uint64_t last) {
+struct archive_extent archive_extent_at(const struct archive_manifest *m, uint64_t at_ms,
+                                        uint64_t index_max) {
+    uint64_t snapshot = snapshot_at(m, at_ms, index_max), last = end_of(m, at_ms);
+    return (struct archive_extent){.snapshot = snapshot, .last = last > snapshot ? last : snapshot};
+}
+
+static bool reads_log(const struct archive_extent *e, uint64_t first, uint64_t last) {
+    return e->last > e->snapshot && last > e->snapshot && first <= e->last;
+}
+
+bool archive_extents_read(const struct archive_extent *extents, size_t count,
+                          const struct archive_waste *w) {
+    for (size_t i = 0; i < count; i++)
+        if (w->parts > 0 ? extents[i].snapshot == w->first
+                         : reads_log(&extents[i], w->first, w->last))
+            return true;
+    return false;
+}
+
+/* The place of the first segment that ends after index. */
+static size_t segment_after(const struct archive_manifest *m, uint64_t index) {
+    size_t lo = 0, hi = m->segment_count;
+    while (lo < hi) {
+        size_t mid = lo + (hi - lo) / 2;
+        if (m->segments[mid].last <= index)
+            lo = mid + 1;
+        else
+            hi = mid;
+    }
+    return lo;
+}
+
+static void need_extent(const struct need *n, struct archive_extent e) {
     const struct archive_manifest *m = n->m;
-    uint64_t from = base < m->snapshot_count ? m->snapshots[base].index : m->base_index;
-    for (size_t i = 0; i < m->segment_count; i++)
-        if (m->segments[i].last > from && m->segments[i].first <= last)
-            n->segments[i] = !TC_MUTANT(274) || m->segments[i].first > from + 1;
+    for (size_t i = segment_after(m, e.snapshot);
+         i < m->segment_count && reads_log(&e, m->segments[i].first, m->segments[i].last); i++)
+        n->segments[i] = !TC_MUTANT(274) || m->segments[i].first > e.snapshot + 1;
+    for (size_t i = 0; i < m->snapshot_count; i++)
+        n->snapshots[i] |= m->snapshots[i].index == e.snapshot;
 }
 
 static void need_moments(const struct need *n, const struct archive_moments *moments) {
     const struct archive_manifest *m = n->m;
-    size_t base = base_of(n, moments->since_ms);
-    need_log(n, base, UINT64_MAX);
-    for (size_t i = base < m->snapshot_count ? base : 0; i < m->snapshot_count; i++)
-        n->snapshots[i] = true;
-    for (size_t i = 0; i < moments->at_count; i++) {
-        base = base_of(n, moments->at_ms[i]);
-        need_log(n, base, end_of(m, moments->at_ms[i]));
-        if (base < m->snapshot_count)
-            n->snapshots[base] = true;
-    }
+    uint64_t since_ms = TC_MUTANT(273) ? UINT64_MAX : moments->since_ms;
+    uint64_t oldest = archive_extent_at(m, since_ms, n->sound_index).snapshot;
+    need_extent(n, (struct archive_extent){.snapshot = oldest, .last = UINT64_MAX});
+    for (size_t i = 0; i < m->snapshot_count; i++)
+        n->snapshots[i] = m->snapshots[i].index >= oldest;
+    for (size_t i = 0; i < moments->at_count; i++)
+        need_extent(n, archive_extent_at(m, moments->at_ms[i], n->sound_index));
+    for (size_t i = 0; i < moments->pin_count; i++)
+        need_extent(n, moments->pins[i]);
     for (size_t i = 0; i < m->snapshot_count; i++)
         n->snapshots[i] |= m->snapshots[i].index > n->sound_index;
     if (m->segment_count > 0)
@@ -191,10 +220,9 @@ bool archive_trim_may_delete(const struct archive_manifest *m, const struct arch
 
 bool archive_trim_needs_parents(const struct archive_manifest *m,
                                 const struct archive_moments *moments) {
-    const struct need n = {.m = m, .sound_index = UINT64_MAX};
-    bool needs = base_of(&n, moments->since_ms) == m->snapshot_count;
+    bool needs = snapshot_at(m, moments->since_ms, UINT64_MAX) == 0;
     for (size_t i = 0; i < moments->at_count; i++)
-        needs |= base_of(&n, moments->at_ms[i]) == m->snapshot_count;
+        needs |= snapshot_at(m, moments->at_ms[i], UINT64_MAX) == 0;
     return needs;
 }
 

@@ -17,6 +17,7 @@
  *   "directory"  "nodes"       Directory (storage.proto) as last published; v is its version
  *   "level"      "formats"     empty; v is the level of the formats that may be written
  *   "backup"     id            BackupRecord (recovery.proto)
+ *   "window"     table id, 20 digits  WindowCheck: the last test restore from its recovery window
  *   "export"     id            ExportRecord
  *   "import"     id            ImportRecord; an id is "<created_ms>-<8 hex digits>"
  *   "job"        kind/hash     holder of a long job's lease (docs/protocols/jobs.md)
@@ -56,6 +57,7 @@ enum {
 #define SYSTEM_KIND_COUNT     "count"
 #define SYSTEM_KIND_LEVEL     "level"
 #define SYSTEM_KIND_BACKUP    "backup"
+#define SYSTEM_KIND_WINDOW    "window"
 #define SYSTEM_KIND_EXPORT    "export"
 #define SYSTEM_KIND_IMPORT    "import"
 #define SYSTEM_KIND_JOB       "job"

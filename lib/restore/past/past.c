@@ -1,7 +1,9 @@
 #include "base/assert.h"
+#include "base/hash.h"
 #include "core/index/index_aux.h"
 #include "engine/system/system.h"
 #include "restore/past/past_private.h"
+#include "restore/plan/plan.h"
 
 #include <stdlib.h>
 
@@ -20,7 +22,9 @@ static tc_err take_record(void *user, struct tc_slice key, struct tc_slice item)
     return TC_OK;
 }
 
-static tc_err read_tables(struct past *p, struct tc_buf *ret_why) {
+tc_err past__read_tables(struct past *p, struct tc_buf *ret_why) {
+    if (p->has_tables)
+        return TC_OK;
     uint64_t group_id = SYSTEM_GID;
     Tercet__Pb__TableDescriptor system = TERCET__PB__TABLE_DESCRIPTOR__INIT;
     struct lineage *m = NULL;
@@ -32,6 +36,7 @@ static tc_err read_tables(struct past *p, struct tc_buf *ret_why) {
     while (err == TC_OK && (err = lineage_next(m, &rows, ret_why)) == TC_OK)
         err = reference_rows(rows, TC_SLICE_EMPTY, TC_SLICE_EMPTY, take_record, p);
     lineage_free(m);
+    p->has_tables = err == TC_EEND;
     return err == TC_EEND ? TC_OK : err;
 }
 
@@ -44,22 +49,29 @@ static Tercet__Pb__TableDescriptor *table_at(const struct past *p, size_t i) {
 }
 
 const Tercet__Pb__TableDescriptor *past_table(const struct past *p, uint64_t table_id) {
+    if (p->backup && p->backup->table->table_id == table_id)
+        return p->backup->table;
     for (size_t i = 0; i < table_count(p); i++)
         if (table_at(p, i)->table_id == table_id)
             return table_at(p, i);
     return NULL;
 }
 
-tc_err past_open(const struct pass_env *env, const struct pass_nodes *nodes, uint64_t at_ms,
-                 struct past **ret_past, struct tc_buf *ret_why) {
+struct past *past__new(const struct pass_env *env, const struct pass_nodes *nodes, uint64_t at_ms) {
     struct past *p = calloc(1, sizeof *p);
     TC_ASSERT(p != NULL);
     p->env = env;
     p->nodes = nodes;
     p->at_ms = at_ms;
-    tc_err err = env->store ? read_tables(p, ret_why) : TC_EUNSUPPORTED;
+    return p;
+}
+
+tc_err past_open(const struct pass_env *env, const struct pass_nodes *nodes, uint64_t at_ms,
+                 struct past **ret_past, struct tc_buf *ret_why) {
+    struct past *p = past__new(env, nodes, at_ms);
+    tc_err err = env->store ? past__read_tables(p, ret_why) : TC_EUNSUPPORTED;
     if (env->store == NULL)
-        tc_buf_append_str(ret_why, "no archive is configured: give tercet-scrubber --archive");
+        tc_buf_append_str(ret_why, PAST__NO_ARCHIVE);
     if (err != TC_OK) {
         past_close(p);
         return err;
@@ -74,6 +86,10 @@ void past_close(struct past *p) {
     for (size_t i = 0; i < table_count(p); i++)
         tercet__pb__table_descriptor__free_unpacked(table_at(p, i), NULL);
     tc_buf_deinit(&p->tables);
+    if (p->backup)
+        tercet__pb__backup_record__free_unpacked(p->backup, NULL);
+    restore_plan_free(p->plan);
+    restore_plan_free(p->draft);
     free(p);
 }
 
@@ -84,8 +100,14 @@ tc_err past__lineage(struct past *p, const Tercet__Pb__TableDescriptor *d,
                                           .table_id = d->table_id,
                                           .group_ids = d->group_ids,
                                           .group_count = d->n_group_ids,
-                                          .at_ms = p->at_ms};
-    return lineage_open(&config, ret_lineage, ret_why);
+                                          .at_ms = p->at_ms,
+                                          .retained = p->backup && d == p->backup->table};
+    if (p->plan == NULL || !config.retained)
+        return lineage_open(&config, ret_lineage, ret_why);
+    tc_err err = lineage_open_plan(p->env, p->plan, ret_lineage);
+    if (err != TC_OK)
+        tc_buf_printf(ret_why, "%s: the restore plan is malformed", p->backup->plan);
+    return err;
 }
 
 tc_err past_reach(const struct pass_env *env, const struct pass_nodes *nodes, uint64_t at_ms,
@@ -100,6 +122,7 @@ tc_err past_reach(const struct pass_env *env, const struct pass_nodes *nodes, ui
 /* ---- items */
 
 struct walk {
+    struct past *past;
     struct tc_map locks; /* of struct past_locked */
     past_visit *visit;
     void *user;
@@ -110,6 +133,16 @@ void past_watch_locks(struct past *p, past_locked_key *locked, void *user) {
     p->locked_user = user;
 }
 
+static tc_err emit(const struct walk *w, struct tc_slice key, struct tc_slice item) {
+    w->past->totals.items++;
+    w->past->totals.checksum += tc_hash64(item, tc_hash64(key, 0));
+    return w->visit ? w->visit(w->user, key, item) : TC_OK;
+}
+
+struct past_totals past_totals(const struct past *p) {
+    return p->totals;
+}
+
 /* Locked ones come last: what they were may be known only then. */
 static tc_err visit_row(void *user, struct tc_slice key, struct tc_slice item) {
     struct walk *w = user;
@@ -117,7 +150,7 @@ static tc_err visit_row(void *user, struct tc_slice key, struct tc_slice item) {
         return TC_OK;
     struct past_locked *l = w->locks.count ? tc_map_get(&w->locks, key) : NULL;
     if (l == NULL)
-        return w->visit(w->user, key, item);
+        return emit(w, key, item);
     tc_buf_append_slice(&l->before, item);
     return TC_OK;
 }
@@ -130,40 +163,50 @@ static tc_err visit_locked(const struct walk *w) {
         const struct past_locked *l = value;
         struct tc_slice item = l->committed ? l->words.item : tc_buf_slice(&l->before);
         if (item.len > 0)
-            TC_TRY(w->visit(w->user, key, item));
+            TC_TRY(emit(w, key, item));
     }
     return TC_OK;
 }
 
-static tc_err visit_groups(struct past *p, struct walk *w, const Tercet__Pb__TableDescriptor *d,
+static tc_err visit_groups(struct walk *w, struct lineage *m, uint64_t table_id,
                            struct tc_buf *ret_why) {
-    struct lineage *m = NULL;
     struct reference *rows = NULL;
-    tc_err err = past__lineage(p, d, &m, ret_why);
+    tc_err err = TC_OK;
     while (err == TC_OK && (err = lineage_next(m, &rows, ret_why)) == TC_OK) {
-        err = past__locks_take(p, &w->locks, rows);
-        if (err == TC_OK)
-            err = past__locks_decide(&w->locks, d->table_id, d->table_id, m, rows);
+        err = past__locks_take(w->past, &w->locks, rows);
+        if (err == TC_OK && w->past->plan == NULL)
+            err = past__locks_decide(&w->locks, table_id, table_id, m, rows);
         if (err == TC_OK)
             err = reference_rows(rows, TC_SLICE_EMPTY, TC_SLICE_EMPTY, visit_row, w);
     }
-    lineage_free(m);
     return err == TC_EEND ? TC_OK : err;
+}
+
+static tc_err walk_table(struct walk *w, struct lineage *m, uint64_t table_id,
+                         struct tc_buf *ret_why) {
+    struct past *p = w->past;
+    TC_TRY(visit_groups(w, m, table_id, ret_why));
+    if (p->plan)
+        past__plan_decide(p->plan, &w->locks);
+    TC_TRY(past__locks_decide_all(p, &w->locks, table_id, ret_why));
+    TC_TRY(past__orphans_decide(p, &w->locks, m, ret_why));
+    TC_TRY(visit_locked(w));
+    return p->backup ? past__backup_finish(p, m, &w->locks, ret_why) : TC_OK;
 }
 
 tc_err past_items(struct past *p, uint64_t table_id, past_visit *visit, void *user,
                   struct tc_buf *ret_why) {
     const Tercet__Pb__TableDescriptor *d = past_table(p, table_id);
-    if (d == NULL) {
+    if (d == NULL || (p->backup && d != p->backup->table)) {
         tc_buf_append_str(ret_why, "there was no such table then");
         return TC_ENOTFOUND;
     }
-    struct walk w = {.visit = visit, .user = user};
-    tc_err err = visit_groups(p, &w, d, ret_why);
-    if (err == TC_OK)
-        err = past__locks_decide_all(p, &w.locks, table_id, ret_why);
-    if (err == TC_OK)
-        err = visit_locked(&w);
+    struct walk w = {.past = p, .visit = visit, .user = user};
+    struct lineage *m = NULL;
+    p->totals = (struct past_totals){0};
+    TC_TRY(past__lineage(p, d, &m, ret_why));
+    tc_err err = walk_table(&w, m, table_id, ret_why);
+    lineage_free(m);
     past__locks_free(&w.locks);
     return err;
 }

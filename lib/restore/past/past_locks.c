@@ -64,11 +64,12 @@ static tc_err decide(struct reference *home, struct past_locked *l, uint64_t tab
     index_outcome_key(l->words.token, l->words.home_key, &at);
     tc_err err = reference_get(home, tc_buf_slice(&at), &value);
     tc_buf_deinit(&at);
-    l->decided = true;
-    if (err == TC_ENOTFOUND || TC_MUTANT(270))
+    l->decided = err == TC_ENOTFOUND || TC_MUTANT(270);
+    if (l->decided)
         return TC_OK;
     TC_TRY(err);
     TC_TRY(txn_outcome_decode(value, &o));
+    l->decided = true;
     l->committed = memcmp(o.txid, l->words.txid, TXN_ID_BYTES) == 0 &&
                    txn_outcome_names(&o, table_id, key, l->words.lock);
     return TC_OK;
@@ -108,26 +109,40 @@ static bool is_home(void *user, struct tc_slice start, struct tc_slice end) {
     return false;
 }
 
-/* A table that there was not decided nothing; nor did a group that is not there. */
-static tc_err decide_in(struct past *p, struct homes *h, uint64_t table_id,
-                        struct tc_buf *ret_why) {
-    const Tercet__Pb__TableDescriptor *d = past_table(p, h->table_id);
+static tc_err read_homes(struct past *p, struct homes *h, uint64_t table_id,
+                         struct tc_buf *ret_why) {
     struct lineage *m = NULL;
     struct reference *rows = NULL;
-    size_t at = 0;
-    struct tc_slice key;
-    void *value;
+    if (past_table(p, h->table_id) == NULL)
+        TC_TRY(past__read_tables(p, ret_why));
+    const Tercet__Pb__TableDescriptor *d = past_table(p, h->table_id);
     tc_err err = d ? past__lineage(p, d, &m, ret_why) : TC_EEND;
     if (m)
         lineage_narrow(m, is_home, h);
     while (err == TC_OK && (err = lineage_next(m, &rows, ret_why)) == TC_OK)
         err = past__locks_decide(h->locks, table_id, h->table_id, m, rows);
     lineage_free(m);
-    while (err == TC_EEND && tc_map_next(h->locks, &at, &key, &value)) {
-        struct past_locked *l = value;
-        l->decided = l->decided || l->words.home_table_id == h->table_id;
-    }
     return err == TC_EEND ? TC_OK : err;
+}
+
+/* A table or group that did not exist at the restore point had committed nothing. */
+static tc_err decide_in(struct past *p, struct homes *h, uint64_t table_id,
+                        struct tc_buf *ret_why) {
+    size_t at = 0;
+    struct tc_slice key;
+    void *value;
+    tc_err err = read_homes(p, h, table_id, ret_why);
+    if (err != TC_OK && (!past_is_damage(err) || TC_MUTANT(305)))
+        return err;
+    tc_buf_clear(ret_why);
+    while (tc_map_next(h->locks, &at, &key, &value)) {
+        struct past_locked *l = value;
+        if (l->decided || l->words.home_table_id != h->table_id)
+            continue;
+        l->decided = true;
+        l->orphaned = err != TC_OK;
+    }
+    return TC_OK;
 }
 
 tc_err past__locks_decide_all(struct past *p, struct tc_map *locks, uint64_t table_id,

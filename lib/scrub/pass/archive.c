@@ -29,6 +29,8 @@ tc_err pass__archive_read(struct pass *p, const char *key, uint32_t crc, struct 
         pass__finding(p, "archive", key, "the object is not the one that was stored");
         err = TC_ECORRUPT;
     }
+    if (err == TC_OK && p->env->did_read && !p->env->did_read(p->env->user, object->len))
+        return TC_ECLOSED;
     return err == TC_ENOTFOUND ? TC_ECORRUPT : err;
 }
 

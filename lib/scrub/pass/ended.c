@@ -1,28 +1,37 @@
-/* The archive of groups that have ended: tables that were deleted, partitions that were split or
- * merged. No replica is left to compare it with, so it is deleted whole or stays as it is. */
+/* Garbage collection of ended groups: those of deleted tables, and partitions that were split or
+ * merged. No replica is left to compare them with, so they are not trimmed. A group stays complete
+ * while a restore point in some window can reach it; after that only what backups name stays. */
 #include "base/assert.h"
-#include "base/map.h"
+#include "base/mutant.h"
 #include "engine/archive/tails.h"
 #include "engine/archive/trim.h"
 #include "scrub/pass/pass_private.h"
+#include "scrub/pass/unused.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#define DAY_MS (UINT64_C(24) * 60 * 60 * 1000)
+#define DAY_MS UINT64_C(86400000)
+/* Without a manifest the group's table is unknown, so the longest recovery window is assumed. */
+#define UNKNOWN_WINDOW_MS (36 * DAY_MS)
+#define MARKER_PREFIX     "group-"
 
-struct pass_ended {
-    struct tc_map since; /* group_id -> uint64_t: since when its archive may go, ms */
+enum {
+    NAME_BYTES = 64,
+    REST_AFTER = 100, /* deleted objects */
 };
 
 struct entry {
     uint64_t group_id;
-    uint64_t table_id;
+    uint64_t table_id;   /* 0: it has no manifest */
     uint64_t parents[2]; /* 0: none */
     uint64_t newest_ms;  /* write; 0: none is known */
+    uint64_t last_chain;
     bool needs_parents;
+    bool ended;
     bool stays;
+    bool due; /* unless it stays: the delay before deletion has passed */
 };
 
 struct run {
@@ -31,30 +40,20 @@ struct run {
     const struct pass_ended_rules *rules;
     struct entry *at; /* ascending by group_id */
     size_t count;
-    uint64_t now_ms; /* by the clock, or by the newest write of all if that is behind */
+    /* The wall clock and the newest write of all groups. One wrong clock must not age anything, so
+     * ages are measured by the earlier of the two and events are dated by the later. */
+    uint64_t low_ms;
+    uint64_t high_ms;
 };
 
-static void forget(struct pass_ended *e) {
-    size_t at = 0;
-    struct tc_slice key;
-    void *value;
-    while (tc_map_next(&e->since, &at, &key, &value))
-        free(value);
-    tc_map_deinit(&e->since);
-    e->since = (struct tc_map){0};
+static struct pass_wants wants_of(const struct run *r, uint64_t group_id, uint64_t table_id) {
+    struct pass_wants wants = {0};
+    r->rules->wants(r->rules->user, group_id, table_id, &wants);
+    return wants;
 }
 
-struct pass_ended *pass_ended_new(void) {
-    struct pass_ended *e = calloc(1, sizeof *e);
-    TC_ASSERT(e != NULL);
-    return e;
-}
-
-void pass_ended_free(struct pass_ended *e) {
-    if (e == NULL)
-        return;
-    forget(e);
-    free(e);
+static void marker_name(uint64_t group_id, char ret_name[NAME_BYTES]) {
+    (void)snprintf(ret_name, NAME_BYTES, MARKER_PREFIX "%016" PRIx64, group_id);
 }
 
 /* ---- what there is */
@@ -103,39 +102,38 @@ static uint64_t newest_ms(const struct archive_manifest *m) {
     return ms;
 }
 
-/* Once a group's log has lost its beginning, nobody needs what was before that. */
+/* Once a group's log has lost its beginning, no restore point needs what was before that. */
 static bool needs_parents(const struct run *r, const struct archive_manifest *m) {
-    struct pass_wants wants = {0};
     uint64_t now_ms = r->env->wall_ms(r->env->user), back_ms = r->rules->keep_ms + DAY_MS;
-    r->rules->moments(r->rules->user, m->table_id, &wants);
-    back_ms = wants.window_ms > back_ms ? wants.window_ms : back_ms;
-    const struct archive_moments moments = {.since_ms = now_ms > back_ms ? now_ms - back_ms : 0,
-                                            .at_ms = wants.at_ms,
-                                            .at_count = wants.at_count};
+    uint64_t window_ms = wants_of(r, m->group_id, m->table_id).window_ms;
+    back_ms = window_ms > back_ms ? window_ms : back_ms;
+    const struct archive_moments moments = {.since_ms = now_ms > back_ms ? now_ms - back_ms : 0};
     bool begins = m->cut_count == 0 || m->cuts[0].first > m->base_index + 1;
     return m->parent_group_id != 0 && begins && archive_trim_needs_parents(m, &moments);
 }
 
 static tc_err read_groups(struct run *r) {
+    uint64_t log_ms = 0;
     for (size_t i = 0; i < r->count; i++) {
         struct entry *e = &r->at[i];
         struct archive_manifest m = {0};
         tc_err err = archive_log_load(r->env->store, r->env->tails, e->group_id, &m);
-        e->stays = err == TC_ENOTFOUND; /* its first segment, perhaps */
         if (err != TC_OK && err != TC_ENOTFOUND)
             return err;
         e->table_id = m.table_id;
         e->parents[0] = m.parent_group_id;
         e->parents[1] = m.right_group_id;
         e->newest_ms = newest_ms(&m);
+        (void)archive_manifest_last(&m, &e->last_chain);
         e->needs_parents = needs_parents(r, &m);
-        r->now_ms = e->newest_ms > r->now_ms ? e->newest_ms : r->now_ms;
+        log_ms = e->newest_ms > log_ms ? e->newest_ms : log_ms;
         archive_manifest_deinit(&m);
         if (!r->env->pause(r->env->user, r->env->pace_ms))
             return TC_ECLOSED;
     }
     uint64_t wall_ms = r->env->wall_ms(r->env->user);
-    r->now_ms = wall_ms < r->now_ms ? wall_ms : r->now_ms;
+    r->low_ms = wall_ms < log_ms ? wall_ms : log_ms;
+    r->high_ms = wall_ms < log_ms ? log_ms : wall_ms;
     return TC_OK;
 }
 
@@ -146,21 +144,6 @@ static bool on_a_node(const struct run *r, uint64_t group_id) {
         if (r->nodes->node[i].info == NULL || pass__find(r->nodes->node[i].info, group_id))
             return true;
     return false;
-}
-
-/* A wanted moment lies in its life, or before it. */
-static bool is_wanted(const struct run *r, const struct entry *e) {
-    struct pass_wants wants = {0};
-    r->rules->moments(r->rules->user, e->table_id, &wants);
-    bool wanted = wants.window_ms > 0 && e->newest_ms + wants.window_ms + DAY_MS >= r->now_ms;
-    for (size_t i = 0; i < wants.at_count; i++)
-        wanted |= wants.at_ms[i] <= e->newest_ms + DAY_MS;
-    return wanted;
-}
-
-static bool is_old(const struct run *r, const struct entry *e) {
-    return e->newest_ms != 0 && e->newest_ms < r->now_ms &&
-           r->now_ms - e->newest_ms >= r->rules->keep_ms;
 }
 
 static int by_group_id(const void *a, const void *b) {
@@ -183,100 +166,119 @@ static void keep_parents(struct run *r) {
     }
 }
 
-static void choose(struct run *r) {
+static uint64_t age_ms(const struct run *r, uint64_t at_ms) {
+    return r->low_ms > at_ms ? r->low_ms - at_ms : 0;
+}
+
+/* A group's life ends when the records stop naming it, which may be long after its newest write. */
+static tc_err judge_ended(struct run *r, struct entry *e) {
+    char name[NAME_BYTES];
+    uint64_t ended_ms = 0;
+    bool is_new = false;
+    marker_name(e->group_id, name);
+    TC_TRY(unused_since(r->env->store, name, e->last_chain, r->high_ms, &ended_ms, &is_new));
+    const struct pass_wants wants = wants_of(r, e->group_id, e->table_id);
+    uint64_t window_ms = e->table_id != 0 ? wants.window_ms : UNKNOWN_WINDOW_MS;
+    uint64_t ended_for_ms = age_ms(r, ended_ms);
+    e->stays = wants.frozen || wants.at_count > 0 || ended_for_ms < window_ms ||
+               age_ms(r, e->newest_ms != 0 ? e->newest_ms : ended_ms) < r->rules->keep_ms ||
+               (wants.pin_count > 0 && !r->rules->prunes);
+    e->due = !is_new && !e->stays && ended_for_ms - window_ms >= r->env->delete_after_ms;
+    return TC_OK;
+}
+
+static tc_err choose(struct run *r) {
     for (size_t i = 0; i < r->count; i++) {
         struct entry *e = &r->at[i];
-        e->stays |= r->rules->on_record(r->rules->user, e->group_id) || on_a_node(r, e->group_id) ||
-                    !is_old(r, e) || is_wanted(r, e);
+        e->ended = !r->rules->on_record(r->rules->user, e->group_id) && !on_a_node(r, e->group_id);
+        e->stays = !e->ended;
+        if (e->ended)
+            TC_TRY(judge_ended(r, e));
     }
     keep_parents(r);
+    return TC_OK;
+}
+
+/* `tercet restore` can bring an ended group back, and its marker must not outlive that. */
+static bool is_ended(void *user, const char *name) {
+    const struct run *r = user;
+    const struct entry key = {.group_id = strtoull(name + strlen(MARKER_PREFIX), NULL, 16)};
+    const struct entry *e = bsearch(&key, r->at, r->count, sizeof key, by_group_id);
+    return e != NULL && e->ended;
 }
 
 /* ---- what goes */
 
-struct page {
-    struct tc_buf keys; /* zero-ended */
-};
-
-static void note_key(void *user, const char *key, uint64_t size_bytes) {
-    struct page *p = user;
-    (void)size_bytes;
-    tc_buf_append(&p->keys, key, strlen(key) + 1);
+static bool is_pinned(const struct pass_wants *wants, const char *key) {
+    struct archive_waste w = {0};
+    if (TC_MUTANT(302))
+        return false;
+    if (sscanf(key, "groups/%*16[0-9a-f]/snapshot/%20" SCNu64, &w.first) == 1)
+        w.parts = 1;
+    else if (sscanf(key, "groups/%*16[0-9a-f]/log/%20" SCNu64 "-%20" SCNu64, &w.first, &w.last) !=
+             2)
+        return false;
+    return archive_extents_read(wants->pins, wants->pin_count, &w);
 }
 
-static tc_err delete_below(const struct run *r, uint64_t group_id, const char *what) {
-    char prefix[64];
-    struct page p = {0};
-    bool more = true;
-    tc_err err = TC_OK;
-    (void)snprintf(prefix, sizeof prefix, "groups/%016" PRIx64 "/%s", group_id, what);
-    while (more && err == TC_OK) {
-        tc_buf_clear(&p.keys);
-        err = objstore_list(r->env->store, prefix, NULL, note_key, &p, &more);
-        for (size_t at = 0; at < p.keys.len && err == TC_OK;) {
-            const char *key = (const char *)p.keys.data + at;
-            err = objstore_remove(r->env->store, key);
-            at += strlen(key) + 1;
-        }
-        if (err == TC_OK && !r->env->pause(r->env->user, r->env->pace_ms))
+static tc_err delete_below(const struct run *r, const struct entry *e, const char *what) {
+    char prefix[NAME_BYTES];
+    struct tc_buf keys = {0};
+    const struct pass_wants wants = wants_of(r, e->group_id, e->table_id);
+    (void)snprintf(prefix, sizeof prefix, "groups/%016" PRIx64 "/%s", e->group_id, what);
+    tc_err err = unused_list_keys(r->env->store, prefix, &keys);
+    for (size_t at = 0, deleted = 0; at < keys.len && err == TC_OK;) {
+        const char *key = (const char *)keys.data + at;
+        at += strlen(key) + 1;
+        if (is_pinned(&wants, key))
+            continue;
+        err = objstore_remove(r->env->store, key);
+        if (err == TC_OK && ++deleted % REST_AFTER == 0 &&
+            !r->env->pause(r->env->user, r->env->pace_ms))
             err = TC_ECLOSED;
     }
-    tc_buf_deinit(&p.keys);
+    tc_buf_deinit(&keys);
     return err;
 }
 
-/* The newest manifest last: without one, nobody would know any more what the rest is. */
-static tc_err delete_group(const struct run *r, uint64_t group_id) {
-    TC_TRY(delete_below(r, group_id, "log/"));
-    TC_TRY(delete_below(r, group_id, "snapshot/"));
-    return delete_below(r, group_id, "manifest/");
+/* The manifests go after the data, because they say which table the rest belongs to. */
+static tc_err delete_group(const struct run *r, const struct entry *e) {
+    TC_TRY(delete_below(r, e, "log/"));
+    TC_TRY(delete_below(r, e, "snapshot/"));
+    TC_TRY(delete_below(r, e, "manifest/"));
+    return delete_below(r, e, "");
 }
 
-/* Since when it may go; from now on, if it did not stand so at the last run. */
-static uint64_t since_of(struct run *r, const struct pass_ended *e, struct tc_map *next,
-                         uint64_t group_id) {
-    const uint64_t *known = tc_map_get(&e->since, tc_map_u64_key(&group_id));
-    uint64_t *since = malloc(sizeof *since);
-    TC_ASSERT(since != NULL);
-    *since = known ? *known : r->env->wall_ms(r->env->user);
-    tc_map_put(next, tc_map_u64_key(&group_id), since);
-    return *since;
-}
-
-static tc_err delete_old(struct run *r, struct pass_ended *e, struct pass_ended_counts *counts) {
-    struct tc_map next = {0};
-    tc_err err = TC_OK;
+static tc_err delete_due(struct run *r, struct pass_ended_counts *counts) {
     for (size_t i = 0; i < r->count; i++) {
-        if (r->at[i].stays)
+        struct entry *e = &r->at[i];
+        if (e->stays)
             continue;
-        uint64_t now_ms = r->env->wall_ms(r->env->user), group_id = r->at[i].group_id;
-        bool known = tc_map_get(&e->since, tc_map_u64_key(&group_id)) != NULL;
-        uint64_t since_ms = since_of(r, e, &next, group_id);
-        counts->ended++;
-        if (err != TC_OK || !known || now_ms < since_ms ||
-            now_ms - since_ms < r->env->delete_after_ms)
+        bool pinned = wants_of(r, e->group_id, e->table_id).pin_count > 0;
+        counts->ended += !pinned;
+        if (!e->due)
             continue;
-        err = delete_group(r, group_id);
-        counts->deleted += err == TC_OK;
+        TC_TRY(delete_group(r, e));
+        counts->deleted += !pinned;
+        e->ended = pinned; /* otherwise its marker goes too */
     }
-    forget(e);
-    e->since = next;
-    return err;
+    return TC_OK;
 }
 
-tc_err pass_ended_run(struct pass_ended *e, const struct pass_env *env,
-                      const struct pass_nodes *nodes, const struct pass_ended_rules *rules,
-                      struct pass_ended_counts *ret_counts) {
+tc_err pass_ended_run(const struct pass_env *env, const struct pass_nodes *nodes,
+                      const struct pass_ended_rules *rules, struct pass_ended_counts *ret_counts) {
     struct run r = {.env = env, .nodes = nodes, .rules = rules};
     *ret_counts = (struct pass_ended_counts){0};
     tc_err err = list_groups(&r);
     if (err == TC_OK)
         err = read_groups(&r);
     ret_counts->groups = r.count;
-    if (err == TC_OK) {
-        choose(&r);
-        err = delete_old(&r, e, ret_counts);
-    }
+    if (err == TC_OK)
+        err = choose(&r);
+    if (err == TC_OK)
+        err = delete_due(&r, ret_counts);
+    if (err == TC_OK)
+        err = unused_retain(env->store, MARKER_PREFIX, is_ended, &r);
     free(r.at);
     return err;
 }

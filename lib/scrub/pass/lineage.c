@@ -16,7 +16,7 @@ enum {
 /* ---- life */
 
 /* What was found wrong says more than the error. */
-static tc_err explain(const struct lineage *m, tc_err err, struct tc_buf *ret_why) {
+tc_err lineage__explain(const struct lineage *m, tc_err err, struct tc_buf *ret_why) {
     const Tercet__Pb__ScrubGroup *found = m->p->out;
     if (ret_why->len > 0)
         return err;
@@ -40,12 +40,22 @@ static tc_err place_all(struct lineage *m, const struct lineage_config *config) 
     return TC_OK;
 }
 
+struct lineage *lineage__new(const struct pass_env *env, uint64_t first_group_id, uint64_t at_ms) {
+    struct lineage *m = calloc(1, sizeof *m);
+    TC_ASSERT(m != NULL);
+    m->p = pass__new(env, first_group_id);
+    m->at_ms = at_ms;
+    return m;
+}
+
 tc_err lineage_open(const struct lineage_config *config, struct lineage **ret_lineage,
                     struct tc_buf *ret_why) {
-    struct lineage *m = calloc(1, sizeof *m);
-    TC_ASSERT(m != NULL && config->env->tails != NULL);
-    m->p = pass__new(config->env, config->group_count > 0 ? config->group_ids[0] : 0);
-    m->at_ms = config->at_ms;
+    TC_ASSERT(config->env->tails != NULL);
+    struct lineage *m = lineage__new(
+        config->env, config->group_count > 0 ? config->group_ids[0] : 0, config->at_ms);
+    m->retained = config->retained;
+    m->nodes = config->nodes;
+    m->table_id = config->table_id;
     m->as_archived = config->nodes == NULL;
     tc_err err = place_all(m, config);
     for (int tries = 0; m->behind != 0 && config->nodes && tries < CATCH_UP_MAX; tries++) {
@@ -62,7 +72,7 @@ tc_err lineage_open(const struct lineage_config *config, struct lineage **ret_li
         tc_buf_clear(ret_why);
     }
     if (err != TC_OK) {
-        err = explain(m, err, ret_why);
+        err = lineage__explain(m, err, ret_why);
         lineage_free(m);
         return err;
     }
@@ -278,7 +288,7 @@ static tc_err read_family(struct lineage *m) {
     struct lineage__group *g = NULL;
     while ((g = next_to_read(m)) != NULL) {
         tc_err err = read_group(m, g);
-        if (err == TC_ECORRUPT && g->m.snapshot_count > 0 &&
+        if (err == TC_ECORRUPT && !m->planned && g->m.snapshot_count > 0 &&
             g->snapshots_below == g->m.snapshots[0].index) {
             end_family(m);
             TC_TRY(lineage__reload(m, g));
@@ -300,9 +310,12 @@ tc_err lineage_next(struct lineage *m, struct reference **ret_rows, struct tc_bu
             err = read_family(m);
     }
     if (err != TC_OK)
-        return explain(m, err, ret_why);
-    for (size_t i = 0; i < m->count; i++)
-        m->groups[i].given = m->groups[i].given || (m->groups[i].inside && m->groups[i].holds);
+        return lineage__explain(m, err, ret_why);
+    for (size_t i = 0; i < m->count; i++) {
+        struct lineage__group *g = &m->groups[i];
+        g->given = g->given || (g->inside && g->holds);
+        g->was_read = g->was_read || g->inside;
+    }
     *ret_rows = any_reference(m);
     return TC_OK;
 }

@@ -17,7 +17,9 @@
 #ifndef TC_SCRUB_PASS_LINEAGE_H
 #define TC_SCRUB_PASS_LINEAGE_H
 
+#include "core/entry/entry.h"
 #include "engine/reference/reference.h"
+#include "proto/restore_plan.pb-c.h"
 #include "scrub/pass/pass.h"
 
 enum {
@@ -33,6 +35,9 @@ struct lineage_config {
     const uint64_t *group_ids;
     size_t group_count;
     uint64_t at_ms;
+    /* Trimming has always kept this restore point, as it does for a backup. A cut that follows the
+     * point's extent (engine/archive/trim.h) then holds none of its writes. */
+    bool retained;
 };
 
 /* What these groups held at the end of that millisecond, and what those held that they had become
@@ -49,6 +54,15 @@ struct lineage_config {
  * it; TC_ETIMEOUT  the archive lags, or the moment is yet to come; TC_ECLOSED */
 TC_MUST_USE tc_err lineage_open(const struct lineage_config *config, struct lineage **ret_lineage,
                                 struct tc_buf *ret_why);
+/* Open the groups that a restore plan lists. No manifest is read and no node is contacted: exactly
+ * the objects of the plan are read, and a damaged one is an error. The plan is copied.
+ *   Errors   TC_ECORRUPT  the plan is malformed */
+TC_MUST_USE tc_err lineage_open_plan(const struct pass_env *env,
+                                     const Tercet__Pb__RestorePlan *plan,
+                                     struct lineage **ret_lineage);
+/* After lineage_next has returned TC_EEND: list in the plan every group and object that was read.
+ * The plan owns what is added, as if it had been unpacked. */
+void lineage_describe(const struct lineage *m, Tercet__Pb__RestorePlan *plan);
 /* NULL is a no-op. */
 void lineage_free(struct lineage *m);
 /* Leave out groups of which nobody asks for anything; before the first lineage_next. */
@@ -61,5 +75,13 @@ TC_MUST_USE tc_err lineage_next(struct lineage *m, struct reference **ret_rows,
                                 struct tc_buf *ret_why);
 /* The family's rows include what belongs to this key, if there is any. */
 bool lineage_covers(const struct lineage *m, struct tc_slice key);
+
+/* Visit the table's writes after the restore point, up to until_ms, through later splits and
+ * merges. Writes to one key come in order. An error from visit ends the walk and is returned.
+ *   ret_complete_ms  no write up to this time was missed; below until_ms if log has been trimmed
+ *   Errors           as lineage_open */
+typedef tc_err lineage_visit_write(void *user, const struct entry_write *w);
+TC_MUST_USE tc_err lineage_follow(struct lineage *m, uint64_t until_ms, lineage_visit_write *visit,
+                                  void *user, uint64_t *ret_complete_ms, struct tc_buf *ret_why);
 
 #endif

@@ -2,6 +2,7 @@
  * came of its group. */
 #include "base/mutant.h"
 #include "core/entry/entry.h"
+#include "engine/archive/trim.h"
 #include "scrub/pass/lineage_private.h"
 
 #include <stdlib.h>
@@ -12,16 +13,8 @@ enum {
 
 /* ---- where a group's log ends */
 
-/* What an entry says about that. */
-struct ending {
-    bool is_end; /* its group ends here */
-    uint64_t next[2];
-    uint64_t left_group_id; /* of a SEAL */
-    uint64_t at_ms;         /* 0: the entry states no time that counts */
-};
-
-static struct ending read_entry(const struct archive_entry *e) {
-    struct ending out = {.is_end = false};
+struct lineage__ending lineage__read_entry(const struct archive_entry *e) {
+    struct lineage__ending out = {.is_end = false};
     struct entry_write w;
     struct entry_split split;
     struct entry_seal seal;
@@ -32,11 +25,13 @@ static struct ending read_entry(const struct archive_entry *e) {
     if (e->type == PAXOS_SCRUB && entry_scrub_decode(e->body, &hlc_ns) == TC_OK)
         out.at_ms = hlc_ns / NS_PER_MS;
     if (e->type == PAXOS_SPLIT && entry_split_decode(e->body, &split) == TC_OK)
-        out = (struct ending){true, {split.group_ids[0], split.group_ids[1]}, 0, split.hlc_ns};
+        out = (struct lineage__ending){
+            true, {split.group_ids[0], split.group_ids[1]}, 0, split.hlc_ns};
     if (e->type == PAXOS_SEAL && entry_seal_decode(e->body, &seal) == TC_OK)
-        out = (struct ending){true, {seal.merged_group_id}, seal.left_group_id, seal.hlc_ns};
+        out =
+            (struct lineage__ending){true, {seal.merged_group_id}, seal.left_group_id, seal.hlc_ns};
     if (e->type == PAXOS_MERGE && entry_merge_decode(e->body, &merge) == TC_OK)
-        out = (struct ending){true, {merge.merged_group_id}, 0, merge.hlc_ns};
+        out = (struct lineage__ending){true, {merge.merged_group_id}, 0, merge.hlc_ns};
     if (out.is_end)
         out.at_ms /= NS_PER_MS;
     return out;
@@ -49,11 +44,11 @@ static tc_err look_into(struct lineage *m, struct lineage__group *g,
     struct archive_entry e;
     TC_TRY(pass__archive_load(m->p, &g->m, ref, &s));
     while (!*ret_found && archive_entry_next(&s.entries, &e)) {
-        struct ending at = read_entry(&e);
+        struct lineage__ending at = lineage__read_entry(&e);
         g->later = at.at_ms > m->at_ms;
         *ret_found = g->later || at.is_end;
         if (*ret_found)
-            g->end = g->later ? e.index - 1 + TC_MUTANT(271) - TC_MUTANT(272) : e.index;
+            g->log_end = g->later ? e.index - 1 + TC_MUTANT(271) - TC_MUTANT(272) : e.index;
         if (*ret_found && !g->later) {
             memcpy(g->next, at.next, sizeof g->next);
             g->left_group_id = at.left_group_id;
@@ -79,7 +74,8 @@ static tc_err find_end(struct lineage *m, struct lineage__group *g) {
     size_t begun = pass__archive_begun(a, m->at_ms), end = pass__archive_end(a);
     uint64_t chain = 0;
     bool found = false;
-    g->end = archive_manifest_last(a, &chain);
+    g->log_end = archive_manifest_last(a, &chain);
+    g->has_writes = archive_extent_at(a, m->at_ms, /* index_max= */ 0).last > a->base_index;
     for (size_t i = begun; i < a->segment_count && !found; i++)
         if (a->segments[i].last_ms > m->at_ms || i == begun || i >= end)
             TC_TRY(look_into(m, g, &a->segments[i], &found));
@@ -92,22 +88,29 @@ static tc_err find_end(struct lineage *m, struct lineage__group *g) {
 
 /* ---- what is to be read of it */
 
-static bool is_start(const struct lineage *m, const struct lineage__group *g,
-                     const struct archive_snapshot_ref *s) {
-    return s->index <= g->end && s->index < g->snapshots_below && s->wall_ms <= m->at_ms &&
-           archive_manifest_leads(&g->m, s->index, g->end);
+/* Trimming keeps the same extent. Its snapshot may stand after the restore point in the log, if
+ * nothing was written in between. The extent's end is trusted only for a retained point: for any
+ * other, the log must lead to an entry that proves the point complete. */
+static struct archive_extent choose_extent(const struct lineage *m,
+                                           const struct lineage__group *g) {
+    struct archive_extent e = archive_extent_at(&g->m, m->at_ms, g->snapshots_below - 1);
+    if (!m->retained || !g->later || g->log_end < e.last || TC_MUTANT(301))
+        e.last = g->log_end > e.snapshot ? g->log_end : e.snapshot;
+    return e;
 }
 
 /* One snapshot at most, and the segments behind it: a manifest may name a month of log. */
 static void keep_needed(const struct lineage *m, struct lineage__group *g) {
     struct archive_manifest *a = &g->m;
+    const struct archive_extent extent = choose_extent(m, g);
     size_t start = a->snapshot_count, kept = 0;
     uint64_t last = a->segment_count > 0 ? a->segments[a->segment_count - 1].last : 0;
-    while (start > 0 && !is_start(m, g, &a->snapshots[start - 1]))
+    while (start > 0 && a->snapshots[start - 1].index != extent.snapshot)
         start--;
-    uint64_t from = start > 0 ? a->snapshots[start - 1].index : a->base_index;
+    uint64_t from = start > 0 ? extent.snapshot : a->base_index;
+    g->end = extent.last;
     for (size_t i = 0; i < a->segment_count; i++)
-        if (a->segments[i].last > from && a->segments[i].first <= g->end)
+        if (g->end > from && a->segments[i].last > from && a->segments[i].first <= g->end)
             a->segments[kept++] = a->segments[i];
     if (kept == 0 || a->segments[kept - 1].last != last)
         tc_buf_deinit(&a->tail); /* it was the last one's */
@@ -139,6 +142,8 @@ tc_err lineage__group(struct lineage *m, uint64_t group_id, struct lineage__grou
             *ret = &m->groups[i];
             return TC_OK;
         }
+    if (m->planned)
+        return TC_ECORRUPT;
     if (m->count == LINEAGE_GROUPS_MAX)
         return TC_ELIMIT;
     struct lineage__group *g = &m->groups[m->count];
@@ -161,13 +166,25 @@ tc_err lineage__group(struct lineage *m, uint64_t group_id, struct lineage__grou
 
 /* ---- which of them held the table */
 
+/* A group that starts from a snapshot asks its parent only whether it was made by the moment. The
+ * parent's archive may have been collected, which means that it ended long before. */
+static tc_err parent_of(struct lineage *m, const struct lineage__group *g, uint64_t parent_id,
+                        struct lineage__group **ret) {
+    tc_err err = parent_id != 0 ? lineage__group(m, parent_id, ret) : TC_OK;
+    bool collected = err == TC_ENOTFOUND || err == TC_ECORRUPT || m->behind == parent_id;
+    if (err == TC_OK || lineage__needs_parents(g) || !collected)
+        return err;
+    m->behind = 0;
+    return TC_OK;
+}
+
 static tc_err parents_of(struct lineage *m, const struct lineage__group *g,
                          struct lineage__group *ret[2]) {
     ret[0] = ret[1] = NULL;
-    if (!lineage__needs_parents(g))
+    if (g->has_writes && !lineage__needs_parents(g))
         return TC_OK;
-    TC_TRY(lineage__group(m, g->m.parent_group_id, &ret[0]));
-    return g->m.right_group_id ? lineage__group(m, g->m.right_group_id, &ret[1]) : TC_OK;
+    TC_TRY(parent_of(m, g, g->m.parent_group_id, &ret[0]));
+    return parent_of(m, g, g->m.right_group_id, &ret[1]);
 }
 
 /* One that was made after the moment held nothing yet. */
@@ -183,10 +200,12 @@ static tc_err hold(struct lineage *m, struct lineage__group *g) {
     struct lineage__group *parents[2];
     TC_TRY(was_made(m, g, &g->holds));
     TC_TRY(parents_of(m, g, parents));
-    for (int i = 0; i < 2 && !g->holds; i++)
-        if (parents[i])
-            TC_TRY(hold(m, parents[i]));
-    return TC_OK;
+    if (g->holds)
+        return TC_OK;
+    if (parents[0] == NULL || (g->m.right_group_id != 0 && parents[1] == NULL))
+        return TC_ENOTFOUND;
+    TC_TRY(hold(m, parents[0]));
+    return parents[1] ? hold(m, parents[1]) : TC_OK;
 }
 
 /* Between the seal of the right one and the merge there is no merged group yet, not even in the

@@ -8,6 +8,9 @@
 struct lineage__group {
     struct archive_manifest m; /* of segments and snapshots only what is to be read */
     uint64_t end;              /* the last entry that is */
+    uint64_t log_end;          /* the last entry before the first one that is after the moment */
+    bool has_writes;           /* its own log has a write up to the moment */
+    bool was_read;             /* as part of a family that was handed out */
     bool later;                /* its log goes on behind the moment */
     uint64_t next[2];          /* what it was split or merged into by the moment; 0: nothing */
     uint64_t left_group_id;   /* it was sealed for a merge, which that group's log has; 0: not so */
@@ -24,14 +27,31 @@ struct lineage__group {
 struct lineage {
     struct pass *p; /* reads objects, and notes what is wrong with them */
     uint64_t at_ms;
-    bool as_archived;   /* logs need not say that they are whole */
+    bool as_archived; /* logs need not say that they are whole */
+    bool retained;    /* as in lineage_config */
+    bool planned;     /* its groups are those of a restore plan, and there are no others */
+    const struct pass_nodes *nodes; /* NULL: as_archived */
+    uint64_t table_id;
     uint64_t behind;    /* a group of which the archive may lack something; 0: none was met */
     struct tc_buf gone; /* uint64_t[]: on no node any more, so the archive has all of them */
     size_t count;
     struct lineage__group groups[LINEAGE_GROUPS_MAX];
 };
 
+/* ---- lineage.c */
+struct lineage *lineage__new(const struct pass_env *env, uint64_t first_group_id, uint64_t at_ms);
+/* Return err, and describe it in ret_why unless that has a text already. */
+tc_err lineage__explain(const struct lineage *m, tc_err err, struct tc_buf *ret_why);
+
 /* ---- lineage_groups.c */
+/* What a log entry says about time and about the end of its group. */
+struct lineage__ending {
+    bool is_end; /* its group ends here */
+    uint64_t next[2];
+    uint64_t left_group_id; /* of a SEAL */
+    uint64_t at_ms;         /* 0: the entry states no time that counts */
+};
+struct lineage__ending lineage__read_entry(const struct archive_entry *e);
 /* The group, read from the archive if it is not known yet. After an error m->behind may be set. */
 TC_MUST_USE tc_err lineage__group(struct lineage *m, uint64_t group_id,
                                   struct lineage__group **ret);

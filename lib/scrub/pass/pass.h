@@ -32,11 +32,16 @@ enum {
     PASS_INDEXES_MAX = 4096, /* of one pass */
 };
 
-/* What of a group's archive somebody wants. */
+struct archive_extent;
+
+/* What must stay in a group's archive. */
 struct pass_wants {
     uint64_t window_ms;    /* every moment of the last so many ms, */
     const uint64_t *at_ms; /* and these: borrowed until the next call */
     size_t at_count;
+    const struct archive_extent *pins; /* what backups' restore plans name of the group; borrowed */
+    size_t pin_count;
+    bool frozen; /* nothing may be removed, because it is not known what a backup needs */
 };
 
 struct archive_tails;
@@ -54,6 +59,9 @@ struct pass_env {
     /* What the pass waits for from now on, at most so long; "": it goes on. NULL: nobody listens.
      */
     void (*waits)(void *user, const char *what, uint32_t max_ms);
+    /* Called after each segment or snapshot object was read; it may wait. False: give up. NULL:
+     * reads are not paced. */
+    bool (*did_read)(void *user, uint64_t bytes);
     void *user;
     struct tc_fs *fs;            /* for the reference's scratch file */
     const char *dir;             /* where it lies; must exist */
@@ -148,19 +156,16 @@ void pass_seen_free(struct pass_seen *s);
  *   Errors   those of objstore_list */
 TC_MUST_USE tc_err pass_archived_groups(struct objstore *store, struct tc_buf *ret_ids);
 
-/* Groups whose archive may be deleted: those that have ended, and that nobody needs. Between two
- * runs it is remembered which these are. */
-struct pass_ended;
-struct pass_ended *pass_ended_new(void);
-/* NULL is a no-op. */
-void pass_ended_free(struct pass_ended *e);
-
 struct pass_ended_rules {
     bool (*on_record)(void *user, uint64_t group_id);
-    /* Moments of the table that somebody wants, whether it is still there or not. */
-    void (*moments)(void *user, uint64_t table_id, struct pass_wants *ret_wants);
+    /* What must stay of the group, whether or not its table still exists. table_id is 0 for a group
+     * without a manifest. */
+    void (*wants)(void *user, uint64_t group_id, uint64_t table_id, struct pass_wants *ret_wants);
     void *user;
     uint64_t keep_ms; /* after the newest write */
+    /* Objects that no restore plan names may be deleted from a group of which a plan names others.
+     * Releases before format level 3 restore backups from the group's manifest. */
+    bool prunes;
 };
 
 struct pass_ended_counts {
@@ -169,12 +174,13 @@ struct pass_ended_counts {
     uint64_t deleted;
 };
 
-/* Look through the whole archive. A group's objects are deleted if it is on no record and on no
- * node, its newest write is keep_ms old, no wanted moment lies in it, no other group is rebuilt
- * from it, and all that was so at a run env->delete_after_ms ago. nodes must all have answered.
+/* Collect the archive of ended groups: those of deleted tables, and partitions that were split or
+ * merged. The first run that finds a group in no record and on no node stores the time (unused.h).
+ * A later run deletes the group's objects if that time has been outside every wanted window for
+ * env->delete_after_ms, its newest write is keep_ms old, and no retained group is rebuilt from it.
+ * Objects that a restore plan names always stay.
  *   Errors   those of archive_manifest_load and objstore: nothing more was deleted */
-TC_MUST_USE tc_err pass_ended_run(struct pass_ended *e, const struct pass_env *env,
-                                  const struct pass_nodes *nodes,
+TC_MUST_USE tc_err pass_ended_run(const struct pass_env *env, const struct pass_nodes *nodes,
                                   const struct pass_ended_rules *rules,
                                   struct pass_ended_counts *ret_counts);
 

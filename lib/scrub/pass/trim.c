@@ -56,13 +56,16 @@ static tc_err delete_waste(struct pass *p, const struct archive_waste *w) {
 
 /* Deleted first and forgotten then: whatever comes between, the next pass deletes them again. */
 static tc_err delete_due(struct pass *p, struct archive_manifest *m, const struct now *now,
-                         uint64_t *ret_deleted) {
+                         const struct pass_wants *wants, uint64_t *ret_deleted) {
     size_t left = 0;
     tc_err err = TC_OK;
     *ret_deleted = 0;
     for (size_t i = 0; i < m->waste_count; i++) {
         const struct archive_waste w = m->wastes[i];
         bool due = now->low_ms >= w.since_ms && now->low_ms - w.since_ms >= p->env->delete_after_ms;
+        /* A plan may name objects that the manifest has dropped, for example on an abandoned
+         * timeline. */
+        due = due && !archive_extents_read(wants->pins, wants->pin_count, &w);
         bool named = due && !archive_trim_may_delete(m, &w); /* then it is no waste */
         if (due && !named && err == TC_OK && *ret_deleted < DELETED_MAX) {
             err = delete_waste(p, &w);
@@ -159,12 +162,14 @@ static tc_err try_trim(struct pass *p, const struct pass_wants *wants, struct ar
     const struct archive_moments moments = {
         .since_ms = now.low_ms > wants->window_ms ? now.low_ms - wants->window_ms : 0,
         .at_ms = wants->at_ms,
-        .at_count = wants->at_count};
+        .at_count = wants->at_count,
+        .pins = wants->pins,
+        .pin_count = wants->pin_count};
     uint64_t deleted = 0;
     bool changes;
     TC_TRY(archive_manifest_load(p->env->store, p->group_id, m));
     size_t wastes = m->waste_count;
-    tc_err err = delete_due(p, m, &now, &deleted);
+    tc_err err = delete_due(p, m, &now, wants, &deleted);
     p->out->archive->deleted += deleted;
     changes = m->waste_count < wastes;
     if (err == TC_OK && p->known.since_ms == 0) /* all of it was read: now and then */
@@ -187,7 +192,7 @@ static void tell(struct pass *p, struct archive_manifest *m) {
 void pass__trim(struct pass *p) {
     struct pass_wants wants = {0};
     if (!may_trim(p) || p->out->archive == NULL ||
-        !p->env->wants(p->env->user, p->group_id, p->out->table_id, &wants))
+        !p->env->wants(p->env->user, p->group_id, p->out->table_id, &wants) || wants.frozen)
         return;
     tc_err err = TC_EEXISTS;
     for (int tries = 0; err == TC_EEXISTS && tries < TRIES_MAX; tries++) {

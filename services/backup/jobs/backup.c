@@ -1,24 +1,189 @@
-/* A backup is a moment that the archive holds: available as soon as it has all that was written
- * until then. */
+/* The life of a backup: it becomes available when the archive has every write up to its restore
+ * point, then gets a restore plan, and a system backup finally expires.
+ *
+ * Backups of releases without restore plans are migrated by the same step that plans a new one. */
 #include "backup/jobs/jobs_private.h"
+#include "restore/plan/plan.h"
+
+enum {
+    RECORDS_BYTES_MAX = 256 << 20,
+    /* Routers reject an expired backup, but their clocks may be behind this one. */
+    EXPIRY_GRACE_MS = 60000,
+    REPLAN_AFTER_MS = 86400000,
+    WRITE_TRIES_MAX = 5,
+};
+
+static bool has_expired(const Tercet__Pb__BackupRecord *b, uint64_t now_ms) {
+    return b->expires_ms != 0 && now_ms >= b->expires_ms + EXPIRY_GRACE_MS;
+}
 
 enum job_need jobs__backup_needs(const Tercet__Pb__BackupRecord *b, uint64_t now_ms) {
-    (void)now_ms;
-    return b->state == TERCET__PB__BACKUP_STATE__BACKUP_CREATING ? JOB_NEED_QUICK : JOB_NEED_NONE;
+    if (b->table == NULL)
+        return JOB_NEED_NONE;
+    if (has_expired(b, now_ms))
+        return JOB_NEED_LONG;
+    if (now_ms < b->replan_ms)
+        return JOB_NEED_NONE;
+    if (b->state == TERCET__PB__BACKUP_STATE__BACKUP_CREATING)
+        return JOB_NEED_QUICK;
+    return b->plan[0] == 0 || b->damage[0] ? JOB_NEED_LONG : JOB_NEED_NONE;
+}
+
+/* ---- the record */
+
+static tc_err read_record(struct jobs *j, struct job_record *r, Tercet__Pb__BackupRecord **ret) {
+    struct tc_arena arena;
+    struct system_record found;
+    tc_arena_init(&arena, RECORDS_BYTES_MAX);
+    tc_err err = catalog_get(&j->catalog, SYSTEM_KIND_BACKUP, r->name, &arena, &found);
+    if (err == TC_OK && found.version == 0)
+        err = TC_ENOTFOUND;
+    if (err == TC_OK) {
+        r->version = found.version;
+        *ret = tercet__pb__backup_record__unpack(NULL, found.data.len, found.data.data);
+        err = *ret ? TC_OK : TC_ECORRUPT;
+    }
+    tc_arena_deinit(&arena);
+    return err;
+}
+
+tc_err jobs__open_source(struct jobs *j, const Tercet__Pb__TableSource *s, struct past **ret_past,
+                         struct tc_buf *ret_why) {
+    struct job_record r = {.kind = SYSTEM_KIND_BACKUP, .name = tc_slice_str(s->record)};
+    Tercet__Pb__BackupRecord *b = NULL;
+    if (s->kind != TERCET__PB__SOURCE_KIND__SOURCE_BACKUP)
+        return past_open(&j->env, &j->nodes, s->at_ms, ret_past, ret_why);
+    tc_err err = read_record(j, &r, &b);
+    if (err == TC_ENOTFOUND)
+        tc_buf_append_str(ret_why, "the backup has been deleted");
+    TC_TRY(err);
+    err = past_open_backup(&j->env, &j->nodes, b, ret_past, ret_why);
+    tercet__pb__backup_record__free_unpacked(b, NULL);
+    return err;
+}
+
+/* What a step has found out. */
+struct finding {
+    char *damage; /* empty: none */
+    char *plan;   /* NULL: no new plan */
+    struct past_totals totals;
+};
+
+static tc_err write_finding(struct jobs *j, struct job_record *r,
+                            const Tercet__Pb__BackupRecord *before, const struct finding *f) {
+    Tercet__Pb__BackupRecord b = *before;
+    b.damage = f->damage;
+    b.replan_ms = f->damage[0] ? jobs__now_ms(j) + REPLAN_AFTER_MS : 0;
+    if (f->damage[0] == 0)
+        b.state = TERCET__PB__BACKUP_STATE__BACKUP_AVAILABLE;
+    if (f->plan) {
+        b.plan = f->plan;
+        b.items = f->totals.items;
+        b.checksum = f->totals.checksum;
+        b.checked_ms = 0; /* the scrubber tests a new plan soon */
+    }
+    return jobs__write(j, r, &b.base);
+}
+
+/* The scrubber may have recorded a test restore during a long step. If the plan has changed
+ * instead, another worker was faster. */
+static tc_err record_finding(struct jobs *j, struct job_record *r,
+                             const Tercet__Pb__BackupRecord *b, const struct finding *f) {
+    tc_err err = write_finding(j, r, b, f);
+    bool same = f->plan || f->damage[0];
+    for (int tries = 1; err == TC_ESTALE && same && tries < WRITE_TRIES_MAX; tries++) {
+        Tercet__Pb__BackupRecord *newer = NULL;
+        if (read_record(j, r, &newer) != TC_OK)
+            break;
+        same = newer->state == b->state && strcmp(newer->plan, b->plan) == 0;
+        if (same)
+            err = write_finding(j, r, newer, f);
+        tercet__pb__backup_record__free_unpacked(newer, NULL);
+    }
+    return err;
+}
+
+/* ---- steps */
+
+static tc_err keep_lease(void *user, struct tc_slice key, struct tc_slice item) {
+    (void)key;
+    (void)item;
+    return jobs__go_on(user) ? TC_OK : TC_ECLOSED;
+}
+
+static tc_err make_plan(struct jobs *j, const struct job_record *r,
+                        const Tercet__Pb__BackupRecord *b, struct finding *f, struct tc_buf *why) {
+    Tercet__Pb__RestorePlan *plan = NULL;
+    TC_TRY(past_plan_backup(&j->env, &j->nodes, b, keep_lease, j, &plan, why));
+    f->totals = (struct past_totals){.items = plan->items, .checksum = plan->checksum};
+    tc_err err = restore_plan_store(j->store, r->name, plan, f->plan);
+    if (err != TC_OK)
+        tc_buf_printf(why, "failed to store the restore plan: %s", objstore_why(j->store, err));
+    restore_plan_free(plan);
+    return err == TC_OK || !past_is_damage(err) ? err : TC_EUNAVAILABLE;
+}
+
+static tc_err run_step(struct jobs *j, const struct job_record *r,
+                       const Tercet__Pb__BackupRecord *b, struct finding *f, struct tc_buf *why) {
+    if (j->store == NULL) {
+        tc_buf_append_str(why, "no --archive is configured");
+        return TC_EUNSUPPORTED;
+    }
+    if (b->state == TERCET__PB__BACKUP_STATE__BACKUP_AVAILABLE)
+        return make_plan(j, r, b, f, why);
+    f->plan = NULL;
+    return past_reach(&j->env, &j->nodes, b->at_ms, b->table, why);
+}
+
+static void advance(struct jobs *j, struct job_record *r, const Tercet__Pb__BackupRecord *b) {
+    char plan[OBJSTORE_KEY_BYTES_MAX + 1] = "", none[] = "";
+    struct finding f = {.damage = none, .plan = plan};
+    struct tc_buf why = {0};
+    tc_err err = run_step(j, r, b, &f, &why);
+    if (why.len == 0)
+        tc_buf_append_str(&why, tc_err_text(err));
+    tc_buf_append_u8(&why, 0);
+    if (past_is_damage(err))
+        f = (struct finding){.damage = (char *)why.data};
+    if (err != TC_OK && f.damage[0] == 0) {
+        if (err != TC_ECLOSED)
+            DAEMON_WARN(j->config.log, "%s: table=%s backup=\"%s\" why=\"%s\"",
+                        f.plan ? "backup has no restore plan yet" : "backup is not available yet",
+                        b->table->name, b->name, (const char *)why.data);
+    } else if (record_finding(j, r, b, &f) == TC_OK && f.damage[0]) {
+        DAEMON_ERROR(j->config.log, "backup is damaged: table=%s backup=\"%s\" why=\"%s\"",
+                     b->table->name, b->name, f.damage);
+    }
+    tc_buf_deinit(&why);
+}
+
+static bool is_restored_from(const struct system_record *table, struct tc_slice backup_id) {
+    Tercet__Pb__TableDescriptor *d =
+        tercet__pb__table_descriptor__unpack(NULL, table->data.len, table->data.data);
+    if (d == NULL)
+        return false;
+    bool used = d->source && d->source->state == TERCET__PB__SOURCE_STATE__SOURCE_FILLING &&
+                tc_slice_eq(tc_slice_str(d->source->record), backup_id);
+    tercet__pb__table_descriptor__free_unpacked(d, NULL);
+    return used;
+}
+
+/* A restore that began before the expiry may finish. */
+static void expire(struct jobs *j, const struct job_record *r, const Tercet__Pb__BackupRecord *b) {
+    struct tc_arena arena;
+    struct catalog_records tables = {0};
+    tc_arena_init(&arena, RECORDS_BYTES_MAX);
+    bool keep = catalog_read(&j->catalog, SYSTEM_KIND_TABLE, &arena, &tables) != TC_OK;
+    for (size_t i = 0; i < tables.count && !keep; i++)
+        keep = is_restored_from(&tables.at[i], r->name);
+    if (!keep && jobs__delete(j, r) == TC_OK)
+        DAEMON_INFO(j->config.log, "system backup expired: table=%s", b->table->name);
+    tc_arena_deinit(&arena);
 }
 
 void jobs__backup(struct jobs *j, struct job_record *r, Tercet__Pb__BackupRecord *b) {
-    struct tc_buf why = {0};
-    tc_err err = j->store && b->table ? past_reach(&j->env, &j->nodes, b->at_ms, b->table, &why)
-                                      : TC_EUNSUPPORTED;
-    if (err == TC_OK) {
-        b->state = TERCET__PB__BACKUP_STATE__BACKUP_AVAILABLE;
-        err = jobs__write(j, r, &b->base);
-    }
-    if (err != TC_OK && err != TC_ECLOSED && err != TC_ESTALE)
-        DAEMON_WARN(j->config.log, "backup is not available yet: table=%s why=\"%s %.*s\"",
-                    b->table ? b->table->name : "",
-                    j->store ? tc_err_text(err) : "no --archive is configured",
-                    TC_SLICE_ARGS(tc_buf_slice(&why)));
-    tc_buf_deinit(&why);
+    if (has_expired(b, jobs__now_ms(j)))
+        expire(j, r, b);
+    else
+        advance(j, r, b);
 }

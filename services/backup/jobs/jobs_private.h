@@ -74,6 +74,9 @@ void jobs__find_stores(struct jobs *j);
 /* Return the step that jobs__backup would run next. A quick step runs without a lease, so several
  * daemons may run it at the same time. */
 enum job_need jobs__backup_needs(const Tercet__Pb__BackupRecord *b, uint64_t now_ms);
+/* Open the backup or the point in time that a table is restored from. Errors: as past_open. */
+TC_MUST_USE tc_err jobs__open_source(struct jobs *j, const Tercet__Pb__TableSource *s,
+                                     struct past **ret_past, struct tc_buf *ret_why);
 
 /* ---- one file each. Done or failed, the record says so; else they come again. */
 void jobs__restore(struct jobs *j, struct job_record *r, Tercet__Pb__TableDescriptor *d);

@@ -45,7 +45,7 @@ static tc_err fill(struct restoring *r, struct tc_buf *why) {
     const Tercet__Pb__TableSource *s = r->table->source;
     struct past *past = NULL;
     TC_TRY(loader_open(r->jobs, r->table, &r->loader));
-    tc_err err = past_open(&r->jobs->env, &r->jobs->nodes, s->at_ms, &past, why);
+    tc_err err = jobs__open_source(r->jobs, s, &past, why);
     if (err == TC_OK)
         err = past_items(past, s->table_id, add, r, why);
     if (err == TC_OK)

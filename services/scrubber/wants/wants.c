@@ -1,12 +1,16 @@
 #include "scrubber/wants/wants.h"
 
+#include "base/assert.h"
+#include "base/mutant.h"
 #include "engine/system/system.h"
 #include "proto/recovery.pb-c.h"
+
+#include <stdlib.h>
 
 #define DAY_MS (UINT64_C(24) * 60 * 60 * 1000)
 
 enum {
-    DAYS_MAX = 35, /* that anybody can ask for */
+    DAYS_MAX = 35, /* the longest recovery window */
 };
 
 struct wants__table {
@@ -15,18 +19,37 @@ struct wants__table {
     uint64_t since_ms;  /* recovery is on since then */
 };
 
+enum reason {
+    REASON_JOB,       /* an export or a restore reads the table from at_ms on */
+    REASON_UNPLANNED, /* a backup needs a plan, which is attempted from replan_ms on */
+    REASON_PLAN_LOST, /* a backup's plan cannot be read */
+};
+
 struct wants__moment {
+    enum reason reason;
     uint64_t table_id;
     uint64_t at_ms;
-    bool onwards; /* and all later ones */
+    uint64_t replan_ms;
+};
+
+struct wants__plan {
+    uint64_t table_id;
+    char key[];
 };
 
 const char *const wants_kinds[] = {SYSTEM_KIND_TABLE, SYSTEM_KIND_BACKUP, SYSTEM_KIND_EXPORT, NULL};
 
 void wants_deinit(struct wants *w) {
+    size_t at = 0;
+    struct tc_slice key;
+    void *value;
+    while (tc_map_next(&w->plans, &at, &key, &value))
+        free(value);
+    tc_map_deinit(&w->plans);
     tc_buf_deinit(&w->tables);
     tc_buf_deinit(&w->moments);
     tc_buf_deinit(&w->answer);
+    *w = (struct wants){0};
 }
 
 /* ---- records */
@@ -39,21 +62,15 @@ static void add_table(struct wants *w, const Tercet__Pb__TableDescriptor *d, uin
     tc_buf_append(&w->tables, &t, sizeof t);
 }
 
-static void add_moment(struct wants *w, uint64_t table_id, uint64_t at_ms, bool onwards) {
-    const struct wants__moment m = {.table_id = table_id, .at_ms = at_ms, .onwards = onwards};
+static void add_moment(struct wants *w, struct wants__moment m) {
     tc_buf_append(&w->moments, &m, sizeof m);
 }
 
-/* Of a table as it was, with its global indexes. */
-static tc_err add_moments(struct wants *w, const Tercet__Pb__TableDescriptor *d, uint64_t at_ms,
-                          bool onwards) {
-    if (d == NULL || d->table_id == 0)
-        return TC_ECORRUPT;
-    add_moment(w, d->table_id, at_ms, onwards);
-    for (size_t i = 0; i < d->n_indexes; i++)
-        if (d->indexes[i]->global)
-            add_moment(w, d->indexes[i]->table_id, at_ms, onwards);
-    return TC_OK;
+static void add_job(struct wants *w, uint64_t table_id, uint64_t at_ms) {
+    add_moment(w,
+               (struct wants__moment){.reason = REASON_JOB, .table_id = table_id, .at_ms = at_ms});
+    add_moment(w, (struct wants__moment){
+                      .reason = REASON_JOB, .table_id = SYSTEM_TABLE_ID, .at_ms = at_ms});
 }
 
 static tc_err take_table(struct wants *w, struct tc_slice data) {
@@ -68,18 +85,37 @@ static tc_err take_table(struct wants *w, struct tc_slice data) {
     const Tercet__Pb__TableSource *s = d->source;
     if (s && s->state != TERCET__PB__SOURCE_STATE__SOURCE_FILLED &&
         s->state != TERCET__PB__SOURCE_STATE__SOURCE_FAILED && s->table_id != 0)
-        add_moment(w, s->table_id, s->at_ms, /* onwards= */ true);
+        add_job(w, s->table_id, s->at_ms);
     tercet__pb__table_descriptor__free_unpacked(d, NULL);
     return TC_OK;
+}
+
+static void add_backup(struct wants *w, const Tercet__Pb__BackupRecord *b) {
+    size_t key_bytes = strlen(b->plan) + 1;
+    if (b->plan[0]) {
+        struct wants__plan *plan = malloc(sizeof *plan + key_bytes);
+        TC_ASSERT(plan != NULL);
+        plan->table_id = b->table->table_id;
+        memcpy(plan->key, b->plan, key_bytes);
+        free(tc_map_put(&w->plans, tc_slice_str(b->plan), plan));
+    }
+    if (b->plan[0] == 0 || b->damage[0] || TC_MUTANT(301))
+        add_moment(w, (struct wants__moment){
+                          .reason = REASON_UNPLANNED,
+                          .table_id = b->table->table_id,
+                          .at_ms = b->at_ms,
+                          .replan_ms = b->plan[0] && TC_MUTANT(301) ? UINT64_MAX : b->replan_ms});
 }
 
 static tc_err take_backup(struct wants *w, struct tc_slice data) {
     Tercet__Pb__BackupRecord *b = tercet__pb__backup_record__unpack(NULL, data.len, data.data);
     if (b == NULL)
         return TC_ECORRUPT;
-    tc_err err = add_moments(w, b->table, b->at_ms, /* onwards= */ false);
+    bool valid = b->table != NULL && b->table->table_id != 0;
+    if (valid)
+        add_backup(w, b);
     tercet__pb__backup_record__free_unpacked(b, NULL);
-    return err;
+    return valid ? TC_OK : TC_ECORRUPT;
 }
 
 static tc_err take_export(struct wants *w, struct tc_slice data) {
@@ -88,11 +124,11 @@ static tc_err take_export(struct wants *w, struct tc_slice data) {
         return TC_ECORRUPT;
     bool done = e->state == TERCET__PB__JOB_STATE__JOB_DONE ||
                 e->state == TERCET__PB__JOB_STATE__JOB_FAILED;
-    tc_err err = TC_OK;
-    if (!done)
-        err = add_moments(w, e->table, e->from_ms ? e->from_ms : e->at_ms, /* onwards= */ true);
+    bool valid = e->table != NULL && e->table->table_id != 0;
+    if (!done && valid)
+        add_job(w, e->table->table_id, e->from_ms ? e->from_ms : e->at_ms);
     tercet__pb__export_record__free_unpacked(e, NULL);
-    return err;
+    return done || valid ? TC_OK : TC_ECORRUPT;
 }
 
 tc_err wants_take(struct wants *w, const char *kind, struct tc_slice data) {
@@ -103,57 +139,68 @@ tc_err wants_take(struct wants *w, const char *kind, struct tc_slice data) {
     return strcmp(kind, SYSTEM_KIND_EXPORT) == 0 ? take_export(w, data) : TC_ECORRUPT;
 }
 
+void wants_check_plans(struct wants *w, bool (*is_readable)(void *user, const char *key),
+                       void *user) {
+    size_t at = 0;
+    struct tc_slice key;
+    void *value;
+    while (tc_map_next(&w->plans, &at, &key, &value)) {
+        const struct wants__plan *plan = value;
+        if (!is_readable(user, plan->key))
+            add_moment(
+                w, (struct wants__moment){.reason = REASON_PLAN_LOST, .table_id = plan->table_id});
+    }
+}
+
 /* ---- answers */
+
+bool wants_names_plan(const struct wants *w, const char *key) {
+    return tc_map_get(&w->plans, tc_slice_str(key)) != NULL;
+}
 
 static uint64_t age_of(uint64_t at_ms, uint64_t now_ms) {
     return at_ms < now_ms ? now_ms - at_ms : 0;
 }
 
-/* What was before recovery was switched on nobody can ask for. */
-static uint64_t window_of(const struct wants__table *t, uint64_t now_ms) {
-    uint64_t on_ms = age_of(t->since_ms, now_ms);
-    return on_ms < t->window_ms ? on_ms : t->window_ms;
-}
-
-static bool find_table(const struct wants *w, uint64_t table_id, struct wants__table *ret) {
+static const struct wants__table *find_table(const struct wants *w, uint64_t table_id) {
+    /* A point-in-time restore reads the table's record as it was then. */
+    static const struct wants__table system = {.table_id = SYSTEM_TABLE_ID,
+                                               .window_ms = DAYS_MAX * DAY_MS};
     const struct wants__table *all = (const struct wants__table *)(const void *)w->tables.data;
-    for (size_t i = 0; i < w->tables.len / sizeof *all; i++)
-        if (all[i].table_id == table_id) {
-            *ret = all[i];
-            return true;
-        }
-    /* Its own records are wanted as long as anything that they tell of. */
-    *ret = (struct wants__table){.table_id = table_id, .window_ms = DAYS_MAX * DAY_MS};
-    return table_id == SYSTEM_TABLE_ID;
+    for (size_t i = 0; table_id != 0 && i < w->tables.len / sizeof *all; i++)
+        if (all[i].table_id == table_id)
+            return &all[i];
+    return table_id == SYSTEM_TABLE_ID ? &system : NULL;
 }
 
-struct wants_answer wants_moments(struct wants *w, uint64_t table_id, uint64_t now_ms) {
-    uint64_t window_ms = 0;
+bool wants_has_table(const struct wants *w, uint64_t table_id) {
+    return find_table(w, table_id) != NULL;
+}
+
+/* The window does not reach back to before recovery was enabled. */
+static uint64_t window_of(const struct wants__table *t, uint64_t now_ms) {
+    uint64_t on_ms = t ? age_of(t->since_ms, now_ms) : 0;
+    return t && t->window_ms < on_ms ? t->window_ms : on_ms;
+}
+
+struct wants_answer wants_of(struct wants *w, uint64_t table_id, uint64_t now_ms,
+                             uint64_t last_ms) {
+    struct wants_answer a = {.window_ms = window_of(find_table(w, table_id), now_ms)};
     const struct wants__moment *all = (const struct wants__moment *)(const void *)w->moments.data;
     tc_buf_clear(&w->answer);
     for (size_t i = 0; i < w->moments.len / sizeof *all; i++) {
-        uint64_t age_ms = age_of(all[i].at_ms, now_ms);
-        if (all[i].table_id != table_id)
-            continue;
-        if (!all[i].onwards)
-            tc_buf_append(&w->answer, &all[i].at_ms, sizeof all[i].at_ms);
-        else if (age_ms > window_ms)
-            window_ms = age_ms;
+        const struct wants__moment *m = &all[i];
+        bool own = m->table_id == table_id || table_id == 0;
+        bool planning = m->reason == REASON_UNPLANNED && m->replan_ms <= now_ms;
+        uint64_t age_ms = age_of(m->at_ms, now_ms);
+        if ((planning || (own && m->reason == REASON_JOB)) && age_ms > a.window_ms)
+            a.window_ms = age_ms;
+        if (own && m->reason == REASON_UNPLANNED)
+            tc_buf_append(&w->answer, &m->at_ms, sizeof m->at_ms);
+        a.frozen |= own && (planning || m->reason == REASON_PLAN_LOST);
     }
-    return (struct wants_answer){.window_ms = window_ms,
-                                 .at_ms = (const uint64_t *)(const void *)w->answer.data,
-                                 .at_count = w->answer.len / sizeof(uint64_t)};
-}
-
-bool wants_of(struct wants *w, uint64_t table_id, uint64_t now_ms, uint64_t last_ms,
-              struct wants_answer *ret_answer) {
-    struct wants__table t;
-    if (table_id == 0 || !find_table(w, table_id, &t))
-        return false;
-    uint64_t window_ms = window_of(&t, now_ms);
-    *ret_answer = wants_moments(w, table_id, now_ms);
-    if (ret_answer->window_ms < window_ms)
-        ret_answer->window_ms = window_ms;
-    ret_answer->window_ms += last_ms;
-    return true;
+    a.window_ms += last_ms;
+    a.at_ms = (const uint64_t *)(const void *)w->answer.data;
+    a.at_count = w->answer.len / sizeof(uint64_t);
+    return a;
 }

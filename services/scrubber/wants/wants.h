@@ -1,27 +1,34 @@
-/* wants: which moments of a table must stay restorable, by what the system tables say.
+/* wants: which restore points of a table the archive must retain, according to the system tables.
  *
- * A table with point-in-time recovery wants every moment of its window, a backup one moment, an
- * export or a restore that is not done all moments since the one that it begins from. A table
- * without any of them wants the last moments only.
+ * Every table retains its most recent restore points. Point-in-time recovery adds its window, and
+ * an unfinished export or restore adds everything since the point that it reads.
  *
- * Pure but for heap buffers. Limits: those of the records.
+ * A backup is retained by its restore plan (restore/plan/pins.h), not here. While a plan is being
+ * made, nothing of its table is removed, and every other table retains the backup's point, because
+ * it may have decided a transaction that was in flight. A damaged backup retains what is left of
+ * its point between two attempts to plan it.
+ *
+ * Pure but for heap buffers. A zeroed struct is valid. Limits: those of the records.
  */
 #ifndef TC_SERVICES_SCRUBBER_WANTS_H
 #define TC_SERVICES_SCRUBBER_WANTS_H
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "base/map.h"
 
 struct wants {
     struct tc_buf tables;  /* struct wants__table: every table and global index */
     struct tc_buf moments; /* struct wants__moment */
+    struct tc_map plans;   /* key of each plan that a backup names -> struct wants__plan */
     struct tc_buf answer;  /* uint64_t: the moments of the last answer */
 };
 
 struct wants_answer {
-    uint64_t window_ms;    /* every moment of the last so many ms */
+    uint64_t window_ms;    /* every restore point of the last so many ms */
     const uint64_t *at_ms; /* and these; borrowed until the next call */
     size_t at_count;
+    bool frozen; /* nothing may be removed */
 };
 
 /* The kinds of records (engine/system) that say something about it; NULL ends them. */
@@ -29,12 +36,15 @@ extern const char *const wants_kinds[];
 
 void wants_deinit(struct wants *w);
 /* Take one record of one of these kinds.
- *   Errors   TC_ECORRUPT  it cannot be understood: nobody knows what is wanted */
+ *   Errors   TC_ECORRUPT  it cannot be understood, so nothing may be removed */
 TC_MUST_USE tc_err wants_take(struct wants *w, const char *kind, struct tc_slice data);
-/* What backups, exports and restores want of a table, whether it is on record or not. */
-struct wants_answer wants_moments(struct wants *w, uint64_t table_id, uint64_t now_ms);
-/* last_ms: what every table wants at least. False: the table is not on record. */
-bool wants_of(struct wants *w, uint64_t table_id, uint64_t now_ms, uint64_t last_ms,
-              struct wants_answer *ret_answer);
+/* After the last record: freeze the table of each backup whose plan cannot be read. */
+void wants_check_plans(struct wants *w, bool (*is_readable)(void *user, const char *key),
+                       void *user);
+bool wants_names_plan(const struct wants *w, const char *key);
+bool wants_has_table(const struct wants *w, uint64_t table_id);
+/* The table need not exist any more; table_id 0 stands for any table. last_ms is the window that
+ * every table retains, and is added to the others. */
+struct wants_answer wants_of(struct wants *w, uint64_t table_id, uint64_t now_ms, uint64_t last_ms);
 
 #endif

@@ -27,5 +27,6 @@ int archive_formats(void);
 int store_formats(void);
 int index_formats(void);
 int txn_formats(void);
+int plan_formats(void);
 
 #endif

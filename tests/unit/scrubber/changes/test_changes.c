@@ -178,7 +178,8 @@ static void splits_are_followed(void **state) {
 /* A backup keeps its log, and what follows up to the next snapshot is gone. */
 static void what_was_trimmed_is_no_hole(void **state) {
     static const uint64_t backup_ms = 10;
-    const struct archive_moments moments = {FROM_MS, &backup_ms, 1};
+    const struct archive_moments moments = {
+        .since_ms = FROM_MS, .at_ms = &backup_ms, .at_count = 1};
     const struct entry_mutation then[] = {{ENTRY_PUT, KEY("a"), TC_SLICE_LIT("old")},
                                           {ENTRY_PUT, KEY("b"), TC_SLICE_LIT("old")}};
     struct logs l;

@@ -4,7 +4,12 @@
 #include "engine/archive/snapshot.h"
 
 #include "base/probe.h"
+#include "engine/archive/trim.h"
+#include "restore/plan/pins.h"
+#include "restore/plan/plan.h"
+#include "scrub/pass/unused.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 enum {
@@ -132,11 +137,120 @@ static void tails_become_segments_meanwhile(void **state) {
     }
 }
 
+static void expect_rows(const struct family *f, struct lineage *m, uint64_t at_ms) {
+    uint32_t values[FAMILY_KEYS] = {0};
+    struct tc_buf why = {0};
+    struct reference *rows = NULL;
+    tc_err err = TC_OK;
+    while ((err = lineage_next(m, &rows, &why)) == TC_OK)
+        assert_int_equal(reference_rows(rows, TC_SLICE_EMPTY, TC_SLICE_EMPTY, take, values), TC_OK);
+    assert_int_equal(err, TC_EEND);
+    assert_memory_equal(values, f->values[at_ms], sizeof values);
+}
+
+static void store_plan(struct family *f, uint64_t at_ms, char key[OBJSTORE_KEY_BYTES_MAX + 1]) {
+    uint64_t group_ids[FAMILY_GROUPS_MAX];
+    struct tc_buf why = {0};
+    struct lineage *m = NULL;
+    Tercet__Pb__TableDescriptor table = TERCET__PB__TABLE_DESCRIPTOR__INIT;
+    Tercet__Pb__RestorePlan *plan = tercet__pb__restore_plan__unpack(NULL, 0, NULL);
+    const struct lineage_config config = {.env = &f->env,
+                                          .group_ids = group_ids,
+                                          .group_count = family_groups_at(f, at_ms, group_ids),
+                                          .at_ms = at_ms,
+                                          .retained = true};
+    assert_int_equal(lineage_open(&config, &m, &why), TC_OK);
+    expect_rows(f, m, at_ms);
+    lineage_describe(m, plan);
+    lineage_free(m);
+    table.table_id = 3;
+    plan->table = &table;
+    plan->at_ms = at_ms;
+    assert_int_equal(restore_plan_store(f->store, TC_SLICE_LIT("b"), plan, key), TC_OK);
+    plan->table = NULL;
+    restore_plan_free(plan);
+}
+
+/* Manifests and bundles go too. */
+static void delete_all_but_pins(const struct family *f, const struct pins *pins) {
+    struct tc_buf keys = {0};
+    assert_int_equal(unused_list_keys(f->store, "groups/", &keys), TC_OK);
+    assert_int_equal(unused_list_keys(f->store, "bundles/", &keys), TC_OK);
+    for (const char *key = (char *)keys.data; key < (char *)keys.data + keys.len;
+         key += strlen(key) + 1) {
+        struct archive_waste w = {0};
+        uint64_t group_id = 0;
+        size_t count = 0;
+        w.parts = sscanf(key, "groups/%16" SCNx64 "/snapshot/%20" SCNu64, &group_id, &w.first) == 2;
+        bool is_data = w.parts || sscanf(key, "groups/%*16[0-9a-f]/log/%20" SCNu64 "-%20" SCNu64,
+                                         &w.first, &w.last) == 2;
+        const struct archive_extent *extents = pins_of(pins, group_id, &count);
+        if (!is_data || !archive_extents_read(extents, count, &w))
+            assert_int_equal(objstore_remove(f->store, key), TC_OK);
+    }
+    tc_buf_deinit(&keys);
+}
+
+static void a_plan_needs_nothing_but_what_it_pins(void **state) {
+    static struct family f;
+    (void)state;
+    for (uint64_t seed = 1; seed <= 4 * SEEDS; seed++) {
+        char key[OBJSTORE_KEY_BYTES_MAX + 1];
+        struct pins pins = {0};
+        struct lineage *m = NULL;
+        Tercet__Pb__RestorePlan *plan = NULL;
+        family_live(&f, seed, (uint32_t)(seed % 3) * 4);
+        uint64_t at_ms = 1 + tc_prng_below(&f.rng, FAMILY_STEPS);
+        store_plan(&f, at_ms, key);
+        assert_int_equal(pins_refresh(&pins, f.store), TC_OK);
+        assert_true(pins_has_plan(&pins, key));
+        delete_all_but_pins(&f, &pins);
+        assert_int_equal(restore_plan_load(f.store, key, &plan), TC_OK);
+        assert_int_equal(lineage_open_plan(&f.env, plan, &m), TC_OK);
+        expect_rows(&f, m, at_ms);
+        lineage_free(m);
+        restore_plan_free(plan);
+        pins_deinit(&pins);
+        family_deinit(&f);
+    }
+}
+
+/* Every group is trimmed as far as the window and one older backup allow. */
+static void trimming_keeps_what_restores_read(void **state) {
+    static struct family f;
+    (void)state;
+    for (uint64_t seed = 1; seed <= 2 * SEEDS; seed++) {
+        char key[OBJSTORE_KEY_BYTES_MAX + 1];
+        family_live(&f, seed, 12);
+        family_fold(&f);
+        uint64_t since_ms = 1 + tc_prng_below(&f.rng, FAMILY_STEPS);
+        uint64_t backup_ms = 1 + tc_prng_below(&f.rng, since_ms);
+        const struct archive_moments moments = {
+            .since_ms = since_ms, .at_ms = &backup_ms, .at_count = 1};
+        for (size_t i = 1; i <= f.count; i++) {
+            struct archive_manifest m = {0};
+            assert_int_equal(archive_manifest_load(f.store, i, &m), TC_OK);
+            /* An ended group was last trimmed before the entry that ended it was archived. */
+            if (f.groups[i].ended_ms == UINT64_MAX && archive_trim(&m, &moments, UINT64_MAX, 1))
+                assert_int_equal(archive_manifest_store(f.store, &m), TC_OK);
+            archive_manifest_deinit(&m);
+        }
+        for (int i = 0; i < MOMENTS / 2; i++) {
+            uint64_t at_ms = since_ms + tc_prng_below(&f.rng, FAMILY_STEPS - since_ms + 1);
+            compare(&f, at_ms, i % 2 ? at_ms : FAMILY_STEPS);
+        }
+        store_plan(&f, backup_ms, key);
+        family_deinit(&f);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(any_moment_comes_back),
         cmocka_unit_test(damaged_snapshots_are_done_without),
         cmocka_unit_test(tails_become_segments_meanwhile),
+        cmocka_unit_test(a_plan_needs_nothing_but_what_it_pins),
+        cmocka_unit_test(trimming_keeps_what_restores_read),
         cmocka_unit_test(what_is_missing_is_told),
     };
     return cmocka_run_group_tests_name("lineage", tests, NULL, NULL);

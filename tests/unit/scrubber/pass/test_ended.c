@@ -1,6 +1,9 @@
 /* Which ended groups lose their archive, and when. */
 #include "flaky.h"
 
+#include "engine/archive/trim.h"
+#include "scrub/pass/unused.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -17,7 +20,6 @@ enum {
 struct rig {
     struct sim_fs *disk;
     struct objstore *store;
-    struct pass_ended *ended;
     struct pass_env env;
     struct pass_ended_rules rules;
     struct pass_nodes nodes;
@@ -44,8 +46,9 @@ static bool on_record(void *user, uint64_t group_id) {
     return group_id == LIVE || group_id == ((struct rig *)user)->on_record;
 }
 
-static void moments(void *user, uint64_t table_id, struct pass_wants *ret_wants) {
-    *ret_wants = table_id == TABLE ? ((struct rig *)user)->wants : (struct pass_wants){0};
+static void wants(void *user, uint64_t group_id, uint64_t table_id, struct pass_wants *ret_wants) {
+    (void)group_id, (void)table_id;
+    *ret_wants = ((struct rig *)user)->wants;
 }
 
 struct group {
@@ -89,9 +92,19 @@ static void archive_group(struct rig *r, const struct group *g) {
     archive_manifest_deinit(&m);
 }
 
+/* The newest write of all groups tells the time, together with the wall clock. */
+static void pass_time(struct rig *r, uint64_t ms) {
+    struct archive_manifest m = {0};
+    r->now_ms += ms;
+    assert_int_equal(archive_manifest_load(r->store, LIVE, &m), TC_OK);
+    m.segments[0].last_ms = r->now_ms;
+    assert_int_equal(archive_manifest_store(r->store, &m), TC_OK);
+    archive_manifest_deinit(&m);
+}
+
 static void setup(struct rig *r) {
     static const struct group live = {.group_id = LIVE, .age_days = 0};
-    *r = (struct rig){.disk = sim_fs_new(1), .ended = pass_ended_new(), .now_ms = NOW_MS};
+    *r = (struct rig){.disk = sim_fs_new(1), .now_ms = NOW_MS};
     assert_int_equal(tc_fs_mkdir(sim_fs_fs(r->disk), "s"), TC_OK);
     assert_int_equal(objstore_dir_new(sim_fs_fs(r->disk), "s", &r->store), TC_OK);
     r->env = (struct pass_env){.store = r->store,
@@ -100,7 +113,7 @@ static void setup(struct rig *r) {
                                .user = r,
                                .delete_after_ms = DELAY_MS};
     r->rules = (struct pass_ended_rules){
-        .on_record = on_record, .moments = moments, .user = r, .keep_ms = KEEP_DAYS * DAY_MS};
+        .on_record = on_record, .wants = wants, .user = r, .keep_ms = KEEP_DAYS * DAY_MS};
     tercet__pb__node_info_reply__init(&r->info);
     tercet__pb__replica_info__init(&r->replica);
     tercet__pb__partition__init(&r->partition);
@@ -112,23 +125,23 @@ static void setup(struct rig *r) {
     r->nodes.count = 1;
     r->nodes.node[0].info = &r->info;
     archive_group(r, &live);
-    struct archive_manifest m = {0}; /* its newest write tells what time it is */
-    assert_int_equal(archive_manifest_load(r->store, LIVE, &m), TC_OK);
-    m.segments[0].last_ms = NOW_MS;
-    assert_int_equal(archive_manifest_store(r->store, &m), TC_OK);
-    archive_manifest_deinit(&m);
+    pass_time(r, 0);
 }
 
 static void teardown(struct rig *r) {
-    pass_ended_free(r->ended);
     objstore_free(r->store);
     sim_fs_free(r->disk);
 }
 
-static struct pass_ended_counts run(struct rig *r) {
+static struct pass_ended_counts run_only(struct rig *r) {
     struct pass_ended_counts c;
-    assert_int_equal(pass_ended_run(r->ended, &r->env, &r->nodes, &r->rules, &c), TC_OK);
-    r->now_ms += DELAY_MS;
+    assert_int_equal(pass_ended_run(&r->env, &r->nodes, &r->rules, &c), TC_OK);
+    return c;
+}
+
+static struct pass_ended_counts run(struct rig *r) {
+    struct pass_ended_counts c = run_only(r);
+    pass_time(r, DELAY_MS);
     return c;
 }
 
@@ -169,9 +182,8 @@ static void old_ones_go_at_the_second_look(void **state) {
     setup(&r);
     const struct group dropped = {.group_id = 2, .age_days = 36};
     archive_group(&r, &dropped);
-    struct pass_ended_counts c = run(&r);
+    struct pass_ended_counts c = run_only(&r);
     assert_true(c.groups == 2 && c.ended == 1 && c.deleted == 0);
-    r.now_ms -= DELAY_MS;
     assert_int_equal(run(&r).deleted, 0); /* too soon */
     assert_int_equal(objects(&r, 2), 4);
     c = run(&r);
@@ -187,7 +199,7 @@ static void whoever_is_needed_stays(void **state) {
     const struct group old[] = {{.group_id = 2, .age_days = 36}};
     const struct group young[] = {{.group_id = 2, .age_days = 34}, {.group_id = 3, .age_days = 0}};
     setup(&r);
-    expect(&r, young, 2, "++"); /* of the second nobody knows how old it is */
+    expect(&r, young, 2, "++"); /* the second was never written, and has just ended */
     setup(&r);
     r.on_record = 2;
     expect(&r, old, 1, "+");
@@ -202,15 +214,78 @@ static void whoever_is_needed_stays(void **state) {
     r.wants = (struct pass_wants){.at_ms = &r.backup_ms, .at_count = 1};
     expect(&r, old, 1, "+");
     setup(&r);
-    r.backup_ms = NOW_MS - 10 * DAY_MS; /* of what came after it */
+    r.backup_ms = NOW_MS - 10 * DAY_MS; /* the table had been idle for 26 days */
     r.wants = (struct pass_wants){.at_ms = &r.backup_ms, .at_count = 1};
-    expect(&r, old, 1, "-");
+    expect(&r, old, 1, "+");
+    setup(&r);
+    r.wants = (struct pass_wants){.frozen = true};
+    expect(&r, old, 1, "+");
     setup(&r);
     r.wants = (struct pass_wants){.window_ms = 50 * DAY_MS}; /* an export is under way */
     expect(&r, old, 1, "+");
     setup(&r);
     r.rules.keep_ms = 37 * DAY_MS;
     expect(&r, old, 1, "+");
+}
+
+static size_t markers(const struct rig *r) {
+    size_t found = 0;
+    bool more = false;
+    assert_int_equal(objstore_list(r->store, UNUSED_PREFIX, NULL, count, &found, &more), TC_OK);
+    return found;
+}
+
+/* The window counts from the end of a group's life, however old its newest write is. */
+static void an_idle_parent_stays_for_the_whole_window(void **state) {
+    (void)state;
+    struct rig r;
+    setup(&r);
+    archive_group(&r, &(struct group){.group_id = 2, .age_days = 300});
+    archive_group(&r, &(struct group){.group_id = 3}); /* never written */
+    r.wants = (struct pass_wants){.window_ms = 35 * DAY_MS};
+    (void)run(&r);
+    pass_time(&r, 34 * DAY_MS);
+    assert_int_equal(run(&r).ended, 0);
+    pass_time(&r, DAY_MS);
+    assert_int_equal(run(&r).deleted, 2);
+    assert_int_equal(markers(&r), 0);
+    teardown(&r);
+}
+
+static void a_group_that_comes_back_starts_its_wait_again(void **state) {
+    (void)state;
+    struct rig r;
+    setup(&r);
+    archive_group(&r, &(struct group){.group_id = 2, .age_days = 300});
+    (void)run(&r);
+    r.on_record = 2;
+    (void)run(&r);
+    assert_int_equal(markers(&r), 0);
+    r.on_record = 0;
+    assert_int_equal(run(&r).deleted, 0);
+    assert_int_equal(run(&r).deleted, 1);
+    teardown(&r);
+}
+
+static void only_what_a_plan_names_stays(void **state) {
+    (void)state;
+    struct rig r;
+    const struct archive_extent snapshot_only = {.snapshot = 15, .last = 15};
+    setup(&r);
+    archive_group(&r, &(struct group){.group_id = 2, .age_days = 300});
+    r.wants = (struct pass_wants){.pins = &snapshot_only, .pin_count = 1};
+    (void)run(&r);
+    (void)run(&r);
+    assert_int_equal(objects(&r, 2), 4); /* the previous release needs the manifest */
+    r.rules.prunes = true;
+    pass_time(&r, 400 * DAY_MS);
+    (void)run(&r);
+    (void)run(&r);
+    assert_int_equal(objects(&r, 2), 1);
+    r.wants = (struct pass_wants){0};
+    (void)run(&r);
+    assert_int_equal(objects(&r, 2) + markers(&r), 0);
+    teardown(&r);
 }
 
 /* 2 was split into 3 and 4, which were merged into 5. */
@@ -253,7 +328,7 @@ static void what_cannot_be_read_keeps_all(void **state) {
     assert_int_equal(
         sim_fs_flip(r.disk, "s/groups/0000000000000003/manifest/00000000000000000002", 20, 1),
         TC_OK);
-    assert_int_equal(pass_ended_run(r.ended, &r.env, &r.nodes, &r.rules, &c), TC_ECORRUPT);
+    assert_int_equal(pass_ended_run(&r.env, &r.nodes, &r.rules, &c), TC_ECORRUPT);
     assert_int_equal(objects(&r, 2), 4);
     teardown(&r);
 }
@@ -262,7 +337,7 @@ static void what_cannot_be_read_keeps_all(void **state) {
 static void a_crash_while_deleting(void **state) {
     (void)state;
     const struct group old = {.group_id = 2, .age_days = 36};
-    for (uint64_t at = 1; at <= 5; at++) {
+    for (uint64_t at = 1; at <= 6; at++) {
         struct rig r;
         struct flaky f;
         struct pass_ended_counts c;
@@ -272,10 +347,8 @@ static void a_crash_while_deleting(void **state) {
         f.fails_from = at;
         (void)run(&r);
         r.env.store = &f.store;
-        tc_err err = pass_ended_run(r.ended, &r.env, &r.nodes, &r.rules, &c);
-        assert_int_equal(err, at <= 4 ? TC_EUNAVAILABLE : TC_OK);
-        pass_ended_free(r.ended);
-        r.ended = pass_ended_new();
+        tc_err err = pass_ended_run(&r.env, &r.nodes, &r.rules, &c);
+        assert_int_equal(err, at <= 5 ? TC_EUNAVAILABLE : TC_OK);
         r.env.store = r.store;
         (void)run(&r);
         (void)run(&r);
@@ -291,6 +364,9 @@ int ended_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(old_ones_go_at_the_second_look),
         cmocka_unit_test(whoever_is_needed_stays),
+        cmocka_unit_test(an_idle_parent_stays_for_the_whole_window),
+        cmocka_unit_test(a_group_that_comes_back_starts_its_wait_again),
+        cmocka_unit_test(only_what_a_plan_names_stays),
         cmocka_unit_test(parents_stay_as_long_as_children_need_them),
         cmocka_unit_test(what_cannot_be_read_keeps_all),
         cmocka_unit_test(a_crash_while_deleting),

@@ -44,8 +44,8 @@ static Tercet__Pb__TableDescriptor table(void) {
 
 /* The window without LAST_MS, and how many single moments. */
 static void expect(struct wants *w, uint64_t table_id, uint64_t window_ms, size_t moments) {
-    struct wants_answer a;
-    assert_true(wants_of(w, table_id, NOW_MS, LAST_MS, &a));
+    const struct wants_answer a = wants_of(w, table_id, NOW_MS, LAST_MS);
+    assert_true(wants_has_table(w, table_id));
     assert_int_equal(a.window_ms, window_ms + LAST_MS);
     assert_int_equal(a.at_count, moments);
 }
@@ -53,10 +53,9 @@ static void expect(struct wants *w, uint64_t table_id, uint64_t window_ms, size_
 static void test_tables(void **state) {
     (void)state;
     struct wants w = {0};
-    struct wants_answer a;
     Tercet__Pb__TableDescriptor d = table();
-    assert_false(wants_of(&w, TABLE, NOW_MS, LAST_MS, &a));
-    assert_false(wants_of(&w, 0, NOW_MS, LAST_MS, &a));
+    assert_false(wants_has_table(&w, TABLE));
+    assert_false(wants_has_table(&w, 0));
     expect(&w, SYSTEM_TABLE_ID, 35 * DAY_MS, 0);
     assert_int_equal(take(&w, SYSTEM_KIND_TABLE, &d.base), TC_OK);
     expect(&w, TABLE, 0, 0);
@@ -91,11 +90,12 @@ static void test_backups_and_jobs(void **state) {
     assert_int_equal(take(&w, SYSTEM_KIND_BACKUP, &b.base), TC_ECORRUPT); /* of no table */
     b.table = &d;
     b.at_ms = NOW_MS - 100 * DAY_MS;
+    b.replan_ms = NOW_MS + 1; /* it is damaged, and no attempt to plan it is due */
     assert_int_equal(take(&w, SYSTEM_KIND_BACKUP, &b.base), TC_OK);
     b.at_ms++;
     assert_int_equal(take(&w, SYSTEM_KIND_BACKUP, &b.base), TC_OK);
     expect(&w, TABLE, 0, 2);
-    expect(&w, INDEX, 0, 2);
+    expect(&w, INDEX, 0, 0); /* a restore builds indexes from the items */
     e.table = &d;
     e.at_ms = NOW_MS - DAY_MS;
     e.state = TERCET__PB__JOB_STATE__JOB_DONE;
@@ -120,10 +120,53 @@ static void test_backups_and_jobs(void **state) {
     wants_deinit(&w);
 }
 
+static bool is_frozen(struct wants *w, uint64_t table_id) {
+    return wants_of(w, table_id, NOW_MS, LAST_MS).frozen;
+}
+
+static void test_nothing_is_trimmed_before_a_backup_has_its_plan(void **state) {
+    (void)state;
+    struct wants w = {0};
+    Tercet__Pb__TableDescriptor d = table();
+    Tercet__Pb__BackupRecord b = TERCET__PB__BACKUP_RECORD__INIT;
+    b.table = &d;
+    b.at_ms = NOW_MS - 100 * DAY_MS;
+    assert_int_equal(take(&w, SYSTEM_KIND_BACKUP, &b.base), TC_OK);
+    assert_true(is_frozen(&w, TABLE) && is_frozen(&w, 0));
+    expect(&w, SYSTEM_TABLE_ID, 100 * DAY_MS, 0);
+    assert_int_equal(wants_of(&w, 99, NOW_MS, 0).window_ms, 100 * DAY_MS);
+    wants_deinit(&w);
+}
+
+static bool is_readable(void *user, const char *key) {
+    assert_string_equal(key, "backups/1");
+    return *(bool *)user;
+}
+
+static void test_a_plan_that_cannot_be_read_freezes_its_table(void **state) {
+    (void)state;
+    struct wants w = {0};
+    char key[] = "backups/1";
+    Tercet__Pb__TableDescriptor d = table();
+    Tercet__Pb__BackupRecord b = TERCET__PB__BACKUP_RECORD__INIT;
+    b.table = &d;
+    b.plan = key;
+    assert_int_equal(take(&w, SYSTEM_KIND_BACKUP, &b.base), TC_OK);
+    assert_true(wants_names_plan(&w, key) && !wants_names_plan(&w, "backups/2"));
+    wants_check_plans(&w, is_readable, &(bool){true});
+    assert_false(is_frozen(&w, TABLE));
+    expect(&w, SYSTEM_TABLE_ID, 35 * DAY_MS, 0);
+    wants_check_plans(&w, is_readable, &(bool){false});
+    assert_true(is_frozen(&w, TABLE) && is_frozen(&w, 0) && !is_frozen(&w, INDEX));
+    wants_deinit(&w);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_tables),
         cmocka_unit_test(test_backups_and_jobs),
+        cmocka_unit_test(test_nothing_is_trimmed_before_a_backup_has_its_plan),
+        cmocka_unit_test(test_a_plan_that_cannot_be_read_freezes_its_table),
     };
     return cmocka_run_group_tests_name("wants", tests, NULL, NULL);
 }

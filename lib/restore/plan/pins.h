@@ -1,0 +1,40 @@
+/* pins: what the stored restore plans name, by group. These are the roots of garbage collection.
+ *
+ * Plans are immutable, so each is read once. A plan pins its objects for as long as it is stored,
+ * also after its backup was deleted: `tercet restore` may bring the backup's record back.
+ *
+ * Threads: one; calls block on the object store. Memory: 24 bytes for each group of each plan, and
+ * as much again by group. A zeroed struct is valid and empty.
+ */
+#ifndef TC_RESTORE_PLAN_PINS_H
+#define TC_RESTORE_PLAN_PINS_H
+
+#include "base/map.h"
+#include "engine/archive/trim.h"
+
+struct pins {
+    struct tc_map plans;  /* object key -> struct pins__plan */
+    struct tc_map groups; /* group id -> struct tc_buf of struct archive_extent */
+};
+
+void pins_deinit(struct pins *p);
+/* List the plans and read the new ones. A damaged plan pins nothing: see pins_has_plan.
+ *   Errors   those of objstore: the pins are then incomplete, and nothing may be deleted */
+TC_MUST_USE tc_err pins_refresh(struct pins *p, struct objstore *store);
+/* Return true if the plan is stored and could be read. */
+bool pins_has_plan(const struct pins *p, const char *key);
+/* The extents are borrowed until the next refresh. */
+const struct archive_extent *pins_of(const struct pins *p, uint64_t group_id, size_t *ret_count);
+
+struct pins_rules {
+    /* table_id is 0 if the plan cannot be read. */
+    bool (*is_needed)(void *user, const char *key, uint64_t table_id);
+    void *user;
+    uint64_t now_ms;
+    uint64_t keep_ms; /* after a plan was first found not to be needed (scrub/pass/unused.h) */
+};
+/* Delete the plans that have not been needed for keep_ms. Their pins go at the next refresh. */
+TC_MUST_USE tc_err pins_collect(const struct pins *p, struct objstore *store,
+                                const struct pins_rules *rules);
+
+#endif

@@ -1,0 +1,58 @@
+#include "restore/plan/plan.h"
+
+#include "base/crc32c.h"
+#include "engine/archive/plan.h"
+#include "proto/bytes.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+tc_err restore_plan_store(struct objstore *store, struct tc_slice backup_id,
+                          const Tercet__Pb__RestorePlan *plan,
+                          char ret_key[OBJSTORE_KEY_BYTES_MAX + 1]) {
+    struct tc_buf packed = {0}, object = {0};
+    proto_append(&packed, &plan->base);
+    tc_err err = archive_plan_encode(tc_buf_slice(&packed), /* compress= */ true, &object);
+    (void)snprintf(ret_key, OBJSTORE_KEY_BYTES_MAX + 1, RESTORE_PLAN_PREFIX "%.*s-%08" PRIx32,
+                   TC_SLICE_ARGS(backup_id), tc_crc32c(0, packed.data, packed.len));
+    if (err == TC_OK)
+        err = objstore_put(store, ret_key, tc_buf_slice(&object));
+    if (err == TC_EEXISTS) { /* an earlier copy of this plan is damaged */
+        err = objstore_remove(store, ret_key);
+        if (err == TC_OK)
+            err = objstore_put(store, ret_key, tc_buf_slice(&object));
+    }
+    tc_buf_deinit(&packed);
+    tc_buf_deinit(&object);
+    return err;
+}
+
+tc_err restore_plan_decode(struct tc_slice object, Tercet__Pb__RestorePlan **ret_plan) {
+    struct tc_buf scratch = {0};
+    struct tc_slice packed;
+    Tercet__Pb__RestorePlan *plan = NULL;
+    if (archive_plan_decode(object, &scratch, &packed) == TC_OK)
+        plan = tercet__pb__restore_plan__unpack(NULL, packed.len, packed.data);
+    tc_buf_deinit(&scratch);
+    if (plan == NULL || plan->table == NULL) {
+        restore_plan_free(plan);
+        return TC_ECORRUPT;
+    }
+    *ret_plan = plan;
+    return TC_OK;
+}
+
+tc_err restore_plan_load(struct objstore *store, const char *key,
+                         Tercet__Pb__RestorePlan **ret_plan) {
+    struct tc_buf object = {0};
+    tc_err err = objstore_get(store, key, &object);
+    if (err == TC_OK)
+        err = restore_plan_decode(tc_buf_slice(&object), ret_plan);
+    tc_buf_deinit(&object);
+    return err == TC_ENOTFOUND ? TC_ECORRUPT : err;
+}
+
+void restore_plan_free(Tercet__Pb__RestorePlan *plan) {
+    if (plan)
+        tercet__pb__restore_plan__free_unpacked(plan, NULL);
+}

@@ -1,0 +1,37 @@
+/* unused: markers that record since when no record has referred to something in the archive.
+ *
+ * A restore point before that time may still need it, so garbage collection waits. The time is
+ * stored in the archive because the wait is longer than the life of a scrubber process.
+ *
+ *   unused/<name>   u64 time in ms since 1970 | u64 state; both little-endian
+ *
+ * `state` is whatever changes when the thing is used again, such as the last chain hash of a log.
+ * A marker that is missing, damaged or of another state is written again, which only delays
+ * deletion.
+ */
+#ifndef TC_SCRUB_PASS_UNUSED_H
+#define TC_SCRUB_PASS_UNUSED_H
+
+#include "engine/archive/objstore.h"
+
+#define UNUSED_PREFIX "unused/"
+
+enum {
+    UNUSED_ANY_STATE = 0,
+};
+
+/* Get the time of the marker, after storing now_ms if there is no valid marker. A marker from the
+ * future is not valid. ret_is_new: this call stored it.
+ *   Errors   those of objstore */
+TC_MUST_USE tc_err unused_since(struct objstore *store, const char *name, uint64_t state,
+                                uint64_t now_ms, uint64_t *ret_since_ms, bool *ret_is_new);
+TC_MUST_USE tc_err unused_clear(struct objstore *store, const char *name);
+/* Remove the markers whose name begins with prefix and for which is_unused returns false. */
+TC_MUST_USE tc_err unused_retain(struct objstore *store, const char *prefix,
+                                 bool (*is_unused)(void *user, const char *name), void *user);
+
+/* Append all keys that begin with prefix, each followed by a zero byte. */
+TC_MUST_USE tc_err unused_list_keys(struct objstore *store, const char *prefix,
+                                    struct tc_buf *ret_keys);
+
+#endif

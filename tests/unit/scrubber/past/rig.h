@@ -1,0 +1,38 @@
+/* Two tables on a shelf, with items and transactions that are named by single letters. */
+#ifndef TC_TESTS_SCRUBBER_PAST_RIG_H
+#define TC_TESTS_SCRUBBER_PAST_RIG_H
+
+#include "shelf.h"
+
+enum {
+    TABLE = 100, /* groups 7 and what it was split into */
+    OTHER = 101, /* group 8 */
+};
+
+struct rig {
+    struct shelf shelf;
+    struct shelf_log *system, *group, *other;
+    struct tc_buf why;
+    char seen[200]; /* "key=item " of every item */
+};
+
+void record_table(struct rig *r, uint64_t table_id, uint64_t group_id);
+int setup(void **state);
+int setup_bundled(void **state);
+int teardown(void **state);
+struct tc_slice key_of(char name);
+uint64_t put(struct rig *r, struct shelf_log *l, char name, const char *item);
+tc_err visit(void *user, struct tc_slice key, struct tc_slice item);
+tc_err read_at(struct rig *r, uint64_t at_ms, uint64_t table_id);
+void expect(struct rig *r, uint64_t at_ms, uint64_t table_id, const char *items);
+void lock(struct rig *r, char name, const char *item, uint64_t number);
+uint64_t decide(struct rig *r, const char *names, uint64_t number);
+
+/* Each archive once with segments alone, and once with bundles. */
+#define BOTH(test)                                                                                 \
+    cmocka_unit_test_setup_teardown(test, setup, teardown),                                        \
+        cmocka_unit_test_setup_teardown(test, setup_bundled, teardown)
+
+int backup_tests(void);
+
+#endif

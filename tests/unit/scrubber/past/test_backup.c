@@ -1,0 +1,203 @@
+/* Backups and their plans; transactions whose deciding table has no history. */
+#include "core/index/index_aux.h"
+#include "engine/archive/trim.h"
+#include "restore/plan/plan.h"
+#include "rig.h"
+#include "scrub/pass/unused.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+struct backup {
+    Tercet__Pb__BackupRecord record;
+    Tercet__Pb__TableDescriptor table;
+    uint64_t group_id;
+    char plan[OBJSTORE_KEY_BYTES_MAX + 1];
+};
+
+static void take_backup(struct rig *r, struct backup *b) {
+    *b =
+        (struct backup){TERCET__PB__BACKUP_RECORD__INIT, TERCET__PB__TABLE_DESCRIPTOR__INIT, 7, ""};
+    b->table.table_id = TABLE;
+    b->table.group_ids = &b->group_id;
+    b->table.n_group_ids = 1;
+    b->record.table = &b->table;
+    b->record.plan = b->plan;
+    b->record.at_ms = r->shelf.now_ms++;
+}
+
+static tc_err plan_backup(struct rig *r, struct backup *b) {
+    Tercet__Pb__RestorePlan *plan = NULL;
+    tc_buf_clear(&r->why);
+    TC_TRY(
+        past_plan_backup(&r->shelf.env, &r->shelf.nodes, &b->record, NULL, NULL, &plan, &r->why));
+    assert_int_equal(restore_plan_store(r->shelf.store, TC_SLICE_LIT("b"), plan, b->plan), TC_OK);
+    b->record.items = plan->items;
+    b->record.checksum = plan->checksum;
+    restore_plan_free(plan);
+    return TC_OK;
+}
+
+static tc_err read_backup(struct rig *r, const struct backup *b) {
+    struct past *past = NULL;
+    tc_buf_clear(&r->why);
+    r->seen[0] = 0;
+    tc_err err = past_open_backup(&r->shelf.env, &r->shelf.nodes, &b->record, &past, &r->why);
+    if (err == TC_OK)
+        err = past_items(past, TABLE, visit, r, &r->why);
+    past_close(past);
+    return err;
+}
+
+static void expect_backup(struct rig *r, const struct backup *b, const char *items) {
+    assert_int_equal(read_backup(r, b), TC_OK);
+    assert_string_equal(r->seen, items);
+}
+
+static void delete_objects(struct rig *r, uint64_t group_id, const char *below) {
+    char prefix[64];
+    struct tc_buf keys = {0};
+    snprintf(prefix, sizeof prefix, "groups/%016" PRIx64 "/%s", group_id, below);
+    assert_int_equal(unused_list_keys(r->shelf.store, prefix, &keys), TC_OK);
+    for (size_t at = 0; at < keys.len; at += strlen((char *)keys.data + at) + 1)
+        assert_int_equal(objstore_remove(r->shelf.store, (char *)keys.data + at), TC_OK);
+    tc_buf_deinit(&keys);
+}
+
+static void lose_history(struct rig *r, struct shelf_log *l) {
+    l->held = false;
+    delete_objects(r, l->group_id, "");
+}
+
+/* The entry that ends a lock; item NULL: the transaction was aborted. */
+static void finish(struct rig *r, struct shelf_log *l, char name, const char *item) {
+    struct tc_buf row = {0}, body = {0};
+    index_lock_key(key_of(name), &row);
+    const struct entry_mutation m[] = {
+        {.op = ENTRY_DELETE, .key = tc_buf_slice(&row)},
+        {.op = ENTRY_PUT, .key = key_of(name), .item = tc_slice_str(item ? item : "")}};
+    entry_write_encode(&(struct entry_write){.hlc_ns = r->shelf.now_ms * 1000000}, m, item ? 2 : 1,
+                       &body);
+    shelf_append(&r->shelf, l, PAXOS_WRITE, tc_buf_slice(&body));
+    tc_buf_deinit(&row);
+    tc_buf_deinit(&body);
+}
+
+static void a_planned_backup_needs_no_other_table_manifest_or_node(void **state) {
+    struct rig *r = *state;
+    struct backup b;
+    put(r, r->group, 'a', "1");
+    shelf_archive(&r->shelf, r->group);
+    lock(r, 'a', "2", 5);
+    lock(r, 'd', "2", 6);
+    decide(r, "a", 5);
+    take_backup(r, &b);
+    assert_int_equal(plan_backup(r, &b), TC_OK);
+    lose_history(r, r->system);
+    lose_history(r, r->other);
+    delete_objects(r, 7, "manifest/");
+    r->shelf.silent = r->shelf.wiped = true;
+    expect_backup(r, &b, "a=2 ");
+    assert_int_equal(b.record.items, 1);
+}
+
+static void damage_is_reported(void **state) {
+    struct rig *r = *state;
+    struct backup b;
+    put(r, r->group, 'a', "1");
+    take_backup(r, &b);
+    assert_int_equal(plan_backup(r, &b), TC_OK);
+    b.record.checksum++;
+    assert_int_equal(read_backup(r, &b), TC_ECORRUPT);
+    assert_int_equal(plan_backup(r, &b), TC_ECORRUPT); /* a new plan must yield the same items */
+    b.record.checksum--;
+    assert_int_equal(objstore_remove(r->shelf.store, b.plan), TC_OK);
+    assert_int_equal(read_backup(r, &b), TC_ECORRUPT);
+    assert_int_equal(plan_backup(r, &b), TC_OK);
+    expect_backup(r, &b, "a=1 ");
+    delete_objects(r, 7, "log/");
+    assert_int_equal(read_backup(r, &b), TC_ECORRUPT);
+    assert_non_null(memmem(r->why.data, r->why.len, "/log/", 5));
+}
+
+/* What release 3817545 leaves of a backup: its log ends with the segment of its last write, and the
+ * system tables of its time are gone. */
+static void a_backup_that_was_trimmed_to_its_last_write_is_planned(void **state) {
+    struct rig *r = *state;
+    struct backup b;
+    struct archive_manifest *m = &r->group->manifest;
+    put(r, r->group, 'a', "1");
+    shelf_archive(&r->shelf, r->group);
+    take_backup(r, &b);
+    uint64_t later_ms = put(r, r->group, 'a', "2");
+    shelf_archive(&r->shelf, r->group);
+    const struct archive_snapshot_ref snapshot = {.index = r->group->at.index,
+                                                  .chain = r->group->at.chain,
+                                                  .wall_ms = later_ms,
+                                                  .part_count = 1};
+    assert_int_equal(archive_manifest_add_snapshot(m, &snapshot), TC_OK);
+    const struct archive_moments kept = {
+        .since_ms = put(r, r->group, 'a', "3"), .at_ms = &b.record.at_ms, .at_count = 1};
+    shelf_archive(&r->shelf, r->group);
+    assert_true(archive_trim(m, &kept, UINT64_MAX, 1));
+    assert_int_equal(archive_manifest_store(r->shelf.store, m), TC_OK);
+    /* For a point that was not retained, nothing proves that the cut held no earlier write. */
+    assert_int_equal(read_at(r, b.record.at_ms, TABLE), TC_ENOTFOUND);
+    lose_history(r, r->system);
+    assert_int_equal(plan_backup(r, &b), TC_OK);
+    expect_backup(r, &b, "a=1 ");
+}
+
+static void the_own_log_shows_a_commit_and_an_abort(void **state) {
+    struct rig *r = *state;
+    struct shelf_log *halves[2];
+    put(r, r->group, 'd', "1");
+    lock(r, 'a', "2", 5);
+    lock(r, 'x', "2", 5);
+    lock(r, 'd', "2", 6);
+    uint64_t at_ms = decide(r, "ax", 5);
+    finish(r, r->group, 'a', "2");
+    shelf_split(&r->shelf, r->group, key_of('m'), halves);
+    shelf_archive(&r->shelf, r->group);
+    r->shelf.now_ms += 60000; /* the coordinator has died */
+    finish(r, halves[1], 'x', "2");
+    finish(r, halves[0], 'd', NULL);
+    lose_history(r, r->other);
+    assert_int_equal(read_at(r, at_ms, TABLE), TC_OK);
+    assert_true(strlen(r->seen) == 12 && strstr(r->seen, "a=2") && strstr(r->seen, "x=2") &&
+                strstr(r->seen, "d=1"));
+}
+
+static void a_transaction_that_was_still_locking_is_left_out(void **state) {
+    struct rig *r = *state;
+    put(r, r->group, 'a', "1");
+    lock(r, 'a', "2", 5);
+    uint64_t at_ms = r->shelf.now_ms++;
+    lock(r, 'b', "2", 5);
+    finish(r, r->group, 'a', "2");
+    finish(r, r->group, 'b', "2");
+    lose_history(r, r->other);
+    expect(r, at_ms, TABLE, "a=1 ");
+}
+
+static void an_outcome_that_no_log_shows_is_not_guessed(void **state) {
+    struct rig *r = *state;
+    lock(r, 'a', "2", 5);
+    uint64_t at_ms = decide(r, "a", 5);
+    lose_history(r, r->other);
+    assert_int_equal(read_at(r, at_ms, TABLE), TC_ENOTFOUND);
+    assert_non_null(memmem(r->why.data, r->why.len, "transaction", 11));
+}
+
+int backup_tests(void) {
+    const struct CMUnitTest tests[] = {
+        BOTH(a_planned_backup_needs_no_other_table_manifest_or_node),
+        BOTH(damage_is_reported),
+        cmocka_unit_test_setup_teardown(a_backup_that_was_trimmed_to_its_last_write_is_planned,
+                                        setup, teardown),
+        BOTH(the_own_log_shows_a_commit_and_an_abort),
+        BOTH(a_transaction_that_was_still_locking_is_left_out),
+        BOTH(an_outcome_that_no_log_shows_is_not_guessed),
+    };
+    return cmocka_run_group_tests_name("backups", tests, NULL, NULL);
+}
