@@ -11,14 +11,19 @@ static void put_details(struct tc_buf *out, const struct api_backup *b) {
     api__member_string(out, "BackupName", b->name);
     api__member_u64(out, "BackupSizeBytes", b->bytes);
     api__member_string(out, "BackupStatus",
-                       b->deleted     ? TC_SLICE_LIT("DELETED")
-                       : b->available ? TC_SLICE_LIT("AVAILABLE")
-                                      : TC_SLICE_LIT("CREATING"));
+                       b->deleted      ? TC_SLICE_LIT("DELETED")
+                       : b->damage.len ? TC_SLICE_LIT("DAMAGED")
+                       : b->available  ? TC_SLICE_LIT("AVAILABLE")
+                                       : TC_SLICE_LIT("CREATING"));
     api__member_string(out, "BackupType",
                        b->system ? TC_SLICE_LIT("SYSTEM") : TC_SLICE_LIT("USER"));
     api__member_time(out, "BackupCreationDateTime", b->created_ms);
     if (b->expires_ms)
         api__member_time(out, "BackupExpiryDateTime", b->expires_ms);
+    if (b->verified_ms)
+        api__member_time(out, "TercetLastVerifiedDateTime", b->verified_ms);
+    if (b->damage.len)
+        api__member_string(out, "TercetDamage", b->damage);
 }
 
 static void member_details(struct tc_buf *out, const struct api_backup *b) {

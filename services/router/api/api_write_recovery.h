@@ -18,6 +18,8 @@ struct api_backup {
     struct tc_slice id, name;
     bool available, system, deleted;
     uint64_t created_ms, expires_ms; /* 0: never */
+    uint64_t verified_ms;            /* of the last test restore that succeeded; 0: none */
+    struct tc_slice damage;          /* why it cannot be restored; empty: no damage is known */
     uint64_t bytes, items;
     struct tc_slice ttl_attribute; /* empty: its items did not expire */
 };

@@ -15,6 +15,8 @@ static struct api_backup show(struct exec_op *op, const Tercet__Pb__BackupRecord
         .id = id,
         .name = tc_slice_str(r->name),
         .available = r->state == TERCET__PB__BACKUP_STATE__BACKUP_AVAILABLE,
+        .damage = tc_slice_str(r->damage),
+        .verified_ms = r->verified_ms,
         .system = r->system,
         .created_ms = exec__record_created_ms(id),
         .expires_ms = r->expires_ms,
@@ -24,10 +26,11 @@ static struct api_backup show(struct exec_op *op, const Tercet__Pb__BackupRecord
     };
 }
 
-/* NULL: it cannot be read, or is no backup of a table. */
-static Tercet__Pb__BackupRecord *unpack(struct tc_slice data) {
+/* NULL: it cannot be read, is no backup of a table, or has expired. */
+static Tercet__Pb__BackupRecord *unpack(const struct exec_op *op, struct tc_slice data) {
     Tercet__Pb__BackupRecord *r = tercet__pb__backup_record__unpack(NULL, data.len, data.data);
-    if (r && r->table && r->table->n_keys > 0)
+    if (r && r->table && r->table->n_keys > 0 &&
+        (r->expires_ms == 0 || exec_wall_ms(op->exec) < r->expires_ms))
         return r;
     if (r)
         tercet__pb__backup_record__free_unpacked(r, NULL);
@@ -68,7 +71,7 @@ static struct tc_slice arn_asked(const struct exec_op *op) {
 
 Tercet__Pb__BackupRecord *exec__backup_found(struct exec_op *op, const struct api_arn *arn,
                                              const struct system_record *found) {
-    Tercet__Pb__BackupRecord *r = found ? unpack(found->data) : NULL;
+    Tercet__Pb__BackupRecord *r = found ? unpack(op, found->data) : NULL;
     if (r && tc_slice_eq(arn->table, tc_slice_str(r->table->name)))
         return r;
     if (r)
@@ -136,9 +139,8 @@ static void deleted(struct route_call *call, tc_err err, const ProtobufCMessage 
         return;
     }
     tc_buf_clear(op->req->out);
-    if (err == TC_ECONDITION)
-        exec__fail(op, API_BACKUP_IN_USE, "Backup is being changed: %.*s",
-                   TC_SLICE_ARGS(arn_asked(op)));
+    if (err == TC_ECONDITION) /* its plan or the result of a verification was recorded meanwhile */
+        exec__use_backup(op);
     else
         exec__storage_error(op, err, NULL);
 }
@@ -179,7 +181,7 @@ static bool is_listed(const struct api_list_backups *in, const Tercet__Pb__Backu
 }
 
 static bool list_one(struct exec_op *op, const struct system_record *record) {
-    Tercet__Pb__BackupRecord *r = unpack(record->data);
+    Tercet__Pb__BackupRecord *r = unpack(op, record->data);
     if (r == NULL)
         return false;
     bool listed = is_listed(op->req->input, r, exec__record_created_ms(record->name));

@@ -104,7 +104,8 @@ void exec__restore_found(struct exec_op *op, const struct api_arn *arn,
 static enum api_error find_moment(struct exec_op *op, const Tercet__Pb__TableDescriptor *from,
                                   uint64_t *ret_ms) {
     const struct api_restore *in = op->req->input;
-    struct exec_window w = exec__window(from, exec_wall_ms(op->exec));
+    uint64_t now_ms = exec_wall_ms(op->exec);
+    struct exec_window w = exec__window(from, now_ms);
     bool latest = in->latest == API_TRUE;
     enum api_error refused = exec__refuse_without_recovery(op, from);
     if (refused)
@@ -113,7 +114,8 @@ static enum api_error find_moment(struct exec_op *op, const Tercet__Pb__TableDes
         return exec__refuse(&op->diag, API_VALIDATION,
                             "Either RestoreDateTime or UseLatestRestorableTime must be given");
     *ret_ms = latest ? w.latest_ms : exec__time_ms(in->at);
-    if (*ret_ms >= w.earliest_ms && *ret_ms <= w.latest_ms)
+    /* A time after LatestRestorableDateTime is accepted: the restore waits for the archive. */
+    if (*ret_ms >= w.earliest_ms && (*ret_ms <= w.latest_ms || *ret_ms <= now_ms))
         return API_OK;
     return exec__refuse(&op->diag, API_INVALID_RESTORE_TIME,
                         "An invalid restore time was specified. RestoreDateTime must be between "
