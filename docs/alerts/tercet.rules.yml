@@ -184,6 +184,25 @@ groups:
         annotations:
           summary: "{{ $value }} groups differ between copies or from the archive"
           runbook: docs/runbooks/damaged-page.md
+      - alert: TercetBackupDamaged
+        expr: max by (table, backup) (tercet_scrubber_backup_damaged) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "Backup {{ $labels.backup }} of table {{ $labels.table }} cannot be restored"
+          runbook: docs/runbooks/damaged-backup.md
+      - alert: TercetRecoveryWindowDamaged
+        expr: max by (table) (tercet_scrubber_window_damaged) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "A point in the recovery window of table {{ $labels.table }} cannot be restored"
+          runbook: docs/runbooks/damaged-backup.md
+      - alert: TercetTestRestoreOverdue
+        expr: tercet_scrubber_test_restore_overdue_seconds > 21600
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "A backup or recovery window has been due for a test restore for over six hours"
+          runbook: docs/runbooks/damaged-backup.md
       - alert: TercetScrubNotRun
         expr: tercet_scrubber_groups_not_run > 0
         for: 1h

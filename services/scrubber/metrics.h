@@ -28,6 +28,14 @@
     X(GAUGE, jobs_enabled, "", "", "1: this scrubber runs jobs in place of tercet-backup")         \
     X(GAUGE, job_stalled_seconds, "seconds", "",                                                   \
       "longest time for which one of its jobs has been failing, or running without progress")      \
+    X(COUNTER, test_restores_total, "", "kind,result",                                             \
+      "test restores of backups and of points in recovery windows")                                \
+    X(COUNTER, test_restore_bytes_total, "bytes", "", "archive objects that test restores read")   \
+    X(GAUGE, backup_damaged, "", "table,backup", "1 for each backup that cannot be restored")      \
+    X(GAUGE, window_damaged, "", "table",                                                          \
+      "1 for each table with a point in its recovery window that cannot be restored")              \
+    X(GAUGE, test_restore_overdue_seconds, "seconds", "",                                          \
+      "the longest time for which a backup or recovery window has been due for a test restore")    \
     X(GAUGE, nodes_silent, "", "", "storage nodes that did not answer the last pass")              \
     X(GAUGE, groups_clean, "", "", "groups whose last results are all clean")                      \
     X(GAUGE, groups_damaged, "", "", "groups with damage in their last results")                   \

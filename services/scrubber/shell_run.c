@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "daemon/worker.h"
 #include "rpc/message.h"
+#include "scrubber/shell_verify.h"
 #include "scrubber/shell_work.h"
 
 #include <stdlib.h>
@@ -17,6 +18,7 @@ struct demand {
 
 struct run {
     struct work work;
+    struct verifier *verifier;
     pthread_t thread;
     struct demand demands[RUN_REQUESTS_MAX]; /* under the bell's lock */
     size_t demand_count;
@@ -31,12 +33,22 @@ static bool pass(struct run *r, uint64_t group_id, enum pass_depth depth, bool d
     return work_pass(&r->work, &what);
 }
 
-static void answer(struct run *r, const struct demand *d, tc_err err) {
+static void answer(struct run *r, const struct demand *d, tc_err err, struct tc_slice restores) {
     struct tc_buf reply = {0};
     if (err == TC_OK)
         board_pack(r->work.config.board, d->group_id, &reply);
+    if (err == TC_OK)
+        tc_buf_append_slice(&reply, restores);
     rpc_call_reply(d->call, err, tc_buf_slice(&reply));
     tc_buf_deinit(&reply);
+}
+
+static void serve_demand(struct run *r, const struct demand *d) {
+    struct tc_buf restores = {0};
+    if (pass(r, d->group_id, PASS_DEEP, /* demanded= */ true) && d->group_id == 0)
+        verify_now(&r->work, &restores);
+    answer(r, d, stopping(r) ? TC_ECLOSED : TC_OK, tc_buf_slice(&restores));
+    tc_buf_deinit(&restores);
 }
 
 static bool take_demand(struct run *r, struct demand *ret_demand) {
@@ -70,8 +82,7 @@ static void *work(void *user) {
         struct demand d;
         uint64_t now_ns = daemon_now_ns();
         if (take_demand(r, &d)) {
-            bool whole = pass(r, d.group_id, PASS_DEEP, /* demanded= */ true);
-            answer(r, &d, whole ? TC_OK : TC_ECLOSED);
+            serve_demand(r, &d);
         } else if (now_ns >= deep_ns) {
             (void)pass(r, 0, PASS_DEEP, /* demanded= */ false);
             deep_ns = daemon_now_ns() + o->deep_interval_ms * MS_NS;
@@ -114,7 +125,7 @@ void run_method_last(void *user, struct rpc_call *call, struct tc_slice payload)
     Tercet__Pb__ScrubRunRequest *request =
         tercet__pb__scrub_run_request__unpack(NULL, payload.len, payload.data);
     struct demand d = {.call = call, .group_id = request ? request->group_id : 0};
-    answer(r, &d, request ? TC_OK : TC_EINVAL);
+    answer(r, &d, request ? TC_OK : TC_EINVAL, TC_SLICE_EMPTY);
     if (request)
         tercet__pb__scrub_run_request__free_unpacked(request, NULL);
 }
@@ -131,6 +142,7 @@ void run_method_progress(void *user, struct rpc_call *call, struct tc_slice payl
 /* ---- life */
 
 static void run_free(struct run *r) {
+    verifier_stop(r->verifier);
     work_deinit(&r->work);
     free(r);
 }
@@ -143,17 +155,22 @@ tc_err run_start(const struct run_config *config, struct run **ret_run) {
         free(r);
         return err;
     }
-    if (pthread_create(&r->thread, NULL, work, r) != 0) {
+    err = verifier_start(config, &r->verifier);
+    if (err == TC_OK && pthread_create(&r->thread, NULL, work, r) != 0)
+        err = TC_EUNAVAILABLE;
+    if (err != TC_OK) {
         run_free(r);
-        return TC_EUNAVAILABLE;
+        return err;
     }
     *ret_run = r;
     return TC_OK;
 }
 
 void run_halt(struct run *r) {
-    if (r)
-        bell_stop(r->work.bell);
+    if (r == NULL)
+        return;
+    bell_stop(r->work.bell);
+    verifier_halt(r->verifier);
 }
 
 void run_stop(struct run *r) {
@@ -163,6 +180,6 @@ void run_stop(struct run *r) {
     run_halt(r);
     pthread_join(r->thread, NULL);
     while (take_demand(r, &d))
-        answer(r, &d, TC_ECLOSED);
+        answer(r, &d, TC_ECLOSED, TC_SLICE_EMPTY);
     run_free(r);
 }

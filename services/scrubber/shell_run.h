@@ -1,5 +1,5 @@
 /* shell_run: the scrub thread. Passes over all groups, quick and deep, each at its interval, and
- * deep scrubs on demand between them.
+ * deep scrubs on demand between them. It also starts and stops the test restores (shell_verify.h).
  *
  * Threads: one of its own does all the work; methods run on rpc threads and only queue.
  * Limits: RUN_REQUESTS_MAX demands waiting, then TC_EBUSY.

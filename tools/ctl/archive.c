@@ -1,5 +1,6 @@
 /* `tercet archive`: what the archive holds of each table, how far it is behind, and since when the
- * table can be restored. */
+ * table can be restored; and when each backup was last verified. */
+#include "archive_backups.h"
 #include "ctl.h"
 #include "groups.h"
 #include "json.h"
@@ -10,10 +11,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
 static const char usage[] =
     "usage: tercet archive [options]   what the archive holds of each table\n"
+    "       tercet archive --delete-backup ID   delete a backup, even a system backup\n"
     "\n"
     "  OBJECTS   segments of log, and snapshots\n"
     "  LOG, SNAPSHOTS   their bytes, compressed\n"
@@ -21,7 +22,10 @@ static const char usage[] =
     "  SINCE     every second from then on can be restored; -: since the table was made\n"
     "\n"
     "  Sizes are those of each group's last full scrub; ?: there was none yet. Groups that were\n"
-    "  split, merged or dropped are not counted.\n\n";
+    "  split, merged or dropped are not counted.\n"
+    "\n"
+    "  A second table lists every backup and point-in-time recovery window with the time of its\n"
+    "  last successful test restore. The exit status is 1 if one of them is damaged.\n\n";
 
 /* All groups of one table, or of one global index. */
 struct row {
@@ -71,16 +75,6 @@ static void add_scrub(struct rows *r, const struct groups *groups,
     row->since_ms = a->restorable_ms > row->since_ms ? a->restorable_ms : row->since_ms;
 }
 
-/* Up to the next whole second: that one can be restored as a whole. */
-static const char *since_text(uint64_t ms, char text[32]) {
-    time_t seconds = (time_t)((ms + 999) / 1000);
-    struct tm tm;
-    if (ms == 0 || gmtime_r(&seconds, &tm) == NULL)
-        return "-";
-    strftime(text, 32, "%Y-%m-%d %H:%M:%S UTC", &tm);
-    return text;
-}
-
 static void print_row(const struct row *r, const char *name) {
     char since[32];
     if (r->scrubbed == 0)
@@ -88,18 +82,21 @@ static void print_row(const struct row *r, const char *name) {
     else
         printf("%-32s %8" PRIu64 " %14" PRIu64 " %14" PRIu64 " %8" PRIu64 "  %s\n", name,
                r->objects, r->log_bytes, r->snapshot_bytes, r->behind,
-               since_text(r->since_ms, since));
+               archive_time_text(r->since_ms, since));
 }
 
-static void print_json(const struct row *r, const char *name, bool first) {
+static void print_json(const struct row *r, const char *name, const struct restorables *restorables,
+                       bool first) {
     printf("%s\n {\"table\":", first ? "" : ",");
     json_text(name);
     printf(",\"table_id\":%" PRIu64 ",\"groups\":%" PRIu64 ",\"scrubbed_groups\":%" PRIu64
            ",\"objects\":%" PRIu64 ",\"log_bytes\":%" PRIu64 ",\"snapshot_bytes\":%" PRIu64
            ",\"waste_objects\":%" PRIu64 ",\"entries_behind\":%" PRIu64
-           ",\"restorable_since_ms\":%" PRIu64 "}",
+           ",\"restorable_since_ms\":%" PRIu64,
            r->table_id, r->groups, r->scrubbed, r->objects, r->log_bytes, r->snapshot_bytes,
            r->waste, r->behind, r->since_ms);
+    restorables_print_json(restorables, r->table_id);
+    printf("}");
 }
 
 static Tercet__Pb__ScrubRunReply *last_scrubs(const struct cluster *c) {
@@ -118,10 +115,20 @@ static Tercet__Pb__ScrubRunReply *last_scrubs(const struct cluster *c) {
     return reply;
 }
 
+/* In JSON a backup belongs to its table's object, so a deleted table gets one too. */
+static void print_deleted_tables(struct rows *rows, const struct restorables *restorables) {
+    for (size_t i = 0; rows->at && i < restorables->count; i++) {
+        size_t before = rows->count;
+        const struct row *row = row_of(rows, restorables->at[i].table_id);
+        if (rows->count > before)
+            print_json(row, restorables->at[i].table, restorables, before == 0);
+    }
+}
+
 static void print_all(const struct cluster *c, const struct groups *g,
-                      const struct records *records) {
+                      const struct records *records, const struct restorables *restorables) {
     Tercet__Pb__ScrubRunReply *scrubs = last_scrubs(c);
-    size_t max = g->count + (scrubs ? scrubs->n_groups : 0) + 1;
+    size_t max = g->count + (scrubs ? scrubs->n_groups : 0) + restorables->count + 1;
     struct rows rows = {.at = calloc(max, sizeof *rows.at)};
     for (size_t i = 0; rows.at && i < g->count; i++)
         add_leader(&rows, &g->at[i]);
@@ -132,16 +139,73 @@ static void print_all(const struct cluster *c, const struct groups *g,
     for (size_t i = 0; i < rows.count; i++) {
         const char *name = records_table_name(records, rows.at[i].table_id);
         if (c->json)
-            print_json(&rows.at[i], name, i == 0);
+            print_json(&rows.at[i], name, restorables, i == 0);
         else
             print_row(&rows.at[i], name);
     }
+    if (c->json)
+        print_deleted_tables(&rows, restorables);
+    else
+        restorables_print(restorables);
     printf(c->json ? "\n]\n" : "");
     free(rows.at);
     if (scrubs)
         tercet__pb__scrub_run_reply__free_unpacked(scrubs, NULL);
 }
 
+static int report(const struct cluster *c, const struct groups *g, struct records *records) {
+    struct restorables restorables;
+    size_t damaged = 0;
+    tc_err err = restorables_read(records, &restorables);
+    print_all(c, g, records, &restorables);
+    for (size_t i = 0; i < restorables.count; i++)
+        damaged += restorables.at[i].damage[0] != 0;
+    fflush(stdout);
+    if (err != TC_OK)
+        fprintf(stderr, "tercet: failed to read the list of backups: %s\n", tc_err_text(err));
+    if (damaged > 0)
+        fprintf(stderr,
+                "tercet: %zu backups or recovery windows cannot be restored; see "
+                "docs/runbooks/damaged-backup.md\n",
+                damaged);
+    return err != TC_OK || damaged > 0;
+}
+
+static int run(struct cluster *c, const char *delete_backup) {
+    struct groups g;
+    struct records records;
+    int code = cluster_ask(c) == c->storage_count ? 0 : 1;
+    groups_of(c, &g);
+    tc_err err = records_open(&records, c, &g);
+    if (delete_backup == NULL) {
+        code |= report(c, &g, &records);
+    } else if (err == TC_OK) {
+        code = restorables_delete_backup(&records, delete_backup);
+    } else {
+        group_report_down(c, &g, SYSTEM_GID);
+        code = 1;
+    }
+    records_close(&records);
+    groups_free(&g);
+    return code;
+}
+
 int ctl_archive(int argc, char **argv) {
-    return records_report(argc, argv, usage, print_all);
+    struct cluster c;
+    const char *delete_backup = NULL;
+    int i = 0, code = 2;
+    if (ctl_help_asked(argc, argv)) {
+        printf("%s%s", usage, cluster_help);
+        return 0;
+    }
+    if (!cluster_open(&c, &argc, argv))
+        return 1;
+    if (argc > 0 && ctl_option(argc, argv, &i, "--delete-backup", &delete_backup))
+        i++;
+    if (i < argc)
+        fprintf(stderr, "%s%s", usage, cluster_help);
+    else
+        code = run(&c, delete_backup);
+    cluster_close(&c);
+    return code;
 }

@@ -83,6 +83,27 @@ static void print_json(const Tercet__Pb__ScrubGroup *g, bool first) {
     printf("]}");
 }
 
+/* JSON output lists groups only, so there a failed test restore goes to the standard error output.
+ */
+static bool print_restore(const struct cluster *c, const Tercet__Pb__ScrubRestore *r) {
+    bool clean = r->state == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN;
+    FILE *out = c->json ? stderr : stdout;
+    if (c->json && clean)
+        return true;
+    if (r->backup_id[0])
+        fprintf(out, "backup %s (%s) of table %s\n", r->backup, r->backup_id, r->table);
+    else
+        fprintf(out, "recovery window of table %s\n", r->table);
+    if (clean)
+        fprintf(out, "    %-10s %-8s %" PRIu64 " items\n", "restore", state_name(r->state),
+                r->items);
+    else
+        fprintf(out, "    %-10s %-8s %s\n", "restore", state_name(r->state), r->why);
+    if (r->state == TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED)
+        fprintf(out, "        see docs/runbooks/damaged-backup.md\n");
+    return clean;
+}
+
 /* 0: every check of every group clean; 1: damage, or a check did not run. */
 static int print_reply(const struct cluster *c, const Tercet__Pb__ScrubRunReply *r) {
     bool clean = r->n_groups > 0 && r->problem[0] == 0;
@@ -94,6 +115,8 @@ static int print_reply(const struct cluster *c, const Tercet__Pb__ScrubRunReply 
         else
             print_group(r->groups[i]);
     }
+    for (size_t i = 0; i < r->n_restores; i++)
+        clean &= print_restore(c, r->restores[i]);
     if (r->problem[0])
         fprintf(stderr,
                 "tercet: the scrub is incomplete: %s; start what is silent (`tercet nodes`), then "
@@ -130,6 +153,7 @@ static int run_scrub(const struct cluster *c, uint64_t group_id) {
 static void usage(FILE *out) {
     fprintf(out,
             "usage: tercet scrub [options]   compare all copies with each other and the archive\n"
+            "                                and test-restore every backup and recovery window\n"
             "  --group N         only this group\n%s"
             "What it waits for is told meanwhile on the standard error output.\n"
             "Exit status: 0 all checks clean; 1 damage found, or a check could not run.\n",

@@ -1,0 +1,130 @@
+#include "scrubber/shell_verify_private.h"
+
+#include "base/assert.h"
+#include "daemon/worker.h"
+#include "engine/archive/tails.h"
+#include "proto/bytes.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+struct verifier {
+    struct work work; /* first: the callbacks of its env get its address */
+    pthread_t thread;
+    char dir[TC_FS_PATH_MAX];
+    uint64_t unpaid_bytes; /* read, and not yet waited for */
+};
+
+/* ---- rounds */
+
+/* A backup without a plan is about to be read by tercet-backup. Until then it only ages. */
+static bool is_tested(const struct round *r, const struct subject *s) {
+    const Tercet__Pb__BackupRecord *b = s->backup;
+    if (b && b->state != TERCET__PB__BACKUP_STATE__BACKUP_AVAILABLE)
+        return false;
+    return r->reply || ((b == NULL || b->plan[0] || b->damage[0]) &&
+                        s->due_ms <= r->work->env.wall_ms(r->work));
+}
+
+static tc_err run_round(struct work *w, struct tc_buf *reply) {
+    struct round r = {.work = w, .reply = reply};
+    tc_err err = verify__begin(&r);
+    if (err == TC_OK)
+        verify__publish(&r);
+    if (reply)
+        progress_more(&w->progress, r.count);
+    for (size_t i = 0; err == TC_OK && i < r.count && bell_pause(w->bell, 0); i++) {
+        if (reply)
+            progress_next(&w->progress, 0);
+        if (!is_tested(&r, &r.subjects[i]))
+            continue;
+        verify__test(&r, &r.subjects[i]);
+        verify__publish(&r);
+    }
+    verify__end(&r);
+    return err;
+}
+
+void verify_now(struct work *w, struct tc_buf *ret_reply) {
+    Tercet__Pb__ScrubRunReply failed = TERCET__PB__SCRUB_RUN_REPLY__INIT;
+    char problem[] = "the system tables cannot be read, so no backup was tested";
+    if (w->store == NULL)
+        return;
+    progress_begin(&w->progress, /* demanded= */ true, 0);
+    failed.problem = problem;
+    if (run_round(w, ret_reply) != TC_OK)
+        proto_append(ret_reply, &failed.base);
+    progress_end(&w->progress);
+}
+
+/* ---- the thread */
+
+static bool pace(void *user, uint64_t bytes) {
+    struct verifier *v = user;
+    uint64_t bytes_per_ms = v->work.config.options->verify_bytes_per_s / 1000;
+    daemon_metric_add(v->work.config.metrics->test_restore_bytes_total, bytes);
+    v->unpaid_bytes += bytes;
+    uint64_t wait_ms = v->unpaid_bytes / bytes_per_ms;
+    v->unpaid_bytes %= bytes_per_ms;
+    return bell_pause(v->work.bell, wait_ms);
+}
+
+static void *verify_periodically(void *user) {
+    struct verifier *v = user;
+    const struct scrubber_options *o = v->work.config.options;
+    uint64_t every_ms =
+        o->quick_interval_ms < o->verify_interval_ms ? o->quick_interval_ms : o->verify_interval_ms;
+    while (v->work.store && bell_pause(v->work.bell, every_ms)) {
+        tc_err err = run_round(&v->work, NULL);
+        if (err != TC_OK)
+            DAEMON_WARN(v->work.config.log, "failed to read the list of backups to test: err=%s",
+                        tc_err_name(err));
+        archive_tails_clear(v->work.env.tails);
+    }
+    return NULL;
+}
+
+/* Scratch files are named after groups, so this thread needs a directory of its own. */
+static tc_err make_directory(struct verifier *v, const char *parent) {
+    int len = snprintf(v->dir, sizeof v->dir, "%s/verify", parent);
+    if (len < 0 || (size_t)len >= sizeof v->dir - 64)
+        return TC_EINVAL;
+    v->work.env.dir = v->dir;
+    tc_err err = tc_fs_mkdir(v->work.env.fs, v->dir);
+    return err == TC_EEXISTS ? TC_OK : err;
+}
+
+tc_err verifier_start(const struct run_config *config, struct verifier **ret_verifier) {
+    struct verifier *v = calloc(1, sizeof *v);
+    TC_ASSERT(v != NULL);
+    tc_err err = work_init(&v->work, config);
+    if (err != TC_OK) {
+        free(v);
+        return err;
+    }
+    v->work.env.did_read = pace;
+    err = make_directory(v, config->dir);
+    if (err == TC_OK && pthread_create(&v->thread, NULL, verify_periodically, v) != 0)
+        err = TC_EUNAVAILABLE;
+    if (err != TC_OK) {
+        work_deinit(&v->work);
+        free(v);
+        return err;
+    }
+    *ret_verifier = v;
+    return TC_OK;
+}
+
+void verifier_halt(struct verifier *v) {
+    if (v)
+        bell_stop(v->work.bell);
+}
+
+void verifier_stop(struct verifier *v) {
+    if (v == NULL)
+        return;
+    verifier_halt(v);
+    pthread_join(v->thread, NULL);
+    work_deinit(&v->work);
+    free(v);
+}

@@ -1,0 +1,204 @@
+/* One test restore, and the recording of its result. */
+#include "base/assert.h"
+#include "base/hash.h"
+#include "proto/bytes.h"
+#include "restore/past/past.h"
+#include "scrubber/shell_verify_private.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+enum {
+    REPLAN_AFTER_MS = 3600000, /* tercet-backup then looks for another way to the same items */
+};
+
+struct result {
+    tc_err err;
+    struct tc_buf why; /* ends with a zero byte */
+    uint64_t at_ms;
+    struct past_totals totals;
+};
+
+static void set_text(char **field, const char *text) {
+    char *copy = strdup(text);
+    TC_ASSERT(copy != NULL);
+    if (*field != protobuf_c_empty_string)
+        free(*field);
+    *field = copy;
+}
+
+static const char *why_of(const struct result *result) {
+    return (const char *)result->why.data;
+}
+
+static const char *table_of(const struct subject *s) {
+    return s->backup ? s->backup->table->name : s->table->name;
+}
+
+/* ---- the restore */
+
+/* A point that failed is tried again for as long as it is in the window. */
+static uint64_t choose_point(const struct subject *s, uint64_t now_ms) {
+    uint64_t first_ms = 0, last_ms = 0;
+    if (!verify__window(s->table, now_ms, &first_ms, &last_ms))
+        return first_ms;
+    if (s->check->damage[0] && s->check->at_ms >= first_ms)
+        return s->check->at_ms;
+    return first_ms + tc_hash64(s->name, now_ms) % (last_ms - first_ms + 1);
+}
+
+static struct result restore(struct work *w, const struct subject *s) {
+    struct result out = {.at_ms =
+                             s->backup ? s->backup->at_ms : choose_point(s, w->env.wall_ms(w))};
+    struct pass_nodes nodes = {0};
+    struct past *past = NULL;
+    if (s->backup == NULL || s->backup->plan[0] == 0)
+        pass_nodes_ask(&w->env, w->stores.addrs, w->stores.count, &nodes);
+    out.err = s->backup ? past_open_backup(&w->env, &nodes, s->backup, &past, &out.why)
+                        : past_open(&w->env, &nodes, out.at_ms, &past, &out.why);
+    if (out.err == TC_OK) {
+        uint64_t table_id = s->backup ? s->backup->table->table_id : s->table->table_id;
+        out.err = past_items(past, table_id, /* visit= */ NULL, NULL, &out.why);
+        out.totals = past_totals(past);
+    }
+    past_close(past);
+    pass_nodes_deinit(&nodes);
+    if (out.err == TC_OK)
+        tc_buf_clear(&out.why);
+    else if (out.why.len == 0)
+        tc_buf_append_str(&out.why, tc_err_text(out.err));
+    tc_buf_append_u8(&out.why, 0);
+    return out;
+}
+
+/* ---- its result */
+
+static tc_err write_result(struct round *r, const struct subject *s, const char *kind,
+                           const ProtobufCMessage *message) {
+    struct tc_buf data = {0};
+    proto_append(&data, message);
+    const struct system_record record = {tc_slice_str(kind), s->name, s->version + 1,
+                                         tc_buf_slice(&data)};
+    tc_err err = catalog_write(&r->catalog, &record, s->version);
+    tc_buf_deinit(&data);
+    return err;
+}
+
+/* The subject takes the result only if the record does: the backup may have been deleted. */
+static tc_err record_backup(struct round *r, struct subject *s, const struct result *result,
+                            uint64_t now_ms) {
+    Tercet__Pb__BackupRecord *b = (Tercet__Pb__BackupRecord *)proto_dup(&s->backup->base);
+    if (result->err == TC_OK) {
+        b->verified_ms = now_ms;
+        b->replan_ms = 0;
+    } else if (b->damage[0] == 0) {
+        b->replan_ms = now_ms + REPLAN_AFTER_MS;
+    }
+    b->checked_ms = now_ms;
+    set_text(&b->damage, why_of(result));
+    tc_err err = write_result(r, s, SYSTEM_KIND_BACKUP, &b->base);
+    tercet__pb__backup_record__free_unpacked(err == TC_OK ? s->backup : b, NULL);
+    s->backup = err == TC_OK ? b : s->backup;
+    return err;
+}
+
+/* TC_ESTALE: the point has left the window, so it may have been trimmed during the test. */
+static tc_err check_in_window(struct round *r, const struct subject *s, uint64_t at_ms) {
+    struct catalog_records tables = {0};
+    struct tc_arena arena;
+    uint64_t first_ms = 0, last_ms = 0;
+    bool inside = false;
+    tc_arena_init(&arena, RECORDS_BYTES_MAX);
+    tc_err err = catalog_read(&r->catalog, SYSTEM_KIND_TABLE, &arena, &tables);
+    for (size_t i = 0; err == TC_OK && i < tables.count; i++) {
+        const struct tc_slice data = tables.at[i].data;
+        if (!tc_slice_eq(tables.at[i].name, tc_slice_str(s->table->name)))
+            continue;
+        Tercet__Pb__TableDescriptor *d =
+            tercet__pb__table_descriptor__unpack(NULL, data.len, data.data);
+        if (d == NULL)
+            continue;
+        inside = d->table_id == s->table->table_id &&
+                 verify__window(d, r->work->env.wall_ms(r->work), &first_ms, &last_ms) &&
+                 at_ms >= first_ms;
+        tercet__pb__table_descriptor__free_unpacked(d, NULL);
+    }
+    tc_arena_deinit(&arena);
+    return err == TC_OK && !inside ? TC_ESTALE : err;
+}
+
+static tc_err record_window(struct round *r, struct subject *s, const struct result *result,
+                            uint64_t now_ms) {
+    Tercet__Pb__WindowCheck *c = s->check;
+    if (result->err != TC_OK)
+        TC_TRY(check_in_window(r, s, result->at_ms));
+    c->at_ms = result->at_ms;
+    c->items = result->totals.items;
+    c->checksum = result->totals.checksum;
+    c->checked_ms = now_ms;
+    c->verified_ms = result->err == TC_OK ? now_ms : c->verified_ms;
+    set_text(&c->damage, why_of(result));
+    return write_result(r, s, SYSTEM_KIND_WINDOW, &c->base);
+}
+
+static void log_result(const struct round *r, const struct subject *s, const struct result *result,
+                       Tercet__Pb__ScrubState state) {
+    static const char *const results[] = {"not_run", "restored", "damaged"};
+    struct daemon_log *log = r->work->config.log;
+    const char *backup = s->backup ? s->backup->name : "";
+    daemon_metric_add_in(r->work->config.metrics->test_restores_total,
+                         s->backup ? "backup" : "window", results[state], 1);
+    if (state == TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED)
+        DAEMON_ERROR(log,
+                     "test restore failed: table=%s backup=\"%s\" at_ms=%" PRIu64 " why=\"%s\"",
+                     table_of(s), backup, result->at_ms, why_of(result));
+    else if (state == TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN)
+        DAEMON_WARN(
+            log,
+            "test restore did not finish and will be retried: table=%s backup=\"%s\" why=\"%s\"",
+            table_of(s), backup, why_of(result));
+}
+
+/* Packed messages that follow each other are read as one. */
+static void append_reply(const struct round *r, const struct subject *s,
+                         const struct result *result, Tercet__Pb__ScrubState state) {
+    Tercet__Pb__ScrubRunReply reply = TERCET__PB__SCRUB_RUN_REPLY__INIT;
+    Tercet__Pb__ScrubRestore one = TERCET__PB__SCRUB_RESTORE__INIT, *all[] = {&one};
+    struct tc_buf id = {0};
+    tc_buf_append_slice(&id, s->name);
+    tc_buf_append_u8(&id, 0);
+    one.table = s->backup ? s->backup->table->name : s->table->name;
+    if (s->backup) {
+        one.backup = s->backup->name;
+        one.backup_id = (char *)id.data;
+    }
+    one.state = state;
+    one.why = (char *)result->why.data;
+    one.items = result->totals.items;
+    reply.restores = all;
+    reply.n_restores = 1;
+    proto_append(r->reply, &reply.base);
+    tc_buf_deinit(&id);
+}
+
+void verify__test(struct round *r, struct subject *s) {
+    struct result result = restore(r->work, s);
+    Tercet__Pb__ScrubState state = result.err == TC_OK ? TERCET__PB__SCRUB_STATE__SCRUB_CLEAN
+                                   : past_is_damage(result.err)
+                                       ? TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED
+                                       : TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN;
+    uint64_t now_ms = r->work->env.wall_ms(r->work);
+    tc_err recorded = TC_EUNAVAILABLE;
+    if (state != TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN)
+        recorded =
+            s->backup ? record_backup(r, s, &result, now_ms) : record_window(r, s, &result, now_ms);
+    if (recorded == TC_OK)
+        verify__schedule(r, s);
+    /* The record has changed: the backup or the window is gone, or has a newer result. */
+    if (recorded != TC_ESTALE && result.err != TC_ECLOSED)
+        log_result(r, s, &result, state);
+    bool known = s->backup ? s->backup->damage[0] : s->check->damage[0];
+    if (r->reply && (recorded != TC_ESTALE || result.err == TC_OK || known))
+        append_reply(r, s, &result, state);
+    tc_buf_deinit(&result.why);
+}

@@ -1,0 +1,163 @@
+/* Which backups and recovery windows exist, and when each is due for a test restore. */
+#include "base/assert.h"
+#include "proto/bytes.h"
+#include "scrubber/shell_verify_private.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define DAY_MS UINT64_C(86400000)
+
+enum {
+    NAME_BYTES = 21,
+    /* Tests keep this far from both ends of a window, which routers and logs date by other clocks.
+     */
+    WINDOW_MARGIN_MS = 2000,
+};
+
+bool verify__window(const Tercet__Pb__TableDescriptor *d, uint64_t now_ms, uint64_t *ret_first_ms,
+                    uint64_t *ret_last_ms) {
+    uint64_t days_ms = d->recovery_days * DAY_MS, since_ms = d->recovery_since_ms;
+    if (now_ms > days_ms && now_ms - days_ms > since_ms)
+        since_ms = now_ms - days_ms;
+    *ret_first_ms = since_ms + WINDOW_MARGIN_MS;
+    *ret_last_ms = now_ms > WINDOW_MARGIN_MS ? now_ms - WINDOW_MARGIN_MS : 0;
+    return d->recovery && d->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING &&
+           *ret_first_ms <= *ret_last_ms;
+}
+
+static const char *damage_of(const struct subject *s) {
+    return s->backup ? s->backup->damage : s->check->damage;
+}
+
+/* Damage is tested again sooner, so that the alert ends soon after a repair. */
+void verify__schedule(const struct round *r, struct subject *s) {
+    const struct scrubber_options *o = r->work->config.options;
+    uint64_t now_ms = r->work->env.wall_ms(r->work), interval_ms = o->verify_interval_ms;
+    uint64_t checked_ms = s->backup ? s->backup->checked_ms : s->check->checked_ms;
+    if (damage_of(s)[0] && o->deep_interval_ms < interval_ms)
+        interval_ms = o->deep_interval_ms;
+    if (checked_ms == 0)
+        s->due_ms = s->backup ? s->backup->at_ms : s->table->recovery_since_ms;
+    else /* a result from the future was dated by a wrong clock */
+        s->due_ms = checked_ms > now_ms + interval_ms ? now_ms : checked_ms + interval_ms;
+}
+
+static void add_backups(struct round *r, const struct catalog_records *backups) {
+    uint64_t now_ms = r->work->env.wall_ms(r->work);
+    for (size_t i = 0; i < backups->count; i++) {
+        const struct system_record *at = &backups->at[i];
+        Tercet__Pb__BackupRecord *b =
+            tercet__pb__backup_record__unpack(NULL, at->data.len, at->data.data);
+        if (b && b->table && (b->expires_ms == 0 || now_ms < b->expires_ms))
+            r->subjects[r->count++] =
+                (struct subject){.name = at->name, .version = at->version, .backup = b};
+        else if (b)
+            tercet__pb__backup_record__free_unpacked(b, NULL);
+    }
+}
+
+/* Takes the table. Its last result is taken out of checks. */
+static void add_window(struct round *r, Tercet__Pb__TableDescriptor *d, struct tc_map *checks) {
+    Tercet__Pb__WindowCheck none = TERCET__PB__WINDOW_CHECK__INIT;
+    char *name = tc_arena_alloc(&r->arena, NAME_BYTES);
+    TC_ASSERT(name != NULL);
+    (void)snprintf(name, NAME_BYTES, "%020" PRIu64, d->table_id);
+    struct subject *s = &r->subjects[r->count++];
+    const struct system_record *last = tc_map_del(checks, tc_slice_str(name));
+    *s = (struct subject){
+        .name = tc_slice_str(name), .version = last ? last->version : 0, .table = d};
+    if (last)
+        s->check = tercet__pb__window_check__unpack(NULL, last->data.len, last->data.data);
+    none.table_id = d->table_id;
+    if (s->check == NULL)
+        s->check = (Tercet__Pb__WindowCheck *)proto_dup(&none.base);
+}
+
+static void add_windows(struct round *r, const struct catalog_records *tables,
+                        const struct catalog_records *checks) {
+    struct tc_map left = {0};
+    uint64_t now_ms = r->work->env.wall_ms(r->work), first_ms = 0, last_ms = 0;
+    for (size_t i = 0; i < checks->count; i++)
+        tc_map_put(&left, checks->at[i].name, &checks->at[i]);
+    for (size_t i = 0; i < tables->count; i++) {
+        const struct tc_slice data = tables->at[i].data;
+        Tercet__Pb__TableDescriptor *d =
+            tercet__pb__table_descriptor__unpack(NULL, data.len, data.data);
+        if (d && verify__window(d, now_ms, &first_ms, &last_ms))
+            add_window(r, d, &left);
+        else if (d)
+            tercet__pb__table_descriptor__free_unpacked(d, NULL);
+    }
+    tc_err err = TC_OK; /* the next round tries again */
+    for (size_t i = 0; i < checks->count && err == TC_OK; i++)
+        if (tc_map_get(&left, checks->at[i].name))
+            err = catalog_delete(&r->catalog, SYSTEM_KIND_WINDOW, checks->at[i].name,
+                                 checks->at[i].version);
+    tc_map_deinit(&left);
+}
+
+static int by_due(const void *a, const void *b) {
+    const struct subject *x = a, *y = b;
+    if (x->due_ms != y->due_ms)
+        return x->due_ms < y->due_ms ? -1 : 1;
+    return tc_slice_cmp(x->name, y->name);
+}
+
+tc_err verify__begin(struct round *r) {
+    struct catalog_records backups = {0}, tables = {0}, checks = {0};
+    struct catalog_stores *stores = &r->work->stores;
+    (void)catalog_stores_find(stores);
+    tc_arena_init(&r->arena, RECORDS_BYTES_MAX);
+    TC_TRY(catalog_init(&r->catalog, stores->rpc, stores->addrs, stores->count));
+    r->connected = true;
+    TC_TRY(catalog_read(&r->catalog, SYSTEM_KIND_BACKUP, &r->arena, &backups));
+    TC_TRY(catalog_read(&r->catalog, SYSTEM_KIND_WINDOW, &r->arena, &checks));
+    TC_TRY(catalog_read(&r->catalog, SYSTEM_KIND_TABLE, &r->arena, &tables));
+    r->subjects = calloc(backups.count + tables.count + 1, sizeof *r->subjects);
+    TC_ASSERT(r->subjects != NULL);
+    add_backups(r, &backups);
+    add_windows(r, &tables, &checks);
+    for (size_t i = 0; i < r->count; i++)
+        verify__schedule(r, &r->subjects[i]);
+    qsort(r->subjects, r->count, sizeof *r->subjects, by_due);
+    return TC_OK;
+}
+
+void verify__end(struct round *r) {
+    for (size_t i = 0; i < r->count; i++) {
+        struct subject *s = &r->subjects[i];
+        if (s->backup) {
+            tercet__pb__backup_record__free_unpacked(s->backup, NULL);
+        } else {
+            tercet__pb__table_descriptor__free_unpacked(s->table, NULL);
+            tercet__pb__window_check__free_unpacked(s->check, NULL);
+        }
+    }
+    free(r->subjects);
+    if (r->connected)
+        catalog_deinit(&r->catalog);
+    tc_arena_deinit(&r->arena);
+}
+
+void verify__publish(const struct round *r) {
+    struct scrubber_metrics *m = r->work->config.metrics;
+    char label[DAEMON_LABEL_BYTES_MAX];
+    uint64_t now_ms = r->work->env.wall_ms(r->work), due_ms = now_ms;
+    for (size_t i = 0; i < r->count; i++) {
+        const struct subject *s = &r->subjects[i];
+        due_ms = s->due_ms < due_ms ? s->due_ms : due_ms;
+        if (damage_of(s)[0] && s->backup) {
+            /* Names of backups need not be unique. */
+            (void)snprintf(label, sizeof label, "%.200s (%.*s)", s->backup->name,
+                           TC_SLICE_ARGS(s->name));
+            daemon_metric_set_in(m->backup_damaged, s->backup->table->name, label, 1);
+        } else if (damage_of(s)[0]) {
+            daemon_metric_set_in(m->window_damaged, s->table->name, "", 1);
+        }
+    }
+    daemon_metric_sweep(m->backup_damaged);
+    daemon_metric_sweep(m->window_damaged);
+    daemon_metric_set(m->test_restore_overdue_seconds, (int64_t)(now_ms - due_ms) * 1000000);
+}
