@@ -249,6 +249,14 @@ static tc_err delete_group(const struct run *r, const struct entry *e) {
     return delete_below(r, e, "");
 }
 
+/* A pruned group has no manifest. Its marker is backdated, so that the rest is deleted with the
+ * last plan instead of waiting for UNKNOWN_WINDOW_MS. */
+static tc_err backdate_marker(const struct run *r, const struct entry *e) {
+    char name[NAME_BYTES];
+    marker_name(e->group_id, name);
+    return unused_store(r->env->store, name, e->last_chain, /* since_ms= */ 1);
+}
+
 static tc_err delete_due(struct run *r, struct pass_ended_counts *counts) {
     for (size_t i = 0; i < r->count; i++) {
         struct entry *e = &r->at[i];
@@ -259,6 +267,8 @@ static tc_err delete_due(struct run *r, struct pass_ended_counts *counts) {
         if (!e->due)
             continue;
         TC_TRY(delete_group(r, e));
+        if (pinned && e->table_id != 0)
+            TC_TRY(backdate_marker(r, e));
         counts->deleted += !pinned;
         e->ended = pinned; /* otherwise its marker goes too */
     }

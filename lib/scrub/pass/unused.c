@@ -20,10 +20,12 @@ static uint64_t marker_time(struct tc_slice marker, uint64_t state, uint64_t now
     return marker.len == MARKER_BYTES && same && since_ms <= now_ms ? since_ms : 0;
 }
 
-static tc_err put_marker(struct objstore *store, const char *key, uint64_t state, uint64_t now_ms) {
+tc_err unused_store(struct objstore *store, const char *name, uint64_t state, uint64_t since_ms) {
+    char key[OBJSTORE_KEY_BYTES_MAX + 1];
     struct tc_buf marker = {0};
+    marker_key(name, key);
     TC_TRY(objstore_remove(store, key));
-    tc_buf_append_u64(&marker, now_ms);
+    tc_buf_append_u64(&marker, since_ms);
     tc_buf_append_u64(&marker, state);
     tc_err err = objstore_put(store, key, tc_buf_slice(&marker));
     tc_buf_deinit(&marker);
@@ -42,7 +44,7 @@ tc_err unused_since(struct objstore *store, const char *name, uint64_t state, ui
         return err;
     *ret_is_new = since_ms == 0;
     *ret_since_ms = since_ms != 0 ? since_ms : now_ms;
-    return since_ms != 0 ? TC_OK : put_marker(store, key, state, now_ms);
+    return since_ms != 0 ? TC_OK : unused_store(store, name, state, now_ms);
 }
 
 tc_err unused_clear(struct objstore *store, const char *name) {

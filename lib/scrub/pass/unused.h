@@ -25,6 +25,9 @@ enum {
  *   Errors   those of objstore */
 TC_MUST_USE tc_err unused_since(struct objstore *store, const char *name, uint64_t state,
                                 uint64_t now_ms, uint64_t *ret_since_ms, bool *ret_is_new);
+/* Store or replace the marker. */
+TC_MUST_USE tc_err unused_store(struct objstore *store, const char *name, uint64_t state,
+                                uint64_t since_ms);
 TC_MUST_USE tc_err unused_clear(struct objstore *store, const char *name);
 /* Remove the markers whose name begins with prefix and for which is_unused returns false. */
 TC_MUST_USE tc_err unused_retain(struct objstore *store, const char *prefix,

@@ -278,7 +278,6 @@ static void only_what_a_plan_names_stays(void **state) {
     (void)run(&r);
     assert_int_equal(objects(&r, 2), 4); /* the previous release needs the manifest */
     r.rules.prunes = true;
-    pass_time(&r, 400 * DAY_MS);
     (void)run(&r);
     (void)run(&r);
     assert_int_equal(objects(&r, 2), 1);
