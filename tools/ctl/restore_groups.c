@@ -89,6 +89,7 @@ static tc_err import(struct restore_groups *r, const Tercet__Pb__Partition *p,
     struct store_import in = {.partition = p,
                               .table = t->table,
                               .at = reference_mark(from),
+                              .hlc_ns = reference_times(from).newest_ns,
                               .next = next_row,
                               .user = &rows};
     if (err == TC_OK)

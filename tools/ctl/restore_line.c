@@ -23,6 +23,8 @@ struct maker {
     uint64_t group_id;
     uint64_t ballot;
     struct tc_buf entries;
+    uint64_t first_ms; /* of the writes; 0: there are none */
+    uint64_t last_ms;
 };
 
 static tc_err add(struct maker *m, uint16_t type, struct tc_slice body) {
@@ -46,7 +48,11 @@ static tc_err add(struct maker *m, uint16_t type, struct tc_slice body) {
 static tc_err add_writes(struct maker *m, const struct restore_line *l) {
     tc_err err = TC_OK;
     for (size_t at = 0; at < l->mutation_count && err == TC_OK; at += ENTRY_MUTATIONS_MAX) {
-        const struct entry_write w = {.hlc_ns = l->at_ms * 1000000 + 999999};
+        /* Hybrid time keeps rising, also after a scrub mark that is later than the restore point. */
+        const uint64_t at_ns = l->at_ms * 1000000, next_ns = reference_times(m->from).newest_ns + 1;
+        const struct entry_write w = {.hlc_ns = at_ns > next_ns ? at_ns : next_ns};
+        m->last_ms = w.hlc_ns / 1000000;
+        m->first_ms = at == 0 ? m->last_ms : m->first_ms;
         size_t left = l->mutation_count - at;
         struct tc_buf body = {0};
         entry_write_encode(&w, l->mutations + at,
@@ -87,8 +93,8 @@ tc_err restore_line_make(const struct restore_line *l, struct reference *from,
                                       .last = after.index,
                                       .chain_before = before.chain,
                                       .chain_after = after.chain,
-                                      .first_ms = l->mutation_count ? l->at_ms : 0,
-                                      .last_ms = l->mutation_count ? l->at_ms : 0,
+                                      .first_ms = m.first_ms,
+                                      .last_ms = m.last_ms,
                                       .entries = tc_buf_slice(&m.entries)};
     if (err == TC_OK)
         err = archive_segment_encode(&s, /* compress= */ false, ret_object);

@@ -84,6 +84,15 @@ bool support_has_peers(const struct support *s) {
     return false;
 }
 
+bool support_all_answered(const struct support *s) {
+    size_t count;
+    const struct slot *slots = support__slots(s, &count);
+    for (size_t i = 0; i < count; i++)
+        if (slots[i].holders > 0 && slots[i].acker_boot == 0)
+            return false;
+    return true;
+}
+
 uint64_t support_own_boot(const struct support *s) {
     return s->p.boot;
 }

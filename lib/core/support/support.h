@@ -111,6 +111,8 @@ void support_drop(struct support *s, uint32_t slot);
 uint32_t support_find(const struct support *s, const uint8_t *store);
 /* Somebody is sent beats. */
 bool support_has_peers(const struct support *s);
+/* Every store that is sent beats has acknowledged one since this boot. */
+bool support_all_answered(const struct support *s);
 uint64_t support_own_boot(const struct support *s);
 uint64_t support_lease_ns(const struct support *s);
 

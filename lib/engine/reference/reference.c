@@ -126,12 +126,18 @@ static tc_err check_entry(struct reference *r, const struct paxos_entry *e, stru
     return TC_OK;
 }
 
+static void note_time(struct reference *r, uint64_t hlc_ns) {
+    if (hlc_ns > r->times.newest_ns)
+        r->times.newest_ns = hlc_ns;
+}
+
 static tc_err apply_write(struct reference *r, const struct paxos_entry *e, struct tc_slice body) {
     struct entry_write w;
     struct entry_mutation m;
     if (entry_write_decode(body, &w) != TC_OK)
         return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": not a write", e->index);
     r->times.write_ms = w.hlc_ns / NS_PER_MS;
+    note_time(r, w.hlc_ns);
     for (struct entry_iter it = entry_iter(&w); entry_next(&it, &m);) {
         tc_err err =
             m.op == ENTRY_PUT ? reference__put(r, m.key, m.item) : btree_delete(r->tree, m.key);
@@ -149,6 +155,7 @@ static void apply_mark(struct reference *r, struct tc_slice body) {
     uint64_t hlc_ns = 0;
     if (entry_scrub_decode(body, &hlc_ns) == TC_OK)
         r->times.mark_ms = hlc_ns / NS_PER_MS;
+    note_time(r, hlc_ns);
 }
 
 static tc_err apply_split(struct reference *r, const struct paxos_entry *e, struct tc_slice body) {
@@ -157,6 +164,7 @@ static tc_err apply_split(struct reference *r, const struct paxos_entry *e, stru
         return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": not a split", e->index);
     memcpy(r->seal_group_ids, split.group_ids, sizeof r->seal_group_ids);
     r->times.seal_ms = split.hlc_ns / NS_PER_MS;
+    note_time(r, split.hlc_ns);
     tc_buf_clear(&r->split_key);
     tc_buf_append_slice(&r->split_key, split.key);
     return TC_OK;
@@ -167,6 +175,7 @@ static tc_err apply_seal(struct reference *r, const struct paxos_entry *e, struc
     if (entry_seal_decode(body, &seal) != TC_OK)
         return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": not a seal", e->index);
     r->times.seal_ms = seal.hlc_ns / NS_PER_MS;
+    note_time(r, seal.hlc_ns);
     r->seal_group_ids[0] = seal.merged_group_id;
     r->seal_group_ids[1] = 0;
     return TC_OK;
@@ -177,6 +186,7 @@ static tc_err apply_merge(struct reference *r, const struct paxos_entry *e, stru
     if (entry_merge_decode(body, &m) != TC_OK)
         return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": not a merge", e->index);
     r->times.seal_ms = m.hlc_ns / NS_PER_MS;
+    note_time(r, m.hlc_ns);
     r->seal_group_ids[0] = m.merged_group_id;
     r->seal_group_ids[1] = 0;
     r->right_group_id = m.right_group_id;
@@ -256,6 +266,7 @@ struct reference_times reference_times(const struct reference *r) {
 
 void reference_snapshot_time(struct reference *r, uint64_t write_ms) {
     r->times.write_ms = write_ms;
+    note_time(r, (write_ms + 1) * NS_PER_MS - 1);
 }
 
 struct paxos_mark reference_mark(const struct reference *r) {

@@ -168,6 +168,7 @@ tc_err reference_unite(struct reference *left, struct reference *right, uint64_t
     *ret_ref = reference_beside(left, group_id);
     begin_at(*ret_ref, paxos_merged_base(&left->at, &right->at, group_id),
              right->times.write_ms > left->times.write_ms ? right->times : left->times);
+    (*ret_ref)->times.newest_ns = left->times.newest_ns; /* MERGE is later than both logs */
     return TC_OK;
 }
 

@@ -12,6 +12,7 @@
 
 enum {
     KEEP_EVERY_MS = 20, /* a file written and synced each time */
+    WAIT_MS = 2000,     /* after a start, for clocks that could settle a disagreement */
     TELL_EVERY_S = 600,
     TEXT_MAX = 32,
 };
@@ -31,6 +32,24 @@ uint32_t store__clock_id_of(const uint8_t *uuid) {
     return id | CLOCK_ID;
 }
 
+static bool has_majority(const struct store *s) {
+    enum clocks_state state = store_clock(s).state;
+    return state == CLOCKS_AGREED || state == CLOCKS_WRONG;
+}
+
+/* Only ticks and acknowledgements change the answer, so it cannot change between the choice of an
+ * entry's time and its proposal. */
+bool store__clock_waited_since(const struct store *s, uint64_t since_ns) {
+    return s->clock_now_ns >= since_ns + (uint64_t)WAIT_MS * STORE_MS_NS;
+}
+
+static void update_known(struct store *s) {
+    if (s->clock_known || !clocks_answered(&s->clocks))
+        return;
+    bool waited = s->clock_answered_ns != 0 && store__clock_waited_since(s, s->clock_answered_ns);
+    s->clock_known = has_majority(s) || support_all_answered(s->support) || waited || TC_MUTANT(363);
+}
+
 void store__clock_hear(struct store *s, const uint8_t *peer, uint64_t sent_ns,
                        const Tercet__Pb__NodeBeatAck *ack) {
     if (memcmp(peer, s->uuid, sizeof s->uuid) == 0)
@@ -41,10 +60,13 @@ void store__clock_hear(struct store *s, const uint8_t *peer, uint64_t sent_ns,
     bool own = ack->clock_id == s->clock_id, silent = own || TC_MUTANT(96);
     clocks_hear(&s->clocks, ack->clock_id ? ack->clock_id | CLOCK_ID : slot, sent_ns,
                 store__now_ns(s), silent ? 0 : ack->wall_ns);
+    if (!own && s->clock_answered_ns == 0)
+        s->clock_answered_ns = store__now_ns(s);
+    update_known(s);
 }
 
 bool store__clock_known(const struct store *s) {
-    return clocks_answered(&s->clocks) || !support_has_peers(s->support);
+    return s->clock_known || !support_has_peers(s->support);
 }
 
 struct store_clock store_clock(const struct store *s) {
@@ -56,7 +78,7 @@ struct store_clock store_clock(const struct store *s) {
 void store__clock_keep(struct replica *r, uint64_t now_ns) {
     struct store *s = r->store;
     uint64_t kept_ns = r->desc->hlc_ns;
-    if (r->hlc_ns <= kept_ns || now_ns < s->clock_keep_ns || !store__clock_known(s) ||
+    if (r->state == REPLICA_BUILDING || r->hlc_ns <= kept_ns || now_ns < s->clock_keep_ns || !store__clock_known(s) ||
         r->hlc_ns <= store__wall_ns(s) + SECOND_NS)
         return;
     TC_PROBE("store: a log that was dragged ahead is remembered as such");
@@ -67,9 +89,7 @@ void store__clock_keep(struct replica *r, uint64_t now_ns) {
 }
 
 uint64_t store__clock_told_ms(const struct store *s) {
-    enum clocks_state state = store_clock(s).state;
-    bool sure = state == CLOCKS_AGREED || state == CLOCKS_WRONG;
-    return sure ? store__wall_ns(s) / STORE_MS_NS : 0;
+    return has_majority(s) ? store__wall_ns(s) / STORE_MS_NS : 0;
 }
 
 /* ---- telling */
@@ -97,6 +117,8 @@ static bool is_bad(enum clocks_state state) {
 }
 
 void store__clock_tick(struct store *s, uint64_t now_ns) {
+    s->clock_now_ns = now_ns;
+    update_known(s);
     if (now_ns < s->clock_tick_ns)
         return;
     s->clock_tick_ns = now_ns + SECOND_NS;

@@ -15,9 +15,12 @@ void store__clock_hear(struct store *s, const uint8_t *peer, uint64_t sent_ns,
                        const Tercet__Pb__NodeBeatAck *ack);
 /* Of a store that has a clock to itself. */
 uint32_t store__clock_id_of(const uint8_t *uuid);
-/* The time is known: somebody has answered since the start, or there is nobody to ask. Before that
- * nothing is due, and hybrid times take the smallest step. */
+/* Return true if the time is known: most clocks heard since the start agree, every peer has
+ * answered, the first answer of another process is two seconds old, or the store has no peers.
+ * Until then nothing expires and no entry gets a time (group/hybrid_time.h). */
 bool store__clock_known(const struct store *s);
+/* Return true if the two seconds for which a store waits for other clocks have passed. */
+bool store__clock_waited_since(const struct store *s, uint64_t since_ns);
 /* The time for others to go by, ms since 1970. 0: no other store has told his, as after a start on
  * an empty disk, or just one has and says another time: an earlier one would do here, but not
  * everywhere. */

@@ -116,7 +116,9 @@ struct replica {
     uint64_t fresh_ns;         /* at that time all is applied that a leader had committed */
     uint64_t lag_index;        /* committed by a leader at lag_ns, not applied yet; 0: none */
     uint64_t lag_ns;
-    uint64_t hlc_ns;          /* highest seen in an entry */
+    uint64_t hlc_ns;          /* new entries are later than this; see group/hybrid_time.h */
+    uint64_t applied_time_ns; /* highest hybrid time up to applied.index; 0: unknown */
+    bool reported_regression; /* an entry whose time did not rise was logged */
     uint64_t applied_hlc_ns;  /* of the newest WRITE applied in this process; 0: none */
     uint64_t term_ballot;     /* own ballot while leading, else 0 */
     uint64_t term_ns;         /* when that began */

@@ -95,6 +95,9 @@ struct store {
     uint64_t clock_wall_ns;
     struct clocks clocks; /* those of the peers; see clock.h */
     enum clocks_state clock_state;
+    bool clock_known;
+    uint64_t clock_answered_ns; /* when another process first answered a beat; 0: none has */
+    uint64_t clock_now_ns;      /* of the latest tick */
     uint64_t clock_tick_ns;
     uint64_t clock_report_ns;
     uint64_t clock_keep_ns;

@@ -207,7 +207,7 @@ static void test_stamp(void **state) {
     config.sets[0].members[0] = (struct quorum_member){
         .replica_id = 1, .role = QUORUM_STORAGE, .store = {1, 2, 3}, .zone = "a"};
     aux.locals[aux.local_count++] = (struct store_aux_local){.id = 3, .count = 2, .bytes = 50};
-    store__replica_blob(&bytes, &base, &config, &aux);
+    store__replica_blob(&bytes, &base, &config, &aux, /* time_ns= */ 0);
     golden_same("tree-stamp-v3", tc_buf_slice(&bytes));
     golden_read("tree-stamp-v3", &file);
     OK(store__replica_blob_decode(tc_buf_slice(&file), &mark, &got, &counted));
@@ -220,6 +220,15 @@ static void test_stamp(void **state) {
     assert_true(mark.index == 9 && got.version == 3);
     assert_true(counted.count == 5 && counted.bytes == 600 && counted.outbox_count == 2);
     assert_true(counted.uncounted && counted.local_count == 0);
+    assert_true(store__replica_blob_time(tc_buf_slice(&file)) == 0);
+    tc_buf_clear(&bytes);
+    tc_buf_clear(&file);
+    store__replica_blob(&bytes, &base, &config, &aux, UINT64_C(1700000000123456789));
+    golden_same("tree-stamp-v4", tc_buf_slice(&bytes));
+    golden_read("tree-stamp-v4", &file);
+    OK(store__replica_blob_decode(tc_buf_slice(&file), &mark, &got, &counted));
+    assert_true(mark.index == 9 && got.version == 3 && counted.locals[0].bytes == 50);
+    assert_true(store__replica_blob_time(tc_buf_slice(&file)) == UINT64_C(1700000000123456789));
     tc_buf_deinit(&bytes);
     tc_buf_deinit(&file);
 }

@@ -41,5 +41,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         TC_ASSERT(quorum_valid(&base.config));
     if (store__replica_blob_decode(tc_slice(data, size), &mark, &config, &aux) == TC_OK)
         TC_ASSERT(quorum_valid(&config));
+    (void)store__replica_blob_time(tc_slice(data, size));
     return 0;
 }

@@ -175,6 +175,7 @@ static void inflict(struct world *w, enum world_fault kind) {
     case FAULT_ALL:
         for (uint32_t i = 0; i < w->swarm.nodes; i++)
             world_node_stop(&w->nodes[i], /* power= */ true, down_ns(w));
+        world_clock_outage(w);
         break;
     case FAULT_PAUSE:
         n->paused_until_ns = w->now_ns + between_ms(w, lease_ms / 4, 3 * lease_ms);

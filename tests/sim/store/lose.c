@@ -83,7 +83,7 @@ static void check_complete(struct world *w, struct world_node *n,
     uint64_t wall_ms = tc_clock_wall(n->env.clock).unix_ns / WORLD_MS_NS;
     uint64_t apart_ns = w->now_ns / 1000000 * 3 * (uint64_t)w->swarm.drift_ppm + 1000 * WORLD_MS_NS;
     uint64_t ago_ns = (wall_ms - reply->complete_ms) * WORLD_MS_NS + apart_ns;
-    bool odd = w->swarm.clocks || w->swarm.faults[FAULT_WALL]; /* by more than that */
+    bool odd = w->swarm.clocks || w->swarm.faults[FAULT_WALL] || w->clock.outage_count > 0;
     if (odd || reply->complete_ms == 0 || ago_ns >= w->now_ns)
         return;
     uint64_t told = world_oracle_reported(g, w->now_ns - ago_ns);

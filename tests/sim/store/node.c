@@ -84,6 +84,14 @@ static void learn_uuid(struct world_node *n) {
     tercet__pb__node_info_reply__free_unpacked(info, NULL);
 }
 
+/* A directory without nodes, older than all that reshape.c sends. A failing disk may refuse it. */
+static void set_format_level(struct world_node *n) {
+    Tercet__Pb__Directory d = TERCET__PB__DIRECTORY__INIT;
+    d.format_level = n->w->swarm.format_level;
+    if (d.format_level > 1)
+        TC_IGNORE(store_set_directory(n->store, &d));
+}
+
 void world_node_start(struct world_node *n) {
     struct world *w = n->w;
     char name[16], addr[WORLD_ADDR_BYTES], zone[2] = {world_zone(w, n->id), 0};
@@ -114,6 +122,7 @@ void world_node_start(struct world_node *n) {
     } else {
         w->restart_count += n->life > 1;
         learn_uuid(n);
+        set_format_level(n);
         world_push(w, TICK_MIN_NS, EVENT_TICK, n->id, n->life, NULL);
         world_node_pump(n);
     }
@@ -127,6 +136,8 @@ static void add_counters(struct world_node *n) {
     n->w->join_count += c->log_replicas_added;
     n->w->heal_count += c->heals_done;
     n->w->restored_count += c->restored;
+    if (c->time_regressions)
+        world_fail(n->w, "node %u applied an entry whose time does not rise", n->id);
     if (c->damage_found && !n->rotten && !n->doubted)
         world_fail(n->w, "node %u found damage where nothing was damaged", n->id);
 }

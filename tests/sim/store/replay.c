@@ -14,7 +14,7 @@ struct line_end {
     uint64_t index; /* of that entry; 0: it goes on */
     uint16_t type;
     uint64_t chain;
-    uint64_t hlc_ns; /* of its newest write */
+    uint64_t hlc_ns; /* of its newest entry */
     struct tc_slice body;
 };
 
@@ -130,14 +130,21 @@ static bool is_indexed(const struct judge *j) {
     return j->w->swarm.indexed && j->group == j->w->index.base;
 }
 
-/* A hybrid time that is ahead of the true one was made by a clock that is wrong. */
-static void check_time(const struct judge *j, uint64_t index, uint64_t at_ns, uint64_t hlc_ns) {
+/* Hybrid time rises strictly along a log. A time that is ahead of the true one came from a wrong
+ * clock. Every body with a time begins with a version and that time. */
+static void check_time(struct judge *j, uint64_t index, uint64_t at_ns, struct tc_slice body) {
+    struct tc_reader reader = tc_reader(body);
+    (void)tc_reader_u8(&reader);
+    uint64_t hlc_ns = tc_reader_u64(&reader);
+    if (hlc_ns <= j->hlc_ns)
+        world_fail(j->w, "time of group %u does not rise at entry %lu", j->part, (ul)index);
+    j->hlc_ns = hlc_ns;
     if (j->w->swarm.clocks && hlc_ns > world_clock_latest_ns(j->w, at_ns))
         world_fail(j->w, "entry %lu of group %u was written %lu s after it was archived", (ul)index,
                    j->group, (ul)((hlc_ns - world_clock_latest_ns(j->w, at_ns)) / 1000000000u));
 }
 
-static void replay_write(struct judge *j, uint64_t index, uint64_t at_ns, struct tc_slice body) {
+static void replay_write(struct judge *j, uint64_t index, struct tc_slice body) {
     struct world *w = j->w;
     struct entry_write e;
     uint64_t id[2];
@@ -152,10 +159,8 @@ static void replay_write(struct judge *j, uint64_t index, uint64_t at_ns, struct
         world_fail(w, "entry %lu of group %u is nobody's request", (ul)index, j->group);
         return;
     }
-    if (e.hlc_ns <= j->hlc_ns)
-        world_fail(w, "time of group %u goes back at entry %lu", j->group, (ul)index);
-    j->hlc_ns = e.hlc_ns;
-    check_time(j, index, at_ns, e.hlc_ns);
+    if (!own && w->swarm.outages && e.hlc_ns < world_clock_earliest_ns(w, w->ops[id[0] - 1]->invoked_ns))
+        world_fail(w, "entry %lu of group %u has a time from before an outage", (ul)index, j->part);
     if (own)
         replay_own(j, index, &e);
     else
@@ -189,8 +194,10 @@ static void replay(struct judge *j, struct line_end *end) {
         if (paxos_entry_seals(e->type))
             *end = (struct line_end){
                 .index = i, .type = e->type, .body = tc_buf_slice(&e->body), .chain = chain};
+        if (e->type == PAXOS_WRITE || e->type == PAXOS_SCRUB || paxos_entry_seals(e->type))
+            check_time(j, i, e->at_ns, tc_buf_slice(&e->body));
         if (e->type == PAXOS_WRITE)
-            replay_write(j, i, e->at_ns, tc_buf_slice(&e->body));
+            replay_write(j, i, tc_buf_slice(&e->body));
     }
     end->hlc_ns = j->hlc_ns;
 }
@@ -222,7 +229,7 @@ static bool begin_merged(const struct judge *j, const struct line_end *left,
         right->type != PAXOS_SEAL || entry_seal_decode(right->body, &s) != TC_OK ||
         m.merged_group_id != g->group_id || s.merged_group_id != g->group_id ||
         m.right_index != right->index || m.right_chain != right->chain ||
-        m.right_group_id != j->w->groups[g->right].group_id)
+        m.right_group_id != j->w->groups[g->right].group_id || m.hlc_ns <= s.hlc_ns)
         return false;
     *ret_base = max_u64(left->index, right->index);
     *ret_hlc_ns = max_u64(max_u64(m.hlc_ns, s.hlc_ns), max_u64(left->hlc_ns, right->hlc_ns));

@@ -128,6 +128,7 @@ static void report_directory(struct world *w) {
         zone[WORLD_NODES_MAX][2];
     Tercet__Pb__Directory d = TERCET__PB__DIRECTORY__INIT;
     d.version = ++w->directory_version;
+    d.format_level = w->swarm.format_level;
     d.nodes = pointers;
     d.n_nodes = w->swarm.nodes;
     d.heals_per_node = w->swarm.heals_per_node;

@@ -1,6 +1,8 @@
 /* Which world a seed means. */
 #include "sim/store/world.h"
 
+#include "engine/system/system.h"
+
 static void draw_net(struct tc_prng *p, struct sim_net_options *n) {
     static const uint32_t drop_ppm[] = {0, 1000, 20000, 100000};
     static const uint64_t delay_max_ns[] = {500000, 3000000, 20000000};
@@ -180,6 +182,13 @@ static void draw_moves(uint64_t seed, struct world_swarm *s) {
 /* A rolling upgrade that never ends: --seed 1 --stride 3 runs these alone. */
 static void draw_versions(uint64_t seed, struct world_swarm *s) {
     s->versions = seed % 3 == 1;
+    s->format_level = s->versions ? 1 : SYSTEM_FORMAT_LEVEL;
+}
+
+/* Not where expiry times are compared with the true time. */
+static void draw_outages(uint64_t seed, struct world_swarm *s) {
+    struct tc_prng p = tc_prng(seed * 1103515245 + 41);
+    s->outages = !s->follows && !s->indexed && tc_prng_chance(&p, 1, 2);
 }
 
 struct world_swarm world_swarm_draw(uint64_t seed) {
@@ -218,5 +227,6 @@ struct world_swarm world_swarm_draw(uint64_t seed) {
     draw_clocks(seed, &s);
     draw_moves(seed, &s);
     draw_versions(seed, &s);
+    draw_outages(seed, &s);
     return s;
 }

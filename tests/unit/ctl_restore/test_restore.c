@@ -231,7 +231,9 @@ static void put(struct reference *r, struct restore_line *line, const char *kind
         .op = ENTRY_PUT, .key = tc_buf_slice(&key), .item = tc_buf_slice(&item)};
     line->mutations = &m;
     line->mutation_count = 1;
+    uint64_t before_ns = reference_times(r).newest_ns;
     OK(restore_line_make(line, r, &object));
+    assert_true(reference_times(r).newest_ns > before_ns);
     line->mutations = NULL;
     tc_buf_deinit(&key);
     tc_buf_deinit(&item);

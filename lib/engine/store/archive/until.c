@@ -1,8 +1,8 @@
 /* Up to when the archive has all that is in this node's logs. The scrubber makes of all nodes'
  * answers a moment to which a whole cluster can be restored (services/scrubber/shell_moment.h). */
-#include "base/reader.h"
 #include "engine/store/archive/archive.h"
 #include "engine/store/clock.h"
+#include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/log.h"
 
 enum {
@@ -10,16 +10,13 @@ enum {
     UNDATED_MS = 2000,   /* the same, of such as do not say their time, since they were noticed */
 };
 
-/* Bodies of writes, splits, seals and merges begin alike: a version, and the hybrid time. */
 static uint64_t time_of(struct replica *r, const struct paxos_entry *e) {
     struct tc_blob *body = NULL;
     if ((e->flags & PAXOS_FAULTY) || store__log_body(r, e, &body) != TC_OK)
         return 0;
-    struct tc_reader reader = tc_reader(tc_blob_slice(body));
-    (void)tc_reader_u8(&reader);
-    uint64_t hlc_ns = tc_reader_u64(&reader);
+    uint64_t hlc_ns = store__hybrid_time_of(e->type, tc_blob_slice(body));
     tc_blob_unref(body);
-    return !tc_reader_ok(&reader) ? 0 : hlc_ns / STORE_MS_NS;
+    return hlc_ns / STORE_MS_NS;
 }
 
 static bool changes_something(const struct paxos_entry *e) {

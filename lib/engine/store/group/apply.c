@@ -1,7 +1,8 @@
 #include "engine/store/group/apply.h"
 
 #include "base/assert.h"
-#include "engine/store/clock.h"
+#include "base/mutant.h"
+#include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/log.h"
 #include "engine/store/index/aux.h"
 #include "engine/store/index/outbox.h"
@@ -24,14 +25,14 @@ void store__apply_learn_time(struct replica *r, uint64_t hlc_ns) {
 }
 
 void store__apply_hear_time(struct replica *r, uint64_t hlc_ns) {
-    uint64_t wall_ns = store__clock_known(r->store) ? store__wall_ns(r->store) : 0;
+    uint64_t wall_ns = store__hybrid_time_now(r);
     if (hlc_ns <= wall_ns + AHEAD_MS * (uint64_t)STORE_MS_NS)
         store__apply_learn_time(r, hlc_ns);
 }
 
 uint64_t store__apply_hlc_ns(struct replica *r) {
-    uint64_t wall_ns = store__clock_known(r->store) ? store__wall_ns(r->store) : 0;
-    r->hlc_ns = wall_ns > r->hlc_ns ? wall_ns : r->hlc_ns + 1;
+    uint64_t wall_ns = store__hybrid_time_now(r);
+    r->hlc_ns = wall_ns > r->hlc_ns || TC_MUTANT(360) ? wall_ns : r->hlc_ns + 1;
     return r->hlc_ns;
 }
 
@@ -67,7 +68,6 @@ static tc_err apply_write(struct replica *r, const struct paxos_entry *e, struct
             store__txn_applied(r, &m, e->index);
     }
     store_dedup_add(&r->dedup, w.request_id, e->index, store__now_ns(r->store));
-    store__apply_learn_time(r, w.hlc_ns);
     r->applied_hlc_ns = w.hlc_ns;
     if (r->outbox)
         store__outbox_applied(r);
@@ -77,7 +77,6 @@ static tc_err apply_write(struct replica *r, const struct paxos_entry *e, struct
 static tc_err apply_scrub(struct replica *r, const struct paxos_entry *e, struct tc_slice body) {
     uint64_t hlc_ns = 0;
     TC_TRY(entry_scrub_decode(body, &hlc_ns));
-    store__apply_learn_time(r, hlc_ns);
     TC_TRY(store__scrub_remember(r, e));
     r->archive.wanted = e->index;
     return TC_OK;
@@ -113,6 +112,7 @@ static tc_err apply_entry(struct replica *r, const struct paxos_entry *e) {
         return TC_EUNAVAILABLE; /* repaired in place by a peer; then it is applied */
     tc_err err = apply_body(r, e, tc_blob_slice(body));
     if (err == TC_OK) {
+        store__hybrid_time_applied(r, e, tc_blob_slice(body));
         r->checkpoint.log_bytes += WAL_HEADER_BYTES + body->len;
         r->store->counters.applied++;
     }

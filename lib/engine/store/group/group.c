@@ -6,6 +6,7 @@
 #include "engine/store/archive/restore.h"
 #include "engine/store/due.h"
 #include "engine/store/group/apply.h"
+#include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/log.h"
 #include "engine/store/index/expire.h"
 #include "engine/store/members/heal.h"
@@ -212,7 +213,7 @@ tc_err store__group_propose(struct replica *r, enum paxos_entry_type type, struc
         return TC_EMOVED;
     if (body->len > PAXOS_BODY_BYTES_MAX)
         return TC_ELIMIT; /* alone: paxos would refuse all that it came with */
-    if (r->blocked || pipeline_full(r))
+    if (r->blocked || pipeline_full(r) || !store__hybrid_time_allows(r, type))
         return TC_EBUSY;
     if (r->proposals && r->proposals->count == PAXOS_PROPOSALS_MAX) {
         store__group_flush(r);

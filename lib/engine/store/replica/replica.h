@@ -55,12 +55,13 @@ const char *store__replica_state_text(const struct replica *r);
 /* One line for the operator, through store_env.notice; bad may be NULL. */
 void store__replica_notice(const struct replica *r, const char *why,
                            const struct btree_damage *bad);
-/* A freshly installed or opened B-tree. The stamp's blob says where an installed snapshot's log
- * begins, and how many rows are auxiliary: u8 version = 1, or 2 where some are | base index,
- * ballot, chain | version 2: u64 auxiliary rows, their bytes, those of the outbox | configuration.
- */
+/* Encode the blob of a B-tree's stamp (docs/formats/store.md): where an installed snapshot's log
+ * begins, the configuration, the counts of auxiliary rows, and the hybrid time. A time other than 0
+ * needs format level 3 (store__hybrid_time_for_stamp). */
 void store__replica_blob(struct tc_buf *out, const struct paxos_mark *base,
-                         const struct quorum_config *config, const struct store_aux *aux);
+                         const struct quorum_config *config, const struct store_aux *aux, uint64_t time_ns);
+/* Return the hybrid time in a blob, or 0 if it has none. */
+uint64_t store__replica_blob_time(struct tc_slice blob);
 TC_MUST_USE tc_err store__replica_blob_decode(struct tc_slice blob, struct paxos_mark *ret_base,
                                               struct quorum_config *ret_config,
                                               struct store_aux *ret_aux);

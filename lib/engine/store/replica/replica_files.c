@@ -13,6 +13,7 @@ enum {
     BLOB_VERSION = 1,
     BLOB_VERSION_AUX = 2,    /* with auxiliary rows */
     BLOB_VERSION_LOCALS = 3, /* ... and those of each local index apart */
+    BLOB_VERSION_TIME = 4, /* as 3, with the hybrid time */
     DIRTY_CHECKPOINTS = 4,   /* dirty pages may pile up to so many checkpoints' worth of log ... */
     DIRTY_BYTES_MIN = 64 << 20, /* ... and so much in any case; then applying waits */
 };
@@ -130,15 +131,27 @@ static bool read_aux(struct tc_reader *r, uint8_t version, struct store_aux *aux
 }
 
 void store__replica_blob(struct tc_buf *out, const struct paxos_mark *base,
-                         const struct quorum_config *config, const struct store_aux *aux) {
-    const bool counted = aux->count > 0;
-    tc_buf_append_u8(out, counted ? BLOB_VERSION_LOCALS : BLOB_VERSION);
+                         const struct quorum_config *config, const struct store_aux *aux, uint64_t time_ns) {
+    const uint8_t untimed = aux->count > 0 ? BLOB_VERSION_LOCALS : BLOB_VERSION;
+    const uint8_t version = time_ns != 0 ? BLOB_VERSION_TIME : untimed;
+    tc_buf_append_u8(out, version);
     tc_buf_append_u64(out, base->index);
     tc_buf_append_u64(out, base->ballot);
     tc_buf_append_u64(out, base->chain);
-    if (counted)
+    if (version == BLOB_VERSION_TIME)
+        tc_buf_append_u64(out, time_ns);
+    if (version != BLOB_VERSION)
         append_aux(out, aux);
     quorum_encode(config, out);
+}
+
+uint64_t store__replica_blob_time(struct tc_slice blob) {
+    struct tc_reader r = tc_reader(blob);
+    uint8_t version = tc_reader_u8(&r);
+    for (int i = 0; i < 3; i++)
+        (void)tc_reader_u64(&r); /* the base */
+    uint64_t time_ns = tc_reader_u64(&r);
+    return version == BLOB_VERSION_TIME && tc_reader_ok(&r) ? time_ns : 0;
 }
 
 tc_err store__replica_blob_decode(struct tc_slice blob, struct paxos_mark *ret_base,
@@ -150,7 +163,9 @@ tc_err store__replica_blob_decode(struct tc_slice blob, struct paxos_mark *ret_b
     base.index = tc_reader_u64(&r);
     base.ballot = tc_reader_u64(&r);
     base.chain = tc_reader_u64(&r);
-    if (version < BLOB_VERSION || version > BLOB_VERSION_LOCALS || !read_aux(&r, version, &aux) ||
+    if (version == BLOB_VERSION_TIME)
+        (void)tc_reader_u64(&r);
+    if (version < BLOB_VERSION || version > BLOB_VERSION_TIME || !read_aux(&r, version, &aux) ||
         !tc_reader_ok(&r))
         return TC_ECORRUPT;
     TC_TRY(quorum_decode(r.rest, ret_config));

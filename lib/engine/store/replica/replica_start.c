@@ -4,6 +4,7 @@
 #include "base/probe.h"
 #include "base/reader.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/log.h"
 #include "engine/store/index/aux.h"
 #include "engine/store/members/members.h"
@@ -151,6 +152,7 @@ static tc_err find_base(struct replica *r, struct btree_stamp stamp, struct stor
     bool trusted = r->tree && r->state == REPLICA_OK;
     r->applied =
         trusted ? (struct paxos_mark){stamp.index, stamp.ballot, stamp.chain} : ret_base->mark;
+    store__hybrid_time_reset(r, trusted ? store__replica_blob_time(stamp.blob) : 0);
     return TC_OK;
 }
 
@@ -179,6 +181,7 @@ static tc_err start(struct replica *r, struct btree_stamp stamp) {
          * entries that were never chosen. */
         r->committed = r->noted = paxos_status(r->paxos).commit;
         recover_ids(r, entries, count);
+        store__hybrid_time_recover(r, entries, count);
     }
     recover_entries_free(entries, count);
     r->reported = r->applied.index;

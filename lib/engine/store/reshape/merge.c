@@ -41,7 +41,6 @@ tc_err store__merge_apply_seal(struct replica *r, const struct paxos_entry *e,
     }
     if (!is_saved(r, e->index))
         return TC_EBUSY;
-    store__apply_learn_time(r, seal.hlc_ns);
     wake_left(r);
     TC_TRACE(&r->store->env.trace, "g%" PRIu64 " sealed at %" PRIu64 " for g%" PRIu64, r->group_id,
              e->index, seal.merged_group_id);

@@ -3,6 +3,7 @@
 #include "base/crc32c.h"
 #include "base/mutant.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/hybrid_time.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/reshape/split.h"
 #include "engine/store/reshape/split_ahead.h"
@@ -160,6 +161,8 @@ bool store__seal_is_live(const struct replica *r, const struct paxos_entry *e) {
 /* The entry may be committed and applied before this returns: who proposed it must be known
  * before. */
 tc_err store__seal_propose(struct replica *r, enum paxos_entry_type type, struct tc_slice body) {
+    if (!store__hybrid_time_allows(r, type))
+        return TC_EBUSY;
     bool saved = r->checkpoint.log_bytes <= UNSAVED_BYTES_MAX && !r->checkpoint.running;
     if (r->stalled || !(saved || store__ahead_is_ready(r))) {
         r->checkpoint.wanted = true;

@@ -284,7 +284,7 @@ static void save(struct store_ahead *a, size_t side, const struct replica *child
         const struct paxos_mark base = child->status.base;
         const struct quorum_config *config = paxos_config_at(child->paxos, base.index);
         TC_ASSERT(config != NULL);
-        store__replica_blob(&blob, &none, config, &h->aux);
+        store__replica_blob(&blob, &none, config, &h->aux, /* time_ns= */ 0);
         stamp = (struct btree_stamp){
             .index = base.index, .chain = base.chain, .blob = tc_buf_slice(&blob)};
     }

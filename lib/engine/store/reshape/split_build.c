@@ -2,6 +2,7 @@
 #include "base/assert.h"
 #include "base/probe.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/hybrid_time.h"
 #include "engine/store/index/aux.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/reshape/split.h"
@@ -21,6 +22,7 @@ void store__split_child_ready(struct replica *c) {
                                            .archived = c->status.archived}};
     c->state = REPLICA_OK;
     c->applied = (struct paxos_mark){d->base_index, d->base_ballot, d->base_chain};
+    store__hybrid_time_reset(c, d->hlc_ns);
     c->reported = c->checkpoint.reported = c->checkpoint.durable = d->base_index;
     c->archive.wanted = d->base_index + 1; /* so that the archive knows soon whose child it is */
     tc_err err = store__group_step(c, &ev);

@@ -22,7 +22,7 @@ static void finish(struct split_rows *b) {
     struct paxos_mark none = {0};
     struct btree_stamp stamp = {.index = b->base.index, .chain = b->base.chain};
     if (b->base.index > 0) {
-        store__replica_blob(&blob, &none, &b->config, &b->aux);
+        store__replica_blob(&blob, &none, &b->config, &b->aux, /* time_ns= */ 0);
         stamp.blob = tc_buf_slice(&blob);
     }
     b->err = btree_load_finish(b->load, &stamp);

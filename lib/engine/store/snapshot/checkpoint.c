@@ -6,6 +6,7 @@
 #include "engine/store/disk.h"
 #include "engine/store/due.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/hybrid_time.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/reshape/split.h"
 
@@ -63,7 +64,7 @@ static tc_err begin(struct replica *r, struct checkpoint_job *c) {
     struct tc_buf blob = {0};
     const struct quorum_config *config = paxos_config_at(r->paxos, r->applied.index);
     struct paxos_mark none = {0};
-    store__replica_blob(&blob, &none, config ? config : paxos_config(r->paxos), &r->aux);
+    store__replica_blob(&blob, &none, config ? config : paxos_config(r->paxos), &r->aux, store__hybrid_time_for_stamp(r->store, r->applied_time_ns));
     struct btree_stamp stamp = {.index = r->applied.index,
                                 .ballot = r->applied.ballot,
                                 .chain = r->applied.chain,

@@ -55,7 +55,7 @@ static tc_err make_tree(struct replica *r, const struct store_import *in,
         btree_load_abort(load);
         return err;
     }
-    store__replica_blob(&blob, &in->at, config, &aux);
+    store__replica_blob(&blob, &in->at, config, &aux, /* time_ns= */ 0);
     struct btree_stamp stamp = {.index = in->at.index,
                                 .ballot = in->at.ballot,
                                 .chain = in->at.chain,
@@ -102,6 +102,7 @@ static tc_err save(struct store *s, const struct store_import *in, uint32_t repl
     desc.base_index = in->at.index;
     desc.base_ballot = in->at.ballot;
     desc.base_chain = in->at.chain;
+    desc.hlc_ns = in->hlc_ns;
     struct replica *r =
         store__replica_new(s, (Tercet__Pb__CreateReplicaRequest *)proto_dup(&desc.base));
     tc_err err = make_tree(r, in, &config);

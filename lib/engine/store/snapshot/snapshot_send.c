@@ -2,10 +2,12 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/hash.h"
+#include "base/mutant.h"
 #include "base/probe.h"
 #include "engine/store/group/group.h"
 #include "engine/store/members/heal.h"
 #include "engine/store/members/members.h"
+#include "engine/store/replica/replica.h"
 #include "engine/store/snapshot/snapshot.h"
 #include "engine/store/store_private.h"
 
@@ -266,6 +268,8 @@ static void post_chunk(struct snapshot_send *send, const struct fill_job *f) {
     if (chunk.seq == 0) {
         chunk.partition = send->r->desc->partition;
         chunk.config_version = store__members_version(send->r);
+        chunk.applied_time_ns = TC_MUTANT(364) ? 0 : store__replica_blob_time(stamp.blob);
+        chunk.hlc_ns = TC_MUTANT(364) ? 0 : send->r->hlc_ns;
     }
     send->item_count += f->item_count;
     send->r->store->counters.copy_bytes_out += f->data.len;

@@ -6,6 +6,7 @@
 #include "base/probe.h"
 #include "base/reader.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/log.h"
 #include "engine/store/index/aux.h"
 #include "engine/store/members/directory.h"
@@ -35,6 +36,8 @@ struct snapshot_take {
     struct store_aux aux; /* of what is loaded */
     bool global;          /* the group is one of a global index */
     struct paxos_mark at;
+    uint64_t time_ns; /* hybrid time there; 0: unknown */
+    uint64_t stamp_time_ns;
     struct paxos_mark base;
     struct quorum_config config;
     uint64_t archived;
@@ -58,7 +61,7 @@ struct take_job {
 };
 
 /* Begin with the copy whose first chunk this is.
- *   Errors   TC_ECORRUPT, and those of quorum_decode: nothing was begun */
+ *   Errors   TC_ECORRUPT, TC_EIO, TC_EFULL, and those of quorum_decode: nothing was begun */
 static TC_MUST_USE tc_err take_begin(struct replica *r, const Tercet__Pb__SnapshotChunk *first);
 static void take_free(struct replica *r);
 /* Give this copy up; the old B-tree, if there is a good one, serves again, and a log replica is one
@@ -183,6 +186,7 @@ static tc_err take_begin(struct replica *r, const Tercet__Pb__SnapshotChunk *c) 
     TC_TRY(quorum_decode(tc_slice(c->config.data, c->config.len), &config));
     if (c->partition && !store__members_all_sound(c->partition, r->group_id))
         return TC_ECORRUPT;
+    TC_TRY(store__hybrid_time_inherit(r, c));
     struct snapshot_take *take = calloc(1, sizeof *take);
     TC_ASSERT(take != NULL);
     take->id = c->snapshot_id;
@@ -190,6 +194,8 @@ static tc_err take_begin(struct replica *r, const Tercet__Pb__SnapshotChunk *c) 
     take->was = r->state;
     take->at = (struct paxos_mark){c->index, c->ballot, c->chain};
     take->base = (struct paxos_mark){c->base_index, c->base_ballot, c->base_chain};
+    take->time_ns = c->applied_time_ns;
+    take->stamp_time_ns = store__hybrid_time_for_stamp(r->store, c->applied_time_ns);
     take->config = config;
     take->archived = c->archived;
     take->global = store__aux_is_global(r);
@@ -403,6 +409,7 @@ static void installed(struct replica *r) {
     r->damage[0] = 0;
     r->stalled = false;
     r->applied = take.at;
+    store__hybrid_time_reset(r, take.time_ns);
     r->aux = take.aux;
     r->checkpoint.durable = take.at.index;
     r->checkpoint.log_bytes = 0;
@@ -421,7 +428,7 @@ static void installed(struct replica *r) {
 static void swap_run(struct store_job *j) {
     struct take_job *t = TC_CONTAINER(j, struct take_job, job);
     struct tc_buf blob = {0};
-    store__replica_blob(&blob, &t->take->base, &t->take->config, &t->take->aux);
+    store__replica_blob(&blob, &t->take->base, &t->take->config, &t->take->aux, t->take->stamp_time_ns);
     struct btree_stamp stamp = {.index = t->take->at.index,
                                 .ballot = t->take->at.ballot,
                                 .chain = t->take->at.chain,

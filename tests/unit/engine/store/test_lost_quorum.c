@@ -3,6 +3,7 @@
 
 #include "core/paxos/paxos.h"
 #include "engine/store/snapshot/import.h"
+#include "engine/store/store_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -222,9 +223,11 @@ static void an_imported_group_serves_after_the_next_start(void **state) {
     p.group_id = GID;
     p.table_id = 5;
     p.epoch = 4;
+    const uint64_t ahead_ns = tc_clock_wall(&c->clock.clock).unix_ns + UINT64_C(3600000000000);
     struct store_import in = {.partition = &p,
                               .table = "things",
                               .at = {900, paxos_ballot(6, 3), 77},
+                              .hlc_ns = ahead_ns,
                               .next = next_row,
                               .user = &rows};
     assert_int_equal(store_import(c->nodes[0].store, &in), TC_EEXISTS);
@@ -240,6 +243,7 @@ static void an_imported_group_serves_after_the_next_start(void **state) {
     const Tercet__Pb__ReplicaInfo *r = info->replicas[0];
     assert_int_equal(r->role, 2);
     assert_int_equal(r->item_count, 10);
+    assert_true(store__find(c->nodes[SPARE].store, GID)->hlc_ns >= ahead_ns);
     assert_true(r->commit > 900 && r->partition->epoch > p.epoch && r->replica_id > 3);
     tercet__pb__node_info_reply__free_unpacked(info, NULL);
     for (int i = 0; i < rows.end; i++)

@@ -1,0 +1,119 @@
+#include "engine/store/group/hybrid_time.h"
+
+#include "base/mutant.h"
+#include "base/probe.h"
+#include "base/reader.h"
+#include "engine/store/clock.h"
+#include "engine/store/group/apply.h"
+#include "engine/store/members/directory.h"
+#include "engine/store/replica/replica.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+enum {
+    STAMP_TIME_LEVEL = 3, /* the format level from which stamps hold the time */
+};
+
+static bool has_time(uint16_t type) {
+    return type == PAXOS_WRITE || type == PAXOS_SCRUB || paxos_entry_seals(type);
+}
+
+/* All these bodies begin with a version and the time (core/entry). */
+uint64_t store__hybrid_time_of(uint16_t type, struct tc_slice body) {
+    struct tc_reader reader = tc_reader(body);
+    (void)tc_reader_u8(&reader);
+    uint64_t time_ns = tc_reader_u64(&reader);
+    return has_time(type) && tc_reader_ok(&reader) ? time_ns : 0;
+}
+
+/* ---- new entries */
+
+/* Any other leader has a quorum, so one of its peers will report the time. A group that needs no
+ * second vote may have no live peer, and then uses the local clock as a store without peers does.
+ */
+static bool knows_time(const struct replica *r) {
+    if (store__clock_known(r->store))
+        return true;
+    return r->term_ballot != 0 && quorum_has(paxos_config(r->paxos), &r->replica_id, 1) &&
+           store__clock_waited_since(r->store, r->term_ns);
+}
+
+bool store__hybrid_time_allows(const struct replica *r, uint16_t type) {
+    if (!has_time(type) || knows_time(r) || TC_MUTANT(361))
+        return true;
+    TC_PROBE("store: an entry waits for the cluster's time");
+    return false;
+}
+
+uint64_t store__hybrid_time_now(const struct replica *r) {
+    return knows_time(r) ? store__wall_ns(r->store) : 0;
+}
+
+/* ---- applied entries */
+
+static void report_regression(struct replica *r, uint64_t index, uint64_t time_ns) {
+    char text[320];
+    r->store->counters.time_regressions++;
+    if (r->reported_regression || r->store->env.notice == NULL)
+        return;
+    r->reported_regression = true;
+    (void)snprintf(text, sizeof text,
+                   "what=\"a log entry is not later than the one before it; a restore to a time "
+                   "between the two may be inexact, so restore to a later time\" gid=%" PRIu64
+                   " index=%" PRIu64 " time_ns=%" PRIu64 " previous_ns=%" PRIu64,
+                   r->group_id, index, time_ns, r->applied_time_ns);
+    r->store->env.notice(r->store->env.user, text);
+}
+
+void store__hybrid_time_applied(struct replica *r, const struct paxos_entry *e,
+                                struct tc_slice body) {
+    if (!has_time(e->type))
+        return;
+    uint64_t time_ns = store__hybrid_time_of(e->type, body);
+    if (time_ns > r->applied_time_ns)
+        store__hybrid_time_reset(r, time_ns);
+    else
+        report_regression(r, e->index, time_ns);
+}
+
+void store__hybrid_time_reset(struct replica *r, uint64_t applied_time_ns) {
+    r->applied_time_ns = applied_time_ns;
+    store__apply_learn_time(r, applied_time_ns);
+}
+
+/* ---- stamps and snapshots */
+
+void store__hybrid_time_recover(struct replica *r, const struct paxos_entry *entries,
+                                size_t count) {
+    if (r->noted < r->applied.index)
+        return; /* the log ends below the B-tree, so its newest entry is not the B-tree's */
+    for (size_t i = count; i > 0 && r->applied_time_ns == 0; i--) {
+        const struct paxos_entry *e = &entries[i - 1];
+        struct tc_blob *body = NULL;
+        if (e->index > r->applied.index || !has_time(e->type))
+            continue;
+        if ((e->flags & PAXOS_FAULTY) || wal_read(r->store->wal, r->group_id, e->index, &body) != TC_OK)
+            return;
+        store__hybrid_time_reset(r, store__hybrid_time_of(e->type, tc_blob_slice(body)));
+        tc_blob_unref(body);
+    }
+}
+
+uint64_t store__hybrid_time_for_stamp(const struct store *s, uint64_t time_ns) {
+    return store__directory_level(s) >= STAMP_TIME_LEVEL && !TC_MUTANT(362) ? time_ns : 0;
+}
+
+tc_err store__hybrid_time_inherit(struct replica *r, const Tercet__Pb__SnapshotChunk *first) {
+    uint64_t kept_ns = r->desc->hlc_ns;
+    if (store__hybrid_time_for_stamp(r->store, first->applied_time_ns) != 0 ||
+        first->hlc_ns <= kept_ns)
+        return TC_OK;
+    r->desc->hlc_ns = first->hlc_ns;
+    tc_err err = store__replica_desc_save(r->store, r->desc);
+    if (err == TC_OK)
+        store__apply_learn_time(r, first->hlc_ns);
+    else
+        r->desc->hlc_ns = kept_ns;
+    return err;
+}

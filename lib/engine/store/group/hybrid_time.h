@@ -1,0 +1,41 @@
+/* store__hybrid_time: the timestamps of a group's log entries.
+ *
+ * WRITE, SCRUB, SPLIT, SEAL and MERGE entries carry a hybrid time: the cluster's time (clock.h), or
+ * one nanosecond more than the previous entry's if that is later. It rises strictly along a log and
+ * from a parent to its children, whatever the clocks do.
+ *
+ * A replica keeps two values. applied_time_ns is the highest time of the entries that its B-tree
+ * holds, and the next applied entry is checked against it. It is stored in the B-tree's stamp (from
+ * format level 3 on) and sent with snapshots. hlc_ns is a lower bound for the replica's own next
+ * entry: it also covers proposals, times heard from other groups, and the bound in the descriptor,
+ * which stands in where a stamp has no time.
+ */
+#ifndef TC_ENGINE_STORE_HYBRID_TIME_H
+#define TC_ENGINE_STORE_HYBRID_TIME_H
+
+#include "engine/store/store_private.h"
+
+/* Return the time of an entry, or 0 if its type has none or its body is too short. */
+uint64_t store__hybrid_time_of(uint16_t type, struct tc_slice body);
+/* Return true if the leader may propose an entry of this type now. An entry with a time must wait
+ * until the store knows the cluster's time. */
+bool store__hybrid_time_allows(const struct replica *r, uint16_t type);
+/* Return the cluster's time for a new entry (store__apply_hlc_ns), or 0 while it is unknown. */
+uint64_t store__hybrid_time_now(const struct replica *r);
+/* Record that the entry was applied. A time that does not rise is counted and logged but is not an
+ * error, because logs written by earlier releases contain such entries. */
+void store__hybrid_time_applied(struct replica *r, const struct paxos_entry *e,
+                                struct tc_slice body);
+/* The B-tree was opened, installed or built, and its newest entry has this time (0: unknown). */
+void store__hybrid_time_reset(struct replica *r, uint64_t applied_time_ns);
+/* At start, if the stamp has no time: take it from the newest applied entry still in the log. */
+void store__hybrid_time_recover(struct replica *r, const struct paxos_entry *entries, size_t count);
+/* Return the value to write into a stamp: time_ns, or 0 below format level 3. */
+uint64_t store__hybrid_time_for_stamp(const struct store *s, uint64_t time_ns);
+/* A snapshot is about to be received. If its stamp will have no time, make the sender's lower bound
+ * durable in the descriptor.
+ *   Errors   TC_EIO, TC_EFULL */
+TC_MUST_USE tc_err store__hybrid_time_inherit(struct replica *r,
+                                              const Tercet__Pb__SnapshotChunk *first);
+
+#endif

@@ -1,0 +1,257 @@
+/* Hybrid time across restarts and snapshots. Each scenario must hold for the real code and fail
+ * with its mutant. */
+#include "cluster.h"
+
+#include "base/assert.h"
+#include "engine/store/store_private.h"
+
+#define SECOND_NS UINT64_C(1000000000)
+#define HOUR_NS   (3600 * SECOND_NS)
+#define OUTAGE_NS (40 * 24 * HOUR_NS)
+
+enum {
+    IGNORES_LOG_TIME = 360,
+    WRITES_WITHOUT_TIME = 361,
+    STAMP_WITHOUT_TIME = 362,
+    TRUSTS_FIRST_ANSWER = 363,
+    SNAPSHOT_WITHOUT_TIME = 364,
+};
+
+unsigned tc_mutant;
+
+static struct cluster *start(unsigned mutant, uint32_t format_level) {
+    static struct cluster c;
+    struct store_options o = store_options_default();
+    o.archive_required = false;
+    o.segment_bytes = 4 << 20;
+    o.wal_max_bytes = 64 << 20;
+    o.checkpoint_ms = 200;
+    o.dead_ms = 0;
+    tc_mutant = mutant;
+    cluster_init(&c, 5, &o);
+    c.format_level = format_level;
+    cluster_report_directory(&c, 1);
+    cluster_create_group(&c);
+    cluster_put(&c, 1, "first");
+    return &c;
+}
+
+static struct replica *replica_on(struct cluster *c, int n) {
+    return store__find(c->nodes[n].store, GID);
+}
+
+static uint64_t log_time_ns(struct cluster *c) {
+    return replica_on(c, cluster_wait_leader(c))->applied_time_ns;
+}
+
+/* Write an item and return the hybrid time of its entry. */
+static uint64_t write_time_ns(struct cluster *c) {
+    cluster_put(c, 2, "value");
+    return replica_on(c, cluster_leader(c))->applied_hlc_ns;
+}
+
+static uint64_t true_time_ns(struct cluster *c) {
+    return tc_clock_wall(&c->clock.clock).unix_ns;
+}
+
+static void stop_all(struct cluster *c) {
+    for (int n = 0; n < NODES; n++)
+        cluster_stop(c, n, /* power_loss= */ true);
+}
+
+static void start_all(struct cluster *c) {
+    for (int n = 0; n < NODES; n++)
+        cluster_start(c, n);
+}
+
+static void make_leader(struct cluster *c, int n) {
+    for (int tries = 0; tries < 50 && cluster_wait_leader(c) != n; tries++) {
+        TC_IGNORE(store_drain(c->nodes[cluster_leader(c)].store));
+        cluster_run(c, 500);
+    }
+    assert_int_equal(cluster_leader(c), n);
+}
+
+/* Write until every running replica has trimmed all entries that have a time. */
+static uint64_t write_and_trim(struct cluster *c) {
+    for (int i = 0; i < 700; i++)
+        cluster_put(c, i % 300, "some value");
+    uint64_t time_ns = write_time_ns(c);
+    uint64_t index = replica_on(c, cluster_leader(c))->applied.index;
+    cluster_run(c, 45000);
+    for (int n = 0; n < NODES; n++)
+        if (c->nodes[n].store)
+            assert_true(replica_on(c, n)->status.base.index >= index);
+    return time_ns;
+}
+
+/* ---- time never falls */
+
+static bool rises_after_restart(unsigned mutant) {
+    struct cluster *c = start(mutant, 3);
+    uint64_t before_ns = write_and_trim(c);
+    stop_all(c);
+    c->clock.wall_offset_ns -= HOUR_NS;
+    start_all(c);
+    bool rises = write_time_ns(c) > before_ns;
+    cluster_deinit(c);
+    return rises;
+}
+
+static void time_rises_after_a_restart_with_a_trimmed_log(void **state) {
+    (void)state;
+    assert_true(rises_after_restart(0));
+    assert_false(rises_after_restart(STAMP_WITHOUT_TIME));
+}
+
+static bool rises_after_snapshot(unsigned mutant, uint32_t format_level) {
+    struct cluster *c = start(mutant, format_level);
+    int behind = (cluster_leader(c) + 1) % NODES;
+    cluster_stop(c, behind, /* power_loss= */ true);
+    uint64_t before_ns = write_and_trim(c);
+    cluster_start(c, behind);
+    cluster_run(c, 8000);
+    assert_int_equal(store_counters(c->nodes[behind].store)->snapshots_installed, 1);
+    stop_all(c);
+    c->clock.wall_offset_ns -= HOUR_NS;
+    start_all(c);
+    make_leader(c, behind);
+    bool rises = write_time_ns(c) > before_ns;
+    cluster_deinit(c);
+    return rises;
+}
+
+static void time_rises_on_a_replica_that_installed_a_snapshot(void **state) {
+    (void)state;
+    assert_true(rises_after_snapshot(0, 3));
+    assert_true(rises_after_snapshot(0, 2));
+    assert_false(rises_after_snapshot(SNAPSHOT_WITHOUT_TIME, 3));
+}
+
+/* The previous release must be able to open the B-tree until the upgrade is finalized. */
+static void a_stamp_has_no_time_below_level_3(void **state) {
+    (void)state;
+    for (uint32_t level = 2; level <= 3; level++) {
+        struct cluster *c = start(0, level);
+        cluster_run(c, 2000);
+        struct btree_stamp stamp = btree_durable_stamp(replica_on(c, 0)->tree);
+        assert_int_equal(stamp.blob.data[0], level == 3 ? 4 : 1);
+        cluster_deinit(c);
+    }
+}
+
+static void a_log_whose_time_falls_is_applied_and_reported(void **state) {
+    (void)state;
+    struct cluster *c = start(0, 3);
+    uint64_t before_ns = write_time_ns(c);
+    c->clock.wall_offset_ns -= HOUR_NS;
+    cluster_run(c, 1000);
+    tc_mutant = IGNORES_LOG_TIME;
+    cluster_put(c, 3, "earlier");
+    tc_mutant = 0;
+    cluster_run(c, 1000);
+    for (int n = 0; n < NODES; n++)
+        assert_int_equal(store_counters(c->nodes[n].store)->time_regressions, 1);
+    stop_all(c);
+    start_all(c);
+    assert_true(write_time_ns(c) > before_ns);
+    assert_string_equal(cluster_get(c, 3), "earlier");
+    cluster_assert_equal(c);
+    cluster_deinit(c);
+}
+
+/* ---- the first entries after an outage carry the current time */
+
+static tc_err scrub_mark(struct cluster *c, int n) {
+    uint64_t token = ++c->next_token;
+    store_scrub_mark(c->nodes[n].store, token, GID);
+    return cluster_wait(c, token)->err;
+}
+
+/* The group elects a leader before any node has heard another's clock. */
+static bool is_current_after_outage(unsigned mutant, bool mark) {
+    struct cluster *c = start(mutant, 3);
+    struct op put = {.op = TERCET__PB__ITEM_OP__ITEM_PUT, .key = 2, .value = "value"};
+    stop_all(c);
+    c->clock.wall_offset_ns += OUTAGE_NS;
+    uint64_t started_ns = true_time_ns(c);
+    c->drops_acks = true;
+    start_all(c);
+    tc_err err = TC_EBUSY;
+    for (int tries = 0; tries < 50 && err != TC_OK; tries++) {
+        int leader = cluster_wait_leader(c);
+        err = mark ? scrub_mark(c, leader) : cluster_do(c, leader, &put);
+        c->drops_acks = false;
+        cluster_run(c, 20);
+    }
+    assert_int_equal(err, TC_OK);
+    bool current = log_time_ns(c) >= started_ns;
+    cluster_deinit(c);
+    return current;
+}
+
+static void first_entries_after_an_outage_have_the_current_time(void **state) {
+    (void)state;
+    for (int mark = 0; mark < 2; mark++) {
+        assert_true(is_current_after_outage(0, mark));
+        assert_false(is_current_after_outage(WRITES_WITHOUT_TIME, mark));
+    }
+}
+
+struct wrong_clock {
+    struct tc_clock clock;
+    struct tc_clock *right;
+    int64_t off_ns;
+};
+
+static uint64_t wrong_mono_ns(struct tc_clock *c) {
+    return tc_clock_mono_ns(TC_CONTAINER(c, struct wrong_clock, clock)->right);
+}
+
+static struct tc_wall wrong_wall(struct tc_clock *c) {
+    const struct wrong_clock *wrong = TC_CONTAINER(c, struct wrong_clock, clock);
+    struct tc_wall wall = tc_clock_wall(wrong->right);
+    wall.unix_ns += (uint64_t)wrong->off_ns;
+    return wall;
+}
+
+/* Two nodes start, one of them with a wrong clock. The third starts when they have a leader. */
+static bool is_current_beside_wrong_clock(unsigned mutant, int64_t off_ns, bool third_starts) {
+    struct cluster *c = start(mutant, 3);
+    struct wrong_clock wrong = {
+        {.mono_ns = wrong_mono_ns, .wall = wrong_wall}, &c->clock.clock, off_ns};
+    stop_all(c);
+    c->clock.wall_offset_ns += OUTAGE_NS;
+    uint64_t started_ns = true_time_ns(c);
+    c->nodes[0].env.clock = &wrong.clock;
+    cluster_start(c, 0);
+    cluster_start(c, 1);
+    (void)cluster_wait_leader(c);
+    if (third_starts)
+        cluster_start(c, 2);
+    uint64_t time_ns = write_time_ns(c);
+    bool current = time_ns >= started_ns && time_ns <= true_time_ns(c);
+    cluster_deinit(c);
+    return current;
+}
+
+static void one_wrong_clock_does_not_date_the_first_entries(void **state) {
+    (void)state;
+    const int64_t off_ns = (int64_t)OUTAGE_NS;
+    assert_true(is_current_beside_wrong_clock(0, off_ns, /* third_starts= */ true));
+    assert_true(is_current_beside_wrong_clock(0, off_ns, /* third_starts= */ false));
+    assert_true(is_current_beside_wrong_clock(0, -off_ns, /* third_starts= */ true));
+    assert_false(is_current_beside_wrong_clock(TRUSTS_FIRST_ANSWER, -off_ns, true));
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(time_rises_after_a_restart_with_a_trimmed_log),
+        cmocka_unit_test(time_rises_on_a_replica_that_installed_a_snapshot),
+        cmocka_unit_test(a_stamp_has_no_time_below_level_3),
+        cmocka_unit_test(a_log_whose_time_falls_is_applied_and_reported),
+        cmocka_unit_test(first_entries_after_an_outage_have_the_current_time),
+        cmocka_unit_test(one_wrong_clock_does_not_date_the_first_entries),
+    };
+    return cmocka_run_group_tests_name("hybrid time", tests, NULL, NULL);
+}
