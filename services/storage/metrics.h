@@ -46,8 +46,8 @@
     X(GAUGE, heals_running, "", "", "groups led here whose members change or are being healed")    \
     X(GAUGE, log_replicas, "", "", "replicas on this node that hold a log only")                   \
     X(COUNTER, damage_found_total, "", "", "replicas found damaged: look at /status")              \
-    X(COUNTER, time_regressions_total, "", "", \
-      "applied log entries whose timestamp was not later than the previous entry's") \
+    X(COUNTER, time_regressions_total, "", "",                                                     \
+      "applied log entries whose timestamp was not later than the previous entry's")               \
     X(COUNTER, index_rows_sent_total, "", "",                                                      \
       "rows of global indexes sent by groups of tables led here")                                  \
     X(COUNTER, index_rows_taken_total, "", "",                                                     \

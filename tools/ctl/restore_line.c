@@ -48,7 +48,8 @@ static tc_err add(struct maker *m, uint16_t type, struct tc_slice body) {
 static tc_err add_writes(struct maker *m, const struct restore_line *l) {
     tc_err err = TC_OK;
     for (size_t at = 0; at < l->mutation_count && err == TC_OK; at += ENTRY_MUTATIONS_MAX) {
-        /* Hybrid time keeps rising, also after a scrub mark that is later than the restore point. */
+        /* Hybrid time keeps rising, also after a scrub mark that is later than the restore point.
+         */
         const uint64_t at_ns = l->at_ms * 1000000, next_ns = reference_times(m->from).newest_ns + 1;
         const struct entry_write w = {.hlc_ns = at_ns > next_ns ? at_ns : next_ns};
         m->last_ms = w.hlc_ns / 1000000;

@@ -88,7 +88,7 @@ const char *reference_problem(const struct reference *r);
 struct reference_times {
     uint64_t write_ms;
     uint64_t mark_ms;
-    uint64_t seal_ms; /* when a split or merge ended the log */
+    uint64_t seal_ms;   /* when a split or merge ended the log */
     uint64_t newest_ns; /* no entry that it has seen has a later hybrid time */
 };
 struct reference_times reference_times(const struct reference *r);

@@ -47,7 +47,8 @@ static void update_known(struct store *s) {
     if (s->clock_known || !clocks_answered(&s->clocks))
         return;
     bool waited = s->clock_answered_ns != 0 && store__clock_waited_since(s, s->clock_answered_ns);
-    s->clock_known = has_majority(s) || support_all_answered(s->support) || waited || TC_MUTANT(363);
+    s->clock_known =
+        has_majority(s) || support_all_answered(s->support) || waited || TC_MUTANT(363);
 }
 
 void store__clock_hear(struct store *s, const uint8_t *peer, uint64_t sent_ns,
@@ -78,8 +79,8 @@ struct store_clock store_clock(const struct store *s) {
 void store__clock_keep(struct replica *r, uint64_t now_ns) {
     struct store *s = r->store;
     uint64_t kept_ns = r->desc->hlc_ns;
-    if (r->state == REPLICA_BUILDING || r->hlc_ns <= kept_ns || now_ns < s->clock_keep_ns || !store__clock_known(s) ||
-        r->hlc_ns <= store__wall_ns(s) + SECOND_NS)
+    if (r->state == REPLICA_BUILDING || r->hlc_ns <= kept_ns || now_ns < s->clock_keep_ns ||
+        !store__clock_known(s) || r->hlc_ns <= store__wall_ns(s) + SECOND_NS)
         return;
     TC_PROBE("store: a log that was dragged ahead is remembered as such");
     s->clock_keep_ns = now_ns + (uint64_t)KEEP_EVERY_MS * STORE_MS_NS;

@@ -44,7 +44,7 @@ struct store;
     X(restored, "log entries taken back from the archive")                                         \
     X(log_rot, "log entries found unreadable while running")                                       \
     X(damage_found, "replicas found damaged")                                                      \
-    X(time_regressions, "applied entries whose hybrid time was not above the previous one") \
+    X(time_regressions, "applied entries whose hybrid time was not above the previous one")        \
     X(index_rows_sent, "rows of global indexes sent to their groups")                              \
     X(index_rows_taken, "rows of global indexes written here as leader")                           \
     X(index_refused, "batches of rows of which an index took some not")                            \

@@ -10,7 +10,7 @@
 #include <inttypes.h>
 
 #define HOUR_NS  INT64_C(3600000000000)
-#define DAY_NS (24 * HOUR_NS)
+#define DAY_NS   (24 * HOUR_NS)
 #define YEARS_NS (10 * 365 * 24 * HOUR_NS)
 
 enum {

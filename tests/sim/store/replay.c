@@ -159,7 +159,8 @@ static void replay_write(struct judge *j, uint64_t index, struct tc_slice body) 
         world_fail(w, "entry %lu of group %u is nobody's request", (ul)index, j->group);
         return;
     }
-    if (!own && w->swarm.outages && e.hlc_ns < world_clock_earliest_ns(w, w->ops[id[0] - 1]->invoked_ns))
+    if (!own && w->swarm.outages &&
+        e.hlc_ns < world_clock_earliest_ns(w, w->ops[id[0] - 1]->invoked_ns))
         world_fail(w, "entry %lu of group %u has a time from before an outage", (ul)index, j->part);
     if (own)
         replay_own(j, index, &e);

@@ -64,8 +64,12 @@ static bool names(const struct world *w, const Tercet__Pb__Partition *p, uint32_
     return false;
 }
 
-/* Only a leader knows. */
+/* Only a leader knows. Once the replacement is in the log, the leader has the only B-tree of the
+ * next configuration, and losing its disk is more than a group can survive. A committed change
+ * shows in the partition only when it is applied. */
 static bool is_being_replaced(const Tercet__Pb__ReplicaInfo *r) {
+    if (r->applied < r->commit)
+        return true;
     return r->change && (r->change->state == TERCET__PB__CHANGE_STATE__CHANGE_LEARNING ||
                          r->change->state == TERCET__PB__CHANGE_STATE__CHANGE_JOINT);
 }

@@ -228,5 +228,6 @@ struct world_swarm world_swarm_draw(uint64_t seed) {
     draw_moves(seed, &s);
     draw_versions(seed, &s);
     draw_outages(seed, &s);
+    s.epochs_change = s.reshape || s.follows || s.index_at_ns != 0;
     return s;
 }

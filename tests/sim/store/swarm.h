@@ -55,13 +55,14 @@ struct world_swarm {
     bool merging;            /* some are */
     /* The second group's table has a global index, in a group of its own (index.c). */
     bool indexed;
-    uint64_t index_at_ns; /* put in force then, on items that are there; 0: from the beginning */
-    bool clocks;          /* the wall clock of one node is hours or years wrong (clock.c) */
-    bool outages;         /* all clocks leap by weeks while all nodes are down (clock.c) */
+    uint64_t index_at_ns;  /* put in force then, on items that are there; 0: from the beginning */
+    bool clocks;           /* the wall clock of one node is hours or years wrong (clock.c) */
+    bool outages;          /* all clocks leap by weeks while all nodes are down (clock.c) */
     uint32_t format_level; /* in force */
-    bool moves;           /* nodes come back at other addresses */
-    bool versions;        /* some lives of nodes are of the version before (said.h) */
-    bool follows;         /* tables have a local index and expiry times, and change their schemas */
+    bool epochs_change;    /* members or schemas change, so clients learn epochs from responses */
+    bool moves;            /* nodes come back at other addresses */
+    bool versions;         /* some lives of nodes are of the version before (said.h) */
+    bool follows; /* tables have a local index and expiry times, and change their schemas */
 };
 
 struct world_swarm world_swarm_draw(uint64_t seed);

@@ -93,7 +93,8 @@ void store__hybrid_time_recover(struct replica *r, const struct paxos_entry *ent
         struct tc_blob *body = NULL;
         if (e->index > r->applied.index || !has_time(e->type))
             continue;
-        if ((e->flags & PAXOS_FAULTY) || wal_read(r->store->wal, r->group_id, e->index, &body) != TC_OK)
+        if ((e->flags & PAXOS_FAULTY) ||
+            wal_read(r->store->wal, r->group_id, e->index, &body) != TC_OK)
             return;
         store__hybrid_time_reset(r, store__hybrid_time_of(e->type, tc_blob_slice(body)));
         tc_blob_unref(body);

@@ -59,7 +59,8 @@ void store__replica_notice(const struct replica *r, const char *why,
  * begins, the configuration, the counts of auxiliary rows, and the hybrid time. A time other than 0
  * needs format level 3 (store__hybrid_time_for_stamp). */
 void store__replica_blob(struct tc_buf *out, const struct paxos_mark *base,
-                         const struct quorum_config *config, const struct store_aux *aux, uint64_t time_ns);
+                         const struct quorum_config *config, const struct store_aux *aux,
+                         uint64_t time_ns);
 /* Return the hybrid time in a blob, or 0 if it has none. */
 uint64_t store__replica_blob_time(struct tc_slice blob);
 TC_MUST_USE tc_err store__replica_blob_decode(struct tc_slice blob, struct paxos_mark *ret_base,

@@ -13,7 +13,7 @@ enum {
     BLOB_VERSION = 1,
     BLOB_VERSION_AUX = 2,    /* with auxiliary rows */
     BLOB_VERSION_LOCALS = 3, /* ... and those of each local index apart */
-    BLOB_VERSION_TIME = 4, /* as 3, with the hybrid time */
+    BLOB_VERSION_TIME = 4,   /* as 3, with the hybrid time */
     DIRTY_CHECKPOINTS = 4,   /* dirty pages may pile up to so many checkpoints' worth of log ... */
     DIRTY_BYTES_MIN = 64 << 20, /* ... and so much in any case; then applying waits */
 };
@@ -131,7 +131,8 @@ static bool read_aux(struct tc_reader *r, uint8_t version, struct store_aux *aux
 }
 
 void store__replica_blob(struct tc_buf *out, const struct paxos_mark *base,
-                         const struct quorum_config *config, const struct store_aux *aux, uint64_t time_ns) {
+                         const struct quorum_config *config, const struct store_aux *aux,
+                         uint64_t time_ns) {
     const uint8_t untimed = aux->count > 0 ? BLOB_VERSION_LOCALS : BLOB_VERSION;
     const uint8_t version = time_ns != 0 ? BLOB_VERSION_TIME : untimed;
     tc_buf_append_u8(out, version);

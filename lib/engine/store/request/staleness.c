@@ -1,9 +1,13 @@
 #include "engine/store/request/staleness.h"
 
+#include "base/mutant.h"
+
 #define FRESH_NS 1000000000u /* eventual reads lag at most this much */
 
 void store__staleness_note(struct replica *r) {
-    if (r->lag_index == 0 || r->applied.index < r->lag_index || r->status.ballot == 0 ||
+    /* A new child of a split has applied ballot 0, which is also the ballot of "no leader". */
+    bool has_leader = r->status.ballot != 0 || TC_MUTANT(365);
+    if (r->lag_index == 0 || r->applied.index < r->lag_index || !has_leader ||
         r->applied.ballot != r->status.ballot)
         return;
     r->fresh_ns = r->lag_ns;
@@ -18,11 +22,18 @@ void store__staleness_heard(struct replica *r, uint64_t commit) {
     store__staleness_note(r);
 }
 
+/* No other leader can have committed anything while this one's lease was valid. Its role alone
+ * proves nothing: a leader that is cut off keeps it for several leases if its group is quiet. */
+static bool held_lease_since(const struct replica *r, uint64_t since_ns) {
+    return r->status.serving && (paxos_knows_leader(r->paxos, since_ns) || TC_MUTANT(366));
+}
+
 bool store__is_current(const struct replica *r) {
     if (r->state != REPLICA_OK || !quorum_may_serve(paxos_config(r->paxos), r->replica_id))
         return false;
     uint64_t fresh_ns = r->fresh_ns, quiet_ns = paxos_fresh_ns(r->paxos);
     if (quiet_ns > fresh_ns && r->applied.index >= r->status.commit)
         fresh_ns = quiet_ns;
-    return r->status.serving || store__now_ns(r->store) < fresh_ns + FRESH_NS;
+    uint64_t now_ns = store__now_ns(r->store);
+    return now_ns < fresh_ns + FRESH_NS || held_lease_since(r, now_ns - FRESH_NS + 1);
 }

@@ -3,7 +3,7 @@
  * An ACCEPT names a commit index; once that is applied, reads are as fresh as the ACCEPT was. A new
  * leader may know of fewer commits than the one before it told, until its own LEAD is committed: so
  * an entry of its ballot must be applied too. Of a quiet group the nodes' beats say it
- * (core/paxos).
+ * (core/paxos). A leader is as fresh as the end of its lease.
  */
 #ifndef TC_ENGINE_STORE_STALENESS_H
 #define TC_ENGINE_STORE_STALENESS_H

@@ -17,7 +17,7 @@ struct store_import {
     const Tercet__Pb__Partition *partition; /* of before: range, table, schema, members, epoch */
     const char *table;
     struct paxos_mark at; /* the state is that at this place of its log */
-    uint64_t hlc_ns; /* new entries get a later hybrid time */
+    uint64_t hlc_ns;      /* new entries get a later hybrid time */
     /* The next row in order of key, borrowed until the next call; TC_EEND: that was all. */
     tc_err (*next)(void *user, struct tc_slice *ret_key, struct tc_slice *ret_value);
     void *user;

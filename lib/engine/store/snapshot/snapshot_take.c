@@ -428,7 +428,8 @@ static void installed(struct replica *r) {
 static void swap_run(struct store_job *j) {
     struct take_job *t = TC_CONTAINER(j, struct take_job, job);
     struct tc_buf blob = {0};
-    store__replica_blob(&blob, &t->take->base, &t->take->config, &t->take->aux, t->take->stamp_time_ns);
+    store__replica_blob(&blob, &t->take->base, &t->take->config, &t->take->aux,
+                        t->take->stamp_time_ns);
     struct btree_stamp stamp = {.index = t->take->at.index,
                                 .ballot = t->take->at.ballot,
                                 .chain = t->take->at.chain,

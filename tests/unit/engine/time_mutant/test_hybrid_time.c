@@ -3,7 +3,7 @@
 #include "cluster.h"
 
 #include "base/assert.h"
-#include "engine/store/store_private.h"
+#include "engine/store/group/group.h"
 
 #define SECOND_NS UINT64_C(1000000000)
 #define HOUR_NS   (3600 * SECOND_NS)
@@ -26,6 +26,7 @@ static struct cluster *start(unsigned mutant, uint32_t format_level) {
     o.segment_bytes = 4 << 20;
     o.wal_max_bytes = 64 << 20;
     o.checkpoint_ms = 200;
+    o.checkpoint_bytes = 16 << 10;
     o.dead_ms = 0;
     tc_mutant = mutant;
     cluster_init(&c, 5, &o);
@@ -72,16 +73,21 @@ static void make_leader(struct cluster *c, int n) {
     assert_int_equal(cluster_leader(c), n);
 }
 
-/* Write until every running replica has trimmed all entries that have a time. */
+/* Write, wait until the request ids have expired, and trim the logs as a full WAL would. */
 static uint64_t write_and_trim(struct cluster *c) {
-    for (int i = 0; i < 700; i++)
-        cluster_put(c, i % 300, "some value");
+    for (int i = 0; i < 300; i++)
+        cluster_put(c, i, "some value");
     uint64_t time_ns = write_time_ns(c);
     uint64_t index = replica_on(c, cluster_leader(c))->applied.index;
-    cluster_run(c, 45000);
-    for (int n = 0; n < NODES; n++)
-        if (c->nodes[n].store)
-            assert_true(replica_on(c, n)->status.base.index >= index);
+    cluster_run(c, 35000);
+    for (int n = 0; n < NODES; n++) {
+        struct paxos_event trim = {.type = PAXOS_EV_TRIM, .index = index};
+        if (c->nodes[n].store == NULL)
+            continue;
+        assert_int_equal(store__group_step(replica_on(c, n), &trim), TC_OK);
+        assert_int_equal(replica_on(c, n)->status.base.index, index);
+    }
+    cluster_run(c, 1000);
     return time_ns;
 }
 
@@ -244,6 +250,8 @@ static void one_wrong_clock_does_not_date_the_first_entries(void **state) {
     assert_false(is_current_beside_wrong_clock(TRUSTS_FIRST_ANSWER, -off_ns, true));
 }
 
+int staleness_tests(void);
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(time_rises_after_a_restart_with_a_trimmed_log),
@@ -253,5 +261,5 @@ int main(void) {
         cmocka_unit_test(first_entries_after_an_outage_have_the_current_time),
         cmocka_unit_test(one_wrong_clock_does_not_date_the_first_entries),
     };
-    return cmocka_run_group_tests_name("hybrid time", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("hybrid time", tests, NULL, NULL) + staleness_tests();
 }

@@ -1,0 +1,112 @@
+/* Eventually consistent reads are at most a second old. Each scenario must hold for the real code
+ * and fail with its mutant. */
+#include "cluster.h"
+
+#include "base/assert.h"
+#include "base/mutant.h"
+#include "engine/store/request/staleness.h"
+
+enum {
+    FRESH_WITHOUT_LEADER = 365,
+    LEADER_WITHOUT_LEASE = 366,
+    LEFT = 20,
+    RIGHT = 21,
+};
+
+static struct cluster *start(unsigned mutant, uint64_t lease_ms) {
+    static struct cluster c;
+    struct store_options o = store_options_default();
+    o.archive_required = false;
+    o.segment_bytes = 4 << 20;
+    o.wal_max_bytes = 64 << 20;
+    o.lease_ms = lease_ms;
+    tc_mutant = mutant;
+    cluster_init(&c, 6, &o);
+    cluster_create_group(&c);
+    cluster_put(&c, 1, "old");
+    return &c;
+}
+
+/* The leader of a quiet group is cut off, and the others elect a new one and overwrite an item. */
+static bool cut_off_leader_serves_stale_item(unsigned mutant) {
+    struct cluster *c = start(mutant, 1000);
+    struct op put = {.op = TERCET__PB__ITEM_OP__ITEM_PUT, .key = 1, .value = "new"};
+    struct op read = {.op = TERCET__PB__ITEM_OP__ITEM_GET, .key = 1};
+    cluster_run(c, 5000);
+    int old = cluster_leader(c);
+    assert_int_equal(cluster_do(c, old, &read), TC_OK);
+    cluster_run(c, 1000);
+    c->nodes[old].cut = true;
+    tc_err err = TC_ENOTLEADER;
+    for (int tries = 0; tries < 300 && err != TC_OK; tries++) {
+        cluster_run(c, 10);
+        err = cluster_do(c, (old + 1 + tries % 2) % NODES, &put);
+    }
+    assert_int_equal(err, TC_OK);
+    cluster_run(c, 1050);
+    bool stale = cluster_do(c, old, &read) == TC_OK;
+    cluster_deinit(c);
+    return stale;
+}
+
+static void a_leader_without_a_lease_stops_serving_reads(void **state) {
+    (void)state;
+    assert_false(cut_off_leader_serves_stale_item(0));
+    assert_true(cut_off_leader_serves_stale_item(LEADER_WITHOUT_LEASE));
+}
+
+static bool has_child(struct cluster *c, int n) {
+    const struct replica *r = store__find(c->nodes[n].store, LEFT);
+    return r && r->state == REPLICA_OK;
+}
+
+static void split(struct cluster *c, int follower) {
+    Tercet__Pb__SplitRequest req = TERCET__PB__SPLIT_REQUEST__INIT;
+    uint8_t middle[1] = {0x80};
+    struct tc_buf out = {0};
+    struct store *leader = c->nodes[cluster_leader(c)].store;
+    req.group_id = GID;
+    req.key = (ProtobufCBinaryData){.len = 1, .data = middle};
+    req.left_group_id = LEFT;
+    req.right_group_id = RIGHT;
+    for (int tries = 0; tries < 1000 && !has_child(c, follower); tries++) {
+        TC_IGNORE(store_split(leader, &req, &out));
+        cluster_run(c, 5);
+    }
+    tc_buf_deinit(&out);
+    assert_true(has_child(c, follower));
+}
+
+/* After a restart a child's B-tree is at the base of its log. A new leader, which knows of no later
+ * commit yet, names that index and is deposed before its first entry is committed. */
+static bool child_without_leader_is_current(unsigned mutant) {
+    struct cluster *c = start(mutant, 300);
+    int follower = (cluster_leader(c) + 1) % NODES;
+    split(c, follower);
+    for (int n = 0; n < NODES; n++)
+        cluster_stop(c, n, /* power_loss= */ true);
+    cluster_start(c, follower);
+    struct replica *child = store__find(c->nodes[follower].store, LEFT);
+    assert_true(child->state == REPLICA_OK && child->status.ballot == 0);
+    assert_int_equal(child->applied.index, child->desc->base_index);
+    store__staleness_heard(child, child->applied.index);
+    bool current = store__is_current(child);
+    cluster_deinit(c);
+    return current;
+}
+
+static void a_child_without_a_leader_is_not_current(void **state) {
+    (void)state;
+    assert_false(child_without_leader_is_current(0));
+    assert_true(child_without_leader_is_current(FRESH_WITHOUT_LEADER));
+}
+
+int staleness_tests(void);
+
+int staleness_tests(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_leader_without_a_lease_stops_serving_reads),
+        cmocka_unit_test(a_child_without_a_leader_is_not_current),
+    };
+    return cmocka_run_group_tests_name("staleness", tests, NULL, NULL);
+}
