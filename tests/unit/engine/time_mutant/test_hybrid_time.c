@@ -120,7 +120,8 @@ static bool rises_after_snapshot(unsigned mutant, uint32_t format_level) {
     assert_int_equal(store_counters(c->nodes[behind].store)->snapshots_installed, 1);
     stop_all(c);
     c->clock.wall_offset_ns -= HOUR_NS;
-    start_all(c);
+    cluster_start(c, behind);
+    cluster_start(c, (behind + 1) % NODES);
     make_leader(c, behind);
     bool rises = write_time_ns(c) > before_ns;
     cluster_deinit(c);
