@@ -26,6 +26,10 @@
     X(COUNTER, listings_refused_total, "", "",                                                     \
       "listings of the store that were not believed: storage nodes know of a longer archive")      \
     X(COUNTER, lines_given_up_total, "", "", "archived ends left: members were given up")          \
+    X(COUNTER, restores_seen_total, "", "",                                                        \
+      "restores after which the archiver reloaded the archive")                                    \
+    X(COUNTER, rejected_total, "", "",                                                             \
+      "offers that showed a log which cannot continue its archive")                                \
     X(COUNTER, races_lost_total, "", "", "manifests that somebody else stored first")              \
     X(COUNTER, refused_total, "", "", "offers refused: malformed, or the queue was full")          \
     X(COUNTER, failed_total, "", "", "offers not archived because the object store failed")        \

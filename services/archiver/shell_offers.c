@@ -52,9 +52,13 @@ void offers__answer_failed(struct offers *o, struct rpc_conn *conn, uint64_t id,
 
 void offers__answer_ok(struct offers *o, struct rpc_conn *conn, uint64_t id, uint64_t group_id,
                        const struct intake_reply *r) {
-    if (o->late.groups.count > 0) {
-        offers__in_time(o, group_id, r->archived);
-        offers__in_time(o, NO_GROUP, 0);
+    if (r->rejection[0]) {
+        daemon_metric_add(o->metrics->rejected_total, 1);
+        offers__rejected(o, group_id, r);
+        offers__renew_status(o, daemon_now_ns(), /* at_once= */ o->late.groups.count == 1);
+    } else if (o->late.groups.count > 0) {
+        offers__in_time(o, group_id, r);
+        offers__in_time(o, NO_GROUP, r);
         offers__renew_status(o, daemon_now_ns(), /* at_once= */ o->late.groups.count == 0);
     }
     if (r->problem[0])

@@ -30,6 +30,7 @@ struct offers_late {
     char why[INTAKE_WHY_BYTES_MAX];  /* of the newest failure */
     char told[INTAKE_WHY_BYTES_MAX]; /* in the log, and when */
     uint64_t reported_ns;
+    uint64_t restores_seen; /* of the intake's counters, at the last sum */
 };
 
 struct offers {

@@ -2,7 +2,8 @@
  *
  * A group is late from the first offer that failed until the archive has what was offered; that
  * another replica's question was answered meanwhile archives nothing. Storage nodes offer again
- * within seconds; a group that they do not offer any more is gone, or is offered elsewhere.
+ * within seconds. A group whose log was rejected is late until the archive's end changes. A group
+ * that they do not offer any more is gone, or is offered elsewhere.
  */
 #include "archiver/shell_offers_private.h"
 #include "base/assert.h"
@@ -20,9 +21,11 @@ struct late {
     uint64_t last; /* highest index offered in vain; 0: only questions */
     uint64_t since_ns;
     uint64_t seen_ns;
+    bool rejected; /* its log does not continue the archive's end, which has this chain hash: */
+    uint64_t end_chain;
 };
 
-void offers__late(struct offers *o, uint64_t group_id, uint64_t last, tc_err err) {
+static struct late *mark_late(struct offers *o, uint64_t group_id, const char *why) {
     struct late *l = tc_map_get(&o->late.groups, tc_map_u64_key(&group_id));
     uint64_t now_ns = daemon_now_ns();
     if (l == NULL) {
@@ -32,14 +35,25 @@ void offers__late(struct offers *o, uint64_t group_id, uint64_t last, tc_err err
         (void)tc_map_put(&o->late.groups, tc_map_u64_key(&group_id), l);
     }
     l->seen_ns = now_ns;
-    if (last > l->last)
-        l->last = last;
-    (void)snprintf(o->late.why, sizeof o->late.why, "%s", intake_why(o->intake, err));
+    (void)snprintf(o->late.why, sizeof o->late.why, "%s", why);
+    return l;
 }
 
-void offers__in_time(struct offers *o, uint64_t group_id, uint64_t archived) {
+void offers__late(struct offers *o, uint64_t group_id, uint64_t last, tc_err err) {
+    struct late *l = mark_late(o, group_id, intake_why(o->intake, err));
+    if (last > l->last)
+        l->last = last;
+}
+
+void offers__rejected(struct offers *o, uint64_t group_id, const struct intake_reply *r) {
+    struct late *l = mark_late(o, group_id, r->rejection);
+    l->rejected = true;
+    l->end_chain = r->archived_chain;
+}
+
+void offers__in_time(struct offers *o, uint64_t group_id, const struct intake_reply *r) {
     const struct late *l = tc_map_get(&o->late.groups, tc_map_u64_key(&group_id));
-    if (l != NULL && archived >= l->last)
+    if (l != NULL && r->archived >= l->last && (!l->rejected || r->archived_chain != l->end_chain))
         free(tc_map_del(&o->late.groups, tc_map_u64_key(&group_id)));
 }
 
@@ -50,6 +64,7 @@ void offers__forget_late(struct offers *o) {
     while (tc_map_next(&o->late.groups, &at, &key, &value))
         free(value);
     tc_map_deinit(&o->late.groups);
+    o->late.groups = (struct tc_map){0};
 }
 
 /* One line when it begins, changes and ends, and one a minute: not one for each offer. */
@@ -71,7 +86,16 @@ static void log_late(struct offers *o, const struct offers_late_sum *sum, uint64
                  sum->groups, sum->ns / NS_PER_S, l->why);
 }
 
+/* Indexes that were offered in vain before a restore may never exist on the new timeline. */
+static void follow_restore(struct offers *o) {
+    uint64_t restores = intake_counters(o->intake)->restores_seen;
+    if (restores != o->late.restores_seen)
+        offers__forget_late(o);
+    o->late.restores_seen = restores;
+}
+
 struct offers_late_sum offers__sum_late(struct offers *o) {
+    follow_restore(o);
     struct offers_late_sum sum = {0};
     uint64_t now_ns = daemon_now_ns();
     size_t at = 0;

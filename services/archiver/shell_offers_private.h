@@ -42,8 +42,10 @@ uint64_t offers__tend(struct offers *o, uint64_t now_ns);
 
 /* An offer of the group, up to last (0: a question), failed, and not by its own fault. */
 void offers__late(struct offers *o, uint64_t group_id, uint64_t last, tc_err err);
-/* One succeeded, and the group is archived so far. */
-void offers__in_time(struct offers *o, uint64_t group_id, uint64_t archived);
+/* The reply has a rejection: the group is late until its archive's end changes. */
+void offers__rejected(struct offers *o, uint64_t group_id, const struct intake_reply *r);
+/* An offer of the group succeeded with this reply. */
+void offers__in_time(struct offers *o, uint64_t group_id, const struct intake_reply *r);
 struct offers_late_sum {
     size_t groups;
     uint64_t ns; /* the longest has been late for so long */

@@ -56,6 +56,8 @@ tc_err offers__take(struct offers *o, const Tercet__Pb__SegmentOffer *m, struct 
         .right_index = m->right_index,
         .forced_index = m->forced_index,
         .forced_chain = m->forced_chain,
+        .rejected_index = m->rejected_index,
+        .rejected_chain = m->rejected_chain,
         .known_archived = m->known_archived,
         .format_level = m->format_level,
         .awaited = m->awaited,
@@ -76,7 +78,7 @@ void offers__answer(struct rpc_conn *conn, uint64_t id, const struct intake_repl
     reply.archived_ms = r->archived_ms;
     reply.verify = ranges;
     reply.n_verify = r->verify_first != 0;
-    reply.problem = (char *)(uintptr_t)r->problem;
+    reply.problem = (char *)(uintptr_t)(r->problem[0] ? r->problem : r->rejection);
     rpc_conn_reply_message(conn, id, TERCET__PB__FRAME_KIND__FRAME_SEGMENT, TC_OK, &reply.base);
 }
 

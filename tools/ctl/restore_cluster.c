@@ -8,6 +8,7 @@
 #include "daemon/folder.h"
 #include "engine/archive/intake.h"
 #include "engine/archive/tails.h"
+#include "engine/archive/timeline.h"
 #include "engine/archive/url.h"
 #include "engine/reference/reference.h"
 #include "engine/store/store.h"
@@ -317,7 +318,8 @@ static bool follow(struct job *j, struct intake *in, uint64_t group_id) {
     return err == TC_OK;
 }
 
-/* The archive gives up what it has beyond the moment. */
+/* The archive gives up what it has beyond the moment. The new timeline comes last, so that daemons
+ * which were left running drop whatever they cached until then. */
 static bool end_archive(struct job *j) {
     struct intake *in = intake_new(j->archive, /* compress= */ true);
     size_t at = 0;
@@ -331,7 +333,7 @@ static bool end_archive(struct job *j) {
         done = follow(j, in, group_id);
     }
     intake_free(in);
-    return done;
+    return done && archive_timeline_begin(j->archive, random_bits(NULL)) == TC_OK;
 }
 
 /* ---- what is told */

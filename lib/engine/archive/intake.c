@@ -83,6 +83,7 @@ static tc_err load(struct intake *in, struct intake_group *g) {
         return err;
     in->shown |= err == TC_OK;
     g->loaded = true;
+    intake__note_generation(g);
     return TC_OK;
 }
 
@@ -99,6 +100,12 @@ tc_err intake__group(struct intake *in, uint64_t group_id, struct intake_group *
     TC_TRY(load(in, g));
     *ret_group = g;
     return TC_OK;
+}
+
+tc_err intake__reload(struct intake *in, struct intake_group *g) {
+    intake__drop(g);
+    TC_TRY(intake__read_bundles(in));
+    return load(in, g);
 }
 
 const struct archive_tail *intake__tail(const struct intake *in, const struct intake_group *g) {
@@ -264,8 +271,10 @@ tc_err intake_take(struct intake *in, const struct intake_offer *o,
     in->why[0] = 0;
     TC_TRY(intake__look_at_bundles(in));
     TC_TRY(intake__group(in, o->segment.group_id, &g));
+    TC_TRY(intake__refresh(in, g, o));
     TC_TRY(intake__believe(in, g, o));
     in->counters.offers++;
+    const uint64_t differed = in->counters.replicas_differ;
     char before[INTAKE_PROBLEM_BYTES_MAX];
     memcpy(before, g->problem, sizeof before);
     TC_TRY(take_segment(in, g, o));
@@ -280,6 +289,7 @@ tc_err intake_take(struct intake *in, const struct intake_offer *o,
     /* Told to the replica whose offer showed it; the status keeps it for people. */
     if (strcmp(before, g->problem) != 0)
         memcpy(reply.problem, g->problem, sizeof reply.problem);
+    intake__note_rejection(g, o, in->counters.replicas_differ != differed, &reply);
     *ret_reply = reply;
     return TC_OK;
 }

@@ -15,7 +15,8 @@
  * Threads: one. Calls block on the object store. Memory: heap; one manifest per group seen.
  * Limits: INTAKE_GROUPS_MAX groups, INTAKE_REPLICAS_MAX replicas remembered per group.
  * Invariant: a manifest is held only while it equals the newest stored one; after any failed store
- * it is dropped and loaded again.
+ * it is dropped and loaded again. Everything cached is dropped when a restore has started a new
+ * timeline (timeline.h), and a group is reloaded before an offer that contradicts it is rejected.
  */
 #ifndef TC_ENGINE_ARCHIVE_INTAKE_H
 #define TC_ENGINE_ARCHIVE_INTAKE_H
@@ -54,6 +55,10 @@ struct intake_offer {
      */
     uint64_t forced_index;
     uint64_t forced_chain;
+    /* The group's leader was told that the archive ends here, and its log has no such entry. 0: no
+     * end was rejected. */
+    uint64_t rejected_index;
+    uint64_t rejected_chain;
     uint64_t known_archived; /* the replica knows that the archive reaches so far; 0: it does not */
     uint32_t format_level;   /* in force in the cluster, as the replica knows it */
     bool awaited;            /* somebody waits for these entries to be archived */
@@ -67,6 +72,9 @@ struct intake_reply {
     uint64_t verify_first; /* 0: nothing to compare */
     uint64_t verify_last;
     char problem[INTAKE_PROBLEM_BYTES_MAX]; /* "": none */
+    /* Why the group's log is not being archived: the offered entries were discarded, or its leader
+     * cannot continue the archive's end. "": this offer shows nothing of the kind. */
+    char rejection[INTAKE_WHY_BYTES_MAX];
 };
 
 #define INTAKE_COUNTERS(X)                                                                         \
@@ -86,6 +94,7 @@ struct intake_reply {
     X(holes_refused, "offers that do not continue the archive's end")                              \
     X(listings_refused, "listings not believed: storage nodes know of a longer archive")           \
     X(lines_given_up, "archived ends left because their members were given up")                    \
+    X(restores_seen, "restores after which the cached state of the archive was dropped")           \
     X(races_lost, "manifests that another archiver stored first")
 
 struct intake_counters {
@@ -120,14 +129,16 @@ bool intake_is_full(const struct intake *in);
 /* Store what is kept as one bundle. After an error nothing of it is archived, or it is not known
  * to be: it is to be offered again.
  *   now_ms   wall time
- *   Errors   TC_ESTALE  another archiver goes on with the bundles; those of objstore */
+ *   Errors   TC_ESTALE  another archiver goes on with the bundles, or the cluster was restored;
+ * those of objstore */
 TC_MUST_USE tc_err intake_flush(struct intake *in, uint64_t now_ms);
 /* The answer to an offer that waited, which was of entries up to last.
  *   Errors   TC_ESTALE  they are not archived: offer again; those of archive_manifest_load */
 TC_MUST_USE tc_err intake_answer(struct intake *in, uint64_t group_id, uint32_t replica_id,
                                  uint64_t last, struct intake_reply *ret_reply);
 /* One step of what has time: a segment is made of what bundles have of one group, or a few bundles
- * are deleted. False: there is nothing to do for now, or it cannot be done. */
+ * are deleted. False: there is nothing to do for now, or it cannot be done. Call it about once a
+ * second: each call also makes the next offer check for a restore. */
 bool intake_tend(struct intake *in, uint64_t now_ms);
 
 /* Give archived entries of a group back: a page from first on, up to last at most, as it stands in

@@ -53,9 +53,9 @@ tc_err intake__believe(struct intake *in, struct intake_group *g, const struct i
     if (g->anew || (listed(in, g, o) >= g->known && !elsewhere(in, g)))
         return TC_OK;
     /* Another archiver may have gone on, or the listing be whole by now. */
-    intake__drop(g);
-    TC_TRY(archive_tails_renew(in->tails));
-    TC_TRY(intake__group(in, g->group_id, &g));
+    TC_TRY(intake__reload(in, g));
+    if (o->known_archived > g->known) /* the reload may have reset it */
+        g->known = o->known_archived;
     if (listed(in, g, o) >= g->known && !elsewhere(in, g))
         return TC_OK;
     in->doubted |= listed(in, g, o) < g->known;

@@ -5,15 +5,6 @@
 
 #include <stdlib.h>
 
-/* The chain hash that the offer has at index, which is one of its entries'. */
-static uint64_t offered_at(const struct intake_offer *o, uint64_t index) {
-    struct tc_slice rest = o->segment.entries;
-    struct archive_entry e = {0};
-    while (e.index < index && archive_entry_next(&rest, &e)) {
-    }
-    return e.index == index ? e.chain : 0;
-}
-
 /* The archive's line is not the offer's, nor one that goes on from where members were given up. */
 static tc_err parts(struct intake *in, const struct intake_group *g, const struct intake_offer *o,
                     bool *ret_parts) {
@@ -32,7 +23,7 @@ static tc_err parts(struct intake *in, const struct intake_group *g, const struc
     }
     uint64_t common = last < s->last ? last : s->last;
     TC_TRY(intake__chain_at(in, g, common, &chain));
-    *ret_parts = chain != offered_at(o, common);
+    *ret_parts = chain != intake__offered_at(o, common);
     return TC_OK;
 }
 

@@ -16,13 +16,17 @@ enum {
     PUTS_MAX = 1000,       /* numbers that others may take before it is given up */
 };
 
-tc_err intake__look_at_bundles(struct intake *in) {
-    if (in->tails_known)
-        return TC_OK;
+tc_err intake__read_bundles(struct intake *in) {
     TC_TRY(archive_tails_renew(in->tails));
-    in->counters.bundles_damaged += in->tails->damaged != 0;
+    in->counters.bundles_damaged += !in->tails_known && in->tails->damaged != 0;
     in->tails_known = true;
     return TC_OK;
+}
+
+tc_err intake__look_at_bundles(struct intake *in) {
+    if (!in->timeline_is_fresh)
+        TC_TRY(intake__check_timeline(in));
+    return in->tails_known ? TC_OK : intake__read_bundles(in);
 }
 
 /* ---- what is kept */
@@ -253,7 +257,7 @@ static tc_err store_kept(struct intake *in, uint64_t now_ms) {
         if (err != TC_EEXISTS)
             break;
         in->counters.races_lost++;
-        TC_TRY(archive_tails_renew(in->tails));
+        TC_TRY(intake__read_bundles(in));
         if (in->tails->number == number || tries == PUTS_MAX)
             return TC_EUNAVAILABLE;
     }
@@ -280,7 +284,9 @@ tc_err intake_flush(struct intake *in, uint64_t now_ms) {
     in->why[0] = 0;
     if (in->kept_count == 0)
         return TC_OK;
-    tc_err err = store_kept(in, now_ms);
+    tc_err err = intake__check_timeline(in);
+    if (err == TC_OK) /* a restore empties what was kept: it belongs to the old timeline */
+        err = in->kept_count > 0 ? store_kept(in, now_ms) : TC_ESTALE;
     end_kept(in, err == TC_OK);
     return err;
 }

@@ -5,6 +5,7 @@
 #include "base/map.h"
 #include "engine/archive/intake.h"
 #include "engine/archive/tails.h"
+#include "engine/archive/timeline.h"
 
 enum {
     INTAKE_LIVE_MAX = 512,       /* bundles that are needed, at most, one way or the other */
@@ -25,6 +26,7 @@ struct intake_group {
     struct intake_replica replicas[INTAKE_REPLICAS_MAX];
     uint64_t turn;
     uint64_t known;              /* highest index that a replica has called archived */
+    uint64_t generation;         /* of the last ballot in the manifest when it was last loaded */
     bool anew;                   /* its old archive is lost, as an operator says */
     struct archive_segment kept; /* for the next bundle; last 0: nothing */
     struct tc_buf kept_entries;
@@ -40,6 +42,8 @@ struct intake {
     char why[INTAKE_PROBLEM_BYTES_MAX]; /* of a listing that is not believed; "": ask the store */
     struct tc_map groups;               /* group_id -> intake_group */
     struct intake_counters counters;
+    struct archive_timeline timeline;
+    bool timeline_is_fresh; /* it was checked since the last intake_tend */
 
     struct archive_tails *tails; /* every bundle there was when the newest one was stored */
     bool tails_known;            /* they were looked for */
@@ -70,9 +74,32 @@ uint64_t intake__end(const struct intake *in, const struct intake_group *g, uint
 const struct archive_tail *intake__tail(const struct intake *in, const struct intake_group *g);
 /* Its manifest is not what the store holds: it is loaded again when it is needed. */
 void intake__drop(struct intake_group *g);
+/* Read new bundles and load its manifest again.
+ *   Errors   those of archive_tails_renew and intake__group */
+TC_MUST_USE tc_err intake__reload(struct intake *in, struct intake_group *g);
 /* The group's problem, for people. */
 void intake__say(struct intake_group *g, const struct intake_offer *o, const char *what,
                  uint64_t first, uint64_t last);
+
+/* ---- intake_refresh.c */
+/* Drop everything cached if a restore has started a new timeline. Groups stay allocated.
+ *   Errors   those of archive_timeline_check */
+TC_MUST_USE tc_err intake__check_timeline(struct intake *in);
+/* Call after loading a manifest. A higher generation means that another process may have rewound
+ * the group's log, so what replicas reported earlier no longer counts. */
+void intake__note_generation(struct intake_group *g);
+/* Reload the group if the offer contradicts its cached end.
+ *   Errors   those of intake__check_timeline and intake__reload */
+TC_MUST_USE tc_err intake__refresh(struct intake *in, struct intake_group *g,
+                                   const struct intake_offer *o);
+
+/* ---- intake_reject.c */
+/* The chain hash of the offered entry at index; 0: the offer has no such entry. */
+uint64_t intake__offered_at(const struct intake_offer *o, uint64_t index);
+/* Fill reply->rejection from the rest of the reply. differs: comparing the offer with the archive
+ * found a difference. */
+void intake__note_rejection(const struct intake_group *g, const struct intake_offer *o,
+                            bool differs, struct intake_reply *reply);
 
 /* ---- intake_believe.c */
 /* Does the store list what storage nodes know to be archived? Looks again before it says no.
@@ -125,8 +152,11 @@ bool intake__entries_ok(struct intake *in, struct intake_group *g, const struct 
 TC_MUST_USE tc_err intake__fold(struct intake *in, struct intake_group *g);
 
 /* ---- intake_keep.c */
-/* Bundles are taken in, the first time. */
+/* Check the timeline if that is due, and read the bundles unless they are cached. */
 TC_MUST_USE tc_err intake__look_at_bundles(struct intake *in);
+/* Read the bundles that are not cached yet.
+ *   Errors   those of archive_tails_renew */
+TC_MUST_USE tc_err intake__read_bundles(struct intake *in);
 /* The offer is for a bundle. */
 bool intake__may_keep(struct intake *in, const struct intake_group *g,
                       const struct intake_offer *o);

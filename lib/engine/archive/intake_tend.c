@@ -12,6 +12,11 @@ enum {
                                            */
 #define OLD_MS (UINT64_C(60) * 60 * 1000) /* a bundle stays so long when nobody needs it */
 
+/* False if a restore has invalidated the cached tails, or that cannot be ruled out. */
+static bool is_current(struct intake *in) {
+    return intake__check_timeline(in) == TC_OK && in->tails_known;
+}
+
 /* ---- segments */
 
 /* It is a segment's worth; or it has not grown for long, and would be written again for nothing. */
@@ -89,15 +94,18 @@ static bool delete_old(struct intake *in, uint64_t now_ms) {
         o->since_ms = now_ms;
         return false;
     }
-    return !done && now_ms - o->since_ms >= OLD_MS && delete_some(in) == TC_OK;
+    return !done && now_ms - o->since_ms >= OLD_MS && is_current(in) && delete_some(in) == TC_OK;
 }
 
 bool intake_tend(struct intake *in, uint64_t now_ms) {
+    in->timeline_is_fresh = false;
     if (!in->tails_known)
         return false;
     struct archive_tail *tail = choose(in, now_ms);
     if (tail == NULL)
         return delete_old(in, now_ms);
+    if (!is_current(in))
+        return false;
     tc_err err = fold(in, tail, now_ms);
     return err == TC_OK || err == TC_ESTALE;
 }

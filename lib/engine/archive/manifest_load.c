@@ -82,14 +82,20 @@ static bool go_on_with(struct archive_manifest *m, const struct archive_manifest
     return last_of(m) == last_of(other);
 }
 
-/* An older line counts when it reaches further; one that cannot be read does not. */
+static uint64_t last_ballot(const struct archive_manifest *m) {
+    return m->segment_count > 0 ? m->segments[m->segment_count - 1].last_ballot : 0;
+}
+
+/* An older line counts when it reaches further; one that cannot be read does not. Ballots rise
+ * along a log, so a longer line that ends in a lower ballot was discarded by a restore. */
 static void prefer_longer(struct objstore *o, uint64_t group_id, const struct lines *l,
                           struct archive_manifest *m) {
     for (size_t i = 0; i + 1 < l->count; i++) {
         struct archive_manifest other = {0};
         if (read_version(o, group_id, l->ends[i], &other) != TC_OK)
             continue;
-        if (last_of(&other) > last_of(m) && !go_on_with(m, &other)) {
+        if (last_of(&other) > last_of(m) && last_ballot(&other) >= last_ballot(m) &&
+            !go_on_with(m, &other)) {
             struct archive_manifest shorter = *m;
             *m = other;
             m->version = shorter.version; /* the next one is stored above both */

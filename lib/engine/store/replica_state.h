@@ -199,12 +199,13 @@ struct replica {
         uint64_t wanted; /* archive up to here without waiting: a scrub compares at this index */
         uint64_t verify_first;
         uint64_t verify_last;
-        uint64_t restore_index; /* archived entries up to here are wanted; 0: none */
-        uint64_t restore_from;  /* ... and from here on next */
-        uint64_t restore_ns;    /* not asked for before */
-        uint32_t refused_count; /* pages that the core refused, one after the other */
-        bool forks;             /* the next entries replace a line that was given up */
-        bool reading;           /* the offer that is out asks for them */
+        uint64_t restore_index;     /* archived entries up to here are wanted; 0: none */
+        uint64_t restore_from;      /* ... and from here on next */
+        uint64_t restore_ns;        /* not asked for before */
+        struct paxos_mark rejected; /* the archive's end, if this leader's log does not have it */
+        uint32_t refused_count;     /* pages that the core refused, one after the other */
+        bool forks;                 /* the next entries replace a line that was given up */
+        bool reading;               /* the offer that is out asks for them */
         char problem[192];
     } archive;
     struct store_lost_quorum *lost_quorum; /* an operator asked; NULL: nobody did */

@@ -214,6 +214,17 @@ static void take_wish(struct replica *r, const Tercet__Pb__SegmentReply *reply, 
     }
 }
 
+/* Report an end that is not in this log with the next question, so that the archiver reloads the
+ * group and, if the end stays, becomes not ready. An end above the commit index proves nothing
+ * unless this replica still holds the lease. */
+static void reject_end(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
+    if (r->archive.forks || !store__group_leads(r) ||
+        (reply->archived > r->committed && store__group_may_read(r) != TC_OK))
+        return;
+    r->archive.rejected =
+        (struct paxos_mark){.index = reply->archived, .chain = reply->archived_chain};
+}
+
 static void take_answer(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
     uint64_t now_ns = store__now_ns(r->store);
     bool same = same_log(r, reply);
@@ -224,6 +235,7 @@ static void take_answer(struct replica *r, const Tercet__Pb__SegmentReply *reply
         TC_PROBE("store: the archive's end is not in this log");
         r->archive.next_ns = now_ns + (uint64_t)ASK_AGAIN_MS * STORE_MS_NS;
         archive_forked(r, reply);
+        reject_end(r, reply);
         return;
     }
     take_end(r, reply->archived, now_ns);
@@ -431,6 +443,9 @@ static bool archive_pack_read(struct replica *r, uint64_t now_ns, struct tc_buf 
 static bool archive_pack_question(struct replica *r, struct tc_buf *out) {
     Tercet__Pb__SegmentOffer o;
     fill_common(r, &o);
+    o.rejected_index = r->archive.rejected.index;
+    o.rejected_chain = r->archive.rejected.chain;
+    r->archive.rejected = (struct paxos_mark){0};
     proto_append(out, &o.base);
     return true;
 }

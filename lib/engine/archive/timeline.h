@@ -1,0 +1,29 @@
+/* archive timeline: tells processes that cache the archive that `tercet restore` has rewound it.
+ *
+ * The archive only grows, except when a restore discards everything after its restore point or
+ * starts from an older copy. Every restore ends by replacing the object "timeline/current" with new
+ * random content. A process that finds other content there than before must drop what it has
+ * cached: manifests, bundle tails, and which objects it has verified. The content is never parsed.
+ *
+ * Threads: the store's. Calls block.
+ */
+#ifndef TC_ENGINE_ARCHIVE_TIMELINE_H
+#define TC_ENGINE_ARCHIVE_TIMELINE_H
+
+#include "engine/archive/objstore.h"
+
+/* What a process saw at its last check. A zeroed struct has seen nothing. */
+struct archive_timeline {
+    bool seen;
+    uint64_t hash; /* of the object's content; 0: there was none */
+};
+
+/* Read the object (one request). ret_changed is false at the first check.
+ *   Errors   those of objstore_get, except TC_ENOTFOUND and TC_ECORRUPT */
+TC_MUST_USE tc_err archive_timeline_check(struct objstore *o, struct archive_timeline *t,
+                                          bool *ret_changed);
+/* Start a new timeline. May be repeated. nonce: random.
+ *   Errors   those of objstore */
+TC_MUST_USE tc_err archive_timeline_begin(struct objstore *o, uint64_t nonce);
+
+#endif
