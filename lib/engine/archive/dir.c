@@ -12,6 +12,7 @@
 enum {
     FOOTER_BYTES = 16,
     PUTS_MAX = 5,
+    DURABLE_MAX = 1 << 16, /* directories that are remembered as durable */
 };
 
 void dir__path(const struct objstore_dir *d, const char *key, char *to) {
@@ -19,8 +20,21 @@ void dir__path(const struct objstore_dir *d, const char *key, char *to) {
     TC_ASSERT(n > 0 && n < TC_FS_PATH_MAX);
 }
 
-/* Make the directories that lead to path, each durable in its parent. */
-static tc_err make_parents(struct objstore_dir *d, const char *path) {
+/* A directory that exists is not necessarily durable: its creator may have been killed. */
+static tc_err sync_in_parent(struct objstore_dir *d, const char *dir, const char *parent) {
+    if (tc_map_get(&d->durable, tc_slice_str(dir)) != NULL)
+        return TC_OK;
+    TC_TRY(tc_fs_sync_dir(d->fs, parent));
+    if (d->durable.count >= DURABLE_MAX) {
+        tc_map_deinit(&d->durable);
+        d->durable = (struct tc_map){0};
+    }
+    (void)tc_map_put(&d->durable, tc_slice_str(dir), d);
+    return TC_OK;
+}
+
+/* Make each directory that leads to path durable in its parent. create: make missing ones. */
+static tc_err sync_parents(struct objstore_dir *d, const char *path, bool create) {
     char dir[TC_FS_PATH_MAX];
     char parent[TC_FS_PATH_MAX];
     memcpy(parent, d->root, strlen(d->root) + 1);
@@ -28,11 +42,12 @@ static tc_err make_parents(struct objstore_dir *d, const char *path) {
     while ((slash = strchr(slash + 1, '/')) != NULL) {
         memcpy(dir, path, (size_t)(slash - path));
         dir[slash - path] = 0;
-        tc_err err = tc_fs_mkdir(d->fs, dir);
+        tc_err err = create ? tc_fs_mkdir(d->fs, dir) : TC_EEXISTS;
         if (err == TC_OK)
-            err = tc_fs_sync_dir(d->fs, parent);
-        if (err != TC_OK && err != TC_EEXISTS)
+            (void)tc_map_del(&d->durable, tc_slice_str(dir)); /* it was removed meanwhile */
+        else if (err != TC_EEXISTS)
             return err;
+        TC_TRY(sync_in_parent(d, dir, parent));
         memcpy(parent, dir, sizeof dir);
     }
     return TC_OK;
@@ -91,7 +106,7 @@ static tc_err publish(struct objstore_dir *d, const char *temporary, const char 
 static tc_err put_new(struct objstore_dir *d, const char *path, struct tc_slice bytes) {
     char temporary[TC_FS_PATH_MAX];
     dir__path(d, d->temporary, temporary);
-    TC_TRY(make_parents(d, path));
+    TC_TRY(sync_parents(d, path, /* create= */ true));
     TC_TRY(write_file(d, temporary, bytes));
     tc_err err = publish(d, temporary, path);
     if (err == TC_EEXISTS)
@@ -207,7 +222,20 @@ static tc_err remove_object(struct objstore *o, const char *key) {
     return TC_OK;
 }
 
+static tc_err sync_object(struct objstore *o, const char *key) {
+    struct objstore_dir *d = dir__self(o);
+    char path[TC_FS_PATH_MAX];
+    if (!objstore_key_ok(key))
+        return TC_EINVAL;
+    dir__path(d, key, path);
+    tc_err err = sync_parents(d, path, /* create= */ false);
+    if (err == TC_OK)
+        err = settle(d, path);
+    return err == TC_ENOTFOUND ? TC_OK : err;
+}
+
 static void free_store(struct objstore *o) {
+    tc_map_deinit(&dir__self(o)->durable);
     free(dir__self(o));
 }
 
@@ -219,6 +247,7 @@ static const struct objstore_ops DIR_OPS = {
     .list = dir__list,
     .remove = remove_object,
     .free = free_store,
+    .sync = sync_object,
 };
 
 static void name_temporary(struct objstore_dir *d, const char *writer) {

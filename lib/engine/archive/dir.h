@@ -3,6 +3,7 @@
 #define TC_ENGINE_ARCHIVE_DIR_H
 
 #include "base/assert.h"
+#include "base/map.h"
 #include "engine/archive/objstore.h"
 
 /* How the name of an object begins that is being written: no key. */
@@ -12,7 +13,8 @@ struct objstore_dir {
     struct objstore store;
     struct tc_fs *fs;
     char root[TC_FS_PATH_MAX - OBJSTORE_KEY_BYTES_MAX];
-    char temporary[80]; /* of this writer */
+    char temporary[80];    /* of this writer */
+    struct tc_map durable; /* paths of directories that this writer has synced in their parents */
 };
 
 static inline struct objstore_dir *dir__self(struct objstore *o) {

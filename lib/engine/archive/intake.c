@@ -73,6 +73,16 @@ void intake__drop(struct intake_group *g) {
         g->replicas[i].chain = 0;
 }
 
+/* Replicas trim their logs up to the end that this manifest names. */
+static tc_err make_durable(struct intake *in, struct intake_group *g) {
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    archive_manifest_key(g->group_id, g->manifest.version, key);
+    tc_err err = objstore_sync(in->store, key);
+    if (err != TC_OK)
+        intake__drop(g);
+    return err;
+}
+
 static tc_err load(struct intake *in, struct intake_group *g) {
     if (g->loaded)
         return TC_OK;
@@ -81,6 +91,8 @@ static tc_err load(struct intake *in, struct intake_group *g) {
         in->counters.archive_damaged++;
     if (err != TC_OK && err != TC_ENOTFOUND)
         return err;
+    if (err == TC_OK)
+        TC_TRY(make_durable(in, g));
     in->shown |= err == TC_OK;
     g->loaded = true;
     intake__note_generation(g);

@@ -17,10 +17,14 @@ enum {
 };
 
 tc_err intake__read_bundles(struct intake *in) {
-    TC_TRY(archive_tails_renew(in->tails));
-    in->counters.bundles_damaged += !in->tails_known && in->tails->damaged != 0;
-    in->tails_known = true;
-    return TC_OK;
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    tc_err err = archive_tails_renew(in->tails);
+    archive_bundle_key(in->tails->number, key);
+    if (err == TC_OK && in->tails->number != 0) /* its writer synced all before it */
+        err = objstore_sync(in->store, key);
+    in->counters.bundles_damaged += err == TC_OK && !in->tails_known && in->tails->damaged != 0;
+    in->tails_known = err == TC_OK;
+    return err;
 }
 
 tc_err intake__look_at_bundles(struct intake *in) {

@@ -43,7 +43,8 @@ struct objstore_ops {
                    void *user, bool *ret_more);
     tc_err (*remove)(struct objstore *o, const char *key);
     void (*free)(struct objstore *o);
-    const char *(*why)(struct objstore *o); /* may be NULL */
+    const char *(*why)(struct objstore *o);              /* may be NULL */
+    tc_err (*sync)(struct objstore *o, const char *key); /* may be NULL */
 };
 
 /* Store an object, durable and verified by checksum when TC_OK.
@@ -87,6 +88,14 @@ TC_MUST_USE static inline tc_err objstore_list(struct objstore *o, const char *p
 /* Remove an object; TC_OK when it is not there. */
 TC_MUST_USE static inline tc_err objstore_remove(struct objstore *o, const char *key) {
     return o->ops->remove(o, key);
+}
+
+/* Make an object durable that another process has stored. In a directory, an object is visible
+ * before its writer has synced its name, and that writer may have been killed in between. Call this
+ * before promising anything that depends on the object. A no-op for S3, and if the object is gone.
+ */
+TC_MUST_USE static inline tc_err objstore_sync(struct objstore *o, const char *key) {
+    return o->ops->sync ? o->ops->sync(o, key) : TC_OK;
 }
 
 /* What the store answered when a call last failed with err, for people; valid until the next call.
