@@ -30,6 +30,8 @@
       "restores after which the archiver reloaded the archive")                                    \
     X(COUNTER, rejected_total, "", "",                                                             \
       "offers that showed a log which cannot continue its archive")                                \
+    X(COUNTER, foreign_offers_total, "", "",                                                       \
+      "offers rejected because the archive belongs to another cluster")                            \
     X(COUNTER, races_lost_total, "", "", "manifests that somebody else stored first")              \
     X(COUNTER, refused_total, "", "", "offers refused: malformed, or the queue was full")          \
     X(COUNTER, failed_total, "", "", "offers not archived because the object store failed")        \

@@ -151,6 +151,7 @@ tc_err offers_start(struct offers *o, const struct offers_config *config) {
         .queue_max_bytes = config->queue_max_bytes,
         .bundle_wait_ns = config->bundle_wait_ms * UINT64_C(1000000),
     };
+    intake_require_owner(o->intake);
     if (config->bundle_hold_bytes > 0)
         intake_hold_bytes(o->intake, config->bundle_hold_bytes);
     if (config->begin_anew)

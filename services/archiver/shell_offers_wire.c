@@ -48,6 +48,7 @@ tc_err offers__take(struct offers *o, const Tercet__Pb__SegmentOffer *m, struct 
                     .entries = tc_buf_slice(&entries)},
         .node = tc_slice_str(m->node),
         .replica_id = m->replica_id,
+        .cluster_id = m->cluster_id,
         .parent_group_id = m->parent_group_id,
         .base_index = m->base_index,
         .base_chain = m->base_chain,

@@ -4,6 +4,8 @@
 #include "proto/bytes.h"
 #include "shell_fan.h"
 
+#include <sys/random.h>
+
 /* A directory under construction; everything borrows from the view. */
 struct draft {
     Tercet__Pb__Directory directory;
@@ -78,7 +80,7 @@ static bool same_node(const Tercet__Pb__DirectoryNode *a, const Tercet__Pb__Dire
 
 static bool same_nodes(const Tercet__Pb__Directory *a, const Tercet__Pb__Directory *b) {
     bool same = a->n_nodes == b->n_nodes && a->heals_per_node == b->heals_per_node &&
-                a->format_level == b->format_level;
+                a->format_level == b->format_level && a->cluster_id == b->cluster_id;
     for (size_t i = 0; same && i < a->n_nodes; i++)
         same = same_node(a->nodes[i], b->nodes[i]);
     return same;
@@ -172,6 +174,16 @@ static tc_err first_level(struct catalog *c, const struct shell_view *v, uint32_
     return TC_OK;
 }
 
+/* The record loses the identity when an older autoadmin rewrites it; the nodes keep theirs. */
+static tc_err cluster_id(const struct catalog *c, const struct shell_view *v, uint64_t *ret_id) {
+    *ret_id = v->directory ? v->directory->cluster_id : 0;
+    for (size_t i = 0; i < c->addr_count && *ret_id == 0; i++)
+        *ret_id = v->reports[i] ? v->reports[i]->cluster_id : 0;
+    if (*ret_id == 0 && getrandom(ret_id, sizeof *ret_id, 0) != (ssize_t)sizeof *ret_id)
+        return TC_EUNAVAILABLE;
+    return TC_OK;
+}
+
 tc_err shell_directory_publish(struct shell_directory *d, struct catalog *c,
                                const struct shell_view *v, const struct shell_limits *limits,
                                uint64_t now_ns) {
@@ -180,6 +192,7 @@ tc_err shell_directory_publish(struct shell_directory *d, struct catalog *c,
     TC_TRY(first_level(c, v, &level));
     draft_fill(&draft, c, v, limits);
     draft.directory.format_level = level;
+    TC_TRY(cluster_id(c, v, &draft.directory.cluster_id));
     if (draft.directory.n_nodes == 0)
         return TC_OK;
     TC_TRY(record(d, c, v, &draft, now_ns));

@@ -3,6 +3,7 @@
 #include "daemon/rpc/daemon_rpc.h"
 #include "scrubber/shell_jobs.h"
 #include "scrubber/shell_moment.h"
+#include "scrubber/shell_owner.h"
 #include "scrubber/shell_run.h"
 
 struct scrubber {
@@ -20,6 +21,11 @@ struct scrubber {
 static void status(void *user, struct tc_buf *ret_json) {
     struct scrubber *s = user;
     board_json(s->board, ret_json);
+}
+
+static bool ready(void *user, struct tc_buf *ret_why) {
+    struct scrubber *s = user;
+    return owner_ready(&s->metrics, ret_why);
 }
 
 static tc_err check(void *user, struct tc_buf *ret_problem) {
@@ -97,6 +103,7 @@ int main(int argc, char **argv) {
         .shared_metrics_values = &s.rpc.metrics,
         .check = check,
         .keeps_files = true,
+        .ready = ready,
         .status = status,
         .user = &s,
     };

@@ -19,6 +19,7 @@
     X(GAUGE, archive_snapshot_bytes, "bytes", "", "their snapshots")                               \
     X(GAUGE, archive_waste_objects, "", "", "archived objects that will be deleted")               \
     X(GAUGE, archive_ended_groups, "", "", "ended groups whose archive will be deleted")           \
+    X(GAUGE, archive_foreign, "", "", "1: the archive belongs to another cluster and is not used") \
     X(GAUGE, moment_seconds, "seconds", "",                                                        \
       "so much would be lost if all disks were lost now; since the start if no moment is known; "  \
       "-1: there is no archive")                                                                   \

@@ -37,7 +37,7 @@ void archive_note(struct work *w, const Tercet__Pb__ScrubGroup *g) {
  * not notice in time that somebody else writes manifests. */
 static bool may_write(struct work *w) {
     tc_err err = TC_OK;
-    if (w->store == NULL || records_read(&w->records, &w->stores) != TC_OK ||
+    if (!w->owns_archive || records_read(&w->records, &w->stores) != TC_OK ||
         w->records.level < MANIFESTS_LEVEL)
         return false;
     if (!w->shared)

@@ -4,10 +4,12 @@
 #include "catalog/stores.h"
 #include "daemon/rpc/bell.h"
 #include "daemon/worker.h"
+#include "engine/archive/tails.h"
 #include "engine/archive/url.h"
 #include "env/posix/posix.h"
 #include "proto/bytes.h"
 #include "proto/storage.pb-c.h"
+#include "scrub/pass/owner.h"
 #include "scrubber/moments/moments.h"
 
 #include <inttypes.h>
@@ -21,7 +23,10 @@ enum {
     FIND_MS = 10000,  /* between two looks for nodes */
     TELL_MS = 600000, /* between two log lines about the same trouble */
     WRITER_BYTES = 80,
+    TAILS_KEPT = 100, /* rounds without reading a bundle, after which the tails' memory is freed */
 };
+
+_Static_assert((int)CATALOG_ADDRS_MAX <= (int)PASS_NODES_MAX, "a pass_nodes holds every store");
 
 struct moment {
     struct run_config config;
@@ -29,6 +34,9 @@ struct moment {
     struct posix_fs fs;
     struct posix_clock clock;
     struct objstore *store;
+    struct archive_tails *tails; /* read only while the archive does not record the identity */
+    uint64_t unchanged;          /* rounds since it last read a bundle */
+    struct archive_timeline timeline;
     struct catalog_stores stores;
     struct moments_node nodes[CATALOG_ADDRS_MAX]; /* as stores.at; zones stay known */
     struct tc_buf question;
@@ -60,7 +68,8 @@ static void find_nodes(struct moment *m) {
                 m->nodes[i] = known[k];
 }
 
-static void ask(struct moment *m, size_t i) {
+/* NULL: no response. */
+static Tercet__Pb__NodeInfoReply *ask(struct moment *m, size_t i) {
     struct tc_buf reply = {0};
     struct moments_node *n = &m->nodes[i];
     n->archived_ms = 0;
@@ -71,22 +80,46 @@ static void ask(struct moment *m, size_t i) {
     if (info) {
         n->archived_ms = info->archived_ms;
         (void)snprintf(n->zone, sizeof n->zone, "%s", info->zone);
-        tercet__pb__node_info_reply__free_unpacked(info, NULL);
     }
     tc_buf_deinit(&reply);
+    return info;
 }
 
 /* ---- what becomes of it */
 
-static void tell(struct moment *m, tc_err err) {
+static void warn(struct moment *m, struct tc_slice why) {
     uint64_t now_ns = daemon_now_ns();
-    if (err == TC_OK || (m->told_ns && now_ns - m->told_ns < TELL_MS * UINT64_C(1000000)))
+    if (m->told_ns && now_ns - m->told_ns < TELL_MS * UINT64_C(1000000))
         return;
     m->told_ns = now_ns;
-    DAEMON_WARN(
-        m->config.log,
-        "the archive does not say up to when it is whole, the last moment stands: why=\"%s\"",
-        objstore_why(m->store, err));
+    DAEMON_WARN(m->config.log,
+                "failed to record the latest restore point in the archive; keeping the previous "
+                "one: why=\"%.*s\"",
+                TC_SLICE_ARGS(why));
+}
+
+/* A restore replaces the moments that this thread remembers. */
+static tc_err put(struct moment *m, uint64_t ms) {
+    bool restored = false;
+    TC_TRY(archive_timeline_check(m->store, &m->timeline, &restored));
+    if (restored)
+        m->kept = (struct moments_kept){0};
+    return moments_put(m->store, ms, &m->kept);
+}
+
+static void record(struct moment *m, const struct pass_nodes *nodes, uint64_t ms) {
+    const struct pass_env env = {.store = m->store, .tails = m->tails};
+    struct tc_buf why = {0};
+    uint64_t bundle = m->tails->number;
+    tc_err err = pass_owns_archive(&env, nodes, &why);
+    if (err == TC_OK && (err = put(m, ms)) != TC_OK)
+        tc_buf_append_str(&why, objstore_why(m->store, err));
+    if (err != TC_OK)
+        warn(m, tc_buf_slice(&why));
+    m->unchanged = m->tails->number == bundle ? m->unchanged + 1 : 0;
+    if (m->unchanged == TAILS_KEPT)
+        archive_tails_clear(m->tails);
+    tc_buf_deinit(&why);
 }
 
 static void show(const struct moment *m) {
@@ -100,11 +133,13 @@ static void *work(void *user) {
     struct moment *m = user;
     while (bell_pause(m->bell, m->config.options->moment_interval_ms)) {
         find_nodes(m);
+        struct pass_nodes nodes = {.count = m->stores.count};
         for (size_t i = 0; i < m->stores.count; i++)
-            ask(m, i);
+            nodes.node[i].info = ask(m, i);
         uint64_t ms = moments_of(m->nodes, m->stores.count);
         if (ms != 0)
-            tell(m, moments_put(m->store, ms, &m->kept));
+            record(m, &nodes, ms);
+        pass_nodes_deinit(&nodes);
         show(m);
     }
     return NULL;
@@ -113,6 +148,7 @@ static void *work(void *user) {
 /* ---- life */
 
 static void moment_free(struct moment *m) {
+    archive_tails_free(m->tails);
     objstore_free(m->store);
     bell_unref(m->bell);
     tc_buf_deinit(&m->question);
@@ -128,7 +164,9 @@ static tc_err open_archive(struct moment *m) {
                                         .secret = getenv("TERCET_S3_SECRET"),
                                         .seed = daemon_now_ns(),
                                         .writer = writer};
-    return archive_url_open(m->config.options->archive, &env, &m->store);
+    TC_TRY(archive_url_open(m->config.options->archive, &env, &m->store));
+    m->tails = archive_tails_new(m->store);
+    return TC_OK;
 }
 
 tc_err moment_start(const struct run_config *config, struct moment **ret_moment) {

@@ -5,6 +5,7 @@
 #include "engine/archive/tails.h"
 #include "engine/archive/url.h"
 #include "scrubber/shell_archive.h"
+#include "scrubber/shell_owner.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -129,6 +130,8 @@ static void note_archive(struct work *w, const Tercet__Pb__ScrubGroup *g) {
  * that ended meanwhile is passed over. */
 static void pass_one_group(struct work *w, struct pass_nodes *nodes, uint64_t group_id,
                            const struct work_what *what) {
+    if (what->depth == PASS_DEEP)
+        owner_follow_restore(w);
     Tercet__Pb__ScrubGroup *g = what->group_id
                                     ? pass_group(&w->env, nodes, group_id, what->depth)
                                     : pass_group_now(&w->env, nodes, group_id, what->depth);
@@ -185,15 +188,18 @@ bool work_pass(struct work *w, const struct work_what *what) {
     progress_begin(&w->progress, what->demanded, 0);
     size_t silent = ask_nodes(w, &nodes);
     progress_more(&w->progress, what->group_id ? 1 : count_groups(&nodes));
+    owner_follow_restore(w);
+    bool runs = owner_check(w, &nodes) || what->depth == PASS_QUICK;
     archive_prepare(w, what);
-    pass_all(w, &nodes, what);
+    if (runs)
+        pass_all(w, &nodes, what);
     if (what->group_id == 0 && silent == 0 && !stopping(w))
         archive_sweep(w, &nodes);
     pass_nodes_deinit(&nodes);
     progress_end(&w->progress);
     if (stopping(w))
         return false;
-    if (what->group_id == 0)
+    if (what->group_id == 0 && runs)
         board_pass_ended(w->config.board, what->depth, silent == 0 ? mark : 0);
     daemon_metric_observe(daemon_metric_with(w->config.metrics->pass_seconds,
                                              what->depth == PASS_DEEP ? "deep" : "quick", ""),

@@ -8,6 +8,7 @@
 
 #include "catalog/stores.h"
 #include "daemon/rpc/bell.h"
+#include "engine/archive/timeline.h"
 #include "env/posix/posix.h"
 #include "scrubber/shell_progress.h"
 #include "scrubber/shell_records.h"
@@ -26,6 +27,8 @@ struct work {
     uint64_t whole_ms;      /* the moment that a lost cluster would be brought back to */
     bool shared;            /* "if absent" holds there: the archiver is not the only writer */
     struct pass_env env;
+    struct archive_timeline timeline;
+    bool owns_archive;            /* as checked at the start of this pass */
     uint64_t rested_ns;           /* since then it works */
     bool hurries;                 /* somebody waits for this pass */
     struct catalog_stores stores; /* looked for at the beginning of each pass */

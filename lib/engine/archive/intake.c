@@ -232,7 +232,9 @@ static void choose_range(struct intake_group *g, uint32_t replica_id, uint64_t u
 }
 
 /* Segments without a write have no time. */
-static uint64_t newest_ms(const struct archive_manifest *m, const struct archive_tail *tail) {
+uint64_t intake__newest_ms(const struct intake *in, const struct intake_group *g) {
+    const struct archive_manifest *m = &g->manifest;
+    const struct archive_tail *tail = intake__tail(in, g);
     if (tail && tail->run.last_ms != 0)
         return tail->run.last_ms;
     size_t at = m->segment_count;
@@ -247,7 +249,7 @@ static uint64_t newest_ms(const struct archive_manifest *m, const struct archive
 static void fill_reply(struct intake *in, struct intake_group *g, uint32_t replica_id,
                        uint64_t uploaded, struct intake_reply *reply) {
     reply->archived = intake__end(in, g, &reply->archived_chain);
-    reply->archived_ms = newest_ms(&g->manifest, intake__tail(in, g));
+    reply->archived_ms = intake__newest_ms(in, g);
     choose_range(g, replica_id, uploaded, reply);
 }
 
@@ -275,13 +277,9 @@ static tc_err take_segment(struct intake *in, struct intake_group *g,
     return take_entries(in, g, o);
 }
 
-tc_err intake_take(struct intake *in, const struct intake_offer *o,
-                   struct intake_reply *ret_reply) {
-    if (malformed(o))
-        return TC_EINVAL;
+static tc_err take_admitted(struct intake *in, const struct intake_offer *o,
+                            struct intake_reply *ret_reply) {
     struct intake_group *g = NULL;
-    in->why[0] = 0;
-    TC_TRY(intake__look_at_bundles(in));
     TC_TRY(intake__group(in, o->segment.group_id, &g));
     TC_TRY(intake__refresh(in, g, o));
     TC_TRY(intake__believe(in, g, o));
@@ -302,6 +300,20 @@ tc_err intake_take(struct intake *in, const struct intake_offer *o,
     if (strcmp(before, g->problem) != 0)
         memcpy(reply.problem, g->problem, sizeof reply.problem);
     intake__note_rejection(g, o, in->counters.replicas_differ != differed, &reply);
+    *ret_reply = reply;
+    return TC_OK;
+}
+
+tc_err intake_take(struct intake *in, const struct intake_offer *o,
+                   struct intake_reply *ret_reply) {
+    struct intake_reply reply = {0};
+    if (malformed(o))
+        return TC_EINVAL;
+    in->why[0] = 0;
+    TC_TRY(intake__look_at_bundles(in));
+    TC_TRY(intake__admit(in, o, &reply));
+    if (reply.rejection[0] == 0)
+        TC_TRY(take_admitted(in, o, &reply));
     *ret_reply = reply;
     return TC_OK;
 }
@@ -330,7 +342,7 @@ void intake_each_group(struct intake *in,
             .group_id = all[i]->group_id,
             .archived = m->version ? intake__end(in, all[i], &chain) : 0,
             .segment_count = m->segment_count,
-            .last_ms = newest_ms(m, intake__tail(in, all[i])),
+            .last_ms = intake__newest_ms(in, all[i]),
             .problem = all[i]->problem,
         };
         visit(user, &st);

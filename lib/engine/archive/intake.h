@@ -42,6 +42,7 @@ struct intake_offer {
     struct archive_segment segment; /* first 0: only asking. entries empty: chain hashes only */
     struct tc_slice node;
     uint32_t replica_id;
+    uint64_t cluster_id; /* identity.h; 0: the node does not know it */
     /* A child of a split: its log continues its parent's at base_index. parent_group_id 0: none. */
     uint64_t parent_group_id;
     uint64_t base_index;
@@ -95,6 +96,7 @@ struct intake_reply {
     X(listings_refused, "listings not believed: storage nodes know of a longer archive")           \
     X(lines_given_up, "archived ends left because their members were given up")                    \
     X(restores_seen, "restores after which the cached state of the archive was dropped")           \
+    X(foreign_offers, "offers rejected because the archive belongs to another cluster")            \
     X(races_lost, "manifests that another archiver stored first")
 
 struct intake_counters {
@@ -108,6 +110,9 @@ struct intake *intake_new(struct objstore *store, bool compress);
 /* Groups of which the store has nothing, though it ought to, begin a new archive: for an operator
  * who knows that the old one is lost. */
 void intake_begin_anew(struct intake *in);
+/* Admit only offers of the cluster that owns the archive (identity.h), and change nothing in the
+ * archive before one has come. For every caller that takes offers from a running cluster. */
+void intake_require_owner(struct intake *in);
 /* What bundles have of all groups is held up to about so many bytes; beyond, the longest runs
  * become segments. */
 void intake_hold_bytes(struct intake *in, uint64_t bytes);
@@ -116,6 +121,7 @@ void intake_free(struct intake *in);
 /* Take one offer.
  *   Errors   TC_EINVAL   malformed; TC_ELIMIT too many groups
  *            TC_ESTALE   another archiver was first: offer again
+ *            TC_EAUTH    also: the archive belongs to another cluster
  *            TC_ECORRUPT the newest manifest is damaged: nothing is archived over it
  *            TC_EUNAVAILABLE  also: the store lists less than storage nodes know to be archived.
  *                        Nothing is begun over that; it is looked at again with the next offer

@@ -3,6 +3,7 @@
 #define TC_ENGINE_ARCHIVE_INTAKE_PRIVATE_H
 
 #include "base/map.h"
+#include "engine/archive/identity.h"
 #include "engine/archive/intake.h"
 #include "engine/archive/tails.h"
 #include "engine/archive/timeline.h"
@@ -33,10 +34,22 @@ struct intake_group {
     char problem[INTAKE_PROBLEM_BYTES_MAX];
 };
 
+/* Whether the cluster that sends offers owns the archive (intake_admit.c). */
+struct intake_owner {
+    uint64_t cluster_id; /* an identity that the archive records; 0: none has been seen */
+    bool proven;         /* by an identity or a chain hash */
+    bool disproven;      /* the system group's leader has another log than the archive */
+    bool looked_up;      /* standing is the recent result for looked_up_id */
+    uint64_t looked_up_id;
+    enum archive_standing standing;
+};
+
 struct intake {
     struct objstore *store;
     bool compress;
     bool begins_anew;
+    bool requires_owner;
+    struct intake_owner owner;
     bool shown;                         /* the store has shown an archive of some group */
     bool doubted;                       /* it has not shown one that there ought to be */
     char why[INTAKE_PROBLEM_BYTES_MAX]; /* of a listing that is not believed; "": ask the store */
@@ -72,6 +85,8 @@ TC_MUST_USE tc_err intake__group(struct intake *in, uint64_t group_id,
 uint64_t intake__end(const struct intake *in, const struct intake_group *g, uint64_t *ret_chain);
 /* What bundles have beyond its manifest's end; NULL: nothing. */
 const struct archive_tail *intake__tail(const struct intake *in, const struct intake_group *g);
+/* The time of its newest archived write; 0: none. */
+uint64_t intake__newest_ms(const struct intake *in, const struct intake_group *g);
 /* Its manifest is not what the store holds: it is loaded again when it is needed. */
 void intake__drop(struct intake_group *g);
 /* Read new bundles and load its manifest again.
@@ -80,6 +95,13 @@ TC_MUST_USE tc_err intake__reload(struct intake *in, struct intake_group *g);
 /* The group's problem, for people. */
 void intake__say(struct intake_group *g, const struct intake_offer *o, const char *what,
                  uint64_t first, uint64_t last);
+
+/* ---- intake_admit.c */
+/* TC_OK without reply->rejection: the offer is admitted. With it, reply is complete.
+ *   Errors   TC_EAUTH  another cluster's archive; TC_EUNAVAILABLE  ownership is not proved yet
+ *            TC_ESTALE another cluster has just claimed it; those of intake__group */
+TC_MUST_USE tc_err intake__admit(struct intake *in, const struct intake_offer *o,
+                                 struct intake_reply *reply);
 
 /* ---- intake_refresh.c */
 /* Drop everything cached if a restore has started a new timeline. Groups stay allocated.

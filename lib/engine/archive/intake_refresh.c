@@ -28,6 +28,7 @@ static void forget_archive(struct intake *in) {
     archive_tails_clear(in->tails);
     in->tails_known = in->shown = in->doubted = false;
     in->old = (struct intake_old_bundles){0};
+    in->owner = (struct intake_owner){0};
     in->counters.restores_seen++;
 }
 

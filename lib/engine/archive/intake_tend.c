@@ -98,8 +98,8 @@ static bool delete_old(struct intake *in, uint64_t now_ms) {
 }
 
 bool intake_tend(struct intake *in, uint64_t now_ms) {
-    in->timeline_is_fresh = false;
-    if (!in->tails_known)
+    in->timeline_is_fresh = in->owner.looked_up = false;
+    if (!in->tails_known || (in->requires_owner && !in->owner.proven))
         return false;
     struct archive_tail *tail = choose(in, now_ms);
     if (tail == NULL)

@@ -240,8 +240,13 @@ tc_err archive_tail_settle(struct objstore *o, struct archive_manifest *m, bool 
 
 tc_err archive_log_load(struct objstore *o, struct archive_tails *t, uint64_t group_id,
                         struct archive_manifest *ret_manifest) {
-    if (t != NULL)
+    bool restored = false;
+    if (t != NULL) {
+        TC_TRY(archive_timeline_check(o, &t->timeline, &restored));
+        if (restored)
+            archive_tails_clear(t);
         TC_TRY(archive_tails_renew(t));
+    }
     TC_TRY(archive_manifest_load(o, group_id, ret_manifest));
     const struct archive_tail *tail = t ? archive_tails_find(t, group_id) : NULL;
     if (tail != NULL)

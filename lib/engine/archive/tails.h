@@ -17,6 +17,7 @@
 #include "base/map.h"
 #include "engine/archive/bundle.h"
 #include "engine/archive/manifest.h"
+#include "engine/archive/timeline.h"
 
 struct archive_tail {
     struct archive_segment run; /* its entries are those below */
@@ -32,6 +33,7 @@ struct archive_tails {
     uint64_t number;      /* the newest bundle taken in; 0: there is none */
     uint64_t floor;       /* what that says: those below are not needed */
     uint64_t damaged;     /* the oldest one that is needed and could not be read; 0: none */
+    struct archive_timeline timeline; /* as archive_log_load last saw it */
     /* Told of each group of which another one has stored a piece; may be NULL. */
     void (*touched)(void *user, uint64_t group_id);
     void *user;
@@ -73,6 +75,7 @@ TC_MUST_USE tc_err archive_tail_settle(struct objstore *o, struct archive_manife
 
 /* All that is archived of a group: bundles are taken in first, then the newest manifest is loaded
  * and joined, so that nothing is missed that moves from the former to the latter meanwhile.
+ * Tails from before a restore of the cluster are dropped.
  *   t        NULL: the manifest alone
  *   Errors   those of archive_manifest_load and archive_tails_renew */
 TC_MUST_USE tc_err archive_log_load(struct objstore *o, struct archive_tails *t, uint64_t group_id,

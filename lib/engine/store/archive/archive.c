@@ -289,6 +289,7 @@ static void fill_common(const struct replica *r, Tercet__Pb__SegmentOffer *o) {
     o->table = r->desc->table_name;
     o->node = r->store->node;
     o->replica_id = r->replica_id;
+    o->cluster_id = store__directory_cluster_id(r->store);
     o->start = r->desc->partition->start;
     o->end = r->desc->partition->end;
     /* Without an archive the applied log counted as archived, and nothing is known of one. Nor is

@@ -168,6 +168,8 @@ tc_err store_set_directory(struct store *s, const Tercet__Pb__Directory *d) {
     Tercet__Pb__Directory *next = (Tercet__Pb__Directory *)proto_dup(&d->base);
     if (known && next->format_level < known->format_level) /* an older autoadmin knows of none */
         next->format_level = known->format_level;
+    if (known && next->cluster_id == 0)
+        next->cluster_id = known->cluster_id;
     tc_err err = save(s, next);
     if (err == TC_OK)
         adopt(s, next);
@@ -207,6 +209,10 @@ void store__directory_placed(struct store *s, struct tc_slice store_uuid) {
 
 bool store__directory_known(const struct store *s) {
     return s->directory->pb != NULL;
+}
+
+uint64_t store__directory_cluster_id(const struct store *s) {
+    return s->directory->pb ? s->directory->pb->cluster_id : 0;
 }
 
 uint32_t store__directory_level(const struct store *s) {

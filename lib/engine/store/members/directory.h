@@ -35,6 +35,8 @@ void store__directory_avoid(struct store *s, struct tc_slice store_uuid, uint64_
 void store__directory_placed(struct store *s, struct tc_slice store_uuid);
 /* Formats up to this level may be written (docs/formats/README.md). */
 uint32_t store__directory_level(const struct store *s);
+/* The cluster's identity; 0: not known. */
+uint64_t store__directory_cluster_id(const struct store *s);
 /* It has come; a new disk waits for it. */
 bool store__directory_known(const struct store *s);
 /* Whole copies that one store takes at a time. */

@@ -252,6 +252,7 @@ static void fill_node(struct store *s, Tercet__Pb__NodeInfoReply *reply) {
     reply->directory_version = s->directory->pb ? s->directory->pb->version : 0;
     reply->format_level = SYSTEM_FORMAT_LEVEL;
     reply->format_level_in_force = store__directory_level(s);
+    store__archive_identify(s, reply);
     if (s->options.version)
         reply->version = (char *)(uintptr_t)s->options.version;
     struct store_clock clock = store_clock(s);

@@ -1,0 +1,43 @@
+/* archive identity: which cluster may write to an archive.
+ *
+ * A cluster's identity is a random number that autoadmin chooses and sends to all storage nodes
+ * (Directory.cluster_id). The archive records it in write-once objects:
+ *
+ *   identity/owner          the first identity: 16 hex digits and a newline
+ *   identity/<16 hex>       a later identity of the same cluster, with the same kind of content
+ *
+ * A cluster gets a later identity if it loses the first, for example by a restore to a time before
+ * it had one. The archiver records it after the system group's log has proved that the cluster is
+ * the same (intake_admit.c). The content is compared, never parsed.
+ *
+ * Threads: the store's. Calls block.
+ */
+#ifndef TC_ENGINE_ARCHIVE_IDENTITY_H
+#define TC_ENGINE_ARCHIVE_IDENTITY_H
+
+#include "engine/archive/objstore.h"
+
+enum archive_standing {
+    ARCHIVE_UNCLAIMED, /* the archive records no identity */
+    ARCHIVE_OURS,
+    ARCHIVE_FOREIGN, /* it records only other identities */
+};
+
+/* What every daemon reports when it rejects an archive. */
+#define ARCHIVE_FOREIGN_TEXT                                                                       \
+    "the archive belongs to another cluster, so nothing is written to it: give this cluster its "  \
+    "own bucket, prefix or directory in --archive, or bring the other cluster back with tercet "   \
+    "restore"
+
+/* cluster_id 0 (not known) is never ARCHIVE_OURS. One request for the owner, otherwise two.
+ *   Errors   those of objstore_get, except TC_ENOTFOUND and TC_ECORRUPT */
+TC_MUST_USE tc_err archive_identity_find(struct objstore *o, uint64_t cluster_id,
+                                         enum archive_standing *ret_standing);
+/* Record the first identity.
+ *   Errors   TC_EEXISTS  another cluster was first; those of objstore_put */
+TC_MUST_USE tc_err archive_identity_claim(struct objstore *o, uint64_t cluster_id);
+/* Record an identity, first or later. The caller has proved that the archive is that cluster's.
+ *   Errors   those of objstore_put */
+TC_MUST_USE tc_err archive_identity_adopt(struct objstore *o, uint64_t cluster_id);
+
+#endif

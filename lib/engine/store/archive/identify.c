@@ -1,0 +1,11 @@
+/* What a node reports so that other daemons can tell whether an archive is its cluster's. */
+#include "engine/store/archive/archive.h"
+#include "engine/store/members/directory.h"
+
+void store__archive_identify(const struct store *s, Tercet__Pb__NodeInfoReply *reply) {
+    const struct replica *r = store__find(s, STORE_SYSTEM_GID);
+    reply->cluster_id = store__directory_cluster_id(s);
+    if (r != NULL && r->paxos != NULL && s->options.archive_required &&
+        store__archive_chain_at(r, r->status.archived, &reply->system_archived_chain))
+        reply->system_archived = r->status.archived;
+}
