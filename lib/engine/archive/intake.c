@@ -46,6 +46,7 @@ void intake_free(struct intake *in) {
     while (tc_map_next(&in->groups, &at, &key, &value)) {
         struct intake_group *g = value;
         archive_manifest_deinit(&g->manifest);
+        archive_manifest_deinit(&g->dropped);
         tc_buf_deinit(&g->kept_entries);
         free(g);
     }
@@ -67,6 +68,11 @@ const struct intake_counters *intake_counters(const struct intake *in) {
 }
 
 void intake__drop(struct intake_group *g) {
+    if (g->manifest.sealed) {
+        archive_manifest_deinit(&g->dropped);
+        g->dropped = g->manifest;
+        g->manifest = (struct archive_manifest){0};
+    }
     archive_manifest_deinit(&g->manifest);
     g->loaded = false;
     for (size_t i = 0; i < INTAKE_REPLICAS_MAX; i++)
@@ -86,7 +92,11 @@ static tc_err make_durable(struct intake *in, struct intake_group *g) {
 static tc_err load(struct intake *in, struct intake_group *g) {
     if (g->loaded)
         return TC_OK;
-    tc_err err = archive_manifest_load(in->store, g->group_id, &g->manifest);
+    tc_err err = archive_manifest_reload(in->store, g->group_id, &g->dropped);
+    if (err == TC_OK) {
+        g->manifest = g->dropped;
+        g->dropped = (struct archive_manifest){0};
+    }
     if (err == TC_ECORRUPT)
         in->counters.archive_damaged++;
     if (err != TC_OK && err != TC_ENOTFOUND)
@@ -284,6 +294,8 @@ static tc_err take_admitted(struct intake *in, const struct intake_offer *o,
     TC_TRY(intake__refresh(in, g, o));
     TC_TRY(intake__believe(in, g, o));
     in->counters.offers++;
+    if (o->format_level > in->format_level)
+        in->format_level = o->format_level;
     const uint64_t differed = in->counters.replicas_differ;
     char before[INTAKE_PROBLEM_BYTES_MAX];
     memcpy(before, g->problem, sizeof before);

@@ -114,7 +114,8 @@ static tc_err settle(struct intake *in, struct intake_group *g) {
 
 /* The tail goes only when a manifest names all of it. */
 static tc_err store_manifest(struct intake *in, struct intake_group *g) {
-    TC_TRY(archive_manifest_store(in->store, &g->manifest));
+    g->manifest.sealed |= in->format_level >= ARCHIVE_SEALED_LEVEL;
+    TC_TRY(archive_manifest_store_appended(in->store, &g->manifest));
     archive_tails_forget(in->tails, g->group_id);
     return TC_OK;
 }

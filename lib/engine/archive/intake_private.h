@@ -24,6 +24,7 @@ struct intake_group {
     uint64_t group_id;
     bool loaded; /* manifest is what the store holds; version 0: nothing there */
     struct archive_manifest manifest;
+    struct archive_manifest dropped; /* while not loaded: its sealed runs need not be read again */
     struct intake_replica replicas[INTAKE_REPLICAS_MAX];
     uint64_t turn;
     uint64_t known;              /* highest index that a replica has called archived */
@@ -48,6 +49,7 @@ struct intake {
     struct objstore *store;
     bool compress;
     bool begins_anew;
+    uint32_t format_level; /* the highest that an admitted offer has reported */
     bool requires_owner;
     struct intake_owner owner;
     bool shown;                         /* the store has shown an archive of some group */

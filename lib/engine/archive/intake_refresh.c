@@ -22,6 +22,7 @@ static void forget_archive(struct intake *in) {
     void *value;
     while (tc_map_next(&in->groups, &at, &key, &value)) {
         intake__drop(value);
+        archive_manifest_deinit(&((struct intake_group *)value)->dropped);
         intake__forget_kept(in, value);
         forget_replicas(value);
     }
@@ -29,6 +30,7 @@ static void forget_archive(struct intake *in) {
     in->tails_known = in->shown = in->doubted = false;
     in->old = (struct intake_old_bundles){0};
     in->owner = (struct intake_owner){0};
+    in->format_level = 0;
     in->counters.restores_seen++;
 }
 

@@ -15,6 +15,8 @@ void archive_manifest_deinit(struct archive_manifest *m) {
     free(m->snapshots);
     free(m->cuts);
     free(m->wastes);
+    for (size_t i = 0; i < ARCHIVE_LISTS; i++)
+        free(m->runs[i].at);
     *m = (struct archive_manifest){0};
 }
 

@@ -4,14 +4,17 @@
  * writer that lost the race for a version gets TC_EEXISTS and starts over from what is there now.
  *
  *   offset  0  u64  magic "TERCMAN1"
- *           8  u32  format version: 1, 2 for a merged group, 3 when something was taken away
+ *           8  u32  format version: 1, 2 for a merged group, 3 when something was taken away,
+ *                   4 from format level 3 on
  *          12  u32  zero
  *          16  u64  manifest version | u64 group_id | u64 table id | u64 parent group_id (0: none)
  *          48  u64  base index | u64 base chain: where the group's log begins
- *                   versions 2 and 3: u64 parent index | u64 right group_id | u64 right index
+ *                   from version 2: u64 parent index | u64 right group_id | u64 right index
  *              u32  segments | u32 snapshots
- *                   version 3: u32 cuts | u32 wastes
+ *                   from version 3: u32 cuts | u32 wastes
+ *                   version 4: u32 runs of cuts, of wastes, of segments, of snapshots
  *                   lenbytes table name, lenbytes key range start, lenbytes end
+ *                   per run: u64 manifest version that wrote it, u64 hash; u32 entries
  *                   per cut: u64 first, last, chain_before, chain_after
  *                   per waste: u64 since_ms, first, last, chain; u32 parts
  *                   per segment: u64 first, last, chain_before, chain_after, first_ballot,
@@ -20,10 +23,23 @@
  *                                 u32 CRC32C of its index object
  *              footer as of a segment, magic "NAMC"
  *
+ * In version 4 each of the four lists is the entries of its sealed runs, followed by those in the
+ * manifest itself. A run is the object groups/<group_id>/manifest-runs/<version>-<hash>:
+ *
+ *   offset  0  u64  magic "TERCRUN1"
+ *           8  u32  format version 1
+ *          12  u32  list: 0 cuts, 1 wastes, 2 segments, 3 snapshots
+ *          16  u64  group_id
+ *          24       entries as above; the hash is XXH3 of these bytes, with the list as its seed
+ *              footer as of a segment, magic "NURC"
+ *
+ * Loading and storing hide the runs: callers see flat arrays and may change them freely.
+ *
  * Invariant (archive_manifest_check): segments and cuts together are gap-free from the base on, by
  * index and by chain; snapshots rise by index and lie within.
  * Memory: heap; a zeroed struct is valid, deinit frees. Limits: ARCHIVE_SEGMENTS_MAX,
- * ARCHIVE_SNAPSHOTS_MAX, ARCHIVE_CUTS_MAX, ARCHIVE_WASTES_MAX.
+ * ARCHIVE_SNAPSHOTS_MAX, ARCHIVE_CUTS_MAX, ARCHIVE_WASTES_MAX. A manifest that is not sealed is
+ * stored only within the lower limits of older releases.
  */
 #ifndef TC_ENGINE_ARCHIVE_MANIFEST_H
 #define TC_ENGINE_ARCHIVE_MANIFEST_H
@@ -32,10 +48,12 @@
 #include "engine/archive/segment.h"
 
 enum {
-    ARCHIVE_SEGMENTS_MAX = 1 << 20,
-    ARCHIVE_SNAPSHOTS_MAX = 1 << 12,
-    ARCHIVE_CUTS_MAX = 1 << 12,
-    ARCHIVE_WASTES_MAX = 1 << 21,
+    ARCHIVE_SEGMENTS_MAX = 1 << 24,
+    ARCHIVE_SNAPSHOTS_MAX = 1 << 20,
+    ARCHIVE_CUTS_MAX = 1 << 20,
+    ARCHIVE_WASTES_MAX = 1 << 25,
+    ARCHIVE_SEALED_LEVEL = 3, /* the format level from which manifests are sealed */
+    ARCHIVE_LISTS = 4,
     ARCHIVE_MANIFESTS_KEPT = 3,
 };
 
@@ -80,6 +98,13 @@ struct archive_waste {
     uint32_t parts; /* of a snapshot; 0: it is a segment */
 };
 
+/* The sealed runs of one list, as last loaded or stored. Private to loading and storing. */
+struct archive_runs {
+    struct archive_run *at;
+    size_t count;
+    size_t entries; /* in all of them */
+};
+
 struct archive_manifest {
     uint64_t version; /* 0: never stored */
     uint64_t group_id;
@@ -107,6 +132,9 @@ struct archive_manifest {
     /* Entries of the last segment, if that is no object but stands in bundles (tails.h). Such a
      * manifest is for reading: it cannot be encoded. */
     struct tc_buf tail;
+    /* It is stored as version 4. Set it only at ARCHIVE_SEALED_LEVEL; later versions inherit it. */
+    bool sealed;
+    struct archive_runs runs[ARCHIVE_LISTS];
 };
 
 void archive_manifest_deinit(struct archive_manifest *m);
@@ -129,10 +157,11 @@ TC_MUST_USE tc_err archive_manifest_add_snapshot(struct archive_manifest *m,
  *   Errors   TC_ECORRUPT */
 TC_MUST_USE tc_err archive_manifest_check(const struct archive_manifest *m, struct tc_buf *diag);
 
+/* As one self-contained object (version 1, 2 or 3), whether or not it is sealed. */
 void archive_manifest_encode(const struct archive_manifest *m, struct tc_buf *out);
 /* Strict; checked for holes too.
  *   ret_manifest  filled on TC_OK only; deinit it
- *   Errors        TC_ECORRUPT, TC_ELIMIT */
+ *   Errors        TC_ECORRUPT, TC_ELIMIT; TC_EUNSUPPORTED  it names runs: load it instead */
 TC_MUST_USE tc_err archive_manifest_decode(struct tc_slice object,
                                            struct archive_manifest *ret_manifest);
 
@@ -140,9 +169,19 @@ TC_MUST_USE tc_err archive_manifest_decode(struct tc_slice object,
  *   Errors   TC_ENOTFOUND none; TC_ECORRUPT damaged, or another group's; those of objstore */
 TC_MUST_USE tc_err archive_manifest_load(struct objstore *o, uint64_t group_id,
                                          struct archive_manifest *ret_manifest);
-/* Store as version + 1 (which m then has) and remove versions beyond ARCHIVE_MANIFESTS_KEPT.
- *   Errors   TC_EEXISTS  somebody stored that version: load again; those of objstore */
+/* Replace m, which may be zeroed or changed, by the newest manifest. Sealed runs that m still holds
+ * are not read again, so this is the cheap way to retry after TC_EEXISTS.
+ *   Errors   those of archive_manifest_load; m is unchanged */
+TC_MUST_USE tc_err archive_manifest_reload(struct objstore *o, uint64_t group_id,
+                                           struct archive_manifest *m);
+/* Store as version + 1 (which m then has). Remove versions beyond ARCHIVE_MANIFESTS_KEPT, and the
+ * runs that no kept version names.
+ *   Errors   TC_EEXISTS  another writer stored that version: load again
+ *            TC_ELIMIT   too long for a manifest that is not sealed; those of objstore */
 TC_MUST_USE tc_err archive_manifest_store(struct objstore *o, struct archive_manifest *m);
+/* The same if the lists were only appended to since m was loaded or stored. For a sealed manifest
+ * the work and the bytes written are bounded, however long the lists are. */
+TC_MUST_USE tc_err archive_manifest_store_appended(struct objstore *o, struct archive_manifest *m);
 
 void archive_manifest_key(uint64_t group_id, uint64_t version,
                           char ret_key[ARCHIVE_OBJECT_KEY_BYTES]);

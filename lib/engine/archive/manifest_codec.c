@@ -1,4 +1,5 @@
-#include "engine/archive/manifest.h"
+/* The manifest object of every format version. */
+#include "engine/archive/manifest_private.h"
 
 #include "base/assert.h"
 #include "engine/archive/pack.h"
@@ -12,43 +13,11 @@ enum {
     VERSION = 1,
     VERSION_MERGED = 2,  /* with three words more; written for merged groups alone */
     VERSION_TRIMMED = 3, /* from format level 2 on, and only when something was taken away */
-    SEGMENT_BYTES = 76,
-    SNAPSHOT_BYTES = 56,
-    CUT_BYTES = 32,
-    WASTE_BYTES = 36,
+    VERSION_SEALED = 4,  /* from format level 3 on */
+    RUN_BYTES = 20,
 };
 
-static void encode_segment(const struct archive_segment_ref *s, struct tc_buf *out) {
-    const uint64_t words[] = {s->first,       s->last,         s->chain_before,
-                              s->chain_after, s->first_ballot, s->last_ballot,
-                              s->first_ms,    s->last_ms,      s->bytes};
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        tc_buf_append_u64(out, words[i]);
-    tc_buf_append_u32(out, s->crc);
-}
-
-static void encode_snapshot(const struct archive_snapshot_ref *s, struct tc_buf *out) {
-    const uint64_t words[] = {s->index, s->ballot, s->chain, s->wall_ms, s->key_count, s->bytes};
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        tc_buf_append_u64(out, words[i]);
-    tc_buf_append_u32(out, s->part_count);
-    tc_buf_append_u32(out, s->crc);
-}
-
-static void encode_cut(const struct archive_cut *c, struct tc_buf *out) {
-    tc_buf_append_u64(out, c->first);
-    tc_buf_append_u64(out, c->last);
-    tc_buf_append_u64(out, c->chain_before);
-    tc_buf_append_u64(out, c->chain_after);
-}
-
-static void encode_waste(const struct archive_waste *w, struct tc_buf *out) {
-    tc_buf_append_u64(out, w->since_ms);
-    tc_buf_append_u64(out, w->first);
-    tc_buf_append_u64(out, w->last);
-    tc_buf_append_u64(out, w->chain);
-    tc_buf_append_u32(out, w->parts);
-}
+/* ---- encoding */
 
 static uint32_t version_of(const struct archive_manifest *m) {
     if (m->cut_count > 0 || m->waste_count > 0)
@@ -56,69 +25,72 @@ static uint32_t version_of(const struct archive_manifest *m) {
     return m->right_group_id ? VERSION_MERGED : VERSION;
 }
 
-void archive_manifest_encode(const struct archive_manifest *m, struct tc_buf *out) {
-    TC_ASSERT(m->segment_count <= ARCHIVE_SEGMENTS_MAX && m->tail.len == 0);
-    const uint32_t version = version_of(m);
-    size_t from = out->len;
+static void encode_header(const struct archive_manifest *m, uint32_t format, struct tc_buf *out) {
     tc_buf_append_u64(out, MANIFEST_MAGIC);
-    tc_buf_append_u32(out, version);
+    tc_buf_append_u32(out, format);
     tc_buf_append_u32(out, 0);
     const uint64_t words[] = {m->version,         m->group_id,   m->table_id,
                               m->parent_group_id, m->base_index, m->base_chain};
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
         tc_buf_append_u64(out, words[i]);
-    if (version != VERSION) {
+    if (format != VERSION) {
         tc_buf_append_u64(out, m->parent_index);
         tc_buf_append_u64(out, m->right_group_id);
         tc_buf_append_u64(out, m->right_index);
     }
-    tc_buf_append_u32(out, (uint32_t)m->segment_count);
-    tc_buf_append_u32(out, (uint32_t)m->snapshot_count);
-    if (version == VERSION_TRIMMED) {
-        tc_buf_append_u32(out, (uint32_t)m->cut_count);
-        tc_buf_append_u32(out, (uint32_t)m->waste_count);
+}
+
+static void encode_runs(const struct archive_runs *runs, struct tc_buf *out) {
+    for (size_t i = 0; i < runs->count; i++) {
+        tc_buf_append_u64(out, runs->at[i].version);
+        tc_buf_append_u64(out, runs->at[i].hash);
+        tc_buf_append_u32(out, runs->at[i].count);
     }
+}
+
+static void encode(const struct archive_manifest *m, uint32_t format,
+                   const struct archive_runs runs[ARCHIVE_LISTS], struct tc_buf *out) {
+    size_t from = out->len, inlined[ARCHIVE_LISTS];
+    TC_ASSERT(m->tail.len == 0);
+    for (unsigned list = 0; list < ARCHIVE_LISTS; list++) {
+        TC_ASSERT(runs[list].entries <= manifest__count(m, list));
+        inlined[list] = manifest__count(m, list) - runs[list].entries;
+    }
+    encode_header(m, format, out);
+    tc_buf_append_u32(out, (uint32_t)inlined[MANIFEST_SEGMENTS]);
+    tc_buf_append_u32(out, (uint32_t)inlined[MANIFEST_SNAPSHOTS]);
+    if (format >= VERSION_TRIMMED) {
+        tc_buf_append_u32(out, (uint32_t)inlined[MANIFEST_CUTS]);
+        tc_buf_append_u32(out, (uint32_t)inlined[MANIFEST_WASTES]);
+    }
+    for (unsigned list = 0; list < ARCHIVE_LISTS && format == VERSION_SEALED; list++)
+        tc_buf_append_u32(out, (uint32_t)runs[list].count);
     archive__append_lenbytes(out, tc_buf_slice(&m->table));
     archive__append_lenbytes(out, tc_buf_slice(&m->start));
     archive__append_lenbytes(out, tc_buf_slice(&m->end));
-    for (size_t i = 0; i < m->cut_count; i++)
-        encode_cut(&m->cuts[i], out);
-    for (size_t i = 0; i < m->waste_count; i++)
-        encode_waste(&m->wastes[i], out);
-    for (size_t i = 0; i < m->segment_count; i++)
-        encode_segment(&m->segments[i], out);
-    for (size_t i = 0; i < m->snapshot_count; i++)
-        encode_snapshot(&m->snapshots[i], out);
+    for (unsigned list = 0; list < ARCHIVE_LISTS; list++)
+        encode_runs(&runs[list], out);
+    for (unsigned list = 0; list < ARCHIVE_LISTS; list++)
+        manifest__encode_entries(m, list, runs[list].entries, inlined[list], out);
     archive__append_footer(out, from, FOOTER_MAGIC);
 }
 
-static struct archive_segment_ref decode_segment(struct tc_reader *r) {
-    struct archive_segment_ref s = {0};
-    s.first = tc_reader_u64(r);
-    s.last = tc_reader_u64(r);
-    s.chain_before = tc_reader_u64(r);
-    s.chain_after = tc_reader_u64(r);
-    s.first_ballot = tc_reader_u64(r);
-    s.last_ballot = tc_reader_u64(r);
-    s.first_ms = tc_reader_u64(r);
-    s.last_ms = tc_reader_u64(r);
-    s.bytes = tc_reader_u64(r);
-    s.crc = tc_reader_u32(r);
-    return s;
+void archive_manifest_encode(const struct archive_manifest *m, struct tc_buf *out) {
+    const struct archive_runs none[ARCHIVE_LISTS] = {0};
+    encode(m, version_of(m), none, out);
 }
 
-static struct archive_snapshot_ref decode_snapshot(struct tc_reader *r) {
-    struct archive_snapshot_ref s = {0};
-    s.index = tc_reader_u64(r);
-    s.ballot = tc_reader_u64(r);
-    s.chain = tc_reader_u64(r);
-    s.wall_ms = tc_reader_u64(r);
-    s.key_count = tc_reader_u64(r);
-    s.bytes = tc_reader_u64(r);
-    s.part_count = tc_reader_u32(r);
-    s.crc = tc_reader_u32(r);
-    return s;
+void manifest__encode_root(const struct archive_manifest *m,
+                           const struct archive_runs runs[ARCHIVE_LISTS], struct tc_buf *out) {
+    encode(m, VERSION_SEALED, runs, out);
 }
+
+/* ---- decoding */
+
+struct counts {
+    uint32_t inlined[ARCHIVE_LISTS];
+    uint32_t runs[ARCHIVE_LISTS];
+};
 
 static tc_err decode_name(struct tc_reader *r, size_t max, struct tc_buf *to) {
     struct tc_slice s = tc_reader_lenbytes(r);
@@ -128,95 +100,62 @@ static tc_err decode_name(struct tc_reader *r, size_t max, struct tc_buf *to) {
     return TC_OK;
 }
 
-struct counts {
-    uint32_t segments;
-    uint32_t snapshots;
-    uint32_t cuts;
-    uint32_t wastes;
-};
-
-static tc_err decode_trimmed(struct tc_reader *r, const struct counts *n,
-                             struct archive_manifest *m) {
-    if (n->cuts > ARCHIVE_CUTS_MAX || n->wastes > ARCHIVE_WASTES_MAX)
-        return TC_ELIMIT;
-    m->cuts = calloc(n->cuts + 1, sizeof *m->cuts);
-    m->wastes = calloc(n->wastes + 1, sizeof *m->wastes);
-    TC_ASSERT(m->cuts != NULL && m->wastes != NULL);
-    for (uint32_t i = 0; i < n->cuts; i++) {
-        struct archive_cut *c = &m->cuts[i];
-        c->first = tc_reader_u64(r);
-        c->last = tc_reader_u64(r);
-        c->chain_before = tc_reader_u64(r);
-        c->chain_after = tc_reader_u64(r);
-    }
-    for (; m->waste_count < n->wastes; m->waste_count++) {
-        struct archive_waste *w = &m->wastes[m->waste_count];
-        w->since_ms = tc_reader_u64(r);
-        w->first = tc_reader_u64(r);
-        w->last = tc_reader_u64(r);
-        w->chain = tc_reader_u64(r);
-        w->parts = tc_reader_u32(r);
-        if (w->first > w->last || (w->parts > 0 && w->first != w->last))
-            return TC_ECORRUPT;
-    }
-    return TC_OK;
-}
-
-/* Cuts that begin where the log has got to. */
-static void pass_cuts(struct archive_manifest *m, uint32_t cuts) {
-    uint64_t chain = 0;
-    while (m->cut_count < cuts &&
-           m->cuts[m->cut_count].first == archive_manifest_last(m, &chain) + 1)
-        m->cut_count++;
-}
-
-static tc_err decode_lists(struct tc_reader *r, const struct counts *n,
-                           struct archive_manifest *m) {
-    uint64_t bytes = (uint64_t)n->segments * SEGMENT_BYTES +
-                     (uint64_t)n->snapshots * SNAPSHOT_BYTES + (uint64_t)n->cuts * CUT_BYTES +
-                     (uint64_t)n->wastes * WASTE_BYTES;
-    if (!tc_reader_ok(r) || r->rest.len != bytes)
-        return TC_ECORRUPT;
-    if (n->cuts > 0 || n->wastes > 0)
-        TC_TRY(decode_trimmed(r, n, m));
-    /* Adding checks order, chain and limits. */
-    for (uint32_t i = 0; i < n->segments; i++) {
-        struct archive_segment_ref s = decode_segment(r);
-        pass_cuts(m, n->cuts);
-        tc_err err = archive_manifest_add_segment(m, &s);
-        if (err != TC_OK)
-            return err == TC_ESTALE ? TC_ECORRUPT : err;
-    }
-    pass_cuts(m, n->cuts);
-    if (m->cut_count < n->cuts)
-        return TC_ECORRUPT;
-    for (uint32_t i = 0; i < n->snapshots; i++) {
-        struct archive_snapshot_ref s = decode_snapshot(r);
-        tc_err err = archive_manifest_add_snapshot(m, &s);
-        if (err != TC_OK)
-            return err == TC_ESTALE ? TC_ECORRUPT : err;
-    }
-    return TC_OK;
-}
-
 /* False: impossible. */
 static bool decode_merged(struct tc_reader *r, uint32_t format, struct archive_manifest *m) {
     m->parent_index = tc_reader_u64(r);
     m->right_group_id = tc_reader_u64(r);
     m->right_index = tc_reader_u64(r);
     uint64_t higher = m->parent_index > m->right_index ? m->parent_index : m->right_index;
-    if (format == VERSION_TRIMMED && m->right_group_id == 0)
+    if (format >= VERSION_TRIMMED && m->right_group_id == 0)
         return m->parent_index == 0 && m->right_index == 0;
     return m->right_group_id != 0 && m->parent_group_id != 0 &&
            m->right_group_id != m->parent_group_id && m->parent_index != 0 && m->right_index != 0 &&
            m->base_index == higher;
 }
 
+/* False: the format version does not allow these counts. */
+static bool decode_counts(struct tc_reader *r, uint32_t format, struct counts *n) {
+    n->inlined[MANIFEST_SEGMENTS] = tc_reader_u32(r);
+    n->inlined[MANIFEST_SNAPSHOTS] = tc_reader_u32(r);
+    if (format >= VERSION_TRIMMED) {
+        n->inlined[MANIFEST_CUTS] = tc_reader_u32(r);
+        n->inlined[MANIFEST_WASTES] = tc_reader_u32(r);
+    }
+    for (unsigned list = 0; list < ARCHIVE_LISTS && format == VERSION_SEALED; list++)
+        n->runs[list] = tc_reader_u32(r);
+    return format != VERSION_TRIMMED || n->inlined[MANIFEST_CUTS] > 0 ||
+           n->inlined[MANIFEST_WASTES] > 0;
+}
+
+static tc_err decode_runs(struct tc_reader *r, enum manifest_list_id list, const struct counts *n,
+                          struct archive_manifest *m) {
+    struct archive_runs *runs = &m->runs[list];
+    if (!tc_reader_ok(r) || r->rest.len / RUN_BYTES < n->runs[list])
+        return TC_ECORRUPT;
+    if (n->runs[list] == 0)
+        return TC_OK;
+    runs->at = calloc(n->runs[list], sizeof *runs->at);
+    TC_ASSERT(runs->at != NULL);
+    while (runs->count < n->runs[list]) {
+        struct archive_run *run = &runs->at[runs->count++];
+        run->version = tc_reader_u64(r);
+        run->hash = tc_reader_u64(r);
+        run->count = tc_reader_u32(r);
+        if (run->version == 0 || run->version > m->version || run->count == 0 ||
+            run->count > MANIFEST_RUN_ENTRIES_MAX)
+            return TC_ECORRUPT;
+        runs->entries += run->count;
+    }
+    return runs->entries + n->inlined[list] > manifest__kind(list)->count_max ? TC_ELIMIT : TC_OK;
+}
+
 static tc_err decode(struct tc_slice content, struct archive_manifest *m) {
     struct tc_reader r = tc_reader(content);
+    struct counts n = {0};
     bool known = tc_reader_u64(&r) == MANIFEST_MAGIC;
     uint32_t format = tc_reader_u32(&r);
-    known = known && format >= VERSION && format <= VERSION_TRIMMED && tc_reader_u32(&r) == 0;
+    known = known && format >= VERSION && format <= VERSION_SEALED && tc_reader_u32(&r) == 0;
+    m->sealed = format == VERSION_SEALED;
     m->version = tc_reader_u64(&r);
     m->group_id = tc_reader_u64(&r);
     m->table_id = tc_reader_u64(&r);
@@ -225,27 +164,39 @@ static tc_err decode(struct tc_slice content, struct archive_manifest *m) {
     m->base_chain = tc_reader_u64(&r);
     if (format != VERSION)
         known = decode_merged(&r, format, m) && known;
-    struct counts n = {.segments = tc_reader_u32(&r)};
-    n.snapshots = tc_reader_u32(&r);
-    if (format == VERSION_TRIMMED) {
-        n.cuts = tc_reader_u32(&r);
-        n.wastes = tc_reader_u32(&r);
-        known = known && (n.cuts > 0 || n.wastes > 0);
-    }
+    known = decode_counts(&r, format, &n) && known;
     if (!tc_reader_ok(&r) || !known || m->version == 0 || m->base_index == UINT64_MAX)
         return TC_ECORRUPT;
     TC_TRY(decode_name(&r, ARCHIVE_NAME_BYTES_MAX, &m->table));
     TC_TRY(decode_name(&r, ARCHIVE_KEY_BYTES_MAX, &m->start));
     TC_TRY(decode_name(&r, ARCHIVE_KEY_BYTES_MAX, &m->end));
-    TC_TRY(decode_lists(&r, &n, m));
-    return archive_manifest_check(m, NULL);
+    for (unsigned list = 0; list < ARCHIVE_LISTS; list++)
+        TC_TRY(decode_runs(&r, list, &n, m));
+    for (unsigned list = 0; list < ARCHIVE_LISTS; list++)
+        TC_TRY(manifest__decode_entries(&r, list, n.inlined[list], m));
+    return tc_reader_at_end(&r) ? TC_OK : TC_ECORRUPT;
 }
 
-tc_err archive_manifest_decode(struct tc_slice object, struct archive_manifest *ret_manifest) {
+tc_err manifest__decode_root(struct tc_slice object, struct archive_manifest *ret_root) {
     struct tc_slice content;
     struct archive_manifest m = {0};
     TC_TRY(archive__check_footer(object, FOOTER_MAGIC, &content));
     tc_err err = decode(content, &m);
+    if (err != TC_OK) {
+        archive_manifest_deinit(&m);
+        return err;
+    }
+    *ret_root = m;
+    return TC_OK;
+}
+
+tc_err archive_manifest_decode(struct tc_slice object, struct archive_manifest *ret_manifest) {
+    struct archive_manifest m = {0};
+    size_t runs = 0;
+    TC_TRY(manifest__decode_root(object, &m));
+    for (unsigned list = 0; list < ARCHIVE_LISTS; list++)
+        runs += m.runs[list].count;
+    tc_err err = runs > 0 ? TC_EUNSUPPORTED : archive_manifest_check(&m, NULL);
     if (err != TC_OK) {
         archive_manifest_deinit(&m);
         return err;

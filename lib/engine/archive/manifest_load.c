@@ -4,7 +4,7 @@
  * second line: an archiver was shown a store without the first one and began at version 1. Both
  * lines are of one log, which the storage nodes' chain hashes prove; the one that reaches further
  * counts, and goes on above both. */
-#include "engine/archive/manifest.h"
+#include "engine/archive/manifest_private.h"
 
 #include "base/assert.h"
 
@@ -48,23 +48,37 @@ static tc_err find_lines(struct objstore *o, uint64_t group_id, struct lines *l)
     return l->count ? TC_OK : TC_ENOTFOUND;
 }
 
+/* known: runs that it holds are not read. ret_lacks_run: TC_ENOTFOUND is about a run. */
 static tc_err read_version(struct objstore *o, uint64_t group_id, uint64_t version,
-                           struct archive_manifest *ret) {
+                           const struct archive_manifest *known, struct archive_manifest *ret,
+                           bool *ret_lacks_run) {
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     struct tc_buf object = {0};
     struct archive_manifest m = {0};
     archive_manifest_key(group_id, version, key);
     tc_err err = objstore_get(o, key, &object);
+    bool exists = err == TC_OK;
     if (err == TC_OK)
-        err = archive_manifest_decode(tc_buf_slice(&object), &m);
+        err = manifest__decode_root(tc_buf_slice(&object), &m);
     tc_buf_deinit(&object);
-    if (err == TC_OK && (m.group_id != group_id || m.version != version)) {
-        archive_manifest_deinit(&m);
+    if (err == TC_OK && (m.group_id != group_id || m.version != version))
         err = TC_ECORRUPT;
-    }
+    if (err == TC_OK)
+        err = manifest__read_runs(o, known, &m);
+    *ret_lacks_run = exists && err == TC_ENOTFOUND;
     if (err == TC_OK)
         *ret = m;
+    else
+        archive_manifest_deinit(&m);
     return err;
+}
+
+static void replace_runs(struct archive_manifest *m,
+                         const struct archive_runs runs[ARCHIVE_LISTS]) {
+    for (size_t i = 0; i < ARCHIVE_LISTS; i++) {
+        free(m->runs[i].at);
+        m->runs[i] = runs[i];
+    }
 }
 
 static uint64_t last_of(const struct archive_manifest *m) {
@@ -92,32 +106,52 @@ static void prefer_longer(struct objstore *o, uint64_t group_id, const struct li
                           struct archive_manifest *m) {
     for (size_t i = 0; i + 1 < l->count; i++) {
         struct archive_manifest other = {0};
-        if (read_version(o, group_id, l->ends[i], &other) != TC_OK)
+        bool lacks_run = false;
+        if (read_version(o, group_id, l->ends[i], m, &other, &lacks_run) != TC_OK)
             continue;
         if (last_of(&other) > last_of(m) && last_ballot(&other) >= last_ballot(m) &&
             !go_on_with(m, &other)) {
             struct archive_manifest shorter = *m;
             *m = other;
             m->version = shorter.version; /* the next one is stored above both */
+            /* A version may only inherit the runs of the one before it. */
+            replace_runs(m, (struct archive_runs[ARCHIVE_LISTS]){0});
             other = shorter;
         }
         archive_manifest_deinit(&other);
     }
 }
 
+tc_err archive_manifest_reload(struct objstore *o, uint64_t group_id, struct archive_manifest *m) {
+    struct lines l;
+    struct archive_manifest newest = {0};
+    uint64_t incomplete = 0; /* the version that lacked a run at the last try */
+    tc_err err = TC_ENOTFOUND;
+    /* A writer may remove the newest of a listing a moment later, and then its runs: in that case
+     * there are newer ones. That it is gone never means that the group has none. */
+    for (int i = 0; i < LISTED_AGAIN && err == TC_ENOTFOUND; i++) {
+        bool lacks_run = false;
+        TC_TRY(find_lines(o, group_id, &l));
+        uint64_t version = l.ends[l.count - 1];
+        err = read_version(o, group_id, version, m, &newest, &lacks_run);
+        if (lacks_run && version == incomplete)
+            return TC_ECORRUPT;
+        incomplete = lacks_run ? version : 0;
+    }
+    if (err != TC_OK)
+        return err == TC_ENOTFOUND ? TC_EUNAVAILABLE : err;
+    prefer_longer(o, group_id, &l, &newest);
+    archive_manifest_deinit(m);
+    *m = newest;
+    return TC_OK;
+}
+
 tc_err archive_manifest_load(struct objstore *o, uint64_t group_id,
                              struct archive_manifest *ret_manifest) {
-    struct lines l;
-    tc_err err = TC_ENOTFOUND;
-    /* A writer may remove the newest of a listing a moment later: then there are newer ones. That
-     * it is gone never means that the group has none. */
-    for (int i = 0; i < LISTED_AGAIN && err == TC_ENOTFOUND; i++) {
-        TC_TRY(find_lines(o, group_id, &l));
-        err = read_version(o, group_id, l.ends[l.count - 1], ret_manifest);
-    }
-    if (err == TC_OK)
-        prefer_longer(o, group_id, &l, ret_manifest);
-    return err == TC_ENOTFOUND ? TC_EUNAVAILABLE : err;
+    struct archive_manifest m = {0};
+    TC_TRY(archive_manifest_reload(o, group_id, &m));
+    *ret_manifest = m;
+    return TC_OK;
 }
 
 /* ---- the next version */
@@ -135,17 +169,45 @@ static tc_err check_newest(struct objstore *o, const struct archive_manifest *m,
     return TC_EEXISTS;
 }
 
-tc_err archive_manifest_store(struct objstore *o, struct archive_manifest *m) {
-    TC_ASSERT(archive_manifest_check(m, NULL) == TC_OK);
+static bool fits(const struct archive_manifest *m) {
+    for (unsigned list = 0; list < ARCHIVE_LISTS; list++) {
+        const struct manifest_list_kind *kind = manifest__kind(list);
+        if (manifest__count(m, list) > (m->sealed ? kind->count_max : kind->unsealed_max))
+            return false;
+    }
+    return true;
+}
+
+/* Runs are stored before the version that names them. m keeps its old runs unless this succeeds. */
+static tc_err put_version(struct objstore *o, struct archive_manifest *m, bool appended) {
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     struct tc_buf object = {0};
-    m->version++;
-    archive_manifest_encode(m, &object);
+    struct archive_runs runs[ARCHIVE_LISTS] = {0};
+    tc_err err = m->sealed ? manifest__seal(o, m, appended, runs) : TC_OK;
+    if (err == TC_OK && m->sealed)
+        manifest__encode_root(m, runs, &object);
+    else if (err == TC_OK)
+        archive_manifest_encode(m, &object);
     archive_manifest_key(m->group_id, m->version, key);
-    tc_err err = objstore_put(o, key, tc_buf_slice(&object));
+    if (err == TC_OK)
+        err = objstore_put(o, key, tc_buf_slice(&object));
     tc_buf_deinit(&object);
     if (err == TC_OK)
         err = check_newest(o, m, key);
+    if (err == TC_OK)
+        replace_runs(m, runs);
+    for (size_t i = 0; i < ARCHIVE_LISTS && err != TC_OK; i++)
+        free(runs[i].at);
+    return err;
+}
+
+static tc_err store(struct objstore *o, struct archive_manifest *m, bool appended) {
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    TC_ASSERT(appended || archive_manifest_check(m, NULL) == TC_OK);
+    if (!fits(m))
+        return TC_ELIMIT;
+    m->version++;
+    tc_err err = put_version(o, m, appended);
     if (err != TC_OK) {
         m->version--;
         return err;
@@ -155,5 +217,15 @@ tc_err archive_manifest_store(struct objstore *o, struct archive_manifest *m) {
         /* An old version that stays does no harm. */
         TC_IGNORE(objstore_remove(o, key));
     }
+    if (m->sealed && !appended)
+        TC_IGNORE(manifest__sweep(o, m)); /* the next sweep deletes what is left */
     return TC_OK;
+}
+
+tc_err archive_manifest_store(struct objstore *o, struct archive_manifest *m) {
+    return store(o, m, /* appended= */ false);
+}
+
+tc_err archive_manifest_store_appended(struct objstore *o, struct archive_manifest *m) {
+    return store(o, m, /* appended= */ m->sealed && manifest__may_append(m));
 }
