@@ -7,6 +7,7 @@
 #include "engine/archive/intake_private.h"
 
 #include "base/assert.h"
+#include "base/mutant.h"
 
 #include <stdlib.h>
 
@@ -20,7 +21,8 @@ tc_err intake__read_bundles(struct intake *in) {
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     tc_err err = archive_tails_renew(in->tails);
     archive_bundle_key(in->tails->number, key);
-    if (err == TC_OK && in->tails->number != 0) /* its writer synced all before it */
+    if (err == TC_OK && in->tails->number != 0 &&
+        !TC_MUTANT(341)) /* its writer synced all before it */
         err = objstore_sync(in->store, key);
     in->counters.bundles_damaged += err == TC_OK && !in->tails_known && in->tails->damaged != 0;
     in->tails_known = err == TC_OK;

@@ -57,7 +57,8 @@ static tc_err keep_version(struct objstore *o, struct sweep *s, uint64_t version
     keep_named(s, &root);
     archive_manifest_deinit(&root);
     tc_buf_deinit(&object);
-    return err == TC_ENOTFOUND ? TC_OK : err;
+    /* Without its predecessor, this version may be a slow writer's that reused a free number. */
+    return err == TC_ENOTFOUND && version + 1 != s->m->version ? TC_OK : err;
 }
 
 tc_err manifest__sweep(struct objstore *o, const struct archive_manifest *m) {

@@ -1,6 +1,8 @@
 /* For each kind of record: which step it needs, and how that step is started. */
 #include "backup/jobs/runner_private.h"
 
+#include "scrub/pass/owner.h"
+
 #include <stdio.h>
 
 const struct job_kind_info jobs__kinds[JOB_KINDS] = {
@@ -117,11 +119,23 @@ static void run_import(struct jobs *j, struct job_record *r, Tercet__Pb__ImportR
         tercet__pb__table_descriptor__free_unpacked(d, NULL);
 }
 
+/* Backups are the only jobs that write to the archive. */
+static bool may_write_archive(struct jobs *j) {
+    struct tc_buf why = {0};
+    tc_err err = j->store ? pass_owns_archive(&j->env, &j->nodes, &why) : TC_OK;
+    if (err != TC_OK)
+        DAEMON_WARN(j->config.log, "backup postponed: why=\"%.*s\"",
+                    TC_SLICE_ARGS(tc_buf_slice(&why)));
+    tc_buf_deinit(&why);
+    return err == TC_OK;
+}
+
 void jobs__run(struct jobs *j, enum job_kind kind, struct job_record *r,
                ProtobufCMessage *message) {
     if (kind == JOB_KIND_BACKUP) {
         ask_nodes(j);
-        jobs__backup(j, r, (Tercet__Pb__BackupRecord *)message);
+        if (may_write_archive(j))
+            jobs__backup(j, r, (Tercet__Pb__BackupRecord *)message);
     } else if (kind == JOB_KIND_RESTORE) {
         run_restore(j, r, (Tercet__Pb__TableDescriptor *)message);
     } else if (kind == JOB_KIND_IMPORT) {

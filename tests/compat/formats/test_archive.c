@@ -4,7 +4,8 @@
 #include "base/crc32c.h"
 #include "core/paxos/paxos.h"
 #include "engine/archive/bundle.h"
-#include "engine/archive/manifest.h"
+#include "engine/archive/identity.h"
+#include "engine/archive/manifest_private.h"
 #include "engine/archive/segment.h"
 #include "engine/archive/snapshot.h"
 #include "env/sim/sim.h"
@@ -200,6 +201,52 @@ static void test_manifest_trimmed(void **state) {
     tc_buf_deinit(&file);
 }
 
+static void same_object(struct objstore *o, const char *key, const char *name) {
+    struct tc_buf object = {0};
+    OK(objstore_get(o, key, &object));
+    golden_same(name, tc_buf_slice(&object));
+    tc_buf_deinit(&object);
+}
+
+/* 128 wastes in a sealed run, and a segment in the manifest itself. */
+static void test_manifest_sealed(void **state) {
+    (void)state;
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    struct sim_fs *disk = sim_fs_new(1);
+    struct objstore *o = NULL;
+    struct archive_manifest m = {.version = 8,
+                                 .group_id = GID,
+                                 .table_id = 3,
+                                 .base_index = 200,
+                                 .base_chain = 77,
+                                 .sealed = true};
+    struct archive_segment_ref s = {
+        .first = 201, .last = 210, .chain_before = 77, .chain_after = 79};
+    struct archive_waste *wastes = manifest__extend(&m, MANIFEST_WASTES, 128);
+    for (uint64_t i = 0; i < 128; i++)
+        wastes[i] = (struct archive_waste){1700000000000u, i + 1, i + 1, 1000 + i, 0};
+    tc_buf_append_str(&m.table, "things");
+    OK(archive_manifest_add_segment(&m, &s));
+    OK(tc_fs_mkdir(sim_fs_fs(disk), "s"));
+    OK(objstore_dir_new(sim_fs_fs(disk), "s", &o));
+    OK(archive_manifest_store(o, &m));
+    archive_manifest_key(GID, 9, key);
+    same_object(o, key, "archive-manifest-v4");
+    manifest__run_key(GID, &m.runs[MANIFEST_WASTES].at[0], key);
+    assert_string_equal(
+        key, "groups/0000000000000007/manifest-runs/00000000000000000009-8eeed20807b5efa7");
+    same_object(o, key, "archive-manifest-run-v1");
+    archive_manifest_deinit(&m);
+    OK(archive_manifest_load(o, GID, &m));
+    assert_true(m.sealed && m.waste_count == 128 && m.wastes[127].chain == 1127);
+    assert_true(m.segment_count == 1 && m.segments[0].last == 210);
+    OK(archive_identity_claim(o, 0x0123456789abcdefu));
+    same_object(o, "identity/owner", "archive-identity-v1");
+    archive_manifest_deinit(&m);
+    objstore_free(o);
+    sim_fs_free(disk);
+}
+
 static void test_snapshot_part(void **state) {
     (void)state;
     struct tc_buf items = {0}, object = {0}, file = {0}, scratch = {0};
@@ -289,8 +336,9 @@ int archive_formats(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_segment),          cmocka_unit_test(test_bundle),
         cmocka_unit_test(test_manifest),         cmocka_unit_test(test_manifest_merged),
-        cmocka_unit_test(test_manifest_trimmed), cmocka_unit_test(test_snapshot_part),
-        cmocka_unit_test(test_snapshot_index),   cmocka_unit_test(test_directory_object),
+        cmocka_unit_test(test_manifest_trimmed), cmocka_unit_test(test_manifest_sealed),
+        cmocka_unit_test(test_snapshot_part),    cmocka_unit_test(test_snapshot_index),
+        cmocka_unit_test(test_directory_object),
     };
     return cmocka_run_group_tests_name("archive", tests, NULL, NULL);
 }

@@ -1,0 +1,1 @@
+tc_fuzz(manifest_runs LINK engine_archive)

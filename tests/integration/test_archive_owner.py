@@ -1,0 +1,115 @@
+"""An archive outlives restores of its own cluster, with the archiver left running, and rejects a second cluster."""
+import contextlib
+import os
+import shutil
+import signal
+import time
+import urllib.error
+
+from conftest import Cluster, file_sizes, free_base, http_get, make_table, start, wait_for
+
+STORAGE = ("storage-a", "storage-b", "storage-c")
+QUICK = {"TERCET_BUNDLE_AGE_MS": "300ms", "TERCET_MOMENT_INTERVAL_MS": "300ms"}
+FOREIGN = "the archive belongs to another cluster"
+
+
+def why_not_ready(cluster, node):
+    """The body of /readyz if it says no, otherwise an empty string."""
+    try:
+        http_get(next(d["admin_port"] for d in cluster.ps() if d["node"] == node), "/readyz")
+        return ""
+    except urllib.error.HTTPError as e:
+        return e.read().decode()
+
+
+@contextlib.contextmanager
+def paused(pid):
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        os.kill(pid, signal.SIGCONT)
+
+
+def write(db, table, keys):
+    for key in keys:
+        db.put_item(TableName=table, Item={"pk": {"S": key}})
+
+
+def keys_of(db, table):
+    return {i["pk"]["S"] for page in db.get_paginator("scan").paginate(TableName=table, ConsistentRead=True) for i in page["Items"]}
+
+
+def wait_for_restore_point(archive):
+    """Wait until the newest recorded restore point is later than this call."""
+    now_ms = time.time() * 1000
+    wait_for("a restore point after the writes", 60, lambda: any(int(p.name) > now_ms for p in archive.glob("moments/*")))
+
+
+def archived_index(cluster, table):
+    return min(r["archived"] for _, r in cluster.replicas(table) if r["role"] == "leader")
+
+
+def lose_disks_and_restore(cluster, folder):
+    """Follow the runbook for several machines, which stops only storage nodes and autoadmin."""
+    cluster.kill("autoadmin-a", *STORAGE)
+    for node in STORAGE:
+        shutil.rmtree(cluster.data / node)
+    port = next(d["rpc_port"] for d in cluster.ps() if d["node"] == "storage-a")
+    config = folder / "tercet.conf"
+    config.write_text(f"node = storage-a\nzone = a\ndata = {cluster.data / 'storage-a'}\nrpc-listen = 127.0.0.1:{port}\n"
+                      f"storage = 127.0.0.1:{port}\narchive = dir:{cluster.data / 'archive'}\n")
+    done = cluster.tercet("restore", "--config", config, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+    for node in (*STORAGE, "autoadmin-a"):
+        cluster.one("start", node)
+
+
+def test_three_restores_with_the_archiver_left_running(request, tmp_path):
+    for cluster in start(request, env=QUICK):
+        db, expected = cluster.client(retries={"mode": "standard", "max_attempts": 30}), set()
+        survivors = {node: cluster.pid(node) for node in ("archiver-a", "scrubber-a")}
+        table = make_table(db, "orders")
+        for turn in range(3):
+            keys = {f"kept-{turn}-{n}" for n in range(50)}
+            write(db, table, keys)
+            expected |= keys
+            wait_for_restore_point(cluster.data / "archive")
+            # While the scrubber is paused no later restore point is recorded, so the restore has archived writes to discard.
+            with paused(survivors["scrubber-a"]):
+                write(db, table, [f"late-{turn}"])
+                index = max(r["commit"] for _, r in cluster.replicas(table))
+                wait_for("the late write to be archived", 60, lambda i=index, c=cluster, t=table: archived_index(c, t) >= i)
+                cluster.kill(*STORAGE)
+            lose_disks_and_restore(cluster, tmp_path)
+            assert {key for key in keys_of(db, table) if not key.startswith("late-")} == expected
+        write(db, table, ["last"])
+        wait_for_restore_point(cluster.data / "archive")
+        assert survivors == {node: cluster.pid(node) for node in survivors}
+        assert cluster.metrics("archiver-a")["tercet_archiver_restores_seen_total"] >= 3
+        wait_for("a ready archiver", 30, lambda c=cluster: not why_not_ready(c, "archiver-a"))
+        wait_for("a clean scrub", 120, lambda c=cluster: c.scrub()[0] == 0)
+
+
+def test_a_second_cluster_is_rejected(request, tmp_path):
+    archive = tmp_path / "archive"
+    archive.mkdir()
+    for first in start(request, "--archive", f"dir:{archive}", env=QUICK):
+        write(first.client(), make_table(first.client(), "orders"), ["first"])
+        wait_for_restore_point(archive)
+    before = file_sizes(archive)
+    assert archive / "identity" / "owner" in before
+
+    second = Cluster(tmp_path / "second", free_base(), QUICK)
+    try:
+        second.tercet("local", "up", "--data", second.data, "--port", str(second.port), "--archive", f"dir:{archive}", check=False)
+        write(second.client(), make_table(second.client(), "orders"), ["second"])
+        wait_for("the archiver to reject the archive", 60, lambda: FOREIGN in why_not_ready(second, "archiver-a"))
+        done = second.tercet("scrub", "--data", second.data, check=False)
+        assert done.returncode == 1 and FOREIGN in done.stderr
+        assert FOREIGN in why_not_ready(second, "scrubber-a")
+        for node in ("archiver-a", "scrubber-a"):
+            assert FOREIGN in (second.data / "log" / f"{node}.log").read_text()
+    finally:
+        second.down()
+    assert file_sizes(archive) == before
