@@ -35,5 +35,5 @@ one() {
 }
 export build
 export -f one tests
-slow=(test_{disaster,heal,archive_size,restore,increments,deploy,survival,recover}.py) # first, so that none is left over at the end
+slow=(test_{disaster,heal,archive_size,archive_owner,restore,increments,deploy,survival,recover}.py) # first, so that none is left over at the end
 printf '%s\n' "${slow[@]}" $(ls test_*.py | grep -vxF "$(printf '%s\n' "${slow[@]}")") | xargs -n 1 -P 2 --process-slot-var=SLOT bash -c 'SLOT=$((SLOT + 1)) one "$1"' _

@@ -242,6 +242,47 @@ static void test_offers_are_archived(void **state) {
     rig_free(r);
 }
 
+static bool is_ready(struct rig *r, const char *why_not) {
+    struct tc_buf why = {0};
+    bool ready = offers_ready(&r->offers, &why);
+    tc_buf_append_u8(&why, 0);
+    assert_true(ready || strstr((const char *)why.data, why_not) != NULL);
+    tc_buf_deinit(&why);
+    return ready;
+}
+
+/* A follower's successful question must not hide that the leader cannot continue the archive. */
+static void test_rejected_log_is_not_ready(void **state) {
+    (void)state;
+    Tercet__Pb__LogEntry entries[LOG];
+    Tercet__Pb__LogEntry *list[LOG];
+    uint64_t chain[LOG + 1];
+    make_log(entries, list, chain);
+    struct rig *r = rig_new("storage");
+    Tercet__Pb__SegmentOffer o = offer_of(chain, 1, 10), question = offer_of(chain, 0, 0);
+    o.entries = list;
+    o.n_entries = 10;
+    send(r, &o);
+    reply_free(r);
+    question.rejected_index = 10;
+    question.rejected_chain = chain[10];
+    send(r, &question);
+    assert_non_null(strstr(r->reply->problem, "is not in the log of its leader node-b"));
+    reply_free(r);
+    assert_false(is_ready(r, "is not in the log of its leader"));
+    question = offer_of(chain, 0, 0);
+    send(r, &question);
+    reply_free(r);
+    assert_false(is_ready(r, "is not in the log of its leader"));
+    o = offer_of(chain, 11, LOG);
+    o.entries = list + 10;
+    o.n_entries = LOG - 10;
+    send(r, &o);
+    reply_free(r);
+    assert_true(is_ready(r, ""));
+    rig_free(r);
+}
+
 /* Short runs wait for the bundle that has them all, but not if somebody waits for them. */
 static void test_short_runs_are_answered_together(void **state) {
     (void)state;
@@ -378,6 +419,7 @@ int main(void) {
         cmocka_unit_test(test_offers_are_archived),
         cmocka_unit_test(test_short_runs_are_answered_together),
         cmocka_unit_test(test_archived_entries_are_given_back),
+        cmocka_unit_test(test_rejected_log_is_not_ready),
         cmocka_unit_test(test_failing_store_is_told),
         cmocka_unit_test(test_only_storage_may_offer),
     };

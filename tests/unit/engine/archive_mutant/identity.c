@@ -3,8 +3,10 @@
 
 #include "base/mutant.h"
 #include "engine/archive/identity.h"
+#include "engine/archive/tails.h"
 #include "engine/archive/timeline.h"
 #include "engine/system/system.h"
+#include "scrub/pass/owner.h"
 
 enum {
     FIRST = 11,
@@ -177,6 +179,46 @@ static void test_wrong_empty_bucket_is_not_claimed(void **state) {
     archive_free(&wrong);
 }
 
+/* What the scrubber and backup jobs conclude from one node, which has this system group. */
+static tc_err owns(const struct archive *a, const struct leader *system, uint64_t archived,
+                   uint32_t node_level) {
+    Tercet__Pb__NodeInfoReply info = TERCET__PB__NODE_INFO_REPLY__INIT;
+    struct pass_nodes nodes = {.count = 2, .node[1].info = &info};
+    const struct pass_env env = {.store = a->store, .tails = archive_tails_new(a->store)};
+    struct tc_buf why = {0};
+    info.format_level = node_level;
+    info.cluster_id = system->cluster_id;
+    info.system_archived = archived;
+    info.system_archived_chain = system->log[archived].chain;
+    tc_err err = pass_owns_archive(&env, &nodes, &why);
+    assert_true((err == TC_OK) == (why.len == 0));
+    tc_buf_deinit(&why);
+    archive_tails_free(env.tails);
+    return err;
+}
+
+static void test_other_writers_check_the_owner(void **state) {
+    (void)state;
+    struct archive a = archive_new(1);
+    struct cluster first = start_first(&a, 0), second = cluster_new(&a, SECOND);
+    leader_write(&second.system);
+    assert_int_equal(owns(&a, &first.system, 0, /* node_level= */ 2), TC_OK);
+    set_id(&first, FIRST);
+    for (uint64_t index = 2; index <= 3; index++) { /* in a segment, and in a bundle */
+        assert_int_equal(owns(&a, &first.system, index, 3), TC_OK);
+        assert_int_equal(owns(&a, &second.system, index, 3), TC_EAUTH);
+    }
+    assert_int_equal(owns(&a, &second.system, 0, 3), TC_EUNAVAILABLE);
+    OK(write_one(&first, &first.system)); /* the archiver records the identity */
+    assert_int_equal(owns(&a, &first.system, 0, 3), TC_OK);
+    assert_int_equal(owns(&a, &second.system, 0, 3), TC_EAUTH);
+    set_id(&second, 0);
+    assert_int_equal(owns(&a, &second.system, 0, 3), TC_EUNAVAILABLE);
+    intake_free(first.archiver);
+    intake_free(second.archiver);
+    archive_free(&a);
+}
+
 int identity_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_second_cluster_is_rejected),
@@ -184,6 +226,7 @@ int identity_tests(void) {
         cmocka_unit_test(test_upgrade_adopts_and_rollback_continues),
         cmocka_unit_test(test_foreign_group_does_not_adopt),
         cmocka_unit_test(test_restore_to_before_the_identity),
+        cmocka_unit_test(test_other_writers_check_the_owner),
         cmocka_unit_test(test_wrong_empty_bucket_is_not_claimed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
