@@ -28,6 +28,8 @@ static bool is_tested(const struct round *r, const struct subject *s) {
 
 static tc_err run_round(struct work *w, struct tc_buf *reply) {
     struct round r = {.work = w, .reply = reply};
+    if (daemon_metric_value(w->config.metrics->archive_foreign) != 0)
+        return TC_OK; /* the passes report it; sound backups must not be marked as damaged */
     tc_err err = verify__begin(&r);
     if (err == TC_OK)
         verify__publish(&r);

@@ -167,7 +167,7 @@ static tc_err try_trim(struct pass *p, const struct pass_wants *wants, struct ar
         .pin_count = wants->pin_count};
     uint64_t deleted = 0;
     bool changes;
-    TC_TRY(archive_manifest_load(p->env->store, p->group_id, m));
+    TC_TRY(archive_manifest_reload(p->env->store, p->group_id, m));
     size_t wastes = m->waste_count;
     tc_err err = delete_due(p, m, &now, wants, &deleted);
     p->out->archive->deleted += deleted;
@@ -195,13 +195,12 @@ void pass__trim(struct pass *p) {
         !p->env->wants(p->env->user, p->group_id, p->out->table_id, &wants) || wants.frozen)
         return;
     tc_err err = TC_EEXISTS;
-    for (int tries = 0; err == TC_EEXISTS && tries < TRIES_MAX; tries++) {
-        struct archive_manifest m = {0};
+    struct archive_manifest m = {0};
+    for (int tries = 0; err == TC_EEXISTS && tries < TRIES_MAX; tries++)
         err = try_trim(p, &wants, &m);
-        if (err == TC_OK)
-            tell(p, &m);
-        archive_manifest_deinit(&m);
-    }
+    if (err == TC_OK)
+        tell(p, &m);
+    archive_manifest_deinit(&m);
     if (err != TC_OK && err != TC_ECLOSED)
         pass__archive_tell_problem(p, objstore_why(p->env->store, err));
 }
