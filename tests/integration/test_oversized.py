@@ -56,3 +56,10 @@ def test_values(served):
 def test_transaction_payload(served):
     puts = [{"Put": {"TableName": TABLE, "Item": {"pk": {"S": f"{i:02}"}, "sk": {"S": "b"}, "v": {"S": "x" * 399_992}}}} for i in range(11)]
     check(served, [("TransactWriteItems", {"TransactItems": puts}, "Transaction payload size cannot exceed 4MB. Payload Size: 4400000")])
+
+
+def test_placeholders_that_are_used_many_times(served):
+    """Each action has 100 KB and compiles to 8 MB."""
+    action = {"TableName": TABLE, "ConditionExpression": f"a IN ({','.join([':v'] * 80)})", "ExpressionAttributeValues": {":v": {"S": "x" * 100_000}}}
+    checks = [{"ConditionCheck": {**action, "Key": {**KEY, "pk": {"S": str(i)}}}} for i in range(10)]
+    check(served, [("TransactWriteItems", {"TransactItems": checks}, "Expression size has exceeded the maximum allowed size")])

@@ -231,6 +231,17 @@ static bool check_size(struct exec_op *op, const struct expr_bindings *names,
     return false;
 }
 
+/* A program contains a placeholder's value once for each use, so it can be far larger than its
+ * request. Without this limit, the 100 actions of a transaction could compile to 1.6 GB. */
+static bool check_total_size(struct exec_op *op) {
+    const struct exec_programs *p = &op->programs;
+    op->program_bytes += p->update.len + p->condition.len + p->filter.len + p->projection.len;
+    if (op->program_bytes <= 2 * (size_t)EXPR_PROGRAM_BYTES_MAX)
+        return true;
+    tc_buf_append_str(&op->diag, "Expression size has exceeded the maximum allowed size");
+    return false;
+}
+
 bool exec__compile(struct exec_op *op, const struct exec_expressions *x) {
     struct expr_ctx ctx = {.names = x->names, .values = x->values, .scratch = op->req->arena};
     if (!check_size(op, x->names, x->values))
@@ -244,5 +255,5 @@ bool exec__compile(struct exec_op *op, const struct exec_expressions *x) {
     if (x->attributes_to_get && x->attributes_to_get->set &&
         !exec__compile_names(op, x->attributes_to_get))
         return false;
-    return check_used(op, x->names, x->values);
+    return check_used(op, x->names, x->values) && check_total_size(op);
 }

@@ -23,6 +23,7 @@ struct exec_op {
     struct route_find find;
     struct route_table *table;
     struct exec_programs programs;
+    size_t program_bytes; /* compiled so far, of all actions or tables of the request */
     const struct expr_node *key_condition; /* of a query, not yet held against its schema */
     struct tc_buf key;                     /* storage key */
     struct tc_buf item;                    /* key attributes of an update */
