@@ -1,13 +1,19 @@
 """Data that released versions left opens whole, at other addresses than it was written at; what they offered is still there."""
+import datetime
 import hashlib
 import json
 import pathlib
 import re
 import subprocess
+import sys
 
+import botocore.auth
 import pytest
 
 from conftest import BIN, Cluster, free_base, wait_for
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "chaos"))
+from control import Control  # noqa: E402
 
 RELEASED = pathlib.Path(__file__).resolve().parents[1] / "compat/released"
 COMMITS = sorted(p.parent.name for p in RELEASED.glob("*/data.tar.zst"))
@@ -76,6 +82,30 @@ def test_data_opens_whole(commit, tmp_path):
             status = json.loads(cluster.tercet("upgrade", "status", "--json", "--data", tmp_path).stdout)
             assert {node["format_level"] for node in status["nodes"]} == {status["format_level"]}
             cluster.down()
+    finally:
+        cluster.down()
+
+
+def test_backups_restore_years_later(tmp_path, monkeypatch):
+    """The cluster runs twice with its wall clock years ahead. The first scrub writes snapshots. By the second they are older than every
+    retention period, so only the backups still need what precedes them."""
+    step, data = datetime.timedelta(days=500), tmp_path / "data"
+    data.mkdir()
+    _, backups = unpack("3817545", data)
+    clock = Control(tmp_path / "clock")
+    now = botocore.auth.get_current_datetime
+    monkeypatch.setattr(botocore.auth, "get_current_datetime", lambda: now() + 2 * step)
+    cluster = Cluster(data, free_base(), {"LD_PRELOAD": str(BIN.parent / "chaos/chaos_shim.so"), "TERCET_CHAOS_CONTROL": str(clock.path),
+                                          "TERCET_SNAPSHOT_BYTES": "1", "TERCET_TRIM_DELAY_MS": "0", "TERCET_SEGMENT_AGE_MS": "200"})
+    try:
+        for _ in range(2):
+            cluster.down()
+            clock.step("realtime", int(step.total_seconds()) * 10**9)
+            cluster.up()
+            cluster.tercet("upgrade", "finalize", "--data", data)
+            status, groups = cluster.scrub()
+            assert status == 0, groups
+        check_backups(cluster.client(), backups, "later")
     finally:
         cluster.down()
 
