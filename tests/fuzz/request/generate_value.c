@@ -23,9 +23,13 @@ bool gen_chance(struct generator *g, unsigned one_in) {
 }
 
 size_t gen_count(struct generator *g, size_t usual) {
-    static const size_t counts[] = {0,  1,  2,  3,  4,  5,   6,   11,  20,   21,    25,
-                                    26, 32, 33, 50, 51, 100, 101, 300, 1000, 70000, 1100000};
-    return gen_chance(g, 12) ? counts[gen_pick(g, COUNT_OF(counts))] : usual;
+    static const size_t counts[] = {0,  1,  2,  3,  4,  5,  6,   11,  20,  21,
+                                    25, 26, 32, 33, 50, 51, 100, 101, 300, 1000};
+    if (!gen_chance(g, 12))
+        return usual;
+    if (gen_chance(g, 32)) /* rare, because such a request takes up to seconds */
+        return gen_chance(g, 8) ? 1100000 : 70000;
+    return counts[gen_pick(g, COUNT_OF(counts))];
 }
 
 bool gen_has_room(const struct generator *g) {
