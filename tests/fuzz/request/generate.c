@@ -22,7 +22,7 @@ static bool is_named(const struct api_field *f, const char *name) {
 
 /* words begins and ends with a space. */
 static bool is_among(const struct api_field *f, const char *words) {
-    for (const char *at = words; (at = strstr(at, f->name)) != NULL; at++)
+    for (const char *at = words; f->name[0] && (at = strstr(at, f->name)) != NULL; at++)
         if (at[-1] == ' ' && at[strlen(f->name)] == ' ')
             return true;
     return false;
