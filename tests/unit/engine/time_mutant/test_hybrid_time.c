@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "engine/store/group/group.h"
+#include "engine/store/snapshot/import.h"
 
 #define SECOND_NS UINT64_C(1000000000)
 #define HOUR_NS   (3600 * SECOND_NS)
@@ -169,9 +170,9 @@ static void a_log_whose_time_falls_is_applied_and_reported(void **state) {
 
 /* ---- the first entries after an outage carry the current time */
 
-static tc_err scrub_mark(struct cluster *c, int n) {
+static tc_err scrub_mark(struct cluster *c, int n, uint64_t group_id) {
     uint64_t token = ++c->next_token;
-    store_scrub_mark(c->nodes[n].store, token, GID);
+    store_scrub_mark(c->nodes[n].store, token, group_id);
     return cluster_wait(c, token)->err;
 }
 
@@ -187,7 +188,7 @@ static bool is_current_after_outage(unsigned mutant, bool mark) {
     tc_err err = TC_EBUSY;
     for (int tries = 0; tries < 50 && err != TC_OK; tries++) {
         int leader = cluster_wait_leader(c);
-        err = mark ? scrub_mark(c, leader) : cluster_do(c, leader, &put);
+        err = mark ? scrub_mark(c, leader, GID) : cluster_do(c, leader, &put);
         c->drops_acks = false;
         cluster_run(c, 20);
     }
@@ -203,6 +204,33 @@ static void first_entries_after_an_outage_have_the_current_time(void **state) {
         assert_true(is_current_after_outage(0, mark));
         assert_false(is_current_after_outage(WRITES_WITHOUT_TIME, mark));
     }
+}
+
+static tc_err no_rows(void *user, struct tc_slice *ret_key, struct tc_slice *ret_value) {
+    (void)user;
+    (void)ret_key;
+    (void)ret_value;
+    return TC_EEND;
+}
+
+/* The store shares another group with peers that stay down, so it never hears a clock. */
+static void a_group_of_one_does_not_wait_for_dead_peers(void **state) {
+    (void)state;
+    struct cluster *c = start(0, 3);
+    Tercet__Pb__Partition p = TERCET__PB__PARTITION__INIT;
+    p.group_id = GID + 1;
+    p.table_id = 5;
+    struct store_import in = {
+        .partition = &p, .table = "things", .at = {900, paxos_ballot(6, 3), 77}, .next = no_rows};
+    assert_int_equal(store_import(c->nodes[0].store, &in), TC_OK);
+    stop_all(c);
+    c->clock.wall_offset_ns += OUTAGE_NS;
+    uint64_t started_ns = true_time_ns(c);
+    cluster_start(c, 0);
+    cluster_run(c, 6000);
+    assert_int_equal(scrub_mark(c, 0, p.group_id), TC_OK);
+    assert_true(store__find(c->nodes[0].store, p.group_id)->applied_time_ns >= started_ns);
+    cluster_deinit(c);
 }
 
 struct wrong_clock {
@@ -260,6 +288,7 @@ int main(void) {
         cmocka_unit_test(a_stamp_has_no_time_below_level_3),
         cmocka_unit_test(a_log_whose_time_falls_is_applied_and_reported),
         cmocka_unit_test(first_entries_after_an_outage_have_the_current_time),
+        cmocka_unit_test(a_group_of_one_does_not_wait_for_dead_peers),
         cmocka_unit_test(one_wrong_clock_does_not_date_the_first_entries),
     };
     return cmocka_run_group_tests_name("hybrid time", tests, NULL, NULL) + staleness_tests();
