@@ -34,6 +34,8 @@ const char *shell_action_name(enum plan_action_type type) {
         [PLAN_MERGE] = "merge",
         [PLAN_GIVE_UP] = "give_up",
         [PLAN_RAISE_SCHEMA] = "raise_schema",
+        [PLAN_UNPLACE] = "unplace",
+        [PLAN_UNPLACE_INDEX] = "unplace_index",
     };
     return names[type];
 }
@@ -146,6 +148,10 @@ tc_err shell_execute(struct catalog *system, const struct shell_view *v,
         return order_merge(system, a);
     case PLAN_GIVE_UP:
         return shell_give_up(system, v, a);
+    case PLAN_UNPLACE:
+        return shell_unplace(system, v, a);
+    case PLAN_UNPLACE_INDEX:
+        return shell_unplace_index(system, v, a);
     case PLAN_RAISE_SCHEMA:
         return shell_raise_schema(system, v, a);
     }

@@ -148,3 +148,42 @@ tc_err shell_drop_index(struct catalog *system, const struct shell_view *v,
     settle(&t);
     return shell_table_write(system, &t);
 }
+
+/* ---- what is placed again */
+
+static void unplace_index(Tercet__Pb__IndexDescriptor *x) {
+    x->table_id = 0;
+    x->n_group_ids = 0;
+    x->backfilling = false;
+}
+
+/* The table's record is written first, and conditionally, so that the groups of a table that has
+ * become ACTIVE meanwhile are never dropped. The old ids are then recorded as dropped, which
+ * deletes the replicas that are left. */
+tc_err shell_unplace(struct catalog *system, const struct shell_view *v,
+                     const struct plan_action *a) {
+    const Tercet__Pb__TableDescriptor *old = v->descriptors[a->table_index];
+    struct shell_table t;
+    TC_TRY(shell_table_copy(v, a->table_index, &t));
+    t.d.table_id = 0;
+    t.d.n_group_ids = 0;
+    for (size_t i = 0; i < t.d.n_indexes; i++)
+        unplace_index(&t.indexes[i]);
+    TC_TRY(shell_table_write(system, &t));
+    TC_TRY(forget_partitions(system, v, old->table_id, /* node_silent= */ true));
+    for (size_t i = 0; i < old->n_indexes; i++)
+        TC_TRY(forget_partitions(system, v, old->indexes[i]->table_id, /* node_silent= */ true));
+    return TC_OK;
+}
+
+/* A backfill belongs to the index's table id, so the new placement starts it from the beginning. */
+tc_err shell_unplace_index(struct catalog *system, const struct shell_view *v,
+                           const struct plan_action *a) {
+    struct shell_table t;
+    TC_TRY(shell_table_copy(v, a->table_index, &t));
+    uint64_t old_id = t.indexes[a->index_index].table_id;
+    t.d.schema_version += t.indexes[a->index_index].backfilling != 0;
+    unplace_index(&t.indexes[a->index_index]);
+    TC_TRY(shell_table_write(system, &t));
+    return forget_partitions(system, v, old_id, /* node_silent= */ true);
+}

@@ -93,6 +93,7 @@ static struct plan_replica held_by(size_t node, const Tercet__Pb__ReplicaInfo *r
         .table_id = p ? p->table_id : 0,
         .epoch = p ? p->epoch : 0,
         .leader = r->role == 2,
+        .has_items = r->item_count > 0,
         .over_rate = r->over_rate,
         .large = limits->partition_bytes > 0 && r->item_bytes > limits->partition_bytes,
         .cold = limits->merge_after_ms > 0 && r->cold_ms >= limits->merge_after_ms &&

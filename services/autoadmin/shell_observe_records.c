@@ -1,4 +1,5 @@
 /* Records of the system tables as the plan reads them. */
+#include "proto/bytes.h"
 #include "schema/schema.h"
 #include "shell_observe_private.h"
 
@@ -117,6 +118,7 @@ bool shell_view_unpack_partitions(struct shell_view *v) {
         add_range(p, &plans[i]);
         for (size_t m = 0; m < p->n_members && m < PLAN_REPLICAS_PER_GROUP; m++) {
             plans[i].nodes[m] = tc_slice_str(p->members[m]->node);
+            plans[i].stores[m] = proto_slice(p->members[m]->store_uuid);
             plans[i].replica_ids[m] = p->members[m]->replica_id;
         }
     }

@@ -91,6 +91,8 @@ static void create(const struct plan_snapshot *s, uint32_t table, uint32_t index
     const struct plan_index *x = &t->indexes[index];
     if (x->table_id == 0)
         place(s, table, index, next_id, out);
+    else if (plan__any_lost(s, x->group_ids, x->group_id_count))
+        act(out, PLAN_UNPLACE_INDEX, table, index);
     else if (!plan__index_made(s, x, out))
         return;
     else if (!x->backfilling)

@@ -65,6 +65,7 @@ struct plan_replica {
     uint64_t table_id;
     uint64_t epoch;
     bool leader;
+    bool has_items;
     bool over_rate;   /* it is asked for more than one partition gives, and lives on its reserve */
     bool large;       /* it holds more than one partition should */
     bool cold;        /* a leader: nobody has asked much of it for long, and it is small */
@@ -131,8 +132,9 @@ struct plan_partition {
     uint64_t group_id;
     uint64_t table_id;
     uint64_t epoch;
-    struct tc_slice nodes[PLAN_REPLICAS_PER_GROUP]; /* replica_ids[i] stands on nodes[i] */
-    uint32_t replica_ids[PLAN_REPLICAS_PER_GROUP];  /* 0: fewer members */
+    struct tc_slice nodes[PLAN_REPLICAS_PER_GROUP];  /* replica_ids[i] stands on nodes[i] */
+    struct tc_slice stores[PLAN_REPLICAS_PER_GROUP]; /* ... on this store; empty: not known */
+    uint32_t replica_ids[PLAN_REPLICAS_PER_GROUP];   /* 0: fewer members */
     /* Hashes of partition keys: a split before any of (first, last] parts it. */
     uint64_t first_hash;
     uint64_t last_hash;
@@ -237,6 +239,8 @@ enum plan_action_type {
     PLAN_SPLIT,          /* order a split of group_id before hash, for its table is to have more */
     PLAN_GIVE_UP,        /* a CREATING table that cannot be filled is to be deleted */
     PLAN_MERGE,          /* order a merge of group_id and right_group_id: two cold neighbours */
+    PLAN_UNPLACE, /* a CREATING table is placed on lost stores: drop its groups, keep its record */
+    PLAN_UNPLACE_INDEX, /* the same for a CREATING index of a table that serves */
 };
 
 struct plan_action {

@@ -8,7 +8,7 @@ static bool may_hide(const struct plan_snapshot *s, struct tc_slice name) {
     if (name.len == 0)
         return false;
     if (plan__find_node(s, name, &node))
-        return !s->nodes[node].alive;
+        return !s->nodes[node].alive && !plan__abandoned(&s->nodes[node]);
     for (uint32_t i = 0; i < s->node_count; i++)
         if (!s->nodes[i].alive && s->nodes[i].name.len == 0)
             return true;

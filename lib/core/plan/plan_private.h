@@ -29,6 +29,8 @@ uint32_t plan__leaderless(const struct plan_snapshot *s);
 /* An action that places partitions on nodes; NULL: no room for it in this round. */
 struct plan_action *plan__place(const struct plan_snapshot *s, struct plan_out *out,
                                 enum plan_action_type type);
+/* A replica of the group reports newer members than the record has. */
+bool plan__outgrown(const struct plan_snapshot *s, const struct plan_partition *p);
 /* Create what a placement record names and its node lacks. */
 void plan__replicas(const struct plan_snapshot *s, const struct plan_partition *p,
                     struct plan_out *out);
@@ -50,6 +52,14 @@ void plan__grow(const struct plan_snapshot *s, const struct plan_growth *g, stru
  * partition; another one as soon as one is over its rate, up to PLAN_ON_DEMAND_PARTITIONS. What
  * came by splits goes by merges, one at a time, when two neighbours have been cold for long. */
 void plan__grow_busy(const struct plan_snapshot *s, uint32_t table, struct plan_out *out);
+
+/* plan_lost.c */
+/* The node does not respond and the operator has drained it: it is not waited for. */
+bool plan__abandoned(const struct plan_node *n);
+/* One of these groups has no leader, and a majority of its recorded stores is lost. */
+bool plan__any_lost(const struct plan_snapshot *s, const uint64_t *group_ids, uint32_t count);
+/* Returns true, and plans what follows, if this CREATING table cannot be completed where it is. */
+bool plan__creation_lost(const struct plan_snapshot *s, uint32_t table, struct plan_out *out);
 
 /* plan_drop.c */
 /* False: some node holds a replica of the table, and is asked to delete it. */

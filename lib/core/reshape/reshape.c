@@ -70,12 +70,23 @@ static bool is_durable(const struct reshape_group *g) {
     return g->led && g->durable * 2 > g->members;
 }
 
+/* `tercet recover` may bring a parent back to before an entry that the order has already seen. The
+ * step that logs the entry is then repeated, with the same ids. */
+static bool lost_its_seal(const struct reshape_view *v, uint32_t parent) {
+    for (uint32_t i = 0; i < v->child_count; i++)
+        if (v->children[i].holders > 0)
+            return false;
+    return v->parents[parent].led && !v->parents[parent].sealed;
+}
+
 static struct reshape_action making(const struct reshape_view *v) {
     bool durable = true;
     for (uint32_t i = 0; i < v->child_count; i++)
         durable = durable && is_durable(&v->children[i]);
     if (durable)
         return enter(RESHAPE_RECORDING);
+    if (v->kind == RESHAPE_MERGE && !v->parents[0].sealed && lost_its_seal(v, 1))
+        return enter(RESHAPE_SEALING);
     bool covered = v->kind == RESHAPE_SPLIT || v->parents[0].sealed ||
                    (v->leader_covered && v->quorum_covered);
     if (v->parents[0].led)
@@ -86,6 +97,8 @@ static struct reshape_action making(const struct reshape_view *v) {
 /* A child's leader may have changed since; its record needs the members from one. */
 static struct reshape_action recording(const struct reshape_view *v) {
     bool listed = true;
+    if (lost_its_seal(v, 0))
+        return enter(RESHAPE_MAKING);
     for (uint32_t i = 0; i < v->child_count; i++) {
         if (!v->children[i].recorded)
             return v->children[i].led ? act(RESHAPE_RECORD_CHILD, i)
@@ -112,6 +125,8 @@ static struct reshape_action delete_copies(const struct reshape_view *v, uint32_
 
 /* Stores refuse to delete a parent that may be needed; not asking them for as long spares calls. */
 static struct reshape_action retiring(const struct reshape_view *v) {
+    if (v->children[0].listed && lost_its_seal(v, 0))
+        return enter(RESHAPE_MAKING);
     for (uint32_t i = 0; i < v->parent_count; i++) {
         if (v->parents[i].holders == 0)
             continue;

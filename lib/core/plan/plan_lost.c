@@ -1,0 +1,65 @@
+/* Tables and indexes that are being created on stores which are lost for good.
+ *
+ * A placement record names stores, and a replica is created only on the store that it names. A
+ * group that has lost a majority of these stores before it served can never elect a leader. Its
+ * table or index has no data of its own yet, so it is placed again under new ids. */
+#include "core/plan/plan_private.h"
+
+bool plan__abandoned(const struct plan_node *n) {
+    return !n->alive && n->draining;
+}
+
+/* The node runs with another disk, or the operator has drained it while it does not respond. */
+static bool is_member_lost(const struct plan_snapshot *s, const struct plan_partition *p,
+                           uint32_t member) {
+    uint32_t node;
+    if (p->stores[member].len == 0 || !plan__find_node(s, p->nodes[member], &node))
+        return false;
+    const struct plan_node *n = &s->nodes[node];
+    return plan__abandoned(n) || (n->store.len > 0 && !tc_slice_eq(n->store, p->stores[member]));
+}
+
+static bool is_group_lost(const struct plan_snapshot *s, uint64_t group_id) {
+    const struct plan_partition *p = plan__record(s, group_id);
+    uint32_t members = 0, lost = 0;
+    if (p == NULL || plan__has_leader(s, group_id) || plan__outgrown(s, p))
+        return false;
+    for (uint32_t i = 0; i < PLAN_REPLICAS_PER_GROUP; i++) {
+        members += p->replica_ids[i] != 0;
+        lost += p->replica_ids[i] != 0 && is_member_lost(s, p, i);
+    }
+    return lost * 2 > members;
+}
+
+bool plan__any_lost(const struct plan_snapshot *s, const uint64_t *group_ids, uint32_t count) {
+    for (uint32_t i = 0; i < count; i++)
+        if (is_group_lost(s, group_ids[i]))
+            return true;
+    return false;
+}
+
+static bool has_items(const struct plan_snapshot *s, uint64_t table_id) {
+    for (uint32_t i = 0; i < s->replica_count; i++)
+        if (s->replicas[i].table_id == table_id && s->replicas[i].has_items)
+            return true;
+    return false;
+}
+
+/* A table that holds items is left to `tercet recover`: it is being filled, or the system group has
+ * lost the write that made it ACTIVE. A restore or import cannot start again on other groups, so it
+ * fails. */
+bool plan__creation_lost(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
+    const struct plan_table *t = &s->tables[table];
+    bool lost = plan__any_lost(s, t->group_ids, t->group_id_count);
+    for (uint32_t i = 0; i < t->index_count; i++)
+        lost = lost || plan__any_lost(s, t->indexes[i].group_ids, t->indexes[i].group_id_count);
+    if (!lost || has_items(s, t->table_id))
+        return false;
+    struct plan_action *a =
+        plan__add(out, t->source == PLAN_SOURCE_NONE ? PLAN_UNPLACE : PLAN_GIVE_UP);
+    if (a) {
+        a->table_index = table;
+        a->table_id = t->table_id;
+    }
+    return true;
+}

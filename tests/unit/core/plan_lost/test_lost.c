@@ -1,0 +1,130 @@
+/* Tables and indexes whose placement records name stores that are lost. */
+#include "../plan/nodes.h"
+
+static uint64_t group_ids[] = {101, 103};
+static struct plan_partition records[2];
+static struct plan_table table;
+static struct plan_index by_owner;
+static struct plan_replica held;
+
+/* The records name the stores a1, b1 and c1. Nodes sb and sc now have other disks. */
+static struct plan_snapshot two_disks_lost(void) {
+    struct plan_snapshot s = three_nodes();
+    nodes[0].store = S("a1");
+    nodes[1].store = S("b2");
+    nodes[2].store = S("c2");
+    for (int i = 0; i < 2; i++)
+        records[i] = (struct plan_partition){.group_id = group_ids[i],
+                                             .table_id = group_ids[i] - 1,
+                                             .epoch = 1,
+                                             .nodes = {S("sa"), S("sb"), S("sc")},
+                                             .stores = {S("a1"), S("b1"), S("c1")},
+                                             .replica_ids = {1, 2, 3}};
+    table = (struct plan_table){
+        .table_id = 100, .status = PLAN_CREATING, .group_ids = group_ids, .group_id_count = 1};
+    by_owner = (struct plan_index){.id = 1,
+                                   .global = true,
+                                   .table_id = 102,
+                                   .status = PLAN_CREATING,
+                                   .group_ids = &group_ids[1],
+                                   .group_id_count = 1};
+    held = (struct plan_replica){.group_id = 101, .table_id = 100, .epoch = 1};
+    s.tables_read = true;
+    s.tables = &table;
+    s.table_count = 1;
+    s.partitions = records;
+    s.partition_count = 2;
+    s.replicas = &held;
+    s.replica_count = 1;
+    return s;
+}
+
+static bool plans(const struct plan_snapshot *s, enum plan_action_type type) {
+    plan_step(s, &out);
+    for (uint32_t i = 0; i < out.count; i++)
+        if (out.actions[i].type == type)
+            return true;
+    return false;
+}
+
+static void a_table_on_lost_stores_is_placed_again(void **state) {
+    (void)state;
+    struct plan_snapshot s = two_disks_lost();
+    assert_true(plans(&s, PLAN_UNPLACE));
+    assert_false(plans(&s, PLAN_CREATE_REPLICA));
+    s.replica_count = 0;
+    assert_true(plans(&s, PLAN_UNPLACE));
+    s.tables_read = false;
+    s.replica_count = 1;
+    halts(&s);
+}
+
+static void a_group_that_can_still_serve_is_kept(void **state) {
+    (void)state;
+    struct plan_snapshot s = two_disks_lost();
+    nodes[1].store = S("b1");
+    assert_false(plans(&s, PLAN_UNPLACE));
+    nodes[1].alive = false; /* it may return */
+    assert_false(plans(&s, PLAN_UNPLACE));
+    nodes[1].draining = true;
+    assert_true(plans(&s, PLAN_UNPLACE));
+
+    s = two_disks_lost();
+    held.leader = true;
+    assert_false(plans(&s, PLAN_UNPLACE));
+    s = two_disks_lost();
+    held.epoch = 2; /* the record is out of date */
+    assert_false(plans(&s, PLAN_UNPLACE));
+}
+
+static void items_are_never_discarded(void **state) {
+    (void)state;
+    struct plan_snapshot s = two_disks_lost();
+    held.has_items = true;
+    assert_false(plans(&s, PLAN_UNPLACE));
+    table.source = PLAN_SOURCE_FILLING;
+    assert_false(plans(&s, PLAN_GIVE_UP));
+    held.has_items = false;
+    assert_true(plans(&s, PLAN_GIVE_UP));
+    table.status = PLAN_ACTIVE;
+    assert_false(plans(&s, PLAN_GIVE_UP) || plans(&s, PLAN_UNPLACE));
+}
+
+static void an_index_on_lost_stores_is_placed_again(void **state) {
+    (void)state;
+    struct plan_snapshot s = two_disks_lost();
+    held.leader = true;
+    table.indexes = &by_owner;
+    table.index_count = 1;
+    assert_true(plans(&s, PLAN_UNPLACE)); /* with its table */
+    table.status = PLAN_UPDATING;
+    assert_true(plans(&s, PLAN_UNPLACE_INDEX));
+    by_owner.backfilling = true;
+    assert_true(plans(&s, PLAN_UNPLACE_INDEX));
+    by_owner.status = PLAN_ACTIVE;
+    assert_false(plans(&s, PLAN_UNPLACE_INDEX));
+}
+
+static void deletion_does_not_wait_for_lost_stores(void **state) {
+    (void)state;
+    struct plan_snapshot s = two_disks_lost();
+    table.status = PLAN_DELETING;
+    s.replica_count = 0;
+    assert_true(plans(&s, PLAN_DROP_TABLE));
+    nodes[1].alive = false;
+    assert_false(plans(&s, PLAN_DROP_TABLE));
+    nodes[1].draining = true;
+    assert_true(plans(&s, PLAN_DROP_TABLE));
+    assert_true(out.actions[0].node_silent);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_table_on_lost_stores_is_placed_again),
+        cmocka_unit_test(a_group_that_can_still_serve_is_kept),
+        cmocka_unit_test(items_are_never_discarded),
+        cmocka_unit_test(an_index_on_lost_stores_is_placed_again),
+        cmocka_unit_test(deletion_does_not_wait_for_lost_stores),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
