@@ -172,6 +172,24 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: log entries were unreadable and are fetched from the other replicas"
           runbook: docs/runbooks/corrupt-log.md
+      - alert: TercetStoreRolledBack
+        expr: tercet_storage_replicas_rolled_back > 0
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }}: the node runs on an old copy of its data, and its replicas do not vote"
+          runbook: docs/runbooks/rolled-back.md
+      - alert: TercetGroupsDiverged
+        expr: tercet_storage_replicas_diverged > 0
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }}: groups have diverged after a rollback and serve nothing until an operator chooses a side"
+          runbook: docs/runbooks/rolled-back.md
+      - alert: TercetGroupsBehindArchive
+        expr: tercet_storage_replicas_behind_archive > 0
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }}: groups lack log entries that the archive has"
+          runbook: docs/runbooks/rolled-back.md
       - alert: TercetReplicaDamaged
         expr: increase(tercet_storage_damage_found_total[1h]) > 0
         labels: {severity: ticket}

@@ -56,6 +56,24 @@ static tc_err check(void *user, struct tc_buf *ret_problem) {
     return TC_OK;
 }
 
+/* Returns true, and appends the reason, if a rollback keeps replicas of this node from serving. */
+static bool is_rolled_back(const struct storage *st, struct tc_buf *ret_why) {
+    uint64_t rolled_back = 0, diverged = 0, behind = 0;
+    for (uint32_t i = 0; i < st->count; i++) {
+        rolled_back += daemon_metric_value(st->shells[i].metrics->replicas_rolled_back);
+        diverged += daemon_metric_value(st->shells[i].metrics->replicas_diverged);
+        behind += daemon_metric_value(st->shells[i].metrics->replicas_behind_archive);
+    }
+    if (rolled_back + diverged + behind == 0)
+        return false;
+    tc_buf_printf(ret_why,
+                  "a data directory was rolled back: %" PRIu64
+                  " replicas wait to be replaced, %" PRIu64 " have diverged, %" PRIu64
+                  " are behind the archive; see docs/runbooks/rolled-back.md",
+                  rolled_back, diverged, behind);
+    return true;
+}
+
 /* Ready: its groups are served, and whoever restarts nodes one after another may go on. For one
  * lease after a start the replicas promise nothing, since they do not know what they had granted:
  * without another node, their groups could elect nobody. A node that has heard no other one since
@@ -64,6 +82,8 @@ static tc_err check(void *user, struct tc_buf *ret_problem) {
 static bool ready(void *user, struct tc_buf *ret_why) {
     const struct storage *st = user;
     uint64_t leaderless = 0, replicas = 0;
+    if (is_rolled_back(st, ret_why))
+        return false;
     if (daemon_now_ns() < st->ready_at_ns) {
         tc_buf_append_str(ret_why, "just started: one lease without promises");
         return false;

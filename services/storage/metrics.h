@@ -43,6 +43,12 @@
       "replicas here whose groups have had no leader for three leases: they serve nothing, or "    \
       "this node is cut off from all others")                                                      \
     X(GAUGE, leaderless_seconds, "seconds", "", "how long the longest of them has had none")       \
+    X(GAUGE, replicas_rolled_back, "", "",                                                         \
+      "replicas fenced because this node runs on an old copy of its data directory")               \
+    X(GAUGE, replicas_diverged, "", "",                                                            \
+      "replicas fenced because a member of their group voted from an old copy of its data")        \
+    X(GAUGE, replicas_behind_archive, "", "",                                                      \
+      "replicas whose groups lack log entries that the archive has")                               \
     X(GAUGE, heals_running, "", "", "groups led here whose members change or are being healed")    \
     X(GAUGE, log_replicas, "", "", "replicas on this node that hold a log only")                   \
     X(COUNTER, damage_found_total, "", "", "replicas found damaged: look at /status")              \

@@ -44,7 +44,17 @@ static void log_news(struct shell *s, enum shell_news kind, struct store_change 
 
 void shell_watch(struct shell *s, uint64_t now_ns) {
     struct store_watch *w = &s->watch;
+    bool was_behind = w->behind_archive > 0;
     store_watch(s->store, w);
+    if (w->behind_archive > 0 && !was_behind)
+        DAEMON_ERROR(s->daemon->log,
+                     "the archive has log entries that groups lack, so a storage node may run on "
+                     "an old copy of its data directory: replicas=%zu hint=\"start the storage "
+                     "nodes that are down; see docs/runbooks/rolled-back.md\"",
+                     w->behind_archive);
+    daemon_metric_set(s->metrics->replicas_rolled_back, (int64_t)w->rolled_back);
+    daemon_metric_set(s->metrics->replicas_diverged, (int64_t)w->diverged);
+    daemon_metric_set(s->metrics->replicas_behind_archive, (int64_t)w->behind_archive);
     daemon_metric_set(s->metrics->replicas_leaderless, (int64_t)w->leaderless);
     daemon_metric_set(s->metrics->leaderless_seconds, (int64_t)(w->leaderless_ms * 1000000));
     log_news(s, SHELL_NEWS_LOST, &w->lost, now_ns);

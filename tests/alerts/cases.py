@@ -15,6 +15,7 @@ GAUGES = {
     "storage": {
         "groups_short": 0, "replicas_leaderless": 0, "leaderless_seconds": 0, "disk_fill": 0, "disk_slow": 0, "disk_write_outstanding_ms": 0,
         "disk_errors_day": 0, "disk_draining": 0, "clock_wrong": 0, "archive_late_seconds": 20,
+        "replicas_rolled_back": 0, "replicas_diverged": 0, "replicas_behind_archive": 0,
         "transaction_age_seconds": 0, "extra_refused_permille": 0},
     "router": {"serving": 1, "https_certificate_end_seconds": 0},
     "archiver": {"late_seconds": 0},
@@ -130,6 +131,9 @@ CASES = {
     "a disk failed": (storage("disk_errors_day", "1"), {0: "TercetDiskFailed"}),
     "a store drains": (storage("disk_draining", "1"), {0: "TercetStoreDrains"}),
     "log rot": (storage("log_rot_total", "1"), {1: "TercetLogRot"}),
+    "an old copy of a data directory": (storage("replicas_rolled_back", "4"), {0: "TercetStoreRolledBack"}),
+    "an old copy has voted": (storage("replicas_diverged", "4"), {0: "TercetGroupsDiverged"}),
+    "a quorum lacks archived entries": (storage("replicas_behind_archive", "4"), {0: "TercetGroupsBehindArchive"}),
     "a damaged page": (storage("damage_found_total", "1"), {1: "TercetReplicaDamaged"}),
     "a scrub found damage": ({metric("scrubber-a", "groups_damaged"): "1"}, {0: "TercetScrubFoundDamage"}),
     "a damaged backup": ({metric("scrubber-a", "backup_damaged", table="t", backup="b"): "1"}, {0: "TercetBackupDamaged"}),

@@ -31,6 +31,11 @@ static const char usage[] =
     "                     that only they had are lost, and they must never be started again\n"
     "  --without-archive  do not wait for an archiver that does not answer\n"
     "\n"
+    "tercet recover --accept-rollback NODE\n"
+    "  Let the fenced replicas of NODE vote again with the data that they have. Acknowledged "
+    "writes\n"
+    "  that they lack may be lost: read docs/runbooks/rolled-back.md first.\n"
+    "\n"
     "tercet recover --into NODE [--data DIR | --archive URL --folder DIR --zone ZONE --address "
     "HOST:PORT]\n"
     "  Bring every group back from the archive into the empty folder of one storage node, each to "
@@ -49,7 +54,8 @@ struct job {
     struct recover_options options;
     struct recover_plan plan;
     const char *apply;
-    uint64_t *gone; /* groups that no node has */
+    const char *accept; /* the node of --accept-rollback */
+    uint64_t *gone;     /* groups that no node has */
     size_t gone_count;
 };
 
@@ -221,6 +227,62 @@ static size_t carry_out(struct job *j, size_t from, size_t to) {
     return done;
 }
 
+/* Move the groups that can go on to the front of the plan, and return their number. */
+static size_t sort_possible(struct recover_plan *p) {
+    size_t possible = 0;
+    for (size_t i = 0; i < p->count; i++)
+        if (p->at[i].why_not[0] == 0) {
+            struct recover_group g = p->at[possible];
+            p->at[possible++] = p->at[i];
+            p->at[i] = g;
+        }
+    return possible;
+}
+
+static void print_failures(const struct recover_plan *p) {
+    for (size_t i = 0; i < p->count; i++)
+        if (p->at[i].why_not[0])
+            fprintf(stderr, "group %" PRIu64 " does not go on: %s\n", p->at[i].group->group_id,
+                    p->at[i].why_not);
+}
+
+static void add_recovered(const struct recover_plan *p, struct tc_buf *recovered) {
+    for (size_t i = 0; i < p->count; i++)
+        if (p->at[i].why_not[0] == 0)
+            tc_buf_append(recovered, &p->at[i].group->group_id, sizeof(uint64_t));
+}
+
+/* Recover the groups that splits and merges in the recovered logs have created, and theirs in turn.
+ * A new group can go on only when its B-tree has been built. Returns false if one is left. */
+static bool recover_children(struct job *j) {
+    struct tc_buf recovered = {0};
+    uint64_t since_ms = process_now_ms();
+    bool responds = true;
+    j->options.checked = true;
+    while (responds && j->plan.count > 0 && process_now_ms() < since_ms + PATIENCE_MS) {
+        add_recovered(&j->plan, &recovered);
+        recover_plan_free(&j->plan);
+        groups_free(&j->groups);
+        process_sleep_ms(ROUND_MS);
+        responds = cluster_ask(&j->cluster) > 0;
+        groups_of(&j->cluster, &j->groups);
+        recover_keep_children(&j->cluster, &recovered, &j->groups);
+        (void)recover_plan_make(&j->cluster, &j->groups, &j->options, &j->plan);
+        size_t possible = sort_possible(&j->plan);
+        if (possible > 0 && !j->cluster.json) {
+            printf("A split or merge in the recovered logs has created these groups:\n");
+            print_groups(j);
+        }
+        if (carry_out(j, 0, possible) > 0)
+            since_ms = process_now_ms();
+    }
+    tc_buf_deinit(&recovered);
+    print_failures(&j->plan);
+    if (!responds)
+        fprintf(stderr, "tercet recover: no storage node responds any more; run it again\n");
+    return responds && j->plan.count == 0;
+}
+
 static int apply(struct job *j) {
     char id[20];
     snprintf(id, sizeof id, "%08" PRIx64, j->plan.id);
@@ -232,23 +294,15 @@ static int apply(struct job *j) {
         return 1;
     }
     struct recover_group *all = j->plan.at;
-    size_t possible = 0;
-    for (size_t i = 0; i < j->plan.count; i++)
-        if (all[i].why_not[0] == 0) {
-            struct recover_group g = all[possible];
-            all[possible++] = all[i];
-            all[i] = g;
-        }
+    size_t possible = sort_possible(&j->plan);
     /* The system's own group first: without it nothing else heals. */
     size_t first = possible > 0 && all[0].group->group_id == 1;
     size_t done = carry_out(j, 0, first);
     if (done == first)
         done += carry_out(j, first, possible);
-    for (size_t i = 0; i < j->plan.count; i++)
-        if (all[i].why_not[0])
-            fprintf(stderr, "group %" PRIu64 " does not go on: %s\n", all[i].group->group_id,
-                    all[i].why_not);
-    if (done < j->plan.count)
+    print_failures(&j->plan);
+    bool complete = done == j->plan.count;
+    if (!recover_children(j) || !complete)
         return 1;
     if (!j->cluster.json)
         printf("All of them go on, with one copy each. Give the lost nodes empty disks and start "
@@ -263,6 +317,8 @@ static int run_recover(struct job *j) {
         fprintf(stderr, "tercet recover: no storage node answers; start those that have a disk\n");
         return 1;
     }
+    if (j->accept)
+        return recover_accept_rollback(&j->cluster, j->accept);
     groups_of(&j->cluster, &j->groups);
     j->gone_count = recover_gone(&j->cluster, &j->groups, &j->gone);
     if (!recover_plan_make(&j->cluster, &j->groups, &j->options, &j->plan))
@@ -285,11 +341,12 @@ static bool parse(struct job *j, int argc, char **argv) {
             if (o->lost_count == RECOVER_LOST_MAX)
                 return false;
             o->lost[o->lost_count++] = lost;
-        } else if (!ctl_option(argc, argv, &i, "--apply", &j->apply)) {
+        } else if (!ctl_option(argc, argv, &i, "--apply", &j->apply) &&
+                   !ctl_option(argc, argv, &i, "--accept-rollback", &j->accept)) {
             return false;
         }
     }
-    return true;
+    return j->accept == NULL || (j->apply == NULL && o->lost_count == 0);
 }
 
 static int restore(int argc, char **argv) {

@@ -3,6 +3,8 @@
 #include "recover_plan.h"
 #include "rpc/unary.h"
 
+#include <stdio.h>
+
 enum {
     ALIVE_DEADLINE_MS = 5000,
 };
@@ -28,6 +30,40 @@ tc_err recover_call(struct cluster *c, const struct recover_group *g, size_t nod
     tc_buf_deinit(&packed);
     tc_buf_deinit(&answer);
     return err;
+}
+
+static int accept_on(struct cluster *c, size_t node) {
+    const Tercet__Pb__NodeInfoReply *n = c->reports[node];
+    Tercet__Pb__RecoverRequest req = TERCET__PB__RECOVER_REQUEST__INIT;
+    struct tc_buf packed = {0}, answer = {0};
+    size_t fenced = 0;
+    for (size_t i = 0; i < n->n_replicas; i++)
+        fenced += recover_is_fenced(n->replicas[i]);
+    req.store_uuid = n->store_uuid;
+    req.accept_rollback = true;
+    proto_append(&packed, &req.base);
+    tc_err err = fenced == 0 ? TC_OK
+                             : rpc_unary_wait(c->rpc, c->storage[node], "/tercet.Storage/Recover",
+                                              tc_buf_slice(&packed), CLUSTER_DEADLINE_MS, &answer);
+    if (err != TC_OK)
+        fprintf(stderr, "tercet recover: %s did not remove its fences: %s\n", n->node,
+                tc_err_text(err));
+    else if (c->json)
+        printf("{\"accepted\":%zu}\n", fenced);
+    else
+        printf("%s had %zu fenced replicas; all of its replicas vote now\n", n->node, fenced);
+    tc_buf_deinit(&packed);
+    tc_buf_deinit(&answer);
+    return err == TC_OK ? 0 : 1;
+}
+
+int recover_accept_rollback(struct cluster *c, const char *node) {
+    for (size_t i = 0; i < c->storage_count; i++)
+        if (c->reports[i] && strcmp(c->reports[i]->node, node) == 0)
+            return accept_on(c, i);
+    fprintf(stderr,
+            "tercet recover: no storage node named %s responds; `tercet nodes` lists them\n", node);
+    return 1;
 }
 
 static bool ask_alive(struct cluster *c, size_t node, const Tercet__Pb__ReplicaAliveRequest *req) {

@@ -55,7 +55,11 @@ static const Tercet__Pb__ReplicaInfo *find_replica(const Tercet__Pb__NodeInfoRep
     return r && r->partition && r->partition->group_id == group_id ? r : NULL;
 }
 
-/* The member as the node that has its disk reports it; NULL: no node does. */
+bool recover_is_fenced(const Tercet__Pb__ReplicaInfo *r) {
+    return r && strstr(r->state, "fenced: ") != NULL;
+}
+
+/* The member as the node that has its disk reports it; NULL: no node does, or it is fenced. */
 static const Tercet__Pb__ReplicaInfo *replica_of(const struct cluster *c, uint64_t group_id,
                                                  const Tercet__Pb__Member *m, size_t *ret_node) {
     for (size_t i = 0; i < c->storage_count; i++) {
@@ -64,7 +68,7 @@ static const Tercet__Pb__ReplicaInfo *replica_of(const struct cluster *c, uint64
             continue;
         const Tercet__Pb__ReplicaInfo *r = find_replica(n, group_id);
         *ret_node = i;
-        return r && r->replica_id == m->replica_id ? r : NULL;
+        return r && r->replica_id == m->replica_id && !recover_is_fenced(r) ? r : NULL;
     }
     return NULL;
 }
@@ -125,7 +129,11 @@ static void sort_members(struct cluster *c, const struct recover_options *o,
         size_t node = 0;
         if (replica_of(c, g->group->group_id, m, &node))
             continue;
-        if (is_named(o, m) && g->lost_count < QUORUM_VOTERS_MAX)
+        const Tercet__Pb__NodeInfoReply *n = recover_report_of(c, proto_slice(m->store_uuid));
+        if (n && recover_is_fenced(find_replica(n, g->group->group_id)))
+            snprintf(g->why_not, sizeof g->why_not,
+                     "%s is fenced after a rollback: see docs/runbooks/rolled-back.md", m->node);
+        else if (is_named(o, m) && g->lost_count < QUORUM_VOTERS_MAX)
             g->lost[g->lost_count++] = m->replica_id;
         else if (g->why_not[0] == 0)
             snprintf(g->why_not, sizeof g->why_not,
@@ -258,7 +266,7 @@ bool recover_plan_make(struct cluster *c, const struct groups *g, const struct r
                        struct recover_plan *ret_plan) {
     *ret_plan = (struct recover_plan){.at = calloc(g->count + 1, sizeof *ret_plan->at)};
     find_groups(c, g, ret_plan);
-    if (!check_lost(c, ret_plan, o))
+    if (!o->checked && !check_lost(c, ret_plan, o))
         return false;
     for (size_t i = 0; i < ret_plan->count; i++)
         sort_members(c, o, &ret_plan->at[i]);

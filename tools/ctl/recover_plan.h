@@ -18,6 +18,7 @@ struct recover_options {
     const char *lost[RECOVER_LOST_MAX]; /* node names, or ids of disks in hex */
     size_t lost_count;
     bool without_archive;
+    bool checked; /* an earlier plan has verified the names in lost */
 };
 
 struct recover_group {
@@ -46,6 +47,11 @@ bool recover_plan_possible(const struct recover_plan *p);
 /* The disk with which a node answers, of all reports; NULL: none does. */
 const Tercet__Pb__NodeInfoReply *recover_report_of(const struct cluster *c, struct tc_slice store);
 
+/* Keep only those groups in g that a split or merge made from the recovered ones (uint64_t ids),
+ * and that were not recovered themselves. */
+void recover_keep_children(const struct cluster *c, const struct tc_buf *recovered,
+                           struct groups *g);
+
 /* ---- recover_call.c */
 
 /* Ask the copy on that node; lost NULL: only look. The reply is to be freed.
@@ -55,5 +61,10 @@ TC_MUST_USE tc_err recover_call(struct cluster *c, const struct recover_group *g
                                 Tercet__Pb__RecoverReply **ret_reply);
 /* Some other storage node reaches the disk that was said to be lost. */
 bool recover_is_reached(struct cluster *c, uint64_t group_id, const Tercet__Pb__Member *m);
+
+/* Return true if the replica does not vote because of a rollback; r may be NULL. */
+bool recover_is_fenced(const Tercet__Pb__ReplicaInfo *r);
+/* `tercet recover --accept-rollback NODE`, after cluster_ask. Returns the exit status. */
+int recover_accept_rollback(struct cluster *c, const char *node);
 
 #endif

@@ -1,4 +1,5 @@
 /* Suspicion, asking and everything that makes a replica a follower. */
+#include "core/paxos/archive_end.h"
 #include "core/paxos/paxos_private.h"
 
 bool paxos__quarantined(const struct paxos *p) {
@@ -20,7 +21,7 @@ void paxos__follow(struct paxos *p, uint64_t ballot, const char *why) {
     p->phase = PHASE_IDLE;
     p->ballot = ballot;
     p->leader = ballot ? paxos_ballot_replica_id(ballot) : 0;
-    p->asking = p->resigning = false;
+    p->asking = p->resigning = p->behind_archive = false;
     p->want = (struct paxos_mark){0};
     tc_buf_deinit(&p->force);
     p->suspect_at_ns = p->now_ns + p->opt.suspect_ns + paxos__jitter(p, p->opt.beat_ns);
@@ -112,6 +113,46 @@ static bool repairs_first(const struct paxos *p) {
            (p->log.faulty_first <= p->commit || p->now_ns < since_ns + 2 * p->opt.lease_ns);
 }
 
+void paxos_set_archive_end(struct paxos *p, uint64_t index) {
+    p->archive_end = index;
+}
+
+bool paxos_behind_archive(const struct paxos *p) {
+    return p->behind_archive && p->role == PAXOS_FOLLOWER && p->phase == PHASE_PREVOTE &&
+           !p->ask_veto;
+}
+
+bool paxos_awaits_voter(const struct paxos *p) {
+    return paxos_behind_archive(p) && p->all_answered_ns + p->opt.lease_ns < p->ask_ns;
+}
+
+bool paxos_lags_archive(const struct paxos *p) {
+    return paxos__log_last(&p->log) < p->archive_end;
+}
+
+void paxos_hold_campaigns(struct paxos *p, bool hold) {
+    p->campaigns_held = hold;
+}
+
+static bool all_answered(const struct paxos *p) {
+    for (size_t i = 0; i < p->peer_count; i++)
+        if (!p->peers[i].silent)
+            return false;
+    return true;
+}
+
+/* No log of those who hear no leader reaches the archive's end. That is no reason to wait in a
+ * group of one, in a group that has no entries yet, or after an operator has given up members and
+ * perhaps the archive's end with them. */
+static bool quorum_is_behind_archive(const struct paxos *p) {
+    uint64_t last = paxos__log_last(&p->log);
+    for (size_t i = 0; i < p->peer_count; i++)
+        if (p->peers[i].silent && p->peers[i].silent_last > last)
+            last = p->peers[i].silent_last;
+    return last < p->archive_end && last > 0 && p->peer_count > 0 &&
+           paxos_forced(p).index <= p->archived;
+}
+
 static void maybe_campaign(struct paxos *p) {
     if (p->phase != PHASE_PREVOTE || p->ask_veto || !silence_is_quorum(p))
         return;
@@ -128,6 +169,19 @@ static void maybe_campaign(struct paxos *p) {
     }
     if (paxos__granted_until(p) > p->now_ns && !PAXOS_MUTANT(9)) {
         TRACE(p, "a quorum hears no leader, own grant runs -> wait");
+        return;
+    }
+    if (all_answered(p))
+        p->all_answered_ns = p->ask_ns;
+    p->behind_archive = quorum_is_behind_archive(p);
+    if (p->behind_archive) {
+        TC_PROBE("paxos: a quorum that lacks archived entries does not campaign");
+        TRACE(p, "a quorum hears no leader, but the archive ends at %" PRIu64 " -> wait",
+              p->archive_end);
+        return;
+    }
+    if (p->campaigns_held && !paxos_lags_archive(p) && p->peer_count > 0) {
+        TRACE(p, "a quorum hears no leader, but this store may be an old copy -> wait");
         return;
     }
     if (repairs_first(p)) {
@@ -262,6 +316,7 @@ tc_err paxos__recv_prevote_reply(struct paxos *p, const struct paxos_msg *m) {
     if (m->flags & PAXOS_F_QUARANTINE)
         return TC_OK;
     from->silent = true;
+    from->silent_last = m->mark.index;
     maybe_campaign(p);
     return TC_OK;
 }

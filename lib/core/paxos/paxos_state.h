@@ -53,7 +53,8 @@ struct peer {
     uint64_t woken_number; /* newest awakening that its node's beats told ... */
     uint64_t woken_boot;   /* ... in this process */
     /* of the candidate */
-    bool silent; /* answered this ask round: hears no leader */
+    bool silent;          /* answered this ask round: hears no leader */
+    uint64_t silent_last; /* ... and its log ended there */
     bool promised;
     struct paxos_mark last;  /* of its promise */
     uint64_t config_version; /* in force there when it promised */
@@ -146,7 +147,11 @@ struct paxos {
     /* candidate */
     uint64_t ask_ns; /* this round's send time */
     bool ask_veto;
-    struct tc_buf shown; /* struct quorum_config: the newest one a peer showed this round */
+    uint64_t archive_end; /* see archive_end.h */
+    bool behind_archive;
+    bool campaigns_held;
+    uint64_t all_answered_ns; /* every voter answered the round that began then */
+    struct tc_buf shown;      /* struct quorum_config: the newest one a peer showed this round */
     uint64_t retry_at_ns;
     uint64_t give_up_at_ns;
     uint32_t joined_replica_id; /* of the best log, whose pages agree with the own one ... */

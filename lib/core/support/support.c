@@ -97,6 +97,11 @@ uint64_t support_own_boot(const struct support *s) {
     return s->p.boot;
 }
 
+void support_raise_boot(struct support *s, uint64_t boot) {
+    TC_ASSERT(boot > s->p.boot);
+    s->p.boot = boot;
+}
+
 uint64_t support_lease_ns(const struct support *s) {
     return s->p.lease_ns;
 }

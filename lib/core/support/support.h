@@ -114,6 +114,8 @@ bool support_has_peers(const struct support *s);
 /* Every store that is sent beats has acknowledged one since this boot. */
 bool support_all_answered(const struct support *s);
 uint64_t support_own_boot(const struct support *s);
+/* Continue under a higher boot number, which is durable. Peers treat that as a restart. */
+void support_raise_boot(struct support *s, uint64_t boot);
 uint64_t support_lease_ns(const struct support *s);
 
 /* As the supporter: what is known of the peer in slot, and promised to it. */

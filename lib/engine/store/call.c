@@ -6,6 +6,7 @@
 #include "engine/store/members/addresses.h"
 #include "engine/store/members/heal.h"
 #include "engine/store/members/members.h"
+#include "engine/store/members/rollback.h"
 #include "engine/store/replica/learner.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/reshape/split_ahead.h"
@@ -26,6 +27,7 @@ static const char *method_of(enum store_call_kind kind) {
         return "/tercet.Storage/DeleteReplica";
     case STORE_CALL_ALIVE:
     case STORE_CALL_RELAY:
+    case STORE_CALL_HOLDS:
         return "/tercet.Storage/ReplicaAlive";
     case STORE_CALL_LOOKUP:
         return "/tercet.Storage/GetPartition";
@@ -103,6 +105,7 @@ static void answer_alive(struct store *s, uint64_t token, enum heal_opinion opin
     Tercet__Pb__ReplicaAliveReply reply = TERCET__PB__REPLICA_ALIVE_REPLY__INIT;
     reply.alive = opinion == HEAL_REACHED;
     reply.absent = opinion == HEAL_ABSENT;
+    reply.rolled_back = store__rollback_pending(s);
     store__reply(s, token, TC_OK, &reply.base);
 }
 
@@ -113,6 +116,8 @@ static enum heal_opinion here(struct store *s, const Tercet__Pb__ReplicaAliveReq
         return HEAL_LOST;
     if (r == NULL)
         return store__replica_is_free(s, req->group_id) && !TC_MUTANT(83) ? HEAL_ABSENT : HEAL_LOST;
+    if (r->fence == FENCE_ROLLED_BACK)
+        return HEAL_ABSENT;
     bool alive =
         r->replica_id == req->replica_id && r->paxos != NULL && r->status.role != PAXOS_EXCLUDED;
     return alive ? HEAL_REACHED : HEAL_LOST;
@@ -151,6 +156,10 @@ void store_call_done(struct store *s, uint64_t id, tc_err err, struct tc_slice p
         break;
     case STORE_CALL_RELAY:
         answer_alive(s, c->token, opinion_of(err, payload));
+        break;
+    case STORE_CALL_HOLDS:
+        if (r && err == TC_OK)
+            store__rollback_member_answered(r, c->replica_id, payload);
         break;
     case STORE_CALL_LOOKUP:
         if (r && r->replica_id == c->replica_id && err == TC_OK)

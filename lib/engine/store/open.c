@@ -14,6 +14,8 @@
 #include "engine/store/index/delivery.h"
 #include "engine/store/members/addresses.h"
 #include "engine/store/members/directory.h"
+#include "engine/store/members/rollback.h"
+#include "engine/store/members/witness.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/request/answer.h"
 #include "engine/store/store_private.h"
@@ -147,6 +149,8 @@ static tc_err recover(struct store *s, struct tc_buf *diag) {
     TC_TRY(store__directory_load(s, diag));
     TC_TRY(open_log(s, wal_dir, diag));
     TC_TRY(store__replica_recover_all(s, diag));
+    TC_TRY(store__witness_open(s));
+    TC_TRY(store__rollback_open(s));
     return s->failed ? TC_EIO : TC_OK;
 }
 
@@ -185,6 +189,8 @@ void store_close(struct store *s) {
     store__beat_close(s);
     paxos_room_free(s->room);
     store__addresses_close(s);
+    store__witness_close(s);
+    store__rollback_close(s);
     tc_map_deinit(&s->by_group_id);
     store__effects_deinit(s);
     store__links_free(s);
@@ -218,6 +224,13 @@ static tc_err save_identity(struct store *s) {
     tc_err err = store__file_save(s->env.fs, s->dir, STORE_FILE, tc_buf_slice(&b));
     tc_buf_deinit(&b);
     return err;
+}
+
+tc_err store__raise_boot(struct store *s, uint64_t seen) {
+    s->boot = (seen > s->boot ? seen : s->boot) + 1;
+    TC_TRY(save_identity(s));
+    support_raise_boot(s->support, s->boot);
+    return TC_OK;
 }
 
 static tc_err decode_identity(struct store *s, struct tc_slice content) {

@@ -83,6 +83,13 @@ struct store_aux {
     bool uncounted; /* locals are not known: an older version's stamp */
 };
 
+/* Why a replica is kept out of its group; see members/rollback.h. The numbers are stored. */
+enum replica_fence {
+    FENCE_NONE = 0,
+    FENCE_ROLLED_BACK = 1, /* this store is an old copy: the leader replaces the replica */
+    FENCE_DIVERGED = 2,    /* a member voted as an old copy: kept until an operator decides */
+};
+
 struct replica {
     struct store *store;
     uint64_t group_id;
@@ -108,6 +115,9 @@ struct replica {
     struct btree *tree;                /* never NULL while state is REPLICA_OK */
     enum replica_state state;
     char damage[128]; /* why, in words */
+    enum replica_fence fence;
+    uint32_t absent_members; /* rolled back: a bit for each member whose store lacks the group */
+    bool lacks_archived;     /* it leads, and the archive's end is not in its log */
 
     struct paxos_mark applied; /* what the B-tree holds */
     uint64_t reported;         /* what paxos was told of it */

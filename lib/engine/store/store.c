@@ -11,6 +11,8 @@
 #include "engine/store/group/group.h"
 #include "engine/store/index/outbox.h"
 #include "engine/store/members/addresses.h"
+#include "engine/store/members/rollback.h"
+#include "engine/store/members/witness.h"
 #include "engine/store/request/crowd.h"
 #include "engine/store/store_private.h"
 #include "engine/store/upkeep.h"
@@ -44,6 +46,8 @@ void store_tick(struct store *s) {
     store__due_tick(s, now_ns);
     store__outbox_tick(s, now_ns);
     store__addresses_tick(s, now_ns);
+    store__rollback_tick(s, now_ns);
+    store__witness_tick(s, now_ns);
     store__beat_speak(s, now_ns);
     store__crowd_tick(s, now_ns);
     store__upkeep(s, now_ns);

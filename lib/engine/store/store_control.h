@@ -59,7 +59,7 @@ void store_replica_alive(struct store *s, uint64_t token,
 TC_MUST_USE tc_err store_get_partition(struct store *s, uint64_t group_id, struct tc_buf *out);
 /* A quorum of this group is lost for good: say what is left of it here, and, if req names lost
  * members, go on without them (docs/protocols/recover.md). Repeatable; appends the packed
- * RecoverReply with TC_OK.
+ * RecoverReply with TC_OK. With accept_rollback, remove all fences instead (members/rollback.h).
  *   Errors   TC_ENOTFOUND; those of proto/storage.proto */
 TC_MUST_USE tc_err store_recover(struct store *s, const Tercet__Pb__RecoverRequest *req,
                                  struct tc_buf *out);

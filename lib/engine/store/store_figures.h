@@ -140,6 +140,9 @@ struct store_watch {
     size_t leaderless; /* replicas here whose groups have no leader for three leases, or since the
                           start */
     uint64_t leaderless_ms;    /* the longest of them */
+    size_t rolled_back;        /* replicas that are fenced until their leaders replace them */
+    size_t diverged;           /* replicas that are fenced until an operator decides */
+    size_t behind_archive;     /* replicas whose groups lack entries that the archive has */
     struct store_change lost;  /* became one of them */
     struct store_change found; /* have a leader again */
     struct store_change taken; /* this node leads them now */

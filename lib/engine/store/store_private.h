@@ -116,6 +116,9 @@ struct store {
     struct support *support;
     struct paxos_room *room;           /* of all groups' steps */
     struct store_addresses *addresses; /* NULL before the store has a name */
+    struct store_rollback *rollback;   /* see members/rollback.h */
+    struct store_witness *witness;     /* see members/witness.h */
+    bool appended;                     /* a replica has appended entries in this process */
     struct tc_list effects_ready;
     struct tc_list effects_held;
     struct tc_list jobs;      /* waiting for the worker */
@@ -195,6 +198,11 @@ void store__job_add(struct store *s, struct replica *r, struct store_job *j);
 void store__job_add_slow(struct store *s, struct replica *r, struct store_job *j);
 void store__jobs_tick(struct store *s);
 void store__jobs_cancel(struct store *s);
+
+/* ---- open.c */
+/* Continue under a boot number above the current one and above seen, durably.
+ *   Errors   TC_EIO, TC_EFULL */
+TC_MUST_USE tc_err store__raise_boot(struct store *s, uint64_t seen);
 
 /* ---- store.c */
 /* Compare how far both clocks moved: a virtual machine that was paused finds wall time ahead. Then

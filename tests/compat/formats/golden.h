@@ -25,6 +25,7 @@ bool golden_writing(void);
 int core_formats(void);
 int archive_formats(void);
 int store_formats(void);
+int history_formats(void);
 int index_formats(void);
 int txn_formats(void);
 int plan_formats(void);

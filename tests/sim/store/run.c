@@ -3,6 +3,7 @@
 #include "sim/store/world.h"
 
 #include "base/assert.h"
+#include "sim/store/revert.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -80,18 +81,13 @@ static struct world_result result_of(const struct world *w) {
     return r;
 }
 
-struct world_result world_run(uint64_t seed, void (*trace)(void *user, const char *line),
-                              void *user) {
-    struct world_swarm swarm = world_swarm_draw(seed);
-    struct world *w = calloc(1, sizeof *w);
-    TC_ASSERT(w != NULL);
-    w->trace = trace;
-    w->trace_user = user;
-    world_init(w, seed, &swarm);
-    while (world_next(w, swarm.safety_ns)) {
-    }
+/* The calm phase and its checks. */
+static void finish(struct world *w) {
+    const struct world_swarm swarm = w->swarm;
     if (!w->failed)
         world_calm(w);
+    if (!w->failed)
+        world_revert_demand_none(w);
     if (!w->failed && swarm.moves)
         world_where_end(w);
     if (!w->failed)
@@ -116,6 +112,23 @@ struct world_result world_run(uint64_t seed, void (*trace)(void *user, const cha
         world_index_judge(w);
     if (!w->failed)
         world_lose_quorum(w);
+    if (!w->failed)
+        world_revert_demand_none(w);
+}
+
+struct world_result world_run(uint64_t seed, void (*trace)(void *user, const char *line),
+                              void *user) {
+    struct world_swarm swarm =
+        world_reverts(seed) ? world_revert_swarm(seed) : world_swarm_draw(seed);
+    struct world *w = calloc(1, sizeof *w);
+    TC_ASSERT(w != NULL);
+    w->trace = trace;
+    w->trace_user = user;
+    world_init(w, seed, &swarm);
+    while (world_next(w, swarm.safety_ns)) {
+    }
+    if (!world_reverts(seed) || world_revert(w))
+        finish(w);
     count_trimmed(w);
     struct world_result r = result_of(w);
     w->calm = true;

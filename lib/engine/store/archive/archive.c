@@ -9,6 +9,7 @@
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
 #include "engine/store/members/directory.h"
+#include "engine/store/members/rollback.h"
 #include "engine/store/store_private.h"
 
 #include <stdio.h>
@@ -227,6 +228,7 @@ static void reject_end(struct replica *r, const Tercet__Pb__SegmentReply *reply)
 
 static void take_answer(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
     uint64_t now_ns = store__now_ns(r->store);
+    store__rollback_archive_end(r, reply);
     bool same = same_log(r, reply);
     r->archive.asked = same;
     note_problem(r, reply, same);

@@ -9,6 +9,7 @@
 #include "engine/store/group/group.h"
 #include "engine/store/group/link.h"
 #include "engine/store/members/addresses.h"
+#include "engine/store/members/witness.h"
 #include "engine/store/request/crowd.h"
 
 #include <stdlib.h>
@@ -99,6 +100,7 @@ static void send_beat(struct store *s, const struct support_beat *b) {
     m.addr = s->addr;
     m.addr_since = s->addresses->self.since;
     m.understands = STORE_UNDERSTANDS_PACKED;
+    m.histories = store__witness_pack(s, b->to);
     tc_arena_reset(&s->scratch);
     list_wakes(s, b, &m);
     m.crc = store__beat_crc(&m);
@@ -122,6 +124,7 @@ static void send_ack(struct store *s, const struct support_ack *a) {
     m.wall_crc = store__beat_ack_wall_crc(&m);
     m.share = store__crowd_share(s);
     m.clock_id = s->clock_id;
+    m.histories = store__witness_pack(s, a->to);
     store__send(s, STORE_SEND_BEAT_ACK, addr, 0, &m.base);
 }
 
@@ -167,6 +170,8 @@ void store_receive_beat(struct store *s, const Tercet__Pb__NodeBeat *m) {
     tc_err err = store__beat_decode(m, &b);
     if (err == TC_OK && !store__addresses_heard(s, m))
         err = TC_ESTALE;
+    if (err == TC_OK && memcmp(b.to, s->uuid, sizeof b.to) == 0)
+        store__witness_receive(s, b.from, proto_slice(m->histories));
     if (err == TC_OK)
         err = support_recv_beat(s->support, store__now_ns(s), &b, &ack);
     if (err != TC_OK) {
@@ -186,6 +191,8 @@ void store_receive_beat_ack(struct store *s, const Tercet__Pb__NodeBeatAck *m) {
         s->counters.messages_dropped++;
         return;
     }
+    if (a.to_boot == s->boot && memcmp(a.to, s->uuid, sizeof a.to) == 0)
+        store__witness_receive(s, a.from, proto_slice(m->histories));
     support_recv_ack(s->support, store__now_ns(s), &a);
     if (a.to_boot == s->boot)
         store__clock_hear(s, a.from, a.echo_ns, m);

@@ -11,6 +11,7 @@
 #include "engine/store/index/expire.h"
 #include "engine/store/members/heal.h"
 #include "engine/store/members/members.h"
+#include "engine/store/members/rollback.h"
 #include "engine/store/replica/learner.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/request/answer.h"
@@ -81,6 +82,7 @@ static void note_campaign(struct replica *r) {
 
 static tc_err step_paxos(struct replica *r, struct paxos_event *ev, struct paxos_out *out) {
     ev->now_ns = store__now_ns(r->store);
+    store__rollback_before_step(r);
     tc_err err = paxos_step(r->paxos, ev, out);
     TC_DASSERT(paxos_check(r->paxos));
     r->status = paxos_status(r->paxos);
@@ -91,6 +93,8 @@ static tc_err step_paxos(struct replica *r, struct paxos_event *ev, struct paxos
         r->committed = out->apply_index;
     store__members_logged(r, out->appends, out->append_count);
     store__members_logged(r, out->repairs, out->repair_count);
+    if (out->append_count > 0 && r->fence == FENCE_NONE)
+        r->store->appended = true;
     store__log_unit(r, out);
     store__log_sends(r, out);
     for (size_t i = 0; i < out->snapshot_count; i++)
@@ -237,7 +241,7 @@ tc_err store__group_propose(struct replica *r, enum paxos_entry_type type, struc
 /* ---- questions */
 
 bool store__group_leads(const struct replica *r) {
-    return r->state == REPLICA_OK && r->status.serving;
+    return r->state == REPLICA_OK && r->status.serving && r->fence == FENCE_NONE;
 }
 
 tc_err store__group_may_read(struct replica *r) {

@@ -231,7 +231,7 @@ static void send(struct replica *r, const struct paxos_send *out, const Tercet__
 }
 
 void store__log_sends(struct replica *r, const struct paxos_out *out) {
-    for (size_t i = 0; i < out->send_count; i++) {
+    for (size_t i = 0; i < out->send_count && r->fence == FENCE_NONE; i++) {
         const Tercet__Pb__Member *to = store__members_find(r, out->sends[i].msg.to);
         if (to && to->store_uuid.len == STORE_UUID_BYTES)
             send(r, &out->sends[i], to);

@@ -4,6 +4,7 @@
 #include "engine/store/group/group.h"
 #include "engine/store/group/pack.h"
 #include "engine/store/members/members.h"
+#include "engine/store/members/witness.h"
 #include "engine/store/replica/learner.h"
 #include "engine/store/request/staleness.h"
 #include "engine/store/snapshot/snapshot.h"
@@ -26,7 +27,7 @@ static bool addressed(const struct replica *r, const struct ends *e) {
 /* The replica that is meant, if it takes messages at all. */
 static struct replica *find_member(const struct store *s, uint64_t group_id) {
     struct replica *r = store__find(s, group_id);
-    return r && r->paxos ? r : NULL;
+    return r && r->paxos && r->fence == FENCE_NONE ? r : NULL;
 }
 
 /* ---- messages of the protocol */
@@ -87,6 +88,10 @@ static void receive_all(struct store *s, const Tercet__Pb__PaxosMessage *msg) {
 }
 
 void store_receive(struct store *s, const Tercet__Pb__PaxosMessage *msg) {
+    if (!store__witness_admits(s, proto_slice(msg->from_store))) {
+        s->counters.messages_dropped += msg->n_packed > 0 ? msg->n_packed : 1;
+        return;
+    }
     if (msg->n_packed > 0) {
         receive_all(s, msg);
         return;
@@ -118,7 +123,7 @@ static void receive_ack(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
 void store_receive_chunk(struct store *s, const Tercet__Pb__SnapshotChunk *c) {
     struct replica *r = find_member(s, c->group_id);
     struct ends ends = {c->from, c->to, proto_slice(c->from_store), proto_slice(c->to_store)};
-    if (r == NULL || !addressed(r, &ends))
+    if (r == NULL || !addressed(r, &ends) || !store__witness_admits(s, ends.from_store))
         s->counters.messages_dropped++;
     else if (c->ack)
         receive_ack(r, c);

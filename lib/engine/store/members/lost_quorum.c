@@ -7,6 +7,7 @@
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
 #include "engine/store/members/members.h"
+#include "engine/store/members/rollback.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/snapshot/snapshot.h"
 
@@ -169,7 +170,7 @@ static tc_err order(struct replica *r, const Tercet__Pb__RecoverRequest *req,
         reply->state = TERCET__PB__RECOVER_STATE__RECOVER_DONE;
         return TC_OK;
     }
-    if (r->state != REPLICA_OK)
+    if (r->state != REPLICA_OK || r->fence != FENCE_NONE)
         return TC_EINVAL;
     if (!q->known && r->store->options.archive_required && !req->without_archive) {
         say(reply, text, q->problem[0] ? q->problem : "the archive is asked where it ends");
@@ -229,6 +230,8 @@ tc_err store_recover(struct store *s, const Tercet__Pb__RecoverRequest *req, str
     struct replica *r = store__find(s, req->group_id);
     Tercet__Pb__RecoverReply reply = TERCET__PB__RECOVER_REPLY__INIT;
     struct tc_buf text = {0};
+    if (req->accept_rollback)
+        return is_meant(s, req) ? store__rollback_accept(s) : TC_ESTALE;
     if (r == NULL)
         return TC_ENOTFOUND;
     if (r->paxos == NULL)

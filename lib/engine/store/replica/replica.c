@@ -90,6 +90,8 @@ void store__replica_insert(struct store *s, struct replica *r) {
 }
 
 const char *store__replica_state_text(const struct replica *r) {
+    if (r->fence != FENCE_NONE)
+        return r->fence == FENCE_DIVERGED ? "fenced: diverged" : "fenced: rolled back";
     switch (r->state) {
     case REPLICA_OK:
         return r->stalled ? "stalled: waits for a checkpoint" : "ok";

@@ -2,6 +2,7 @@
 #include "base/assert.h"
 #include "engine/store/disk.h"
 #include "engine/store/group/group.h"
+#include "engine/store/members/rollback.h"
 #include "engine/store/replica/learner.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/schema.h"
@@ -89,12 +90,27 @@ static tc_err make_tree(struct replica *r) {
 static bool is_repeat(const struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
     const struct replica *r =
         req->learner && req->partition ? store__find(s, req->partition->group_id) : NULL;
-    return r && r->replica_id == req->replica_id && r->desc->learner && r->state == REPLICA_LOG;
+    return r && r->fence == FENCE_NONE && r->replica_id == req->replica_id && r->desc->learner &&
+           r->state == REPLICA_LOG;
+}
+
+/* A store that was rolled back may have forgotten a whole replica, with its promises, so it takes
+ * only new replica ids. The request for one proves that the group has a leader without the old
+ * replica, which can then be deleted. */
+static tc_err replace_rolled_back(struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
+    const struct replica *r = req->partition ? store__find(s, req->partition->group_id) : NULL;
+    if (!req->learner)
+        return r == NULL && store__rollback_pending(s) ? TC_EBUSY : TC_OK;
+    if (r == NULL || r->fence != FENCE_ROLLED_BACK || r->replica_id >= req->replica_id)
+        return TC_OK;
+    TC_TRY(store__learner_check(s, req));
+    return store_delete_replica(s, r->group_id);
 }
 
 static tc_err create(struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
     if (is_repeat(s, req))
         return TC_OK;
+    TC_TRY(replace_rolled_back(s, req));
     TC_TRY(check_create(s, req));
     TC_TRY(store__disk_admit_replica(s));
     TC_TRY(check_gone(s, req->partition->group_id, req->replica_id));
@@ -145,7 +161,7 @@ tc_err store_delete_replica(struct store *s, uint64_t group_id) {
     if (r == NULL)
         return TC_ENOTFOUND;
     store__group_flush(r);
-    if (store__seal_needed(r))
+    if (r->fence == FENCE_DIVERGED || (r->fence == FENCE_NONE && store__seal_needed(r)))
         return TC_EBUSY;
     r->unwanted = r->jobs_out > 0;
     if (r->unwanted)
@@ -173,7 +189,7 @@ tc_err store_delete_request(struct store *s, const Tercet__Pb__DeleteReplicaRequ
         return TC_ESTALE;
     if (uuid.len > 0 && !tc_slice_eq(uuid, tc_slice(s->uuid, STORE_UUID_BYTES)))
         return TC_ESTALE;
-    if (r && req->retired && store__seal_unarchived(r))
+    if (r && req->retired && r->fence == FENCE_NONE && store__seal_unarchived(r))
         return TC_EBUSY;
     return store_delete_replica(s, req->group_id);
 }

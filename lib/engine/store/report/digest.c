@@ -41,7 +41,8 @@ static uint64_t digest_replica(const struct replica *r, uint64_t now_ns) {
     const uint64_t words[] = {r->group_id,
                               r->replica_id,
                               r->desc->partition->epoch,
-                              (uint64_t)r->status.role << 8 | (uint64_t)r->state,
+                              (uint64_t)r->fence << 16 | (uint64_t)r->status.role << 8 |
+                                  (uint64_t)r->state,
                               r->status.leader,
                               r->status.ballot,
                               r->status.seal_index,

@@ -1,6 +1,7 @@
 /* Which groups have no leader, counted where no leader is needed for it. */
 #include "engine/store/due.h"
 #include "engine/store/group/group.h"
+#include "engine/store/members/rollback.h"
 #include "engine/store/replica/replica.h"
 
 #include <inttypes.h>
@@ -21,8 +22,8 @@ static void note(struct store_change *c, const struct replica *r) {
  * group whose log is sealed: others serve in its place, and its replicas go one by one. */
 static bool misses_leader(const struct replica *r, uint64_t now_ns) {
     bool sealed = r->status.seal_index != 0 && r->status.commit >= r->status.seal_index;
-    return r->paxos && r->status.role != PAXOS_EXCLUDED && !r->excluded && !sealed &&
-           quorum_may_vote(paxos_config(r->paxos), r->replica_id) &&
+    return r->paxos && r->fence != FENCE_ROLLED_BACK && r->status.role != PAXOS_EXCLUDED &&
+           !r->excluded && !sealed && quorum_may_vote(paxos_config(r->paxos), r->replica_id) &&
            !paxos_knows_leader(r->paxos, now_ns);
 }
 
@@ -64,9 +65,11 @@ void store_watch(struct store *s, struct store_watch *w) {
         return;
     s->watched_ns = now_ns;
     w->leaderless = w->leaderless_ms = 0;
+    w->rolled_back = w->diverged = w->behind_archive = 0;
     for (size_t i = 0; i < s->replica_count; i++) {
         watch_leader(s->replicas[i], now_ns, w);
         watch_term(s->replicas[i], w);
+        store__rollback_watch(s->replicas[i], w);
     }
 }
 

@@ -29,7 +29,8 @@ static bool held_lease_since(const struct replica *r, uint64_t since_ns) {
 }
 
 bool store__is_current(const struct replica *r) {
-    if (r->state != REPLICA_OK || !quorum_may_serve(paxos_config(r->paxos), r->replica_id))
+    if (r->state != REPLICA_OK || r->fence != FENCE_NONE ||
+        !quorum_may_serve(paxos_config(r->paxos), r->replica_id))
         return false;
     uint64_t fresh_ns = r->fresh_ns, quiet_ns = paxos_fresh_ns(r->paxos);
     if (quiet_ns > fresh_ns && r->applied.index >= r->status.commit)

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "sim/store/revert.h"
 #include "sim/store/world.h"
 
 enum {
@@ -71,12 +72,23 @@ static void test_kept_seeds(void **state) {
     }
 }
 
+static void test_a_node_is_started_from_an_old_copy(void **state) {
+    (void)state;
+    for (uint64_t i = 0; i < WORLD_REVERT_CASES; i++) {
+        struct world_result r = world_run(WORLD_REVERT_SEED_FIRST + i, NULL, NULL);
+        if (!r.ok)
+            fail_msg("case %lu: %s", (unsigned long)i, r.failure);
+        assert_true(r.acked_count > 0);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_clean),
         cmocka_unit_test(test_same_seed_same_run),
         cmocka_unit_test(test_entries_come_back_from_the_archive),
         cmocka_unit_test(test_kept_seeds),
+        cmocka_unit_test(test_a_node_is_started_from_an_old_copy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

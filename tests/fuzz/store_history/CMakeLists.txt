@@ -1,0 +1,1 @@
+tc_fuzz(store_history LINK engine_store)

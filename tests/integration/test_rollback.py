@@ -1,0 +1,124 @@
+"""A storage node is started from an old copy of its data directory, as after a reverted VM snapshot."""
+import json
+import shutil
+import time
+
+import pytest
+from botocore.exceptions import BotoCoreError, ClientError
+
+from conftest import connectable, make_table, start, wait_for
+
+TABLE = "ledger"
+
+
+@pytest.fixture
+def archiving(request):
+    for cluster in start(request, env={"TERCET_SEGMENT_AGE_MS": "300"}):
+        make_table(cluster.client(), TABLE)
+        make_table(cluster.client(), "idle")  # no evidence about its group is in the archive
+        cluster.settle()
+        yield cluster
+
+
+def gauge(cluster, node, name):
+    return cluster.metrics(node)[f"tercet_storage_replicas_{name}"]
+
+
+def health(cluster, node):
+    port = next(d["admin_port"] for d in cluster.ps() if d["node"] == node)
+    return cluster.tercet("health", str(port), check=False).stdout.strip()
+
+
+def stored(cluster):
+    try:
+        db = cluster.client(retries={"total_max_attempts": 1, "mode": "standard"}, read_timeout=3)
+        return {i["pk"]["S"] for i in db.scan(TableName=TABLE, ConsistentRead=True)["Items"]} or {"nothing"}
+    except (ClientError, BotoCoreError):
+        return None
+
+
+def write_and_revert(cluster):
+    """A and B acknowledge writes while C is down. Then all three are down, and B has its old data."""
+    db, old, data = cluster.client(), cluster.data / "old-b", cluster.data / "storage-b"
+    cluster.kill("storage-c")
+    cluster.kill("storage-b")
+    shutil.copytree(data, old)
+    launch(cluster, "storage-b")
+    keys = {f"k{i}" for i in range(30)}
+    for key in keys:
+        db.put_item(TableName=TABLE, Item={"pk": {"S": key}})
+    if any(d["running"] for d in cluster.ps() if d["node"] == "archiver-a"):
+        wait_for("the archive has the writes", 60, lambda: all(
+            r["archived"] >= r["commit"] for node in ("storage-a", "storage-b") for r in cluster.status(node)["replicas"]
+            if r["table"] == TABLE and r["role"] == "leader"))
+    peers = cluster.data / "storage-a" / "peers"
+    for _ in range(2):
+        saved = peers.read_bytes()
+        wait_for("A has saved what it knows of B", 30,
+                 lambda saved=saved: db.put_item(TableName=TABLE, Item={"pk": {"S": "k0"}}) and peers.read_bytes() != saved)
+    cluster.kill("storage-a", "storage-b")
+    shutil.rmtree(data)
+    old.rename(data)
+    return keys
+
+
+def launch(cluster, *nodes):
+    """Start nodes, which may not become ready, and wait until their admin ports are open."""
+    for node in nodes:
+        cluster.one("start", node)
+    ports = [d["admin_port"] for d in cluster.ps() if d["node"] in nodes]
+    wait_for("the nodes listen", 30, lambda: all(connectable(port) for port in ports))
+
+
+def wait_until_healed(cluster):
+    wait_for("three copies of every group", 120, lambda: all(c == [3, 3] for c in cluster.copies().values()))
+    wait_for("all nodes are ready", 60, lambda: all(health(cluster, n) == "ready" for n in cluster.nodes("storage")))
+
+
+def test_an_old_copy_does_not_vote_and_is_replaced(archiving):
+    replica_ids = {r["gid"]: r["rid"] for r in archiving.status("storage-b")["replicas"] if r["table"] == TABLE}
+    keys = write_and_revert(archiving)
+    launch(archiving, "storage-b", "storage-c")
+    wait_for("the archive stops the election", 30, lambda: gauge(archiving, "storage-c", "behind_archive") > 0)
+    assert "rolled-back.md" in health(archiving, "storage-c")
+    assert stored(archiving) is None
+
+    archiving.kill("storage-c")
+    launch(archiving, "storage-a")
+    wait_for("B is fenced", 30, lambda: gauge(archiving, "storage-b", "rolled_back") + gauge(archiving, "storage-b", "diverged") > 0)
+    assert gauge(archiving, "storage-b", "diverged") == 0
+    assert "rolled-back.md" in health(archiving, "storage-b")
+    assert "old copy" in (archiving.data / "log" / "storage-b.log").read_text()
+
+    launch(archiving, "storage-c")
+    assert wait_for("the table answers", 60, lambda: stored(archiving)) == keys
+    wait_until_healed(archiving)
+    assert all(r["rid"] != replica_ids[r["gid"]] for r in archiving.status("storage-b")["replicas"] if r["table"] == TABLE)
+
+
+def test_late_evidence_keeps_the_only_copy(archiving):
+    archiving.kill("archiver-a")
+    keys = write_and_revert(archiving)
+    launch(archiving, "storage-b", "storage-c")
+    assert not keys & wait_for("B and C serve the old state", 60, lambda: stored(archiving))
+
+    launch(archiving, "storage-a")
+    for node in archiving.nodes("storage"):
+        wait_for(f"{node} is fenced", 30, lambda node=node: gauge(archiving, node, "diverged") > 0)
+        assert "diverged" in health(archiving, node)
+
+    archiving.kill("storage-b", "storage-c")
+    archiving.one("start", "archiver-a")
+    archiving.tercet("recover", "--accept-rollback", "storage-a", "--data", archiving.data)
+    recover = ("recover", "--json", "--lost", "storage-b", "--lost", "storage-c", "--data", archiving.data)
+
+    def recovered():
+        time.sleep(0.5)
+        plan = json.loads(archiving.tercet(*recover, check=False).stdout)
+        return plan["possible"] and archiving.tercet(*recover, "--apply", plan["plan"], check=False).returncode == 0
+    wait_for("A goes on alone", 60, recovered)
+    assert wait_for("the table answers", 60, lambda: stored(archiving)) == keys
+    for node in ("storage-b", "storage-c"):
+        shutil.rmtree(archiving.data / node)
+        archiving.one("start", node)
+    wait_until_healed(archiving)

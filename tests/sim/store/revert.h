@@ -1,0 +1,28 @@
+/* revert: a node is started from an old copy of its data directory, in five situations
+ * (docs/protocols/rollback.md). The scenario replaces the random faults in its own range of seeds.
+ */
+#ifndef TC_SIM_STORE_REVERT_H
+#define TC_SIM_STORE_REVERT_H
+
+#include "sim/store/swarm.h"
+
+enum {
+    WORLD_REVERT_SEED_FIRST = 900000000,
+    WORLD_REVERT_SEED_COUNT = 1000000,
+    WORLD_REVERT_CASES = 5, /* so many consecutive seeds cover all situations */
+};
+
+struct world;
+
+static inline bool world_reverts(uint64_t seed) {
+    return seed - WORLD_REVERT_SEED_FIRST < WORLD_REVERT_SEED_COUNT;
+}
+
+/* Three nodes that heal their groups, without random faults. */
+struct world_swarm world_revert_swarm(uint64_t seed);
+/* Run the scenario. Returns true if the cluster must now serve with every acknowledged write. */
+bool world_revert(struct world *w);
+/* Fail the run if a store has fenced a replica: nothing else in the simulator is a rollback. */
+void world_revert_demand_none(struct world *w);
+
+#endif

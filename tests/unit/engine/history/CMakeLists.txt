@@ -1,0 +1,1 @@
+tc_test(engine_history LINK engine_store)
