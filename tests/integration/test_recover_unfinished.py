@@ -96,7 +96,9 @@ def test_a_split_and_a_deletion_that_the_survivor_missed_are_completed(archiving
     parent = archiving.replicas("split")[0][1]["gid"]
     archiving.kill("storage-a")
     db.delete_table(TableName="deleted")
-    archiving.tercet("split", str(parent), "--data", archiving.data, check=False)
+    wait_for("all groups have leaders", 30, lambda: {1, parent} <= {r["gid"] for r in leaders(archiving) if r["serving"]})
+    done = archiving.tercet("split", str(parent), "--data", archiving.data, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
     wait_for("the split is done", 60, lambda: sum(r["table"] == "split" and r["gid"] != parent for r in leaders(archiving)) == 2)
     goals = {r["gid"]: r["commit"] for r in leaders(archiving) if r["gid"] in (1, parent)}
     wait_for("the archive has it", 60, lambda: all(r["archived"] >= goals.get(r["gid"], 0) for r in leaders(archiving)))

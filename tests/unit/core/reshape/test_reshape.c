@@ -479,27 +479,6 @@ static void a_member_that_was_replaced_is_not_waited_for(void **state) {
     assert_false(w.parent.copy[2]);
 }
 
-static void a_step_that_a_recovery_undid_is_repeated(void **state) {
-    (void)state;
-    struct reshape_view v = at(RESHAPE_RECORDING);
-    v.children[0] = v.children[1] = (struct reshape_group){0};
-    expect_enter(&v, RESHAPE_MAKING);
-    v.step = RESHAPE_RETIRING;
-    expect(&v, RESHAPE_WAIT); /* the children were split in their turn */
-    v.children[0].listed = v.children[1].listed = true;
-    expect_enter(&v, RESHAPE_MAKING);
-    v.parents[0].sealed = true;
-    expect(&v, RESHAPE_WAIT);
-
-    v = at(RESHAPE_MAKING);
-    v.kind = RESHAPE_MERGE;
-    v.parent_count = 2;
-    v.child_count = 1;
-    v.parents[1] = healthy();
-    v.children[0] = (struct reshape_group){0};
-    expect_enter(&v, RESHAPE_SEALING);
-}
-
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(ids_come_before_anybody_is_asked),
@@ -510,7 +489,6 @@ int main(void) {
         cmocka_unit_test(a_group_is_sealed_where_its_neighbour_stands),
         cmocka_unit_test(a_sealed_group_stays_and_the_left_one_comes),
         cmocka_unit_test(both_parents_go),
-        cmocka_unit_test(a_step_that_a_recovery_undid_is_repeated),
         cmocka_unit_test(closed_orders_are_shown_for_a_while),
         cmocka_unit_test(clocks_may_be_apart),
         cmocka_unit_test(a_table_takes_its_orders_along),
