@@ -184,13 +184,22 @@ enum progress {
     FAILED,
 };
 
+/* Once the system group serves again, autoadmin deletes the replicas of tables that are DELETING.
+ */
+static bool was_deleted(struct job *j, const struct recover_group *g) {
+    Tercet__Pb__RecoverReply *reply = NULL;
+    tc_err err = recover_call(&j->cluster, g, g->node, /* order= */ NULL, &reply);
+    if (reply)
+        tercet__pb__recover_reply__free_unpacked(reply, NULL);
+    return err == TC_ENOTFOUND;
+}
+
 /* One call; it may be repeated until it says that the group goes on. */
 static enum progress advance(struct job *j, struct recover_group *g) {
     Tercet__Pb__RecoverReply *reply = NULL;
     tc_err err = recover_call(&j->cluster, g, g->node, &j->options, &reply);
-    /* Once the system group is back, autoadmin resumes deleting tables and retired partitions. */
-    bool deleted = err == TC_ENOTFOUND;
-    bool done = deleted || (reply && reply->state == TERCET__PB__RECOVER_STATE__RECOVER_DONE);
+    bool done = reply ? reply->state == TERCET__PB__RECOVER_STATE__RECOVER_DONE
+                      : err == TC_ENOTFOUND && was_deleted(j, g);
     snprintf(g->why_not, sizeof g->why_not, "%s",
              done                       ? ""
              : reply && reply->waits[0] ? reply->waits
