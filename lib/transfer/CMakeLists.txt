@@ -1,3 +1,3 @@
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(ZLIB REQUIRED)
-tc_library(transfer LINK engine_archive core_json core_item core_key base OpenSSL::Crypto ZLIB::ZLIB zstd)
+tc_library(transfer LINK engine_archive engine_btree core_json core_item core_key base OpenSSL::Crypto ZLIB::ZLIB zstd)

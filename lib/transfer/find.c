@@ -4,9 +4,12 @@
 #include "base/map.h"
 #include "transfer/layout.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+#define DATA_DIRECTORY "data/"
 
 enum {
     MANIFEST_BYTES_MAX = 256 * 1024 * 1024,
@@ -27,16 +30,17 @@ void transfer_found_deinit(struct transfer_found *f) {
     *f = (struct transfer_found){0};
 }
 
-static void add(struct transfer_found *f, const char *name, uint64_t bytes, uint64_t items) {
+static struct transfer_found_file *add(struct transfer_found *f, const char *name, uint64_t bytes) {
     if ((f->count & (f->count - 1)) == 0) {
         size_t cap = f->count ? f->count * 2 : 1;
         f->files = realloc(f->files, cap * sizeof *f->files);
         TC_ASSERT(f->files != NULL);
     }
-    f->files[f->count++] =
-        (struct transfer_found_file){.name_at = f->names.len, .bytes = bytes, .items = items};
+    f->files[f->count++] = (struct transfer_found_file){
+        .name_at = f->names.len, .bytes = bytes, .items = TRANSFER_ITEMS_UNKNOWN};
     f->bytes += bytes;
     tc_buf_append(&f->names, name, strlen(name) + 1);
+    return &f->files[f->count - 1];
 }
 
 /* ---- all files under the prefix */
@@ -80,7 +84,7 @@ static void visit(void *user, const char *name, uint64_t bytes) {
         if (l->summaries++ == 0)
             tc_buf_append(&l->summary, name, strlen(name) + 1);
     } else if (!is_beside(name) && l->all.count < TRANSFER_FILES_MAX + 1) {
-        add(&l->all, name, bytes, TRANSFER_ITEMS_UNKNOWN);
+        (void)add(&l->all, name, bytes);
     }
 }
 
@@ -114,6 +118,35 @@ static tc_err read_whole(struct transfer_found *f, struct transfer_place *place,
     return err == TC_OK ? err : fail(f, err, "%s: %s", name, transfer_place_why(place, err));
 }
 
+static tc_err add_listed(struct transfer_found *f, const char *name, uint64_t bytes,
+                         const struct transfer_data_file *listed) {
+    const struct tc_slice md5 = listed->md5;
+    if (md5.len > 0 && (md5.len != TRANSFER_MD5_BYTES - 1 || memchr(md5.data, 0, md5.len)))
+        return fail(f, TC_ECORRUPT, "the manifest's md5Checksum for %s is not a base64 MD5", name);
+    struct transfer_found_file *file = add(f, name, bytes);
+    if (listed->has_items)
+        file->items = listed->items;
+    if (md5.len > 0)
+        memcpy(file->md5, md5.data, md5.len);
+    return TC_OK;
+}
+
+/* A list of files that has lost lines is still well formed; only the total shows the loss. */
+static tc_err check_total(struct transfer_found *f, const struct transfer_summary *s) {
+    uint64_t total = 0;
+    for (size_t i = 0; i < f->count; i++) {
+        if (f->files[i].items == TRANSFER_ITEMS_UNKNOWN)
+            return TC_OK;
+        total += f->files[i].items;
+    }
+    if (!s->has_items || s->items == total)
+        return TC_OK;
+    return fail(f, TC_ECORRUPT,
+                "%s records %" PRIu64 " items, but the files in %s add up to %" PRIu64
+                "; copy the export again",
+                TRANSFER_SUMMARY, s->items, TRANSFER_FILES, total);
+}
+
 static tc_err take_files(struct transfer_found *f, struct transfer_place *place,
                          struct tc_slice lines, const struct moved *m) {
     struct tc_arena arena = {0};
@@ -141,7 +174,7 @@ static tc_err take_files(struct transfer_found *f, struct transfer_place *place,
         }
         TC_ASSERT(err != TC_OK || name.data != NULL);
         if (err == TC_OK)
-            add(f, (const char *)name.data, bytes, file.items);
+            err = add_listed(f, (const char *)name.data, bytes, &file);
     }
     tc_buf_deinit(&name);
     tc_arena_deinit(&arena);
@@ -170,12 +203,71 @@ static tc_err by_manifest(struct transfer_found *f, struct transfer_place *place
             err = read_whole(f, place, (const char *)name.data, &files);
         if (err == TC_OK)
             err = take_files(f, place, tc_buf_slice(&files), &m);
+        if (err == TC_OK)
+            err = check_total(f, &s);
     }
+    f->has_manifest = true;
     tc_arena_deinit(&arena);
     tc_buf_deinit(&text);
     tc_buf_deinit(&files);
     tc_buf_deinit(&name);
     return err;
+}
+
+/* ---- by the manifest beside a data directory */
+
+/* Return true if the prefix selects exactly one directory, and that directory is called "data".
+ * ret_parent_len: how much of its files' names comes before "data/". */
+static bool is_data_directory(const struct transfer_found *all, const char *prefix,
+                              size_t *ret_parent_len) {
+    const char *first = transfer_found_name(all, 0);
+    const size_t len = (size_t)(last_part(first) - first), n = strlen(DATA_DIRECTORY);
+    if (len < n || strlen(prefix) > len || memcmp(first + len - n, DATA_DIRECTORY, n) != 0 ||
+        (len > n && first[len - n - 1] != '/'))
+        return false;
+    for (size_t i = 1; i < all->count; i++)
+        if (strncmp(transfer_found_name(all, i), first, len) != 0)
+            return false;
+    *ret_parent_len = len - n;
+    return true;
+}
+
+/* Credentials may be limited to the prefix, so a file that they may not read counts as absent. */
+static tc_err exists(struct transfer_found *f, struct transfer_place *place, const char *name,
+                     bool *ret_exists) {
+    uint64_t bytes = 0;
+    tc_err err = transfer_place_size(place, name, &bytes);
+    *ret_exists = err == TC_OK;
+    if (err == TC_OK || err == TC_ENOTFOUND || err == TC_EAUTH || err == TC_EINVAL)
+        return TC_OK;
+    return fail(f, err, "%s: %s", name, transfer_place_why(place, err));
+}
+
+/* The listing has no manifest. Takes over the listing unless a manifest is found beside it. */
+static tc_err by_listing(struct transfer_found *f, struct transfer_place *place, const char *prefix,
+                         struct transfer_found *all) {
+    char name[TRANSFER_NAME_BYTES_MAX + sizeof TRANSFER_SUMMARY];
+    const char *first = transfer_found_name(all, 0);
+    size_t len = 0;
+    bool has_summary = false;
+    if (is_data_directory(all, prefix, &len)) {
+        (void)snprintf(name, sizeof name, "%.*s_started", (int)len, first);
+        TC_TRY(exists(f, place, name, &all->unfinished));
+        (void)snprintf(name, sizeof name, "%.*s" TRANSFER_SUMMARY, (int)len, first);
+        TC_TRY(exists(f, place, name, &has_summary));
+    }
+    if (!has_summary) {
+        *f = *all;
+        *all = (struct transfer_found){0};
+        return TC_OK;
+    }
+    TC_TRY(by_manifest(f, place, name));
+    if (all->count <= f->count)
+        return TC_OK;
+    return fail(f, TC_ECORRUPT,
+                "%.*s" DATA_DIRECTORY " has %zu files, but the export's manifest names %zu; remove "
+                "the other files, or copy the files to import to another directory",
+                (int)len, first, all->count, f->count);
 }
 
 tc_err transfer_find(struct transfer_place *place, const char *prefix, struct transfer_found *ret) {
@@ -200,9 +292,8 @@ tc_err transfer_find(struct transfer_place *place, const char *prefix, struct tr
     else if (l.all.count > TRANSFER_FILES_MAX)
         err = fail(ret, TC_ELIMIT, "more than %d files", (int)TRANSFER_FILES_MAX);
     else
-        *ret = l.all;
-    if (ret->files != l.all.files || err != TC_OK)
-        transfer_found_deinit(&l.all);
+        err = by_listing(ret, place, prefix, &l.all);
+    transfer_found_deinit(&l.all);
     tc_buf_deinit(&l.summary);
     return err;
 }

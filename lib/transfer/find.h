@@ -1,13 +1,15 @@
 /* transfer find: which files of a place an import consists of.
  *
  * Where a whole export lies under the prefix, its manifest says; it may have been copied elsewhere
- * since, with its folders. Else all files under the prefix count, but those beside an export's
- * data (manifests, checksums), names that begin with a dot, and what `tercet import` leaves beside
- * files: TRANSFER_STATE_SUFFIX, TRANSFER_BAD_SUFFIX.
+ * since, with its folders. The manifest also applies when the prefix names only the export's data
+ * directory and the manifest beside that directory is readable. Else all files under the prefix
+ * count, but those beside an export's data (manifests, checksums), names that begin with a dot, and
+ * what `tercet import` leaves beside files: TRANSFER_STATE_SUFFIX, TRANSFER_BAD_SUFFIX.
  */
 #ifndef TC_TRANSFER_FIND_H
 #define TC_TRANSFER_FIND_H
 
+#include "transfer/layout.h"
 #include "transfer/place.h"
 
 enum {
@@ -23,15 +25,19 @@ struct transfer_found {
     struct transfer_found_file {
         size_t name_at;
         uint64_t bytes;
-        uint64_t items; /* by the manifest */
+        uint64_t items;               /* by the manifest */
+        char md5[TRANSFER_MD5_BYTES]; /* by the manifest; empty: unknown */
     } * files;
     size_t count;
     uint64_t bytes;
+    bool has_manifest;
+    bool unfinished; /* the files are the data directory of an export that has not finished */
     char why[512];
 };
 
 /* Errors   TC_ENOTFOUND  no file there; one that the manifest names
  *          TC_EINVAL     several exports, one that is not whole, or a manifest that is none
+ *          TC_ECORRUPT   the manifests contradict each other, or the data directory
  *          TC_ELIMIT     more than TRANSFER_FILES_MAX files; those of the place */
 TC_MUST_USE tc_err transfer_find(struct transfer_place *place, const char *prefix,
                                  struct transfer_found *ret);

@@ -133,6 +133,7 @@ struct field {
     const char *name;
     struct tc_slice *text; /* one of the two */
     uint64_t *number;
+    bool *present; /* with number */
 };
 
 static tc_err read_field(struct json_reader *r, const struct field *f) {
@@ -143,6 +144,7 @@ static tc_err read_field(struct json_reader *r, const struct field *f) {
     int64_t v = 0;
     tc_err err = json_integer(r, 0, INT64_MAX, &v);
     *f->number = (uint64_t)v;
+    *f->present = true;
     return err;
 }
 
@@ -165,10 +167,10 @@ tc_err transfer_data_file_read(struct tc_slice line, struct tc_arena *arena,
                                struct transfer_data_file *ret) {
     *ret = (struct transfer_data_file){0};
     const struct field fields[] = {
-        {"itemCount", NULL, &ret->items},
-        {"md5Checksum", &ret->md5, NULL},
-        {"etag", &ret->etag, NULL},
-        {"dataFileS3Key", &ret->key, NULL},
+        {"itemCount", NULL, &ret->items, &ret->has_items},
+        {"md5Checksum", &ret->md5, NULL, NULL},
+        {"etag", &ret->etag, NULL, NULL},
+        {"dataFileS3Key", &ret->key, NULL, NULL},
     };
     struct json_reader r = json_reader(line, arena, DEPTH_MAX);
     tc_err err = read_fields(&r, fields, sizeof fields / sizeof *fields);
@@ -180,13 +182,13 @@ tc_err transfer_summary_read(struct tc_slice text, struct tc_arena *arena,
     struct tc_slice type = TC_SLICE_EMPTY;
     *ret = (struct transfer_summary){0};
     const struct field fields[] = {
-        {"manifestFilesS3Key", &ret->files_key, NULL},
-        {"outputFormat", &ret->format, NULL},
-        {"itemCount", NULL, &ret->items},
-        {"tableArn", &ret->table_arn, NULL},
-        {"s3Bucket", &ret->bucket, NULL},
-        {"s3Prefix", &ret->prefix, NULL},
-        {"exportType", &type, NULL},
+        {"manifestFilesS3Key", &ret->files_key, NULL, NULL},
+        {"outputFormat", &ret->format, NULL, NULL},
+        {"itemCount", NULL, &ret->items, &ret->has_items},
+        {"tableArn", &ret->table_arn, NULL, NULL},
+        {"s3Bucket", &ret->bucket, NULL, NULL},
+        {"s3Prefix", &ret->prefix, NULL, NULL},
+        {"exportType", &type, NULL, NULL},
     };
     struct json_reader r = json_reader(text, arena, DEPTH_MAX);
     tc_err err = read_fields(&r, fields, sizeof fields / sizeof *fields);

@@ -42,6 +42,7 @@ void transfer_put_time(struct tc_buf *out, uint64_t unix_ms);
 /* One line of manifest-files.json. Texts need not end with zero. */
 struct transfer_data_file {
     uint64_t items;
+    bool has_items;      /* when read: the line has an itemCount */
     struct tc_slice md5; /* base64 */
     struct tc_slice etag;
     struct tc_slice key; /* in the bucket */
@@ -68,6 +69,7 @@ struct transfer_summary {
     struct tc_slice files_key; /* of manifest-files.json */
     uint64_t billed_bytes;
     uint64_t items;
+    bool has_items;         /* when read: the summary has an itemCount */
     struct tc_slice format; /* "DYNAMODB_JSON" */
 };
 void transfer_summary_write(struct tc_buf *out, const struct transfer_summary *s);

@@ -1,7 +1,10 @@
 #include "transfer/place.h"
 
 #include "base/assert.h"
+#include "transfer/layout.h"
 
+#include <inttypes.h>
+#include <openssl/evp.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -90,34 +93,64 @@ struct file {
     bool has_size;
     uint64_t bytes;
     bool ended;
-    char why[256];
+    EVP_MD_CTX *md5; /* of the bytes read so far; NULL: not checked */
+    char expected_md5[TRANSFER_MD5_BYTES];
+    tc_err failed;
+    char why[512];
 };
+
+static tc_err place_failed(struct file *f, tc_err err) {
+    (void)snprintf(f->why, sizeof f->why, "%s", transfer_place_why(f->place, err));
+    return err;
+}
+
+static tc_err check_md5(struct file *f) {
+    uint8_t sum[EVP_MAX_MD_SIZE];
+    char text[2 * EVP_MAX_MD_SIZE];
+    unsigned len = 0;
+    TC_ASSERT(EVP_DigestFinal_ex(f->md5, sum, &len) == 1);
+    (void)EVP_EncodeBlock((uint8_t *)text, sum, (int)len);
+    if (strcmp(text, f->expected_md5) == 0)
+        return TC_OK;
+    (void)snprintf(f->why, sizeof f->why,
+                   "the file's MD5 checksum is %s, but the export's manifest records %s", text,
+                   f->expected_md5);
+    return TC_ECORRUPT;
+}
 
 /* Asking a bucket for more than there is would cost a request more. */
 static tc_err next_piece(struct file *f) {
-    if (!f->has_size)
-        TC_TRY(transfer_place_size(f->place, f->name, &f->bytes));
+    tc_err err = f->has_size ? TC_OK : transfer_place_size(f->place, f->name, &f->bytes);
+    if (err != TC_OK)
+        return place_failed(f, err);
     f->has_size = true;
     uint64_t left = f->bytes > f->offset ? f->bytes - f->offset : 0;
     size_t len = left < f->piece_bytes ? (size_t)left : f->piece_bytes;
     f->at = 0;
     tc_buf_clear(&f->piece);
-    if (len > 0)
-        TC_TRY(transfer_place_read(f->place, f->name, f->offset, len, &f->piece));
+    f->ended = len == 0;
+    if (f->ended)
+        return f->md5 ? check_md5(f) : TC_OK;
+    err = transfer_place_read(f->place, f->name, f->offset, len, &f->piece);
     f->offset += f->piece.len;
-    f->ended = f->piece.len == 0;
+    if (err != TC_OK && err != TC_EEND)
+        return place_failed(f, err);
+    if (f->piece.len < len) { /* readers must not take this for the end of the file */
+        (void)snprintf(f->why, sizeof f->why,
+                       "the file is truncated: only %" PRIu64 " of its %" PRIu64
+                       " bytes could be read",
+                       f->offset, f->bytes);
+        return TC_ECORRUPT;
+    }
+    TC_ASSERT(f->md5 == NULL || EVP_DigestUpdate(f->md5, f->piece.data, f->piece.len) == 1);
     return TC_OK;
 }
 
 static tc_err read_file(struct transfer_source *s, uint8_t *to, size_t cap, size_t *ret_len) {
     struct file *f = TC_CONTAINER(s, struct file, source);
-    if (f->at == f->piece.len && !f->ended) {
-        tc_err err = next_piece(f);
-        if (err != TC_OK) {
-            (void)snprintf(f->why, sizeof f->why, "%s", transfer_place_why(f->place, err));
-            return err;
-        }
-    }
+    if (f->failed == TC_OK && f->at == f->piece.len && !f->ended)
+        f->failed = next_piece(f);
+    TC_TRY(f->failed);
     size_t len = f->piece.len - f->at < cap ? f->piece.len - f->at : cap;
     if (len > 0)
         memcpy(to, f->piece.data + f->at, len);
@@ -141,6 +174,16 @@ struct transfer_source *transfer_file_new(struct transfer_place *place, const ch
     return &f->source;
 }
 
+void transfer_file_expect_md5(struct transfer_source *s, const char *md5) {
+    struct file *f = TC_CONTAINER(s, struct file, source);
+    TC_ASSERT(f->md5 == NULL && f->offset == 0);
+    if (md5[0] == 0)
+        return;
+    (void)snprintf(f->expected_md5, sizeof f->expected_md5, "%s", md5);
+    f->md5 = EVP_MD_CTX_new();
+    TC_ASSERT(f->md5 != NULL && EVP_DigestInit_ex(f->md5, EVP_md5(), NULL) == 1);
+}
+
 uint64_t transfer_file_offset(const struct transfer_source *s) {
     const struct file *f = TC_CONTAINER(s, const struct file, source);
     return f->offset - (f->piece.len - f->at);
@@ -150,6 +193,7 @@ void transfer_file_free(struct transfer_source *s) {
     if (s == NULL)
         return;
     struct file *f = TC_CONTAINER(s, struct file, source);
+    EVP_MD_CTX_free(f->md5);
     tc_buf_deinit(&f->piece);
     free(f);
 }

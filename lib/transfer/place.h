@@ -19,8 +19,19 @@ enum {
     TRANSFER_FILE_BYTES_MAX = OBJSTORE_OBJECT_BYTES_MAX, /* of one that is written */
 };
 
+/* How a bucket retries a request after a transient failure (objstore_is_transient). The delay
+ * doubles from 100 ms up to 10 s, and each request starts from the shortest delay. */
+struct transfer_retry {
+    uint32_t budget_ms; /* total of one request's delays; 0: no retries */
+    /* Sleep before the next attempt. Return false to fail the request now. */
+    bool (*wait)(void *user, uint32_t delay_ms, const char *why);
+    void *user;
+};
+
 struct transfer_place {
     const struct transfer_place_ops *ops;
+    struct transfer_retry retry; /* set by the owner; directories ignore it */
+    bool transient;              /* the last call failed, and the same call may succeed later */
 };
 
 typedef void transfer_place_visit(void *user, const char *name, uint64_t size_bytes);
@@ -94,9 +105,14 @@ static inline void transfer_place_free(struct transfer_place *p) { /* NULL is a 
 /* Relative, with no empty, "." or ".." part, and not too long. */
 bool transfer_name_ok(const char *name);
 
-/* A file as a stream, read in pieces of piece_bytes (0: 1 MB). The place is borrowed. */
+/* A file as a stream, read in pieces of piece_bytes (0: 1 MB). The place is borrowed.
+ *   Errors of the source   TC_ECORRUPT  the file ends before the size that it had at the first read
+ *                          those of the place */
 struct transfer_source *transfer_file_new(struct transfer_place *place, const char *name,
                                           size_t piece_bytes);
+/* Before the first read: fail with TC_ECORRUPT at the end of the file unless its MD5 is this one
+ * (base64, as in a manifest). An empty text disables the check. */
+void transfer_file_expect_md5(struct transfer_source *s, const char *md5);
 /* How far it was read. */
 uint64_t transfer_file_offset(const struct transfer_source *s);
 void transfer_file_free(struct transfer_source *s);

@@ -6,10 +6,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+enum {
+    DELAY_FIRST_MS = 100,
+    DELAY_MAX_MS = 10000,
+};
+
 struct place_store {
     struct transfer_place place;
     struct objstore *store;
-    tc_err err;
     char why[512];
 };
 
@@ -17,16 +21,24 @@ static struct place_store *self(struct transfer_place *p) {
     return TC_CONTAINER(p, struct place_store, place);
 }
 
-/* Keep what the store says: its own words live until its next call only. */
-static tc_err told(struct place_store *s, tc_err err) {
-    s->why[0] = 0;
-    if (err != TC_OK)
-        (void)snprintf(s->why, sizeof s->why, "%s", objstore_why(s->store, err));
-    return err;
+/* Record the result of an attempt, because the store's own message lives only until its next call.
+ * Return true, after a delay, if the request should be sent again. waited_ms starts at 0. */
+static bool should_retry(struct place_store *s, tc_err err, uint64_t *waited_ms) {
+    const struct transfer_retry *retry = &s->place.retry;
+    (void)snprintf(s->why, sizeof s->why, "%s", err == TC_OK ? "" : objstore_why(s->store, err));
+    s->place.transient = objstore_is_transient(s->store, err);
+    if (!s->place.transient || *waited_ms >= retry->budget_ms)
+        return false;
+    uint64_t delay_ms = *waited_ms + DELAY_FIRST_MS;
+    if (delay_ms > DELAY_MAX_MS)
+        delay_ms = DELAY_MAX_MS;
+    *waited_ms += delay_ms;
+    return retry->wait(retry->user, (uint32_t)delay_ms, s->why);
 }
 
 static tc_err bad_name(struct place_store *s) {
     (void)snprintf(s->why, sizeof s->why, "the name is empty, too long or leads elsewhere");
+    s->place.transient = false;
     return TC_EINVAL;
 }
 
@@ -53,20 +65,42 @@ static tc_err list(struct transfer_place *p, const char *prefix, transfer_place_
     struct tc_buf after = {0};
     tc_err err = TC_OK;
     for (bool more = true; more && err == TC_OK;) {
-        more = false;
-        err = objstore_list(s->store, prefix, after.len ? (const char *)after.data : NULL,
-                            visit_key, &l, &more);
-        tc_buf_clear(&after);
-        tc_buf_append_slice(&after, tc_buf_slice(&l.last));
+        uint64_t waited_ms = 0;
+        do {
+            more = false;
+            err = objstore_list(s->store, prefix, after.len ? (const char *)after.data : NULL,
+                                visit_key, &l, &more);
+            tc_buf_clear(&after);
+            tc_buf_append_slice(&after, tc_buf_slice(&l.last));
+        } while (should_retry(s, err, &waited_ms));
     }
     tc_buf_deinit(&after);
     tc_buf_deinit(&l.last);
-    return told(s, err);
+    return err;
 }
 
 static tc_err size(struct transfer_place *p, const char *name, uint64_t *ret_bytes) {
     struct place_store *s = self(p);
-    return transfer_name_ok(name) ? told(s, objstore_head(s->store, name, ret_bytes)) : bad_name(s);
+    uint64_t waited_ms = 0;
+    tc_err err;
+    if (!transfer_name_ok(name))
+        return bad_name(s);
+    do
+        err = objstore_head(s->store, name, ret_bytes);
+    while (should_retry(s, err, &waited_ms));
+    return err;
+}
+
+static tc_err get_range(struct place_store *s, const char *name, uint64_t offset, size_t len,
+                        struct tc_buf *out) {
+    const size_t before = out->len;
+    uint64_t waited_ms = 0;
+    tc_err err;
+    do {
+        out->len = before;
+        err = objstore_get_range(s->store, name, offset, len, out);
+    } while (should_retry(s, err, &waited_ms));
+    return err;
 }
 
 /* A store gives what was asked for or says that it ends before: then its size tells how much. */
@@ -76,25 +110,39 @@ static tc_err read_range(struct transfer_place *p, const char *name, uint64_t of
     uint64_t bytes;
     if (!transfer_name_ok(name))
         return bad_name(s);
-    tc_err err = objstore_get_range(s->store, name, offset, len, out);
+    tc_err err = get_range(s, name, offset, len, out);
     if (err != TC_EEND)
-        return told(s, err);
-    TC_TRY(told(s, objstore_head(s->store, name, &bytes)));
+        return err;
+    TC_TRY(size(p, name, &bytes));
     if (offset >= bytes)
         return TC_OK;
     if (bytes - offset < len)
         len = (size_t)(bytes - offset);
-    return told(s, objstore_get_range(s->store, name, offset, len, out));
+    return get_range(s, name, offset, len, out);
 }
 
 static tc_err write_whole(struct transfer_place *p, const char *name, struct tc_slice bytes) {
     struct place_store *s = self(p);
-    return transfer_name_ok(name) ? told(s, objstore_put(s->store, name, bytes)) : bad_name(s);
+    uint64_t waited_ms = 0;
+    tc_err err;
+    if (!transfer_name_ok(name))
+        return bad_name(s);
+    do
+        err = objstore_put(s->store, name, bytes);
+    while (should_retry(s, err, &waited_ms));
+    return err;
 }
 
 static tc_err remove_file(struct transfer_place *p, const char *name) {
     struct place_store *s = self(p);
-    return transfer_name_ok(name) ? told(s, objstore_remove(s->store, name)) : bad_name(s);
+    uint64_t waited_ms = 0;
+    tc_err err;
+    if (!transfer_name_ok(name))
+        return bad_name(s);
+    do
+        err = objstore_remove(s->store, name);
+    while (should_retry(s, err, &waited_ms));
+    return err;
 }
 
 static const char *why(struct transfer_place *p) {

@@ -1,4 +1,5 @@
 """`tercet export` and `tercet import`: what goes out comes in again, after stops too, and in the real service's own layout."""
+import base64
 import csv
 import gzip
 import hashlib
@@ -11,6 +12,7 @@ import time
 import pytest
 
 from conftest import BIN, make_table, wait_for
+from s3.faults import Throttle
 from s3.mock_s3 import BUCKET, KEY_ID, SECRET, MockS3
 
 ITEMS = [
@@ -118,7 +120,7 @@ def write_dump(folder, incremental=False):
         content = gzip.compress(text.encode())
         (data / f"{name}.json.gz").write_bytes(content)
         key = f"{prefix}/{(data / name).relative_to(folder)}.json.gz"
-        lines.append(json.dumps({"itemCount": len(rows), "md5Checksum": "x", "etag": hashlib.md5(content).hexdigest() + "-1", "dataFileS3Key": key}))
+        lines.append(json.dumps({"itemCount": len(rows), "md5Checksum": base64.b64encode(hashlib.md5(content).digest()).decode(), "etag": hashlib.md5(content).hexdigest() + "-1", "dataFileS3Key": key}))
     (home / "_started").write_bytes(b"")
     (home / "manifest-files.json").write_text("\n".join(lines) + "\n")
     (home / "manifest-files.md5").write_text("x")
@@ -156,6 +158,9 @@ def test_dumps_of_the_real_service(db, run, tmp_path):
     file.write_bytes(file.read_bytes()[:-10])
     run("import", later, "--table", table, status=1)
     assert "the compressed stream is cut off" in (tmp_path / "t-dump.bad-rows.csv").read_text()
+    file.write_bytes(gzip.compress("".join(json.dumps(change(i)) + "\n" for i in range(10, 15)).encode()))
+    run("import", later, "--table", table, status=1)
+    assert "the file's MD5 checksum is" in (tmp_path / "t-dump.bad-rows.csv").read_text()
     file.unlink()
     assert "the manifest names AWSDynamoDB/data/asdl123dasas.json.gz" in run("import", tmp_path / "later", "--table", table, status=1)
 
@@ -228,3 +233,15 @@ def test_buckets(db, table, run):
             db.delete_item(TableName=table, Key={"pk": ITEMS[0]["pk"], "sk": ITEMS[0]["sk"]})
             assert "100 rows" in run("import", f"s3://{BUCKET}/{way}{endpoint}", "--table", table)
         assert equal(scan(db, table)) == equal(sorted(ITEMS[:100], key=lambda i: (i["pk"]["S"], i["sk"]["S"])))
+
+
+def test_a_throttling_bucket_is_retried(db, table, run):
+    put_all(db, table, ITEMS[:20])
+    with MockS3(plan=Throttle()) as mock:
+        url = f"s3://{BUCKET}/?endpoint=http://127.0.0.1:{mock.store.ports[0]}"
+        mock.store.plan.reject("P", after=1)
+        run("export", table, "--to", url)
+        assert mock.store.plan.done()
+        mock.store.plan.reject("G", after=2)
+        assert "20 rows" in run("import", url, "--table", table)
+        assert mock.store.plan.done()

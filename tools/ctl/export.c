@@ -2,6 +2,7 @@
 #include "export.h"
 
 #include "base/assert.h"
+#include "bucket_retry.h"
 #include "ctl.h"
 #include "env/posix/posix.h"
 #include "stop.h"
@@ -190,6 +191,7 @@ static tc_err finish(struct export_run *run, const struct bucket *bucket) {
 
 static int run_all(struct export_run *run, const struct options *o) {
     const struct bucket bucket = bucket_of(o->to);
+    bucket_retry_enable(run->place);
     if (begin(run, o, &bucket) != TC_OK)
         return 1;
     run->progress =

@@ -112,14 +112,15 @@ static bool is_in_file(tc_err err) {
     return err == TC_ECORRUPT || err == TC_ETYPE || err == TC_ELIMIT;
 }
 
-/* Rows from r->at on, which are done up to `skip`. */
+/* Rows from r->at on, which are done up to `skip`. ret_ended: the file was read to its end. */
 static bool take_rows(struct run *r, struct transfer_rows *rows, struct transfer_source *source,
-                      uint64_t skip) {
+                      uint64_t skip, bool *ret_ended) {
     struct transfer_row row;
     uint64_t line = 0;
     while (!*r->stop) {
         tc_err err = transfer_rows_next(rows, &row);
-        if (err == TC_EEND)
+        *ret_ended = err == TC_EEND;
+        if (*ret_ended)
             return true;
         if (err != TC_OK && !transfer_rows_go_on(err) && !is_in_file(err)) {
             progress_clear(&r->progress);
@@ -162,13 +163,16 @@ static bool take_file(struct run *r, uint64_t skip) {
     const struct import_file *f = &r->files->files[r->at.file];
     struct transfer_descriptor input;
     struct transfer_source *source = &input.source;
-    if (f->place)
+    if (f->place) {
         source = transfer_file_new(f->place, f->name, 0);
-    else
+        transfer_file_expect_md5(source, f->md5);
+    } else {
         transfer_descriptor_init(&input, STDIN_FILENO);
+    }
     struct transfer_rows *rows = transfer_rows_new(source, &r->config);
-    bool ok = take_rows(r, rows, source, skip);
-    if (ok && !*r->stop && f->items != TRANSFER_ITEMS_UNKNOWN && f->items != r->at.row) {
+    bool ended = false;
+    bool ok = take_rows(r, rows, source, skip, &ended);
+    if (ended && f->items != TRANSFER_ITEMS_UNKNOWN && f->items != r->at.row) {
         char why[128];
         (void)snprintf(why, sizeof why, "the manifest has %llu items for this file, which has %llu",
                        (unsigned long long)f->items, (unsigned long long)r->at.row);

@@ -15,8 +15,9 @@ struct import_file {
     char *name;                   /* in the place */
     char *label;                  /* for people */
     uint64_t bytes;
-    uint64_t items;       /* by its manifest, or TRANSFER_ITEMS_UNKNOWN */
-    uint64_t rows_before; /* in the files before this one; known once it is begun */
+    uint64_t items;               /* by its manifest, or TRANSFER_ITEMS_UNKNOWN */
+    char md5[TRANSFER_MD5_BYTES]; /* by its manifest; empty: unknown */
+    uint64_t rows_before;         /* in the files before this one; known once it is begun */
 };
 
 struct import_files {

@@ -1,6 +1,7 @@
 #include "import.h"
 
 #include "base/assert.h"
+#include "bucket_retry.h"
 #include "transfer/layout.h"
 
 #include <errno.h>
@@ -43,6 +44,7 @@ static bool take(struct import_files *f, struct transfer_place *place, const cha
                  const char *shown, const char *argument) {
     struct transfer_found found;
     add_place(f, place);
+    bucket_retry_enable(place);
     if (transfer_find(place, prefix, &found) != TC_OK) {
         fail(argument, found.why);
         transfer_found_deinit(&found);
@@ -58,8 +60,12 @@ static bool take(struct import_files *f, struct transfer_place *place, const cha
                                          .label = copy((const char *)label.data),
                                          .bytes = found.files[i].bytes,
                                          .items = found.files[i].items});
+        memcpy(f->files[f->count - 1].md5, found.files[i].md5, sizeof found.files[i].md5);
         tc_buf_deinit(&label);
     }
+    if (found.unfinished)
+        fprintf(stderr, "tercet import: %s: the export has not finished, so items may be missing\n",
+                argument);
     transfer_found_deinit(&found);
     return true;
 }

@@ -45,6 +45,7 @@ struct objstore_ops {
     void (*free)(struct objstore *o);
     const char *(*why)(struct objstore *o);              /* may be NULL */
     tc_err (*sync)(struct objstore *o, const char *key); /* may be NULL */
+    bool (*transient)(struct objstore *o);               /* may be NULL */
 };
 
 /* Store an object, durable and verified by checksum when TC_OK.
@@ -103,6 +104,14 @@ TC_MUST_USE static inline tc_err objstore_sync(struct objstore *o, const char *k
 static inline const char *objstore_why(struct objstore *o, tc_err err) {
     const char *why = o->ops->why ? o->ops->why(o) : "";
     return why[0] ? why : tc_err_text(err);
+}
+
+/* Return true if the call that just failed with err may succeed later without an operator's action,
+ * as after throttling, a server error or a network failure. */
+static inline bool objstore_is_transient(struct objstore *o, tc_err err) {
+    if (err == TC_OK || tc_err_class(err) == TC_CLASS_NONE)
+        return false;
+    return o->ops->transient ? o->ops->transient(o) : err == TC_EUNAVAILABLE || err == TC_ETIMEOUT;
 }
 
 /* NULL is a no-op. */

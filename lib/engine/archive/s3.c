@@ -127,6 +127,10 @@ static const char *why(struct objstore *o) {
     return s3__self(o)->why;
 }
 
+static bool transient(struct objstore *o) {
+    return s3__self(o)->failing;
+}
+
 static const struct objstore_ops S3_OPS = {
     .put = put,
     .get = get,
@@ -136,6 +140,7 @@ static const struct objstore_ops S3_OPS = {
     .remove = remove_object,
     .free = free_store,
     .why = why,
+    .transient = transient,
 };
 
 static bool copy(char *to, size_t cap, const char *from) {

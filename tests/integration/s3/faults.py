@@ -76,3 +76,29 @@ class Plan:
             if fault:
                 self.met[fault] = self.met.get(fault, 0) + 1
             return fault
+
+
+class Throttle(Plan):
+    """Responds with 503 to a run of requests of one kind."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.kind, self.after, self.count = "", 0, 0
+
+    def reject(self, kind: str, *, after: int = 0, count: int = 8) -> None:
+        """Serve `after` requests of the kind, then reject `count`. The default is more than one S3 call of Tercet attempts."""
+        with self.lock:
+            self.kind, self.after, self.count = kind, after, count
+
+    def done(self) -> bool:
+        return self.count == 0
+
+    def choose(self, kind: str) -> str:
+        with self.lock:
+            if kind != self.kind or self.count == 0:
+                return ""
+            self.after -= 1
+            if self.after >= 0:
+                return ""
+            self.count -= 1
+            return "503 SlowDown"

@@ -1,0 +1,186 @@
+#include "transfer/tally.h"
+
+#include "base/assert.h"
+#include "base/hash.h"
+#include "engine/btree/btree.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    KEYS_MAX = 1 << 18,
+    FAN_BITS = 4, /* of the key's hash select a scratch file, at each level */
+    FAN = 1 << FAN_BITS,
+    LEVELS = 64 / FAN_BITS,
+    CHUNK = 512, /* entries of one read or write */
+};
+
+struct entry {
+    struct tc_hash128 key; /* lo is odd, so that 0 marks a free slot */
+    struct tc_hash128 item;
+};
+
+/* The scratch files of one level. Within a file, later entries replace earlier ones. */
+struct spill {
+    unsigned level;
+    struct tc_file *files[FAN];
+    uint64_t counts[FAN];
+    bool used;
+};
+
+struct transfer_tally {
+    struct tc_fs *fs;
+    const char *dir;
+    struct entry *slots; /* open addressing, at most half full */
+    size_t slot_count, count;
+    struct spill top;
+    bool (*go_on)(void *user);
+    void *user;
+    struct transfer_checksum sum;
+};
+
+void transfer_checksum_add(struct transfer_checksum *c, struct tc_slice key, struct tc_slice item) {
+    const struct btree_item_hash h = btree_item_hash(key, item);
+    c->items++;
+    c->lo += h.lo;
+    c->hi += h.hi;
+}
+
+struct transfer_tally *transfer_tally_new(struct tc_fs *fs, const char *dir, size_t keys_max) {
+    struct transfer_tally *t = calloc(1, sizeof *t);
+    TC_ASSERT(t != NULL && keys_max != 1 && (keys_max & (keys_max - 1)) == 0);
+    t->fs = fs;
+    t->dir = dir;
+    t->slot_count = 2 * (keys_max ? keys_max : KEYS_MAX);
+    t->slots = calloc(t->slot_count, sizeof *t->slots);
+    TC_ASSERT(t->slots != NULL);
+    return t;
+}
+
+static void close_files(struct spill *s) {
+    for (size_t i = 0; i < FAN; i++)
+        tc_file_close(s->files[i]);
+}
+
+void transfer_tally_free(struct transfer_tally *t) {
+    if (t == NULL)
+        return;
+    close_files(&t->top);
+    free(t->slots);
+    free(t);
+}
+
+static void clear(struct transfer_tally *t) {
+    memset(t->slots, 0, t->slot_count * sizeof *t->slots);
+    t->count = 0;
+}
+
+static tc_err append(const struct transfer_tally *t, struct spill *s, size_t file,
+                     const struct entry *entries, size_t count) {
+    char path[TC_FS_PATH_MAX];
+    if (count == 0)
+        return TC_OK;
+    if (s->files[file] == NULL) {
+        if (snprintf(path, sizeof path, "%s/tally", t->dir) >= (int)sizeof path)
+            return TC_EINVAL;
+        TC_TRY(tc_fs_open(t->fs, path, TC_FS_CREATE | TC_FS_SCRATCH, &s->files[file]));
+        TC_TRY(tc_fs_unlink(t->fs, path));
+    }
+    const uint64_t offset = s->counts[file] * sizeof *entries;
+    s->counts[file] += count;
+    return tc_file_write_at(s->files[file], offset, entries, count * sizeof *entries);
+}
+
+/* Move the hash table's entries to the scratch files. */
+static tc_err spill(struct transfer_tally *t, struct spill *s) {
+    if (s->level == LEVELS)
+        return TC_ELIMIT; /* more than keys_max keys share 64 bits of their hash */
+    struct entry(*chunks)[CHUNK] = malloc(FAN * sizeof *chunks);
+    size_t counts[FAN] = {0};
+    tc_err err = TC_OK;
+    TC_ASSERT(chunks != NULL);
+    for (size_t i = 0; i < t->slot_count && err == TC_OK; i++) {
+        const struct entry *e = &t->slots[i];
+        if (e->key.lo == 0)
+            continue;
+        const size_t file = (size_t)(e->key.hi >> (s->level * FAN_BITS)) % FAN;
+        chunks[file][counts[file]++] = *e;
+        if (counts[file] == CHUNK) {
+            err = append(t, s, file, chunks[file], CHUNK);
+            counts[file] = 0;
+        }
+    }
+    for (size_t file = 0; file < FAN && err == TC_OK; file++)
+        err = append(t, s, file, chunks[file], counts[file]);
+    free(chunks);
+    s->used = true;
+    clear(t);
+    return err;
+}
+
+static tc_err insert(struct transfer_tally *t, struct spill *s, const struct entry *e) {
+    const size_t mask = t->slot_count - 1;
+    size_t i = (size_t)(e->key.lo >> 1) & mask;
+    while (t->slots[i].key.lo != 0 &&
+           (t->slots[i].key.lo != e->key.lo || t->slots[i].key.hi != e->key.hi))
+        i = (i + 1) & mask;
+    t->count += t->slots[i].key.lo == 0;
+    t->slots[i] = *e;
+    return t->count < t->slot_count / 2 ? TC_OK : spill(t, s);
+}
+
+tc_err transfer_tally_put(struct transfer_tally *t, struct tc_slice key, struct tc_slice item) {
+    const struct btree_item_hash h = btree_item_hash(key, item);
+    struct entry e = {.key = tc_hash128(key, 0), .item = {.lo = h.lo, .hi = h.hi}};
+    e.key.lo |= 1;
+    return insert(t, &t->top, &e);
+}
+
+static tc_err load_file(struct transfer_tally *t, const struct spill *from, size_t file,
+                        struct spill *to) {
+    struct entry chunk[CHUNK];
+    for (uint64_t at = 0; at < from->counts[file]; at += CHUNK) {
+        const uint64_t left = from->counts[file] - at;
+        const size_t count = left < CHUNK ? (size_t)left : CHUNK;
+        if (t->go_on && !t->go_on(t->user))
+            return TC_ECLOSED;
+        TC_TRY(
+            tc_file_read_at(from->files[file], at * sizeof *chunk, chunk, count * sizeof *chunk));
+        for (size_t i = 0; i < count; i++)
+            TC_TRY(insert(t, to, &chunk[i]));
+    }
+    return TC_OK;
+}
+
+/* Add the entries in the hash table and in the level's files to the sum. Empties the hash table. */
+static tc_err reduce(struct transfer_tally *t, struct spill *s) {
+    if (!s->used) {
+        for (size_t i = 0; i < t->slot_count; i++) { /* free slots hold zeros */
+            t->sum.lo += t->slots[i].item.lo;
+            t->sum.hi += t->slots[i].item.hi;
+        }
+        t->sum.items += t->count;
+        clear(t);
+        return TC_OK;
+    }
+    tc_err err = spill(t, s);
+    for (size_t file = 0; file < FAN && err == TC_OK; file++) {
+        struct spill below = {.level = s->level + 1};
+        err = load_file(t, s, file, &below);
+        tc_file_close(s->files[file]);
+        s->files[file] = NULL;
+        if (err == TC_OK)
+            err = reduce(t, &below);
+        close_files(&below);
+    }
+    return err;
+}
+
+tc_err transfer_tally_finish(struct transfer_tally *t, bool (*go_on)(void *user), void *user,
+                             struct transfer_checksum *ret) {
+    t->go_on = go_on;
+    t->user = user;
+    TC_TRY(reduce(t, &t->top));
+    *ret = t->sum;
+    return TC_OK;
+}

@@ -1,0 +1,42 @@
+/* transfer tally: the item count and checksum that a table must have after a sequence of puts.
+ *
+ * The last put of a key wins. The tally keeps 32 bytes of hashes for each key. When its hash table
+ * is full, it moves the entries to scratch files, partitioned by key hash, and later reduces each
+ * file in the same way.
+ *
+ * Threads: one. Memory: 64 bytes times keys_max, whatever the number of puts.
+ * Disk: about 32 bytes for each put. Scratch files are unlinked as soon as they are open.
+ */
+#ifndef TC_TRANSFER_TALLY_H
+#define TC_TRANSFER_TALLY_H
+
+#include "env/fs.h"
+
+/* An order-independent summary of items: sums of btree_item_hash, modulo 2^64. */
+struct transfer_checksum {
+    uint64_t items;
+    uint64_t lo, hi;
+};
+
+/* Add an item whose key has not been added before. */
+void transfer_checksum_add(struct transfer_checksum *c, struct tc_slice key, struct tc_slice item);
+static inline bool transfer_checksum_eq(const struct transfer_checksum *a,
+                                        const struct transfer_checksum *b) {
+    return a->items == b->items && a->lo == b->lo && a->hi == b->hi;
+}
+
+struct transfer_tally;
+
+/* fs and dir are borrowed; no other tally may use dir at the same time. keys_max is a power of two,
+ * at least 2, or 0 for 262,144 keys (16 MB). */
+struct transfer_tally *transfer_tally_new(struct tc_fs *fs, const char *dir, size_t keys_max);
+void transfer_tally_free(struct transfer_tally *t); /* NULL is a no-op */
+
+/* Errors of both calls: those of the scratch files. After one, the tally can only be freed. */
+TC_MUST_USE tc_err transfer_tally_put(struct transfer_tally *t, struct tc_slice key,
+                                      struct tc_slice item);
+/* Call once, after the last put. go_on, which may be NULL, is polled; false gives TC_ECLOSED. */
+TC_MUST_USE tc_err transfer_tally_finish(struct transfer_tally *t, bool (*go_on)(void *user),
+                                         void *user, struct transfer_checksum *ret);
+
+#endif

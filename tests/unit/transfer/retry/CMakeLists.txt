@@ -1,0 +1,1 @@
+tc_test(transfer_retry LINK transfer)

@@ -1,0 +1,1 @@
+tc_test(transfer_tally LINK transfer env_posix)
