@@ -68,6 +68,10 @@ METHOD(fill, FillRequest) {
     return TC_OK;
 }
 
+METHOD(fill_checksum, FillChecksumRequest) {
+    return store_fill_checksum(s->store, req, &a->out);
+}
+
 METHOD(scrub_vector, ScrubVectorRequest) {
     return store_scrub_vector(s->store, req->group_id, req->index, &a->out);
 }
@@ -182,6 +186,7 @@ static const struct shell_method methods[] = {
     ROW("NodeInfo", node_info_request, node_info),
     ROW("ScrubMark", scrub_mark_request, scrub_mark),
     ROW("Fill", fill_request, fill),
+    ROW("FillChecksum", fill_checksum_request, fill_checksum),
     ROW("ScrubVector", scrub_vector_request, scrub_vector),
     ROW("ScrubPages", scrub_pages_request, scrub_pages),
     ROW("ScrubBucket", scrub_bucket_request, scrub_bucket),

@@ -83,9 +83,15 @@ void store_status_json(struct store *s, struct tc_buf *out);
 /* Log a SCRUB entry; the reply (packed ScrubMarkReply) is an effect with this token. */
 void store_scrub_mark(struct store *s, uint64_t token, uint64_t group_id);
 /* Write the first items of a table, at most STORE_FILL_MAX in an entry; the answer is a FillReply.
+ * Every item is stored, even beyond the item collection limit. An item that is not valid for an
+ * index is left out of that index.
  *   Errors   TC_EBUSY  this node has better things to do; TC_ELIMIT  too much for one entry
  *            TC_ENOTFOUND, TC_EINVAL, and those of a write but TC_ETHROTTLED */
 void store_fill(struct store *s, uint64_t token, const Tercet__Pb__FillRequest *req);
+/* Append the packed FillChecksumReply for one page of the group's items.
+ *   Errors   TC_ENOTFOUND; TC_EMOVED  the log is sealed; those of a strongly consistent read */
+TC_MUST_USE tc_err store_fill_checksum(struct store *s, const Tercet__Pb__FillChecksumRequest *req,
+                                       struct tc_buf *out);
 /* Append the packed ScrubVectorReply.
  *   Errors   TC_ENOTFOUND  no such group, or the index is not (or no longer) known
  *            TC_EBUSY      not applied up to index yet */

@@ -6,6 +6,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum {
+    RETRY_BUDGET_MS = 300000, /* of one request; after that, the job starts again from scratch */
+};
+
+static bool wait_to_retry(void *user, uint32_t delay_ms, const char *why) {
+    struct jobs *j = user;
+    DAEMON_WARN(j->config.log, "request to a bucket failed, retrying: delay_ms=%u why=\"%s\"",
+                delay_ms, why);
+    return bell_pause(j->bell, delay_ms); /* jobs__go_on would count the wait as progress */
+}
+
 /* As S3 names buckets: nothing that could lead elsewhere. */
 static bool is_bucket(const char *name) {
     size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789.-");
@@ -31,6 +42,9 @@ tc_err jobs__bucket(struct jobs *j, const char *bucket, bool create,
     tc_err err = is_bucket(bucket) && len > 0 && (size_t)len < sizeof path
                      ? transfer_place_open(path, create, &env, ret_place)
                      : TC_EINVAL;
+    if (err == TC_OK)
+        (*ret_place)->retry =
+            (struct transfer_retry){.budget_ms = RETRY_BUDGET_MS, .wait = wait_to_retry, .user = j};
     if (err == TC_EAUTH || (s3 && err == TC_EINVAL))
         *ret_code = "S3AccessDenied";
     if (err == TC_ENOTFOUND)

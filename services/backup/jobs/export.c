@@ -25,10 +25,14 @@ struct exporting {
 };
 
 static tc_err note_place(struct exporting *x, tc_err err) {
-    if (err != TC_OK) {
-        x->code = err == TC_EAUTH ? "S3AccessDenied" : "S3NoSuchBucket";
-        tc_buf_append_str(&x->why, transfer_place_why(x->place, err));
-    }
+    if (err == TC_OK)
+        return TC_OK;
+    tc_buf_append_str(&x->why, transfer_place_why(x->place, err));
+    if (x->place->transient)
+        return TC_EUNAVAILABLE; /* without a failure code: the job is retried */
+    x->code = err == TC_EIO || err == TC_EFULL ? "InternalError"
+              : err == TC_EAUTH                ? "S3AccessDenied"
+                                               : "S3NoSuchBucket";
     return err;
 }
 
@@ -160,9 +164,11 @@ static void end(struct exporting *x, tc_err err) {
     TC_IGNORE(jobs__write(x->jobs, x->record, &e->base)); /* or it is looked at again */
 }
 
-/* Nodes and the archive may come back. */
+/* Storage nodes, the archive and the bucket may recover, and so may the disk of scratch files. */
 static bool may_pass(tc_err err, const char *code) {
-    return code[0] == 0 && (err == TC_EUNAVAILABLE || err == TC_ETIMEOUT || err == TC_EUNKNOWN);
+    const enum tc_err_class class = tc_err_class(err);
+    return code[0] == 0 && err != TC_OK && err != TC_ECLOSED &&
+           (class == TC_CLASS_RETRY || class == TC_CLASS_UNKNOWN || err == TC_EIO);
 }
 
 void jobs__export(struct jobs *j, struct job_record *r, Tercet__Pb__ExportRecord *e) {

@@ -1,5 +1,7 @@
-/* A new table's items from files in a bucket. Bad rows are counted and told; the others stay. */
+/* Import a new table's items from files in a bucket. Invalid rows are counted and reported, and the
+ * table keeps the other rows. Any other failure deletes the table, unless a retry can succeed. */
 #include "backup/jobs/jobs_private.h"
+#include "backup/jobs/loader.h"
 #include "base/assert.h"
 #include "base/utf8.h"
 #include "schema/schema.h"
@@ -20,6 +22,7 @@ enum {
 
 #define INVALID_ROWS      "ItemValidationError" /* the only failure that leaves the table */
 #define INVALID_ROWS_TEXT "Some of the items failed validation checks and were not imported"
+#define BAD_FILE          "InvalidInputFile" /* unreadable, or not as its manifest records */
 /* Files of several exports lie in one folder, in no order. */
 #define CHANGE                                                                                     \
     "a change, of an incremental export: `tercet import` puts these upon a table, one export "     \
@@ -30,14 +33,16 @@ struct importing {
     struct job_record *record;
     Tercet__Pb__ImportRecord *i;
     const Tercet__Pb__TableDescriptor *table;
+    struct index_schema schema;
     struct loader *loader;
+    struct transfer_tally *tally; /* of the rows that were given to the loader */
     struct transfer_place *place;
     struct transfer_found found;
     struct transfer_attribute attributes[ATTRIBUTES_MAX];
     size_t attribute_count;
     struct tc_slice *header;
     uint64_t told_ms;
-    const char *code;
+    const char *code; /* of a permanent failure; empty otherwise */
     struct tc_buf why;
     struct tc_buf bad; /* the first rows that were */
     struct tc_buf key;
@@ -83,12 +88,17 @@ static struct transfer_rows_config config_of(struct importing *x) {
 
 /* ---- rows */
 
+/* Names and contents of files may be any bytes, but records and responses must be UTF-8. */
+static void make_utf8(struct tc_buf *text) {
+    if (!tc_utf8_valid(tc_buf_slice(text)))
+        for (size_t i = 0; i < text->len; i++)
+            text->data[i] = text->data[i] < 0x80 ? text->data[i] : '?';
+}
+
 static void note_bad(struct importing *x, const char *file, uint64_t line, const char *why) {
     struct tc_buf text = {0};
     tc_buf_printf(&text, "%s, line %" PRIu64 ": %s", file, line, why);
-    if (!tc_utf8_valid(tc_buf_slice(&text)))
-        for (size_t i = 0; i < text.len; i++) /* a file's name may be anything */
-            text.data[i] = text.data[i] < 0x80 ? text.data[i] : '?';
+    make_utf8(&text);
     if (x->i->errors < TOLD_MAX) {
         tc_buf_append_str(&x->bad, x->i->errors ? "; " : ": ");
         tc_buf_append_slice(&x->bad, tc_buf_slice(&text));
@@ -111,55 +121,131 @@ static tc_err tell(struct importing *x) {
     return jobs__write(x->jobs, x->record, &x->i->base);
 }
 
-static tc_err take_row(struct importing *x, const struct transfer_row *row) {
-    const struct transfer_record *r = &row->record;
-    tc_buf_clear(&x->key);
-    TC_TRY(schema_key_of_item(x->table, r->item, &x->key));
-    TC_TRY(loader_add(x->loader, tc_buf_slice(&x->key), r->item));
-    return tell(x);
+/* The loader stores any item, so the keys of indexes are checked here, as they are for PutItem. */
+static bool fits_indexes(struct importing *x, const char *name, const struct transfer_row *row) {
+    struct index_fault fault;
+    struct tc_buf text = {0};
+    if (index_item_check(&x->schema, row->record.item, TC_SLICE_EMPTY, tc_buf_slice(&x->key),
+                         &fault))
+        return true;
+    index_fault_text(&fault, /* updated= */ false, &text);
+    tc_buf_append_u8(&text, 0);
+    note_bad(x, name, row->line, (const char *)text.data);
+    tc_buf_deinit(&text);
+    return false;
 }
 
-static tc_err read_file(struct importing *x, const char *name,
-                        const struct transfer_rows_config *config) {
-    struct transfer_source *file = transfer_file_new(x->place, name, 0);
-    struct transfer_rows *rows = transfer_rows_new(file, config);
-    struct transfer_row row;
-    tc_err err = TC_OK;
-    while (err == TC_OK) {
-        err = transfer_rows_next(rows, &row);
-        x->i->read_items += err == TC_OK || transfer_rows_go_on(err);
-        if (err == TC_OK && row.record.is_change) {
-            note_bad(x, name, row.line, CHANGE);
-        } else if (err == TC_OK) {
-            err = take_row(x, &row);
-        } else if (transfer_rows_go_on(err)) {
-            note_bad(x, name, row.line, transfer_rows_why(rows));
-            err = TC_OK;
-        } else if (err != TC_EEND) { /* the rest of this file; others may be sound */
-            note_bad(x, name, row.line, transfer_rows_why(rows));
-            err = TC_EEND;
-        }
+/* A full or failing scratch disk can be repaired, so the job is retried. */
+static tc_err note_tally(struct importing *x, tc_err err) {
+    if (err == TC_OK || err == TC_ECLOSED)
+        return err;
+    tc_buf_printf(&x->why, "cannot use scratch files in %s: %s", x->jobs->env.dir,
+                  tc_err_text(err));
+    return TC_EUNAVAILABLE;
+}
+
+static tc_err take_row(struct importing *x, const char *name, const struct transfer_row *row) {
+    const struct transfer_record *r = &row->record;
+    if (r->is_change) {
+        note_bad(x, name, row->line, CHANGE);
+        return TC_OK;
     }
+    tc_buf_clear(&x->key);
+    TC_TRY(schema_key_of_item(x->table, r->item, &x->key));
+    if (!fits_indexes(x, name, row))
+        return TC_OK;
+    TC_TRY(note_tally(x, transfer_tally_put(x->tally, tc_buf_slice(&x->key), r->item)));
+    return loader_add(x->loader, tc_buf_slice(&x->key), r->item);
+}
+
+/* Classify a failure to find or read files, which x->why describes. A transient one gets no failure
+ * code, and the job is retried. */
+static tc_err note_source(struct importing *x, tc_err err, const char *why, const char *code) {
+    if (x->place->transient)
+        return TC_EUNAVAILABLE;
+    x->code = jobs__bucket_code(err, why, code);
+    return err;
+}
+
+/* Skipping the rest of a file would leave a table that lacks an unknown number of items. */
+static tc_err note_unreadable(struct importing *x, const char *name, uint64_t row_count, tc_err err,
+                              const char *why) {
+    tc_buf_printf(&x->why, "%s cannot be read after %" PRIu64 " rows: %s", name, row_count, why);
+    return note_source(x, err, why, err == TC_ENOTFOUND ? "S3NoSuchKey" : BAD_FILE);
+}
+
+static tc_err read_rows(struct importing *x, const char *name, struct transfer_rows *rows,
+                        uint64_t *ret_count) {
+    for (;;) {
+        struct transfer_row row;
+        tc_err err = transfer_rows_next(rows, &row);
+        if (err == TC_EEND)
+            return TC_OK;
+        if (err != TC_OK && !transfer_rows_go_on(err))
+            return note_unreadable(x, name, *ret_count, err, transfer_rows_why(rows));
+        ++*ret_count;
+        x->i->read_items++;
+        if (err == TC_OK)
+            TC_TRY(take_row(x, name, &row));
+        else
+            note_bad(x, name, row.line, transfer_rows_why(rows));
+        TC_TRY(tell(x));
+    }
+}
+
+static tc_err read_file(struct importing *x, size_t k, const struct transfer_rows_config *config) {
+    const struct transfer_found_file *listed = &x->found.files[k];
+    const char *name = transfer_found_name(&x->found, k);
+    uint64_t count = 0;
+    if (!jobs__go_on(x->jobs))
+        return TC_ECLOSED;
+    struct transfer_source *file = transfer_file_new(x->place, name, 0);
+    transfer_file_expect_md5(file, listed->md5);
+    struct transfer_rows *rows = transfer_rows_new(file, config);
+    tc_err err = read_rows(x, name, rows, &count);
     x->i->read_bytes += transfer_file_offset(file);
     transfer_rows_free(rows);
     transfer_file_free(file);
-    return err == TC_EEND ? TC_OK : err;
+    if (err != TC_OK || listed->items == TRANSFER_ITEMS_UNKNOWN || listed->items == count)
+        return err;
+    x->code = BAD_FILE;
+    tc_buf_printf(&x->why, "%s has %" PRIu64 " items, but the export's manifest records %" PRIu64,
+                  name, count, listed->items);
+    return TC_ECORRUPT;
+}
+
+static tc_err find_files(struct importing *x) {
+    struct transfer_found *f = &x->found;
+    tc_err err = transfer_find(x->place, x->i->prefix, f);
+    if (err == TC_ENOTFOUND && x->i->prefix[0] == 0 && !f->has_manifest)
+        return TC_OK; /* an empty bucket makes an empty table, a prefix that nothing has is wrong */
+    if (err != TC_OK) {
+        tc_buf_append_str(&x->why, f->why[0] ? f->why : transfer_place_why(x->place, err));
+        return note_source(x, err, f->why, err == TC_ECORRUPT ? BAD_FILE : "S3NoSuchKey");
+    }
+    if (!f->unfinished)
+        return TC_OK;
+    x->code = BAD_FILE;
+    tc_buf_append_str(
+        &x->why, "the files belong to an export that has not finished: it has no " TRANSFER_SUMMARY
+                 "; wait for the export, or export the table again");
+    return TC_EINVAL;
+}
+
+static bool go_on(void *user) {
+    return jobs__go_on(user);
 }
 
 static tc_err read_all(struct importing *x) {
     const struct transfer_rows_config config = config_of(x);
-    tc_err err = transfer_find(x->place, x->i->prefix, &x->found);
-    if (err == TC_ENOTFOUND && x->i->prefix[0] == 0)
-        return TC_OK; /* an empty bucket makes an empty table, a prefix that nothing has is wrong */
-    if (err != TC_OK) {
-        x->code = jobs__bucket_code(err, x->found.why, "S3NoSuchKey");
-        tc_buf_append_str(&x->why,
-                          x->found.why[0] ? x->found.why : transfer_place_why(x->place, err));
-        return err;
-    }
-    for (size_t k = 0; k < x->found.count && err == TC_OK; k++)
-        err = read_file(x, transfer_found_name(&x->found, k), &config);
-    return err == TC_OK ? loader_flush(x->loader) : err;
+    struct transfer_checksum expected;
+    TC_TRY(schema_of_table(x->table, &x->schema));
+    TC_TRY(find_files(x));
+    x->tally = transfer_tally_new(x->jobs->env.fs, x->jobs->env.dir, 0);
+    for (size_t k = 0; k < x->found.count; k++)
+        TC_TRY(read_file(x, k, &config));
+    TC_TRY(note_tally(x, transfer_tally_finish(x->tally, go_on, x->jobs, &expected)));
+    return loader_finish(x->loader, &expected);
 }
 
 /* ---- the end: of reading, on record; then the table serves, with what is good; then it is told */
@@ -168,14 +254,12 @@ static tc_err read_all(struct importing *x) {
 static tc_err put_on_record(struct importing *x, tc_err err) {
     Tercet__Pb__ImportRecord *i = x->i;
     i->taken_items = x->loader ? loader_count(x->loader) : 0;
-    i->errors += x->loader ? loader_refused(x->loader) : 0;
     i->ended_ms = jobs__now_ms(x->jobs);
+    make_utf8(&x->why);
     tc_buf_append_u8(&x->why, 0);
     if (err == TC_OK && i->errors > 0) {
-        if (x->bad.len == 0)
-            tc_buf_append_str(&x->bad, ": keys of indexes are not as defined, or too long");
         tc_buf_append_str(&x->bad,
-                          i->errors > TOLD_MAX ? "; the log of tercet-scrubber has more" : "");
+                          i->errors > TOLD_MAX ? "; the log of tercet-backup has more" : "");
         tc_buf_append_u8(&x->bad, 0);
         i->failure_code = strdup(INVALID_ROWS);
         if (asprintf(&i->failure_text, INVALID_ROWS_TEXT "%s", (const char *)x->bad.data) < 0)
@@ -183,6 +267,9 @@ static tc_err put_on_record(struct importing *x, tc_err err) {
     } else if (err != TC_OK) {
         i->failure_code = strdup(x->code[0] ? x->code : "InternalError");
         i->failure_text = strdup(x->why.len > 1 ? (const char *)x->why.data : tc_err_text(err));
+        DAEMON_ERROR(x->jobs->config.log,
+                     "import failed, the new table will be deleted: table=%s code=%s why=\"%s\"",
+                     x->table->name, i->failure_code, i->failure_text);
     }
     DAEMON_INFO(
         x->jobs->config.log,
@@ -214,7 +301,9 @@ void jobs__import_end(struct jobs *j, struct job_record *r, Tercet__Pb__ImportRe
 }
 
 static bool may_pass(const struct importing *x, tc_err err) {
-    return x->code[0] == 0 && (err == TC_EUNAVAILABLE || err == TC_ETIMEOUT || err == TC_EUNKNOWN);
+    const enum tc_err_class class = tc_err_class(err);
+    return err != TC_OK && x->code[0] == 0 &&
+           (class == TC_CLASS_RETRY || class == TC_CLASS_UNKNOWN);
 }
 
 void jobs__import(struct jobs *j, struct job_record *r, Tercet__Pb__ImportRecord *i,
@@ -228,11 +317,17 @@ void jobs__import(struct jobs *j, struct job_record *r, Tercet__Pb__ImportRecord
     if (err == TC_OK) {
         x.code = "";
         err = read_all(&x);
+        tc_buf_append_slice(&x.why, loader_why(x.loader));
     }
-    if (err != TC_ECLOSED && err != TC_ESTALE && !may_pass(&x, err) &&
-        put_on_record(&x, err) == TC_OK)
-        jobs__import_end(j, r, i, table, d);
+    if (!may_pass(&x, err)) {
+        if (put_on_record(&x, err) == TC_OK)
+            jobs__import_end(j, r, i, table, d);
+    } else if (x.why.len > 0) {
+        DAEMON_WARN(j->config.log, "import will be retried: table=%s why=\"%.*s\"", d->name,
+                    TC_SLICE_ARGS(tc_buf_slice(&x.why)));
+    }
     loader_free(x.loader);
+    transfer_tally_free(x.tally);
     transfer_found_deinit(&x.found);
     transfer_place_free(x.place);
     free(x.header);

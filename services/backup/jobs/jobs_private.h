@@ -91,27 +91,12 @@ void jobs__import_end(struct jobs *j, struct job_record *r, Tercet__Pb__ImportRe
                       struct job_record *table, Tercet__Pb__TableDescriptor *d);
 
 /* ---- buckets.c */
-/* The bucket that an export or import names. ret_code, ret_why: of a failure, as the API tells it.
- */
+/* Open the bucket that an export or import names. Its requests are retried for five minutes after
+ * transient failures. ret_code, ret_why: of a failure, as the API reports it. */
 TC_MUST_USE tc_err jobs__bucket(struct jobs *j, const char *bucket, bool create,
                                 struct transfer_place **ret_place, const char **ret_code,
                                 struct tc_buf *ret_why);
 /* What the API calls a failure there; other: if nothing tells. why is what the place said. */
 const char *jobs__bucket_code(tc_err err, const char *why, const char *other);
-
-/* ---- loader.c: writes first items into a table that serves nobody yet */
-
-struct loader;
-/* Errors   TC_EUNAVAILABLE  its partitions are not led yet */
-TC_MUST_USE tc_err loader_open(struct jobs *j, const Tercet__Pb__TableDescriptor *d,
-                               struct loader **ret);
-void loader_free(struct loader *l); /* NULL is a no-op */
-/* Any order; of two items with one key the later one stays. Waits where storage has better things
- * to do. Errors   TC_ECLOSED  not to go on; those of storage that do not pass */
-TC_MUST_USE tc_err loader_add(struct loader *l, struct tc_slice key, struct tc_slice item);
-TC_MUST_USE tc_err loader_flush(struct loader *l);
-/* Written, and refused by indexes of the table, until now. */
-uint64_t loader_count(const struct loader *l);
-uint64_t loader_refused(const struct loader *l);
 
 #endif

@@ -1,9 +1,13 @@
+#include "backup/jobs/loader.h"
+
 #include "backup/jobs/jobs_private.h"
+#include "backup/jobs/stored.h"
 #include "base/assert.h"
 #include "core/key/key.h"
 #include "engine/store/store.h"
 #include "proto/bytes.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #define METHOD "/tercet.Storage/Fill"
@@ -40,12 +44,13 @@ struct part {
 
 struct loader {
     struct jobs *jobs;
-    uint64_t table_id;
+    const Tercet__Pb__TableDescriptor *table;
     struct part *parts; /* the table is not reshaped while it is being filled */
     size_t part_count;
     size_t at;    /* the one that the last item was for */
     size_t bytes; /* in all batches */
-    uint64_t written, refused;
+    uint64_t written;
+    struct tc_buf why;
 };
 
 /* ---- where the table's partitions are led */
@@ -59,7 +64,7 @@ static struct part *part_of(const struct loader *l, uint64_t group_id) {
 
 static void take_replica(struct loader *l, const char *addr, const Tercet__Pb__ReplicaInfo *r) {
     const Tercet__Pb__Partition *p = r->partition;
-    struct part *part = p && p->table_id == l->table_id ? part_of(l, p->group_id) : NULL;
+    struct part *part = p && p->table_id == l->table->table_id ? part_of(l, p->group_id) : NULL;
     if (part == NULL || r->role != 2)
         return;
     part->addr = addr;
@@ -91,7 +96,7 @@ tc_err loader_open(struct jobs *j, const Tercet__Pb__TableDescriptor *d, struct 
     struct loader *l = calloc(1, sizeof *l);
     TC_ASSERT(l != NULL);
     l->jobs = j;
-    l->table_id = d->table_id;
+    l->table = d;
     l->part_count = d->n_group_ids;
     l->parts = calloc(d->n_group_ids + 1, sizeof *l->parts);
     TC_ASSERT(l->parts != NULL);
@@ -120,6 +125,7 @@ void loader_free(struct loader *l) {
         tc_buf_deinit(&p->batches[0].bytes);
         tc_buf_deinit(&p->batches[1].bytes);
     }
+    tc_buf_deinit(&l->why);
     free(l->parts);
     free(l);
 }
@@ -128,8 +134,25 @@ uint64_t loader_count(const struct loader *l) {
     return l->written;
 }
 
-uint64_t loader_refused(const struct loader *l) {
-    return l->refused;
+struct tc_slice loader_why(const struct loader *l) {
+    return tc_buf_slice(&l->why);
+}
+
+/* Wait before the next attempt at a request that failed with err; lost counts the attempts that
+ * found no working leader. Returns TC_OK if the request should be sent again. */
+static tc_err back_off(struct loader *l, const struct part *p, tc_err err, int *lost) {
+    const struct pass_env *env = &l->jobs->env;
+    const bool busy = err == TC_EBUSY || err == TC_EFULL || err == TC_ETHROTTLED;
+    if (!env->pause(env->user, busy ? BUSY_MS : LOST_MS))
+        return TC_ECLOSED;
+    if (busy)
+        return TC_OK;
+    TC_IGNORE(find_leaders(l)); /* during an election, a later attempt finds the leader */
+    if (++*lost < LOST_MAX)
+        return TC_OK;
+    tc_buf_printf(&l->why, "group %" PRIu64 " of the new table is unavailable: %s", p->group_id,
+                  tc_err_text(err));
+    return TC_EUNAVAILABLE;
 }
 
 /* ---- batches */
@@ -174,6 +197,7 @@ static tc_err begin(const struct loader *l, struct part *p, const struct batch *
     return err;
 }
 
+/* TC_EUNSUPPORTED: the leader runs an older release, which has left items out. */
 static tc_err end(struct loader *l, struct part *p) {
     struct tc_buf reply = {0};
     tc_err err = bell_call_end(p->call, &reply);
@@ -183,12 +207,25 @@ static tc_err end(struct loader *l, struct part *p) {
     if (err == TC_OK && told == NULL)
         err = TC_ECORRUPT;
     if (told) {
-        l->written += p->call_count - told->n_refused;
-        l->refused += told->n_refused;
+        err = told->n_refused > 0 ? TC_EUNSUPPORTED : TC_OK;
+        l->written += err == TC_OK ? p->call_count : 0;
         tercet__pb__fill_reply__free_unpacked(told, NULL);
     }
     tc_buf_deinit(&reply);
     return err;
+}
+
+static tc_err rejected(struct loader *l, const struct part *p, tc_err err) {
+    tc_buf_printf(&l->why, "the leader of group %" PRIu64 " ", p->group_id);
+    if (err == TC_EUNSUPPORTED)
+        tc_buf_append_str(&l->why, "runs an older release, which drops items that are not valid "
+                                   "for an index; the job resumes when that node is upgraded");
+    else if (err == TC_ELIMIT)
+        tc_buf_append_str(&l->why, "rejected an item that is too large together with its local "
+                                   "index rows; restore with fewer local secondary indexes");
+    else
+        tc_buf_append_str(&l->why, "rejected an item as malformed");
+    return err == TC_EUNSUPPORTED ? TC_EUNAVAILABLE : err;
 }
 
 /* Until they are written. The call for the first of them may be under way. */
@@ -198,8 +235,7 @@ static tc_err write_all(struct loader *l, struct part *p, const struct batch *b,
 /* The same with one call, unless the node wants fewer. */
 static tc_err write_items(struct loader *l, struct part *p, const struct batch *b, size_t first,
                           size_t count) {
-    const struct pass_env *env = &l->jobs->env;
-    for (int lost = 0; lost < LOST_MAX;) {
+    for (int lost = 0;;) {
         tc_err err = p->call ? TC_OK : begin(l, p, b, first, count);
         if (err == TC_OK)
             err = end(l, p);
@@ -211,21 +247,14 @@ static tc_err write_items(struct loader *l, struct part *p, const struct batch *
             TC_TRY(write_all(l, p, b, first, count / 2));
             return write_all(l, p, b, first + count / 2, count - count / 2);
         }
-        if (err == TC_EINVAL || err == TC_ELIMIT || err == TC_ECLOSED || err == TC_ECORRUPT)
-            return err;
+        if (err == TC_EINVAL || err == TC_ELIMIT || err == TC_EUNSUPPORTED)
+            return rejected(l, p, err);
         if (err == TC_EBUSY && count > STORE_FILL_SERVING) {
             p->pieces = PIECES;
             return write_all(l, p, b, first, count);
         }
-        bool busy = err == TC_EBUSY || err == TC_EFULL;
-        if (!env->pause(env->user, busy ? BUSY_MS : LOST_MS))
-            return TC_ECLOSED;
-        if (!busy) {
-            TC_IGNORE(find_leaders(l)); /* somebody is being elected: the next time */
-            lost++;
-        }
+        TC_TRY(back_off(l, p, err, &lost));
     }
-    return TC_EUNAVAILABLE;
 }
 
 static tc_err write_all(struct loader *l, struct part *p, const struct batch *b, size_t first,
@@ -255,6 +284,8 @@ static tc_err settle(struct loader *l, struct part *p) {
 /* The next batch is on its way. */
 static tc_err flush(struct loader *l, struct part *p) {
     TC_TRY(settle(l, p));
+    if (!jobs__go_on(l->jobs)) /* another worker may have finished this table by now */
+        return TC_ECLOSED;
     struct batch *b = p->next;
     p->next = other(p);
     if (b->count > 0) /* what fails is tried again when it is waited for */
@@ -262,7 +293,7 @@ static tc_err flush(struct loader *l, struct part *p) {
     return TC_OK;
 }
 
-tc_err loader_flush(struct loader *l) {
+static tc_err flush_all(struct loader *l) {
     tc_err err = TC_OK;
     for (size_t i = 0; i < l->part_count && err == TC_OK; i++)
         err = flush(l, &l->parts[i]);
@@ -292,13 +323,15 @@ tc_err loader_add(struct loader *l, struct tc_slice key, struct tc_slice item) {
     for (size_t i = 0; i < l->part_count && !holds(&l->parts[l->at], key); i++)
         l->at = i;
     struct part *p = &l->parts[l->at];
-    if (!holds(p, key))
-        return TC_ECORRUPT; /* no partition of the table is to have it */
+    if (!holds(p, key)) {
+        tc_buf_append_str(&l->why, "no partition of the new table covers the key of an item");
+        return TC_EINVAL;
+    }
     if (p->next->count == BATCH_ITEMS || p->next->bytes.len + key.len + item.len > BATCH_BYTES ||
         has_key(p->next, key))
         TC_TRY(flush(l, p));
     if (l->bytes + key.len + item.len > ALL_BYTES)
-        TC_TRY(loader_flush(l));
+        TC_TRY(flush_all(l));
     struct batch *b = p->next;
     l->bytes += key.len + item.len;
     tc_buf_append_slice(&b->bytes, key);
@@ -308,4 +341,37 @@ tc_err loader_add(struct loader *l, struct tc_slice key, struct tc_slice item) {
     b->rising = b->count == 0 || b->rising;
     b->count++;
     return TC_OK;
+}
+
+/* ---- verification */
+
+static tc_err add_stored(struct loader *l, const struct part *p, struct transfer_checksum *sum) {
+    struct stored s = {.jobs = l->jobs, .table = l->table, .group_id = p->group_id, .sum = sum};
+    tc_err err = TC_OK;
+    for (int lost = 0; err == TC_OK && !s.done;) {
+        err = p->addr ? stored_next(&s, p->addr) : TC_EUNAVAILABLE;
+        if (!jobs__go_on(l->jobs))
+            err = TC_ECLOSED;
+        else if (err != TC_OK)
+            err = back_off(l, p, err, &lost);
+        else
+            lost = 0;
+    }
+    stored_deinit(&s);
+    return err;
+}
+
+tc_err loader_finish(struct loader *l, const struct transfer_checksum *expected) {
+    struct transfer_checksum stored = {0};
+    TC_TRY(flush_all(l));
+    for (size_t i = 0; i < l->part_count; i++)
+        TC_TRY(add_stored(l, &l->parts[i], &stored));
+    if (transfer_checksum_eq(&stored, expected))
+        return TC_OK;
+    tc_buf_printf(&l->why,
+                  "the new table does not match its source: it stores %" PRIu64
+                  " items with checksum %016" PRIx64 "%016" PRIx64 ", but the source has %" PRIu64
+                  " items with checksum %016" PRIx64 "%016" PRIx64,
+                  stored.items, stored.hi, stored.lo, expected->items, expected->hi, expected->lo);
+    return TC_ECORRUPT;
 }

@@ -1,5 +1,6 @@
 /* A table that is to hold what another one held at a moment. */
 #include "backup/jobs/jobs_private.h"
+#include "backup/jobs/loader.h"
 #include "base/assert.h"
 
 #include <inttypes.h>
@@ -7,6 +8,8 @@
 
 enum {
     TELL_MS = 5000, /* how far it is */
+    READS_MAX = 3,  /* of a source that fails its checksums: the fault may be in transit */
+    REREAD_MS = 1000,
 };
 
 struct restoring {
@@ -14,6 +17,7 @@ struct restoring {
     struct job_record *record;
     Tercet__Pb__TableDescriptor *table;
     struct loader *loader;
+    struct transfer_checksum read; /* of the source's items, each of which is visited once */
     uint64_t told_ms;
 };
 
@@ -38,6 +42,7 @@ static tc_err add(void *user, struct tc_slice key, struct tc_slice item) {
         r->told_ms = now_ms;
         TC_TRY(tell(r, TERCET__PB__SOURCE_STATE__SOURCE_FILLING, ""));
     }
+    transfer_checksum_add(&r->read, key, item);
     return loader_add(r->loader, key, item);
 }
 
@@ -49,40 +54,72 @@ static tc_err fill(struct restoring *r, struct tc_buf *why) {
     if (err == TC_OK)
         err = past_items(past, s->table_id, add, r, why);
     if (err == TC_OK)
-        err = loader_flush(r->loader);
+        err = loader_finish(r->loader, &r->read);
     past_close(past);
     return err;
 }
 
-/* What time may mend is tried again; what the archive does not have never comes. */
+/* Like fill, but reads a damaged source again, and sets why for every failure. */
+static tc_err fill_with_rereads(struct restoring *r, struct tc_buf *why) {
+    const struct pass_env *env = &r->jobs->env;
+    for (int reads = 1;; reads++) {
+        tc_err err = fill(r, why);
+        const struct tc_slice of_loader = r->loader ? loader_why(r->loader) : TC_SLICE_EMPTY;
+        if (of_loader.len > 0) {
+            tc_buf_clear(why);
+            tc_buf_append_slice(why, of_loader);
+        } else if (why->len == 0 && err != TC_OK) {
+            tc_buf_append_str(why, tc_err_text(err));
+        }
+        if (err != TC_ECORRUPT || of_loader.len > 0 || reads == READS_MAX)
+            return err;
+        if (!env->pause(env->user, REREAD_MS))
+            return TC_ECLOSED;
+        loader_free(r->loader);
+        r->loader = NULL;
+        r->read = (struct transfer_checksum){0};
+        tc_buf_clear(why);
+    }
+}
+
+/* Return true if retrying cannot help: the source is missing or damaged, the new table cannot store
+ * an item, or it does not match the source. */
 static bool is_final(tc_err err) {
-    return err == TC_ENOTFOUND || err == TC_EUNSUPPORTED || err == TC_EINVAL || err == TC_ELIMIT;
+    return err == TC_ENOTFOUND || err == TC_EUNSUPPORTED || err == TC_EINVAL || err == TC_ELIMIT ||
+           err == TC_ECORRUPT;
+}
+
+/* Errors of writing the record are ignored: the table then stays FILLING, and the job runs again.
+ */
+static void report(struct restoring *r, tc_err err, const char *why, uint64_t took_ms) {
+    const Tercet__Pb__TableDescriptor *d = r->table;
+    struct daemon_log *log = r->jobs->config.log;
+    if (err == TC_OK) {
+        if (tell(r, TERCET__PB__SOURCE_STATE__SOURCE_FILLED, "") == TC_OK)
+            DAEMON_INFO(log, "table restored: table=%s from=%s items=%" PRIu64 " ms=%" PRIu64,
+                        d->name, d->source->table, r->read.items, took_ms);
+    } else if (err == TC_ECLOSED || err == TC_ESTALE || r->loader == NULL) {
+        DAEMON_DEBUG(log, "table not restored yet: table=%s from=%s why=\"%s\"", d->name,
+                     d->source->table, why);
+    } else if (is_final(err)) {
+        DAEMON_ERROR(log,
+                     "restore failed, the new table will be deleted: table=%s from=%s why=\"%s\"",
+                     d->name, d->source->table, why);
+        TC_IGNORE(tell(r, TERCET__PB__SOURCE_STATE__SOURCE_FAILED, why));
+    } else if (strcmp(d->source->problem, why) != 0) {
+        DAEMON_WARN(log, "restore will be retried: table=%s from=%s why=\"%s\"", d->name,
+                    d->source->table, why);
+        TC_IGNORE(tell(r, TERCET__PB__SOURCE_STATE__SOURCE_FILLING, why));
+    }
 }
 
 void jobs__restore(struct jobs *j, struct job_record *record, Tercet__Pb__TableDescriptor *d) {
-    struct restoring r = {.jobs = j, .record = record, .table = d, .told_ms = jobs__now_ms(j)};
+    const uint64_t began_ms = jobs__now_ms(j);
+    struct restoring r = {.jobs = j, .record = record, .table = d, .told_ms = began_ms};
     struct tc_buf why = {0};
-    uint64_t began_ms = jobs__now_ms(j);
-    tc_err err = fill(&r, &why);
-    if (why.len == 0 && err != TC_OK)
-        tc_buf_append_str(&why, tc_err_text(err));
+    tc_err err = fill_with_rereads(&r, &why);
     tc_buf_append_u8(&why, 0);
-    if (err == TC_OK) {
-        err = tell(&r, TERCET__PB__SOURCE_STATE__SOURCE_FILLED, "");
-        DAEMON_INFO(j->config.log, "table restored: table=%s from=%s items=%" PRIu64 " ms=%" PRIu64,
-                    d->name, d->source->table, loader_count(r.loader), jobs__now_ms(j) - began_ms);
-    } else if (err == TC_ECLOSED || err == TC_ESTALE || err == TC_EUNAVAILABLE) {
-        DAEMON_DEBUG(j->config.log, "table not restored yet: table=%s from=%s why=\"%s\"", d->name,
-                     d->source->table, (const char *)why.data);
-    } else {
-        DAEMON_WARN(j->config.log, "table not restored: table=%s from=%s final=%d why=\"%s\"",
-                    d->name, d->source->table, is_final(err), (const char *)why.data);
-        err = tell(&r,
-                   is_final(err) ? TERCET__PB__SOURCE_STATE__SOURCE_FAILED
-                                 : TERCET__PB__SOURCE_STATE__SOURCE_FILLING,
-                   (const char *)why.data);
-    }
-    (void)err; /* the record is another one by now: it is looked at again */
+    report(&r, err, (const char *)why.data, jobs__now_ms(j) - began_ms);
     loader_free(r.loader);
     tc_buf_deinit(&why);
 }

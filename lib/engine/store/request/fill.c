@@ -1,5 +1,6 @@
 /* Items that a table begins with, many in one entry: of a restore or an import, whose table serves
  * nobody yet. They cost no capacity, and wait whenever this node has better things to do. */
+#include "base/mutant.h"
 #include "core/item/item.h"
 #include "core/key/key.h"
 #include "engine/store/due.h"
@@ -8,16 +9,19 @@
 #include "engine/store/request/admit.h"
 #include "engine/store/request/answer.h"
 #include "engine/store/request/crowd.h"
+#include "engine/store/request/span.h"
 #include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
 
 enum {
-    OUTBOX_ROWS_MAX = 10000, /* its indexes are behind: more has time */
-    CROWDED_RATE = 5000000,  /* bytes a second that a node takes while it refuses clients */
-    SERVING_RATE = 4000000,  /* ... while clients ask it, who are not to notice */
-    BUSY_RATE = 20000000,    /* ... while its threads wait for a CPU */
-    SERVING_MS = 50,         /* since the last one of them asked */
-    ITEM_COST = 1000,        /* bytes that an item counts for, besides its own */
+    OUTBOX_ROWS_MAX = 10000,        /* its indexes are behind: more has time */
+    CROWDED_RATE = 5000000,         /* bytes a second that a node takes while it refuses clients */
+    SERVING_RATE = 4000000,         /* ... while clients ask it, who are not to notice */
+    BUSY_RATE = 20000000,           /* ... while its threads wait for a CPU */
+    SERVING_MS = 50,                /* since the last one of them asked */
+    ITEM_COST = 1000,               /* bytes that an item counts for, besides its own */
+    PAGE_BYTES = 2 << 20,           /* of items, with their ITEM_COST, in one page of a checksum */
+    SERVING_PAGE_BYTES = 128 << 10, /* the same while clients send requests to this node */
 };
 
 static bool is_serving(const struct store *s) {
@@ -59,24 +63,21 @@ static tc_err admit(struct replica *r, const Tercet__Pb__FillRequest *req) {
     return has_turn(r, req->n_keys) ? TC_OK : TC_EBUSY;
 }
 
-/* An item that an index of the table forbids is left out and told. */
-static tc_err add_items(struct txn_entry *e, const Tercet__Pb__FillRequest *req,
-                        Tercet__Pb__FillReply *reply) {
-    struct tc_arena *scratch = &e->r->store->scratch;
-    reply->refused = tc_arena_calloc(scratch, req->n_keys + 1, sizeof *reply->refused);
-    if (reply->refused == NULL)
-        return TC_ENOMEM;
-    for (size_t i = 0; i < req->n_keys; i++) {
-        struct tc_buf message = {0};
-        tc_err err = store__txn_entry_item(e, proto_slice(req->keys[i]), proto_slice(req->items[i]),
-                                           /* updated= */ false, /* forced= */ false, &message);
-        tc_buf_deinit(&message);
-        if (err == TC_EINVAL)
-            reply->refused[reply->n_refused++] = (uint32_t)i;
-        else
-            TC_TRY(err);
+/* The source table may hold items that a client could not write now: an index was added after them,
+ * or the restore overrides the indexes. `forced` lifts the limit of item collections; has_turn
+ * bounds the outbox. */
+static tc_err add_items(struct txn_entry *e, const Tercet__Pb__FillRequest *req) {
+    struct tc_buf message = {0};
+    tc_err err = TC_OK;
+    e->allow_violations = !TC_MUTANT(304);
+    for (size_t i = 0; i < req->n_keys && err == TC_OK; i++) {
+        err = store__txn_entry_item(e, proto_slice(req->keys[i]), proto_slice(req->items[i]),
+                                    /* updated= */ false, /* forced= */ !TC_MUTANT(330), &message);
+        if (err == TC_EINVAL && TC_MUTANT(304))
+            err = TC_OK;
     }
-    return TC_OK;
+    tc_buf_deinit(&message);
+    return err;
 }
 
 void store_fill(struct store *s, uint64_t token, const Tercet__Pb__FillRequest *req) {
@@ -90,7 +91,7 @@ void store_fill(struct store *s, uint64_t token, const Tercet__Pb__FillRequest *
     if (err == TC_OK)
         err = store__txn_entry(r, &e);
     if (err == TC_OK)
-        err = add_items(&e, req, &reply);
+        err = add_items(&e, req);
     if (err == TC_OK && e.count > 0)
         err = store__txn_entry_propose(&e, &index);
     if (err == TC_OK)
@@ -99,4 +100,57 @@ void store_fill(struct store *s, uint64_t token, const Tercet__Pb__FillRequest *
         store__answer_at(r, token, index, /* proposed= */ true, &reply.base);
     else
         store__reply(s, token, err, NULL);
+}
+
+/* ---- the checksum of what was stored */
+
+/* ret_next: the page's last key, if more items may follow. */
+static tc_err sum_page(struct replica *r, struct tc_slice after,
+                       Tercet__Pb__FillChecksumReply *reply, struct tc_buf *ret_next) {
+    const uint64_t bytes_max = is_serving(r->store) ? SERVING_PAGE_BYTES : PAGE_BYTES;
+    const Tercet__Pb__Partition *p = r->desc->partition;
+    struct store_span span = {
+        .start = proto_slice(p->start), .end = proto_slice(p->end), .after = after};
+    struct btree_cursor c;
+    struct tc_slice item;
+    uint64_t bytes = 0;
+    btree_cursor_init(&c, r->tree);
+    tc_err err = store__span_first(&span, &c);
+    while (err == TC_OK && (err = btree_cursor_value(&c, &item)) == TC_OK) {
+        const struct btree_item_hash h = btree_item_hash(tc_buf_slice(&c.key), item);
+        reply->items++;
+        reply->sum_lo += h.lo;
+        reply->sum_hi += h.hi;
+        bytes += item.len + ITEM_COST;
+        if (bytes >= bytes_max) {
+            tc_buf_append_slice(ret_next, tc_buf_slice(&c.key));
+            break;
+        }
+        err = store__span_next(&span, &c);
+    }
+    btree_cursor_deinit(&c);
+    store__span_deinit(&span);
+    return err == TC_EEND ? TC_OK : err;
+}
+
+tc_err store_fill_checksum(struct store *s, const Tercet__Pb__FillChecksumRequest *req,
+                           struct tc_buf *out) {
+    struct replica *r = store__find(s, req->group_id);
+    if (r == NULL || r->paxos == NULL)
+        return TC_ENOTFOUND;
+    if (r->state != REPLICA_OK)
+        return TC_ENOTLEADER;
+    TC_TRY(store__group_may_read(r));
+    if (r->seal)
+        return TC_EMOVED;
+    Tercet__Pb__FillChecksumReply reply = TERCET__PB__FILL_CHECKSUM_REPLY__INIT;
+    struct tc_buf next = {0};
+    tc_err err = sum_page(r, proto_slice(req->after), &reply, &next);
+    reply.next = proto_bytes(tc_buf_slice(&next));
+    if (err == TC_OK)
+        proto_append(out, &reply.base);
+    else if (err == TC_ECORRUPT || err == TC_EIO)
+        store__replica_damaged(r, "an item or its page is damaged");
+    tc_buf_deinit(&next);
+    return err;
 }

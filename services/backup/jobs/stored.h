@@ -1,0 +1,33 @@
+/* stored: the item count and checksum of one partition, read from its leader one page at a time.
+ *
+ * The leader computes them (/tercet.Storage/FillChecksum). A storage node of release 3817545 lacks
+ * that method, so its items are read with strongly consistent range requests and summed here.
+ */
+#ifndef TC_SERVICES_BACKUP_JOBS_STORED_H
+#define TC_SERVICES_BACKUP_JOBS_STORED_H
+
+#include "base/buf.h"
+#include "proto/table.pb-c.h"
+#include "transfer/tally.h"
+
+struct jobs;
+struct rpc_peer;
+
+/* Set the first four fields and zero the others. */
+struct stored {
+    struct jobs *jobs;
+    const Tercet__Pb__TableDescriptor *table;
+    uint64_t group_id;
+    struct transfer_checksum *sum; /* each page is added to it */
+    bool done;
+    struct tc_buf after;   /* the last key of the previous page */
+    struct rpc_peer *peer; /* open while the leader is a node without FillChecksum */
+};
+
+/* Read the next page from the leader at addr. After an error nothing has been added, and the call
+ * may be repeated, also with another leader.
+ *   Errors   TC_ETHROTTLED, TC_EBUSY  retry shortly; others: look for the leader again */
+TC_MUST_USE tc_err stored_next(struct stored *s, const char *addr);
+void stored_deinit(struct stored *s);
+
+#endif
