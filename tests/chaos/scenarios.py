@@ -7,6 +7,7 @@ import faults
 import measure
 import schedule
 from growth import Growth
+from load.restores import Restores
 from reshape import Reshape
 from scenario import Scenario
 from upgrade import Upgrade
@@ -16,9 +17,14 @@ from wrong_clock import WrongClock
 class Random(Scenario):
     """Every kind of fault, in an order that the seed chooses."""
     TELLERS = 32
+    restores = None
 
     def run(self, runner):
-        runner.run(schedule.random_plan(self.o.seed, runner.cluster, self.names()), until_s=self.o.minutes * 60)
+        with Restores(runner.load.client, self.o.seed, runner.problems) as self.restores:
+            runner.run(schedule.random_plan(self.o.seed, runner.cluster, self.names()), until_s=self.o.minutes * 60)
+
+    def figures(self, runner, run):
+        return self.restores.figures() if self.restores else {}
 
 
 class Repeated(Random):
@@ -157,7 +163,8 @@ class Smoke(Random):
     def run(self, runner):
         rng = random.Random(f"smoke/{self.o.seed}")
         plan = [schedule.Episode([schedule.pick(rng, runner.cluster, [name])], min(2.5, faults.ALL[name].HOLD_S[1]), 2.0) for name in self.PLAN]
-        runner.run(plan)
+        with Restores(runner.load.client, self.o.seed, runner.problems) as self.restores:
+            runner.run(plan)
 
 
 class LyingDisks(Random):

@@ -6,7 +6,7 @@ import sys
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from check import append, bank, history, register  # noqa: E402
+from check import append, bank, history, ledger, register  # noqa: E402
 from load import wide  # noqa: E402
 
 
@@ -294,6 +294,22 @@ class Bank(unittest.TestCase):
         self.bad(*unknown, op("account", 0, 30, 40, result=[0, 1]), op("account", 0, 50, 60, result=[0, 0]))
         one, other = [[0, 1], [0, 0], [0, 0]], [[0, 0], [0, 1], [0, 0]]
         self.bad(*unknown, op("statement", None, 30, 60, result=one), op("statement", None, 30, 60, result=other))
+
+
+class Ledgers(unittest.TestCase):
+    STEPS = [ledger.Step({"a": "1"}, 0, 1), ledger.Step({"b": "2", "c": "3"}, 2, 3), ledger.Step({"a": None}, 4, 5), ledger.Step({"d": "4"}, 6)]
+
+    def test_a_copy_is_the_state_at_its_restore_point(self):
+        for copy, at in (({}, 0), ({"a": "1"}, 2.5), ({"a": "1", "b": "2", "c": "3"}, 2.5), ({"b": "2", "c": "3"}, 9), ({"b": "2", "c": "3", "d": "4"}, 9)):
+            self.assertEqual(ledger.check(self.STEPS, copy, at, at), "")
+
+    def test_an_older_or_newer_state_is_wrong(self):
+        for copy in ({}, {"a": "1"}, {"b": "2", "c": "3"}):
+            self.assertIn("must have between 2 and 2", ledger.check(self.STEPS, copy, 3.4, 3.6))
+
+    def test_a_partial_or_changed_copy_is_wrong(self):
+        for copy in ({"a": "1", "b": "2"}, {"a": "0"}, {"a": "1", "b": "2", "c": "3", "d": "4"}):
+            self.assertIn("no state of the ledger", ledger.check(self.STEPS, copy, 0, 9))
 
 
 if __name__ == "__main__":
