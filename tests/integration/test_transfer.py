@@ -120,7 +120,8 @@ def write_dump(folder, incremental=False):
         content = gzip.compress(text.encode())
         (data / f"{name}.json.gz").write_bytes(content)
         key = f"{prefix}/{(data / name).relative_to(folder)}.json.gz"
-        lines.append(json.dumps({"itemCount": len(rows), "md5Checksum": base64.b64encode(hashlib.md5(content).digest()).decode(), "etag": hashlib.md5(content).hexdigest() + "-1", "dataFileS3Key": key}))
+        md5 = base64.b64encode(hashlib.md5(content).digest()).decode()
+        lines.append(json.dumps({"itemCount": len(rows), "md5Checksum": md5, "etag": hashlib.md5(content).hexdigest() + "-1", "dataFileS3Key": key}))
     (home / "_started").write_bytes(b"")
     (home / "manifest-files.json").write_text("\n".join(lines) + "\n")
     (home / "manifest-files.md5").write_text("x")
@@ -156,7 +157,7 @@ def test_dumps_of_the_real_service(db, run, tmp_path):
     # A file that was cut off on its way: what it still has is taken, and it is told.
     file = later.parent / "data" / "asdl123dasas.json.gz"
     file.write_bytes(file.read_bytes()[:-10])
-    run("import", later, "--table", table, status=1)
+    run("import", file, "--table", table, status=1)
     assert "the compressed stream is cut off" in (tmp_path / "t-dump.bad-rows.csv").read_text()
     file.write_bytes(gzip.compress("".join(json.dumps(change(i)) + "\n" for i in range(10, 15)).encode()))
     run("import", later, "--table", table, status=1)

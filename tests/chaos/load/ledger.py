@@ -11,7 +11,6 @@ import time
 from typing import Any
 
 from check.ledger import Step
-
 from load.client import OK, Client
 
 TABLE, PARTITIONS, INTERVAL_S = "ledger", 2, 0.1

@@ -16,7 +16,6 @@ from collections.abc import Callable
 from typing import Any, Self
 
 from check.ledger import check
-
 from load import bank, ledger
 from load.client import OK, Client, make_table
 from load.operations import scan
