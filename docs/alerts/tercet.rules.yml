@@ -278,6 +278,12 @@ groups:
         annotations:
           summary: "a backup, restore, export or import has made no progress for {{ $value | humanizeDuration }}"
           runbook: docs/runbooks/job-stalled.md
+      - alert: TercetRestoreFailed
+        expr: increase(tercet_backup_restores_failed_total[1h]) > 0 or increase(tercet_scrubber_restores_failed_total[1h]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }}: a restore failed permanently, and its new table was deleted"
+          runbook: docs/runbooks/job-stalled.md
       - alert: TercetNoJobRunner
         expr: max(tercet_scrubber_jobs_enabled) == 0 unless max(process_ready{job="tercet-backup"}) == 1
         for: 5m

@@ -8,6 +8,7 @@
     X(COUNTER, attempts_total, "", "kind", "attempts started: backup, restore, export or import")  \
     X(COUNTER, retries_total, "", "kind", "attempts that did not finish their job")                \
     X(COUNTER, takeovers_total, "", "", "jobs taken over from a worker whose lease expired")       \
+    X(COUNTER, restores_failed_total, "", "", "restores that failed permanently")                  \
     X(GAUGE, jobs_running, "", "", "jobs that this daemon is running")                             \
     X(GAUGE, jobs_waiting, "", "",                                                                 \
       "unfinished jobs that wait for a worker or a retry, or that another daemon is running")      \

@@ -7,6 +7,7 @@ void backup_metrics_count(void *metrics, const struct jobs_event *event) {
     if (event->type == JOBS_FAILED)
         daemon_metric_add_in(m->retries_total, event->kind, "", 1);
     daemon_metric_add(m->takeovers_total, event->takeover);
+    daemon_metric_add(m->restores_failed_total, event->restore_failed);
 }
 
 static int64_t read_running(void *runner) {

@@ -25,6 +25,7 @@
       "-1: there is no archive")                                                                   \
     X(COUNTER, jobs_total, "", "kind",                                                             \
       "backups, restores, exports and imports begun; what has to wait is begun again and again")   \
+    X(COUNTER, restores_failed_total, "", "", "restores that failed permanently")                  \
     X(GAUGE, job_running, "", "", "1: one of them is under way")                                   \
     X(GAUGE, jobs_enabled, "", "", "1: this scrubber runs jobs in place of tercet-backup")         \
     X(GAUGE, job_stalled_seconds, "seconds", "",                                                   \

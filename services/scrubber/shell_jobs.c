@@ -17,6 +17,7 @@ static void observe(void *user, const struct jobs_event *event) {
     board_job(f->board, event->oldest.kind, event->oldest.table, event->oldest.began_ms);
     if (event->type == JOBS_STARTED)
         daemon_metric_add_in(f->metrics->jobs_total, event->kind, "", 1);
+    daemon_metric_add(f->metrics->restores_failed_total, event->restore_failed);
 }
 
 static int64_t read_enabled(void *runner) {

@@ -27,6 +27,7 @@ COUNTERS = {
     "storage": ["refused_disk_total", "refused_full_total", "log_rot_total", "damage_found_total"],
     "archiver": ["listings_refused_total", "replicas_differ_total", "archive_damaged_total"],
     "router": ["failed_total"],
+    "backup": ["restores_failed_total"],
 }
 
 
@@ -143,6 +144,7 @@ CASES = {
     "nobody knows whether the archive is whole": ({metric("scrubber-a", "moment_seconds"): "0+60"}, {10: "", 18: "TercetMomentOld"}),
     "a job keeps failing": ({metric("backup-a", "job_stalled_seconds"): "0+60"}, {10: "", 18: "TercetJobStalled"}),
     "a job in the scrubber keeps failing": ({metric("scrubber-a", "job_stalled_seconds"): "0+60"}, {10: "", 18: "TercetJobStalled"}),
+    "a restore failed": ({metric("backup-a", "restores_failed_total"): "1"}, {1: "TercetRestoreFailed"}),
     "tercet-backup was removed": ({process("backup-a", "up"): None, process("backup-a", "process_ready"): None}, {2: "", 12: "TercetNoJobRunner"}),
     "the scrubber runs the jobs": (
         {process("backup-a", "up"): None, process("backup-a", "process_ready"): None, metric("scrubber-a", "jobs_enabled"): "1"}, {12: ""}),

@@ -29,14 +29,6 @@ def cluster(request, bucket):
                                    "TERCET_S3_KEY_ID": KEY_ID, "TERCET_S3_SECRET": SECRET})
 
 
-def workers(cluster):
-    return cluster.nodes("backup") or cluster.nodes("scrubber")
-
-
-def worker_log(cluster):
-    return "".join((cluster.data / "log" / f"{node}.log").read_text() for node in workers(cluster))
-
-
 def lines(items):
     return "".join(json.dumps({"Item": item}) + "\n" for item in items).encode()
 
@@ -150,12 +142,11 @@ def test_a_restarted_import_is_checked_against_its_source(cluster, bucket, db, c
     bucket.plan.reject("G", after=1, count=1000)
     arn = begin_import(db, f"{name}/", name)
     wait_for("the second file is requested", 60, lambda: bucket.plan.count < 1000)
-    cluster.kill(*workers(cluster))
+    cluster.kill("backup-a")
     bucket.plan.reject("G", count=0)
     if changed:
         bucket.objects[f"{name}/a"] = (lines(items[10:]), "")
-    for node in workers(cluster):
-        cluster.one("start", node)
+    cluster.one("start", "backup-a")
     done = end_of_import(db, arn)
     if changed:
         assert done["ImportStatus"] == "FAILED" and "but the source has 491 items" in done["FailureMessage"], done
@@ -178,4 +169,5 @@ def test_a_restore_from_a_damaged_archive_ends(cluster, db):
             file.write(b"damage")
     db.restore_table_from_backup(BackupArn=arn, TargetTableName="rotten-copy")
     wait_for("the new table is deleted", 60, lambda: "rotten-copy" not in db.list_tables()["TableNames"])
-    assert "restore failed, the new table will be deleted" in worker_log(cluster)
+    assert "restore failed, the new table will be deleted" in (cluster.data / "log" / "backup-a.log").read_text()
+    wait_for("the failure is counted", 10, lambda: cluster.metrics("backup-a")["tercet_backup_restores_failed_total"] == 1)

@@ -44,8 +44,9 @@ enum jobs_event_type {
 
 struct jobs_event {
     enum jobs_event_type type;
-    const char *kind; /* "backup", "restore", "export" or "import"; static */
-    bool takeover;    /* the attempt took over an expired lease */
+    const char *kind;    /* "backup", "restore", "export" or "import"; static */
+    bool takeover;       /* the attempt took over an expired lease */
+    bool restore_failed; /* the attempt ended a restore with a permanent failure */
     /* The oldest attempt that is running after this event. kind is "" if there is none. */
     struct {
         const char *kind;

@@ -41,6 +41,7 @@ struct jobs {
     struct catalog catalog;  /* of stores, once some are known */
     struct pass_nodes nodes; /* their responses at the start of the attempt */
     enum job_need serves;    /* the kind of step that this worker runs */
+    bool restore_failed;     /* set by jobs__restore for the event that ends the attempt */
 
     /* The rest belongs to the scheduling code. */
     struct job_runner *runner;

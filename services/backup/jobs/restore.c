@@ -105,6 +105,7 @@ static void report(struct restoring *r, tc_err err, const char *why, uint64_t to
         DAEMON_ERROR(log,
                      "restore failed, the new table will be deleted: table=%s from=%s why=\"%s\"",
                      d->name, d->source->table, why);
+        r->jobs->restore_failed = true;
         TC_IGNORE(tell(r, TERCET__PB__SOURCE_STATE__SOURCE_FAILED, why));
     } else if (strcmp(d->source->problem, why) != 0) {
         DAEMON_WARN(log, "restore will be retried: table=%s from=%s why=\"%s\"", d->name,

@@ -59,7 +59,10 @@ static void finish(struct jobs *j, enum job_outcome outcome, const struct job_st
     j->job = NULL;
     j->began_ms = 0;
     if (announced)
-        report(r, (struct jobs_event){.type = failed ? JOBS_FAILED : JOBS_FINISHED, .kind = kind});
+        report(r, (struct jobs_event){.type = failed ? JOBS_FAILED : JOBS_FINISHED,
+                                      .kind = kind,
+                                      .restore_failed = j->restore_failed});
+    j->restore_failed = false;
 }
 
 static void *worker_thread(void *user) {
