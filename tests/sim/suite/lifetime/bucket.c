@@ -17,9 +17,10 @@ struct object {
 
 static struct object *objects;
 
-static tc_err request(void) {
+static tc_err request(struct transfer_place *p) {
     suite_sleep(REQUEST_NS);
-    return suite_now->now_ns < suite_now->archive_down_until_ns ? TC_EUNAVAILABLE : TC_OK;
+    p->transient = suite_now->now_ns < suite_now->archive_down_until_ns;
+    return p->transient ? TC_EUNAVAILABLE : TC_OK;
 }
 
 /* The link to the first object whose name is not below this one. */
@@ -37,8 +38,7 @@ static struct object *find(const char *name) {
 
 static tc_err list(struct transfer_place *p, const char *prefix, transfer_place_visit *visit,
                    void *user) {
-    (void)p;
-    TC_TRY(request());
+    TC_TRY(request(p));
     for (struct object *o = *seek(prefix); o && !strncmp(o->name, prefix, strlen(prefix));
          o = o->next)
         visit(user, o->name, o->bytes.len);
@@ -46,8 +46,7 @@ static tc_err list(struct transfer_place *p, const char *prefix, transfer_place_
 }
 
 static tc_err size(struct transfer_place *p, const char *name, uint64_t *ret_bytes) {
-    (void)p;
-    TC_TRY(request());
+    TC_TRY(request(p));
     const struct object *o = find(name);
     if (o == NULL)
         return TC_ENOTFOUND;
@@ -66,8 +65,7 @@ static tc_err read_range(struct transfer_place *p, const char *name, uint64_t of
 }
 
 static tc_err write_object(struct transfer_place *p, const char *name, struct tc_slice bytes) {
-    (void)p;
-    TC_TRY(request());
+    TC_TRY(request(p));
     struct object *o = find(name), **link = seek(name);
     if (o == NULL) {
         o = calloc(1, sizeof *o);
@@ -82,8 +80,7 @@ static tc_err write_object(struct transfer_place *p, const char *name, struct tc
 }
 
 static tc_err remove_object(struct transfer_place *p, const char *name) {
-    (void)p;
-    TC_TRY(request());
+    TC_TRY(request(p));
     struct object *o = find(name);
     if (o) {
         *seek(name) = o->next;
@@ -113,7 +110,7 @@ tc_err __wrap_transfer_place_dir(const char *path, bool create, struct transfer_
                                                   .remove = remove_object,
                                                   .why = why,
                                                   .free = close_place};
-    static struct transfer_place place = {&ops};
+    static struct transfer_place place = {.ops = &ops};
     (void)path, (void)create;
     *ret_place = &place;
     return TC_OK;
