@@ -1,6 +1,7 @@
 #include "transfer/export.h"
 
 #include "base/assert.h"
+#include "base/hash.h"
 #include "base/prng.h"
 
 #include <stdio.h>
@@ -160,13 +161,15 @@ static void write_csv(struct transfer_export *e) {
 }
 
 static tc_err write_file(struct transfer_export *e) {
-    struct name name = next_data_name(e);
     char md5[TRANSFER_MD5_BYTES], etag[TRANSFER_ETAG_BYTES];
     if (e->config.format == TRANSFER_FORMAT_CSV && e->count > 0)
         write_csv(e);
     compress(e);
     transfer_pack_end(e->pack, &e->file);
     struct tc_slice bytes = tc_buf_slice(&e->file);
+    if (e->config.names_by_content)
+        e->prng = tc_prng(tc_hash64(bytes, e->config.seed));
+    struct name name = next_data_name(e);
     transfer_md5(bytes, md5);
     transfer_etag(bytes, etag);
     tc_err err = transfer_place_write(e->config.place, name.text, bytes);

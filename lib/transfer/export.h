@@ -20,8 +20,9 @@ struct transfer_export_config {
     enum transfer_codec codec;
     int level; /* of compression; 0: the codec's default */
     bool incremental;
-    size_t file_bytes; /* about as large as a file becomes; 0: 32 MB */
-    uint64_t seed;     /* of the files' names: another wherever files are to stay */
+    size_t file_bytes;     /* about as large as a file becomes; 0: 32 MB */
+    uint64_t seed;         /* of the files' names: another wherever files are to stay */
+    bool names_by_content; /* a data file's name also depends on its bytes */
     /* CSV: columns that stand first, such as the keys; borrowed. */
     const struct tc_slice *first_columns;
     size_t first_column_count;

@@ -7,9 +7,11 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -17,6 +19,7 @@
 
 enum {
     DEPTH_MAX = 64,
+    WRITE_TRIES = 3,    /* while other writers of the same name remove the temporary file */
     FOLDER_MODE = 0777, /* less the umask */
     FILE_MODE = 0666,
 };
@@ -252,26 +255,57 @@ static tc_err write_bytes(struct place_dir *d, int fd, const char *name, struct 
     return fsync(fd) == 0 ? TC_OK : by_errno(d, name);
 }
 
+/* Remove the temporary files that killed or concurrent writers of this name have left. */
+static void remove_temporaries(int parent, const char *last) {
+    const size_t len = strlen(last);
+    int fd = openat(parent, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+    for (const struct dirent *e; dir && (e = readdir(dir)) != NULL;)
+        if (strncmp(e->d_name, last, len) == 0 &&
+            strncmp(e->d_name + len, TEMPORARY, strlen(TEMPORARY)) == 0)
+            (void)unlinkat(parent, e->d_name, 0); /* a link is not followed */
+    if (dir)
+        closedir(dir);
+    else if (fd >= 0)
+        close(fd);
+}
+
+/* Each writer has its own temporary file, so that none can publish another's unfinished one.
+ * TC_ENOTFOUND: a concurrent writer has removed it. */
+static tc_err write_once(struct place_dir *d, int parent, const char *name, const char *last,
+                         struct tc_slice bytes) {
+    char temporary[TRANSFER_NAME_BYTES_MAX + sizeof TEMPORARY + 16];
+    uint32_t nonce;
+    if (getrandom(&nonce, sizeof nonce, 0) != (ssize_t)sizeof nonce)
+        return by_errno(d, name);
+    (void)snprintf(temporary, sizeof temporary, "%s" TEMPORARY "%08" PRIx32, last, nonce);
+    int fd =
+        openat(parent, temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, FILE_MODE);
+    if (fd < 0)
+        return by_errno(d, name);
+    tc_err err = write_bytes(d, fd, name, bytes);
+    if (close(fd) != 0 && err == TC_OK)
+        err = by_errno(d, name);
+    if (err == TC_OK && (renameat(parent, temporary, parent, last) != 0 || fsync(parent) != 0))
+        err = by_errno(d, name);
+    if (err != TC_OK)
+        (void)unlinkat(parent, temporary, 0);
+    return err;
+}
+
 static tc_err write_whole(struct transfer_place *p, const char *name, struct tc_slice bytes) {
     struct place_dir *d = self(p);
-    char temporary[TRANSFER_NAME_BYTES_MAX + sizeof TEMPORARY];
     int parent = -1;
     const char *last = name;
     if (bytes.len > TRANSFER_FILE_BYTES_MAX)
         return fail(d, TC_ELIMIT, "%s is too large", name);
     forget(d);
     TC_TRY(open_parent(d, name, true, &parent, &last));
-    (void)snprintf(temporary, sizeof temporary, "%s" TEMPORARY, last);
-    (void)unlinkat(parent, temporary, 0); /* of a writer that was killed; a link is not followed */
-    int fd =
-        openat(parent, temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, FILE_MODE);
-    tc_err err = fd < 0 ? by_errno(d, name) : write_bytes(d, fd, name, bytes);
-    if (fd >= 0 && close(fd) != 0 && err == TC_OK)
-        err = by_errno(d, name);
-    if (err == TC_OK && (renameat(parent, temporary, parent, last) != 0 || fsync(parent) != 0))
-        err = by_errno(d, name);
-    if (err != TC_OK)
-        (void)unlinkat(parent, temporary, 0);
+    tc_err err = TC_ENOTFOUND;
+    for (int tries = 0; tries < WRITE_TRIES && err == TC_ENOTFOUND; tries++)
+        err = write_once(d, parent, name, last, bytes);
+    if (err == TC_OK)
+        remove_temporaries(parent, last);
     close_parent(d, parent);
     return err;
 }

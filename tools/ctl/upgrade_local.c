@@ -50,7 +50,7 @@ static bool predates_backup(const struct layout *l) {
     char path[LAYOUT_PATH_BYTES_MAX + 64], bin[LAYOUT_PATH_BYTES_MAX];
     if (process_find(l, backup) != 0)
         return false;
-    snprintf(path, sizeof path, "%s/%s", l->data, backup->node);
+    snprintf(path, sizeof path, "%s/%s/jobs", l->data, backup->node); /* made at its first start */
     return access(path, F_OK) != 0 ||
            (process_bin(l, layout_find(l, "scrubber-a"), bin) == TC_OK && !has_backup_program(bin));
 }

@@ -133,6 +133,8 @@ struct replica {
     uint64_t term_ballot;     /* own ballot while leading, else 0 */
     uint64_t term_ns;         /* when that began */
     uint64_t term_ended_ns;   /* the last one it led; 0: none */
+    uint64_t fill_ticket;     /* the newest that was issued (request/fill.c); 0: none */
+    uint64_t fill_ballot;     /* the term in which it is valid */
     uint64_t campaign_ballot; /* newest own ballot of a campaign */
     bool stalled;             /* apply waits for a checkpoint to free memory */
     bool blocked;             /* pipeline state is not known: no evaluation until it is applied */

@@ -2,6 +2,7 @@
  * exports. */
 #include "transfer/export.h"
 #include "backup/changes/changes.h"
+#include "backup/jobs/draft.h"
 #include "backup/jobs/jobs_private.h"
 #include "base/hash.h"
 
@@ -18,6 +19,7 @@ struct exporting {
     Tercet__Pb__ExportRecord *e;
     struct transfer_place *place;
     struct transfer_export *out;
+    struct draft draft;
     const char *code; /* of a failure */
     struct tc_buf why;
     struct item_builder key_builder;
@@ -82,7 +84,7 @@ static tc_err finish(struct exporting *x, const char *id) {
                                  .table_arn = tc_slice_str(table_arn),
                                  .table_id = tc_slice_str(e->table->uuid),
                                  .started_ms = e->asked_ms,
-                                 .ended_ms = jobs__now_ms(x->jobs),
+                                 .ended_ms = e->draft_ms,
                                  .at_ms = e->at_ms,
                                  .from_ms = e->from_ms,
                                  .to_ms = e->from_ms ? e->at_ms : 0,
@@ -126,11 +128,26 @@ static tc_err write_items(struct exporting *x) {
     return err;
 }
 
+/* Write the data files and commit their list. */
+static tc_err write_data(struct exporting *x) {
+    Tercet__Pb__ExportRecord *e = x->e;
+    TC_TRY(note_place(x, transfer_export_begin(x->out)));
+    TC_TRY(e->from_ms ? write_changes(x) : write_items(x));
+    if (!jobs__go_on(x->jobs))
+        return TC_ECLOSED;
+    TC_TRY(note_place(x, transfer_export_flush(x->out)));
+    TC_TRY(note_place(x, draft_save(&x->draft, x->record->version, x->out)));
+    e->draft = x->record->version;
+    e->draft_ms = jobs__now_ms(x->jobs);
+    e->bytes = transfer_export_billed_bytes(x->out, /* gathered= */ true);
+    return jobs__write(x->jobs, x->record, &e->base) == TC_OK ? TC_OK : TC_ECLOSED;
+}
+
 static tc_err write_all(struct exporting *x, const char *id) {
     char folder[TRANSFER_NAME_BYTES_MAX];
     const char *prefix = x->e->prefix;
     (void)snprintf(folder, sizeof folder, "%s%s", prefix, prefix[0] ? "/" : "");
-    /* Files of an attempt that was cut short are written again, not beside new ones. */
+    /* An attempt that produces the same files as an earlier one gives them the same names. */
     const uint64_t seed = tc_hash64(tc_slice_str(id), 0);
     const struct transfer_export_config config = {.place = x->place,
                                                   .folder = folder,
@@ -140,10 +157,12 @@ static tc_err write_all(struct exporting *x, const char *id) {
                                                   .codec = TRANSFER_GZIP,
                                                   .level = GZIP_LEVEL,
                                                   .incremental = x->e->from_ms != 0,
-                                                  .seed = seed};
+                                                  .seed = seed,
+                                                  .names_by_content = true};
     x->out = transfer_export_new(&config);
-    TC_TRY(note_place(x, transfer_export_begin(x->out)));
-    TC_TRY(x->e->from_ms ? write_changes(x) : write_items(x));
+    draft_init(&x->draft, x->place, prefix, id);
+    tc_err err = draft_resume(&x->draft, x->e, x->out);
+    TC_TRY(err == TC_ENOTFOUND ? write_data(x) : note_place(x, err));
     return finish(x, id);
 }
 
@@ -153,6 +172,7 @@ static void end(struct exporting *x, tc_err err) {
     e->state = err == TC_OK ? TERCET__PB__JOB_STATE__JOB_DONE : TERCET__PB__JOB_STATE__JOB_FAILED;
     e->ended_ms = jobs__now_ms(x->jobs);
     if (err != TC_OK) {
+        e->bytes = 0;
         e->failure_code = strdup(x->code);
         e->failure_text = strdup(x->why.len > 1 ? (const char *)x->why.data : tc_err_text(err));
         DAEMON_WARN(x->jobs->config.log, "export failed: table=%s code=%s why=\"%s\"",
@@ -161,7 +181,8 @@ static void end(struct exporting *x, tc_err err) {
         DAEMON_INFO(x->jobs->config.log, "exported: table=%s items=%" PRIu64 " ms=%" PRIu64,
                     e->table->name, e->items, e->ended_ms - e->asked_ms);
     }
-    TC_IGNORE(jobs__write(x->jobs, x->record, &e->base)); /* or it is looked at again */
+    if (jobs__write(x->jobs, x->record, &e->base) == TC_OK && err == TC_OK)
+        draft_clean(&x->draft, x->out);
 }
 
 /* Storage nodes, the archive and the bucket may recover, and so may the disk of scratch files. */

@@ -71,6 +71,14 @@ uint64_t jobs__now_ms(const struct jobs *j);
 /* Refresh the list of storage nodes that the catalog uses. */
 void jobs__find_stores(struct jobs *j);
 
+/* ---- fence.c */
+/* Get the ticket that this worker's Fill requests to a group's leader must carry. It invalidates
+ * every Fill that is still in flight.
+ *   Errors   TC_ECLOSED  the job's record has changed, and jobs__go_on is false from now on;
+ *            those of the call and of the catalog */
+TC_MUST_USE tc_err jobs__fill_ticket(struct jobs *j, const char *addr, uint64_t group_id,
+                                     uint64_t *ret_ticket);
+
 /* ---- backup.c */
 /* Return the step that jobs__backup would run next. A quick step runs without a lease, so several
  * daemons may run it at the same time. */

@@ -39,7 +39,9 @@ struct part {
     struct batch *next; /* is being filled */
     struct call *call;  /* writes the other one; NULL: none is under way */
     size_t call_count;  /* items in it */
-    size_t pieces;      /* the next calls have few items: the node serves clients, too */
+    uint64_t ticket;    /* for its leader's Fill */
+    bool has_ticket;
+    size_t pieces; /* the next calls have few items: the node serves clients, too */
 };
 
 struct loader {
@@ -162,7 +164,7 @@ static struct tc_slice piece(const struct batch *b, size_t i) {
     return tc_slice(b->bytes.data + from, b->ends[i] - from);
 }
 
-static void pack(uint64_t group_id, const struct batch *b, size_t first, size_t count,
+static void pack(const struct part *p, const struct batch *b, size_t first, size_t count,
                  struct tc_buf *out) {
     Tercet__Pb__FillRequest req = TERCET__PB__FILL_REQUEST__INIT;
     ProtobufCBinaryData keys[BATCH_ITEMS], items[BATCH_ITEMS];
@@ -170,7 +172,8 @@ static void pack(uint64_t group_id, const struct batch *b, size_t first, size_t 
         keys[i] = proto_bytes(piece(b, 2 * (first + i)));
         items[i] = proto_bytes(piece(b, 2 * (first + i) + 1));
     }
-    req.group_id = group_id;
+    req.group_id = p->group_id;
+    req.ticket = p->ticket;
     req.keys = keys;
     req.items = items;
     req.n_keys = req.n_items = count;
@@ -189,7 +192,10 @@ static tc_err begin(const struct loader *l, struct part *p, const struct batch *
     struct tc_buf request = {0};
     if (p->addr == NULL)
         return TC_EUNAVAILABLE;
-    pack(p->group_id, b, first, count, &request);
+    if (!p->has_ticket)
+        TC_TRY(jobs__fill_ticket(l->jobs, p->addr, p->group_id, &p->ticket));
+    p->has_ticket = true;
+    pack(p, b, first, count, &request);
     tc_err err = bell_call_begin(l->jobs->bell, l->jobs->config.rpc, p->addr, METHOD,
                                  tc_buf_slice(&request), CALL_MS, &p->call);
     tc_buf_deinit(&request);
@@ -202,6 +208,8 @@ static tc_err end(struct loader *l, struct part *p) {
     struct tc_buf reply = {0};
     tc_err err = bell_call_end(p->call, &reply);
     p->call = NULL;
+    /* A request that failed may still arrive. A new ticket keeps it from being applied later. */
+    p->has_ticket = err == TC_OK || err == TC_EBUSY || err == TC_EFULL;
     Tercet__Pb__FillReply *told =
         err == TC_OK ? tercet__pb__fill_reply__unpack(NULL, reply.len, reply.data) : NULL;
     if (err == TC_OK && told == NULL)

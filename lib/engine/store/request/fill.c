@@ -1,5 +1,6 @@
 /* Items that a table begins with, many in one entry: of a restore or an import, whose table serves
  * nobody yet. They cost no capacity, and wait whenever this node has better things to do. */
+#include "base/hash.h"
 #include "base/mutant.h"
 #include "core/item/item.h"
 #include "core/key/key.h"
@@ -80,12 +81,37 @@ static tc_err add_items(struct txn_entry *e, const Tercet__Pb__FillRequest *req)
     return err;
 }
 
+/* A ticket fences the Fill requests of a worker that has been replaced (docs/protocols/jobs.md).
+ * It is kept only in the leader's memory, so a new term invalidates it too. */
+static uint64_t issue_ticket(struct replica *r) {
+    const uint64_t state[] = {r->term_ballot, r->fill_ticket, store__now_ns(r->store)};
+    r->fill_ballot = r->term_ballot;
+    r->fill_ticket = tc_hash64(tc_slice(state, sizeof state), r->group_id) | 1;
+    return r->fill_ticket;
+}
+
+static tc_err check_ticket(struct replica *r, uint64_t ticket) {
+    if (ticket == 0) { /* a scrubber of release 3817545 has taken the job over */
+        r->fill_ballot = 0;
+        return TC_OK;
+    }
+    bool current = ticket == r->fill_ticket && r->fill_ballot == r->term_ballot;
+    return current || TC_MUTANT(320) ? TC_OK : TC_ESTALE;
+}
+
 void store_fill(struct store *s, uint64_t token, const Tercet__Pb__FillRequest *req) {
     struct replica *r = store__find(s, req->group_id);
     Tercet__Pb__FillReply reply = TERCET__PB__FILL_REPLY__INIT;
     struct txn_entry e;
     uint64_t index = 0;
     tc_err err = r && r->paxos ? store__group_may_read(r) : TC_ENOTFOUND;
+    if (err == TC_OK && req->new_ticket) {
+        reply.ticket = issue_ticket(r);
+        store__reply(s, token, TC_OK, &reply.base);
+        return;
+    }
+    if (err == TC_OK)
+        err = check_ticket(r, req->ticket);
     if (err == TC_OK)
         err = admit(r, req);
     if (err == TC_OK)

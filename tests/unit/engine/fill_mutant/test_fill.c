@@ -1,8 +1,10 @@
 /* Fill stores every item, and FillChecksum sums the items without their auxiliary rows.
- * Mutants 304 and 330 drop or reject items, and the same checks catch them. */
+ * Mutants 304, 320 and 330 drop, accept or reject the wrong items, and the same checks catch them.
+ */
 #include "index_fixture.h"
 
 #include "base/mutant.h"
+#include "engine/store/group/group.h"
 #include "engine/store/store_control.h"
 #include "engine/store/store_private.h"
 #include "proto/bytes.h"
@@ -11,6 +13,7 @@
 
 enum {
     DROPS_VIOLATING_ITEMS = 304,
+    IGNORES_TICKETS = 320,
     LIMITS_COLLECTIONS = 330,
 };
 
@@ -20,13 +23,14 @@ struct sum {
     uint64_t items, lo, hi;
 };
 
-static tc_err fill(struct cluster *c, const char *json, struct sum *sent) {
+static tc_err fill_with(struct cluster *c, uint64_t ticket, const char *json, struct sum *sent) {
     Tercet__Pb__FillRequest req = TERCET__PB__FILL_REQUEST__INIT;
     ProtobufCBinaryData item = proto_bytes(index_item_of(json));
     ProtobufCBinaryData key = proto_bytes(index_key_of(proto_slice(item)));
     const struct btree_item_hash h = btree_item_hash(proto_slice(key), proto_slice(item));
     *sent = (struct sum){sent->items + 1, sent->lo + h.lo, sent->hi + h.hi};
     req.group_id = GID;
+    req.ticket = ticket;
     req.n_keys = req.n_items = 1;
     req.keys = &key;
     req.items = &item;
@@ -38,6 +42,10 @@ static tc_err fill(struct cluster *c, const char *json, struct sum *sent) {
             return err;
         cluster_run(c, 1);
     }
+}
+
+static tc_err fill(struct cluster *c, const char *json, struct sum *sent) {
+    return fill_with(c, 0, json, sent);
 }
 
 /* Returns the number of pages. */
@@ -138,12 +146,55 @@ static void the_checksum_is_paged_and_comes_from_the_leader(void **state) {
     assert_int_equal(store_fill_checksum(leader, &req, &out), TC_ENOTFOUND);
 }
 
+static uint64_t new_ticket(struct cluster *c) {
+    Tercet__Pb__FillRequest req = TERCET__PB__FILL_REQUEST__INIT;
+    struct store *leader = c->nodes[index_leader(c, GID)].store;
+    const uint64_t token = ++c->next_token;
+    req.group_id = GID;
+    req.new_ticket = true;
+    store_fill(leader, token, &req);
+    assert_int_equal(cluster_wait(c, token)->err, TC_OK);
+    return store__find(leader, GID)->fill_ticket;
+}
+
+static void only_the_newest_ticket_is_accepted(void **state) {
+    struct cluster *c = *state;
+    struct sum sent = {0}, rejected = {0}, stored;
+    tc_mutant = 0;
+    index_put_in_force(c, 1);
+    const uint64_t first = new_ticket(c);
+    assert_int_equal(fill_with(c, first, ITEM("a", "1", "1", ""), &sent), TC_OK);
+    const uint64_t second = new_ticket(c);
+    assert_int_equal(fill_with(c, first, ITEM("a", "2", "2", ""), &rejected), TC_ESTALE);
+    assert_int_equal(fill_with(c, second, ITEM("a", "3", "3", ""), &sent), TC_OK);
+    assert_int_equal(fill(c, ITEM("a", "4", "4", ""), &sent), TC_OK); /* an older scrubber */
+    assert_int_equal(fill_with(c, second, ITEM("a", "5", "5", ""), &rejected), TC_ESTALE);
+    read_sum(c, &stored);
+    assert_memory_equal(&stored, &sent, sizeof sent);
+    tc_mutant = IGNORES_TICKETS;
+    assert_int_equal(fill_with(c, first, ITEM("a", "2", "2", ""), &rejected), TC_OK);
+}
+
+static void a_ticket_ends_with_the_term(void **state) {
+    struct cluster *c = *state;
+    struct sum sent = {0};
+    tc_mutant = 0;
+    index_put_in_force(c, 1);
+    const uint64_t ticket = new_ticket(c);
+    assert_true(store__group_resign(store__find(c->nodes[index_leader(c, GID)].store, GID), false));
+    cluster_run(c, 5000);
+    assert_int_equal(fill_with(c, ticket, ITEM("a", "1", "1", ""), &sent), TC_ESTALE);
+    assert_int_equal(fill_with(c, new_ticket(c), ITEM("a", "1", "1", ""), &sent), TC_OK);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, index_setup, index_teardown)
 
 int main(void) {
     const struct CMUnitTest tests[] = {
         TEST(items_that_violate_an_index_are_stored),
         TEST(the_checksum_shows_dropped_items),
+        TEST(only_the_newest_ticket_is_accepted),
+        TEST(a_ticket_ends_with_the_term),
         TEST(a_collection_may_exceed_its_limit),
         TEST(the_checksum_is_paged_and_comes_from_the_leader),
     };

@@ -1,0 +1,32 @@
+/* draft: the commit point of an export.
+ *
+ * A bucket has no fencing, so a worker that lost its lease may still write any file that it was
+ * about to write. That is harmless if every name has only one possible content. Data files are
+ * named by their content. For the manifests, a worker saves its list of data files as a draft and
+ * commits the draft's name to the export's record; all workers then write the manifests from that
+ * draft.
+ */
+#ifndef TC_SERVICES_BACKUP_JOBS_DRAFT_H
+#define TC_SERVICES_BACKUP_JOBS_DRAFT_H
+
+#include "backup/jobs/jobs_private.h"
+#include "transfer/export.h"
+
+struct draft {
+    struct transfer_place *place;
+    char dir[2 * TRANSFER_NAME_BYTES_MAX]; /* of the export in the place, with a final slash */
+};
+
+void draft_init(struct draft *d, struct transfer_place *place, const char *prefix, const char *id);
+/* Save the list of the files that `out` has written. Errors: those of the place. */
+TC_MUST_USE tc_err draft_save(const struct draft *d, uint64_t number,
+                              const struct transfer_export *out);
+/* Make a new `out` continue from the committed draft.
+ *   Errors   TC_ENOTFOUND  none is committed, or its file is gone or damaged; those of the place */
+TC_MUST_USE tc_err draft_resume(const struct draft *d, const Tercet__Pb__ExportRecord *e,
+                                struct transfer_export *out);
+/* After the export is recorded as complete: remove all drafts, and the data files of earlier
+ * attempts that `out` does not list. Errors are ignored, because no manifest names these files. */
+void draft_clean(const struct draft *d, const struct transfer_export *out);
+
+#endif

@@ -1,0 +1,1 @@
+tc_test(backup_queue LINK backup_queue)
