@@ -71,6 +71,10 @@ uint64_t jobs__now_ms(const struct jobs *j);
 /* Refresh the list of storage nodes that the catalog uses. */
 void jobs__find_stores(struct jobs *j);
 
+/* ---- followers.c */
+/* Wait up to two seconds until the table's followers have applied what its leaders have. */
+void jobs__await_followers(struct jobs *j, const Tercet__Pb__TableDescriptor *d);
+
 /* ---- fence.c */
 /* Get the ticket that this worker's Fill requests to a group's leader must carry. It invalidates
  * every Fill that is still in flight.

@@ -374,8 +374,10 @@ tc_err loader_finish(struct loader *l, const struct transfer_checksum *expected)
     TC_TRY(flush_all(l));
     for (size_t i = 0; i < l->part_count; i++)
         TC_TRY(add_stored(l, &l->parts[i], &stored));
-    if (transfer_checksum_eq(&stored, expected))
+    if (transfer_checksum_eq(&stored, expected)) {
+        jobs__await_followers(l->jobs, l->table);
         return TC_OK;
+    }
     tc_buf_printf(&l->why,
                   "the new table does not match its source: it stores %" PRIu64
                   " items with checksum %016" PRIx64 "%016" PRIx64 ", but the source has %" PRIu64
