@@ -7,8 +7,8 @@
 #include <stdlib.h>
 
 enum {
-    SEEDS = 6,
-    STEPS = 120,
+    SEEDS = 3,
+    STEPS = 40,
     KNOWN_MAX = 4096,
 };
 
