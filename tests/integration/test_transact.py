@@ -137,6 +137,15 @@ def test_a_cancelled_request_keeps_its_token(db):
     assert outcome_of(db, "kept", actions) == "ok"
 
 
+def test_a_throttled_request_checks_its_token_without_claiming_it(db):
+    make_table(db, "transact-slow", BillingMode="PROVISIONED", ProvisionedThroughput={"ReadCapacityUnits": 1, "WriteCapacityUnits": 1})
+    large = [{"Put": {"TableName": "transact-slow", "Item": {"pk": {"S": "a"}, "v": {"S": "x" * 390000}}}}]
+    assert outcome_of(db, "used", [put("used")]) == "ok"
+    throttled = next(token for token in (f"slow-{n}" for n in range(20)) if outcome_of(db, token, large) == "TransactionCanceledException")
+    assert outcome_of(db, "used", large) == "IdempotentParameterMismatchException"
+    assert outcome_of(db, throttled, [put("used")]) == "ok"
+
+
 def test_one_of_two_concurrent_requests_gets_the_token(cluster, db):
     clients = [db, cluster.client(1)]
     with ThreadPoolExecutor(2) as pool:
