@@ -42,6 +42,8 @@ struct world_swarm world_revert_swarm(uint64_t seed) {
                             .stale_max_ns = drawn.stale_max_ns,
                             .drift_ppm = drawn.drift_ppm,
                             .reshape = true,
+                            .epochs_change = true,
+                            .format_level = drawn.format_level,
                             .heals_per_node = 2};
     s.store.dead_ms = 2500;
     s.store.lease_ms = 1000; /* time for the archive to answer before the first election */
