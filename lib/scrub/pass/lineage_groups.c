@@ -94,7 +94,7 @@ static tc_err find_end(struct lineage *m, struct lineage__group *g) {
 static struct archive_extent choose_extent(const struct lineage *m,
                                            const struct lineage__group *g) {
     struct archive_extent e = archive_extent_at(&g->m, m->at_ms, g->snapshots_below - 1);
-    if (!m->retained || !g->later || g->log_end < e.last || TC_MUTANT(301))
+    if (!m->retained || g->next[0] != 0 || g->log_end < e.last || TC_MUTANT(301))
         e.last = g->log_end > e.snapshot ? g->log_end : e.snapshot;
     return e;
 }
