@@ -25,13 +25,19 @@ enum fiber_state {
     FIBER_ENDED,
 };
 
+struct context {
+    ucontext_t start;
+    void *jump[5]; /* of __builtin_setjmp */
+    bool started;
+};
+
 struct suite_fiber {
     struct tc_list link;   /* in its process */
     struct tc_list queued; /* while it is parked, in the queue of what it waits for */
     struct suite_proc *proc;
     char name[SUITE_FIBER_NAME_BYTES];
     enum fiber_state state;
-    ucontext_t context;
+    struct context context;
     uint8_t *stack;
     void *fake_stack; /* the sanitizer's */
     void *(*fn)(void *arg);
@@ -44,7 +50,7 @@ struct suite_fiber {
 };
 
 static struct {
-    ucontext_t scheduler;
+    struct context scheduler;
     void *fake_stack;
     const void *stack_bottom;
     size_t stack_bytes;
@@ -91,10 +97,29 @@ static void after_switch(void *fake_stack, const void **bottom, size_t *bytes) {
 #endif
 }
 
+#ifdef __SANITIZE_ADDRESS__
+static void switch_context(struct context *from, struct context *to) {
+    swapcontext(&from->start, &to->start);
+}
+#else
+__attribute__((noinline)) static void resume(struct context *to) {
+    if (to->started)
+        __builtin_longjmp(to->jump, 1);
+    setcontext(&to->start);
+}
+
+/* swapcontext makes a system call for the signal mask, which would take a sixth of a run's time. */
+__attribute__((noinline)) static void switch_context(struct context *from, struct context *to) {
+    from->started = true;
+    if (__builtin_setjmp(from->jump) == 0)
+        resume(to);
+}
+#endif
+
 static void to_scheduler(struct suite_fiber *f) {
     before_switch(f->state == FIBER_ENDED ? NULL : &f->fake_stack, fibers.stack_bottom,
                   fibers.stack_bytes);
-    swapcontext(&f->context, &fibers.scheduler);
+    switch_context(&f->context, &fibers.scheduler);
     after_switch(f->fake_stack, &fibers.stack_bottom, &fibers.stack_bytes);
 }
 
@@ -113,7 +138,7 @@ static void run(struct suite *s, struct suite_fiber *f) {
     fibers.self = f;
     s->switch_count++;
     before_switch(&fibers.fake_stack, f->stack, STACK_BYTES);
-    swapcontext(&fibers.scheduler, &f->context);
+    switch_context(&fibers.scheduler, &f->context);
     after_switch(fibers.fake_stack, NULL, NULL);
     fibers.self = NULL;
 }
@@ -143,11 +168,11 @@ struct suite_fiber *suite_fiber_new(struct suite_proc *proc, const char *name,
 #ifdef __SANITIZE_ADDRESS__
     __asan_unpoison_memory_region(f->stack, STACK_BYTES); /* marks of a stack that lay there */
 #endif
-    int err = getcontext(&f->context);
+    int err = getcontext(&f->context.start);
     TC_ASSERT(err == 0);
-    f->context.uc_stack.ss_sp = f->stack;
-    f->context.uc_stack.ss_size = STACK_BYTES;
-    makecontext(&f->context, fiber_main, 0);
+    f->context.start.uc_stack.ss_sp = f->stack;
+    f->context.start.uc_stack.ss_size = STACK_BYTES;
+    makecontext(&f->context.start, fiber_main, 0);
     tc_list_push_back(&proc->fibers, &f->link);
     make_ready(f);
     return f;
