@@ -127,7 +127,7 @@ static void args_lifetime(struct suite_proc *p) {
     if (strcmp(p->kind, "storage") == 0)
         suite_proc_arg(p, "--bundle-age-ms=300ms");
     if (strcmp(p->kind, "archiver") == 0)
-        suite_proc_arg(p, "--bundle-wait-ms=200ms");
+        suite_proc_arg(p, "--bundle-wait-ms=50ms");
 }
 
 static void args_of(struct suite_proc *p) {
@@ -176,13 +176,15 @@ void suite_layout_gacs(struct suite *s, uint32_t count) {
 }
 
 void suite_layout(struct suite *s) {
+    /* Most runs of the lifetime scenario save the CPU time of redundant daemons. */
+    uint32_t copies = s->scenario == SCENARIO_LIFETIME && s->seed % 5 != 0 ? 1 : 2;
     add(s, "storage", s->swarm.storage_count);
-    add(s, "memds", 2);
-    add(s, "gac", 2);
+    add(s, "memds", copies);
+    add(s, "gac", copies);
     add(s, "router", 2);
     add(s, "archiver", 1);
     add(s, "scrubber", 1);
-    add(s, "autoadmin", 2);
+    add(s, "autoadmin", copies);
     add(s, "canary", s->swarm.canary);
     /* The timed scenarios are those that use jobs. Without a backup daemon the scrubber runs them.
      */

@@ -8,7 +8,7 @@
 enum {
     GROUPS_MAX = 64,
     PARTITIONS_MAX = 3,     /* of one table */
-    LAG_ENTRIES = 600,      /* enough for the leader to trim its log */
+    LAG_ENTRIES = 320,      /* enough for the leader to trim its log */
     REQUEST_IDS_MS = 60000, /* until the log is no longer needed for retried requests */
     TRIM_MS = 3000,
 };
