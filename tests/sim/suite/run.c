@@ -36,7 +36,9 @@ void suite_fail(struct suite *s, const char *fmt, ...) {
 }
 
 static void print(const struct suite *s, const char *fmt, va_list args) {
-    fprintf(s->trace_to, "%10.6f ", (double)s->now_ns / 1e9);
+    fprintf(s->trace_to, "%10.6f ", (double)(s->now_ns - s->skipped_ns) / 1e9);
+    if (s->scenario == SCENARIO_LIFETIME)
+        fprintf(s->trace_to, "day %.2f ", (double)s->now_ns / 86400e9);
     vfprintf(s->trace_to, fmt, args);
     fputc('\n', s->trace_to);
 }

@@ -73,9 +73,9 @@ static void begin_outage(struct suite *s, void *arg) {
     if ((uintptr_t)arg != generation)
         return;
     s->fault_count++;
-    s->archive_down_until_ns = s->now_ns + life_below(OUTAGE_MAX_MS) * SUITE_MS;
-    suite_trace(s, "---- the object store is down until %.3f",
-                (double)s->archive_down_until_ns / 1e9);
+    uint32_t ms = life_below(OUTAGE_MAX_MS);
+    s->archive_down_until_ns = s->now_ns + ms * SUITE_MS;
+    suite_trace(s, "the object store is down for %u ms", ms);
 }
 
 static void schedule(suite_fn fault) {

@@ -37,7 +37,8 @@ static struct life_table *any_table_with_pitr(void) {
     return NULL;
 }
 
-/* The restorable times that the API reports. They must cover the period that was configured. */
+/* The restorable times: from the earliest one that the API reports, which must cover the configured
+ * period, to the present. */
 static struct life_span read_window(const struct life_table *t) {
     struct life_call c = {0};
     struct life_span window;
@@ -47,9 +48,8 @@ static struct life_span read_window(const struct life_table *t) {
         (void)life_call_require(&c, NULL);
         struct tc_slice d =
             life_call_get(&c, "ContinuousBackupsDescription.PointInTimeRecoveryDescription");
-        window = (struct life_span){life_json_ms(d, "EarliestRestorableDateTime"),
-                                    life_json_ms(d, "LatestRestorableDateTime")};
-    } while ((window.until_ms < window.from_ms || window.until_ms > life_now_ms()) &&
+        window = (struct life_span){life_json_ms(d, "EarliestRestorableDateTime"), c.span.from_ms};
+    } while (window.from_ms > window.until_ms &&
              life_poll(since_ns, "the PITR window of %s stays empty", t->name));
     uint64_t oldest_ms = life_now_ms() - t->pitr_days * LIFE_DAY_MS;
     uint64_t promised_ms = oldest_ms > t->pitr_since_ms ? oldest_ms : t->pitr_since_ms;

@@ -37,11 +37,11 @@ void life_groups_refresh(void) {
     tc_buf_deinit(&out);
 }
 
-bool life_group_is_live(uint64_t group_id) {
+const char *life_group_table(uint64_t group_id) {
     for (size_t i = 0; i < group_count; i++)
         if (groups[i].id == group_id)
-            return true;
-    return false;
+            return groups[i].table;
+    return NULL;
 }
 
 static size_t count_siblings(const struct group *g) {

@@ -91,7 +91,7 @@ static void check_old_log(struct walk *w, const char *key) {
     if (archive_manifest_load(w->store, w->group_id, &m) != TC_OK)
         return; /* its first segment is being stored, or its last object deleted */
     /* A group that has ended is deleted as a whole, and the newest segment always stays. */
-    bool trimmed = life_group_is_live(w->group_id);
+    bool trimmed = life_group_table(w->group_id) != NULL;
     for (size_t i = 0; trimmed && i + 1 < m.segment_count; i++)
         if (m.segments[i].last_ms != 0 && span_of_segment(&m, i, &span) &&
             span.until_ms + RECENT_MS < life_now_ms() && !has_backup_in(span))
@@ -110,13 +110,19 @@ void life_check_archive_is_trimmed(void) {
 
 /* ---- nothing but the cluster's own objects */
 
+static bool is_internal(uint64_t group_id) {
+    const char *table = life_group_table(group_id);
+    return group_id == SYSTEM_GID || (table && strstr(table, SYSTEM_TABLE_PREFIX) == table);
+}
+
 static void check_leftover(struct walk *w, const char *key) {
     (void)w;
-    if (group_of(key) > SYSTEM_GID || strncmp(key, "backups/", strlen("backups/")) == 0)
+    if ((group_of(key) != 0 && !is_internal(group_of(key))) || strstr(key, "backups/") == key ||
+        strstr(key, "unused/") == key)
         suite_fail(life.suite, "the archive keeps %s, weeks after the last table and backup", key);
 }
 
 void life_check_archive_is_empty(void) {
-    walk_archive(check_leftover);
     life_check_archive_is_trimmed();
+    walk_archive(check_leftover);
 }

@@ -154,9 +154,10 @@ void life_restore_point(struct life_table *t);
 void life_act_split(void);
 void life_act_merge(void);
 void life_act_lagging_replica(void);
-/* Run `tercet partitions`. life_group_is_live returns whether it listed a leader of the group. */
+/* Run `tercet partitions`. life_group_table returns the name that it listed for a group, or NULL if
+ * the group has no leader. */
 void life_groups_refresh(void);
-bool life_group_is_live(uint64_t group_id);
+const char *life_group_table(uint64_t group_id);
 
 /* ---- act_faults.c */
 
