@@ -10,12 +10,8 @@ enum {
     MARGIN_MS = 300000, /* the start of a full window moves while a request is retried */
 };
 
-void life_act_switch_pitr(void) {
-    struct life_table *t = life_any_table();
+void life_switch_pitr(struct life_table *t, bool enable) {
     struct life_call c = {0};
-    bool enable = t->pitr_since_ms == 0;
-    if (!enable && !life_one_in(3))
-        return;
     t->pitr_days = life_one_in(3) ? 1 + life_below(LIFE_RETENTION_DAYS) : LIFE_RETENTION_DAYS;
     char setting[48] = "false";
     if (enable)
@@ -27,6 +23,12 @@ void life_act_switch_pitr(void) {
     (void)life_call_require(&c, NULL);
     t->pitr_since_ms = enable ? c.span.until_ms : 0;
     life_call_deinit(&c);
+}
+
+void life_act_switch_pitr(void) {
+    struct life_table *t = life_any_table();
+    if (t->pitr_since_ms == 0 || life_one_in(3))
+        life_switch_pitr(t, t->pitr_since_ms == 0);
 }
 
 static struct life_table *any_table_with_pitr(void) {
@@ -62,18 +64,29 @@ static struct life_span read_window(const struct life_table *t) {
     return window;
 }
 
-/* One end of the window, a random time in it, or a time at which a write was in flight. */
+/* A random change within the window; NULL if there is none. */
+static const struct life_change *draw_change(const struct life_table *t, struct life_span window,
+                                             bool transaction) {
+    size_t count, seen = 0;
+    const struct life_change *all = life_model_changes(t, &count), *found = NULL;
+    for (size_t i = 0; i < count; i++)
+        if (all[i].span.from_ms >= window.from_ms && all[i].span.until_ms <= window.until_ms &&
+            all[i].span.from_ms <= all[i].span.until_ms && (all[i].request != 0) == transaction &&
+            life_below(++seen) == 0)
+            found = &all[i];
+    return found;
+}
+
+/* Mostly a time at which a write was in flight; otherwise an end of the window or any time in it.
+ */
 static uint64_t draw_time(const struct life_table *t) {
     struct life_span window = read_window(t);
-    size_t count, seen = 0;
-    const struct life_change *all = life_model_changes(t, &count);
-    if (!life_ok() || life_one_in(4))
+    const struct life_change *c = life_one_in(4) ? NULL : draw_change(t, window, true);
+    if (c == NULL && life_one_in(2))
+        c = draw_change(t, window, false);
+    if (!life_ok() || (c == NULL && life_one_in(2)))
         return life_one_in(3) ? window.until_ms : window.from_ms;
-    struct life_span span = window;
-    for (size_t i = life_one_in(4) ? count : 0; i < count; i++)
-        if (all[i].span.from_ms >= window.from_ms && all[i].span.until_ms <= window.until_ms &&
-            all[i].span.from_ms <= all[i].span.until_ms && life_below(++seen) == 0)
-            span = all[i].span;
+    struct life_span span = c ? c->span : window;
     return tc_prng_between(&life.prng, span.from_ms, span.until_ms);
 }
 

@@ -105,7 +105,7 @@ void life_act_lagging_replica(void) {
     life_sleep_ms(TRIM_MS);
     if (!life_one_in(4))
         split(t);
-    life_sleep_ms(life_below(600));
+    life_sleep_ms(life_below(1500));
     life_start(p);
     life_sleep_ms(TRIM_MS);
     life_check_table(t);

@@ -74,6 +74,8 @@ void life_act_create_table(void) {
     (void)life_call_require(&c, "ResourceInUse");
     (void)life_await_table(name, "created");
     struct life_table *t = life_add_table(name, indexes);
+    if (life_action_is_enabled(life_act_switch_pitr) && life_one_in(2))
+        life_switch_pitr(t, true);
     if (!life_one_in(8))
         life_write_many(t, LIFE_KEYS);
     tc_buf_deinit(&b);

@@ -22,11 +22,11 @@ static const struct action {
     {"delete a backup", 1, 50, life_act_delete_backup},
     {"restore a backup", 2, 70, life_act_restore_backup},
     {"switch PITR", 4, 70, life_act_switch_pitr},
-    {"restore to a point in time", 4, 85, life_act_restore_point},
+    {"restore to a point in time", 2, 85, life_act_restore_point},
     {"export and import", 2, 50, life_act_export_import},
     {"split", 3, 55, life_act_split},
     {"merge", 3, 55, life_act_merge},
-    {"lagging replica", 2, 30, life_act_lagging_replica},
+    {"lagging replica", 2, 40, life_act_lagging_replica},
     {"restart daemons", 4, 55, life_act_restart},
     {"object store outage", 2, 45, life_act_outage},
     {"recover", 1, 30, life_act_recover},
@@ -49,6 +49,13 @@ void life_actions_choose(void) {
             life.enabled |= UINT64_C(1) << i;
             suite_trace(life.suite, "---- enabled: %s", actions[i].name);
         }
+}
+
+bool life_action_is_enabled(void (*run)(void)) {
+    for (size_t i = 0; i < ACTIONS; i++)
+        if (actions[i].run == run)
+            return weight_of(i) > 0;
+    return false;
 }
 
 void life_actions_step(void) {

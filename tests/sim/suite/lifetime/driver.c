@@ -38,7 +38,8 @@ static uint64_t draw_idle_ms(void) {
 
 static void live(void) {
     uint64_t end_ms = life_now_ms() + DAYS * LIFE_DAY_MS;
-    life_act_create_table();
+    for (uint32_t n = 1 + life_below(LIFE_TABLES_MAX - 1); n > 0; n--)
+        life_act_create_table();
     while (life_ok() && life_now_ms() < end_ms) {
         for (uint32_t n = 1 + life_below(ACTIONS_MAX); n > 0 && life_ok(); n--)
             life_actions_step();
@@ -47,6 +48,8 @@ static void live(void) {
             idle_ms = end_ms + LIFE_DAY_MS - now_ms;
         life_idle(idle_ms);
         life_check_backup_list();
+        if (idle_ms < LIFE_RETENTION_DAYS * LIFE_DAY_MS) /* the last writes may be restorable */
+            life_act_restore_point();
     }
 }
 

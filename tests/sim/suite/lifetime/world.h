@@ -60,6 +60,7 @@ static inline struct life_table *life_any_table(void) {
 
 /* Choose the actions of this seed. */
 void life_actions_choose(void);
+bool life_action_is_enabled(void (*run)(void));
 /* Run one of them. */
 void life_actions_step(void);
 
@@ -146,6 +147,7 @@ void life_retire_backup(size_t i);
 void life_act_switch_pitr(void);
 void life_act_restore_point(void);
 void life_act_export_import(void);
+void life_switch_pitr(struct life_table *t, bool enable);
 /* Restore a table that has point-in-time recovery to a random time, and check the result. */
 void life_restore_point(struct life_table *t);
 
