@@ -50,7 +50,8 @@ static struct life_span read_window(const struct life_table *t) {
         (void)life_call_require(&c, NULL);
         struct tc_slice d =
             life_call_get(&c, "ContinuousBackupsDescription.PointInTimeRecoveryDescription");
-        window = (struct life_span){life_json_ms(d, "EarliestRestorableDateTime"), c.span.from_ms};
+        window = (struct life_span){life_json_ms(d, "EarliestRestorableDateTime"),
+                                    c.span.from_ms - LIFE_CLOCK_ERROR_MS};
     } while (window.from_ms > window.until_ms &&
              life_poll(since_ns, "the PITR window of %s stays empty", t->name));
     uint64_t oldest_ms = life_now_ms() - t->pitr_days * LIFE_DAY_MS;
