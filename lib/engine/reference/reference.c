@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "core/entry/entry.h"
+#include "core/index/index_aux.h"
 #include "env/fs.h"
 
 #include <inttypes.h>
@@ -92,10 +93,24 @@ tc_err reference__put(struct reference *r, struct tc_slice key, struct tc_slice 
     return btree_put(r->tree, key, value);
 }
 
+/* Every group of a table records a backfill under the same key. Remove another group's row from the
+ * tree and from `others`, so that the snapshot's own row counts in full. */
+static tc_err drop_other_backfill(struct reference *r, struct tc_slice key) {
+    struct btree_sums before, after;
+    btree_sums(r->tree, &before);
+    tc_err err = btree_delete(r->tree, key);
+    btree_sums(r->tree, &after);
+    for (size_t i = 0; i < sizeof before.sum / sizeof before.sum[0]; i++)
+        r->others.sum[i] -= before.sum[i] - after.sum[i];
+    return err == TC_ENOTFOUND ? TC_OK : err;
+}
+
 tc_err reference_snapshot_item(struct reference *r, struct tc_slice key, struct tc_slice value) {
     TC_ASSERT(r->at.index == 0);
     if (tc_slice_cmp(tc_buf_slice(&r->last_key), key) >= 0)
         return problem(r, TC_ECORRUPT, "the snapshot's keys are out of order");
+    if (index_key_kind(key) == INDEX_KIND_BACKFILL)
+        TC_TRY(drop_other_backfill(r, key));
     TC_TRY(reference__put(r, key, value));
     tc_buf_clear(&r->last_key);
     tc_buf_append_slice(&r->last_key, key);

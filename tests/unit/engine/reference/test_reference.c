@@ -11,6 +11,7 @@
 #include "base/crc32c.h"
 #include "base/prng.h"
 #include "core/entry/entry.h"
+#include "core/index/index_aux.h"
 #include "engine/reference/reference.h"
 #include "env/sim/sim.h"
 
@@ -334,6 +335,29 @@ static void another_seal_is_not_merged(void **state) {
     reference_free(left);
 }
 
+/* Two partitions of a table with an added index are read into one tree. */
+static void snapshots_may_share_a_backfill_key(void **state) {
+    struct world *w = *state;
+    struct reference *left = start(w);
+    const struct paxos_mark at = {.index = 1};
+    struct btree_sums sums;
+    struct tc_buf key = {0};
+    index_backfill_key(1, &key);
+    assert_int_equal(reference_snapshot_item(left, tc_buf_slice(&key), TC_SLICE_LIT("x")), TC_OK);
+    reference_sums(left, &sums);
+    assert_int_equal(reference_snapshot_end(left, &at, &sums), TC_OK);
+    struct reference *right = reference_beside(left, 21);
+    assert_int_equal(reference_snapshot_item(right, tc_buf_slice(&key), TC_SLICE_LIT("x")), TC_OK);
+    assert_int_equal(reference_snapshot_end(right, &at, &sums), TC_OK);
+    struct reference *other = reference_beside(left, 22);
+    assert_int_equal(reference_snapshot_item(other, tc_buf_slice(&key), TC_SLICE_LIT("y")), TC_OK);
+    assert_int_equal(reference_snapshot_end(other, &at, &sums), TC_ECORRUPT);
+    reference_free(other);
+    reference_free(right);
+    reference_free(left);
+    tc_buf_deinit(&key);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(whole_log_gives_the_replica),
@@ -344,6 +368,7 @@ int main(void) {
         cmocka_unit_test(buckets_narrow_to_keys),
         cmocka_unit_test(halves_merge_into_what_they_were),
         cmocka_unit_test(another_seal_is_not_merged),
+        cmocka_unit_test(snapshots_may_share_a_backfill_key),
     };
     return cmocka_run_group_tests_name("reference", tests, setup, teardown);
 }
