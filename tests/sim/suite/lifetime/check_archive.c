@@ -82,10 +82,20 @@ static bool span_of_segment(const struct archive_manifest *m, size_t i, struct l
     return false;
 }
 
+static void trace_manifest(const struct archive_manifest *m) {
+    for (const struct archive_segment_ref *s = m->segments; s < m->segments + m->segment_count; s++)
+        suite_trace(life.suite,
+                    "entries %" PRIu64 " to %" PRIu64 ", written %" PRIu64 " to %" PRIu64, s->first,
+                    s->last, s->first_ms, s->last_ms);
+    for (size_t i = 0; i < m->snapshot_count; i++)
+        suite_trace(life.suite, "snapshot %" PRIu64 ", written %" PRIu64, m->snapshots[i].index,
+                    m->snapshots[i].wall_ms);
+}
+
 static void check_old_log(struct walk *w, const char *key) {
     struct archive_manifest m = {0};
     struct life_span span;
-    if (group_of(key) == 0 || group_of(key) == w->group_id)
+    if (!life_ok() || group_of(key) == 0 || group_of(key) == w->group_id)
         return;
     w->group_id = group_of(key);
     if (archive_manifest_load(w->store, w->group_id, &m) != TC_OK)
@@ -100,6 +110,8 @@ static void check_old_log(struct walk *w, const char *key) {
                        ", which a snapshot replaced %" PRIu64 " days ago and no backup needs",
                        m.segments[i].first, m.segments[i].last, w->group_id,
                        (life_now_ms() - span.until_ms) / LIFE_DAY_MS);
+    if (!life_ok())
+        trace_manifest(&m);
     archive_manifest_deinit(&m);
 }
 
