@@ -19,7 +19,8 @@ GAUGES = {
         "transaction_age_seconds": 0, "extra_refused_permille": 0},
     "router": {"serving": 1, "https_certificate_end_seconds": 0},
     "archiver": {"late_seconds": 0},
-    "scrubber": {"jobs_enabled": 0, "job_stalled_seconds": 0, "groups_damaged": 0, "groups_not_run": 0, "moment_seconds": 6},
+    "scrubber": {"jobs_enabled": 0, "job_stalled_seconds": 0, "groups_damaged": 0, "groups_not_run": 0, "moment_seconds": 6,
+                 "test_restore_overdue_seconds": 0},
     "backup": {"job_stalled_seconds": 0},
     "autoadmin": {"holder": 1, "halted": 0, "heal_halted": 0, "groups_blocked": 0},
 }
@@ -64,6 +65,8 @@ def healthy():
         for outcome, rate in {"ok": 60, "timeout": 0, "unreachable": 0}.items():
             all_series[metric("canary-a", "requests_total", router=node, outcome=outcome)] = f"0+{rate}"
         all_series[metric("canary-a", "inconsistent_total", router=node)] = "0"
+    all_series[metric("scrubber-a", "backup_damaged", table="t", backup="b")] = "0"
+    all_series[metric("scrubber-a", "window_damaged", table="t")] = "0"
     return all_series
 
 
