@@ -8,7 +8,7 @@
 #define NOT_RUN TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN
 
 /* Whoever leads takes the mark; the others refuse, so trying all of them finds it. */
-tc_err pass__mark(struct pass *p) {
+static tc_err request_mark(struct pass *p) {
     Tercet__Pb__ScrubMarkRequest request = TERCET__PB__SCRUB_MARK_REQUEST__INIT;
     request.group_id = p->group_id;
     struct tc_buf reply = {0};
@@ -29,6 +29,18 @@ tc_err pass__mark(struct pass *p) {
         }
     }
     tc_buf_deinit(&reply);
+    return err;
+}
+
+/* A leader that has just started is busy until it knows the cluster's time. */
+tc_err pass__mark(struct pass *p) {
+    tc_err err = request_mark(p);
+    for (uint32_t waited_ms = 0; err == TC_EBUSY && waited_ms < PASS_DEADLINE_MS;
+         waited_ms += PASS_POLL_MS) {
+        if (!p->env->pause(p->env->user, PASS_POLL_MS))
+            return TC_ECLOSED;
+        err = request_mark(p);
+    }
     return err;
 }
 
