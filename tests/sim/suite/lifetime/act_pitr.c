@@ -7,6 +7,7 @@
 #define SECONDS_OF(ms) (ms) / 1000, (unsigned)((ms) % 1000)
 
 enum {
+    POINTS_MAX = 6,
     MARGIN_MS = 300000, /* the start of a full window moves while a request is retried */
 };
 
@@ -88,10 +89,12 @@ static uint64_t draw_time(const struct life_table *t) {
     if (!life_ok() || (c == NULL && life_one_in(2)))
         return life_one_in(3) ? window.until_ms : window.from_ms;
     struct life_span span = c ? c->span : window;
+    if (c && life_one_in(2)) /* a transaction holds its locks during the second half */
+        span.from_ms += (span.until_ms - span.from_ms) / 2;
     return tc_prng_between(&life.prng, span.from_ms, span.until_ms);
 }
 
-void life_restore_point(struct life_table *t) {
+static void restore_point(struct life_table *t) {
     struct life_call c = {0};
     char name[LIFE_NAME_BYTES], origin[LIFE_WHY_BYTES];
     uint64_t at_ms = draw_time(t);
@@ -105,10 +108,17 @@ void life_restore_point(struct life_table *t) {
     life_call_deinit(&c);
 }
 
+void life_restore_points(struct life_table *t) {
+    struct life_span window = read_window(t);
+    int count = draw_change(t, window, /* transaction= */ true) ? POINTS_MAX : 1;
+    for (int i = 0; i < count && life_ok(); i++)
+        restore_point(t);
+}
+
 void life_act_restore_point(void) {
     struct life_table *t = any_table_with_pitr();
     if (t)
-        life_restore_point(t);
+        restore_point(t);
 }
 
 /* ---- exports and imports; kind is "Export" or "Import" */

@@ -12,11 +12,11 @@ static const struct action {
     void (*run)(void);
 } actions[] = {
     {"write", 10, 100, life_act_write},
-    {"transact", 6, 75, life_act_transact},
+    {"transact", 8, 85, life_act_transact},
     {"check a table", 2, 100, life_act_check_table},
     {"create a table", 4, 100, life_act_create_table},
     {"delete a table", 4, 75, life_act_delete_table},
-    {"add or drop an index", 5, 60, life_act_change_index},
+    {"add or drop an index", 5, 70, life_act_change_index},
     {"enable TTL", 2, 40, life_act_enable_ttl},
     {"create a backup", 7, 85, life_act_create_backup},
     {"delete a backup", 1, 50, life_act_delete_backup},

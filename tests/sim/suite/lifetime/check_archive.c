@@ -100,9 +100,10 @@ static void check_old_log(struct walk *w, const char *key) {
     w->group_id = group_of(key);
     if (archive_manifest_load(w->store, w->group_id, &m) != TC_OK)
         return; /* its first segment is being stored, or its last object deleted */
-    /* A group that has ended is deleted as a whole, and the newest segment always stays. */
+    /* A group that has ended is deleted as a whole, and the newest segment always stays. The
+     * archiver may have added another one since the scrubber's last pass. */
     bool trimmed = life_group_table(w->group_id) != NULL;
-    for (size_t i = 0; trimmed && i + 1 < m.segment_count; i++)
+    for (size_t i = 0; trimmed && i + 2 < m.segment_count; i++)
         if (m.segments[i].last_ms != 0 && span_of_segment(&m, i, &span) &&
             span.until_ms + RECENT_MS < life_now_ms() && !has_backup_in(span))
             suite_fail(life.suite,

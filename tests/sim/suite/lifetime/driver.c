@@ -36,13 +36,17 @@ static uint64_t draw_idle_ms(void) {
     }
 }
 
+static void act(void) {
+    for (uint32_t n = 1 + life_below(ACTIONS_MAX); n > 0 && life_ok(); n--)
+        life_actions_step();
+}
+
 static void live(void) {
     uint64_t end_ms = life_now_ms() + DAYS * LIFE_DAY_MS;
     for (uint32_t n = 1 + life_below(LIFE_TABLES_MAX - 1); n > 0; n--)
         life_act_create_table();
+    act();
     while (life_ok() && life_now_ms() < end_ms) {
-        for (uint32_t n = 1 + life_below(ACTIONS_MAX); n > 0 && life_ok(); n--)
-            life_actions_step();
         uint64_t idle_ms = draw_idle_ms(), now_ms = life_now_ms();
         if (now_ms + idle_ms > end_ms + LIFE_DAY_MS && now_ms < end_ms)
             idle_ms = end_ms + LIFE_DAY_MS - now_ms;
@@ -50,6 +54,7 @@ static void live(void) {
         life_check_backup_list();
         if (idle_ms < LIFE_RETENTION_DAYS * LIFE_DAY_MS) /* the last writes may be restorable */
             life_act_restore_point();
+        act();
     }
 }
 
@@ -66,7 +71,7 @@ static void check_everything(void) {
     for (size_t i = life.table_count; i-- > 0;) {
         life_check_table(life.tables[i]);
         if (life.tables[i]->pitr_since_ms)
-            life_restore_point(life.tables[i]);
+            life_restore_points(life.tables[i]);
     }
     for (size_t i = life.backup_count; i-- > 0;)
         life_retire_backup(i);

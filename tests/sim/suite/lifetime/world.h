@@ -148,8 +148,8 @@ void life_act_switch_pitr(void);
 void life_act_restore_point(void);
 void life_act_export_import(void);
 void life_switch_pitr(struct life_table *t, bool enable);
-/* Restore a table that has point-in-time recovery to a random time, and check the result. */
-void life_restore_point(struct life_table *t);
+/* Restore a table that has point-in-time recovery to random times, and check the results. */
+void life_restore_points(struct life_table *t);
 
 /* ---- act_reshape.c */
 
