@@ -78,10 +78,11 @@ static void roll_back(struct life_table *t, uint64_t since_ms) {
     char why[LIFE_WHY_BYTES];
     if (!life_scan(t->name, -1, &content))
         return;
-    if (!life_model_allows(t, (struct life_span){since_ms, life_now_ms()}, &content, why))
+    const struct life_span span = {since_ms, life_now_ms()};
+    if (!life_model_allows(t, span, &content, why))
         suite_fail(life.suite, "table %s is wrong after tercet restore: %s", t->name, why);
     else
-        life_model_roll_back(t, since_ms, &content);
+        life_model_roll_back(t, span, &content);
 }
 
 /* Only the storage nodes and autoadmin are stopped; the archiver and all others keep running. */

@@ -101,11 +101,8 @@ bool life_model_allows(const struct life_table *t, struct life_span span,
     return is_atomic(t, content, found, ret_why);
 }
 
-/* An absent item can have several explanations. The changes that remain all predate the newest
- * one, and each counts as possibly lost, so restore points among them accept any of them. */
-void life_model_roll_back(struct life_table *t, uint64_t since_ms,
+void life_model_roll_back(struct life_table *t, struct life_span span,
                           const struct life_content *content) {
-    const struct life_span span = {since_ms, UINT64_MAX / 2};
     struct life_change *all = (struct life_change *)(void *)t->changes.data;
     size_t count = t->changes.len / sizeof *all, kept = 0;
     long found[LIFE_KEYS];

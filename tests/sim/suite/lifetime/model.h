@@ -81,9 +81,9 @@ uint64_t life_model_due_ms(const struct life_table *t, const struct life_item *i
  * transaction complete or absent. Otherwise ret_why describes the first difference. */
 bool life_model_allows(const struct life_table *t, struct life_span span,
                        const struct life_content *content, char ret_why[LIFE_WHY_BYTES]);
-/* Forget the changes since since_ms that a restore of the cluster lost. content is what the table
+/* Forget the changes of the span that a restore of the cluster lost. content is what the table
  * holds afterwards, and life_model_allows has accepted it. */
-void life_model_roll_back(struct life_table *t, uint64_t since_ms,
+void life_model_roll_back(struct life_table *t, struct life_span span,
                           const struct life_content *content);
 
 #endif
