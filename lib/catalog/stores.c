@@ -126,6 +126,22 @@ static bool is_same(const struct catalog_store *s, const struct addrbook_place *
     return memcmp(s->id, p->store, sizeof p->store) == 0;
 }
 
+/* The store has left the directory, which lists another one at its address: the node has a new
+ * disk. The old store may still count as recently heard. */
+static bool is_replaced(const Tercet__Pb__AddressBook *book, size_t i, const char *addr) {
+    struct addrbook_place p;
+    for (size_t k = 0; !book->stores[i]->listed && k < book->n_stores; k++)
+        if (book->stores[k]->listed && addrbook_place_of(book->stores[k], &p) &&
+            strcmp(p.addr, addr) == 0)
+            return true;
+    return false;
+}
+
+static bool is_current(const Tercet__Pb__AddressBook *book, size_t i,
+                       struct addrbook_place *ret_place) {
+    return belongs(book->stores[i], ret_place) && !is_replaced(book, i, ret_place->addr);
+}
+
 /* Those that were there keep their order; a second store at one address is one that is gone. */
 static bool take_book(const struct catalog_stores *old, const Tercet__Pb__AddressBook *book,
                       struct catalog_stores *next) {
@@ -133,12 +149,12 @@ static bool take_book(const struct catalog_stores *old, const Tercet__Pb__Addres
     bool listed = false;
     for (size_t k = 0; k < old->count; k++)
         for (size_t i = 0; i < book->n_stores; i++)
-            if (belongs(book->stores[i], &p) && is_same(&old->at[k], &p) &&
-                !find_store(next, p.store) && !has_addr(next, p.addr))
+            if (is_current(book, i, &p) && is_same(&old->at[k], &p) && !find_store(next, p.store) &&
+                !has_addr(next, p.addr))
                 add(next, p.store, p.addr);
     for (size_t i = 0; i < book->n_stores; i++) {
         listed = listed || book->stores[i]->listed;
-        if (belongs(book->stores[i], &p) && !find_store(next, p.store) && !has_addr(next, p.addr))
+        if (is_current(book, i, &p) && !find_store(next, p.store) && !has_addr(next, p.addr))
             add(next, p.store, p.addr);
     }
     return listed;

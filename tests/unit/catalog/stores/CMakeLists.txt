@@ -1,0 +1,1 @@
+tc_test(catalog_stores LINK catalog)

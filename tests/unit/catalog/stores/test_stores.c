@@ -1,0 +1,56 @@
+/* The list of storage nodes follows the address book, which a stub of the RPC call returns. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "catalog/stores.h"
+#include "engine/addrbook/exchange.h"
+#include "proto/bytes.h"
+#include "rpc/unary.h"
+
+static Tercet__Pb__AddressBook book = TERCET__PB__ADDRESS_BOOK__INIT;
+
+tc_err rpc_unary_wait(struct rpc *rpc, const char *target, const char *method,
+                      struct tc_slice payload, uint32_t deadline_ms, struct tc_buf *ret_payload) {
+    (void)rpc, (void)target, (void)method, (void)payload, (void)deadline_ms;
+    proto_append(ret_payload, &book.base);
+    return TC_OK;
+}
+
+static void a_new_disk_replaces_the_old_store_once_it_is_listed(void **state) {
+    static struct catalog_stores stores;
+    static char addr[] = "127.0.0.1:7000";
+    static uint8_t ids[2][sizeof stores.at[0].id] = {{1}, {2}};
+    static Tercet__Pb__StoreAddress entries[2], *list[] = {&entries[0], &entries[1]};
+    static const char *const seeds[] = {addr};
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        tercet__pb__store_address__init(&entries[i]);
+        entries[i].store_uuid = (ProtobufCBinaryData){.len = sizeof ids[i], .data = ids[i]};
+        entries[i].addr = addr;
+        entries[i].since = i + 1;
+        entries[i].spoke_s = 2;
+        entries[i].listed = i == 0;
+    }
+    book.stores = list;
+    book.n_stores = 2;
+    catalog_stores_init(&stores, NULL, seeds, 1);
+    (void)catalog_stores_find(&stores);
+    assert_int_equal(stores.count, 1);
+    assert_memory_equal(stores.at[0].id, ids[0], sizeof ids[0]);
+    entries[0].listed = false;
+    entries[1].listed = true;
+    (void)catalog_stores_find(&stores);
+    assert_int_equal(stores.count, 1);
+    assert_memory_equal(stores.at[0].id, ids[1], sizeof ids[1]);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_new_disk_replaces_the_old_store_once_it_is_listed),
+    };
+    return cmocka_run_group_tests_name("catalog stores", tests, NULL, NULL);
+}
