@@ -117,6 +117,12 @@ def check_texts(path, raw):
         report(path, 1, "header", "a header starts with a comment that states its contract")
 
 
+def check_log_messages(path, raw):
+    for m in re.finditer(r'DAEMON_(?:ERROR|WARN|INFO|DEBUG)\([^";]*"((?:\\.|[^"\\])*)"', raw):
+        if "%" in m.group(1).split(": ")[0]:
+            report(path, raw.count("\n", 0, m.start()) + 1, "log", "the text before ': ' is constant, or the daemon aborts")
+
+
 def check_readmes():
     for service in sorted((ROOT / "services").iterdir()):
         if service.is_dir() and (service / "CMakeLists.txt").exists():
@@ -135,6 +141,7 @@ def main():
         check_includes(path, raw)
         check_bans(path, code)
         check_texts(path, raw)
+        check_log_messages(path, raw)
     check_readmes()
     for f in findings:
         print(f)

@@ -147,9 +147,10 @@ static void advance(struct jobs *j, struct job_record *r, const Tercet__Pb__Back
         f = (struct finding){.damage = (char *)why.data};
     if (err != TC_OK && f.damage[0] == 0) {
         if (err != TC_ECLOSED)
-            DAEMON_WARN(j->config.log, "%s: table=%s backup=\"%s\" why=\"%s\"",
-                        f.plan ? "backup has no restore plan yet" : "backup is not available yet",
-                        b->table->name, b->name, (const char *)why.data);
+            DAEMON_WARN(j->config.log,
+                        "backup step will be retried: step=%s table=%s backup=\"%s\" why=\"%s\"",
+                        f.plan ? "plan" : "archive", b->table->name, b->name,
+                        (const char *)why.data);
     } else if (record_finding(j, r, b, &f) == TC_OK && f.damage[0]) {
         DAEMON_ERROR(j->config.log, "backup is damaged: table=%s backup=\"%s\" why=\"%s\"",
                      b->table->name, b->name, f.damage);
