@@ -20,7 +20,7 @@ struct verifier {
 /* A backup without a plan is about to be read by tercet-backup. Until then it only ages. */
 static bool is_tested(const struct round *r, const struct subject *s) {
     const Tercet__Pb__BackupRecord *b = s->backup;
-    if (b && b->state != TERCET__PB__BACKUP_STATE__BACKUP_AVAILABLE)
+    if (b && b->state != TERCET__PB__BACKUP_STATE__BACKUP_AVAILABLE && b->damage[0] == 0)
         return false;
     return r->reply || ((b == NULL || b->plan[0] || b->damage[0]) &&
                         s->due_ms <= r->work->env.wall_ms(r->work));

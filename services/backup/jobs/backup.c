@@ -9,7 +9,8 @@ enum {
     RECORDS_BYTES_MAX = 256 << 20,
     /* Routers reject an expired backup, but their clocks may be behind this one. */
     EXPIRY_GRACE_MS = 60000,
-    REPLAN_AFTER_MS = 86400000,
+    RETRY_AFTER_MS = 60000,
+    REPLAN_AFTER_MS = 86400000, /* planning reads the whole table */
     WRITE_TRIES_MAX = 5,
 };
 
@@ -73,7 +74,9 @@ static tc_err write_finding(struct jobs *j, struct job_record *r,
                             const Tercet__Pb__BackupRecord *before, const struct finding *f) {
     Tercet__Pb__BackupRecord b = *before;
     b.damage = f->damage;
-    b.replan_ms = f->damage[0] ? jobs__now_ms(j) + REPLAN_AFTER_MS : 0;
+    bool creating = b.state == TERCET__PB__BACKUP_STATE__BACKUP_CREATING;
+    b.replan_ms =
+        f->damage[0] ? jobs__now_ms(j) + (creating ? RETRY_AFTER_MS : REPLAN_AFTER_MS) : 0;
     if (f->damage[0] == 0)
         b.state = TERCET__PB__BACKUP_STATE__BACKUP_AVAILABLE;
     if (f->plan) {
