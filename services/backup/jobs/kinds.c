@@ -76,11 +76,23 @@ static bool begin_fenced(struct jobs *j, struct job_record *r, const ProtobufCMe
     return true;
 }
 
+/* Table and group ids repeat between clusters, so another cluster's archive would yield its items.
+ */
+static bool owns_archive(struct jobs *j) {
+    struct tc_buf why = {0};
+    tc_err err = j->store ? pass_owns_archive(&j->env, &j->nodes, &why) : TC_OK;
+    if (err != TC_OK)
+        DAEMON_WARN(j->config.log, "job postponed: why=\"%.*s\"",
+                    TC_SLICE_ARGS(tc_buf_slice(&why)));
+    tc_buf_deinit(&why);
+    return err == TC_OK;
+}
+
 static void run_restore(struct jobs *j, struct job_record *r, Tercet__Pb__TableDescriptor *d) {
     if (d->table_id == 0)
         return; /* autoadmin has not assigned its partitions yet */
     d->version = r->version + 1;
-    if (begin_fenced(j, r, &d->base))
+    if (begin_fenced(j, r, &d->base) && owns_archive(j))
         jobs__restore(j, r, d);
 }
 
@@ -119,28 +131,17 @@ static void run_import(struct jobs *j, struct job_record *r, Tercet__Pb__ImportR
         tercet__pb__table_descriptor__free_unpacked(d, NULL);
 }
 
-/* Backups are the only jobs that write to the archive. */
-static bool may_write_archive(struct jobs *j) {
-    struct tc_buf why = {0};
-    tc_err err = j->store ? pass_owns_archive(&j->env, &j->nodes, &why) : TC_OK;
-    if (err != TC_OK)
-        DAEMON_WARN(j->config.log, "backup postponed: why=\"%.*s\"",
-                    TC_SLICE_ARGS(tc_buf_slice(&why)));
-    tc_buf_deinit(&why);
-    return err == TC_OK;
-}
-
 void jobs__run(struct jobs *j, enum job_kind kind, struct job_record *r,
                ProtobufCMessage *message) {
     if (kind == JOB_KIND_BACKUP) {
         ask_nodes(j);
-        if (may_write_archive(j))
+        if (owns_archive(j))
             jobs__backup(j, r, (Tercet__Pb__BackupRecord *)message);
     } else if (kind == JOB_KIND_RESTORE) {
         run_restore(j, r, (Tercet__Pb__TableDescriptor *)message);
     } else if (kind == JOB_KIND_IMPORT) {
         run_import(j, r, (Tercet__Pb__ImportRecord *)message);
-    } else if (begin_fenced(j, r, message)) {
+    } else if (begin_fenced(j, r, message) && owns_archive(j)) {
         jobs__export(j, r, (Tercet__Pb__ExportRecord *)message);
     }
 }
