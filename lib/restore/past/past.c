@@ -40,20 +40,20 @@ tc_err past__read_tables(struct past *p, struct tc_buf *ret_why) {
     return err == TC_EEND ? TC_OK : err;
 }
 
-static size_t table_count(const struct past *p) {
+size_t past__table_count(const struct past *p) {
     return p->tables.len / sizeof(Tercet__Pb__TableDescriptor *);
 }
 
-static Tercet__Pb__TableDescriptor *table_at(const struct past *p, size_t i) {
+Tercet__Pb__TableDescriptor *past__table_at(const struct past *p, size_t i) {
     return ((Tercet__Pb__TableDescriptor **)(void *)p->tables.data)[i];
 }
 
 const Tercet__Pb__TableDescriptor *past_table(const struct past *p, uint64_t table_id) {
     if (p->backup && p->backup->table->table_id == table_id)
         return p->backup->table;
-    for (size_t i = 0; i < table_count(p); i++)
-        if (table_at(p, i)->table_id == table_id)
-            return table_at(p, i);
+    for (size_t i = 0; i < past__table_count(p); i++)
+        if (past__table_at(p, i)->table_id == table_id)
+            return past__table_at(p, i);
     return NULL;
 }
 
@@ -83,8 +83,8 @@ tc_err past_open(const struct pass_env *env, const struct pass_nodes *nodes, uin
 void past_close(struct past *p) {
     if (p == NULL)
         return;
-    for (size_t i = 0; i < table_count(p); i++)
-        tercet__pb__table_descriptor__free_unpacked(table_at(p, i), NULL);
+    for (size_t i = 0; i < past__table_count(p); i++)
+        tercet__pb__table_descriptor__free_unpacked(past__table_at(p, i), NULL);
     tc_buf_deinit(&p->tables);
     if (p->backup)
         tercet__pb__backup_record__free_unpacked(p->backup, NULL);
@@ -133,6 +133,11 @@ void past_watch_locks(struct past *p, past_locked_key *locked, void *user) {
     p->locked_user = user;
 }
 
+void past_watch_assumed(struct past *p, past_visit *assumed, void *user) {
+    p->assumed = assumed;
+    p->assumed_user = user;
+}
+
 static tc_err emit(const struct walk *w, struct tc_slice key, struct tc_slice item) {
     w->past->totals.items++;
     w->past->totals.checksum += tc_hash64(item, tc_hash64(key, 0));
@@ -162,6 +167,8 @@ static tc_err visit_locked(const struct walk *w) {
     while (tc_map_next(&w->locks, &at, &key, &value)) {
         const struct past_locked *l = value;
         struct tc_slice item = l->committed ? l->words.item : tc_buf_slice(&l->before);
+        if (l->orphaned && l->committed && w->past->assumed)
+            TC_TRY(w->past->assumed(w->past->assumed_user, key, tc_buf_slice(&l->before)));
         if (item.len > 0)
             TC_TRY(emit(w, key, item));
     }
@@ -189,7 +196,7 @@ static tc_err walk_table(struct walk *w, struct lineage *m, uint64_t table_id,
     if (p->plan)
         past__plan_decide(p->plan, &w->locks);
     TC_TRY(past__locks_decide_all(p, &w->locks, table_id, ret_why));
-    TC_TRY(past__orphans_decide(p, &w->locks, m, ret_why));
+    TC_TRY(past__orphans_decide(p, table_id, &w->locks, m, ret_why));
     TC_TRY(visit_locked(w));
     return p->backup ? past__backup_finish(p, m, &w->locks, ret_why) : TC_OK;
 }

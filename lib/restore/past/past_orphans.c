@@ -4,7 +4,8 @@
  * item. It does not show when the transaction was decided. A committed transaction is included if
  * it had placed all its locks in this table by the restore point. It was then either acknowledged
  * or in flight, and its items could not have changed in between. If it placed a lock later, it was
- * decided after the restore point and is left out completely. */
+ * decided after the restore point and is left out completely. Other tables with point-in-time
+ * recovery are searched for such a lock too, so that tables restored to one point agree. */
 #include "base/assert.h"
 #include "restore/past/past_private.h"
 
@@ -49,6 +50,7 @@ static void free_values(struct tc_map *map) {
     while (tc_map_next(map, &at, &key, &value))
         free(value);
     tc_map_deinit(map);
+    *map = (struct tc_map){0};
 }
 
 static void begin(struct search *s, const struct tc_map *locks) {
@@ -135,9 +137,44 @@ static void leave_out_late(const struct search *s, struct tc_map *locks) {
     }
 }
 
-/* TC_EEND: the log up to until_ms does not show every outcome. */
-static tc_err search_until(struct tc_map *locks, struct lineage *m, uint64_t until_ms,
+/* Search another table for late locks of the same transactions. A table that cannot be restored to
+ * this point need not agree. */
+static tc_err search_other(const struct past *p, const Tercet__Pb__TableDescriptor *d,
+                           struct search *s, uint64_t until_ms, bool *ret_open,
                            struct tc_buf *ret_why) {
+    const struct lineage_config config = {.env = p->env,
+                                          .table_id = d->table_id,
+                                          .group_ids = d->group_ids,
+                                          .group_count = d->n_group_ids,
+                                          .at_ms = p->at_ms};
+    struct lineage *m = NULL;
+    uint64_t complete_ms = 0;
+    tc_err err = lineage_open(&config, &m, ret_why);
+    if (err == TC_OK)
+        err = lineage_follow(m, until_ms, take_write, s, &complete_ms, ret_why);
+    lineage_free(m);
+    *ret_open |= err == TC_OK && s->open.count > 0 && complete_ms == until_ms;
+    free_values(&s->open);
+    if (!past_is_damage(err))
+        return err;
+    tc_buf_clear(ret_why);
+    return TC_OK;
+}
+
+static tc_err search_others(const struct past *p, uint64_t table_id, struct search *s,
+                            uint64_t until_ms, struct tc_buf *ret_why) {
+    bool open = false;
+    for (size_t i = 0; p->backup == NULL && i < past__table_count(p); i++) {
+        const Tercet__Pb__TableDescriptor *d = past__table_at(p, i);
+        if (d->recovery && d->table_id != table_id)
+            TC_TRY(search_other(p, d, s, until_ms, &open, ret_why));
+    }
+    return open && until_ms != UINT64_MAX ? TC_EEND : TC_OK;
+}
+
+/* TC_EEND: the log up to until_ms does not show every outcome. */
+static tc_err search_until(const struct past *p, uint64_t table_id, struct tc_map *locks,
+                           struct lineage *m, uint64_t until_ms, struct tc_buf *ret_why) {
     struct search s = {0};
     uint64_t complete_ms = 0;
     tc_err err = TC_OK;
@@ -146,6 +183,8 @@ static tc_err search_until(struct tc_map *locks, struct lineage *m, uint64_t unt
         err = lineage_follow(m, until_ms, take_write, &s, &complete_ms, ret_why);
     if (err == TC_OK && (s.open.count > 0 || s.committed_ms > complete_ms))
         err = TC_EEND;
+    if (err == TC_OK && s.committed_ms != 0)
+        err = search_others(p, table_id, &s, until_ms, ret_why);
     if (err == TC_OK)
         leave_out_late(&s, locks);
     free_values(&s.open);
@@ -153,12 +192,12 @@ static tc_err search_until(struct tc_map *locks, struct lineage *m, uint64_t unt
     return err;
 }
 
-tc_err past__orphans_decide(const struct past *p, struct tc_map *locks, struct lineage *m,
-                            struct tc_buf *ret_why) {
+tc_err past__orphans_decide(const struct past *p, uint64_t table_id, struct tc_map *locks,
+                            struct lineage *m, struct tc_buf *ret_why) {
     /* A lock normally ends within milliseconds, and within seconds if its coordinator died. */
     const uint64_t until_ms[] = {p->at_ms + 10000, p->at_ms + 3600000, UINT64_MAX};
     for (size_t i = 0; i < sizeof until_ms / sizeof *until_ms; i++) {
-        tc_err err = search_until(locks, m, until_ms[i], ret_why);
+        tc_err err = search_until(p, table_id, locks, m, until_ms[i], ret_why);
         if (err != TC_EEND)
             return err;
     }

@@ -21,10 +21,14 @@ struct past {
     struct past_totals totals;
     past_locked_key *locked; /* NULL: nobody listens */
     void *locked_user;
+    past_visit *assumed; /* NULL: not reported */
+    void *assumed_user;
 };
 
 /* past.c */
 struct past *past__new(const struct pass_env *env, const struct pass_nodes *nodes, uint64_t at_ms);
+size_t past__table_count(const struct past *p);
+Tercet__Pb__TableDescriptor *past__table_at(const struct past *p, size_t i);
 /* Read the table records as of the restore point, unless that has been done. */
 TC_MUST_USE tc_err past__read_tables(struct past *p, struct tc_buf *ret_why);
 /* The table's groups at the moment, once the archive has all of it. */
@@ -57,8 +61,9 @@ void past__locks_free(struct tc_map *locks);
 
 /* past_orphans.c: decide the orphaned locks by the table's own log after the restore point.
  *   Errors   TC_ENOTFOUND  that log does not show the outcome; those of lineage_follow */
-TC_MUST_USE tc_err past__orphans_decide(const struct past *p, struct tc_map *locks,
-                                        struct lineage *m, struct tc_buf *ret_why);
+TC_MUST_USE tc_err past__orphans_decide(const struct past *p, uint64_t table_id,
+                                        struct tc_map *locks, struct lineage *m,
+                                        struct tc_buf *ret_why);
 
 /* past_backup.c */
 /* Decide all locks as the plan says. */

@@ -9,8 +9,9 @@ enum {
     ASK_ITEMS = 1000, /* between two questions whether to go on */
 };
 
-#define MARK 'm'
-#define OLD  'o'
+#define MARK        'm'
+#define OLD         'o'
+#define ALTERNATIVE 'a'
 
 /* ---- the scratch tree */
 
@@ -106,6 +107,17 @@ static tc_err keep_old(void *user, struct tc_slice key, struct tc_slice item) {
     return err == TC_ENOTFOUND ? TC_OK : err;
 }
 
+/* The export that this one continues may have either version of such an item. */
+static tc_err keep_alternative(void *user, struct tc_slice key, struct tc_slice before) {
+    const struct walk *w = user;
+    struct tc_buf value = {0};
+    tc_buf_append_u8(&value, 0); /* so that the value of an absent item is not empty */
+    tc_buf_append_slice(&value, before);
+    tc_err err = put(w->c, ALTERNATIVE, key, tc_buf_slice(&value));
+    tc_buf_deinit(&value);
+    return err;
+}
+
 /* What the log says of the item that is there; else a transaction's lock stands for it, and one
  * that is older than the period was decided in it. */
 static uint64_t time_of(const struct changes *c, const struct changes_mark *m, struct tc_slice key,
@@ -125,6 +137,12 @@ static tc_err tell(struct changes *c, const struct changes_mark *m, struct tc_sl
         return err;
     if (err == TC_ENOTFOUND)
         change.old = TC_SLICE_EMPTY;
+    if (tc_slice_eq(change.old, item)) {
+        err = btree_get(c->tree, own_key(c, ALTERNATIVE, key), &change.old);
+        if (err != TC_OK)
+            return err == TC_ENOTFOUND ? TC_OK : err;
+        change.old = tc_slice_from(change.old, 1);
+    }
     return tc_slice_eq(change.old, item) ? TC_OK : c->config.visit(c->config.user, &change);
 }
 
@@ -174,6 +192,7 @@ static tc_err read_before(struct changes *c) {
     const Tercet__Pb__TableDescriptor *d = past_table(past, config->table_id);
     tc_err err = d ? changes__read_log(c, d) : TC_OK;
     past_watch_locks(past, mark_locked, &w);
+    past_watch_assumed(past, keep_alternative, &w);
     if (err == TC_OK)
         err = past_items(past, config->table_id, keep_old, &w, c->why);
     past_close(past);

@@ -14,7 +14,8 @@ struct changes_mark {
 
 struct changes {
     struct changes_config config;
-    struct btree *tree; /* 'm' key: its changes_mark; 'o' key: the item as it was */
+    /* 'm' key: its changes_mark; 'o' key: the item as it was; 'a' key: as it may have been */
+    struct btree *tree;
     struct tc_buf key;
     struct tc_buf *why;
 };

@@ -180,6 +180,38 @@ static void a_transaction_that_was_still_locking_is_left_out(void **state) {
     expect(r, at_ms, TABLE, "a=1 ");
 }
 
+static void tables_that_are_restored_to_one_point_agree(void **state) {
+    struct rig *r = *state;
+    struct shelf_log *first = r->group, *third = shelf_log_new(&r->shelf, 9, OTHER + 1);
+    record_table(r, OTHER + 1, 9);
+    put(r, first, 'a', "1");
+    lock(r, 'a', "2", 5);
+    uint64_t at_ms = r->shelf.now_ms++;
+    r->group = third;
+    lock(r, 'b', "2", 5);
+    finish(r, first, 'a', "2");
+    finish(r, third, 'b', "2");
+    shelf_archive(&r->shelf, third);
+    lose_history(r, r->other);
+    expect(r, at_ms, TABLE, "a=1 ");
+    expect(r, at_ms, OTHER + 1, "");
+}
+
+static void a_write_that_is_assumed_is_reported_with_the_item_before(void **state) {
+    struct rig *r = *state;
+    struct past *past = NULL;
+    put(r, r->group, 'a', "1");
+    lock(r, 'a', "2", 5);
+    uint64_t at_ms = r->shelf.now_ms++;
+    finish(r, r->group, 'a', "2");
+    lose_history(r, r->other);
+    assert_int_equal(past_open(&r->shelf.env, &r->shelf.nodes, at_ms, &past, &r->why), TC_OK);
+    past_watch_assumed(past, visit, r);
+    assert_int_equal(past_items(past, TABLE, visit, r, &r->why), TC_OK);
+    assert_string_equal(r->seen, "a=1 a=2 ");
+    past_close(past);
+}
+
 static void an_outcome_that_no_log_shows_is_not_guessed(void **state) {
     struct rig *r = *state;
     lock(r, 'a', "2", 5);
@@ -197,6 +229,8 @@ int backup_tests(void) {
                                         setup, teardown),
         BOTH(the_own_log_shows_a_commit_and_an_abort),
         BOTH(a_transaction_that_was_still_locking_is_left_out),
+        BOTH(tables_that_are_restored_to_one_point_agree),
+        BOTH(a_write_that_is_assumed_is_reported_with_the_item_before),
         BOTH(an_outcome_that_no_log_shows_is_not_guessed),
     };
     return cmocka_run_group_tests_name("backups", tests, NULL, NULL);
