@@ -108,6 +108,11 @@ def test_a_second_cluster_is_rejected(request, tmp_path):
         done = second.tercet("scrub", "--data", second.data, check=False)
         assert done.returncode == 1 and FOREIGN in done.stderr
         assert FOREIGN in why_not_ready(second, "scrubber-a")
+        db = second.client()
+        db.update_continuous_backups(TableName="orders", PointInTimeRecoverySpecification={"PointInTimeRecoveryEnabled": True})
+        db.restore_table_to_point_in_time(SourceTableName="orders", TargetTableName="stolen", UseLatestRestorableTime=True)
+        wait_for("the restore to be postponed", 30, lambda: FOREIGN in (second.data / "log" / "backup-a.log").read_text())
+        assert db.describe_table(TableName="stolen")["Table"]["TableStatus"] == "CREATING"
         for node in ("archiver-a", "scrubber-a"):
             assert FOREIGN in (second.data / "log" / f"{node}.log").read_text()
     finally:
