@@ -150,8 +150,8 @@ static tc_err place_shells(struct storage *st) {
         s->share_count = count;
         if (place_of(&st->options, &st->daemon, i, &s->place) != TC_OK) {
             DAEMON_ERROR(st->daemon.log,
-                         "store %u finds no place: its name or folder is too long, "
-                         "or there is no port so far above --rpc-listen",
+                         "cannot place a store: store=%u why=\"its name or directory is too "
+                         "long, or there is no port so far above --rpc-listen\"",
                          i + 1);
             return TC_EINVAL;
         }

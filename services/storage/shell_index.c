@@ -127,7 +127,8 @@ bool shell_have_route(struct shell *s) {
         return true;
     tc_err err = route_new(&config, &s->route);
     if (err != TC_OK)
-        DAEMON_WARN(s->daemon->log, "other groups' leaders cannot be found, is --memds set? err=%s",
+        DAEMON_WARN(s->daemon->log,
+                    "cannot find other groups' leaders: err=%s help=\"set --memds\"",
                     tc_err_name(err));
     return err == TC_OK;
 }
