@@ -1,5 +1,6 @@
 /* Streams to other nodes: storage peers (made when first needed), memds, archivers. */
 #include "base/assert.h"
+#include "engine/store/members/foreign_archive.h"
 #include "route/route.h"
 #include "shell.h"
 
@@ -126,6 +127,7 @@ static void answered(void *user, const struct rpc_reply *reply) {
     struct shell_post *post = shell_post_new(SHELL_ARCHIVE);
     post->group_id = offer->group_id;
     post->is_short = offer->is_short;
+    post->is_foreign = reply->err == TC_EAUTH;
     if (reply->err == TC_OK)
         post->reply =
             tercet__pb__segment_reply__unpack(NULL, reply->payload.len, reply->payload.data);
@@ -138,6 +140,8 @@ void shell_take_archive(struct shell *s, struct shell_post *post) {
     TC_ASSERT(s->offers_out > 0);
     s->offers_out--;
     s->short_out -= post->is_short;
+    if (post->is_foreign)
+        store_archive_foreign(s->store, post->group_id);
     if (post->reply)
         store_archived(s->store, post->group_id, post->reply);
     else

@@ -91,6 +91,11 @@ def test_three_restores_with_the_archiver_left_running(request, tmp_path):
         wait_for("a clean scrub", 120, lambda c=cluster: c.scrub()[0] == 0)
 
 
+def all_groups_are_led(cluster, nodes):
+    replicas = [r for node in nodes for r in cluster.status(node)["replicas"]]
+    return {r["gid"] for r in replicas} == {r["gid"] for r in replicas if r["role"] == "leader"}
+
+
 def test_a_second_cluster_is_rejected(request, tmp_path):
     archive = tmp_path / "archive"
     archive.mkdir()
@@ -115,6 +120,12 @@ def test_a_second_cluster_is_rejected(request, tmp_path):
         assert db.describe_table(TableName="stolen")["Table"]["TableStatus"] == "CREATING"
         for node in ("archiver-a", "scrubber-a"):
             assert FOREIGN in (second.data / "log" / f"{node}.log").read_text()
+        # The other cluster's entries are no evidence of a rollback: elections still take place.
+        second.kill("storage-a")
+        wait_for("two nodes to lead all groups", 60, lambda: all_groups_are_led(second, ("storage-b", "storage-c")))
+        for node in ("storage-b", "storage-c"):
+            wait_for(f"{node} to report no rollback", 60,
+                     lambda node=node: second.metrics(node)["tercet_storage_replicas_behind_archive"] == 0)
     finally:
         second.down()
     assert file_sizes(archive) == before

@@ -122,3 +122,46 @@ def test_late_evidence_keeps_the_only_copy(archiving):
         shutil.rmtree(archiving.data / node)
         archiving.one("start", node)
     wait_until_healed(archiving)
+
+
+@pytest.mark.parametrize("other_writes", [3, 60], ids=["shorter archive", "longer archive"])
+def test_the_archive_does_not_replace_the_side_that_is_kept(archiving, other_writes):
+    def replicas(node, table):
+        return [r for r in archiving.status(node)["replicas"] if r["table"] == table]
+
+    def is_archived(table, *nodes):
+        leaders = [r for node in nodes for r in replicas(node, table) if r["role"] == "leader"]
+        return leaders and all(r["archived"] >= r["commit"] for r in leaders)
+
+    archiving.kill("archiver-a")
+    keys = write_and_revert(archiving)
+    launch(archiving, "storage-b", "storage-c")
+    wait_for("B and C serve the old state", 60, lambda: stored(archiving))
+    db = archiving.client()
+    for i in range(other_writes):
+        db.put_item(TableName=TABLE, Item={"pk": {"S": f"other{i}"}})
+    archiving.one("start", "archiver-a")
+    wait_for("the archive has the side of B and C", 60, lambda: is_archived(TABLE, "storage-b", "storage-c"))
+    launch(archiving, "storage-a")
+    wait_for("A is fenced", 30, lambda: gauge(archiving, "storage-a", "diverged") > 0)
+    archiving.kill("storage-b", "storage-c")
+    archiving.tercet("recover", "--accept-rollback", "storage-a", "--data", archiving.data)
+    recover = ("recover", "--json", "--lost", "storage-b", "--lost", "storage-c", "--data", archiving.data)
+
+    def plan(*options):
+        return json.loads(archiving.tercet(*recover, *options, check=False).stdout)
+    wait_for("the plan is refused", 60,
+             lambda: any("other side" in g["why_not"] for g in plan()["groups"] if g["table"] == TABLE))
+    archiving.tercet(*recover, "--without-archive", "--apply", plan("--without-archive")["plan"])
+    assert wait_for("the table answers", 60, lambda: stored(archiving)) == keys
+
+    for node in ("storage-b", "storage-c"):
+        shutil.rmtree(archiving.data / node)
+        archiving.one("start", node)
+    wait_until_healed(archiving)
+    make_table(db, "fresh")
+    db.put_item(TableName="fresh", Item={"pk": {"S": "new"}})
+    assert min(r["gid"] for r in replicas("storage-a", "fresh")) > 1 << 20
+    for table in (TABLE, "fresh"):
+        wait_for(f"{table} is archived", 60, lambda table=table: is_archived(table, *archiving.nodes("storage")))
+    archiving.tercet("scrub", "--data", archiving.data)

@@ -30,11 +30,15 @@ static const char usage[] =
     "  --apply PLAN       go on without the lost disks, as the plan with this number says. Writes\n"
     "                     that only they had are lost, and they must never be started again\n"
     "  --without-archive  do not wait for an archiver that does not answer\n"
+    "                     and do not use the archive's entries\n"
     "\n"
     "tercet recover --accept-rollback NODE\n"
     "  Let the fenced replicas of NODE vote again with the data that they have. Acknowledged "
     "writes\n"
     "  that they lack may be lost: read docs/runbooks/rolled-back.md first.\n"
+    "\n"
+    "tercet recover --skip-ids\n"
+    "  Skip the table and group ids that lost writes may have used. --apply does this itself.\n"
     "\n"
     "tercet recover --into NODE [--data DIR | --archive URL --folder DIR --zone ZONE --address "
     "HOST:PORT]\n"
@@ -57,6 +61,7 @@ struct job {
     const char *accept; /* the node of --accept-rollback */
     uint64_t *gone;     /* groups that no node has */
     size_t gone_count;
+    bool skip_ids;
 };
 
 /* ---- what is told */
@@ -307,10 +312,11 @@ static int apply(struct job *j) {
     /* The system's own group first: without it nothing else heals. */
     size_t first = possible > 0 && all[0].group->group_id == 1;
     size_t done = carry_out(j, 0, first);
+    bool ids_are_safe = done == 0 || recover_skip_ids(&j->cluster, &j->groups);
     if (done == first)
         done += carry_out(j, first, possible);
     print_failures(&j->plan);
-    bool complete = done == j->plan.count;
+    bool complete = done == j->plan.count && ids_are_safe;
     if (!recover_children(j) || !complete)
         return 1;
     if (!j->cluster.json)
@@ -329,6 +335,8 @@ static int run_recover(struct job *j) {
     if (j->accept)
         return recover_accept_rollback(&j->cluster, j->accept);
     groups_of(&j->cluster, &j->groups);
+    if (j->skip_ids)
+        return recover_skip_ids(&j->cluster, &j->groups) ? 0 : 1;
     j->gone_count = recover_gone(&j->cluster, &j->groups, &j->gone);
     if (!recover_plan_make(&j->cluster, &j->groups, &j->options, &j->plan))
         return 2;
@@ -355,7 +363,8 @@ static bool parse(struct job *j, int argc, char **argv) {
             return false;
         }
     }
-    return j->accept == NULL || (j->apply == NULL && o->lost_count == 0);
+    bool plans = j->apply != NULL || o->lost_count > 0;
+    return plans + (j->accept != NULL) + j->skip_ids <= 1;
 }
 
 static int restore(int argc, char **argv) {
@@ -379,6 +388,7 @@ int ctl_recover(int argc, char **argv) {
         if (strncmp(argv[i], "--into", strlen("--into")) == 0)
             return restore(argc, argv);
     j.options.without_archive = ctl_flag(&argc, argv, "--without-archive");
+    j.skip_ids = ctl_flag(&argc, argv, "--skip-ids");
     if (!cluster_open_to_change(&j.cluster, &argc, argv))
         return 1;
     int code = 2;

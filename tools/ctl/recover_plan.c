@@ -1,6 +1,7 @@
 #include "recover_plan.h"
 
 #include "base/hash.h"
+#include "engine/store/members/lost_quorum_text.h"
 #include "process.h"
 #include "proto/bytes.h"
 
@@ -185,12 +186,26 @@ static void check_archive(const struct recover_options *o, struct recover_group 
 }
 
 /* The archive has answered, and the copy cannot go on from what both have. */
-static void check_copy(struct recover_group *g) {
-    if (g->reply && g->reply->archive == TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_END &&
-        g->reply->waits[0] && g->why_not[0] == 0)
+static void check_copy(const struct recover_options *o, struct recover_group *g) {
+    if (g->reply == NULL || g->reply->archive != TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_END ||
+        g->reply->waits[0] == 0 || g->why_not[0])
+        return;
+    if (strcmp(g->reply->waits, LOST_QUORUM_CONFLICT_TEXT) != 0)
         snprintf(g->why_not, sizeof g->why_not,
                  "%s: bring it back from the archive, --into NODE --group %" PRIu64,
                  g->reply->waits, g->group->group_id);
+    else if (!o->without_archive)
+        snprintf(g->why_not, sizeof g->why_not,
+                 "%s: keep this node's with --without-archive, or see docs/runbooks/rolled-back.md",
+                 g->reply->waits);
+}
+
+/* The node's report includes what the archive would add. */
+static void leave_archive_out(struct recover_group *g) {
+    if (g->reply == NULL || !g->reply->archive_ahead)
+        return;
+    g->reply->archive_ahead = false;
+    g->reply->complete_ms = 0;
 }
 
 /* ---- the plan */
@@ -273,7 +288,9 @@ bool recover_plan_make(struct cluster *c, const struct groups *g, const struct r
     wait_for_archive(c, ret_plan);
     for (size_t i = 0; i < ret_plan->count; i++) {
         check_archive(o, &ret_plan->at[i]);
-        check_copy(&ret_plan->at[i]);
+        check_copy(o, &ret_plan->at[i]);
+        if (o->without_archive)
+            leave_archive_out(&ret_plan->at[i]);
     }
     ret_plan->id = id_of(ret_plan, o);
     return true;

@@ -52,6 +52,10 @@ const Tercet__Pb__NodeInfoReply *recover_report_of(const struct cluster *c, stru
 void recover_keep_children(const struct cluster *c, const struct tc_buf *recovered,
                            struct groups *g);
 
+/* Raise the id counter above all ids that lost writes of the system group may have allocated. It
+ * may be repeated. Returns false after printing an error. */
+bool recover_skip_ids(struct cluster *c, const struct groups *g);
+
 /* ---- recover_call.c */
 
 /* Ask the copy on that node; lost NULL: only look. The reply is to be freed.

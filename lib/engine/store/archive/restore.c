@@ -46,7 +46,7 @@ static bool is_over(struct replica *r) {
 }
 
 bool store__restore_offer(struct replica *r, uint64_t now_ns, Tercet__Pb__SegmentOffer *offer) {
-    if (store__lost_quorum_asks(r))
+    if (store__lost_quorum_asks(r, offer))
         return true;
     if (r->archive.restore_index == 0 || is_over(r) || now_ns < r->archive.restore_ns)
         return false;

@@ -4,8 +4,10 @@
 #include "base/probe.h"
 #include "core/entry/entry.h"
 #include "engine/store/archive/archive.h"
+#include "engine/store/archive/restore.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
+#include "engine/store/members/lost_quorum_text.h"
 #include "engine/store/members/members.h"
 #include "engine/store/members/rollback.h"
 #include "engine/store/replica/replica.h"
@@ -32,13 +34,30 @@ static void ask_archive(struct replica *r) {
     store__archive_look(r, now_ns);
 }
 
-bool store__lost_quorum_asks(struct replica *r) {
+bool store__lost_quorum_asks(struct replica *r, Tercet__Pb__SegmentOffer *offer) {
     struct store_lost_quorum *q = r->lost_quorum;
     if (q == NULL || q->asks != LOST_QUORUM_WANTED)
         return false;
     q->asks = LOST_QUORUM_ASKED;
+    offer->read_first = offer->read_last = q->compared.index;
     r->archive.reading = true;
     return true;
+}
+
+static void take_end(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
+    struct store_lost_quorum *q = r->lost_quorum;
+    q->index = reply->archived;
+    q->chain = reply->archived_chain;
+    q->wall_ms = reply->archived_ms;
+    q->differs = false;
+    q->known = q->index <= r->status.last.index || r->status.last.index <= r->status.base.index ||
+               !store__rollback_saw_divergence(r->store);
+    if (q->known)
+        return;
+    q->compared = r->status.last;
+    q->asks = LOST_QUORUM_WANTED;
+    r->archive.next_ns = 0;
+    store__archive_look(r, store__now_ns(r->store));
 }
 
 bool store__lost_quorum_answered(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
@@ -46,24 +65,41 @@ bool store__lost_quorum_answered(struct replica *r, const Tercet__Pb__SegmentRep
     if (q == NULL || q->asks != LOST_QUORUM_ASKED)
         return false;
     q->asks = LOST_QUORUM_ANSWERED;
-    q->known = reply != NULL;
+    const struct paxos_mark compared = q->compared;
+    q->compared = (struct paxos_mark){0};
     q->known_ns = store__now_ns(r->store);
-    q->problem[0] = 0;
     if (reply == NULL) {
         (void)snprintf(q->problem, sizeof q->problem, "the archiver does not answer");
-        return true;
+    } else if (compared.index == 0) {
+        take_end(r, reply);
+    } else if (store__restore_check(reply, compared.index, compared.index) == TC_OK) {
+        q->differs = reply->entries[0]->chain != compared.chain;
+        q->known = true;
+    } else {
+        (void)snprintf(q->problem, sizeof q->problem,
+                       "the archive cannot be compared with this log");
     }
-    q->index = reply->archived;
-    q->chain = reply->archived_chain;
-    q->wall_ms = reply->archived_ms;
+    if (q->known)
+        q->problem[0] = 0;
     return true;
+}
+
+/* Ordinarily, entries that contradict the archive were never committed. After a divergence they may
+ * be the only copy of acknowledged writes. The commit index cannot tell: a restart lowers it. */
+static bool conflicts(const struct replica *r) {
+    const struct store_lost_quorum *q = r->lost_quorum;
+    uint64_t chain = 0;
+    if (!q->known || !store__rollback_saw_divergence(r->store))
+        return false;
+    return q->differs || (store__archive_chain_at(r, q->index, &chain) && chain != q->chain &&
+                          q->index > r->status.base.index);
 }
 
 /* The archive has entries that this log lacks, or other ones in their place. */
 static bool archive_is_ahead(const struct replica *r) {
     const struct store_lost_quorum *q = r->lost_quorum;
     uint64_t chain = 0;
-    if (!q->known || q->index <= r->status.base.index)
+    if (!q->known || q->index <= r->status.base.index || conflicts(r))
         return false;
     return !store__archive_chain_at(r, q->index, &chain) || chain != q->chain;
 }
@@ -113,7 +149,7 @@ static uint64_t complete_ms(struct replica *r) {
     uint64_t now_ms = store__wall_ns(r->store) / STORE_MS_NS;
     uint64_t said_ms = quiet_ms(r, now_ms);
     uint64_t ms = archive_is_ahead(r) ? 0 : newest_ns(r) / STORE_MS_NS; /* else it may be void */
-    ms = q->known && q->wall_ms > ms ? q->wall_ms : ms;
+    ms = q->known && !conflicts(r) && q->wall_ms > ms ? q->wall_ms : ms;
     ms = ms < now_ms ? ms : now_ms; /* of a clock that ran ahead nothing is known */
     return ms > said_ms ? ms : said_ms;
 }
@@ -170,7 +206,7 @@ static tc_err order(struct replica *r, const Tercet__Pb__RecoverRequest *req,
         reply->state = TERCET__PB__RECOVER_STATE__RECOVER_DONE;
         return TC_OK;
     }
-    if (r->state != REPLICA_OK || r->fence != FENCE_NONE)
+    if (r->state != REPLICA_OK || r->fence != FENCE_NONE || (conflicts(r) && !req->without_archive))
         return TC_EINVAL;
     if (!q->known && r->store->options.archive_required && !req->without_archive) {
         say(reply, text, q->problem[0] ? q->problem : "the archive is asked where it ends");
@@ -243,6 +279,8 @@ tc_err store_recover(struct store *s, const Tercet__Pb__RecoverRequest *req, str
     tc_err err = req->n_lost > 0 ? order(r, req, &reply, &text) : TC_OK;
     if (req->n_lost == 0 && r->lost_quorum->problem[0])
         say(&reply, &text, r->lost_quorum->problem);
+    else if (req->n_lost == 0 && conflicts(r))
+        say(&reply, &text, LOST_QUORUM_CONFLICT_TEXT);
     else if (req->n_lost == 0 && is_cut_off(r))
         say(&reply, &text, "its newest writes are in no log and not in the archive");
     if (err == TC_OK) {

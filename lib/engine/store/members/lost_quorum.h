@@ -24,11 +24,14 @@ struct store_lost_quorum {
     uint64_t index;    /* 0: nothing is archived */
     uint64_t chain;
     uint64_t wall_ms; /* of its newest write; 0: not known */
+    /* After a divergence, a longer archive is also asked for its entry at the end of this log. */
+    struct paxos_mark compared; /* that end, while the question is open; index 0 otherwise */
+    bool differs;               /* the archive has another entry there */
     char problem[128];
 };
 
 /* The next offer is to be this question. */
-bool store__lost_quorum_asks(struct replica *r);
+bool store__lost_quorum_asks(struct replica *r, Tercet__Pb__SegmentOffer *offer);
 /* An answer; reply NULL: none came. False: it is not one to this question. */
 bool store__lost_quorum_answered(struct replica *r, const Tercet__Pb__SegmentReply *reply);
 

@@ -4,10 +4,12 @@
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "core/paxos/archive_end.h"
+#include "engine/archive/identity.h"
 #include "engine/store/archive/archive.h"
 #include "engine/store/due.h"
 #include "engine/store/file.h"
 #include "engine/store/group/group.h"
+#include "engine/store/members/foreign_archive.h"
 #include "engine/store/members/witness.h"
 
 #include <stdlib.h>
@@ -253,6 +255,10 @@ tc_err store__rollback_accept(struct store *s) {
     return commit_fences(s, 0);
 }
 
+bool store__rollback_saw_divergence(const struct store *s) {
+    return s->rollback->history.diverged != 0 || store__witness_saw_divergence(s);
+}
+
 bool store__rollback_pending(const struct store *s) {
     for (size_t i = 0; i < s->replica_count && s->rollback->asking; i++)
         if (s->replicas[i]->fence == FENCE_ROLLED_BACK)
@@ -345,11 +351,21 @@ void store__rollback_tick(struct store *s, uint64_t now_ns) {
     update_hold(s, now_ns);
 }
 
+void store_archive_foreign(struct store *s, uint64_t group_id) {
+    struct replica *r = store__find(s, group_id);
+    if (r == NULL || r->paxos == NULL)
+        return;
+    paxos_set_archive_end(r->paxos, 0);
+    r->lacks_archived = false;
+}
+
 /* A leader under its lease holds every committed entry, and only those are archived. The exception
  * is an archive that `tercet recover --without-archive` left out; the leader's offers replace its
  * end. */
 void store__rollback_archive_end(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
     uint64_t chain = 0;
+    if (strcmp(reply->problem, ARCHIVE_FOREIGN_TEXT) == 0)
+        store_archive_foreign(r->store, r->group_id);
     if (reply->problem[0] != 0)
         return;
     paxos_set_archive_end(r->paxos, TC_MUTANT(355) ? 0 : reply->archived);

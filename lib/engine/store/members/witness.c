@@ -219,6 +219,14 @@ void store__witness_receive(struct store *s, const uint8_t *from, struct tc_slic
     p->wants_all = flags & FLAG_WANTS_ALL;
 }
 
+bool store__witness_saw_divergence(const struct store *s) {
+    struct store_witness *w = s->witness;
+    for (size_t i = 0; i < peer_count(w); i++)
+        if (peer_at(w, i)->history.diverged != 0)
+            return true;
+    return false;
+}
+
 void store__witness_resolve(struct store *s) {
     struct store_witness *w = s->witness;
     for (size_t i = 0; i < peer_count(w); i++)

@@ -29,5 +29,7 @@ void store__witness_receive(struct store *s, const uint8_t *from, struct tc_slic
 bool store__witness_admits(const struct store *s, struct tc_slice from);
 /* Mark every known divergence as resolved, so that it fences no further store. */
 void store__witness_resolve(struct store *s);
+/* Return true if the history of any other store records a divergence, resolved or not. */
+bool store__witness_saw_divergence(const struct store *s);
 
 #endif

@@ -1,0 +1,8 @@
+/* Values of RecoverReply.waits that `tercet recover` acts on. They are part of the protocol. */
+#ifndef TC_ENGINE_STORE_LOST_QUORUM_TEXT_H
+#define TC_ENGINE_STORE_LOST_QUORUM_TEXT_H
+
+/* After a divergence, the archive's entries would replace entries of this log. */
+#define LOST_QUORUM_CONFLICT_TEXT "the archive has the other side's writes"
+
+#endif
