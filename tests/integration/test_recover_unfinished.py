@@ -110,3 +110,32 @@ def test_a_split_and_a_deletion_that_the_survivor_missed_are_completed(archiving
         archiving.one("start", node)
     wait_for("the deleted table is gone", 60, lambda: tables(archiving) == {"split": "ACTIVE"})
     wait_for("three copies of both children", 120, lambda: all(c == [3, 3] for g, c in archiving.copies().items() if g != parent))
+
+
+def test_a_group_that_only_the_lost_disks_had_is_reported(archiving):
+    archiving.settle()
+    archiving.kill("storage-a")
+    old = archiving.data / "old-a"
+    shutil.copytree(archiving.data / "storage-a", old)
+    archiving.one("start", "storage-a")
+    make_table(archiving.client(), "later")
+    archiving.settle()
+    group = archiving.replicas("later")[0][1]["gid"]
+
+    def system_leader():
+        return [r for node in archiving.nodes("storage") for r in archiving.status(node)["replicas"]
+                if r["gid"] == 1 and r["role"] == "leader"][0]
+    commit = system_leader()["commit"]
+    wait_for("the archive has the table's record", 60, lambda: system_leader()["archived"] >= commit)
+    archiving.kill("storage-a", "storage-b", "storage-c")
+    shutil.rmtree(archiving.data / "storage-a")
+    old.rename(archiving.data / "storage-a")
+    archiving.one("start", "storage-a")
+
+    recover = ("recover", "--data", archiving.data, *LOST)
+
+    def possible_plan():
+        plan = json.loads(archiving.tercet(*recover, "--json", check=False).stdout or "{}")
+        return plan.get("possible") and plan["plan"]
+    done = archiving.tercet(*recover, "--apply", wait_for("a plan", 30, possible_plan), check=False)
+    assert done.returncode == 1 and f"--group {group}" in done.stdout

@@ -297,6 +297,25 @@ static bool recover_children(struct job *j) {
     return responds && j->plan.count == 0;
 }
 
+/* The system tables can be read only now. Returns false if they name a group that no node has. */
+static bool check_gone(struct job *j) {
+    struct groups now = {0};
+    if (cluster_ask(&j->cluster) == 0) {
+        fprintf(stderr, "tercet recover: no storage node responds any more; run it again\n");
+        return false;
+    }
+    groups_of(&j->cluster, &now);
+    free(j->gone);
+    j->gone_count = recover_gone(&j->cluster, &now, &j->gone);
+    groups_free(&now);
+    if (j->gone_count > 0 && j->cluster.json)
+        fprintf(stderr, "tercet recover: %zu groups have no copy; `tercet recover` lists them\n",
+                j->gone_count);
+    else
+        print_gone(j);
+    return j->gone_count == 0;
+}
+
 static int apply(struct job *j) {
     char id[20];
     snprintf(id, sizeof id, "%08" PRIx64, j->plan.id);
@@ -317,7 +336,7 @@ static int apply(struct job *j) {
         done += carry_out(j, first, possible);
     print_failures(&j->plan);
     bool complete = done == j->plan.count && ids_are_safe;
-    if (!recover_children(j) || !complete)
+    if (!recover_children(j) || !check_gone(j) || !complete)
         return 1;
     if (!j->cluster.json)
         printf("All of them go on, with one copy each. Give the lost nodes empty disks and start "
