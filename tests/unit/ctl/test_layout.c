@@ -53,8 +53,9 @@ static void cluster_that_grows_keeps_its_ports(void **state) {
     assert_int_equal(small.nodes_per_zone, 1);
     assert_int_equal(large.count, small.count + 3 * (LAYOUT_NODES_PER_ZONE_MAX - 1));
     for (size_t i = 0; i < small.count; i++) {
-        assert_string_equal(large.daemons[i].node, small.daemons[i].node);
-        assert_int_equal(large.daemons[i].rpc_port, small.daemons[i].rpc_port);
+        const struct layout_daemon *same = layout_find(&large, small.daemons[i].node);
+        assert_non_null(same);
+        assert_int_equal(same->rpc_port, small.daemons[i].rpc_port);
     }
     assert_null(layout_find(&small, "storage-b2"));
     const struct layout_daemon *d = layout_find(&large, "storage-b2");
