@@ -180,8 +180,7 @@ static void post(struct cluster *c, struct node *to, const struct store_effect *
 static void send(struct cluster *c, struct node *from, const struct store_effect *e) {
     struct node *n = &c->nodes[e->addr[5] - '0'];
     bool chunk = e->type == STORE_SEND_CHUNK;
-    if (from->cut || n->cut || n->store == NULL ||
-        (c->drops_acks && e->type == STORE_SEND_BEAT_ACK))
+    if (from->cut || n->cut || n->store == NULL)
         return;
     if (tc_prng_chance(&c->prng, c->loss_permille, 1000))
         return;

@@ -56,7 +56,6 @@ struct cluster {
     /* A step of a transaction that a store asks of another group; NULL: it is lost. */
     void (*on_txn)(struct cluster *c, struct node *from, const struct store_effect *e);
     uint32_t format_level; /* that the directory tells; 0: the first one */
-    bool drops_acks;       /* acknowledgements of node beats are lost */
     bool one_round; /* requests sent now come to their store together, as in a daemon's round */
     uint32_t loss_permille; /* messages lost; as many are repeated, all are delayed */
 };

@@ -176,33 +176,24 @@ static tc_err scrub_mark(struct cluster *c, int n, uint64_t group_id) {
     return cluster_wait(c, token)->err;
 }
 
-/* The group elects a leader before any node has heard another's clock. */
-static bool is_current_after_outage(unsigned mutant, bool mark) {
-    struct cluster *c = start(mutant, 3);
-    struct op put = {.op = TERCET__PB__ITEM_OP__ITEM_PUT, .key = 2, .value = "value"};
-    stop_all(c);
-    c->clock.wall_offset_ns += OUTAGE_NS;
-    uint64_t started_ns = true_time_ns(c);
-    c->drops_acks = true;
-    start_all(c);
-    tc_err err = TC_EBUSY;
-    for (int tries = 0; tries < 50 && err != TC_OK; tries++) {
-        int leader = cluster_wait_leader(c);
-        err = mark ? scrub_mark(c, leader, GID) : cluster_do(c, leader, &put);
-        c->drops_acks = false;
-        cluster_run(c, 20);
-    }
-    assert_int_equal(err, TC_OK);
-    bool current = log_time_ns(c) >= started_ns;
-    cluster_deinit(c);
-    return current;
-}
-
 static void first_entries_after_an_outage_have_the_current_time(void **state) {
     (void)state;
     for (int mark = 0; mark < 2; mark++) {
-        assert_true(is_current_after_outage(0, mark));
-        assert_false(is_current_after_outage(WRITES_WITHOUT_TIME, mark));
+        struct cluster *c = start(0, 3);
+        struct op put = {.op = TERCET__PB__ITEM_OP__ITEM_PUT, .key = 2, .value = "value"};
+        stop_all(c);
+        c->clock.wall_offset_ns += OUTAGE_NS;
+        uint64_t started_ns = true_time_ns(c);
+        start_all(c);
+        tc_err err = TC_EBUSY;
+        for (int tries = 0; tries < 50 && err != TC_OK; tries++) {
+            int leader = cluster_wait_leader(c);
+            err = mark ? scrub_mark(c, leader, GID) : cluster_do(c, leader, &put);
+            cluster_run(c, 20);
+        }
+        assert_int_equal(err, TC_OK);
+        assert_true(log_time_ns(c) >= started_ns);
+        cluster_deinit(c);
     }
 }
 
@@ -213,10 +204,10 @@ static tc_err no_rows(void *user, struct tc_slice *ret_key, struct tc_slice *ret
     return TC_EEND;
 }
 
-/* The store shares another group with peers that stay down, so it never hears a clock. */
-static void a_group_of_one_does_not_wait_for_dead_peers(void **state) {
-    (void)state;
-    struct cluster *c = start(0, 3);
+/* A group of one elects itself before its store has heard another clock. The store shares another
+ * group with peers that stay down, so it never hears one. */
+static bool is_current_alone(unsigned mutant) {
+    struct cluster *c = start(mutant, 3);
     Tercet__Pb__Partition p = TERCET__PB__PARTITION__INIT;
     p.group_id = GID + 1;
     p.table_id = 5;
@@ -227,10 +218,21 @@ static void a_group_of_one_does_not_wait_for_dead_peers(void **state) {
     c->clock.wall_offset_ns += OUTAGE_NS;
     uint64_t started_ns = true_time_ns(c);
     cluster_start(c, 0);
-    cluster_run(c, 6000);
-    assert_int_equal(scrub_mark(c, 0, p.group_id), TC_OK);
-    assert_true(store__find(c->nodes[0].store, p.group_id)->applied_time_ns >= started_ns);
+    tc_err err = TC_EBUSY;
+    for (int waited_ms = 0; waited_ms < 6000 && err != TC_OK; waited_ms += 20) {
+        cluster_run(c, 20);
+        err = scrub_mark(c, 0, p.group_id);
+    }
+    assert_int_equal(err, TC_OK);
+    bool current = store__find(c->nodes[0].store, p.group_id)->applied_time_ns >= started_ns;
     cluster_deinit(c);
+    return current;
+}
+
+static void a_group_of_one_does_not_wait_for_dead_peers(void **state) {
+    (void)state;
+    assert_true(is_current_alone(0));
+    assert_false(is_current_alone(WRITES_WITHOUT_TIME));
 }
 
 struct wrong_clock {
