@@ -100,6 +100,8 @@ def test_a_second_cluster_is_rejected(request, tmp_path):
     archive = tmp_path / "archive"
     archive.mkdir()
     for first in start(request, "--archive", f"dir:{archive}", env=QUICK):
+        for i in range(15):  # the archived system log stays longer than the second cluster's
+            make_table(first.client(), f"table{i}")
         write(first.client(), make_table(first.client(), "orders"), ["first"])
         wait_for_restore_point(archive)
     before = file_sizes(archive)
@@ -121,9 +123,12 @@ def test_a_second_cluster_is_rejected(request, tmp_path):
         for node in ("archiver-a", "scrubber-a"):
             assert FOREIGN in (second.data / "log" / f"{node}.log").read_text()
         # The other cluster's entries are no evidence of a rollback: elections still take place.
-        second.kill("storage-a")
-        wait_for("two nodes to lead all groups", 60, lambda: all_groups_are_led(second, ("storage-b", "storage-c")))
-        for node in ("storage-b", "storage-c"):
+        leader = next(node for node in second.nodes("storage") for r in second.status(node)["replicas"]
+                      if r["gid"] == 1 and r["role"] == "leader")
+        others = [node for node in second.nodes("storage") if node != leader]
+        second.kill(leader)
+        wait_for("two nodes to lead all groups", 60, lambda: all_groups_are_led(second, others))
+        for node in others:
             wait_for(f"{node} to report no rollback", 60,
                      lambda node=node: second.metrics(node)["tercet_storage_replicas_behind_archive"] == 0)
     finally:
