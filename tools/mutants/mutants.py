@@ -24,6 +24,7 @@ import pathlib
 import re
 import subprocess
 import sys
+import threading
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -153,8 +154,15 @@ def run_script(m, build):
     return code == 0, f"script {m.name}: {said[-1] if said else ''}" if code == 0 else out[-200:]
 
 
+TEST_RESULTS = {}  # one test may switch on several mutants, and runs only once
+TEST_LOCK = threading.Lock()
+
+
 def run_test(m, build):
-    code, out = run(["ctest", "--test-dir", build, "-R", f"^{m.name}$", "--no-tests=error", "--output-on-failure"])
+    with TEST_LOCK:
+        if m.name not in TEST_RESULTS:
+            TEST_RESULTS[m.name] = run(["ctest", "--test-dir", build, "-R", f"^{m.name}$", "--no-tests=error", "--output-on-failure"])
+    code, out = TEST_RESULTS[m.name]
     return code == 0, f"test {m.name}" if code == 0 else out[-200:]
 
 
