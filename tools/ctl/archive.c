@@ -136,7 +136,7 @@ static void print_all(const struct cluster *c, const struct groups *g,
         add_scrub(&rows, g, scrubs->groups[i]);
     printf(c->json ? "[" : "%-32s %8s %14s %14s %8s  %s\n", "TABLE", "OBJECTS", "LOG", "SNAPSHOTS",
            "BEHIND", "SINCE");
-    for (size_t i = 0; i < rows.count; i++) {
+    for (size_t i = 0; rows.at && i < rows.count; i++) {
         const char *name = records_table_name(records, rows.at[i].table_id);
         if (c->json)
             print_json(&rows.at[i], name, restorables, i == 0);
