@@ -84,6 +84,21 @@ def test_a_backup_survives_trimming_and_its_table_and_then_goes(hasty):
     scrub_until(hasty, "nothing of the table is left", lambda: objects(hasty, gid) == [])
 
 
+def test_backups_that_are_planned_together_get_their_own_plans(hasty):
+    db = hasty.client()
+    table = make_table(db, "many")
+    for n in range(40):
+        put(db, table, [n])
+        db.create_backup(TableName=table, BackupName=f"backup-{n}")
+        if n == 0:
+            hasty.one("stop", "backup-a")
+    hasty.one("start", "backup-a")
+    wait_for("every backup is tested", 60, lambda: set(states(hasty, table)) <= {"verified", "DAMAGED"})
+    assert states(hasty, table) == ["verified"] * 40
+    for backup in db.list_backups(TableName=table)["BackupSummaries"]:
+        db.delete_backup(BackupArn=backup["BackupArn"])
+
+
 @pytest.mark.parametrize("harm", ["delete", "corrupt", "plan"])
 def test_damage_to_a_backup_is_reported_until_it_is_repaired(hasty, harm):
     db = hasty.client()

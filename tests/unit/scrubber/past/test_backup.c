@@ -111,6 +111,13 @@ static void damage_is_reported(void **state) {
     assert_int_equal(read_backup(r, &b), TC_ECORRUPT);
     assert_int_equal(plan_backup(r, &b), TC_ECORRUPT); /* a new plan must yield the same items */
     b.record.checksum--;
+    struct tc_buf object = {0};
+    Tercet__Pb__RestorePlan *plan = NULL;
+    assert_int_equal(objstore_get(r->shelf.store, b.plan, &object), TC_OK);
+    assert_int_equal(objstore_put(r->shelf.store, "backups/c-00000000", tc_buf_slice(&object)),
+                     TC_OK);
+    assert_int_equal(restore_plan_load(r->shelf.store, "backups/c-00000000", &plan), TC_ECORRUPT);
+    tc_buf_deinit(&object);
     assert_int_equal(objstore_remove(r->shelf.store, b.plan), TC_OK);
     assert_int_equal(read_backup(r, &b), TC_ECORRUPT);
     assert_int_equal(plan_backup(r, &b), TC_OK);
