@@ -217,7 +217,7 @@ tc_err store__group_propose(struct replica *r, enum paxos_entry_type type, struc
         return TC_EMOVED;
     if (body->len > PAXOS_BODY_BYTES_MAX)
         return TC_ELIMIT; /* alone: paxos would refuse all that it came with */
-    if (r->blocked || pipeline_full(r) || !store__hybrid_time_allows(r, type))
+    if (r->blocked || pipeline_full(r) || !store__hybrid_time_allows(r, (uint16_t)type))
         return TC_EBUSY;
     if (r->proposals && r->proposals->count == PAXOS_PROPOSALS_MAX) {
         store__group_flush(r);

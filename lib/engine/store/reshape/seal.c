@@ -161,7 +161,7 @@ bool store__seal_is_live(const struct replica *r, const struct paxos_entry *e) {
 /* The entry may be committed and applied before this returns: who proposed it must be known
  * before. */
 tc_err store__seal_propose(struct replica *r, enum paxos_entry_type type, struct tc_slice body) {
-    if (!store__hybrid_time_allows(r, type))
+    if (!store__hybrid_time_allows(r, (uint16_t)type))
         return TC_EBUSY;
     bool saved = r->checkpoint.log_bytes <= UNSAVED_BYTES_MAX && !r->checkpoint.running;
     if (r->stalled || !(saved || store__ahead_is_ready(r))) {
