@@ -39,6 +39,13 @@ static void serve_lookup(struct world *w, struct rpc_conn *conn, const struct rp
     tc_buf_deinit(&h.answer);
 }
 
+static tc_err next_result(struct world *w) {
+    if (w->failure_count == 0)
+        return TC_OK;
+    w->failure_count--;
+    return *w->failures++;
+}
+
 static void on_frames(void *user, struct rpc_conn *conn, struct rpc_frames *frames) {
     struct world *w = user;
     pthread_mutex_lock(&w->lock);
@@ -47,7 +54,7 @@ static void on_frames(void *user, struct rpc_conn *conn, struct rpc_frames *fram
         if (f->kind == TERCET__PB__FRAME_KIND__FRAME_LOOKUP)
             serve_lookup(w, conn, f);
         else /* storage: an empty answer is a good one */
-            rpc_conn_reply(conn, f->id, f->kind, TC_OK, TC_SLICE_EMPTY);
+            rpc_conn_reply(conn, f->id, f->kind, next_result(w), TC_SLICE_EMPTY);
     }
     pthread_mutex_unlock(&w->lock);
     rpc_frames_unref(frames);

@@ -28,7 +28,9 @@ struct world {
     char addr[64];
     pthread_mutex_t lock; /* over what follows */
     struct map map;
-    size_t answers; /* memds gives so many and holds back the rest */
+    size_t answers;         /* memds gives so many and holds back the rest */
+    const tc_err *failures; /* storage responds with these first */
+    size_t failure_count;
     struct held held[HELD_MAX];
     size_t held_count;
     uint64_t lookups, messages, cpu_ns; /* that memds got, and its CPU for them without gRPC's */
