@@ -4,8 +4,24 @@ static uint64_t min_u64(uint64_t a, uint64_t b) {
     return a < b ? a : b;
 }
 
+/* The step that outputs an entry may go on to evict or cut it from the log. */
+static void hold_body(struct paxos_room *room, struct tc_blob *body) {
+    if (body == NULL)
+        return;
+    body = tc_blob_ref(body);
+    tc_buf_append(&room->bodies, &body, sizeof(struct tc_blob *));
+}
+
+void paxos__release_bodies(struct paxos_room *room) {
+    struct tc_blob **bodies = (void *)room->bodies.data;
+    for (size_t i = 0; i < room->bodies.len / sizeof(struct tc_blob *); i++)
+        tc_blob_unref(bodies[i]);
+    tc_buf_clear(&room->bodies);
+}
+
 void paxos__out_begin(struct paxos *p, struct paxos_out *out) {
     *out = (struct paxos_out){0};
+    paxos__release_bodies(p->room);
     tc_arena_reset(&p->room->scratch);
     tc_buf_deinit(&p->peer_mem_before);
     tc_buf_clear(&p->room->sends);
@@ -73,6 +89,7 @@ bool paxos__repair_write(struct paxos *p, const struct paxos_entry *e) {
     if (e->type == PAXOS_CONF)
         paxos__sync_peers(p);
     p->repaired[count] = e->index;
+    hold_body(p->room, e->body);
     tc_buf_append(&p->room->repairs, paxos__log_at(&p->log, e->index), sizeof *e);
     return true;
 }
@@ -83,6 +100,8 @@ const struct paxos_entry *paxos__copy_entries(struct paxos *p, uint64_t from, si
     struct paxos_entry *copy = tc_arena_alloc(&p->room->scratch, count * sizeof *copy);
     TC_ASSERT(copy != NULL && paxos__log_at(&p->log, from + count - 1) != NULL);
     memcpy(copy, paxos__log_at(&p->log, from), count * sizeof *copy);
+    for (size_t i = 0; i < count; i++)
+        hold_body(p->room, copy[i].body);
     return copy;
 }
 

@@ -36,6 +36,8 @@ extern unsigned paxos_mutant;
 #define AT_ARGS(m)    (m).index, paxos_ballot_round((m).ballot), paxos_ballot_replica_id((m).ballot)
 
 /* out.c */
+/* Drop the references that keep the bodies of the last step's output alive. */
+void paxos__release_bodies(struct paxos_room *room);
 void paxos__out_begin(struct paxos *p, struct paxos_out *out);
 /* Number the unit, resolve after-marks and fill what every step reports. */
 void paxos__out_end(struct paxos *p);
@@ -55,7 +57,7 @@ void paxos__cut(struct paxos *p, uint64_t index);
 bool paxos__repair_write(struct paxos *p, const struct paxos_entry *e);
 void paxos__promise(struct paxos *p, uint64_t ballot);
 void paxos__ask_snapshot(struct paxos *p, uint32_t replica_id);
-/* Entries [from, from + count) copied for a message; bodies borrowed. */
+/* Entries [from, from + count) copied for a message. The room holds their bodies. */
 const struct paxos_entry *paxos__copy_entries(struct paxos *p, uint64_t from, size_t count);
 /* How many entries from index on fit into one message. */
 size_t paxos__fit(const struct paxos *p, uint64_t from, size_t count_max, uint64_t bytes_max);

@@ -81,6 +81,7 @@ struct paxos_room {
     struct tc_buf sends;     /* struct queued[] */
     struct tc_buf repairs;   /* struct paxos_entry[] */
     struct tc_buf snapshots; /* uint32_t[] */
+    struct tc_buf bodies;    /* struct tc_blob *[]: a reference to every body in the output */
 };
 
 struct paxos {

@@ -106,6 +106,8 @@ void paxos_room_free(struct paxos_room *room) {
     tc_buf_deinit(&room->sends);
     tc_buf_deinit(&room->repairs);
     tc_buf_deinit(&room->snapshots);
+    paxos__release_bodies(room);
+    tc_buf_deinit(&room->bodies);
     struct tc_arena self = room->self;
     tc_arena_deinit(&self);
 }

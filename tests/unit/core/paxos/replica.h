@@ -49,10 +49,11 @@ tc_err ack(struct replica *r, uint32_t from, uint64_t index, uint32_t flags);
 /* Everything is durable, acknowledged by 2 and 3, and applied. */
 void commit_all(struct replica *r);
 
-/* test_force.c, test_members.c, test_resign.c, test_restore.c, test_split.c; 0 if all passed. */
+/* Each runs the tests of its file and returns 0 if all passed. */
 int run_force_tests(void);
 int run_resign_tests(void);
 int run_member_tests(void);
+int run_output_tests(void);
 int run_restore_tests(void);
 int run_split_tests(void);
 

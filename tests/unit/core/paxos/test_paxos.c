@@ -249,5 +249,5 @@ int main(void) {
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + run_force_tests() + run_member_tests() + run_resign_tests() +
-           run_restore_tests() + run_split_tests();
+           run_output_tests() + run_restore_tests() + run_split_tests();
 }
