@@ -76,6 +76,13 @@ static struct plan_node node_of(const struct shell_view *v, const Tercet__Pb__No
                               .busy = r->busy_permille};
 }
 
+uint64_t shell_view_hash(ProtobufCBinaryData key) {
+    uint64_t hash = 0;
+    for (size_t i = 0; i < 8; i++)
+        hash = hash << 8 | (i < key.len ? key.data[i] : 0);
+    return hash;
+}
+
 static int by_group_id(const void *a, const void *b) {
     const struct plan_replica *x = a, *y = b;
     return (x->group_id > y->group_id) - (x->group_id < y->group_id);
@@ -92,6 +99,7 @@ static struct plan_replica held_by(size_t node, const Tercet__Pb__ReplicaInfo *r
         .group_id = p ? p->group_id : 0,
         .table_id = p ? p->table_id : 0,
         .epoch = p ? p->epoch : 0,
+        .first_hash = p ? shell_view_hash(p->start) : 0,
         .leader = r->role == 2,
         .has_items = r->item_count > 0,
         .over_rate = r->over_rate,

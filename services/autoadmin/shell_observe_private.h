@@ -18,5 +18,7 @@ bool shell_view_unpack_partitions(struct shell_view *v);
 /* Orders name nodes, so these must have been added. */
 void shell_view_add_orders(struct shell_view *v);
 void shell_view_add_dropped(struct shell_view *v);
+/* The first eight bytes of a storage key, big-endian. */
+uint64_t shell_view_hash(ProtobufCBinaryData key);
 
 #endif

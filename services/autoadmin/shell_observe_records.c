@@ -87,17 +87,9 @@ bool shell_view_unpack_tables(struct shell_view *v) {
     return true;
 }
 
-/* The first eight bytes of a storage key, big-endian. */
-static uint64_t hash_of(ProtobufCBinaryData key) {
-    uint64_t hash = 0;
-    for (size_t i = 0; i < 8; i++)
-        hash = hash << 8 | (i < key.len ? key.data[i] : 0);
-    return hash;
-}
-
 static void add_range(const Tercet__Pb__Partition *p, struct plan_partition *out) {
-    out->first_hash = hash_of(p->start);
-    out->last_hash = p->end.len == 0 ? UINT64_MAX : hash_of(p->end);
+    out->first_hash = shell_view_hash(p->start);
+    out->last_hash = p->end.len == 0 ? UINT64_MAX : shell_view_hash(p->end);
     /* A key of eight bytes is where its hash begins. */
     if (p->end.len > 0 && p->end.len <= 8 && out->last_hash > 0)
         out->last_hash--;

@@ -8,8 +8,8 @@
  *   - bootstrap only when every configured node answered and every store is virgin
  *   - replicas of one group never share a zone; without enough zones nothing is placed
  *   - a placement is a durable record before the first replica of it is created
- *   - replicas are deleted only for a table recorded as DELETING or as dropped, never because a
- * record is missing
+ *   - a replica is never deleted only because a record is missing: its table is recorded as
+ *     DELETING or as dropped, newer groups are recorded for its keys, or its node is drained
  *   - a replica is created only from a record that no living replica of the group has outgrown
  *   - membership of groups that live: core/plan/heal.h
  *   - indexes and schemas of tables that live: core/plan/index.h
@@ -64,6 +64,7 @@ struct plan_replica {
     uint64_t group_id;
     uint64_t table_id;
     uint64_t epoch;
+    uint64_t first_hash; /* of the first key of its range */
     bool leader;
     bool has_items;
     bool over_rate;   /* it is asked for more than one partition gives, and lives on its reserve */

@@ -61,6 +61,9 @@ bool plan__any_lost(const struct plan_snapshot *s, const uint64_t *group_ids, ui
 /* Returns true, and plans what follows, if this CREATING table cannot be completed where it is. */
 bool plan__creation_lost(const struct plan_snapshot *s, uint32_t table, struct plan_out *out);
 
+/* plan_orphan.c: delete the leaderless replicas of groups that have ended. */
+void plan__orphans(const struct plan_snapshot *s, struct plan_out *out);
+
 /* plan_drop.c */
 /* False: some node holds a replica of the table, and is asked to delete it. */
 bool plan__nobody_holds(const struct plan_snapshot *s, uint64_t table_id, struct plan_out *out);

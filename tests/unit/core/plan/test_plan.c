@@ -89,6 +89,67 @@ static void deleting_waits_for_a_silent_node(void **state) {
     assert_false(out.actions[0].node_silent);
 }
 
+static uint32_t deletions(const struct plan_snapshot *s) {
+    uint32_t count = 0;
+    plan_step(s, &out);
+    for (uint32_t i = 0; i < out.count; i++)
+        count += out.actions[i].type == PLAN_DELETE_REPLICA;
+    return count;
+}
+
+/* sc2 was drained and forgotten, so no record of the dropped table has waited for it. */
+static void a_drained_node_loses_its_replica_of_a_forgotten_table(void **state) {
+    (void)state;
+    struct plan_snapshot s = three_nodes();
+    struct plan_index index = {.table_id = 104};
+    struct plan_table t = {.table_id = 102, .indexes = &index, .index_count = 1};
+    struct plan_replica held[2] = {{.node_index = 3, .group_id = 101, .table_id = 100},
+                                   {.node_index = 0, .group_id = 101, .table_id = 100}};
+    t.status = PLAN_CREATING;
+    s.node_count = 4;
+    s.next_id = 106;
+    read_table(&s, &t, NULL);
+    s.replicas = held;
+    s.replica_count = 1;
+    assert_int_equal(deletions(&s), 0); /* a missing record alone deletes nothing */
+    nodes[3].draining = true;
+    assert_int_equal(deletions(&s), 1);
+    s.replica_count = 2; /* two replicas may elect a leader */
+    assert_int_equal(deletions(&s), 0);
+    s.replica_count = 1;
+    held[0].leader = true;
+    assert_int_equal(deletions(&s), 0);
+    const uint64_t kept[] = {PLAN_SYSTEM_TABLE_ID, 102, 104, 106}; /* 106: not allocated yet */
+    for (size_t i = 0; i < sizeof kept / sizeof kept[0]; i++) {
+        held[0] = (struct plan_replica){.node_index = 3, .table_id = kept[i]};
+        held[0].group_id = kept[i] + (kept[i] != PLAN_SYSTEM_TABLE_ID);
+        assert_int_equal(deletions(&s), 0);
+    }
+}
+
+static void a_replica_of_a_retired_parent_is_deleted_and_a_new_child_is_not(void **state) {
+    (void)state;
+    struct plan_snapshot s = three_nodes();
+    struct plan_table t = {.table_id = 100, .status = PLAN_ACTIVE};
+    struct plan_partition p[2] = {
+        {.group_id = 102, .table_id = 100, .last_hash = 9},
+        {.group_id = 107, .table_id = 100, .first_hash = 10, .last_hash = UINT64_MAX}};
+    struct plan_replica held = {.group_id = 103, .table_id = 100, .first_hash = 10};
+    s.next_id = 110;
+    read_table(&s, &t, p);
+    s.partition_count = 2;
+    s.replicas = &held;
+    s.replica_count = 1;
+    assert_int_equal(deletions(&s), 1);
+    held.first_hash = 0; /* a child of 102 that is not recorded yet */
+    assert_int_equal(deletions(&s), 0);
+    held = (struct plan_replica){.group_id = 107, .table_id = 100, .first_hash = 10};
+    assert_int_equal(deletions(&s), 0);
+    held.group_id = 103;
+    s.partition_count = 1; /* no recorded group has its keys */
+    assert_int_equal(deletions(&s), 0);
+}
+
 /* sc was replaced by sc2 while it was dead: the table goes without it, its replica when it returns.
  */
 static void replica_of_a_dropped_table_goes_when_its_node_returns(void **state) {
@@ -403,6 +464,8 @@ int main(void) {
         cmocka_unit_test(new_table_is_recorded_before_it_is_created),
         cmocka_unit_test(placed_table_gets_replicas_then_becomes_active),
         cmocka_unit_test(deleting_waits_for_a_silent_node),
+        cmocka_unit_test(a_drained_node_loses_its_replica_of_a_forgotten_table),
+        cmocka_unit_test(a_replica_of_a_retired_parent_is_deleted_and_a_new_child_is_not),
         cmocka_unit_test(replica_of_a_dropped_table_goes_when_its_node_returns),
         cmocka_unit_test(outgrown_record_creates_nothing),
         cmocka_unit_test(draining_node_is_given_nothing_new),

@@ -1,0 +1,59 @@
+/* Replicas of groups that ended while their node was not part of the cluster.
+ *
+ * Deletions, splits and merges do not wait for a node that was drained and forgotten. If the node
+ * returns, its replica finds no leader and no other member. The replica's log is never archived,
+ * which holds back the restore point of the whole cluster. */
+#include "core/plan/plan_private.h"
+
+/* Ids rise, so a descendant has a higher id than its ancestors. A new group that is not recorded
+ * yet always has a recorded ancestor with its first key. */
+static bool is_superseded(const struct plan_snapshot *s, const struct plan_replica *r) {
+    bool covered = false;
+    for (uint32_t i = 0; i < s->partition_count; i++) {
+        const struct plan_partition *p = &s->partitions[i];
+        if (p->table_id != r->table_id || r->first_hash < p->first_hash ||
+            r->first_hash > p->last_hash)
+            continue;
+        if (p->group_id < r->group_id)
+            return false;
+        covered = true;
+    }
+    return covered;
+}
+
+/* The id was allocated, and no record of a table, an index or a dropped table has it any more. */
+static bool is_forgotten(const struct plan_snapshot *s, uint64_t table_id) {
+    for (uint32_t i = 0; i < s->table_count; i++) {
+        const struct plan_table *t = &s->tables[i];
+        if (t->table_id == table_id)
+            return false;
+        for (uint32_t k = 0; k < t->index_count; k++)
+            if (t->indexes[k].table_id == table_id)
+                return false;
+    }
+    for (uint32_t i = 0; i < s->dropped_count; i++)
+        if (s->dropped_ids[i] == table_id)
+            return false;
+    return table_id >= PLAN_FIRST_ID && table_id < s->next_id;
+}
+
+/* A recovered system group may have lost the record of a table that was never deleted. Such a
+ * table's last replica is therefore deleted only from a node that is being emptied. */
+static bool is_orphan(const struct plan_snapshot *s, const struct plan_replica *r) {
+    if (plan__record(s, r->group_id) || plan__has_leader(s, r->group_id))
+        return false;
+    return is_superseded(s, r) ||
+           (s->nodes[r->node_index].draining && plan__holders(s, r->group_id) == 1 &&
+            is_forgotten(s, r->table_id));
+}
+
+void plan__orphans(const struct plan_snapshot *s, struct plan_out *out) {
+    for (uint32_t i = 0; i < s->replica_count; i++) {
+        const struct plan_replica *r = &s->replicas[i];
+        struct plan_action *a = is_orphan(s, r) ? plan__add(out, PLAN_DELETE_REPLICA) : NULL;
+        if (a) {
+            a->group_id = r->group_id;
+            a->node_index = r->node_index;
+        }
+    }
+}
