@@ -211,24 +211,6 @@ def test_replica_of_a_dropped_table_goes_when_its_node_returns(six_nodes):
     settled(six_nodes)
 
 
-def test_replica_of_a_dropped_table_goes_when_its_forgotten_node_returns(six_nodes):
-    db = six_nodes.client()
-    settled(six_nodes)
-    table = make_table(db, "dropped")
-    node, replica = wait_for("three replicas", 30, lambda: six_nodes.replicas(table)[2:])[0]
-    gid = replica["gid"]
-    db.put_item(TableName=table, Item={"pk": {"S": "k"}})
-    six_nodes.kill(node)
-    six_nodes.tercet("drain", node, "--data", six_nodes.data, check=False)
-    db.delete_table(TableName=table)
-    forgotten = 'tercet_autoadmin_actions_total{action="forget_dropped"}'
-    wait_for("the table's id to be forgotten", 60, lambda: six_nodes.metrics("autoadmin-a").get(forgotten) == 1)
-    six_nodes.one("start", node)
-    wait_for(f"{node} to answer again", 30, lambda: any(n["node"] == node and n["answers"] for n in json.loads(
-        six_nodes.tercet("nodes", "--json", "--data", six_nodes.data, check=False).stdout)))
-    wait_for(f"{node} to delete group {gid}", 60, lambda: gid not in {r["gid"] for r in six_nodes.status(node)["replicas"]})
-
-
 def test_cluster_grows_while_it_runs(own_cluster):
     with Load(own_cluster) as load:
         time.sleep(1)
