@@ -177,8 +177,14 @@ static void wait_for_archive(struct cluster *c, struct recover_plan *p) {
 }
 
 static void check_archive(const struct recover_options *o, struct recover_group *g) {
-    if (g->reply && g->reply->archive == TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_ASKED &&
-        !o->without_archive && g->why_not[0] == 0)
+    if (g->reply == NULL || g->reply->archive != TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_ASKED ||
+        o->without_archive || g->why_not[0])
+        return;
+    if (strcmp(g->reply->waits, LOST_QUORUM_FOREIGN_TEXT) == 0)
+        snprintf(g->why_not, sizeof g->why_not,
+                 "%s: correct the archiver's --archive, or recover with --without-archive",
+                 g->reply->waits);
+    else
         snprintf(g->why_not, sizeof g->why_not,
                  "%s: start the archiver, or do without what only the archive has with "
                  "--without-archive",

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/probe.h"
 #include "core/entry/entry.h"
+#include "engine/archive/identity.h"
 #include "engine/store/archive/archive.h"
 #include "engine/store/archive/restore.h"
 #include "engine/store/group/group.h"
@@ -70,6 +71,8 @@ bool store__lost_quorum_answered(struct replica *r, const Tercet__Pb__SegmentRep
     q->known_ns = store__now_ns(r->store);
     if (reply == NULL) {
         (void)snprintf(q->problem, sizeof q->problem, "the archiver does not answer");
+    } else if (strcmp(reply->problem, ARCHIVE_FOREIGN_TEXT) == 0) {
+        (void)snprintf(q->problem, sizeof q->problem, LOST_QUORUM_FOREIGN_TEXT);
     } else if (compared.index == 0) {
         take_end(r, reply);
     } else if (store__restore_check(reply, compared.index, compared.index) == TC_OK) {

@@ -4,5 +4,7 @@
 
 /* After a divergence, the archive's entries would replace entries of this log. */
 #define LOST_QUORUM_CONFLICT_TEXT "the archive has the other side's writes"
+/* The archiver has rejected this cluster, so the archive's end says nothing about this log. */
+#define LOST_QUORUM_FOREIGN_TEXT "the archive belongs to another cluster"
 
 #endif

@@ -2,6 +2,8 @@
 #include "cluster.h"
 
 #include "core/paxos/paxos.h"
+#include "engine/archive/identity.h"
+#include "engine/store/members/lost_quorum_text.h"
 #include "engine/store/snapshot/import.h"
 #include "engine/store/store_private.h"
 
@@ -175,6 +177,32 @@ static void a_snapshot_without_its_log_leaves_the_archive(void **state) {
     tc_buf_deinit(&offer);
 }
 
+/* The archiver reports the end of a foreign system group together with its rejection. */
+static void the_end_of_a_foreign_archive_is_not_used(void **state) {
+    struct cluster *c = *state;
+    struct tc_buf offer = {0};
+    Tercet__Pb__RecoverReply *reply;
+    uint32_t lost[2];
+    uint64_t group_id = 0;
+    char rejection[] = ARCHIVE_FOREIGN_TEXT;
+    Tercet__Pb__SegmentReply end = TERCET__PB__SEGMENT_REPLY__INIT;
+    end.archived = 5000;
+    end.problem = rejection;
+    int keep = lose_behind_a_snapshot(c, lost, /* has_archive= */ true);
+    struct store *s = c->nodes[keep].store;
+    for (int i = 0; i < 10; i++) {
+        while (store_segment_next(s, &offer, &group_id) == TC_OK)
+            store_archived(s, group_id, &end);
+        cluster_run(c, 300);
+    }
+    assert_int_equal(ask(c, keep, NULL, 0, &reply), TC_OK);
+    assert_int_equal(reply->archive, TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_ASKED);
+    assert_false(reply->archive_ahead);
+    assert_string_equal(reply->waits, LOST_QUORUM_FOREIGN_TEXT);
+    tercet__pb__recover_reply__free_unpacked(reply, NULL);
+    tc_buf_deinit(&offer);
+}
+
 static void another_store_is_not_told(void **state) {
     struct cluster *c = *state;
     Tercet__Pb__RecoverRequest req = TERCET__PB__RECOVER_REQUEST__INIT;
@@ -258,6 +286,7 @@ int lost_quorum_tests(void) {
         cmocka_unit_test_setup_teardown(a_snapshot_without_its_log_goes_on, setup, teardown),
         cmocka_unit_test_setup_teardown(a_snapshot_without_its_log_leaves_the_archive, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(the_end_of_a_foreign_archive_is_not_used, setup, teardown),
         cmocka_unit_test_setup_teardown(another_store_is_not_told, setup, teardown),
         cmocka_unit_test_setup_teardown(an_imported_group_serves_after_the_next_start, setup,
                                         teardown),
