@@ -19,6 +19,7 @@ static int start(struct autoadmin *a) {
     daemon_drain(d);
     daemon_worker_stop(worker);
     shell_counts_deinit(&a->counts);
+    tc_buf_deinit(&a->deleting);
     catalog_deinit(&a->system);
     daemon_rpc_stop(&a->rpc);
     return err == TC_OK ? 0 : 1;

@@ -29,6 +29,7 @@ struct shell_view {
     struct tc_arena arena;
     struct plan_snapshot snapshot;
     Tercet__Pb__NodeInfoReply *reports[CATALOG_ADDRS_MAX]; /* NULL: silent */
+    struct plan_replica *replicas;                         /* snapshot.replicas */
     struct catalog_records table_records;
     struct catalog_records partition_records;
     struct catalog_records counters;
@@ -50,6 +51,10 @@ struct shell_view {
 void shell_view_init(struct shell_view *v, struct catalog *system,
                      const struct shell_limits *limits, bool whole);
 void shell_view_deinit(struct shell_view *v);
+/* Nodes are asked before the records are read, so their reports may lack the last writes of a table
+ * that has just become DELETING. Mark the replicas of such a table as unarchived.
+ *   known    the ids (uint64_t) of the tables that the previous view showed as DELETING; updated */
+void shell_view_note_deleting(struct shell_view *v, struct tc_buf *known);
 /* Whose groups have this table id: the table at ret_table (of descriptors), and its index, or NULL.
  * false: nobody on record. */
 bool shell_view_owner(const struct shell_view *v, uint64_t table_id, size_t *ret_table,

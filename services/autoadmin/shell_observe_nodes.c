@@ -124,7 +124,30 @@ static void add_replicas(struct shell_view *v, size_t nodes, const struct shell_
             held[v->snapshot.replica_count++] = held_by(i, v->reports[i]->replicas[k], limits);
     if (count)
         qsort(held, count, sizeof *held, by_group_id);
-    v->snapshot.replicas = held;
+    v->snapshot.replicas = v->replicas = held;
+}
+
+static bool has_id(const struct tc_buf *ids, uint64_t id) {
+    for (size_t at = 0; at < ids->len; at += sizeof id)
+        if (memcmp(ids->data + at, &id, sizeof id) == 0)
+            return true;
+    return false;
+}
+
+void shell_view_note_deleting(struct shell_view *v, struct tc_buf *known) {
+    struct tc_buf now = {0};
+    for (uint32_t i = 0; i < v->snapshot.table_count; i++) {
+        const struct plan_table *t = &v->snapshot.tables[i];
+        if (t->status != PLAN_DELETING)
+            continue;
+        tc_buf_append(&now, &t->table_id, sizeof t->table_id);
+        if (has_id(known, t->table_id))
+            continue;
+        for (uint32_t k = 0; k < v->snapshot.replica_count; k++)
+            v->replicas[k].unarchived |= v->replicas[k].table_id == t->table_id;
+    }
+    tc_buf_deinit(known);
+    *known = now;
 }
 
 void shell_view_add_nodes(struct shell_view *v, const struct catalog *system,

@@ -196,6 +196,7 @@ static void round_once(struct autoadmin *a, uint64_t now_ns) {
     struct shell_view v;
     shell_view_init(&v, &a->system, &limits, whole);
     shell_orders_note(&a->orders, &v);
+    shell_view_note_deleting(&v, &a->deleting);
     if (whole) {
         a->nodes_asked_ns = now_ns;
         a->plan = (struct plan_out){0};

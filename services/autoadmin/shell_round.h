@@ -37,6 +37,7 @@ struct autoadmin {
     uint64_t nodes_asked_ns;
     struct shell_seen idle; /* when nothing was to be done */
     uint64_t tables_seen;   /* records over which nothing was to be done */
+    struct tc_buf deleting; /* ids of the tables that the previous round saw DELETING */
     bool healing;           /* a group changes, or waits to */
     bool busy;              /* the last round had something to do */
     uint64_t acted_ns;      /* the newest round that did something; 0: none has */
