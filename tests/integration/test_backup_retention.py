@@ -1,8 +1,10 @@
 """Backups stay restorable through trimming, deleted tables and weeks of time, and damage to them is reported."""
+import contextlib
 import json
 import os
 import subprocess
 import sys
+import threading
 import time
 
 import pytest
@@ -97,6 +99,30 @@ def test_backups_that_are_planned_together_get_their_own_plans(hasty):
     assert states(hasty, table) == ["verified"] * 40
     for backup in db.list_backups(TableName=table)["BackupSummaries"]:
         db.delete_backup(BackupArn=backup["BackupArn"])
+
+
+def test_a_backup_that_races_with_delete_table_is_complete_or_rejected(hasty):
+    db, other = hasty.client(), hasty.client()
+    table = make_table(db, "racing")
+    other.describe_table(TableName=table)
+    hasty.one("stop", "archiver-a")
+    try:
+        put(db, table, range(5))
+        deletion = threading.Timer(0.05, other.delete_table, kwargs={"TableName": table})
+        deletion.start()  # CreateBackup takes 200 ms
+        arn = None
+        with contextlib.suppress(db.exceptions.TableNotFoundException):
+            arn = db.create_backup(TableName=table, BackupName="late")["BackupDetails"]["BackupArn"]
+        deletion.join()
+    finally:
+        hasty.one("start", "archiver-a")
+    if arn is None:
+        assert db.list_backups(TableName=table)["BackupSummaries"] == []
+        return
+    available(db, arn)
+    db.restore_table_from_backup(BackupArn=arn, TargetTableName="racing-back")
+    assert sorted(restored(db, "racing-back")) == [f"k{n}" for n in range(5)]
+    db.delete_backup(BackupArn=arn)
 
 
 @pytest.mark.parametrize("harm", ["delete", "corrupt", "plan"])

@@ -9,9 +9,72 @@ struct taking {
     Tercet__Pb__BackupRecord record;
     uint64_t created_ms;
     struct tc_slice id;
+    tc_err failure; /* of the second read of the table */
 };
 
 static void write_record(struct exec_op *op);
+
+/* ---- a concurrent DeleteTable
+ *
+ * Autoadmin keeps a deleted table's unarchived log only for backups that were recorded before the
+ * table became DELETING. The table is therefore read again after the backup has been recorded. */
+
+static void withdraw(struct exec_op *op);
+
+static void withdrawn(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                      const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    const struct taking *t = op->errand;
+    (void)reply;
+    (void)partition;
+    if (err == TC_ECONDITION) /* the backup daemon has changed the record */
+        withdraw(op);
+    else if (err != TC_OK || t->failure != TC_OK)
+        exec__storage_error(op, err != TC_OK ? err : t->failure, NULL);
+    else
+        exec__fail(op, API_TABLE_NOT_FOUND, "Table not found: %s", t->table.name);
+}
+
+static void backup_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                        const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    const struct taking *t = op->errand;
+    struct system_record record;
+    bool found;
+    err = exec__record_take(err, reply, &record, &found);
+    if (found)
+        exec__record_delete(op, SYSTEM_KIND_BACKUP, t->id, record.version, withdrawn);
+    else
+        withdrawn(call, err, NULL, partition);
+}
+
+static void withdraw(struct exec_op *op) {
+    const struct taking *t = op->errand;
+    exec__record_read(op, SYSTEM_KIND_BACKUP, t->id, backup_read, 0);
+}
+
+static void table_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                       const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    struct taking *t = op->errand;
+    struct system_record record;
+    bool found;
+    (void)partition;
+    t->failure = exec__record_take(err, reply, &record, &found);
+    Tercet__Pb__TableDescriptor *d = found ? route_table_unpack(record.data) : NULL;
+    bool exists = d && d->table_id == t->table.table_id &&
+                  d->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING;
+    if (d)
+        tercet__pb__table_descriptor__free_unpacked(d, NULL);
+    else if (found)
+        t->failure = TC_ECORRUPT;
+    if (exists)
+        t->backup.then(op, &t->record, t->id);
+    else
+        withdraw(op);
+}
+
+/* ---- the record */
 
 /* Another backup has the name: the next millisecond or other digits are free. */
 static void written(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
@@ -25,8 +88,10 @@ static void written(struct route_call *call, tc_err err, const ProtobufCMessage 
         write_record(op);
     } else if (err != TC_OK) {
         exec__storage_error(op, err, NULL);
-    } else {
+    } else if (t->backup.system) { /* DeleteTable changes the table's record only now */
         t->backup.then(op, &t->record, t->id);
+    } else {
+        exec__table_read(op, tc_slice_str(t->table.name), table_read);
     }
 }
 
