@@ -1,13 +1,12 @@
 /* Which backups and recovery windows exist, and when each is due for a test restore. */
 #include "base/assert.h"
 #include "proto/bytes.h"
+#include "schema/recovery.h"
 #include "scrubber/shell_verify_private.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-#define DAY_MS UINT64_C(86400000)
 
 enum {
     NAME_BYTES = 21,
@@ -18,10 +17,7 @@ enum {
 
 bool verify__window(const Tercet__Pb__TableDescriptor *d, uint64_t now_ms, uint64_t *ret_first_ms,
                     uint64_t *ret_last_ms) {
-    uint64_t days_ms = d->recovery_days * DAY_MS, since_ms = d->recovery_since_ms;
-    if (now_ms > days_ms && now_ms - days_ms > since_ms)
-        since_ms = now_ms - days_ms;
-    *ret_first_ms = since_ms + WINDOW_MARGIN_MS;
+    *ret_first_ms = schema_window_start_ms(d, now_ms) + WINDOW_MARGIN_MS;
     *ret_last_ms = now_ms > WINDOW_MARGIN_MS ? now_ms - WINDOW_MARGIN_MS : 0;
     return d->recovery && d->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING &&
            *ret_first_ms <= *ret_last_ms;

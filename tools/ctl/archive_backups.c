@@ -2,6 +2,7 @@
 
 #include "json.h"
 #include "proto/recovery.pb-c.h"
+#include "schema/recovery.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -151,18 +152,10 @@ void restorables_print_json(const struct restorables *list, uint64_t table_id) {
 /* ---- deleting */
 
 static bool is_being_restored(const struct records *records, const char *id) {
-    bool used = false;
-    for (size_t i = 0; i < records->tables.count && !used; i++) {
-        const struct tc_slice data = records->tables.at[i].data;
-        Tercet__Pb__TableDescriptor *d =
-            tercet__pb__table_descriptor__unpack(NULL, data.len, data.data);
-        if (d == NULL)
-            continue;
-        used = d->source && d->source->state == TERCET__PB__SOURCE_STATE__SOURCE_FILLING &&
-               strcmp(d->source->record, id) == 0;
-        tercet__pb__table_descriptor__free_unpacked(d, NULL);
-    }
-    return used;
+    for (size_t i = 0; i < records->tables.count; i++)
+        if (schema_is_restoring_from(records->tables.at[i].data, tc_slice_str(id)))
+            return true;
+    return false;
 }
 
 int restorables_delete_backup(struct records *records, const char *arn) {

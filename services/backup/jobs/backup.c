@@ -4,6 +4,7 @@
  * Backups of releases without restore plans are migrated by the same step that plans a new one. */
 #include "backup/jobs/jobs_private.h"
 #include "restore/plan/plan.h"
+#include "schema/recovery.h"
 
 enum {
     RECORDS_BYTES_MAX = 256 << 20,
@@ -161,17 +162,6 @@ static void advance(struct jobs *j, struct job_record *r, const Tercet__Pb__Back
     tc_buf_deinit(&why);
 }
 
-static bool is_restored_from(const struct system_record *table, struct tc_slice backup_id) {
-    Tercet__Pb__TableDescriptor *d =
-        tercet__pb__table_descriptor__unpack(NULL, table->data.len, table->data.data);
-    if (d == NULL)
-        return false;
-    bool used = d->source && d->source->state == TERCET__PB__SOURCE_STATE__SOURCE_FILLING &&
-                tc_slice_eq(tc_slice_str(d->source->record), backup_id);
-    tercet__pb__table_descriptor__free_unpacked(d, NULL);
-    return used;
-}
-
 /* A restore that began before the expiry may finish. */
 static void expire(struct jobs *j, const struct job_record *r, const Tercet__Pb__BackupRecord *b) {
     struct tc_arena arena;
@@ -179,7 +169,7 @@ static void expire(struct jobs *j, const struct job_record *r, const Tercet__Pb_
     tc_arena_init(&arena, RECORDS_BYTES_MAX);
     bool keep = catalog_read(&j->catalog, SYSTEM_KIND_TABLE, &arena, &tables) != TC_OK;
     for (size_t i = 0; i < tables.count && !keep; i++)
-        keep = is_restored_from(&tables.at[i], r->name);
+        keep = schema_is_restoring_from(tables.at[i].data, r->name);
     if (!keep && jobs__delete(j, r) == TC_OK)
         DAEMON_INFO(j->config.log, "system backup expired: table=%s", b->table->name);
     tc_arena_deinit(&arena);

@@ -3,6 +3,7 @@
 #include "exec_recovery.h"
 
 #include "router/api/api_write_recovery.h"
+#include "schema/recovery.h"
 
 /* What an answer says of a backup; memory: the request's, and r's. */
 static struct api_backup show(struct exec_op *op, const Tercet__Pb__BackupRecord *r,
@@ -99,15 +100,8 @@ void exec__describe_backup(struct exec_op *op) {
 
 static bool is_restored_from(struct exec_op *op, const struct system_record *table) {
     struct api_arn arn;
-    Tercet__Pb__TableDescriptor *d =
-        tercet__pb__table_descriptor__unpack(NULL, table->data.len, table->data.data);
-    if (d == NULL)
-        return false;
-    bool used = exec__is_filling(d) && d->source->kind == TERCET__PB__SOURCE_KIND__SOURCE_BACKUP &&
-                api_arn_read(arn_asked(op), "backup", &arn) &&
-                tc_slice_eq(arn.id, tc_slice_str(d->source->record));
-    tercet__pb__table_descriptor__free_unpacked(d, NULL);
-    return used;
+    return api_arn_read(arn_asked(op), "backup", &arn) &&
+           schema_is_restoring_from(table->data, arn.id);
 }
 
 static void go_on(struct exec_op *op, const struct system_record *table) {

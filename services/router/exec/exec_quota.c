@@ -5,6 +5,7 @@
 #include "exec_recovery.h"
 
 #include "engine/system/system.h"
+#include "schema/recovery.h"
 
 #include <inttypes.h>
 
@@ -42,7 +43,7 @@ static tc_err add_record(struct exec_walk *w, const struct system_record *r) {
     if (d == NULL)
         return TC_ECORRUPT;
     q->tables++;
-    q->filling += exec__is_filling(d);
+    q->filling += schema_is_filling(d);
     add_units(d, &q->read_units, &q->write_units);
     tercet__pb__table_descriptor__free_unpacked(d, NULL);
     return TC_OK;
@@ -68,7 +69,7 @@ static enum api_error check(const struct quota *q) {
                             "Subscriber limit exceeded: There is a limit of %" PRIu64
                             " tables per subscriber",
                             most);
-    if (q->creating && exec__is_filling(q->wanted) && q->filling >= FILLING_MAX)
+    if (q->creating && schema_is_filling(q->wanted) && q->filling >= FILLING_MAX)
         return exec__refuse(&q->op->diag, API_LIMIT_EXCEEDED,
                             "Subscriber limit exceeded: There is a limit of %d tables that are "
                             "being restored or imported",

@@ -3,6 +3,7 @@
 #include "exec_recovery.h"
 
 #include "router/api/api_write_recovery.h"
+#include "schema/recovery.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,8 +12,6 @@ enum {
     SECOND_MS = 1000,
     NUMBER_CHARS = 64,
 };
-
-#define DAY_MS UINT64_C(86400000)
 
 uint64_t exec__after_ns(const struct exec *exec, uint64_t at_ms) {
     uint64_t now_ms = exec_wall_ms(exec), until_ms = at_ms + EXEC_CLOCKS_APART_MS;
@@ -29,9 +28,7 @@ uint64_t exec__time_ms(struct tc_slice seconds) {
 }
 
 struct exec_window exec__window(const Tercet__Pb__TableDescriptor *d, uint64_t now_ms) {
-    uint64_t days_ms = d->recovery_days * DAY_MS, since_ms = d->recovery_since_ms;
-    if (now_ms > days_ms && now_ms - days_ms > since_ms)
-        since_ms = now_ms - days_ms;
+    uint64_t since_ms = schema_window_start_ms(d, now_ms);
     struct exec_window w = {.earliest_ms = (since_ms + SECOND_MS - 1) / SECOND_MS * SECOND_MS};
     w.latest_ms = now_ms > EXEC_ARCHIVE_BEHIND_MS ? now_ms - EXEC_ARCHIVE_BEHIND_MS : 0;
     if (w.latest_ms < w.earliest_ms)
@@ -48,11 +45,7 @@ void exec__set_recovery(const struct exec_settings *c,
         d->recovery_since_ms = d->recovery_days = 0;
         return;
     }
-    uint64_t kept_ms = d->recovery_days * DAY_MS;
-    if (!d->recovery)
-        d->recovery_since_ms = c->now_ms;
-    else if (c->now_ms > kept_ms && c->now_ms - kept_ms > d->recovery_since_ms)
-        d->recovery_since_ms = c->now_ms - kept_ms;
+    d->recovery_since_ms = d->recovery ? schema_window_start_ms(d, c->now_ms) : c->now_ms;
     d->recovery = true;
     d->recovery_days = asked->days.set ? (uint32_t)asked->days.value : API_RECOVERY_DAYS_MAX;
 }

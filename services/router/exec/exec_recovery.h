@@ -62,8 +62,6 @@ enum api_error exec__restore_indexes(const struct exec_settings *c, const struct
 void exec__set_source(const struct exec_settings *c, Tercet__Pb__SourceKind kind,
                       struct tc_slice record, const Tercet__Pb__TableDescriptor *from,
                       uint64_t at_ms, Tercet__Pb__TableDescriptor *d);
-/* Its first items are not all there yet. */
-bool exec__is_filling(const Tercet__Pb__TableDescriptor *d);
 
 /* exec_backup_take.c: put a backup of d on record, as the table stands now, and go on with `then`;
  * or answer that it cannot be. d stays until then, and so does the record for `then`. */

@@ -14,11 +14,6 @@
     "Neither ReadCapacityUnits nor WriteCapacityUnits can be specified when BillingMode is "       \
     "PAY_PER_REQUEST"
 
-bool exec__is_filling(const Tercet__Pb__TableDescriptor *d) {
-    return d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING && d->source != NULL &&
-           d->source->state == TERCET__PB__SOURCE_STATE__SOURCE_FILLING;
-}
-
 void exec__set_source(const struct exec_settings *c, Tercet__Pb__SourceKind kind,
                       struct tc_slice record, const Tercet__Pb__TableDescriptor *from,
                       uint64_t at_ms, Tercet__Pb__TableDescriptor *d) {

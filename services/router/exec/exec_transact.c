@@ -92,14 +92,6 @@ static bool has_duplicates(struct transact *t) {
     return false;
 }
 
-static bool is_too_large(const struct transact *t) {
-    for (size_t i = 0; i < t->count; i++)
-        if (t->actions[i].op == TERCET__PB__ITEM_OP__ITEM_PUT &&
-            item_size_bytes(t->actions[i].write->item) > ITEM_BYTES_MAX)
-            return true;
-    return false;
-}
-
 static void fill_request(struct transact *t, struct transact_action *a) {
     Tercet__Pb__ItemRequest *r = &a->request;
     tercet__pb__item_request__init(r);
@@ -144,10 +136,6 @@ static void all_found(struct transact *t) {
     if (bad == 0 && has_duplicates(t)) {
         exec__fail(op, API_VALIDATION,
                    "Transaction request cannot include multiple operations on one item");
-        return;
-    }
-    if (bad == 0 && is_too_large(t)) {
-        exec__fail(op, API_VALIDATION, "Item size has exceeded the maximum allowed size");
         return;
     }
     if (bad > 0) { /* so it was at every attempt */

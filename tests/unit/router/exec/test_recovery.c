@@ -2,6 +2,7 @@
 #include "tests.h"
 
 #include "router/exec/exec_recovery.h"
+#include "schema/recovery.h"
 
 static const struct exec_limits limits = {40000, 80000, 2500, 900000};
 
@@ -142,7 +143,7 @@ void restored_table_has_its_settings(void **state) {
     assert_string_equal(d->name, "new");
     assert_string_equal(d->keys[0]->name, "h");
     assert_int_equal(d->status, TERCET__PB__TABLE_STATUS__TABLE_CREATING);
-    assert_true(exec__is_filling(d));
+    assert_true(schema_is_filling(d));
     assert_string_equal(d->source->table, "old");
     assert_int_equal(d->source->table_id, 100);
     assert_int_equal(d->wcu, 7);
