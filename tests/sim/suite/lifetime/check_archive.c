@@ -12,6 +12,10 @@
 /* Any table may keep this much log, for example for the transactions of another table. */
 #define RECENT_MS ((LIFE_RETENTION_DAYS + 6) * LIFE_DAY_MS)
 
+enum {
+    NOTED_GROUPS_MAX = 4096,
+};
+
 struct walk {
     struct objstore *store;
     void (*check)(struct walk *w, const char *key);
@@ -53,7 +57,46 @@ static uint64_t group_of(const char *key) {
     return sscanf(key, "groups/%16" SCNx64, &group_id) == 1 ? group_id : 0;
 }
 
+/* Load the manifest for the first key of each group. False also if the group's first segment is
+ * being stored, or its last object deleted. */
+static bool enter_group(struct walk *w, const char *key, struct archive_manifest *ret_manifest) {
+    if (!life_ok() || group_of(key) == 0 || group_of(key) == w->group_id)
+        return false;
+    w->group_id = group_of(key);
+    return archive_manifest_load(w->store, w->group_id, ret_manifest) == TC_OK;
+}
+
 /* ---- old log */
+
+/* The newest snapshot of each group before the scrubber's last round. A snapshot replaces log only
+ * when a later pass has read it back, so those of the last round do not count yet. */
+static struct {
+    uint64_t group_id;
+    uint64_t index;
+} noted[NOTED_GROUPS_MAX];
+static size_t noted_count;
+
+static void note_snapshot(struct walk *w, const char *key) {
+    struct archive_manifest m = {0};
+    if (!enter_group(w, key, &m))
+        return;
+    TC_ASSERT(noted_count < NOTED_GROUPS_MAX);
+    noted[noted_count].group_id = w->group_id;
+    noted[noted_count++].index = m.snapshot_count ? m.snapshots[m.snapshot_count - 1].index : 0;
+    archive_manifest_deinit(&m);
+}
+
+void life_note_snapshots(void) {
+    noted_count = 0;
+    walk_archive(note_snapshot);
+}
+
+static uint64_t noted_snapshot(uint64_t group_id) {
+    for (size_t i = 0; i < noted_count; i++)
+        if (noted[i].group_id == group_id)
+            return noted[i].index;
+    return 0;
+}
 
 static bool has_backup_in(struct life_span span) {
     for (size_t i = 0; i < life.backup_count; i++)
@@ -75,7 +118,7 @@ static bool span_of_segment(const struct archive_manifest *m, size_t i, struct l
         const struct archive_snapshot_ref *snapshot = &m->snapshots[k];
         ret->until_ms = snapshot->wall_ms;
         if (snapshot->index >= s->last)
-            return true;
+            return snapshot->index <= noted_snapshot(m->group_id);
         if (snapshot->index < s->first && snapshot->wall_ms > ret->from_ms)
             ret->from_ms = snapshot->wall_ms;
     }
@@ -95,11 +138,8 @@ static void trace_manifest(const struct archive_manifest *m) {
 static void check_old_log(struct walk *w, const char *key) {
     struct archive_manifest m = {0};
     struct life_span span;
-    if (!life_ok() || group_of(key) == 0 || group_of(key) == w->group_id)
+    if (!enter_group(w, key, &m))
         return;
-    w->group_id = group_of(key);
-    if (archive_manifest_load(w->store, w->group_id, &m) != TC_OK)
-        return; /* its first segment is being stored, or its last object deleted */
     /* A group that has ended is deleted as a whole, and the newest segment always stays. The
      * archiver may have added another one since the scrubber's last pass. */
     bool trimmed = life_group_table(w->group_id) != NULL;

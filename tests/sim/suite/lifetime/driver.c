@@ -59,8 +59,11 @@ static void live(void) {
 }
 
 static void let_scrubber_clean_up(void) {
-    for (int i = 0; i < CLEANUP_ROUNDS; i++)
+    for (int i = 0; i < CLEANUP_ROUNDS; i++) {
+        if (i == CLEANUP_ROUNDS - 1)
+            life_note_snapshots();
         life_idle(LIFE_DAY_MS + LIFE_HOUR_MS);
+    }
     life_check_backup_list();
 }
 
