@@ -5,6 +5,7 @@
  * with what it appended to out, or later, through the token. */
 #include "base/assert.h"
 #include "engine/addrbook/exchange.h"
+#include "proto/bytes.h"
 #include "shell.h"
 
 #include <stdlib.h>
@@ -84,6 +85,10 @@ METHOD(scrub_pages, ScrubPagesRequest) {
 
 METHOD(scrub_bucket, ScrubBucketRequest) {
     return store_scrub_bucket(s->store, req->group_id, req->bucket, &a->out);
+}
+
+METHOD(scrub_rows, ScrubRowsRequest) {
+    return store_scrub_rows(s->store, req->group_id, proto_slice(req->after), &a->out);
 }
 
 METHOD(scrub_index, ScrubIndexRequest) {
@@ -190,6 +195,7 @@ static const struct shell_method methods[] = {
     ROW("ScrubVector", scrub_vector_request, scrub_vector),
     ROW("ScrubPages", scrub_pages_request, scrub_pages),
     ROW("ScrubBucket", scrub_bucket_request, scrub_bucket),
+    ROW("ScrubRows", scrub_rows_request, scrub_rows),
     ROW("ScrubIndex", scrub_index_request, scrub_index),
     ROW("Reinstall", reinstall_request, reinstall),
     ROW("SetDirectory", directory, set_directory),

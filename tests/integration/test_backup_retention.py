@@ -156,6 +156,28 @@ def test_damage_to_a_backup_is_reported_until_it_is_repaired(hasty, harm):
     wait_for("the alert ends", 30, lambda: not alerts())
 
 
+@pytest.mark.parametrize("split", [False, True])
+def test_backups_recover_from_an_object_that_is_lost_for_good(hasty, split):
+    db = hasty.client()
+    table = make_table(db, f"scarred-{split}")
+    gid = group_of(hasty, table)
+    hasty.one("stop", "scrubber-a")  # no snapshot covers the writes
+    put(db, table, range(300))
+    if split:
+        hasty.tercet("split", str(gid), "--data", hasty.data)
+    old = back_up(db, table, "before")
+    wait_for("the backup has a plan", 30, lambda: states(hasty, table) == ["untested"])
+    for victim in wait_for("a segment is stored", 30, lambda: [p for p in objects(hasty, gid) if "log" in p.parts]):
+        victim.unlink()
+    hasty.one("start", "scrubber-a")
+    wait_for("a scrub finds the damage", 30, lambda: "the object is missing" in hasty.tercet("scrub", "--data", hasty.data, check=False).stdout)
+    db.restore_table_from_backup(BackupArn=back_up(db, table, "after"), TargetTableName=f"healed-{split}")
+    assert len(restored(db, f"healed-{split}")) == 300
+    db.delete_backup(BackupArn=old)
+    put(db, table, [1])
+    wait_for("the damage is trimmed away", 60, lambda: hasty.tercet("scrub", "--data", hasty.data, check=False).returncode == 0)
+
+
 def test_a_recovery_window_is_verified_and_reaches_the_present(hasty):
     db = hasty.client()
     table = make_table(db, "recent")

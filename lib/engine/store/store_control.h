@@ -102,6 +102,9 @@ void store_scrub_pages(struct store *s, uint64_t token, uint64_t group_id);
 /* Append the packed ScrubBucketReply. Errors: TC_ENOTFOUND, TC_EINVAL (bucket), TC_ECORRUPT. */
 TC_MUST_USE tc_err store_scrub_bucket(struct store *s, uint64_t group_id, uint32_t bucket,
                                       struct tc_buf *out);
+/* Append the packed ScrubRowsReply. Errors: TC_ENOTFOUND, TC_ECORRUPT, TC_EIO. */
+TC_MUST_USE tc_err store_scrub_rows(struct store *s, uint64_t group_id, struct tc_slice after,
+                                    struct tc_buf *out);
 
 /* One page of what a table's items should be in a global index, or of what a group of the index
  * holds; appends the packed ScrubIndexReply.

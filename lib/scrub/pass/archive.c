@@ -55,8 +55,7 @@ static void report_lag(const struct pass *p, const struct archive_manifest *m, t
                     p->index);
 }
 
-/* The newest manifest, once it covers the mark or the wait is over; without a mark, as it is. */
-static tc_err wait_manifest(struct pass *p, struct archive_manifest *m) {
+tc_err pass__archive_wait(struct pass *p, struct archive_manifest *m) {
     for (uint32_t waited_ms = 0;; waited_ms += PASS_POLL_MS) {
         tc_err err = pass__archive_log(p, p->group_id, m);
         bool covers = err == TC_OK && last_of(m) >= p->index;
@@ -139,10 +138,14 @@ static bool feeds_reference(const struct pass *p, const struct archive_segment_r
 static tc_err read_segments(struct pass *p, const struct archive_manifest *m) {
     tc_err result = TC_OK;
     for (size_t i = 0; i < m->segment_count; i++) {
-        if (!feeds_reference(p, &m->segments[i]) && m->segments[i].last <= p->known.log)
+        const struct archive_segment_ref *s = &m->segments[i];
+        if (!feeds_reference(p, s) && s->last <= p->known.log)
             continue;
-        tc_err err = pass__archive_segment(p, m, &m->segments[i], p->index);
-        if (err != TC_OK && feeds_reference(p, &m->segments[i]))
+        tc_err err = pass__archive_segment(p, m, s, p->index);
+        if (err == TC_ECORRUPT)
+            pass__damage_note(p, &(struct archive_waste){
+                                     .first = s->first, .last = s->last, .chain = s->chain_after});
+        if (err != TC_OK && feeds_reference(p, s))
             pass__archive_give_up(p, "a segment it needs cannot be read");
         if (err != TC_OK && err != TC_ECORRUPT)
             result = err;
@@ -173,7 +176,7 @@ void pass__archive_begin(struct pass *p, const struct archive_manifest *m) {
         pass__archive_give_up(p, tc_err_text(err));
 }
 
-static void finish_reference(struct pass *p) {
+void pass__archive_finish(struct pass *p) {
     if (p->reference == NULL)
         return;
     if (reference_mark(p->reference).index != p->index) {
@@ -264,8 +267,10 @@ static void read_all(struct pass *p, const struct archive_manifest *m) {
     pass__archive_begin(p, m);
     tc_err err = pass__archive_snapshots(p, m);
     tc_err segments = err == TC_ECLOSED ? err : read_segments(p, m);
-    finish_reference(p);
+    pass__archive_finish(p);
     err = err != TC_OK ? err : segments;
+    if (err == TC_OK && m->snapshot_count > 0)
+        p->read_snapshot = m->snapshots[m->snapshot_count - 1].index;
     note_seen(p, m, err);
     conclude(p, m, err);
 }
@@ -277,7 +282,7 @@ void pass__archive(struct pass *p) {
         return;
     }
     struct archive_manifest m = {0};
-    tc_err err = wait_manifest(p, &m);
+    tc_err err = pass__archive_wait(p, &m);
     if (err == TC_OK) {
         read_all(p, &m);
     } else if (err == TC_ECORRUPT) {

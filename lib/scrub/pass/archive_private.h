@@ -7,6 +7,10 @@
 
 /* An empty reference, if the mark is set and archived; else the check says why there is none. */
 void pass__archive_begin(struct pass *p, const struct archive_manifest *m);
+/* The reference has been fed: record its sums, or give up if it has not reached the mark. */
+void pass__archive_finish(struct pass *p);
+/* Load the newest manifest once it covers the mark or the wait is over. */
+TC_MUST_USE tc_err pass__archive_wait(struct pass *p, struct archive_manifest *m);
 /* Drop the reference and say why there is none. */
 void pass__archive_give_up(struct pass *p, const char *why);
 /* Read one object and hold it against the checksum the manifest has of it. TC_ECORRUPT: missing or
@@ -27,6 +31,10 @@ tc_err pass__archive_segment(struct pass *p, const struct archive_manifest *m,
 /* The last segment that begins by then; times rise. Of one that was cut off when a group went on
  * below its archive's end, the time of the newest write is not known. */
 size_t pass__archive_begun(const struct archive_manifest *m, uint64_t at_ms);
+/* The snapshot that a restore to at_ms starts from includes the whole segment. Such a segment has
+ * no later write and does not end the log, so damage to it does not affect the restore. */
+bool pass__archive_is_covered(const struct archive_manifest *m,
+                              const struct archive_segment_ref *ref, uint64_t at_ms);
 /* The first segment that may hold the entry which ended the log. Segments say when their newest
  * write came, but not when a split or merge ended the log: that stands in the last one, or before
  * some that only say who led. */
@@ -44,6 +52,19 @@ tc_err pass__archive_snapshots(struct pass *p, const struct archive_manifest *m)
  * finding was added. After an error the reference is of no use. */
 tc_err pass__archive_snapshot(struct pass *p, uint64_t group_id,
                               const struct archive_snapshot_ref *ref, bool feed);
+
+/* replica_copy.c: a new pass at a later mark, whose reference was copied from a replica and equals
+ * all replicas. The replicas of `from` must agree at its mark. m is its manifest, and is reloaded.
+ * End the new pass with pass__end.
+ *   Errors   TC_ESTALE  the copy differs; TC_ECLOSED; those of the replicas and the archive */
+TC_MUST_USE tc_err pass__replica_copy(const struct pass *from, struct archive_manifest *m,
+                                      struct pass **ret_pass);
+
+/* damage.c: record a segment or snapshot of the pass's own group that has caused one finding. */
+void pass__damage_note(struct pass *p, const struct archive_waste *object);
+bool pass__damage_has_snapshot(const struct pass *p, uint64_t index);
+/* All damage that the pass has found lies in objects that m does not name. */
+bool pass__damage_is_gone(const struct pass *p, const struct archive_manifest *m);
 
 /* Put what the manifest names into the result, in place of what stood there. */
 void pass__archive_tell(struct pass *p, const struct archive_manifest *m);

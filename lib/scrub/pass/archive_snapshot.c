@@ -100,6 +100,8 @@ static tc_err check_snapshot(struct pass *p, const struct archive_manifest *m,
     if (!feed && ref->index <= p->known.snapshot)
         return TC_OK;
     tc_err err = pass__archive_snapshot(p, p->group_id, ref, feed);
+    if (err == TC_ECORRUPT)
+        pass__damage_note(p, &(struct archive_waste){.first = ref->index, .parts = 1});
     if (err != TC_OK && feed) {
         reference_free(p->reference);
         p->reference = NULL;

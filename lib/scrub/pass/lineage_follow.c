@@ -72,10 +72,13 @@ static tc_err read_log(struct follower *f, const struct archive_manifest *a) {
         const struct archive_segment_ref *ref = &a->segments[i];
         uint64_t before = i > 0 ? a->segments[i - 1].last : a->base_index;
         bool begun = ref->first_ms != 0 && ref->first_ms <= f->m->at_ms;
+        tc_err err = TC_OK;
         if (ref->first != before + 1 && !begun && !skips_no_write(f, a, ref->first))
             note_gap(f);
         else
-            TC_TRY(read_segment(f, a, ref));
+            err = read_segment(f, a, ref);
+        if (err != TC_ECORRUPT || !pass__archive_is_covered(a, ref, f->m->at_ms))
+            TC_TRY(err);
     }
     for (size_t i = 0; i < 2 && f->next[i] != 0; i++) {
         tc_err err = add_log(f, f->next[i]);

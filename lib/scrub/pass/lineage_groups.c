@@ -76,9 +76,13 @@ static tc_err find_end(struct lineage *m, struct lineage__group *g) {
     bool found = false;
     g->log_end = archive_manifest_last(a, &chain);
     g->has_writes = archive_extent_at(a, m->at_ms, /* index_max= */ 0).last > a->base_index;
-    for (size_t i = begun; i < a->segment_count && !found; i++)
-        if (a->segments[i].last_ms > m->at_ms || i == begun || i >= end)
-            TC_TRY(look_into(m, g, &a->segments[i], &found));
+    for (size_t i = begun; i < a->segment_count && !found; i++) {
+        if (a->segments[i].last_ms <= m->at_ms && i != begun && i < end)
+            continue;
+        tc_err err = look_into(m, g, &a->segments[i], &found);
+        if (err != TC_ECORRUPT || !pass__archive_is_covered(a, &a->segments[i], m->at_ms))
+            TC_TRY(err);
+    }
     bool whole = found || m->as_archived || lineage__is_gone(m, a->group_id) || TC_MUTANT(276);
     m->behind = whole ? 0 : a->group_id;
     if (!whole)

@@ -38,6 +38,9 @@ struct pass {
     struct reference *reference; /* at index; NULL: could not be built */
     struct judge_copy reference_copy;
     struct pass_known known; /* what of its archive need not be read */
+    struct tc_buf damaged;   /* struct archive_waste[]: its damaged segments and snapshots */
+    size_t archive_findings; /* including those beyond PASS_FINDINGS_MAX */
+    uint64_t read_snapshot;  /* the newest one, if every object could be read or is damaged */
     struct tc_buf object;    /* scratch of the archive's part */
     struct tc_buf scratch;
 };
@@ -105,10 +108,11 @@ void pass__pages(struct pass *p);
 struct pass_known pass__seen(const struct pass *p);
 void pass__seen_note(const struct pass *p, const struct pass_known *known);
 
-/* snapshot.c: the reference equals the replicas: put it into the archive if that is due. */
+/* snapshot.c: if a snapshot is due, store the reference as one, provided that it equals the
+ * replicas. If damage to the archive has left no reference, store a copy of the replicas. */
 void pass__snapshot(struct pass *p);
 
-/* trim.c: all copies are equal, and the archive is sound: take away what nobody needs of it. */
+/* trim.c: if all copies are equal, remove what no restore point needs from the archive. */
 void pass__trim(struct pass *p);
 
 /* archive.c: read the archive, fill the check "archive"; build the reference at index if it can. */

@@ -2,6 +2,7 @@
  * copy, or wants to go back in time. */
 #include "base/assert.h"
 #include "core/entry/entry.h"
+#include "engine/archive/trim.h"
 #include "scrub/pass/archive_private.h"
 
 #include <inttypes.h>
@@ -21,6 +22,7 @@ struct pass *pass__new(const struct pass_env *env, uint64_t group_id) {
 struct reference *pass__end(struct pass *p) {
     struct reference *made = p->reference;
     tercet__pb__scrub_group__free_unpacked(p->out, NULL);
+    tc_buf_deinit(&p->damaged);
     tc_buf_deinit(&p->object);
     tc_buf_deinit(&p->scratch);
     free(p);
@@ -84,6 +86,11 @@ size_t pass__archive_begun(const struct archive_manifest *m, uint64_t at_ms) {
     return at;
 }
 
+bool pass__archive_is_covered(const struct archive_manifest *m,
+                              const struct archive_segment_ref *ref, uint64_t at_ms) {
+    return ref->last <= archive_extent_at(m, at_ms, /* index_max= */ UINT64_MAX).snapshot;
+}
+
 /* The last index up to that moment. */
 static tc_err find_index(struct pass *p, const struct archive_manifest *m, uint64_t at_ms,
                          uint64_t *ret_index) {
@@ -92,7 +99,8 @@ static tc_err find_index(struct pass *p, const struct archive_manifest *m, uint6
     size_t from = at_ms == UINT64_MAX ? m->segment_count : begun;
     tc_err err = TC_ENOTFOUND;
     for (size_t i = from; i < m->segment_count && err == TC_ENOTFOUND; i++)
-        if (m->segments[i].last_ms > at_ms || i == begun || i >= end)
+        if ((m->segments[i].last_ms > at_ms || i == begun || i >= end) &&
+            !pass__archive_is_covered(m, &m->segments[i], at_ms))
             err = cut_segment(p, m, &m->segments[i], at_ms, ret_index);
     if (err != TC_ENOTFOUND)
         return err;

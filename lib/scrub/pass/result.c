@@ -62,6 +62,7 @@ void pass__check(struct pass *p, const char *name, Tercet__Pb__ScrubState state,
 Tercet__Pb__ScrubFinding *pass__finding(struct pass *p, const char *check, const char *copy,
                                         const char *fmt, ...) {
     Tercet__Pb__ScrubGroup *g = p->out;
+    p->archive_findings += strcmp(check, "archive") == 0;
     if (g->n_findings >= PASS_FINDINGS_MAX)
         return NULL;
     if (g->findings == NULL)

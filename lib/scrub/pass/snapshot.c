@@ -1,11 +1,14 @@
-/* The next snapshot of a group in the archive: the rows of the reference that was just found equal
+/* The next snapshot of a group in the archive: the rows of a reference that was just found equal
  * to the replicas. Parts first, then the index that names them, then the manifest that names the
  * index: whatever comes between leaves objects that nobody reads. */
 #include "engine/archive/snapshot.h"
 
 #include "base/crc32c.h"
+#include "base/probe.h"
 #include "engine/archive/trim.h"
 #include "scrub/pass/archive_private.h"
+
+#include <stdio.h>
 
 enum {
     PART_BYTES = 8 * 1024 * 1024,  /* what a part may hold before the next one begins */
@@ -33,6 +36,8 @@ static bool is_due(const struct pass *p, const struct archive_manifest *m) {
         m->snapshot_count ? &m->snapshots[m->snapshot_count - 1] : NULL;
     uint64_t behind = 0, from = newest ? newest->index : 0;
     if (newest == NULL && m->parent_group_id != 0)
+        return true;
+    if (from < p->index && pass__damage_has_snapshot(p, from))
         return true;
     for (size_t i = m->segment_count; i-- > 0 && m->segments[i].last > from;)
         behind +=
@@ -151,22 +156,52 @@ static tc_err name_snapshot(struct pass *p, const struct archive_snapshot_ref *r
     return err;
 }
 
+/* ---- one pass */
+
+/* source: the pass whose reference is stored. */
+static tc_err store_snapshot(struct pass *p, struct pass *source, struct archive_manifest *m) {
+    struct archive_snapshot_ref ref;
+    TC_TRY(put_objects(source, m, &ref));
+    TC_TRY(name_snapshot(source, &ref, m));
+    pass__archive_tell(p, m);
+    p->out->archive->written_bytes = ref.bytes;
+    return TC_OK;
+}
+
+static tc_err snapshot_reference(struct pass *p, struct archive_manifest *m) {
+    TC_TRY(pass__archive_log(p, p->group_id, m));
+    pass__archive_tell(p, m);
+    return is_due(p, m) ? store_snapshot(p, p, m) : TC_OK;
+}
+
+/* Without this snapshot, every later restore point would depend on the damaged object. */
+static tc_err snapshot_replicas(struct pass *p, struct archive_manifest *m) {
+    struct pass *copy = NULL;
+    TC_TRY(pass__archive_log(p, p->group_id, m));
+    tc_err err = pass__replica_copy(p, m, &copy);
+    if (err != TC_OK) {
+        char why[128];
+        (void)snprintf(why, sizeof why, "failed to take a snapshot from the replicas: %s",
+                       tc_err_text(err));
+        if (err != TC_ECLOSED)
+            pass__archive_tell_problem(p, why);
+        return err;
+    }
+    TC_PROBE("scrubber: a snapshot was taken from the replicas");
+    err = reference_is_sealed(copy->reference) ? TC_OK : store_snapshot(p, copy, m);
+    reference_free(pass__end(copy));
+    return err;
+}
+
 void pass__snapshot(struct pass *p) {
     struct archive_manifest m = {0};
-    struct archive_snapshot_ref ref;
-    if (p->env->snapshot_bytes == 0 || p->reference == NULL || reference_is_sealed(p->reference) ||
-        !pass__is_clean(p, "vectors") || !pass__is_clean(p, "reference"))
+    tc_err err = TC_OK;
+    if (p->env->snapshot_bytes == 0 || !pass__is_clean(p, "vectors"))
         return;
-    tc_err err = pass__archive_log(p, p->group_id, &m);
-    bool due = err == TC_OK && is_due(p, &m);
-    if (due)
-        err = put_objects(p, &m, &ref);
-    if (due && err == TC_OK)
-        err = name_snapshot(p, &ref, &m);
-    if (err == TC_OK)
-        pass__archive_tell(p, &m);
-    if (err == TC_OK && due)
-        p->out->archive->written_bytes = ref.bytes;
+    if (p->reference == NULL && p->archive_findings > 0)
+        err = snapshot_replicas(p, &m);
+    else if (p->reference && !reference_is_sealed(p->reference) && pass__is_clean(p, "reference"))
+        err = snapshot_reference(p, &m);
     if (err != TC_OK && err != TC_ECLOSED)
         pass__archive_tell_problem(p, objstore_why(p->env->store, err));
     archive_manifest_deinit(&m);

@@ -3,7 +3,10 @@
  *
  * Only a group whose copies were all found equal just now, the one from the archive among them, is
  * touched. So no replica is behind that could want old entries, and every snapshot that takes the
- * place of log has been read back. Whatever cannot be read or is not known means that all stays. */
+ * place of log has been read back. Whatever cannot be read or is not known means that all stays.
+ *
+ * A damaged archive is trimmed only if that removes every damaged object. Until then a restore
+ * point may need the older objects to get around the damage. */
 #include "engine/archive/trim.h"
 
 #include "engine/archive/snapshot.h"
@@ -153,7 +156,7 @@ static tc_err note_leftovers(struct pass *p, struct archive_manifest *m, const s
 
 static bool may_trim(const struct pass *p) {
     return p->env->wants && p->env->seen && p->reference && pass__is_clean(p, "vectors") &&
-           pass__is_clean(p, "reference") && pass__is_clean(p, "archive");
+           pass__is_clean(p, "reference") && (pass__is_clean(p, "archive") || p->read_snapshot > 0);
 }
 
 /* TC_EEXISTS: somebody else has changed the manifest meanwhile. */
@@ -168,6 +171,11 @@ static tc_err try_trim(struct pass *p, const struct pass_wants *wants, struct ar
     uint64_t deleted = 0;
     bool changes;
     TC_TRY(archive_manifest_reload(p->env->store, p->group_id, m));
+    if (p->archive_findings > 0) {
+        if (archive_trim(m, &moments, p->read_snapshot, now.high_ms) && pass__damage_is_gone(p, m))
+            return archive_manifest_store(p->env->store, m);
+        return archive_manifest_reload(p->env->store, p->group_id, m);
+    }
     size_t wastes = m->waste_count;
     tc_err err = delete_due(p, m, &now, wants, &deleted);
     p->out->archive->deleted += deleted;
@@ -175,7 +183,7 @@ static tc_err try_trim(struct pass *p, const struct pass_wants *wants, struct ar
     if (err == TC_OK && p->known.since_ms == 0) /* all of it was read: now and then */
         err = note_leftovers(p, m, &now, &changes);
     if (err == TC_OK)
-        changes |= archive_trim(m, &moments, pass__seen(p).snapshot, now.high_ms);
+        changes |= archive_trim(m, &moments, p->read_snapshot, now.high_ms);
     tc_err stored = changes ? archive_manifest_store(p->env->store, m) : TC_OK;
     return err != TC_OK ? err : stored;
 }

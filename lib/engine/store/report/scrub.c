@@ -14,6 +14,8 @@ enum {
     BAD_PAGES_MAX = 64, /* told one by one; more are counted only */
     BUCKET_ITEMS_PER_STEP = 4096,
     BUCKET_KEYS_MAX = 100000, /* of one reply */
+    PAGE_ROWS_MAX = 1024,
+    PAGE_BYTES = 256 << 10, /* the row that passes it is the page's last */
 };
 
 /* ---- marks */
@@ -131,11 +133,11 @@ struct pages_job {
     tc_err err;
 };
 
-static ProtobufCBinaryData dup_bytes(const struct tc_buf *b) {
-    ProtobufCBinaryData copy = {.len = b->len, .data = malloc(b->len ? b->len : 1)};
+static ProtobufCBinaryData dup_bytes(struct tc_slice s) {
+    ProtobufCBinaryData copy = {.len = s.len, .data = malloc(s.len ? s.len : 1)};
     TC_ASSERT(copy.data != NULL);
-    if (b->len)
-        memcpy(copy.data, b->data, b->len);
+    if (s.len)
+        memcpy(copy.data, s.data, s.len);
     return copy;
 }
 
@@ -149,8 +151,8 @@ static void note_bad(void *user, const struct btree_damage *bad) {
     TC_ASSERT(page != NULL && reply->bad != NULL);
     tercet__pb__bad_page__init(page);
     page->page = bad->page;
-    page->start = dup_bytes(&bad->start);
-    page->end = dup_bytes(&bad->end);
+    page->start = dup_bytes(tc_buf_slice(&bad->start));
+    page->end = dup_bytes(tc_buf_slice(&bad->end));
     page->what = strdup(bad->what);
     reply->bad[reply->n_bad++] = page;
 }
@@ -286,4 +288,53 @@ tc_err store_scrub_bucket(struct store *s, uint64_t group_id, uint32_t bucket, s
     tc_buf_deinit(&keys.keys);
     tc_buf_deinit(&keys.hashes);
     return err == TC_EEND ? TC_OK : err;
+}
+
+/* ---- rows */
+
+struct row_page {
+    ProtobufCBinaryData keys[PAGE_ROWS_MAX];
+    ProtobufCBinaryData values[PAGE_ROWS_MAX];
+    size_t count;
+};
+
+static tc_err read_rows(struct replica *r, struct tc_slice after, struct row_page *page) {
+    struct btree_cursor c;
+    struct tc_slice value;
+    size_t bytes = 0;
+    btree_cursor_init(&c, r->tree);
+    tc_err err = btree_cursor_seek(&c, after.len > 0 ? BTREE_GT : BTREE_GE, after);
+    while (err == TC_OK && page->count < PAGE_ROWS_MAX && bytes < PAGE_BYTES &&
+           (err = btree_cursor_value(&c, &value)) == TC_OK) {
+        page->keys[page->count] = dup_bytes(tc_buf_slice(&c.key));
+        page->values[page->count++] = dup_bytes(value);
+        bytes += c.key.len + value.len;
+        err = btree_cursor_next(&c);
+    }
+    btree_cursor_deinit(&c);
+    return err == TC_EEND ? TC_OK : err;
+}
+
+tc_err store_scrub_rows(struct store *s, uint64_t group_id, struct tc_slice after,
+                        struct tc_buf *out) {
+    struct replica *r = store__find(s, group_id);
+    if (r == NULL || r->state != REPLICA_OK || r->tree == NULL)
+        return TC_ENOTFOUND;
+    struct row_page *page = calloc(1, sizeof *page);
+    TC_ASSERT(page != NULL);
+    tc_err err = read_rows(r, after, page);
+    Tercet__Pb__ScrubRowsReply reply = TERCET__PB__SCRUB_ROWS_REPLY__INIT;
+    reply.n_keys = reply.n_values = page->count;
+    reply.keys = page->keys;
+    reply.values = page->values;
+    if (err == TC_OK)
+        proto_append(out, &reply.base);
+    else if (err == TC_ECORRUPT || err == TC_EIO)
+        store__replica_damaged(r, "an item or its page is damaged");
+    for (size_t i = 0; i < page->count; i++) {
+        free(page->keys[i].data);
+        free(page->values[i].data);
+    }
+    free(page);
+    return err;
 }

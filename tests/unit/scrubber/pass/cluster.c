@@ -3,6 +3,7 @@
 #include "base/crc32c.h"
 #include "core/entry/entry.h"
 #include "core/paxos/paxos.h"
+#include "proto/bytes.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -119,6 +120,30 @@ static tc_err bucket(struct cluster *c, struct cluster_node *n, struct tc_slice 
     return TC_OK;
 }
 
+static tc_err rows(struct cluster *c, struct cluster_node *n, struct tc_slice request,
+                   struct tc_buf *out) {
+    Tercet__Pb__ScrubRowsRequest *r =
+        tercet__pb__scrub_rows_request__unpack(NULL, request.len, request.data);
+    Tercet__Pb__ScrubRowsReply reply = TERCET__PB__SCRUB_ROWS_REPLY__INIT;
+    struct btree_cursor cursor;
+    struct tc_slice item;
+    btree_cursor_init(&cursor, n->tree);
+    if (btree_cursor_seek(&cursor, r->after.len ? BTREE_GT : BTREE_GE, proto_slice(r->after)) ==
+        TC_OK) {
+        assert_int_equal(btree_cursor_value(&cursor, &item), TC_OK);
+        ProtobufCBinaryData key = proto_bytes(tc_buf_slice(&cursor.key)), value = proto_bytes(item);
+        reply.n_keys = reply.n_values = 1;
+        reply.keys = &key;
+        reply.values = &value;
+        pack(out, &reply.base);
+    }
+    btree_cursor_deinit(&cursor);
+    tercet__pb__scrub_rows_request__free_unpacked(r, NULL);
+    if (c->after_page)
+        c->after_page(c);
+    return TC_OK;
+}
+
 static tc_err mark(struct cluster *c, const struct cluster_node *n, struct tc_buf *out) {
     if (n->gone)
         return TC_ENOTFOUND;
@@ -149,6 +174,8 @@ static tc_err ask(void *user, const char *addr, const char *method, struct tc_sl
         return pages(n, ret_reply);
     if (strcmp(method, "ScrubBucket") == 0)
         return bucket(c, n, request, ret_reply);
+    if (strcmp(method, "ScrubRows") == 0)
+        return rows(c, n, request, ret_reply);
     assert_string_equal(method, "NodeInfo");
     node_info(c, n, ret_reply);
     return TC_OK;

@@ -48,6 +48,7 @@ struct cluster {
     uint64_t index;
     const char *addrs[CLUSTER_NODES];
     struct pass_env env;
+    void (*after_page)(struct cluster *c); /* called when a page of rows has been read */
     uint64_t paused_ms;
     char waited_for[200]; /* the last thing that a pass said it waits for */
     bool waits;           /* it still does */

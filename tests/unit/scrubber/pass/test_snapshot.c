@@ -181,6 +181,93 @@ static void two_writers_race_for_a_manifest(void **state) {
     cluster_deinit(&c);
 }
 
+/* ---- a damaged archive */
+
+static void open_with_lost_segment(struct cluster *c) {
+    char path[256];
+    const char *key = NULL;
+    cluster_init(c);
+    cluster_archive(c, c->index, 0, 0);
+    cluster_segment_path(c, 4, path, &key);
+    assert_int_equal(objstore_remove(c->store, key), TC_OK);
+    c->env.snapshot_bytes = 1u << 30;
+}
+
+static void expect_rebuild_equals_replicas(struct cluster *c) {
+    struct tc_buf problem = {0};
+    struct pass_env env = c->env;
+    struct btree_sums want, got;
+    env.seen = NULL;
+    struct reference *made =
+        pass_rebuild_at(&env, CLUSTER_GID, CLUSTER_BEGAN_MS + c->index, &problem);
+    assert_non_null(made);
+    reference_sums(made, &got);
+    btree_sums(c->node[0].tree, &want);
+    assert_memory_equal(&got, &want, sizeof got);
+    reference_free(made);
+}
+
+static void overwrite_some(struct cluster *c) {
+    if (c->index >= 540)
+        return;
+    cluster_put(c, (uint32_t)(c->index * 37 % 600), "written during the copy");
+    cluster_archive_more(c);
+}
+
+static void a_lost_segment_is_bypassed_by_a_snapshot_of_the_replicas(void **state) {
+    (void)state;
+    for (int busy = 0; busy <= 1; busy++) {
+        struct cluster c;
+        open_with_lost_segment(&c);
+        c.after_page = busy ? overwrite_some : NULL;
+        Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
+        assert_int_equal(g->n_findings, 1);
+        assert_true(g->archive->written_bytes > 0);
+        tercet__pb__scrub_group__free_unpacked(g, NULL);
+        struct archive_manifest m = manifest(&c);
+        assert_int_equal(m.snapshots[0].index, c.index);
+        assert_int_equal(m.snapshots[0].wall_ms, CLUSTER_BEGAN_MS + c.index);
+        archive_manifest_deinit(&m);
+        expect_rebuild_equals_replicas(&c);
+        g = cluster_scrub(&c);
+        assert_int_equal(cluster_check(g, "reference")->state, CLEAN);
+        assert_int_equal(g->archive->written_bytes, 0);
+        tercet__pb__scrub_group__free_unpacked(g, NULL);
+        cluster_deinit(&c);
+    }
+}
+
+static void lose_a_row(struct cluster *c) {
+    uint32_t key = 255; /* the last in key order */
+    TC_IGNORE(btree_delete(c->node[2].tree, tc_slice(&key, sizeof key)));
+}
+
+static void a_copy_that_differs_from_a_replica_is_not_stored(void **state) {
+    (void)state;
+    struct cluster c;
+    open_with_lost_segment(&c);
+    c.after_page = lose_a_row;
+    Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
+    assert_non_null(strstr(g->archive->problem, "failed to take a snapshot from the replicas"));
+    assert_int_equal(snapshots(&c), 0);
+    tercet__pb__scrub_group__free_unpacked(g, NULL);
+    cluster_deinit(&c);
+}
+
+static void a_damaged_snapshot_gets_a_successor(void **state) {
+    (void)state;
+    struct cluster c;
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    cluster_init(&c);
+    cluster_archive(&c, c.index, 300, 0);
+    c.env.snapshot_bytes = 1u << 30;
+    archive_part_key(CLUSTER_GID, 300, 0, key);
+    assert_int_equal(objstore_remove(c.store, key), TC_OK);
+    tercet__pb__scrub_group__free_unpacked(cluster_scrub(&c), NULL);
+    assert_int_equal(snapshots(&c), 2);
+    cluster_deinit(&c);
+}
+
 int snapshot_tests(void);
 
 int snapshot_tests(void) {
@@ -190,6 +277,9 @@ int snapshot_tests(void) {
         cmocka_unit_test(a_doubtful_state_is_not_kept),
         cmocka_unit_test(a_crash_between_two_steps_does_no_harm),
         cmocka_unit_test(two_writers_race_for_a_manifest),
+        cmocka_unit_test(a_lost_segment_is_bypassed_by_a_snapshot_of_the_replicas),
+        cmocka_unit_test(a_copy_that_differs_from_a_replica_is_not_stored),
+        cmocka_unit_test(a_damaged_snapshot_gets_a_successor),
     };
     return cmocka_run_group_tests_name("snapshot", tests, NULL, NULL);
 }

@@ -141,8 +141,6 @@ static void expect_all_kept(struct rig *r) {
 static void in_doubt_all_of_it_stays(void **state) {
     (void)state;
     struct rig r;
-    char path[256];
-    const char *key = NULL;
     uint32_t item = 400;
     setup(&r);
     scrub_only(&r);
@@ -160,14 +158,31 @@ static void in_doubt_all_of_it_stays(void **state) {
             r.c.node[2].tree, tc_slice(&item, 4),
             TC_SLICE_LIT("some value that fills pages a little faster than a short one would")),
         TC_OK);
-    cluster_segment_path(&r.c, 1, path, &key);
-    assert_int_equal(sim_fs_flip(r.c.fs, path, 300, 2), TC_OK);
-    pass_seen_forget(r.c.env.seen, 0);
-    expect_all_kept(&r);
-    assert_int_equal(sim_fs_flip(r.c.fs, path, 300, 2), TC_OK);
     struct archive_manifest m = scrub(&r);
     assert_int_equal(m.segment_count, 1);
     archive_manifest_deinit(&m);
+    cluster_deinit(&r.c);
+}
+
+static void a_damaged_archive_is_trimmed_only_if_the_damage_goes_too(void **state) {
+    (void)state;
+    struct rig r;
+    char path[256];
+    const char *key = NULL;
+    setup(&r);
+    scrub_only(&r);
+    go_on(&r, 30);
+    cluster_segment_path(&r.c, 1, path, &key);
+    assert_int_equal(sim_fs_flip(r.c.fs, path, 300, 2), TC_OK);
+    pass_seen_forget(r.c.env.seen, 0);
+    r.backup_ms = CLUSTER_BEGAN_MS + 250;
+    expect_all_kept(&r);
+    r.backup_ms = 0;
+    Tercet__Pb__ScrubGroup *g = cluster_scrub(&r.c);
+    assert_true(g->n_findings == 1 && g->archive->segments == 1);
+    tercet__pb__scrub_group__free_unpacked(g, NULL);
+    scrub_only(&r);
+    expect_whole(&r);
     cluster_deinit(&r.c);
 }
 
@@ -266,6 +281,7 @@ int trim_tests(void) {
         cmocka_unit_test(log_that_nobody_needs_goes),
         cmocka_unit_test(a_backup_keeps_its_moment),
         cmocka_unit_test(in_doubt_all_of_it_stays),
+        cmocka_unit_test(a_damaged_archive_is_trimmed_only_if_the_damage_goes_too),
         cmocka_unit_test(a_crash_while_trimming_does_no_harm),
         cmocka_unit_test(log_that_no_manifest_names_goes),
         cmocka_unit_test(the_archiver_goes_on_meanwhile),

@@ -1,0 +1,86 @@
+/* A reference that starts from a replica, for a group that a damaged archive cannot rebuild.
+ *
+ * The rows are read while writes continue, so each one has its value of some moment after the
+ * pass's mark. Log entries store whole rows, so replaying the archived log from that mark to a
+ * second one leaves exactly the rows of the second mark. The result counts only if its sums and its
+ * chain hash equal those of every replica. */
+#include "proto/bytes.h"
+#include "scrub/pass/archive_private.h"
+
+/* after: the last key so far; it is advanced. Returns TC_EEND after the last page. */
+static tc_err copy_page(struct pass *p, struct tc_buf *after) {
+    Tercet__Pb__ScrubRowsRequest request = TERCET__PB__SCRUB_ROWS_REQUEST__INIT;
+    request.group_id = p->group_id;
+    request.after = proto_bytes(tc_buf_slice(after));
+    const struct pass_replica *follower = &p->replica[p->replica_count - 1];
+    TC_TRY(pass__ask(p, follower, "/tercet.Storage/ScrubRows", &request.base, PASS_DEADLINE_MS,
+                     &p->object));
+    Tercet__Pb__ScrubRowsReply *page =
+        tercet__pb__scrub_rows_reply__unpack(NULL, p->object.len, p->object.data);
+    if (page == NULL)
+        return TC_ECORRUPT;
+    tc_err err = page->n_keys != page->n_values ? TC_ECORRUPT : page->n_keys ? TC_OK : TC_EEND;
+    for (size_t i = 0; i < page->n_keys && err == TC_OK; i++)
+        err = reference_snapshot_item(p->reference, proto_slice(page->keys[i]),
+                                      proto_slice(page->values[i]));
+    if (err == TC_OK) {
+        tc_buf_clear(after);
+        tc_buf_append_slice(after, proto_slice(page->keys[page->n_keys - 1]));
+    }
+    tercet__pb__scrub_rows_reply__free_unpacked(page, NULL);
+    return err;
+}
+
+static tc_err copy_rows(struct pass *p) {
+    const struct paxos_mark first_mark = {.index = p->index, .chain = p->replica[0].copy.chain};
+    struct tc_buf after = {0};
+    tc_err err = TC_OK;
+    while (err == TC_OK && (err = copy_page(p, &after)) == TC_OK)
+        if (!p->env->pause(p->env->user, p->env->pace_ms))
+            err = TC_ECLOSED;
+    tc_buf_deinit(&after);
+    return err == TC_EEND ? reference_snapshot_end(p->reference, &first_mark, /* sums= */ NULL)
+                          : err;
+}
+
+/* The time of the newest write up to the mark, from the manifest. A group that has had no write of
+ * its own holds its parents' rows, which are no newer than the mark. */
+static uint64_t newest_write_ms(const struct pass *p, const struct archive_manifest *m) {
+    uint64_t ms = m->snapshot_count > 0 ? m->snapshots[m->snapshot_count - 1].wall_ms : 0;
+    for (size_t i = 0; i < m->segment_count && m->segments[i].first <= p->index; i++)
+        ms = m->segments[i].last_ms > ms ? m->segments[i].last_ms : ms;
+    return ms != 0 ? ms : reference_times(p->reference).mark_ms;
+}
+
+static tc_err replay_to_second_mark(struct pass *p, struct archive_manifest *m) {
+    p->index = 0;
+    pass__vectors_take(p);
+    if (p->index == 0)
+        return TC_EUNAVAILABLE;
+    archive_manifest_deinit(m);
+    TC_TRY(pass__archive_wait(p, m));
+    TC_TRY(pass__archive_replay(p, m, p->index));
+    if (reference_times(p->reference).write_ms == 0)
+        reference_snapshot_time(p->reference, newest_write_ms(p, m));
+    pass__archive_finish(p);
+    pass__vectors_judge(p);
+    return pass__is_clean(p, "vectors") && pass__is_clean(p, "reference") ? TC_OK : TC_ESTALE;
+}
+
+tc_err pass__replica_copy(const struct pass *from, struct archive_manifest *m,
+                          struct pass **ret_pass) {
+    struct pass *p = pass__new(from->env, from->group_id);
+    memcpy(p->replica, from->replica, sizeof p->replica);
+    p->replica_count = from->replica_count;
+    p->index = from->index;
+    pass__archive_begin(p, m);
+    tc_err err = p->reference ? copy_rows(p) : TC_EUNAVAILABLE;
+    if (err == TC_OK)
+        err = replay_to_second_mark(p, m);
+    if (err != TC_OK) {
+        reference_free(pass__end(p));
+        return err;
+    }
+    *ret_pass = p;
+    return TC_OK;
+}
