@@ -158,6 +158,13 @@ static void told(void *user, const struct restore_told *t) {
                 t->why);
         j->lost++;
     } else {
+        if (t->is_new && !is_own(t->table)) {
+            progress_clear(&j->progress);
+            fprintf(stderr,
+                    "group %" PRIu64
+                    " of %s starts empty: it had just been created, and has no archive yet\n",
+                    t->group_id, t->table);
+        }
         const struct restore_done d = {.items = is_own(t->table) ? 0 : t->items,
                                        .bytes = is_own(t->table) ? 0 : t->bytes,
                                        .newest_ms = j->newest_ms};
@@ -218,6 +225,12 @@ static bool bring_all(struct job *j) {
                                         .goes_on = goes_on,
                                         .told = told,
                                         .user = j};
+    tc_err err = moments_newest(j->archive, &j->groups.complete_ms);
+    if (err != TC_OK && err != TC_ENOTFOUND) {
+        fprintf(stderr, "tercet restore: the archive cannot be read: %s\n",
+                objstore_why(j->archive, err));
+        return false;
+    }
     j->progress = (struct progress){.verb = "restoring", .unit = "groups"};
     if (!restore_groups_system(&j->groups))
         return false;

@@ -9,11 +9,18 @@
 #include "env/posix/posix.h"
 #include "process.h"
 #include "proto/bytes.h"
+#include "restore_moment.h"
 #include "schema/schema.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+enum {
+    /* A table may have no archive yet if it was created at most so long before: */
+    BEFORE_END_MS = 30000,     /* the archive's end, and */
+    BEFORE_COMPLETE_MS = 5000, /* the time up to which the archive is known to be complete */
+};
 
 /* ---- one group */
 
@@ -55,18 +62,33 @@ static uint64_t wall_ms(void *user) {
     return posix_wall_ms();
 }
 
-static struct reference *new_group(const struct restore_groups *r, uint64_t group_id) {
-    char path[TC_FS_PATH_MAX];
-    struct archive_manifest m = {0};
-    struct reference_opts opts = {.group_id = group_id};
-    struct reference *from = NULL;
-    tc_err err = r->may_be_new ? archive_log_load(r->archive, r->tails, group_id, &m) : TC_OK;
-    archive_manifest_deinit(&m);
-    (void)snprintf(path, sizeof path, "%s/reference-%" PRIu64, r->dir, group_id);
-    return err == TC_ENOTFOUND && reference_new(r->fs, path, &opts, &from) == TC_OK ? from : NULL;
+static void note_object(void *user, const char *key, uint64_t size_bytes) {
+    (void)key;
+    (void)size_bytes;
+    *(bool *)user = true;
 }
 
-static struct reference *rebuild(const struct restore_groups *r, uint64_t group_id,
+/* Objects without a manifest remain of a group whose history was deleted or lost. */
+static bool has_no_objects(const struct restore_groups *r, uint64_t group_id) {
+    char prefix[32];
+    bool found = false, more = false;
+    (void)snprintf(prefix, sizeof prefix, "groups/%016" PRIx64 "/", group_id);
+    return objstore_list(r->archive, prefix, NULL, note_object, &found, &more) == TC_OK && !found &&
+           archive_tails_renew(r->tails) == TC_OK && !archive_tails_find(r->tails, group_id);
+}
+
+/* Return an empty group, or NULL if the archive has any trace of this one. */
+static struct reference *new_group(const struct restore_groups *r, uint64_t group_id) {
+    char path[TC_FS_PATH_MAX];
+    struct reference_opts opts = {.group_id = group_id};
+    struct reference *from = NULL;
+    if (!r->is_young || !has_no_objects(r, group_id))
+        return NULL;
+    (void)snprintf(path, sizeof path, "%s/reference-%" PRIu64, r->dir, group_id);
+    return reference_new(r->fs, path, &opts, &from) == TC_OK ? from : NULL;
+}
+
+static struct reference *rebuild(const struct restore_groups *r, struct restore_told *t,
                                  struct tc_buf *why) {
     const struct pass_env env = {.pause = go_on,
                                  .wall_ms = wall_ms,
@@ -74,9 +96,10 @@ static struct reference *rebuild(const struct restore_groups *r, uint64_t group_
                                  .dir = r->dir,
                                  .store = r->archive,
                                  .tails = r->tails};
-    struct reference *from = new_group(r, group_id);
+    struct reference *from = new_group(r, t->group_id);
+    t->is_new = from != NULL;
     if (from == NULL)
-        from = pass_rebuild_at(&env, group_id, r->at_ms, why);
+        from = pass_rebuild_at(&env, t->group_id, r->at_ms, why);
     if (from && reference_times(from).write_ms > r->at_ms)
         tc_buf_append_str(why, "its archive does not reach back so far");
     return from;
@@ -105,7 +128,7 @@ static struct reference *bring(struct restore_groups *r, const Tercet__Pb__Parti
                                const char *table) {
     struct tc_buf why = {0};
     struct restore_told t = {.group_id = p->group_id, .table = table};
-    struct reference *from = rebuild(r, p->group_id, &why);
+    struct reference *from = rebuild(r, &t, &why);
     if (from && why.len == 0 && reference_is_sealed(from)) {
         t.sealed_ms = reference_times(from).seal_ms;
         tc_buf_append_str(&why,
@@ -127,6 +150,13 @@ static struct reference *bring(struct restore_groups *r, const Tercet__Pb__Parti
     return from;
 }
 
+static bool tell_lost(struct restore_groups *r, uint64_t group_id, const char *table,
+                      const char *why) {
+    const struct restore_told t = {.group_id = group_id, .table = table, .why = why};
+    r->told(r->user, &t);
+    return false;
+}
+
 /* ---- what the system tables say */
 
 static void take_record(struct restore_groups *r, const struct system_record *record) {
@@ -143,11 +173,22 @@ static void take_record(struct restore_groups *r, const struct system_record *re
         tc_buf_append(&r->tables, &message, sizeof message);
 }
 
+/* The system group is written every few seconds, so its log ends about where the archive does. */
+static bool find_archive_end(struct restore_groups *r) {
+    struct archive_manifest m = {0};
+    tc_err err = archive_log_load(r->archive, r->tails, SYSTEM_GID, &m);
+    r->end_ms = err == TC_OK ? restore_moment_newest(&m) : 0;
+    archive_manifest_deinit(&m);
+    return err == TC_OK ||
+           tell_lost(r, SYSTEM_GID, "system",
+                     err == TC_ENOTFOUND ? "nothing of it is archived" : tc_err_text(err));
+}
+
 bool restore_groups_system(struct restore_groups *r) {
     Tercet__Pb__Partition system = TERCET__PB__PARTITION__INIT;
     system.group_id = SYSTEM_GID;
     system.table_id = SYSTEM_TABLE_ID;
-    struct reference *from = bring(r, &system, "system");
+    struct reference *from = find_archive_end(r) ? bring(r, &system, "system") : NULL;
     if (from == NULL)
         return false;
     struct tc_buf key = {0};
@@ -179,11 +220,20 @@ const Tercet__Pb__TableDescriptor *restore_groups_table(const struct restore_gro
 
 /* ---- a table */
 
-static bool tell_lost(struct restore_groups *r, uint64_t group_id, const char *table,
-                      const char *why) {
-    const struct restore_told t = {.group_id = group_id, .table = table, .why = why};
-    r->told(r->user, &t);
-    return false;
+/* Return true if these partitions may be too young to have an archive. Their age counts up to the
+ * archive's end, not up to the restore point: a deleted table's archive is removed later on. The
+ * first partitions have the ids after table_id; any others began with the items of a parent. */
+static bool is_young(const struct restore_groups *r, const Tercet__Pb__TableDescriptor *d,
+                     const Tercet__Pb__IndexDescriptor *index) {
+    const uint64_t *group_ids = index ? index->group_ids : d->group_ids;
+    for (size_t i = 0; i < (index ? index->n_group_ids : d->n_group_ids); i++)
+        if (group_ids[i] != (index ? index->table_id : d->table_id) + 1 + i)
+            return false;
+    bool has_no_items = d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING && d->source == NULL;
+    uint64_t created_ms = index ? index->created_ms : d->created_ms;
+    bool is_recent =
+        created_ms + BEFORE_END_MS > r->end_ms && created_ms + BEFORE_COMPLETE_MS > r->complete_ms;
+    return r->may_be_new && (has_no_items || is_recent);
 }
 
 /* schema: what the groups keep besides items, as the table's record has it. */
@@ -214,14 +264,18 @@ bool restore_groups_bring(struct restore_groups *r, const Tercet__Pb__TableDescr
         return true;
     tc_err err = schema_append_table(d, &schema);
     r->counts = true;
+    r->is_young = is_young(r, d, NULL);
     bool whole = err == TC_OK && bring_several(r, d->name, d->group_ids, d->n_group_ids, &schema);
     r->counts = false;
     tc_buf_clear(&schema);
     if (err == TC_OK)
         err = schema_append_index(d, &schema);
-    for (size_t i = 0; i < d->n_indexes && err == TC_OK; i++)
-        whole &= bring_several(r, d->name, d->indexes[i]->group_ids, d->indexes[i]->n_group_ids,
-                               &schema);
+    for (size_t i = 0; i < d->n_indexes && err == TC_OK; i++) {
+        const Tercet__Pb__IndexDescriptor *x = d->indexes[i];
+        r->is_young = is_young(r, d, x);
+        whole &= bring_several(r, d->name, x->group_ids, x->n_group_ids, &schema);
+    }
+    r->is_young = false;
     tc_buf_deinit(&schema);
     return err == TC_OK ? whole : tell_lost(r, 0, d->name, "its record is damaged");
 }

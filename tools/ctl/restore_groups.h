@@ -21,6 +21,7 @@ struct restore_told {
     const char *why; /* it is not back; NULL: it is */
     uint64_t items;  /* 0 in a global index, whose rows are its table's */
     uint64_t bytes;
+    bool is_new; /* it is empty, because it was too young to have an archive */
     uint64_t
         sealed_ms; /* why: a split or merge ended it then, and its successors are not on record */
 };
@@ -32,8 +33,10 @@ struct restore_groups {
     const char *dir; /* for scratch files; must exist */
     struct store *store;
     uint64_t at_ms; /* UINT64_MAX: each group to the end of its archive */
-    /* Groups without an archive are new and empty; false: they are lost. */
+    /* A group without an archive is restored empty if its table was created just before the
+     * archive ends. Otherwise, and if this is false, it is lost. */
     bool may_be_new;
+    uint64_t complete_ms; /* the archive is known to be complete up to then; 0: not known */
     /* NULL: every group. */
     bool (*is_wanted)(void *user, uint64_t group_id);
     /* Before a group is brought: it may be given entries that are not in the archive yet. NULL:
@@ -45,6 +48,8 @@ struct restore_groups {
     /* What the system tables say, after restore_groups_system. */
     struct tc_buf partitions; /* Tercet__Pb__Partition *[] */
     struct tc_buf tables;     /* Tercet__Pb__TableDescriptor *[] */
+    uint64_t end_ms;          /* the newest archived write of the system group */
+    bool is_young;            /* private: these groups may have no archive yet */
     bool counts;              /* private: these groups hold items */
 };
 

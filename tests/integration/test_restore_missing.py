@@ -1,0 +1,59 @@
+"""`tercet restore` from an archive that lacks the history of some groups."""
+import shutil
+import time
+
+import pytest
+
+from conftest import Cluster, make_table, start, wait_for
+
+
+class Lost:
+    """A stopped cluster with a complete archive; groups: {table: its newest group}."""
+
+    def __init__(self, cluster, groups):
+        self.cluster, self.groups = cluster, groups
+
+    def copy(self, data):
+        """A cluster without storage data, and with its own copy of the archive."""
+        shutil.copytree(self.cluster.data / "archive", data / "archive")
+        return Cluster(data, self.cluster.port, self.cluster.env)
+
+    def objects(self, other, table):
+        return other.data / "archive" / "groups" / f"{self.groups[table]:016x}"
+
+
+def transfer(db, key):
+    db.transact_write_items(TransactItems=[{"Put": {"TableName": t, "Item": {"pk": {"S": key}}}} for t in ("debits", "credits")])
+
+
+def restore(other, *args):
+    return other.tercet("restore", "--data", other.data, "--archive", f"dir:{other.data / 'archive'}", "--port", str(other.port), *args,
+                        check=False)
+
+
+@pytest.fixture(scope="module")
+def lost(request):
+    for cluster in start(request, env={"TERCET_MOMENT_INTERVAL_MS": "300"}):
+        db = cluster.client()
+        for table in ("debits", "credits", "divided"):
+            make_table(db, table)
+        transfer(db, "before")
+        db.put_item(TableName="divided", Item={"pk": {"S": "before"}})
+        parent = min(r["gid"] for _, r in cluster.replicas("divided"))
+        cluster.tercet("split", str(parent), "--data", cluster.data)
+        cluster.settle()
+        groups = {r["table"]: r["gid"] for r in sorted(cluster.partitions(), key=lambda r: r["gid"])}
+        written_ms, moments = time.time() * 1000, cluster.data / "archive" / "moments"
+        wait_for("a restore point after the writes", 60,
+                 lambda moments=moments, ms=written_ms: any(p.name.isdigit() and int(p.name) > ms for p in moments.glob("*")))
+        cluster.down()
+        yield Lost(cluster, groups)
+
+
+@pytest.mark.parametrize(("table", "removed"), [("debits", "manifest"), ("divided", ".")], ids=["no manifest", "child of a split"])
+def test_a_group_without_an_archive_is_not_restored_empty(lost, tmp_path, table, removed):
+    other = lost.copy(tmp_path / "data")
+    shutil.rmtree(lost.objects(other, table) / removed)
+    done = restore(other)
+    assert done.returncode == 1, done.stdout
+    assert f"group {lost.groups[table]} of {table} is not restored" in done.stderr
