@@ -149,6 +149,8 @@ static void relieve(struct store *s, uint64_t now_ns) {
         struct replica *r = store__find(s, group_ids[i]);
         if (r == NULL)
             continue;
+        if (r->state == REPLICA_LOST)
+            store__log_release_lost(r);
         r->checkpoint.wanted = true;
         store__due_touch(r, now_ns);
     }

@@ -161,6 +161,39 @@ void store__log_trimmed(struct replica *r) {
     r->trim.index = 0;
 }
 
+/* ---- lost replicas */
+
+#define LOST_STATE TC_SLICE_LIT("lost replica") /* neither a valid promise nor a valid base */
+
+static tc_err append_lost(struct replica *r, enum wal_type type) {
+    struct tc_blob *body = tc_blob_dup(LOST_STATE);
+    struct wal_record rec = {.group_id = r->group_id,
+                             .body_crc = tc_crc32c(0, body->data, body->len),
+                             .type = (uint16_t)type};
+    uint64_t lsn = 0;
+    tc_err err = wal_append(r->store->wal, &rec, body, /* urgent= */ true, &lsn);
+    tc_blob_unref(body);
+    return err;
+}
+
+/* The log reuses the entries' segments only when what was appended before the trim is durable. */
+void store__log_trim_released(struct replica *r) {
+    struct wal *w = r->store->wal;
+    struct tc_slice promise;
+    struct wal_group g;
+    if (wal_state(w, r->group_id, WAL_HARDSTATE, &promise) && tc_slice_eq(promise, LOST_STATE) &&
+        wal_group(w, r->group_id, &g))
+        wal_trim(w, r->group_id, g.last_idx);
+}
+
+void store__log_release_lost(struct replica *r) {
+    TC_ASSERT(r->state == REPLICA_LOST);
+    if (append_lost(r, WAL_HARDSTATE) != TC_OK || append_lost(r, WAL_BASE) != TC_OK)
+        return;
+    TC_PROBE("store: a lost replica released its part of the log");
+    store__log_trim_released(r);
+}
+
 /* ---- A step's messages leave: with the bodies of their entries, and once the log covers them. */
 
 /* The lsn that covers every unit up to seq; 0 when all of them are durable. */

@@ -27,6 +27,13 @@ void store__log_trimmed(struct replica *r);
 void store__log_restart(struct replica *r, const struct paxos_mark *mark,
                         const struct quorum_config *config);
 
+/* Release the records of a lost replica. Nothing repairs or trims them, so they would pin their
+ * segments until the log is full for every group of the store. Its states are replaced by invalid
+ * ones, which keep the replica lost after a restart. If the log has no room, call again later. */
+void store__log_release_lost(struct replica *r);
+/* Drop the entries of a replica that was released. Call at a start: trimming is not logged. */
+void store__log_trim_released(struct replica *r);
+
 /* Turn a step's messages into effects that wait for their units. */
 void store__log_sends(struct replica *r, const struct paxos_out *out);
 

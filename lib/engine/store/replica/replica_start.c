@@ -200,6 +200,7 @@ tc_err store__replica_start(struct replica *r, struct btree_stamp stamp) {
         paxos_free(r->paxos);
         r->paxos = NULL;
         r->state = REPLICA_LOST;
+        store__log_trim_released(r);
         (void)snprintf(r->damage, sizeof r->damage, "its part of the log is damaged");
         store__replica_notice(r, r->damage, /* bad= */ NULL);
         return TC_OK;

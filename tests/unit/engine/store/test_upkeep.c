@@ -1,6 +1,7 @@
 /* The log's life: archived, trimmed, full, rotten. */
 #include "cluster.h"
 
+#include "engine/wal/format.h"
 #include "env/fs.h"
 
 #include <stdio.h>
@@ -301,6 +302,54 @@ static void rotten_entries_are_fetched_from_the_others(void **state) {
     cluster_deinit(&c);
 }
 
+static void delete_replica(struct cluster *c, int n, uint64_t group_id) {
+    tc_err err = store_delete_replica(c->nodes[n].store, group_id);
+    for (int i = 0; i < 100 && err == TC_EBUSY; i++) {
+        cluster_run(c, 10);
+        err = store_delete_replica(c->nodes[n].store, group_id);
+    }
+    assert_int_equal(err, TC_OK);
+}
+
+/* Flip a bit in every promise of a group at the start of a node's log. The node is down. */
+static void rot_promises(struct node *n, uint64_t group_id) {
+    static uint8_t data[1 << 20];
+    const char *path = "d/wal/seg-0000";
+    struct tc_file *f = NULL;
+    assert_int_equal(tc_fs_open(sim_fs_fs(n->fs), path, TC_FS_READ_ONLY, &f), TC_OK);
+    assert_int_equal(tc_file_read_at(f, 0, data, sizeof data), TC_OK);
+    tc_file_close(f);
+    for (size_t at = 0; at + WAL_HEADER_BYTES < sizeof data; at += 8) {
+        struct wal_header h;
+        if (wal__header_decode(data + at, &h) && h.rec.group_id == group_id &&
+            h.rec.type == WAL_HARDSTATE)
+            assert_int_equal(sim_fs_flip(n->fs, path, at + WAL_HEADER_BYTES, 2), TC_OK);
+    }
+}
+
+/* Every start begins a segment, so twenty of them need the log's eight segments more than twice. */
+static void a_lost_replica_does_not_pin_the_log_and_stays_lost(void **state) {
+    (void)state;
+    static struct cluster c;
+    start(&c, 28);
+    cluster_create_group_as(&c, GID + 1);
+    cluster_run(&c, 5000);
+    cluster_stop(&c, 0, /* power_loss= */ false);
+    rot_promises(&c.nodes[0], GID + 1);
+    for (int n = 1; n < NODES; n++)
+        delete_replica(&c, n, GID + 1);
+    for (int i = 0; i < 20; i++) {
+        cluster_start(&c, 0);
+        Tercet__Pb__NodeInfoReply *info = cluster_info(&c, 0);
+        assert_string_equal(info->replicas[1]->state, "damaged: its part of the log is damaged");
+        tercet__pb__node_info_reply__free_unpacked(info, NULL);
+        cluster_put(&c, i, "value");
+        cluster_assert_equal(&c);
+        cluster_stop(&c, 0, /* power_loss= */ i % 2 == 0);
+    }
+    cluster_deinit(&c);
+}
+
 static void a_deleted_replica_does_not_come_back_under_its_replica_id(void **state) {
     (void)state;
     static struct cluster c;
@@ -312,12 +361,7 @@ static void a_deleted_replica_does_not_come_back_under_its_replica_id(void **sta
     req.partition = info->replicas[0]->partition;
     req.replica_id = 1;
     req.table_name = table;
-    tc_err err = store_delete_replica(c.nodes[0].store, GID);
-    for (int i = 0; i < 100 && err == TC_EBUSY; i++) {
-        cluster_run(&c, 10);
-        err = store_delete_replica(c.nodes[0].store, GID);
-    }
-    assert_int_equal(err, TC_OK);
+    delete_replica(&c, 0, GID);
     assert_int_equal(store_delete_replica(c.nodes[0].store, GID), TC_ENOTFOUND);
     assert_int_equal(store_create_replica(c.nodes[0].store, &req), TC_EEXISTS);
     cluster_run(&c, 100);
@@ -375,6 +419,7 @@ int upkeep_tests(void) {
         cmocka_unit_test(a_log_that_ends_below_the_leaders_begins_anew_under_its_tree),
         cmocka_unit_test(without_an_archive_nothing_is_trimmed_and_writes_stop_in_time),
         cmocka_unit_test(rotten_entries_are_fetched_from_the_others),
+        cmocka_unit_test(a_lost_replica_does_not_pin_the_log_and_stays_lost),
         cmocka_unit_test(a_deleted_replica_does_not_come_back_under_its_replica_id),
         cmocka_unit_test(a_scrub_compares_equal_copies_equal),
     };
