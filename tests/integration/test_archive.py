@@ -92,6 +92,24 @@ def test_a_scrub_says_what_it_waits_for(request):
         print(f"{len(groups)} groups in {took:.1f} s; {len(said)} lines, the first: {said[0]}")
 
 
+def test_a_scrub_reports_a_group_without_any_replica(request):
+    for cluster in start(request, env=QUICK):
+        name = make_table(cluster.client(), "vanished")
+        cluster.settle()
+        gid, nodes = cluster.replicas(name)[0][1]["gid"], cluster.nodes("storage")
+        cluster.kill(*nodes)
+        for node in nodes:
+            for path in (cluster.data / node).rglob(f"replica-{gid:016x}.*"):
+                path.unlink()
+            cluster.one("start", node)
+
+        def scrub_that_finds_the_others_clean(c=cluster):
+            done = c.tercet("scrub", "--data", c.data, check=False)
+            return "clean" in done.stdout and "not run" not in done.stdout and "incomplete" not in done.stderr and done
+        done = wait_for("a complete scrub", 90, scrub_that_finds_the_others_clean)
+        assert done.returncode == 1 and f"group {gid} has no replica" in done.stderr, done
+
+
 class S3Server:
     """versitygw, which verifies signatures, over a folder."""
 

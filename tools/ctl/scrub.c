@@ -2,6 +2,7 @@
 #include "cluster.h"
 #include "ctl.h"
 #include "json.h"
+#include "recover_plan.h"
 #include "scrub_wait.h"
 
 #include <inttypes.h>
@@ -127,7 +128,45 @@ static int print_reply(const struct cluster *c, const Tercet__Pb__ScrubRunReply 
     return clean ? 0 : 1;
 }
 
-static int run_scrub(const struct cluster *c, uint64_t group_id) {
+/* The catalog's groups that no storage node reports. The caller frees *ret_group_ids. */
+static size_t find_missing(struct cluster *c, uint64_t **ret_group_ids) {
+    struct groups groups;
+    (void)cluster_ask(c);
+    groups_of(c, &groups);
+    size_t count = recover_gone(c, &groups, ret_group_ids);
+    groups_free(&groups);
+    return count;
+}
+
+/* The scrubber checks only the groups that storage nodes report. A group that is created between
+ * the nodes' reports and the read of the catalog seems to be missing, so it must be missing twice.
+ * Returns the number of groups that were reported. */
+static size_t report_missing(struct cluster *c) {
+    uint64_t *first = NULL, *second = NULL;
+    size_t reported = 0;
+    if (c->storage_count == 0) {
+        fprintf(stderr, "tercet: groups without any replica were not looked for; add --storage\n");
+        return 0;
+    }
+    size_t first_count = find_missing(c, &first);
+    size_t second_count = first_count > 0 ? find_missing(c, &second) : 0;
+    for (size_t i = 0; i < second_count; i++) {
+        bool twice = false;
+        for (size_t k = 0; k < first_count && !twice; k++)
+            twice = first[k] == second[i];
+        if (twice)
+            fprintf(stderr,
+                    "tercet: group %" PRIu64 " has no replica on any storage node that responds; "
+                    "see `tercet recover` and docs/runbooks/lost-quorum.md\n",
+                    second[i]);
+        reported += twice;
+    }
+    free(first);
+    free(second);
+    return reported;
+}
+
+static int run_scrub(struct cluster *c, uint64_t group_id) {
     struct tc_buf answer = {0};
     tc_err err = scrub_wait(c, group_id, &answer);
     Tercet__Pb__ScrubRunReply *reply =
@@ -138,6 +177,8 @@ static int run_scrub(const struct cluster *c, uint64_t group_id) {
         code = print_reply(c, reply);
         printf("%s", c->json ? "\n]\n" : "");
         fflush(stdout);
+        if (group_id == 0 && reply->problem[0] == 0 && report_missing(c) > 0)
+            code = 1;
         scrub_advise(reply);
         tercet__pb__scrub_run_reply__free_unpacked(reply, NULL);
     } else {
