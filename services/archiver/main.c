@@ -66,7 +66,6 @@ static tc_err open_store(struct archiver *a) {
         .key_id = getenv("TERCET_S3_KEY_ID"),
         .secret = getenv("TERCET_S3_SECRET"),
         .seed = tc_clock_mono_ns(&a->clock.clock),
-        .writer = a->daemon.node,
     };
     bool more = false;
     tc_err err = archive_url_open(a->options.archive, &env, &a->store);

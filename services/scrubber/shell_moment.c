@@ -22,7 +22,6 @@ enum {
     ASK_MS = 1000,    /* one node */
     FIND_MS = 10000,  /* between two looks for nodes */
     TELL_MS = 600000, /* between two log lines about the same trouble */
-    WRITER_BYTES = 80,
     TAILS_KEPT = 100, /* rounds without reading a bundle, after which the tails' memory is freed */
 };
 
@@ -156,14 +155,11 @@ static void moment_free(struct moment *m) {
 }
 
 static tc_err open_archive(struct moment *m) {
-    char writer[WRITER_BYTES];
-    (void)snprintf(writer, sizeof writer, "%s-moment", m->config.node);
     const struct archive_url_env env = {.fs = &m->fs.fs,
                                         .clock = &m->clock.clock,
                                         .key_id = getenv("TERCET_S3_KEY_ID"),
                                         .secret = getenv("TERCET_S3_SECRET"),
-                                        .seed = daemon_now_ns(),
-                                        .writer = writer};
+                                        .seed = daemon_now_ns()};
     TC_TRY(archive_url_open(m->config.options->archive, &env, &m->store));
     m->tails = archive_tails_new(m->store);
     return TC_OK;

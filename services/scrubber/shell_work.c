@@ -8,7 +8,6 @@
 #include "scrubber/shell_owner.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 enum {
@@ -211,14 +210,11 @@ bool work_pass(struct work *w, const struct work_what *what) {
 /* ---- life */
 
 static tc_err open_archive(struct work *w, const char *url) {
-    char writer[96]; /* an archiver on this machine may have the same node name */
-    (void)snprintf(writer, sizeof writer, "scrub-%s", w->config.node);
     const struct archive_url_env env = {.fs = &w->fs.fs,
                                         .clock = &w->clock.clock,
                                         .key_id = getenv("TERCET_S3_KEY_ID"),
                                         .secret = getenv("TERCET_S3_SECRET"),
-                                        .seed = daemon_now_ns(),
-                                        .writer = writer};
+                                        .seed = daemon_now_ns()};
     if (url[0] == 0)
         return TC_OK; /* no archive: its checks say so */
     return archive_url_open(url, &env, &w->store);

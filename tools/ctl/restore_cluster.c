@@ -250,7 +250,6 @@ static bool open_archive(struct job *j) {
                                   .key_id = getenv("TERCET_S3_KEY_ID"),
                                   .secret = getenv("TERCET_S3_SECRET"),
                                   .seed = random_bits(NULL),
-                                  .writer = "tercet-restore",
                                   .shared = true};
     tc_err err = archive_url_open(j->place.archive, &env, &j->archive);
     if (err != TC_OK)

@@ -4,6 +4,7 @@
 #include "base/crc32c.h"
 #include "base/reader.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -12,6 +13,7 @@
 enum {
     FOOTER_BYTES = 16,
     PUTS_MAX = 5,
+    ABANDONED_AFTER_PUTS = 16,
     DURABLE_MAX = 1 << 16, /* directories that are remembered as durable */
 };
 
@@ -53,26 +55,49 @@ static tc_err sync_parents(struct objstore_dir *d, const char *path, bool create
     return TC_OK;
 }
 
-/* What a process left there that died may be a second name of an object that is stored
- * (tc_fs_rename_new): it is never written to. */
-static tc_err open_new(struct objstore_dir *d, const char *path, struct tc_file **ret_file) {
-    const unsigned flags = TC_FS_CREATE | TC_FS_EXCLUSIVE;
-    tc_err err = tc_fs_open(d->fs, path, flags, ret_file);
-    if (err != TC_EEXISTS)
-        return err;
-    TC_TRY(tc_fs_unlink(d->fs, path));
-    return tc_fs_open(d->fs, path, flags, ret_file);
+/* An existing file is another writer's, or a second name of a stored object that a killed process
+ * has left (tc_fs_rename_new). It is never opened or replaced. */
+static tc_err create_temporary(struct objstore_dir *d, char *ret_path, struct tc_file **ret_file) {
+    tc_err err = TC_EEXISTS;
+    while (err == TC_EEXISTS) {
+        char name[64];
+        (void)snprintf(name, sizeof name, DIR_TEMPORARY ".%" PRIx64 ".%" PRIx64, d->seed,
+                       d->next_temporary++);
+        dir__path(d, name, ret_path);
+        err = tc_fs_open(d->fs, ret_path, TC_FS_CREATE | TC_FS_EXCLUSIVE, ret_file);
+    }
+    return err;
 }
 
-static tc_err write_file(struct objstore_dir *d, const char *path, struct tc_slice bytes) {
+static void note_temporary(void *user, const char *name) {
+    if (strncmp(name, DIR_TEMPORARY, strlen(DIR_TEMPORARY)) == 0 &&
+        strlen(name) < OBJSTORE_KEY_BYTES_MAX)
+        tc_buf_append(user, name, strlen(name) + 1);
+}
+
+/* Killed writers leave temporary files. Remove those that were there at this store's first put and
+ * have outlasted several more. A writer that was only slow finds its file gone and writes again. */
+static void remove_abandoned(struct objstore_dir *d) {
+    if (d->put_count++ == 0)
+        TC_IGNORE(tc_fs_list(d->fs, d->root, note_temporary, &d->abandoned)); /* the next start */
+    if (d->put_count != ABANDONED_AFTER_PUTS)
+        return;
+    for (size_t at = 0; at < d->abandoned.len;) {
+        char path[TC_FS_PATH_MAX];
+        const char *name = (const char *)d->abandoned.data + at;
+        dir__path(d, name, path);
+        TC_IGNORE(tc_fs_unlink(d->fs, path)); /* usually its writer has finished */
+        at += strlen(name) + 1;
+    }
+}
+
+/* Closes f. */
+static tc_err write_file(struct tc_file *f, struct tc_slice bytes) {
     struct tc_buf footer = {0};
     tc_buf_append_u32(&footer, FOOTER_MAGIC);
     tc_buf_append_u32(&footer, tc_crc32c(0, bytes.data, bytes.len));
     tc_buf_append_u64(&footer, bytes.len);
-    struct tc_file *f = NULL;
-    tc_err err = open_new(d, path, &f);
-    if (err == TC_OK && bytes.len > 0)
-        err = tc_file_write_at(f, 0, bytes.data, bytes.len);
+    tc_err err = bytes.len > 0 ? tc_file_write_at(f, 0, bytes.data, bytes.len) : TC_OK;
     if (err == TC_OK)
         err = tc_file_write_at(f, bytes.len, footer.data, footer.len);
     if (err == TC_OK)
@@ -105,12 +130,14 @@ static tc_err publish(struct objstore_dir *d, const char *temporary, const char 
 
 static tc_err put_new(struct objstore_dir *d, const char *path, struct tc_slice bytes) {
     char temporary[TC_FS_PATH_MAX];
-    dir__path(d, d->temporary, temporary);
+    struct tc_file *f = NULL;
     TC_TRY(sync_parents(d, path, /* create= */ true));
-    TC_TRY(write_file(d, temporary, bytes));
-    tc_err err = publish(d, temporary, path);
-    if (err == TC_EEXISTS)
-        TC_IGNORE(tc_fs_unlink(d->fs, temporary)); /* else the next put does it */
+    TC_TRY(create_temporary(d, temporary, &f));
+    tc_err err = write_file(f, bytes);
+    if (err == TC_OK)
+        err = publish(d, temporary, path);
+    if (err != TC_OK)
+        TC_IGNORE(tc_fs_unlink(d->fs, temporary)); /* else remove_abandoned does it */
     return err;
 }
 
@@ -121,10 +148,11 @@ static tc_err put(struct objstore *o, const char *key, struct tc_slice bytes) {
         return TC_EINVAL;
     if (bytes.len > OBJSTORE_OBJECT_BYTES_MAX)
         return TC_ELIMIT;
+    remove_abandoned(d);
     dir__path(d, key, path);
     tc_err err = exists(d, path) ? TC_EEXISTS : TC_ENOTFOUND;
     for (int i = 0; i < PUTS_MAX && err == TC_ENOTFOUND; i++)
-        err = put_new(d, path, bytes); /* not found: somebody removed the folder, it was empty */
+        err = put_new(d, path, bytes); /* not found: its directory or file was removed */
     if (err != TC_OK && err != TC_EEXISTS)
         return err;
     TC_TRY(settle(d, path));
@@ -236,6 +264,7 @@ static tc_err sync_object(struct objstore *o, const char *key) {
 
 static void free_store(struct objstore *o) {
     tc_map_deinit(&dir__self(o)->durable);
+    tc_buf_deinit(&dir__self(o)->abandoned);
     free(dir__self(o));
 }
 
@@ -250,16 +279,7 @@ static const struct objstore_ops DIR_OPS = {
     .sync = sync_object,
 };
 
-static void name_temporary(struct objstore_dir *d, const char *writer) {
-    size_t at = strlen(DIR_TEMPORARY);
-    memcpy(d->temporary, DIR_TEMPORARY, at);
-    if (*writer)
-        d->temporary[at++] = '-';
-    for (; *writer && at + 1 < sizeof d->temporary; writer++)
-        d->temporary[at++] = *writer == '/' ? '_' : *writer;
-}
-
-tc_err objstore_dir_open(struct tc_fs *fs, const char *dir, const char *writer,
+tc_err objstore_dir_open(struct tc_fs *fs, const char *dir, uint64_t seed,
                          struct objstore **ret_store) {
     struct objstore_dir *d = calloc(1, sizeof *d);
     if (d == NULL)
@@ -271,7 +291,7 @@ tc_err objstore_dir_open(struct tc_fs *fs, const char *dir, const char *writer,
     d->store.ops = &DIR_OPS;
     d->fs = fs;
     memcpy(d->root, dir, strlen(dir) + 1);
-    name_temporary(d, writer);
+    d->seed = seed;
     *ret_store = &d->store;
     return TC_OK;
 }

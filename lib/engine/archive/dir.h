@@ -13,8 +13,10 @@ struct objstore_dir {
     struct objstore store;
     struct tc_fs *fs;
     char root[TC_FS_PATH_MAX - OBJSTORE_KEY_BYTES_MAX];
-    char temporary[80];    /* of this writer */
-    struct tc_map durable; /* paths of directories that this writer has synced in their parents */
+    uint64_t seed, next_temporary; /* the two numbers in the name of a temporary file */
+    uint64_t put_count;
+    struct tc_buf abandoned; /* NUL-terminated names of the temporary files at the first put */
+    struct tc_map durable;   /* paths of directories that this writer has synced in their parents */
 };
 
 static inline struct objstore_dir *dir__self(struct objstore *o) {

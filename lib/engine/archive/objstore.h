@@ -138,14 +138,15 @@ TC_MUST_USE tc_err objstore__taken(struct objstore *o, const char *key, struct t
  * synced, renamed, directory synced. "If absent" holds among all processes that use the directory,
  * where its file system can rename without replacing, or make links.
  *   dir      must exist; copied
- *   writer   who writes, for the temporary name: no two at a time may be called the same. Copied
+ *   seed     a time or a random number. Temporary names are claimed by exclusive creation, so
+ *            writers never share one; the seed keeps the name of a removed file from being reused
  *   Errors   TC_EINVAL (path too long), TC_ENOMEM */
-TC_MUST_USE tc_err objstore_dir_open(struct tc_fs *fs, const char *dir, const char *writer,
+TC_MUST_USE tc_err objstore_dir_open(struct tc_fs *fs, const char *dir, uint64_t seed,
                                      struct objstore **ret_store);
-/* The same for the only writer, or for one who only reads. */
+/* The same with seed 0. */
 TC_MUST_USE static inline tc_err objstore_dir_new(struct tc_fs *fs, const char *dir,
                                                   struct objstore **ret_store) {
-    return objstore_dir_open(fs, dir, "", ret_store);
+    return objstore_dir_open(fs, dir, 0, ret_store);
 }
 
 struct archive_credentials;

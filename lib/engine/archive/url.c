@@ -15,7 +15,7 @@ static tc_err open_dir(const char *path, const struct archive_url_env *env,
     tc_err err = tc_fs_mkdir(env->fs, path);
     if (err != TC_OK && err != TC_EEXISTS)
         return err;
-    return objstore_dir_open(env->fs, path, env->writer ? env->writer : "", ret_store);
+    return objstore_dir_open(env->fs, path, env->seed, ret_store);
 }
 
 struct s3_url {

@@ -18,8 +18,7 @@ struct archive_url_env {
     struct tc_clock *clock; /* outlives the store */
     const char *key_id;     /* TERCET_S3_KEY_ID; NULL: not given */
     const char *secret;     /* TERCET_S3_SECRET */
-    uint64_t seed;          /* of retry jitter */
-    const char *writer;     /* name of the node that will write; NULL: nobody does */
+    uint64_t seed;          /* of retry jitter and of temporary names */
     bool shared;            /* S3: as in objstore_s3_config */
 };
 

@@ -212,14 +212,11 @@ static uint32_t wait_limit_ms(const struct jobs *j, uint64_t configured_ms) {
 
 static tc_err open_worker(struct jobs *j, size_t number) {
     const struct jobs_options *o = j->config.options;
-    char writer[96]; /* names a temporary file in a directory archive, so it must be unique */
-    (void)snprintf(writer, sizeof writer, "job%zu-%s", number, j->config.node);
     const struct archive_url_env env = {.fs = &j->fs.fs,
                                         .clock = &j->clock.clock,
                                         .key_id = getenv("TERCET_S3_KEY_ID"),
                                         .secret = getenv("TERCET_S3_SECRET"),
-                                        .seed = daemon_now_ns() + number,
-                                        .writer = writer};
+                                        .seed = daemon_now_ns() + number};
     TC_TRY(open_scratch(j, number));
     if (o->archive[0])
         TC_TRY(archive_url_open(o->archive, &env, &j->store));

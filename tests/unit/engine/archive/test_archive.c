@@ -75,11 +75,10 @@ enum {
 static int race(const char *dir, int me) {
     struct posix_fs p;
     struct objstore *o = NULL;
-    char key[32], writer[16], content[4096];
+    char key[32], content[4096];
     posix_fs_init(&p);
-    snprintf(writer, sizeof writer, "node-%d", me);
     memset(content, 'a' + me, sizeof content);
-    if (objstore_dir_open(&p.fs, dir, writer, &o) != TC_OK)
+    if (objstore_dir_new(&p.fs, dir, &o) != TC_OK)
         return 255;
     int won = 0;
     for (int i = 0; i < RACES; i++) {
@@ -88,6 +87,12 @@ static int race(const char *dir, int me) {
         if (err != TC_OK && err != TC_EEXISTS)
             return 255;
         won += err == TC_OK;
+        struct tc_buf stored = {0};
+        bool mine = objstore_get(o, key, &stored) == TC_OK &&
+                    tc_slice_eq(tc_buf_slice(&stored), tc_slice(content, sizeof content));
+        tc_buf_deinit(&stored);
+        if (mine != (err == TC_OK))
+            return 255;
     }
     objstore_free(o);
     return won;
@@ -118,6 +123,42 @@ static void test_dir_store_of_many_processes(void **state) {
     assert_int_equal(rmdir(dir), 0); /* no temporary file is left */
 }
 
+static void count_temporary(void *user, const char *name) {
+    *(int *)user += strncmp(name, ".tmp", 4) == 0;
+}
+
+static int temporary_files(struct tc_fs *fs) {
+    int count = 0;
+    OK(tc_fs_list(fs, "store", count_temporary, &count));
+    return count;
+}
+
+/* Another writer's temporary file is not touched, unless it outlasts many puts. */
+static void test_dir_store_removes_abandoned_files(void **state) {
+    (void)state;
+    static const char *const paths[] = {"store/.tmp", "store/.tmp.0.0"};
+    struct sim_fs *s = sim_fs_new(1);
+    struct tc_fs *fs = sim_fs_fs(s);
+    struct objstore *o = NULL;
+    char key[32];
+    OK(tc_fs_mkdir(fs, "store"));
+    for (size_t i = 0; i < 2; i++) {
+        struct tc_file *f = NULL;
+        OK(tc_fs_open(fs, paths[i], TC_FS_CREATE, &f));
+        tc_file_close(f);
+    }
+    OK(objstore_dir_new(fs, "store", &o));
+    OK(objstore_put(o, "first", TC_SLICE_LIT("content")));
+    assert_int_equal(temporary_files(fs), 2);
+    for (int i = 0; i < 20; i++) {
+        snprintf(key, sizeof key, "g/%d", i);
+        OK(objstore_put(o, key, TC_SLICE_LIT("content")));
+    }
+    assert_int_equal(temporary_files(fs), 0);
+    objstore_free(o);
+    sim_fs_free(s);
+}
+
 static void test_dir_store_notices_rot(void **state) {
     (void)state;
     struct sim_fs *s = sim_fs_new(1);
@@ -144,6 +185,7 @@ int main(void) {
         cmocka_unit_test(test_dir_store_on_disk),
         cmocka_unit_test(test_dir_store_crashes),
         cmocka_unit_test(test_dir_store_of_many_processes),
+        cmocka_unit_test(test_dir_store_removes_abandoned_files),
         cmocka_unit_test(test_dir_store_notices_rot),
         cmocka_unit_test(test_segment_round_trip),
         cmocka_unit_test(test_segment_damage),

@@ -130,12 +130,12 @@ struct world *world_new(uint64_t seed) {
     w->now_ms = UINT64_C(1700000000000);
     w->hold_bytes = tc_prng_chance(&w->prng, 1, 2) ? 4000 : 0;
     OK(tc_fs_mkdir(sim_fs_fs(w->disk), "s"));
-    OK(objstore_dir_open(sim_fs_fs(w->disk), "s", "reader", &w->honest));
+    OK(objstore_dir_new(sim_fs_fs(w->disk), "s", &w->honest));
     for (uint64_t id = 1; id <= WORLD_GROUPS; id++)
         make_log(&w->logs[id], id);
     for (size_t i = 0; i < WORLD_ARCHIVERS; i++) {
         w->gates[i] = (struct gate){.store.ops = &GATE_OPS, .prng = &w->prng};
-        OK(objstore_dir_open(sim_fs_fs(w->disk), "s", i ? "b" : "a", &w->gates[i].inner));
+        OK(objstore_dir_new(sim_fs_fs(w->disk), "s", &w->gates[i].inner));
         begin(w, i);
     }
     return w;
