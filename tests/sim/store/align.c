@@ -52,9 +52,35 @@ static bool may_come(const struct world *w, const struct side *to, size_t k) {
     return memcmp(n->uuid, store_of(to, k), STORE_UUID_BYTES) == 0 && world_disk_takes_replicas(n);
 }
 
+static uint32_t members_in_zone(const struct world *w, const struct side *s, uint32_t node) {
+    uint32_t count = 0;
+    for (size_t i = 0; i < s->r->partition->n_members; i++)
+        count += world_zone(w, node_of(s, i)) == world_zone(w, node);
+    return count;
+}
+
+/* Move one of two members that share a zone to an unused zone, as autoadmin's planner does. */
+static void spread_over_zones(struct world *w, const struct side *s) {
+    for (uint32_t i = 0; i < s->r->partition->n_members; i++) {
+        if (members_in_zone(w, s, node_of(s, i)) < 2)
+            continue;
+        for (uint32_t node = 0; node < w->swarm.nodes; node++) {
+            if (members_in_zone(w, s, node) > 0 || !world_disk_takes_replicas(&w->nodes[node]))
+                continue;
+            (void)world_ask_move(w, s->n, s->r, i, node);
+            return;
+        }
+    }
+}
+
 /* One replica of moves goes from a node that to does not have to one that only to has, and that
- * takes replicas. False: there is none. */
+ * takes replicas. False: there is none.
+ *
+ * A leader rejects a move that puts two members in one zone while another zone is usable. Once the
+ * faults are over that answer is final, so the other moves are tried. If all are rejected, the
+ * target group itself has two members in one zone. */
 static bool move_one(struct world *w, const struct side *moves, const struct side *to) {
+    bool rejected = false;
     for (uint32_t i = 0; i < moves->r->partition->n_members; i++) {
         if (stands_on(to, store_of(moves, i)))
             continue;
@@ -62,11 +88,15 @@ static bool move_one(struct world *w, const struct side *moves, const struct sid
             if (stands_on(moves, store_of(to, k)) || !may_come(w, to, k))
                 continue;
             TC_PROBE("sim: a replica moves so that two groups can merge");
-            world_ask_move(w, moves->n, moves->r, i, node_of(to, k));
-            return true;
+            tc_err err = world_ask_move(w, moves->n, moves->r, i, node_of(to, k));
+            if (err != TC_EINVAL || !w->calm || moves->n->store == NULL)
+                return true;
+            rejected = true;
         }
     }
-    return false;
+    if (rejected && !to->r->seal && to->n->store)
+        spread_over_zones(w, to);
+    return rejected;
 }
 
 /* Whoever leads the left one must have the sealed right one on its own node. */

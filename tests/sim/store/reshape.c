@@ -151,8 +151,8 @@ static void report_directory(struct world *w) {
 
 /* ---- moves */
 
-void world_ask_move(struct world *w, struct world_node *n, const Tercet__Pb__ReplicaInfo *r,
-                    uint32_t at, uint32_t node) {
+tc_err world_ask_move(struct world *w, struct world_node *n, const Tercet__Pb__ReplicaInfo *r,
+                      uint32_t at, uint32_t node) {
     const Tercet__Pb__Partition *p = r->partition;
     struct world_node *to = &w->nodes[node];
     Tercet__Pb__ChangeReplicaRequest req = TERCET__PB__CHANGE_REPLICA_REQUEST__INIT;
@@ -175,6 +175,7 @@ void world_ask_move(struct world *w, struct world_node *n, const Tercet__Pb__Rep
     w->move_count += err == TC_OK;
     tc_buf_deinit(&out);
     world_node_pump(n);
+    return err;
 }
 
 void world_ask_transfer(struct world *w, struct world_node *n, const Tercet__Pb__ReplicaInfo *r,
@@ -203,7 +204,7 @@ static bool move_off(struct world *w, struct world_node *n, const Tercet__Pb__Re
         if (!world_disk_takes_replicas(&w->nodes[to]))
             return false;
         TC_PROBE("sim: a replica moves away from a store that asks to be emptied");
-        world_ask_move(w, n, r, i, to);
+        (void)world_ask_move(w, n, r, i, to);
         return true;
     }
     return false;
@@ -224,7 +225,7 @@ static bool reshape_group(struct world *w, struct world_group *g) {
             what = 8;
         if (what < 2 && !world_align_holds(g)) {
             uint32_t to = (uint32_t)below(w, w->swarm.nodes);
-            world_ask_move(w, n, r, (uint32_t)below(w, r->partition->n_members), to);
+            (void)world_ask_move(w, n, r, (uint32_t)below(w, r->partition->n_members), to);
         } else if (what == 2) {
             world_ask_transfer(w, n, r, (uint32_t)below(w, r->partition->n_members));
         }

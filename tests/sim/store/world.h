@@ -457,8 +457,8 @@ Tercet__Pb__ReplicaInfo *world_group_leader(struct world *w, uint64_t group_id,
                                             Tercet__Pb__NodeInfoReply **ret_info,
                                             struct world_node **ret_node);
 /* Ask the leader n, which told r, for a move of the member at, or to lead instead of it. */
-void world_ask_move(struct world *w, struct world_node *n, const Tercet__Pb__ReplicaInfo *r,
-                    uint32_t at, uint32_t to);
+tc_err world_ask_move(struct world *w, struct world_node *n, const Tercet__Pb__ReplicaInfo *r,
+                      uint32_t at, uint32_t to);
 void world_ask_transfer(struct world *w, struct world_node *n, const Tercet__Pb__ReplicaInfo *r,
                         uint32_t at);
 /* The disk of n is lost for good, if every group survives that: false if not. */

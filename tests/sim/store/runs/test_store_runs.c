@@ -61,10 +61,11 @@ static void test_entries_come_back_from_the_archive(void **state) {
 
 /* 30243: a member missed the replacement of all others, and the messages of a leader that it did
  * not know had entries, so they told nobody who sent them. 1494: a merge waited for a replica that
- * was being moved. 70207: a replica without a leader took itself for up to date. */
+ * was being moved. 70207: a replica without a leader took itself for up to date. 26122467: two
+ * groups that were to merge each had two members in one zone. */
 static void test_kept_seeds(void **state) {
     (void)state;
-    static const uint64_t seeds[] = {30243, 1494, 70207};
+    static const uint64_t seeds[] = {30243, 1494, 70207, 26122467};
     for (size_t i = 0; i < sizeof seeds / sizeof seeds[0]; i++) {
         struct world_result r = world_run(seeds[i], NULL, NULL);
         if (!r.ok)
