@@ -80,6 +80,9 @@ void offers__answer(struct rpc_conn *conn, uint64_t id, const struct intake_repl
     reply.verify = ranges;
     reply.n_verify = r->verify_first != 0;
     reply.problem = (char *)(uintptr_t)(r->problem[0] ? r->problem : r->rejection);
+    char unproven[] = "the archive has no identity and may belong to another cluster";
+    if (r->unproven && reply.problem[0] == 0)
+        reply.problem = unproven; /* a replica takes no evidence from a reply with a problem */
     rpc_conn_reply_message(conn, id, TERCET__PB__FRAME_KIND__FRAME_SEGMENT, TC_OK, &reply.base);
 }
 

@@ -131,6 +131,14 @@ def test_a_second_cluster_is_rejected(request, tmp_path):
         for node in others:
             wait_for(f"{node} to report no rollback", 60,
                      lambda node=node: second.metrics(node)["tercet_storage_replicas_behind_archive"] == 0)
+        # The same holds for an archive without an identity, which a new archiver cannot reject before there is a leader.
+        second.kill("archiver-a", *others)
+        (archive / "identity" / "owner").unlink()
+        del before[archive / "identity" / "owner"]
+        for node in ("archiver-a", leader, *others):
+            second.one("start", node)
+        wait_for("the new archiver to reject the archive", 40, lambda: FOREIGN in why_not_ready(second, "archiver-a"))
+        wait_for("a leader of every group", 40, lambda: all_groups_are_led(second, [leader, *others]))
     finally:
         second.down()
     assert file_sizes(archive) == before

@@ -327,6 +327,7 @@ tc_err intake_take(struct intake *in, const struct intake_offer *o,
     TC_TRY(intake__admit(in, o, &reply));
     if (reply.rejection[0] == 0)
         TC_TRY(take_admitted(in, o, &reply));
+    reply.unproven = reply.archived > o->base_index && intake__may_be_foreign(in, o);
     *ret_reply = reply;
     return TC_OK;
 }

@@ -76,6 +76,7 @@ struct intake_reply {
     /* Why the group's log is not being archived: the offered entries were discarded, or its leader
      * cannot continue the archive's end. "": this offer shows nothing of the kind. */
     char rejection[INTAKE_WHY_BYTES_MAX];
+    bool unproven; /* the end may be another cluster's, so it is no evidence of a rollback */
 };
 
 #define INTAKE_COUNTERS(X)                                                                         \

@@ -165,3 +165,11 @@ tc_err intake__admit(struct intake *in, const struct intake_offer *o, struct int
         return reject(in, system, o, reply);
     return admit_unnamed(in, o);
 }
+
+/* Only a leader can disprove an archive without an identity. A replica that took its end for
+ * evidence of a rollback would prevent that leader's election. */
+bool intake__may_be_foreign(const struct intake *in, const struct intake_offer *o) {
+    const struct intake_owner *owner = &in->owner;
+    return owner->looked_up && owner->standing == ARCHIVE_UNCLAIMED && !owner->proven &&
+           o->cluster_id != 0 && o->known_archived == 0 && o->segment.first == 0;
+}

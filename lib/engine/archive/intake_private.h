@@ -104,6 +104,9 @@ void intake__say(struct intake_group *g, const struct intake_offer *o, const cha
  *            TC_ESTALE another cluster has just claimed it; those of intake__group */
 TC_MUST_USE tc_err intake__admit(struct intake *in, const struct intake_offer *o,
                                  struct intake_reply *reply);
+/* Return true for an admitted question to an archive without an identity, from a replica whose
+ * cluster has one and that has never seen its log archived. */
+bool intake__may_be_foreign(const struct intake *in, const struct intake_offer *o);
 
 /* ---- intake_refresh.c */
 /* Drop everything cached if a restore has started a new timeline. Groups stay allocated.
