@@ -57,3 +57,32 @@ def test_a_group_without_an_archive_is_not_restored_empty(lost, tmp_path, table,
     done = restore(other)
     assert done.returncode == 1, done.stdout
     assert f"group {lost.groups[table]} of {table} is not restored" in done.stderr
+
+
+def test_internal_tables_without_history_are_created_again(lost, tmp_path):
+    other = lost.copy(tmp_path / "data")
+    for table in ("tercet-canary-txn.tokens", "tercet-canary-a", "divided"):
+        shutil.rmtree(lost.objects(other, table) / "manifest")
+    refused = restore(other)
+    assert refused.returncode == 1
+    assert [line.split()[3] for line in refused.stderr.splitlines() if "is not restored" in line] == ["divided"]
+    done = restore(other, "--partly")
+    assert done.returncode == 0, done.stderr
+    assert "Incomplete      divided" in done.stdout
+    try:
+        other.up()
+        db = other.client()
+        transfer(db, "after")
+        assert {i["pk"]["S"] for i in db.scan(TableName="credits", ConsistentRead=True)["Items"]} == {"before", "after"}
+        other.settle()
+        assert "tercet-canary-a" in {r["table"] for r in other.partitions()}
+    finally:
+        other.down()
+
+
+def test_internal_tables_do_not_fail_a_restore(lost, tmp_path):
+    other = lost.copy(tmp_path / "data")
+    shutil.rmtree(lost.objects(other, "tercet-canary-txn.tokens") / "manifest")
+    done = restore(other)
+    assert done.returncode == 0, done.stderr
+    assert "tercet-canary-txn.tokens" in done.stderr

@@ -53,8 +53,9 @@ static const char usage[] =
     "  --config FILE   instead: this machine of a cluster that `tercet init` made (default, where\n"
     "                  there is no local cluster: /etc/tercet/tercet.conf)\n"
     "\n"
-    "docs/runbooks/lost-everything.md is the whole way. Exit status: 0 all is back; 1 it is not; 2 "
-    "wrong usage.\n";
+    "See docs/runbooks/lost-everything.md. Exit status: 0 everything was restored, except for "
+    "what\n"
+    "--partly left out; 1 the restore is not finished; 2 wrong usage.\n";
 
 struct job {
     struct restore_place place;
@@ -73,7 +74,10 @@ struct job {
     uint64_t
         sealed_ms; /* the moment lies within a split or merge that began then; 0: it does not */
     size_t lost;   /* groups */
-    bool guessed;  /* the moment is not on record */
+    struct tc_buf incomplete; /* the names of the tables of those groups, separated by commas */
+    struct tc_buf reset_ids;  /* ids (uint64_t) of the internal tables that cannot be restored */
+    bool system_is_due;       /* the system group is restored last, when reset_ids is known */
+    bool guessed;             /* the moment is not on record */
 };
 
 static int fail(const char *why) {
@@ -97,11 +101,13 @@ static tc_err ends_elsewhere(struct job *j, uint64_t group_id, struct reference 
 static tc_err system_records(struct job *j, struct reference *from, struct restore_records *ret) {
     struct tc_buf ids = {0};
     uint64_t highest = 0;
+    /* A table's versions count up from its creation time in milliseconds. */
+    const struct restore_reset reset = {tc_buf_slice(&j->reset_ids), j->groups.end_ms};
     tc_err err = pass_archived_groups(j->archive, &ids);
     if (err == TC_OK && ids.len > 0)
         memcpy(&highest, ids.data + ids.len - sizeof highest, sizeof highest);
     tc_buf_deinit(&ids);
-    return err == TC_OK ? restore_records_make(from, highest + 1, ret) : err;
+    return err == TC_OK ? restore_records_make(from, highest + 1, reset, ret) : err;
 }
 
 static tc_err make_line(struct job *j, const Tercet__Pb__Partition *p, const char *table,
@@ -140,10 +146,11 @@ static tc_err goes_on(void *user, const Tercet__Pb__Partition *p, const char *ta
 
 static bool is_wanted(void *user, uint64_t group_id) {
     const struct job *j = user;
-    return tc_map_get(&j->state.groups, tc_map_u64_key(&group_id)) == NULL;
+    return (group_id != SYSTEM_GID || j->system_is_due) &&
+           tc_map_get(&j->state.groups, tc_map_u64_key(&group_id)) == NULL;
 }
 
-/* The canaries' tables are nobody's. */
+/* The canaries' tables and the token table. The cluster works if they start empty. */
 static bool is_own(const char *table) {
     return strncmp(table, SYSTEM_TABLE_PREFIX, strlen(SYSTEM_TABLE_PREFIX)) == 0;
 }
@@ -152,6 +159,11 @@ static void told(void *user, const struct restore_told *t) {
     struct job *j = user;
     if (t->sealed_ms != 0) {
         j->sealed_ms = t->sealed_ms;
+    } else if (t->why && is_own(t->table)) {
+        progress_clear(&j->progress);
+        fprintf(stderr,
+                "The internal table %s will be created again, empty (group %" PRIu64 ": %s)\n",
+                t->table, t->group_id, t->why);
     } else if (t->why) {
         progress_clear(&j->progress);
         fprintf(stderr, "group %" PRIu64 " of %s is not restored: %s\n", t->group_id, t->table,
@@ -212,7 +224,19 @@ static uint64_t group_count(const struct restore_groups *g) {
     return count;
 }
 
+static void bring_table(struct job *j, const Tercet__Pb__TableDescriptor *d) {
+    if (restore_groups_bring(&j->groups, d))
+        return;
+    if (is_own(d->name))
+        tc_buf_append(&j->reset_ids, &d->table_id, sizeof d->table_id);
+    else
+        tc_buf_printf(&j->incomplete, "%s%s", j->incomplete.len > 0 ? ", " : "", d->name);
+}
+
 static bool bring_all(struct job *j) {
+    tc_buf_clear(&j->reset_ids);
+    tc_buf_clear(&j->incomplete);
+    j->system_is_due = false;
     restore_groups_deinit(&j->groups);
     j->groups = (struct restore_groups){.archive = j->archive,
                                         .tails = j->tails,
@@ -237,9 +261,11 @@ static bool bring_all(struct job *j) {
     j->progress.whole = group_count(&j->groups);
     progress_begin(&j->progress, j->state.groups.count, j->state.groups.count);
     for (size_t i = 0; i < restore_groups_table_count(&j->groups) && j->sealed_ms == 0; i++)
-        (void)restore_groups_bring(&j->groups, restore_groups_table(&j->groups, i));
+        bring_table(j, restore_groups_table(&j->groups, i));
+    j->system_is_due = j->sealed_ms == 0 && (j->lost == 0 || j->partly);
+    bool done = j->system_is_due ? restore_groups_bring_system(&j->groups) : j->sealed_ms == 0;
     progress_clear(&j->progress);
-    return j->sealed_ms == 0;
+    return done;
 }
 
 /* ---- the steps */
@@ -376,7 +402,13 @@ static void report(const struct job *j, uint64_t began_ms) {
     else
         printf("Lost            what was written after that; the archive shows nothing later\n");
     if (j->lost > 0)
-        printf("Missing         %zu groups, named above\n", j->lost);
+        printf("Missing         %zu groups, named above\n"
+               "Incomplete      %.*s\n"
+               "Requests for the missing groups fail, and so do requests for items in other tables "
+               "that a\n"
+               "transaction with them has locked. Copy what you need from these tables, then "
+               "delete them.\n",
+               j->lost, TC_SLICE_ARGS(tc_buf_slice(&j->incomplete)));
     printf("\nNow start the cluster, this storage node first:\n\n%s\n\n"
            "It serves at once, with one copy of everything; `tercet heal --watch` shows how the "
            "others come back.\nIt goes on in the archive %s.\n"
@@ -435,6 +467,8 @@ int ctl_restore(int argc, char **argv) {
         restore_groups_deinit(&j->groups);
         store_close(j->store);
         restore_state_close(&j->state);
+        tc_buf_deinit(&j->reset_ids);
+        tc_buf_deinit(&j->incomplete);
         archive_tails_free(j->tails);
         objstore_free(j->archive);
     } else {

@@ -184,11 +184,22 @@ static bool find_archive_end(struct restore_groups *r) {
                      err == TC_ENOTFOUND ? "nothing of it is archived" : tc_err_text(err));
 }
 
-bool restore_groups_system(struct restore_groups *r) {
+static struct reference *bring_system(struct restore_groups *r) {
     Tercet__Pb__Partition system = TERCET__PB__PARTITION__INIT;
     system.group_id = SYSTEM_GID;
     system.table_id = SYSTEM_TABLE_ID;
-    struct reference *from = find_archive_end(r) ? bring(r, &system, "system") : NULL;
+    return bring(r, &system, "system");
+}
+
+bool restore_groups_bring_system(struct restore_groups *r) {
+    struct reference *from = bring_system(r);
+    bool restored = from != NULL;
+    reference_free(from);
+    return restored;
+}
+
+bool restore_groups_system(struct restore_groups *r) {
+    struct reference *from = find_archive_end(r) ? bring_system(r) : NULL;
     if (from == NULL)
         return false;
     struct tc_buf key = {0};

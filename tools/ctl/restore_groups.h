@@ -55,6 +55,8 @@ struct restore_groups {
 
 /* False: without them there is no more; told was called. */
 bool restore_groups_system(struct restore_groups *r);
+/* Restore the system group later, if is_wanted rejected it during restore_groups_system. */
+bool restore_groups_bring_system(struct restore_groups *r);
 size_t restore_groups_table_count(const struct restore_groups *r);
 const Tercet__Pb__TableDescriptor *restore_groups_table(const struct restore_groups *r, size_t i);
 /* All groups of the table and its global indexes. False: one is not back; the others are tried. */

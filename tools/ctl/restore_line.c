@@ -7,7 +7,10 @@
 #include "engine/reference/reference.h"
 #include "engine/system/system.h"
 #include "proto/bytes.h"
+#include "proto/table.pb-c.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #define ARENA_BYTES ((size_t)64 << 20)
@@ -166,21 +169,64 @@ static bool is_order(const struct system_record *s) {
            tc_slice_eq(s->kind, TC_SLICE_LIT(SYSTEM_KIND_MOVE));
 }
 
-static tc_err put_counter(struct restore_records *r, uint64_t first_free) {
+static tc_err put_record(struct restore_records *r, const char *kind, const char *name,
+                         uint64_t version, struct tc_slice data) {
     struct tc_buf key = {0}, item = {0};
-    const struct system_record counter = {.kind = TC_SLICE_LIT(SYSTEM_KIND_COUNTER),
-                                          .name = TC_SLICE_LIT("id"),
-                                          .version = first_free};
-    system_key(&key, SYSTEM_KIND_COUNTER, counter.name);
-    system_item(&item, &counter);
+    const struct system_record record = {
+        .kind = tc_slice_str(kind), .name = tc_slice_str(name), .version = version, .data = data};
+    system_key(&key, kind, record.name);
+    system_item(&item, &record);
     tc_err err = add_change(r, ENTRY_PUT, tc_buf_slice(&key), tc_buf_slice(&item));
     tc_buf_deinit(&key);
     tc_buf_deinit(&item);
     return err;
 }
 
+static bool is_reset(struct restore_reset reset, uint64_t table_id) {
+    for (size_t at = 0; at < reset.table_ids.len; at += sizeof table_id)
+        if (memcmp(reset.table_ids.data + at, &table_id, sizeof table_id) == 0)
+            return true;
+    return false;
+}
+
+static bool is_reset_partition(const struct system_record *s, struct restore_reset reset) {
+    if (!tc_slice_eq(s->kind, TC_SLICE_LIT(SYSTEM_KIND_PARTITION)))
+        return false;
+    Tercet__Pb__Partition *p = tercet__pb__partition__unpack(NULL, s->data.len, s->data.data);
+    bool found = p && is_reset(reset, p->table_id);
+    tercet__pb__partition__free_unpacked(p, NULL);
+    return found;
+}
+
+/* The table becomes CREATING instead of being deleted, because memds and routers that were left
+ * running would never learn of the deletion. The dropped id removes partitions that were restored.
+ */
+static tc_err reset_table(struct restore_records *r, const struct system_record *s,
+                          struct restore_reset reset) {
+    Tercet__Pb__TableDescriptor *old =
+        tercet__pb__table_descriptor__unpack(NULL, s->data.len, s->data.data);
+    tc_err err = TC_OK;
+    if (old && is_reset(reset, old->table_id)) {
+        char id[24];
+        struct tc_buf data = {0};
+        Tercet__Pb__TableDescriptor d = *old;
+        d.status = TERCET__PB__TABLE_STATUS__TABLE_CREATING;
+        d.table_id = 0;
+        d.n_group_ids = 0;
+        d.version = reset.version > s->version ? reset.version : s->version + 1;
+        proto_append(&data, &d.base);
+        (void)snprintf(id, sizeof id, "%020" PRIu64, old->table_id);
+        err = put_record(r, SYSTEM_KIND_TABLE, d.name, d.version, tc_buf_slice(&data));
+        if (err == TC_OK)
+            err = put_record(r, SYSTEM_KIND_DROPPED, id, 1, TC_SLICE_EMPTY);
+        tc_buf_deinit(&data);
+    }
+    tercet__pb__table_descriptor__free_unpacked(old, NULL);
+    return err;
+}
+
 tc_err restore_records_make(struct reference *system, uint64_t first_free,
-                            struct restore_records *ret) {
+                            struct restore_reset reset, struct restore_records *ret) {
     struct tc_buf key = {0};
     struct tc_slice item;
     struct system_record s;
@@ -190,13 +236,17 @@ tc_err restore_records_make(struct reference *system, uint64_t first_free,
     while (err == TC_OK && (err = reference_next(system, &key, &item)) == TC_OK) {
         if (system_decode(item, &s) != TC_OK)
             continue;
-        if (is_order(&s))
+        if (is_order(&s) || is_reset_partition(&s, reset))
             err = add_change(ret, ENTRY_DELETE, tc_buf_slice(&key), TC_SLICE_EMPTY);
+        if (tc_slice_eq(s.kind, TC_SLICE_LIT(SYSTEM_KIND_TABLE)))
+            err = reset_table(ret, &s, reset);
         if (tc_slice_eq(s.kind, TC_SLICE_LIT(SYSTEM_KIND_COUNTER)) && s.version > first_free)
             first_free = s.version; /* it only rises */
     }
     tc_buf_deinit(&key);
-    return err == TC_EEND ? put_counter(ret, first_free) : err;
+    if (err != TC_EEND)
+        return err;
+    return put_record(ret, SYSTEM_KIND_COUNTER, "id", first_free, TC_SLICE_EMPTY);
 }
 
 void restore_records_free(struct restore_records *r) {

@@ -38,6 +38,12 @@ TC_MUST_USE tc_err restore_line_apply(struct tc_slice object, struct reference *
 TC_MUST_USE tc_err restore_line_offer(struct tc_slice object, struct intake *in,
                                       struct tc_buf *why);
 
+/* Tables without indexes that autoadmin is to place again, empty and under new ids. */
+struct restore_reset {
+    struct tc_slice table_ids; /* uint64_t */
+    uint64_t version;          /* their records get at least this version, to replace cached ones */
+};
+
 /* What the system's records must say differently: orders to split, merge and move groups began in
  * the time that is given up, and numbers from first_free on are the next ones. To be freed with
  * restore_records_free. */
@@ -47,7 +53,7 @@ struct restore_records {
     struct tc_arena arena; /* their bytes */
 };
 TC_MUST_USE tc_err restore_records_make(struct reference *system, uint64_t first_free,
-                                        struct restore_records *ret);
+                                        struct restore_reset reset, struct restore_records *ret);
 void restore_records_free(struct restore_records *r);
 
 #endif

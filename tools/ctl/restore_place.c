@@ -193,8 +193,10 @@ static bool find_machine(const char *config, const char *archive, struct restore
         !is_silent(config) || !is_free(ret->folder, ret->node) || !become_owner(ret->folder))
         return false;
     snprintf(ret->next, sizeof ret->next,
-             "    systemctl start tercet@storage tercet@autoadmin\n\n"
-             "and once it serves, do the same on the other machines, whose disks must be empty.");
+             "    systemctl start tercet@storage tercet@autoadmin tercet@memds tercet@router\n\n"
+             "and once it serves, do the same on the other machines, whose disks must be empty.\n"
+             "If any memds or router still runs, first stop all of them: their caches are newer "
+             "than the restore point.");
     return true;
 }
 

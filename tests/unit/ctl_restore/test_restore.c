@@ -269,7 +269,7 @@ static void test_records(void **state) {
     put(r, &line, SYSTEM_KIND_MOVE, "00000000000000000102", 1);
     assert_int_equal(reference_item_count(r), 4);
 
-    OK(restore_records_make(r, 300,
+    OK(restore_records_make(r, 300, (struct restore_reset){0},
                             &records)); /* numbers of the time that is given up stay unused */
     line.mutations = records.mutations;
     line.mutation_count = records.count;
@@ -278,7 +278,7 @@ static void test_records(void **state) {
     assert_int_equal(reference_item_count(r), 2);
     assert_int_equal(next_id(r), 300);
 
-    OK(restore_records_make(r, 200, &records));
+    OK(restore_records_make(r, 200, (struct restore_reset){0}, &records));
     assert_int_equal(records.count, 1);
     line.mutations = records.mutations;
     line.mutation_count = records.count;
