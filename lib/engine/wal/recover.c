@@ -236,6 +236,24 @@ static void summarize(struct recovery *r) {
     wal__reuse(w);
 }
 
+/* A start normally begins a new segment. If none is left, the log could never write the records
+ * that free one, so it continues in the newest segment. The rest of that segment is zeroed first:
+ * the remains of a torn batch there have the same generation as the next batches. */
+static tc_err resume_if_full(struct recovery *r) {
+    struct wal *w = r->w;
+    if (w->order_count < w->slot_count || w->report.identity_lost)
+        return TC_OK;
+    const struct wal_slot *s = &w->slots[w->order[w->order_count - 1]];
+    size_t rest = (size_t)(s->size_bytes - s->append_offset);
+    if (rest == 0)
+        return TC_OK;
+    TC_PROBE("wal recovery continues in the newest segment of a full log");
+    memset(r->scan.bytes, 0, rest);
+    TC_TRY(tc_file_write_at(s->file, s->append_offset, r->scan.bytes, rest));
+    w->has_current = true;
+    return TC_OK;
+}
+
 tc_err wal__recover(struct wal *w) {
     struct recovery r = {.w = w};
     r.segments = calloc(w->slot_count, sizeof *r.segments);
@@ -248,8 +266,10 @@ tc_err wal__recover(struct wal *w) {
         drop_finished(&r);
         err = scan_all(&r);
     }
-    if (err == TC_OK)
+    if (err == TC_OK) {
         summarize(&r);
+        err = resume_if_full(&r);
+    }
     wal__scan_deinit(&r.scan);
     free(r.segments);
     return err;

@@ -101,6 +101,9 @@ struct wal_prepare *wal_prepare_take(struct wal *w) {
     /* After a failure only another try can tell that there is space again. */
     if (!w->grow_failed && (w->free_count > 0 || (s && s->append_offset < s->size_bytes / 2)))
         return NULL;
+    /* A batch cannot take a slot that is being prepared, and may need the last one at any time. */
+    if (!w->grow_failed && wal__slots_unused(w) < 2)
+        return NULL;
     uint32_t slot = absent_slot(w);
     if (slot == WAL_NOWHERE)
         return NULL;

@@ -48,6 +48,71 @@ static void test_restarts_use_no_space(void **state) {
     rig_free(r);
 }
 
+/* Every start that writes begins a segment, and entry 1 pins the oldest. Returns the next index. */
+static uint64_t use_segments_by_restarts(struct rig *r, uint64_t count) {
+    uint64_t idx = 1;
+    for (; idx <= count; idx++) {
+        struct wal_record rec = {.group_id = 1, .idx = idx, .type = 1};
+        uint64_t lsn = 0;
+        OK(wal_append(r->wal, &rec, NULL, /* urgent= */ true, &lsn));
+        OK(wal_flush(r->wal));
+        wal_close(r->wal);
+        rig_reopen(r);
+    }
+    return idx;
+}
+
+static void test_the_last_segment_is_not_prepared_away(void **state) {
+    (void)state;
+    struct rig *r = rig_new(21);
+    uint64_t lsn = 0, idx = use_segments_by_restarts(r, r->wal->slot_count - 1);
+    struct wal_record rec = {.group_id = 1, .idx = idx, .type = 1};
+    OK(wal_append(r->wal, &rec, NULL, /* urgent= */ true, &lsn));
+    assert_null(wal_prepare_take(r->wal));
+    OK(wal_flush(r->wal));
+    rig_free(r);
+}
+
+static void assert_rest_is_zero(const struct wal_slot *s) {
+    static const uint8_t zeros[SEGMENT];
+    static _Alignas(WAL_BLOCK_BYTES) uint8_t rest[SEGMENT];
+    assert_non_null(s);
+    size_t len = (size_t)(s->size_bytes - s->append_offset);
+    OK(tc_file_read_at(s->file, s->append_offset, rest, len));
+    assert_memory_equal(rest, zeros, len);
+}
+
+/* Without an unused segment the log continues in its newest one, also behind a torn batch. */
+static void test_a_full_log_takes_urgent_records_after_a_restart(void **state) {
+    (void)state;
+    struct tc_blob *body = tc_blob_new(9000);
+    memset(body->data, 't', body->len);
+    for (uint64_t seed = 0; seed < 40; seed++) {
+        struct rig *r = rig_new(seed);
+        uint64_t lsn = 0, idx = use_segments_by_restarts(r, r->wal->slot_count + 2);
+        struct wal_record torn = {
+            .group_id = 1, .idx = idx, .type = 1, .body_crc = tc_crc32c(0, body->data, body->len)};
+        OK(wal_append(r->wal, &torn, body, /* urgent= */ true, &lsn));
+        sim_fs_crash_after(r->disk, 0);
+        assert_false(rig_write_batch(r));
+        for (int life = 0; life < 3; life++) {
+            wal_close(r->wal);
+            sim_fs_crash(r->disk);
+            rig_reopen(r);
+            const struct wal_report *report = wal_report(r->wal);
+            assert_false(report->identity_lost);
+            assert_int_equal(report->faulty_count, 0);
+            assert_in_range(report->durable_lsn, life == 0 ? lsn - 1 : lsn, lsn);
+            assert_rest_is_zero(wal__current(r->wal));
+            struct wal_record rec = {.group_id = 1, .idx = report->durable_lsn + 1, .type = 1};
+            OK(wal_append(r->wal, &rec, NULL, /* urgent= */ true, &lsn));
+            OK(wal_flush(r->wal));
+        }
+        rig_free(r);
+    }
+    tc_blob_unref(body);
+}
+
 /* Fail the n-th write or sync for every n: the log fails for good, a restart loses nothing acked.
  */
 static void test_fault_sweep(void **state) {
@@ -192,6 +257,8 @@ int main(void) {
         cmocka_unit_test(test_fault_sweep),
         cmocka_unit_test(test_crashes),
         cmocka_unit_test(test_restarts_use_no_space),
+        cmocka_unit_test(test_the_last_segment_is_not_prepared_away),
+        cmocka_unit_test(test_a_full_log_takes_urgent_records_after_a_restart),
         cmocka_unit_test(test_runs_for_long_in_little_space),
         cmocka_unit_test(test_rot_is_never_silent),
     };
