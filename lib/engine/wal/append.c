@@ -118,6 +118,11 @@ tc_err wal_append(struct wal *w, const struct wal_record *rec, struct tc_blob *b
     return TC_OK;
 }
 
+bool wal_fits_urgent(struct wal *w, uint64_t body_bytes) {
+    return check_space(w, wal__align(WAL_HEADER_BYTES + body_bytes, 8), /* urgent= */ true) ==
+           TC_OK;
+}
+
 tc_err wal_forget(struct wal *w, uint64_t group_id, uint64_t *ret_lsn) {
     if (w->failed)
         return TC_EIO;

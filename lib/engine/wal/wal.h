@@ -177,6 +177,8 @@ TC_MUST_USE tc_err wal_read(struct wal *w, uint64_t group_id, uint64_t idx,
  */
 TC_MUST_USE tc_err wal_append(struct wal *w, const struct wal_record *rec, struct tc_blob *body,
                               bool urgent, uint64_t *ret_lsn);
+/* True if an urgent record with a body of this size would find room now. */
+bool wal_fits_urgent(struct wal *w, uint64_t body_bytes);
 /* End a group: its entries and states leave the index now and for good once the lsn is durable.
  *   Errors   as wal_append; TC_ENOTFOUND no such group
  */

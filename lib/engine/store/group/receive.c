@@ -43,9 +43,14 @@ static void meet(const struct store *s, struct replica *r, const Tercet__Pb__Pax
     store__members_learn(r, m->sender, /* logged= */ false);
 }
 
-/* What finds no room is sent again. */
-static bool has_room(const struct store *s, const Tercet__Pb__PaxosMessage *m) {
-    return m->n_entries == 0 || store__log_has_room(s);
+/* What finds no room is sent again. The copy of a damaged entry may use the log's reserve, one at a
+ * time, because the damaged entry pins its segment until it is repaired. It leaves room for a state
+ * record. first_bytes is at least the size of the first entry's body. */
+static bool has_room(const struct store *s, uint32_t type, size_t entry_count, size_t first_bytes) {
+    if (entry_count == 0 || store__log_has_room(s))
+        return true;
+    return type == PAXOS_FETCHED && store__log_bytes_coming(s) == 0 &&
+           wal_fits_urgent(s->wal, first_bytes + WAL_STATE_BYTES_MAX);
 }
 
 static void receive(struct replica *r, const struct paxos_msg *msg) {
@@ -64,7 +69,8 @@ static tc_err receive_packed(struct store *s, struct tc_slice bytes, uint32_t en
     struct replica *r = find_member(s, p.head.group_id);
     stores->from = p.head.from;
     stores->to = p.head.to;
-    if (r == NULL || !addressed(r, stores) || (p.head.entry_count > 0 && !store__log_has_room(s)))
+    if (r == NULL || !addressed(r, stores) ||
+        !has_room(s, p.head.type, p.head.entry_count, bytes.len))
         return TC_ENOTFOUND;
     TC_TRY(store__pack_take(&p, s->wire_in));
     receive(r, &s->wire_in->msg);
@@ -99,9 +105,10 @@ void store_receive(struct store *s, const Tercet__Pb__PaxosMessage *msg) {
     struct replica *r = find_member(s, msg->group_id);
     struct ends ends = {msg->from, msg->to, proto_slice(msg->from_store),
                         proto_slice(msg->to_store)};
+    size_t first_bytes = msg->n_entries > 0 ? msg->entries[0]->body.len : 0;
     if (r)
         meet(s, r, msg);
-    if (r == NULL || !addressed(r, &ends) || !has_room(s, msg) ||
+    if (r == NULL || !addressed(r, &ends) || !has_room(s, msg->type, msg->n_entries, first_bytes) ||
         store__wire_in_init(s->wire_in, msg) != TC_OK) {
         s->counters.messages_dropped++;
         return;

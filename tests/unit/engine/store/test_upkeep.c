@@ -302,6 +302,41 @@ static void rotten_entries_are_fetched_from_the_others(void **state) {
     cluster_deinit(&c);
 }
 
+static uint64_t wal_bytes(struct cluster *c, int n) {
+    Tercet__Pb__NodeInfoReply *info = cluster_info(c, n);
+    uint64_t bytes = info->wal_bytes;
+    tercet__pb__node_info_reply__free_unpacked(info, NULL);
+    return bytes;
+}
+
+/* A damaged entry pins its segment, so its repair must not wait for free space. */
+static void a_full_log_is_repaired(void **state) {
+    (void)state;
+    static struct cluster c;
+    static char big[200 * 1024];
+    memset(big, 'x', sizeof big - 1);
+    start(&c, 29);
+    cluster_put(&c, 1, "value-to-repair");
+    struct op put = {.op = PUT, .key = 2, .value = big};
+    int leader = cluster_leader(&c), victim = (leader + 1) % NODES;
+    while (wal_bytes(&c, victim) < 5 * c.options.segment_bytes)
+        assert_int_equal(cluster_do(&c, leader, &put), TC_OK);
+    for (int i = 0; i < 2; i++) {
+        cluster_stop(&c, victim, /* power_loss= */ false);
+        cluster_start(&c, victim);
+        cluster_put(&c, 3, "begins a segment");
+        cluster_run(&c, 1000);
+    }
+    assert_int_equal(wal_bytes(&c, victim), c.options.wal_max_bytes - c.options.segment_bytes);
+    cluster_stop(&c, victim, /* power_loss= */ false);
+    assert_true(rot_text(&c.nodes[victim], "d/wal/seg-0000", "value-to-repair"));
+    cluster_start(&c, victim);
+    cluster_run(&c, 3000);
+    cluster_stop(&c, victim, /* power_loss= */ false);
+    assert_true(rot_text(&c.nodes[victim], "d/wal/seg-0007", "value-to-repair")); /* the new copy */
+    cluster_deinit(&c);
+}
+
 static void delete_replica(struct cluster *c, int n, uint64_t group_id) {
     tc_err err = store_delete_replica(c->nodes[n].store, group_id);
     for (int i = 0; i < 100 && err == TC_EBUSY; i++) {
@@ -419,6 +454,7 @@ int upkeep_tests(void) {
         cmocka_unit_test(a_log_that_ends_below_the_leaders_begins_anew_under_its_tree),
         cmocka_unit_test(without_an_archive_nothing_is_trimmed_and_writes_stop_in_time),
         cmocka_unit_test(rotten_entries_are_fetched_from_the_others),
+        cmocka_unit_test(a_full_log_is_repaired),
         cmocka_unit_test(a_lost_replica_does_not_pin_the_log_and_stays_lost),
         cmocka_unit_test(a_deleted_replica_does_not_come_back_under_its_replica_id),
         cmocka_unit_test(a_scrub_compares_equal_copies_equal),
