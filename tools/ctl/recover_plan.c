@@ -202,7 +202,8 @@ static void check_copy(const struct recover_options *o, struct recover_group *g)
                  g->reply->waits, g->group->group_id);
     else if (!o->without_archive)
         snprintf(g->why_not, sizeof g->why_not,
-                 "%s: keep this node's with --without-archive, or see docs/runbooks/rolled-back.md",
+                 "%s: --without-archive discards them in all groups; read "
+                 "docs/runbooks/rolled-back.md first",
                  g->reply->waits);
 }
 

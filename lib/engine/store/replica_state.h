@@ -118,6 +118,10 @@ struct replica {
     enum replica_fence fence;
     uint32_t absent_members; /* rolled back: a bit for each member whose store lacks the group */
     bool lacks_archived;     /* it leads, and the archive's end is not in its log */
+    /* The archive has taken an entry beyond unproven_index, the end of the log when the replica
+     * started or lost its fence (0: not set yet). It then holds this side of any divergence. */
+    bool archive_follows;
+    uint64_t unproven_index;
 
     struct paxos_mark applied; /* what the B-tree holds */
     uint64_t reported;         /* what paxos was told of it */

@@ -52,7 +52,7 @@ static void take_end(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
     q->wall_ms = reply->archived_ms;
     q->differs = false;
     q->known = q->index <= r->status.last.index || r->status.last.index <= r->status.base.index ||
-               !store__rollback_saw_divergence(r->store);
+               !store__rollback_doubts_archive(r);
     if (q->known)
         return;
     q->compared = r->status.last;
@@ -92,7 +92,7 @@ bool store__lost_quorum_answered(struct replica *r, const Tercet__Pb__SegmentRep
 static bool conflicts(const struct replica *r) {
     const struct store_lost_quorum *q = r->lost_quorum;
     uint64_t chain = 0;
-    if (!q->known || !store__rollback_saw_divergence(r->store))
+    if (!q->known || !store__rollback_doubts_archive(r))
         return false;
     return q->differs || (store__archive_chain_at(r, q->index, &chain) && chain != q->chain &&
                           q->index > r->status.base.index);

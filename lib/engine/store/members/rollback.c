@@ -30,7 +30,7 @@ struct store_rollback {
     struct history history;
     bool running;       /* the newest run is this process's, and grows with the log */
     uint64_t start_lsn; /* where this process's run starts */
-    bool dirty;         /* the file lacks the end of the newest run */
+    bool dirty;         /* the file lacks the end of the newest run, or an archive_follows */
     uint64_t save_ns;   /* no save is retried before */
     bool asking;        /* some replica may be rolled back */
     size_t ask_at;      /* index of the replica whose members are asked next */
@@ -46,6 +46,10 @@ static void notify(const struct store *s, const char *text) {
         s->env.notice(s->env.user, text);
 }
 
+static bool saw_divergence(const struct store *s) {
+    return s->rollback->history.diverged != 0 || store__witness_saw_divergence(s);
+}
+
 /* ---- the file */
 
 static tc_err save(struct store *s, const struct history *h, bool running) {
@@ -53,9 +57,10 @@ static tc_err save(struct store *s, const struct history *h, bool running) {
     tc_buf_append_u8(&b, HISTORY_VERSION);
     tc_buf_append_u8(&b, running);
     store__history_encode(h, &b);
+    const bool diverged = saw_divergence(s);
     for (size_t i = 0; i < s->replica_count; i++) {
         const struct replica *r = s->replicas[i];
-        if (r->fence == FENCE_NONE)
+        if (r->fence == FENCE_NONE && !(diverged && r->archive_follows))
             continue;
         tc_buf_append_varint(&b, r->group_id);
         tc_buf_append_varint(&b, r->replica_id);
@@ -73,6 +78,9 @@ static void load_fences(struct store *s, struct tc_reader *reader) {
         uint8_t fence = tc_reader_u8(reader);
         if (r == NULL || r->replica_id != replica_id)
             continue; /* it was replaced or deleted since */
+        r->archive_follows = fence == FENCE_NONE && tc_reader_ok(reader);
+        if (r->archive_follows)
+            continue;
         r->fence = fence == FENCE_ROLLED_BACK ? FENCE_ROLLED_BACK : FENCE_DIVERGED;
         s->rollback->asking = true;
     }
@@ -153,6 +161,8 @@ static void save_runs(struct store *s, uint64_t now_ns) {
 static void set_fence(struct replica *r, enum replica_fence fence) {
     r->fence = fence;
     r->absent_members = 0;
+    r->archive_follows = false;
+    r->unproven_index = 0;
     if (r->paxos == NULL)
         return;
     store__due_touch(r, store__now_ns(r->store));
@@ -255,8 +265,8 @@ tc_err store__rollback_accept(struct store *s) {
     return commit_fences(s, 0);
 }
 
-bool store__rollback_saw_divergence(const struct store *s) {
-    return s->rollback->history.diverged != 0 || store__witness_saw_divergence(s);
+bool store__rollback_doubts_archive(const struct replica *r) {
+    return !r->archive_follows && saw_divergence(r->store);
 }
 
 bool store__rollback_pending(const struct store *s) {
@@ -337,10 +347,22 @@ static void update_hold(struct store *s, uint64_t now_ns) {
     }
 }
 
+/* A learner is left out: the archived index that it catches up with may predate the divergence. */
+static void note_archive_progress(struct replica *r) {
+    if (r->archive_follows || r->fence != FENCE_NONE)
+        return;
+    if (r->unproven_index == 0 && quorum_may_vote(paxos_config(r->paxos), r->replica_id))
+        r->unproven_index = r->status.last.index;
+    r->archive_follows = r->unproven_index != 0 && r->status.archived > r->unproven_index;
+    if (r->archive_follows && saw_divergence(r->store))
+        r->store->rollback->dirty = true;
+}
+
 void store__rollback_before_step(struct replica *r) {
     struct store_rollback *b = r->store->rollback;
     if (b == NULL)
         return; /* the store is being opened */
+    note_archive_progress(r);
     b->hold = b->hold || paxos_awaits_voter(r->paxos);
     paxos_hold_campaigns(r->paxos, b->hold);
 }

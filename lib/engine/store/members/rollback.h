@@ -29,8 +29,9 @@ void store__rollback_diverged(struct store *s, const uint8_t *store);
 /* Remove all fences, at an operator's request.
  *   Errors   TC_EIO  the change could not be saved; the store has failed */
 TC_MUST_USE tc_err store__rollback_accept(struct store *s);
-/* Return true if this store has ever learned of a divergence, resolved or not. */
-bool store__rollback_saw_divergence(const struct store *s);
+/* Return true if the archive may hold the other side of a divergence in r's group: the store has
+ * learned of one, and the archive has taken no new entry of this log since. */
+bool store__rollback_doubts_archive(const struct replica *r);
 /* Return true if any replica is still fenced because this store was rolled back. */
 bool store__rollback_pending(const struct store *s);
 

@@ -4,6 +4,7 @@
 #include "core/paxos/paxos.h"
 #include "engine/archive/identity.h"
 #include "engine/store/members/lost_quorum_text.h"
+#include "engine/store/members/rollback.h"
 #include "engine/store/snapshot/import.h"
 #include "engine/store/store_private.h"
 
@@ -177,6 +178,92 @@ static void a_snapshot_without_its_log_leaves_the_archive(void **state) {
     tc_buf_deinit(&offer);
 }
 
+/* Answer all offers with the archive's end. accepts: offered entries advance that end. */
+static void run_archiver(struct cluster *c, Tercet__Pb__SegmentReply *end, bool accepts) {
+    struct tc_buf packed = {0};
+    uint64_t group_id = 0;
+    for (int i = 0; i < 60 * NODES; i++) {
+        struct store *s = c->nodes[i % NODES].store;
+        for (tc_buf_clear(&packed); s && store_segment_next(s, &packed, &group_id) == TC_OK;
+             tc_buf_clear(&packed)) {
+            Tercet__Pb__SegmentOffer *o =
+                tercet__pb__segment_offer__unpack(NULL, packed.len, packed.data);
+            if (accepts && o->n_entries > 0) {
+                end->archived = o->last;
+                end->archived_chain = o->chain_after;
+            }
+            tercet__pb__segment_offer__free_unpacked(o, NULL);
+            store_archived(s, group_id, end);
+        }
+        cluster_run(c, 50);
+    }
+    tc_buf_deinit(&packed);
+}
+
+/* Every store learns of a divergence, and the operator keeps this side. */
+static void accept_divergence(struct cluster *c) {
+    for (int n = 0; n < NODES; n++) {
+        struct store *s = c->nodes[n].store;
+        struct history accusation = *store__rollback_history(s);
+        accusation.diverged = accusation.era + 1;
+        store__rollback_check(s, &accusation);
+        assert_int_equal(store__rollback_accept(s), TC_OK);
+    }
+    for (int i = 0; i < 5; i++) { /* peers fence their replicas when they hear of it */
+        cluster_run(c, 200);
+        for (int n = 0; n < NODES; n++)
+            assert_int_equal(store__rollback_accept(c->nodes[n].store), TC_OK);
+    }
+}
+
+/* Return true if the last copy rejects an archive that has another entry at the end of its log. */
+static bool reports_conflict(struct cluster *c, bool archived_since, bool restarts) {
+    Tercet__Pb__SegmentReply end = TERCET__PB__SEGMENT_REPLY__INIT;
+    Tercet__Pb__RecoverReply *reply;
+    uint32_t lost[2];
+    c->options.archive_required = true;
+    for (int n = 0; n < NODES; n++) {
+        cluster_stop(c, n, /* power_loss= */ false);
+        cluster_start(c, n);
+    }
+    cluster_put(c, 1, "before");
+    run_archiver(c, &end, /* accepts= */ true);
+    accept_divergence(c);
+    cluster_put(c, 2, "after");
+    run_archiver(c, &end, archived_since);
+    cluster_put(c, 3, "not archived");
+    int keep = cluster_wait_leader(c);
+    lose_others(c, keep, lost);
+    if (restarts) {
+        cluster_stop(c, keep, /* power_loss= */ true);
+        cluster_start(c, keep);
+    }
+    run_archiver(c, &end, /* accepts= */ false);
+    assert_int_equal(ask(c, keep, NULL, 0, &reply), TC_OK);
+    end.archived = reply->last;
+    end.archived_chain = reply->last_chain + 1;
+    tercet__pb__recover_reply__free_unpacked(reply, NULL);
+    run_archiver(c, &end, /* accepts= */ false);
+    assert_int_equal(ask(c, keep, NULL, 0, &reply), TC_OK);
+    assert_int_equal(reply->archived, end.archived);
+    bool conflict = strcmp(reply->waits, LOST_QUORUM_CONFLICT_TEXT) == 0;
+    assert_true(reply->archive_ahead != conflict);
+    tercet__pb__recover_reply__free_unpacked(reply, NULL);
+    return conflict;
+}
+
+static void after_a_divergence_the_archive_may_hold_the_other_side(void **state) {
+    assert_true(reports_conflict(*state, /* archived_since= */ false, /* restarts= */ false));
+}
+
+static void a_divergence_ends_when_the_archive_follows(void **state) {
+    assert_false(reports_conflict(*state, /* archived_since= */ true, /* restarts= */ false));
+}
+
+static void the_end_of_a_divergence_survives_a_restart(void **state) {
+    assert_false(reports_conflict(*state, /* archived_since= */ true, /* restarts= */ true));
+}
+
 /* The archiver reports the end of a foreign system group together with its rejection. */
 static void the_end_of_a_foreign_archive_is_not_used(void **state) {
     struct cluster *c = *state;
@@ -287,6 +374,12 @@ int lost_quorum_tests(void) {
         cmocka_unit_test_setup_teardown(a_snapshot_without_its_log_leaves_the_archive, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(the_end_of_a_foreign_archive_is_not_used, setup, teardown),
+        cmocka_unit_test_setup_teardown(after_a_divergence_the_archive_may_hold_the_other_side,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(a_divergence_ends_when_the_archive_follows, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(the_end_of_a_divergence_survives_a_restart, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(another_store_is_not_told, setup, teardown),
         cmocka_unit_test_setup_teardown(an_imported_group_serves_after_the_next_start, setup,
                                         teardown),
