@@ -124,6 +124,29 @@ def test_late_evidence_keeps_the_only_copy(archiving):
     wait_until_healed(archiving)
 
 
+def test_keeping_the_other_side_skips_ids(archiving):
+    def recover(*options):
+        return json.loads(archiving.tercet("recover", "--json", *options, "--data", archiving.data).stdout)
+
+    archiving.kill("archiver-a")
+    write_and_revert(archiving)
+    launch(archiving, "storage-b", "storage-c")
+    wait_for("B and C serve the old state", 60, lambda: stored(archiving))
+    launch(archiving, "storage-a")
+    for node in ("storage-b", "storage-c"):
+        wait_for(f"{node} is fenced", 30, lambda node=node: gauge(archiving, node, "diverged") > 0)
+    archiving.kill("storage-a")
+    assert "next_id" not in recover("--accept-rollback", "storage-b")  # the system group has no quorum yet
+    first = recover("--accept-rollback", "storage-c")["next_id"]
+    assert first > time.time()
+
+    # The distance depends on the time, so that two recoveries from one copy continue at different ids.
+    began, skipped = int(time.time()), 1 << 20
+    distance = recover("--skip-ids")["next_id"] - first
+    assert distance in {skipped + now % skipped for now in range(began, int(time.time()) + 1)}
+    assert "ids continue at" in archiving.tercet("recover", "--skip-ids", "--data", archiving.data).stdout
+
+
 @pytest.mark.parametrize("other_writes", [3, 60], ids=["shorter archive", "longer archive"])
 def test_the_archive_does_not_replace_the_side_that_is_kept(archiving, other_writes):
     def replicas(node, table):

@@ -38,7 +38,8 @@ static const char usage[] =
     "  that they lack may be lost: read docs/runbooks/rolled-back.md first.\n"
     "\n"
     "tercet recover --skip-ids\n"
-    "  Skip the table and group ids that lost writes may have used. --apply does this itself.\n"
+    "  Skip the table and group ids that lost writes may have used. --apply does this itself,\n"
+    "  and so does --accept-rollback when it gives the system group a quorum.\n"
     "\n"
     "tercet recover --into NODE [--data DIR | --archive URL --folder DIR --zone ZONE --address "
     "HOST:PORT]\n"
@@ -331,7 +332,7 @@ static int apply(struct job *j) {
     /* The system's own group first: without it nothing else heals. */
     size_t first = possible > 0 && all[0].group->group_id == 1;
     size_t done = carry_out(j, 0, first);
-    bool ids_are_safe = done == 0 || recover_skip_ids(&j->cluster, &j->groups);
+    bool ids_are_safe = done == 0 || recover_skip_ids(&j->cluster, &j->groups) != 0;
     if (done == first)
         done += carry_out(j, first, possible);
     print_failures(&j->plan);
@@ -346,6 +347,17 @@ static int apply(struct job *j) {
 
 /* ---- the command */
 
+static int skip_ids(struct job *j) {
+    uint64_t next_id = recover_skip_ids(&j->cluster, &j->groups);
+    if (next_id == 0)
+        return 1;
+    if (j->cluster.json)
+        printf("{\"next_id\":%" PRIu64 "}\n", next_id);
+    else
+        recover_print_next_id(next_id);
+    return 0;
+}
+
 static int run_recover(struct job *j) {
     if (cluster_ask(&j->cluster) == 0) {
         fprintf(stderr, "tercet recover: no storage node answers; start those that have a disk\n");
@@ -355,7 +367,7 @@ static int run_recover(struct job *j) {
         return recover_accept_rollback(&j->cluster, j->accept);
     groups_of(&j->cluster, &j->groups);
     if (j->skip_ids)
-        return recover_skip_ids(&j->cluster, &j->groups) ? 0 : 1;
+        return skip_ids(j);
     j->gone_count = recover_gone(&j->cluster, &j->groups, &j->gone);
     if (!recover_plan_make(&j->cluster, &j->groups, &j->options, &j->plan))
         return 2;

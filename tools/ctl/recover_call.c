@@ -1,8 +1,10 @@
 /* What `tercet recover` asks of storage nodes. */
+#include "engine/system/system.h"
 #include "proto/bytes.h"
 #include "recover_plan.h"
 #include "rpc/unary.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 enum {
@@ -32,6 +34,33 @@ tc_err recover_call(struct cluster *c, const struct recover_group *g, size_t nod
     return err;
 }
 
+/* The cluster allocates ids as soon as the system group has a leader, for example in splits. */
+static int finish_accept(struct cluster *c, size_t node, size_t fenced) {
+    struct groups g = {0};
+    if (!c->json)
+        printf("%s had %zu fenced replicas; all of its replicas vote now\n", c->reports[node]->node,
+               fenced);
+    bool responds = cluster_ask(c) > 0;
+    groups_of(c, &g);
+    const struct group *system = groups_find(&g, SYSTEM_GID);
+    bool skips = fenced > 0 && system && recover_has_quorum(c, SYSTEM_GID, system->members);
+    uint64_t next_id = skips ? recover_skip_ids(c, &g) : 0;
+    groups_free(&g);
+    if (!responds)
+        fprintf(stderr, "tercet recover: no storage node responds any more; run `tercet recover "
+                        "--skip-ids` when they do\n");
+    if (c->json && next_id != 0)
+        printf("{\"accepted\":%zu,\"next_id\":%" PRIu64 "}\n", fenced, next_id);
+    else if (c->json)
+        printf("{\"accepted\":%zu}\n", fenced);
+    else if (next_id != 0)
+        recover_print_next_id(next_id);
+    else if (fenced > 0 && !skips)
+        printf("No ids were skipped, because the system group has no quorum yet: continue with "
+               "docs/runbooks/rolled-back.md\n");
+    return responds && (!skips || next_id != 0) ? 0 : 1;
+}
+
 static int accept_on(struct cluster *c, size_t node) {
     const Tercet__Pb__NodeInfoReply *n = c->reports[node];
     Tercet__Pb__RecoverRequest req = TERCET__PB__RECOVER_REQUEST__INIT;
@@ -48,13 +77,9 @@ static int accept_on(struct cluster *c, size_t node) {
     if (err != TC_OK)
         fprintf(stderr, "tercet recover: %s did not remove its fences: %s\n", n->node,
                 tc_err_text(err));
-    else if (c->json)
-        printf("{\"accepted\":%zu}\n", fenced);
-    else
-        printf("%s had %zu fenced replicas; all of its replicas vote now\n", n->node, fenced);
     tc_buf_deinit(&packed);
     tc_buf_deinit(&answer);
-    return err == TC_OK ? 0 : 1;
+    return err == TC_OK ? finish_accept(c, node, fenced) : 1;
 }
 
 int recover_accept_rollback(struct cluster *c, const char *node) {

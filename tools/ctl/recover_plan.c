@@ -74,7 +74,8 @@ static const Tercet__Pb__ReplicaInfo *replica_of(const struct cluster *c, uint64
     return NULL;
 }
 
-static bool has_quorum(const struct cluster *c, uint64_t group_id, const Tercet__Pb__Partition *p) {
+bool recover_has_quorum(const struct cluster *c, uint64_t group_id,
+                        const Tercet__Pb__Partition *p) {
     size_t answering = 0, node = 0;
     for (size_t i = 0; i < p->n_members; i++)
         answering += replica_of(c, group_id, p->members[i], &node) != NULL;
@@ -274,10 +275,10 @@ static void find_groups(struct cluster *c, const struct groups *g, struct recove
     for (size_t i = 0; p->at && i < g->count; i++) {
         const struct group *group = &g->at[i];
         struct recover_group found = {.group = group, .node = SIZE_MAX};
-        if (group->leader && has_quorum(c, group->group_id, group->members))
+        if (group->leader && recover_has_quorum(c, group->group_id, group->members))
             continue;
         take_copies(c, &found);
-        if (!has_quorum(c, group->group_id, voters_of(&found)))
+        if (!recover_has_quorum(c, group->group_id, voters_of(&found)))
             p->at[p->count++] = found;
         else if (found.reply)
             tercet__pb__recover_reply__free_unpacked(found.reply, NULL);

@@ -44,6 +44,8 @@ void recover_plan_free(struct recover_plan *p);
  * of them, for the records are in it. To be freed by the caller. */
 size_t recover_gone(struct cluster *c, const struct groups *g, uint64_t **ret_group_ids);
 bool recover_plan_possible(const struct recover_plan *p);
+/* Return true if a majority of p's members respond and are not fenced. */
+bool recover_has_quorum(const struct cluster *c, uint64_t group_id, const Tercet__Pb__Partition *p);
 /* The disk with which a node answers, of all reports; NULL: none does. */
 const Tercet__Pb__NodeInfoReply *recover_report_of(const struct cluster *c, struct tc_slice store);
 
@@ -53,8 +55,9 @@ void recover_keep_children(const struct cluster *c, const struct tc_buf *recover
                            struct groups *g);
 
 /* Raise the id counter above all ids that lost writes of the system group may have allocated. It
- * may be repeated. Returns false after printing an error. */
-bool recover_skip_ids(struct cluster *c, const struct groups *g);
+ * may be repeated. Returns the next id, or 0 after printing an error. */
+uint64_t recover_skip_ids(struct cluster *c, const struct groups *g);
+void recover_print_next_id(uint64_t next_id);
 
 /* ---- recover_call.c */
 
@@ -68,7 +71,8 @@ bool recover_is_reached(struct cluster *c, uint64_t group_id, const Tercet__Pb__
 
 /* Return true if the replica does not vote because of a rollback; r may be NULL. */
 bool recover_is_fenced(const Tercet__Pb__ReplicaInfo *r);
-/* `tercet recover --accept-rollback NODE`, after cluster_ask. Returns the exit status. */
+/* `tercet recover --accept-rollback NODE`, after cluster_ask. It also skips ids if the system group
+ * has a quorum afterwards. Returns the exit status. */
 int recover_accept_rollback(struct cluster *c, const char *node);
 
 #endif
