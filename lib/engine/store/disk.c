@@ -66,6 +66,9 @@ void store__disk_open(struct store *s) {
 void store__disk_failed(struct store *s, const char *what) {
     char name[64], text[192];
     uint8_t record[DISK_RECORD_BYTES_MAX];
+    if (s->disk_failed)
+        return;
+    s->disk_failed = true;
     disk_error(&s->disk, store__wall_ns(s));
     struct tc_slice content = tc_slice(record, disk_record_encode(&s->disk, record));
     mark_name(s, name, sizeof name);

@@ -16,7 +16,8 @@ void store__disk_open(struct store *s);
 /* One write of the log is out at a time. */
 void store__disk_write_began(struct store *s);
 void store__disk_write_ended(struct store *s);
-/* The disk failed a write or sync: remember it where the next start finds it. */
+/* The disk failed a write or sync: remember it where the next start finds it. Whatever else
+ * fails before the process has exited belongs to the same failure. */
 void store__disk_failed(struct store *s, const char *what);
 /* Look at space and slowness about once a second; give leaderships away when the verdict says so.
  */

@@ -102,6 +102,7 @@ struct store {
     uint64_t clock_report_ns;
     uint64_t clock_keep_ns;
     struct disk disk;
+    bool disk_failed; /* since the store was opened */
     uint64_t disk_tick_ns;
     uint64_t starved_ns; /* env.starved_ns at starved_at_ns */
     uint64_t starved_at_ns;

@@ -2,6 +2,7 @@
 #include "cluster.h"
 
 #include "core/index/index.h"
+#include "engine/store/disk.h"
 #include "env/fs.h"
 
 #include <stdio.h>
@@ -74,6 +75,21 @@ static void the_second_failure_within_a_day_drains_the_store(void **state) {
     cluster_put(&c, 3, "goes on");
     cluster_run(&c, 3000);
     assert_int_not_equal(cluster_wait_leader(&c), victim);
+    cluster_deinit(&c);
+}
+
+static void failures_before_one_exit_count_once(void **state) {
+    (void)state;
+    static struct cluster c;
+    struct store_options o = options();
+    start(&c, 57, &o);
+    store__disk_failed(c.nodes[0].store, "a new replica could not be written");
+    c.clock.now_ns += 1000;
+    store__disk_failed(c.nodes[0].store, "a checkpoint could not be written");
+    cluster_stop(&c, 0, false);
+    cluster_start(&c, 0);
+    assert_int_equal(store_disk(c.nodes[0].store).errors, 1);
+    assert_null(store_disk(c.nodes[0].store).drain);
     cluster_deinit(&c);
 }
 
@@ -380,6 +396,7 @@ static void an_unreadable_page_is_a_damaged_page(void **state) {
 int disk_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_second_failure_within_a_day_drains_the_store),
+        cmocka_unit_test(failures_before_one_exit_count_once),
         cmocka_unit_test(marks_stand_in_two_places),
         cmocka_unit_test(a_full_disk_refuses_what_grows),
         cmocka_unit_test(a_nearly_full_disk_leads_nothing_and_takes_no_replica),
