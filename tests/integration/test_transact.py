@@ -5,6 +5,7 @@ import signal
 import socket
 import threading
 import time
+from pathlib import Path
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -280,8 +281,8 @@ def test_a_router_that_dies_leaves_no_half(request):
     for cluster in start(request):
         tables, sent = [make_table(cluster.client(), f"third{n}") for n in range(3)], set()
         for attempt in range(5):
-            killed = kill_a_router(cluster, tables, sent)
-            if left_locked(cluster, tables):
+            killed, locked = kill_a_router(cluster, tables, sent)
+            if locked:
                 break  # it died in the middle of some
             cluster.one("start", "router-b")
         else:
@@ -300,8 +301,11 @@ def test_a_request_that_was_given_up_before_it_was_read_is_not_begun(cluster):
     name = make_table(cluster.client(), "given-up")
     body = json.dumps({"ClientRequestToken": "given-up", "TransactItems": [{"Put": {"TableName": name, "Item": {"pk": {"S": "a"}}}}]}).encode()
     for waits in (False, True):
-        os.kill(cluster.pid("router-a"), signal.SIGSTOP)
+        pid = cluster.pid("router-a")
+        os.kill(pid, signal.SIGSTOP)
         try:
+            wait_for("every thread has stopped", 10, lambda pid=pid: all(
+                "(stopped)" in Path(f"/proc/{pid}/task/{task}/status").read_text() for task in os.listdir(f"/proc/{pid}/task")))
             s = socket.create_connection(("127.0.0.1", cluster.port), timeout=15)
             s.sendall(signed_head(cluster, "TransactWriteItems", body).encode() + body)
             if not waits:
@@ -315,7 +319,7 @@ def test_a_request_that_was_given_up_before_it_was_read_is_not_begun(cluster):
 
 
 def kill_a_router(cluster, tables, sent):
-    """32 clients work over the second router until it is gone; when that was."""
+    """32 clients work over the second router until it is gone; when that was, and the locks that it left."""
     doomed = cluster.client(1, retries={"max_attempts": 0}, max_pool_connections=32)
 
     def write(thread):
@@ -331,12 +335,13 @@ def kill_a_router(cluster, tables, sent):
     threads = [threading.Thread(target=write, args=(t,)) for t in range(32)]
     for t in threads:
         t.start()
-    time.sleep(2)
+    wait_for("transactions are under way", 60, lambda: len(sent) > 64 and left_locked(cluster, tables))
     cluster.kill("router-b")
     killed = time.monotonic()
+    locked = left_locked(cluster, tables)  # at once, because the storage nodes soon resolve them
     for t in threads:
         t.join()
-    return killed
+    return killed, locked
 
 
 def left_locked(cluster, tables):
