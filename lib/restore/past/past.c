@@ -133,9 +133,9 @@ void past_watch_locks(struct past *p, past_locked_key *locked, void *user) {
     p->locked_user = user;
 }
 
-void past_watch_assumed(struct past *p, past_visit *assumed, void *user) {
-    p->assumed = assumed;
-    p->assumed_user = user;
+void past_watch_alternatives(struct past *p, past_visit *alternative, void *user) {
+    p->alternative = alternative;
+    p->alternative_user = user;
 }
 
 static tc_err emit(const struct walk *w, struct tc_slice key, struct tc_slice item) {
@@ -160,15 +160,24 @@ static tc_err visit_row(void *user, struct tc_slice key, struct tc_slice item) {
     return TC_OK;
 }
 
-static tc_err visit_locked(const struct walk *w) {
+/* Whether a write counts depends on what the archive still has of the table that decided it. */
+static tc_err report_alternative(const struct past *p, uint64_t table_id, struct tc_slice key,
+                                 const struct past_locked *l) {
+    if (p->alternative == NULL || !l->words.writes || l->words.home_table_id == table_id)
+        return TC_OK;
+    if (!l->committed)
+        return p->alternative(p->alternative_user, key, l->words.item);
+    return l->orphaned ? p->alternative(p->alternative_user, key, tc_buf_slice(&l->before)) : TC_OK;
+}
+
+static tc_err visit_locked(const struct walk *w, uint64_t table_id) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
     while (tc_map_next(&w->locks, &at, &key, &value)) {
         const struct past_locked *l = value;
         struct tc_slice item = l->committed ? l->words.item : tc_buf_slice(&l->before);
-        if (l->orphaned && l->committed && w->past->assumed)
-            TC_TRY(w->past->assumed(w->past->assumed_user, key, tc_buf_slice(&l->before)));
+        TC_TRY(report_alternative(w->past, table_id, key, l));
         if (item.len > 0)
             TC_TRY(emit(w, key, item));
     }
@@ -197,7 +206,7 @@ static tc_err walk_table(struct walk *w, struct lineage *m, uint64_t table_id,
         past__plan_decide(p->plan, &w->locks);
     TC_TRY(past__locks_decide_all(p, &w->locks, table_id, ret_why));
     TC_TRY(past__orphans_decide(p, table_id, &w->locks, m, ret_why));
-    TC_TRY(visit_locked(w));
+    TC_TRY(visit_locked(w, table_id));
     return p->backup ? past__backup_finish(p, m, &w->locks, ret_why) : TC_OK;
 }
 

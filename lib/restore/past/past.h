@@ -56,10 +56,11 @@ void past_watch_locks(struct past *p, past_locked_key *locked, void *user);
 /* Keys and items are borrowed for the call; an error ends the walk and is what past_items returns.
  */
 typedef tc_err past_visit(void *user, struct tc_slice key, struct tc_slice item);
-/* From now on past_items also reports each write that it includes without knowing when its
- * transaction was decided, with the item as it was before (empty: none). An earlier walk of the
- * same point, made while the deciding table still had its history, may have left that write out. */
-void past_watch_assumed(struct past *p, past_visit *assumed, void *user);
+/* From now on past_items also reports the other version (empty: no item) of each item for which
+ * another walk of the same point may differ. Such an item was locked by a transaction that another
+ * table decided. Once that table's history is gone, the time of the decision is unknown, and a
+ * write that was decided just after the point is included. */
+void past_watch_alternatives(struct past *p, past_visit *alternative, void *user);
 /* Every item of the table, each once; in order of key within groups that are read together, but for
  * those that were locked at the moment, which come last.
  *   Errors   TC_ENOTFOUND  there was no such table; those of past_open and of visit */

@@ -21,8 +21,8 @@ struct past {
     struct past_totals totals;
     past_locked_key *locked; /* NULL: nobody listens */
     void *locked_user;
-    past_visit *assumed; /* NULL: not reported */
-    void *assumed_user;
+    past_visit *alternative; /* NULL: not reported */
+    void *alternative_user;
 };
 
 /* past.c */

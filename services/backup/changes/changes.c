@@ -108,11 +108,11 @@ static tc_err keep_old(void *user, struct tc_slice key, struct tc_slice item) {
 }
 
 /* The export that this one continues may have either version of such an item. */
-static tc_err keep_alternative(void *user, struct tc_slice key, struct tc_slice before) {
+static tc_err keep_alternative(void *user, struct tc_slice key, struct tc_slice item) {
     const struct walk *w = user;
     struct tc_buf value = {0};
     tc_buf_append_u8(&value, 0); /* so that the value of an absent item is not empty */
-    tc_buf_append_slice(&value, before);
+    tc_buf_append_slice(&value, item);
     tc_err err = put(w->c, ALTERNATIVE, key, tc_buf_slice(&value));
     tc_buf_deinit(&value);
     return err;
@@ -129,6 +129,18 @@ static uint64_t time_of(const struct changes *c, const struct changes_mark *m, s
     return m->written_us ? m->written_us : (c->config.from_ms + 1) * 1000;
 }
 
+/* The item was changed back. It is listed if the export that this one continues may differ. */
+static tc_err tell_if_ambiguous(struct changes *c, struct tc_slice key, struct change *change) {
+    struct tc_slice other;
+    tc_err err = btree_get(c->tree, own_key(c, ALTERNATIVE, key), &other);
+    if (err != TC_OK)
+        return err == TC_ENOTFOUND ? TC_OK : err;
+    other = tc_slice_from(other, 1);
+    change->old = change->item; /* the same bytes; the tree's copy is no longer valid */
+    change->keyed = change->item.len > 0 ? change->item : other;
+    return tc_slice_eq(other, change->item) ? TC_OK : c->config.visit(c->config.user, change);
+}
+
 static tc_err tell(struct changes *c, const struct changes_mark *m, struct tc_slice key,
                    struct tc_slice item) {
     struct change change = {.item = item, .written_us = time_of(c, m, key, item)};
@@ -137,13 +149,10 @@ static tc_err tell(struct changes *c, const struct changes_mark *m, struct tc_sl
         return err;
     if (err == TC_ENOTFOUND)
         change.old = TC_SLICE_EMPTY;
-    if (tc_slice_eq(change.old, item)) {
-        err = btree_get(c->tree, own_key(c, ALTERNATIVE, key), &change.old);
-        if (err != TC_OK)
-            return err == TC_ENOTFOUND ? TC_OK : err;
-        change.old = tc_slice_from(change.old, 1);
-    }
-    return tc_slice_eq(change.old, item) ? TC_OK : c->config.visit(c->config.user, &change);
+    change.keyed = item.len > 0 ? item : change.old;
+    if (!tc_slice_eq(change.old, item))
+        return c->config.visit(c->config.user, &change);
+    return m->written_us ? tell_if_ambiguous(c, key, &change) : TC_OK;
 }
 
 static tc_err tell_new(void *user, struct tc_slice key, struct tc_slice item) {
@@ -192,7 +201,7 @@ static tc_err read_before(struct changes *c) {
     const Tercet__Pb__TableDescriptor *d = past_table(past, config->table_id);
     tc_err err = d ? changes__read_log(c, d) : TC_OK;
     past_watch_locks(past, mark_locked, &w);
-    past_watch_assumed(past, keep_alternative, &w);
+    past_watch_alternatives(past, keep_alternative, &w);
     if (err == TC_OK)
         err = past_items(past, config->table_id, keep_old, &w, c->why);
     past_close(past);

@@ -14,9 +14,10 @@
 #include "restore/past/past.h"
 
 struct change {
-    struct tc_slice item; /* empty: it was deleted */
-    struct tc_slice old;  /* empty: it was not there */
-    uint64_t written_us;  /* the last time, Unix microseconds */
+    struct tc_slice item;  /* empty: it was deleted */
+    struct tc_slice old;   /* empty: it was not there */
+    struct tc_slice keyed; /* some version of the item, for its key attributes; never empty */
+    uint64_t written_us;   /* the last time, Unix microseconds */
 };
 
 /* What changes are told to; an error ends the walk and is what changes_between returns. */

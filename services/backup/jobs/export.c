@@ -67,7 +67,7 @@ static tc_err find_keys(struct exporting *x, struct tc_slice item) {
 
 static tc_err add_change(void *user, const struct change *c) {
     struct exporting *x = user;
-    TC_TRY(find_keys(x, c->item.len ? c->item : c->old));
+    TC_TRY(find_keys(x, c->keyed));
     return add(x, &(struct transfer_record){.is_change = true,
                                             .item = c->item,
                                             .keys = tc_buf_slice(&x->keys),

@@ -16,6 +16,7 @@ enum {
 #define KEY(letter) TC_SLICE_LIT("hashhas" letter "\1" letter)
 
 static tc_err note(void *user, const struct change *c) {
+    assert_true(c->keyed.len > 0);
     tc_buf_printf(user, "%.*s>%.*s@%llu ", TC_SLICE_ARGS(c->old), TC_SLICE_ARGS(c->item),
                   (unsigned long long)c->written_us);
     return TC_OK;
@@ -92,10 +93,11 @@ static void what_differs_is_told_once(void **state) {
 
 /* ---- transactions whose home is item h of the same group */
 
-static void lock(struct logs_group *g, uint64_t ms, struct tc_slice item, const char *text) {
+static void lock_for(struct logs_group *g, uint64_t ms, struct tc_slice item, const char *text,
+                     uint64_t home_table_id) {
     struct tc_buf key = {0}, value = {0};
     const struct txn_lock t = {.lock = 1,
-                               .home_table_id = LOGS_TABLE,
+                               .home_table_id = home_table_id,
                                .home_key = KEY("h"),
                                .writes = true,
                                .item = tc_slice_str(text)};
@@ -105,6 +107,10 @@ static void lock(struct logs_group *g, uint64_t ms, struct tc_slice item, const 
                1);
     tc_buf_deinit(&key);
     tc_buf_deinit(&value);
+}
+
+static void lock(struct logs_group *g, uint64_t ms, struct tc_slice item, const char *text) {
+    lock_for(g, ms, item, text, LOGS_TABLE);
 }
 
 static void commit(struct logs_group *g, uint64_t ms, struct tc_slice item) {
@@ -154,6 +160,28 @@ static void a_transaction_counts_when_it_is_decided(void **state) {
     expect_txn(50, 60, 130, ""); /* it was there before, though written now */
     expect_txn(50, 120, 130, "old>new@130005 ");
     expect_txn(50, 120, 0, "old>new@101000 "); /* the log of the period does not name the item */
+}
+
+/* A full export of the first moment may count these transactions differently, depending on what the
+ * archive has of their home table when it is made. */
+static void an_item_that_another_table_had_locked_is_listed_even_if_it_ends_equal(void **state) {
+    struct logs l;
+    struct tc_buf key = {0};
+    (void)state;
+    logs_init(&l);
+    struct logs_group *g = logs_group(&l, 7, NULL);
+    put(g, 10, KEY("a"), "old");
+    lock_for(g, 50, KEY("a"), "new", LOGS_TABLE + 1);
+    lock_for(g, 51, KEY("b"), "new", LOGS_TABLE + 1);
+    resolve(g, 110, KEY("a"), "new");
+    put(g, 115, KEY("a"), "old");
+    index_lock_key(KEY("b"), &key);
+    drop(g, 120, tc_buf_slice(&key));
+    put(g, 130, KEY("b"), "came");
+    drop(g, 140, KEY("b"));
+    expect(&l, "old>old@115005 >@140005 ");
+    tc_buf_deinit(&key);
+    logs_deinit(&l);
 }
 
 /* The table's record still names the group that was split. */
@@ -227,6 +255,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_differs_is_told_once),
         cmocka_unit_test(a_transaction_counts_when_it_is_decided),
+        cmocka_unit_test(an_item_that_another_table_had_locked_is_listed_even_if_it_ends_equal),
         cmocka_unit_test(splits_are_followed),
         cmocka_unit_test(what_was_trimmed_is_no_hole),
         cmocka_unit_test(a_lost_segment_is_an_error),

@@ -213,7 +213,7 @@ static void a_write_that_is_assumed_is_reported_with_the_item_before(void **stat
     finish(r, r->group, 'a', "2");
     lose_history(r, r->other);
     assert_int_equal(past_open(&r->shelf.env, &r->shelf.nodes, at_ms, &past, &r->why), TC_OK);
-    past_watch_assumed(past, visit, r);
+    past_watch_alternatives(past, visit, r);
     assert_int_equal(past_items(past, TABLE, visit, r, &r->why), TC_OK);
     assert_string_equal(r->seen, "a=1 a=2 ");
     past_close(past);
