@@ -78,6 +78,7 @@ static tc_err make_merged(struct replica *r, const struct paxos_entry *e,
         store__fail(r->store, "a merged group could not be made");
     TC_TRY(err);
     r->seal = store__seal_new(PAXOS_MERGE, e);
+    r->seal->hlc_ns = m->hlc_ns;
     r->seal->group_ids[0] = m->merged_group_id;
     r->seal->right_group_id = m->right_group_id;
     r->seal->right_index = m->right_index;

@@ -46,6 +46,7 @@ static tc_err make_children(struct replica *r, const struct paxos_entry *e,
         TC_TRY(err);
     }
     r->seal = store__seal_new(PAXOS_SPLIT, e);
+    r->seal->hlc_ns = split->hlc_ns;
     r->seal->group_ids[0] = split->group_ids[0];
     r->seal->group_ids[1] = split->group_ids[1];
     tc_buf_append_slice(&r->seal->key, split->key);

@@ -21,6 +21,7 @@
 struct store_seal {
     enum paxos_entry_type type; /* SPLIT, SEAL, MERGE */
     struct paxos_mark at;
+    uint64_t hlc_ns;         /* SPLIT and MERGE: the entry's hybrid time */
     uint64_t group_ids[2];   /* SPLIT: left, right; SEAL and MERGE: the merged group, 0 */
     struct tc_buf key;       /* SPLIT: the first of the right child */
     uint64_t right_group_id; /* MERGE */

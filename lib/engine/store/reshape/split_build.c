@@ -22,7 +22,9 @@ void store__split_child_ready(struct replica *c) {
                                            .archived = c->status.archived}};
     c->state = REPLICA_OK;
     c->applied = (struct paxos_mark){d->base_index, d->base_ballot, d->base_chain};
-    store__hybrid_time_reset(c, d->hlc_ns);
+    /* The descriptor's time may be later: a snapshot raises it (store__hybrid_time_inherit). */
+    const struct replica *parent = store__find(c->store, d->parent_group_id);
+    store__hybrid_time_reset(c, parent && parent->seal ? parent->seal->hlc_ns : 0);
     c->reported = c->checkpoint.reported = c->checkpoint.durable = d->base_index;
     c->archive.wanted = d->base_index + 1; /* so that the archive knows soon whose child it is */
     tc_err err = store__group_step(c, &ev);

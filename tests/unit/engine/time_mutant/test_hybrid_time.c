@@ -4,7 +4,9 @@
 
 #include "base/assert.h"
 #include "engine/store/group/group.h"
+#include "engine/store/replica/replica.h"
 #include "engine/store/snapshot/import.h"
+#include "env/fs.h"
 
 #define SECOND_NS UINT64_C(1000000000)
 #define HOUR_NS   (3600 * SECOND_NS)
@@ -197,6 +199,45 @@ static void first_entries_after_an_outage_have_the_current_time(void **state) {
     }
 }
 
+static void split(struct cluster *c, int leader) {
+    Tercet__Pb__SplitRequest req = TERCET__PB__SPLIT_REQUEST__INIT;
+    struct tc_buf key = {0}, out = {0};
+    cluster_make_key(&key, 1);
+    req.group_id = GID;
+    req.key = (ProtobufCBinaryData){.len = key.len, .data = key.data};
+    req.left_group_id = GID + 1;
+    req.right_group_id = GID + 2;
+    for (int tries = 0; tries < 50; tries++) {
+        TC_IGNORE(store_split(c->nodes[leader].store, &req, &out));
+        cluster_run(c, 100);
+    }
+    tc_buf_deinit(&key);
+    tc_buf_deinit(&out);
+}
+
+/* Below level 3 a snapshot raises the time in the descriptor above that of the log's entries. */
+static void a_child_that_is_built_again_starts_at_the_time_of_the_split(void **state) {
+    (void)state;
+    struct cluster *c = start(0, 2);
+    int leader = cluster_leader(c), n = (leader + 1) % NODES;
+    char path[TC_FS_PATH_MAX];
+    split(c, leader);
+    assert_int_equal(scrub_mark(c, leader, GID + 1), TC_OK);
+    assert_int_equal(store_reinstall(c->nodes[n].store, GID + 1), TC_OK);
+    cluster_run(c, 5000);
+    assert_int_equal(store_counters(c->nodes[n].store)->snapshots_installed, 1);
+    store__replica_tree_path(c->nodes[n].store, GID + 1, path, sizeof path);
+    cluster_stop(c, n, /* power_loss= */ false);
+    assert_int_equal(tc_fs_unlink(sim_fs_fs(c->nodes[n].fs), path), TC_OK);
+    cluster_start(c, n);
+    cluster_run(c, 5000);
+    assert_int_equal(store_counters(c->nodes[n].store)->snapshots_installed, 0);
+    assert_int_equal(store_counters(c->nodes[n].store)->time_regressions, 0);
+    assert_int_equal(store__find(c->nodes[n].store, GID + 1)->applied_time_ns,
+                     store__find(c->nodes[leader].store, GID + 1)->applied_time_ns);
+    cluster_deinit(c);
+}
+
 static tc_err no_rows(void *user, struct tc_slice *ret_key, struct tc_slice *ret_value) {
     (void)user;
     (void)ret_key;
@@ -290,6 +331,7 @@ int main(void) {
         cmocka_unit_test(a_stamp_has_no_time_below_level_3),
         cmocka_unit_test(a_log_whose_time_falls_is_applied_and_reported),
         cmocka_unit_test(first_entries_after_an_outage_have_the_current_time),
+        cmocka_unit_test(a_child_that_is_built_again_starts_at_the_time_of_the_split),
         cmocka_unit_test(a_group_of_one_does_not_wait_for_dead_peers),
         cmocka_unit_test(one_wrong_clock_does_not_date_the_first_entries),
     };
