@@ -4,6 +4,8 @@
 
 #include "base/assert.h"
 #include "base/probe.h"
+#include "engine/store/store_private.h"
+#include "sim/store/revert.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -121,6 +123,7 @@ void world_node_start(struct world_node *n) {
         open_failed(n, err, &diag);
     } else {
         w->restart_count += n->life > 1;
+        n->forgot = n->forgot || (n->rotten && n->store->durable_lsn < n->durable_lsn);
         learn_uuid(n);
         set_format_level(n);
         world_push(w, TICK_MIN_NS, EVENT_TICK, n->id, n->life, NULL);
@@ -150,6 +153,7 @@ void world_node_stop(struct world_node *n, bool power, uint64_t delay_ns) {
     world_node_set_clock(n);
     world_work_end(n);
     add_counters(n);
+    n->durable_lsn = n->store->durable_lsn;
     store_close(n->store);
     n->store = NULL;
     n->life++;
@@ -183,6 +187,8 @@ void world_node_pump(struct world_node *n) {
     world_effects_take(n);
     if (store_failed(n->store))
         process_ends(n);
+    else
+        world_revert_give_up(n);
 }
 
 /* ---- events */

@@ -3,6 +3,7 @@
 #include "sim/store/revert.h"
 
 #include "base/assert.h"
+#include "base/probe.h"
 #include "sim/store/world.h"
 
 #include <stdio.h>
@@ -108,6 +109,15 @@ static size_t count_state(struct world_node *n, const char *prefix) {
 static void demand_all(struct world *w, uint32_t node, const char *state) {
     if (count_state(&w->nodes[node], state) != w->group_count)
         world_fail(w, "rollback: not all replicas of node %u are \"%s\"", node, state);
+}
+
+void world_revert_give_up(struct world_node *n) {
+    if (!n->forgot || count_state(n, "fenced: rolled back") == 0)
+        return;
+    TC_PROBE("sim: a store that lost its last batch to rot has fenced itself");
+    world_node_stop(n, /* power= */ false, 0);
+    n->lost = true;
+    n->w->lost_count++;
 }
 
 void world_revert_demand_none(struct world *w) {

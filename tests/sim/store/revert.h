@@ -13,6 +13,7 @@ enum {
 };
 
 struct world;
+struct world_node;
 
 static inline bool world_reverts(uint64_t seed) {
     return seed - WORLD_REVERT_SEED_FIRST < WORLD_REVERT_SEED_COUNT;
@@ -22,6 +23,10 @@ static inline bool world_reverts(uint64_t seed) {
 struct world_swarm world_revert_swarm(uint64_t seed);
 /* Run the scenario. Returns true if the cluster must now serve with every acknowledged write. */
 bool world_revert(struct world *w);
+/* A store that has forgotten an acknowledged batch must fence itself if a peer knows of that batch.
+ * Seeds with rot replace no members, so its disk then counts as lost, like one that does not open.
+ */
+void world_revert_give_up(struct world_node *n);
 /* Fail the run if a store has fenced a replica: nothing else in the simulator is a rollback. */
 void world_revert_demand_none(struct world *w);
 

@@ -117,8 +117,10 @@ struct world_node {
     int32_t drift_ppm;
     uint64_t paused_until_ns;
     uint64_t slow_until_ns;
-    bool lost;   /* the disk was given up because of rot: for good */
-    bool rotten; /* a bit was flipped in some file */
+    uint64_t durable_lsn; /* of its log, when its process last ended */
+    bool forgot;          /* rot made an acknowledged batch look torn, and a start cut it off */
+    bool lost;            /* the disk was given up because of rot: for good */
+    bool rotten;          /* a bit was flipped in some file */
     struct world_disk disk;
     bool failing; /* a disk fault is armed or happened in this life */
     bool doubted; /* a B-tree was damaged or given up on purpose in this life */
