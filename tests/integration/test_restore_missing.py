@@ -1,10 +1,11 @@
-"""`tercet restore` from an archive that lacks the history of some groups."""
+"""`tercet restore` from copies of one archive: with groups whose history is missing, and the times that it sets."""
 import shutil
 import time
 
 import pytest
 
 from conftest import Cluster, make_table, start, wait_for
+from test_disaster import complete_ms
 
 
 class Lost:
@@ -86,3 +87,24 @@ def test_internal_tables_do_not_fail_a_restore(lost, tmp_path):
     done = restore(other)
     assert done.returncode == 0, done.stderr
     assert "tercet-canary-txn.tokens" in done.stderr
+
+
+def time_floor_ms(other, group):
+    """CreateReplicaRequest.hlc_ns (field 23, fixed64) in the descriptor of a restored replica."""
+    descriptor = (other.data / "storage-a" / f"replica-{group:016x}.desc").read_bytes()
+    at = descriptor.rindex(b"\xb9\x01", 0, len(descriptor) - 8) + 2
+    return int.from_bytes(descriptor[at:at + 8], "little") / 1e6
+
+
+def test_an_idle_group_continues_after_the_restore_point(lost, tmp_path):
+    other = lost.copy(tmp_path / "data")
+    done = restore(other)
+    assert done.returncode == 0, done.stderr
+    assert complete_ms(done.stdout) < time_floor_ms(other, lost.groups["debits"]) < time.time() * 1000
+
+
+def test_a_restore_point_in_the_future_does_not_advance_the_time(lost, tmp_path):
+    other = lost.copy(tmp_path / "data")
+    done = restore(other, "--until", str(int(time.time()) + 86400))
+    assert done.returncode == 0, done.stderr
+    assert max(complete_ms(done.stdout), time_floor_ms(other, 1)) < time.time() * 1000

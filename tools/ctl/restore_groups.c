@@ -105,6 +105,14 @@ static struct reference *rebuild(const struct restore_groups *r, struct restore_
     return from;
 }
 
+/* A snapshot does not store the time of its scrub mark, and the new node's clock may be behind. New
+ * entries must still be later than the restore point and than what the old cluster archived. */
+static uint64_t time_floor_ns(const struct restore_groups *r, const struct reference *from) {
+    uint64_t last_ms = r->at_ms != UINT64_MAX && r->at_ms > r->end_ms ? r->at_ms : r->end_ms;
+    uint64_t last_ns = (last_ms + 1) * 1000000 - 1, newest_ns = reference_times(from).newest_ns;
+    return newest_ns > last_ns ? newest_ns : last_ns;
+}
+
 static tc_err import(struct restore_groups *r, const Tercet__Pb__Partition *p,
                      struct reference *from, struct restore_told *t) {
     struct rows rows = {.from = from, .told = t, .counts = r->counts};
@@ -112,7 +120,7 @@ static tc_err import(struct restore_groups *r, const Tercet__Pb__Partition *p,
     struct store_import in = {.partition = p,
                               .table = t->table,
                               .at = reference_mark(from),
-                              .hlc_ns = reference_times(from).newest_ns,
+                              .hlc_ns = time_floor_ns(r, from),
                               .next = next_row,
                               .user = &rows};
     if (err == TC_OK)

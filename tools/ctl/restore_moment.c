@@ -53,6 +53,14 @@ bool restore_moment_choose(struct objstore *archive, struct archive_tails *tails
     }
     if (err == TC_ENOTFOUND && !guess(archive, tails, url, &whole_ms))
         return false;
+    /* The restored groups continue after the restore point, so it must not be in the future. */
+    const uint64_t now_ms = posix_wall_ms(), latest_ms = now_ms > whole_ms ? now_ms : whole_ms;
+    if (until_ms > latest_ms) {
+        until_ms = latest_ms;
+        fprintf(stderr,
+                "--until is in the future by this machine's clock; restoring to %s instead.\n",
+                restore_time_text(until_ms, text));
+    }
     ret->at_ms = until_ms ? until_ms : whole_ms;
     ret->is_known = err == TC_OK && ret->at_ms <= whole_ms;
     if (ret->at_ms > whole_ms)
