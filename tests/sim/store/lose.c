@@ -164,6 +164,23 @@ static void recover_all(struct world *w, struct world_node *n) {
         tercet__pb__node_info_reply__free_unpacked(info, NULL);
 }
 
+/* Groups that the store led, and no longer leads because it has found rot in their only copy. */
+static size_t count_rotted(struct world_node *n, const Tercet__Pb__NodeInfoReply *before) {
+    Tercet__Pb__NodeInfoReply *now = n->rotten ? world_node_info(n) : NULL;
+    size_t count = 0;
+    for (size_t i = 0; now && i < now->n_replicas; i++) {
+        const Tercet__Pb__ReplicaInfo *r = now->replicas[i];
+        if (r->role == 2 || strncmp(r->state, "damaged", strlen("damaged")) != 0)
+            continue;
+        for (size_t k = 0; k < before->n_replicas; k++)
+            count += before->replicas[k]->role == 2 &&
+                     before->replicas[k]->partition->group_id == r->partition->group_id;
+    }
+    if (now)
+        tercet__pb__node_info_reply__free_unpacked(now, NULL);
+    return count;
+}
+
 /* One of the lost comes back with its disk; nobody follows it. */
 static void come_back(struct world *w, struct world_node *keep) {
     struct world_node *n = &w->nodes[(keep->id + 1) % w->swarm.nodes];
@@ -171,14 +188,18 @@ static void come_back(struct world *w, struct world_node *keep) {
     store_replica_counts(keep->store, &before, &all);
     if (n->lost)
         return;
+    Tercet__Pb__NodeInfoReply *info = world_node_info(keep);
     world_push(w, 0, EVENT_START, n->id, n->life, NULL);
     world_run_ms(w, 8000);
     for (int i = 0; i < 5 && led < before && !w->failed; i++) { /* elections may be under way */
-        if (keep->store)
+        if (keep->store) {
             store_replica_counts(keep->store, &led, &all);
+            led += count_rotted(keep, info);
+        }
         if (led < before)
             world_run_ms(w, 1000);
     }
+    tercet__pb__node_info_reply__free_unpacked(info, NULL);
     if (led < before)
         world_fail(w, "recovery: %lu of %lu groups are led when a lost store is back",
                    (unsigned long)led, (unsigned long)before);
