@@ -43,13 +43,22 @@ static tc_err copy_rows(struct pass *p) {
                           : err;
 }
 
-/* The time of the newest write up to the mark, from the manifest. A group that has had no write of
- * its own holds its parents' rows, which are no newer than the mark. */
+/* A time that no row is newer than: that of the newest write if the manifest knows it, else the
+ * mark's. It is unknown in a group that has only its parents' rows, and in a segment that a restore
+ * has cut, which is dated by its first write alone. */
 static uint64_t newest_write_ms(const struct pass *p, const struct archive_manifest *m) {
-    uint64_t ms = m->snapshot_count > 0 ? m->snapshots[m->snapshot_count - 1].wall_ms : 0;
-    for (size_t i = 0; i < m->segment_count && m->segments[i].first <= p->index; i++)
-        ms = m->segments[i].last_ms > ms ? m->segments[i].last_ms : ms;
-    return ms != 0 ? ms : reference_times(p->reference).mark_ms;
+    const struct archive_snapshot_ref none = {0};
+    const struct archive_snapshot_ref *snapshot =
+        m->snapshot_count > 0 ? &m->snapshots[m->snapshot_count - 1] : &none;
+    uint64_t ms = snapshot->wall_ms, mark_ms = reference_times(p->reference).mark_ms;
+    for (size_t i = 0; i < m->segment_count && m->segments[i].first <= p->index; i++) {
+        const struct archive_segment_ref *s = &m->segments[i];
+        if (s->last > snapshot->index && s->last_ms != 0)
+            ms = s->last_ms > s->first_ms ? s->last_ms : 0;
+    }
+    if (ms != 0)
+        return ms;
+    return mark_ms != 0 ? mark_ms : p->env->wall_ms(p->env->user); /* old marks have no time */
 }
 
 static tc_err replay_to_second_mark(struct pass *p, struct archive_manifest *m) {

@@ -237,6 +237,21 @@ static void a_lost_segment_is_bypassed_by_a_snapshot_of_the_replicas(void **stat
     }
 }
 
+static void a_copy_is_not_dated_by_a_segment_that_was_cut(void **state) {
+    (void)state;
+    struct cluster c;
+    open_with_lost_segment(&c);
+    struct archive_manifest m = manifest(&c);
+    m.segments[4].last_ms = m.segments[4].first_ms;
+    assert_int_equal(archive_manifest_store(c.store, &m), TC_OK);
+    archive_manifest_deinit(&m);
+    tercet__pb__scrub_group__free_unpacked(cluster_scrub(&c), NULL);
+    m = manifest(&c);
+    assert_true(m.snapshots[0].wall_ms >= CLUSTER_BEGAN_MS + c.index);
+    archive_manifest_deinit(&m);
+    cluster_deinit(&c);
+}
+
 static void lose_a_row(struct cluster *c) {
     uint32_t key = 255; /* the last in key order */
     TC_IGNORE(btree_delete(c->node[2].tree, tc_slice(&key, sizeof key)));
@@ -278,6 +293,7 @@ int snapshot_tests(void) {
         cmocka_unit_test(a_crash_between_two_steps_does_no_harm),
         cmocka_unit_test(two_writers_race_for_a_manifest),
         cmocka_unit_test(a_lost_segment_is_bypassed_by_a_snapshot_of_the_replicas),
+        cmocka_unit_test(a_copy_is_not_dated_by_a_segment_that_was_cut),
         cmocka_unit_test(a_copy_that_differs_from_a_replica_is_not_stored),
         cmocka_unit_test(a_damaged_snapshot_gets_a_successor),
     };
