@@ -66,7 +66,7 @@ def test_internal_tables_without_history_are_created_again(lost, tmp_path):
         shutil.rmtree(lost.objects(other, table) / "manifest")
     refused = restore(other)
     assert refused.returncode == 1
-    assert [line.split()[3] for line in refused.stderr.splitlines() if "is not restored" in line] == ["divided"]
+    assert {line.split()[3] for line in refused.stderr.splitlines() if "is not restored" in line} == {"divided", "tercet-canary-txn.tokens"}
     done = restore(other, "--partly")
     assert done.returncode == 0, done.stderr
     assert "Incomplete      divided" in done.stdout
@@ -81,12 +81,13 @@ def test_internal_tables_without_history_are_created_again(lost, tmp_path):
         other.down()
 
 
-def test_internal_tables_do_not_fail_a_restore(lost, tmp_path):
+@pytest.mark.parametrize(("table", "status"), [("tercet-canary-a", 0), ("tercet-canary-txn.tokens", 1)])
+def test_an_internal_table_fails_a_restore_only_if_it_may_hold_valid_tokens(lost, tmp_path, table, status):
     other = lost.copy(tmp_path / "data")
-    shutil.rmtree(lost.objects(other, "tercet-canary-txn.tokens") / "manifest")
+    shutil.rmtree(lost.objects(other, table) / "manifest")
     done = restore(other)
-    assert done.returncode == 0, done.stderr
-    assert "tercet-canary-txn.tokens" in done.stderr
+    assert done.returncode == status, done.stderr
+    assert table in done.stderr
 
 
 def time_floor_ms(other, group):

@@ -31,6 +31,7 @@
 
 enum {
     TRIES_MAX = 20,
+    TOKEN_LIFETIME_MS = 600000, /* of a ClientRequestToken */
 };
 
 static const char usage[] =
@@ -155,11 +156,18 @@ static bool is_own(const char *table) {
     return strncmp(table, SYSTEM_TABLE_PREFIX, strlen(SYSTEM_TABLE_PREFIX)) == 0;
 }
 
+/* An empty token table could let a recent transaction run twice, so the operator must agree. */
+static bool may_start_empty(const struct job *j, const char *table) {
+    bool has_tokens = strcmp(table, SYSTEM_TOKEN_TABLE) == 0 &&
+                      j->state.at_ms + TOKEN_LIFETIME_MS > posix_wall_ms();
+    return is_own(table) && (j->partly || !has_tokens);
+}
+
 static void told(void *user, const struct restore_told *t) {
     struct job *j = user;
     if (t->sealed_ms != 0) {
         j->sealed_ms = t->sealed_ms;
-    } else if (t->why && is_own(t->table)) {
+    } else if (t->why && may_start_empty(j, t->table)) {
         progress_clear(&j->progress);
         fprintf(stderr,
                 "The internal table %s will be created again, empty (group %" PRIu64 ": %s)\n",
