@@ -44,12 +44,16 @@ bool plan__gone(const struct plan_snapshot *s, uint64_t table_id, struct plan_ou
 }
 
 /* Its last writes are on their way into the archive, or nobody can say: two replicas that answer
- * elect a leader. One that is alone, or the last one left here, has none and is not waited for. */
+ * elect a leader. One that is alone, or the last one left here, has none and is not waited for.
+ * The children of a split or merge count before the table's record names them. */
 static bool awaits_archive(const struct plan_snapshot *s, const struct plan_table *t) {
     bool needed = t->restorable || s->backup_pending;
-    for (uint32_t i = 0; needed && i < t->group_id_count; i++) {
-        const struct plan_replica *leader = plan__leader(s, t->group_ids[i]);
-        if (leader ? leader->unarchived : plan__holders(s, t->group_ids[i]) > 1)
+    for (uint32_t i = 0; needed && i < s->replica_count; i++) {
+        const struct plan_replica *r = &s->replicas[i];
+        if (r->table_id != t->table_id)
+            continue;
+        const struct plan_replica *leader = plan__leader(s, r->group_id);
+        if (leader ? leader->unarchived : plan__holders(s, r->group_id) > 1)
             return true;
     }
     return false;

@@ -136,12 +136,34 @@ static void a_restorable_table_goes_when_its_end_is_archived(void **state) {
     assert_int_equal(out.count, 2);
 }
 
+static void a_child_that_is_not_recorded_yet_is_awaited_too(void **state) {
+    (void)state;
+    uint64_t parent_id = 101;
+    struct plan_table t = {.table_id = 100,
+                           .status = PLAN_DELETING,
+                           .restorable = true,
+                           .group_ids = &parent_id,
+                           .group_id_count = 1};
+    struct plan_replica held[2] = {
+        {.group_id = 101, .table_id = 100, .leader = true},
+        {.group_id = 102, .table_id = 100, .leader = true, .unarchived = true}};
+    struct plan_snapshot s = with(&t);
+    s.replicas = held;
+    s.replica_count = 2;
+    plan_step(&s, &out);
+    assert_int_equal(out.count, 0);
+    held[1].unarchived = false;
+    plan_step(&s, &out);
+    assert_int_equal(out.count, 2);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_begins_with_all_its_partitions),
         cmocka_unit_test(it_is_active_when_it_is_filled),
         cmocka_unit_test(its_groups_are_like_others_after_a_while),
         cmocka_unit_test(a_restorable_table_goes_when_its_end_is_archived),
+        cmocka_unit_test(a_child_that_is_not_recorded_yet_is_awaited_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
