@@ -60,7 +60,8 @@ static bool only_leads(const struct replica *r) {
 }
 
 bool store__archive_waits(const struct replica *r) {
-    return r->store->options.archive_required && store__group_leads(r) && !only_leads(r);
+    return r->store->options.archive_required && r->status.role == PAXOS_LEADER &&
+           (!store__group_leads(r) || !only_leads(r));
 }
 
 static bool has_bundles(const struct replica *r) {

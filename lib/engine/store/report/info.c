@@ -53,7 +53,6 @@ static void fill_leader(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
     tercet__pb__change_replica_reply__init(&l->change);
     store__heal_progress(r, &l->change);
     info->change = &l->change;
-    info->archive_waits = store__archive_waits(r);
     for (size_t i = 0; i < count; i++) {
         Tercet__Pb__PeerInfo *p = &l->peers[i];
         tercet__pb__peer_info__init(p);
@@ -102,6 +101,7 @@ static void fill_state(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
     tc_buf_append_u8(state, 0);
     info->state = (char *)state->data;
     info->role = r->status.role == PAXOS_LEADER ? 2 : r->status.role == PAXOS_CANDIDATE ? 1 : 0;
+    info->archive_waits = store__archive_waits(r);
     info->last = r->status.last.index;
     info->commit = r->status.commit;
     info->applied = r->applied.index;

@@ -1,6 +1,7 @@
 /* The log's life: archived, trimmed, full, rotten. */
 #include "cluster.h"
 
+#include "core/paxos/paxos.h"
 #include "engine/wal/format.h"
 #include "env/fs.h"
 
@@ -444,10 +445,41 @@ static void a_scrub_compares_equal_copies_equal(void **state) {
     cluster_deinit(&c);
 }
 
+/* Autoadmin deletes a table's replicas when its leaders report that nothing waits. */
+static void unarchived_writes_are_reported_throughout_a_handover(void **state) {
+    (void)state;
+    static struct cluster c;
+    struct store_options o = store_options_default();
+    Tercet__Pb__TransferRequest transfer = TERCET__PB__TRANSFER_REQUEST__INIT;
+    struct tc_buf out = {0};
+    o.archive_required = true;
+    cluster_init(&c, 71, &o);
+    cluster_create_group(&c);
+    int next = (cluster_wait_leader(&c) + 1) % NODES;
+    cluster_put(&c, 1, "not archived");
+    transfer.group_id = GID;
+    transfer.replica_id = (uint32_t)next + 1;
+    assert_int_equal(store_transfer(c.nodes[cluster_leader(&c)].store, &transfer, &out), TC_OK);
+    c.nodes[next].disk_ms = 5;
+    for (int ms = 0; ms < 60; ms++) {
+        for (int i = 0; i < NODES; i++) {
+            Tercet__Pb__NodeInfoReply *info = cluster_info(&c, i);
+            assert_true(info->replicas[0]->role != PAXOS_LEADER ||
+                        info->replicas[0]->archive_waits);
+            tercet__pb__node_info_reply__free_unpacked(info, NULL);
+        }
+        cluster_run(&c, 1);
+    }
+    assert_int_equal(cluster_leader(&c), next);
+    tc_buf_deinit(&out);
+    cluster_deinit(&c);
+}
+
 int upkeep_tests(void);
 
 int upkeep_tests(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(unarchived_writes_are_reported_throughout_a_handover),
         cmocka_unit_test(the_log_is_archived_compared_and_trimmed),
         cmocka_unit_test(what_waits_for_the_archive_is_told),
         cmocka_unit_test(the_archive_is_whole_up_to_a_time),
