@@ -109,8 +109,16 @@ void life_model_roll_back(struct life_table *t, struct life_span span,
     uint32_t expected;
     for (uint32_t key = 0; key < LIFE_KEYS; key++)
         found[key] = find_change(t, key, &content->items[key], span, &expected);
-    for (size_t i = 0; i < count; i++)
+    bool expired[LIFE_KEYS];
+    for (uint32_t key = 0; key < LIFE_KEYS; key++)
+        expired[key] =
+            found[key] > 0 && all[found[key] - 1].item.stamp != content->items[key].stamp;
+    for (size_t i = 0; i < count; i++) {
+        /* An item that is absent and due may have expired, or its recent writes were lost. */
+        if (expired[all[i].key] && all[i].span.until_ms + LIFE_CLOCK_ERROR_MS >= span.from_ms)
+            all[i].span.until_ms = span.until_ms;
         if ((long)i < found[all[i].key])
             all[kept++] = all[i];
+    }
     t->changes.len = kept * sizeof *all;
 }
