@@ -135,7 +135,9 @@ static tc_err tell_if_ambiguous(struct changes *c, struct tc_slice key, struct c
     tc_err err = btree_get(c->tree, own_key(c, ALTERNATIVE, key), &other);
     if (err != TC_OK)
         return err == TC_ENOTFOUND ? TC_OK : err;
-    other = tc_slice_from(other, 1);
+    if (other.len == 0)
+        return TC_ECORRUPT;
+    other = tc_slice(other.data + 1, other.len - 1);
     change->old = change->item; /* the same bytes; the tree's copy is no longer valid */
     change->keyed = change->item.len > 0 ? change->item : other;
     return tc_slice_eq(other, change->item) ? TC_OK : c->config.visit(c->config.user, change);
