@@ -78,7 +78,7 @@ struct job {
     struct tc_buf incomplete; /* the names of the tables of those groups, separated by commas */
     struct tc_buf reset_ids;  /* ids (uint64_t) of the internal tables that cannot be restored */
     bool system_is_due;       /* the system group is restored last, when reset_ids is known */
-    bool guessed;             /* the moment is not on record */
+    bool guessed;             /* the archive has no recorded restore point */
 };
 
 static int fail(const char *why) {

@@ -4,7 +4,7 @@ static uint64_t min_u64(uint64_t a, uint64_t b) {
     return a < b ? a : b;
 }
 
-/* The step that outputs an entry may go on to evict or cut it from the log. */
+/* The step that outputs an entry may also evict or cut it from the log. */
 static void hold_body(struct paxos_room *room, struct tc_blob *body) {
     if (body == NULL)
         return;

@@ -129,7 +129,7 @@ static uint64_t time_of(const struct changes *c, const struct changes_mark *m, s
     return m->written_us ? m->written_us : (c->config.from_ms + 1) * 1000;
 }
 
-/* The item was changed back. It is listed if the export that this one continues may differ. */
+/* List an item that is equal at both times if the export that this one continues may differ. */
 static tc_err tell_if_ambiguous(struct changes *c, struct tc_slice key, struct change *change) {
     struct tc_slice other;
     tc_err err = btree_get(c->tree, own_key(c, ALTERNATIVE, key), &other);
