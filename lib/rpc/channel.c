@@ -5,9 +5,14 @@
 #include <stdlib.h>
 
 /* Channel and server arguments, each for a measured reason (docs: MEASURED, pitfalls of the core):
- * bound messages; two servers must not share a port in silence; a restarted peer is found within
- * half a second; no proxy from the environment; no retries behind our back; pings never count as
- * abuse. Dead peers are found by our own heartbeats (peer.c, conn.c).
+ * bound messages; two servers must not share a port in silence; no proxy from the environment; no
+ * retries behind our back; pings never count as abuse. Dead peers are found by our own heartbeats
+ * (peer.c, conn.c).
+ *
+ * A handshake gets far more time than a request waits for it. On a machine that is short of CPU,
+ * abandoning a TLS handshake and starting another only adds work, and none of them finishes. An
+ * unreachable host still fails early, because UNACKNOWLEDGED_MS also applies to the TCP connect.
+ * Nothing waits for gRPC's own reconnection: peer.c and unary.c replace a channel that has failed.
  *
  * A call that is cancelled ends only when the write that is in progress does, and while nothing is
  * acknowledged (a link cut in one direction is enough) that write waits for TCP, which tries again
@@ -24,8 +29,7 @@
 
 enum {
     ARGS_MAX = 16,
-    CONNECT_TIMEOUT_MS = 1000, /* also the least: a TLS handshake over 100 ms links must fit */
-    UNACKNOWLEDGED_MS = 3000,  /* the default silence_ms of a peer */
+    UNACKNOWLEDGED_MS = 3000, /* the default silence_ms of a peer */
     KEEPALIVE_MS = 3600 * 1000,
 };
 
@@ -74,9 +78,8 @@ static void format_target(const char *target, char *to, size_t to_bytes) {
 grpc_channel *rpc__channel_new(struct rpc *rpc, const char *target) {
     struct args a = {0};
     add_common(&a);
-    add_int(&a, GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 50);
-    add_int(&a, GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, CONNECT_TIMEOUT_MS);
-    add_int(&a, GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 500);
+    /* Despite its name, gRPC uses this argument as the timeout of a connection attempt. */
+    add_int(&a, GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, RPC__HANDSHAKE_TIMEOUT_MS);
     add_int(&a, GRPC_ARG_KEEPALIVE_TIME_MS, KEEPALIVE_MS);
     add_int(&a, GRPC_ARG_KEEPALIVE_TIMEOUT_MS, UNACKNOWLEDGED_MS);
     add_int(&a, GRPC_ARG_ENABLE_HTTP_PROXY, 0);

@@ -93,6 +93,10 @@ static void beat_unlock(struct rpc_peer *p, uint64_t now_ns) {
     rpc__stream_flush_unlock(&s->stream);
 }
 
+static uint64_t min_ns(uint64_t a, uint64_t b) {
+    return a < b ? a : b;
+}
+
 /* Heartbeat, silence and connect timeout; when to look again. */
 static uint64_t watch_session(struct rpc_peer *p, uint64_t now_ns) {
     pthread_mutex_lock(&p->lock);
@@ -102,15 +106,19 @@ static uint64_t watch_session(struct rpc_peer *p, uint64_t now_ns) {
         return UINT64_MAX;
     }
     uint64_t silent_ns = s->stream.last_received_ns + (uint64_t)p->config.silence_ms * 1000000U;
-    if (now_ns >= silent_ns) {
+    uint64_t connect_ns = s->started_ns + (uint64_t)p->config.connect_ms * 1000000U;
+    bool unconnected =
+        p->state != RPC_PEER_UP && now_ns >= connect_ns && rpc__session_connecting(s);
+    if (unconnected || now_ns >= silent_ns) {
         grpc_call *call = rpc__stream_end(&s->stream);
         pthread_mutex_unlock(&p->lock);
-        rpc__cancel(call, GRPC_STATUS_UNAVAILABLE, "peer is silent");
+        rpc__cancel(call, GRPC_STATUS_UNAVAILABLE,
+                    unconnected ? "the connection is not established yet" : "peer is silent");
         return UINT64_MAX;
     }
     if (p->state != RPC_PEER_UP) {
         pthread_mutex_unlock(&p->lock);
-        return silent_ns;
+        return now_ns < connect_ns ? min_ns(connect_ns, silent_ns) : silent_ns;
     }
     bool beat = now_ns >= p->heartbeat_ns;
     uint64_t next_ns =
@@ -119,7 +127,7 @@ static uint64_t watch_session(struct rpc_peer *p, uint64_t now_ns) {
         beat_unlock(p, now_ns);
     else
         pthread_mutex_unlock(&p->lock);
-    return next_ns < silent_ns ? next_ns : silent_ns;
+    return min_ns(next_ns, silent_ns);
 }
 
 /* When to retry; UINT64_MAX if that is not the state or it was done. */
@@ -136,10 +144,6 @@ static uint64_t retry(struct rpc_peer *p, uint64_t now_ns) {
     return waiting && !go ? retry_ns : UINT64_MAX;
 }
 
-static uint64_t min_ns(uint64_t a, uint64_t b) {
-    return a < b ? a : b;
-}
-
 static uint64_t on_timer(struct rpc__timer *t, uint64_t now_ns) {
     struct rpc_peer *p = TC_CONTAINER(t, struct rpc_peer, timer);
     if (rpc_peer_state(p) == RPC_PEER_CLOSED)
@@ -154,6 +158,8 @@ static void forget_timer(struct rpc__timer *t) {
 }
 
 static void destroy(struct rpc_peer *p) {
+    if (p->unfinished.handle)
+        grpc_channel_destroy(p->unfinished.handle);
     pthread_mutex_destroy(&p->lock);
     pthread_cond_destroy(&p->changed);
     rpc__window_deinit(&p->window);
@@ -167,6 +173,7 @@ static struct rpc_peer *create(struct rpc *rpc, const struct rpc_peer_config *c)
     p->config = *c;
     p->config.heartbeat_ms = c->heartbeat_ms ? c->heartbeat_ms : 1000;
     p->config.silence_ms = c->silence_ms ? c->silence_ms : 3000;
+    p->config.connect_ms = c->connect_ms ? c->connect_ms : 1000;
     snprintf(p->target, sizeof p->target, "%s", c->target);
     snprintf(p->node, sizeof p->node, "%s", c->node ? c->node : "");
     p->config.target = p->target;
@@ -193,6 +200,8 @@ tc_err rpc_peer_open(struct rpc *rpc, const struct rpc_peer_config *config,
     rpc__timer_add(&rpc->timers, &p->timer,
                    rpc__now_ns() + (uint64_t)p->config.silence_ms * 1000000U);
     rpc__session_start(p);
+    rpc__timer_sooner(&rpc->timers, &p->timer,
+                      rpc__now_ns() + (uint64_t)p->config.connect_ms * 1000000U);
     return TC_OK;
 }
 

@@ -6,6 +6,9 @@
  * are refused at once, so that a caller may try another node. Every peer has a connection of its
  * own: open a second peer to a target for bulk data.
  *
+ * If there is no connection after connect_ms, the queued requests fail and the peer enters BACKOFF.
+ * A handshake that is still running continues, and the next attempt uses it.
+ *
  * Window: at most frames_max requests outstanding and bytes_max payload bytes outstanding or queued
  * (one frame always fits); beyond, TC_EBUSY at once.
  * Heartbeats queue behind a message that is being written: a payload that takes the link longer
@@ -53,6 +56,7 @@ struct rpc_peer_config {
     void *user;
     uint32_t heartbeat_ms; /* 0: 1000 */
     uint32_t silence_ms;   /* 0: 3000; nothing received for so long: the stream is given up */
+    uint32_t connect_ms;   /* 0: 1000; how long queued requests wait for a connection */
 };
 
 struct rpc_peer_stats {

@@ -9,13 +9,18 @@
 #include "rpc/rpc_private.h"
 #include "rpc/window_private.h"
 
+struct rpc__peer_channel {
+    grpc_channel *handle;
+    uint64_t created_ns;
+};
+
 /* One attempt to have a stream. */
 struct rpc__session {
     struct rpc_peer *peer;
     uint32_t number;
     bool greeted; /* the server's Hello was right */
     bool refused; /* it was not; peer->problem says why */
-    grpc_channel *channel;
+    struct rpc__peer_channel channel;
     struct rpc__stream stream;
     struct rpc__tag ended;
     grpc_metadata_array trailing;
@@ -35,6 +40,8 @@ struct rpc_peer {
     enum rpc_peer_state state;
     struct rpc__session *session;      /* NULL in BACKOFF and CLOSED */
     uint32_t session_number, failures; /* failures in a row */
+    /* The channel of the last session if its handshake was still running; otherwise no handle. */
+    struct rpc__peer_channel unfinished;
     struct rpc__window window;
     struct rpc__timer timer;
     uint64_t retry_ns, heartbeat_ns; /* next of each */
@@ -47,6 +54,8 @@ void rpc__peer_unref(struct rpc_peer *p);
 
 /* session.c: begin one; the peer's state is CONNECTING. Lock not held. */
 void rpc__session_start(struct rpc_peer *p);
+/* session.c: whether the session's channel has not finished connecting. */
+bool rpc__session_connecting(const struct rpc__session *s);
 /* The session's stream is gone: answer what it carried, plan the next. peer.c */
 void rpc__peer_lost(struct rpc_peer *p, struct rpc__session *s, const char *why);
 /* Its server's Hello was right. peer.c */

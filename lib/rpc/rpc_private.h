@@ -157,6 +157,9 @@ struct rpc__tls_served {
 grpc_server_credentials *rpc__server_creds(struct rpc__tls_served *served);
 
 /* channel.c */
+enum {
+    RPC__HANDSHAKE_TIMEOUT_MS = 20000,
+};
 /* HOST:PORT, port up to 65535. */
 bool rpc__target_ok(const char *target);
 /* A channel with a connection of its own. */

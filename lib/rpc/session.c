@@ -21,14 +21,54 @@ static void explain(const struct rpc__session *s, char *to, size_t to_bytes) {
     snprintf(to, to_bytes, "%s", details[0] ? details : "stream ended");
 }
 
+static grpc_connectivity_state state_of(struct rpc__peer_channel channel) {
+    return grpc_channel_check_connectivity_state(channel.handle, /* try_to_connect= */ 0);
+}
+
+bool rpc__session_connecting(const struct rpc__session *s) {
+    return state_of(s->channel) == GRPC_CHANNEL_CONNECTING;
+}
+
+/* Leaves a running handshake to the next session, and closes any other channel. */
+static void release_channel(struct rpc__session *s) {
+    struct rpc_peer *p = s->peer;
+    if (!rpc__session_connecting(s)) {
+        grpc_channel_destroy(s->channel.handle);
+        return;
+    }
+    pthread_mutex_lock(&p->lock);
+    TC_ASSERT(p->unfinished.handle == NULL);
+    p->unfinished = s->channel;
+    pthread_mutex_unlock(&p->lock);
+}
+
+/* gRPC's handshake timeout does not cover name resolution, so the age is also checked here. */
+static bool worth_continuing(struct rpc__peer_channel channel, uint64_t now_ns) {
+    grpc_connectivity_state state = state_of(channel);
+    bool recent = now_ns - channel.created_ns < (uint64_t)RPC__HANDSHAKE_TIMEOUT_MS * 1000000U;
+    return state == GRPC_CHANNEL_READY || (state == GRPC_CHANNEL_CONNECTING && recent);
+}
+
+static struct rpc__peer_channel take_channel(struct rpc_peer *p, uint64_t now_ns) {
+    pthread_mutex_lock(&p->lock);
+    struct rpc__peer_channel channel = p->unfinished;
+    p->unfinished.handle = NULL;
+    pthread_mutex_unlock(&p->lock);
+    if (channel.handle && worth_continuing(channel, now_ns))
+        return channel;
+    if (channel.handle)
+        grpc_channel_destroy(channel.handle);
+    return (struct rpc__peer_channel){rpc__channel_new(p->rpc, p->target), now_ns};
+}
+
 static void on_gone(struct rpc__stream *stream) {
     struct rpc__session *s = session_of(stream);
     char why[96];
     explain(s, why, sizeof why);
+    release_channel(s); /* before the next session is scheduled */
     rpc__peer_lost(s->peer, s, why);
     grpc_metadata_array_destroy(&s->trailing);
     grpc_slice_unref(s->details);
-    grpc_channel_destroy(s->channel);
     struct rpc_peer *p = s->peer;
     free(s);
     rpc__peer_unref(p);
@@ -118,10 +158,11 @@ static struct rpc__session *create(struct rpc_peer *p) {
     s->stream.receives_initial = true;
     s->stream.sending = true; /* our Hello */
     s->stream.ops = 3;        /* the two batches below, and this function */
-    s->channel = rpc__channel_new(p->rpc, p->target);
-    s->stream.call = grpc_channel_create_call(s->channel, NULL, GRPC_PROPAGATE_DEFAULTS, p->rpc->cq,
-                                              grpc_slice_from_static_string(RPC__STREAM_METHOD),
-                                              NULL, gpr_inf_future(GPR_CLOCK_REALTIME), NULL);
+    s->channel = take_channel(p, s->started_ns);
+    s->stream.call =
+        grpc_channel_create_call(s->channel.handle, NULL, GRPC_PROPAGATE_DEFAULTS, p->rpc->cq,
+                                 grpc_slice_from_static_string(RPC__STREAM_METHOD), NULL,
+                                 gpr_inf_future(GPR_CLOCK_REALTIME), NULL);
     grpc_slice hello =
         grpc_slice_from_copied_buffer((const char *)p->rpc->hello.data, p->rpc->hello.len);
     s->stream.send_buffer = grpc_raw_byte_buffer_create(&hello, 1);

@@ -223,6 +223,7 @@ struct rpc_peer *peer_to(struct node *client, const struct node *server, struct 
     struct rpc_peer_config c = {.target = server->target,
                                 .frames_max = frames_max,
                                 .silence_ms = FIXTURE_WAIT_MS,
+                                .connect_ms = FIXTURE_WAIT_MS,
                                 .on_frames = tally_frames,
                                 .on_state = tally_state,
                                 .user = t};

@@ -86,6 +86,10 @@ void test_bind(void **state);
 void test_mutual_tls(void **state);
 void test_tls_files_change(void **state);
 
+/* test_connect.c */
+void test_slow_handshake_of_a_call(void **state);
+void test_slow_handshake_of_a_peer(void **state);
+
 /* test_poll.c */
 void test_poll_echo(void **state);
 void test_poll_blocking_calls(void **state);

@@ -166,7 +166,6 @@ static void echo_once(struct node *from, const struct node *to) {
     assert_int_equal(echo_within(FIXTURE_WAIT_MS, from, to), TC_OK);
 }
 
-/* A refused connection is tried again until the call is over. */
 static void echo_refused(struct node *from, const struct node *to) {
     assert_int_not_equal(echo_within(2000, from, to), TC_OK);
 }

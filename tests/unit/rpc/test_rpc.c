@@ -472,6 +472,8 @@ int main(void) {
         cmocka_unit_test(test_bind),
         cmocka_unit_test(test_mutual_tls),
         cmocka_unit_test(test_tls_files_change),
+        cmocka_unit_test(test_slow_handshake_of_a_call),
+        cmocka_unit_test(test_slow_handshake_of_a_peer),
         cmocka_unit_test(test_poll_echo),
         cmocka_unit_test(test_poll_blocking_calls),
         cmocka_unit_test(test_poll_wake),
