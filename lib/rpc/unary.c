@@ -9,6 +9,7 @@
 
 enum {
     WATCH_MS = 100, /* connectivity is looked at again at least so often, for a stop to be seen */
+    CONNECT_WAIT_MS = 3000, /* calls wait for a channel's handshake until it is this old */
 };
 
 /* A target's connection; calls hold references, so a broken one is replaced while they end. */
@@ -17,6 +18,7 @@ struct shared_channel {
     grpc_channel *channel;
     bool connected;       /* atomic; it was once */
     uint32_t tls_version; /* that it was made with, or an older one */
+    uint64_t created_ns;
 };
 
 struct rpc__unary_target {
@@ -56,6 +58,7 @@ static struct shared_channel *shared_new(struct rpc *rpc, const char *target) {
     s->refs = 1;
     s->channel = rpc__channel_new(rpc, target);
     s->tls_version = rpc__tls_version(rpc);
+    s->created_ns = rpc__now_ns();
     return s;
 }
 
@@ -92,6 +95,10 @@ static struct rpc__unary_target *find_target(struct rpc *rpc, const char *name) 
     return t;
 }
 
+static bool is_past_wait(const struct shared_channel *s) {
+    return rpc__now_ns() - s->created_ns >= (uint64_t)CONNECT_WAIT_MS * 1000000U;
+}
+
 /* A channel that failed before keeps saying so until its own back-off ends, and one that has lost
  * its connection goes back to the address that it knows, where another node may answer by now: take
  * a fresh one, so that this call learns the state of now. rpc->lock held. */
@@ -101,7 +108,8 @@ static struct shared_channel *take_channel(struct rpc *rpc, const char *target) 
     bool failed = state == GRPC_CHANNEL_TRANSIENT_FAILURE || state == GRPC_CHANNEL_SHUTDOWN;
     bool lost =
         state != GRPC_CHANNEL_READY && __atomic_load_n(&t->shared->connected, __ATOMIC_RELAXED);
-    if (failed || lost || t->shared->tls_version != rpc__tls_version(rpc)) {
+    bool lost_unused = state == GRPC_CHANNEL_IDLE && is_past_wait(t->shared);
+    if (failed || lost || lost_unused || t->shared->tls_version != rpc__tls_version(rpc)) {
         shared_unref(t->shared);
         t->shared = shared_new(rpc, target);
     }
@@ -216,7 +224,8 @@ static void watch(struct unary *u, grpc_connectivity_state state, gpr_timespec u
     grpc_channel_watch_connectivity_state(channel, state, until, cq, tag);
 }
 
-/* Send over a ready connection only. */
+/* Send over a ready connection only. A server that accepts connections but never answers must not
+ * cost every call its deadline, so calls stop waiting for a slow handshake while it continues. */
 static void advance(struct unary *u) {
     grpc_channel *channel = u->shared->channel;
     grpc_connectivity_state state = grpc_channel_check_connectivity_state(channel, 1);
@@ -228,8 +237,8 @@ static void advance(struct unary *u) {
         start_call(u);
         return;
     }
-    if (stopping || state == GRPC_CHANNEL_TRANSIENT_FAILURE || state == GRPC_CHANNEL_SHUTDOWN ||
-        gpr_time_cmp(now, u->deadline) >= 0) {
+    bool failed = state == GRPC_CHANNEL_TRANSIENT_FAILURE || state == GRPC_CHANNEL_SHUTDOWN;
+    if (stopping || failed || is_past_wait(u->shared) || gpr_time_cmp(now, u->deadline) >= 0) {
         fail(u, TC_EUNAVAILABLE);
         return;
     }

@@ -7,6 +7,7 @@
  *   TC_EUNSUPPORTED       the server has no such method
  *   TC_EAUTH              the server belongs to another cluster; nothing happened
  * Connections are kept per target and shared by calls; RPC_UNARY_TARGETS_MAX are kept.
+ * Calls wait for the first 3 s of a handshake. After that they fail at once until it has finished.
  */
 #ifndef TC_RPC_UNARY_H
 #define TC_RPC_UNARY_H

@@ -5,20 +5,18 @@
 
 #include <arpa/inet.h>
 #include <poll.h>
+#include <semaphore.h>
 #include <stdio.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum {
-    HANDSHAKE_DELAY_MS = 1500,
-};
-
-/* Forwards its first connection to a server after a delay. It never accepts a second one, so a
- * client that abandons the first handshake cannot connect. */
+/* Forwards its first connection to a server once it is released. It never accepts a second one,
+ * so a client that abandons the first handshake cannot connect. */
 struct relay {
     int listener;
     uint16_t server_port;
     char target[32];
+    sem_t released;
     pthread_t thread;
 };
 
@@ -36,11 +34,11 @@ static bool forward(const struct pollfd *from, const struct pollfd *to) {
 }
 
 static void *relay_main(void *arg) {
-    const struct relay *r = arg;
+    struct relay *r = arg;
     struct pollfd client = {.fd = accept(r->listener, NULL, NULL), .events = POLLIN};
     struct pollfd ends[2] = {client, {.fd = socket(AF_INET, SOCK_STREAM, 0), .events = POLLIN}};
     struct sockaddr_in server = loopback(r->server_port);
-    usleep(HANDSHAKE_DELAY_MS * 1000);
+    TC_ASSERT(sem_wait(&r->released) == 0);
     TC_ASSERT(connect(ends[1].fd, (struct sockaddr *)&server, sizeof server) == 0);
     bool open = true;
     while (open && poll(ends, 2, -1) > 0)
@@ -59,12 +57,14 @@ static void relay_start(struct relay *r, const struct node *server) {
     assert_int_equal(listen(r->listener, 8), 0);
     assert_int_equal(getsockname(r->listener, (struct sockaddr *)&address, &len), 0);
     snprintf(r->target, sizeof r->target, "127.0.0.1:%u", ntohs(address.sin_port));
+    assert_int_equal(sem_init(&r->released, 0, 0), 0);
     assert_int_equal(pthread_create(&r->thread, NULL, relay_main, r), 0);
 }
 
 /* The client or the server must have stopped. */
 static void relay_stop(struct relay *r) {
     assert_int_equal(pthread_join(r->thread, NULL), 0);
+    sem_destroy(&r->released);
     close(r->listener);
 }
 
@@ -76,11 +76,15 @@ void test_slow_handshake_of_a_call(void **state) {
     node_serve(s, NULL, 0);
     relay_start(&relay, s);
     const char *echo = "/tercet.Test/Echo";
-    /* The first call gives up, and the second one continues its handshake. */
-    assert_int_equal(rpc_unary_wait(c->rpc, relay.target, echo, TC_SLICE_EMPTY, 20, NULL),
-                     TC_EUNAVAILABLE);
-    assert_int_equal(
-        rpc_unary_wait(c->rpc, relay.target, echo, TC_SLICE_EMPTY, FIXTURE_WAIT_MS, NULL), TC_OK);
+    /* The first call gives up long before its deadline, and a later one uses its connection. */
+    tc_err err = rpc_unary_wait(c->rpc, relay.target, echo, TC_SLICE_EMPTY, 60000, NULL);
+    assert_int_equal(err, TC_EUNAVAILABLE);
+    sem_post(&relay.released);
+    for (int i = 0; i < 50 && err == TC_EUNAVAILABLE; i++) {
+        usleep(100 * 1000);
+        err = rpc_unary_wait(c->rpc, relay.target, echo, TC_SLICE_EMPTY, FIXTURE_WAIT_MS, NULL);
+    }
+    assert_int_equal(err, TC_OK);
     node_stop(c);
     node_stop(s);
     relay_stop(&relay);
@@ -102,6 +106,7 @@ void test_slow_handshake_of_a_peer(void **state) {
     assert_int_equal(rpc_peer_request(p, KIND_HOLD, TC_SLICE_EMPTY, 0, tally_done, &t), TC_OK);
     gate_wait(&t.gate, &t.done, 1);
     assert_int_equal(t.last_err, TC_EUNAVAILABLE);
+    sem_post(&relay.released);
     gate_wait_state(&t, RPC_PEER_UP);
     assert_int_equal(rpc_peer_request(p, KIND_ECHO, TC_SLICE_EMPTY, 0, tally_done, &t), TC_OK);
     gate_wait(&t.gate, &t.ok, 1);
