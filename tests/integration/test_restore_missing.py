@@ -67,6 +67,7 @@ def test_internal_tables_without_history_are_created_again(lost, tmp_path):
     refused = restore(other)
     assert refused.returncode == 1
     assert {line.split()[3] for line in refused.stderr.splitlines() if "is not restored" in line} == {"divided", "tercet-canary-txn.tokens"}
+    assert "a transaction that a client retries may run twice" in refused.stderr
     done = restore(other, "--partly")
     assert done.returncode == 0, done.stderr
     assert "Incomplete      divided" in done.stdout

@@ -163,6 +163,11 @@ static bool may_start_empty(const struct job *j, const char *table) {
     return is_own(table) && (j->partly || !has_tokens);
 }
 
+static const char tokens_advice[] =
+    "It holds client request tokens that are still valid. With --partly, a transaction that a "
+    "client retries may run twice.\nTo avoid that, run the restore again when the restore point "
+    "is ten minutes old.\n";
+
 static void told(void *user, const struct restore_told *t) {
     struct job *j = user;
     if (t->sealed_ms != 0) {
@@ -176,6 +181,8 @@ static void told(void *user, const struct restore_told *t) {
         progress_clear(&j->progress);
         fprintf(stderr, "group %" PRIu64 " of %s is not restored: %s\n", t->group_id, t->table,
                 t->why);
+        if (strcmp(t->table, SYSTEM_TOKEN_TABLE) == 0)
+            fputs(tokens_advice, stderr);
         j->lost++;
     } else {
         if (t->is_new && !is_own(t->table)) {
