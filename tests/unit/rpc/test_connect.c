@@ -8,6 +8,7 @@
 #include <semaphore.h>
 #include <stdio.h>
 #include <sys/socket.h>
+#include <time.h>
 #include <unistd.h>
 
 /* Forwards its first connection to a server once it is released. It never accepts a second one,
@@ -81,7 +82,7 @@ void test_slow_handshake_of_a_call(void **state) {
     assert_int_equal(err, TC_EUNAVAILABLE);
     sem_post(&relay.released);
     for (int i = 0; i < 50 && err == TC_EUNAVAILABLE; i++) {
-        usleep(100 * 1000);
+        nanosleep(&(struct timespec){.tv_nsec = 100000000}, NULL);
         err = rpc_unary_wait(c->rpc, relay.target, echo, TC_SLICE_EMPTY, FIXTURE_WAIT_MS, NULL);
     }
     assert_int_equal(err, TC_OK);
