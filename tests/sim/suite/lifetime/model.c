@@ -101,6 +101,24 @@ bool life_model_allows(const struct life_table *t, struct life_span span,
     return is_atomic(t, content, found, ret_why);
 }
 
+/* Like find_change, but for the oldest change that explains the item. */
+static long oldest_explanation(const struct life_table *t, uint32_t key,
+                               const struct life_item *seen, struct life_span span) {
+    size_t count;
+    const struct life_change *all = life_model_changes(t, &count);
+    long oldest = -1;
+    while (count-- > 0) {
+        const struct life_change *c = &all[count];
+        if (c->key != key)
+            continue;
+        if (explains(t, &c->item, seen, span))
+            oldest = (long)count + 1;
+        if (c->span.until_ms + LIFE_CLOCK_ERROR_MS < span.from_ms)
+            return oldest;
+    }
+    return seen->stamp == 0 ? 0 : oldest;
+}
+
 void life_model_roll_back(struct life_table *t, struct life_span span,
                           const struct life_content *content) {
     struct life_change *all = (struct life_change *)(void *)t->changes.data;
@@ -109,13 +127,12 @@ void life_model_roll_back(struct life_table *t, struct life_span span,
     uint32_t expected;
     for (uint32_t key = 0; key < LIFE_KEYS; key++)
         found[key] = find_change(t, key, &content->items[key], span, &expected);
-    bool expired[LIFE_KEYS];
+    long certain[LIFE_KEYS];
     for (uint32_t key = 0; key < LIFE_KEYS; key++)
-        expired[key] =
-            found[key] > 0 && all[found[key] - 1].item.stamp != content->items[key].stamp;
+        certain[key] = oldest_explanation(t, key, &content->items[key], span);
     for (size_t i = 0; i < count; i++) {
-        /* An item that is absent and due may have expired, or its recent writes were lost. */
-        if (expired[all[i].key] && all[i].span.until_ms + LIFE_CLOCK_ERROR_MS >= span.from_ms)
+        /* Several changes can explain an absent item, and those after the oldest may be lost. */
+        if ((long)i >= certain[all[i].key])
             all[i].span.until_ms = span.until_ms;
         if ((long)i < found[all[i].key])
             all[kept++] = all[i];
