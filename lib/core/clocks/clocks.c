@@ -10,6 +10,7 @@ struct clocks_other {
     int64_t error_ns;
     uint64_t at_ns; /* when base_ns was taken */
     uint64_t heard_ns;
+    uint64_t address; /* of its last answer; 0: not known */
     uint32_t peer;
 };
 
@@ -86,6 +87,17 @@ void clocks_hear(struct clocks *c, uint32_t peer, uint64_t sent_ns, uint64_t now
     }
     forget_silent(c, now_ns);
     put_in(c, &new);
+}
+
+void clocks_locate(struct clocks *c, uint32_t peer, uint64_t address) {
+    size_t count;
+    struct clocks_other *o = list(c, &count);
+    for (size_t i = count; address != 0 && i > 0; i--) {
+        if (o[i - 1].peer == peer)
+            o[i - 1].address = address;
+        else if (o[i - 1].address == address)
+            take_out(c, i - 1);
+    }
 }
 
 /* ---- the time */

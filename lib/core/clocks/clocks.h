@@ -49,6 +49,10 @@ void clocks_deinit(struct clocks *c);
  */
 void clocks_hear(struct clocks *c, uint32_t peer, uint64_t sent_ns, uint64_t now_ns,
                  uint64_t wall_ns);
+/* After clocks_hear: peer answered from this address, given as a hash (0: not known). Another peer
+ * that last answered from there is forgotten. It was replaced, for example with a new disk, and the
+ * machine's clock must not count twice. */
+void clocks_locate(struct clocks *c, uint32_t peer, uint64_t address);
 /* Some peer has answered since the start. Where there are peers, the time is not known before. */
 static inline bool clocks_answered(const struct clocks *c) {
     return c->answered;

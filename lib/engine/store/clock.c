@@ -1,8 +1,10 @@
 #include "engine/store/clock.h"
 
+#include "base/hash.h"
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "core/support/support.h"
+#include "engine/store/members/addresses.h"
 #include "engine/store/replica/replica.h"
 
 #include <inttypes.h>
@@ -59,8 +61,10 @@ void store__clock_hear(struct store *s, const uint8_t *peer, uint64_t sent_ns,
     if (slot == 0)
         return;
     bool own = ack->clock_id == s->clock_id, silent = own || TC_MUTANT(96);
-    clocks_hear(&s->clocks, ack->clock_id ? ack->clock_id | CLOCK_ID : slot, sent_ns,
-                store__now_ns(s), silent ? 0 : ack->wall_ns);
+    uint32_t id = ack->clock_id ? ack->clock_id | CLOCK_ID : slot;
+    const char *addr = store__addresses_find(s, tc_slice(peer, STORE_UUID_BYTES));
+    clocks_hear(&s->clocks, id, sent_ns, store__now_ns(s), silent ? 0 : ack->wall_ns);
+    clocks_locate(&s->clocks, id, addr ? tc_hash64(tc_slice_str(addr), 0) : 0);
     if (!own && s->clock_answered_ns == 0)
         s->clock_answered_ns = store__now_ns(s);
     update_known(s);

@@ -141,6 +141,24 @@ static void what_cannot_be_is_not_heard(void **state) {
     clocks_deinit(&c);
 }
 
+/* A machine with a wrong clock gets a new disk twice, and is a new peer each time. */
+static void a_replaced_peer_does_not_count_twice(void **state) {
+    const int64_t offs[] = {2 * HOUR, -2 * HOUR};
+    (void)state;
+    for (size_t i = 0; i < sizeof offs / sizeof offs[0]; i++) {
+        struct clocks c = {0};
+        hear(&c, 1, AT, MS, 0);
+        clocks_locate(&c, 1, /* address= */ 100);
+        for (uint32_t peer = 2; peer <= 4; peer++) {
+            hear(&c, peer, AT + peer * S, MS, offs[i]);
+            clocks_locate(&c, peer, /* address= */ 200);
+            assert_in_range(error_at(&c, AT + peer * S, 0) + MS, 0, 2 * MS);
+            assert_int_equal(verdict(&c, AT + peer * S, 0).state, CLOCKS_AGREED);
+        }
+        clocks_deinit(&c);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(alone_the_own_clock_counts),
@@ -150,6 +168,7 @@ int main(void) {
         cmocka_unit_test(of_six_clocks_two_may_be_wrong),
         cmocka_unit_test(a_slow_answer_does_not_spoil_a_quick_one),
         cmocka_unit_test(the_dead_tell_the_time_for_an_hour),
+        cmocka_unit_test(a_replaced_peer_does_not_count_twice),
         cmocka_unit_test(what_cannot_be_is_not_heard),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
