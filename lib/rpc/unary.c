@@ -95,8 +95,8 @@ static struct rpc__unary_target *find_target(struct rpc *rpc, const char *name) 
     return t;
 }
 
-static bool is_past_wait(const struct shared_channel *s) {
-    return rpc__now_ns() - s->created_ns >= (uint64_t)CONNECT_WAIT_MS * 1000000U;
+static bool is_older(const struct shared_channel *s, uint32_t ms) {
+    return rpc__now_ns() - s->created_ns >= (uint64_t)ms * 1000000U;
 }
 
 /* A channel that failed before keeps saying so until its own back-off ends, and one that has lost
@@ -108,8 +108,9 @@ static struct shared_channel *take_channel(struct rpc *rpc, const char *target) 
     bool failed = state == GRPC_CHANNEL_TRANSIENT_FAILURE || state == GRPC_CHANNEL_SHUTDOWN;
     bool lost =
         state != GRPC_CHANNEL_READY && __atomic_load_n(&t->shared->connected, __ATOMIC_RELAXED);
-    bool lost_unused = state == GRPC_CHANNEL_IDLE && is_past_wait(t->shared);
-    if (failed || lost || lost_unused || t->shared->tls_version != rpc__tls_version(rpc)) {
+    bool lost_unused = state == GRPC_CHANNEL_IDLE && is_older(t->shared, CONNECT_WAIT_MS);
+    bool stuck = state == GRPC_CHANNEL_CONNECTING && is_older(t->shared, RPC__HANDSHAKE_TIMEOUT_MS);
+    if (failed || lost || lost_unused || stuck || t->shared->tls_version != rpc__tls_version(rpc)) {
         shared_unref(t->shared);
         t->shared = shared_new(rpc, target);
     }
@@ -238,7 +239,8 @@ static void advance(struct unary *u) {
         return;
     }
     bool failed = state == GRPC_CHANNEL_TRANSIENT_FAILURE || state == GRPC_CHANNEL_SHUTDOWN;
-    if (stopping || failed || is_past_wait(u->shared) || gpr_time_cmp(now, u->deadline) >= 0) {
+    bool slow = is_older(u->shared, CONNECT_WAIT_MS);
+    if (stopping || failed || slow || gpr_time_cmp(now, u->deadline) >= 0) {
         fail(u, TC_EUNAVAILABLE);
         return;
     }
