@@ -128,11 +128,16 @@ void life_model_roll_back(struct life_table *t, struct life_span span,
     for (uint32_t key = 0; key < LIFE_KEYS; key++)
         found[key] = find_change(t, key, &content->items[key], span, &expected);
     long certain[LIFE_KEYS];
-    for (uint32_t key = 0; key < LIFE_KEYS; key++)
+    bool was_absent[LIFE_KEYS];
+    for (uint32_t key = 0; key < LIFE_KEYS; key++) {
         certain[key] = oldest_explanation(t, key, &content->items[key], span);
+        was_absent[key] = certain[key] <= 0 || all[certain[key] - 1].item.stamp == 0;
+    }
     for (size_t i = 0; i < count; i++) {
-        /* Several changes can explain an absent item, and those after the oldest may be lost. */
-        if ((long)i >= certain[all[i].key])
+        /* Several changes can explain an absent item, and those after the oldest may be lost.
+         * If the item was absent before them, it is absent after a deletion in either case. */
+        bool absent_anyway = all[i].item.stamp == 0 && was_absent[all[i].key];
+        if ((long)i >= certain[all[i].key] && !absent_anyway)
             all[i].span.until_ms = span.until_ms;
         if ((long)i < found[all[i].key])
             all[kept++] = all[i];
