@@ -244,13 +244,23 @@ def test_only_the_bucket_is_left(request, tmp_path, monkeypatch):
         cluster = next(run)
         make_shop(cluster.client())
         beside = ["restore", "--data", tmp_path / "beside", "--archive", mock.url, "--port", str(cluster.port + 400)]
-        wait_for("its first writes to be archived, and seen", 30,
-                 lambda: "a cluster lives that writes to" in cluster.tercet(*beside, check=False).stderr)
+
+        def is_seen():
+            tried = cluster.tercet(*beside, check=False)
+            assert tried.returncode != 0, "a restore ran beside the living cluster"
+            return "a cluster lives that writes to" in tried.stderr
+        wait_for("its first writes to be archived, and seen", 30, is_seen)
         with Shop(cluster, workers=1) as shop:
             time.sleep(12)
             lose_everything(cluster)
         next(run, None)  # the whole folder goes
         other = Cluster(tmp_path / "data", cluster.port, cluster.env)
+        with monkeypatch.context() as patch:  # an archive that could not be read at first may belong to a living cluster
+            denied = iter(["403 AccessDenied"] * 2)
+            patch.setattr(mock.store.plan, "choose", lambda kind: next(denied, ""))
+            unchecked = restore(other, "--archive", mock.url, "--port", str(cluster.port))
+        assert unchecked.returncode == 1, unchecked.stdout
+        assert "cannot be read" in unchecked.stderr
         done = restore(other, "--archive", mock.url, "--port", str(cluster.port))
         assert done.returncode == 0
         try:

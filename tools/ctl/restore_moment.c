@@ -23,6 +23,19 @@ uint64_t restore_moment_newest(const struct archive_manifest *m) {
     return ms;
 }
 
+static void report_unreadable(struct objstore *archive, const char *url, tc_err err) {
+    fprintf(stderr, "tercet restore: the archive %s cannot be read: %s\n", url,
+            objstore_why(archive, err));
+}
+
+/* err: of loading the system group's log. */
+static void report_no_cluster(struct objstore *archive, const char *url, tc_err err) {
+    fprintf(stderr,
+            "tercet restore: there is no cluster in %s: is it the right bucket and prefix, and "
+            "whole? (%s)\n",
+            url, err == TC_OK ? "it has no writes" : objstore_why(archive, err));
+}
+
 /* ---- which */
 
 /* Later writes are in the archive, but nobody knows whether all of them. */
@@ -34,10 +47,7 @@ static bool guess(struct objstore *archive, struct archive_tails *tails, const c
     archive_manifest_deinit(&m);
     *ret_ms = ms > GUESS_MS ? ms - GUESS_MS : 0;
     if (*ret_ms == 0)
-        fprintf(stderr,
-                "tercet restore: there is no cluster in %s: is it the right bucket and prefix, and "
-                "whole? (%s)\n",
-                url, err == TC_OK ? "it has no writes" : objstore_why(archive, err));
+        report_no_cluster(archive, url, err);
     return *ret_ms != 0;
 }
 
@@ -47,8 +57,7 @@ bool restore_moment_choose(struct objstore *archive, struct archive_tails *tails
     char text[RESTORE_TIME_BYTES];
     tc_err err = moments_newest(archive, &whole_ms);
     if (err != TC_OK && err != TC_ENOTFOUND) {
-        fprintf(stderr, "tercet restore: the archive %s cannot be read: %s\n", url,
-                objstore_why(archive, err));
+        report_unreadable(archive, url, err);
         return false;
     }
     if (err == TC_ENOTFOUND && !guess(archive, tails, url, &whole_ms))
@@ -77,18 +86,21 @@ struct sign {
     uint64_t index; /* end of the system's own group, which is written to all the time */
     uint64_t newest_ms;
     uint64_t whole_ms;
+    tc_err log_err, moments_err;
 };
 
 static struct sign look(struct objstore *archive, struct archive_tails *tails) {
     struct archive_manifest m = {0};
     struct sign s = {0};
     uint64_t chain = 0;
-    if (archive_log_load(archive, tails, SYSTEM_GID, &m) == TC_OK) {
+    s.log_err = archive_log_load(archive, tails, SYSTEM_GID, &m);
+    if (s.log_err == TC_OK) {
         s.newest_ms = restore_moment_newest(&m);
         s.index = archive_manifest_last(&m, &chain);
     }
     archive_manifest_deinit(&m);
-    if (moments_newest(archive, &s.whole_ms) != TC_OK)
+    s.moments_err = moments_newest(archive, &s.whole_ms);
+    if (s.moments_err != TC_OK)
         s.whole_ms = 0;
     return s;
 }
@@ -97,7 +109,16 @@ bool restore_moment_is_past(struct objstore *archive, struct archive_tails *tail
                             const char *url) {
     struct sign before = look(archive, tails);
     uint64_t newest_ms = before.newest_ms > before.whole_ms ? before.newest_ms : before.whole_ms;
-    if (newest_ms + DEAD_MS < posix_wall_ms())
+    /* Seeing nothing does not prove that the cluster is dead: a later read may find its writes. */
+    if (before.moments_err != TC_OK && before.moments_err != TC_ENOTFOUND) {
+        report_unreadable(archive, url, before.moments_err);
+        return false;
+    }
+    if (newest_ms == 0) {
+        report_no_cluster(archive, url, before.log_err);
+        return false;
+    }
+    if (before.log_err == TC_OK && newest_ms + DEAD_MS < posix_wall_ms())
         return true;
     fprintf(stderr, "Looking whether a cluster still writes to this archive: %d s\n",
             WATCH_MS / 1000);
