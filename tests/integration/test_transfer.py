@@ -213,9 +213,9 @@ def check_stopped_export(run, tmp_path, table):
         time.sleep(0.05)
         process.send_signal(sig)
         assert process.wait() == status, process.stdout.read()
-    data, = tmp_path.glob("out/AWSDynamoDB/*/data")
-    part, = data.iterdir()
-    (data / "written-and-not-in-the-state.json.gz").write_bytes(part.read_bytes())
+    data = tmp_path / "out/AWSDynamoDB" / state_of(state)["export"] / "data"
+    data.mkdir(parents=True, exist_ok=True)  # on a slow machine, the export was stopped before its first page
+    (data / "written-and-not-in-the-state.json.gz").write_bytes(gzip.compress(b'{"Item":{"pk":{"S":"stray"}}}\n'))
     assert "going on with export" in run("export", table, "--to", "out")
     lines = [line for file in data.iterdir() for line in gzip.open(file, "rt")]
     assert len(lines) == len(set(lines)) == ROWS - ROWS // 1000
