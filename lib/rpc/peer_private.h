@@ -40,7 +40,7 @@ struct rpc_peer {
     enum rpc_peer_state state;
     struct rpc__session *session;      /* NULL in BACKOFF and CLOSED */
     uint32_t session_number, failures; /* failures in a row */
-    /* The channel of the last session if its handshake was still running; otherwise no handle. */
+    /* A channel that is still connecting, kept for the next attempt; its handle may be NULL. */
     struct rpc__peer_channel unfinished;
     struct rpc__window window;
     struct rpc__timer timer;

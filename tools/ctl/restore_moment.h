@@ -15,8 +15,8 @@ struct restore_moment {
  */
 bool restore_moment_choose(struct objstore *archive, struct archive_tails *tails, const char *url,
                            uint64_t until_ms, struct restore_moment *ret);
-/* False: a cluster lives and goes on writing, or the archive is empty or unreadable. Takes some
- * seconds unless all writes are old. */
+/* Return false if a running cluster writes to the archive, or if the archive is empty or
+ * unreadable. Takes some seconds unless all writes are old. */
 bool restore_moment_is_past(struct objstore *archive, struct archive_tails *tails, const char *url);
 /* The newest write of a group; 0: none. */
 uint64_t restore_moment_newest(const struct archive_manifest *m);

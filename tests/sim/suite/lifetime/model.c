@@ -101,7 +101,7 @@ bool life_model_allows(const struct life_table *t, struct life_span span,
     return is_atomic(t, content, found, ret_why);
 }
 
-/* Like find_change, but for the oldest change that explains the item. */
+/* The number of the oldest change that is consistent with the item, counted as in find_change. */
 static long oldest_explanation(const struct life_table *t, uint32_t key,
                                const struct life_item *seen, struct life_span span) {
     size_t count;
