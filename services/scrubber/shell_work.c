@@ -12,6 +12,8 @@
 
 enum {
     INDEX_TRIES_MAX = 3,
+    INDEX_RETRY_MS = 500,
+    ELECTION_WAIT_MS = 5000,
     ARCHIVE_AGAIN_MS = 2000,
     REST_MAX_MS = 1000,
 };
@@ -86,8 +88,10 @@ static Tercet__Pb__ScrubGroup *pass_one_index(struct work *w, const struct pass_
         struct pass_nodes nodes;
         pass_nodes_ask(&w->env, w->stores.addrs, w->stores.count, &nodes);
         Tercet__Pb__ScrubGroup *g = pass_index(&w->env, &nodes, which);
+        bool all_respond = pass_nodes_silent(&nodes, /* ret_text= */ NULL) == 0;
         pass_nodes_deinit(&nodes);
-        if (!is_undecided(g) || tries == INDEX_TRIES_MAX || stopping(w))
+        if (!is_undecided(g) || tries == INDEX_TRIES_MAX ||
+            !bell_pause(w->bell, all_respond ? INDEX_RETRY_MS : 0))
             return g;
         tercet__pb__scrub_group__free_unpacked(g, NULL);
     }
@@ -138,6 +142,8 @@ static void pass_one_group(struct work *w, struct pass_nodes *nodes, uint64_t gr
     if (g == NULL)
         return;
     log_group(w, g);
+    /* If one group stays without a leader, many may: the next ones do not wait for theirs. */
+    w->env.election_wait_ms = g->index != 0 ? ELECTION_WAIT_MS : 0;
     if (what->depth == PASS_DEEP) {
         note_archive(w, g);
         archive_note(w, g);
@@ -184,6 +190,7 @@ bool work_pass(struct work *w, const struct work_what *what) {
     w->hurries = what->demanded;
     uint64_t mark = board_pass_begins(w->config.board), began_ns = daemon_now_ns();
     struct pass_nodes nodes;
+    w->env.election_wait_ms = ELECTION_WAIT_MS;
     w->env.archive_wait_ms = (uint32_t)w->config.options->archive_wait_ms;
     progress_begin(&w->progress, what->demanded, 0);
     size_t silent = ask_nodes(w, &nodes);

@@ -43,7 +43,11 @@ class Cluster:
         self.endpoints = [f"http://127.0.0.1:{port}", f"http://127.0.0.1:{port + 1}"]
 
     def tercet(self, *args, check=True):
-        return subprocess.run([BIN / "tercet", *args], check=check, capture_output=True, text=True, timeout=120, env=self.env)
+        done = subprocess.run([BIN / "tercet", *args], capture_output=True, text=True, timeout=120, env=self.env)
+        if check and done.returncode != 0:
+            print(done.stdout, done.stderr)  # CalledProcessError does not show them
+            done.check_returncode()
+        return done
 
     def up(self, *args):
         done = self.tercet("local", "up", "--data", self.data, "--port", str(self.port), *args, check=False)

@@ -1,7 +1,5 @@
 #include "scrub/pass/pass_private.h"
 
-#include "base/assert.h"
-
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -53,15 +51,11 @@ bool pass__gather(struct pass *p, const struct pass_nodes *nodes) {
     return true;
 }
 
-Tercet__Pb__ScrubGroup *pass_group(const struct pass_env *env, const struct pass_nodes *nodes,
-                                   uint64_t group_id, enum pass_depth depth) {
-    struct pass *p = calloc(1, sizeof *p);
-    TC_ASSERT(p != NULL);
-    p->env = env;
-    p->group_id = group_id;
-    p->out = calloc(1, sizeof *p->out);
-    TC_ASSERT(p->out != NULL);
-    tercet__pb__scrub_group__init(p->out);
+/* ret_stale: a check did not run, possibly because the nodes' reports are out of date. */
+static Tercet__Pb__ScrubGroup *check_group(const struct pass_env *env,
+                                           const struct pass_nodes *nodes, uint64_t group_id,
+                                           enum pass_depth depth, bool *ret_stale) {
+    struct pass *p = pass__new(env, group_id);
     p->out->group_id = group_id;
     if (pass__gather(p, nodes)) {
         pass__vectors_take(p);
@@ -80,6 +74,7 @@ Tercet__Pb__ScrubGroup *pass_group(const struct pass_env *env, const struct pass
     }
     p->out->ended_ms = env->wall_ms(env->user);
     Tercet__Pb__ScrubGroup *out = p->out;
+    *ret_stale = out->index == 0 || (p->replica_moved && out->n_findings == 0);
     reference_free(p->reference);
     tc_buf_deinit(&p->damaged);
     tc_buf_deinit(&p->object);
@@ -88,10 +83,17 @@ Tercet__Pb__ScrubGroup *pass_group(const struct pass_env *env, const struct pass
     return out;
 }
 
+Tercet__Pb__ScrubGroup *pass_group(const struct pass_env *env, const struct pass_nodes *nodes,
+                                   uint64_t group_id, enum pass_depth depth) {
+    bool stale = false;
+    return check_group(env, nodes, group_id, depth, &stale);
+}
+
 Tercet__Pb__ScrubGroup *pass_group_now(const struct pass_env *env, struct pass_nodes *nodes,
                                        uint64_t group_id, enum pass_depth depth) {
-    Tercet__Pb__ScrubGroup *g = pass_group(env, nodes, group_id, depth);
-    if (g->index != 0)
+    bool stale = false;
+    Tercet__Pb__ScrubGroup *g = check_group(env, nodes, group_id, depth, &stale);
+    if (!stale)
         return g;
     tercet__pb__scrub_group__free_unpacked(g, NULL);
     pass__nodes_again(env, nodes);

@@ -44,6 +44,7 @@ void pass__pages(struct pass *p) {
         if (r->info && strncmp(r->info->state, "damaged", 7) == 0)
             pass__finding(p, "pages", r->name, "the node itself says: %s", r->info->state);
         tc_err err = scrub_replica(p, r);
+        p->replica_moved |= err == TC_ENOTFOUND && r->info != NULL;
         if (err != TC_OK && missing[0] == 0)
             (void)snprintf(missing, sizeof missing, "%s: %s", r->name, tc_err_text(err));
     }

@@ -68,6 +68,7 @@ struct pass_env {
     struct objstore *store;      /* the archive; NULL: none configured */
     struct archive_tails *tails; /* of its bundles, which are read once for all groups; NULL: they
                                     are not looked at */
+    uint32_t election_wait_ms;   /* for a leader, if all storage replicas respond */
     uint32_t apply_wait_ms;      /* for replicas to apply the mark */
     uint32_t archive_wait_ms;    /* for the archive to reach the mark */
     uint32_t pages_deadline_ms;  /* of one replica's page scrub */
@@ -112,9 +113,9 @@ enum pass_depth {
 
 Tercet__Pb__ScrubGroup *pass_group(const struct pass_env *env, const struct pass_nodes *nodes,
                                    uint64_t group_id, enum pass_depth depth);
-/* The same in the middle of a long pass: if nobody takes the mark, all nodes are asked anew what
- * they hold, and the group is looked at once more. NULL: it has ended since; what it was split or
- * merged into has results of its own. */
+/* The same in the middle of a long pass. If no replica logs the mark, or one has moved away,
+ * `nodes` is refreshed and the group is checked once more. NULL: the group has ended since; the
+ * groups that it was split or merged into have results of their own. */
 Tercet__Pb__ScrubGroup *pass_group_now(const struct pass_env *env, struct pass_nodes *nodes,
                                        uint64_t group_id, enum pass_depth depth);
 

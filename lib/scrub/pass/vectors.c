@@ -7,17 +7,18 @@
 #define DAMAGED TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED
 #define NOT_RUN TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN
 
-/* Whoever leads takes the mark; the others refuse, so trying all of them finds it. */
+/* Only the leader logs a mark, so every replica is tried. TC_ENOTLEADER: all of them responded, and
+ * none is the leader. A leader that resigns before the mark is committed returns TC_EUNKNOWN. */
 static tc_err request_mark(struct pass *p) {
     Tercet__Pb__ScrubMarkRequest request = TERCET__PB__SCRUB_MARK_REQUEST__INIT;
     request.group_id = p->group_id;
     struct tc_buf reply = {0};
-    tc_err err = TC_EUNAVAILABLE;
+    tc_err err = TC_ENOTLEADER;
     for (size_t i = 0; i < p->replica_count && p->index == 0; i++) {
         tc_err one = pass__ask(p, &p->replica[i], "/tercet.Storage/ScrubMark", &request.base,
                                PASS_DEADLINE_MS, &reply);
         if (one != TC_OK) {
-            err = one != TC_ENOTLEADER ? one : err;
+            err = one == TC_ENOTLEADER || one == TC_EUNKNOWN ? err : one;
             continue;
         }
         Tercet__Pb__ScrubMarkReply *mark =
@@ -32,16 +33,22 @@ static tc_err request_mark(struct pass *p) {
     return err;
 }
 
-/* A leader that has just started is busy until it knows the cluster's time. */
+/* A leader that has just started is busy until it knows the cluster's time. A healthy group has no
+ * leader for a few disk syncs whenever its leadership is transferred. */
+static uint32_t mark_wait_ms(const struct pass *p, tc_err err) {
+    if (err == TC_EBUSY)
+        return PASS_DEADLINE_MS;
+    return err == TC_ENOTLEADER ? p->env->election_wait_ms : 0;
+}
+
 tc_err pass__mark(struct pass *p) {
     tc_err err = request_mark(p);
-    for (uint32_t waited_ms = 0; err == TC_EBUSY && waited_ms < PASS_DEADLINE_MS;
-         waited_ms += PASS_POLL_MS) {
+    for (uint32_t waited_ms = 0; waited_ms < mark_wait_ms(p, err); waited_ms += PASS_POLL_MS) {
         if (!p->env->pause(p->env->user, PASS_POLL_MS))
             return TC_ECLOSED;
         err = request_mark(p);
     }
-    return err;
+    return err == TC_ENOTLEADER ? TC_EUNAVAILABLE : err;
 }
 
 static tc_err decode_vector(struct tc_slice bytes, struct judge_copy *ret_copy) {
@@ -96,6 +103,7 @@ void pass__vectors_take(struct pass *p) {
         struct pass_replica *r = &p->replica[i];
         err = take_vector(p, r);
         r->has_vector = err == TC_OK;
+        p->replica_moved |= err == TC_ENOTFOUND && r->info != NULL;
         if (err != TC_OK && missing[0] == 0)
             (void)snprintf(missing, sizeof missing, "%s: %s", r->name, tc_err_text(err));
     }

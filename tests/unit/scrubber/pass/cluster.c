@@ -25,7 +25,7 @@ static void node_info(struct cluster *c, const struct cluster_node *n, struct tc
         tercet__pb__member__init(&members[i]);
         members[i].replica_id = i + 1;
         members[i].node = i < CLUSTER_NODES ? c->node[i].name : (char *)(uintptr_t) "node-log";
-        members[i].role = i == CLUSTER_NODES; /* a log replica, which holds no items */
+        members[i].role = i == CLUSTER_NODES || c->node[i].left; /* 1: holds no items */
         list[i] = &members[i];
     }
     Tercet__Pb__Partition p = TERCET__PB__PARTITION__INIT;
@@ -46,6 +46,8 @@ static void node_info(struct cluster *c, const struct cluster_node *n, struct tc
 }
 
 static tc_err vector(struct cluster *c, struct cluster_node *n, struct tc_buf *out) {
+    if (n->gone)
+        return TC_ENOTFOUND;
     if (n->busy > 0) {
         n->busy--;
         return TC_EBUSY;
@@ -149,6 +151,8 @@ static tc_err mark(struct cluster *c, const struct cluster_node *n, struct tc_bu
         return TC_ENOTFOUND;
     if (!n->leads)
         return TC_ENOTLEADER;
+    if (c->paused_ms < c->elected_ms)
+        return c->paused_ms == 0 ? TC_EUNKNOWN : TC_ENOTLEADER; /* it resigned with the mark */
     Tercet__Pb__ScrubMarkReply reply = TERCET__PB__SCRUB_MARK_REPLY__INIT;
     reply.index = c->index;
     pack(out, &reply.base);
@@ -210,6 +214,7 @@ void cluster_init(struct cluster *c) {
                                .fs = sim_fs_fs(c->fs),
                                .dir = "d",
                                .apply_wait_ms = 1000,
+                               .election_wait_ms = 1000,
                                .archive_wait_ms = 1000,
                                .pages_deadline_ms = 1000,
                                .seen = pass_seen_new(CLUSTER_AGAIN_MS)};

@@ -28,6 +28,7 @@ struct cluster_node {
     bool silent;
     bool leads;
     bool gone;     /* its replica is deleted */
+    bool left;     /* it is no member any more */
     uint32_t busy; /* this many vector requests answer "not applied yet" */
     uint64_t chain;
 };
@@ -50,6 +51,7 @@ struct cluster {
     struct pass_env env;
     void (*after_page)(struct cluster *c); /* called when a page of rows has been read */
     uint64_t paused_ms;
+    uint64_t elected_ms;  /* no mark is logged before the pass has paused this long */
     char waited_for[200]; /* the last thing that a pass said it waits for */
     bool waits;           /* it still does */
 };

@@ -95,6 +95,43 @@ static void without_a_leader_nothing_is_compared(void **state) {
     Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
     assert_int_equal(cluster_check(g, "vectors")->state, NOT_RUN);
     assert_int_equal(g->index, 0);
+    assert_int_equal(c.paused_ms, c.env.election_wait_ms);
+    done(&c, g);
+}
+
+static void a_change_of_leader_is_waited_for(void **state) {
+    (void)state;
+    struct cluster c;
+    cluster_init(&c);
+    c.elected_ms = 300;
+    Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
+    assert_int_equal(cluster_check(g, "vectors")->state, CLEAN);
+    assert_int_equal(c.paused_ms, 300);
+    done(&c, g);
+}
+
+/* The check could not be complete, and an outage can leave thousands of groups like this. */
+static void an_election_without_a_member_is_not_waited_for(void **state) {
+    (void)state;
+    struct cluster c;
+    cluster_init(&c);
+    c.node[1].silent = true;
+    Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
+    assert_int_equal(cluster_check(g, "vectors")->state, NOT_RUN);
+    assert_int_equal(c.paused_ms, 0);
+    done(&c, g);
+}
+
+static void a_replica_that_moved_during_the_pass_is_not_missed(void **state) {
+    (void)state;
+    struct cluster c;
+    struct pass_nodes nodes;
+    cluster_init(&c);
+    pass_nodes_ask(&c.env, c.addrs, CLUSTER_NODES, &nodes);
+    c.node[2].gone = c.node[2].left = true;
+    Tercet__Pb__ScrubGroup *g = pass_group_now(&c.env, &nodes, CLUSTER_GID, PASS_QUICK);
+    assert_int_equal(pass_group_state(g), CLEAN);
+    pass_nodes_deinit(&nodes);
     done(&c, g);
 }
 
@@ -324,6 +361,9 @@ int main(void) {
         cmocka_unit_test(a_bad_page_is_named),
         cmocka_unit_test(a_silent_node_is_no_success),
         cmocka_unit_test(without_a_leader_nothing_is_compared),
+        cmocka_unit_test(a_change_of_leader_is_waited_for),
+        cmocka_unit_test(an_election_without_a_member_is_not_waited_for),
+        cmocka_unit_test(a_replica_that_moved_during_the_pass_is_not_missed),
         cmocka_unit_test(a_group_that_ended_meanwhile_has_no_result),
         cmocka_unit_test(a_replica_that_never_applies_is_told),
         cmocka_unit_test(another_log_is_damage),
