@@ -37,13 +37,13 @@ static bool find_leader(const struct pass_nodes *n, uint64_t group_id,
     return best != NULL;
 }
 
-static uint64_t table_of(const struct pass_nodes *n, uint64_t group_id) {
-    for (size_t i = 0; i < n->count; i++) {
-        const Tercet__Pb__ReplicaInfo *r = pass__find(n->node[i].info, group_id);
-        if (r)
-            return r->partition->table_id;
-    }
-    return 0;
+/* The group as any of its replicas describes it. A node must have reported the group. */
+static const Tercet__Pb__Partition *partition_of(const struct pass_nodes *n, uint64_t group_id) {
+    const Tercet__Pb__ReplicaInfo *r = NULL;
+    for (size_t i = 0; i < n->count && r == NULL; i++)
+        r = pass__find(n->node[i].info, group_id);
+    TC_ASSERT(r != NULL);
+    return r->partition;
 }
 
 static int by_start(const void *a, const void *b) {
@@ -67,7 +67,7 @@ static bool is_whole(const struct pass_side *s) {
 static const char *gather(const struct pass_nodes *n, uint64_t table_id, struct pass_side *s) {
     for (uint64_t group_id = pass_nodes_next_group_id(n, 0); group_id;
          group_id = pass_nodes_next_group_id(n, group_id)) {
-        if (table_of(n, group_id) != table_id)
+        if (partition_of(n, group_id)->table_id != table_id)
             continue;
         if (s->count == PASS_SIDE_GROUPS_MAX)
             return "too many groups";
@@ -208,8 +208,9 @@ size_t pass_indexes(const struct pass_nodes *n, struct pass_index *ret, size_t m
     for (uint64_t group_id = pass_nodes_next_group_id(n, 0); group_id;
          group_id = pass_nodes_next_group_id(n, group_id)) {
         struct pass_side_group g;
-        if (!find_leader(n, group_id, &g) ||
-            index_schema_decode(proto_slice(g.partition->schema), s) != TC_OK ||
+        if (!find_leader(n, group_id, &g)) /* its indexes still need a result */
+            g.partition = partition_of(n, group_id);
+        if (index_schema_decode(proto_slice(g.partition->schema), s) != TC_OK ||
             s->kind != INDEX_TABLE)
             continue;
         for (size_t i = 0; i < s->def_count; i++) {
@@ -232,7 +233,7 @@ uint64_t pass_index_idle(const struct pass_nodes *n, const struct pass_index *wh
     uint64_t sum = 0;
     for (uint64_t group_id = pass_nodes_next_group_id(n, 0); group_id;
          group_id = pass_nodes_next_group_id(n, group_id)) {
-        uint64_t table_id = table_of(n, group_id);
+        uint64_t table_id = partition_of(n, group_id)->table_id;
         if (table_id != which->table_id && table_id != which->index_table_id)
             continue;
         uint64_t index = pass_nodes_idle_index(n, group_id);

@@ -44,7 +44,8 @@ void pass__pages(struct pass *p) {
         if (r->info && strncmp(r->info->state, "damaged", 7) == 0)
             pass__finding(p, "pages", r->name, "the node itself says: %s", r->info->state);
         tc_err err = scrub_replica(p, r);
-        p->replica_moved |= err == TC_ENOTFOUND && r->info != NULL;
+        bool may_be_deleted = err == TC_ENOTFOUND || err == TC_EBUSY || err == TC_ECLOSED;
+        p->replica_moved |= may_be_deleted && r->has_vector;
         if (err != TC_OK && missing[0] == 0)
             (void)snprintf(missing, sizeof missing, "%s: %s", r->name, tc_err_text(err));
     }

@@ -126,7 +126,7 @@ struct pass_index {
     uint32_t id;
     char name[256];
 };
-/* All that leaders told of, at most max. */
+/* All global indexes in the reported schemas, at most max. */
 size_t pass_indexes(const struct pass_nodes *n, struct pass_index *ret, size_t max);
 /* As pass_nodes_idle_index, of all groups of both: a number that changes when anything is written;
  * 0: something may be. */

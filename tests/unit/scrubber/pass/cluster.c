@@ -78,6 +78,10 @@ static void note_bad(void *user, const struct btree_damage *bad) {
 static tc_err pages(struct cluster_node *n, struct tc_buf *out) {
     Tercet__Pb__ScrubPagesReply reply = TERCET__PB__SCRUB_PAGES_REPLY__INIT;
     struct btree_verify *v = NULL;
+    if (n->leaves) {
+        n->gone = n->left = true;
+        return TC_EBUSY;
+    }
     assert_int_equal(btree_verify_begin(n->tree, &v), TC_OK);
     assert_int_equal(btree_verify_step(v, UINT32_MAX, note_bad, &reply), TC_EEND);
     reply.pages = btree_verify_result(v).page_count;

@@ -29,6 +29,7 @@ struct cluster_node {
     bool leads;
     bool gone;     /* its replica is deleted */
     bool left;     /* it is no member any more */
+    bool leaves;   /* during the page scrub */
     uint32_t busy; /* this many vector requests answer "not applied yet" */
     uint64_t chain;
 };

@@ -256,6 +256,13 @@ static void writes_keep_it_open(void **state) {
     expect(f, CLEAN, "equal", 0);
 }
 
+static void the_index_of_a_table_without_leaders_has_a_result(void **state) {
+    (void)state;
+    struct fixture *f = setup();
+    f->groups[0].leads = f->groups[1].leads = false;
+    expect(f, NOT_RUN, "cannot say: a group has no leader", 0);
+}
+
 static void groups_that_are_not_all_there_keep_it_open(void **state) {
     (void)state;
     struct fixture *f = setup();
@@ -274,6 +281,7 @@ int index_tests(void) {
         cmocka_unit_test(rows_that_differ_are_named),
         cmocka_unit_test(what_is_owed_keeps_it_open),
         cmocka_unit_test(writes_keep_it_open),
+        cmocka_unit_test(the_index_of_a_table_without_leaders_has_a_result),
         cmocka_unit_test(groups_that_are_not_all_there_keep_it_open),
     };
     return cmocka_run_group_tests_name("index", tests, NULL, NULL);

@@ -131,6 +131,11 @@ static void a_replica_that_moved_during_the_pass_is_not_missed(void **state) {
     c.node[2].gone = c.node[2].left = true;
     Tercet__Pb__ScrubGroup *g = pass_group_now(&c.env, &nodes, CLUSTER_GID, PASS_QUICK);
     assert_int_equal(pass_group_state(g), CLEAN);
+    tercet__pb__scrub_group__free_unpacked(g, NULL);
+    cluster_checkpoint(&c);
+    c.node[0].leaves = true;
+    g = pass_group_now(&c.env, &nodes, CLUSTER_GID, PASS_DEEP);
+    assert_int_equal(cluster_check(g, "pages")->state, CLEAN);
     pass_nodes_deinit(&nodes);
     done(&c, g);
 }
