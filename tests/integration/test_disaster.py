@@ -261,6 +261,12 @@ def test_only_the_bucket_is_left(request, tmp_path, monkeypatch):
             unchecked = restore(other, "--archive", mock.url, "--port", str(cluster.port))
         assert unchecked.returncode == 1, unchecked.stdout
         assert "cannot be read" in unchecked.stderr
+        with monkeypatch.context() as patch:  # reads that fail while the archive is watched show neither a living nor a dead cluster
+            denied_at = time.monotonic() + 5
+            patch.setattr(mock.store.plan, "choose", lambda kind: "403 AccessDenied" if time.monotonic() > denied_at else "")
+            unchecked = restore(other, "--archive", mock.url, "--port", str(cluster.port))
+        assert unchecked.returncode == 1, unchecked.stdout
+        assert "cannot be read" in unchecked.stderr
         done = restore(other, "--archive", mock.url, "--port", str(cluster.port))
         assert done.returncode == 0
         try:

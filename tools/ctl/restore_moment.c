@@ -105,13 +105,43 @@ static struct sign look(struct objstore *archive, struct archive_tails *tails) {
     return s;
 }
 
+/* A missing or damaged log is a fact about the archive. Any other failure shows nothing. */
+static tc_err read_error(const struct sign *s) {
+    if (s->moments_err != TC_OK && s->moments_err != TC_ENOTFOUND)
+        return s->moments_err;
+    return s->log_err == TC_ENOTFOUND || s->log_err == TC_ECORRUPT ? TC_OK : s->log_err;
+}
+
+/* The last read decides, because it would show every write since the first one. */
+static bool stays_unchanged(struct objstore *archive, struct archive_tails *tails, const char *url,
+                            const struct sign *before) {
+    tc_err err = TC_OK;
+    fprintf(stderr, "Looking whether a cluster still writes to this archive: %d s\n",
+            WATCH_MS / 1000);
+    for (int waited_ms = 0; waited_ms < WATCH_MS; waited_ms += WATCH_PAUSE_MS) {
+        process_sleep_ms(WATCH_PAUSE_MS);
+        struct sign now = look(archive, tails);
+        err = read_error(&now);
+        if (err != TC_OK || (now.index == before->index && now.whole_ms == before->whole_ms))
+            continue;
+        fprintf(stderr,
+                "tercet restore: a cluster lives that writes to %s, so nothing was done. To try a "
+                "restore beside it, copy the archive and restore from the copy\n",
+                url);
+        return false;
+    }
+    if (err != TC_OK)
+        report_unreadable(archive, url, err);
+    return err == TC_OK;
+}
+
 bool restore_moment_is_past(struct objstore *archive, struct archive_tails *tails,
                             const char *url) {
     struct sign before = look(archive, tails);
     uint64_t newest_ms = before.newest_ms > before.whole_ms ? before.newest_ms : before.whole_ms;
     /* Seeing nothing does not prove that the cluster is dead: a later read may find its writes. */
-    if (before.moments_err != TC_OK && before.moments_err != TC_ENOTFOUND) {
-        report_unreadable(archive, url, before.moments_err);
+    if (read_error(&before) != TC_OK) {
+        report_unreadable(archive, url, read_error(&before));
         return false;
     }
     if (newest_ms == 0) {
@@ -120,18 +150,5 @@ bool restore_moment_is_past(struct objstore *archive, struct archive_tails *tail
     }
     if (before.log_err == TC_OK && newest_ms + DEAD_MS < posix_wall_ms())
         return true;
-    fprintf(stderr, "Looking whether a cluster still writes to this archive: %d s\n",
-            WATCH_MS / 1000);
-    for (int waited_ms = 0; waited_ms < WATCH_MS; waited_ms += WATCH_PAUSE_MS) {
-        process_sleep_ms(WATCH_PAUSE_MS);
-        struct sign now = look(archive, tails);
-        if (now.index == before.index && now.whole_ms == before.whole_ms)
-            continue;
-        fprintf(stderr,
-                "tercet restore: a cluster lives that writes to %s, so nothing was done. To try a "
-                "restore beside it, copy the archive and restore from the copy\n",
-                url);
-        return false;
-    }
-    return true;
+    return stays_unchanged(archive, tails, url, &before);
 }
