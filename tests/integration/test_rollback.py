@@ -175,8 +175,11 @@ def test_the_archive_does_not_replace_the_side_that_is_kept(archiving, other_wri
         return json.loads(archiving.tercet(*recover, *options, check=False).stdout)
     wait_for("the plan is refused", 60,
              lambda: any("other side" in g["why_not"] for g in plan()["groups"] if g["table"] == TABLE))
+    committed = {r["gid"]: r["commit"] for r in archiving.status("storage-a")["replicas"]}
     archiving.tercet(*recover, "--without-archive", "--apply", plan("--without-archive")["plan"])
     assert wait_for("the table answers", 60, lambda: stored(archiving)) == keys
+    wait_for("the archive of every group continues the log of A", 60,
+             lambda: all(r["archived"] > committed[r["gid"]] for r in archiving.status("storage-a")["replicas"]))
 
     for node in ("storage-b", "storage-c"):
         shutil.rmtree(archiving.data / node)
@@ -185,6 +188,4 @@ def test_the_archive_does_not_replace_the_side_that_is_kept(archiving, other_wri
     make_table(db, "fresh")
     db.put_item(TableName="fresh", Item={"pk": {"S": "new"}})
     assert min(r["gid"] for r in replicas("storage-a", "fresh")) > 1 << 20
-    for table in (TABLE, "fresh"):
-        wait_for(f"{table} is archived", 60, lambda table=table: is_archived(table, *archiving.nodes("storage")))
-    archiving.tercet("scrub", "--data", archiving.data)
+    archiving.tercet("scrub", "--data", archiving.data)  # it rebuilds every group from the archive
