@@ -149,6 +149,7 @@ def finish(run, runner, load, cluster, say):
         reads = load.final_reads(list(history.by_key(run.records)))
     except RuntimeError as e:
         run.problems.append(f"final read: {e}")
+    load.files[0].with_name("history-final.jsonl").write_text("".join(json.dumps(r) + "\n" for r in reads))
     say(f"judging {len(run.records)} operations")
     run.keys, run.bad = history.check(run.records + reads)
 

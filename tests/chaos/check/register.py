@@ -97,6 +97,39 @@ def search(ops):
     return stuck(ops, *best)
 
 
+def has_simple_order(ops, run_max):
+    """Whether there is an order with at most run_max operations of unknown outcome in a row. False proves nothing.
+
+    Before the full search revises one wrong choice, it tries every subset of the unknown additions at every later step. This one also
+    drops a state that it has already reached with a subset of the unknown operations, because the others can still follow there."""
+    unknown = [i for i, o in enumerate(ops) if not o.certain]
+    certain = sum(1 << i for i, o in enumerate(ops) if o.certain)
+    reached, count = {}, 0
+    stack = [(0, 0, None, 0, candidates(ops, 0, 0, unknown))]
+    while stack and count < STATES_MAX:
+        first, done, state, run, rest = stack[-1]
+        if done & certain == certain:
+            return True
+        for i in rest:
+            possible, after = apply(ops[i], state)
+            grown, in_a_row = done | 1 << i, 0 if ops[i].certain else run + 1
+            if not possible or in_a_row > run_max:
+                continue
+            earlier = reached.setdefault((grown & certain, after), [])
+            if any(other & ~grown == 0 for other in earlier):
+                continue
+            earlier.append(grown)
+            count += 1
+            at = first
+            while at < len(ops) and (grown >> at & 1 or not ops[at].certain):
+                at += 1
+            stack.append((at, grown, after, in_a_row, candidates(ops, at, grown, unknown)))
+            break
+        else:
+            stack.pop()
+    return False
+
+
 def stuck(ops, first, done, state):
     window = [i for i in candidates(ops, first, done, [])]
     shown = [ops[i].record for i in range(max(0, first - 6), min(len(ops), first + 8))]
@@ -119,5 +152,7 @@ def value(op):
 
 def check(records):
     ops = operations(records)
+    if any(has_simple_order(witnessed(ops), run_max) for run_max in (0, 1, 2)):
+        return Verdict(True, "", [])
     short = search(witnessed(ops))
     return short if short.ok else search(ops)

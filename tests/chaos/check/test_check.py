@@ -110,6 +110,13 @@ class Registers(unittest.TestCase):
         self.assertIn("none of these can follow", v.why)
         self.assertEqual(len(v.records), 2)
 
+    def test_many_rejected_additions_do_not_hide_an_order(self):
+        # The search first tries the two puts in the wrong order, which shows only after all the additions.
+        puts = [op("put", "a", 0, 10), op("put", "b", 1, 11)]
+        rejected = [op("add", 1 << i, 20 + i, 21 + i, "unknown") for i in range(30)]
+        self.good(*puts, *rejected, op("get", None, 60, 61, result=["a", None]))
+        self.good(*puts, *rejected, op("get", None, 60, 61, result=["a", 1 + 64]))
+
     def test_gives_up_instead_of_guessing(self):
         # Sixteen unknown additions of powers of two can make 65,536 sums; none makes the one read.
         unknown = [op("add", 1 << i, i, i + 1, "unknown") for i in range(40)]
@@ -209,6 +216,12 @@ class Simulated(unittest.TestCase):
     def test_a_lie_is_found_unless_the_times_excuse_it(self):
         found = sum(register.check(simulated(seed, True)).ok is False for seed in range(30))
         self.assertGreater(found, 15)
+
+    def test_the_quick_search_accepts_nothing_that_the_full_one_rejects(self):
+        for seed in range(30):
+            ops = register.operations(simulated(seed, True))
+            if register.has_simple_order(ops, 2):
+                self.assertIsNot(register.search(ops).ok, False, f"seed {seed}")
 
     def test_all_keys_are_judged(self):
         lost = [["c", "t", "other", "append", "a", 0, 1, "ok", None], ["c", "t", "other", "read", None, 2, 3, "ok", None]]
