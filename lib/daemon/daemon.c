@@ -137,6 +137,19 @@ static void block_signals(sigset_t *ret_set) {
     signal(SIGPIPE, SIG_IGN);
 }
 
+/* Before the log exists, which is the case for --check-config, warnings go to standard error. */
+static void report_ignored_options(const struct daemon *d) {
+    const char *text = (const char *)d->options.warnings.data;
+    for (size_t at = 0, len; at < d->options.warnings.len; at += len + 1) {
+        const char *end = memchr(text + at, '\n', d->options.warnings.len - at);
+        len = (size_t)(end - (text + at));
+        if (d->log)
+            DAEMON_WARN(d->log, "an option is ignored: why=\"%.*s\"", (int)len, text + at);
+        else
+            fprintf(stderr, "tercet-%s: warning: %.*s\n", d->spec.name, (int)len, text + at);
+    }
+}
+
 static void set_up_parts(struct daemon *d) {
     sigset_t set;
     enum daemon_log_level level = DAEMON_LOG_INFO;
@@ -182,7 +195,9 @@ bool daemon_setup(struct daemon *d, const struct daemon_spec *spec, int argc, ch
                 TC_SLICE_ARGS(tc_buf_slice(&d->options.problem)));
         *ret_code = 2;
     } else if (verb) {
-        printf("tercet-%s: the configuration is fine\n", spec->name);
+        report_ignored_options(d);
+        printf("tercet-%s: the configuration is %s\n", spec->name,
+               d->options.warnings.len ? "usable, but some lines have no effect" : "fine");
     }
     if (err != TC_OK || verb) {
         daemon_options_deinit(&d->options);
@@ -191,6 +206,7 @@ bool daemon_setup(struct daemon *d, const struct daemon_spec *spec, int argc, ch
     if (!spec->serves_requests)
         daemon_turns_behind(&d->turns);
     set_up_parts(d);
+    report_ignored_options(d);
     return true;
 }
 
@@ -273,6 +289,7 @@ static void reload(struct daemon *d) {
         DAEMON_WARN(d->log, "changed options wait for a restart: options=%.*s",
                     TC_SLICE_ARGS(tc_buf_slice(&r.waiting)));
     daemon_reload_deinit(&r);
+    report_ignored_options(d);
     if (d->spec.reload)
         d->spec.reload(d->spec.user);
 }

@@ -154,5 +154,6 @@ void daemon_options_deinit(struct daemon_options *o) {
         free(o->owned[i]);
     free(o->owned);
     tc_buf_deinit(&o->problem);
+    tc_buf_deinit(&o->warnings);
     *o = (struct daemon_options){0};
 }

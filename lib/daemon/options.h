@@ -93,7 +93,8 @@ struct daemon_options {
     size_t group_count;
     char **owned; /* every string handed out */
     size_t owned_count;
-    struct tc_buf problem; /* one line for people after a failed parse */
+    struct tc_buf problem;  /* one line for people after a failed parse */
+    struct tc_buf warnings; /* a line for each option in a section where it has no effect */
 };
 
 /* values: the struct that the table describes. */
