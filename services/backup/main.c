@@ -42,6 +42,7 @@ static tc_err start(struct backup *b) {
     struct daemon *d = &b->daemon;
     TC_TRY(daemon_folder_own(d->log, d->common.data));
     TC_TRY(daemon_rpc_start(&b->rpc, d));
+    daemon_health_listen(&b->rpc.health, b->rpc.rpc);
     b->jobs_options = (struct jobs_options){.storage = &b->options.storage,
                                             .archive = b->options.archive,
                                             .buckets = b->options.buckets,
