@@ -151,8 +151,7 @@ static bool is_named(const struct cluster *c, size_t count, const char *addr) {
     return false;
 }
 
-/* One node tells of all others. */
-static void add_others(struct cluster *c) {
+void cluster_discover(struct cluster *c) {
     static struct catalog_stores stores;
     const char *seeds[CLUSTER_NODES_MAX];
     for (size_t i = 0; i < c->storage_count; i++)
@@ -221,7 +220,7 @@ static bool open_as(struct cluster *c, int *argc, char **argv, bool changes) {
     if (err != TC_OK)
         fprintf(stderr, "tercet: cannot start RPC: %s; check the --tls files\n", tc_err_text(err));
     if (err == TC_OK && more)
-        add_others(c);
+        cluster_discover(c);
     return err == TC_OK;
 }
 

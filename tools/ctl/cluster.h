@@ -45,6 +45,9 @@ bool cluster_open_to_change(struct cluster *c, int *argc, char **argv);
 /* The local cluster that commands use without options: the user's own, or, if this machine has no
  * configuration file, that of the service tercet-local. False: there is none. */
 bool cluster_find_local(struct layout *ret_layout);
+/* Update c->storage from any node that responds, because each one knows all the others. Opening
+ * does this once. The indexes of c->reports are stale until the next cluster_ask. */
+void cluster_discover(struct cluster *c);
 /* If there are several scrubbers, set c->scrubber to the first one that responds. */
 void cluster_choose_scrubber(struct cluster *c);
 void cluster_close(struct cluster *c);

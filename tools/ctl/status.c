@@ -32,7 +32,7 @@ static bool parse_wait(int argc, char **argv, uint64_t *ret_wait_ms) {
     return i == argc && end != text && *end == '\0' && wait_s <= WAIT_MAX_S;
 }
 
-static int run(const struct cluster *c, uint64_t wait_ms) {
+static int run(struct cluster *c, uint64_t wait_ms) {
     static struct status s;
     uint64_t until_ms = process_now_ms() + wait_ms;
     const char *reported = NULL;
@@ -48,6 +48,7 @@ static int run(const struct cluster *c, uint64_t wait_ms) {
             fprintf(stderr, "tercet: waiting, because %s\n", s.findings[0].text);
         reported = s.findings[0].advice.action;
         process_sleep_ms(RETRY_MS);
+        cluster_discover(c); /* a node that was drained is forgotten after a while */
     }
     status_deinit(&s);
     return 1;
