@@ -305,6 +305,12 @@ static void reload(struct daemon *d) {
         d->spec.reload(d->spec.user);
 }
 
+void daemon_compare_options(struct daemon *d, struct daemon_reload *ret_changes) {
+    extern char **environ;
+    TC_IGNORE(daemon_options_reload(&d->options, d->argc, d->argv, environ, verbs, /* live= */ NULL,
+                                    ret_changes)); /* then ret_changes->problem says why */
+}
+
 /* True: stop. */
 static bool take_signal(struct daemon *d, int fd) {
     struct signalfd_siginfo info;

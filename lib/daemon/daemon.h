@@ -22,6 +22,7 @@
 #include "daemon/log.h"
 #include "daemon/metrics.h"
 #include "daemon/options.h"
+#include "daemon/reload.h"
 #include "daemon/turns.h"
 
 #define DAEMON_COMMON_OPTIONS(X)                                                                   \
@@ -103,6 +104,9 @@ void daemon_request_stop(struct daemon *d);
 void daemon_wake(struct daemon *d);
 /* For on_wake: return whether the daemon is ready, and append why not and its metrics. */
 bool daemon_report(struct daemon *d, struct tc_buf *ret_why, struct tc_buf *ret_metrics);
+/* For on_wake: read the options again and apply none. ret_changes->waiting lists those that differ.
+ */
+void daemon_compare_options(struct daemon *d, struct daemon_reload *ret_changes);
 void daemon_drain(struct daemon *d);
 /* Stop the admin endpoint: what its callbacks read may be freed. daemon_teardown does it too. */
 void daemon_serve_end(struct daemon *d);

@@ -2,6 +2,7 @@
 import getpass
 import os
 import re
+import shutil
 import subprocess
 
 import pytest
@@ -102,7 +103,7 @@ def test_an_edit_wins_over_a_change_and_is_reported(work):
     on_s3()
     path = config(work, "10.0.0.2")
     path.write_text(re.sub("routers = .*", "routers = balancer:8000", path.read_text()))
-    assert "routers stays 'balancer:8000'" in init("b=10.0.0.4")[1]
+    assert "routers was edited and stays 'balancer:8000'" in init("b=10.0.0.4")[1]
     path.write_text(path.read_text(), encoding="utf-16")
     assert "save it as UTF-8" in init(code=1)[1]
 
@@ -114,7 +115,7 @@ def test_install_keeps_edits_on_the_machine(work, first):
     etc = work / "etc"
     assert [os.stat(p).st_mode & 0o777 for p in (etc, etc / "node.key", etc / "credentials")] == [0o750, 0o640, 0o600]
     if first == "by hand":
-        subprocess.run(["rm", "-r", etc / ".installed"], check=True)
+        shutil.rmtree(etc / ".installed")
     edit(etc / "tercet.conf")
     (etc / "credentials").write_text("only:here\n")
     init("--remove", "10.0.0.1", "a=10.0.0.5")
@@ -128,12 +129,34 @@ def test_install_keeps_edits_on_the_machine(work, first):
     assert_edited(etc / "tercet.conf")
 
 
+def test_the_first_install_keeps_foreign_certificates_and_adds_credentials(work):
+    init(*MACHINES, "--archive", ARCHIVE)
+    etc = shutil.copytree(work / "cluster/10.0.0.1", work / "etc")
+    for name in ("ca.crt", "node.crt", "node.key"):
+        (etc / name).write_text("corporate")
+    init("--s3-credentials", "keys")
+    assert "node.key was edited here" in install(work, "10.0.0.1")
+    assert {(etc / name).read_text() for name in ("ca.crt", "node.crt", "node.key")} == {"corporate"}
+    assert f"archive = {ARCHIVE}&credentials=" in (etc / "tercet.conf").read_text()
+
+
+def test_settings_of_the_whole_cluster(work):
+    on_s3()
+    assert "bucket names" in init("--allowed-buckets", "My_Dumps", code=2)[1]
+    assert "root@10.0.0.2 systemctl disable --now tercet@backup" in init("--buckets", "dir:/srv/exports")[0]
+    for path in work.glob("cluster/*/tercet.conf"):
+        path.write_text(path.read_text().replace("s3://archive/", "s3://copy/"))
+    assert "different values of 'archive'" in init("b=10.0.0.4")[1]
+    warnings = init("--archive", ARCHIVE.replace("s3://archive/", "s3://copy/"))[1]
+    assert "archive is not moved" in warnings and "different values" not in warnings
+
+
 def test_an_older_cluster_gets_new_options_only_when_asked(work):
     (work / "cluster").mkdir()
     (work / "cluster/cluster.conf").write_text(f"cluster = old\narchive = {ARCHIVE}\naccess-key = KEY\nsecret-key = SECRET\n"
                                                + "".join(f"machine = {m} 1\n" for m in MACHINES))
     init()
-    subprocess.run(["rm", "-r", work / "cluster/.generated"], check=True)
+    shutil.rmtree(work / "cluster/.generated")
     edit(config(work, "10.0.0.1"))
     assert "--buckets" in init("b=10.0.0.4")[1]
     text = config(work, "10.0.0.1").read_text()

@@ -26,8 +26,16 @@ def s3():
 
 
 @pytest.fixture(scope="module")
-def cluster(request, s3):
-    env = {"TERCET_S3_KEY_ID": KEY_ID, "TERCET_S3_SECRET": SECRET, "TERCET_ALLOWED_BUCKETS": f"other, {BUCKET}", "TERCET_QUICK_INTERVAL_MS": "2s",
+def config(tmp_path_factory):
+    path = tmp_path_factory.mktemp("status") / "tercet.conf"
+    path.write_text("")
+    return path
+
+
+@pytest.fixture(scope="module")
+def cluster(request, s3, config):
+    env = {"TERCET_CONFIG": str(config),
+           "TERCET_S3_KEY_ID": KEY_ID, "TERCET_S3_SECRET": SECRET, "TERCET_ALLOWED_BUCKETS": f"other, {BUCKET}", "TERCET_QUICK_INTERVAL_MS": "2s",
            "TERCET_DEEP_INTERVAL_MS": "24h", "TERCET_BUCKETS": f"s3:?endpoint=http://127.0.0.1:{s3.store.ports[0]}"}
     for cluster in start(request, "--archive", s3.url, env=env):
         cluster.env["TERCET_LOCAL_DIR"] = str(cluster.data)
@@ -53,6 +61,17 @@ def test_a_healthy_cluster_is_found_without_options(cluster):
     assert len(seen["daemons"]) == len(cluster.ps()) and seen["full_scrub_age_s"] is not None
     partial = cluster.tercet("status", "--storage", f"127.0.0.1:{cluster.port + 100}", check=False)
     assert partial.returncode == 1 and "only storage nodes were checked" in partial.stdout
+
+
+def test_settings_that_are_not_in_force_are_reported(cluster, config):
+    def pending():
+        return [w["text"] for w in json.loads(cluster.tercet("status", "--json", check=False).stdout)["warnings"] if "in force" in w["text"]]
+    assert not pending()
+    config.write_text("[backup]\nworkers = 9\n")
+    assert pending() == ["backup-a has changed settings that are not in force: --workers"]
+    config.write_text("[backup]\nworkers = many\n")
+    assert any(p["text"].startswith("backup-a could not start again") for p in problems(cluster))
+    config.write_text("")
 
 
 def test_exports_and_imports_cannot_reach_the_archive_or_unlisted_buckets(cluster, s3):

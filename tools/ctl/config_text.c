@@ -105,11 +105,18 @@ static void append_line(struct merge *m, struct tc_slice text) {
 
 static void note_conflict(struct merge *m, const struct config_entry *option,
                           const struct config_entry *current, const struct config_entry *next) {
-    tc_buf_printf(m->conflicts, "%s%s%s%s stays %s%s%s although it would now be %s%s%s\n",
-                  option->section[0] ? "[" : "", option->section, option->section[0] ? "] " : "",
-                  option->line.name, current ? "'" : "", current ? current->line.value : "unset",
-                  current ? "'" : "", next ? "'" : "", next ? next->line.value : "unset",
-                  next ? "'" : "");
+    tc_buf_printf(
+        m->conflicts, "%s%s%s%s was edited and stays %s%s%s, although it would now be %s%s%s\n",
+        option->section[0] ? "[" : "", option->section, option->section[0] ? "] " : "",
+        option->line.name, current ? "'" : "", current ? current->line.value : "unset",
+        current ? "'" : "", next ? "'" : "", next ? next->line.value : "unset", next ? "'" : "");
+}
+
+static bool only_adds_credentials(const struct config_entry *current,
+                                  const struct config_entry *next) {
+    size_t len = current ? strlen(current->line.value) : 0;
+    return current && next && strncmp(current->line.value, next->line.value, len) == 0 &&
+           tc_slice_has_prefix(tc_slice_str(next->line.value + len), TC_SLICE_LIT("&credentials="));
 }
 
 /* The line that the result has for this option; NULL: none. */
@@ -120,8 +127,13 @@ static const struct config_entry *choose(struct merge *m, const struct config_en
     const struct config_entry *base = find(&m->base, section, name);
     if (is_same_value(current, next) || is_same_value(base, next))
         return current;
-    if (m->has_base ? is_same_value(current, base) : is_address_list(name))
+    if (m->has_base ? is_same_value(current, base) : only_adds_credentials(current, next))
         return next;
+    if (!m->has_base && is_address_list(name)) {
+        if (current)
+            tc_buf_printf(m->conflicts, "%s is replaced; it was '%s'\n", name, current->line.value);
+        return next;
+    }
     note_conflict(m, option, current, next);
     return current;
 }

@@ -35,8 +35,9 @@ const char *config_text_next_daemon(const struct config_text *c, size_t *positio
 /* Apply the changes from base to next onto current, option by option, and append the result.
  *
  * If both current and next have changed an option, current wins and a line about it is appended to
- * ret_conflicts. base NULL means that it is unknown: then address lists and missing sections are
- * taken from next, and every other difference is a conflict. */
+ * ret_conflicts. base NULL means that it is unknown: then missing sections, address lists and
+ * the credentials of a URL are taken from next, and every other difference is a conflict. A list
+ * that is replaced is reported too. */
 void config_text_merge(const char *base, const char *next, const char *current,
                        struct tc_buf *ret_merged, struct tc_buf *ret_conflicts);
 

@@ -99,7 +99,6 @@ void files_report_conflicts(const char *directory, const char *name,
                             const struct tc_buf *conflicts) {
     for (struct tc_slice rest = tc_buf_slice(conflicts); rest.len > 0;) {
         struct tc_slice line = tc_slice_cut(&rest, '\n');
-        fprintf(stderr, "tercet: warning: %s/%s was edited: %.*s\n", directory, name,
-                TC_SLICE_ARGS(line));
+        fprintf(stderr, "tercet: warning: %s/%s: %.*s\n", directory, name, TC_SLICE_ARGS(line));
     }
 }

@@ -4,6 +4,7 @@
 #include "files.h"
 #include "init_steps.h"
 #include "local.h"
+#include "transfer/bucket_list.h"
 
 #include <openssl/rand.h>
 #include <stdio.h>
@@ -103,8 +104,9 @@ static bool check_options(const struct arguments *a) {
                    "--archive must be s3://BUCKET/PREFIX?endpoint=URL or dir:PATH") &&
            require(!a->buckets || is_url(a->buckets, "s3:?"),
                    "--buckets must be s3:?endpoint=URL or dir:PATH") &&
-           require(!a->allowed_buckets || is_plain(a->allowed_buckets),
-                   "--allowed-buckets takes bucket names, separated by commas");
+           require(!a->allowed_buckets || (is_plain(a->allowed_buckets) &&
+                                           transfer_bucket_list_is_valid(a->allowed_buckets)),
+                   "--allowed-buckets takes * or S3 bucket names, separated by commas");
 }
 
 static void set_buckets(const struct arguments *a, bool is_new_cluster, struct plan *p) {
@@ -131,6 +133,11 @@ static bool change_plan(const struct arguments *a, struct plan *p) {
             return false;
     if (a->cluster)
         snprintf(p->cluster, sizeof p->cluster, "%s", a->cluster);
+    if (a->archive && !is_new_cluster && strcmp(a->archive, p->archive) != 0)
+        fprintf(stderr,
+                "tercet init: warning: the archive is not moved. Unless the new URL leads to "
+                "the same objects, stop the\narchivers and copy them first, or the cluster loses "
+                "its backups.\n\n");
     if (a->archive)
         snprintf(p->archive, sizeof p->archive, "%s", a->archive);
     set_buckets(a, is_new_cluster, p);

@@ -34,6 +34,40 @@ static void print_warnings(const struct plan *p) {
                 first);
 }
 
+static bool is_different(const struct config_text *a, const struct config_text *b,
+                         const char *option) {
+    const char *first = config_text_value(a, "", option),
+               *second = config_text_value(b, "", option);
+    return first && second ? strcmp(first, second) != 0 : first != second;
+}
+
+/* A new machine gets the plan's values, and not those that were edited on the others. */
+static void warn_of_disagreement(const struct plan *p, const struct init_machine *machines) {
+    static const char *const options[] = {"archive", "buckets", "allowed-buckets"};
+    for (size_t k = 0; k < sizeof options / sizeof options[0]; k++) {
+        size_t i = 1;
+        while (i < p->count && !is_different(&machines[0].after, &machines[i].after, options[k]))
+            i++;
+        if (i < p->count)
+            fprintf(
+                stderr,
+                "tercet init: warning: %s and %s have different values of '%s', which must be "
+                "the same\neverywhere. Before you continue, run this command again with --%s.\n\n",
+                p->machines[0].host, p->machines[i].host, options[k], options[k]);
+    }
+}
+
+static void print_removed_daemons(const char *host, const struct init_machine *m) {
+    const char *daemon;
+    for (size_t position = 0; (daemon = config_text_next_daemon(&m->before, &position)) != NULL;) {
+        if (config_text_value(&m->after, daemon, "node") != NULL)
+            continue;
+        printf("  ssh root@%s systemctl disable --now tercet@", host);
+        plan_print_word(daemon);
+        printf("\n");
+    }
+}
+
 static void print_units(const struct config_text *config) {
     const char *daemon;
     for (size_t position = 0; (daemon = config_text_next_daemon(config, &position)) != NULL;) {
@@ -49,6 +83,7 @@ static void print_installs(const struct plan *p, const struct init_machine *mach
             continue;
         fputs(title, stdout);
         title = "";
+        print_removed_daemons(p->machines[i].host, &machines[i]);
         plan_print_install(p, i);
         printf("  ssh root@%s systemctl enable --now", p->machines[i].host);
         print_units(&machines[i].after);
@@ -58,9 +93,7 @@ static void print_installs(const struct plan *p, const struct init_machine *mach
 }
 
 static bool has_changed(const struct init_machine *m, const char *option) {
-    const char *before = config_text_value(&m->before, "", option);
-    const char *after = config_text_value(&m->after, "", option);
-    return !m->is_new && (before && after ? strcmp(before, after) != 0 : before != after);
+    return !m->is_new && is_different(&m->before, &m->after, option);
 }
 
 static bool needs_restart(const struct init_machine *m) {
@@ -109,6 +142,7 @@ static void print_first_use(const struct plan *p) {
 
 void init_steps_print(const struct plan *p, const struct init_machine *machines) {
     print_warnings(p);
+    warn_of_disagreement(p, machines);
     print_installs(p, machines, /* is_new= */ true,
                    "Install the package on each new machine, and then run:\n\n");
     print_installs(p, machines, /* is_new= */ false, "Update the existing machines:\n\n");

@@ -1,7 +1,7 @@
 /* `tercet install`: put the files that `tercet init` wrote for this machine into /etc/tercet.
  *
  * The files of the last call are kept in .installed. A file that differs from its copy there was
- * edited on the machine, and such edits are never overwritten. */
+ * edited on the machine, and such edits are kept. */
 #include "config_text.h"
 #include "ctl.h"
 #include "files.h"
@@ -34,6 +34,7 @@ struct install {
     char installed[FILES_PATH_BYTES / 2];
     uid_t user;
     gid_t group;
+    bool has_same_authority; /* the incoming ca.crt includes the machine's */
     struct tc_buf base, next, current, merged, conflicts; /* of one file */
 };
 
@@ -60,10 +61,18 @@ static tc_err merge_config(struct install *in, const char *name, bool has_base) 
     return put(in, name, &in->merged);
 }
 
-/* A renewal must take effect, and the list of daemons has no edits worth keeping. */
-static bool is_always_replaced(const char *name) {
-    return strcmp(name, "node.crt") == 0 || strcmp(name, "node.key") == 0 ||
-           strcmp(name, "ca.crt") == 0 || strcmp(name, "daemons") == 0;
+/* The list of daemons has no edits worth keeping. A renewal must take effect, but not on a machine
+ * that the operator has given certificates of another authority. */
+static bool is_replaced_despite_edits(const struct install *in, const char *name) {
+    bool is_tls = strcmp(name, "node.crt") == 0 || strcmp(name, "node.key") == 0 ||
+                  strcmp(name, "ca.crt") == 0;
+    return strcmp(name, "daemons") == 0 || (is_tls && in->has_same_authority);
+}
+
+static bool has_same_authority(struct install *in) {
+    return files_read(in->to, "ca.crt", &in->current) == TC_OK &&
+           files_read(in->incoming, "ca.crt", &in->next) == TC_OK &&
+           strstr(files_text(&in->next), files_text(&in->current)) != NULL;
 }
 
 static tc_err put_beside(struct install *in, const char *name) {
@@ -93,7 +102,7 @@ static tc_err install_file(struct install *in, const char *name) {
         return put(in, name, &in->current);
     if (strcmp(name, "tercet.conf") == 0)
         return merge_config(in, name, has_base);
-    return is_always_replaced(name) ? put(in, name, &in->next) : put_beside(in, name);
+    return is_replaced_despite_edits(in, name) ? put(in, name, &in->next) : put_beside(in, name);
 }
 
 static int is_visible(const struct dirent *entry) {
@@ -104,6 +113,7 @@ static tc_err install_files(struct install *in) {
     struct dirent **entries = NULL;
     int count = scandir(in->incoming, &entries, is_visible, alphasort);
     tc_err err = count < 0 ? TC_EIO : TC_OK;
+    in->has_same_authority = has_same_authority(in);
     for (int i = 0; i < count; i++) {
         if (err == TC_OK)
             err = install_file(in, entries[i]->d_name);

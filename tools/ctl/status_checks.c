@@ -146,6 +146,38 @@ static void check_ready(struct status *s, const struct status_daemon *d) {
         status_add(s, true, &unready, "%s is not ready: %s", d->node, d->report->why_not_ready);
 }
 
+/* The endpoint and the path of a directory may differ between machines, but not bucket and prefix.
+ */
+static void check_same_archive(struct status *s) {
+    static const struct status_advice split = {
+        "", "Stop the daemons with the wrong --archive, and correct it.",
+        "runbooks/archive-down.md"};
+    const struct status_daemon *first = NULL;
+    for (const struct status_daemon *d = s->daemons; d < s->daemons + s->daemon_count; d++) {
+        if (d->report == NULL || strncmp(d->report->archive, "s3://", 5) != 0)
+            continue;
+        first = first ? first : d;
+        const char *ours = d->report->archive, *theirs = first->report->archive;
+        struct tc_slice a = tc_slice(theirs, strcspn(theirs, "?")),
+                        b = tc_slice(ours, strcspn(ours, "?"));
+        if (!tc_slice_eq(a, b))
+            status_add(s, true, &split, "%s uses the archive %.*s, but %s uses %.*s", first->node,
+                       TC_SLICE_ARGS(a), d->node, TC_SLICE_ARGS(b));
+    }
+}
+
+static void check_config(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice
+        broken = {"", "Correct the file before the daemon restarts.", "DEPLOYMENT.md"},
+        pending = {"", "Restart the daemon; restart storage nodes one at a time.", "DEPLOYMENT.md"};
+    if (d->report && d->report->config_problem[0])
+        status_add(s, true, &broken, "%s could not start again: %s", d->node,
+                   d->report->config_problem);
+    if (d->report && d->report->pending_options[0])
+        status_add(s, false, &pending, "%s has changed settings that are not in force: %s", d->node,
+                   d->report->pending_options);
+}
+
 /* ---- warnings */
 
 static void warn_of_single_instances(struct status *s) {
@@ -186,10 +218,13 @@ void status_check(struct status *s) {
     for (size_t i = 0; i < s->daemon_count; i++)
         check_responds(s, &s->daemons[i]);
     check_roles(s);
+    check_same_archive(s);
     status_check_reports(s);
     check_services(s);
     for (size_t i = 0; i < s->daemon_count; i++)
         check_ready(s, &s->daemons[i]);
+    for (size_t i = 0; i < s->daemon_count; i++)
+        check_config(s, &s->daemons[i]);
     warn_of_single_instances(s);
     warn_of_mixed_versions(s);
     warn_of_public_secret(s);

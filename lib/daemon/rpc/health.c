@@ -12,6 +12,8 @@ static char *as_string(struct tc_buf *text) {
 static void pack_report(struct daemon *d, struct tc_buf *ret_packed) {
     Tercet__Pb__HealthReply reply = TERCET__PB__HEALTH_REPLY__INIT;
     struct tc_buf why = {0}, metrics = {0}, recent = {0}, hour_ago = {0};
+    struct daemon_reload changes = {0};
+    daemon_compare_options(d, &changes);
     reply.ready = daemon_report(d, &why, &metrics);
     tc_buf_append_slice(&recent, daemon_history_recent(&d->history));
     tc_buf_append_slice(&hour_ago, daemon_history_hour_ago(&d->history));
@@ -23,7 +25,11 @@ static void pack_report(struct daemon *d, struct tc_buf *ret_packed) {
     reply.metrics = as_string(&metrics);
     reply.counters_recent = as_string(&recent);
     reply.counters_hour_ago = as_string(&hour_ago);
+    reply.archive = (char *)(uintptr_t)daemon_options_string(&d->options, "archive");
+    reply.pending_options = as_string(&changes.waiting);
+    reply.config_problem = as_string(&changes.problem);
     proto_append(ret_packed, &reply.base);
+    daemon_reload_deinit(&changes);
     tc_buf_deinit(&why);
     tc_buf_deinit(&metrics);
     tc_buf_deinit(&recent);

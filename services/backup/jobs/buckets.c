@@ -2,6 +2,7 @@
  * own credentials, so the allow-list and the archive's location are enforced here. */
 #include "backup/jobs/jobs_private.h"
 #include "daemon/worker.h"
+#include "transfer/bucket_list.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -9,7 +10,6 @@
 #include <string.h>
 
 enum {
-    NAME_BYTES = 65,          /* one more than the longest valid bucket name needs */
     RETRY_BUDGET_MS = 300000, /* of one request; after that, the job starts again from scratch */
 };
 
@@ -22,40 +22,15 @@ static bool wait_to_retry(void *user, uint32_t delay_ms, const char *why) {
 
 /* ---- which buckets may be used */
 
-/* As S3 names buckets: nothing that could lead elsewhere. */
-static bool is_bucket(const char *name) {
-    size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789.-");
-    return len >= 3 && len <= 63 && name[len] == 0 && name[0] != '.' && strstr(name, "..") == NULL;
-}
-
-/* Take the next name from a list that is separated by commas or spaces. False: there is none. */
-static bool next_name(const char **list, char ret_name[NAME_BYTES]) {
-    *list += strspn(*list, ", ");
-    size_t len = strcspn(*list, ", ");
-    (void)snprintf(ret_name, NAME_BYTES, "%.*s", (int)len, *list);
-    *list += len;
-    return len > 0;
-}
-
-static bool is_allowed(const char *list, const char *bucket) {
-    for (char name[NAME_BYTES]; next_name(&list, name);)
-        if (strcmp(name, "*") == 0 || strcmp(name, bucket) == 0)
-            return true;
-    return false;
-}
-
 bool jobs_check_buckets(const char *buckets, const char *allowed, struct tc_buf *ret_problem) {
     if (buckets[0] != 0 && strncmp(buckets, "dir:", 4) != 0 && strncmp(buckets, "s3:", 3) != 0) {
         tc_buf_append_str(ret_problem, "--buckets must be dir:PATH or s3:?endpoint=URL");
         return false;
     }
-    for (char name[NAME_BYTES]; next_name(&allowed, name);)
-        if (strcmp(name, "*") != 0 && !is_bucket(name)) {
-            tc_buf_printf(ret_problem, "--allowed-buckets: '%s' is neither a bucket name nor *",
-                          name);
-            return false;
-        }
-    return true;
+    if (transfer_bucket_list_is_valid(allowed))
+        return true;
+    tc_buf_printf(ret_problem, "--allowed-buckets takes * or bucket names, not '%s'", allowed);
+    return false;
 }
 
 /* The path without links, followed by a slash. Its last parts need not exist. */
@@ -138,8 +113,8 @@ tc_err jobs__bucket(struct jobs *j, const char *bucket, bool create,
     int len = s3         ? snprintf(path, sizeof path, "s3://%s%s", bucket, where + 3)
               : where[0] ? snprintf(path, sizeof path, "%s/%s", where + 4, bucket)
                          : snprintf(path, sizeof path, "%s/buckets/%s", j->config.dir, bucket);
-    bool is_valid = is_bucket(bucket) && len > 0 && (size_t)len < sizeof path;
-    if (is_valid && !is_allowed(j->config.options->allowed_buckets, bucket))
+    bool is_valid = transfer_is_bucket(bucket) && len > 0 && (size_t)len < sizeof path;
+    if (is_valid && !transfer_bucket_list_has(j->config.options->allowed_buckets, bucket))
         return deny(bucket, "the operator has not listed it in allowed-buckets", ret_code, ret_why);
     if (is_valid && !find_archive(j->config.options->archive, path, reserved))
         return deny(bucket, "it is reserved for the cluster's archive", ret_code, ret_why);

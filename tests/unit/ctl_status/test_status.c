@@ -161,6 +161,18 @@ static void an_interrupted_scrub_is_a_warning_after_the_problems(void **state) {
     assert_string_equal(status.findings[1].advice.alert, "TercetScrubNotRun");
 }
 
+static void archives_must_be_the_same(void **state) {
+    (void)state;
+    check("", "", "");
+    status.daemons[4].report->archive = strdup("s3://archive/prod?endpoint=http://one");
+    status.daemons[5].report->archive = strdup("s3://archive/prod?endpoint=http://two");
+    status.daemons[6].report->archive = strdup("s3://copy/prod?endpoint=http://one");
+    status_check(&status);
+    assert_int_equal(status_problem_count(&status), 1);
+    assert_string_equal(status.findings[0].text, "archiver-a uses the archive s3://archive/prod, "
+                                                 "but backup-a uses s3://copy/prod");
+}
+
 static void a_damaged_backup_is_named_in_plain_text(void **state) {
     (void)state;
     check("scrubber", "tercet_scrubber_backup_damaged{table=\"t\",backup=\"a} \033b\"} 1\n", "");
@@ -173,6 +185,7 @@ int main(void) {
         cmocka_unit_test(every_alert_is_a_problem),
         cmocka_unit_test(a_healthy_cluster_has_no_findings),
         cmocka_unit_test(an_interrupted_scrub_is_a_warning_after_the_problems),
+        cmocka_unit_test(archives_must_be_the_same),
         cmocka_unit_test(a_damaged_backup_is_named_in_plain_text),
     };
     int failed = cmocka_run_group_tests_name("ctl_status", tests, NULL, NULL);
