@@ -14,8 +14,8 @@ from botocore.exceptions import BotoCoreError, ClientError
 
 from datacenter import Datacenter, wait_for
 
-DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs"
-GUIDE, CERTIFICATES = DOCS / "DEPLOYMENT.md", DOCS / "runbooks/certificates.md"
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+GUIDE, CERTIFICATES = ROOT / "docs/DEPLOYMENT.md", ROOT / "docs/runbooks/certificates.md"
 A, B, C, B2, SUCCESSOR = (f"10.0.0.{n}" for n in range(1, 6))
 FAILOVER_S = 30
 

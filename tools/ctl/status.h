@@ -32,7 +32,7 @@ struct status_daemon {
 struct status_advice {
     const char *alert;
     const char *action;
-    const char *runbook; /* a path below docs/ */
+    const char *runbook; /* a path in the repository */
 };
 
 struct status_finding {

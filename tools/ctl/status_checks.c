@@ -78,12 +78,12 @@ struct status_range status_range(const struct status *s, const char *metric) {
 static void check_responds(struct status *s, const struct status_daemon *d) {
     static const struct status_advice
         down = {"TercetDaemonDown", "Start the daemon, or read in its log why it has ended.",
-                "runbooks/daemon-down.md"},
+                "docs/runbooks/daemon-down.md"},
         node_down = {"TercetDaemonDown",
                      "Start the storage node, or replace its machine if it is lost.",
-                     "runbooks/lost-node.md"},
+                     "docs/runbooks/lost-node.md"},
         old = {"", "Finish the upgrade; until then, use `tercet nodes` and `tercet heal`.",
-               "DEPLOYMENT.md"};
+               "docs/DEPLOYMENT.md"};
     if (d->err == TC_EUNSUPPORTED)
         status_add(s, true, &old, "%s runs a release that cannot report its health", d->node);
     else if (d->report == NULL)
@@ -99,11 +99,11 @@ static bool is_optional(const char *role) {
 
 static void check_roles(struct status *s) {
     static const struct status_advice
-        gone = {"TercetKindGone", "Start a daemon of this role.", "runbooks/daemon-down.md"},
+        gone = {"TercetKindGone", "Start a daemon of this role.", "docs/runbooks/daemon-down.md"},
         unknown = {"",
                    "Run `tercet init DIRECTORY` and the commands that it prints, and then run "
                    "`tercet status` without --storage.",
-                   "DEPLOYMENT.md"};
+                   "docs/DEPLOYMENT.md"};
     if (!s->is_complete) {
         status_add(s, true, &unknown,
                    "only storage nodes were checked: there is no list of daemons");
@@ -124,11 +124,11 @@ static bool is_zero_everywhere(const struct status *s, const char *metric) {
 static void check_services(struct status *s) {
     static const struct status_advice
         unserved = {"TercetNothingServed", "Check that storage nodes in two zones are running.",
-                    "runbooks/failing-requests.md"},
+                    "docs/runbooks/failing-requests.md"},
         no_admin = {"TercetNoAutoadmin", "Check that an autoadmin reaches the storage nodes.",
-                    "runbooks/daemon-down.md"},
+                    "docs/runbooks/daemon-down.md"},
         no_jobs = {"TercetNoJobRunner", "Start tercet-backup, or read in its log why it waits.",
-                   "runbooks/job-stalled.md"};
+                   "docs/runbooks/job-stalled.md"};
     if (is_zero_everywhere(s, "tercet_router_serving"))
         status_add(s, true, &unserved, "no router reaches a storage leader, so nothing is served");
     if (is_zero_everywhere(s, "tercet_autoadmin_holder"))
@@ -141,7 +141,7 @@ static void check_services(struct status *s) {
 static void check_ready(struct status *s, const struct status_daemon *d) {
     static const struct status_advice unready = {"TercetDaemonNotReady",
                                                  "Remove the reason that the daemon names.",
-                                                 "runbooks/daemon-down.md"};
+                                                 "docs/runbooks/daemon-down.md"};
     if (d->report && !d->report->ready)
         status_add(s, true, &unready, "%s is not ready: %s", d->node, d->report->why_not_ready);
 }
@@ -151,7 +151,7 @@ static void check_ready(struct status *s, const struct status_daemon *d) {
 static void check_same_archive(struct status *s) {
     static const struct status_advice split = {
         "", "Stop the daemons with the wrong --archive, and correct it.",
-        "runbooks/archive-down.md"};
+        "docs/runbooks/archive-down.md"};
     const struct status_daemon *first = NULL;
     for (const struct status_daemon *d = s->daemons; d < s->daemons + s->daemon_count; d++) {
         if (d->report == NULL || strncmp(d->report->archive, "s3://", 5) != 0)
@@ -168,8 +168,9 @@ static void check_same_archive(struct status *s) {
 
 static void check_config(struct status *s, const struct status_daemon *d) {
     static const struct status_advice
-        broken = {"", "Correct the file before the daemon restarts.", "DEPLOYMENT.md"},
-        pending = {"", "Restart the daemon; restart storage nodes one at a time.", "DEPLOYMENT.md"};
+        broken = {"", "Correct the file before the daemon restarts.", "docs/DEPLOYMENT.md"},
+        pending = {"", "Restart the daemon; restart storage nodes one at a time.",
+                   "docs/DEPLOYMENT.md"};
     if (d->report && d->report->config_problem[0])
         status_add(s, true, &broken, "%s could not start again: %s", d->node,
                    d->report->config_problem);
@@ -183,7 +184,7 @@ static void check_config(struct status *s, const struct status_daemon *d) {
 static void warn_of_single_instances(struct status *s) {
     static const struct status_advice single = {
         "", "Keep the archive and the buckets on S3, so that `tercet init` adds a second one.",
-        "DEPLOYMENT.md"};
+        "docs/DEPLOYMENT.md"};
     for (const char *const *role = status_roles; *role && s->is_complete && !s->is_local; role++)
         if (status_count(s, *role, NULL).expected == 1)
             status_add(s, false, &single, "there is only one %s, so it cannot fail over", *role);
@@ -191,7 +192,7 @@ static void warn_of_single_instances(struct status *s) {
 
 static void warn_of_mixed_versions(struct status *s) {
     static const struct status_advice mixed = {"", "Finish the upgrade, or roll it back.",
-                                               "DEPLOYMENT.md"};
+                                               "docs/DEPLOYMENT.md"};
     const struct status_daemon *first = NULL;
     for (const struct status_daemon *d = s->daemons; d < s->daemons + s->daemon_count; d++) {
         if (d->report == NULL)
@@ -207,7 +208,7 @@ static void warn_of_mixed_versions(struct status *s) {
 
 static void warn_of_public_secret(struct status *s) {
     static const struct status_advice open = {
-        "", "Set `auth = strict` and a credentials file for the routers.", "DEPLOYMENT.md"};
+        "", "Set `auth = strict` and a credentials file for the routers.", "docs/DEPLOYMENT.md"};
     struct status_range r = status_range(s, "tercet_router_public_secret");
     if (r.max > 0)
         status_add(s, false, &open, "%s admits other machines with a publicly known secret",

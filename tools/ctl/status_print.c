@@ -162,7 +162,7 @@ static void print_text(const struct status *s, const struct summary *m) {
     if (s->finding_count > FINDINGS_SHOWN_MAX)
         printf("There are %zu more, which --json lists.\n", s->finding_count - FINDINGS_SHOWN_MAX);
     if (s->finding_count > 0)
-        printf("\nNext, for the first one: %s\nSee docs/%s\n", s->findings[0].advice.action,
+        printf("\nNext, for the first one: %s\nSee %s\n", s->findings[0].advice.action,
                s->findings[0].advice.runbook);
 }
 
@@ -189,7 +189,7 @@ static void json_findings(const struct status *s, const char *key, bool is_probl
         json_field(count++ ? ",\n {" : "\n {", "text", f->text);
         json_field(",", "alert", f->advice.alert);
         json_field(",", "action", f->advice.action);
-        printf(",\"runbook\":\"docs/%s\"}", f->advice.runbook);
+        printf(",\"runbook\":\"%s\"}", f->advice.runbook);
     }
     printf("]");
 }

@@ -32,13 +32,13 @@ struct rule {
 };
 
 #define FOLLOW(alert, runbook)                                                                     \
-    { alert, "Follow the runbook.", "runbooks/" runbook ".md" }
+    { alert, "Follow the runbook.", "docs/runbooks/" runbook ".md" }
 #define FREE_SPACE(alert)                                                                          \
-    { alert, "Free disk space, or add a machine.", "runbooks/full-disk.md" }
+    { alert, "Free disk space, or add a machine.", "docs/runbooks/full-disk.md" }
 #define CHECK_ARCHIVE(alert)                                                                       \
-    { alert, "Check that an archiver reaches the object store.", "runbooks/archive-down.md" }
+    { alert, "Check that an archiver reaches the object store.", "docs/runbooks/archive-down.md" }
 #define READ_JOB_LOG(alert)                                                                        \
-    { alert, "Read the reason in that daemon's log.", "runbooks/job-stalled.md" }
+    { alert, "Read the reason in that daemon's log.", "docs/runbooks/job-stalled.md" }
 
 /* Likely causes come before their consequences. */
 static const struct rule rules[] = {
@@ -46,7 +46,7 @@ static const struct rule rules[] = {
      GAUGE,
      0,
      "# replicas have diverged after a rollback",
-     {"TercetGroupsDiverged", "Choose the side to keep.", "runbooks/rolled-back.md"}},
+     {"TercetGroupsDiverged", "Choose the side to keep.", "docs/runbooks/rolled-back.md"}},
     {"tercet_storage_replicas_rolled_back", GAUGE, 0, "it runs on an old copy of its data",
      FOLLOW("TercetStoreRolledBack", "rolled-back")},
     {"tercet_storage_replicas_behind_archive", GAUGE, 0,
@@ -56,17 +56,18 @@ static const struct rule rules[] = {
      GAUGE,
      5000,
      "a log write has been hanging for # ms",
-     {"TercetDiskHangs", "Check the disk.", "runbooks/slow-disk.md"}},
+     {"TercetDiskHangs", "Check the disk.", "docs/runbooks/slow-disk.md"}},
     {"tercet_storage_disk_errors_day",
      GAUGE,
      0,
      "the disk has failed # writes within a day",
-     {"TercetDiskFailed", "Check the disk.", "runbooks/failed-sync.md"}},
+     {"TercetDiskFailed", "Check the disk.", "docs/runbooks/failed-sync.md"}},
     {"tercet_storage_disk_draining",
      GAUGE,
      0,
      "it is being drained because of its disk",
-     {"TercetStoreDrains", "Replace the disk once the node is empty.", "runbooks/failed-sync.md"}},
+     {"TercetStoreDrains", "Replace the disk once the node is empty.",
+      "docs/runbooks/failed-sync.md"}},
     {"tercet_storage_disk_fill", GAUGE, 2, "the disk is so full that writes are rejected",
      FREE_SPACE("TercetDiskNoWrites")},
     {"tercet_storage_refused_disk_total", RECENT_INCREASE, 0,
@@ -79,29 +80,29 @@ static const struct rule rules[] = {
      GAUGE,
      0,
      "the disk is slow",
-     {"TercetDiskSlow", "Check the disk.", "runbooks/slow-disk.md"}},
+     {"TercetDiskSlow", "Check the disk.", "docs/runbooks/slow-disk.md"}},
     {"tercet_storage_clock_wrong",
      GAUGE,
      0,
      "its clock differs from the other nodes' clocks",
      {"TercetClockWrong", "Check the time synchronization of that machine.",
-      "runbooks/wrong-clock.md"}},
+      "docs/runbooks/wrong-clock.md"}},
     {"tercet_storage_replicas_leaderless",
      GAUGE,
      0,
      "# of its groups have no leader",
      {"TercetGroupsLeaderless", "Start the storage nodes that are down.",
-      "runbooks/lost-quorum.md"}},
+      "docs/runbooks/lost-quorum.md"}},
     {"tercet_storage_groups_short",
      GAUGE,
      0,
      "# groups that it leads lack a replica",
-     {"TercetGroupsShort", "Watch `tercet heal --watch`.", "runbooks/lost-node.md"}},
+     {"TercetGroupsShort", "Watch `tercet heal --watch`.", "docs/runbooks/lost-node.md"}},
     {"tercet_autoadmin_groups_blocked",
      GAUGE,
      0,
      "a group cannot heal by itself",
-     {"TercetGroupBlocked", "Read the reason in `tercet heal`.", "runbooks/lost-node.md"}},
+     {"TercetGroupBlocked", "Read the reason in `tercet heal`.", "docs/runbooks/lost-node.md"}},
     {"tercet_autoadmin_heal_halted", GAUGE, 0, "a safety rule has stopped healing",
      FOLLOW("TercetHealingHalted", "lost-node")},
     {"tercet_autoadmin_halted", GAUGE, 0, "a safety rule has stopped it",
@@ -135,7 +136,7 @@ static const struct rule rules[] = {
      0,
      "# groups differ between replicas or from the archive",
      {"TercetScrubFoundDamage", "List the damage with `tercet scrub`.",
-      "runbooks/damaged-page.md"}},
+      "docs/runbooks/damaged-page.md"}},
     {"tercet_scrubber_backup_damaged", GAUGE, 0, "a backup cannot be restored",
      FOLLOW("TercetBackupDamaged", "damaged-backup")},
     {"tercet_scrubber_window_damaged", GAUGE, 0, "a point in a recovery window cannot be restored",
@@ -148,7 +149,7 @@ static const struct rule rules[] = {
      60,
      "a transaction has been locking an item for # s",
      {"TercetTransactionStuck", "List the items with `tercet transactions`.",
-      "runbooks/stuck-transaction.md"}},
+      "docs/runbooks/stuck-transaction.md"}},
     {"tercet_backup_job_stalled_seconds", GAUGE, 900, "a job has made no progress for # s",
      READ_JOB_LOG("TercetJobStalled")},
     {"tercet_scrubber_job_stalled_seconds", GAUGE, 900, "a job has made no progress for # s",
@@ -162,7 +163,7 @@ static const struct rule rules[] = {
      0,
      "it is overloaded and throttles requests",
      {"TercetNodeOverloaded", "Find the busy tables with `tercet top`.",
-      "runbooks/overloaded-node.md"}},
+      "docs/runbooks/overloaded-node.md"}},
 };
 
 /* Of the counters whose labels contain both texts. */
@@ -215,14 +216,14 @@ double status_certificate_end_s(const struct status_daemon *d) {
 static void check_resources(struct status *s, const struct status_daemon *d) {
     static const struct status_advice
         memory = {"TercetMemoryShort", "Raise the limit, or lower --cache-bytes.",
-                  "runbooks/daemon-down.md"},
-        files = {"TercetFilesShort", "Raise LimitNOFILE.", "runbooks/daemon-down.md"},
+                  "docs/runbooks/daemon-down.md"},
+        files = {"TercetFilesShort", "Raise LimitNOFILE.", "docs/runbooks/daemon-down.md"},
         ends = {"TercetCertificateEnds", "Run `tercet certificates renew`.",
-                "runbooks/certificates.md"},
+                "docs/runbooks/certificates.md"},
         ended = {"TercetCertificateEnded", "Run `tercet certificates renew` now.",
-                 "runbooks/certificates.md"},
+                 "docs/runbooks/certificates.md"},
         no_archive = {"", "Set --archive for the archiver, the scrubber and tercet-backup.",
-                      "BACKUPS.md"};
+                      "docs/BACKUPS.md"};
     check_share(s, d, "process_resident_memory_bytes", "process_memory_limit_bytes", "memory limit",
                 &memory);
     check_share(s, d, "process_open_fds", "process_max_fds", "limit of open files", &files);
@@ -276,7 +277,7 @@ static void check_requests(struct status *s, const struct status_daemon *d) {
 static void check_unscrubbed(struct status *s, const struct status_daemon *d) {
     static const struct status_advice not_run = {"TercetScrubNotRun",
                                                  "Run `tercet scrub`, or wait for the next pass.",
-                                                 "runbooks/damaged-page.md"};
+                                                 "docs/runbooks/damaged-page.md"};
     double groups = samples_value(d->report->metrics, "tercet_scrubber_groups_not_run");
     bool has_lasted =
         samples_sum(d->report->counters_hour_ago, "tercet_scrubber_not_run_total", "", "") > 0;

@@ -109,7 +109,7 @@ static void check(const char *role, const char *metrics, const char *earlier) {
 static bool has_problem(const char *alert) {
     for (size_t i = 0; i < status.finding_count; i++) {
         char path[512];
-        snprintf(path, sizeof path, TC_SOURCE_DIR "/docs/%s", status.findings[i].advice.runbook);
+        snprintf(path, sizeof path, TC_SOURCE_DIR "/%s", status.findings[i].advice.runbook);
         FILE *runbook = fopen(path, "r");
         assert_non_null(runbook);
         fclose(runbook);
