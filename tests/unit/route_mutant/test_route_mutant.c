@@ -12,6 +12,7 @@
 unsigned tc_mutant;
 
 enum {
+    THROTTLED_DECISION_IS_FINAL = 265,
     THROTTLED_RETRY_IS_FINAL = 266,
 };
 
@@ -31,7 +32,7 @@ static void written(struct route_call *c, tc_err err, const ProtobufCMessage *re
     pthread_mutex_unlock(&w->world.lock);
 }
 
-static tc_err put(unsigned mutant, const tc_err *failures, size_t count) {
+static tc_err send_write(bool is_decision, unsigned mutant, const tc_err *failures, size_t count) {
     struct write w;
     tc_mutant = mutant;
     world_begin(&w.world);
@@ -39,26 +40,36 @@ static tc_err put(unsigned mutant, const tc_err *failures, size_t count) {
     w.world.failures = failures;
     w.world.failure_count = count;
     pthread_mutex_unlock(&w.world.lock);
-    struct route_call call = {.kind = ROUTE_ITEM,
+    struct route_call call = {.kind = is_decision ? ROUTE_TXN : ROUTE_ITEM,
                               .table_id = 7,
                               .key = TC_SLICE_LIT("a1"),
                               .deadline_ns = daemon_now_ns() + PATIENCE_S * UINT64_C(1000000000),
                               .done = written,
                               .user = &w};
-    tercet__pb__item_request__init(&call.request.item);
-    call.request.item.op = TERCET__PB__ITEM_OP__ITEM_PUT;
+    if (is_decision) {
+        tercet__pb__txn_request__init(&call.request.txn);
+        call.request.txn.step = TERCET__PB__TXN_STEP__TXN_DECIDE;
+    } else {
+        tercet__pb__item_request__init(&call.request.item);
+        call.request.item.op = TERCET__PB__ITEM_OP__ITEM_PUT;
+    }
     route_call(w.world.route, &call);
     (void)world_wait(&w.world, &w.world.done, 1);
     world_end(&w.world);
     return w.result;
 }
 
-static void a_throttled_retry_does_not_end_a_write_of_unknown_outcome(void **state) {
+static void check_retry(bool is_decision, unsigned mutant) {
     static const tc_err failures[] = {TC_EUNKNOWN, TC_ETHROTTLED};
+    assert_int_equal(send_write(is_decision, 0, &failures[1], 1), TC_ETHROTTLED);
+    assert_int_equal(send_write(is_decision, 0, failures, 2), TC_OK);
+    assert_int_equal(send_write(is_decision, mutant, failures, 2), TC_ETHROTTLED);
+}
+
+static void a_throttled_retry_does_not_end_a_write_of_unknown_outcome(void **state) {
     (void)state;
-    assert_int_equal(put(0, &failures[1], 1), TC_ETHROTTLED);
-    assert_int_equal(put(0, failures, 2), TC_OK);
-    assert_int_equal(put(THROTTLED_RETRY_IS_FINAL, failures, 2), TC_ETHROTTLED);
+    check_retry(/* is_decision= */ false, THROTTLED_RETRY_IS_FINAL);
+    check_retry(/* is_decision= */ true, THROTTLED_DECISION_IS_FINAL);
 }
 
 int main(void) {
