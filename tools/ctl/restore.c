@@ -110,10 +110,12 @@ static int bring_all(struct restore *r) {
 /* ---- where to, and from where */
 
 static int find_local(struct restore *r) {
+    const char *home = getenv("HOME");
     if (r->to.data)
         snprintf(r->layout.data, sizeof r->layout.data, "%s", r->to.data);
     else
-        layout_default_directory(r->layout.data);
+        snprintf(r->layout.data, sizeof r->layout.data, "%s/.local/share/tercet",
+                 home ? home : "/tmp");
     if (layout_load(&r->layout) != TC_OK)
         return usage_error(
             "no local cluster there; name --archive, --folder, --zone and --address");

@@ -56,8 +56,7 @@ static void *loop(void *arg) {
     return NULL;
 }
 
-unsigned http_loops_for(unsigned cpu_count) {
-    (void)cpu_count;
+unsigned http_loops_here(void) {
     return 1;
 }
 
