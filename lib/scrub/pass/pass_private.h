@@ -34,7 +34,7 @@ struct pass {
     Tercet__Pb__ScrubGroup *out;
     struct pass_replica replica[PASS_REPLICAS_MAX];
     size_t replica_count;
-    bool replica_moved;          /* a node no longer has a replica that it reported */
+    bool replica_moved;          /* a replica in the report of a node is missing there */
     uint64_t index;              /* of the mark; 0: no mark could be set */
     struct reference *reference; /* at index; NULL: could not be built */
     struct judge_copy reference_copy;
