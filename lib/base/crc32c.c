@@ -39,6 +39,28 @@ uint32_t tc_crc32c(uint32_t crc, const void *data, size_t len) {
         return hardware(crc, data, len);
     return tc_crc32c_portable(crc, data, len);
 }
+#elif defined(__aarch64__) && defined(__AARCH64EL__)
+#include <sys/auxv.h>
+
+/* Assembly, because GCC and Clang name the built-in functions differently. */
+static uint32_t hardware(uint32_t crc, const uint8_t *p, size_t len) {
+    uint32_t c = ~crc;
+    for (; len >= 8; p += 8, len -= 8) {
+        uint64_t word;
+        memcpy(&word, p, 8);
+        __asm__(".arch_extension crc\n\tcrc32cx %w0, %w0, %x1" : "+r"(c) : "r"(word));
+    }
+    for (; len > 0; p++, len--)
+        __asm__(".arch_extension crc\n\tcrc32cb %w0, %w0, %w1" : "+r"(c) : "r"((uint32_t)*p));
+    return ~c;
+}
+
+/* The instructions are optional in ARMv8.0. */
+uint32_t tc_crc32c(uint32_t crc, const void *data, size_t len) {
+    if (getauxval(AT_HWCAP) & HWCAP_CRC32)
+        return hardware(crc, data, len);
+    return tc_crc32c_portable(crc, data, len);
+}
 #else
 uint32_t tc_crc32c(uint32_t crc, const void *data, size_t len) {
     return tc_crc32c_portable(crc, data, len);

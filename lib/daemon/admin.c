@@ -55,8 +55,12 @@ static void get_metrics(struct daemon_admin *a, struct MHD_Connection *c, bool p
                         struct answer *out) {
     (void)c, (void)put;
     out->type = "text/plain; version=0.0.4; charset=utf-8";
+    if (a->config.metrics_lock)
+        pthread_mutex_lock(a->config.metrics_lock);
     daemon_metrics_text(a->config.metrics, &out->body);
     daemon_process_metrics_text(a->config.node, a->config.zone, &out->body);
+    if (a->config.metrics_lock)
+        pthread_mutex_unlock(a->config.metrics_lock);
     struct tc_buf why = {0};
     bool ready = a->config.ready == NULL || a->config.ready(a->config.user, &why);
     tc_buf_printf(&out->body,

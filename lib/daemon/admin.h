@@ -14,6 +14,8 @@
 #include "daemon/log.h"
 #include "daemon/metrics.h"
 
+#include <pthread.h>
+
 struct daemon_admin;
 
 struct daemon_admin_config {
@@ -21,6 +23,7 @@ struct daemon_admin_config {
     const char *node;   /* NULL: it has no name, nor a zone */
     const char *zone;
     struct daemon_metrics *metrics;
+    pthread_mutex_t *metrics_lock; /* held while metrics are exported; may be NULL */
     struct daemon_log *log;
     /* Whether to send traffic here; if not, append one line of why. If so, a line may say what is
      * not well all the same. NULL: always. */

@@ -1,4 +1,6 @@
-/* The file of --config. */
+/* The file of --config. One file may serve all daemons of a machine: "[storage]" begins lines that
+ * only tercet-storage reads. */
+#include "daemon/config_line.h"
 #include "daemon/options_private.h"
 
 #include "option_names.h"
@@ -9,101 +11,94 @@ enum {
     FILE_BYTES_MAX = 1 << 20,
 };
 
-/* Bytes of white space that text begins with: blank, tab, or the no-break space of web pages. */
-static size_t space_at(const char *text) {
-    if (text[0] == ' ' || text[0] == '\t')
-        return 1;
-    return strncmp(text, "\xc2\xa0", 2) == 0 ? 2 : 0;
-}
-
-static char *trim(char *s) {
-    size_t end = 0;
-    for (size_t len = space_at(s); len > 0; len = space_at(s))
-        s += len;
-    for (size_t at = 0, space; s[at] != '\0'; at += space ? space : 1) {
-        space = space_at(s + at);
-        end = space ? end : at + 1;
-    }
-    s[end] = '\0';
-    return s;
-}
-
-/* What stands in quotes is taken as it is; elsewhere white space and # begin a comment. */
-static char *value_of(char *text) {
-    char *value = trim(text), quote = value[0];
-    char *end = quote == '"' || quote == '\'' ? strchr(value + 1, quote) : NULL;
-    if (end) {
-        char *rest = trim(end + 1);
-        if (rest[0] == '\0' || rest[0] == '#') {
-            *end = '\0';
-            return value + 1;
-        }
-        return value;
-    }
-    for (char *at = value; (at = strchr(at, '#')) != NULL; at++)
-        if (at == value || at[-1] == ' ' || at[-1] == '\t') {
-            *at = '\0';
-            return trim(value);
-        }
-    return value;
-}
-
-/* ---- sections: "[storage]" begins lines that only tercet-storage reads */
-
 static const char *const daemon_names[] = {TERCET_DAEMON_NAMES NULL};
-static const char *const option_names[] = {TERCET_OPTION_NAMES NULL};
 
-static bool is_among(const char *const *names, const char *name) {
-    for (; *names; names++)
-        if (daemon__same_name(*names, name, strlen(name)))
+static const struct {
+    const char *owner; /* a daemon, "tercet" for the command, or "" for every daemon */
+    const char *name;
+} all_options[] = {TERCET_OPTION_NAMES};
+
+struct position {
+    const char *path;
+    unsigned line_number;
+    const char *section; /* NULL: above the first one */
+};
+
+static bool is_daemon(const char *name) {
+    for (const char *const *known = daemon_names; *known; known++)
+        if (strcmp(*known, name) == 0)
             return true;
     return false;
 }
 
-/* One file may serve all daemons of a machine. */
-struct section {
-    const char *path;
-    unsigned number; /* of the line */
-    bool ours;
-};
-
-static tc_err begin_section(struct daemon_options *o, char *line, struct section *s) {
-    char *end = strchr(line, ']'), *name = line + 1;
-    if (end) {
-        *end = '\0';
-        name = trim(name);
+/* daemon NULL: any program. */
+static bool has_option(const char *daemon, const char *name) {
+    for (size_t i = 0; i < sizeof all_options / sizeof all_options[0]; i++) {
+        const char *owner = all_options[i].owner;
+        if (daemon__same_name(all_options[i].name, name, strlen(name)) &&
+            (daemon == NULL || owner[0] == '\0' || strcmp(owner, daemon) == 0))
+            return true;
     }
-    if (end == NULL || *value_of(end + 1) != '\0' || !is_among(daemon_names, name)) {
+    return false;
+}
+
+static void warn_misplaced(struct daemon_options *o, const struct position *at, const char *name) {
+    tc_buf_printf(
+        &o->warnings,
+        "%s:%u: '%s' has no effect in [%s], because tercet-%s has no such option; move it",
+        at->path, at->line_number, name, at->section, at->section);
+    for (const char *const *daemon = daemon_names; *daemon; daemon++)
+        if (has_option(*daemon, name))
+            tc_buf_printf(&o->warnings, " below [%s] or", *daemon);
+    tc_buf_append_str(&o->warnings, " above the first section\n");
+}
+
+static tc_err begin_section(struct daemon_options *o, struct daemon_config_line line,
+                            struct position *at) {
+    if (line.kind != DAEMON_CONFIG_SECTION || !is_daemon(line.name)) {
         tc_buf_printf(&o->problem,
-                      "%s:%u: '%s' is no section; there are [storage], [router] and so on", s->path,
-                      s->number, name);
+                      "%s:%u: '%s' is no section; there are [storage], [router] and so on",
+                      at->path, at->line_number, line.name);
         return TC_EINVAL;
     }
-    s->ours = o->daemon == NULL || strcmp(name, o->daemon) == 0;
+    at->section = line.name;
     return TC_OK;
 }
 
-static tc_err apply_line(struct daemon_options *o, char *line, struct section *s) {
-    line = trim(line);
-    if (line[0] == '#' || line[0] == '\0')
-        return TC_OK;
-    if (line[0] == '[')
-        return begin_section(o, line, s);
-    char *eq = strchr(line, '=');
-    if (eq)
-        *eq = '\0';
-    char *name = trim(line);
-    struct daemon__found f = daemon__option_find(o, name, strlen(name));
-    if (eq == NULL || (f.row == NULL && !is_among(option_names, name))) {
-        tc_buf_printf(&o->problem, "%s:%u: '%s' is no option; lines are `key = value`", s->path,
-                      s->number, name);
+static tc_err apply_option(struct daemon_options *o, struct daemon_config_line line,
+                           const struct position *at) {
+    struct daemon__found f = daemon__option_find(o, line.name, strlen(line.name));
+    if (line.kind != DAEMON_CONFIG_OPTION || (f.row == NULL && !has_option(NULL, line.name))) {
+        tc_buf_printf(&o->problem, "%s:%u: '%s' is no option; lines are `key = value`", at->path,
+                      at->line_number, line.name);
         return TC_EINVAL;
     }
-    if (f.row == NULL || !s->ours) /* another daemon's */
-        return TC_OK;
-    char where[512];
-    snprintf(where, sizeof where, "%s:%u", s->path, s->number);
-    return daemon__option_take(o, f, value_of(eq + 1), where);
+    bool in_our_section =
+        at->section == NULL || o->daemon == NULL || strcmp(at->section, o->daemon) == 0;
+    if (f.row != NULL && in_our_section) {
+        char where[512];
+        snprintf(where, sizeof where, "%s:%u", at->path, at->line_number);
+        return daemon__option_take(o, f, line.value, where);
+    }
+    /* Both daemons warn, because the operator may restart or check only one of them. */
+    if (at->section && (f.row != NULL || in_our_section) && !has_option(at->section, line.name))
+        warn_misplaced(o, at, line.name);
+    return TC_OK;
+}
+
+static tc_err apply_lines(struct daemon_options *o, const char *path, char *text) {
+    struct position at = {.path = path};
+    while (*text) {
+        char *next = text + daemon_config_line_bytes(text);
+        struct daemon_config_line line = daemon_config_line_parse(text);
+        at.line_number++;
+        if (line.kind == DAEMON_CONFIG_SECTION || line.kind == DAEMON_CONFIG_BAD_SECTION)
+            TC_TRY(begin_section(o, line, &at));
+        else if (line.kind != DAEMON_CONFIG_BLANK)
+            TC_TRY(apply_option(o, line, &at));
+        text = next;
+    }
+    return TC_OK;
 }
 
 /* With a zero behind it; nothing to free after an error. */
@@ -126,27 +121,15 @@ static tc_err read_text(struct daemon_options *o, const char *path, struct tc_bu
     return TC_OK;
 }
 
-/* Past a byte-order mark; NULL: not text that can be read. */
-static char *first_line(struct daemon_options *o, const char *path, char *text, size_t len) {
-    if (strlen(text) == len) /* no zero byte, as UTF-16 is full of */
-        return strncmp(text, "\xef\xbb\xbf", 3) == 0 ? text + 3 : text;
-    tc_buf_printf(&o->problem, "--config: '%s' is no UTF-8 text: save it as UTF-8", path);
-    return NULL;
-}
-
 tc_err daemon__apply_file(struct daemon_options *o, const char *path) {
-    struct tc_buf text = {0};
-    TC_TRY(read_text(o, path, &text));
-    char *line = first_line(o, path, (char *)text.data, text.len - 1);
-    tc_err err = line ? TC_OK : TC_EINVAL;
-    struct section s = {.path = path, .number = 1, .ours = true};
-    for (; err == TC_OK && line; s.number++) {
-        char *end = line + strcspn(line, "\r\n");
-        char *next = strncmp(end, "\r\n", 2) == 0 ? end + 2 : *end ? end + 1 : NULL;
-        *end = '\0';
-        err = apply_line(o, line, &s);
-        line = next;
-    }
-    tc_buf_deinit(&text);
+    struct tc_buf file = {0};
+    TC_TRY(read_text(o, path, &file));
+    char *text = (char *)file.data;
+    tc_err err = TC_EINVAL;
+    if (strlen(text) == file.len - 1) /* UTF-16 is full of zero bytes */
+        err = apply_lines(o, path, text + daemon_config_bom_bytes(text));
+    else
+        tc_buf_printf(&o->problem, "--config: '%s' is no UTF-8 text: save it as UTF-8", path);
+    tc_buf_deinit(&file);
     return err;
 }

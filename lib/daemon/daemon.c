@@ -5,6 +5,7 @@
 #include "daemon/check.h"
 #include "daemon/process_metrics.h"
 #include "daemon/reload.h"
+#include "daemon/worker.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -137,6 +138,19 @@ static void block_signals(sigset_t *ret_set) {
     signal(SIGPIPE, SIG_IGN);
 }
 
+/* Before the log exists, which is the case for --check-config, warnings go to standard error. */
+static void report_ignored_options(const struct daemon *d) {
+    const char *text = (const char *)d->options.warnings.data;
+    for (size_t at = 0, len; at < d->options.warnings.len; at += len + 1) {
+        const char *end = memchr(text + at, '\n', d->options.warnings.len - at);
+        len = (size_t)(end - (text + at));
+        if (d->log)
+            DAEMON_WARN(d->log, "an option is ignored: why=\"%.*s\"", (int)len, text + at);
+        else
+            fprintf(stderr, "tercet-%s: warning: %.*s\n", d->spec.name, (int)len, text + at);
+    }
+}
+
 static void set_up_parts(struct daemon *d) {
     sigset_t set;
     enum daemon_log_level level = DAEMON_LOG_INFO;
@@ -145,6 +159,7 @@ static void set_up_parts(struct daemon *d) {
     d->log = daemon_log_new(2, wants_json(d), level);
     d->metrics = daemon_metrics_new();
     add_metrics(d, d->metrics);
+    pthread_mutex_init(&d->metrics_lock, NULL);
     d->wake_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     TC_ASSERT(d->wake_fd >= 0);
 }
@@ -182,7 +197,9 @@ bool daemon_setup(struct daemon *d, const struct daemon_spec *spec, int argc, ch
                 TC_SLICE_ARGS(tc_buf_slice(&d->options.problem)));
         *ret_code = 2;
     } else if (verb) {
-        printf("tercet-%s: the configuration is fine\n", spec->name);
+        report_ignored_options(d);
+        printf("tercet-%s: the configuration is %s\n", spec->name,
+               d->options.warnings.len ? "usable, but some lines have no effect" : "fine");
     }
     if (err != TC_OK || verb) {
         daemon_options_deinit(&d->options);
@@ -191,6 +208,7 @@ bool daemon_setup(struct daemon *d, const struct daemon_spec *spec, int argc, ch
     if (!spec->serves_requests)
         daemon_turns_behind(&d->turns);
     set_up_parts(d);
+    report_ignored_options(d);
     return true;
 }
 
@@ -201,6 +219,14 @@ static bool is_ready(void *user, struct tc_buf *ret_why) {
         return false;
     }
     return d->spec.ready == NULL || d->spec.ready(d->spec.user, ret_why);
+}
+
+bool daemon_report(struct daemon *d, struct tc_buf *ret_why, struct tc_buf *ret_metrics) {
+    pthread_mutex_lock(&d->metrics_lock);
+    daemon_metrics_samples(d->metrics, /* with_gauges= */ true, ret_metrics);
+    daemon_process_metrics_text(d->node, d->common.zone, ret_metrics);
+    pthread_mutex_unlock(&d->metrics_lock);
+    return is_ready(d, ret_why);
 }
 
 static void report_status(void *user, struct tc_buf *ret_json) {
@@ -226,6 +252,7 @@ tc_err daemon_serve(struct daemon *d) {
                                     .node = d->node,
                                     .zone = d->common.zone,
                                     .metrics = d->metrics,
+                                    .metrics_lock = &d->metrics_lock,
                                     .log = d->log,
                                     .ready = is_ready,
                                     .status = report_status,
@@ -273,8 +300,15 @@ static void reload(struct daemon *d) {
         DAEMON_WARN(d->log, "changed options wait for a restart: options=%.*s",
                     TC_SLICE_ARGS(tc_buf_slice(&r.waiting)));
     daemon_reload_deinit(&r);
+    report_ignored_options(d);
     if (d->spec.reload)
         d->spec.reload(d->spec.user);
+}
+
+void daemon_compare_options(struct daemon *d, struct daemon_reload *ret_changes) {
+    extern char **environ;
+    TC_IGNORE(daemon_options_reload(&d->options, d->argc, d->argv, environ, verbs, /* live= */ NULL,
+                                    ret_changes)); /* then ret_changes->problem says why */
 }
 
 /* True: stop. */
@@ -291,24 +325,54 @@ static bool take_signal(struct daemon *d, int fd) {
     return false;
 }
 
+/* When the periodic work of daemon_wait is due next, in milliseconds of the monotonic clock. */
+struct timers {
+    uint64_t history_ms;
+    uint64_t turns_ms;
+};
+
+/* Returns the time until the next work is due. */
+static int run_timers(struct daemon *d, struct timers *t) {
+    uint64_t now_ms = daemon_now_ns() / 1000000;
+    if (now_ms >= t->history_ms) {
+        pthread_mutex_lock(&d->metrics_lock);
+        daemon_history_tick(&d->history, d->metrics);
+        pthread_mutex_unlock(&d->metrics_lock);
+        t->history_ms = now_ms + DAEMON_HISTORY_TICK_MS;
+    }
+    if (now_ms >= t->turns_ms) {
+        int wait_ms = daemon_turns_look(&d->turns);
+        t->turns_ms = wait_ms < 0 ? UINT64_MAX : now_ms + (uint64_t)wait_ms;
+    }
+    return (int)((t->turns_ms < t->history_ms ? t->turns_ms : t->history_ms) - now_ms);
+}
+
 void daemon_wait(struct daemon *d) {
     sigset_t set;
+    struct timers timers = {0};
+    eventfd_t wakes = 0;
     block_signals(&set);
     int fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
     TC_ASSERT(fd >= 0);
     struct pollfd polls[] = {{.fd = fd, .events = POLLIN}, {.fd = d->wake_fd, .events = POLLIN}};
-    for (bool stop = false; !stop;) {
-        if (poll(polls, 2, daemon_turns_look(&d->turns)) < 0 && errno != EINTR)
+    while (!__atomic_load_n(&d->stop_requested, __ATOMIC_ACQUIRE)) {
+        if (poll(polls, 2, run_timers(d, &timers)) < 0 && errno != EINTR)
             break;
-        stop = polls[1].revents != 0 || (polls[0].revents != 0 && take_signal(d, fd));
+        if (polls[0].revents != 0 && take_signal(d, fd))
+            break;
+        if (eventfd_read(d->wake_fd, &wakes) == 0 && d->on_wake)
+            d->on_wake(d->on_wake_user);
     }
     close(fd);
 }
 
+void daemon_wake(struct daemon *d) {
+    (void)eventfd_write(d->wake_fd, 1); /* fails only if the counter is full, which wakes too */
+}
+
 void daemon_request_stop(struct daemon *d) {
-    uint64_t one = 1;
-    ssize_t n = write(d->wake_fd, &one, sizeof one);
-    (void)n; /* already requested */
+    __atomic_store_n(&d->stop_requested, 1, __ATOMIC_RELEASE);
+    daemon_wake(d);
 }
 
 void daemon_drain(struct daemon *d) {
@@ -335,6 +399,7 @@ static void tell_end(struct daemon *d) {
 int daemon_teardown(struct daemon *d) {
     daemon_serve_end(d);
     tell_end(d);
+    daemon_history_deinit(&d->history);
     daemon_metrics_free(d->metrics);
     daemon_log_free(d->log);
     daemon_options_deinit(&d->options);

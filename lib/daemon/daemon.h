@@ -18,9 +18,11 @@
 #define TC_DAEMON_DAEMON_H
 
 #include "daemon/admin.h"
+#include "daemon/history.h"
 #include "daemon/log.h"
 #include "daemon/metrics.h"
 #include "daemon/options.h"
+#include "daemon/reload.h"
 #include "daemon/turns.h"
 
 #define DAEMON_COMMON_OPTIONS(X)                                                                   \
@@ -56,7 +58,7 @@ struct daemon_spec {
     void *shared_metrics_values;
     /* Rules that one row cannot state, after parsing; append one line of what to change. */
     tc_err (*check)(void *user, struct tc_buf *ret_problem);
-    bool (*ready)(void *user, struct tc_buf *ret_why);
+    bool (*ready)(void *user, struct tc_buf *ret_why); /* called by several threads at once */
     void (*status)(void *user, struct tc_buf *ret_json);
     /* SIGHUP parses the options anew. Those named here ("credentials", NULL-ended) then take their
      * new values; readers must be on the main thread. The log names them, and those that wait for a
@@ -79,9 +81,14 @@ struct daemon {
     char node[128]; /* common.node, or the default */
     int argc;
     char **argv;
-    bool ordered; /* to stop, by a signal */
-    int draining; /* atomic */
-    int wake_fd;  /* daemon_request_stop */
+    bool ordered;       /* to stop, by a signal */
+    int draining;       /* atomic */
+    int stop_requested; /* atomic */
+    int wake_fd;
+    void (*on_wake)(void *user); /* run by daemon_wait after daemon_wake; may be NULL */
+    void *on_wake_user;
+    pthread_mutex_t metrics_lock;  /* held while metrics are exported */
+    struct daemon_history history; /* belongs to the main thread */
     struct daemon_turns turns;
 };
 
@@ -93,6 +100,13 @@ TC_MUST_USE tc_err daemon_serve(struct daemon *d);
 void daemon_wait(struct daemon *d);
 /* Make daemon_wait return, from any thread: a part failed for good. */
 void daemon_request_stop(struct daemon *d);
+/* Make daemon_wait run on_wake, from any thread. */
+void daemon_wake(struct daemon *d);
+/* For on_wake: return whether the daemon is ready, and append why not and its metrics. */
+bool daemon_report(struct daemon *d, struct tc_buf *ret_why, struct tc_buf *ret_metrics);
+/* For on_wake: read the options again and apply none. ret_changes->waiting lists those that differ.
+ */
+void daemon_compare_options(struct daemon *d, struct daemon_reload *ret_changes);
 void daemon_drain(struct daemon *d);
 /* Stop the admin endpoint: what its callbacks read may be freed. daemon_teardown does it too. */
 void daemon_serve_end(struct daemon *d);

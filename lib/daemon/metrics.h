@@ -103,6 +103,8 @@ void daemon_metric_set_in(struct daemon_metric *family, const char *first, const
 void daemon_metric_sweep(struct daemon_metric *family);
 /* Prometheus text format 0.0.4. */
 void daemon_metrics_text(struct daemon_metrics *m, struct tc_buf *ret_text);
+/* The samples alone, without counters and histograms by table, which can be very many. */
+void daemon_metrics_samples(struct daemon_metrics *m, bool with_gauges, struct tc_buf *ret_text);
 /* --list-metrics: name, kind, unit, labels, help; tab separated. */
 void daemon_metrics_list(struct daemon_metrics *m, struct tc_buf *ret_text);
 
@@ -118,7 +120,7 @@ static inline uint64_t daemon_metric_value(const struct daemon_metric *m) {
     return __atomic_load_n(&m->value, __ATOMIC_RELAXED);
 }
 
-/* A gauge or counter whose value is asked for at each export, on the admin thread. */
+/* A gauge or counter whose value is asked for at each export, by one thread at a time. */
 void daemon_metric_set_read(struct daemon_metric *m, int64_t (*read)(void *user), void *user);
 /* Record one observation (ns for "seconds"). */
 void daemon_metric_observe(struct daemon_metric *histogram, uint64_t value);

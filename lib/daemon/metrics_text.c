@@ -126,6 +126,22 @@ void daemon_metrics_text(struct daemon_metrics *m, struct tc_buf *ret_text) {
         append_family(f, ret_text);
 }
 
+void daemon_metrics_samples(struct daemon_metrics *m, bool with_gauges, struct tc_buf *ret_text) {
+    for (struct daemon_family *f = m->first; f; f = f->next) {
+        bool is_gauge = f->row->kind == DAEMON_METRIC_GAUGE;
+        if (is_gauge ? !with_gauges : strstr(f->row->labels, "table") != NULL)
+            continue;
+        if (f->label_count == 0) {
+            append_one(f->plain, ret_text);
+            continue;
+        }
+        pthread_mutex_lock(&f->lock);
+        for (const struct daemon_metric *s = f->first; s; s = s->next)
+            append_one(s, ret_text);
+        pthread_mutex_unlock(&f->lock);
+    }
+}
+
 void daemon_metrics_list(struct daemon_metrics *m, struct tc_buf *ret_text) {
     tc_buf_append_str(ret_text, "name\tkind\tunit\tlabels\thelp\n");
     for (struct daemon_family *f = m->first; f; f = f->next) {

@@ -149,10 +149,16 @@ tc_err daemon_options_parse(struct daemon_options *o, int argc, char **argv, cha
     return apply_flags(o, argc, argv, verbs, /* config_only= */ false);
 }
 
+const char *daemon_options_string(const struct daemon_options *o, const char *name) {
+    struct daemon__found f = daemon__option_find(o, name, strlen(name));
+    return f.row && f.row->type == DAEMON_OPTION_STRING ? *daemon__field_string(f) : "";
+}
+
 void daemon_options_deinit(struct daemon_options *o) {
     for (size_t i = 0; i < o->owned_count; i++)
         free(o->owned[i]);
     free(o->owned);
     tc_buf_deinit(&o->problem);
+    tc_buf_deinit(&o->warnings);
     *o = (struct daemon_options){0};
 }

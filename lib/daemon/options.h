@@ -93,7 +93,8 @@ struct daemon_options {
     size_t group_count;
     char **owned; /* every string handed out */
     size_t owned_count;
-    struct tc_buf problem; /* one line for people after a failed parse */
+    struct tc_buf problem;  /* one line for people after a failed parse */
+    struct tc_buf warnings; /* a line for each option in a section where it has no effect */
 };
 
 /* values: the struct that the table describes. */
@@ -103,6 +104,8 @@ void daemon_options_add(struct daemon_options *o, struct daemon_option_table tab
  * Errors: TC_EINVAL and o->problem says which option, what it got and what it accepts. */
 TC_MUST_USE tc_err daemon_options_parse(struct daemon_options *o, int argc, char **argv, char **env,
                                         const char *const *verbs);
+/* The value of a STRING option; "" if there is no such option. */
+const char *daemon_options_string(const struct daemon_options *o, const char *name);
 /* --help's middle part and the machine-readable --list-options (tab separated). */
 void daemon_options_help(const struct daemon_options *o, struct tc_buf *ret_text);
 void daemon_options_list(const struct daemon_options *o, struct tc_buf *ret_text);

@@ -1,5 +1,6 @@
 #include "daemon/process_metrics.h"
 
+#include "daemon/cgroup.h"
 #include "daemon/metrics_private.h"
 #include "version.h"
 
@@ -32,12 +33,11 @@ static double resident_bytes(void) {
     return (double)number_of("/proc/self/status", "VmRSS:") * 1024;
 }
 
-/* The container's limit or the machine's memory, whichever is less. */
+/* The limit of the container or service, or the machine's memory, whichever is less. */
 static double limit_bytes(void) {
-    char text[64];
     uint64_t all = number_of("/proc/meminfo", "MemTotal:") * 1024;
-    uint64_t own = strtoull(read_text("/sys/fs/cgroup/memory.max", text, sizeof text), NULL, 10);
-    return (double)(own > 0 && own < all ? own : all);
+    uint64_t own = daemon_cgroup_memory_bytes(/* root= */ "");
+    return (double)(own < all ? own : all);
 }
 
 static double open_files(void) {
@@ -93,7 +93,7 @@ static const struct {
 } rows[] = {
     {"process_resident_memory_bytes", "gauge", "bytes", "memory in use", resident_bytes},
     {"process_memory_limit_bytes", "gauge", "bytes",
-     "what the container or the machine has at most", limit_bytes},
+     "the lowest memory limit of the process's cgroups, or the machine's memory", limit_bytes},
     {"process_open_fds", "gauge", "", "open files and connections", open_files},
     {"process_max_fds", "gauge", "", "how many there may be", max_files},
     {"process_start_time_seconds", "gauge", "seconds", "Unix time of the start", start_s},

@@ -106,6 +106,8 @@ tc_err daemon_options_reload(struct daemon_options *o, int argc, char **argv, ch
             take_group(o, &fresh, g, live, ret_reload);
         if (ret_reload->changed.len)
             keep_owned(o, &fresh);
+        tc_buf_clear(&o->warnings);
+        tc_buf_append_slice(&o->warnings, tc_buf_slice(&fresh.warnings));
     } else {
         tc_buf_append_slice(&ret_reload->problem, tc_buf_slice(&fresh.problem));
     }

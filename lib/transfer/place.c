@@ -26,6 +26,65 @@ bool transfer_name_ok(const char *name) {
     }
 }
 
+/* ---- calls */
+
+static bool is_reserved(const struct transfer_place *p, const char *name) {
+    return p->reserved[0] != 0 && strncmp(name, p->reserved, strlen(p->reserved)) == 0;
+}
+
+static tc_err admit(struct transfer_place *p, const char *name) {
+    p->denied = is_reserved(p, name);
+    if (!p->denied)
+        return TC_OK;
+    p->transient = false;
+    return TC_EAUTH;
+}
+
+struct listing {
+    const struct transfer_place *place;
+    transfer_place_visit *visit;
+    void *user;
+};
+
+static void visit_unreserved(void *user, const char *name, uint64_t size_bytes) {
+    const struct listing *l = user;
+    if (!is_reserved(l->place, name))
+        l->visit(l->user, name, size_bytes);
+}
+
+tc_err transfer_place_list(struct transfer_place *p, const char *prefix,
+                           transfer_place_visit *visit, void *user) {
+    struct listing l = {p, visit, user};
+    TC_TRY(admit(p, prefix));
+    return p->ops->list(p, prefix, visit_unreserved, &l);
+}
+
+tc_err transfer_place_size(struct transfer_place *p, const char *name, uint64_t *ret_bytes) {
+    TC_TRY(admit(p, name));
+    return p->ops->size(p, name, ret_bytes);
+}
+
+tc_err transfer_place_read(struct transfer_place *p, const char *name, uint64_t offset, size_t len,
+                           struct tc_buf *out) {
+    TC_TRY(admit(p, name));
+    return p->ops->read(p, name, offset, len, out);
+}
+
+tc_err transfer_place_write(struct transfer_place *p, const char *name, struct tc_slice bytes) {
+    TC_TRY(admit(p, name));
+    return p->ops->write(p, name, bytes);
+}
+
+tc_err transfer_place_remove(struct transfer_place *p, const char *name) {
+    TC_TRY(admit(p, name));
+    return p->ops->remove(p, name);
+}
+
+const char *transfer_place_why(struct transfer_place *p, tc_err err) {
+    const char *why = p->denied ? "Access denied: this prefix is reserved" : p->ops->why(p);
+    return why[0] ? why : tc_err_text(err);
+}
+
 tc_err transfer_place_read_all(struct transfer_place *p, const char *name, size_t bytes_max,
                                struct tc_buf *out) {
     uint64_t bytes;

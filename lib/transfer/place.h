@@ -32,6 +32,10 @@ struct transfer_place {
     const struct transfer_place_ops *ops;
     struct transfer_retry retry; /* set by the owner; directories ignore it */
     bool transient;              /* the last call failed, and the same call may succeed later */
+    /* Set by the owner, or empty. Names that begin with it fail with TC_EAUTH and are not listed.
+     */
+    char reserved[TRANSFER_NAME_BYTES_MAX + 1];
+    bool denied; /* the last call failed because of that */
 };
 
 typedef void transfer_place_visit(void *user, const char *name, uint64_t size_bytes);
@@ -63,40 +67,26 @@ TC_MUST_USE tc_err transfer_place_open(const char *where, bool create,
                                        struct transfer_place **ret_place);
 
 /* Visit every file whose name begins with prefix, in the order of their bytes. Folders are none. */
-TC_MUST_USE static inline tc_err transfer_place_list(struct transfer_place *p, const char *prefix,
-                                                     transfer_place_visit *visit, void *user) {
-    return p->ops->list(p, prefix, visit, user);
-}
+TC_MUST_USE tc_err transfer_place_list(struct transfer_place *p, const char *prefix,
+                                       transfer_place_visit *visit, void *user);
 /*   Errors   TC_ENOTFOUND */
-TC_MUST_USE static inline tc_err transfer_place_size(struct transfer_place *p, const char *name,
-                                                     uint64_t *ret_bytes) {
-    return p->ops->size(p, name, ret_bytes);
-}
+TC_MUST_USE tc_err transfer_place_size(struct transfer_place *p, const char *name,
+                                       uint64_t *ret_bytes);
 /* Append up to len bytes from offset on: fewer only where the file ends.
  *   Errors   TC_ENOTFOUND */
-TC_MUST_USE static inline tc_err transfer_place_read(struct transfer_place *p, const char *name,
-                                                     uint64_t offset, size_t len,
-                                                     struct tc_buf *out) {
-    return p->ops->read(p, name, offset, len, out);
-}
+TC_MUST_USE tc_err transfer_place_read(struct transfer_place *p, const char *name, uint64_t offset,
+                                       size_t len, struct tc_buf *out);
 /* Append all of a small file. Errors: TC_ENOTFOUND; TC_ELIMIT  it has more than bytes_max */
 TC_MUST_USE tc_err transfer_place_read_all(struct transfer_place *p, const char *name,
                                            size_t bytes_max, struct tc_buf *out);
 /* Write a whole file, in place of one that has the name: readers see the one or the other. Durable
  * when TC_OK. Errors: TC_ELIMIT (TRANSFER_FILE_BYTES_MAX) */
-TC_MUST_USE static inline tc_err transfer_place_write(struct transfer_place *p, const char *name,
-                                                      struct tc_slice bytes) {
-    return p->ops->write(p, name, bytes);
-}
+TC_MUST_USE tc_err transfer_place_write(struct transfer_place *p, const char *name,
+                                        struct tc_slice bytes);
 /* TC_OK when it is not there. */
-TC_MUST_USE static inline tc_err transfer_place_remove(struct transfer_place *p, const char *name) {
-    return p->ops->remove(p, name);
-}
+TC_MUST_USE tc_err transfer_place_remove(struct transfer_place *p, const char *name);
 /* What went wrong in the call that just failed with err. */
-static inline const char *transfer_place_why(struct transfer_place *p, tc_err err) {
-    const char *why = p->ops->why(p);
-    return why[0] ? why : tc_err_text(err);
-}
+const char *transfer_place_why(struct transfer_place *p, tc_err err);
 static inline void transfer_place_free(struct transfer_place *p) { /* NULL is a no-op */
     if (p)
         p->ops->free(p);

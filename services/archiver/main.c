@@ -89,8 +89,12 @@ static tc_err start(struct archiver *a) {
                                    .bundle_hold_bytes = a->options.bundle_hold_bytes,
                                    .log = d->log,
                                    .metrics = &a->metrics};
-    struct rpc_server_config listen = {
-        .listen = d->common.rpc_listen.items[0], .on_frames = offers_frames, .user = &a->offers};
+    const struct rpc_method health = daemon_health_method(&a->rpc.health);
+    struct rpc_server_config listen = {.listen = d->common.rpc_listen.items[0],
+                                       .on_frames = offers_frames,
+                                       .user = &a->offers,
+                                       .methods = &health,
+                                       .method_count = 1};
     tc_err err = offers_start(&a->offers, &offers);
     if (err == TC_OK)
         err = daemon_rpc_start(&a->rpc, d);

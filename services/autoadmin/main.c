@@ -7,6 +7,7 @@ static int start(struct autoadmin *a) {
         .name = "autoadmin", .count_max = 1, .run = shell_round_run, .user = a};
     if (daemon_rpc_start(&a->rpc, d) != TC_OK)
         return 1;
+    daemon_health_listen(&a->rpc.health, a->rpc.rpc);
     catalog_stores_init(&a->stores, a->rpc.rpc, a->options.storage.items, a->options.storage.count);
     if (catalog_init(&a->system, a->rpc.rpc, a->stores.addrs, a->stores.count) != TC_OK)
         return 1;

@@ -34,7 +34,7 @@ static tc_err check(void *user, struct tc_buf *ret_problem) {
         tc_buf_append_str(ret_problem,
                           "--archive must be dir:PATH or s3://BUCKET/PREFIX?endpoint=URL");
     else
-        (void)jobs_check_buckets(b->options.buckets, ret_problem);
+        (void)jobs_check_buckets(b->options.buckets, b->options.allowed_buckets, ret_problem);
     return ret_problem->len ? TC_EINVAL : TC_OK;
 }
 
@@ -42,9 +42,11 @@ static tc_err start(struct backup *b) {
     struct daemon *d = &b->daemon;
     TC_TRY(daemon_folder_own(d->log, d->common.data));
     TC_TRY(daemon_rpc_start(&b->rpc, d));
+    daemon_health_listen(&b->rpc.health, b->rpc.rpc);
     b->jobs_options = (struct jobs_options){.storage = &b->options.storage,
                                             .archive = b->options.archive,
                                             .buckets = b->options.buckets,
+                                            .allowed_buckets = b->options.allowed_buckets,
                                             .workers = b->options.workers,
                                             .apply_wait_ms = b->options.apply_wait_ms,
                                             .archive_wait_ms = b->options.archive_wait_ms};

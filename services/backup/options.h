@@ -12,6 +12,9 @@
     X(STRING, buckets, "", 0, 1024, "URL",                                                         \
       "location of export and import buckets, the same for every tercet-backup: dir:PATH with "    \
       "one directory per bucket, or s3:?endpoint=URL; empty: the directory buckets in --data")     \
+    X(STRING, allowed_buckets, "*", 0, 4096, "name,...",                                           \
+      "buckets that exports and imports may use; *: all; empty: none. The archive's location is "  \
+      "always excluded")                                                                           \
     X(U64, workers, "4", 1, 64, "count",                                                           \
       "restores, exports, imports and other long jobs that this daemon runs concurrently")         \
     X(DURATION, apply_wait_ms, "10s", 100, 600000, "ms",                                           \

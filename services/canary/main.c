@@ -1,4 +1,5 @@
 #include "daemon/daemon.h"
+#include "daemon/rpc/daemon_rpc.h"
 #include "metrics.h"
 #include "options.h"
 #include "shell_probe.h"
@@ -10,6 +11,7 @@ struct canary {
     struct daemon daemon;
     struct canary_options options;
     struct canary_metrics metrics;
+    struct daemon_rpc rpc; /* only for `tercet status` */
     struct probe probes[CANARY_ROUTERS_MAX];
     size_t probe_count; /* started */
 };
@@ -63,8 +65,15 @@ static void stop_probes(struct canary *c) {
     c->probe_count = 0;
 }
 
+/* The probes need no RPC, so unusable TLS files between daemons must not stop them. */
+static void serve_health(struct canary *c) {
+    if (daemon_rpc_start(&c->rpc, &c->daemon) == TC_OK)
+        daemon_health_listen(&c->rpc.health, c->rpc.rpc);
+}
+
 static tc_err serve(struct canary *c) {
     curl_global_init(CURL_GLOBAL_DEFAULT);
+    serve_health(c);
     tc_err err = start_probes(c);
     if (err != TC_OK)
         DAEMON_ERROR(c->daemon.log, "cannot start the probes: err=%s", tc_err_name(err));
@@ -73,6 +82,7 @@ static tc_err serve(struct canary *c) {
     if (err == TC_OK)
         daemon_wait(&c->daemon);
     daemon_drain(&c->daemon);
+    daemon_rpc_stop(&c->rpc);
     return err;
 }
 
@@ -86,6 +96,8 @@ int main(int argc, char **argv) {
         .options_values = &c.options,
         .metrics = canary_metrics_table(),
         .metrics_values = &c.metrics,
+        .shared_metrics = daemon_rpc_metrics_table(),
+        .shared_metrics_values = &c.rpc.metrics,
         .check = check,
         .status = status,
         .user = &c,

@@ -19,7 +19,10 @@ static void status(void *user, struct tc_buf *ret_json) {
 static int serve(struct gac *g) {
     struct daemon *d = &g->daemon;
     struct rpc_server *server = NULL;
+    const struct rpc_method health = daemon_health_method(&g->rpc.health);
     struct rpc_server_config listen = {.listen = d->common.rpc_listen.items[0],
+                                       .methods = &health,
+                                       .method_count = 1,
                                        .on_open = topup_open,
                                        .on_frames = topup_frames,
                                        .on_close = topup_close,

@@ -37,6 +37,7 @@ static tc_err start_shell(struct memds *m) {
     const struct shell_config config = {
         .rpc = m->rpc.rpc,
         .listen = m->daemon.common.rpc_listen.items[0],
+        .health = daemon_health_method(&m->rpc.health),
         .peers = &m->options.peers,
         .metrics = &m->metrics,
         .log = m->daemon.log,

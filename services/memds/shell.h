@@ -7,13 +7,14 @@
 #include "daemon/log.h"
 #include "daemon/options.h"
 #include "memds/metrics.h"
-#include "rpc/rpc.h"
+#include "rpc/server.h"
 
 struct shell;
 
 struct shell_config {
     struct rpc *rpc; /* borrowed; stop the shell before it */
     const char *listen;
+    struct rpc_method health; /* served too, unless it has no name */
     const struct daemon_addrs *peers;
     const struct memds_metrics *metrics;
     struct daemon_log *log;

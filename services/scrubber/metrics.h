@@ -38,6 +38,10 @@
       "1 for each table with a point in its recovery window that cannot be restored")              \
     X(GAUGE, test_restore_overdue_seconds, "seconds", "",                                          \
       "the longest time for which a backup or recovery window has been due for a test restore")    \
+    X(GAUGE, test_restore_last_seconds, "seconds", "",                                             \
+      "Unix time of the newest test restore of a backup or recovery window; 0: there was none")    \
+    X(GAUGE, deep_pass_end_seconds, "seconds", "",                                                 \
+      "Unix time at which this scrubber last finished a deep pass; 0: not since its start")        \
     X(GAUGE, nodes_silent, "", "", "storage nodes that did not answer the last pass")              \
     X(GAUGE, groups_clean, "", "", "groups whose last results are all clean")                      \
     X(GAUGE, groups_damaged, "", "", "groups with damage in their last results")                   \

@@ -16,6 +16,9 @@
       "export and import buckets while the scrubber runs jobs: dir:PATH, one directory per "       \
       "bucket, "                                                                                   \
       "or s3:?endpoint=URL; empty: the directory buckets in --data")                               \
+    X(STRING, allowed_buckets, "*", 0, 4096, "name,...",                                           \
+      "buckets that exports and imports may use; *: all; empty: none. The archive's location is "  \
+      "always excluded")                                                                           \
     X(DURATION, quick_interval_ms, "1m", 100, 86400000, "ms",                                      \
       "time between comparisons of the replicas' content sums")                                    \
     X(DURATION, deep_interval_ms, "10m", 100, 2592000000, "ms",                                    \

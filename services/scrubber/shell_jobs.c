@@ -7,7 +7,7 @@ enum {
 bool fallback_check(const struct scrubber_options *o, struct tc_buf *ret_problem) {
     if (strcmp(o->jobs, "auto") == 0 || strcmp(o->jobs, "always") == 0 ||
         strcmp(o->jobs, "never") == 0)
-        return jobs_check_buckets(o->buckets, ret_problem);
+        return jobs_check_buckets(o->buckets, o->allowed_buckets, ret_problem);
     tc_buf_append_str(ret_problem, "--jobs must be auto, always or never");
     return false;
 }
@@ -33,6 +33,7 @@ tc_err fallback_start(struct fallback *f, const struct run_config *config) {
     *f = (struct fallback){.options = {.storage = &o->storage,
                                        .archive = o->archive,
                                        .buckets = o->buckets,
+                                       .allowed_buckets = o->allowed_buckets,
                                        .workers = WORKERS,
                                        .apply_wait_ms = o->apply_wait_ms,
                                        .archive_wait_ms = o->archive_wait_ms},

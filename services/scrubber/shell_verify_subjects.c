@@ -27,11 +27,15 @@ static const char *damage_of(const struct subject *s) {
     return s->backup ? s->backup->damage : s->check->damage;
 }
 
+static uint64_t checked_ms_of(const struct subject *s) {
+    return s->backup ? s->backup->checked_ms : s->check->checked_ms;
+}
+
 /* Damage is tested again sooner, so that the alert ends soon after a repair. */
 void verify__schedule(const struct round *r, struct subject *s) {
     const struct scrubber_options *o = r->work->config.options;
     uint64_t now_ms = r->work->env.wall_ms(r->work), interval_ms = o->verify_interval_ms;
-    uint64_t checked_ms = s->backup ? s->backup->checked_ms : s->check->checked_ms;
+    uint64_t checked_ms = checked_ms_of(s);
     if (damage_of(s)[0] && o->deep_interval_ms < interval_ms)
         interval_ms = o->deep_interval_ms;
     if (checked_ms == 0)
@@ -140,10 +144,11 @@ void verify__end(struct round *r) {
 void verify__publish(const struct round *r) {
     struct scrubber_metrics *m = r->work->config.metrics;
     char label[DAEMON_LABEL_BYTES_MAX];
-    uint64_t now_ms = r->work->env.wall_ms(r->work), due_ms = now_ms;
+    uint64_t now_ms = r->work->env.wall_ms(r->work), due_ms = now_ms, last_ms = 0;
     for (size_t i = 0; i < r->count; i++) {
         const struct subject *s = &r->subjects[i];
         due_ms = s->due_ms < due_ms ? s->due_ms : due_ms;
+        last_ms = checked_ms_of(s) > last_ms ? checked_ms_of(s) : last_ms;
         if (damage_of(s)[0] && s->backup) {
             /* Names of backups need not be unique. */
             (void)snprintf(label, sizeof label, "%.200s (%.*s)", s->backup->name,
@@ -155,5 +160,6 @@ void verify__publish(const struct round *r) {
     }
     daemon_metric_sweep(m->backup_damaged);
     daemon_metric_sweep(m->window_damaged);
+    daemon_metric_set(m->test_restore_last_seconds, (int64_t)(last_ms * 1000000));
     daemon_metric_set(m->test_restore_overdue_seconds, (int64_t)(now_ms - due_ms) * 1000000);
 }

@@ -208,6 +208,8 @@ bool work_pass(struct work *w, const struct work_what *what) {
         return false;
     if (what->group_id == 0 && runs)
         board_pass_ended(w->config.board, what->depth, silent == 0 ? mark : 0);
+    if (what->group_id == 0 && runs && what->depth == PASS_DEEP)
+        daemon_metric_set(w->config.metrics->deep_pass_end_seconds, (int64_t)wall_ms(w) * 1000000);
     daemon_metric_observe(daemon_metric_with(w->config.metrics->pass_seconds,
                                              what->depth == PASS_DEEP ? "deep" : "quick", ""),
                           daemon_now_ns() - began_ns);

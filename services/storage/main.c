@@ -122,14 +122,14 @@ static void status(void *user, struct tc_buf *ret_json) {
         tc_buf_append_str(ret_json, "]}");
 }
 
-static tc_err listen_on(struct shell *s) {
-    struct rpc_method methods[RPC_METHODS_MAX];
+static tc_err listen_on(struct storage *st, struct shell *s) {
+    struct rpc_method methods[RPC_METHODS_MAX] = {daemon_health_method(&st->rpc.health)};
     struct rpc_server_config config = {
         .listen = s->place.listen,
         .on_frames = shell_on_frames,
         .user = s,
         .methods = methods,
-        .method_count = shell_methods(s, methods, RPC_METHODS_MAX),
+        .method_count = 1 + shell_methods(s, methods + 1, RPC_METHODS_MAX - 1),
     };
     tc_err err = rpc_server_start(s->rpc, &config, &s->server);
     if (err != TC_OK)
@@ -166,7 +166,7 @@ static tc_err start_shell(struct storage *st, struct shell *s) {
     TC_TRY(shell_peers_open(s));
     shell_begin(s);
     st->begun = (uint32_t)(s - st->shells) + 1;
-    return listen_on(s);
+    return listen_on(st, s);
 }
 
 static tc_err start(struct storage *st) {

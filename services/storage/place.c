@@ -1,13 +1,13 @@
 #include "place.h"
 
 #include "base/err.h"
+#include "daemon/cgroup.h"
 #include "env/posix/posix.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum {
     CORES_PER_STORE = 4, /* its log, rpc and disk threads want some, too */
@@ -24,8 +24,8 @@ static void visit(void *user, const char *name) {
 }
 
 static uint32_t by_cores(void) {
-    long cores = sysconf(_SC_NPROCESSORS_ONLN) / CORES_PER_STORE;
-    return cores < 1 ? 1 : cores > PLACE_COUNT_MAX ? PLACE_COUNT_MAX : (uint32_t)cores;
+    uint32_t stores = daemon_cpu_count() / CORES_PER_STORE;
+    return stores < 1 ? 1 : stores > PLACE_COUNT_MAX ? PLACE_COUNT_MAX : stores;
 }
 
 uint32_t place_count(const struct storage_options *o, const char *data) {

@@ -202,10 +202,12 @@ int ctl_archive(int argc, char **argv) {
         return 1;
     if (argc > 0 && ctl_option(argc, argv, &i, "--delete-backup", &delete_backup))
         i++;
-    if (i < argc)
+    if (i < argc) {
         fprintf(stderr, "%s%s", usage, cluster_help);
-    else
+    } else {
+        cluster_choose_scrubber(&c);
         code = run(&c, delete_backup);
+    }
     cluster_close(&c);
     return code;
 }

@@ -1,22 +1,23 @@
 #include "certificates.h"
 
+#include "files.h"
+
 #include <arpa/inet.h>
-#include <fcntl.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
 #include <openssl/x509v3.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <unistd.h>
 
+#define NEXT_KEY "ca-next.key"
+
 enum {
-    PATH_BYTES = 4200,
-    DAYS_VALID = 3650,
+    AUTHORITY_DAYS = 3650,
     SERIAL_BYTES = 16,
+    SUBJECT_BYTES = 65, /* X.509 limits a common name to 64 characters */
 };
 
-/* A certificate and its key, in files that have the same name but for .crt and .key. */
 struct pair {
     X509 *cert;
     EVP_PKEY *key;
@@ -27,42 +28,60 @@ static void pair_deinit(struct pair *p) {
     EVP_PKEY_free(p->key);
 }
 
-static FILE *open_part(const char *folder, const char *name, const char *mode) {
-    char path[PATH_BYTES];
-    snprintf(path, sizeof path, "%s/%s", folder, name);
-    if (mode[0] == 'r')
-        return fopen(path, "re");
-    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    return fd < 0 ? NULL : fdopen(fd, "w");
+/* ---- files */
+
+/* NULL: the file is missing or unreadable. */
+static BIO *open_file(const char *directory, const char *name) {
+    char path[FILES_PATH_BYTES];
+    snprintf(path, sizeof path, "%s/%s", directory, name);
+    return BIO_new_file(path, "r");
 }
 
-static tc_err pair_load(const char *folder, const char *crt, const char *key, struct pair *ret) {
-    FILE *c = open_part(folder, crt, "r"), *k = open_part(folder, key, "r");
-    tc_err err = TC_ENOTFOUND;
-    if (c && k) {
-        ret->cert = PEM_read_X509(c, NULL, NULL, NULL);
-        ret->key = PEM_read_PrivateKey(k, NULL, NULL, NULL);
-        err = ret->cert && ret->key ? TC_OK : TC_ECORRUPT;
-    }
-    if (c)
-        (void)fclose(c);
-    if (k)
-        (void)fclose(k);
+static X509 *read_cert(BIO *file) {
+    return file ? PEM_read_bio_X509(file, NULL, NULL, NULL) : NULL;
+}
+
+/* Load a key and the certificate in ca.crt that belongs to it. */
+static tc_err load_authority(const char *directory, const char *key_name, struct pair *ret) {
+    BIO *key = open_file(directory, key_name), *certs = open_file(directory, "ca.crt");
+    ret->key = key ? PEM_read_bio_PrivateKey(key, NULL, NULL, NULL) : NULL;
+    while (ret->key && (ret->cert = read_cert(certs)) != NULL &&
+           X509_check_private_key(ret->cert, ret->key) != 1)
+        X509_free(ret->cert);
+    BIO_free(key);
+    BIO_free(certs);
+    if (ret->cert)
+        return TC_OK;
+    fprintf(stderr, "tercet: %s/%s is unreadable or belongs to no certificate in ca.crt\n",
+            directory, key_name);
+    return TC_ECORRUPT;
+}
+
+/* Write `before`, followed by the certificate or the key, whichever is not NULL. */
+static tc_err save(const char *directory, const char *name, struct tc_slice before,
+                   const struct pair *p) {
+    BIO *pem = BIO_new(BIO_s_mem());
+    char *data = NULL;
+    bool encoded = pem && BIO_write(pem, before.data, (int)before.len) == (int)before.len &&
+                   (p->cert ? PEM_write_bio_X509(pem, p->cert)
+                            : PEM_write_bio_PrivateKey(pem, p->key, NULL, NULL, 0, NULL, NULL));
+    long len = encoded ? BIO_get_mem_data(pem, &data) : 0;
+    tc_err err =
+        len > 0 ? files_replace(directory, name, tc_slice(data, (size_t)len), NULL) : TC_ENOMEM;
+    BIO_free(pem);
     return err;
 }
 
-static tc_err pair_save(const char *folder, const char *crt, const char *key,
-                        const struct pair *p) {
-    FILE *k = open_part(folder, key, "w");
-    bool done = k && PEM_write_PrivateKey(k, p->key, NULL, NULL, 0, NULL, NULL) == 1;
-    if (k && fclose(k) != 0)
-        done = false;
-    FILE *c = done ? open_part(folder, crt, "w") : NULL;
-    done = c && PEM_write_X509(c, p->cert) == 1;
-    if (c && fclose(c) != 0)
-        done = false;
-    return done ? TC_OK : TC_EIO;
+static tc_err save_cert(const char *directory, const char *name, struct tc_slice before,
+                        X509 *cert) {
+    return save(directory, name, before, &(struct pair){.cert = cert});
 }
+
+static tc_err save_key(const char *directory, const char *name, EVP_PKEY *key) {
+    return save(directory, name, TC_SLICE_EMPTY, &(struct pair){.key = key});
+}
+
+/* ---- signing */
 
 static bool extend(X509 *cert, X509 *issuer, int nid, const char *value) {
     X509V3_CTX context;
@@ -84,60 +103,143 @@ static bool set_serial(X509 *cert) {
     return done;
 }
 
-/* issuer NULL: signed by itself. usage, names: of the extensions. */
-static bool fill(struct pair *p, const struct pair *issuer, const char *subject, const char *usage,
-                 const char *names) {
-    const struct pair *by = issuer ? issuer : p;
-    p->key = EVP_EC_gen("P-256");
-    p->cert = X509_new();
-    if (p->key == NULL || p->cert == NULL)
-        return false;
-    X509_NAME *name = X509_get_subject_name(p->cert);
-    return X509_set_version(p->cert, X509_VERSION_3) && set_serial(p->cert) &&
-           X509_gmtime_adj(X509_getm_notBefore(p->cert), -86400) && /* clocks differ */
-           X509_time_adj_ex(X509_getm_notAfter(p->cert), DAYS_VALID, 0, NULL) &&
-           X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_UTF8, (const unsigned char *)subject, -1,
-                                      -1, 0) &&
-           X509_set_issuer_name(p->cert, X509_get_subject_name(by->cert)) &&
-           X509_set_pubkey(p->cert, p->key) &&
-           extend(p->cert, by->cert, NID_basic_constraints,
-                  issuer ? "CA:FALSE" : "critical,CA:TRUE") &&
-           extend(p->cert, by->cert, NID_subject_key_identifier, "hash") &&
-           extend(p->cert, by->cert, issuer ? NID_ext_key_usage : NID_key_usage, usage) &&
-           (names == NULL || extend(p->cert, by->cert, NID_subject_alt_name, names)) &&
-           X509_sign(p->cert, by->key, EVP_sha256()) != 0;
+static bool add_extensions(X509 *cert, X509 *issuer, const char *names) {
+    if (issuer == cert)
+        return extend(cert, issuer, NID_basic_constraints, "critical,CA:TRUE") &&
+               extend(cert, issuer, NID_key_usage, "critical,keyCertSign,cRLSign");
+    return extend(cert, issuer, NID_basic_constraints, "CA:FALSE") &&
+           extend(cert, issuer, NID_ext_key_usage, "serverAuth,clientAuth") &&
+           extend(cert, issuer, NID_authority_key_identifier, "keyid") &&
+           extend(cert, issuer, NID_subject_alt_name, names);
 }
 
-tc_err certificates_authority(const char *folder, const char *cluster) {
+/* Create a key and its certificate. An authority is its own issuer and has no names. */
+static tc_err generate(struct pair *p, const struct pair *issuer, const char *subject,
+                       const char *names) {
+    int days = issuer == p ? AUTHORITY_DAYS : CERTIFICATES_NODE_DAYS;
+    p->key = EVP_EC_gen("P-256");
+    p->cert = X509_new();
+    bool done = p->key && p->cert && X509_set_version(p->cert, X509_VERSION_3) &&
+                set_serial(p->cert) &&
+                X509_gmtime_adj(X509_getm_notBefore(p->cert), -86400) && /* clocks differ */
+                X509_time_adj_ex(X509_getm_notAfter(p->cert), days, 0, NULL) &&
+                X509_NAME_add_entry_by_txt(X509_get_subject_name(p->cert), "CN", MBSTRING_UTF8,
+                                           (const unsigned char *)subject, -1, -1, 0) &&
+                X509_set_issuer_name(p->cert, X509_get_subject_name(issuer->cert)) &&
+                X509_set_pubkey(p->cert, p->key) &&
+                extend(p->cert, issuer->cert, NID_subject_key_identifier, "hash") &&
+                add_extensions(p->cert, issuer->cert, names) &&
+                X509_sign(p->cert, issuer->key, EVP_sha256()) != 0;
+    if (!done)
+        fprintf(stderr, "tercet: OpenSSL cannot create a certificate for '%s'\n", subject);
+    return done ? TC_OK : TC_EINTERNAL;
+}
+
+/* Each authority gets a name of its own, because TLS libraries look issuers up by name. */
+static tc_err generate_authority(const char *cluster, struct pair *ret) {
+    char subject[SUBJECT_BYTES];
+    uint32_t random = 0;
+    (void)RAND_bytes((unsigned char *)&random, sizeof random); /* or generate fails as well */
+    snprintf(subject, sizeof subject, "Tercet %.32s authority %08x", cluster, random);
+    return generate(ret, ret, subject, /* names= */ NULL);
+}
+
+tc_err certificates_create_authority(const char *directory, const char *cluster) {
     struct pair p = {0};
-    char subject[128];
-    snprintf(subject, sizeof subject, "Tercet %s authority", cluster);
-    tc_err err = pair_load(folder, "ca.crt", "ca.key", &p);
-    if (err == TC_ENOTFOUND)
-        err = fill(&p, NULL, subject, "critical,keyCertSign,cRLSign", NULL)
-                  ? pair_save(folder, "ca.crt", "ca.key", &p)
-                  : TC_ENOMEM;
+    tc_err err = generate_authority(cluster, &p);
+    if (err == TC_OK)
+        err = save_key(directory, "ca.key", p.key);
+    if (err == TC_OK)
+        err = save_cert(directory, "ca.crt", TC_SLICE_EMPTY, p.cert);
     pair_deinit(&p);
     return err;
 }
 
-tc_err certificates_node(const char *folder, const char *to, const char *host) {
+tc_err certificates_issue(const char *directory, const char *to, const char *host) {
     struct pair authority = {0}, p = {0};
     struct in6_addr address;
-    char names[512];
-    bool number =
+    char names[512], subject[SUBJECT_BYTES];
+    bool is_address =
         inet_pton(AF_INET, host, &address) == 1 || inet_pton(AF_INET6, host, &address) == 1;
-    snprintf(names, sizeof names, "%s:%s,DNS:localhost,IP:127.0.0.1,IP:::1", number ? "IP" : "DNS",
-             host);
-    tc_err err = pair_load(to, "node.crt", "node.key", &p);
-    if (err == TC_ENOTFOUND) {
-        err = pair_load(folder, "ca.crt", "ca.key", &authority);
-        if (err == TC_OK)
-            err = fill(&p, &authority, host, "serverAuth,clientAuth", names)
-                      ? pair_save(to, "node.crt", "node.key", &p)
-                      : TC_ENOMEM;
-    }
+    snprintf(names, sizeof names, "%s:%s,DNS:localhost,IP:127.0.0.1,IP:::1",
+             is_address ? "IP" : "DNS", host);
+    snprintf(subject, sizeof subject, "%.64s", host);
+    tc_err err = load_authority(directory, "ca.key", &authority);
+    if (err == TC_OK)
+        err = generate(&p, &authority, subject, names);
+    if (err == TC_OK)
+        err = save_key(to, "node.key", p.key);
+    if (err == TC_OK)
+        err = save_cert(to, "node.crt", TC_SLICE_EMPTY, p.cert);
     pair_deinit(&authority);
+    pair_deinit(&p);
+    return err;
+}
+
+/* ---- rotation of the authority */
+
+enum certificates_rotation certificates_rotation(const char *directory) {
+    if (files_exists(directory, NEXT_KEY))
+        return CERTIFICATES_ADDED;
+    BIO *certs = open_file(directory, "ca.crt");
+    X509 *first = read_cert(certs), *second = read_cert(certs);
+    enum certificates_rotation state = second ? CERTIFICATES_SWITCHED : CERTIFICATES_ONE_AUTHORITY;
+    X509_free(first);
+    X509_free(second);
+    BIO_free(certs);
+    return state;
+}
+
+/* The certificate is saved first: without its key it is harmless, and the last step removes it. */
+tc_err certificates_add_authority(const char *directory, const char *cluster) {
+    struct pair p = {0};
+    struct tc_buf trusted = {0};
+    tc_err err = files_read(directory, "ca.crt", &trusted);
+    if (err == TC_OK && trusted.len > 0 && trusted.data[trusted.len - 1] != '\n')
+        tc_buf_append_u8(&trusted, '\n');
+    if (err == TC_OK)
+        err = generate_authority(cluster, &p);
+    if (err == TC_OK)
+        err = save_cert(directory, "ca.crt", tc_buf_slice(&trusted), p.cert);
+    if (err == TC_OK)
+        err = save_key(directory, NEXT_KEY, p.key);
+    pair_deinit(&p);
+    tc_buf_deinit(&trusted);
+    return err;
+}
+
+tc_err certificates_switch_authority(const char *directory) {
+    char path[FILES_PATH_BYTES];
+    struct pair p = {0};
+    tc_err err = load_authority(directory, NEXT_KEY, &p);
+    if (err == TC_OK)
+        err = save_key(directory, "ca.key", p.key);
+    pair_deinit(&p);
+    snprintf(path, sizeof path, "%s/" NEXT_KEY, directory);
+    if (err == TC_OK && unlink(path) != 0) {
+        fprintf(stderr, "tercet: cannot delete %s\n", path);
+        return TC_EIO;
+    }
+    return err;
+}
+
+bool certificates_is_current(const char *directory, const char *machine) {
+    struct pair authority = {0};
+    BIO *file = open_file(machine, "node.crt");
+    X509 *cert = read_cert(file);
+    bool current = cert && load_authority(directory, "ca.key", &authority) == TC_OK &&
+                   X509_verify(cert, authority.key) == 1;
+    X509_free(cert);
+    BIO_free(file);
+    pair_deinit(&authority);
+    return current;
+}
+
+tc_err certificates_drop_old_authorities(const char *directory) {
+    struct pair p = {0};
+    tc_err err = load_authority(directory, "ca.key", &p);
+    if (err == TC_OK)
+        err = save_cert(directory, "ca.crt", TC_SLICE_EMPTY, p.cert);
     pair_deinit(&p);
     return err;
 }

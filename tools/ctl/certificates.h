@@ -1,13 +1,39 @@
-/* certificates: a private authority, and one certificate for each machine, as PEM files. */
+/* certificates: a private certificate authority, and one certificate for each machine, as PEM
+ * files.
+ *
+ *   DIRECTORY/ca.crt        every authority that is trusted: one, or two during a rotation
+ *             ca.key        the key that signs
+ *             ca-next.key   the key of an authority that is trusted and does not sign yet
+ *
+ * Only the calling user can read the files. Failures are reported on standard error.
+ */
 #ifndef TC_TOOLS_CTL_CERTIFICATES_H
 #define TC_TOOLS_CTL_CERTIFICATES_H
 
 #include "base/err.h"
 
-/* FOLDER/ca.crt and ca.key; those that are there stay. */
-TC_MUST_USE tc_err certificates_authority(const char *folder, const char *cluster);
-/* TO/node.crt and node.key, signed by the authority in folder, for the address or name `host` and
- * for this machine's own; those that are there stay. A key can be read by its owner only. */
-TC_MUST_USE tc_err certificates_node(const char *folder, const char *to, const char *host);
+#include <stdbool.h>
+
+enum {
+    CERTIFICATES_NODE_DAYS = 365,
+};
+
+TC_MUST_USE tc_err certificates_create_authority(const char *directory, const char *cluster);
+/* Write a new TO/node.key and TO/node.crt for the address or name `host`, and for localhost. */
+TC_MUST_USE tc_err certificates_issue(const char *directory, const char *to, const char *host);
+/* Whether MACHINE/node.crt was signed by the authority that signs now. */
+bool certificates_is_current(const char *directory, const char *machine);
+
+enum certificates_rotation {
+    CERTIFICATES_ONE_AUTHORITY,
+    CERTIFICATES_ADDED,    /* both authorities are trusted, and the old one signs */
+    CERTIFICATES_SWITCHED, /* both are trusted, and the new one signs */
+};
+
+enum certificates_rotation certificates_rotation(const char *directory);
+/* The three steps of a rotation, in their order. */
+TC_MUST_USE tc_err certificates_add_authority(const char *directory, const char *cluster);
+TC_MUST_USE tc_err certificates_switch_authority(const char *directory);
+TC_MUST_USE tc_err certificates_drop_old_authorities(const char *directory);
 
 #endif

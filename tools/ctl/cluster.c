@@ -8,21 +8,22 @@
 #include "proto/bytes.h"
 #include "rpc/unary.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#define MACHINE_CONFIG "/etc/tercet/tercet.conf"
+#define SERVICE_DIRECTORY "/var/lib/tercet/local" /* of tercet-local.service */
 
 const char cluster_help[] =
     "  --data DIR        the local cluster there (default ~/.local/share/tercet)\n"
     "  --config FILE     instead: the cluster of this configuration (default, where there is no "
     "local\n"
-    "                    cluster: " MACHINE_CONFIG ")\n"
+    "                    cluster: " CLUSTER_MACHINE_CONFIG ")\n"
     "  --storage LIST    instead: one or more storage nodes' RPC addresses, HOST:PORT,...; they "
     "tell\n"
     "                    of all others\n"
-    "  --scrubber ADDR   instead: the scrubber's RPC address\n"
+    "  --scrubber LIST   instead: the scrubbers' RPC addresses\n"
     "  --cluster NAME    the cluster's name (default local); nodes of another one are refused\n"
     "  --tls-cert FILE --tls-key FILE --tls-ca FILE   when daemons speak TLS\n"
     "  --json            for programs\n";
@@ -44,6 +45,14 @@ static void add_list(struct cluster *c, const char *list) {
     }
 }
 
+static void add_scrubbers(struct cluster *c, const char *list) {
+    while (*list && c->scrubber_count < CLUSTER_SCRUBBERS_MAX) {
+        size_t len = strcspn(list, ",");
+        snprintf(c->scrubbers[c->scrubber_count++], CLUSTER_ADDR_BYTES_MAX, "%.*s", (int)len, list);
+        list += len + (list[len] == ',');
+    }
+}
+
 /* Addresses, names and files of the machine's configuration; its strings stay for the process. */
 static bool add_configured(struct cluster *c, struct cluster_options *o) {
     static struct daemon_options parser;
@@ -58,8 +67,9 @@ static bool add_configured(struct cluster *c, struct cluster_options *o) {
     }
     for (size_t i = 0; i < found.storage.count; i++)
         add_list(c, found.storage.items[i]);
-    if (found.scrubber.count)
-        snprintf(c->scrubber, sizeof c->scrubber, "%s", found.scrubber.items[0]);
+    for (size_t i = 0; i < found.scrubber.count; i++)
+        add_scrubbers(c, found.scrubber.items[i]);
+    c->config = o->config;
     c->public_secret =
         strcmp(found.auth, "local") == 0 && !daemon_listen_is_local(found.http_listen.items[0]);
     o->name = o->name ? o->name : found.cluster;
@@ -78,33 +88,46 @@ static bool lets_all_in(uint16_t admin_port) {
     return open;
 }
 
-static void local_folder(const char *data, struct layout *l) {
-    const char *home = getenv("HOME");
-    if (data)
-        snprintf(l->data, sizeof l->data, "%s", data);
+bool cluster_find_local(struct layout *ret_layout) {
+    layout_default_directory(ret_layout->data);
+    if (layout_load(ret_layout) == TC_OK)
+        return true;
+    snprintf(ret_layout->data, sizeof ret_layout->data, SERVICE_DIRECTORY);
+    if (access(CLUSTER_MACHINE_CONFIG, F_OK) != 0 && layout_load(ret_layout) == TC_OK)
+        return true;
+    *ret_layout = (struct layout){0};
+    layout_default_directory(ret_layout->data);
+    return false;
+}
+
+static void report_no_cluster(const char *directory, bool was_named) {
+    if (!was_named && access(CLUSTER_MACHINE_CONFIG, F_OK) != 0 && errno == EACCES)
+        fprintf(stderr, "tercet: this user cannot read " CLUSTER_MACHINE_CONFIG
+                        "; run the command as root\n");
     else
-        snprintf(l->data, sizeof l->data, "%s/.local/share/tercet", home ? home : "/tmp");
+        fprintf(stderr,
+                "tercet: no local cluster in %s; start one with `tercet local up`, or name the "
+                "nodes with --storage\n",
+                directory);
 }
 
 /* Addresses of the local cluster, from its stored layout; *ret_more: there are others. */
 static bool add_local(struct cluster *c, const char *data, bool *ret_more) {
     struct layout l = {0};
-    local_folder(data, &l);
-    if (layout_load(&l) != TC_OK) {
-        fprintf(
-            stderr,
-            "tercet: no local cluster in %s; start one with `tercet local up`, or name the nodes "
-            "with --storage\n",
-            l.data);
+    if (data)
+        snprintf(l.data, sizeof l.data, "%s", data);
+    if (data ? layout_load(&l) != TC_OK : !cluster_find_local(&l)) {
+        report_no_cluster(l.data, data != NULL);
         return false;
     }
+    memcpy(c->local_directory, l.data, sizeof c->local_directory);
     for (size_t i = 0; i < l.count; i++) {
         const struct layout_daemon *d = &l.daemons[i];
         char *to = NULL;
         if (strcmp(d->kind, "storage") == 0 && c->storage_count < CLUSTER_NODES_MAX)
             to = c->storage[c->storage_count++];
         else if (strcmp(d->kind, "scrubber") == 0)
-            to = c->scrubber;
+            to = c->scrubbers[c->scrubber_count++];
         else if (strcmp(d->kind, "router") == 0 && l.listen[0])
             c->public_secret |= lets_all_in(d->admin_port);
         if (to)
@@ -128,8 +151,7 @@ static bool is_named(const struct cluster *c, size_t count, const char *addr) {
     return false;
 }
 
-/* One node tells of all others. */
-static void add_others(struct cluster *c) {
+void cluster_discover(struct cluster *c) {
     static struct catalog_stores stores;
     const char *seeds[CLUSTER_NODES_MAX];
     for (size_t i = 0; i < c->storage_count; i++)
@@ -169,17 +191,17 @@ static bool find_nodes(struct cluster *c, struct cluster_options *o, bool *ret_m
     if (o->storage)
         add_list(c, o->storage);
     if (o->scrubber)
-        snprintf(c->scrubber, sizeof c->scrubber, "%s", o->scrubber);
+        add_scrubbers(c, o->scrubber);
     if (o->storage || o->scrubber)
         return true;
-    local_folder(NULL, &l);
-    if (!o->data && !o->config && layout_load(&l) != TC_OK && access(MACHINE_CONFIG, R_OK) == 0)
-        o->config = MACHINE_CONFIG;
+    if (!o->data && !o->config && !cluster_find_local(&l) &&
+        access(CLUSTER_MACHINE_CONFIG, R_OK) == 0)
+        o->config = CLUSTER_MACHINE_CONFIG;
     return o->config ? add_configured(c, o) : add_local(c, o->data, ret_more);
 }
 
 static bool open_as(struct cluster *c, int *argc, char **argv, bool changes) {
-    *c = (struct cluster){0};
+    *c = (struct cluster){.scrubber = c->scrubbers[0]};
     struct cluster_options o = {0};
     int kept = 0;
     for (int i = 0; i < *argc; i++)
@@ -198,7 +220,7 @@ static bool open_as(struct cluster *c, int *argc, char **argv, bool changes) {
     if (err != TC_OK)
         fprintf(stderr, "tercet: cannot start RPC: %s; check the --tls files\n", tc_err_text(err));
     if (err == TC_OK && more)
-        add_others(c);
+        cluster_discover(c);
     return err == TC_OK;
 }
 
@@ -208,6 +230,19 @@ bool cluster_open(struct cluster *c, int *argc, char **argv) {
 
 bool cluster_open_to_change(struct cluster *c, int *argc, char **argv) {
     return open_as(c, argc, argv, /* changes= */ true);
+}
+
+void cluster_choose_scrubber(struct cluster *c) {
+    for (size_t i = 0; i < c->scrubber_count && c->scrubber_count > 1; i++) {
+        struct tc_buf answer = {0};
+        tc_err err = rpc_unary_wait(c->rpc, c->scrubbers[i], "/tercet.Scrubber/Progress",
+                                    TC_SLICE_EMPTY, CLUSTER_DEADLINE_MS, &answer);
+        tc_buf_deinit(&answer);
+        if (err == TC_OK) {
+            c->scrubber = c->scrubbers[i];
+            return;
+        }
+    }
 }
 
 static void end_as_stranger(struct cluster *c, const char *addr) {

@@ -8,6 +8,9 @@
 
 int ctl_local(int argc, char **argv);
 int ctl_init(int argc, char **argv);
+int ctl_install(int argc, char **argv);
+int ctl_certificates(int argc, char **argv);
+int ctl_status(int argc, char **argv);
 int ctl_health(int argc, char **argv);
 int ctl_nodes(int argc, char **argv);
 int ctl_tables(int argc, char **argv);

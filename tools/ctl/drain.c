@@ -113,10 +113,11 @@ static int mark(struct drain *d, const char *node, bool draining) {
     }
     struct held h = held_by(d, node);
     if (!draining)
-        printf("%s is no longer drained; it holds %zu replicas\n", node, h.replicas);
+        printf("%s is no longer being drained; it holds %zu replicas\n", node, h.replicas);
     else
-        printf("%s is drained: %zu replicas to move, %zu of them lead\n", node, h.replicas,
-               h.leads);
+        printf("%s is being drained: %zu replicas to move, %zu of them lead. Do not remove it "
+               "before `tercet drain %s --watch` has finished\n",
+               node, h.replicas, h.leads, node);
     if (draining && !has_neighbour(d, node))
         fprintf(stderr,
                 "tercet drain: no other storage node of its zone answers, so nothing can move "

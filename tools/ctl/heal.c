@@ -179,8 +179,11 @@ static void print_json(const struct line *l, const struct records *r, bool first
 
 static void print_lines(const struct cluster *c, struct watch *w, const struct groups *g,
                         const struct records *r, size_t broken) {
-    printf(c->json ? "[" : "%zu of %zu groups have three storage replicas that answer\n",
-           g->count - broken, g->count);
+    if (c->json)
+        printf("[");
+    else if (g->count > 0)
+        printf("%zu of %zu groups have three storage replicas that answer\n", g->count - broken,
+               g->count);
     if (!c->json && broken)
         printf("%6s %-20s %-11s %4s %-14s %10s %10s %6s  %s\n", "GROUP", "TABLE", "STATE", "RID",
                "NODE", "DONE", "TOTAL", "ETA", "STORAGE");
@@ -232,8 +235,8 @@ static bool check_groups(struct cluster *c, struct watch *w, bool pace) {
     records_close(&r);
     bool all = broken == 0 && g.count > 0;
     if (g.count == 0)
-        fprintf(stderr,
-                "tercet: no storage node reports a group; `tercet nodes` shows who answers\n");
+        fprintf(stderr, "tercet: no storage node reports a group, so the cluster serves nothing; "
+                        "`tercet status` shows why\n");
     groups_free(&g);
     return all;
 }

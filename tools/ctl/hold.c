@@ -54,8 +54,7 @@ bool hold_differs(const struct layout *now, const struct layout *wanted) {
 const char *hold_data_option(const struct layout *l) {
     static char option[LAYOUT_PATH_BYTES_MAX + 16];
     char usual[LAYOUT_PATH_BYTES_MAX], real[PATH_MAX];
-    const char *home = getenv("HOME");
-    snprintf(usual, sizeof usual, "%s/.local/share/tercet", home ? home : "/tmp");
+    layout_default_directory(usual);
     bool same = realpath(usual, real) != NULL && strcmp(real, l->data) == 0;
     if (same)
         return "";

@@ -47,6 +47,14 @@ static void spread_storage(struct layout *l) {
     }
 }
 
+void layout_default_directory(char ret_path[LAYOUT_PATH_BYTES_MAX]) {
+    const char *chosen = getenv("TERCET_LOCAL_DIR"), *home = getenv("HOME");
+    if (chosen && chosen[0])
+        snprintf(ret_path, LAYOUT_PATH_BYTES_MAX, "%s", chosen);
+    else
+        snprintf(ret_path, LAYOUT_PATH_BYTES_MAX, "%s/.local/share/tercet", home ? home : "/tmp");
+}
+
 tc_err layout_init(struct layout *l) {
     if (l->nodes_per_zone == 0)
         l->nodes_per_zone = 1;

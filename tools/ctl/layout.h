@@ -55,6 +55,8 @@ struct layout_args {
     size_t count;
 };
 
+/* Where a local cluster is unless --data names it: $TERCET_LOCAL_DIR, or ~/.local/share/tercet. */
+void layout_default_directory(char ret_path[LAYOUT_PATH_BYTES_MAX]);
 /* Fill daemons from port; data, archive and bin must be set. TC_EINVAL: the ports do not fit, or
  * there are too many nodes per zone, or stores in a node. */
 TC_MUST_USE tc_err layout_init(struct layout *l);

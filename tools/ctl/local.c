@@ -32,7 +32,8 @@ static const char help[] =
     "  --foreground      stay, start again what ends, and stop all when asked to end: for "
     "containers\n"
     "                    and service managers\n"
-    "  --data DIR        where the cluster lives (default ~/.local/share/tercet)\n"
+    "  --data DIR        where the cluster lives (default: $TERCET_LOCAL_DIR, or\n"
+    "                    ~/.local/share/tercet)\n"
     "  --archive URL     dir:PATH (default: DIR/archive) or s3://BUCKET/PREFIX?endpoint=URL\n"
     "  --nodes-per-zone N  storage nodes in each of the three zones (default 1, at most 5): "
     "storage-a,\n"
@@ -105,12 +106,11 @@ bool local_resolve(const char *path, char ret[LAYOUT_PATH_BYTES_MAX]) {
 }
 
 static bool set_paths(struct layout *l, const char *wanted) {
-    const char *home = getenv("HOME");
     char data[LAYOUT_PATH_BYTES_MAX];
     if (wanted)
         snprintf(data, sizeof data, "%s", wanted);
     else
-        snprintf(data, sizeof data, "%s/.local/share/tercet", home ? home : "/tmp");
+        layout_default_directory(data);
     if (!local_make_dirs(data) || !local_resolve(data, l->data)) {
         fprintf(stderr, "tercet local: cannot make the folder %s: choose one with --data\n", data);
         return false;

@@ -16,6 +16,9 @@ static const struct {
 } commands[] = {
     {"local", ctl_local, "a whole cluster on this machine: up, down, ps, start, stop"},
     {"init", ctl_init, "certificates and configuration for a cluster of several machines"},
+    {"install", ctl_install, "put the files of `tercet init` into /etc/tercet on this machine"},
+    {"certificates", ctl_certificates, "renew certificates, or rotate their authority"},
+    {"status", ctl_status, "whether the cluster is healthy, and what to do next if it is not"},
     {"nodes", ctl_nodes, "the storage nodes: zone, replicas, leaders, log, free space"},
     {"tables", ctl_tables, "tables and their indexes: status, partitions, size, backfill"},
     {"top", ctl_top, "tables and nodes by load, again and again"},
@@ -40,7 +43,7 @@ static const struct {
     {"archive", ctl_archive,
      "what the archive holds of each table, and since when it can be restored"},
     {"bench", ctl_bench, "load a table and measure what is served, by the workloads of YCSB"},
-    {"health", ctl_health, "whether one daemon is ready, or why not; for containers"},
+    {"health", ctl_health, "whether this machine's daemons are ready, or why not; for containers"},
 };
 
 enum {

@@ -9,7 +9,7 @@
     X(STRING, config, "", 0, 4096, "file", "the machine's configuration")                          \
     X(STRING, cluster, "local", 1, 64, "name", "its cluster")                                      \
     X(ADDRS, storage, "", 0, 64, "host:port,...", "storage nodes, or memds")                       \
-    X(ADDRS, scrubber, "", 0, 1, "host:port", "the scrubber")                                      \
+    X(ADDRS, scrubber, "", 0, 16, "host:port,...", "the scrubbers")                                \
     X(ADDRS, http_listen, "127.0.0.1:8000", 1, 1, "host:port", "where clients connect")            \
     X(STRING, auth, "local", 5, 6, "mode", "strict: only known keys")                              \
     X(STRING, tls_cert, "", 0, 4096, "PEM file", "certificate of this machine")                    \

@@ -110,12 +110,10 @@ static int bring_all(struct restore *r) {
 /* ---- where to, and from where */
 
 static int find_local(struct restore *r) {
-    const char *home = getenv("HOME");
     if (r->to.data)
         snprintf(r->layout.data, sizeof r->layout.data, "%s", r->to.data);
     else
-        snprintf(r->layout.data, sizeof r->layout.data, "%s/.local/share/tercet",
-                 home ? home : "/tmp");
+        layout_default_directory(r->layout.data);
     if (layout_load(&r->layout) != TC_OK)
         return usage_error(
             "no local cluster there; name --archive, --folder, --zone and --address");

@@ -4,6 +4,7 @@
 #include "daemon/daemon.h"
 #include "engine/store/snapshot/import.h"
 #include "env/posix/posix.h"
+#include "files.h"
 #include "hold.h"
 #include "local.h"
 
@@ -11,8 +12,6 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#define MACHINE_CONFIG "/etc/tercet/tercet.conf"
 
 /* What a storage node's configuration says of it. */
 #define PLACE_OPTIONS(X)                                                                           \
@@ -201,13 +200,13 @@ static bool find_machine(const char *config, const char *archive, struct restore
 }
 
 bool restore_place_find(const struct restore_place_options *o, struct restore_place *ret) {
-    char usual[LAYOUT_PATH_BYTES_MAX + 32];
-    const char *home = getenv("HOME");
+    char usual[LAYOUT_PATH_BYTES_MAX];
     *ret = (struct restore_place){0};
-    snprintf(usual, sizeof usual, "%s/.local/share/tercet/cluster.conf", home ? home : "/tmp");
+    layout_default_directory(usual);
     if (o->config)
         return find_machine(o->config, o->archive, ret);
-    if (o->data == NULL && access(usual, R_OK) != 0 && access(MACHINE_CONFIG, R_OK) == 0)
-        return find_machine(MACHINE_CONFIG, o->archive, ret);
+    if (o->data == NULL && !files_exists(usual, "cluster.conf") &&
+        access(CLUSTER_MACHINE_CONFIG, R_OK) == 0)
+        return find_machine(CLUSTER_MACHINE_CONFIG, o->archive, ret);
     return find_local(o, ret);
 }

@@ -168,6 +168,7 @@ static size_t report_missing(struct cluster *c) {
 
 static int run_scrub(struct cluster *c, uint64_t group_id) {
     struct tc_buf answer = {0};
+    cluster_choose_scrubber(c);
     tc_err err = scrub_wait(c, group_id, &answer);
     Tercet__Pb__ScrubRunReply *reply =
         err == TC_OK ? tercet__pb__scrub_run_reply__unpack(NULL, answer.len, answer.data) : NULL;

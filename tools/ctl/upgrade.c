@@ -36,6 +36,7 @@ static const char usage[] =
     "  --machines FOLDER that `tercet init` wrote; each machine is reached as root, by ssh\n"
     "  --package FILE    the new Debian package; --back is the old one\n"
     "  --ssh COMMAND     e.g. 'ssh -i KEY'\n"
+    "  --ssh-timeout SECONDS   for installing and restarting one machine (default 600)\n"
     "\n";
 
 struct upgrade {
@@ -188,10 +189,20 @@ static int run_local(const char *data, const char *to, const struct upgrade_loca
     return upgrade_local(&l, o);
 }
 
+/* 0: the value is invalid, which was reported. */
+static uint64_t parse_seconds(const char *option, const char *text, unsigned long max) {
+    char *end;
+    unsigned long seconds = strtoul(text, &end, 10);
+    if (*end == '\0' && seconds >= 1 && seconds <= max)
+        return seconds;
+    fprintf(stderr, "tercet upgrade run: %s takes seconds from 1 to %lu\n", option, max);
+    return 0;
+}
+
 static int run(int argc, char **argv) {
     const char *to = NULL, *watch = "5", *data = NULL, *back = NULL, *only = NULL;
+    const char *ssh_timeout = "600";
     struct upgrade_machines_order m = {.ssh = "ssh"};
-    char *end;
     for (int i = 0; i < argc; i++)
         if (!ctl_option(argc, argv, &i, "--to", &to) &&
             !ctl_option(argc, argv, &i, "--back", &back) &&
@@ -200,15 +211,15 @@ static int run(int argc, char **argv) {
             !ctl_option(argc, argv, &i, "--data", &data) &&
             !ctl_option(argc, argv, &i, "--machines", &m.folder) &&
             !ctl_option(argc, argv, &i, "--package", &m.package) &&
+            !ctl_option(argc, argv, &i, "--ssh-timeout", &ssh_timeout) &&
             !ctl_option(argc, argv, &i, "--ssh", &m.ssh)) {
             fprintf(stderr, "tercet upgrade run: no option '%s'\n\n%s", argv[i], usage);
             return 2;
         }
-    uint64_t watch_s = strtoul(watch, &end, 10);
-    if (*end || watch_s < 1 || watch_s > 3600) {
-        fprintf(stderr, "tercet upgrade run: --watch takes seconds from 1 to 3600\n");
+    uint64_t watch_s = parse_seconds("--watch", watch, 3600);
+    m.ssh_timeout_s = parse_seconds("--ssh-timeout", ssh_timeout, 86400);
+    if (watch_s == 0 || m.ssh_timeout_s == 0)
         return 2;
-    }
     if (m.folder == NULL && m.package == NULL)
         return run_local(data, to, &(struct upgrade_local_order){watch_s, back, only});
     m.watch_s = watch_s;

@@ -58,7 +58,8 @@ struct upgrade_machines_order {
     uint64_t watch_s;
     const char *folder; /* that `tercet init` wrote */
     const char *package, *back;
-    const char *ssh;  /* command that gets root@HOST and what to run there */
+    const char *ssh; /* command that gets root@HOST and what to run there */
+    uint64_t ssh_timeout_s;
     const char *only; /* hosts, apart by commas; NULL: all */
 };
 int upgrade_machines(const struct upgrade_machines_order *o);

@@ -1,10 +1,13 @@
 /* The machines of `tercet init` as what `tercet upgrade run` replaces: each gets a package over
  * ssh, and its daemons are asked there, because their admin ports are for that machine alone. */
 #include "base/buf.h"
-#include "init.h"
+#include "plan.h"
+#include "process.h"
 #include "upgrade.h"
 
 #include <fcntl.h>
+#include <inttypes.h>
+#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -16,15 +19,15 @@
 enum {
     DAEMONS_MAX = 16, /* on one machine */
     COMMAND_BYTES = 512,
+    LOOK_TIMEOUT_S = 60,
 };
 
 extern char **environ;
 
 struct target {
     const struct upgrade_machines_order *order;
-    char hosts[INIT_MACHINES_MAX][INIT_HOST_BYTES];
-    size_t host_count;
-    size_t parts[INIT_MACHINES_MAX]; /* which of the hosts each part is */
+    struct plan plan;
+    size_t parts[PLAN_MACHINES_MAX]; /* which of the machines each part is */
 };
 
 static const char install_script[] =
@@ -49,7 +52,7 @@ static const char look_script[] =
 
 static pid_t start(const struct target *t, const char *host, const char *script, const char *input,
                    int out) {
-    char command[COMMAND_BYTES], who[INIT_HOST_BYTES + 8];
+    char command[COMMAND_BYTES], who[PLAN_HOST_BYTES + 8];
     snprintf(command, sizeof command, "exec %s \"$@\"", t->order->ssh);
     snprintf(who, sizeof who, "root@%s", host);
     const char *const argv[] = {"sh", "-c", command, "sh", who, script, NULL};
@@ -65,9 +68,24 @@ static pid_t start(const struct target *t, const char *host, const char *script,
     return pid;
 }
 
-/* Blocks. What it prints replaces ret_text, NUL-terminated. False: it failed. */
+/* Read until the end of the output. False: the deadline came first. */
+static bool read_output(int fd, uint64_t deadline_ms, struct tc_buf *text) {
+    struct pollfd readable = {.fd = fd, .events = POLLIN};
+    for (uint64_t now_ms; (now_ms = process_now_ms()) < deadline_ms;) {
+        char part[16384];
+        if (poll(&readable, 1, (int)(deadline_ms - now_ms)) <= 0)
+            continue;
+        ssize_t got = read(fd, part, sizeof part);
+        if (got <= 0)
+            return true;
+        tc_buf_append(text, part, (size_t)got);
+    }
+    return false;
+}
+
+/* Blocks. What it prints replaces ret_text, NUL-terminated. False: it failed or timed out. */
 static bool run_there(const struct target *t, const char *host, const char *script,
-                      const char *input, struct tc_buf *ret_text) {
+                      const char *input, uint64_t timeout_s, struct tc_buf *ret_text) {
     int ends[2], status = 0;
     tc_buf_clear(ret_text);
     if (pipe2(ends, O_CLOEXEC) != 0) {
@@ -76,12 +94,9 @@ static bool run_there(const struct target *t, const char *host, const char *scri
     }
     pid_t pid = start(t, host, script, input, ends[1]);
     close(ends[1]);
-    ssize_t got = pid > 0;
-    while (got > 0) {
-        char part[16384];
-        got = read(ends[0], part, sizeof part);
-        if (got > 0)
-            tc_buf_append(ret_text, part, (size_t)got);
+    if (pid > 0 && !read_output(ends[0], process_now_ms() + timeout_s * 1000, ret_text)) {
+        (void)kill(pid, SIGKILL);
+        tc_buf_printf(ret_text, "\nssh did not finish within %" PRIu64 " s", timeout_s);
     }
     close(ends[0]);
     tc_buf_append_u8(ret_text, 0);
@@ -103,14 +118,15 @@ static void keep_last_line(const char *host, struct tc_buf *text,
 
 static const char *name(void *user, size_t part) {
     const struct target *t = user;
-    return t->hosts[t->parts[part]];
+    return t->plan.machines[t->parts[part]].host;
 }
 
 static bool replace(void *user, size_t part, bool back, char ret_why[UPGRADE_REASON_BYTES]) {
     const struct target *t = user;
     struct tc_buf text = {0};
-    bool done = run_there(t, name(user, part), install_script,
-                          back ? t->order->back : t->order->package, &text);
+    bool done =
+        run_there(t, name(user, part), install_script, back ? t->order->back : t->order->package,
+                  t->order->ssh_timeout_s, &text);
     if (!done)
         keep_last_line(name(user, part), &text, ret_why);
     tc_buf_deinit(&text);
@@ -136,7 +152,9 @@ static bool is_whole(const char *host, const char *text, char ret_why[UPGRADE_RE
 static bool look_there(const struct target *t, const char *host, struct upgrade_figures *figures,
                        char ret_why[UPGRADE_REASON_BYTES]) {
     struct tc_buf text = {0};
-    bool whole = run_there(t, host, look_script, "/dev/null", &text);
+    uint64_t timeout_s =
+        t->order->ssh_timeout_s < LOOK_TIMEOUT_S ? t->order->ssh_timeout_s : LOOK_TIMEOUT_S;
+    bool whole = run_there(t, host, look_script, "/dev/null", timeout_s, &text);
     char *at = strstr((char *)text.data, "== ");
     if (!whole || at == NULL) {
         keep_last_line(host, &text, ret_why);
@@ -160,8 +178,9 @@ static enum upgrade_state look(void *user, size_t latest, struct upgrade_figures
     const struct target *t = user;
     bool whole = true;
     (void)latest; /* systemd starts again what ends */
-    for (size_t i = 0; i < t->host_count && (whole || figures); i++)
-        whole = look_there(t, t->hosts[i], figures ? &figures[i * DAEMONS_MAX] : NULL, ret_why) &&
+    for (size_t i = 0; i < t->plan.count && (whole || figures); i++)
+        whole = look_there(t, t->plan.machines[i].host, figures ? &figures[i * DAEMONS_MAX] : NULL,
+                           ret_why) &&
                 whole;
     return whole ? UPGRADE_WHOLE : UPGRADE_NOT_YET;
 }
@@ -175,11 +194,11 @@ int upgrade_machines(const struct upgrade_machines_order *o) {
     if (access(o->package, R_OK) != 0 || access(o->back, R_OK) != 0)
         fprintf(stderr, "tercet upgrade: there is no file %s\n",
                 access(o->package, R_OK) != 0 ? o->package : o->back);
-    else if (init_machines(o->folder, t->hosts, &t->host_count)) {
-        for (size_t i = 0; i < t->host_count; i++)
-            if (upgrade_meant(o->only, t->hosts[i]))
+    else if (plan_load_existing(o->folder, &t->plan)) {
+        for (size_t i = 0; i < t->plan.count; i++)
+            if (upgrade_meant(o->only, t->plan.machines[i].host))
                 t->parts[target.count++] = i;
-        target.figures_count = t->host_count * DAEMONS_MAX;
+        target.figures_count = t->plan.count * DAEMONS_MAX;
         if (target.count > 0)
             code = upgrade_run(&target, o->watch_s);
         else

@@ -1,1 +1,1 @@
-tc_library(daemon_rpc LINK daemon rpc base)
+tc_library(daemon_rpc LINK daemon rpc proto base)

@@ -81,6 +81,7 @@ tc_err daemon_rpc_start(struct daemon_rpc *r, struct daemon *d) {
     r->rpc = r->all[0];
     pthread_mutex_init(&r->lock, NULL);
     r->tls = &d->tls;
+    daemon_health_init(&r->health, d);
     bind(r);
     return TC_OK;
 }
@@ -92,6 +93,7 @@ void daemon_rpc_stop(struct daemon_rpc *r) {
     pthread_mutex_lock(&r->lock);
     r->rpc = NULL;
     pthread_mutex_unlock(&r->lock);
+    daemon_health_close(&r->health);
     stop_all(r);
 }
 

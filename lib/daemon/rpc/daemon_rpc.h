@@ -11,6 +11,7 @@
 #define TC_DAEMON_RPC_H
 
 #include "daemon/daemon.h"
+#include "daemon/rpc/health.h"
 #include "daemon/worker.h"
 #include "rpc/rpc.h"
 
@@ -50,6 +51,7 @@ struct daemon_rpc {
     struct rpc *all[DAEMON_RPC_COUNT_MAX];
     pthread_mutex_t lock;
     const struct daemon_tls_options *tls;
+    struct daemon_health health; /* the daemon must serve its method */
     struct daemon_rpc_metrics metrics;
     struct daemon_rpc_gauge gauges[sizeof(struct rpc_stats) / sizeof(uint64_t)];
 };

@@ -1,7 +1,10 @@
-/* Where the buckets are that exports and imports name. */
+/* Opens the buckets that exports and imports name. Any client can name one, and the daemon uses its
+ * own credentials, so the allow-list and the archive's location are enforced here. */
 #include "backup/jobs/jobs_private.h"
 #include "daemon/worker.h"
+#include "transfer/bucket_list.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,34 +20,105 @@ static bool wait_to_retry(void *user, uint32_t delay_ms, const char *why) {
     return bell_pause(j->bell, delay_ms); /* jobs__go_on would count the wait as progress */
 }
 
-/* As S3 names buckets: nothing that could lead elsewhere. */
-static bool is_bucket(const char *name) {
-    size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789.-");
-    return len >= 3 && len <= 63 && name[len] == 0 && name[0] != '.' && strstr(name, "..") == NULL;
+/* ---- which buckets may be used */
+
+bool jobs_check_buckets(const char *buckets, const char *allowed, struct tc_buf *ret_problem) {
+    if (buckets[0] != 0 && strncmp(buckets, "dir:", 4) != 0 && strncmp(buckets, "s3:", 3) != 0) {
+        tc_buf_append_str(ret_problem, "--buckets must be dir:PATH or s3:?endpoint=URL");
+        return false;
+    }
+    if (transfer_bucket_list_is_valid(allowed))
+        return true;
+    tc_buf_printf(ret_problem, "--allowed-buckets takes * or bucket names, not '%s'", allowed);
+    return false;
 }
 
-tc_err jobs__bucket(struct jobs *j, const char *bucket, bool create,
-                    struct transfer_place **ret_place, const char **ret_code,
-                    struct tc_buf *ret_why) {
-    const char *where = j->config.options->buckets;
+/* The path without links, followed by a slash. Its last parts need not exist. */
+static void resolve(const char *path, struct tc_buf *ret_path) {
+    char existing[PATH_MAX], real[PATH_MAX] = "";
+    (void)snprintf(existing, sizeof existing, "%s%s", path[0] == '/' ? "" : "./", path);
+    size_t start = path[0] == '/' ? 0 : 2;
+    for (char *slash; realpath(existing, real) == NULL && (slash = strrchr(existing, '/')) != NULL;)
+        *slash = 0;
+    size_t len = strlen(existing);
+    const char *rest = len > start ? path + len - start : path;
+    tc_buf_printf(ret_path, "%s/", len > 0 && strcmp(real, "/") != 0 ? real : "");
+    while (*(rest += strspn(rest, "/")) != 0) {
+        tc_buf_printf(ret_path, "%.*s/", (int)strcspn(rest, "/"), rest);
+        rest += strcspn(rest, "/");
+    }
+}
+
+/* A location as text that ends with a slash, so that a location inside it has it as a prefix. The
+ * endpoint of a URL is left out, because one server can have many names. */
+static void normalize(const char *location, struct tc_buf *ret_text) {
+    size_t len = strcspn(location, "?");
+    if (strncmp(location, "s3://", 5) == 0)
+        tc_buf_printf(ret_text, "%.*s%s", (int)len, location, location[len - 1] == '/' ? "" : "/");
+    else
+        resolve(location, ret_text);
+}
+
+/* Find the prefix of the archive in the bucket at `location`, which is empty if the archive is
+ * elsewhere. False: the whole bucket belongs to the archive. */
+static bool find_archive(const char *archive_url, const char *location,
+                         char ret_prefix[TRANSFER_NAME_BYTES_MAX + 1]) {
+    struct tc_buf archive = {0}, bucket = {0};
+    ret_prefix[0] = 0;
+    if (archive_url[0] == 0)
+        return true;
+    normalize(archive_url + (strncmp(archive_url, "dir:", 4) == 0 ? 4 : 0), &archive);
+    normalize(location, &bucket);
+    bool is_inside = tc_slice_has_prefix(tc_buf_slice(&bucket), tc_buf_slice(&archive));
+    if (tc_slice_has_prefix(tc_buf_slice(&archive), tc_buf_slice(&bucket)))
+        (void)snprintf(ret_prefix, TRANSFER_NAME_BYTES_MAX + 1, "%.*s",
+                       TC_SLICE_ARGS(tc_slice_from(tc_buf_slice(&archive), bucket.len)));
+    tc_buf_deinit(&archive);
+    tc_buf_deinit(&bucket);
+    return !is_inside;
+}
+
+/* ---- opening */
+
+static tc_err open_bucket(struct jobs *j, const char *location, bool create, const char *reserved,
+                          struct transfer_place **ret_place) {
     const struct archive_url_env env = {.fs = &j->fs.fs,
                                         .clock = &j->clock.clock,
                                         .key_id = getenv("TERCET_S3_KEY_ID"),
                                         .secret = getenv("TERCET_S3_SECRET"),
                                         .seed = daemon_now_ns(),
                                         .shared = true};
-    char path[TC_FS_PATH_MAX];
+    TC_TRY(transfer_place_open(location, create, &env, ret_place));
+    struct transfer_place *place = *ret_place;
+    place->retry =
+        (struct transfer_retry){.budget_ms = RETRY_BUDGET_MS, .wait = wait_to_retry, .user = j};
+    (void)snprintf(place->reserved, sizeof place->reserved, "%s", reserved);
+    return TC_OK;
+}
+
+static tc_err deny(const char *bucket, const char *reason, const char **ret_code,
+                   struct tc_buf *ret_why) {
+    *ret_code = "S3AccessDenied";
+    tc_buf_printf(ret_why, "Access to the bucket %s is denied: %s", bucket, reason);
+    return TC_EAUTH;
+}
+
+tc_err jobs__bucket(struct jobs *j, const char *bucket, bool create,
+                    struct transfer_place **ret_place, const char **ret_code,
+                    struct tc_buf *ret_why) {
+    const char *where = j->config.options->buckets;
+    char path[TC_FS_PATH_MAX], reserved[TRANSFER_NAME_BYTES_MAX + 1];
     bool s3 = strncmp(where, "s3:", 3) == 0;
     *ret_code = "S3NoSuchBucket";
     int len = s3         ? snprintf(path, sizeof path, "s3://%s%s", bucket, where + 3)
               : where[0] ? snprintf(path, sizeof path, "%s/%s", where + 4, bucket)
                          : snprintf(path, sizeof path, "%s/buckets/%s", j->config.dir, bucket);
-    tc_err err = is_bucket(bucket) && len > 0 && (size_t)len < sizeof path
-                     ? transfer_place_open(path, create, &env, ret_place)
-                     : TC_EINVAL;
-    if (err == TC_OK)
-        (*ret_place)->retry =
-            (struct transfer_retry){.budget_ms = RETRY_BUDGET_MS, .wait = wait_to_retry, .user = j};
+    bool is_valid = transfer_is_bucket(bucket) && len > 0 && (size_t)len < sizeof path;
+    if (is_valid && !transfer_bucket_list_has(j->config.options->allowed_buckets, bucket))
+        return deny(bucket, "the operator has not listed it in allowed-buckets", ret_code, ret_why);
+    if (is_valid && !find_archive(j->config.options->archive, path, reserved))
+        return deny(bucket, "it is reserved for the cluster's archive", ret_code, ret_why);
+    tc_err err = is_valid ? open_bucket(j, path, create, reserved, ret_place) : TC_EINVAL;
     if (err == TC_EAUTH || (s3 && err == TC_EINVAL))
         *ret_code = "S3AccessDenied";
     if (err == TC_ENOTFOUND)

@@ -23,9 +23,10 @@ enum {
 
 struct jobs_options {
     const struct daemon_addrs *storage;
-    const char *archive; /* URL; empty: none is configured */
-    const char *buckets; /* URL; empty: the directory "buckets" in jobs_config.dir */
-    uint64_t workers;    /* for long jobs, 1 to JOBS_WORKERS_MAX */
+    const char *archive;         /* URL; empty: none is configured */
+    const char *buckets;         /* URL; empty: the directory "buckets" in jobs_config.dir */
+    const char *allowed_buckets; /* names separated by commas, or "*" */
+    uint64_t workers;            /* for long jobs, 1 to JOBS_WORKERS_MAX */
     uint64_t apply_wait_ms;
     uint64_t archive_wait_ms;
 };
@@ -77,8 +78,8 @@ struct jobs_stats {
 
 struct job_runner;
 
-/* Return false and append the reason if buckets is not a valid value of --buckets. */
-bool jobs_check_buckets(const char *buckets, struct tc_buf *ret_problem);
+/* Return false and append the reason if --buckets or --allowed-buckets is not valid. */
+bool jobs_check_buckets(const char *buckets, const char *allowed, struct tc_buf *ret_problem);
 
 /* Errors: TC_EINVAL (archive URL), TC_EIO (scratch directory), TC_EUNAVAILABLE (no thread) */
 TC_MUST_USE tc_err jobs_start(const struct jobs_config *config, struct job_runner **ret_runner);

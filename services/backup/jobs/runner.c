@@ -4,13 +4,6 @@
 
 #include <stdlib.h>
 
-bool jobs_check_buckets(const char *buckets, struct tc_buf *ret_problem) {
-    if (buckets[0] == 0 || strncmp(buckets, "dir:", 4) == 0 || strncmp(buckets, "s3:", 3) == 0)
-        return true;
-    tc_buf_append_str(ret_problem, "--buckets must be dir:PATH or s3:?endpoint=URL");
-    return false;
-}
-
 /* ---- events; the lock is held */
 
 static void report(struct job_runner *r, struct jobs_event event) {

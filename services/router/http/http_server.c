@@ -6,7 +6,6 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
-#include <sched.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -15,11 +14,8 @@ enum {
     LISTEN_BACKLOG = 1024,
 };
 
-unsigned http_loops_here(void) {
-    cpu_set_t cpus;
-    if (sched_getaffinity(0, sizeof cpus, &cpus) != 0)
-        return 1;
-    unsigned loops = (unsigned)CPU_COUNT(&cpus) / 2;
+unsigned http_loops_for(unsigned cpu_count) {
+    unsigned loops = cpu_count / 2;
     return loops == 0 ? 1 : loops < HTTP_LOOP_COUNT_MAX ? loops : HTTP_LOOP_COUNT_MAX;
 }
 

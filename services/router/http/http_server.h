@@ -74,8 +74,8 @@ struct http_request {
 
 typedef void (*http_handler)(void *user, struct http_request *r);
 
-/* How many loops suit this machine when each has a second thread's work behind it. */
-unsigned http_loops_here(void);
+/* How many loops suit so many processors when each has a second thread's work behind it. */
+unsigned http_loops_for(unsigned cpu_count);
 
 struct http_options {
     const char *host; /* numeric IPv4 or IPv6 */

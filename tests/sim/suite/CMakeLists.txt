@@ -7,7 +7,7 @@ if(TERCET_FUZZ OR TERCET_SANITIZE MATCHES thread)
 endif()
 
 find_package(CURL REQUIRED) # what the canary links
-set(suite_kinds storage 6 memds 2 gac 3 router 2 archiver 1 scrubber 1 autoadmin 2 canary 1 backup 2)
+set(suite_kinds storage 6 memds 2 gac 3 router 2 archiver 2 scrubber 2 autoadmin 2 canary 1 backup 2)
 set(suite_objects)
 set(suite_externs "")
 set(suite_rows "")

@@ -56,7 +56,8 @@ static void *loop(void *arg) {
     return NULL;
 }
 
-unsigned http_loops_here(void) {
+unsigned http_loops_for(unsigned cpu_count) {
+    (void)cpu_count;
     return 1;
 }
 

@@ -182,8 +182,8 @@ void suite_layout(struct suite *s) {
     add(s, "memds", copies);
     add(s, "gac", copies);
     add(s, "router", 2);
-    add(s, "archiver", 1);
-    add(s, "scrubber", 1);
+    add(s, "archiver", s->scenario == SCENARIO_LIFETIME ? copies : 1);
+    add(s, "scrubber", s->scenario == SCENARIO_LIFETIME ? copies : 1);
     add(s, "autoadmin", copies);
     add(s, "canary", s->swarm.canary);
     /* The timed scenarios are those that use jobs. Without a backup daemon the scrubber runs them.

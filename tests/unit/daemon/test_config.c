@@ -87,6 +87,30 @@ void test_config_of_all_daemons(void **state) {
     daemon_options_deinit(&o);
 }
 
+/* expected NULL: there is no warning. */
+static void warns(const char *daemon, const char *text, const char *expected) {
+    struct daemon_options o;
+    struct config_options v;
+    daemon_of_file = daemon;
+    assert_int_equal(parse(text, strlen(text), &o, &v), TC_OK);
+    daemon_of_file = NULL;
+    tc_buf_append_u8(&o.warnings, 0);
+    const char *warnings = (const char *)o.warnings.data;
+    if (expected ? strstr(warnings, expected) == NULL : warnings[0] != 0)
+        fail_msg("the warnings are '%s'", warnings);
+    daemon_options_deinit(&o);
+}
+
+void test_config_misplaced_option(void **state) {
+    (void)state;
+    warns("storage", "[storage]\nauth = strict\n",
+          ":2: 'auth' has no effect in [storage], because tercet-storage has no such option; move "
+          "it below [router] or above the first section\n");
+    warns("router", "[gac]\nmemds = a:1\n", ":2: 'memds' has no effect in [gac]");
+    warns("router", "auth = strict\n[storage]\nmemds = a:1\ndata = /srv\n", NULL);
+    warns("canary", "[storage]\nauth = strict\n", NULL);
+}
+
 static void says(const char *text, size_t len, const char *problem) {
     struct daemon_options o;
     struct config_options v;

@@ -49,20 +49,30 @@ void life_skip(uint64_t ms) {
     suite_trace(s, "---- %.2f days pass", (double)ms / (double)LIFE_DAY_MS);
     suite_skip(s, ms * SUITE_MS);
     /* The scrubber's overdue pass would find no leaders, and the next one is ten minutes later. */
-    suite_proc_pause(suite_proc_find(s, "scrubber-a"), ELECTIONS_MS * SUITE_MS);
+    for (uint32_t i = 0; i < s->proc_count; i++)
+        if (strcmp(s->procs[i].kind, "scrubber") == 0)
+            suite_proc_pause(&s->procs[i], ELECTIONS_MS * SUITE_MS);
     life_sleep_ms(ELECTIONS_MS);
 }
 
-static bool scrubber_is_busy(void) {
+static bool is_busy(const struct suite_proc *scrubber) {
     struct suite_question q = {.asker = "router-a", .deadline_ms = 2000};
     Tercet__Pb__ScrubProgressReply *reply = NULL;
-    if (suite_ask(life.suite, &q, "scrubber-a", "/tercet.Scrubber/Progress"))
+    if (suite_ask(life.suite, &q, scrubber->name, "/tercet.Scrubber/Progress"))
         reply = tercet__pb__scrub_progress_reply__unpack(NULL, q.reply.len, q.reply.data);
     bool busy = reply == NULL || reply->running;
     if (reply)
         tercet__pb__scrub_progress_reply__free_unpacked(reply, NULL);
     suite_question_deinit(&q);
     return busy;
+}
+
+static bool scrubber_is_busy(void) {
+    const struct suite *s = life.suite;
+    for (uint32_t i = 0; i < s->proc_count; i++)
+        if (strcmp(s->procs[i].kind, "scrubber") == 0 && is_busy(&s->procs[i]))
+            return true;
+    return false;
 }
 
 void life_idle(uint64_t ms) {

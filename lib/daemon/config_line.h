@@ -1,0 +1,35 @@
+/* config_line: the syntax of a configuration file, one line at a time.
+ *
+ *   # a comment
+ *   [storage]
+ *   rpc-listen = 127.0.0.1:7000    # a value may stand in quotes
+ *
+ * Lines end with LF, CRLF or CR. All functions work in place on zero-terminated text.
+ */
+#ifndef TC_DAEMON_CONFIG_LINE_H
+#define TC_DAEMON_CONFIG_LINE_H
+
+#include <stddef.h>
+
+enum daemon_config_kind {
+    DAEMON_CONFIG_BLANK, /* or a comment */
+    DAEMON_CONFIG_SECTION,
+    DAEMON_CONFIG_OPTION,
+    DAEMON_CONFIG_BAD_SECTION,
+    DAEMON_CONFIG_BAD_OPTION, /* there is no equals sign */
+};
+
+struct daemon_config_line {
+    enum daemon_config_kind kind;
+    const char *name;  /* of the section or option; never NULL */
+    const char *value; /* of the option, without quotes; never NULL */
+};
+
+/* The length of the byte-order mark at the start of text, or 0. */
+size_t daemon_config_bom_bytes(const char *text);
+/* The length of the first line of text, including its line ending. */
+size_t daemon_config_line_bytes(const char *text);
+/* Parse the first line of text and overwrite parts of that line. The result points into it. */
+struct daemon_config_line daemon_config_line_parse(char *text);
+
+#endif

@@ -1,0 +1,34 @@
+/* history: earlier values of a daemon's counters, so that `tercet status` can compute increases and
+ * error rates without a monitoring system.
+ *
+ * A snapshot is the text of daemon_metrics_samples without gauges. An empty one stands for the
+ * start of the process, when all counters were zero. A zeroed struct is an empty history. Threads:
+ * one at a time, and not while the metrics are exported.
+ */
+#ifndef TC_DAEMON_HISTORY_H
+#define TC_DAEMON_HISTORY_H
+
+#include "daemon/metrics.h"
+
+enum {
+    DAEMON_HISTORY_TICK_MS = 10000,
+    DAEMON_HISTORY_RECENT_COUNT = 2,
+    DAEMON_HISTORY_HOUR_TICKS = 60, /* between two snapshots of the last hour */
+    DAEMON_HISTORY_HOUR_COUNT = 7,
+};
+
+struct daemon_history {
+    struct tc_buf recent[DAEMON_HISTORY_RECENT_COUNT];
+    struct tc_buf hour[DAEMON_HISTORY_HOUR_COUNT];
+    uint64_t tick_count;
+    uint64_t hour_count; /* snapshots that were stored in hour */
+};
+
+/* Call every DAEMON_HISTORY_TICK_MS. */
+void daemon_history_tick(struct daemon_history *h, struct daemon_metrics *m);
+/* The counters 10 to 20 seconds ago, and 60 to 70 minutes ago. Valid until the next tick. */
+struct tc_slice daemon_history_recent(const struct daemon_history *h);
+struct tc_slice daemon_history_hour_ago(const struct daemon_history *h);
+void daemon_history_deinit(struct daemon_history *h);
+
+#endif

@@ -1,0 +1,38 @@
+/* health: the RPC method from which `tercet status` learns a daemon's readiness and metrics
+ * (proto/health.proto). Unlike the admin endpoint, it is reachable from other machines and
+ * authenticated.
+ *
+ * Threads: RPC threads must not block, so they queue the calls and daemon_wait answers them.
+ */
+#ifndef TC_DAEMON_RPC_HEALTH_H
+#define TC_DAEMON_RPC_HEALTH_H
+
+#include "daemon/daemon.h"
+#include "rpc/server.h"
+
+#include <pthread.h>
+
+#define DAEMON_HEALTH_METHOD "/tercet.Daemon/Health"
+
+enum {
+    DAEMON_HEALTH_CALLS_MAX = 64, /* that wait for an answer; more get TC_EBUSY */
+};
+
+struct daemon_health {
+    struct daemon *daemon;
+    pthread_mutex_t lock; /* of the fields below */
+    struct rpc_call *calls[DAEMON_HEALTH_CALLS_MAX];
+    size_t call_count;
+    bool closed;
+};
+
+void daemon_health_init(struct daemon_health *h, struct daemon *d);
+/* The row for the method table of the daemon's server. */
+struct rpc_method daemon_health_method(struct daemon_health *h);
+/* For a daemon that has no other server: serve the method at --rpc-listen until rpc stops, unless
+ * the port is 0. A failure is only logged, because the daemon can do its job without this. */
+void daemon_health_listen(struct daemon_health *h, struct rpc *rpc);
+/* Reject waiting and future calls. Call it before the RPC layer stops. */
+void daemon_health_close(struct daemon_health *h);
+
+#endif

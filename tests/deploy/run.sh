@@ -1,0 +1,25 @@
+#!/usr/bin/env bash
+# Runs the deployment guide on containers; README.md describes the test.
+# Usage: tests/deploy/run.sh PACKAGE.deb [pytest options]
+set -euo pipefail
+package=$(realpath "${1:?usage: run.sh PACKAGE.deb}")
+shift
+cd "$(dirname "${BASH_SOURCE[0]}")"
+cache=${TERCET_CACHE:-$HOME/.cache/tercet}
+
+server=$cache/s3/versitygw
+[[ -x $server ]] || GOBIN=$cache/s3 go install "github.com/versity/versitygw/cmd/versitygw@${TERCET_VERSITYGW:-latest}"
+
+# The containers have no network beyond the test, so the image includes what the package depends on.
+depends=$(dpkg-deb --field "$package" Depends | sed -E 's/ \([^)]*\)//g; s/ \| [^,]*//g; s/ //g')
+image=$cache/deploy/$(md5sum <<<"$depends" | cut -c1-12)
+if [[ ! -d $image ]]; then
+  echo "building a Debian 12 image in $image"
+  rm -rf "$image.new" && mkdir -p "$cache/deploy"
+  mmdebstrap --quiet --variant=minbase --include="systemd,openssh-server,ca-certificates,$depends" bookworm "$image.new"
+  mv "$image.new" "$image"
+fi
+
+export TERCET_PACKAGE=$package TERCET_IMAGE=$image TERCET_S3_SERVER=$server
+exec unshare --net --mount --cgroup --pid --fork --kill-child --mount-proc \
+  /usr/bin/python3 -m pytest -q -x -s -p no:cacheprovider "$@"

@@ -1,0 +1,27 @@
+/* Three configuration files, separated by zero bytes, are merged. A merge without changes must keep
+ * the operator's file byte for byte. The first text is also read as metrics. */
+#include "base/assert.h"
+#include "ctl/config_text.h"
+#include "ctl/samples.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
+    struct tc_buf input = {0}, merged = {0}, conflicts = {0};
+    tc_buf_append(&input, data, len);
+    tc_buf_append(&input, "\0\0\0", 3);
+    const char *base = (const char *)input.data, *next = base + strlen(base) + 1;
+    const char *current = next + strlen(next) + 1;
+    config_text_merge(base, base, current, &merged, &conflicts);
+    TC_ASSERT(conflicts.len == 0);
+    TC_ASSERT(strstr(current, CONFIG_SERVICES_COMMENT) != NULL ||
+              tc_slice_eq(tc_buf_slice(&merged),
+                          tc_slice_str(current + daemon_config_bom_bytes(current))));
+    config_text_merge(base, next, current, &merged, &conflicts);
+    config_text_merge(NULL, next, current, &merged, &conflicts);
+    (void)samples_sum(base, "m", "a=", "");
+    tc_buf_deinit(&input);
+    tc_buf_deinit(&merged);
+    tc_buf_deinit(&conflicts);
+    return 0;
+}

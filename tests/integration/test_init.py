@@ -1,0 +1,194 @@
+"""`tercet init`, `install` and `certificates` keep the operator's edits. No daemon is started."""
+import getpass
+import os
+import re
+import shutil
+import subprocess
+
+import pytest
+
+from conftest import BIN
+
+MACHINES = ("a=10.0.0.1", "b=10.0.0.2", "c=10.0.0.3")
+ARCHIVE = "s3://archive/prod?endpoint=https://s3.example.org"
+EDITS = ("data = /srv/disk/storage", "cache_bytes = 4G  # measured", "log-level = debug", "# ask before changing", "http-listen = 0.0.0.0:443")
+
+
+@pytest.fixture
+def work(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "keys").write_text("[personal]\naws_access_key_id = me\naws_secret_access_key = private\n"
+                                   "[default]\naws_access_key_id = id\naws_secret_access_key = secret\n")
+    return tmp_path
+
+
+def tercet(*args, code=0, **options):
+    done = subprocess.run([BIN / "tercet", *args], capture_output=True, **options)
+    assert done.returncode == code, done.stderr
+    return done.stdout.decode(), done.stderr.decode()
+
+
+def init(*args, **options):
+    return tercet("init", "cluster", *args, **options)
+
+
+def on_s3():
+    return init(*MACHINES, "--archive", ARCHIVE, "--s3-credentials", "keys")
+
+
+def config(work, host):
+    return work / "cluster" / host / "tercet.conf"
+
+
+def hosts_of(work, role):
+    """By the list for `tercet status`."""
+    return re.findall(rf"^{role} \S+ \S+ ([\d.]+):", (work / "cluster/10.0.0.3/daemons").read_text(), re.M)
+
+
+def edit(path):
+    text = path.read_text().replace("data = /var/lib/tercet/storage", f"{EDITS[0]}\n{EDITS[1]}").replace("http-listen = 0.0.0.0:8000", EDITS[4])
+    path.write_text(f"{EDITS[2]}\n{text.replace('auth = strict', EDITS[3])}")
+
+
+def assert_edited(path):
+    lines = path.read_text().splitlines()
+    assert all(lines.count(line) == 1 for line in EDITS)
+    assert "auth = strict" not in lines and "data = /var/lib/tercet/storage" not in lines
+
+
+def install(work, host):
+    archive = subprocess.run(["tar", "-c", "-C", f"cluster/{host}", "."], capture_output=True, check=True).stdout
+    return tercet("install", "--to", work / "etc", "--user", getpass.getuser(), input=archive)[1]
+
+
+def test_every_role_has_two_instances_after_the_first_machine_is_replaced(work):
+    assert on_s3()[1] == ""
+    assert "private" not in (work / "cluster/10.0.0.1/s3-credentials").read_text()
+    printed, _ = init("--remove", "10.0.0.1", "a=10.0.0.4")
+    for role in ("archiver", "scrubber", "backup"):
+        assert hosts_of(work, role) == ["10.0.0.2", "10.0.0.3"]
+        assert re.search(rf"root@10.0.0.3 systemctl enable --now .*tercet@{role}", printed)
+    assert "archiver = 10.0.0.2:7104,10.0.0.3:7104\n" in config(work, "10.0.0.2").read_text()
+    assert "root@10.0.0.2 systemctl restart tercet@storage" in printed
+    assert "node = storage-a2\n" in config(work, "10.0.0.4").read_text()  # storage-a may be marked as draining
+
+
+def test_a_setup_without_failover_or_credentials_is_reported(work):
+    assert "archive is a directory on 10.0.0.1" in init(*MACHINES)[1]
+    assert hosts_of(work, "archiver") == ["10.0.0.1"]
+    assert "cannot be removed" in init("--remove", "10.0.0.1", "a=10.0.0.4", code=2)[1]
+    assert "--s3-credentials FILE" in init("--archive", ARCHIVE)[1]
+    assert "endpoint=URL" in init("--archive", "s3://bucket", code=2)[1]
+    assert "profile [default]" in init("--s3-credentials", "missing", code=2)[1]
+
+
+@pytest.mark.parametrize("ending", ["\n", "\r\n"])
+def test_init_keeps_edits(work, ending):
+    on_s3()
+    path, keys = config(work, "10.0.0.3"), work / "cluster/10.0.0.1/credentials"
+    edit(path)
+    path.write_bytes(b"\xef\xbb\xbf" + path.read_text().replace("\n", ending).encode())
+    keys.write_text(keys.read_text() + "second:key\n")
+    assert init("b=10.0.0.4")[1] == ""
+    assert "second:key" in keys.read_text() and "second:key" in (work / "cluster/10.0.0.4/credentials").read_text()
+    assert init("--remove", "10.0.0.1", "a=10.0.0.5")[1] == ""
+    assert_edited(path)
+    assert "10.0.0.1" not in path.read_text() and "[archiver]" in path.read_text()
+    before = path.read_bytes()
+    init()
+    assert path.read_bytes() == before
+
+
+def test_an_edit_wins_over_a_change_and_is_reported(work):
+    on_s3()
+    path = config(work, "10.0.0.2")
+    path.write_text(re.sub("routers = .*", "routers = balancer:8000", path.read_text()))
+    assert "routers was edited and stays 'balancer:8000'" in init("b=10.0.0.4")[1]
+    path.write_text(path.read_text(), encoding="utf-16")
+    assert "save it as UTF-8" in init(code=1)[1]
+
+
+@pytest.mark.parametrize("first", ["tercet install", "by hand"])
+def test_install_keeps_edits_on_the_machine(work, first):
+    on_s3()
+    install(work, "10.0.0.3")
+    etc = work / "etc"
+    assert [os.stat(p).st_mode & 0o777 for p in (etc, etc / "node.key", etc / "credentials")] == [0o750, 0o640, 0o600]
+    if first == "by hand":
+        shutil.rmtree(etc / ".installed")
+    edit(etc / "tercet.conf")
+    (etc / "credentials").write_text("only:here\n")
+    init("--remove", "10.0.0.1", "a=10.0.0.5")
+    tercet("certificates", "renew", "cluster")
+    assert ("warning" in install(work, "10.0.0.3")) == (first == "by hand")
+    assert_edited(etc / "tercet.conf")
+    assert "10.0.0.1" not in (etc / "tercet.conf").read_text() and "[archiver]" in (etc / "tercet.conf").read_text()
+    assert (etc / "credentials").read_text() == "only:here\n"
+    assert (etc / "node.crt").read_text() == (work / "cluster/10.0.0.3/node.crt").read_text()
+    assert "nothing was changed" in tercet("install", "--to", etc, "--user", getpass.getuser(), input=b"", code=1)[1]
+    assert_edited(etc / "tercet.conf")
+
+
+def test_the_first_install_keeps_foreign_certificates_and_adds_credentials(work):
+    init(*MACHINES, "--archive", ARCHIVE)
+    etc = shutil.copytree(work / "cluster/10.0.0.1", work / "etc")
+    for name in ("ca.crt", "node.crt", "node.key"):
+        (etc / name).write_text("corporate")
+    init("--s3-credentials", "keys")
+    assert "node.key was edited here" in install(work, "10.0.0.1")
+    assert {(etc / name).read_text() for name in ("ca.crt", "node.crt", "node.key")} == {"corporate"}
+    assert f"archive = {ARCHIVE}&credentials=" in (etc / "tercet.conf").read_text()
+
+
+def test_settings_of_the_whole_cluster(work):
+    on_s3()
+    assert "bucket names" in init("--allowed-buckets", "My_Dumps", code=2)[1]
+    assert "root@10.0.0.2 systemctl disable --now tercet@backup" in init("--buckets", "dir:/srv/exports")[0]
+    for path in work.glob("cluster/*/tercet.conf"):
+        path.write_text(path.read_text().replace("s3://archive/", "s3://copy/"))
+    assert "different values of 'archive'" in init("b=10.0.0.4")[1]
+    warnings = init("--archive", ARCHIVE.replace("s3://archive/", "s3://copy/"))[1]
+    assert "archive is not moved" in warnings and "different values" not in warnings
+
+
+def test_an_older_cluster_gets_new_options_only_when_asked(work):
+    (work / "cluster").mkdir()
+    (work / "cluster/cluster.conf").write_text(f"cluster = old\narchive = {ARCHIVE}\naccess-key = KEY\nsecret-key = SECRET\n"
+                                               + "".join(f"machine = {m} 1\n" for m in MACHINES))
+    init()
+    shutil.rmtree(work / "cluster/.generated")
+    edit(config(work, "10.0.0.1"))
+    assert "--buckets" in init("b=10.0.0.4")[1]
+    text = config(work, "10.0.0.1").read_text()
+    assert "buckets" not in text and "[backup]" not in text and "scrubber = 10.0.0.1:7105\n" in text
+    init("--buckets", "dir:/var/lib/tercet/scrubber/buckets", "--s3-credentials", "keys")
+    assert [len(hosts_of(work, role)) for role in ("archiver", "scrubber", "backup")] == [2, 2, 1]
+    assert_edited(config(work, "10.0.0.1"))
+
+
+def test_every_step_of_a_rotation_trusts_the_certificates_of_the_step_before(work):
+    def files():
+        return [(work / "cluster/10.0.0.1" / name).read_text() for name in ("ca.crt", "node.crt")]
+
+    def trusts(authorities, certificate):
+        (work / "trusted").write_text(authorities)
+        return subprocess.run(["openssl", "verify", "-x509_strict", "-CAfile", "trusted"], input=certificate, text=True, capture_output=True).returncode == 0
+    init(*MACHINES)
+    first = before = files()
+    assert "finish `add-ca` first" in tercet("certificates", "switch-ca", "cluster", code=1)[1]
+    for step in ("add-ca", "add-ca", "renew", "switch-ca", "switch-ca", "remove-old-ca", "remove-old-ca"):
+        tercet("certificates", step, "cluster")
+        after = files()
+        assert trusts(*after) and trusts(after[0], before[1]) and trusts(before[0], after[1]), step
+        if step == "add-ca":
+            assert "finish `switch-ca` first" in tercet("certificates", "remove-old-ca", "cluster", code=1)[1]
+        before = after
+    assert not trusts(before[0], first[1])
+
+
+def test_an_upgrade_gives_up_on_a_hanging_ssh(work):
+    init(*MACHINES)
+    (work / "ssh").write_text(r'case $2 in *apt-get*) exec sleep 600;; *) printf "== node\nHTTP/1.1 200 OK\r\n\r\nready\n";; esac')
+    printed, _ = tercet("upgrade", "run", "--machines", "cluster", "--package", "keys", "--back", "keys", "--watch", "1",
+                        "--ssh", "sh ssh", "--ssh-timeout", "1", code=1, timeout=60)
+    assert "10.0.0.1: ssh did not finish within 1 s" in printed
