@@ -1,1 +1,1 @@
-tc_daemon(tercet-autoadmin LINK daemon daemon_rpc catalog schema rpc engine_system core_heat core_plan core_reshape core_item proto base)
+tc_daemon(tercet-autoadmin LINK daemon daemon_rpc catalog schema rpc engine_system core_heal core_heat core_plan core_reshape core_item proto base)

@@ -1,5 +1,6 @@
 /* Nodes as they report themselves, and group 1 as they report it. */
 #include "catalog/stores.h"
+#include "core/heal/heal.h"
 #include "core/heat/heat.h"
 #include "proto/bytes.h"
 #include "shell_observe_private.h"
@@ -154,11 +155,13 @@ void shell_view_add_nodes(struct shell_view *v, const struct catalog *system,
                           const struct shell_limits *limits) {
     size_t count = system->addr_count;
     struct plan_node *nodes = shell_view_alloc(v, count, sizeof *nodes);
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < count; i++) {
         if (v->reports[i])
             nodes[i] = node_of(v, v->reports[i], limits);
         else
             name_silent(v, system, i, &nodes[i]);
+        nodes[i].process = heal_process(nodes[i].name, tc_slice_str(system->addrs[i]));
+    }
     for (size_t i = 0; system->stores && i < count; i++)
         nodes[i].seed = system->stores[i].seed;
     v->snapshot.nodes = nodes;

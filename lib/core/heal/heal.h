@@ -8,7 +8,8 @@
  *
  * Placement (heal_place): never two replicas of a group in one zone while a usable store in a free
  * zone exists; the zone of the replica that leaves comes first, then the least loaded store. Only
- * stores that are UP, hold no member of the group and are not to be avoided are usable. A voter
+ * stores that are UP, hold no member of the group and are not to be avoided are usable. Nor is a
+ * store whose process has a member that stays: one failure would take both, and the quorum. A voter
  * whose own store says that it never made it, or holds it no more, is replaced by a newcomer with a
  * replica_id of its own, on that store as well as on any other: the old replica_id may have
  * promised something.
@@ -43,8 +44,9 @@ struct heal_store {
     uint8_t uuid[QUORUM_UUID_BYTES];
     struct tc_slice zone;
     enum heal_store_state state;
-    uint32_t load; /* replicas on it */
-    bool avoid;    /* it failed or refused a short while ago */
+    uint64_t process; /* heal_process; 0: unknown */
+    uint32_t load;    /* replicas on it */
+    bool avoid;       /* it failed or refused a short while ago */
 };
 
 /* What another member found out about one that is silent to the leader, a short while ago. */
@@ -118,7 +120,11 @@ uint32_t heal_live_logs(const struct heal_input *in);
  * vacant: the store of remove_replica_id holds no replica of the group. */
 uint32_t heal_place(const struct quorum_config *config, uint32_t remove_replica_id, bool vacant,
                     const struct heal_store *stores, uint32_t store_count);
-/* Placing a newcomer there would put two members in one zone although a free zone is usable. */
+/* Return a number that is equal for the stores of one process, and never 0. Those stores are named
+ * NAME, NAME.2 and so on, and their addresses differ only in the port. */
+uint64_t heal_process(struct tc_slice node, struct tc_slice addr);
+/* Placing a newcomer there would put two members in one process, or in one zone although a free
+ * zone is usable. */
 bool heal_crowds(const struct quorum_config *config, uint32_t remove_replica_id,
                  const struct heal_store *stores, uint32_t store_count, uint32_t store);
 

@@ -1,6 +1,8 @@
 /* Where a newcomer goes, and what it is called. */
 #include "core/heal/heal.h"
 
+#include "base/hash.h"
+
 /* Lower is better. */
 enum rank {
     RANK_SAME_ZONE, /* of the one that leaves */
@@ -11,6 +13,43 @@ enum rank {
 
 static bool zone_is(const struct quorum_member *m, struct tc_slice zone) {
     return tc_slice_eq(tc_slice_str(m->zone), zone);
+}
+
+/* Remove a final separator and the digits after it, if the text ends like that. */
+static struct tc_slice without_number(struct tc_slice text, char separator) {
+    size_t len = text.len;
+    while (len > 0 && text.data[len - 1] >= '0' && text.data[len - 1] <= '9')
+        len--;
+    bool found = len > 0 && len < text.len && text.data[len - 1] == (uint8_t)separator;
+    return found ? tc_slice(text.data, len - 1) : text;
+}
+
+uint64_t heal_process(struct tc_slice node, struct tc_slice addr) {
+    return tc_hash64(without_number(node, '.'), tc_hash64(without_number(addr, ':'), 0)) | 1;
+}
+
+/* The processes of the members that stay. */
+struct processes {
+    uint64_t items[QUORUM_MEMBERS_MAX];
+};
+
+static struct processes staying_processes(const struct quorum_config *c, uint32_t remove_replica_id,
+                                          const struct heal_store *stores, uint32_t store_count) {
+    struct processes staying = {{0}};
+    for (uint32_t i = 0; i < c->sets[0].count; i++) {
+        const struct quorum_member *m = &c->sets[0].members[i];
+        for (uint32_t k = 0; m->replica_id != remove_replica_id && k < store_count; k++)
+            if (memcmp(m->store, stores[k].uuid, sizeof m->store) == 0)
+                staying.items[i] = stores[k].process;
+    }
+    return staying;
+}
+
+static bool has_process(const struct processes *list, uint64_t process) {
+    for (size_t i = 0; process != 0 && i < QUORUM_MEMBERS_MAX; i++)
+        if (list->items[i] == process)
+            return true;
+    return false;
 }
 
 static enum rank rank_of(const struct quorum_config *c, uint32_t remove_replica_id, bool vacant,
@@ -37,11 +76,12 @@ uint32_t heal_place(const struct quorum_config *config, uint32_t remove_replica_
                     const struct heal_store *stores, uint32_t store_count) {
     uint32_t best = HEAL_NOWHERE;
     enum rank best_rank = RANK_UNUSABLE;
+    struct processes staying = staying_processes(config, remove_replica_id, stores, store_count);
     for (uint32_t i = 0; i < store_count; i++) {
         enum rank rank = rank_of(config, remove_replica_id, vacant, &stores[i]);
         bool better = rank < best_rank || (rank == best_rank && best != HEAL_NOWHERE &&
                                            stores[i].load < stores[best].load);
-        if (rank == RANK_UNUSABLE || !better)
+        if (rank == RANK_UNUSABLE || !better || has_process(&staying, stores[i].process))
             continue;
         best = i;
         best_rank = rank;
@@ -52,6 +92,9 @@ uint32_t heal_place(const struct quorum_config *config, uint32_t remove_replica_
 bool heal_crowds(const struct quorum_config *config, uint32_t remove_replica_id,
                  const struct heal_store *stores, uint32_t store_count, uint32_t store) {
     uint32_t best = heal_place(config, remove_replica_id, /* vacant= */ false, stores, store_count);
+    struct processes staying = staying_processes(config, remove_replica_id, stores, store_count);
+    if (store < store_count && has_process(&staying, stores[store].process))
+        return true;
     if (store >= store_count || best == HEAL_NOWHERE)
         return false;
     return rank_of(config, remove_replica_id, /* vacant= */ false, &stores[store]) ==

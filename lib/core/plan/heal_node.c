@@ -35,9 +35,22 @@ static bool shares_zone(const struct plan_snapshot *s, const struct plan_group *
     return false;
 }
 
+static bool shares_process(const struct plan_snapshot *s, const struct plan_group *g,
+                           const struct plan_member *leaving, uint32_t node) {
+    uint64_t process = s->nodes[node].process;
+    for (uint32_t i = 0; process != 0 && i < g->member_count; i++) {
+        const struct plan_member *m = &g->members[i];
+        if (m != leaving && m->node_index != PLAN_NODE_NONE &&
+            s->nodes[m->node_index].process == process)
+            return true;
+    }
+    return false;
+}
+
 bool plan__crowds(const struct plan_snapshot *s, const struct plan_group *g,
                   const struct plan_member *leaving, uint32_t node) {
-    return shares_zone(s, g, leaving, node) && plan__living_zones(s) >= PLAN_REPLICAS_PER_GROUP;
+    return shares_zone(s, g, leaving, node) && (plan__living_zones(s) >= PLAN_REPLICAS_PER_GROUP ||
+                                                shares_process(s, g, leaving, node));
 }
 
 bool plan__fits(const struct plan_snapshot *s, const struct plan_group *g,

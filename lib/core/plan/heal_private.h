@@ -25,7 +25,7 @@ bool plan__pick_node(const struct plan_round *h, const struct plan_group *g,
 /* A replica of g may stand on the node once `leaving` is gone. */
 bool plan__fits(const struct plan_snapshot *s, const struct plan_group *g,
                 const struct plan_member *leaving, uint32_t node);
-/* It would share a zone with another member although it need not. */
+/* It would share a process with another member, or a zone although it need not. */
 bool plan__crowds(const struct plan_snapshot *s, const struct plan_group *g,
                   const struct plan_member *leaving, uint32_t node);
 /* Zones with a node that answers and stays. */

@@ -49,6 +49,7 @@ struct plan_node {
     struct tc_slice name;
     struct tc_slice zone;
     struct tc_slice store; /* uuid of the disk it has now; silent: of the one it had */
+    uint64_t process;      /* equal for the stores of one process; 0: unknown */
     bool alive;            /* answered in this round */
     bool seed;             /* named to every planner, who may have found others by now, or not */
     bool draining;         /* marked by the operator: takes nothing, gives everything away */

@@ -29,14 +29,26 @@ uint64_t store__hybrid_time_of(uint16_t type, struct tc_slice body) {
 
 /* ---- new entries */
 
-/* Any other leader has a quorum, so one of its peers will report the time. A group that needs no
- * second vote may have no live peer, and then uses the local clock as a store without peers does.
- */
+static bool has_local_quorum(const struct replica *r) {
+    const struct quorum_config *c = paxos_config(r->paxos);
+    struct quorum_replica_ids voters = quorum_voters(c), local = {0};
+    for (uint32_t i = 0; i < voters.count; i++) {
+        const struct quorum_member *m = quorum_find(c, voters.replica_ids[i]);
+        if (m->replica_id == r->replica_id ||
+            store__directory_is_local(r->store, tc_slice(m->store, sizeof m->store)))
+            local.replica_ids[local.count++] = m->replica_id;
+    }
+    return quorum_has(c, local.replica_ids, local.count);
+}
+
+/* A leader has a quorum, so another process will normally report the time. A group that needs no
+ * vote from another process may have no such peer, and then uses the local clock as a store without
+ * peers does. */
 static bool knows_time(const struct replica *r) {
     if (store__clock_known(r->store))
         return true;
-    return r->term_ballot != 0 && quorum_has(paxos_config(r->paxos), &r->replica_id, 1) &&
-           store__clock_waited_since(r->store, r->term_ns);
+    return r->term_ballot != 0 && store__clock_waited_since(r->store, r->term_ns) &&
+           has_local_quorum(r);
 }
 
 bool store__hybrid_time_allows(const struct replica *r, uint16_t type) {

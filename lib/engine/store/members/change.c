@@ -49,7 +49,7 @@ static tc_err check_change(const Tercet__Pb__ChangeReplicaRequest *req) {
     return store__members_sound(&m) ? TC_OK : TC_EINVAL;
 }
 
-/* A place that puts two members in one zone although a free zone is usable. */
+/* A place that puts two members in one process, or in one zone although a free zone is usable. */
 static bool crowds(struct replica *r, const Tercet__Pb__ChangeReplicaRequest *req) {
     size_t count = 0, at = 0;
     const struct heal_store *stores =

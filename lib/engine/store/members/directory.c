@@ -106,8 +106,11 @@ static void adopt(struct store *s, Tercet__Pb__Directory *pb_take) {
     for (size_t i = 0; i < count; i++) {
         const Tercet__Pb__DirectoryNode *n = pb_take->nodes[i];
         struct heal_store *to = &next.stores[i];
-        *to = (struct heal_store){
-            .zone = tc_slice_str(n->zone), .state = state_of(n), .load = n->replicas};
+        *to = (struct heal_store){.zone = tc_slice_str(n->zone),
+                                  .state = state_of(n),
+                                  .process =
+                                      heal_process(tc_slice_str(n->node), tc_slice_str(n->addr)),
+                                  .load = n->replicas};
         if (n->store_uuid.len == sizeof to->uuid)
             memcpy(to->uuid, n->store_uuid.data, sizeof to->uuid);
         size_t old = find_node(s->directory, proto_slice(n->store_uuid));
@@ -193,6 +196,12 @@ const Tercet__Pb__DirectoryNode *store__directory_find(const struct store *s,
                                                        struct tc_slice store_uuid) {
     size_t at = find_node(s->directory, store_uuid);
     return at == SIZE_MAX ? NULL : s->directory->pb->nodes[at];
+}
+
+bool store__directory_is_local(const struct store *s, struct tc_slice store_uuid) {
+    const struct store_directory *d = s->directory;
+    size_t own = find_node(d, tc_slice(s->uuid, STORE_UUID_BYTES)), at = find_node(d, store_uuid);
+    return own != SIZE_MAX && at != SIZE_MAX && d->stores[own].process == d->stores[at].process;
 }
 
 void store__directory_avoid(struct store *s, struct tc_slice store_uuid, uint64_t until_ns) {

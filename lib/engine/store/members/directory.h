@@ -29,6 +29,8 @@ const struct heal_store *store__directory_look(struct store *s, uint64_t now_ns,
 /* The node with this store; NULL: none. */
 const Tercet__Pb__DirectoryNode *store__directory_find(const struct store *s,
                                                        struct tc_slice store_uuid);
+/* Return true if the directory lists that store in the same process as this one. */
+bool store__directory_is_local(const struct store *s, struct tc_slice store_uuid);
 /* Choose it no more for a while. */
 void store__directory_avoid(struct store *s, struct tc_slice store_uuid, uint64_t until_ns);
 /* One more replica was put there. */

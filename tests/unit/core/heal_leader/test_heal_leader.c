@@ -210,6 +210,22 @@ static void used_zone_only_while_none_is_free(void **state) {
     assert_false(heal_crowds(&config, 3, stores, 6, 4));
 }
 
+static void two_members_never_share_a_process(void **state) {
+    (void)state;
+    const char *names[] = {"n-a", "n-b", "n-c", "n-a.2", "n-b.2", "n-c.2"};
+    const char *addrs[] = {"a:70", "b:70", "c:70", "a:71", "b:71", "c:71"};
+    for (size_t i = 0; i < 6; i++)
+        stores[i].process = heal_process(tc_slice_str(names[i]), tc_slice_str(addrs[i]));
+    assert_int_equal(heal_place(&config, 3, false, stores, 6), 5); /* beside the one that leaves */
+    stores[2].state = stores[5].state = HEAL_DOWN;
+    assert_int_equal(heal_place(&config, 3, false, stores, 6), HEAL_NOWHERE);
+    assert_true(heal_crowds(&config, 3, stores, 6, 4));
+    stores[4].process = heal_process(S("n-b.2"), S("other:70"));
+    assert_int_equal(heal_place(&config, 3, false, stores, 6), 4);
+    stores[4].process = heal_process(S("n-b2"), S("b:71"));
+    assert_int_equal(heal_place(&config, 3, false, stores, 6), 4);
+}
+
 static void members_and_tired_stores_are_never_chosen(void **state) {
     (void)state;
     static const enum heal_store_state bad[] = {HEAL_DOWN, HEAL_DRAINING, HEAL_FULL};
@@ -390,6 +406,7 @@ int main(void) {
         T(least_loaded_store_of_the_zone),
         T(free_zone_before_a_used_one),
         T(used_zone_only_while_none_is_free),
+        T(two_members_never_share_a_process),
         T(members_and_tired_stores_are_never_chosen),
         T(new_store_on_the_lost_node_is_usable),
         T(learner_joins_when_it_holds_the_log),

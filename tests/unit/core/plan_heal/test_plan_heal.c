@@ -127,6 +127,18 @@ static void two_living_zones_may_be_shared(void **state) {
     assert_int_equal(only(PLAN_CHANGE_REPLICA)->node_index, B2);
 }
 
+static void a_process_is_never_shared(void **state) {
+    (void)state;
+    silence(2, PLAN_DEAD_MS);
+    nodes[C2].alive = false;
+    nodes[A2].replica_count = 3;
+    nodes[B1].process = nodes[B2].process = 1;
+    assert_int_equal(only(PLAN_CHANGE_REPLICA)->node_index, A2);
+    nodes[A1].process = nodes[A2].process = 3;
+    nothing();
+    assert_non_null(out.blocked);
+}
+
 static void crowded_zone_is_thinned_when_the_third_lives_again(void **state) {
     (void)state;
     set_group(0, A1, B1, B2);
@@ -330,6 +342,7 @@ int main(void) {
         TEST(draining_leader_hands_over_first),
         TEST(zones_stay_apart_or_nothing_moves),
         TEST(two_living_zones_may_be_shared),
+        TEST(a_process_is_never_shared),
         TEST(crowded_zone_is_thinned_when_the_third_lives_again),
         TEST(order_is_carried_out_then_dropped),
         TEST(order_for_a_leader_transfers_first),

@@ -50,6 +50,8 @@ void cluster_start(struct cluster *c, int i) {
     o.node = name;
     o.addr = addr;
     o.zone = zone;
+    if (c->first_two_share_a_process && i == 1)
+        o.clock_id = store_clock_id(c->nodes[0].store);
     struct tc_buf diag = {0};
     tc_err err = store_open(&n->env, "d", &o, &diag, &n->store);
     if (err != TC_OK)
@@ -371,6 +373,9 @@ void cluster_report_directory(struct cluster *c, uint64_t version) {
             (ProtobufCBinaryData){.len = STORE_UUID_BYTES, .data = c->nodes[i].uuid};
         pointers[i] = &nodes[i];
     }
+    char second_store[] = "node:0.2";
+    if (c->first_two_share_a_process)
+        nodes[1].node = second_store;
     for (int i = 0; i < ALL_NODES; i++)
         if (c->nodes[i].store)
             assert_int_equal(store_set_directory(c->nodes[i].store, &d), TC_OK);

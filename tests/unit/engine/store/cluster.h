@@ -55,7 +55,8 @@ struct cluster {
     void (*on_rows)(struct cluster *c, struct node *from, const struct store_effect *e);
     /* A step of a transaction that a store asks of another group; NULL: it is lost. */
     void (*on_txn)(struct cluster *c, struct node *from, const struct store_effect *e);
-    uint32_t format_level; /* that the directory tells; 0: the first one */
+    uint32_t format_level;          /* that the directory tells; 0: the first one */
+    bool first_two_share_a_process; /* node 1 must then start after node 0 */
     bool one_round; /* requests sent now come to their store together, as in a daemon's round */
     uint32_t loss_permille; /* messages lost; as many are repeated, all are delayed */
 };

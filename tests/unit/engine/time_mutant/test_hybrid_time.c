@@ -199,6 +199,20 @@ static void first_entries_after_an_outage_have_the_current_time(void **state) {
     }
 }
 
+/* Earlier releases could heal a group into a second store of the same process. */
+static void a_quorum_inside_one_process_takes_writes_after_a_restart(void **state) {
+    (void)state;
+    struct cluster *c = start(0, 3);
+    c->first_two_share_a_process = true;
+    cluster_report_directory(c, 2);
+    stop_all(c);
+    cluster_start(c, 0);
+    cluster_start(c, 1);
+    uint64_t started_ns = true_time_ns(c);
+    assert_true(write_time_ns(c) > started_ns);
+    cluster_deinit(c);
+}
+
 static void split(struct cluster *c, int leader) {
     Tercet__Pb__SplitRequest req = TERCET__PB__SPLIT_REQUEST__INIT;
     struct tc_buf key = {0}, out = {0};
@@ -328,6 +342,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(time_rises_after_a_restart_with_a_trimmed_log),
         cmocka_unit_test(time_rises_on_a_replica_that_installed_a_snapshot),
+        cmocka_unit_test(a_quorum_inside_one_process_takes_writes_after_a_restart),
         cmocka_unit_test(a_stamp_has_no_time_below_level_3),
         cmocka_unit_test(a_log_whose_time_falls_is_applied_and_reported),
         cmocka_unit_test(first_entries_after_an_outage_have_the_current_time),
