@@ -123,10 +123,13 @@ tc_err shell_open_store(struct shell *s) {
                             .starved_ns = shell_starved_ns};
     struct store_options options = store_options_of(s);
     const char *dir = s->place.dir;
-    TC_TRY(daemon_folder_own(s->daemon->log, dir));
+    tc_err err;
+    do
+        err = daemon_folder_own(s->daemon->log, dir);
+    while (err == TC_EFULL && wait_for_room(s));
+    TC_TRY(err);
     if (is_being_restored(s))
         return TC_EBUSY;
-    tc_err err;
     do {
         tc_buf_clear(&diag);
         err = store_open(&env, dir, &options, &diag, &s->store);

@@ -127,6 +127,17 @@ class Cluster:
         assert done.stdout, done.stderr
         return done.returncode, json.loads(done.stdout)
 
+    def expect_alerts(self, *alerts, seconds=40):
+        """Wait until `tercet status` fails with all of these problems at once."""
+        until = time.monotonic() + seconds
+        while True:
+            done = self.tercet("status", "--json", "--data", self.data, check=False)
+            problems = json.loads(done.stdout)["problems"]
+            if done.returncode == 1 and set(alerts) <= {p["alert"] for p in problems}:
+                return
+            assert time.monotonic() < until, f"`tercet status` does not report {alerts}: {[(p['alert'], p['text']) for p in problems]}"
+            time.sleep(0.3)
+
     def client(self, router=0, **config):
         options = {"retries": {"mode": "standard", "max_attempts": 10}, "read_timeout": 15, "connect_timeout": 3}
         options.update(config)

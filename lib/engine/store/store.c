@@ -127,8 +127,11 @@ tc_err store_batch_done(struct store *s, struct store_batch *b, tc_err err) {
     uint64_t lsn = s->durable_lsn;
     store__disk_write_ended(s);
     if (wal_batch_done(s->wal, batch, err, &lsn) != TC_OK) {
-        store__disk_failed(s, "a write of the log failed");
-        store__fail(s, "a write of the log failed");
+        const char *why =
+            err == TC_EFULL ? "the disk has no space for the log" : "a write of the log failed";
+        if (err != TC_EFULL)
+            store__disk_failed(s, why);
+        store__fail(s, why);
         return TC_EIO;
     }
     if (TC_MUTANT(1) && lsn < s->durable_lsn)

@@ -135,6 +135,9 @@ void wal__slot_discard(struct wal *w, uint32_t slot);
 void wal__slot_free(struct wal *w, uint32_t slot);
 /* The next slot to begin a segment in: a free one, else an absent one; WAL_NOWHERE: none. */
 uint32_t wal__slot_next(struct wal *w);
+/* On a nearly full disk, allocate the segment of the first batch now, because a batch that cannot
+ * create its segment makes the log fail. No space is not an error; it sets grow_failed. */
+TC_MUST_USE tc_err wal__slot_reserve(struct wal *w);
 uint32_t wal__slots_unused(const struct wal *w);
 struct wal_slot *wal__current(struct wal *w);
 

@@ -238,13 +238,23 @@ static void summarize(struct recovery *r) {
 
 /* A start normally begins a new segment. If none is left, the log could never write the records
  * that free one, so it continues in the newest segment. The rest of that segment is zeroed first:
- * the remains of a torn batch there have the same generation as the next batches. */
+ * the remains of a torn batch there have the same generation as the next batches.
+ *
+ * The same applies if the disk has no space for a new segment. If the newest one is nearly full as
+ * well, the log cannot be used until there is space. */
 static tc_err resume_if_full(struct recovery *r) {
     struct wal *w = r->w;
-    if (w->order_count < w->slot_count || w->report.identity_lost)
+    if (w->report.identity_lost)
         return TC_OK;
+    TC_TRY(wal__slot_reserve(w));
+    if (w->order_count < w->slot_count && !w->grow_failed)
+        return TC_OK;
+    if (w->order_count == 0)
+        return TC_EFULL;
     const struct wal_slot *s = &w->slots[w->order[w->order_count - 1]];
     size_t rest = (size_t)(s->size_bytes - s->append_offset);
+    if (w->grow_failed && (rest < s->size_bytes / 8 || s->size_bytes != w->opts.segment_bytes))
+        return TC_EFULL;
     if (rest == 0)
         return TC_OK;
     TC_PROBE("wal recovery continues in the newest segment of a full log");

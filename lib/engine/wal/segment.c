@@ -136,3 +136,23 @@ tc_err wal_prepare_done(struct wal *w, struct wal_prepare *p) {
     free(p);
     return err;
 }
+
+tc_err wal__slot_reserve(struct wal *w) {
+    struct tc_fs_space space;
+    if (w->free_count > 0 || tc_fs_space(w->fs, w->dir, &space) != TC_OK ||
+        space.free_bytes >= 2 * w->opts.segment_bytes)
+        return TC_OK;
+    uint32_t slot = absent_slot(w);
+    if (slot == WAL_NOWHERE)
+        return TC_OK;
+    char path[TC_FS_PATH_MAX];
+    wal__slot_path(w, slot, path, sizeof path);
+    tc_err err =
+        wal__segment_create(w->fs, w->dir, path, w->opts.segment_bytes, &w->slots[slot].file);
+    w->grow_failed = err == TC_EFULL;
+    if (err != TC_OK)
+        return w->grow_failed ? TC_OK : err;
+    w->slots[slot].size_bytes = w->opts.segment_bytes;
+    wal__slot_free(w, slot);
+    return TC_OK;
+}

@@ -163,6 +163,28 @@ static void a_full_disk_refuses_what_grows(void **state) {
     cluster_deinit(&c);
 }
 
+static void a_disk_that_is_full_at_the_start_has_not_failed(void **state) {
+    (void)state;
+    static struct cluster c;
+    struct store_options o = options();
+    start(&c, 58, &o);
+    cluster_put(&c, 1, "before");
+    for (int restarts = 0; restarts < 3; restarts++) {
+        cluster_stop(&c, 0, /* power_loss= */ false);
+        set_fill(&c.nodes[0], 990);
+        cluster_start(&c, 0);
+        cluster_run(&c, 3000);
+        cluster_put(&c, 2, "the others serve");
+        assert_false(store_failed(c.nodes[0].store));
+        assert_int_equal(store_disk(c.nodes[0].store).errors, 0);
+    }
+    sim_fs_set_capacity(c.nodes[0].fs, 0);
+    cluster_run(&c, 10000);
+    cluster_put(&c, 3, "there is room again");
+    cluster_assert_equal(&c);
+    cluster_deinit(&c);
+}
+
 static void a_nearly_full_disk_leads_nothing_and_takes_no_replica(void **state) {
     (void)state;
     static struct cluster c;
@@ -399,6 +421,7 @@ int disk_tests(void) {
         cmocka_unit_test(failures_before_one_exit_count_once),
         cmocka_unit_test(marks_stand_in_two_places),
         cmocka_unit_test(a_full_disk_refuses_what_grows),
+        cmocka_unit_test(a_disk_that_is_full_at_the_start_has_not_failed),
         cmocka_unit_test(a_nearly_full_disk_leads_nothing_and_takes_no_replica),
         cmocka_unit_test(a_leadership_without_a_better_place_stays),
         cmocka_unit_test(no_space_for_a_checkpoint_is_not_the_end),
