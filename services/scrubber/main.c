@@ -1,6 +1,8 @@
+#include "availability/tally/tally.h"
 #include "daemon/daemon.h"
 #include "daemon/folder.h"
 #include "daemon/rpc/daemon_rpc.h"
+#include "scrubber/shell_availability.h"
 #include "scrubber/shell_jobs.h"
 #include "scrubber/shell_moment.h"
 #include "scrubber/shell_owner.h"
@@ -16,6 +18,7 @@ struct scrubber {
     struct run *run;
     struct fallback fallback;
     struct moment *moment;
+    struct availability availability;
 };
 
 static void status(void *user, struct tc_buf *ret_json) {
@@ -53,10 +56,13 @@ static tc_err start(struct scrubber *s) {
     TC_TRY(run_start(&run, &s->run));
     TC_TRY(fallback_start(&s->fallback, &run));
     TC_TRY(moment_start(&run, &s->moment));
+    TC_TRY(availability_start(&s->availability, &run, s->moment));
     const struct rpc_method methods[] = {
         {"/tercet.Scrubber/Run", run_method_run, s->run},
         {"/tercet.Scrubber/Last", run_method_last, s->run},
         {"/tercet.Scrubber/Progress", run_method_progress, s->run},
+        {AVAILABILITY_REPORT_METHOD, availability_method_report, &s->availability},
+        {AVAILABILITY_READ_METHOD, availability_method_read, &s->availability},
         daemon_health_method(&s->rpc.health),
     };
     const struct rpc_server_config listen = {
@@ -84,6 +90,7 @@ static int serve(struct scrubber *s) {
     moment_halt(s->moment);
     run_stop(s->run);
     jobs_stop(s->fallback.runner);
+    availability_stop(&s->availability);
     moment_stop(s->moment);
     daemon_rpc_stop(&s->rpc);
     return err == TC_OK ? 0 : 1;

@@ -43,6 +43,7 @@ struct moment {
     uint64_t began_ms;
     uint64_t found_ns;
     uint64_t told_ns;
+    bool owns_archive; /* atomic */
     pthread_t thread;
 };
 
@@ -111,6 +112,7 @@ static void record(struct moment *m, const struct pass_nodes *nodes, uint64_t ms
     struct tc_buf why = {0};
     uint64_t bundle = m->tails->number;
     tc_err err = pass_owns_archive(&env, nodes, &why);
+    __atomic_store_n(&m->owns_archive, err == TC_OK, __ATOMIC_RELAXED);
     if (err == TC_OK && (err = put(m, ms)) != TC_OK)
         tc_buf_append_str(&why, objstore_why(m->store, err));
     if (err != TC_OK)
@@ -142,6 +144,10 @@ static void *work(void *user) {
         show(m);
     }
     return NULL;
+}
+
+bool moment_owns_archive(const struct moment *m) {
+    return __atomic_load_n(&m->owns_archive, __ATOMIC_RELAXED);
 }
 
 /* ---- life */

@@ -13,6 +13,8 @@ struct moment;
 /* Without an archive there is nothing to do. Errors: TC_EINVAL (archive URL), TC_EUNAVAILABLE (no
  * thread). */
 TC_MUST_USE tc_err moment_start(const struct run_config *config, struct moment **ret_moment);
+/* Whether the last round found that the archive is this cluster's. Any thread. */
+bool moment_owns_archive(const struct moment *m);
 /* Wake it out of whatever it waits for; moment_stop waits for its end. NULL is a no-op for both. */
 void moment_halt(struct moment *m);
 void moment_stop(struct moment *m);

@@ -17,6 +17,7 @@ int ctl_tables(int argc, char **argv);
 int ctl_hot(int argc, char **argv);
 int ctl_transactions(int argc, char **argv);
 int ctl_archive(int argc, char **argv);
+int ctl_availability(int argc, char **argv);
 int ctl_bench(int argc, char **argv);
 int ctl_export(int argc, char **argv);
 int ctl_import(int argc, char **argv);

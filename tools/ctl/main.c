@@ -19,6 +19,7 @@ static const struct {
     {"install", ctl_install, "put the files of `tercet init` into /etc/tercet on this machine"},
     {"certificates", ctl_certificates, "renew certificates, or rotate their authority"},
     {"status", ctl_status, "whether the cluster is healthy, and what to do next if it is not"},
+    {"availability", ctl_availability, "the share of successful requests by table and day"},
     {"nodes", ctl_nodes, "the storage nodes: zone, replicas, leaders, log, free space"},
     {"tables", ctl_tables, "tables and their indexes: status, partitions, size, backfill"},
     {"top", ctl_top, "tables and nodes by load, again and again"},

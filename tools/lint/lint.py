@@ -27,6 +27,7 @@ LAYERS = {
     "transfer": ["engine", "env", "core", "base"],
     "scrub": ["engine", "env", "core", "base", "proto"],
     "restore": ["scrub", "engine", "env", "core", "base", "proto"],
+    "availability": ["daemon", "rpc", "engine", "base", "proto"],
     "route": ["daemon", "rpc", "engine", "core", "base", "proto"],
 }
 # Names a pure folder must not mention at all (lib/core).

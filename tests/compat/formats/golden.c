@@ -54,5 +54,5 @@ void golden_same(const char *name, struct tc_slice bytes) {
 
 int main(void) {
     return core_formats() + archive_formats() + store_formats() + index_formats() + txn_formats() +
-           plan_formats() + history_formats();
+           plan_formats() + history_formats() + availability_formats();
 }

@@ -29,5 +29,6 @@ int history_formats(void);
 int index_formats(void);
 int txn_formats(void);
 int plan_formats(void);
+int availability_formats(void);
 
 #endif

@@ -1,0 +1,1 @@
+tc_library(availability_archive LINK availability_tally engine_archive proto base)

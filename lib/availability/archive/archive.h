@@ -1,0 +1,29 @@
+/* availability archive: reports and daily totals in the object store.
+ *
+ *   availability/reports/<day>/<hour>-<reporter>-<sequence>   the highest sequence number counts
+ *   availability/days/<day>                                   the totals, kept for ever
+ *
+ * Days count from 1970. Both objects are an AvailabilityDay (proto/availability.proto). The totals
+ * are written an hour after the last report may have arrived, and the day's reports are then
+ * deleted. Several scrubbers may do all of this at the same time.
+ *
+ * Errors of every function include those of the object store.
+ */
+#ifndef TC_AVAILABILITY_ARCHIVE_H
+#define TC_AVAILABILITY_ARCHIVE_H
+
+#include "availability/tally/tally.h"
+#include "engine/archive/objstore.h"
+
+/* Store a report, and delete the ones that it replaces.
+ *   Errors   TC_EINVAL  it is invalid; TC_ESTALE  its day's deadline has passed at now_hour */
+TC_MUST_USE tc_err availability_archive_store(struct objstore *store,
+                                              const Tercet__Pb__AvailabilityReport *report,
+                                              uint64_t now_hour);
+/* Append the totals of a day, which may be unfinished or have no rows. */
+TC_MUST_USE tc_err availability_archive_read(struct objstore *store, uint32_t day,
+                                             struct tc_buf *out);
+/* Write the totals of every day that is due at now_hour. */
+TC_MUST_USE tc_err availability_archive_close_days(struct objstore *store, uint64_t now_hour);
+
+#endif

@@ -1,0 +1,1 @@
+tc_library(availability_tally LINK proto base)

@@ -1,0 +1,59 @@
+/* availability tally: requests and failures of one day, by source, table and five-minute window.
+ *
+ * Pure but for heap memory. A struct that is zero except for its day is an empty tally.
+ */
+#ifndef TC_AVAILABILITY_TALLY_H
+#define TC_AVAILABILITY_TALLY_H
+
+#include "base/buf.h"
+#include "base/err.h"
+#include "base/map.h"
+#include "proto/availability.pb-c.h"
+
+#define AVAILABILITY_REPORT_METHOD "/tercet.Scrubber/ReportAvailability"
+#define AVAILABILITY_READ_METHOD   "/tercet.Scrubber/Availability"
+
+enum {
+    AVAILABILITY_VERSION = 1,
+    AVAILABILITY_WINDOW_S = 300,
+    AVAILABILITY_HOUR_WINDOWS = 12,
+    AVAILABILITY_DAY_WINDOWS = 288,
+    AVAILABILITY_FAILED_PPM_MAX = 100, /* the objective of 99.99 % */
+    /* Reports are accepted for so many hours after their day has ended. */
+    AVAILABILITY_LATE_HOURS = 12,
+    /* Further tables are counted together, under the name "(other)". */
+    AVAILABILITY_ROWS_MAX = 20000,
+};
+
+struct availability_count {
+    uint64_t requests, failed;
+};
+
+struct availability_tally {
+    uint32_t day; /* since 1970 */
+    uint32_t damaged_reports;
+    struct tc_map rows; /* by source, a zero byte and table */
+};
+
+void availability_tally_deinit(struct availability_tally *t);
+/* Add to a window of the day, and return that window's new count. Names are cut to 255 bytes. */
+struct availability_count availability_tally_add(struct availability_tally *t, const char *source,
+                                                 struct tc_slice table, uint32_t window,
+                                                 struct availability_count count);
+/* Add a report's counts. Errors: TC_ECORRUPT  they are invalid or of another day; nothing changed
+ */
+TC_MUST_USE tc_err availability_tally_merge(struct availability_tally *t, struct tc_slice packed);
+/* Append an AvailabilityDay, sorted by table. as_totals: sum up the windows without failures. */
+void availability_tally_pack(const struct availability_tally *t, bool as_totals,
+                             struct tc_buf *out);
+
+/* NULL if the bytes are not a valid AvailabilityDay of that day. The caller frees the result. */
+Tercet__Pb__AvailabilityDay *availability_unpack(struct tc_slice packed, uint32_t day);
+/* The share of failed requests, rounded up, so that one failure is never zero. */
+uint32_t availability_failed_ppm(struct availability_count count);
+/* The first hour, since 1970, in which the reports of that day are rejected. */
+static inline uint64_t availability_deadline_hour(uint32_t day) {
+    return ((uint64_t)day + 1) * 24 + AVAILABILITY_LATE_HOURS;
+}
+
+#endif

@@ -1,0 +1,1 @@
+tc_fuzz(availability LINK availability_tally)

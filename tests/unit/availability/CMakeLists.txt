@@ -1,0 +1,1 @@
+tc_test(availability LINK availability_archive env_sim)
