@@ -22,8 +22,10 @@ struct rpc_conn {
     pthread_mutex_t lock;
     struct rpc__hello hello;
     struct rpc_identity identity;
+    enum rpc_role role;
     void *user;
     bool opened; /* on_open ran */
+    bool reported_role;
     int cancelled;
     char problem[128];
 };
@@ -141,12 +143,24 @@ static bool open_conn(struct rpc_conn *c, struct rpc_frames *frames) {
     return true;
 }
 
-/* Heartbeats are answered here; everything else is the receiver's. */
+/* Heartbeats and frames beyond the client's role are answered here. */
 static bool keep_frame(void *user, const struct rpc_frame *f) {
-    if (f->kind != PING)
+    struct rpc_conn *c = user;
+    if (f->kind == PING) {
+        if (!f->reply)
+            rpc_conn_reply(c, f->id, PING, TC_OK, TC_SLICE_EMPTY);
+        return false;
+    }
+    if (rpc__role_may_send(c->role, f->kind))
         return true;
-    if (!f->reply)
-        rpc_conn_reply(user, f->id, PING, TC_OK, TC_SLICE_EMPTY);
+    if (!c->reported_role)
+        rpc__log(c->stream.rpc, TC_EAUTH,
+                 "request refused: node=%s kind=%u why=\"the client's certificate has a role that "
+                 "does not allow it\"",
+                 c->hello.node, f->kind);
+    c->reported_role = true;
+    if (!f->reply && f->id != 0)
+        rpc_conn_reply(c, f->id, f->kind, TC_EAUTH, TC_SLICE_EMPTY);
     return false;
 }
 
@@ -160,6 +174,7 @@ static bool on_message(struct rpc__stream *s, struct rpc_frames *frames) {
         return true;
     }
     frames->conn = rpc_conn_ref(c);
+    frames->role = c->role;
     c->server->config.on_frames(c->server->config.user, c, frames);
     return true;
 }
@@ -190,6 +205,7 @@ static struct rpc_conn *create(struct rpc_server *server, grpc_call *call) {
     TC_ASSERT(c != NULL);
     c->refs = 2;
     c->server = server;
+    c->role = rpc__role_of(call);
     pthread_mutex_init(&c->lock, NULL);
     rpc__stream_init(&c->stream, server->rpc, &c->lock);
     c->stream.call = call;

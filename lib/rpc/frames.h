@@ -10,6 +10,7 @@
 
 #include "base/err.h"
 #include "base/slice.h"
+#include "rpc/role.h"
 
 struct rpc_conn;
 struct rpc_peer;
@@ -26,6 +27,7 @@ struct rpc_frame {
 struct rpc_frames {
     struct rpc_conn *conn; /* received by a server here; else NULL */
     struct rpc_peer *peer; /* received by a client here (borrowed: valid while it is open) */
+    enum rpc_role role;    /* of conn's client */
     uint64_t received_ns;  /* CLOCK_MONOTONIC */
     size_t count;
     const struct rpc_frame *frames;

@@ -85,6 +85,15 @@ static void refuse_stranger(struct rpc_server *s, grpc_call *call, const char *m
     refuse_call(s, call, GRPC_STATUS_OK, TC_EAUTH, "");
 }
 
+static void refuse_role(struct rpc_server *s, grpc_call *call, const char *method) {
+    const char *why = "the client's certificate has a role that does not allow it";
+    bool stream = strcmp(method, RPC__STREAM_METHOD) == 0;
+    RPC__COUNT(s->rpc, hello_refused, 1);
+    rpc__log(s->rpc, TC_EAUTH, "call refused: method=%s why=\"%s\"", method, why);
+    refuse_call(s, call, stream ? GRPC_STATUS_FAILED_PRECONDITION : GRPC_STATUS_OK, TC_EAUTH,
+                stream ? why : "");
+}
+
 static void on_accept(struct rpc__tag *tag, bool ok) {
     struct accept *a = TC_CONTAINER(tag, struct accept, tag);
     struct rpc_server *s = a->server;
@@ -98,10 +107,12 @@ static void on_accept(struct rpc__tag *tag, bool ok) {
     pthread_mutex_lock(&s->lock);
     bool again = ok && !s->stopping;
     pthread_mutex_unlock(&s->lock);
-    if (ok && ours)
-        dispatch(s, call, name, deadline);
-    else if (ok)
+    if (ok && !ours)
         refuse_stranger(s, call, name);
+    else if (ok && !rpc__role_may_call(rpc__role_of(call), name))
+        refuse_role(s, call, name);
+    else if (ok)
+        dispatch(s, call, name, deadline);
     if (again) { /* the core refuses it by itself once the server was shut down */
         post(a);
         return;

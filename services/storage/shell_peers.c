@@ -8,6 +8,7 @@
 
 enum {
     OFFER_DEADLINE_MS = 30000,
+    ARCHIVER_RETRY_MS = 60000, /* less than it takes an archiver to forget that it has failed */
     PUSH_DEADLINE_MS = 2000,
     BULK_BYTES_MAX = 64 << 20,
     UNUSED_MS = 60000,
@@ -119,6 +120,7 @@ static void memds_changed(void *user, struct rpc_peer *peer, enum rpc_peer_state
 struct offer {
     struct shell *shell;
     uint64_t group_id;
+    size_t archiver;
     bool is_short;
 };
 
@@ -127,6 +129,7 @@ static void answered(void *user, const struct rpc_reply *reply) {
     struct shell_post *post = shell_post_new(SHELL_ARCHIVE);
     post->group_id = offer->group_id;
     post->is_short = offer->is_short;
+    post->archiver = offer->archiver;
     post->is_foreign = reply->err == TC_EAUTH;
     if (reply->err == TC_OK)
         post->reply =
@@ -140,6 +143,7 @@ void shell_take_archive(struct shell *s, struct shell_post *post) {
     TC_ASSERT(s->offers_out > 0);
     s->offers_out--;
     s->short_out -= post->is_short;
+    s->archiver_failed_ns[post->archiver] = post->reply ? 0 : daemon_now_ns();
     if (post->is_foreign)
         store_archive_foreign(s->store, post->group_id);
     if (post->reply)
@@ -148,21 +152,34 @@ void shell_take_archive(struct shell *s, struct shell_post *post) {
         store_archive_lost(s->store, post->group_id);
 }
 
-static struct rpc_peer *archiver_up(const struct shell *s) {
-    for (size_t i = 0; i < s->options->archiver.count; i++)
-        if (s->archivers[i] && rpc_peer_state(s->archivers[i]) == RPC_PEER_UP)
-            return s->archivers[i];
-    return NULL;
+/* Return the first connected archiver whose last offer did not fail recently, else the one that
+ * failed longest ago, else SIZE_MAX. */
+static size_t choose_archiver(const struct shell *s, uint64_t now_ns) {
+    const uint64_t *failed_ns = s->archiver_failed_ns;
+    size_t best = SIZE_MAX;
+    for (size_t i = 0; i < s->options->archiver.count; i++) {
+        if (s->archivers[i] == NULL || rpc_peer_state(s->archivers[i]) != RPC_PEER_UP)
+            continue;
+        if (failed_ns[i] == 0 || now_ns - failed_ns[i] > ARCHIVER_RETRY_MS * SHELL_MS_NS)
+            return i;
+        if (best == SIZE_MAX || failed_ns[i] < failed_ns[best])
+            best = i;
+    }
+    return best;
 }
 
-static void send_offer(struct shell *s, struct rpc_peer *to, uint64_t group_id,
+static void send_offer(struct shell *s, size_t archiver, uint64_t group_id,
                        const struct tc_buf *payload) {
     struct offer *offer = calloc(1, sizeof *offer);
     TC_ASSERT(offer != NULL);
     bool is_short = store_segment_is_short(s->store, group_id);
-    *offer = (struct offer){.shell = s, .group_id = group_id, .is_short = is_short};
-    if (rpc_peer_request(to, TERCET__PB__FRAME_KIND__FRAME_SEGMENT, tc_buf_slice(payload),
-                         OFFER_DEADLINE_MS, answered, offer) == TC_OK) {
+    *offer = (struct offer){
+        .shell = s, .group_id = group_id, .archiver = archiver, .is_short = is_short};
+    /* An archiver that has failed gets one offer, and more only if that succeeds. */
+    if (s->archiver_failed_ns[archiver] != 0)
+        s->archiver_failed_ns[archiver] = daemon_now_ns();
+    if (rpc_peer_request(s->archivers[archiver], TERCET__PB__FRAME_KIND__FRAME_SEGMENT,
+                         tc_buf_slice(payload), OFFER_DEADLINE_MS, answered, offer) == TC_OK) {
         s->offers_out++;
         s->short_out += is_short;
         return;
@@ -172,9 +189,11 @@ static void send_offer(struct shell *s, struct rpc_peer *to, uint64_t group_id,
 }
 
 void shell_archive(struct shell *s) {
-    struct rpc_peer *to = s->resting ? NULL : archiver_up(s);
-    while (to && s->offers_out - s->short_out < SHELL_OFFERS_MAX &&
+    while (!s->resting && s->offers_out - s->short_out < SHELL_OFFERS_MAX &&
            s->short_out < SHELL_SHORT_MAX) {
+        size_t to = choose_archiver(s, daemon_now_ns());
+        if (to == SIZE_MAX)
+            return;
         struct tc_buf payload = {0};
         uint64_t group_id = 0;
         tc_err err = store_segment_next(s->store, &payload, &group_id);

@@ -26,6 +26,14 @@ void system_key(struct tc_buf *out, const char *kind, struct tc_slice name) {
     tc_buf_deinit(&scratch);
 }
 
+bool system_key_is_of(struct tc_slice key, const char *kind) {
+    struct tc_buf prefix = {0};
+    append_kind(&prefix, kind);
+    bool matches = tc_slice_has_prefix(key, tc_buf_slice(&prefix));
+    tc_buf_deinit(&prefix);
+    return matches;
+}
+
 void system_kind_range(const char *kind, struct tc_buf *start, struct tc_buf *end) {
     struct tc_buf prefix = {0};
     append_kind(&prefix, kind);

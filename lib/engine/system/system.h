@@ -73,6 +73,8 @@ struct system_record {
 
 /* Append the storage key of a record. */
 void system_key(struct tc_buf *out, const char *kind, struct tc_slice name);
+/* Return true if this is the storage key of a record of that kind. */
+bool system_key_is_of(struct tc_slice key, const char *kind);
 /* Append the range [start, end) of all records of one kind. */
 void system_kind_range(const char *kind, struct tc_buf *start, struct tc_buf *end);
 /* Append the encoded item. */

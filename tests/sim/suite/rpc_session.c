@@ -174,6 +174,8 @@ static void deliver_up(void *arg) {
     struct rpc_conn *c = d->w->conn;
     if (c && c->server->config.on_frames) {
         d->frames->conn = rpc_conn_ref(c);
+        if (strcmp(c->identity.daemon, "router") == 0)
+            d->frames->role = RPC_ROLE_ROUTER;
         c->server->config.on_frames(c->server->config.user, c, d->frames);
     } else {
         rpc_frames_unref(d->frames);

@@ -84,6 +84,7 @@ struct rpc_peer *peer_to(struct node *client, const struct node *server, struct 
 void test_unary(void **state);
 void test_bind(void **state);
 void test_mutual_tls(void **state);
+void test_roles(void **state);
 void test_tls_files_change(void **state);
 
 /* test_connect.c */

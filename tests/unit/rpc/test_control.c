@@ -175,6 +175,59 @@ static void echo_on(struct rpc_peer *p, struct tally *t, int count) {
     gate_wait(&t->gate, &t->ok, count);
 }
 
+static struct node *node_with_role(const struct pki *k, const char *role, char cert[64]) {
+    char script[512];
+    snprintf(script, sizeof script,
+             "printf 'subjectAltName=IP:127.0.0.1,URI:urn:tercet:role:%s' > ext && openssl x509 "
+             "-req -in node.csr -CA ca.pem -CAkey ca.key -days 2 -extfile ext -out %s.pem",
+             role, role);
+    assert_int_equal(shell(k->folder, script), 0);
+    snprintf(cert, 64, "%s/%s.pem", k->folder, role);
+    return tls_node(&(struct rpc_tls){cert, k->key, k->ca, NULL});
+}
+
+void test_roles(void **state) {
+    (void)state;
+    struct pki k;
+    char certs[2][64];
+    pki_new(&k);
+    struct node *s = tls_node(&k.tls);
+    struct node *router = node_with_role(&k, "router", certs[0]);
+    struct node *unknown = node_with_role(&k, "routers", certs[1]);
+    node_serve(s, NULL, 0);
+    struct tc_buf out = {0};
+    assert_int_equal(rpc_unary_wait(router->rpc, s->target, "/tercet.Test/Echo", TC_SLICE_EMPTY,
+                                    FIXTURE_WAIT_MS, &out),
+                     TC_EAUTH);
+    assert_true(node_logged(s, "role"));
+
+    struct tally t;
+    tally_init(&t);
+    struct rpc_peer *p = peer_to(router, s, &t, 0);
+    assert_int_equal(rpc_peer_request(p, KIND_ECHO, TC_SLICE_LIT("x"), 0, tally_done, &t), TC_OK);
+    gate_wait(&t.gate, &t.ok, 1);
+    assert_int_equal(rpc_peer_send(p, KIND_NOTE, TC_SLICE_LIT("as FRAME_PAXOS")), TC_OK);
+    assert_int_equal(rpc_peer_request(p, KIND_FAIL, TC_SLICE_EMPTY, 0, tally_done, &t), TC_OK);
+    gate_wait(&t.gate, &t.done, 2);
+    assert_int_equal(t.last_err, TC_EAUTH);
+    assert_int_equal(gate_read(&s->gate, &s->notes), 0);
+
+    struct rpc_stats stats = {0};
+    assert_int_equal(
+        rpc_peer_open(unknown->rpc, &(struct rpc_peer_config){.target = s->target}, &p), TC_OK);
+    for (int ms = 0; ms < FIXTURE_WAIT_MS && stats.hello_refused < 2; ms++) {
+        nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
+        rpc_stats(s->rpc, &stats);
+    }
+    assert_true(stats.hello_refused >= 2);
+    assert_int_equal(gate_read(&s->gate, &s->opened), 1);
+    tc_buf_deinit(&out);
+    node_stop(unknown);
+    node_stop(router);
+    node_stop(s);
+    pki_free(&k);
+}
+
 void test_tls_files_change(void **state) {
     (void)state;
     struct pki ours, later;

@@ -471,6 +471,7 @@ int main(void) {
         cmocka_unit_test(test_stop_in_flight),
         cmocka_unit_test(test_bind),
         cmocka_unit_test(test_mutual_tls),
+        cmocka_unit_test(test_roles),
         cmocka_unit_test(test_tls_files_change),
         cmocka_unit_test(test_slow_handshake_of_a_call),
         cmocka_unit_test(test_slow_handshake_of_a_peer),

@@ -1,0 +1,15 @@
+/* shell_rights: which requests a client with a restricted certificate may send (rpc/role.h).
+ *
+ * Drains, moves, splits and the format level are ordered by writing system records. A router may
+ * therefore write only the records that the DynamoDB API manages. */
+#ifndef TC_SERVICES_STORAGE_SHELL_RIGHTS_H
+#define TC_SERVICES_STORAGE_SHELL_RIGHTS_H
+
+#include "rpc/role.h"
+
+#include <protobuf-c/protobuf-c.h>
+#include <stdbool.h>
+
+bool shell_rights_allow(enum rpc_role role, const ProtobufCMessage *request);
+
+#endif
