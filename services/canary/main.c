@@ -11,7 +11,8 @@ struct canary {
     struct daemon daemon;
     struct canary_options options;
     struct canary_metrics metrics;
-    struct daemon_rpc rpc; /* only for `tercet status` */
+    struct daemon_rpc rpc; /* only for `tercet status` and the reporter */
+    struct availability_reporter *availability;
     struct probe probes[CANARY_ROUTERS_MAX];
     size_t probe_count; /* started */
 };
@@ -48,6 +49,7 @@ static tc_err check(void *user, struct tc_buf *ret_problem) {
 static tc_err start_probes(struct canary *c) {
     struct probe_config config = {.options = &c->options,
                                   .metrics = &c->metrics,
+                                  .availability = c->availability,
                                   .log = c->daemon.log,
                                   .node = c->daemon.node,
                                   .zone = c->daemon.common.zone};
@@ -66,15 +68,24 @@ static void stop_probes(struct canary *c) {
 }
 
 /* The probes need no RPC, so unusable TLS files between daemons must not stop them. */
-static void serve_health(struct canary *c) {
-    if (daemon_rpc_start(&c->rpc, &c->daemon) == TC_OK)
-        daemon_health_listen(&c->rpc.health, c->rpc.rpc);
+static tc_err start_rpc(struct canary *c) {
+    if (daemon_rpc_start(&c->rpc, &c->daemon) != TC_OK)
+        return TC_OK;
+    daemon_health_listen(&c->rpc.health, c->rpc.rpc);
+    const struct availability_reporter_config reporter = {.source = "canary",
+                                                          .rpc = c->rpc.rpc,
+                                                          .log = c->daemon.log,
+                                                          .scrubbers = &c->options.scrubber,
+                                                          .interval_ms =
+                                                              c->options.availability_interval_ms};
+    return availability_reporter_start(&reporter, &c->availability);
 }
 
 static tc_err serve(struct canary *c) {
     curl_global_init(CURL_GLOBAL_DEFAULT);
-    serve_health(c);
-    tc_err err = start_probes(c);
+    tc_err err = start_rpc(c);
+    if (err == TC_OK)
+        err = start_probes(c);
     if (err != TC_OK)
         DAEMON_ERROR(c->daemon.log, "cannot start the probes: err=%s", tc_err_name(err));
     if (err == TC_OK)
@@ -82,7 +93,6 @@ static tc_err serve(struct canary *c) {
     if (err == TC_OK)
         daemon_wait(&c->daemon);
     daemon_drain(&c->daemon);
-    daemon_rpc_stop(&c->rpc);
     return err;
 }
 
@@ -110,6 +120,8 @@ int main(int argc, char **argv) {
     daemon_admin_stop(c.daemon.admin);
     c.daemon.admin = NULL;
     stop_probes(&c);
+    availability_reporter_stop(c.availability);
+    daemon_rpc_stop(&c.rpc);
     curl_global_cleanup();
     code = daemon_teardown(&c.daemon);
     return err == TC_OK ? code : 1;

@@ -2,6 +2,7 @@
 #ifndef TC_SERVICES_CANARY_OPTIONS_H
 #define TC_SERVICES_CANARY_OPTIONS_H
 
+#include "availability/reporter/reporter.h"
 #include "daemon/options.h"
 
 enum {
@@ -20,7 +21,8 @@ enum {
     X(STRING, region, "us-east-1", 1, 64, "name", "region to sign for")                            \
     X(STRING, access_key, "tercet", 1, 128, "id", "access key to sign with")                       \
     X(STRING, secret_key, "tercet-local-secret", 1, 128, "secret",                                 \
-      "its secret; prefer the environment or the file over the command line")
+      "its secret; prefer the environment or the file over the command line")                      \
+    AVAILABILITY_OPTIONS(X)
 
 DAEMON_OPTIONS(canary_options, "Probes", CANARY_OPTIONS)
 

@@ -7,6 +7,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <time.h>
 
 enum {
     TABLE_GRACE_MS = 30000,
@@ -26,6 +27,8 @@ static bool record(struct probe *p, const struct request_result *r) {
     else
         DAEMON_WARN(c->log, "request failed: router=%s op=%s outcome=%s http=%ld text=\"%s\"",
                     c->router, r->operation, r->outcome, r->http_status, r->text);
+    availability_reporter_count(c->availability, tc_slice_str(p->table),
+                                (uint64_t)((int64_t)time(NULL) + p->ahead_s), !ok);
     pthread_mutex_lock(&p->lock);
     p->state.window_count++;
     p->state.window_ok_count += ok;

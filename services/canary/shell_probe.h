@@ -28,6 +28,7 @@ enum {
 struct probe_config {
     const struct canary_options *options;
     const struct canary_metrics *metrics;
+    struct availability_reporter *availability; /* may be NULL */
     struct daemon_log *log;
     const char *router; /* HOST:PORT */
     const char *node;   /* this canary's name: part of the counter's key */

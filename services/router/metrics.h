@@ -10,6 +10,10 @@
       "requests by operation and exception name, or ok")                                           \
     X(HISTOGRAM, table_request_seconds, "seconds", "table,op", "the same, by table")               \
     X(COUNTER, table_errors_total, "", "table,outcome", "requests answered with an exception")     \
+    X(COUNTER, table_requests_total, "", "table", "valid requests for items")                      \
+    X(COUNTER, table_failed_total, "", "table", "of those, the ones that failed with status 5xx")  \
+    X(GAUGE, table_failing_ppm, "", "table",                                                       \
+      "failed requests per million in this five-minute window, while a table's requests fail")     \
     X(COUNTER, consumed_read_units_total, "units", "table,index",                                  \
       "read capacity units consumed, by global index or, without one, by the table")               \
     X(COUNTER, consumed_write_units_total, "units", "table,index", "the same of writes")           \

@@ -2,6 +2,7 @@
 #ifndef TC_SERVICES_ROUTER_OPTIONS_H
 #define TC_SERVICES_ROUTER_OPTIONS_H
 
+#include "availability/reporter/reporter.h"
 #include "daemon/options.h"
 
 #define ROUTER_OPTIONS(X)                                                                          \
@@ -34,7 +35,10 @@
       "local: any well-signed key id; strict: only keys of --credentials")                         \
     X(STRING, credentials, "tercet:tercet-local-secret", 3, 65536, "ID:SECRET,...",                \
       "access keys; prefer the file or the environment over the command line")                     \
-    X(STRING, credentials_file, "", 0, 4096, "file", "access keys instead, one ID:SECRET a line")
+    X(STRING, credentials_file, "", 0, 4096, "file", "access keys instead, one ID:SECRET a line")  \
+    X(STRING, canary_credentials, "", 0, 1024, "ID:SECRET",                                        \
+      "a further access key, which can use only the canaries' tables")                             \
+    AVAILABILITY_OPTIONS(X)
 
 DAEMON_OPTIONS(router_options, "Front door", ROUTER_OPTIONS)
 

@@ -57,8 +57,27 @@ bool credentials_has_public(const struct credentials *c) {
     return false;
 }
 
-tc_err credentials_load(struct credentials **newest, const char *text, const char *file,
+/* The key comes last, because --auth local lets unknown key ids use the first secret. */
+static tc_err add_canary(struct credentials *c, const char *text, struct tc_buf *ret_why) {
+    size_t at = c->keys.count;
+    if (text[0] == '\0')
+        return TC_OK;
+    tc_buf_append_str(&c->canary_text, text);
+    bool valid = add(c, tc_buf_slice(&c->canary_text)) == TC_OK;
+    for (size_t i = 0; valid && i < at; i++)
+        valid = !tc_slice_eq(c->list[i].key_id, c->list[at].key_id);
+    if (!valid) {
+        tc_buf_append_str(ret_why,
+                          "--canary-credentials: give ID:SECRET, with an ID that no other key has");
+        return TC_EINVAL;
+    }
+    c->keys.canary_key_id = c->list[at].key_id;
+    return TC_OK;
+}
+
+tc_err credentials_load(struct credentials **newest, const struct router_options *o,
                         struct tc_buf *ret_why) {
+    const char *text = o->credentials, *file = o->credentials_file;
     struct credentials *c = calloc(1, sizeof *c);
     TC_ASSERT(c != NULL);
     tc_err err = TC_OK;
@@ -73,6 +92,8 @@ tc_err credentials_load(struct credentials **newest, const char *text, const cha
     else if ((err = parse(c)) != TC_OK)
         tc_buf_printf(ret_why, "%s: each must be ID:SECRET, at least one and at most %d",
                       file[0] ? "--credentials-file" : "--credentials", API_CREDENTIALS_MAX);
+    else
+        err = add_canary(c, o->canary_credentials, ret_why);
     if (err != TC_OK) {
         credentials_free(c);
         return TC_EINVAL;
@@ -87,6 +108,7 @@ void credentials_free(struct credentials *newest) {
     while (newest) {
         struct credentials *older = newest->older;
         tc_buf_deinit(&newest->text);
+        tc_buf_deinit(&newest->canary_text);
         free(newest);
         newest = older;
     }

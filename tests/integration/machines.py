@@ -1,7 +1,7 @@
 """Several machines on this one, as docs/DEPLOYMENT.md has them: a network namespace each, with an /etc/tercet and a
 /var/lib/tercet of its own. Run by test_deploy.py in namespaces that end with it.
 
-Usage: unshare --net --mount --pid --fork --kill-child --mount-proc machines.py BIN FOLDER change|upgrade|lose
+Usage: unshare --net --mount --pid --fork --kill-child --mount-proc machines.py BIN FOLDER change|upgrade|lose|roles
 """
 import pathlib
 import re
@@ -13,7 +13,9 @@ import threading
 import time
 
 import boto3
+import pytest
 from botocore.config import Config
+from botocore.exceptions import ClientError
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "chaos"))
 from net import Host, make_hub  # noqa: E402
@@ -100,9 +102,8 @@ class Machine(Host):
     def tercet(self, *args):
         return subprocess.run(self.command(BIN / "tercet", *args), capture_output=True, text=True)
 
-    def client(self):
-        told = init()
-        key, secret = re.search(r"ACCESS_KEY_ID=(\S+) AWS_SECRET_ACCESS_KEY=(\S+)", told).groups()
+    def client(self, credentials=None):
+        key, secret = credentials or re.search(r"ACCESS_KEY_ID=(\S+) AWS_SECRET_ACCESS_KEY=(\S+)", init()).groups()
         return boto3.client("dynamodb", endpoint_url=f"https://{self.ip}:8000", verify=str(DEPLOY / "ca.crt"), region_name="us-east-1",
                             aws_access_key_id=key, aws_secret_access_key=secret, config=Config(retries={"total_max_attempts": 8}))
 
@@ -203,6 +204,32 @@ def lose():
     print("every item is there")
 
 
+def roles():
+    a, b, c = three_machines()
+    for holder in ("router", "monitor"):
+        files = ("--tls-cert", f"/etc/tercet/{holder}.crt", "--tls-key", f"/etc/tercet/{holder}.key", "--tls-ca", "/etc/tercet/ca.crt")
+        for command in (("drain", "storage-b"), ("move", "1", "storage-a", "storage-b")):
+            refused = a.tercet(*command, *files)
+            assert refused.returncode != 0 and "role" in refused.stderr, refused
+    assert "draining" not in a.tercet("nodes").stdout
+
+    canary = a.client(re.search(r"canary-credentials = (\S+):(\S+)", (DEPLOY / A / "tercet.conf").read_text()).groups())
+    key = {"pk": {"S": "1"}}
+    wait_for("the cluster is healthy, with its canaries", 60, lambda: a.tercet("status").returncode == 0)
+    canary.get_item(TableName="tercet-canary-a", Key=key)
+    for forbidden in (lambda: canary.get_item(TableName="things", Key=key), lambda: canary.put_item(TableName="things", Item=key),
+                      lambda: canary.get_item(TableName="arn:aws:dynamodb:us-east-1:000000000000:table/things", Key=key),
+                      lambda: canary.put_item(TableName="tercet-canary-txn.tokens", Item=key),
+                      lambda: canary.batch_get_item(RequestItems={"things": {"Keys": [key]}}),
+                      lambda: canary.delete_table(TableName="tercet-canary-a"), canary.list_tables):
+        with pytest.raises(ClientError, match="AccessDeniedException.*tercet-canary is not authorized"):
+            forbidden()
+    assert count(c.client()) == ITEMS
+    for m in (a, b, c):
+        m.stop()
+    print("every item is there")
+
+
 def broken_programs():
     """Their router ends at once."""
     folder = WORK / "broken"
@@ -236,4 +263,4 @@ def upgrade():
     print("every item is there")
 
 
-{"change": change, "upgrade": upgrade, "lose": lose}[sys.argv[3]]()
+{"change": change, "upgrade": upgrade, "lose": lose, "roles": roles}[sys.argv[3]]()

@@ -12,10 +12,10 @@ from conftest import BIN
 SPACES = ("unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc")
 
 
-@pytest.mark.parametrize("what", ["change", "upgrade", "lose"])
+@pytest.mark.parametrize("what", ["change", "upgrade", "lose", "roles"])
 def test_machines(what):
     """change: they join, are replaced and leave. upgrade: each gets a package, and the old one back when it is worse.
-    lose: all disks are lost at once."""
+    lose: all disks are lost at once. roles: restricted certificates and the canary's key are refused elsewhere."""
     if os.getuid() != 0 or subprocess.run([*SPACES, "true"], capture_output=True).returncode != 0:
         pytest.skip("network namespaces are not permitted here")
     with tempfile.TemporaryDirectory(prefix="tercet-test-") as work:

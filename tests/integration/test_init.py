@@ -160,9 +160,14 @@ def test_an_older_cluster_gets_new_options_only_when_asked(work):
     edit(config(work, "10.0.0.1"))
     assert "--buckets" in init("b=10.0.0.4")[1]
     text = config(work, "10.0.0.1").read_text()
+    assert "canary-credentials" not in text and "router.crt" not in text
     assert "buckets" not in text and "[backup]" not in text and "scrubber = 10.0.0.1:7105\n" in text
     init("--buckets", "dir:/var/lib/tercet/scrubber/buckets", "--s3-credentials", "keys")
     assert [len(hosts_of(work, role)) for role in ("archiver", "scrubber", "backup")] == [2, 2, 1]
+    node_certificate = (work / "cluster/10.0.0.1/node.crt").read_text()
+    restarts = re.findall(r"try-restart tercet@(\w+)", init("--separate-roles")[0])
+    assert restarts == ["router"] * 4 + ["canary"] * 4
+    assert "SECRET" not in config(work, "10.0.0.1").read_text() and (work / "cluster/10.0.0.1/node.crt").read_text() == node_certificate
     assert_edited(config(work, "10.0.0.1"))
 
 

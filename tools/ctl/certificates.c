@@ -1,6 +1,7 @@
 #include "certificates.h"
 
 #include "files.h"
+#include "rpc/role.h"
 
 #include <arpa/inet.h>
 #include <openssl/evp.h>
@@ -155,22 +156,37 @@ tc_err certificates_create_authority(const char *directory, const char *cluster)
     return err;
 }
 
-tc_err certificates_issue(const char *directory, const char *to, const char *host) {
+static const struct holder {
+    const char *key, *cert, *role_name;
+} holders[] = {
+    [CERTIFICATES_NODE] = {"node.key", "node.crt", ""},
+    [CERTIFICATES_ROUTER] = {"router.key", "router.crt", ",URI:" RPC_ROLE_PREFIX "router"},
+    [CERTIFICATES_MONITOR] = {"monitor.key", "monitor.crt", ",URI:" RPC_ROLE_PREFIX "monitor"},
+};
+
+bool certificates_exist(const char *machine, enum certificates_holder holder) {
+    return files_exists(machine, holders[holder].key) &&
+           files_exists(machine, holders[holder].cert);
+}
+
+tc_err certificates_issue(const char *directory, const char *to, const char *host,
+                          enum certificates_holder holder) {
+    const struct holder *h = &holders[holder];
     struct pair authority = {0}, p = {0};
     struct in6_addr address;
     char names[512], subject[SUBJECT_BYTES];
     bool is_address =
         inet_pton(AF_INET, host, &address) == 1 || inet_pton(AF_INET6, host, &address) == 1;
-    snprintf(names, sizeof names, "%s:%s,DNS:localhost,IP:127.0.0.1,IP:::1",
-             is_address ? "IP" : "DNS", host);
+    snprintf(names, sizeof names, "%s:%s,DNS:localhost,IP:127.0.0.1,IP:::1%s",
+             is_address ? "IP" : "DNS", host, h->role_name);
     snprintf(subject, sizeof subject, "%.64s", host);
     tc_err err = load_authority(directory, "ca.key", &authority);
     if (err == TC_OK)
         err = generate(&p, &authority, subject, names);
     if (err == TC_OK)
-        err = save_key(to, "node.key", p.key);
+        err = save_key(to, h->key, p.key);
     if (err == TC_OK)
-        err = save_cert(to, "node.crt", TC_SLICE_EMPTY, p.cert);
+        err = save_cert(to, h->cert, TC_SLICE_EMPTY, p.cert);
     pair_deinit(&authority);
     pair_deinit(&p);
     return err;
@@ -223,9 +239,10 @@ tc_err certificates_switch_authority(const char *directory) {
     return err;
 }
 
-bool certificates_is_current(const char *directory, const char *machine) {
+bool certificates_is_current(const char *directory, const char *machine,
+                             enum certificates_holder holder) {
     struct pair authority = {0};
-    BIO *file = open_file(machine, "node.crt");
+    BIO *file = open_file(machine, holders[holder].cert);
     X509 *cert = read_cert(file);
     bool current = cert && load_authority(directory, "ca.key", &authority) == TC_OK &&
                    X509_verify(cert, authority.key) == 1;

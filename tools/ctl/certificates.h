@@ -1,4 +1,4 @@
-/* certificates: a private certificate authority, and one certificate for each machine, as PEM
+/* certificates: a private certificate authority, and the certificates of each machine, as PEM
  * files.
  *
  *   DIRECTORY/ca.crt        every authority that is trusted: one, or two during a rotation
@@ -18,11 +18,22 @@ enum {
     CERTIFICATES_NODE_DAYS = 365,
 };
 
+/* Whose certificate it is. The files are named after it; rpc/role.h describes the roles. */
+enum certificates_holder {
+    CERTIFICATES_NODE, /* unrestricted */
+    CERTIFICATES_ROUTER,
+    CERTIFICATES_MONITOR,
+    CERTIFICATES_HOLDERS,
+};
+
 TC_MUST_USE tc_err certificates_create_authority(const char *directory, const char *cluster);
-/* Write a new TO/node.key and TO/node.crt for the address or name `host`, and for localhost. */
-TC_MUST_USE tc_err certificates_issue(const char *directory, const char *to, const char *host);
-/* Whether MACHINE/node.crt was signed by the authority that signs now. */
-bool certificates_is_current(const char *directory, const char *machine);
+/* Write a new key and certificate into TO, for the address or name `host`, and for localhost. */
+TC_MUST_USE tc_err certificates_issue(const char *directory, const char *to, const char *host,
+                                      enum certificates_holder holder);
+bool certificates_exist(const char *machine, enum certificates_holder holder);
+/* Whether the certificate in MACHINE was signed by the authority that signs now. */
+bool certificates_is_current(const char *directory, const char *machine,
+                             enum certificates_holder holder);
 
 enum certificates_rotation {
     CERTIFICATES_ONE_AUTHORITY,

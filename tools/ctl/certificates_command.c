@@ -13,7 +13,7 @@ static const char usage[] =
     "Changes the files that `tercet init` wrote, and prints the commands that install them. The\n"
     "cluster keeps serving. Each step can be repeated.\n"
     "\n"
-    "  renew           a new key and a certificate for one year, for one machine or for all\n"
+    "  renew           new keys and certificates for one year, for one machine or for all\n"
     "\n"
     "To replace the certificate authority, finish these three steps one after the other:\n"
     "\n"
@@ -31,7 +31,8 @@ static tc_err renew(const struct selection *s) {
     char machine[PLAN_PATH_BYTES];
     for (size_t i = s->first; i < s->end; i++) {
         plan_machine_directory(&s->plan, i, machine);
-        TC_TRY(certificates_issue(s->plan.directory, machine, s->plan.machines[i].host));
+        for (enum certificates_holder h = 0; h < plan_certificate_count(&s->plan); h++)
+            TC_TRY(certificates_issue(s->plan.directory, machine, s->plan.machines[i].host, h));
     }
     return TC_OK;
 }
@@ -74,8 +75,9 @@ static tc_err remove_old_ca(const struct selection *s) {
         return wrong_order("switch-ca");
     for (size_t i = s->first; i < s->end; i++) {
         plan_machine_directory(&s->plan, i, machine);
-        if (!certificates_is_current(s->plan.directory, machine))
-            return wrong_order("switch-ca");
+        for (enum certificates_holder h = 0; h < plan_certificate_count(&s->plan); h++)
+            if (!certificates_is_current(s->plan.directory, machine, h))
+                return wrong_order("switch-ca");
     }
     TC_TRY(certificates_drop_old_authorities(s->plan.directory));
     return copy_trusted(s);

@@ -247,8 +247,9 @@ void cluster_choose_scrubber(struct cluster *c) {
 
 static void end_as_stranger(struct cluster *c, const char *addr) {
     fprintf(stderr,
-            "tercet: %s does not belong to the cluster '%s'; nothing was done. Its own --cluster "
-            "stands in the `started` line of its log\n",
+            "tercet: %s does not belong to the cluster '%s', or the role of --tls-cert does not "
+            "allow this command; nothing was done. Its log says which, and its own --cluster is in "
+            "the `started` line there\n",
             addr, c->name);
     cluster_close(c);
     exit(2);

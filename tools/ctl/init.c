@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 
 enum {
+    SECRET_CHARS = 40,
     URL_BYTES_MAX = 960, /* the daemons accept 1024, including the path of the credentials */
 };
 
@@ -24,7 +25,7 @@ static const char usage[] =
     "authority\n"
     "and the clients' access key, so keep it safe.\n"
     "\n"
-    "A cluster needs three zones, because no two replicas of an item share one. HOST is the "
+    "A cluster needs three zones, for the three replicas of each item. HOST is the "
     "address\n"
     "or name at which clients and the other machines reach the machine.\n"
     "\n"
@@ -42,6 +43,9 @@ static const char usage[] =
     "  --allowed-buckets LIST   the buckets that exports and imports may use, separated by "
     "commas,\n"
     "                           or * for all (default: none on S3, all in a directory)\n"
+    "  --separate-roles         give routers and canaries restricted certificates and keys, as a "
+    "new\n"
+    "                           cluster does; release 3817545 cannot start with them\n"
     "\n"
     "Example: tercet init cluster a=10.0.0.1 b=10.0.0.2 c=10.0.0.3\n";
 
@@ -49,6 +53,7 @@ struct arguments {
     const char *directory, *remove, *cluster, *archive, *s3_credentials, *buckets, *allowed_buckets;
     const char *machines[PLAN_MACHINES_MAX];
     size_t machine_count;
+    bool separate_roles;
 };
 
 static bool parse(int argc, char **argv, struct arguments *a) {
@@ -66,6 +71,10 @@ static bool parse(int argc, char **argv, struct arguments *a) {
             ctl_option(argc, argv, &i, "--buckets", &a->buckets) ||
             ctl_option(argc, argv, &i, "--allowed-buckets", &a->allowed_buckets))
             continue;
+        if (strcmp(argv[i], "--separate-roles") == 0) {
+            a->separate_roles = true;
+            continue;
+        }
         if (argv[i][0] == '-' || a->machine_count == PLAN_MACHINES_MAX) {
             fprintf(stderr, "tercet init: unexpected argument '%s'\n\n%s", argv[i], usage);
             return false;
@@ -170,19 +179,23 @@ static bool store_s3_credentials(const char *path, struct plan *p) {
     return done;
 }
 
-static bool make_access_key(struct plan *p) {
+/* Write the prefix and `count` random characters, unless the key exists. */
+static bool make_key(char *key, const char *prefix, size_t count) {
     static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
-    unsigned char bytes[56];
-    if (p->access_key[0])
+    unsigned char bytes[SECRET_CHARS];
+    if (key[0])
         return true;
     if (!require(RAND_bytes(bytes, sizeof bytes) == 1, "OpenSSL has no random numbers"))
         return false;
-    snprintf(p->access_key, sizeof p->access_key, "TERCET");
-    for (size_t i = 0; i < 14; i++)
-        p->access_key[6 + i] = digits[bytes[i] % 32];
-    for (size_t i = 0; i < 40; i++)
-        p->secret_key[i] = digits[bytes[14 + i] % 32];
+    char *end = stpcpy(key, prefix);
+    for (size_t i = 0; i < count; i++)
+        end[i] = digits[bytes[i] % 32];
     return true;
+}
+
+static bool make_keys(struct plan *p, bool with_roles) {
+    return make_key(p->access_key, "TERCET", 14) && make_key(p->secret_key, "", SECRET_CHARS) &&
+           (!with_roles || make_key(p->canary_secret_key, "", SECRET_CHARS));
 }
 
 /* The plan is saved last, so that the same command can be repeated after a failure. */
@@ -213,5 +226,6 @@ int ctl_init(int argc, char **argv) {
     (void)umask(077); /* the directories hold secrets */
     if (a.s3_credentials && !store_s3_credentials(a.s3_credentials, &p))
         return 2;
-    return make_access_key(&p) && write_all(&previous, &p) ? 0 : 1;
+    return make_keys(&p, a.separate_roles || previous.count == 0) && write_all(&previous, &p) ? 0
+                                                                                              : 1;
 }

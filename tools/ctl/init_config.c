@@ -92,6 +92,31 @@ static void append_section_head(const struct plan_machine *m, const struct daemo
     tc_buf_printf(text, "\nadmin-listen = 127.0.0.1:%u\n", row->rpc + ADMIN_PORT_OFFSET);
 }
 
+static void append_router(const struct plan *p, struct tc_buf *text) {
+    const char *holder = plan_has_roles(p) ? "router" : "node";
+    tc_buf_printf(text,
+                  "http-listen = 0.0.0.0:%d\nhttps-cert = /etc/tercet/%s.crt\n"
+                  "https-key = /etc/tercet/%s.key\nauth = strict\n"
+                  "credentials-file = /etc/tercet/credentials\n",
+                  INIT_PORT_HTTP, holder, holder);
+    if (plan_has_roles(p))
+        tc_buf_printf(text,
+                      "canary-credentials = " PLAN_CANARY_ACCESS_KEY ":%s\n"
+                      "tls-cert = /etc/tercet/router.crt\ntls-key = /etc/tercet/router.key\n",
+                      p->canary_secret_key);
+}
+
+static void append_canary(const struct plan *p, struct tc_buf *text) {
+    bool has_roles = plan_has_roles(p);
+    tc_buf_printf(text,
+                  "https = true\nhttps-ca = /etc/tercet/ca.crt\naccess-key = %s\nsecret-key = %s\n",
+                  has_roles ? PLAN_CANARY_ACCESS_KEY : p->access_key,
+                  has_roles ? p->canary_secret_key : p->secret_key);
+    if (has_roles)
+        tc_buf_append_str(
+            text, "tls-cert = /etc/tercet/monitor.crt\ntls-key = /etc/tercet/monitor.key\n");
+}
+
 static void append_section(const struct plan *p, size_t at, const struct daemon_port *row,
                            struct tc_buf *text) {
     const char *daemon = row->daemon;
@@ -104,16 +129,9 @@ static void append_section(const struct plan *p, size_t at, const struct daemon_
         init_config_address(p->machines[at].host, row->rpc, text);
         tc_buf_append_str(text, "\n");
     } else if (strcmp(daemon, "router") == 0) {
-        tc_buf_printf(text,
-                      "http-listen = 0.0.0.0:%d\nhttps-cert = /etc/tercet/node.crt\n"
-                      "https-key = /etc/tercet/node.key\nauth = strict\n"
-                      "credentials-file = /etc/tercet/credentials\n",
-                      INIT_PORT_HTTP);
+        append_router(p, text);
     } else if (strcmp(daemon, "canary") == 0) {
-        tc_buf_printf(text,
-                      "https = true\nhttps-ca = /etc/tercet/ca.crt\n"
-                      "access-key = %s\nsecret-key = %s\n",
-                      p->access_key, p->secret_key);
+        append_canary(p, text);
     }
 }
 

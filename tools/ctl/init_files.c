@@ -83,8 +83,9 @@ static tc_err write_machine(const struct plan *previous, const struct plan *p, s
     plan_machine_directory(p, at, directory);
     ret->is_new = plan_find(previous, p->machines[at].host) == SIZE_MAX;
     TC_TRY(make_directory(directory));
-    if (ret->is_new || !files_exists(directory, "node.crt") || !files_exists(directory, "node.key"))
-        TC_TRY(certificates_issue(p->directory, directory, p->machines[at].host));
+    for (enum certificates_holder h = 0; h < plan_certificate_count(p); h++)
+        if (ret->is_new || !certificates_exist(directory, h))
+            TC_TRY(certificates_issue(p->directory, directory, p->machines[at].host, h));
     if (ret->is_new || !files_exists(directory, "ca.crt"))
         TC_TRY(files_copy(p->directory, directory, "ca.crt"));
     if (ret->is_new || !files_exists(directory, "credentials"))

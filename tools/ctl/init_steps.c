@@ -105,12 +105,25 @@ static bool needs_restart(const struct init_machine *m) {
     return false;
 }
 
+static bool gets_canary_key(const struct init_machine *m) {
+    return !m->is_new && config_text_value(&m->before, "router", "canary-credentials") == NULL &&
+           config_text_value(&m->after, "router", "canary-credentials") != NULL;
+}
+
 /* A machine may be restarted only while every group has three replicas. */
 static void print_restarts(const struct plan *p, const struct init_machine *machines) {
     const char *title = "Then restart the daemons whose settings have changed, in this order:\n\n";
+    /* Every router must know the canaries' key before a canary uses it. */
+    for (size_t i = 0; i < p->count; i++) {
+        if (!gets_canary_key(&machines[i]))
+            continue;
+        printf("%s  ssh root@%s systemctl try-restart tercet@router\n", title, p->machines[i].host);
+        title = "";
+    }
     for (size_t i = 0; i < p->count; i++) {
         const char *host = p->machines[i].host;
-        if (!needs_restart(&machines[i]) && !has_changed(&machines[i], "routers"))
+        if (!needs_restart(&machines[i]) && !has_changed(&machines[i], "routers") &&
+            !gets_canary_key(&machines[i]))
             continue;
         fputs(title, stdout);
         title = "";

@@ -64,8 +64,8 @@ static tc_err merge_config(struct install *in, const char *name, bool has_base) 
 /* The list of daemons has no edits worth keeping. A renewal must take effect, but not on a machine
  * that the operator has given certificates of another authority. */
 static bool is_replaced_despite_edits(const struct install *in, const char *name) {
-    bool is_tls = strcmp(name, "node.crt") == 0 || strcmp(name, "node.key") == 0 ||
-                  strcmp(name, "ca.crt") == 0;
+    const char *ending = strrchr(name, '.');
+    bool is_tls = ending && (strcmp(ending, ".crt") == 0 || strcmp(ending, ".key") == 0);
     return strcmp(name, "daemons") == 0 || (is_tls && in->has_same_authority);
 }
 

@@ -1,5 +1,6 @@
 #include "plan.h"
 
+#include "certificates.h"
 #include "config_text.h"
 #include "files.h"
 
@@ -123,6 +124,14 @@ size_t plan_zone_count(const struct plan *p) {
     return zones_before(p, p->count);
 }
 
+bool plan_has_roles(const struct plan *p) {
+    return p->canary_secret_key[0] != '\0';
+}
+
+unsigned plan_certificate_count(const struct plan *p) {
+    return plan_has_roles(p) ? CERTIFICATES_HOLDERS : CERTIFICATES_NODE + 1;
+}
+
 bool plan_is_s3(const char *url) {
     return strncmp(url, "s3:", 3) == 0;
 }
@@ -196,6 +205,7 @@ bool plan_load(const char *directory, struct plan *ret_plan) {
     load_text(&c, "allowed-buckets", p->allowed_buckets, sizeof p->allowed_buckets);
     load_text(&c, "access-key", p->access_key, sizeof p->access_key);
     load_text(&c, "secret-key", p->secret_key, sizeof p->secret_key);
+    load_text(&c, "canary-secret-key", p->canary_secret_key, sizeof p->canary_secret_key);
     p->has_s3_credentials = files_exists(directory, "s3-credentials");
     for (size_t i = 0; i < c.count && loaded; i++)
         if (strcmp(c.entries[i].line.name, "machine") == 0 ||
@@ -221,6 +231,8 @@ bool plan_save(const struct plan *p) {
                   "# Written by `tercet init`, which reads it when machines are added.\n"
                   "cluster = %s\narchive = %s\naccess-key = %s\nsecret-key = %s\n",
                   p->cluster, p->archive, p->access_key, p->secret_key);
+    if (plan_has_roles(p))
+        tc_buf_printf(&text, "canary-secret-key = %s\n", p->canary_secret_key);
     if (p->buckets[0])
         tc_buf_printf(&text, "buckets = %s\nallowed-buckets = %s\n", p->buckets,
                       p->allowed_buckets);

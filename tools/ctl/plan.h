@@ -19,6 +19,8 @@ enum {
     PLAN_ZONES_MIN = 3,
 };
 
+#define PLAN_CANARY_ACCESS_KEY "tercet-canary"
+
 struct plan_machine {
     char zone[33];
     char host[PLAN_HOST_BYTES]; /* letters, digits and ".:-_" */
@@ -36,6 +38,8 @@ struct plan {
     bool has_s3_credentials;
     char access_key[32];
     char secret_key[64];
+    /* Empty if routers and canaries use the machine's certificate and the clients' access key. */
+    char canary_secret_key[64];
     size_t count;
     struct plan_machine machines[PLAN_MACHINES_MAX];
     /* The highest number of a removed machine in each zone. Numbers are not used again, because
@@ -59,6 +63,10 @@ bool plan_remove(struct plan *p, const char *host);
 size_t plan_find(const struct plan *p, const char *host);
 size_t plan_zone_count(const struct plan *p);
 void plan_machine_directory(const struct plan *p, size_t at, char ret_path[PLAN_PATH_BYTES]);
+
+bool plan_has_roles(const struct plan *p);
+/* Each machine has so many of the certificates in enum certificates_holder. */
+unsigned plan_certificate_count(const struct plan *p);
 
 bool plan_is_s3(const char *url);
 /* Whether the machine with this index runs the daemon, such as "archiver". */

@@ -17,7 +17,8 @@ struct api *api_new(const struct api_config *config) {
     struct api *a = calloc(1, sizeof *a);
     TC_ASSERT(a != NULL);
     a->config = *config;
-    a->first = (struct api_credentials){config->credentials, config->credential_count};
+    a->first =
+        (struct api_credentials){.list = config->credentials, .count = config->credential_count};
     a->credentials = &a->first;
     for (unsigned i = 0; i < config->loop_count; i++) {
         uint64_t seed = i;
@@ -197,6 +198,8 @@ static void execute(struct api_request *req) {
             api_fail_request(req, d->error, tc_buf_slice(&d->text));
         return;
     }
+    if (!api__authorize(req))
+        return;
     req->http->expected_bytes = expected_bytes(req->op);
     req->api->config.executor.execute(req->api->config.executor.user, req);
 }

@@ -33,6 +33,7 @@ struct api_request {
     struct tc_arena *arena;
     struct tc_buf *out;       /* the answer's body; empty at first */
     struct tc_slice key_id;   /* who signed */
+    bool is_canary;           /* key_id is the canary_key_id */
     struct tc_slice region;   /* as signed; for ARNs */
     const char *content_type; /* of the answer: that of the request */
     struct tc_slice host;     /* Host header; for DescribeEndpoints */
@@ -69,6 +70,8 @@ struct api_credential {
 struct api_credentials {
     const struct api_credential *list;
     size_t count;
+    /* This key id may only create, read and write the canaries' tables. It may be empty. */
+    struct tc_slice canary_key_id;
 };
 
 struct api_config {

@@ -1,5 +1,8 @@
 #include "router/api/api_private.h"
 
+#include "engine/system/system.h"
+#include "router/api/api_arn.h"
+
 #include <time.h>
 
 /* False: it is only what this machine takes for the time. */
@@ -91,6 +94,8 @@ enum api_error api__authenticate(struct api_request *req) {
     if (verdict == SIGV4_MISMATCH && lookup.stranger)
         verdict = SIGV4_UNKNOWN_KEY; /* it signed with none of the secrets that strangers may use */
     req->key_id = who.key_id;
+    req->is_canary =
+        who.key_id.len > 0 && tc_slice_eq(who.key_id, lookup.credentials->canary_key_id);
     req->region = who.region;
     if (verdict != SIGV4_OK) {
         tc_buf_clear(&loop->decoder.text);
@@ -102,4 +107,36 @@ enum api_error api__authenticate(struct api_request *req) {
         return API_SERVICE_UNAVAILABLE;
     }
     return error_of(verdict);
+}
+
+static struct tc_slice table_name(const struct api_request *req) {
+    const struct api_shape *shape = req->op->shape;
+    for (size_t i = 0; shape && i < shape->count; i++)
+        if (shape->fields[i].kind == API_KIND_TABLE)
+            return *(const struct tc_slice *)(const void *)((const char *)req->input +
+                                                            shape->fields[i].offset);
+    return TC_SLICE_EMPTY;
+}
+
+static bool is_probe(enum api_op op, struct tc_slice table) {
+    return (op == API_OP_CREATE_TABLE || op == API_OP_GET_ITEM || op == API_OP_PUT_ITEM) &&
+           tc_slice_has_prefix(table, TC_SLICE_LIT(SYSTEM_TABLE_PREFIX)) &&
+           !tc_slice_eq(table, TC_SLICE_LIT(SYSTEM_TOKEN_TABLE));
+}
+
+bool api__authorize(struct api_request *req) {
+    if (!req->is_canary || is_probe(req->op->op, table_name(req)))
+        return true;
+    struct api_arn table = {.region = req->region, .table = table_name(req)};
+    struct tc_buf arn = {0};
+    table.table = table.table.len > 0 ? table.table : TC_SLICE_LIT("*");
+    api_arn_write(&arn, table);
+    api_fail(req, API_ACCESS_DENIED,
+             "User: arn:aws:iam::" API_ACCOUNT_ID ":user/%.*s is not authorized to perform: "
+             "dynamodb:%s on resource: %.*s because no identity-based policy allows the "
+             "dynamodb:%s action",
+             TC_SLICE_ARGS(req->key_id), req->op->name, TC_SLICE_ARGS(tc_buf_slice(&arn)),
+             req->op->name);
+    tc_buf_deinit(&arn);
+    return false;
 }

@@ -29,6 +29,8 @@ struct api {
 /* api_auth.c: verify the signature and note who signed. Otherwise the text goes to the loop's
  * decoder. */
 enum api_error api__authenticate(struct api_request *req);
+/* Check that the signer may make the decoded request. False: the request was answered. */
+bool api__authorize(struct api_request *req);
 
 /* api.c: serve a request whose head is that of a call; type: the media type of both bodies. */
 void api__call(struct api *a, struct http_request *r, const char *type);

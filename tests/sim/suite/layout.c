@@ -128,6 +128,10 @@ static void args_lifetime(struct suite_proc *p) {
         suite_proc_arg(p, "--bundle-age-ms=300ms");
     if (strcmp(p->kind, "archiver") == 0)
         suite_proc_arg(p, "--bundle-wait-ms=50ms");
+    if (strcmp(p->kind, "router") == 0 && p->suite->seed % 5 == 0) {
+        arg_list(p, "--scrubber", "scrubber", /* http= */ false);
+        suite_proc_arg(p, "--availability-interval-ms=3s");
+    }
 }
 
 static void args_of(struct suite_proc *p) {

@@ -1,6 +1,8 @@
 /* The archive holds nothing that no restore point needs. The checks read the object store as an
  * operator could, and take the restore points from the model. */
+#include "availability/tally/tally.h"
 #include "base/assert.h"
+#include "base/probe.h"
 #include "engine/archive/manifest.h"
 #include "engine/archive/url.h"
 #include "engine/system/system.h"
@@ -166,8 +168,25 @@ static bool is_internal(uint64_t group_id) {
     return group_id == SYSTEM_GID || (table && strstr(table, SYSTEM_TABLE_PREFIX) == table);
 }
 
+/* Reports are deleted only after their day's totals were written, and totals stay readable. */
+static void check_availability(struct walk *w, const char *key) {
+    uint32_t day = 0;
+    if (sscanf(key, "availability/days/%" SCNu32, &day) != 1)
+        return;
+    struct tc_buf bytes = {0};
+    Tercet__Pb__AvailabilityDay *totals = objstore_get(w->store, key, &bytes) == TC_OK
+                                              ? availability_unpack(tc_buf_slice(&bytes), day)
+                                              : NULL;
+    if (totals == NULL || totals->n_rows == 0 || totals->damaged_reports > 0)
+        suite_fail(life.suite, "%s is damaged or empty", key);
+    TC_PROBE("lifetime: the archive has a day's availability");
+    if (totals)
+        tercet__pb__availability_day__free_unpacked(totals, NULL);
+    tc_buf_deinit(&bytes);
+}
+
 static void check_leftover(struct walk *w, const char *key) {
-    (void)w;
+    check_availability(w, key);
     if ((group_of(key) != 0 && !is_internal(group_of(key))) || strstr(key, "backups/") == key ||
         strstr(key, "unused/") == key)
         suite_fail(life.suite, "the archive keeps %s, weeks after the last table and backup", key);

@@ -123,7 +123,8 @@ static void credentials_are_replaced(void **state) {
     const struct api_credential list[] = {{TC_SLICE_LIT("tercet"), TC_SLICE_LIT("next")},
                                           {TC_SLICE_LIT("tercet"), TC_SLICE_LIT("old")},
                                           {TC_SLICE_LIT("more"), TC_SLICE_LIT("mine")}};
-    const struct api_credentials three = {list, 3}, first = {list, 1};
+    const struct api_credentials three = {.list = list, .count = 3},
+                                 first = {.list = list, .count = 1};
     static const char *const cases[][2] = {{"tercet", "next"}, {"tercet", "old"}, {"more", "mine"}};
     api_set_credentials(f->api, &three);
     for (size_t i = 0; i < 3; i++) {

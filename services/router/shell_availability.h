@@ -1,0 +1,14 @@
+/* shell_availability: counts the requests for items, by table (docs/AVAILABILITY.md). */
+#ifndef TC_SERVICES_ROUTER_SHELL_AVAILABILITY_H
+#define TC_SERVICES_ROUTER_SHELL_AVAILABILITY_H
+
+#include "availability/reporter/reporter.h"
+#include "metrics.h"
+#include "router/api/api.h"
+
+/* A batch or a transaction counts once for each of its tables. Any thread; reporter may be NULL. */
+void availability_observe(const struct router_metrics *metrics,
+                          struct availability_reporter *reporter, const struct api_request *req,
+                          enum api_error error, uint64_t now_s);
+
+#endif
