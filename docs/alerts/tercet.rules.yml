@@ -35,6 +35,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $value | humanizePercentage }} of the requests fail for the service's own fault (5xx)"
           runbook: docs/runbooks/failing-requests.md
+      - alert: TercetTableUnavailable
+        expr: sum by (table) (rate(tercet_router_table_failed_total[5m])) / sum by (table) (rate(tercet_router_table_requests_total[5m])) > 0.0001
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.table }} misses the objective of 99.99 %: {{ $value | humanizePercentage }} of its requests failed in five minutes"
+          runbook: docs/runbooks/failing-requests.md
       - alert: TercetRouterSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(tercet_router_request_seconds_bucket{op=~"GetItem|PutItem|UpdateItem|DeleteItem"}[5m]))) > 0.5
         for: 5m

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "daemon/check.h"
+#include "daemon/crashes.h"
 #include "daemon/process_metrics.h"
 #include "daemon/reload.h"
 #include "daemon/worker.h"
@@ -207,6 +208,7 @@ bool daemon_setup(struct daemon *d, const struct daemon_spec *spec, int argc, ch
     }
     if (!spec->serves_requests)
         daemon_turns_behind(&d->turns);
+    daemon_crashes_begin();
     set_up_parts(d);
     report_ignored_options(d);
     return true;
@@ -399,6 +401,7 @@ static void tell_end(struct daemon *d) {
 int daemon_teardown(struct daemon *d) {
     daemon_serve_end(d);
     tell_end(d);
+    daemon_crashes_end();
     daemon_history_deinit(&d->history);
     daemon_metrics_free(d->metrics);
     daemon_log_free(d->log);

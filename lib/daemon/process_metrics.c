@@ -1,6 +1,7 @@
 #include "daemon/process_metrics.h"
 
 #include "daemon/cgroup.h"
+#include "daemon/crashes.h"
 #include "daemon/metrics_private.h"
 #include "version.h"
 
@@ -81,6 +82,10 @@ static double cpu_s(void) {
     return seconds(CLOCK_PROCESS_CPUTIME_ID);
 }
 
+static double recent_crashes(void) {
+    return daemon_crashes_recent();
+}
+
 #define BUILD_HELP "1; which version and commit runs"
 
 const char *daemon_version(void) {
@@ -97,6 +102,9 @@ static const struct {
     {"process_open_fds", "gauge", "", "open files and connections", open_files},
     {"process_max_fds", "gauge", "", "how many there may be", max_files},
     {"process_start_time_seconds", "gauge", "seconds", "Unix time of the start", start_s},
+    {"process_recent_crashes", "gauge", "",
+     "earlier processes of this systemd service that started and crashed within 30 minutes",
+     recent_crashes},
     {"process_cpu_seconds_total", "counter", "seconds", "time on processors", cpu_s},
 };
 

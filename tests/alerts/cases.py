@@ -60,6 +60,8 @@ def healthy():
             all_series |= {metric(node, n): "0" for n in COUNTERS.get(job, [])}
     for node in DAEMONS["router"]:
         all_series[metric(node, "request_seconds_count", op="GetItem")] = "0+6000"
+        all_series[metric(node, "table_requests_total", table="t")] = "0+60000"
+        all_series[metric(node, "table_failed_total", table="t")] = "0"
         for le, share in {"0.016777216": 5900, "0.268435456": 6000, "1.073741824": 6000, "+Inf": 6000}.items():
             all_series[metric(node, "request_seconds_bucket", op="GetItem", le=le)] = f"0+{share}"
         for outcome, rate in {"ok": 60, "timeout": 0, "unreachable": 0}.items():
@@ -111,6 +113,8 @@ CASES = {
     "a canary reads what it did not write": (
         {metric("canary-a", "inconsistent_total", router="router-a"): "1"}, {1: "TercetCanaryInconsistent"}),
     "a router answers with errors": ({metric("router-a", "failed_total"): "0+600"}, {2: "TercetRouterErrors"}),
+    "a table misses its objective": ({metric("router-a", "table_failed_total", table="t"): "0+18"}, {8: "TercetTableUnavailable"}),
+    "a table fails within its objective": ({metric("router-a", "table_failed_total", table="t"): "0+9"}, {8: ""}),
     "a router is slow": (
         {metric("router-a", "request_seconds_bucket", op="GetItem", le="0.016777216"): "59000+3000",
          metric("router-a", "request_seconds_bucket", op="GetItem", le="0.268435456"): "60000+3000"},

@@ -42,6 +42,11 @@ struct rule {
 
 /* Likely causes come before their consequences. */
 static const struct rule rules[] = {
+    {"process_recent_crashes",
+     GAUGE,
+     2,
+     "it has crashed # times within 30 minutes",
+     {"TercetDaemonRestarts", "Read in its log why it has ended.", "docs/runbooks/daemon-down.md"}},
     {"tercet_storage_replicas_diverged",
      GAUGE,
      0,
@@ -158,6 +163,9 @@ static const struct rule rules[] = {
      "# restores have failed in the last hour", READ_JOB_LOG("TercetRestoreFailed")},
     {"tercet_scrubber_restores_failed_total", HOUR_INCREASE, 0,
      "# restores have failed in the last hour", READ_JOB_LOG("TercetRestoreFailed")},
+    {"tercet_router_table_failing_ppm", GAUGE, 100,
+     "# of a million requests have failed in this five-minute window",
+     FOLLOW("TercetTableUnavailable", "failing-requests")},
     {"tercet_storage_extra_refused_permille",
      GAUGE,
      0,

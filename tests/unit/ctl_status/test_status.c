@@ -28,6 +28,8 @@ static const struct fault {
      "tercet_canary_requests_total{router=\"r\",outcome=\"ok\"} 50\n"
      "tercet_canary_requests_total{router=\"r\",outcome=\"timeout\"} 4"},
     {"TercetCanaryInconsistent", "canary", "tercet_canary_inconsistent_total{router=\"r\"} 1"},
+    {"TercetDaemonRestarts", "gac", "process_recent_crashes 3"},
+    {"TercetTableUnavailable", "router", "tercet_router_table_failing_ppm{table=\"t\"} 101"},
     {"TercetRouterErrors", "router",
      "tercet_router_failed_total 3\ntercet_router_requests_total{op=\"Scan\",outcome=\"ok\"} 99"},
     {"TercetRouterSlow", "router",
@@ -126,9 +128,7 @@ static void every_alert_is_a_problem(void **state) {
     FILE *rules = fopen(TC_SOURCE_DIR "/docs/alerts/tercet.rules.yml", "r");
     assert_non_null(rules);
     while (fgets(line, sizeof line, rules)) {
-        /* A process does not know how often it was started before. */
-        if (sscanf(line, " - alert: %63s", alert) != 1 ||
-            strcmp(alert, "TercetDaemonRestarts") == 0)
+        if (sscanf(line, " - alert: %63s", alert) != 1)
             continue;
         check("", "", "");
         for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++)
