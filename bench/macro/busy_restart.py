@@ -4,6 +4,7 @@
 Tables are made, the cluster is stopped, and started again beside busy loops, each in a session of its own so that the kernel gives it as
 much as a daemon. One client writes into one table after the other all the time. After a while every process is killed at once
 and started again. Told and drawn: groups with a leader, elections, CPU of the storage nodes, writes with their slowest, before and after.
+The daemons use mutual TLS, as in production.
 
 Usage: bench/macro/busy_restart.py BUILD_DIR [--tables 10000] [--loops 24] [--minutes 10] [--data DIR] [--out DIR]
        --data DIR: use this cluster's data if there is any, and keep it
@@ -20,6 +21,7 @@ import pathlib
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import threading
 import time
@@ -36,6 +38,9 @@ import idle_groups
 
 matplotlib.use("Agg")
 import matplotlib.pyplot as plt
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tests/chaos"))
+from tls import Certificates
 
 SAMPLE_S = 5.0
 os.environ.setdefault("TERCET_TABLES_MAX", "100000")
@@ -154,6 +159,7 @@ def main() -> None:
     data = a.data or pathlib.Path(tempfile.mkdtemp(prefix="tercet-bench-", dir=os.environ.get("TERCET_BENCH_DIR", "/var/tmp")))
     cluster, rows, busy = idle_groups.Cluster(build, data), [], []  # type: Any, list[dict[str, Any]], list[subprocess.Popen[bytes]]
     client = Client(a.tables)
+    os.environ.update(Certificates(out / "tls", ["127.0.0.1"]).environment())
     try:
         cluster.up()
         create(cluster, a.tables)

@@ -15,6 +15,7 @@ import urllib.request
 from control import Control
 from disk import Disk
 from net import HUB, Host, make_hub
+from tls import Certificates
 
 DISK_BYTES, ARCHIVE_BYTES = 1 << 30, 4 << 30
 OPTIONS = {
@@ -54,6 +55,7 @@ class Cluster:
         self.builds = {}  # node -> another build's folder, if it does not run this one
         for folder in ("log", "data", "disk", "control"):
             (self.work / folder).mkdir(parents=True, exist_ok=True)
+        self.certificates = Certificates(self.work / "tls", [f"10.77.0.{n}" for n in range(1, 64)])
         make_hub()
         self.place(nodes_per_zone)
         self.archive_disk = Disk(self.work / "disk/archive.img", self.work / "data/archive", ARCHIVE_BYTES)
@@ -89,7 +91,8 @@ class Cluster:
 
     def command(self, d):
         args = [str(self.builds.get(d.node, self.build) / "bin" / f"tercet-{d.kind}"), "--node", d.node, "--zone", d.zone, "--cluster", "chaos", "--data", str(d.data / "node"),
-                "--rpc-listen", f"{d.ip}:{d.rpc}", "--admin-listen", f"{d.ip}:{d.admin}", *OPTIONS.get(d.kind, [])]
+                "--rpc-listen", f"{d.ip}:{d.rpc}", "--admin-listen", f"{d.ip}:{d.admin}", *OPTIONS.get(d.kind, []),
+                *self.certificates.options(d.kind)]
         for other in GROWN_WITH.get(d.kind, ()):
             args += [FLAG.get((d.kind, other), f"--{other}"), ",".join(o.address(other) for o in self.of(other))]
         if d.kind == "router":
@@ -202,7 +205,8 @@ class Cluster:
 
     def tercet(self, *args, timeout=600):
         addresses = ",".join(d.address("storage") for d in self.of("storage"))
-        return subprocess.run([self.build / "bin/tercet", *args, "--cluster", "chaos", "--storage", addresses, "--scrubber", self.named("scrubber-a").address("scrubber")],
+        return subprocess.run([self.build / "bin/tercet", *args, "--cluster", "chaos", "--storage", addresses, "--scrubber", self.named("scrubber-a").address("scrubber"),
+                               *self.certificates.options()],
                               capture_output=True, text=True, timeout=timeout)
 
     def log_tail(self, d, lines=8):

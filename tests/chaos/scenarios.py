@@ -10,6 +10,7 @@ from growth import Growth
 from load.restores import Restores
 from reshape import Reshape
 from scenario import Scenario
+from starved import Starved
 from upgrade import Upgrade
 from wrong_clock import WrongClock
 
@@ -190,4 +191,4 @@ class LyingDisks(Random):
 
 
 ALL = {"random": Random, "leader-kill": LeaderKill, "drain": Drain, "power": Power, "one-way": OneWay, "node-lost": NodeLost, "smoke": Smoke,
-       "lying-disks": LyingDisks, "reshape": Reshape, "growth": Growth, "clock": WrongClock, "upgrade": Upgrade}
+       "lying-disks": LyingDisks, "reshape": Reshape, "growth": Growth, "clock": WrongClock, "upgrade": Upgrade, "starved": Starved}
