@@ -22,7 +22,7 @@
       "leaderships given away because the disk is full, slow or failing")                          \
     X(COUNTER, restored_total, "", "",                                                             \
       "log entries taken back from the archive: no replica had them")                              \
-    X(COUNTER, log_rot_total, "", "", "log entries found unreadable while running, then fetched")  \
+    X(COUNTER, log_rot_total, "", "", "log entries found unreadable, then fetched")                \
     X(COUNTER, refused_busy_total, "", "", "batches refused because the mailbox was full")         \
     X(COUNTER, messages_in_total, "", "", "replication messages taken")                            \
     X(COUNTER, messages_dropped_total, "", "", "replication messages that failed a check")         \

@@ -127,11 +127,10 @@ tc_err store_batch_done(struct store *s, struct store_batch *b, tc_err err) {
     uint64_t lsn = s->durable_lsn;
     store__disk_write_ended(s);
     if (wal_batch_done(s->wal, batch, err, &lsn) != TC_OK) {
-        const char *why =
-            err == TC_EFULL ? "the disk has no space for the log" : "a write of the log failed";
-        if (err != TC_EFULL)
-            store__disk_failed(s, why);
-        store__fail(s, why);
+        if (err == TC_EFULL)
+            store__fail(s, "the disk has no space for the log");
+        else
+            store__fail_write(s, "a write of the log failed");
         return TC_EIO;
     }
     if (TC_MUTANT(1) && lsn < s->durable_lsn)
@@ -149,6 +148,11 @@ void store__fail(struct store *s, const char *why) {
     if (!s->failed && s->env.notice)
         s->env.notice(s->env.user, why);
     s->failed = true;
+}
+
+void store__fail_write(struct store *s, const char *why) {
+    store__disk_failed(s, why);
+    store__fail(s, why);
 }
 
 bool store_failed(const struct store *s) {

@@ -42,7 +42,7 @@ struct store;
     X(heals_done, "log replicas made storage replicas in a group led here")                        \
     X(replicas_left, "replicas that deleted themselves: removed, or not wanted any more")          \
     X(restored, "log entries taken back from the archive")                                         \
-    X(log_rot, "log entries found unreadable while running")                                       \
+    X(log_rot, "log entries found unreadable")                                                     \
     X(damage_found, "replicas found damaged")                                                      \
     X(time_regressions, "applied entries whose hybrid time was not above the previous one")        \
     X(index_rows_sent, "rows of global indexes sent to their groups")                              \

@@ -217,6 +217,8 @@ uint64_t store__log_bytes_coming(const struct store *s);
 void store__flush(struct store *s);
 /* The log cannot be trusted any more: remembered, and told to the shell by store_batch_done. */
 void store__fail(struct store *s, const char *why);
+/* The same because the disk failed a write, which is recorded for the next start (disk.h). */
+void store__fail_write(struct store *s, const char *why);
 
 /* ---- shared by all */
 static inline uint64_t store__now_ns(const struct store *s) {

@@ -94,7 +94,7 @@ static void prepare_done(struct store *s, struct store_job *j) {
     tc_err err = wal_prepare_done(s->wal, p->prepare);
     s->preparing = false;
     if (err == TC_EIO && !j->cancelled)
-        store__fail(s, "a log segment could not be made");
+        store__fail_write(s, "a log segment could not be made");
     if (err != TC_OK)
         s->prepare_ns = store__now_ns(s) + (uint64_t)PREPARE_AGAIN_MS * STORE_MS_NS;
     free(p);

@@ -137,8 +137,7 @@ static tc_err create(struct store *s, const Tercet__Pb__CreateReplicaRequest *re
 static tc_err checked(struct store *s, tc_err err, const char *what) {
     if (err != TC_EIO)
         return err;
-    store__disk_failed(s, what);
-    store__fail(s, what);
+    store__fail_write(s, what);
     return err;
 }
 

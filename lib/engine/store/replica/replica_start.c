@@ -253,6 +253,7 @@ static void notice_faulty(const struct replica *r, const struct paxos_entry *ent
                    "%" PRIu64 " log entries are unreadable, the first is %" PRIu64
                    "; peers are asked for them",
                    faulty, first);
+    r->store->counters.log_rot += faulty;
     if (faulty)
         store__replica_notice(r, text, /* bad= */ NULL);
 }

@@ -75,7 +75,7 @@ static tc_err make_merged(struct replica *r, const struct paxos_entry *e,
         err = store__replica_make_child(r->store, merged_desc(r, e, m), store__seal_is_live(r, e),
                                         &merged);
     if (err == TC_EIO)
-        store__fail(r->store, "a merged group could not be made");
+        store__fail_write(r->store, "a merged group could not be made");
     TC_TRY(err);
     r->seal = store__seal_new(PAXOS_MERGE, e);
     r->seal->hlc_ns = m->hlc_ns;

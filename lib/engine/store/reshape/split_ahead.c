@@ -199,7 +199,7 @@ static void copied(struct store *s, struct store_job *j) {
     store__split_rows_free(b);
     a->jobs--;
     if (lives && err == TC_EIO)
-        store__fail(s, "half of a partition could not be written");
+        store__fail_write(s, "half of a partition could not be written");
     else if (lives && err != TC_OK)
         give_up(a, tc_err_text(err));
     else
@@ -264,7 +264,7 @@ static void saved(struct store *s, struct store_job *j) {
     free(job);
     a->jobs--;
     if (lives && err == TC_EIO) {
-        store__fail(s, "half of a partition could not be written");
+        store__fail_write(s, "half of a partition could not be written");
     } else if (lives && err != TC_OK) {
         give_up(a, tc_err_text(err));
     } else if (lives && last && h->child) {

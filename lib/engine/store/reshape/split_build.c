@@ -43,7 +43,7 @@ void store__split_child_ready(struct replica *c) {
 static void failed(struct replica *c, struct replica *parent, tc_err err) {
     TC_PROBE("store: a child's B-tree could not be made");
     if (err == TC_EIO) {
-        store__fail(c->store, "a child's B-tree could not be written");
+        store__fail_write(c->store, "a child's B-tree could not be written");
     } else if (err == TC_ECORRUPT) {
         store__replica_damaged(parent, "its checkpoint cannot be read for its child");
         c->state = REPLICA_OK;

@@ -3,7 +3,6 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "base/probe.h"
-#include "engine/store/disk.h"
 #include "engine/store/due.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/hybrid_time.h"
@@ -54,8 +53,7 @@ static void done(struct store *s, struct store_job *j) {
         r->checkpoint.wanted = true;
         r->checkpoint.retry_ns = store__now_ns(s) + (uint64_t)FULL_PAUSE_MS * STORE_MS_NS;
     } else if (!j->cancelled) {
-        store__disk_failed(s, "a checkpoint could not be written");
-        store__fail(s, "a checkpoint could not be written");
+        store__fail_write(s, "a checkpoint could not be written");
     }
     free(c);
 }
