@@ -65,6 +65,14 @@ static tc_err begin_section(struct daemon_options *o, struct daemon_config_line 
     return TC_OK;
 }
 
+/* The tercet command reads all sections, except for the restricted certificates. */
+static bool applies(const struct daemon_options *o, const char *section, const char *name) {
+    if (section == NULL || o->daemon != NULL)
+        return section == NULL || strcmp(section, o->daemon) == 0;
+    return strncmp(name, "tls", 3) != 0 ||
+           (strcmp(section, "router") != 0 && strcmp(section, "canary") != 0);
+}
+
 static tc_err apply_option(struct daemon_options *o, struct daemon_config_line line,
                            const struct position *at) {
     struct daemon__found f = daemon__option_find(o, line.name, strlen(line.name));
@@ -73,8 +81,7 @@ static tc_err apply_option(struct daemon_options *o, struct daemon_config_line l
                       at->line_number, line.name);
         return TC_EINVAL;
     }
-    bool in_our_section =
-        at->section == NULL || o->daemon == NULL || strcmp(at->section, o->daemon) == 0;
+    bool in_our_section = applies(o, at->section, line.name);
     if (f.row != NULL && in_our_section) {
         char where[512];
         snprintf(where, sizeof where, "%s:%u", at->path, at->line_number);

@@ -211,7 +211,8 @@ def roles():
         for command in (("drain", "storage-b"), ("move", "1", "storage-a", "storage-b")):
             refused = a.tercet(*command, *files)
             assert refused.returncode != 0 and "role" in refused.stderr, refused
-    assert "draining" not in a.tercet("nodes").stdout
+    nodes = a.tercet("nodes").stdout
+    assert "storage-b" in nodes and "draining" not in nodes
 
     canary = a.client(re.search(r"canary-credentials = (\S+):(\S+)", (DEPLOY / A / "tercet.conf").read_text()).groups())
     key = {"pk": {"S": "1"}}
