@@ -114,10 +114,10 @@ static bool offer(struct replica *r, uint64_t now_ns, struct tc_buf *out) {
     r->archive.next_ns = now_ns + (uint64_t)OFFER_PAUSE_MS * STORE_MS_NS;
     r->archive.is_short = false;
     bool leads = r->status.role == PAXOS_LEADER;
+    if (archive_pack_read(r, now_ns, out)) /* the group waits for it, however busy the store is */
+        return true;
     if (!store__due_has_time(r->store) && (!leads || only_leads(r)))
         return false;
-    if (archive_pack_read(r, now_ns, out))
-        return true;
     if (r->archive.asked && r->archive.verify_first && archive_pack_verify(r, out))
         return true;
     if (r->archive.asked && leads)

@@ -163,6 +163,7 @@ static void a_snapshot_without_its_log_leaves_the_archive(void **state) {
     end.archived = 5;
     int keep = lose_behind_a_snapshot(c, lost, /* has_archive= */ true);
     struct store *s = c->nodes[keep].store;
+    s->due.starving = true; /* a busy machine asks the archive too */
     for (int i = 0; i < 10; i++) {
         while (store_segment_next(s, &offer, &group_id) == TC_OK)
             store_archived(s, group_id, &end);
