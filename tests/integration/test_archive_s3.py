@@ -102,6 +102,7 @@ def test_an_archive_is_not_begun_twice(s3_cluster, mock):
     db.put_item(TableName=name, Item={"pk": {"S": "more"}})
     _, text = wait_for("the archiver to doubt it", 30, lambda: (r := ready(cluster))[0] > 200 and r)
     assert "but storage nodes know" in text, text
+    cluster.expect_alerts("TercetArchiveDoubted", "TercetArchiveFails", "TercetDaemonNotReady")
     time.sleep(2)
     assert {g: v for g, v in check_lines(mock).items() if g in before} == before
     mock.store.hidden = False

@@ -146,6 +146,7 @@ def test_damage_to_a_backup_is_reported_until_it_is_repaired(hasty, harm):
         return [name for name in hasty.metrics("scrubber-a") if name.startswith("tercet_scrubber_backup_damaged{")]
     [alert] = wait_for("the damage is found", 30, alerts)
     assert f"nightly-{harm}" in alert and table in alert
+    hasty.expect_alerts("TercetBackupDamaged")
     assert db.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "DAMAGED"
     listing = hasty.tercet("archive", "--data", hasty.data, check=False)
     assert listing.returncode == 1 and victim.name in listing.stdout

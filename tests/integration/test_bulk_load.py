@@ -171,3 +171,4 @@ def test_a_restore_from_a_damaged_archive_ends(cluster, db):
     wait_for("the new table is deleted", 60, lambda: "rotten-copy" not in db.list_tables()["TableNames"])
     assert "restore failed, the new table will be deleted" in (cluster.data / "log" / "backup-a.log").read_text()
     wait_for("the failure is counted", 10, lambda: cluster.metrics("backup-a")["tercet_backup_restores_failed_total"] == 1)
+    cluster.expect_alerts("TercetRestoreFailed")

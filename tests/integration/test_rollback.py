@@ -81,6 +81,7 @@ def test_an_old_copy_does_not_vote_and_is_replaced(archiving):
     launch(archiving, "storage-b", "storage-c")
     wait_for("the archive stops the election", 30, lambda: gauge(archiving, "storage-c", "behind_archive") > 0)
     assert "rolled-back.md" in health(archiving, "storage-c")
+    archiving.expect_alerts("TercetGroupsBehindArchive")
     assert stored(archiving) is None
 
     archiving.kill("storage-c")
@@ -88,6 +89,7 @@ def test_an_old_copy_does_not_vote_and_is_replaced(archiving):
     wait_for("B is fenced", 30, lambda: gauge(archiving, "storage-b", "rolled_back") + gauge(archiving, "storage-b", "diverged") > 0)
     assert gauge(archiving, "storage-b", "diverged") == 0
     assert "rolled-back.md" in health(archiving, "storage-b")
+    archiving.expect_alerts("TercetStoreRolledBack")
     assert "old copy" in (archiving.data / "log" / "storage-b.log").read_text()
 
     launch(archiving, "storage-c")
@@ -106,6 +108,7 @@ def test_late_evidence_keeps_the_only_copy(archiving):
     for node in archiving.nodes("storage"):
         wait_for(f"{node} is fenced", 30, lambda node=node: gauge(archiving, node, "diverged") > 0)
         assert "diverged" in health(archiving, node)
+    archiving.expect_alerts("TercetGroupsDiverged")
 
     archiving.kill("storage-b", "storage-c")
     archiving.one("start", "archiver-a")

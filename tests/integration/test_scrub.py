@@ -111,6 +111,7 @@ def test_a_page_rots_while_the_node_is_down_and_a_read_meets_it(loaded):
         if cluster.metrics(node)[found]:
             break
     assert cluster.metrics(node)[found] == 1, "twenty times all reads, and none met the page"
+    cluster.expect_alerts("TercetReplicaDamaged")
     assert_logged(cluster, node, rf"damage found. gid={gid} .*page={page} what=.* from=[0-9a-f]*")
     wait_repaired(cluster, gid, node, 0)
     read_everything(cluster, want)
@@ -137,6 +138,7 @@ def test_an_archived_segment_rots(loaded):
     checks = states(groups)
     assert checks["archive"] == "DAMAGED" and checks["reference"] != "clean", "what a damaged segment holds was used"
     assert checks["vectors"] == checks["pages"] == "clean", "the live copies are accused too"
+    cluster.expect_alerts("TercetScrubFoundDamage")
     print(f"found: {finding}")
     read_everything(cluster, want)
     damage.flip(segment, offset)
@@ -155,6 +157,7 @@ def test_a_log_record_rots(request):
         damage.flip(path, offset + length // 2)
         cluster.one("start", node)
         assert_logged(cluster, node, rf"damage found. gid={gid} .*the first is {index};")
+        cluster.expect_alerts("TercetLogRot")
         wait_for("the replica has applied everything again", REPAIRED_S, lambda: healthy(cluster, gid, node, last))
         read_everything(cluster, want)
         cluster.kill(*cluster.nodes("storage"))

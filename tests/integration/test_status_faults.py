@@ -1,0 +1,191 @@
+"""`tercet status` names real faults. The faults that other tests cause anyway are checked there, with Cluster.expect_alerts."""
+import contextlib
+import os
+import pathlib
+import re
+import resource
+import signal
+import socket
+import subprocess
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from botocore.exceptions import ClientError
+
+from conftest import BIN, make_table, start, wait_for
+from test_backup_api import switch
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "tests/chaos"))
+from control import Control  # noqa: E402
+
+HOUR_NS = 3600 * 10**9
+# tests/unit/ctl_status gives `tercet status` these from made-up metrics only.
+NOT_CAUSED = {"TercetArchiveDiffers", "TercetMemoryShort", "TercetNodeOverloaded", "TercetTransactionStuck"}
+
+
+def test_every_alert_has_a_real_fault():
+    alerts = set(re.findall(r"- alert: (\w+)", (ROOT / "docs/alerts/tercet.rules.yml").read_text()))
+    tests = "".join(p.read_text() for directory in ("integration", "deploy") for p in (ROOT / "tests" / directory).glob("test_*.py"))
+    assert alerts - set(re.findall(r"Tercet\w+", "".join(re.findall(r"expect_alerts\([^)]*\)", tests)))) == NOT_CAUSED
+
+
+@pytest.fixture
+def cluster(request):
+    env = {"TERCET_DISK_SLOW_WINDOW_MS": "1s", "TERCET_DISK_SLOW_DRAIN_MS": "2s", "TERCET_WAL_SEGMENT_BYTES": "16M", "TERCET_WAL_MAX_BYTES": "128M",
+           "TERCET_PARTITION_WRITE_UNITS": "0", "TERCET_VERIFY_INTERVAL_MS": "1s", "TERCET_QUICK_INTERVAL_MS": "2s"}
+    for cluster in start(request, env=env):
+        make_table(cluster.client(), "things")
+        cluster.settle()
+        yield cluster
+
+
+def restart(cluster, node, **variables):
+    cluster.tercet("local", "stop", node, "--data", cluster.data, check=False)
+    subprocess.run([BIN / "tercet", "local", "start", node, "--data", cluster.data], env=cluster.env | variables, check=True, capture_output=True)
+
+
+def take_control(cluster, node, **variables):
+    """Restart the daemon with a library that makes its disk slow or failing, and its clocks wrong."""
+    control = Control(cluster.data / f"{node}.control")
+    restart(cluster, node, LD_PRELOAD=str(BIN.parent / "chaos/chaos_shim.so"), TERCET_CHAOS_CONTROL=str(control.path), **variables)
+    return control
+
+
+def kill_all(cluster):
+    """Storage nodes that lack their peers take long to stop."""
+    cluster.kill(*(d["node"] for d in cluster.ps()))
+
+
+def put(db, key, size=1):
+    db.put_item(TableName="things", Item={"pk": {"S": str(key)}, "v": {"B": bytes(size)}})
+
+
+def test_faults_of_a_machine(cluster, tmp_path):
+    pid = cluster.pid("gac-a")
+    resource.prlimit(pid, resource.RLIMIT_NOFILE, (len(os.listdir(f"/proc/{pid}/fd")) + 200,) * 2)
+    with contextlib.ExitStack() as connections:
+        port = next(d["rpc_port"] for d in cluster.ps() if d["node"] == "gac-a")
+        for _ in range(190):
+            connections.enter_context(socket.create_connection(("127.0.0.1", port)))
+        cluster.expect_alerts("TercetFilesShort")
+    for days, expect in ((10, lambda: cluster.expect_alerts("TercetCertificateEnds")), (1, lambda: cluster.expect_alerts("TercetCertificateEnded"))):
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-subj", "/CN=router",
+                        "-days", str(days), "-keyout", tmp_path / "key", "-out", tmp_path / "cert"], check=True, capture_output=True)
+        restart(cluster, "router-b", TERCET_HTTPS_CERT=str(tmp_path / "cert"), TERCET_HTTPS_KEY=str(tmp_path / "key"))
+        expect()
+    cluster.expect_alerts("TercetCanaryFails")  # they do not speak HTTPS
+
+    control = take_control(cluster, "storage-b")
+    control.step("realtime", HOUR_NS)
+    cluster.expect_alerts("TercetClockWrong")
+    control.step("realtime", -HOUR_NS)
+    control.slow(300, 1)
+    cluster.expect_alerts("TercetDiskSlow", "TercetStoreDrains", "TercetGroupBlocked")
+    control.slow(10_000, 1)
+    cluster.expect_alerts("TercetDiskHangs")
+    control.heal_disk()
+
+    control = take_control(cluster, "storage-c")
+    for _ in range(8):  # the write that records the failure may fail too
+        control.fail("write", 0.1)
+        wait_for("the node ends", 60, lambda: not next(d for d in cluster.ps() if d["node"] == "storage-c")["running"])
+        control.heal_disk()
+        control = take_control(cluster, "storage-c")
+        time.sleep(1.5)  # until its metrics are exported
+        if cluster.metrics("storage-c")["tercet_storage_disk_errors_day"]:
+            break
+    cluster.expect_alerts("TercetDiskFailed")
+
+
+def test_outages(cluster):
+    db = cluster.client(retries={"total_max_attempts": 1}, read_timeout=30)
+    counter = {"pk": {"S": f"canary-a/127.0.0.1:{cluster.port}"}, "n": {"N": str(10**9)}}
+    cluster.one("stop", "backup-a")
+    cluster.expect_alerts("TercetNoJobRunner", "TercetKindGone", "TercetDaemonDown")
+
+    pids = [cluster.pid(node) for node in ("storage-a", "storage-b")]
+    with ThreadPoolExecutor() as pool:
+        for pid in pids:
+            os.kill(pid, signal.SIGSTOP)
+        writes = [pool.submit(put, db, n) for n in range(5)]
+        time.sleep(1.5)
+        for pid in pids:
+            os.kill(pid, signal.SIGCONT)
+    assert not any(write.exception() for write in writes)
+    cluster.expect_alerts("TercetRouterSlow")
+
+    def contradict():
+        counter["n"]["N"] = str(int(counter["n"]["N"]) + 10**6)
+        db.put_item(TableName="tercet-canary-a", Item=counter)
+        return any(value for name, value in cluster.metrics("canary-a").items() if "inconsistent_total" in name)
+    wait_for("the canary reads what it has not written", 60, contradict)
+    cluster.expect_alerts("TercetCanaryInconsistent")
+
+    cluster.kill("storage-a")
+    cluster.expect_alerts("TercetGroupsShort")
+    cluster.kill("storage-b")
+    with ThreadPoolExecutor() as pool:
+        assert all(isinstance(write.exception(), ClientError) for write in [pool.submit(put, db, n) for n in range(5)])
+    cluster.expect_alerts("TercetRouterErrors", "TercetNothingServed", "TercetGroupsLeaderless")
+    cluster.expect_alerts("TercetNoAutoadmin")
+    kill_all(cluster)
+
+
+def test_the_loss_of_half_the_nodes_halts_healing(six_nodes):
+    six_nodes.settle()
+    holders = {r["node"] for r in six_nodes.partitions() if r["gid"] == 1}
+    six_nodes.kill(*(node for node in six_nodes.nodes("storage") if node not in holders))
+    six_nodes.expect_alerts("TercetHealingHalted")
+    kill_all(six_nodes)
+
+
+def test_a_stopped_archive(cluster):
+    db = cluster.client(retries={"total_max_attempts": 1}, read_timeout=30)
+    backup = take_control(cluster, "backup-a")
+    cluster.kill("archiver-a")
+    put(db, 0)
+    db.create_backup(TableName="things", BackupName="waits")
+
+    def let_time_pass():
+        backup.step("monotonic", HOUR_NS // 60)
+        time.sleep(0.2)
+        return cluster.metrics("backup-a")["tercet_backup_job_stalled_seconds"] > 1000
+    wait_for("the job has been failing for long", 60, let_time_pass)
+    cluster.expect_alerts("TercetJobStalled")
+    with contextlib.suppress(ClientError):
+        for n in range(400):
+            put(db, n, 390_000)
+    cluster.expect_alerts("TercetLogFull")
+    cluster.expect_alerts("TercetArchiveLate", "TercetMomentOld", seconds=60)
+
+
+def test_verification_that_fails_or_falls_behind(cluster):
+    db = cluster.client()
+    switch(db, "things", True)
+    for n in range(20):
+        put(db, n, 50_000)
+    gid = cluster.replicas("things")[0][1]["gid"]
+    directory = cluster.data / f"archive/groups/{gid:016x}"
+    cluster.one("stop", "scrubber-a")
+    segments = wait_for("a segment is stored", 40, lambda: list(directory.glob("log/*")))
+    scrubber = take_control(cluster, "scrubber-a", TERCET_VERIFY_BYTES_PER_S="1024", TERCET_SNAPSHOT_BYTES="0")
+    scrubber.step("realtime", 7 * HOUR_NS)
+    cluster.expect_alerts("TercetTestRestoreOverdue")
+
+    cluster.one("stop", "scrubber-a")
+    for segment in segments:
+        segment.unlink()
+    scrubber = take_control(cluster, "scrubber-a", TERCET_SNAPSHOT_BYTES="0")
+    cluster.expect_alerts("TercetRecoveryWindowDamaged")
+
+    cluster.kill("storage-c")
+    wait_for("a check has not run", 60, lambda: cluster.metrics("scrubber-a")["tercet_scrubber_groups_not_run"] > 0)
+    pid = cluster.pid("scrubber-a")
+    for _ in range(600):  # the daemon notes its counters every ten seconds, and keeps them for 70 minutes
+        scrubber.step("monotonic", 10 * 10**9)
+        os.kill(pid, signal.SIGHUP)  # it wakes up and looks at its clock
+        time.sleep(0.01)
+    cluster.expect_alerts("TercetScrubNotRun")
