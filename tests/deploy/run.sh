@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the deployment guide on containers; README.md describes the test.
-# Usage: tests/deploy/run.sh PACKAGE.deb [pytest options]
+# Usage: tests/deploy/run.sh PACKAGE.deb [test_FILE.py]...
 set -euo pipefail
 package=$(realpath "${1:?usage: run.sh PACKAGE.deb}")
 shift
@@ -12,14 +12,18 @@ server=$cache/s3/versitygw
 
 # The containers have no network beyond the test, so the image includes what the package depends on.
 depends=$(dpkg-deb --field "$package" Depends | sed -E 's/ \([^)]*\)//g; s/ \| [^,]*//g; s/ //g')
-image=$cache/deploy/$(md5sum <<<"$depends" | cut -c1-12)
+include=systemd,openssh-server,ca-certificates,curl,$depends
+image=$cache/deploy/$(md5sum <<<"$include" | cut -c1-12)
 if [[ ! -d $image ]]; then
   echo "building a Debian 12 image in $image"
   rm -rf "$image.new" && mkdir -p "$cache/deploy"
-  mmdebstrap --quiet --variant=minbase --include="systemd,openssh-server,ca-certificates,$depends" bookworm "$image.new"
+  mmdebstrap --quiet --variant=minbase --include="$include" bookworm "$image.new"
   mv "$image.new" "$image"
 fi
 
-export TERCET_PACKAGE=$package TERCET_IMAGE=$image TERCET_S3_SERVER=$server
-exec unshare --net --mount --cgroup --pid --fork --kill-child --mount-proc \
-  /usr/bin/python3 -m pytest -q -x -s -p no:cacheprovider "$@"
+export TERCET_RELEASED_PACKAGE TERCET_PACKAGE=$package TERCET_IMAGE=$image TERCET_S3_SERVER=$server
+(($#)) || set -- test_*.py
+for file; do
+  [[ $file != test_upgrade.py ]] || TERCET_RELEASED_PACKAGE=$(./released.sh)
+  unshare --net --mount --cgroup --pid --fork --kill-child --mount-proc /usr/bin/python3 -m pytest -q -x -s -p no:cacheprovider "$file"
+done

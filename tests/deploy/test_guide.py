@@ -1,119 +1,13 @@
 """The deployment guide and the certificates runbook work as they are written."""
-import itertools
-import json
-import pathlib
 import re
-import tempfile
-import threading
 import time
 
-import boto3
 import pytest
-from botocore.config import Config
-from botocore.exceptions import BotoCoreError, ClientError
 
-from datacenter import Datacenter, wait_for
+from datacenter import wait_for
+from manual import B2, CERTIFICATES, GUIDE, SUCCESSOR, A, B, C, assert_healthy, follow, status
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-GUIDE, CERTIFICATES = ROOT / "docs/DEPLOYMENT.md", ROOT / "docs/runbooks/certificates.md"
-A, B, C, B2, SUCCESSOR = (f"10.0.0.{n}" for n in range(1, 6))
 FAILOVER_S = 30
-
-
-def blocks(page, heading):
-    """The indented blocks of one section."""
-    section = re.search(rf"^## {re.escape(heading)}\n(.*?)(?=^## |\Z)", page.read_text(), re.M | re.S)[1]
-    found = re.findall(r"(?<=\n\n)(?:    .*\n)+", "\n" + section)
-    assert found, f"'{heading}' has no commands"
-    return found
-
-
-def execute(datacenter, script):
-    print(script, flush=True)
-    done = datacenter.shell(script)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
-
-
-def follow(datacenter, page, heading):
-    for block in blocks(page, heading):
-        before, *printing = re.split(r"^(?= +tercet (?:init|certificates) )", block, flags=re.M)
-        execute(datacenter, before)
-        for command in printing:
-            printed = re.findall(r"^  \S.*\n", execute(datacenter, command), re.M)
-            assert printed
-            execute(datacenter, "".join(printed))
-
-
-class Ledger:
-    """Writes all the time through one router, and remembers what was acknowledged."""
-
-    def __init__(self, datacenter):
-        self.directory, self.acknowledged, self.errors = datacenter.home / "cluster", set(), []
-        self.stopping = threading.Event()
-        db = self.client()
-        db.create_table(TableName="ledger", KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}], BillingMode="PAY_PER_REQUEST",
-                        AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}])
-        db.get_waiter("table_exists").wait(TableName="ledger", WaiterConfig={"Delay": 1})
-        self.thread = threading.Thread(target=self.write, daemon=True)
-        self.thread.start()
-
-    def client(self, host=C):
-        key, secret = (self.directory / C / "credentials").read_text().split()[0].split(":")
-        return boto3.Session().client("dynamodb", endpoint_url=f"https://{host}:8000", verify=str(self.directory / "ca.crt"), region_name="us-east-1",
-                                      aws_access_key_id=key, aws_secret_access_key=secret, config=Config(retries={"mode": "standard", "max_attempts": 8}))
-
-    def write(self):
-        db = self.client()
-        for n in itertools.count():
-            if self.stopping.wait(0.1):
-                return
-            try:
-                db.put_item(TableName="ledger", Item={"pk": {"S": str(n)}})
-                self.acknowledged.add(str(n))
-            except (BotoCoreError, ClientError) as error:
-                self.errors.append(error)
-
-    def check(self, host=B, table="ledger", expected=None):
-        count = len(self.acknowledged)
-        wait_for("a further write is acknowledged", 30, lambda: len(self.acknowledged) > count)
-        expected = set(self.acknowledged) if expected is None else expected
-        pages = self.client(host).get_paginator("scan").paginate(TableName=table, ConsistentRead=True)
-        assert expected <= {item["pk"]["S"] for page in pages for item in page["Items"]}
-        assert not self.errors
-
-
-@pytest.fixture(scope="module")
-def datacenter(request):
-    with tempfile.TemporaryDirectory(prefix="tercet-deploy-") as work:
-        datacenter = Datacenter(pathlib.Path(work))
-        try:
-            yield datacenter
-            if request.session.testsfailed:
-                print(datacenter.logs())
-        finally:
-            datacenter.close()
-
-
-@pytest.fixture(scope="module")
-def ledger(datacenter):
-    """The tests use one cluster, in the order of this file."""
-    datacenter.boot(A, B, C)
-    follow(datacenter, GUIDE, "Install three machines")
-    ledger = Ledger(datacenter)
-    yield ledger
-    ledger.stopping.set()
-    ledger.thread.join()
-
-
-def status(datacenter, wait=0):
-    return json.loads(datacenter.ssh(B, f"tercet status --json --wait {wait}").stdout)
-
-
-def assert_healthy(datacenter):
-    seen = status(datacenter, wait=120)
-    assert not seen["problems"] and all(w["alert"] == "TercetScrubNotRun" for w in seen["warnings"]), seen
-    return seen
 
 
 def test_install(datacenter, ledger):

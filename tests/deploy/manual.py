@@ -1,0 +1,109 @@
+"""What an operator does: follow the manual, run a client, and look at the cluster's health."""
+import contextlib
+import itertools
+import json
+import pathlib
+import re
+import threading
+
+import boto3
+from botocore.config import Config
+from botocore.exceptions import BotoCoreError, ClientError
+
+from datacenter import wait_for
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+GUIDE, CERTIFICATES = ROOT / "docs/DEPLOYMENT.md", ROOT / "docs/runbooks/certificates.md"
+A, B, C, B2, SUCCESSOR = (f"10.0.0.{n}" for n in range(1, 6))
+
+
+def blocks(page, heading):
+    """The indented blocks of one section."""
+    section = re.search(rf"^## {re.escape(heading)}\n(.*?)(?=^## |\Z)", page.read_text(), re.M | re.S)[1]
+    found = re.findall(r"(?<=\n\n)(?:    .*\n)+", "\n" + section)
+    assert found, f"'{heading}' has no commands"
+    return found
+
+
+def execute(datacenter, script):
+    print(script, flush=True)
+    done = datacenter.shell(script)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
+
+
+def execute_with_printed(datacenter, command):
+    printed = re.findall(r"^  \S.*\n", execute(datacenter, command), re.M)
+    assert printed
+    execute(datacenter, "".join(printed))
+
+
+def follow(datacenter, page, heading):
+    for block in blocks(page, heading):
+        before, *printing = re.split(r"^(?= +tercet (?:init|certificates) )", block, flags=re.M)
+        execute(datacenter, before)
+        for command in printing:
+            execute_with_printed(datacenter, command)
+
+
+class Ledger:
+    """Writes all the time through one router, and remembers what was acknowledged."""
+
+    def __init__(self, datacenter):
+        self.directory, self.acknowledged, self.errors = datacenter.home / "cluster", set(), []
+        self.stopping, self.writing = threading.Event(), threading.Lock()
+        db = self.client()
+        db.create_table(TableName="ledger", KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}], BillingMode="PAY_PER_REQUEST",
+                        AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}])
+        db.get_waiter("table_exists").wait(TableName="ledger", WaiterConfig={"Delay": 1})
+        self.thread = threading.Thread(target=self.write, daemon=True)
+        self.thread.start()
+
+    def client(self, host=C):
+        key, secret = (self.directory / C / "credentials").read_text().split()[0].split(":")
+        return boto3.Session().client("dynamodb", endpoint_url=f"https://{host}:8000", verify=str(self.directory / "ca.crt"), region_name="us-east-1",
+                                      aws_access_key_id=key, aws_secret_access_key=secret, config=Config(retries={"mode": "standard", "max_attempts": 8}))
+
+    def write(self):
+        db = self.client()
+        for n in itertools.count():
+            if self.stopping.wait(0.1):
+                return
+            try:
+                with self.writing:
+                    db.put_item(TableName="ledger", Item={"pk": {"S": str(n)}})
+                    self.acknowledged.add(str(n))
+            except (BotoCoreError, ClientError) as error:
+                self.errors.append(error)
+
+    @contextlib.contextmanager
+    def paused(self):
+        """For steps in which the cluster cannot serve."""
+        with self.writing:
+            yield
+
+    def stop(self):
+        self.stopping.set()
+        self.thread.join()
+
+    def check(self, host=B, table="ledger", expected=None):
+        count = len(self.acknowledged)
+        wait_for("a further write is acknowledged", 30, lambda: len(self.acknowledged) > count)
+        expected = set(self.acknowledged) if expected is None else expected
+        pages = self.client(host).get_paginator("scan").paginate(TableName=table, ConsistentRead=True)
+        assert expected <= {item["pk"]["S"] for page in pages for item in page["Items"]}
+        assert not self.errors
+
+
+def status(datacenter, wait=0):
+    return json.loads(datacenter.ssh(B, f"tercet status --json --wait {wait}").stdout)
+
+
+def assert_healthy(datacenter):
+    seen = status(datacenter, wait=120)
+    assert not seen["problems"] and all(w["alert"] == "TercetScrubNotRun" for w in seen["warnings"]), seen
+    return seen
+
+
+def expect_alerts(datacenter, *alerts):
+    wait_for(f"status reports {alerts}", 60, lambda: set(alerts) <= {p["alert"] for p in status(datacenter)["problems"]})

@@ -1,0 +1,205 @@
+"""Each runbook's commands, on a cluster that has the runbook's fault."""
+import json
+import re
+import sys
+import time
+
+from datacenter import S3_IP, run, wait_for
+from manual import B2, GUIDE, ROOT, A, B, C, assert_healthy, expect_alerts, follow, status
+
+sys.path.append(str(ROOT / "tests/integration"))
+import damage  # noqa: E402
+
+DATA = "/var/lib/tercet/storage"
+NOT_RUN = {(page.stem, command.split("  #")[0].split(" # ")[0].strip()) for page in (ROOT / "docs/runbooks").glob("*.md")
+           for command in re.findall(r"^ {4,}((?:tercet|systemctl|journalctl|curl|du|tail|grep) .*)$", page.read_text(), re.M)
+           if page.stem != "certificates" and not command.startswith("tercet local")}
+COMMANDS = frozenset(NOT_RUN)
+
+
+class Runbook:
+    def __init__(self, datacenter, name):
+        self.datacenter, self.name = datacenter, name
+
+    def run(self, host, command, expect="", codes=(0,), example=("", "")):
+        """The command must be in the runbook. example: a number in it, and what that stands for."""
+        assert (self.name, command) in COMMANDS
+        NOT_RUN.discard((self.name, command))
+        done = self.datacenter.ssh(host, command.replace(*example))
+        assert done.returncode in codes and re.search(expect, done.stdout), f"{command}: {done.returncode}\n{done.stdout}{done.stderr}"
+        return done.stdout
+
+
+def on(datacenter, hosts, command):
+    for host in hosts:
+        done = datacenter.ssh(host, command)
+        assert done.returncode == 0, done
+
+
+def wipe(datacenter, *hosts):
+    on(datacenter, hosts, f"systemctl stop tercet@storage && rm -rf {DATA}")
+
+
+def wait_until_archived(datacenter, seconds=60):
+    began = time.monotonic()
+
+    def is_newer():
+        asked = time.monotonic()
+        return status(datacenter)["restore_point_age_s"] + 1 < asked - began
+    wait_for("the restore point has advanced", seconds, is_newer)
+
+
+def recover(book):
+    lost = "tercet recover --lost storage-b --lost storage-c"
+    plan = re.search(r"--apply (\w+)", book.run(A, lost, "--apply", codes=(1,)))[1]
+    Runbook(book.datacenter, "lost-quorum").run(A, f"{lost} --apply 0083ccc2", example=("0083ccc2", plan))
+
+
+def test_commands_that_only_look(datacenter, ledger):
+    book = Runbook(datacenter, "failing-requests")
+    book.run(C, "tercet health 7203", "ready")
+    book.run(C, "tercet nodes", "storage-c")
+    book.run(C, "curl -s 127.0.0.1:7203/metrics | grep requests_total", 'op="PutItem"')
+    wait_for("availability is recorded", 150, lambda: re.search(r"canary .*\n(.*\n)*.*router +ledger|router +ledger(.*\n)*.*canary ",
+                                                                book.run(C, "tercet availability --days 1")))
+    book = Runbook(datacenter, "full-disk")
+    book.run(C, "tercet nodes", "FREE")
+    book.run(C, f"du -ah {DATA} | sort -h | tail", "wal")
+
+
+def test_archive_down(datacenter, ledger):
+    route = ("ip", "-n", datacenter.machines[A].name, "route")
+    run(*route, "add", "unreachable", S3_IP)
+    wait_until_archived(datacenter)  # the second archiver takes over from one that is connected
+    run(*route, "delete", "unreachable", S3_IP)
+
+    book = Runbook(datacenter, "archive-down")
+    on(datacenter, (A, B), "systemctl stop tercet@archiver")
+    expect_alerts(datacenter, "TercetKindGone")
+    book.run(A, "tercet nodes", "WAL")
+    book.run(A, "tercet partitions", "ARCHIVED")
+    book.run(A, "tercet health 7204", codes=(1,))
+    for host in (A, B):
+        book.run(host, "systemctl start tercet@archiver")
+    assert_healthy(datacenter)
+    book.run(A, "tercet scrub")
+    ledger.check()
+
+
+def test_daemon_down(datacenter, ledger):
+    book = Runbook(datacenter, "daemon-down")
+    for _ in range(3):
+        on(datacenter, [C], "systemctl kill -s KILL tercet@gac && sleep 2")
+    expect_alerts(datacenter, "TercetDaemonRestarts")
+    on(datacenter, [C], "systemctl stop tercet@gac")
+    book.run(C, "tercet status", "gac-c does not respond", codes=(1,))
+    book.run(C, "tercet health", "not ready: gac-c", codes=(1,))
+    book.run(C, "journalctl -u tercet@storage -n 5", "level=")
+    on(datacenter, [C], "systemctl start tercet@gac")
+    assert_healthy(datacenter)
+
+
+def test_lost_node_and_lost_disk(datacenter, ledger):
+    book = Runbook(datacenter, "lost-node")
+    on(datacenter, [B], "systemctl stop tercet@storage")
+    book.run(A, "tercet nodes", "silent", codes=(0, 1))
+    book.run(A, "curl -s 127.0.0.1:7206/status", "{")
+    book.run(B, "systemctl start tercet@storage")
+    book.run(A, "tercet heal --watch")
+    ledger.check()
+
+    book = Runbook(datacenter, "lost-disk")
+    wipe(datacenter, B)
+    book.run(B, "systemctl start tercet@storage")
+    book.run(A, "tercet nodes", r"storage-b .*\bup\b")
+    book.run(A, "tercet heal --watch")
+    book.run(A, "tercet partitions", "storage-b")
+    assert_healthy(datacenter)
+    ledger.check()
+
+
+def test_rolled_back(datacenter, ledger):
+    book = Runbook(datacenter, "rolled-back")
+    snapshot, revert = f"rm -rf /root/old && cp -a {DATA} /root/old", f"rm -rf {DATA} && mv /root/old {DATA}"
+    on(datacenter, [B], f"systemctl stop tercet@storage && {snapshot} && systemctl start tercet@storage")
+    assert_healthy(datacenter)
+    ledger.check()
+    on(datacenter, [B], f"systemctl stop tercet@storage && {revert} && systemctl start tercet@storage")
+    book.run(A, "tercet heal --watch")
+    assert_healthy(datacenter)
+
+    on(datacenter, [A], f"systemctl stop tercet@storage && {snapshot} && systemctl start tercet@storage")
+    assert_healthy(datacenter)
+    ledger.check()
+    with ledger.paused():
+        wait_until_archived(datacenter)
+        wipe(datacenter, B, C)
+        on(datacenter, [A], f"systemctl stop tercet@storage && {revert} && systemctl start tercet@storage")
+        time.sleep(5)
+        book.run(A, "tercet recover --accept-rollback storage-a")
+        recover(book)
+        on(datacenter, (B, C), "systemctl start tercet@storage")
+        book.run(A, "tercet heal --watch")
+    ledger.check()
+
+
+def test_lost_quorum(datacenter, ledger):
+    book = Runbook(datacenter, "lost-quorum")
+    with ledger.paused():
+        wait_until_archived(datacenter)
+        wipe(datacenter, B, C)
+        expect_alerts(datacenter, "TercetGroupsLeaderless")
+        book.run(A, "tercet recover", "ledger", codes=(0, 1))
+        recover(book)
+        for host in (B, C):
+            book.run(host, "systemctl start tercet@storage")
+        book.run(A, "tercet heal --watch")
+    ledger.check()
+
+
+def test_lost_everything(datacenter, ledger):
+    book, services = Runbook(datacenter, "lost-everything"), "tercet@storage tercet@autoadmin tercet@memds tercet@router"
+    with ledger.paused():
+        wait_until_archived(datacenter)
+        for host in (A, B, C):
+            book.run(host, f"systemctl stop {services}")
+        wipe(datacenter, A, B, C)
+        book.run(A, "tercet restore", "Restored")
+        book.run(A, f"systemctl start {services}")
+        wait_for("the first machine serves", 60, lambda: datacenter.ssh(A, "tercet health 7203").returncode == 0)
+        for host in (B, C):
+            book.run(host, f"systemctl start {services}")
+        book.run(A, "tercet heal --watch")
+        book.run(A, "tercet scrub")
+    ledger.check()
+
+
+def test_damaged_page(datacenter, ledger):
+    book = Runbook(datacenter, "damaged-page")
+    gid = next(r["gid"] for r in json.loads(datacenter.ssh(A, "tercet partitions --json").stdout) if r["table"] == "ledger")
+    on(datacenter, [B], "systemctl stop tercet@storage")
+    damage.flip_in_leaf(datacenter.machines[B].root / DATA[1:] / f"replica-{gid:016x}.tree")
+    on(datacenter, [B], "systemctl start tercet@storage")
+    book.run(A, "tercet scrub", codes=(0, 1))  # a write may meet the page first
+    book.run(B, "journalctl -u tercet@storage | grep 'damage found'", f"gid={gid}")
+    wait_for("the replica is repaired", 60, lambda: not re.search("damaged|installing", book.run(A, "tercet partitions", codes=(0, 1))))
+    book.run(A, "tercet scrub --group 101", example=("101", str(gid)))
+    ledger.check()
+
+
+def test_drain(datacenter, ledger):
+    datacenter.boot(B2)
+    on(datacenter, [B], "systemctl restart tercet@storage")  # the status remembers its damage for an hour
+    follow(datacenter, GUIDE, "Add a machine")
+    book = Runbook(datacenter, "drain")
+    book.run(A, "tercet nodes", "storage-b2")
+    book.run(A, "tercet drain storage-b --watch", "storage-b holds 0 replicas")
+    book.run(A, "tercet heal", codes=(0, 1))
+    book.run(A, "curl -s 127.0.0.1:7206/status", "{")
+    book.run(A, "tercet drain storage-b --cancel")
+    assert_healthy(datacenter)
+    ledger.check()
+
+
+def test_no_command_was_left_out():
+    assert not NOT_RUN
