@@ -66,6 +66,7 @@ endfunction()
 
 # What TSan and libFuzzer builds need is a part of the tree: targets daemon_tests and fuzz_targets.
 add_custom_target(daemon_tests)
+add_custom_target(unit_tests) # for tests/portability
 add_custom_target(fuzz_targets)
 
 # tc_test(name LINK ... [LABELS ...]): one cmocka binary of every .c file in this folder, run by ctest.
@@ -85,7 +86,13 @@ function(tc_test name)
         set(ARG_TIMEOUT 120)
     endif()
     add_test(NAME ${name} COMMAND test_${name} WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
+    if(CMAKE_CROSSCOMPILING) # they run under an emulator
+        math(EXPR ARG_TIMEOUT "${ARG_TIMEOUT} * 10")
+    endif()
     set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT})
+    if("unit" IN_LIST ARG_LABELS)
+        add_dependencies(unit_tests test_${name})
+    endif()
     if("daemon" IN_LIST ARG_LABELS)
         add_dependencies(daemon_tests test_${name})
     endif()

@@ -337,15 +337,15 @@ static void updated_old_and_new(void **state) {
     r.out = (struct tc_buf){0};
     expr_update_project(tc_buf_slice(&r.program), tc_buf_slice(&old), &r.out);
     show_result(&r, TC_OK, &shown);
-    assert_string_equal(shown.data, "{a:1,b:{y:{p:2}},l:[1],s:<'a'>}");
+    assert_string_equal((const char *)shown.data, "{a:1,b:{y:{p:2}},l:[1],s:<'a'>}");
     tc_buf_clear(&r.out);
     expr_update_project(tc_buf_slice(&r.program), tc_buf_slice(&new), &r.out);
     show_result(&r, TC_OK, &shown);
-    assert_string_equal(shown.data, "{b:{y:{p:1}},l:[2],n:1}");
+    assert_string_equal((const char *)shown.data, "{b:{y:{p:1}},l:[2],n:1}");
     tc_buf_clear(&r.out);
     expr_update_project(tc_buf_slice(&r.program), TC_SLICE_EMPTY, &r.out);
     show_result(&r, TC_OK, &shown);
-    assert_string_equal(shown.data, "{}");
+    assert_string_equal((const char *)shown.data, "{}");
     tc_buf_deinit(&new);
     tc_buf_deinit(&old);
     tc_buf_deinit(&shown);

@@ -1,0 +1,45 @@
+#!/usr/bin/env bash
+# Builds the programs and runs the unit tests on Debian 13 (in a chroot), or for arm64 (cross-compiled, under qemu-user).
+# Usage, as root: tests/portability/run.sh debian13|arm64
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+system=${1:?usage: run.sh debian13|arm64}
+image=${TERCET_CACHE:-$HOME/.cache/tercet}/portability/$system
+libraries=$(grep -e '-dev$' tools/packages.txt | grep -v clang | paste -sd,)
+options=(-G Ninja -DCMAKE_BUILD_TYPE=Release -DCMAKE_C_FLAGS_RELEASE=-O2)
+
+make_image() {
+  [[ ! -d $image ]] || return 0
+  echo "building the image $image"
+  rm -rf "$image.new" && mkdir -p "$(dirname "$image")"
+  mmdebstrap --quiet "$@" "$image.new"
+  mv "$image.new" "$image"
+}
+
+build_and_test() {
+  cmake -B "build/$system" "$@" >/dev/null
+  ninja -C "build/$system" --quiet -k 0 unit_tests tercet $(ls services | sed 's/^/tercet-/')
+  ctest --test-dir "build/$system" -L unit -j "$(nproc)" --output-on-failure --no-tests=error
+}
+
+case $system in
+debian13)
+  make_image --variant=minbase --include="$libraries,cmake,gcc,git,ninja-build,openssl,pkgconf,protobuf-c-compiler,protobuf-compiler,python3" trixie
+  mkdir -p "$image$PWD"
+  export system && export -f build_and_test
+  unshare --mount bash -ec 'for d in "$PWD" /dev /proc /sys; do mount --rbind "$d" "$0$d"; done
+    exec chroot "$0" env -C "$PWD" bash -ec "build_and_test $*"' "$image" "${options[@]}"
+  ;;
+arm64)
+  make_image --variant=extract --architectures=arm64 --include="$libraries,libgcc-s1,libstdc++6" bookworm
+  # Debian's links between libraries are absolute, and would lead to this machine's files.
+  find "$image" -type l -lname '/*' -not -lname "$image/*" -exec bash -c 'for l; do ln -sfn "$0$(readlink "$l")" "$l"; done' "$image" {} +
+  export PKG_CONFIG_LIBDIR=$image/usr/lib/aarch64-linux-gnu/pkgconfig PKG_CONFIG_SYSROOT_DIR=$image
+  build_and_test "${options[@]}" -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=aarch64 -DCMAKE_C_COMPILER=aarch64-linux-gnu-gcc \
+    -DCMAKE_SYSROOT="$image" -DCMAKE_FIND_ROOT_PATH_MODE_PROGRAM=NEVER -DCMAKE_CROSSCOMPILING_EMULATOR="qemu-aarch64;-L;$image"
+  ;;
+*)
+  echo "usage: run.sh debian13|arm64" >&2
+  exit 2
+  ;;
+esac
