@@ -1,0 +1,50 @@
+{{/* Takes root, component and zone. The command line of a daemon as a YAML list. */}}
+{{- define "tercet.args" -}}
+{{- $root := .root }}
+{{- $values := $root.Values }}
+{{- $at := dict }}
+{{- range list "storage" "memds" "gac" "archiver" }}
+  {{- $_ := set $at . (include "tercet.addresses" (dict "root" $root "component" .)) }}
+{{- end }}
+{{- $archive := $values.s3.archive }}
+
+{{- $options := dict
+  "cluster" (include "tercet.name" $root) "node" "$(POD_NAME)" "zone" .zone
+  "rpc-listen" "0.0.0.0:7100" "admin-listen" "0.0.0.0:7001"
+  "tls-cert" "/tls/tls.crt" "tls-key" "/tls/tls.key" "tls-ca" "/tls/ca.crt" }}
+{{- $own := get (dict
+  "storage" (dict
+    "data" "/var/lib/tercet/storage" "rpc-advertise" (printf "$(POD_NAME).%s:7100" (include "tercet.domain" .))
+    "memds" $at.memds "archiver" $at.archiver "heal-dead-ms" $values.storage.replaceAfter)
+  "router" (dict
+    "http-listen" "0.0.0.0:8000" "https-cert" "/tls/tls.crt" "https-key" "/tls/tls.key"
+    "auth" "strict" "credentials-file" "/run/tercet/credentials" "memds" $at.memds "gac" $at.gac)
+  "canary" (dict
+    "routers" (include "tercet.addresses" (dict "root" $root "component" "router" "port" 8000)) "https" "true" "https-ca" "/tls/ca.crt")
+  "memds" (dict "peers" $at.memds)
+  "gac" (dict)
+  "autoadmin" (dict "storage" $at.storage)
+  "archiver" (dict "archive" $archive)
+  "scrubber" (dict "data" "/var/lib/tercet/scrubber" "storage" $at.storage "archive" $archive "jobs" "never")
+  "backup" (dict
+    "data" "/var/lib/tercet/backup" "storage" $at.storage "archive" $archive
+    "buckets" (regexReplaceAll "^[^?]*" $archive "s3:") "allowed-buckets" (join "," $values.s3.allowedBuckets))
+  ) .component }}
+{{- range $name, $value := $own }}
+  {{- $_ := set $options $name $value }}
+{{- end }}
+
+{{- range $name, $value := (get $values .component).options }}
+  {{- if or (hasKey $options $name) (has $name (list "config" "credentials" "access-key" "secret-key")) }}
+    {{- fail (printf "%s.options.%s cannot be set: the chart derives this option from other values or from a Secret" $.component $name) }}
+  {{- end }}
+  {{- /* Helm reads numbers as floats, and would print a million as 1e+06. */}}
+  {{- $_ := set $options $name (kindIs "float64" $value | ternary (int64 $value) $value) }}
+{{- end }}
+
+{{- $args := list }}
+{{- range $name, $value := $options }}
+  {{- $args = append $args (printf "--%s=%v" $name $value) }}
+{{- end }}
+{{- toYaml $args }}
+{{- end }}

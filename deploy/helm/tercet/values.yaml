@@ -1,0 +1,98 @@
+# docs/KUBERNETES.md is the manual of this chart. values.schema.json rejects keys that are not described here.
+
+image:
+  repository: "" # required: where you have pushed the image of docker/Dockerfile
+  tag: "" # empty: the chart's appVersion
+  pullPolicy: IfNotPresent
+  pullSecrets: [] # names of Secrets
+
+# At least three. No two replicas of an item share a zone. `nodeSelector` selects the nodes of the zone.
+# A zone may also have `storageReplicas`, which overrides storage.replicasPerZone.
+zones:
+  - {name: a, nodeSelector: {topology.kubernetes.io/zone: a}}
+  - {name: b, nodeSelector: {topology.kubernetes.io/zone: b}}
+  - {name: c, nodeSelector: {topology.kubernetes.io/zone: c}}
+
+tls:
+  secretName: tercet-tls # keys: tls.crt, tls.key and ca.crt
+
+credentials:
+  secretName: tercet-credentials # keys: credentials (one ID:SECRET per line), canary-access-key and canary-secret-key
+
+s3:
+  archive: "" # required: s3://BUCKET/PREFIX?endpoint=URL[&region=NAME][&ca=/s3/ca.crt]
+  secretName: tercet-s3 # mounted at /s3; key: credentials, in the format of ~/.aws/credentials
+  allowedBuckets: [] # the buckets of the same server that clients may use for exports and imports
+
+# The Service for clients: HTTPS to the routers.
+service:
+  type: ClusterIP
+  port: 8000
+  annotations: {}
+
+# Every component below also accepts:
+#   tlsSecretName    a Secret of its own instead of tls.secretName
+#   options          options of its daemon, such as {cache-bytes: 1G}; `tercet-storage --help` lists them
+#   nodeSelector     in addition to the zone's
+#   tolerations
+#   podAnnotations
+# `replicas` is the total. The pods are dealt to the zones in the order of `zones`.
+
+storage:
+  replicasPerZone: 1
+  size: 100Gi
+  storageClassName: "" # empty: the cluster's default
+  replaceAfter: 5m # a leader replaces the replica of a pod that has been unreachable for this long
+  rejectManualScaleDown: true # installs a ValidatingAdmissionPolicy, which is a cluster-wide object
+  resources: {requests: {cpu: "1", memory: 1Gi}}
+router:
+  replicas: 3
+  shutdownDelaySeconds: 5 # a terminating router serves for this long, while load balancers remove it
+  resources: {requests: {cpu: 500m, memory: 256Mi}}
+canary:
+  replicas: 3
+  resources: {requests: {cpu: 20m, memory: 64Mi}}
+memds:
+  replicas: 3
+  resources: {requests: {cpu: 100m, memory: 128Mi}}
+gac:
+  replicas: 2
+  resources: {requests: {cpu: 20m, memory: 64Mi}}
+autoadmin:
+  replicas: 2
+  resources: {requests: {cpu: 50m, memory: 128Mi}}
+archiver:
+  replicas: 2
+  resources: {requests: {cpu: 100m, memory: 512Mi}}
+scrubber:
+  replicas: 2
+  resources: {requests: {cpu: 100m, memory: 256Mi}}
+backup:
+  replicas: 2
+  resources: {requests: {cpu: 100m, memory: 256Mi}}
+
+# The Jobs that drain storage pods, replace outdated pods, and wait until all pods are ready.
+hooks:
+  resources: {requests: {cpu: 50m, memory: 64Mi}}
+  nodeSelector: {}
+  tolerations: []
+  podAnnotations: {}
+
+# Both need the Prometheus Operator. `labels` are those that your Prometheus selects by.
+serviceMonitor:
+  enabled: false
+  interval: 15s
+  labels: {}
+prometheusRule:
+  enabled: false
+  labels: {}
+
+clusterDomain: cluster.local
+priorityClassName: ""
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65534
+  runAsGroup: 65534
+  fsGroup: 65534
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
