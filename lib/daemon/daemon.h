@@ -41,7 +41,10 @@
     X(STRING, tls_cert, "", 0, 4096, "PEM file",                                                   \
       "certificate of this node, shown both as server and client")                                 \
     X(STRING, tls_key, "", 0, 4096, "PEM file", "its private key")                                 \
-    X(STRING, tls_ca, "", 0, 4096, "PEM file", "authority that signs every node; all three or none")
+    X(STRING, tls_ca, "", 0, 4096, "PEM file",                                                     \
+      "authority that signs every node; all three or none")                                        \
+    X(STRING, tls_server_name, "", 0, 127, "name",                                                 \
+      "name that other daemons' certificates must have; empty: the host that is connected to")
 
 DAEMON_OPTIONS(daemon_common_options, "Common", DAEMON_COMMON_OPTIONS)
 DAEMON_OPTIONS(daemon_tls_options, "TLS between daemons", DAEMON_TLS_OPTIONS)

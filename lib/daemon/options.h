@@ -15,6 +15,8 @@
  *   DURATION  uint64_t milliseconds    "1s"        inclusive range in ms; units ms, s, m, h
  *   ADDRS     struct daemon_addrs      "h:p,h:p"   how many
  *
+ * ADDRS with the unit "[dns+]host:port,..." also accept the entries of daemon/discovery.h.
+ *
  *   #define CANARY_OPTIONS(X) X(DURATION, interval_ms, "1s", 10, 3600000, "ms", "time between ...")
  *   DAEMON_OPTIONS(canary_options, "Canary", CANARY_OPTIONS)   -> struct canary_options and
  *                                                                 canary_options_table()

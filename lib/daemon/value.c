@@ -1,6 +1,7 @@
 #include "daemon/options_private.h"
 
 #include "base/assert.h"
+#include "daemon/discovery.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -133,6 +134,16 @@ static bool addr_ok(const char *text, size_t len) {
     return port <= 65535;
 }
 
+static bool discovery_ok(const struct daemon_option *row, const char *entry, char *why,
+                         size_t why_bytes) {
+    const char *name = daemon_discovery_name(entry);
+    if (name && strncmp(row->unit, DAEMON_DISCOVERY_UNIT, strlen(DAEMON_DISCOVERY_UNIT)) != 0) {
+        snprintf(why, why_bytes, "must be HOST:PORT without " DAEMON_DISCOVERY_PREFIX);
+        return false;
+    }
+    return name == NULL || addr_ok(name, strlen(name));
+}
+
 static tc_err set_addrs(struct daemon_options *o, struct daemon__found f, const char *text,
                         char *why, size_t why_bytes) {
     struct daemon_addrs got = {0};
@@ -145,6 +156,8 @@ static tc_err set_addrs(struct daemon_options *o, struct daemon__found f, const 
         if (got.count == f.row->max || !addr_ok(at, len))
             return TC_EINVAL;
         got.items[got.count++] = keep_copy(o, at, len);
+        if (!discovery_ok(f.row, got.items[got.count - 1], why, why_bytes))
+            return TC_EINVAL;
         at += len;
         at += strspn(at, " \t");
         if (*at != ',' && *at != '\0')

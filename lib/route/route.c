@@ -11,12 +11,9 @@ enum {
 };
 
 static tc_err open_memds(struct route *r) {
-    for (size_t i = 0; i < r->config.memds->count && i < ROUTE__MEMDS_MAX; i++) {
-        struct rpc_peer_config config = {.target = r->config.memds->items[i]};
-        TC_TRY(rpc_peer_open(r->config.rpc, &config, &r->memds[r->memds_count]));
-        r->memds_count++;
-    }
-    return r->memds_count > 0 ? TC_OK : TC_EINVAL;
+    const struct daemon_peers_config config = {
+        .rpc = r->config.rpc, .entries = r->config.memds, .log = r->config.log};
+    return r->config.memds->count > 0 ? daemon_peers_open(&config, &r->memds) : TC_EINVAL;
 }
 
 tc_err route_new(const struct route_config *config, struct route **ret_route) {
@@ -62,8 +59,7 @@ void route_free(struct route *r) {
     route_stop(r);
     if (r->retry)
         daemon_worker_stop(r->retry);
-    for (size_t i = 0; i < r->memds_count; i++)
-        rpc_peer_close(r->memds[i]);
+    daemon_peers_close(r->memds);
     for (size_t i = 0; i < r->peer_count; i++)
         rpc_peer_close(r->peers[i].peer);
     rpc_peer_close(r->retired);

@@ -133,8 +133,9 @@ static void answered(void *user, const struct rpc_reply *reply) {
         pb = tercet__pb__lookup_reply__unpack(NULL, reply->payload.len, reply->payload.data);
     if (pb)
         route__clock_learn(r, pb->wall_ms);
+    bool has_untried = pb == NULL && b->tries < daemon_peers_count(r->memds);
     pthread_mutex_lock(&r->lock);
-    bool again = pb == NULL && b->tries < r->memds_count && !r->closing;
+    bool again = has_untried && !r->closing;
     pthread_mutex_unlock(&r->lock);
     if (again) {
         send_batch(r, b); /* the next memds node */
@@ -147,11 +148,13 @@ static void answered(void *user, const struct rpc_reply *reply) {
 
 static void send_batch(struct route *r, struct route_batch *b) {
     tc_err err = TC_EUNAVAILABLE;
-    while (err != TC_OK && b->tries++ < r->memds_count) {
-        size_t turn = __atomic_fetch_add(&r->memds_turn, 1, __ATOMIC_RELAXED) % r->memds_count;
-        err = rpc_peer_request(r->memds[turn], TERCET__PB__FRAME_KIND__FRAME_LOOKUP,
+    const struct daemon_peer_list *memds = daemon_peers_acquire(r->memds);
+    while (err != TC_OK && b->tries++ < memds->count) {
+        size_t turn = __atomic_fetch_add(&r->memds_turn, 1, __ATOMIC_RELAXED) % memds->count;
+        err = rpc_peer_request(memds->at[turn], TERCET__PB__FRAME_KIND__FRAME_LOOKUP,
                                tc_buf_slice(&b->request), ROUTE__LOOKUP_MS, answered, b);
     }
+    daemon_peers_release(r->memds);
     if (err != TC_OK)
         finish_batch(r, b, NULL, TC_EUNAVAILABLE);
 }

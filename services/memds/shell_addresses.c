@@ -2,6 +2,9 @@
 #include "memds/shell_private.h"
 
 #include "engine/addrbook/exchange.h"
+#include "rpc/unary.h"
+
+#define SECOND_NS UINT64_C(1000000000)
 
 /* On an rpc thread; the book has a lock of its own. */
 void shell__addresses(void *user, struct rpc_call *call, struct tc_slice payload) {
@@ -17,4 +20,44 @@ void shell__addresses(void *user, struct rpc_call *call, struct tc_slice payload
     }
     rpc_call_reply(call, asked ? TC_OK : TC_EINVAL, tc_buf_slice(&out));
     tc_buf_deinit(&out);
+}
+
+static void merge(struct shell *s, const Tercet__Pb__AddressBook *book) {
+    const uint64_t now_ns = daemon_now_ns();
+    struct addrbook_place place;
+    for (size_t i = 0; i < book->n_stores; i++) {
+        /* Ages are sent rounded down to seconds. Round up here, or peers would keep a store that
+         * has stopped young by repeating each other. */
+        const uint64_t spoke_ns = addrbook_spoke_ns(book->stores[i], now_ns - SECOND_NS);
+        if (addrbook_place_of(book->stores[i], &place))
+            (void)addrbook_reported(&s->addresses, &place, spoke_ns, now_ns);
+    }
+}
+
+/* On an rpc thread. */
+static void pulled(void *user, const struct rpc_reply *reply) {
+    struct shell *s = user;
+    Tercet__Pb__AddressBook *book = NULL;
+    if (reply->err == TC_OK)
+        book = tercet__pb__address_book__unpack(NULL, reply->payload.len, reply->payload.data);
+    (void)pthread_mutex_lock(&s->lock);
+    if (book)
+        merge(s, book);
+    s->pull_count--;
+    (void)pthread_cond_broadcast(&s->quiet);
+    (void)pthread_mutex_unlock(&s->lock);
+    if (book)
+        tercet__pb__address_book__free_unpacked(book, NULL);
+}
+
+/* A storage node reaches only one of the instances behind a name. Without this exchange, a new node
+ * that reaches a new instance would never meet the rest of the cluster. */
+void shell__addresses_pull(struct shell *s, const char *target) {
+    (void)pthread_mutex_lock(&s->lock);
+    s->pull_count++;
+    (void)pthread_mutex_unlock(&s->lock);
+    const tc_err err = rpc_unary(s->config.rpc, target, ADDRBOOK_METHOD, TC_SLICE_EMPTY,
+                                 SHELL_SYNC_DEADLINE_MS, pulled, s);
+    if (err != TC_OK)
+        pulled(s, &(struct rpc_reply){.err = err}); /* the next round tries again */
 }

@@ -5,6 +5,7 @@
 #include "proto/common.pb-c.h"
 #include "proto/memds.pb-c.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 static void ask_free(struct shell_ask *ask) {
@@ -39,9 +40,13 @@ static tc_err send_prevote(struct shell_peer *peer, struct tc_slice prefix) {
     struct shell_ask *ask = ask_new(peer, prefix);
     Tercet__Pb__SyncRequest request = TERCET__PB__SYNC_REQUEST__INIT;
     request.prefix = (ProtobufCBinaryData){.len = ask->prefix_len, .data = ask->prefix};
-    const tc_err err =
-        rpc_peer_request_message(peer->rpc, TERCET__PB__FRAME_KIND__FRAME_SYNC, &request.base,
-                                 SHELL_SYNC_DEADLINE_MS, on_answer, ask);
+    struct daemon_peers *streams = peer->shell->streams;
+    struct rpc_peer *to = daemon_peer_list_find(daemon_peers_acquire(streams), peer->target);
+    tc_err err = TC_EUNAVAILABLE;
+    if (to)
+        err = rpc_peer_request_message(to, TERCET__PB__FRAME_KIND__FRAME_SYNC, &request.base,
+                                       SHELL_SYNC_DEADLINE_MS, on_answer, ask);
+    daemon_peers_release(streams);
     if (err != TC_OK)
         ask_free(ask);
     return err;
@@ -96,12 +101,37 @@ void shell__peer_answer(struct shell *s, struct shell_ask *ask) {
     continue_round(s, peer);
 }
 
+static void set_target(struct shell *s, struct shell_peer *peer, const char *target) {
+    const struct memds_metrics *m = s->config.metrics;
+    if (strcmp(peer->target, target) == 0)
+        return;
+    snprintf(peer->target, sizeof peer->target, "%s", target);
+    peer->shell = s;
+    peer->rounds = daemon_metric_with(m->sync_rounds_total, target, NULL);
+    peer->failures = daemon_metric_with(m->sync_failures_total, target, NULL);
+    peer->records = daemon_metric_with(m->sync_records_total, target, NULL);
+}
+
+/* Point the peer at the stream that is now at its position. Return true if that stream is up. */
+static bool follow_list(struct shell *s, struct shell_peer *peer) {
+    const struct daemon_peer_list *list = daemon_peers_acquire(s->streams);
+    const size_t i = (size_t)(peer - s->peers);
+    const bool is_listed = i < list->count;
+    const bool is_up = is_listed && rpc_peer_state(list->at[i]) == RPC_PEER_UP;
+    if (is_listed)
+        set_target(s, peer, list->targets[i]);
+    daemon_peers_release(s->streams);
+    if (is_listed && !is_up)
+        daemon_metric_add(peer->failures, 1);
+    return is_up;
+}
+
 static void begin_round(struct shell *s, struct shell_peer *peer, struct map_time now) {
     peer->next_ns = now.ns + s->config.sync_interval_ms * UINT64_C(1000000);
-    if (rpc_peer_state(peer->rpc) != RPC_PEER_UP) {
-        daemon_metric_add(peer->failures, 1);
+    if (!follow_list(s, peer))
         return;
-    }
+    if (daemon_peers_may_change(s->streams))
+        shell__addresses_pull(s, peer->target);
     perkle_sync_start(&peer->round, &s->map.tree);
     peer->running = true;
     peer->broken = false;
@@ -115,7 +145,7 @@ uint64_t shell__peers_step(struct shell *s, struct map_time now) {
     uint64_t next_ns = UINT64_MAX;
     if (!s->rounds_on)
         return next_ns;
-    for (size_t i = 0; i < s->peer_count; i++) {
+    for (size_t i = 0, count = daemon_peers_count(s->streams); i < count; i++) {
         struct shell_peer *peer = &s->peers[i];
         if (!peer->running && now.ns >= peer->next_ns)
             begin_round(s, peer, now);
@@ -131,36 +161,26 @@ void shell__peers_quiet(struct shell *s) {
 }
 
 void shell__peers_break(struct shell *s) {
-    for (size_t i = 0; i < s->peer_count; i++)
+    for (size_t i = 0; i < DAEMON_ADDRS_MAX; i++)
         s->peers[i].broken = true;
-}
-
-static tc_err open_peer(struct shell *s, const char *target) {
-    struct shell_peer *peer = &s->peers[s->peer_count];
-    const struct memds_metrics *m = s->config.metrics;
-    const struct rpc_peer_config config = {.target = target};
-    *peer = (struct shell_peer){
-        .shell = s,
-        .target = target,
-        .rounds = daemon_metric_with(m->sync_rounds_total, target, NULL),
-        .failures = daemon_metric_with(m->sync_failures_total, target, NULL),
-        .records = daemon_metric_with(m->sync_records_total, target, NULL),
-    };
-    TC_TRY(rpc_peer_open(s->config.rpc, &config, &peer->rpc));
-    s->peer_count++;
-    return TC_OK;
 }
 
 tc_err shell__peers_open(struct shell *s) {
     const struct daemon_addrs *peers = s->config.peers;
-    for (size_t i = 0; i < peers->count; i++) {
+    struct daemon_addrs others = {0};
+    for (size_t i = 0; i < peers->count; i++)
         if (strcmp(peers->items[i], s->config.listen) != 0)
-            TC_TRY(open_peer(s, peers->items[i]));
-    }
+            others.items[others.count++] = peers->items[i];
+    const struct daemon_peers_config config = {
+        .rpc = s->config.rpc, .entries = &others, .log = s->config.log};
+    TC_TRY(daemon_peers_open(&config, &s->streams));
+    const struct daemon_peer_list *list = daemon_peers_acquire(s->streams);
+    for (size_t i = 0; i < list->count; i++)
+        set_target(s, &s->peers[i], list->targets[i]);
+    daemon_peers_release(s->streams);
     return TC_OK;
 }
 
 void shell__peers_close(struct shell *s) {
-    for (size_t i = 0; i < s->peer_count; i++)
-        rpc_peer_close(s->peers[i].rpc);
+    daemon_peers_close(s->streams);
 }

@@ -3,6 +3,7 @@
 #define TC_SERVICES_MEMDS_SHELL_PRIVATE_H
 
 #include "core/addrbook/addrbook.h"
+#include "daemon/rpc/peers.h"
 #include "daemon/worker.h"
 #include "env/posix/posix.h"
 #include "memds/map/map.h"
@@ -43,11 +44,10 @@ struct shell_ask {
     uint8_t prefix[];
 };
 
-/* A peer and the round with it. */
+/* A position in the list of peers, and the round with the peer that was there when it began. */
 struct shell_peer {
     struct shell *shell;
-    const char *target;
-    struct rpc_peer *rpc; /* not to be touched by the worker while rounds are off */
+    char target[RPC_NAME_BYTES_MAX];
     struct perkle_sync round;
     uint64_t next_ns; /* when the next round begins */
     bool running;
@@ -72,16 +72,17 @@ struct shell {
     uint64_t purge_ns;
     bool reported_warm;
     bool rounds_on;
-    size_t peer_count;
+    struct daemon_peers *streams; /* not to be touched by the worker while rounds are off */
     struct shell_peer peers[DAEMON_ADDRS_MAX];
     struct daemon_metric *taken;
     struct daemon_metric *stale;
     struct daemon_metric *refused;
-    pthread_mutex_t lock; /* addresses, view, rounds_off */
+    pthread_mutex_t lock; /* addresses, view, rounds_off, pull_count */
     struct addrbook addresses;
     pthread_cond_t quiet;
     struct shell_view view;
     bool rounds_off;
+    size_t pull_count; /* calls of shell__addresses_pull without a response */
 };
 
 /* shell_clock.c: the storage nodes' time, ms since 1970; without it this node's. Tombstones are
@@ -94,6 +95,8 @@ void shell__serve(struct shell *s, struct rpc_frames *frames, struct map_time no
 
 /* shell_addresses.c: the method ADDRBOOK_METHOD. */
 void shell__addresses(void *user, struct rpc_call *call, struct tc_slice payload);
+/* Request the peer's address book and merge it into this one. */
+void shell__addresses_pull(struct shell *s, const char *target);
 
 /* shell_peer.c */
 TC_MUST_USE tc_err shell__peers_open(struct shell *s);

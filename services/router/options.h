@@ -18,8 +18,10 @@
       "memory for responses that are being produced or that clients have not read yet")            \
     X(DURATION, client_write_timeout_ms, "30s", 100, 3600000, "ms",                                \
       "a connection is closed when its client reads nothing of a response for this long")          \
-    X(ADDRS, memds, "127.0.0.1:7103", 1, 16, "host:port,...", "metadata nodes")                    \
-    X(ADDRS, gac, "", 0, 16, "host:port,...", "global admission control nodes")                    \
+    X(ADDRS, memds, "127.0.0.1:7103", 1, 16, "[dns+]host:port,...",                                \
+      "metadata nodes; dns+ stands for every address of a name")                                   \
+    X(ADDRS, gac, "", 0, 16, "[dns+]host:port,...",                                                \
+      "global admission control nodes; dns+ stands for every address of a name")                   \
     X(STRING, region, "us-east-1", 1, 64, "name",                                                  \
       "shown by GET /; any region's signature is accepted")                                        \
     X(U64, table_units_max, "40000", 1, 1000000000, "units",                                       \

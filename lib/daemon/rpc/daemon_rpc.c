@@ -64,7 +64,10 @@ static void stop_all(struct daemon_rpc *r) {
 tc_err daemon_rpc_start(struct daemon_rpc *r, struct daemon *d) {
     struct rpc_config config = {
         .self = {d->common.cluster, d->spec.name, d->node, d->common.zone},
-        .tls = {.cert_path = d->tls.tls_cert, .key_path = d->tls.tls_key, .ca_path = d->tls.tls_ca},
+        .tls = {.cert_path = d->tls.tls_cert,
+                .key_path = d->tls.tls_key,
+                .ca_path = d->tls.tls_ca,
+                .server_name = d->tls.tls_server_name},
         .log = daemon_log_rpc,
         .log_user = d->log,
         .thread_count = r->thread_count,

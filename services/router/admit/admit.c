@@ -107,19 +107,16 @@ tc_err admit_new(const struct admit_config *config, struct admit **ret_admit) {
     if (a == NULL)
         return TC_ENOMEM;
     a->router = config->router;
+    a->has_gac = config->gac->count > 0;
     a->on_demand_units_max = config->on_demand_units_max;
     a->swept_ns = daemon_now_ns();
     tc_list_init(&a->active);
     pthread_mutex_init(&a->lock, NULL);
     struct daemon_worker_config work = {
         .name = "admit", .count_max = 1, .reserve_count = 1, .run = admit__ask_run, .user = a};
-    tc_err err = TC_OK;
-    for (size_t i = 0; i < config->gac->count && i < ADMIT_GAC_MAX && err == TC_OK; i++) {
-        struct rpc_peer_config peer = {.target = config->gac->items[i]};
-        err = rpc_peer_open(config->rpc, &peer, &a->gac[i]);
-        a->gac_names[i] = config->gac->items[i];
-        a->gac_count += err == TC_OK;
-    }
+    const struct daemon_peers_config gac = {
+        .rpc = config->rpc, .entries = config->gac, .log = config->log};
+    tc_err err = daemon_peers_open(&gac, &a->gac_peers);
     if (err == TC_OK)
         err = daemon_worker_start(&work, &a->worker);
     if (err != TC_OK) {
@@ -135,8 +132,7 @@ void admit_free(struct admit *a) {
         return;
     if (a->worker)
         daemon_worker_stop(a->worker);
-    for (size_t i = 0; i < a->gac_count; i++)
-        rpc_peer_close(a->gac[i]);
+    daemon_peers_close(a->gac_peers);
     size_t at = 0;
     struct tc_slice key;
     void *value;

@@ -12,6 +12,7 @@
 #ifndef TC_ROUTER_ADMIT_H
 #define TC_ROUTER_ADMIT_H
 
+#include "daemon/log.h"
 #include "daemon/options.h"
 #include "proto/table.pb-c.h"
 #include "rpc/rpc.h"
@@ -29,6 +30,7 @@ struct admit_config {
     const struct daemon_addrs *gac; /* may be empty: every table is held to its limit here alone */
     const char *router;             /* this node's name */
     uint64_t on_demand_units_max;   /* the account's limit for each on-demand table; 0: none */
+    struct daemon_log *log;         /* may be NULL */
 };
 
 TC_MUST_USE tc_err admit_new(const struct admit_config *config, struct admit **ret_admit);

@@ -100,12 +100,12 @@ static void answered(void *user, const struct rpc_reply *reply) {
 
 /* The gac node for a table: the first of its ring order whose stream is up. */
 static size_t node_of(const struct admit *a, uint64_t table_id) {
-    for (size_t rank = 0; rank < a->gac_count; rank++) {
-        size_t i = quota_ring_pick(table_id, a->gac_names, a->gac_count, rank);
-        if (rpc_peer_state(a->gac[i]) == RPC_PEER_UP)
+    for (size_t rank = 0; rank < a->gac->count; rank++) {
+        size_t i = quota_ring_pick(table_id, a->gac->targets, a->gac->count, rank);
+        if (rpc_peer_state(a->gac->at[i]) == RPC_PEER_UP)
             return i;
     }
-    return a->gac_count;
+    return a->gac->count;
 }
 
 /* The message to that node; it is begun if there is none. */
@@ -174,15 +174,15 @@ static uint64_t look_at(struct admit *a, struct admit_table *t, struct ask **ask
     bool due[2] = {quota_share_due(&t->shares[0], now_ns) <= soon_ns,
                    quota_share_due(&t->shares[1], now_ns) <= soon_ns};
     if (due[0] || due[1]) {
-        size_t node = a->gac_count ? node_of(a, t->table_id) : 0;
-        bool sends = node < a->gac_count;
+        size_t node = node_of(a, t->table_id);
+        bool sends = node < a->gac->count;
         if (sends && ask_of(a, asks, node)->count == TABLES_PER_MESSAGE_MAX)
             return soon_ns;
         if (sends)
             add_to(asks[node], t, due, now_ns);
         for (int k = 0; !sends && k < 2; k++)
             if (due[k])
-                (a->gac_count ? no_gac_answers(a, t, k, now_ns) : divide_here(a, t, k, now_ns));
+                (a->has_gac ? no_gac_answers(a, t, k, now_ns) : divide_here(a, t, k, now_ns));
     }
     for (int k = 0; k < 2; k++) {
         uint64_t at_ns = t->shares[k].asking ? now_ns + ANSWER_MS * UINT64_C(1000000)
@@ -200,7 +200,7 @@ static void sweep(struct admit *a, uint64_t now_ns) {
     if (now_ns < a->swept_ns + SWEEP_NS)
         return;
     a->swept_ns = now_ns;
-    while (a->gac_count > 0 && tc_map_next(&a->tables, &at, &key, &value)) {
+    while (a->has_gac && tc_map_next(&a->tables, &at, &key, &value)) {
         struct admit_table *t = value;
         uint64_t id = t->table_id;
         if (now_ns < t->seen_ns + FORGET_NS || !tc_list_empty(&t->active))
@@ -213,13 +213,13 @@ static void sweep(struct admit *a, uint64_t now_ns) {
 /* A router without traffic asks, too: should every gac go, its part of a table depends on how many
  * routers there are. Returns when it will ask next. */
 static uint64_t count_routers(struct admit *a, struct ask **asks, uint64_t now_ns) {
-    if (a->gac_count == 0)
+    if (!a->has_gac)
         return UINT64_MAX;
     if (now_ns >= a->count_ns) {
         size_t node = node_of(a, 0);
-        if (node < a->gac_count)
+        if (node < a->gac->count)
             (void)ask_of(a, asks, node);
-        a->count_ns = now_ns + (node < a->gac_count ? COUNT_NS : COUNT_AGAIN_NS);
+        a->count_ns = now_ns + (node < a->gac->count ? COUNT_NS : COUNT_AGAIN_NS);
     }
     return a->count_ns;
 }
@@ -251,7 +251,7 @@ static void send(struct admit *a, size_t node, struct ask *ask) {
     request.router = (char *)(uintptr_t)a->router;
     request.tables = ask->list;
     request.n_tables = ask->count;
-    tc_err err = rpc_peer_request_message(a->gac[node], TERCET__PB__FRAME_KIND__FRAME_TOPUP,
+    tc_err err = rpc_peer_request_message(a->gac->at[node], TERCET__PB__FRAME_KIND__FRAME_TOPUP,
                                           &request.base, ANSWER_MS, answered, ask);
     if (err != TC_OK)
         answered(ask, &(struct rpc_reply){.err = err});
@@ -259,12 +259,14 @@ static void send(struct admit *a, size_t node, struct ask *ask) {
 
 uint64_t admit__ask_run(void *user, void **entries, size_t count, uint64_t now_ns) {
     struct admit *a = user;
-    struct ask *asks[ADMIT_GAC_MAX] = {NULL};
+    struct ask *asks[DAEMON_ADDRS_MAX] = {NULL};
     (void)entries;
     (void)count;
+    a->gac = daemon_peers_acquire(a->gac_peers);
     uint64_t next_ns = look_at_all(a, asks, now_ns);
-    for (size_t i = 0; i < a->gac_count; i++)
+    for (size_t i = 0; i < a->gac->count; i++)
         if (asks[i])
             send(a, i, asks[i]);
+    daemon_peers_release(a->gac_peers);
     return next_ns;
 }

@@ -5,15 +5,12 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "core/quota/share.h"
+#include "daemon/rpc/peers.h"
 #include "daemon/worker.h"
 #include "router/admit/admit.h"
 #include "rpc/message.h"
 
 #include <pthread.h>
-
-enum {
-    ADMIT_GAC_MAX = 16,
-};
 
 struct admit_table {
     uint64_t table_id;
@@ -28,9 +25,9 @@ struct admit {
     pthread_mutex_t lock;
     struct tc_map tables;
     struct tc_list active; /* of admit_table */
-    struct rpc_peer *gac[ADMIT_GAC_MAX];
-    const char *gac_names[ADMIT_GAC_MAX];
-    size_t gac_count;
+    struct daemon_peers *gac_peers;
+    const struct daemon_peer_list *gac; /* acquired while the worker runs; may be empty */
+    bool has_gac;                       /* --gac was given */
     const char *router;
     uint64_t on_demand_units_max;
     struct daemon_worker *worker;

@@ -1,0 +1,49 @@
+/* daemon_peers: a stream to each instance that an address list names.
+ *
+ * "dns+" entries (daemon/discovery.h) are resolved by a thread, immediately and then at intervals.
+ * A new address gets a stream, and the stream to an address that is gone is closed. A name that
+ * does not resolve keeps its last addresses, so a failing name server disconnects nothing.
+ *
+ * Threads: any. A list without "dns+" entries never changes, and has neither thread nor lock.
+ * Limits: the first DAEMON_ADDRS_MAX instances are used.
+ */
+#ifndef TC_DAEMON_RPC_PEERS_H
+#define TC_DAEMON_RPC_PEERS_H
+
+#include "daemon/log.h"
+#include "daemon/options.h"
+#include "rpc/peer.h"
+
+struct daemon_peers;
+
+struct daemon_peers_config {
+    struct rpc *rpc;
+    const struct daemon_addrs *entries; /* its strings must outlive the peers */
+    struct rpc_peer_config peer;        /* for every stream; target is ignored */
+    struct daemon_log *log;             /* may be NULL */
+    uint32_t interval_ms;               /* between lookups; 0: 1000 */
+};
+
+/* In the order of the entries. It is empty until a "dns+" entry has been resolved. */
+struct daemon_peer_list {
+    size_t count;
+    struct rpc_peer *at[DAEMON_ADDRS_MAX];
+    const char *targets[DAEMON_ADDRS_MAX];
+};
+
+/* Errors: those of rpc_peer_open for a plain entry, and of daemon_worker_start. */
+TC_MUST_USE tc_err daemon_peers_open(const struct daemon_peers_config *config,
+                                     struct daemon_peers **ret_peers);
+/* Close every stream and free. Blocks. NULL is a no-op. */
+void daemon_peers_close(struct daemon_peers *p);
+/* The list and its streams stay valid until daemon_peers_release. Do not block or acquire again in
+ * between. */
+const struct daemon_peer_list *daemon_peers_acquire(struct daemon_peers *p);
+void daemon_peers_release(struct daemon_peers *p);
+size_t daemon_peers_count(struct daemon_peers *p);
+/* Return true if the list has a "dns+" entry. */
+bool daemon_peers_may_change(const struct daemon_peers *p);
+/* NULL: the list has no stream to that target. */
+struct rpc_peer *daemon_peer_list_find(const struct daemon_peer_list *list, const char *target);
+
+#endif
