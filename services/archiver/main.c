@@ -58,7 +58,7 @@ static tc_err refuse_url(struct archiver *a, tc_err err) {
  * no reason to end: credentials are renewed and buckets made while the archiver runs, and what
  * waits is offered again. */
 static tc_err open_store(struct archiver *a) {
-    if (strncmp(a->options.archive, "dir:", 4) == 0) /* two archivers would do all twice */
+    if (a->options.lock_archive && strncmp(a->options.archive, "dir:", 4) == 0)
         TC_TRY(daemon_folder_own(a->daemon.log, a->options.archive + 4));
     struct archive_url_env env = {
         .fs = &a->fs.fs,

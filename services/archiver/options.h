@@ -7,6 +7,8 @@
 #define ARCHIVER_OPTIONS(X)                                                                        \
     X(STRING, archive, "", 0, 1024, "URL",                                                         \
       "where segments and manifests are kept: dir:PATH or s3://BUCKET/PREFIX?endpoint=URL")        \
+    X(BOOL, lock_archive, "true", 0, 0, "",                                                        \
+      "refuse to start if another archiver uses the same dir: archive")                            \
     X(BOOL, compress, "true", 0, 0, "", "compress segments with zstd")                             \
     X(DURATION, bundle_wait_ms, "3s", 10, 60000, "ms",                                             \
       "short runs of log are collected for so long and stored together")                           \
