@@ -2,6 +2,7 @@
 
 #include "catalog/stores.h"
 #include "ctl.h"
+#include "daemon/discovery.h"
 #include "daemon/listen.h"
 #include "options.h"
 #include "process.h"
@@ -26,6 +27,8 @@ const char cluster_help[] =
     "  --scrubber LIST   instead: the scrubbers' RPC addresses\n"
     "  --cluster NAME    the cluster's name (default local); nodes of another one are refused\n"
     "  --tls-cert FILE --tls-key FILE --tls-ca FILE   when daemons speak TLS\n"
+    "  --tls-server-name NAME   name that their certificates must have (default\n"
+    "                    $TERCET_TLS_SERVER_NAME, or the host that is connected to)\n"
     "  --json            for programs\n";
 
 struct cluster_options {
@@ -74,8 +77,12 @@ static bool add_configured(struct cluster *c, struct cluster_options *o) {
         strcmp(found.auth, "local") == 0 && !daemon_listen_is_local(found.http_listen.items[0]);
     o->name = o->name ? o->name : found.cluster;
     if (o->tls.cert_path == NULL)
-        o->tls = (struct rpc_tls){
-            .cert_path = found.tls_cert, .key_path = found.tls_key, .ca_path = found.tls_ca};
+        o->tls = (struct rpc_tls){.cert_path = found.tls_cert,
+                                  .key_path = found.tls_key,
+                                  .ca_path = found.tls_ca,
+                                  .server_name = o->tls.server_name};
+    if (o->tls.server_name == NULL)
+        o->tls.server_name = found.tls_server_name;
     return true;
 }
 
@@ -181,7 +188,8 @@ static bool take_option(struct cluster *c, struct cluster_options *o, int argc, 
            ctl_option(argc, argv, i, "--cluster", &o->name) ||
            ctl_option(argc, argv, i, "--tls-cert", &o->tls.cert_path) ||
            ctl_option(argc, argv, i, "--tls-key", &o->tls.key_path) ||
-           ctl_option(argc, argv, i, "--tls-ca", &o->tls.ca_path);
+           ctl_option(argc, argv, i, "--tls-ca", &o->tls.ca_path) ||
+           ctl_option(argc, argv, i, "--tls-server-name", &o->tls.server_name);
 }
 
 /* Of whatever was named; else of the user's local cluster, or of this machine's configuration. */
@@ -202,7 +210,7 @@ static bool find_nodes(struct cluster *c, struct cluster_options *o, bool *ret_m
 
 static bool open_as(struct cluster *c, int *argc, char **argv, bool changes) {
     *c = (struct cluster){.scrubber = c->scrubbers[0]};
-    struct cluster_options o = {0};
+    struct cluster_options o = {.tls.server_name = getenv("TERCET_TLS_SERVER_NAME")};
     int kept = 0;
     for (int i = 0; i < *argc; i++)
         if (!take_option(c, &o, *argc, argv, &i))
@@ -232,7 +240,25 @@ bool cluster_open_to_change(struct cluster *c, int *argc, char **argv) {
     return open_as(c, argc, argv, /* changes= */ true);
 }
 
+/* Replace each "dns+" entry by its addresses. A name that does not resolve stays as a plain one, so
+ * that the command's error names it. */
+static void discover_scrubbers(struct cluster *c) {
+    char entries[CLUSTER_SCRUBBERS_MAX][CLUSTER_ADDR_BYTES_MAX];
+    size_t count = c->scrubber_count;
+    memcpy(entries, c->scrubbers, sizeof entries);
+    c->scrubber_count = 0;
+    for (size_t i = 0; i < count; i++) {
+        const char *name = daemon_discovery_name(entries[i]);
+        struct daemon_discovered found = {0};
+        if (name == NULL || daemon_discovery_resolve(name, &found, /* ret_why= */ NULL) != TC_OK)
+            add_scrubbers(c, name ? name : entries[i]);
+        for (size_t k = 0; k < found.count; k++)
+            add_scrubbers(c, found.addresses[k]);
+    }
+}
+
 void cluster_choose_scrubber(struct cluster *c) {
+    discover_scrubbers(c);
     for (size_t i = 0; i < c->scrubber_count && c->scrubber_count > 1; i++) {
         struct tc_buf answer = {0};
         tc_err err = rpc_unary_wait(c->rpc, c->scrubbers[i], "/tercet.Scrubber/Progress",

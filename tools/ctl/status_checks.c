@@ -182,9 +182,10 @@ static void check_config(struct status *s, const struct status_daemon *d) {
 /* ---- warnings */
 
 static void warn_of_single_instances(struct status *s) {
-    static const struct status_advice single = {
-        "", "Keep the archive and the buckets on S3, so that `tercet init` adds a second one.",
-        "docs/DEPLOYMENT.md"};
+    static const struct status_advice single = {"",
+                                                "Add a second one: `tercet init` does if archive "
+                                                "and buckets are on S3; in Compose, use --scale.",
+                                                "docs/DEPLOYMENT.md"};
     for (const char *const *role = status_roles; *role && s->is_complete && !s->is_local; role++)
         if (status_count(s, *role, NULL).expected == 1)
             status_add(s, false, &single, "there is only one %s, so it cannot fail over", *role);

@@ -2,6 +2,7 @@
 
 #include "cluster.h"
 #include "daemon/config_line.h"
+#include "daemon/discovery.h"
 #include "daemon/rpc/health.h"
 #include "env/posix/posix.h"
 #include "files.h"
@@ -39,13 +40,33 @@ static bool add_local(struct status *s, const char *directory) {
     return true;
 }
 
+/* Add every instance behind a "dns+" name. A service without any is added under its name, so that
+ * it is reported as down, unless it is optional. */
+static bool add_instances(struct status *s, const struct status_daemon *service, bool is_optional) {
+    const char *name = daemon_discovery_name(service->address);
+    struct daemon_discovered found = {0};
+    tc_err err = daemon_discovery_resolve(name, &found, /* ret_why= */ NULL);
+    if (err == TC_ENOTFOUND)
+        return is_optional || add(s, service->role, service->node, service->zone, name) != NULL;
+    if (err != TC_OK)
+        fprintf(stderr, "tercet status: %s has more than %d addresses\n", name, DAEMON_ADDRS_MAX);
+    for (size_t i = 0; i < found.count; i++)
+        if (add(s, service->role, service->node, service->zone, found.addresses[i]) == NULL)
+            return false;
+    return err == TC_OK;
+}
+
 static bool add_line(struct status *s, const char *directory, const char *text, size_t len) {
-    char line[1024], role[129], node[129], zone[129], address[300];
+    char line[1024], flag[16] = "";
+    struct status_daemon d = {0};
     snprintf(line, sizeof line, "%.*s", (int)len, text);
     line[strcspn(line, "#")] = '\0';
-    int fields = sscanf(line, "%128s %128s %128s %299s", role, node, zone, address);
-    if (fields == 4)
-        return add(s, role, node, zone, address) != NULL;
+    int fields =
+        sscanf(line, "%128s %128s %128s %299s %15s", d.role, d.node, d.zone, d.address, flag);
+    if (fields >= 4 && daemon_discovery_name(d.address))
+        return add_instances(s, &d, /* is_optional= */ strcmp(flag, "optional") == 0);
+    if (fields >= 4)
+        return add(s, d.role, d.node, d.zone, d.address) != NULL;
     if (fields > 0)
         fprintf(stderr,
                 "tercet status: %s/daemons: expected ROLE NODE ZONE HOST:PORT, not '%.*s'\n",
