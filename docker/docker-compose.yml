@@ -1,350 +1,143 @@
-# A three-zone Tercet cluster: every service its own container, mTLS between daemons, two routers on
-# ports 8000 and 8001 of this machine. The profile "s3" archives to an S3 server instead of a volume,
-# the profile "spare" brings a second storage node of zone b. docker/README.md tells how to use them.
-#   docker-compose -f docker/docker-compose.yml -p tercet up -d
-# Needs the image `tercet` (docker/Dockerfile).
+# A three-zone Tercet cluster: every daemon in its own container, mTLS between them, and two routers on
+# ports 8000 and 8001 of this machine. The daemons' settings are in etc/tercet.conf.
+#   docker/compose.sh up -d
+# It needs the image `tercet` (docker/Dockerfile). docker/README.md covers profiles and scaling.
+x-environment: &environment
+  # Instances are reached at addresses that no certificate can list. They share one certificate, which has this name.
+  TERCET_TLS_SERVER_NAME: localhost
+
 x-daemon: &daemon
-  image: tercet
+  image: ${TERCET_IMAGE:-tercet}
   restart: on-failure
   stop_grace_period: 15s
-  volumes: [tls:/tls:ro, archive:/archive]
-  healthcheck: {test: [CMD, tercet, health], interval: 2s, timeout: 2s, retries: 30}
+  environment: *environment
+  volumes: [&tls "tls:/tls:ro", &etc "./etc:/etc/tercet:ro"]
+  # Docker forwards the name of a stopped service to outside name servers, which may never respond.
+  dns_opt: ["timeout:1"]
+  healthcheck: {test: [CMD, tercet, health], interval: "${TERCET_HEALTH_INTERVAL:-5s}", timeout: 3s, retries: 12}
   depends_on:
     certificates: {condition: service_completed_successfully}
 
+x-archive: &archive
+  <<: *environment
+  TERCET_ARCHIVE: ${TERCET_ARCHIVE:-dir:/archive}
+  TERCET_S3_KEY_ID: ${TERCET_S3_KEY_ID:-tercetkey}
+  TERCET_S3_SECRET: ${TERCET_S3_SECRET:-tercetsecret}
+
 services:
-  # One certificate authority and one certificate for all daemons, made on first start.
+  # Creates one certificate authority and one certificate for all daemons on the first start.
   certificates:
-    image: tercet
+    image: ${TERCET_IMAGE:-tercet}
     user: root
     volumes: [tls:/tls, archive:/archive, buckets:/buckets, "./certificates.sh:/certificates.sh:ro"]
     entrypoint: [sh, /certificates.sh]
 
+  # A zone's first node has the volume storage-ZONE. The others have a directory each in
+  # storage-ZONE-scaled. scale-storage.sh records the number of nodes in the file .env.
   storage-a:
     <<: *daemon
-    hostname: storage-a
-    command:
-      - tercet-storage
-      - --node=storage-a
-      - --rpc-advertise=storage-a:7000
-      - --zone=a
-      - --cluster=compose
-      - --data=/var/lib/tercet
-      - --rpc-listen=0.0.0.0:7000
-      - --admin-listen=0.0.0.0:7001
-      - --tls-cert=/tls/node.crt
-      - --tls-key=/tls/node.key
-      - --tls-ca=/tls/ca.crt
-      - --memds=memds-a:7000,memds-b:7000
-      - --archiver=archiver-a:7000
-    volumes: [tls:/tls:ro, storage-a:/var/lib/tercet]
+    command: [sh, /etc/tercet/start.sh, storage-a, a]
+    scale: ${TERCET_STORAGE_A:-1}
+    volumes: [*tls, *etc, storage-a:/var/lib/tercet, storage-a-scaled:/data]
 
   storage-b:
     <<: *daemon
-    hostname: storage-b
-    command:
-      - tercet-storage
-      - --node=storage-b
-      - --rpc-advertise=storage-b:7000
-      - --zone=b
-      - --cluster=compose
-      - --data=/var/lib/tercet
-      - --rpc-listen=0.0.0.0:7000
-      - --admin-listen=0.0.0.0:7001
-      - --tls-cert=/tls/node.crt
-      - --tls-key=/tls/node.key
-      - --tls-ca=/tls/ca.crt
-      - --memds=memds-a:7000,memds-b:7000
-      - --archiver=archiver-a:7000
-    volumes: [tls:/tls:ro, storage-b:/var/lib/tercet]
+    command: [sh, /etc/tercet/start.sh, storage-b, b]
+    scale: ${TERCET_STORAGE_B:-1}
+    volumes: [*tls, *etc, storage-b:/var/lib/tercet, storage-b-scaled:/data]
 
   storage-c:
     <<: *daemon
-    hostname: storage-c
-    command:
-      - tercet-storage
-      - --node=storage-c
-      - --rpc-advertise=storage-c:7000
-      - --zone=c
-      - --cluster=compose
-      - --data=/var/lib/tercet
-      - --rpc-listen=0.0.0.0:7000
-      - --admin-listen=0.0.0.0:7001
-      - --tls-cert=/tls/node.crt
-      - --tls-key=/tls/node.key
-      - --tls-ca=/tls/ca.crt
-      - --memds=memds-a:7000,memds-b:7000
-      - --archiver=archiver-a:7000
-    volumes: [tls:/tls:ro, storage-c:/var/lib/tercet]
+    command: [sh, /etc/tercet/start.sh, storage-c, c]
+    scale: ${TERCET_STORAGE_C:-1}
+    volumes: [*tls, *etc, storage-c:/var/lib/tercet, storage-c-scaled:/data]
 
-  # Only with `--profile spare`: room in zone b, so that groups heal when storage-b is lost.
+  # Only with `--profile spare`: a replacement for storage-b, with a volume of its own.
   storage-b2:
     <<: *daemon
     profiles: [spare]
-    hostname: storage-b2
-    command:
-      - tercet-storage
-      - --node=storage-b2
-      - --rpc-advertise=storage-b2:7000
-      - --zone=b
-      - --cluster=compose
-      - --data=/var/lib/tercet
-      - --rpc-listen=0.0.0.0:7000
-      - --admin-listen=0.0.0.0:7001
-      - --tls-cert=/tls/node.crt
-      - --tls-key=/tls/node.key
-      - --tls-ca=/tls/ca.crt
-      - --memds=memds-a:7000,memds-b:7000
-      - --archiver=archiver-a:7000
-    volumes: [tls:/tls:ro, storage-b2:/var/lib/tercet]
-
-  memds-a:
-    <<: *daemon
-    hostname: memds-a
-    command:
-      - tercet-memds
-      - --node=memds-a
-      - --zone=a
-      - --cluster=compose
-      - --data=/var/lib/tercet
-      - --rpc-listen=0.0.0.0:7000
-      - --admin-listen=0.0.0.0:7001
-      - --tls-cert=/tls/node.crt
-      - --tls-key=/tls/node.key
-      - --tls-ca=/tls/ca.crt
-      - --peers=memds-a:7000,memds-b:7000
-
-  memds-b:
-    <<: *daemon
-    hostname: memds-b
-    command:
-      - tercet-memds
-      - --node=memds-b
-      - --zone=b
-      - --cluster=compose
-      - --data=/var/lib/tercet
-      - --rpc-listen=0.0.0.0:7000
-      - --admin-listen=0.0.0.0:7001
-      - --tls-cert=/tls/node.crt
-      - --tls-key=/tls/node.key
-      - --tls-ca=/tls/ca.crt
-      - --peers=memds-a:7000,memds-b:7000
-
-  gac-a:
-    <<: *daemon
-    hostname: gac-a
-    command:
-      - tercet-gac
-      - --node=gac-a
-      - --zone=a
-      - --cluster=compose
-      - --data=/var/lib/tercet
-      - --rpc-listen=0.0.0.0:7000
-      - --admin-listen=0.0.0.0:7001
-      - --tls-cert=/tls/node.crt
-      - --tls-key=/tls/node.key
-      - --tls-ca=/tls/ca.crt
-
-  gac-b:
-    <<: *daemon
-    hostname: gac-b
-    command:
-      - tercet-gac
-      - --node=gac-b
-      - --zone=b
-      - --cluster=compose
-      - --data=/var/lib/tercet
-      - --rpc-listen=0.0.0.0:7000
-      - --admin-listen=0.0.0.0:7001
-      - --tls-cert=/tls/node.crt
-      - --tls-key=/tls/node.key
-      - --tls-ca=/tls/ca.crt
+    command: [sh, /etc/tercet/start.sh, storage-b2, b]
+    volumes: [*tls, *etc, storage-b2:/var/lib/tercet, storage-b-scaled:/data]
 
   router-a:
     <<: *daemon
-    hostname: router-a
-    command:
-      - tercet-router
-      - --node=router-a
-      - --zone=a
-      - --cluster=compose
-      - --data=/var/lib/tercet
-      - --rpc-listen=0.0.0.0:7000
-      - --admin-listen=0.0.0.0:7001
-      - --tls-cert=/tls/node.crt
-      - --tls-key=/tls/node.key
-      - --tls-ca=/tls/ca.crt
-      - --memds=memds-a:7000,memds-b:7000
-      - --gac=gac-a:7000,gac-b:7000
-      - --http-listen=0.0.0.0:8000
-    ports: ["127.0.0.1:8000:8000"]
-
-  # Only with `--profile balanced`: as many routers as you like, behind one address, port 8080 of this machine.
-  router:
-    <<: *daemon
-    profiles: [balanced]
-    command:
-      - sh
-      - -c
-      - exec tercet-router --node=router-$$HOSTNAME --zone=a --cluster=compose --data=/var/lib/tercet --rpc-listen=0.0.0.0:7000
-        --admin-listen=0.0.0.0:7001 --tls-cert=/tls/node.crt --tls-key=/tls/node.key --tls-ca=/tls/ca.crt
-        --memds=memds-a:7000,memds-b:7000 --gac=gac-a:7000,gac-b:7000 --http-listen=0.0.0.0:8000
-
-  balancer:
-    image: tercet-balancer
-    profiles: [balanced]
-    restart: on-failure
-    ports: ["127.0.0.1:8080:8000"]
+    command: [sh, /etc/tercet/start.sh, router-a, a]
+    ports: ["127.0.0.1:${TERCET_PORT_A:-8000}:8000"]
 
   router-b:
     <<: *daemon
-    hostname: router-b
-    command:
-      - tercet-router
-      - --node=router-b
-      - --zone=b
-      - --cluster=compose
-      - --data=/var/lib/tercet
-      - --rpc-listen=0.0.0.0:7000
-      - --admin-listen=0.0.0.0:7001
-      - --tls-cert=/tls/node.crt
-      - --tls-key=/tls/node.key
-      - --tls-ca=/tls/ca.crt
-      - --memds=memds-a:7000,memds-b:7000
-      - --gac=gac-a:7000,gac-b:7000
-      - --http-listen=0.0.0.0:8000
-    ports: ["127.0.0.1:8001:8000"]
+    command: [sh, /etc/tercet/start.sh, router-b, b]
+    ports: ["127.0.0.1:${TERCET_PORT_B:-8001}:8000"]
+
+  # Only with `--profile balanced`: any number of routers behind one port of this machine.
+  router:
+    <<: *daemon
+    profiles: [balanced]
+    command: [sh, /etc/tercet/start.sh, router, a]
+
+  balancer:
+    image: ${TERCET_IMAGE:-tercet}-balancer
+    profiles: [balanced]
+    restart: on-failure
+    ports: ["127.0.0.1:${TERCET_PORT_BALANCED:-8080}:8000"]
 
   archiver-a:
     <<: *daemon
-    hostname: archiver-a
-    environment:
-      TERCET_S3_KEY_ID: ${TERCET_S3_KEY_ID:-tercetkey}
-      TERCET_S3_SECRET: ${TERCET_S3_SECRET:-tercetsecret}
-    command:
-      - tercet-archiver
-      - --node=archiver-a
-      - --zone=a
-      - --cluster=compose
-      - --data=/var/lib/tercet
-      - --rpc-listen=0.0.0.0:7000
-      - --admin-listen=0.0.0.0:7001
-      - --tls-cert=/tls/node.crt
-      - --tls-key=/tls/node.key
-      - --tls-ca=/tls/ca.crt
-      - --archive=${TERCET_ARCHIVE:-dir:/archive}
+    command: [sh, /etc/tercet/start.sh, archiver-a, a]
+    environment: *archive
+    volumes: [*tls, *etc, archive:/archive]
 
   scrubber-a:
     <<: *daemon
-    hostname: scrubber-a
-    environment:
-      TERCET_S3_KEY_ID: ${TERCET_S3_KEY_ID:-tercetkey}
-      TERCET_S3_SECRET: ${TERCET_S3_SECRET:-tercetsecret}
-    command:
-      - tercet-scrubber
-      - --node=scrubber-a
-      - --zone=a
-      - --cluster=compose
-      - --data=/var/lib/tercet
-      - --rpc-listen=0.0.0.0:7000
-      - --admin-listen=0.0.0.0:7001
-      - --tls-cert=/tls/node.crt
-      - --tls-key=/tls/node.key
-      - --tls-ca=/tls/ca.crt
-      - --archive=${TERCET_ARCHIVE:-dir:/archive}
-      - --storage=storage-a:7000,memds-a:7000
+    command: [sh, /etc/tercet/start.sh, scrubber-a, a]
+    environment: *archive
+    volumes: [*tls, *etc, archive:/archive]
 
   backup-a:
     <<: *daemon
-    hostname: backup-a
-    volumes: [tls:/tls:ro, archive:/archive, buckets:/buckets]
+    command: [sh, /etc/tercet/start.sh, backup-a, a]
     environment:
-      TERCET_S3_KEY_ID: ${TERCET_S3_KEY_ID:-tercetkey}
-      TERCET_S3_SECRET: ${TERCET_S3_SECRET:-tercetsecret}
-    command:
-      - tercet-backup
-      - --node=backup-a
-      - --zone=a
-      - --cluster=compose
-      - --data=/var/lib/tercet
-      - --rpc-listen=0.0.0.0:7000
-      - --admin-listen=0.0.0.0:7001
-      - --tls-cert=/tls/node.crt
-      - --tls-key=/tls/node.key
-      - --tls-ca=/tls/ca.crt
-      - --archive=${TERCET_ARCHIVE:-dir:/archive}
-      - --buckets=${TERCET_BUCKETS:-dir:/buckets}
-      - --storage=storage-a:7000,memds-a:7000
+      <<: *archive
+      TERCET_BUCKETS: ${TERCET_BUCKETS:-dir:/buckets}
+    volumes: [*tls, *etc, archive:/archive, buckets:/buckets]
+
+  memds-a:
+    <<: *daemon
+    command: [sh, /etc/tercet/start.sh, memds-a, a]
+
+  memds-b:
+    <<: *daemon
+    command: [sh, /etc/tercet/start.sh, memds-b, b]
+
+  gac-a:
+    <<: *daemon
+    command: [sh, /etc/tercet/start.sh, gac-a, a]
+
+  gac-b:
+    <<: *daemon
+    command: [sh, /etc/tercet/start.sh, gac-b, b]
 
   autoadmin-a:
     <<: *daemon
-    hostname: autoadmin-a
-    command:
-      - tercet-autoadmin
-      - --node=autoadmin-a
-      - --zone=a
-      - --cluster=compose
-      - --data=/var/lib/tercet
-      - --rpc-listen=0.0.0.0:7000
-      - --admin-listen=0.0.0.0:7001
-      - --tls-cert=/tls/node.crt
-      - --tls-key=/tls/node.key
-      - --tls-ca=/tls/ca.crt
-      - --storage=storage-a:7000,memds-a:7000
+    command: [sh, /etc/tercet/start.sh, autoadmin-a, a]
 
   canary-a:
     <<: *daemon
-    hostname: canary-a
-    command:
-      - tercet-canary
-      - --node=canary-a
-      - --zone=a
-      - --cluster=compose
-      - --data=/var/lib/tercet
-      - --rpc-listen=0.0.0.0:7000
-      - --admin-listen=0.0.0.0:7001
-      - --tls-cert=/tls/node.crt
-      - --tls-key=/tls/node.key
-      - --tls-ca=/tls/ca.crt
-      - --routers=router-a:8000,router-b:8000
+    command: [sh, /etc/tercet/start.sh, canary-a, a]
 
   canary-b:
     <<: *daemon
-    hostname: canary-b
-    command:
-      - tercet-canary
-      - --node=canary-b
-      - --zone=b
-      - --cluster=compose
-      - --data=/var/lib/tercet
-      - --rpc-listen=0.0.0.0:7000
-      - --admin-listen=0.0.0.0:7001
-      - --tls-cert=/tls/node.crt
-      - --tls-key=/tls/node.key
-      - --tls-ca=/tls/ca.crt
-      - --routers=router-a:8000,router-b:8000
+    command: [sh, /etc/tercet/start.sh, canary-b, b]
 
   canary-c:
     <<: *daemon
-    hostname: canary-c
-    command:
-      - tercet-canary
-      - --node=canary-c
-      - --zone=c
-      - --cluster=compose
-      - --data=/var/lib/tercet
-      - --rpc-listen=0.0.0.0:7000
-      - --admin-listen=0.0.0.0:7001
-      - --tls-cert=/tls/node.crt
-      - --tls-key=/tls/node.key
-      - --tls-ca=/tls/ca.crt
-      - --routers=router-a:8000,router-b:8000
+    command: [sh, /etc/tercet/start.sh, canary-c, c]
 
   # Only with `--profile s3`: an S3 server for the archive (docker/try.sh --s3 shows how it is used).
   # versitygw is one static binary; TERCET_VERSITYGW_BIN says where it lies on this machine.
   s3:
     profiles: [s3]
-    image: tercet
+    image: ${TERCET_IMAGE:-tercet}
     user: root
     hostname: s3
     environment: {ROOT_ACCESS_KEY: tercetkey, ROOT_SECRET_KEY: tercetsecret}
@@ -360,3 +153,6 @@ volumes:
   storage-b:
   storage-b2:
   storage-c:
+  storage-a-scaled:
+  storage-b-scaled:
+  storage-c-scaled:

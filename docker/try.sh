@@ -5,7 +5,7 @@
 #   --limit N  load only the first N packages of this machine's package index
 #   --keep     leave the cluster running
 #   --s3       archive to an S3 server in the cluster instead of a volume (needs Go once, to install it)
-# Needs docker, docker-compose, python3-boto3; root or membership of the group docker.
+# Needs docker, Compose v1 or v2, python3-boto3; root or membership of the group docker.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 limit=() keep=0 s3=()
@@ -17,7 +17,8 @@ while (($#)); do
     *) echo "usage: docker/try.sh [--limit PACKAGES] [--keep] [--s3]" >&2; exit 2 ;;
   esac
 done
-compose=(docker-compose -f docker/docker-compose.yml -p tercet "${s3[@]}")
+export COMPOSE_PROJECT_NAME=tercet
+compose=(docker/compose.sh "${s3[@]}")
 if ((${#s3[@]})); then
   cache=${TERCET_CACHE:-$HOME/.cache/tercet}/s3
   [[ -x $cache/versitygw ]] || GOBIN=$cache go install github.com/versity/versitygw/cmd/versitygw@latest
@@ -27,11 +28,14 @@ endpoint=http://127.0.0.1:8000
 
 containers() { docker ps --filter label=com.docker.compose.project=tercet "$@"; }
 
+# The names that Compose gives to containers depend on its version.
+container() { containers -aq --filter "label=com.docker.compose.service=$1"; }
+
 # Until every container is healthy; the S3 server has no health check, the certificates' has ended.
 healthy() {
   local waiting=1
   for _ in $(seq 90); do
-    waiting=$(containers --format '{{.Names}} {{.Status}}' | grep -v '_s3_\|_balancer_' | grep -vc '(healthy)' || true)
+    waiting=$(containers --format '{{.Names}} {{.Status}}' | grep -vE '[-_](s3|balancer)[-_]' | grep -vc '(healthy)' || true)
     [[ $waiting == 0 ]] && return 0
     sleep 1
   done
@@ -41,12 +45,7 @@ healthy() {
 }
 
 # The command line in a container of the cluster, which has the certificates.
-tercet() {
-  local command=$1
-  shift
-  docker exec tercet_memds-a_1 tercet "$command" --storage storage-a:7000,memds-a:7000 --scrubber scrubber-a:7000 \
-    --cluster compose --tls-cert /tls/node.crt --tls-key /tls/node.key --tls-ca /tls/ca.crt "$@"
-}
+tercet() { docker exec "$(container memds-a)" tercet "$@"; }
 
 # One of a container's own metrics; the image has no curl.
 metric() {
@@ -57,7 +56,7 @@ metric() {
 beats() {
   local node in out
   for node in storage-a storage-c; do
-    in=$(metric "tercet_${node}_1" tercet_storage_beats_in_total) out=$(metric "tercet_${node}_1" tercet_storage_beats_out_total)
+    in=$(metric "$(container "$node")" tercet_storage_beats_in_total) out=$(metric "$(container "$node")" tercet_storage_beats_out_total)
     echo "$node: $out beats sent, $in heard"
     ((in * 2 > out)) || { echo "$node does not hear the others" >&2; return 1; }
   done
@@ -116,7 +115,7 @@ echo "== a storage node more in zone b"
 healthy
 tercet nodes
 echo "== storage-b is lost, with its disk"
-docker rm -f tercet_storage-b_1 >/dev/null && docker volume rm tercet_storage-b >/dev/null
+docker rm -f "$(container storage-b)" >/dev/null && docker volume rm tercet_storage-b >/dev/null
 demo check
 well 240 tercet heal
 tercet drain storage-b # it does not come back
@@ -125,8 +124,8 @@ well 60 tercet nodes # all that are listed answer: the directory has let it go
 cat /tmp/tercet-try.out
 demo check
 echo "== all storage nodes come back, each at another's address"
-docker stop -t 10 tercet_storage-{a,b2,c}_1 >/dev/null
-docker start tercet_storage-{c,b2,a}_1 >/dev/null
+docker stop -t 10 "$(container storage-a)" "$(container storage-b2)" "$(container storage-c)" >/dev/null
+docker start "$(container storage-c)" "$(container storage-b2)" "$(container storage-a)" >/dev/null
 since=$SECONDS
 demo check
 echo "read back $((SECONDS - since)) s later"
@@ -135,7 +134,7 @@ echo "== scrub: every copy against the archive, indexes against their tables"
 well 120 tercet scrub
 tail -6 /tmp/tercet-try.out
 echo "== zone b stops"
-docker stop -t 10 $(containers --format '{{.Names}}' | grep -E -- '-b2?_1$') >/dev/null
+docker stop -t 10 $(containers --format '{{.Names}}' | grep -E -- '-b2?[-_]1$') >/dev/null
 demo check
 demo query
 echo "== the cluster went on without zone b"

@@ -1,0 +1,13 @@
+#!/usr/bin/env bash
+# Runs Compose on the cluster of this directory: docker/compose.sh up -d
+# COMPOSE_PROJECT_NAME names the project (default: tercet). TERCET_COMPOSE names the Compose program
+# (default: `docker compose` if it is installed, otherwise `docker-compose`).
+set -euo pipefail
+if [[ -n ${TERCET_COMPOSE:-} ]]; then
+  compose=("$TERCET_COMPOSE")
+elif docker compose version >/dev/null 2>&1; then
+  compose=(docker compose)
+else
+  compose=(docker-compose)
+fi
+exec "${compose[@]}" -f "$(dirname "$0")/docker-compose.yml" -p "${COMPOSE_PROJECT_NAME:-tercet}" "$@"

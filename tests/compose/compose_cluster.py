@@ -1,0 +1,145 @@
+"""A compose project in a copy of docker/, and a client that keeps a ledger of what it wrote."""
+import json
+import os
+import pathlib
+import random
+import re
+import subprocess
+import threading
+import time
+import urllib.request
+
+import boto3
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+IMAGE = "tercet-test"
+PORT = int(os.environ.get("TERCET_TEST_PORT", "16000"))  # router-a; router-b and the balancer have the next two
+
+
+def run(*command, check=True, **options):
+    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=900, **options)
+    assert done.returncode == 0 or not check, f"{command} exited with {done.returncode}:\n{done.stdout[-4000:]}{done.stderr[-4000:]}"
+    return done
+
+
+def wait_for(what, check, seconds=120):
+    deadline = time.monotonic() + seconds
+    while not (result := check()):
+        assert time.monotonic() < deadline, f"not within {seconds} s: {what}"
+        time.sleep(1)
+    return result
+
+
+class Cluster:
+    def __init__(self, directory):
+        self.directory = directory
+        self.project = f"tercet-test-{os.getpid()}-{directory.name}"
+        self.env = {**os.environ, "COMPOSE_PROJECT_NAME": self.project, "COMPOSE_HTTP_TIMEOUT": "300", "TERCET_IMAGE": IMAGE,
+                    "TERCET_HEALTH_INTERVAL": "1m",  # frequent checks of 30 containers would take a whole core
+                    "TERCET_PORT_A": str(PORT), "TERCET_PORT_B": str(PORT + 1), "TERCET_PORT_BALANCED": str(PORT + 2)}
+
+    def compose(self, *arguments):
+        return run(self.directory / "compose.sh", "--profile", "balanced", *arguments, env=self.env)
+
+    def scale(self, service, count):
+        self.compose("up", "-d", "--no-deps", "--scale", f"{service}={count}", service)
+        assert len(self.containers(service)) == count
+
+    def scale_storage(self, zone, count):
+        run(self.directory / "scale-storage.sh", zone, count, env=self.env)
+        assert len(self.containers(f"storage-{zone}")) == count
+
+    def containers(self, service=None):
+        labels = [f"project={self.project}"] + ([f"service={service}"] if service else [])
+        return sorted(run("docker", "ps", "-a", "--format={{.Names}}", *(f"--filter=label=com.docker.compose.{x}" for x in labels)).stdout.split())
+
+    def tercet(self, *arguments, check=True):
+        return run("docker", "exec", self.containers("router-a")[0], "tercet", *arguments, check=check)
+
+    def healthy_nodes(self):
+        """Wait until `tercet status` finds no problem, and return the names of the daemons that it checked.
+
+        Latency alerts are ignored, because they depend on what else the machine runs."""
+        deadline = time.monotonic() + 180
+        while True:
+            done = self.tercet("status", "--json", check=False)
+            assert done.stdout, done.stderr
+            status = json.loads(done.stdout)
+            problems = [problem["text"] for problem in status["problems"] if not problem["alert"].endswith("Slow")]
+            if not problems:
+                return [daemon["node"] for daemon in status["daemons"]]
+            assert time.monotonic() < deadline, problems
+            time.sleep(2)
+
+    def save_logs(self):
+        for container in self.containers():
+            done = run("docker", "logs", container)
+            (self.directory / f"{container}.log").write_text(done.stdout + done.stderr)
+
+
+def metric(container, name):
+    """The sum of a metric's series."""
+    address = run("docker", "inspect", "-f", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}", container).stdout.strip()
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{address}:7001/metrics", timeout=30) as response:
+        text = response.read().decode()
+    assert f"# TYPE {name} " in text, f"{container} has no metric {name}"
+    return sum(float(value) for value in re.findall(rf"^{name}(?:{{.*}})? (\S+)$", text, re.M))
+
+
+def client(port):
+    """A client with the SDK's default retries."""
+    return boto3.client("dynamodb", endpoint_url=f"http://127.0.0.1:{port}", region_name="us-east-1", aws_access_key_id="tercet",
+                        aws_secret_access_key="tercet-local-secret")
+
+
+class Load:
+    """Writes new items to all tables in turn, and reads an earlier item after each write."""
+
+    def __init__(self, port, table_count):
+        self.db = client(port)
+        self.tables = [f"load-{i}" for i in range(table_count)]
+        self.written, self.failures, self.retries = [], [], 0
+        self.stopping = threading.Event()
+        self.thread = threading.Thread(target=self.work, daemon=True)
+        for table in self.tables:
+            self.db.create_table(TableName=table, KeySchema=[{"AttributeName": "k", "KeyType": "HASH"}],
+                                 AttributeDefinitions=[{"AttributeName": "k", "AttributeType": "N"}],
+                                 ProvisionedThroughput={"ReadCapacityUnits": 200, "WriteCapacityUnits": 200})
+        for table in self.tables:
+            self.db.get_waiter("table_exists").wait(TableName=table, WaiterConfig={"Delay": 1, "MaxAttempts": 120})
+
+    def step(self, number):
+        table, key = self.tables[number % len(self.tables)], {"k": {"N": str(number)}}
+        put = self.db.put_item(TableName=table, Item=key)
+        self.written.append((table, number))
+        table, earlier = random.choice(self.written)
+        got = self.db.get_item(TableName=table, Key={"k": {"N": str(earlier)}}, ConsistentRead=True)
+        assert "Item" in got, f"item {earlier} of {table} is missing"
+        self.retries += put["ResponseMetadata"]["RetryAttempts"] + got["ResponseMetadata"]["RetryAttempts"]
+
+    def work(self):
+        number = 0
+        while not self.stopping.wait(0.02):
+            number += 1
+            try:
+                self.step(number)
+            except Exception as error:
+                self.failures.append(f"{time.strftime('%T')} {error!r}")
+
+    def stop(self):
+        self.stopping.set()
+        self.thread.join()
+
+    def check(self):
+        """The load makes progress, no request has failed, and every acknowledged write can be read."""
+        goal = len(self.written) + 2 * len(self.tables)
+        wait_for("the load makes progress", lambda: self.failures or len(self.written) >= goal)
+        assert self.failures == []
+        self.check_ledger()
+        print(f"\n{2 * len(self.written)} requests so far, {self.retries} SDK retries, none failed")
+
+    def check_ledger(self):
+        written = set(self.written)
+        stored = {(table, int(item["k"]["N"])) for table in self.tables
+                  for page in self.db.get_paginator("scan").paginate(TableName=table, ConsistentRead=True) for item in page["Items"]}
+        assert written and written - stored == set()

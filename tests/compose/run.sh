@@ -1,0 +1,10 @@
+#!/usr/bin/env bash
+# Tests the compose cluster with the programs of a build; README.md describes the tests.
+# Usage: tests/compose/run.sh BUILD_DIRECTORY [pytest options]
+set -euo pipefail
+TERCET_BIN=$(realpath "${1:?usage: run.sh BUILD_DIRECTORY}/bin")
+export TERCET_BIN
+shift
+cd "$(dirname "${BASH_SOURCE[0]}")"
+docker info >/dev/null || { echo "run.sh: these tests need a running Docker engine" >&2; exit 1; }
+exec /usr/bin/python3 -m pytest -v -x -s -p no:cacheprovider "$@"

@@ -1,0 +1,139 @@
+"""Each service grows from one instance to three and shrinks again, under one continuous load."""
+import itertools
+import re
+
+import pytest
+from compose_cluster import PORT, Load, metric, run, wait_for
+
+# Tables are hashed over four gac nodes. The chance that one of two new nodes gets none of 32 is 0.02 %.
+TABLE_COUNT = 32
+
+
+@pytest.fixture(scope="module")
+def load(cluster):
+    cluster.compose("up", "-d")
+    cluster.healthy_nodes()
+    load = Load(PORT + 2, TABLE_COUNT)
+    load.thread.start()
+    yield load
+    load.stop()
+
+
+def check_status_sees(cluster, service, count):
+    names = {service, f"{service}-2", f"{service}-3"}
+    assert sorted(node for node in cluster.healthy_nodes() if node in names) == sorted(names)[:count]
+
+
+def grow(cluster, service):
+    """Return the two new containers."""
+    cluster.scale(service, 3)
+    check_status_sees(cluster, service, 3)
+    return cluster.containers(service)[1:]
+
+
+def shrink(cluster, load, service):
+    check_no_restarts(cluster)
+    cluster.scale(service, 1)
+    check_status_sees(cluster, service, 1)
+    load.check()
+
+
+def check_no_restarts(cluster):
+    lines = run("docker", "inspect", "-f", "{{.Name}} {{.RestartCount}}", *cluster.containers()).stdout.splitlines()
+    assert [line for line in lines if not line.endswith(" 0")] == []
+
+
+def wait_for_work(containers, name, at_least=1, seconds=120):
+    for container in containers:
+        wait_for(f"{name} of {container} reaches {at_least}", lambda c=container: metric(c, name) >= at_least, seconds)
+        print(f"\n{container}: {name} {metric(container, name):.0f}", end="")
+
+
+@pytest.mark.parametrize("service, work, at_least", [
+    ("router", "tercet_router_requests_total", 50),
+    ("memds-a", "tercet_memds_lookups_total", 50),
+    ("gac-a", "tercet_gac_shares_total", 5),
+    ("scrubber-a", "tercet_scrubber_groups_total", TABLE_COUNT),
+])
+def test_service(cluster, load, service, work, at_least):
+    wait_for_work(grow(cluster, service), work, at_least)
+    shrink(cluster, load, service)
+
+
+def test_backup(cluster, load):
+    new = grow(cluster, "backup-a")
+    tables, backups = itertools.cycle(load.tables), []
+
+    def back_up_and_check():
+        backups.append(load.db.create_backup(TableName=next(tables), BackupName="scaling")["BackupDetails"]["BackupArn"])
+        return all(metric(container, "tercet_backup_attempts_total") > 0 for container in new)
+
+    wait_for("both new daemons run a backup", back_up_and_check, seconds=240)
+    wait_for_work(new, "tercet_backup_attempts_total")
+    shrink(cluster, load, "backup-a")
+    for arn in backups:
+        wait_for(f"{arn} is available",
+                 lambda a=arn: load.db.describe_backup(BackupArn=a)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "AVAILABLE")
+
+
+def test_archiver(cluster, load):
+    """A storage node stays with its archiver, so a new one gets work when another one stops."""
+    second, third = grow(cluster, "archiver-a")
+    first = cluster.containers("archiver-a")[0]
+    run("docker", "stop", first, third)
+    wait_for_work([second], "tercet_archiver_entries_total", 50)
+    run("docker", "start", third)
+    run("docker", "stop", second)
+    wait_for_work([third], "tercet_archiver_entries_total", 50)
+    run("docker", "start", first, second)
+    check_status_sees(cluster, "archiver-a", 3)
+    shrink(cluster, load, "archiver-a")
+
+
+def test_storage(cluster, load):
+    for service in ("memds-a", "memds-b"):  # a new node may then reach only instances that no other node uses
+        grow(cluster, service)
+    for zone in "abc":
+        cluster.scale_storage(zone, 3)
+    for zone in "abc":
+        check_status_sees(cluster, f"storage-{zone}", 3)
+        wait_for_work(cluster.containers(f"storage-{zone}")[1:], "tercet_storage_writes_total", 10, seconds=300)
+    check_no_restarts(cluster)
+
+    cluster.compose("up", "-d")  # resets the other services to one instance, but must not remove a storage node
+    assert [len(cluster.containers(f"storage-{zone}")) for zone in "abc"] == [3, 3, 3]
+
+    for zone in "abc":
+        cluster.scale_storage(zone, 1)
+        cluster.tercet("heal")  # no group is short of a replica
+        check_status_sees(cluster, f"storage-{zone}", 1)
+    load.check()
+
+
+def test_storage_with_plain_scale(cluster, load):
+    """A drained node's number can be used again, and one zone survives --scale without a drain."""
+    cluster.scale("storage-a", 2)
+    wait_for("the new node joins", lambda: "storage-a-2" in cluster.healthy_nodes())
+    wait_for_work(cluster.containers("storage-a")[1:], "tercet_storage_writes_total", 10, seconds=300)
+    cluster.scale("storage-a", 1)
+    status = cluster.tercet("status", check=False)
+    assert status.returncode == 1 and re.search("storage-a[-_]2.* does not respond", status.stdout), status.stdout
+    cluster.tercet("drain", "storage-a-2")
+    check_status_sees(cluster, "storage-a", 1)
+    cluster.tercet("heal", "--watch")
+    load.check()
+
+
+def test_status_names_a_stopped_service(cluster, load):
+    cluster.compose("stop", "gac-b")
+    status = cluster.tercet("status", check=False)
+    assert status.returncode == 1 and "gac-b does not respond" in status.stdout, status.stdout
+    run("docker", "start", *cluster.containers("gac-b"))
+    assert "gac-b" in cluster.healthy_nodes()
+
+
+def test_replicas_and_archive_agree(cluster, load):
+    load.check()
+    load.stop()
+    cluster.tercet("scrub")
+    cluster.tercet("archive")
