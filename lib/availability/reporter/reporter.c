@@ -2,6 +2,7 @@
 
 #include "availability/tally/tally.h"
 #include "base/assert.h"
+#include "daemon/discovery.h"
 #include "daemon/rpc/bell.h"
 #include "daemon/worker.h"
 #include "proto/bytes.h"
@@ -95,6 +96,8 @@ static tc_err send_hour(struct availability_reporter *r, struct hour *h, bool is
     if (request.len == 0)
         return TC_OK;
     const char *target = r->config.scrubbers->items[r->scrubber];
+    if (daemon_discovery_name(target)) /* any one of the instances will do */
+        target = daemon_discovery_name(target);
     tc_err err = is_last ? rpc_unary_wait(r->config.rpc, target, AVAILABILITY_REPORT_METHOD,
                                           tc_buf_slice(&request), LAST_SEND_MS, &reply)
                          : bell_call(r->bell, r->config.rpc, target, AVAILABILITY_REPORT_METHOD,
