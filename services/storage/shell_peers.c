@@ -130,6 +130,7 @@ static void answered(void *user, const struct rpc_reply *reply) {
     post->group_id = offer->group_id;
     post->is_short = offer->is_short;
     post->archiver = offer->archiver;
+    post->err = reply->err;
     post->is_foreign = reply->err == TC_EAUTH;
     if (reply->err == TC_OK)
         post->reply =
@@ -143,7 +144,9 @@ void shell_take_archive(struct shell *s, struct shell_post *post) {
     TC_ASSERT(s->offers_out > 0);
     s->offers_out--;
     s->short_out -= post->is_short;
-    s->archiver_failed_ns[post->archiver] = post->reply ? 0 : daemon_now_ns();
+    /* A healthy archiver also asks for an offer to be repeated, or rejects one group's offer. */
+    if (post->err != TC_ESTALE && post->err != TC_EINVAL)
+        s->archiver_failed_ns[post->archiver] = post->reply ? 0 : daemon_now_ns();
     if (post->is_foreign)
         store_archive_foreign(s->store, post->group_id);
     if (post->reply)
