@@ -29,7 +29,16 @@ for ((number = 1; number <= current; number++)); do
     "containers from their volumes, run 'docker/compose.sh rm -sf $service' and 'docker/compose.sh up -d --no-deps $service'"
 done
 
-tercet() { docker exec "${containers[1]}" tercet "$@"; }
+# Every command used here may be repeated. One fails if a busy node misses a deadline.
+tercet() {
+  local attempt
+  for attempt in 1 2 3 4; do
+    docker exec "${containers[1]}" tercet "$@" && return
+    echo "scale-storage.sh: 'tercet $*' failed; retrying" >&2
+    sleep "$attempt"
+  done
+  docker exec "${containers[1]}" tercet "$@"
+}
 
 record_count() {
   touch .env
@@ -41,7 +50,7 @@ record_count() {
 # Polls until `tercet nodes` lists that many nodes of the service, and all of them respond.
 wait_for_nodes() {
   local deadline=$((SECONDS + 180)) nodes
-  until nodes=$(tercet nodes 2>&1) && [[ $(grep -cE "^$service(-[0-9]+)? " <<<"$nodes") == "$count" ]]; do
+  until nodes=$(docker exec "${containers[1]}" tercet nodes 2>&1) && [[ $(grep -cE "^$service(-[0-9]+)? " <<<"$nodes") == "$count" ]]; do
     ((SECONDS < deadline)) || fail "the cluster does not report $count nodes of $service with all nodes up:"$'\n'"$nodes"
     sleep 1
   done

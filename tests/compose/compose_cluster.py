@@ -97,16 +97,21 @@ class Load:
 
     def __init__(self, port, table_count):
         self.db = client(port)
-        self.tables = [f"load-{i}" for i in range(table_count)]
+        self.tables = []
         self.written, self.failures, self.retries = [], [], 0
         self.stopping = threading.Event()
         self.thread = threading.Thread(target=self.work, daemon=True)
-        for table in self.tables:
+        self.add_tables(table_count)
+
+    def add_tables(self, count):
+        new = [f"load-{len(self.tables) + i}" for i in range(count)]
+        for table in new:
             self.db.create_table(TableName=table, KeySchema=[{"AttributeName": "k", "KeyType": "HASH"}],
                                  AttributeDefinitions=[{"AttributeName": "k", "AttributeType": "N"}],
                                  ProvisionedThroughput={"ReadCapacityUnits": 200, "WriteCapacityUnits": 200})
-        for table in self.tables:
+        for table in new:
             self.db.get_waiter("table_exists").wait(TableName=table, WaiterConfig={"Delay": 1, "MaxAttempts": 120})
+        self.tables += new
 
     def step(self, number):
         table, key = self.tables[number % len(self.tables)], {"k": {"N": str(number)}}

@@ -83,6 +83,7 @@ def test_archiver(cluster, load):
     run("docker", "stop", first, third)
     wait_for_work([second], "tercet_archiver_entries_total", 50)
     run("docker", "start", third)
+    assert "archiver-a-3" in cluster.healthy_nodes()
     run("docker", "stop", second)
     wait_for_work([third], "tercet_archiver_entries_total", 50)
     run("docker", "start", first, second)
@@ -95,9 +96,13 @@ def test_storage(cluster, load):
         grow(cluster, service)
     for zone in "abc":
         cluster.scale_storage(zone, 3)
+    # Existing replicas move only off nodes that are at least half busy. Tables that are created together go to
+    # the node of each zone that has the fewest replicas.
+    for _ in range(2):
+        load.add_tables(6)
     for zone in "abc":
         check_status_sees(cluster, f"storage-{zone}", 3)
-        wait_for_work(cluster.containers(f"storage-{zone}")[1:], "tercet_storage_writes_total", 10, seconds=300)
+        wait_for_work(cluster.containers(f"storage-{zone}")[1:], "tercet_storage_applied_total", 30)
     check_no_restarts(cluster)
 
     cluster.compose("up", "-d")  # resets the other services to one instance, but must not remove a storage node
@@ -114,7 +119,8 @@ def test_storage_with_plain_scale(cluster, load):
     """A drained node's number can be used again, and one zone survives --scale without a drain."""
     cluster.scale("storage-a", 2)
     wait_for("the new node joins", lambda: "storage-a-2" in cluster.healthy_nodes())
-    wait_for_work(cluster.containers("storage-a")[1:], "tercet_storage_writes_total", 10, seconds=300)
+    load.add_tables(4)
+    wait_for_work(cluster.containers("storage-a")[1:], "tercet_storage_applied_total", 30)
     cluster.scale("storage-a", 1)
     status = cluster.tercet("status", check=False)
     assert status.returncode == 1 and re.search("storage-a[-_]2.* does not respond", status.stdout), status.stdout
