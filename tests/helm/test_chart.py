@@ -1,0 +1,129 @@
+"""What the chart renders, and which values it rejects."""
+import collections
+import json
+import os
+import re
+
+import pytest
+import yaml
+from commands import CHART, ROOT, attempt, run
+
+REQUIRED = {"image": {"repository": "registry.example.org/tercet"}, "s3": {"archive": "s3://archive/prod?endpoint=https://s3.example.org"}}
+COMPONENTS = {"storage", "router", "canary", "memds", "gac", "autoadmin", "archiver", "scrubber", "backup"}
+MONITORING = {"serviceMonitor": {"enabled": True}, "prometheusRule": {"enabled": True}}
+
+
+def template(values, release="tercet", chart=CHART):
+    return attempt("helm", "template", release, chart, "--kube-version=1.34.0", "-f", "-", input=json.dumps(REQUIRED | values))
+
+
+def render(values, **options):
+    """The objects by kind and name."""
+    done, objects = template(values, **options), collections.defaultdict(dict)
+    assert done.returncode == 0, done.stderr
+    for manifest in filter(None, yaml.load_all(done.stdout, yaml.CSafeLoader)):
+        assert manifest["metadata"]["name"] not in objects[manifest["kind"]]
+        objects[manifest["kind"]][manifest["metadata"]["name"]] = manifest
+    return objects
+
+
+def zones(*names):
+    return [{"name": name, "nodeSelector": {"zone": name}} for name in names]
+
+
+def pod_specs(objects):
+    return {name: manifest["spec"]["template"]["spec"] for kind in ("StatefulSet", "Job") for name, manifest in objects[kind].items()}
+
+
+def test_lint():
+    run("helm", "lint", "--strict", CHART)
+    run("helm", "lint", "--strict", CHART, "-f", "-", input=json.dumps(REQUIRED | MONITORING))
+
+
+def test_every_daemon_runs_in_at_least_two_zones():
+    sets = render({})["StatefulSet"].values()
+    counts = collections.Counter(s["metadata"]["labels"]["app.kubernetes.io/component"] for s in sets if s["spec"]["replicas"] > 0)
+    assert set(counts) == COMPONENTS == {path.parent.name for path in ROOT.glob("services/*/main.c")}
+    assert min(counts.values()) >= 2
+
+
+def test_pods_are_dealt_to_the_zones():
+    four = zones("a", "b", "c", "d")
+    four[1]["storageReplicas"] = 3
+    objects = render({"zones": four, "router": {"replicas": 6}}, release="db")
+    for component, expected in (("storage", [1, 3, 1, 1]), ("router", [2, 2, 1, 1])):
+        assert [objects["StatefulSet"][f"db-tercet-{component}-{zone}"]["spec"]["replicas"] for zone in "abcd"] == expected
+        assert objects["PodDisruptionBudget"][f"db-tercet-{component}"]["spec"]["minAvailable"] == 5
+
+
+def test_the_packaged_alert_rules_are_those_of_the_documentation(tmp_path):
+    run("helm", "package", CHART, "--destination", tmp_path)
+    rule = render(MONITORING, chart=next(tmp_path.glob("*.tgz")))["PrometheusRule"]["tercet"]
+    assert rule["spec"] == yaml.safe_load((ROOT / "docs/alerts/tercet.rules.yml").read_text())
+
+
+def test_the_scrape_jobs_are_those_that_the_alert_rules_expect():
+    objects = render(MONITORING)
+    label = objects["ServiceMonitor"]["tercet"]["spec"]["jobLabel"]
+    jobs = {service["metadata"]["labels"].get(label) for service in objects["Service"].values()} - {None}
+    assert jobs == {job["job_name"] for job in yaml.safe_load((ROOT / "docs/alerts/prometheus.yml").read_text())["scrape_configs"]}
+
+
+def test_the_default_image_tag_is_the_version_of_tercet():
+    version = run(f"{os.environ['TERCET_BIN']}/tercet", "--version").split()[1]
+    assert {spec["containers"][0]["image"] for spec in pod_specs(render({})).values()} == {f"registry.example.org/tercet:{version}"}
+
+
+@pytest.mark.parametrize("component", ["storage", "router", "canary"])
+def test_a_component_can_have_its_own_certificate(component):
+    for name, spec in pod_specs(render({component: {"tlsSecretName": "own"}})).items():
+        secret = next(volume["secret"]["secretName"] for volume in spec["volumes"] if volume["name"] == "tls")
+        assert secret == ("own" if f"-{component}-" in name else "tercet-tls")
+
+
+def test_options_keep_their_values():
+    specs = pod_specs(render({"scrubber": {"options": {"snapshot-bytes": 268435456, "trim": False, "pace-ms": "1s"}}}))
+    assert {"--snapshot-bytes=268435456", "--trim=false", "--pace-ms=1s"} <= set(specs["tercet-scrubber-a"]["containers"][0]["args"])
+
+
+def test_every_setting_reaches_a_manifest():
+    def placement(owner):
+        return {"resources": {"limits": {f"x/marker-{owner}": 1}}, "nodeSelector": {"pool": f"marker-{owner}-pool"},
+                "tolerations": [{"key": f"marker-{owner}-taint"}], "podAnnotations": {"note": f"marker-{owner}-note"}}
+    values = {owner: placement(owner) for owner in COMPONENTS | {"hooks"}} | {
+        "image": {"repository": "marker-repository", "tag": "marker-tag", "pullSecrets": ["marker-pull"]},
+        "s3": {"archive": "s3://marker-archive?endpoint=x", "secretName": "marker-s3", "allowedBuckets": ["marker-bucket"]},
+        "tls": {"secretName": "marker-tls"}, "credentials": {"secretName": "marker-keys"}, "service": {"annotations": {"note": "marker-service"}},
+        "serviceMonitor": {"enabled": True, "labels": {"by": "marker-monitor"}}, "prometheusRule": {"enabled": True, "labels": {"by": "marker-rule"}},
+        "clusterDomain": "marker-domain", "priorityClassName": "marker-priority", "podSecurityContext": {"seLinuxOptions": {"level": "marker-level"}}}
+    values["storage"]["storageClassName"] = "marker-class"
+    rendered = json.dumps(render(values))
+    assert set(re.findall(r"marker-[-\w]+", json.dumps(values))) <= set(re.findall(r"marker-[-\w]+", rendered))
+
+
+@pytest.mark.parametrize(("values", "complaint"), [
+    ({"image": {}}, "image.repository is required"),
+    ({"s3": {}}, "s3.archive is required"),
+    ({"s3": {"archive": "dir:/archive"}}, "archive"),
+    ({"routers": {"replicas": 4}}, "routers"),
+    ({"storage": {"replicas": 4}}, "replicas"),
+    ({"archiver": {"replicas": 1}}, "replicas"),
+    ({"memds": {"replicas": 17}}, "replicas"),
+    ({"zones": zones("a", "b")}, "zones"),
+    ({"zones": zones("a", "b", "a")}, "used twice"),
+    ({"zones": [*zones("a", "b"), {"name": "c", "nodeSelector": {"zone": "a"}}]}, "fail together"),
+    ({"zones": zones("a", "b", "c", "d"), "storage": {"replicasPerZone": 17}}, "at most 64"),
+    ({"gac": {"nodeSelector": {"topology.kubernetes.io/zone": "a"}}}, "already set by zone"),
+    ({"router": {"options": {"auth": "local"}}}, "router.options.auth cannot be set"),
+    ({"router": {"options": {"credentials": "a:b"}}}, "router.options.credentials cannot be set"),
+    ({"clusterDomain": "x" * 90}, "longer than 122"),
+])
+def test_wrong_values_are_rejected(values, complaint):
+    done = template(values)
+    assert done.returncode != 0 and complaint in done.stderr, done.stderr
+
+
+@pytest.mark.parametrize(("release", "complaint"), [("x" * 40, "longer than 52"), ("my.tercet", "no dots")])
+def test_unusable_release_names_are_rejected(release, complaint):
+    done = template({}, release)
+    assert done.returncode != 0 and complaint in done.stderr, done.stderr
