@@ -4,7 +4,7 @@ import threading
 import time
 import traceback
 
-from container import Container
+from container import Container, expand
 from controlplane import PORT
 from network import GATEWAY
 from volumes import Volumes, pod_field, provision
@@ -64,7 +64,7 @@ class Pod:
             if secret := source.get("secretKeyRef"):
                 variables[variable["name"]] = self.volumes.secret(secret["name"])[secret["key"]].decode()
             else:
-                variables[variable["name"]] = pod_field(self.manifest, source["fieldRef"]) if source else variable["value"]
+                variables[variable["name"]] = pod_field(self.manifest, source["fieldRef"]) if source else expand(variable["value"], variables)
         return variables
 
     def run_container(self, namespace):

@@ -3,7 +3,7 @@
 {{- $root := .root }}
 {{- $values := $root.Values }}
 {{- $at := dict }}
-{{- range list "storage" "memds" "gac" "archiver" }}
+{{- range list "storage" "memds" "gac" "archiver" "scrubber" }}
   {{- $_ := set $at . (include "tercet.addresses" (dict "root" $root "component" .)) }}
 {{- end }}
 {{- $archive := $values.s3.archive }}
@@ -18,9 +18,10 @@
     "memds" $at.memds "archiver" $at.archiver "heal-dead-ms" $values.storage.replaceAfter)
   "router" (dict
     "http-listen" "0.0.0.0:8000" "https-cert" "/tls/tls.crt" "https-key" "/tls/tls.key"
-    "auth" "strict" "credentials-file" "/run/tercet/credentials" "memds" $at.memds "gac" $at.gac)
+    "auth" "strict" "credentials-file" "/run/tercet/credentials" "memds" $at.memds "gac" $at.gac "scrubber" $at.scrubber)
   "canary" (dict
-    "routers" (include "tercet.addresses" (dict "root" $root "component" "router" "port" 8000)) "https" "true" "https-ca" "/tls/ca.crt")
+    "routers" (include "tercet.addresses" (dict "root" $root "component" "router" "port" 8000)) "https" "true" "https-ca" "/tls/ca.crt"
+    "scrubber" $at.scrubber)
   "memds" (dict "peers" $at.memds)
   "gac" (dict)
   "autoadmin" (dict "storage" $at.storage)
@@ -35,7 +36,7 @@
 {{- end }}
 
 {{- range $name, $value := (get $values .component).options }}
-  {{- if or (hasKey $options $name) (has $name (list "config" "credentials" "access-key" "secret-key")) }}
+  {{- if or (hasKey $options $name) (has $name (list "config" "credentials" "canary-credentials" "access-key" "secret-key")) }}
     {{- fail (printf "%s.options.%s cannot be set: the chart derives this option from other values or from a Secret" $.component $name) }}
   {{- end }}
   {{- /* Helm reads numbers as floats, and would print a million as 1e+06. */}}

@@ -52,6 +52,12 @@ spec:
               valueFrom: {secretKeyRef: {name: {{ quote $.Values.credentials.secretName }}, key: canary-access-key}}
             - name: TERCET_SECRET_KEY
               valueFrom: {secretKeyRef: {name: {{ quote $.Values.credentials.secretName }}, key: canary-secret-key}}
+            {{- else if eq $component "router" }}
+            - name: CANARY_ID
+              valueFrom: {secretKeyRef: {name: {{ quote $.Values.credentials.secretName }}, key: canary-access-key}}
+            - name: CANARY_SECRET
+              valueFrom: {secretKeyRef: {name: {{ quote $.Values.credentials.secretName }}, key: canary-secret-key}}
+            - {name: TERCET_CANARY_CREDENTIALS, value: "$(CANARY_ID):$(CANARY_SECRET)"}
             {{- end }}
           ports:
             - {name: admin, containerPort: 7001}
