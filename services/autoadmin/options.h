@@ -18,6 +18,9 @@
     X(U64, changes_max, "8", 1, 1024, "groups",                                                    \
       "how many groups of the cluster may change their members or take copies at once")            \
     X(U64, heals_per_node, "2", 1, 64, "groups", "how many of these one node may take in at once") \
+    X(DURATION, heal_dead_ms, "10s", 0, 3600000, "ms",                                             \
+      "time after which an unreachable replica is replaced, if its leader has not done so; "       \
+      "values below 10s count as 10s")                                                             \
     X(U64, node_full_bytes, "1G", 0, 1125899906842624, "bytes",                                    \
       "a node with less free space is given no replica")                                           \
     X(U64, partition_bytes, "10G", 0, 1125899906842624, "bytes",                                   \

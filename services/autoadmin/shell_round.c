@@ -186,7 +186,8 @@ static void round_once(struct autoadmin *a, uint64_t now_ns) {
     find_nodes(a, now_ns);
     const struct shell_limits limits = {
         .pace = {.changes_max = (uint32_t)a->options.changes_max,
-                 .changes_per_node_max = (uint32_t)a->options.heals_per_node},
+                 .changes_per_node_max = (uint32_t)a->options.heals_per_node,
+                 .dead_ms = a->options.heal_dead_ms},
         .full_bytes = a->options.node_full_bytes,
         .partition_bytes = a->options.partition_bytes,
         .merge_after_ms = a->options.merge_after_ms};

@@ -214,6 +214,16 @@ def test_a_setting_replaces_storage_pods_one_at_a_time_and_drains_none(cluster, 
     ledger.check()
 
 
+def test_a_slow_restart_moves_no_data_to_a_neighbour(cluster, ledger):
+    replicas = cluster.replicas()
+    cluster.stop(B0)
+    time.sleep(20)  # longer than leaders and autoadmin wait by default
+    cluster.kubelet.held.clear()
+    cluster.wait_until_healthy()
+    assert cluster.replicas() == replicas
+    ledger.check()
+
+
 def test_kubectl_cannot_scale_storage_down(cluster, ledger):
     done = attempt("kubectl", "-n", "tercet", "scale", "statefulset/tercet-storage-a", "--replicas=1")
     assert done.returncode != 0 and "must be drained" in done.stderr, done.stderr

@@ -42,7 +42,7 @@ storage:
   replicasPerZone: 1
   size: 100Gi
   storageClassName: "" # empty: the cluster's default
-  replaceAfter: 5m # a leader replaces the replica of a pod that has been unreachable for this long
+  replaceAfter: 5m # the replicas of a pod that has been unreachable for this long are rebuilt on other pods
   rejectManualScaleDown: true # installs a ValidatingAdmissionPolicy, which is a cluster-wide object
   resources: {requests: {cpu: "1", memory: 1Gi}}
 router:

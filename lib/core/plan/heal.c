@@ -49,13 +49,15 @@ static bool complete(const struct plan_group *g) {
 }
 
 /* The one that is dead or without its disk; *ret_silent: somebody does not answer, dead or not. */
-static const struct plan_member *find_dead(const struct plan_group *g, bool *ret_silent) {
+static const struct plan_member *find_dead(const struct plan_snapshot *s,
+                                           const struct plan_group *g, bool *ret_silent) {
+    uint64_t dead_ms = s->pace.dead_ms > PLAN_DEAD_MS ? s->pace.dead_ms : PLAN_DEAD_MS;
     const struct plan_member *dead = NULL;
     *ret_silent = false;
     for (uint32_t i = 0; i < g->member_count; i++) {
         const struct plan_member *m = &g->members[i];
         *ret_silent |= !plan__answers(m);
-        if (dead == NULL && (m->lost || m->silent_ms >= PLAN_DEAD_MS))
+        if (dead == NULL && (m->lost || m->silent_ms >= dead_ms))
             dead = m;
     }
     return dead;
@@ -93,7 +95,7 @@ static const struct plan_member *find_crowded(const struct plan_round *h,
 static struct need need_of(const struct plan_round *h, const struct plan_group *g) {
     bool silent;
     struct need need = {.type = NEED_NOTHING};
-    need.member = find_dead(g, &silent);
+    need.member = find_dead(h->s, g, &silent);
     if (need.member) {
         need.type = NEED_REPLACE;
         return need;

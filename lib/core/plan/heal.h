@@ -2,8 +2,8 @@
  *
  * A group's leader replaces a silent member by a log replica by itself, within seconds and without
  * a control plane (docs/protocols/paxos.md). What is planned here is the rest, most urgent first:
- *   1. a member whose disk is lost or that has been silent for PLAN_DEAD_MS is replaced, should its
- *      leader not have done so
+ *   1. a member whose disk is lost or that has been silent for PLAN_DEAD_MS and pace.dead_ms is
+ *      replaced, should its leader not have done so
  *   2. a log replica becomes a storage replica, likewise
  *   3. a replica is moved because somebody asked for it
  *   4. a draining node gives its replicas away, and before that its leaders

@@ -183,6 +183,7 @@ struct plan_order {
 struct plan_pace {
     uint32_t changes_max;          /* groups of the cluster whose membership changes */
     uint32_t changes_per_node_max; /* of these, taken in by one node */
+    uint64_t dead_ms; /* silence after which a member is replaced, if above PLAN_DEAD_MS */
 };
 
 struct plan_snapshot {

@@ -24,7 +24,7 @@
     "scrubber" $at.scrubber)
   "memds" (dict "peers" $at.memds)
   "gac" (dict)
-  "autoadmin" (dict "storage" $at.storage)
+  "autoadmin" (dict "storage" $at.storage "heal-dead-ms" $values.storage.replaceAfter)
   "archiver" (dict "archive" $archive)
   "scrubber" (dict "data" "/var/lib/tercet/scrubber" "storage" $at.storage "archive" $archive "jobs" "never")
   "backup" (dict

@@ -36,6 +36,15 @@ static void dead_member_is_replaced_in_its_zone(void **state) {
     assert_int_equal(a->leader_node, A1);
 }
 
+static void longer_dead_time_delays_the_replacement(void **state) {
+    (void)state;
+    s.pace.dead_ms = 300000;
+    silence(1, s.pace.dead_ms - 1);
+    nothing();
+    silence(1, s.pace.dead_ms);
+    assert_int_equal(only(PLAN_CHANGE_REPLICA)->node_index, B2);
+}
+
 static void never_heard_member_is_dead(void **state) {
     (void)state;
     silence(2, PLAN_SILENT_NEVER);
@@ -332,6 +341,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         TEST(healthy_cluster_is_left_alone),
         TEST(dead_member_is_replaced_in_its_zone),
+        TEST(longer_dead_time_delays_the_replacement),
         TEST(never_heard_member_is_dead),
         TEST(change_under_way_is_not_disturbed),
         TEST(lost_disk_is_replaced_at_once_even_at_home),
