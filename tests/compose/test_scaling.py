@@ -143,3 +143,4 @@ def test_replicas_and_archive_agree(cluster, load):
     load.stop()
     cluster.tercet("scrub")
     cluster.tercet("archive")
+    assert {"router", "canary"} <= set(cluster.tercet("availability").stdout.split())

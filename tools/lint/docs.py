@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-TOPS = ("bench", "docker", "docs", "lib", "models", "proto", "services", "tests", "tools")
+TOPS = ("bench", "deploy", "docker", "docs", "lib", "models", "proto", "services", "tests", "tools")
 LINK = re.compile(r"\]\(([^)#\s]+)(?:#[^)]*)?\)")
 QUOTED = re.compile(r"`([^`\s]+)`")
 PAGE = re.compile(r"\b((?:docs/)?(?:[\w-]+/)*[\w-]+\.md)\b|\b(docs/decisions/\d{4})\b")
