@@ -15,7 +15,7 @@
 
 /* The daemon's options that struct availability_reporter_config refers to. */
 #define AVAILABILITY_OPTIONS(X)                                                                    \
-    X(ADDRS, scrubber, "", 0, 16, "[dns+]host:port,...",                                                 \
+    X(ADDRS, scrubber, "", 0, 16, "[dns+]host:port,...",                                           \
       "scrubbers that store availability in the archive; none: it is not recorded")                \
     X(DURATION, availability_interval_ms, "1m", 100, 300000, "ms",                                 \
       "time between two reports to a scrubber")
