@@ -295,7 +295,7 @@ static struct plan_snapshot indexed_table(struct plan_index index) {
     s.table_count = 1;
     s.groups = groups;
     s.group_count = 2;
-    s.pace = (struct plan_pace){8, 8};
+    s.pace = (struct plan_pace){.changes_max = 8, .changes_per_node_max = 8};
     return s;
 }
 
