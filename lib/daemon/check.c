@@ -1,5 +1,6 @@
 #include "daemon/check.h"
 
+#include "daemon/discovery.h"
 #include "daemon/listen.h"
 #include "daemon/options_private.h"
 
@@ -73,7 +74,8 @@ static bool addrs_ok(const struct daemon_option *row, const struct daemon_addrs 
     bool served = ends_with(row->name, "_listen");
     for (size_t i = 0; i < a->count; i++) {
         *ret_certain = served;
-        if (daemon_listen_resolve(a->items[i], &addr, &len, why) != TC_OK)
+        const char *name = daemon_discovery_name(a->items[i]);
+        if (daemon_listen_resolve(name ? name : a->items[i], &addr, &len, why) != TC_OK)
             return false;
         *ret_certain = false;
         if (served && daemon_listen_check(a->items[i], why) != TC_OK)
