@@ -376,16 +376,21 @@ static void log_rot_is_repaired_while_running(void **state) {
     cluster_wait_leader(&c);
     cluster_put(&c, 100, "after");
     cluster_run(&c, 5000);
-    assert_true(store_counters(c.nodes[leader].store)->log_rot > 0);
+    uint64_t found = store_counters(c.nodes[leader].store)->log_rot;
+    assert_true(found > 0);
     for (int i = 0; i < NODES; i++) {
         assert_int_equal(store_counters(c.nodes[i].store)->snapshots_installed, 0);
         assert_int_equal(store_counters(c.nodes[i].store)->damage_found, 0);
     }
     cluster_assert_equal(&c);
-    cluster_stop(&c, leader, true); /* the repair is durable: nothing is found now */
-    cluster_start(&c, leader);
-    cluster_run(&c, 5000);
-    assert_int_equal(store_counters(c.nodes[leader].store)->log_rot, 0);
+    /* A start finds only what nobody has read since, and the next one finds nothing. */
+    for (int starts = 0; starts < 2; starts++) {
+        cluster_stop(&c, leader, true);
+        cluster_start(&c, leader);
+        cluster_run(&c, 5000);
+        found += store_counters(c.nodes[leader].store)->log_rot;
+        assert_int_equal(found, 2);
+    }
     cluster_assert_equal(&c);
     cluster_deinit(&c);
 }
