@@ -270,14 +270,22 @@ static void attend(struct paxos *p, const struct paxos_msg *m) {
         paxos__wake_peer(p, f);
         p->beat_at_ns = p->now_ns;
     }
-    if (p->role == PAXOS_FOLLOWER && m->from == p->leader && m->seen_ballot >= p->ballot)
+    if (p->role == PAXOS_FOLLOWER && m->from == p->leader && m->seen_ballot >= p->ballot) {
         paxos__unfortify(p);
+        p->woken_until_ns = 0;
+    }
+}
+
+/* The announcement of a wake-up can overtake the leader's first beat. Between the two, a peer that
+ * cannot reach the leader must not be told that the leader is gone. */
+static bool expects_leader(const struct paxos *p) {
+    return p->role == PAXOS_FOLLOWER && p->leader != 0 && p->now_ns < p->woken_until_ns;
 }
 
 tc_err paxos__recv_prevote(struct paxos *p, const struct paxos_msg *m) {
     uint32_t flags = 0;
     attend(p, m);
-    if (paxos__hears_leader(p))
+    if (paxos__hears_leader(p) || expects_leader(p))
         flags |= PAXOS_F_HEARS;
     if (paxos__quarantined(p))
         flags |= PAXOS_F_QUARANTINE;

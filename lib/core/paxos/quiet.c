@@ -301,6 +301,7 @@ void paxos__woken(struct paxos *p, uint32_t slot, uint64_t number) {
     TRACE(p, "leader's node says awake -> expect beats of its own");
     paxos__unfortify(p);
     p->seen_number = number;
+    p->woken_until_ns = p->now_ns + p->opt.beat_ns;
     p->suspect_at_ns = p->now_ns + p->opt.suspect_ns + paxos__jitter(p, p->opt.beat_ns);
 }
 

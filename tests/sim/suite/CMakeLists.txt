@@ -172,4 +172,6 @@ add_test(NAME sim_suite_kept_scrub COMMAND tercet-sim-suite --seed 60097)
 add_test(NAME sim_suite_kept_merge COMMAND tercet-sim-suite --scenario bank --seed 331)
 set_tests_properties(sim_suite_bank sim_suite_kept_merge sim_suite_kept_unmade sim_suite_kept_scrub sim_suite sim_suite_kept sim_suite_kept_index sim_suite_kept_schema sim_suite_one_way sim_suite_rolling sim_suite_hanging_disk PROPERTIES LABELS sim TIMEOUT 300)
 add_test(NAME sim_suite_lifetime COMMAND tercet-sim-suite --scenario lifetime --seeds 1)
-set_tests_properties(sim_suite_lifetime sim_suite_restore sim_suite_kept_admission PROPERTIES LABELS sim TIMEOUT 300)
+# A follower that had just learned of a wake-up told a cut-off peer that it heard no leader.
+add_test(NAME sim_suite_kept_woken COMMAND tercet-sim-suite --scenario one-way --seed 3)
+set_tests_properties(sim_suite_kept_woken sim_suite_lifetime sim_suite_restore sim_suite_kept_admission PROPERTIES LABELS sim TIMEOUT 300)
