@@ -112,8 +112,12 @@ def stop_restores(cluster):
             return said
         except subprocess.TimeoutExpired:
             run.kill()
-            run.communicate()
-        if not opened and (cluster.data / "storage-a" / "restoring").exists():
+            said, _ = run.communicate()
+        unfinished = (cluster.data / "storage-a" / "restoring").exists()
+        if not unfinished and any((cluster.data / "storage-a").glob("*")):
+            assert "Complete up to" in said, "killed after its last step, and it never said what was lost"
+            return said
+        if not opened and unfinished:
             cluster.one("start", "storage-a")
             wait_for("the node refuses", 10, lambda: "has not ended" in (cluster.data / "log" / "storage-a.log").read_text())
             wait_for("its end", 10, lambda: not any(d["running"] for d in cluster.ps()))

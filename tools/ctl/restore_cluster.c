@@ -424,6 +424,10 @@ static void report(const struct job *j, uint64_t began_ms) {
                "transaction with them has locked. Copy what you need from these tables, then "
                "delete them.\n",
                j->lost, TC_SLICE_ARGS(tc_buf_slice(&j->incomplete)));
+    (void)fflush(stdout);
+}
+
+static void print_next_steps(const struct job *j) {
     printf("\nNow start the cluster, this storage node first:\n\n%s\n\n"
            "It serves at once, with one copy of everything; `tercet heal --watch` shows how the "
            "others come back.\nIt goes on in the archive %s.\n"
@@ -444,9 +448,11 @@ static int run(struct job *j) {
         return fail("the archive could not be written: run it again to go on");
     store_close(j->store);
     j->store = NULL;
+    /* A finished restore cannot be run again, so the operator learns what was lost before that. */
+    report(j, began_ms);
     if (!restore_state_finish(&j->state, j->place.folder))
         return fail("the folder could not be written: run it again to go on");
-    report(j, began_ms);
+    print_next_steps(j);
     return 0;
 }
 
