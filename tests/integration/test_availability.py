@@ -44,6 +44,7 @@ def test_requests_and_failures_are_counted_exactly(cluster):
     assert "cannot read" in cluster.tercet("availability", "--data", cluster.data, check=False).stderr
     for node in ("storage-a", "storage-b", "scrubber-a"):
         cluster.one("start", node)
+    wait_for("the scrubber listens", 30, lambda: cluster.tercet("availability", "--data", cluster.data, check=False).returncode == 0)
     wait_for("the failure is in the archive", 60, lambda: counts(cluster, "orders") == (6, 1))
     assert counts(cluster, "quiet") == (1, 0) and counts(cluster, "missing") == (0, 0)
     wait_for("the canaries' failures are in the archive", 30, lambda: counts(cluster, "tercet-canary-a", "canary")[1] > 0)
