@@ -1,6 +1,6 @@
 /* availability tally: requests and failures of one day, by source, table and five-minute window.
  *
- * Pure but for heap memory. A struct that is zero except for its day is an empty tally.
+ * The module does no I/O. A struct that is zero except for its day is an empty tally.
  */
 #ifndef TC_AVAILABILITY_TALLY_H
 #define TC_AVAILABILITY_TALLY_H

@@ -277,7 +277,7 @@ static void attend(struct paxos *p, const struct paxos_msg *m) {
 }
 
 /* The announcement of a wake-up can overtake the leader's first beat. Between the two, a peer that
- * cannot reach the leader must not be told that the leader is gone. */
+ * cannot reach the leader must not be told that the leader has failed. */
 static bool expects_leader(const struct paxos *p) {
     return p->role == PAXOS_FOLLOWER && p->leader != 0 && p->now_ns < p->woken_until_ns;
 }
