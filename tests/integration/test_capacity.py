@@ -35,13 +35,14 @@ def test_unused_throughput_is_saved_up(cluster):
 
 
 def test_two_routers_share_one_limit(cluster):
-    limit, offered, seconds, warm = 100, 800, 12, 3
+    """Each write costs ten units, so that clients on a busy machine still ask for several times the limit."""
+    limit, units, offered, seconds, warm = 100, 10, 800, 12, 3
     make_table(cluster.client(), "shared", OnDemandThroughput={"MaxReadRequestUnits": 50, "MaxWriteRequestUnits": limit})
     begin = time.time()
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
-        done = list(pool.map(lambda me: put_until(cluster, "shared", me, begin + seconds, pause=8 / offered), range(8)))
-    rate = sum(t > begin + warm for accepted, _ in done for t in accepted) / (seconds - warm)
-    asked = sum(len(accepted) + len(refused) for accepted, refused in done) / seconds
+        done = list(pool.map(lambda me: put_until(cluster, "shared", me, begin + seconds, bytes_=units * 1000, pause=8 * units / offered), range(8)))
+    rate = units * sum(t > begin + warm for accepted, _ in done for t in accepted) / (seconds - warm)
+    asked = units * sum(len(accepted) + len(refused) for accepted, refused in done) / seconds
     print(f"asked {asked:.0f}/s, accepted {rate:.1f}/s of {limit}")
     assert asked > 1.5 * limit
     assert 0.9 * limit <= rate <= 1.1 * limit
