@@ -10,9 +10,11 @@
     X(U64, store_threads, "1", 0, 16, "",                                                          \
       "stores in this process, each with threads, a log and a folder of its own; the second "      \
       "listens on the next port, and so on; 0: one for every four cores")                          \
-    X(ADDRS, memds, "", 0, 16, "host:port,...", "metadata nodes that are told about partitions")   \
-    X(ADDRS, archiver, "", 0, 16, "host:port,...",                                                 \
-      "archivers, the first that answers is used; none: the log is trimmed without an archive")    \
+    X(ADDRS, memds, "", 0, 16, "[dns+]host:port,...",                                              \
+      "metadata nodes that are told about partitions")                                             \
+    X(ADDRS, archiver, "", 0, 16, "[dns+]host:port,...",                                           \
+      "archivers; the first that responds is used, but with a dns+ name all share the groups; "    \
+      "none: the log is trimmed without an archive")                                               \
     X(U64, wal_segment_bytes, "64M", 16777216, 1073741824, "bytes", "size of one log segment")     \
     X(U64, wal_max_bytes, "4G", 134217728, 1099511627776, "bytes",                                 \
       "log space; writes are refused shortly before it is used up")                                \

@@ -1,5 +1,6 @@
 /* The store as this daemon's options and machine want it: opened before any thread runs. */
 #include "base/assert.h"
+#include "daemon/discovery.h"
 #include "daemon/folder.h"
 #include "daemon/process_metrics.h"
 #include "engine/store/snapshot/import.h"
@@ -34,7 +35,7 @@ static void notice(void *user, const char *text) {
                     text);
 }
 
-static struct store_options store_options_of(const struct shell *s) {
+static struct store_options store_options_of(struct shell *s) {
     const struct storage_options *o = s->options;
     struct store_options to = store_options_default();
     uint64_t cache_bytes = o->cache_bytes > CACHE_BYTES_MIN ? o->cache_bytes : CACHE_BYTES_MIN;
@@ -43,7 +44,11 @@ static struct store_options store_options_of(const struct shell *s) {
     to.version = daemon_version();
     to.clock_id = s->clock_id;
     to.addr = s->place.addr;
-    to.seeds = o->memds.items;
+    for (size_t i = 0; i < o->memds.count; i++) {
+        const char *name = daemon_discovery_name(o->memds.items[i]);
+        s->seeds[i] = name ? name : o->memds.items[i];
+    }
+    to.seeds = s->seeds;
     to.seed_count = o->memds.count;
     to.segment_bytes = o->wal_segment_bytes;
     to.wal_max_bytes = o->wal_max_bytes;

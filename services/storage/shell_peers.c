@@ -1,14 +1,11 @@
 /* Streams to other nodes: storage peers (made when first needed), memds, archivers. */
 #include "base/assert.h"
-#include "engine/store/members/foreign_archive.h"
 #include "route/route.h"
 #include "shell.h"
 
 #include <stdlib.h>
 
 enum {
-    OFFER_DEADLINE_MS = 30000,
-    ARCHIVER_RETRY_MS = 60000, /* less than it takes an archiver to forget that it has failed */
     PUSH_DEADLINE_MS = 2000,
     BULK_BYTES_MAX = 64 << 20,
     UNUSED_MS = 60000,
@@ -98,11 +95,12 @@ static void pushed(void *user, const struct rpc_reply *reply) {
 }
 
 void shell_memds_send(struct shell *s, const struct store_effect *e) {
-    for (size_t i = 0; i < s->options->memds.count; i++)
-        if (s->memds[i] &&
-            rpc_peer_request(s->memds[i], TERCET__PB__FRAME_KIND__FRAME_PUSH,
+    const struct daemon_peer_list *memds = daemon_peers_acquire(s->memds);
+    for (size_t i = 0; i < memds->count; i++)
+        if (rpc_peer_request(memds->at[i], TERCET__PB__FRAME_KIND__FRAME_PUSH,
                              tc_buf_slice(&e->payload), PUSH_DEADLINE_MS, pushed, NULL) != TC_OK)
-            DAEMON_DEBUG(s->daemon->log, "push not sent: target=%s", s->options->memds.items[i]);
+            DAEMON_DEBUG(s->daemon->log, "push not sent: target=%s", memds->targets[i]);
+    daemon_peers_release(s->memds);
 }
 
 static void memds_changed(void *user, struct rpc_peer *peer, enum rpc_peer_state state) {
@@ -113,99 +111,6 @@ static void memds_changed(void *user, struct rpc_peer *peer, enum rpc_peer_state
     struct shell_post *post = shell_post_new(SHELL_MEMDS);
     if (daemon_worker_post(s->worker, post) != TC_OK)
         shell_post_free(post); /* the periodic push comes anyway */
-}
-
-/* ---- archiver */
-
-struct offer {
-    struct shell *shell;
-    uint64_t group_id;
-    size_t archiver;
-    bool is_short;
-};
-
-static void answered(void *user, const struct rpc_reply *reply) {
-    struct offer *offer = user;
-    struct shell_post *post = shell_post_new(SHELL_ARCHIVE);
-    post->group_id = offer->group_id;
-    post->is_short = offer->is_short;
-    post->archiver = offer->archiver;
-    post->err = reply->err;
-    post->is_foreign = reply->err == TC_EAUTH;
-    if (reply->err == TC_OK)
-        post->reply =
-            tercet__pb__segment_reply__unpack(NULL, reply->payload.len, reply->payload.data);
-    if (daemon_worker_post_reserved(offer->shell->worker, post) != TC_OK)
-        shell_post_free(post);
-    free(offer);
-}
-
-void shell_take_archive(struct shell *s, struct shell_post *post) {
-    TC_ASSERT(s->offers_out > 0);
-    s->offers_out--;
-    s->short_out -= post->is_short;
-    /* A healthy archiver also asks for an offer to be repeated, or rejects one group's offer. */
-    if (post->err != TC_ESTALE && post->err != TC_EINVAL)
-        s->archiver_failed_ns[post->archiver] = post->reply ? 0 : daemon_now_ns();
-    if (post->is_foreign)
-        store_archive_foreign(s->store, post->group_id);
-    if (post->reply)
-        store_archived(s->store, post->group_id, post->reply);
-    else
-        store_archive_lost(s->store, post->group_id);
-}
-
-/* Return the first connected archiver whose last offer did not fail recently, else the one that
- * failed longest ago, else SIZE_MAX. */
-static size_t choose_archiver(const struct shell *s, uint64_t now_ns) {
-    const uint64_t *failed_ns = s->archiver_failed_ns;
-    size_t best = SIZE_MAX;
-    for (size_t i = 0; i < s->options->archiver.count; i++) {
-        if (s->archivers[i] == NULL || rpc_peer_state(s->archivers[i]) != RPC_PEER_UP)
-            continue;
-        if (failed_ns[i] == 0 || now_ns - failed_ns[i] > ARCHIVER_RETRY_MS * SHELL_MS_NS)
-            return i;
-        if (best == SIZE_MAX || failed_ns[i] < failed_ns[best])
-            best = i;
-    }
-    return best;
-}
-
-static void send_offer(struct shell *s, size_t archiver, uint64_t group_id,
-                       const struct tc_buf *payload) {
-    struct offer *offer = calloc(1, sizeof *offer);
-    TC_ASSERT(offer != NULL);
-    bool is_short = store_segment_is_short(s->store, group_id);
-    *offer = (struct offer){
-        .shell = s, .group_id = group_id, .archiver = archiver, .is_short = is_short};
-    /* An archiver that has failed gets one offer, and more only if that succeeds. */
-    if (s->archiver_failed_ns[archiver] != 0)
-        s->archiver_failed_ns[archiver] = daemon_now_ns();
-    if (rpc_peer_request(s->archivers[archiver], TERCET__PB__FRAME_KIND__FRAME_SEGMENT,
-                         tc_buf_slice(payload), OFFER_DEADLINE_MS, answered, offer) == TC_OK) {
-        s->offers_out++;
-        s->short_out += is_short;
-        return;
-    }
-    free(offer);
-    store_archive_lost(s->store, group_id);
-}
-
-void shell_archive(struct shell *s) {
-    while (!s->resting && s->offers_out - s->short_out < SHELL_OFFERS_MAX &&
-           s->short_out < SHELL_SHORT_MAX) {
-        size_t to = choose_archiver(s, daemon_now_ns());
-        if (to == SIZE_MAX)
-            return;
-        struct tc_buf payload = {0};
-        uint64_t group_id = 0;
-        tc_err err = store_segment_next(s->store, &payload, &group_id);
-        if (err == TC_OK)
-            send_offer(s, to, group_id, &payload);
-        tc_buf_deinit(&payload);
-        if (err != TC_OK)
-            return;
-    }
 }
 
 /* ---- calls to other storage nodes */
@@ -250,27 +155,22 @@ void shell_take_called(struct shell *s, struct shell_post *post) {
 /* ---- life */
 
 tc_err shell_peers_open(struct shell *s) {
-    for (size_t i = 0; i < s->options->memds.count; i++) {
-        struct rpc_peer_config config = {
-            .target = s->options->memds.items[i], .on_state = memds_changed, .user = s};
-        TC_TRY(rpc_peer_open(s->rpc, &config, &s->memds[i]));
-    }
-    for (size_t i = 0; i < s->options->archiver.count; i++) {
-        struct rpc_peer_config config = {.target = s->options->archiver.items[i],
-                                         .bytes_max = BULK_BYTES_MAX};
-        TC_TRY(rpc_peer_open(s->rpc, &config, &s->archivers[i]));
-    }
-    return TC_OK;
+    struct daemon_peers_config config = {.rpc = s->rpc,
+                                         .entries = &s->options->memds,
+                                         .peer = {.on_state = memds_changed, .user = s},
+                                         .log = s->daemon->log};
+    TC_TRY(daemon_peers_open(&config, &s->memds));
+    config.entries = &s->options->archiver;
+    config.peer = (struct rpc_peer_config){.bytes_max = BULK_BYTES_MAX};
+    return daemon_peers_open(&config, &s->archivers);
 }
 
 void shell_peers_close(struct shell *s) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
-    for (size_t i = 0; i < s->options->memds.count; i++)
-        rpc_peer_close(s->memds[i]);
-    for (size_t i = 0; i < s->options->archiver.count; i++)
-        rpc_peer_close(s->archivers[i]);
+    daemon_peers_close(s->memds);
+    daemon_peers_close(s->archivers);
     route_free(s->route);
     while (tc_map_next(&s->peers, &at, &key, &value)) {
         struct shell_peer *p = value;

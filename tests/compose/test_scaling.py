@@ -53,6 +53,7 @@ def wait_for_work(containers, name, at_least=1, seconds=120):
     ("router", "tercet_router_requests_total", 50),
     ("memds-a", "tercet_memds_lookups_total", 50),
     ("gac-a", "tercet_gac_shares_total", 5),
+    ("archiver-a", "tercet_archiver_entries_total", 200),
     ("scrubber-a", "tercet_scrubber_groups_total", TABLE_COUNT),
 ])
 def test_service(cluster, load, service, work, at_least):
@@ -74,21 +75,6 @@ def test_backup(cluster, load):
     for arn in backups:
         wait_for(f"{arn} is available",
                  lambda a=arn: load.db.describe_backup(BackupArn=a)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "AVAILABLE")
-
-
-def test_archiver(cluster, load):
-    """A storage node stays with its archiver, so a new one gets work when another one stops."""
-    second, third = grow(cluster, "archiver-a")
-    first = cluster.containers("archiver-a")[0]
-    run("docker", "stop", first, third)
-    wait_for_work([second], "tercet_archiver_entries_total", 50)
-    run("docker", "start", third)
-    assert "archiver-a-3" in cluster.healthy_nodes()
-    run("docker", "stop", second)
-    wait_for_work([third], "tercet_archiver_entries_total", 50)
-    run("docker", "start", first, second)
-    check_status_sees(cluster, "archiver-a", 3)
-    shrink(cluster, load, "archiver-a")
 
 
 def test_storage(cluster, load):

@@ -1,0 +1,121 @@
+/* Offers of committed log entries to the archivers, and their responses. */
+#include "base/assert.h"
+#include "base/hash.h"
+#include "engine/store/members/foreign_archive.h"
+#include "shell.h"
+
+#include <stdlib.h>
+
+enum {
+    OFFER_DEADLINE_MS = 30000,
+};
+
+_Static_assert((int)FAILOVER_SERVERS_MAX >= (int)DAEMON_ADDRS_MAX, "every archiver has a slot");
+
+struct offer {
+    struct shell *shell;
+    uint64_t group_id;
+    uint64_t archiver_id;
+    bool is_short;
+};
+
+struct connected_archivers {
+    struct failover_servers servers;
+    struct rpc_peer *peers[DAEMON_ADDRS_MAX];
+};
+
+static void post_response(void *user, const struct rpc_reply *reply) {
+    struct offer *offer = user;
+    struct shell_post *post = shell_post_new(SHELL_ARCHIVE);
+    post->group_id = offer->group_id;
+    post->is_short = offer->is_short;
+    post->archiver_id = offer->archiver_id;
+    post->err = reply->err;
+    post->is_foreign = reply->err == TC_EAUTH;
+    if (reply->err == TC_OK)
+        post->reply =
+            tercet__pb__segment_reply__unpack(NULL, reply->payload.len, reply->payload.data);
+    if (daemon_worker_post_reserved(offer->shell->worker, post) != TC_OK)
+        shell_post_free(post);
+    free(offer);
+}
+
+void shell_take_archive(struct shell *s, struct shell_post *post) {
+    TC_ASSERT(s->offers_out > 0);
+    s->offers_out--;
+    s->short_out -= post->is_short;
+    /* A healthy archiver also asks for an offer to be repeated, or rejects one group's offer. */
+    if (post->reply)
+        failover_succeeded(&s->archiver_failover, post->archiver_id);
+    else if (post->err != TC_ESTALE && post->err != TC_EINVAL)
+        failover_failed(&s->archiver_failover, post->archiver_id, daemon_now_ns());
+    if (post->is_foreign)
+        store_archive_foreign(s->store, post->group_id);
+    if (post->reply)
+        store_archived(s->store, post->group_id, post->reply);
+    else
+        store_archive_lost(s->store, post->group_id);
+}
+
+static void list_connected(const struct daemon_peer_list *list, struct connected_archivers *to) {
+    for (size_t i = 0; i < list->count; i++) {
+        if (rpc_peer_state(list->at[i]) != RPC_PEER_UP)
+            continue;
+        to->servers.ids[to->servers.count] = tc_hash64(tc_slice_str(list->targets[i]), 0);
+        to->peers[to->servers.count++] = list->at[i];
+    }
+}
+
+static bool is_any_connected(struct shell *s) {
+    const struct daemon_peer_list *list = daemon_peers_acquire(s->archivers);
+    bool is_connected = false;
+    for (size_t i = 0; i < list->count && !is_connected; i++)
+        is_connected = rpc_peer_state(list->at[i]) == RPC_PEER_UP;
+    daemon_peers_release(s->archivers);
+    return is_connected;
+}
+
+/* On success, the offer belongs to post_response. */
+static tc_err send_to_archiver(struct shell *s, struct offer *offer, struct tc_slice payload) {
+    struct connected_archivers connected = {.servers.share_keys =
+                                                daemon_peers_may_change(s->archivers)};
+    tc_err err = TC_EUNAVAILABLE;
+    list_connected(daemon_peers_acquire(s->archivers), &connected);
+    if (connected.servers.count > 0) {
+        size_t at = failover_choose(&s->archiver_failover, &connected.servers, offer->group_id,
+                                    daemon_now_ns());
+        offer->archiver_id = connected.servers.ids[at];
+        err = rpc_peer_request(connected.peers[at], TERCET__PB__FRAME_KIND__FRAME_SEGMENT, payload,
+                               OFFER_DEADLINE_MS, post_response, offer);
+    }
+    daemon_peers_release(s->archivers);
+    return err;
+}
+
+static void send_offer(struct shell *s, uint64_t group_id, struct tc_slice payload) {
+    struct offer *offer = calloc(1, sizeof *offer);
+    TC_ASSERT(offer != NULL);
+    bool is_short = store_segment_is_short(s->store, group_id);
+    *offer = (struct offer){.shell = s, .group_id = group_id, .is_short = is_short};
+    if (send_to_archiver(s, offer, payload) == TC_OK) {
+        s->offers_out++;
+        s->short_out += is_short;
+        return;
+    }
+    free(offer);
+    store_archive_lost(s->store, group_id);
+}
+
+void shell_archive(struct shell *s) {
+    while (!s->resting && s->offers_out - s->short_out < SHELL_OFFERS_MAX &&
+           s->short_out < SHELL_SHORT_MAX && is_any_connected(s)) {
+        struct tc_buf payload = {0};
+        uint64_t group_id = 0;
+        tc_err err = store_segment_next(s->store, &payload, &group_id);
+        if (err == TC_OK)
+            send_offer(s, group_id, tc_buf_slice(&payload));
+        tc_buf_deinit(&payload);
+        if (err != TC_OK)
+            return;
+    }
+}

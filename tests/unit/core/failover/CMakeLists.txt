@@ -1,0 +1,1 @@
+tc_test(core_failover LINK core_failover base)
