@@ -144,8 +144,8 @@ struct paxos {
     uint64_t fort_boot;
     uint64_t fort_epoch;
     uint64_t seen_number; /* newest count of awakenings that the leader told */
-    uint64_t
-        woken_until_ns; /* the leader's node announced a wake-up; its own beat is due by then */
+    /* The leader's node announced a wake-up, and the leader's own heartbeat is due by then. */
+    uint64_t woken_until_ns;
 
     /* candidate */
     uint64_t ask_ns; /* this round's send time */

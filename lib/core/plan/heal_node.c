@@ -49,8 +49,8 @@ static bool shares_process(const struct plan_snapshot *s, const struct plan_grou
 
 bool plan__crowds(const struct plan_snapshot *s, const struct plan_group *g,
                   const struct plan_member *leaving, uint32_t node) {
-    return shares_zone(s, g, leaving, node) && (plan__living_zones(s) >= PLAN_REPLICAS_PER_GROUP ||
-                                                shares_process(s, g, leaving, node));
+    return shares_process(s, g, leaving, node) ||
+           (shares_zone(s, g, leaving, node) && plan__living_zones(s) >= PLAN_REPLICAS_PER_GROUP);
 }
 
 bool plan__fits(const struct plan_snapshot *s, const struct plan_group *g,
