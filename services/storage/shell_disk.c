@@ -27,6 +27,12 @@ uint64_t shell_starved_ns(void *user) {
     return posix_starved_ns(s->tids[0]) + posix_starved_ns(s->tids[1]);
 }
 
+uint64_t shell_since_batch_written_ns(void *user) {
+    const struct shell *s = user;
+    uint64_t written_ns = s->written_ns;
+    return written_ns ? daemon_now_ns() - written_ns : 0;
+}
+
 void shell_thread_started(void *user) {
     struct shell *s = user;
     int none = 0;
@@ -42,6 +48,7 @@ void shell_write_batch(void *user, void *batch) {
     post->batch = batch;
     post->err = store_batch_write(post->batch);
     post->took_ns = daemon_now_ns() - from_ns;
+    s->written_ns = from_ns + post->took_ns;
     daemon_metric_observe(s->metrics->log_write_seconds, post->took_ns);
     post_back(s, post);
 }

@@ -125,7 +125,8 @@ tc_err shell_open_store(struct shell *s) {
                             .user = s,
                             .trace = {.line = trace_line, .user = s},
                             .notice = notice,
-                            .starved_ns = shell_starved_ns};
+                            .starved_ns = shell_starved_ns,
+                            .since_batch_written_ns = shell_since_batch_written_ns};
     struct store_options options = store_options_of(s);
     const char *dir = s->place.dir;
     tc_err err;

@@ -70,7 +70,7 @@ void disk_init(struct disk *d, const struct disk_options *options);
 void disk_space(struct disk *d, uint64_t total_bytes, uint64_t free_bytes);
 
 /* One log write is out at a time. starved_ns: how much of the time since it began its threads
- * waited for a CPU; a busy machine is no slow disk. */
+ * waited for a CPU or did other work; a busy machine is no slow disk. */
 void disk_write_began(struct disk *d, uint64_t now_ns);
 void disk_write_ended(struct disk *d, uint64_t now_ns, uint64_t starved_ns);
 /* Close the window if it is over; call about once a second. */

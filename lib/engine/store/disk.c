@@ -95,12 +95,14 @@ void store__disk_write_began(struct store *s) {
     s->starved_ns = s->env.starved_ns(s->env.user);
 }
 
-/* Of the time that the write has been out. */
+/* The part of the current write's time that is not the disk's fault: its threads waited for a CPU,
+ * or its completion waited behind requests. */
 static uint64_t starved_ns(const struct store *s, uint64_t now_ns) {
-    if (s->env.starved_ns == NULL ||
-        disk_outstanding_ns(&s->disk, now_ns) < s->disk.options.slow_write_ns)
+    const struct store_env *env = &s->env;
+    if (disk_outstanding_ns(&s->disk, now_ns) < s->disk.options.slow_write_ns)
         return 0;
-    return s->env.starved_ns(s->env.user) - s->starved_ns;
+    return (env->starved_ns ? env->starved_ns(env->user) - s->starved_ns : 0) +
+           (env->since_batch_written_ns ? env->since_batch_written_ns(env->user) : 0);
 }
 
 void store__disk_write_ended(struct store *s) {

@@ -68,6 +68,7 @@ struct store_crowd {
     struct fair fair;
     uint64_t at_ns;     /* the last step */
     uint64_t waited_ns; /* the shortest that a request waited since; UINT64_MAX: none came */
+    uint64_t round_ns;  /* how long the work in progress has taken; busy_ns includes it */
     uint64_t busy_ns;   /* spent on requests and messages since */
     uint64_t busy;      /* part of the time, over a minute, in millionths */
     bool is_short;      /* somebody has a rate */

@@ -34,9 +34,16 @@ void store__crowd_free(struct replica *r) {
 
 /* ---- how long requests wait */
 
+void store_still_waiting(struct store *s, uint64_t ns) {
+    struct store_crowd *c = &s->crowd;
+    c->busy_ns += ns > c->round_ns ? ns - c->round_ns : 0;
+    c->round_ns = ns;
+}
+
 void store_waited(struct store *s, uint64_t ns) {
     struct store_crowd *c = &s->crowd;
-    c->busy_ns += ns;
+    store_still_waiting(s, ns);
+    c->round_ns = 0;
     c->waited_ns = store__earlier(c->waited_ns, ns);
 }
 
@@ -155,7 +162,8 @@ void store__crowd_tick(struct store *s, uint64_t now_ns) {
     uint64_t passed_ms = (now_ns - c->at_ns) / STORE_MS_NS;
     if (passed_ms < FAIR_STEP_MS)
         return;
-    uint64_t waited_ms = c->waited_ns == UINT64_MAX ? 0 : c->waited_ns / STORE_MS_NS;
+    /* If no work ended during the step, the store was idle or the same work lasted throughout. */
+    uint64_t waited_ms = (c->waited_ns == UINT64_MAX ? c->round_ns : c->waited_ns) / STORE_MS_NS;
     c->at_ns = now_ns;
     c->waited_ns = UINT64_MAX;
     note_use(c, passed_ms);

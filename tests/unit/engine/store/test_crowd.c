@@ -48,6 +48,25 @@ static void a_crowded_node_refuses_and_recovers(void **state) {
     cluster_deinit(&c);
 }
 
+/* Expensive requests keep one round going for many steps, in which no request is finished. */
+static void rounds_longer_than_a_step_count_as_waiting(void **state) {
+    (void)state;
+    static struct cluster c;
+    start(&c, 61);
+    struct store *s = c.nodes[cluster_wait_leader(&c)].store;
+    for (int round = 0; round < 10; round++) {
+        for (uint64_t ms = STEP_MS; ms <= 500; ms += STEP_MS) {
+            store_still_waiting(s, ms * MS);
+            cluster_run(&c, STEP_MS);
+        }
+        store_waited(s, 500 * MS);
+    }
+    assert_true(store_room(s).share < 300);
+    cluster_run(&c, 20000);
+    assert_int_equal(store_room(s).share, 1000);
+    cluster_deinit(&c);
+}
+
 /* A node that stood still for a moment is not one that is asked for too much. */
 static void a_stall_throttles_nobody(void **state) {
     (void)state;
@@ -142,6 +161,7 @@ static void first_items_give_way_and_come_in(void **state) {
 int crowd_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_crowded_node_refuses_and_recovers),
+        cmocka_unit_test(rounds_longer_than_a_step_count_as_waiting),
         cmocka_unit_test(a_stall_throttles_nobody),
         cmocka_unit_test(a_leader_heeds_its_followers_node),
         cmocka_unit_test(first_items_give_way_and_come_in),
