@@ -8,6 +8,7 @@ import signal
 import socket
 import subprocess
 import sys
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -22,20 +23,19 @@ sys.path.append(str(ROOT / "tests/chaos"))
 from control import Control  # noqa: E402
 
 HOUR_NS = 3600 * 10**9
-# tests/unit/ctl_status gives `tercet status` these from made-up metrics only.
-NOT_CAUSED = {"TercetArchiveDiffers", "TercetMemoryShort", "TercetNodeOverloaded", "TercetTransactionStuck"}
 
 
 def test_every_alert_has_a_real_fault():
     alerts = set(re.findall(r"- alert: (\w+)", (ROOT / "docs/alerts/tercet.rules.yml").read_text()))
     tests = "".join(p.read_text() for directory in ("integration", "deploy") for p in (ROOT / "tests" / directory).glob("test_*.py"))
-    assert alerts - set(re.findall(r"Tercet\w+", "".join(re.findall(r"expect_alerts\([^)]*\)", tests)))) == NOT_CAUSED
+    assert alerts - set(re.findall(r"Tercet\w+", "".join(re.findall(r"expect_alerts\([^)]*\)", tests)))) == set()
 
 
 @pytest.fixture
 def cluster(request):
     env = {"TERCET_DISK_SLOW_WINDOW_MS": "1s", "TERCET_DISK_SLOW_DRAIN_MS": "2s", "TERCET_WAL_SEGMENT_BYTES": "16M", "TERCET_WAL_MAX_BYTES": "128M",
-           "TERCET_PARTITION_WRITE_UNITS": "0", "TERCET_VERIFY_INTERVAL_MS": "1s", "TERCET_QUICK_INTERVAL_MS": "2s"}
+           "TERCET_PARTITION_WRITE_UNITS": "0", "TERCET_PARTITION_READ_UNITS": "0",
+           "TERCET_VERIFY_INTERVAL_MS": "1s", "TERCET_QUICK_INTERVAL_MS": "2s"}
     for cluster in start(request, env=env):
         make_table(cluster.client(), "things")
         cluster.settle()
@@ -189,3 +189,105 @@ def test_verification_that_fails_or_falls_behind(cluster):
         os.kill(pid, signal.SIGHUP)  # it wakes up and looks at its clock
         time.sleep(0.01)
     cluster.expect_alerts("TercetScrubNotRun")
+
+
+@contextlib.contextmanager
+def memory_limit(pid, limit):
+    """Move the process into a new child of this process's cgroup. Memory that it already uses is not charged there."""
+    paths = dict(line.split(":", 2)[1:] for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines())
+    controller, file = ("memory", "memory.limit_in_bytes") if "memory" in paths else ("", "memory.max")
+    parent = pathlib.Path(f"/sys/fs/cgroup/{controller}{paths[controller]}")
+    group = parent / f"tercet-test-{pid}"
+    with contextlib.ExitStack() as undo:
+        try:
+            group.mkdir()
+            undo.callback(group.rmdir)
+            (group / file).write_text(str(limit))
+        except OSError as error:
+            pytest.skip(f"cannot create a cgroup with a memory limit: {error}")
+        (group / "cgroup.procs").write_text(str(pid))
+        undo.callback((parent / "cgroup.procs").write_text, str(pid))
+        yield
+
+
+def test_a_daemon_near_its_memory_limit(cluster):
+    with memory_limit(cluster.pid("gac-a"), int(cluster.metrics("gac-a")["process_resident_memory_bytes"])):
+        cluster.expect_alerts("TercetMemoryShort")
+
+
+def test_an_overloaded_node(cluster):
+    db, done = cluster.client(retries={"total_max_attempts": 1}, max_pool_connections=64), threading.Event()
+    for n in range(20):
+        db.put_item(TableName="things", Item={"pk": {"S": str(n)}, "v": {"L": [{"N": "1"}] * 10_000}})
+    absent = {f":v{n}": {"N": str(n)} for n in range(2, 6)}
+
+    def scan_until_done():
+        while not done.is_set():
+            with contextlib.suppress(ClientError):
+                db.scan(TableName="things", ConsistentRead=True, FilterExpression=" OR ".join(f"contains(v, {name})" for name in absent),
+                        ExpressionAttributeValues=absent)
+    with ThreadPoolExecutor(16) as pool:
+        try:
+            for _ in range(16):
+                pool.submit(scan_until_done)
+            cluster.expect_alerts("TercetNodeOverloaded")
+            time.sleep(3)  # three windows in which the disk is judged
+        finally:
+            done.set()
+    assert not any("the disk is slow" in (cluster.data / f"log/{node}.log").read_text() for node in cluster.nodes("storage"))
+
+
+def test_a_transaction_whose_home_has_no_leader(six_nodes):
+    cluster, db = six_nodes, six_nodes.client(1, retries={"total_max_attempts": 1}, max_pool_connections=32)
+    cluster.settle()
+    home, other = make_table(db, "home"), make_table(db, "other")
+
+    def holders(table):
+        return {node for node, _ in cluster.replicas(table)}
+    lost = sorted(holders(home))[:2]
+    for node in holders(other).intersection(lost):
+        neighbour = node[:-1] if node.endswith("2") else f"{node}2"
+        cluster.tercet("move", str(cluster.replicas(other)[0][1]["gid"]), node, neighbour, "--data", cluster.data)
+        wait_for(f"{node} has lost its replica", 60, lambda node=node: node not in holders(other))
+    survivors = holders(other)
+    controls = [take_control(cluster, node) for node in survivors]
+    cluster.settle()
+    done = []
+
+    def write_until_it_fails(key):
+        while True:
+            done.append(db.transact_write_items(TransactItems=[{"Put": {"TableName": t, "Item": {"pk": {"S": key}}}} for t in (home, other)]))
+    victims = [cluster.pid(node) for node in (*lost, "router-b")]
+    with ThreadPoolExecutor(32) as pool:
+        for control in controls:
+            control.slow(50, 1)  # transactions then spend most of their time holding a lock here
+        for n in range(32):
+            pool.submit(write_until_it_fails, str(n))
+        try:
+            wait_for("transactions are under way", 30, lambda: len(done) > 100)
+        finally:
+            for pid in victims:
+                os.kill(pid, signal.SIGKILL)
+    wait_for("an item stays locked", 30, lambda: any(cluster.metrics(node)["tercet_storage_transaction_age_seconds"] > 2 for node in survivors))
+    for control in controls:
+        control.heal_disk()
+    for _ in range(300):  # a minute, in steps that are shorter than a leader's lease
+        for control in controls:
+            control.step("boottime", 200 * 10**6)
+        time.sleep(0.03)
+    cluster.expect_alerts("TercetTransactionStuck", seconds=90)
+    kill_all(cluster)
+
+
+def test_a_damaged_manifest(cluster):
+    db = cluster.client()
+    for n in range(20):
+        put(db, n, 50_000)
+    directory = cluster.data / f"archive/groups/{cluster.replicas('things')[0][1]['gid']:016x}"
+    wait_for("a manifest is stored", 40, lambda: list(directory.glob("manifest*/*")))
+    cluster.one("stop", "archiver-a")
+    newest = max(directory.glob("manifest*/*"))
+    newest.write_bytes(newest.read_bytes()[:-1] + b"damaged")
+    cluster.one("start", "archiver-a")
+    put(db, "later")
+    cluster.expect_alerts("TercetArchiveDiffers")
