@@ -24,12 +24,22 @@ class Volumes:
         self.refresh()
 
     def refresh(self):
+        """A volume keeps its files if its source is deleted, as happens to the pods that are stopping during `helm uninstall`."""
         for volume in self.pod["spec"]["volumes"]:
             if source := volume.get("secret") or volume.get("configMap"):
-                self.write(volume["name"], self.read(volume), source["defaultMode"])
+                try:
+                    self.write(volume["name"], self.read(volume), source["defaultMode"])
+                except FileNotFoundError:
+                    if volume["name"] not in self.contents:
+                        raise
+
+    def data(self, kind, name):
+        if source := self.api.get(f"{self.prefix}/{kind}/{name}"):
+            return source["data"]
+        raise FileNotFoundError(f"{kind}/{name}")
 
     def secret(self, name):
-        return {key: base64.b64decode(value) for key, value in self.api.get(f"{self.prefix}/secrets/{name}")["data"].items()}
+        return {key: base64.b64decode(value) for key, value in self.data("secrets", name).items()}
 
     def read(self, volume):
         if source := volume.get("serviceAccountToken"):
@@ -41,7 +51,7 @@ class Volumes:
             files = self.secret(source["secretName"])
         else:
             source = volume["configMap"]
-            files = {key: value.encode() for key, value in self.api.get(f"{self.prefix}/configmaps/{source['name']}")["data"].items()}
+            files = {key: value.encode() for key, value in self.data("configmaps", source["name"]).items()}
         return {item["path"]: files[item["key"]] for item in source["items"]} if "items" in source else files
 
     def write(self, volume, files, mode):
