@@ -4,6 +4,7 @@ import pathlib
 import shutil
 import signal
 import subprocess
+import tempfile
 import time
 
 S3_HOST, S3_IP, S3_KEY_ID, S3_SECRET = "s3.example.org", "10.0.0.254", "tercetkey", "tercetsecret"
@@ -34,13 +35,17 @@ class Machine:
         run("mount", "-t", "overlay", "overlay", "-o", layers, self.root)
         run("ip", "netns", "add", self.name)
         run("ip", "link", "add", f"v{number}", "master", "hub", "up", "type", "veth", "peer", "name", "eth0", "netns", self.name)
-        for command in (f"address add {ip}/24 dev eth0", "link set eth0 up", "link set lo up"):
+        for command in (f"address add {ip}/24 dev eth0", "link set lo up"):
             run("ip", "-n", self.name, *command.split())
-        self.cgroup = work / "cgroup" / self.name
-        self.cgroup.mkdir()
-        with (work / ip / "console").open("w") as console:
+        self.cgroups = work / "cgroup"
+        self.power_on()
+
+    def power_on(self):
+        run("ip", "-n", self.name, "link", "set", "eth0", "up")
+        cgroup = tempfile.mkdtemp(prefix=self.name, dir=self.cgroups)
+        with (self.root.parent / "console").open("a") as console:
             self.container = subprocess.Popen(
-                ["sh", "-c", f'echo $$ >{self.cgroup}/cgroup.procs && exec "$@"', "sh", "systemd-nspawn", "--boot", "--quiet", "--register=no",
+                ["sh", "-c", f'echo $$ >{cgroup}/cgroup.procs && exec "$@"', "sh", "systemd-nspawn", "--boot", "--quiet", "--register=no",
                  "--keep-unit", "--console=pipe", "--resolv-conf=off", "--link-journal=no", f"--machine={self.name}", f"--directory={self.root}",
                  f"--network-namespace-path=/run/netns/{self.name}"],
                 stdin=subprocess.DEVNULL, stdout=console, stderr=console, env={**os.environ, "SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1"})
@@ -101,7 +106,12 @@ class Datacenter:
                                         "posix", self.buckets], env={"ROOT_ACCESS_KEY": S3_KEY_ID, "ROOT_SECRET_KEY": S3_SECRET}, stdout=log, stderr=log)
 
     def boot(self, *ips):
-        self.machines |= {ip: Machine(self.work, ip) for ip in ips}
+        """A machine that has run before keeps its disk."""
+        for ip in ips:
+            if ip in self.machines:
+                self.machines[ip].power_on()
+            else:
+                self.machines[ip] = Machine(self.work, ip)
         for ip in ips:
             wait_for(f"{ip} has booted", 60, lambda ip=ip: self.ssh(ip, "true").returncode == 0)
 

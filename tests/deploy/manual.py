@@ -52,7 +52,7 @@ class Ledger:
     def __init__(self, datacenter):
         self.directory, self.acknowledged, self.errors = datacenter.home / "cluster", set(), []
         self.stopping, self.writing = threading.Event(), threading.Lock()
-        db = self.client()
+        self.db = db = self.client()
         db.create_table(TableName="ledger", KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}], BillingMode="PAY_PER_REQUEST",
                         AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}])
         db.get_waiter("table_exists").wait(TableName="ledger", WaiterConfig={"Delay": 1})
@@ -65,13 +65,12 @@ class Ledger:
                                       aws_access_key_id=key, aws_secret_access_key=secret, config=Config(retries={"mode": "standard", "max_attempts": 8}))
 
     def write(self):
-        db = self.client()
         for n in itertools.count():
             if self.stopping.wait(0.1):
                 return
             try:
                 with self.writing:
-                    db.put_item(TableName="ledger", Item={"pk": {"S": str(n)}})
+                    self.db.put_item(TableName="ledger", Item={"pk": {"S": str(n)}})
                     self.acknowledged.add(str(n))
             except (BotoCoreError, ClientError) as error:
                 self.errors.append(error)
@@ -81,6 +80,10 @@ class Ledger:
         """For steps in which the cluster cannot serve."""
         with self.writing:
             yield
+
+    def use_router(self, host):
+        with self.writing:
+            self.db = self.client(host)
 
     def stop(self):
         self.stopping.set()
@@ -94,9 +97,21 @@ class Ledger:
         assert expected <= {item["pk"]["S"] for page in pages for item in page["Items"]}
         assert not self.errors
 
+    def back_up(self, host, seconds):
+        db, self.backed_up = self.client(host), set(self.acknowledged)
+        self.backup_arn = db.create_backup(TableName="ledger", BackupName="ledger")["BackupDetails"]["BackupArn"]
+        wait_for("a backup is available", seconds,
+                 lambda: db.describe_backup(BackupArn=self.backup_arn)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "AVAILABLE")
 
-def status(datacenter, wait=0):
-    return json.loads(datacenter.ssh(B, f"tercet status --json --wait {wait}").stdout)
+    def check_backup(self, host):
+        db = self.client(host)
+        db.restore_table_from_backup(BackupArn=self.backup_arn, TargetTableName="copy")
+        db.get_waiter("table_exists").wait(TableName="copy", WaiterConfig={"Delay": 1, "MaxAttempts": 90})
+        self.check(host, "copy", self.backed_up)
+
+
+def status(datacenter, host=B, wait=0):
+    return json.loads(datacenter.ssh(host, f"tercet status --json --wait {wait}").stdout)
 
 
 def assert_healthy(datacenter):

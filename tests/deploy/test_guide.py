@@ -47,25 +47,36 @@ def test_add_a_machine(datacenter, ledger):
     ledger.check(B2)
 
 
-def test_archiving_scrubbing_and_backups_fail_over(datacenter, ledger):
-    db, expected = ledger.client(), set(ledger.acknowledged)
-    datacenter.machines[A].power_off()
+def lose_and_check_failover(datacenter, ledger, host, zone):
+    survivor = B if host == C else C
+    ledger.use_router(survivor)
+    datacenter.machines[host].power_off()
     lost = time.monotonic()
 
     def has_new_restore_point():
         asked = time.monotonic()
-        return status(datacenter)["restore_point_age_s"] < asked - lost
-    arn = db.create_backup(TableName="ledger", BackupName="without-a")["BackupDetails"]["BackupArn"]
-    wait_for("a backup is available", FAILOVER_S,
-             lambda: db.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "AVAILABLE")
+        return status(datacenter, survivor)["restore_point_age_s"] < asked - lost
+    ledger.back_up(survivor, FAILOVER_S)
     wait_for("the restore point is later than the loss", FAILOVER_S, has_new_restore_point)
-    print(f"backups and archiving resumed within {time.monotonic() - lost:.0f} s")
-    problems = [p["text"] for p in status(datacenter)["problems"]]
-    assert all(any(p.startswith(f"{role}-a does not respond") for p in problems) for role in ("storage", "archiver", "scrubber", "backup"))
-    scrubbed = datacenter.ssh(B, "tercet scrub --group 1")
+    scrubbed = datacenter.ssh(survivor, "tercet scrub --group 1")
     assert re.search(r"reference +clean", scrubbed.stdout), scrubbed
-    ledger.backup = arn, expected
-    ledger.check()
+    print(f"without {host}, backups, archiving and scrubbing resumed within {time.monotonic() - lost:.0f} s")
+    report = status(datacenter, survivor)
+    silent = {p["text"].split()[0] for p in report["problems"] if "does not respond" in p["text"]}
+    assert silent == {d["node"] for d in report["daemons"] if d["node"].endswith(f"-{zone}")} and f"storage-{zone}" in silent
+    ledger.check(survivor)
+
+
+@pytest.mark.parametrize("host, zone", [(B, "b"), (C, "c")])
+def test_a_machine_loses_power_and_returns(datacenter, ledger, host, zone):
+    lose_and_check_failover(datacenter, ledger, host, zone)
+    datacenter.boot(host)
+    assert_healthy(datacenter)
+    ledger.check(host)
+
+
+def test_the_first_machine_is_lost(datacenter, ledger):
+    lose_and_check_failover(datacenter, ledger, A, "a")
 
 
 def test_replace_the_first_machine(datacenter, ledger):
@@ -73,11 +84,7 @@ def test_replace_the_first_machine(datacenter, ledger):
     follow(datacenter, GUIDE, "Replace a lost machine")
     roles = [d["role"] for d in assert_healthy(datacenter)["daemons"]]
     assert len(set(roles)) == 9 and all(roles.count(role) >= 2 for role in roles)
-    arn, expected = ledger.backup
-    db = ledger.client()
-    db.restore_table_from_backup(BackupArn=arn, TargetTableName="copy")
-    db.get_waiter("table_exists").wait(TableName="copy", WaiterConfig={"Delay": 1, "MaxAttempts": 90})
-    ledger.check(SUCCESSOR, "copy", expected)
+    ledger.check_backup(SUCCESSOR)
     ledger.check(SUCCESSOR)
 
 

@@ -41,11 +41,7 @@ def versions(datacenter):
 
 def test_upgrade_and_roll_back(datacenter, ledger):
     ledger.check()
-    db, expected = ledger.client(), set(ledger.acknowledged)
-    arn = db.create_backup(TableName="ledger", BackupName="old")["BackupDetails"]["BackupArn"]
-    wait_for("the old release has made a backup", 120,
-             lambda: db.describe_backup(BackupArn=arn)["BackupDescription"]["BackupDetails"]["BackupStatus"] == "AVAILABLE")
-    ledger.backup = arn, expected
+    ledger.back_up(C, seconds=120)
     [old] = versions(datacenter)
 
     execute(datacenter, UPGRADE)
@@ -70,9 +66,5 @@ def test_upgrade_for_good(datacenter, ledger):
     follow(datacenter, CERTIFICATES, "Roles")
     roles = [d["role"] for d in assert_healthy(datacenter)["daemons"]]
     assert len(set(roles)) == 9 and all(roles.count(role) >= 2 for role in roles)
-    arn, expected = ledger.backup
-    db = ledger.client()
-    db.restore_table_from_backup(BackupArn=arn, TargetTableName="copy")
-    db.get_waiter("table_exists").wait(TableName="copy", WaiterConfig={"Delay": 1, "MaxAttempts": 90})
-    ledger.check(A, "copy", expected)
+    ledger.check_backup(A)
     ledger.check(A)
