@@ -1,6 +1,7 @@
 """The deployment guide and the certificates runbook work as they are written."""
 import re
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -56,10 +57,15 @@ def lose_and_check_failover(datacenter, ledger, host, zone):
     def has_new_restore_point():
         asked = time.monotonic()
         return status(datacenter, survivor)["restore_point_age_s"] < asked - lost
-    ledger.back_up(survivor, FAILOVER_S)
-    wait_for("the restore point is later than the loss", FAILOVER_S, has_new_restore_point)
-    scrubbed = datacenter.ssh(survivor, "tercet scrub --group 1")
-    assert re.search(r"reference +clean", scrubbed.stdout), scrubbed
+
+    def has_scrubbed():
+        return re.search(r"reference +clean", datacenter.ssh(survivor, "tercet scrub --group 1").stdout)
+    with ThreadPoolExecutor() as pool:
+        checks = [pool.submit(ledger.back_up, survivor, FAILOVER_S),
+                  pool.submit(wait_for, "the restore point is later than the loss", FAILOVER_S, has_new_restore_point),
+                  pool.submit(wait_for, "a scrub has compared replicas and archive", FAILOVER_S, has_scrubbed)]
+    for check in checks:
+        check.result()
     print(f"without {host}, backups, archiving and scrubbing resumed within {time.monotonic() - lost:.0f} s")
     report = status(datacenter, survivor)
     silent = {p["text"].split()[0] for p in report["problems"] if "does not respond" in p["text"]}
