@@ -98,7 +98,7 @@ struct intake_reply {
     X(lines_given_up, "archived ends left because their members were given up")                    \
     X(restores_seen, "restores after which the cached state of the archive was dropped")           \
     X(foreign_offers, "offers rejected because the archive belongs to another cluster")            \
-    X(races_lost, "manifests that another archiver stored first")
+    X(races_lost, "manifests and bundles that another archiver stored first")
 
 struct intake_counters {
 #define X(name, text) uint64_t name;

@@ -156,14 +156,15 @@ static void choose_again(const struct intake *in, struct draft *d) {
 }
 
 /* Nobody needs bundles below this, once the draft is stored: every tail begins above. What could
- * not be read stays, so that it can be mended. */
+ * not be read stays, so that it can be mended. A tail may also begin below the current floor, if
+ * another archiver has stored that part as a segment; those bundles may be deleted already. */
 static uint64_t floor_of(const struct intake *in, const struct draft *d) {
     uint64_t floor = d->number;
     for (size_t i = 0; i < d->count; i++)
         floor = d->pieces[i].since < floor ? d->pieces[i].since : floor;
     if (in->tails->damaged != 0 && in->tails->damaged < floor && !in->begins_anew)
         floor = in->tails->damaged;
-    return floor;
+    return floor > in->tails->floor ? floor : in->tails->floor;
 }
 
 static void encode_piece(const struct piece *p, struct tc_buf *pieces) {

@@ -147,6 +147,44 @@ static void test_slow_archiver(void **state) {
     world_free(w);
 }
 
+static uint64_t floor_of_bundle(struct world *w, uint64_t number) {
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    struct tc_buf object = {0}, scratch = {0};
+    struct archive_bundle b;
+    archive_bundle_key(number, key);
+    OK(objstore_get(w->honest, key, &object));
+    OK(archive_bundle_decode(tc_buf_slice(&object), &scratch, &b));
+    tc_buf_deinit(&object);
+    tc_buf_deinit(&scratch);
+    return b.floor;
+}
+
+/* One archiver turns the oldest tail into a segment, while the other still holds it. The bundles
+ * below the higher floor will be deleted, so no later bundle may claim that they are needed. */
+static void test_floor_never_falls(void **state) {
+    (void)state;
+    struct world *w = world_new(5);
+    bool waits;
+    for (uint64_t id = 1; id <= 3; id++)
+        OK(world_offer(w, 0, id, 2, &waits));
+    for (size_t i = 0; i < 2; i++) {
+        OK(world_offer(w, i, 1 + i, 2, &waits));
+        OK(world_flush(w, i));
+    }
+    intake_hold_bytes(w->in[0], 1);
+    while (intake_tend(w->in[0], w->now_ms)) {
+    }
+    for (size_t i = 0; i < 2; i++) {
+        OK(world_offer(w, i, 3 - i, 2, &waits));
+        OK(world_flush(w, i));
+    }
+    assert_int_equal(floor_of_bundle(w, 3), 2);
+    assert_int_equal(floor_of_bundle(w, 4), 2);
+    for (uint64_t id = 1; id <= 3; id++)
+        world_check(w, id);
+    world_free(w);
+}
+
 /* A bundle rots that only the archiver's memory and the store had. Its groups wait, nobody else
  * does; it stays for whoever can mend it, and then all goes on. */
 static void test_damaged_bundle(void **state) {
@@ -228,6 +266,7 @@ int main(void) {
         cmocka_unit_test(test_refuses_wrong),
         cmocka_unit_test(test_answers_after_the_bundle),
         cmocka_unit_test(test_slow_archiver),
+        cmocka_unit_test(test_floor_never_falls),
         cmocka_unit_test(test_damaged_bundle),
         cmocka_unit_test(test_random),
         cmocka_unit_test(test_requests),
