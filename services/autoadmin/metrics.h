@@ -11,6 +11,7 @@
     X(GAUGE, halted, "", "", "1 while a safety rule keeps it from acting; /status says which")     \
     X(GAUGE, holder, "", "", "1 while this autoadmin holds the lease")                             \
     X(GAUGE, nodes_silent, "", "", "configured storage nodes that did not answer the last round")  \
+    X(GAUGE, node_draining, "", "node", "1 for each running storage node that is being drained")   \
     X(GAUGE, tables, "", "", "tables on record")                                                   \
     X(GAUGE, groups_unhealthy, "", "",                                                             \
       "groups without a leader, or without three storage replicas that answer")                    \

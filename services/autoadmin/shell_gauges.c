@@ -109,6 +109,14 @@ static void set_largest(struct daemon_metric *family, const struct shell_view *v
     }
 }
 
+/* ---- by node */
+
+static void set_draining(struct daemon_metric *family, const struct shell_view *v) {
+    for (uint32_t i = 0; i < v->snapshot.node_count; i++)
+        if (v->reports[i] && v->snapshot.nodes[i].draining)
+            daemon_metric_set_in(family, v->reports[i]->node, NULL, 1);
+}
+
 void shell_gauges_set(const struct autoadmin_metrics *m, const struct shell_view *v) {
     for (size_t i = 0; v && i < v->table_records.count; i++)
         if (v->descriptors[i]->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING)
@@ -117,6 +125,7 @@ void shell_gauges_set(const struct autoadmin_metrics *m, const struct shell_view
         set_largest(m->group_replica_lag_entries, v, replica_lag);
         set_largest(m->group_archive_lag_entries, v, archive_lag);
         set_largest(m->group_log_bytes, v, log_bytes);
+        set_draining(m->node_draining, v);
     }
     struct daemon_metric *const families[] = {
         m->table_items,
@@ -128,6 +137,7 @@ void shell_gauges_set(const struct autoadmin_metrics *m, const struct shell_view
         m->group_replica_lag_entries,
         m->group_archive_lag_entries,
         m->group_log_bytes,
+        m->node_draining,
     };
     for (size_t i = 0; i < sizeof families / sizeof families[0]; i++)
         daemon_metric_sweep(families[i]);

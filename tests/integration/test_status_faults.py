@@ -4,6 +4,7 @@ import os
 import pathlib
 import re
 import resource
+import shutil
 import signal
 import socket
 import subprocess
@@ -291,3 +292,14 @@ def test_a_damaged_manifest(cluster):
     cluster.one("start", "archiver-a")
     put(db, "later")
     cluster.expect_alerts("TercetArchiveDiffers")
+
+
+def test_a_drain_that_keeps_groups_from_healing_is_named(cluster):
+    cluster.kill("storage-a")
+    shutil.rmtree(cluster.data / "storage-a")
+    wait_for("the drain is recorded", 30, lambda: cluster.tercet("drain", "storage-a", "--data", cluster.data, check=False).returncode == 0)
+    cluster.one("start", "storage-a")
+    for command, hint in (("status", 'takes no replica: node="storage-a"'), ("heal", "`tercet drain storage-a --cancel`")):
+        wait_for(f"{command} names the drain", 30, lambda c=command, h=hint: h in cluster.tercet(c, "--data", cluster.data, check=False).stdout)
+    cluster.tercet("drain", "storage-a", "--cancel", "--data", cluster.data)
+    cluster.tercet("heal", "--watch", "--data", cluster.data)

@@ -202,6 +202,15 @@ static void print_lines(const struct cluster *c, struct watch *w, const struct g
     fflush(stdout);
 }
 
+static void print_drained_nodes(const struct cluster *c, const struct records *r) {
+    for (size_t i = 0; i < c->storage_count; i++)
+        if (c->reports[i] && records_draining(r, c->reports[i]->node))
+            printf("%s takes no replica, because it is being drained; `tercet drain %s --cancel` "
+                   "ends that\n",
+                   c->reports[i]->node, c->reports[i]->node);
+    fflush(stdout);
+}
+
 /* A copy goes on somewhere: a second look tells its pace. */
 static bool remember_copies(struct watch *w, const struct groups *g) {
     bool any = false;
@@ -232,6 +241,8 @@ static bool check_groups(struct cluster *c, struct watch *w, bool pace) {
         broken += !whole(&g.at[i]);
     TC_IGNORE(records_open(&r, c, &g)); /* only names come from there */
     print_lines(c, w, &g, &r, broken);
+    if (broken > 0 && !c->json)
+        print_drained_nodes(c, &r);
     records_close(&r);
     bool all = broken == 0 && g.count > 0;
     if (g.count == 0)

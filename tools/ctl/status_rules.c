@@ -294,6 +294,17 @@ static void check_unscrubbed(struct status *s, const struct status_daemon *d) {
                    d->node, groups);
 }
 
+static void warn_of_drains(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice draining = {
+        "", "Remove the node once it is empty, or run `tercet drain NODE --cancel`.",
+        "docs/runbooks/drain.md"};
+    const char *text = d->report->metrics;
+    for (struct sample one; samples_next(&text, "tercet_autoadmin_node_draining", &one);)
+        status_add(s, false, &draining,
+                   "a storage node is being drained and takes no replica: %.*s",
+                   TC_SLICE_ARGS(one.labels));
+}
+
 static void check_each(struct status *s,
                        void (*check)(struct status *s, const struct status_daemon *d)) {
     for (size_t i = 0; i < s->daemon_count; i++)
@@ -309,4 +320,5 @@ void status_check_reports(struct status *s) {
     check_each(s, check_resources);
     check_each(s, check_requests);
     check_each(s, check_unscrubbed);
+    check_each(s, warn_of_drains);
 }
