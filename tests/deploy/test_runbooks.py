@@ -51,7 +51,16 @@ def wait_until_archived(datacenter, seconds=60):
 
 def recover(book):
     lost = "tercet recover --lost storage-b --lost storage-c"
-    plan = re.search(r"--apply (\w+)", book.run(A, lost, "--apply", codes=(1,)))[1]
+
+    def show_plan():
+        return re.search(r"--apply (\w+)", book.run(A, lost, "--apply", codes=(1,)))[1]
+
+    def lasting_plan():
+        """The plan changes when an archiver stores the entries that it received just before the loss."""
+        first = show_plan()
+        time.sleep(5)
+        return first == show_plan() and first
+    plan = wait_for("the plan has stopped changing", 60, lasting_plan)
     Runbook(book.datacenter, "lost-quorum").run(A, f"{lost} --apply 0083ccc2", example=("0083ccc2", plan))
 
 
