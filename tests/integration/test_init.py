@@ -56,9 +56,10 @@ def assert_edited(path):
     assert "auth = strict" not in lines and "data = /var/lib/tercet/storage" not in lines
 
 
-def install(work, host):
-    archive = subprocess.run(["tar", "-c", "-C", f"cluster/{host}", "."], capture_output=True, check=True).stdout
-    return tercet("install", "--to", work / "etc", "--user", getpass.getuser(), input=archive)[1]
+def install(work, host, *options, directory="cluster", code=0):
+    """Return all of its output."""
+    archive = subprocess.run(["tar", "-c", "-C", f"{directory}/{host}", "."], capture_output=True, check=True).stdout
+    return "".join(tercet("install", "--to", work / "etc", "--user", getpass.getuser(), *options, input=archive, code=code))
 
 
 def test_every_role_has_two_instances_after_the_first_machine_is_replaced(work):
@@ -127,6 +128,39 @@ def test_install_keeps_edits_on_the_machine(work, first):
     assert (etc / "node.crt").read_text() == (work / "cluster/10.0.0.3/node.crt").read_text()
     assert "nothing was changed" in tercet("install", "--to", etc, "--user", getpass.getuser(), input=b"", code=1)[1]
     assert_edited(etc / "tercet.conf")
+
+
+def test_install_rejects_the_files_of_another_cluster_or_machine(work):
+    def installed():
+        return {path.name: path.read_bytes() for path in (work / "etc").glob("[a-z]*")}
+    init(*MACHINES)
+    tercet("init", "mistyped", *MACHINES)
+    install(work, "10.0.0.3")
+    before = installed()
+    assert "another cluster" in install(work, "10.0.0.3", directory="mistyped", code=1)
+    assert "of storage-b, but this one runs storage-c" in install(work, "10.0.0.2", code=1)
+    assert installed() == before
+    for step in ("add-ca", "switch-ca", "remove-old-ca"):
+        tercet("certificates", step, "cluster")
+        assert install(work, "10.0.0.3") == ""
+    install(work, "10.0.0.3", "--force", directory="mistyped")
+    assert installed()["ca.crt"] == (work / "mistyped/ca.crt").read_bytes()
+
+
+def test_install_names_the_steps_that_a_second_init_no_longer_prints(work):
+    on_s3()
+    install(work, "10.0.0.2")
+    init("--buckets", "dir:/srv/exports")
+    init()
+    printed = install(work, "10.0.0.2")
+    assert "need a restart" in printed and "disable --now tercet@backup" in printed
+
+
+def test_likely_mistakes_are_reported(work):
+    assert "neither an IP address" in init("a=10.0.0.1", "b=10.0.0.400", "c=10.0.0.3", code=2)[1]
+    assert "cannot write to /home/me/archive" in init(*MACHINES, "--archive", "dir:/home/me/archive")[1]
+    assert "cannot write to dumps" in init("--buckets", "dir:dumps")[1]
+    assert "cannot be renamed" in init("--cluster", "other")[1]
 
 
 def test_the_first_install_keeps_foreign_certificates_and_adds_credentials(work):

@@ -170,6 +170,10 @@ static void print(Tercet__Pb__AvailabilityDay *const *days, size_t day_count, co
         qsort(entries, count, sizeof *entries, compare_entries);
     if (json)
         print_json(entries, count);
+    else if (count == 0 && table)
+        printf("No requests to a table '%s' were recorded in these days. `tercet availability` "
+               "lists the tables that have some.\n",
+               table);
     else if (count == 0)
         printf("No requests were recorded in these days. Routers and canaries report once a "
                "minute, if they have the option --scrubber.\n");

@@ -114,8 +114,10 @@ static void report_no_cluster(const char *directory, bool was_named) {
     else
         fprintf(stderr,
                 "tercet: no local cluster in %s; start one with `tercet local up`, or name the "
-                "nodes with --storage\n",
-                directory);
+                "nodes with --storage.%s\n",
+                directory,
+                was_named ? ""
+                          : " To set up a cluster of several machines, see `tercet init --help`.");
 }
 
 /* Addresses of the local cluster, from its stored layout; *ret_more: there are others. */

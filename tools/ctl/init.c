@@ -118,6 +118,36 @@ static bool check_options(const struct arguments *a) {
                    "--allowed-buckets takes * or S3 bucket names, separated by commas");
 }
 
+/* The services' sandbox (ProtectHome, ProtectSystem) makes these read-only. */
+static void warn_of_unwritable(const char *option, const char *url) {
+    static const char *const protected[] = {"/home/", "/root/", "/usr/", "/etc/", "/boot/"};
+    if (url == NULL || plan_is_s3(url))
+        return;
+    const char *path = url + strlen("dir:");
+    bool is_unwritable = path[0] != '/';
+    for (size_t i = 0; i < sizeof protected / sizeof protected[0]; i++)
+        is_unwritable |= strncmp(path, protected[i], strlen(protected[i])) == 0;
+    if (is_unwritable)
+        fprintf(stderr,
+                "tercet init: warning: the services cannot write to %s. Give %s an absolute "
+                "path,\nsuch as one below /srv or /var/lib/tercet.\n\n",
+                path, option);
+}
+
+static void warn_of_changes(const struct arguments *a, const struct plan *existing) {
+    if (a->cluster && strcmp(a->cluster, existing->cluster) != 0)
+        fprintf(stderr,
+                "tercet init: warning: daemons of the cluster '%s' reject those of '%s', so it "
+                "cannot be renamed\nwhile it serves. Stop all daemons before you start one with "
+                "the new name.\n\n",
+                existing->cluster, a->cluster);
+    if (a->archive && strcmp(a->archive, existing->archive) != 0)
+        fprintf(stderr,
+                "tercet init: warning: the archive is not moved. Unless the new URL leads to "
+                "the same objects, stop the\narchivers and copy them first, or the cluster loses "
+                "its backups.\n\n");
+}
+
 static void set_buckets(const struct arguments *a, bool is_new_cluster, struct plan *p) {
     bool had_buckets = p->buckets[0] != '\0', was_s3 = plan_is_s3(p->buckets);
     const char *query = plan_is_s3(p->archive) ? strchr(p->archive, '?') : NULL;
@@ -140,13 +170,12 @@ static bool change_plan(const struct arguments *a, struct plan *p) {
     for (size_t i = 0; i < a->machine_count; i++)
         if (!plan_add(p, a->machines[i]))
             return false;
+    warn_of_unwritable("--archive", a->archive);
+    warn_of_unwritable("--buckets", a->buckets);
+    if (!is_new_cluster)
+        warn_of_changes(a, p);
     if (a->cluster)
         snprintf(p->cluster, sizeof p->cluster, "%s", a->cluster);
-    if (a->archive && !is_new_cluster && strcmp(a->archive, p->archive) != 0)
-        fprintf(stderr,
-                "tercet init: warning: the archive is not moved. Unless the new URL leads to "
-                "the same objects, stop the\narchivers and copy them first, or the cluster loses "
-                "its backups.\n\n");
     if (a->archive)
         snprintf(p->archive, sizeof p->archive, "%s", a->archive);
     set_buckets(a, is_new_cluster, p);

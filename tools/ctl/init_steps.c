@@ -17,9 +17,9 @@ static void print_warnings(const struct plan *p) {
         fprintf(
             stderr,
             "tercet init: warning: the archive is a directory on %s. Archiving, scrubbing and "
-            "backups stop\nwhile that machine is down, and all backups are lost with its disk. "
-            "For production, create the\ncluster with --archive s3://BUCKET/PREFIX?endpoint=URL."
-            "\n\n",
+            "backups stop\nwhile that machine is down. If its disk is lost, so are all backups, "
+            "and the tables must be copied\nto a new cluster. For production, create the cluster "
+            "with --archive s3://BUCKET/PREFIX?endpoint=URL.\n\n",
             first);
     else if (p->buckets[0] == '\0')
         fprintf(stderr,

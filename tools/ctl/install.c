@@ -5,6 +5,7 @@
 #include "config_text.h"
 #include "ctl.h"
 #include "files.h"
+#include "install_changes.h"
 #include "local.h"
 
 #include <dirent.h>
@@ -25,6 +26,7 @@ static const char usage[] =
     "is\n"
     "started or restarted.\n"
     "\n"
+    "  --force          install even the files of another cluster or another machine\n"
     "  --to DIRECTORY   default: /etc/tercet\n"
     "  --user NAME      the user that the daemons run as (default: tercet)\n";
 
@@ -34,6 +36,7 @@ struct install {
     char installed[FILES_PATH_BYTES / 2];
     uid_t user;
     gid_t group;
+    bool force;
     bool has_same_authority; /* the incoming ca.crt includes the machine's */
     struct tc_buf base, next, current, merged, conflicts; /* of one file */
 };
@@ -123,6 +126,16 @@ static tc_err install_files(struct install *in) {
     return err;
 }
 
+static tc_err install_and_report(struct install *in) {
+    struct tc_buf before = {0};
+    bool is_update = files_read(in->to, "tercet.conf", &before) == TC_OK;
+    tc_err err = install_files(in);
+    if (err == TC_OK && is_update && files_read(in->to, "tercet.conf", &in->current) == TC_OK)
+        install_print_changes(files_text(&before), files_text(&in->current));
+    tc_buf_deinit(&before);
+    return err;
+}
+
 static bool fail(const char *what, const char *path) {
     fprintf(stderr, "tercet install: cannot %s %s: %s\n", what, path, strerrordesc_np(errno));
     return false;
@@ -152,7 +165,8 @@ static bool install(struct install *in) {
     if (!local_make_dirs(in->to) || chown(in->to, geteuid(), in->group) != 0 ||
         chmod(in->to, 0750) != 0)
         return fail("prepare", in->to);
-    if (!unpack(in) || install_files(in) != TC_OK)
+    if (!unpack(in) || (!in->force && !install_is_for_this_machine(in->installed, in->incoming)) ||
+        install_and_report(in) != TC_OK)
         return false;
     local_remove_tree(in->installed);
     return rename(in->incoming, in->installed) == 0 || fail("rename", in->incoming);
@@ -165,6 +179,7 @@ int ctl_install(int argc, char **argv) {
         fputs(usage, stdout);
         return 0;
     }
+    in.force = ctl_flag(&argc, argv, "--force");
     int i = 0;
     while (i < argc && (ctl_option(argc, argv, &i, "--to", &in.to) ||
                         ctl_option(argc, argv, &i, "--user", &user)))

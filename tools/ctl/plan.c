@@ -4,6 +4,7 @@
 #include "config_text.h"
 #include "files.h"
 
+#include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -58,10 +59,19 @@ static void retire(struct plan *p, const struct plan_machine *m) {
         p->retired[at] = *m;
 }
 
+static bool is_mistyped_address(const char *host) {
+    struct in_addr address;
+    return strspn(host, "0123456789.") == strlen(host) && inet_aton(host, &address) == 0;
+}
+
 bool plan_add(struct plan *p, const char *text) {
     struct plan_machine m = {0};
     if (!parse_machine(text, &m))
         return false;
+    if (is_mistyped_address(m.host)) {
+        fprintf(stderr, "tercet init: %s is neither an IP address nor a host name\n", m.host);
+        return false;
+    }
     size_t known = plan_find(p, m.host);
     if (known != SIZE_MAX) {
         bool same_zone = strcmp(p->machines[known].zone, m.zone) == 0;
@@ -91,7 +101,8 @@ bool plan_remove(struct plan *p, const char *host) {
     if (at == 0 && !plan_is_s3(p->archive)) {
         fprintf(stderr,
                 "tercet init: the archive is on %s, so it cannot be removed; give its address and "
-                "its archive directory to the machine that replaces it\n",
+                "its archive directory to the machine that replaces it. If you have drained its "
+                "storage node, undo that with `tercet drain NODE --cancel`\n",
                 host);
         return false;
     }
