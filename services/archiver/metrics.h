@@ -32,7 +32,7 @@
       "offers that showed a log which cannot continue its archive")                                \
     X(COUNTER, foreign_offers_total, "", "",                                                       \
       "offers rejected because the archive belongs to another cluster")                            \
-    X(COUNTER, races_lost_total, "", "", "manifests that somebody else stored first")              \
+    X(COUNTER, races_lost_total, "", "", "manifests and bundles that another one stored first")    \
     X(COUNTER, refused_total, "", "", "offers refused: malformed, or the queue was full")          \
     X(COUNTER, failed_total, "", "", "offers not archived because the object store failed")        \
     X(GAUGE, late_groups, "", "", "groups whose newest offer could not be archived")               \

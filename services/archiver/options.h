@@ -15,7 +15,7 @@
     X(U64, bundle_hold_bytes, "128M", 1048576, 17179869184, "bytes",                               \
       "log in memory that stands in bundles; beyond, groups get segments of their own")            \
     X(BOOL, begin_anew, "false", 0, 0, "",                                                         \
-      "groups whose archive is lost for good begin a new one, if their log is whole: for one run") \
+      "groups whose archive is lost for good begin a new one; set it for one run only")            \
     X(U64, queue_bytes, "256M", 1048576, 17179869184, "bytes",                                     \
       "offers waiting for the archive; beyond, replicas are told to come again")
 

@@ -18,7 +18,7 @@ static void print_warnings(const struct plan *p) {
             stderr,
             "tercet init: warning: the archive is a directory on %s. Archiving, scrubbing and "
             "backups stop\nwhile that machine is down. If its disk is lost, so are all backups, "
-            "and the tables must be copied\nto a new cluster. For production, create the cluster "
+            "and large tables must be copied\nto new ones. For production, create the cluster "
             "with --archive s3://BUCKET/PREFIX?endpoint=URL.\n\n",
             first);
     else if (p->buckets[0] == '\0')

@@ -120,7 +120,9 @@ tc_err pass__archive_snapshots(struct pass *p, const struct archive_manifest *m)
     if (p->reference && m->parent_group_id != 0 &&
         reference_mark(p->reference).index < m->base_index)
         pass__archive_line(p, m);
-    if (p->reference && !archive_manifest_leads(m, reference_mark(p->reference).index, p->index))
+    if (p->reference && !archive_manifest_leads(m, reference_mark(p->reference).index, p->index)) {
+        p->lacks_beginning = m->snapshot_count == 0;
         pass__archive_give_up(p, "the log's beginning is not archived and no snapshot is sound");
+    }
     return result;
 }

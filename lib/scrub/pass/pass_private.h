@@ -41,6 +41,7 @@ struct pass {
     struct pass_known known; /* what of its archive need not be read */
     struct tc_buf damaged;   /* struct archive_waste[]: its damaged segments and snapshots */
     size_t archive_findings; /* including those beyond PASS_FINDINGS_MAX */
+    bool lacks_beginning;    /* the archive began after its log was trimmed, and has no snapshot */
     uint64_t read_snapshot;  /* the newest one, if every object could be read or is damaged */
     struct tc_buf object;    /* scratch of the archive's part */
     struct tc_buf scratch;

@@ -174,7 +174,7 @@ static tc_err snapshot_reference(struct pass *p, struct archive_manifest *m) {
     return is_due(p, m) ? store_snapshot(p, p, m) : TC_OK;
 }
 
-/* Without this snapshot, every later restore point would depend on the damaged object. */
+/* Without this snapshot, every later restore point would depend on what the archive has lost. */
 static tc_err snapshot_replicas(struct pass *p, struct archive_manifest *m) {
     struct pass *copy = NULL;
     TC_TRY(pass__archive_log(p, p->group_id, m));
@@ -198,7 +198,7 @@ void pass__snapshot(struct pass *p) {
     tc_err err = TC_OK;
     if (p->env->snapshot_bytes == 0 || !pass__is_clean(p, "vectors"))
         return;
-    if (p->reference == NULL && p->archive_findings > 0)
+    if (p->reference == NULL && (p->archive_findings > 0 || p->lacks_beginning))
         err = snapshot_replicas(p, &m);
     else if (p->reference && !reference_is_sealed(p->reference) && pass__is_clean(p, "reference"))
         err = snapshot_reference(p, &m);
