@@ -11,7 +11,7 @@
       "stores in this process, each with threads, a log and a folder of its own; the second "      \
       "listens on the next port, and so on; 0: one for every four cores")                          \
     X(ADDRS, memds, "", 0, 16, "[dns+]host:port,...",                                              \
-      "metadata nodes that are told about partitions")                                             \
+      "metadata nodes that receive partition updates")                                             \
     X(ADDRS, archiver, "", 0, 16, "[dns+]host:port,...",                                           \
       "archivers; the first that responds is used, but with a dns+ name all share the groups; "    \
       "none: the log is trimmed without an archive")                                               \

@@ -72,9 +72,10 @@ void install_print_changes(const char *before, const char *after) {
     const char *daemon;
     for (size_t position = 0; (daemon = config_text_next_daemon(&old, &position)) != NULL;)
         if (config_text_value(&new, daemon, "node") == NULL)
-            printf("This machine no longer has the role %s: run `systemctl disable --now "
-                   "tercet@%s`.\n",
-                   daemon, daemon);
+            printf(
+                "tercet.conf does not give this machine the role %s: run `systemctl disable --now "
+                "tercet@%s`.\n",
+                daemon, daemon);
     config_text_deinit(&old);
     config_text_deinit(&new);
 }

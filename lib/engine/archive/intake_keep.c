@@ -156,7 +156,7 @@ static void choose_again(const struct intake *in, struct draft *d) {
 }
 
 /* Nobody needs bundles below this, once the draft is stored: every tail begins above. What could
- * not be read stays, so that it can be mended. A tail may also begin below the current floor, if
+ * not be read stays, so that it can be repaired. A tail may also begin below the current floor, if
  * another archiver has stored that part as a segment; those bundles may be deleted already. */
 static uint64_t floor_of(const struct intake *in, const struct draft *d) {
     uint64_t floor = d->number;
