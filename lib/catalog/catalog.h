@@ -3,7 +3,7 @@
  *
  * Blocking calls of one thread. The leader is found by asking: a storage node that does not lead
  * answers with the newest membership it knows. Writes carry one request id through all retries, so
- * a write is never applied twice (docs/decisions/0002).
+ * a write is never applied twice (docs/internals/decisions/0002).
  */
 #ifndef TC_CATALOG_H
 #define TC_CATALOG_H

@@ -17,7 +17,7 @@ enum {
 };
 
 struct records {
-    uint64_t level;   /* of the formats that may be written (docs/formats/README.md) */
+    uint64_t level;   /* of the formats that may be written (docs/internals/formats/README.md) */
     uint64_t read_ns; /* 0: what follows is not known */
     struct wants wants;
     struct objstore *store; /* the archive, set by the owner; NULL: there is none */

@@ -78,7 +78,7 @@ static bool is_rolled_back(const struct storage *st, struct tc_buf *ret_why) {
  * lease after a start the replicas promise nothing, since they do not know what they had granted:
  * without another node, their groups could elect nobody. A node that has heard no other one since
  * its start is let pass, or a cluster whose nodes are started one after the other would never come
- * up (docs/decisions/0010). */
+ * up (docs/internals/decisions/0010). */
 static bool ready(void *user, struct tc_buf *ret_why) {
     const struct storage *st = user;
     uint64_t leaderless = 0, replicas = 0;

@@ -13,7 +13,7 @@ from botocore.exceptions import BotoCoreError, ClientError
 from datacenter import wait_for
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-GUIDE, CERTIFICATES = ROOT / "docs/DEPLOYMENT.md", ROOT / "docs/runbooks/certificates.md"
+GUIDE, CERTIFICATES = ROOT / "docs/operating/deployment.md", ROOT / "docs/runbooks/certificates.md"
 A, B, C, B2, SUCCESSOR = (f"10.0.0.{n}" for n in range(1, 6))
 
 

@@ -1,4 +1,4 @@
-"""A release is installed as docs/KUBERNETES.md says, and serves while it is operated. The tests share it, in the order of this file."""
+"""A release is installed as docs/operating/kubernetes.md says, and serves while it is operated. The tests share it, in the order of this file."""
 import json
 import pathlib
 import re

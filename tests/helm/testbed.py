@@ -10,7 +10,7 @@ from controlplane import ControlPlane
 from kubelet import Kubelet
 from network import GATEWAY, S3_HOST, Network
 
-GUIDE = ROOT / "docs/KUBERNETES.md"
+GUIDE = ROOT / "docs/operating/kubernetes.md"
 PREFIX = "/api/v1/namespaces/tercet"
 S3_KEYS = {"S3_KEY_ID": "tercetkey", "S3_SECRET": "tercetsecret"}
 

@@ -1,4 +1,4 @@
-"""Several machines on this one, as docs/DEPLOYMENT.md has them: a network namespace each, with an /etc/tercet and a
+"""Several machines on this one, as docs/operating/deployment.md has them: a network namespace each, with an /etc/tercet and a
 /var/lib/tercet of its own. Run by test_deploy.py in namespaces that end with it.
 
 Usage: unshare --net --mount --pid --fork --kill-child --mount-proc machines.py BIN FOLDER change|upgrade|lose|roles

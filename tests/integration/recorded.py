@@ -1,7 +1,7 @@
 """Answers of Amazon DynamoDB that were recorded from the service in 2026, one row each; test_recorded.py asks Tercet for all of them.
 
 A row: what is asked, the operation, its body, the exception's name (None: success) and its whole text, where "..." stands for what differs from call to
-call. `differs` says why Tercet answers something else; docs/COMPATIBILITY.md lists those rows (tools/compat/compat.py writes them there).
+call. `differs` says why Tercet answers something else; docs/using/compatibility.md lists those rows (tools/compat/compat.py writes them there).
 What the service answers to requests that succeed stands in recorded_answers.py.
 """
 import dataclasses

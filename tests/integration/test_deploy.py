@@ -1,4 +1,4 @@
-"""A cluster of several machines by `tercet init`, as docs/DEPLOYMENT.md has it."""
+"""A cluster of several machines by `tercet init`, as docs/operating/deployment.md has it."""
 import os
 import pathlib
 import subprocess

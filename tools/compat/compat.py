@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Holds the router's tables (services/router/api) against the facts of the public service model, and writes what follows from both:
-the table of docs/COMPATIBILITY.md and the rows of operations that are not built (services/router/api/api_model.inc).
+the table of docs/using/compatibility.md and the rows of operations that are not built (services/router/api/api_model.inc).
 
 Usage: compat.py            check, and write both anew
        compat.py --check    check only; exit 1 if the tables differ from the model or a written file is out of date
@@ -24,7 +24,7 @@ import recorded_answers  # noqa: E402
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 API = ROOT / "services" / "router" / "api"
-PAGE = ROOT / "docs" / "COMPATIBILITY.md"
+PAGE = ROOT / "docs/using/compatibility.md"
 ROWS = API / "api_model.inc"
 BEGIN, END = "<!-- written by tools/compat/compat.py: begin -->\n", "<!-- end -->\n"
 RECORDED = "<!-- recorded answers, written by tools/compat/compat.py: begin -->\n"

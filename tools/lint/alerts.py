@@ -12,7 +12,7 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 RULES = ROOT / "docs/alerts/tercet.rules.yml"
-READERS = ROOT / "docs/dashboard/tercet.json", ROOT / "docs/METRICS.md"
+READERS = ROOT / "docs/dashboard/tercet.json", ROOT / "docs/operating/monitoring.md"
 SHARED = {"tercet_build_info", "process_"}  # of every daemon; the page's `process_*`
 ROW = re.compile(r"X\((COUNTER|GAUGE|HISTOGRAM),\s*(\w+),")
 MODULE = re.compile(r'DAEMON_METRICS\(\w+,\s*"(\w+)",')

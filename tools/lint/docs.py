@@ -9,10 +9,10 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-TOPS = ("bench", "deploy", "docker", "docs", "lib", "models", "proto", "services", "tests", "tools")
+TOPS = ("bench", "cli", "deploy", "docker", "docs", "lib", "models", "proto", "services", "tests", "tools")
 LINK = re.compile(r"\]\(([^)#\s]+)(?:#[^)]*)?\)")
 QUOTED = re.compile(r"`([^`\s]+)`")
-PAGE = re.compile(r"\b((?:docs/)?(?:[\w-]+/)*[\w-]+\.md)\b|\b(docs/decisions/\d{4})\b")
+PAGE = re.compile(r"\b((?:docs/)?(?:[\w-]+/)*[\w-]+\.md)\b|\b(docs/internals/decisions/\d{4})\b")
 DIARY = re.compile(r"\b(the (?:day|session|run|night) before|newest first|what was learnt|found on the way|issue #?\d+|"
                    r"(?:at|since|before|commit) [0-9a-f]{7,40})\b", re.I)
 CODE = re.compile(r"\((?:B\d+|I\d+|rule \d+)[^)]*\)")  # of a list that is not here

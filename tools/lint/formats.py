@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Every format has a page, a golden file and a row in docs/formats/README.md.
+"""Every format has a page, a golden file and a row in docs/internals/formats/README.md.
 
 Usage: tools/lint/formats.py    exit 1 and one line per finding: what is missing and what to do
 """
@@ -8,11 +8,11 @@ import re
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-TABLE = ROOT / "docs/formats/README.md"
+TABLE = ROOT / "docs/internals/formats/README.md"
 GOLDEN = ROOT / "tests/compat"
 # Constants that look like a format's version and name no bytes that outlive a process.
 EXCEPTIONS = {
-    "RPC_PROTOCOL_VERSION": "the wire; docs/protocols",
+    "RPC_PROTOCOL_VERSION": "the wire; docs/internals/protocols",
     "RECORD_MAGIC": "part of WAL_FORMAT_VERSION",
     "MARK_MAGIC": "part of WAL_FORMAT_VERSION",
     "BTREE_PAGE_MAGIC": "part of BTREE_SUPER_VERSION",
@@ -43,12 +43,12 @@ def rows():
 def check_row(name, constant, source, page, golden):
     path = ROOT / source
     if not path.exists() or not re.search(rf"\b{constant}\b", path.read_text()):
-        findings.append(f"docs/formats/README.md: {name}: {constant} is not in {source}")
+        findings.append(f"docs/internals/formats/README.md: {name}: {constant} is not in {source}")
     if not page or not (TABLE.parent / page).exists():
-        findings.append(f"docs/formats/README.md: {name}: its page {page} is missing")
+        findings.append(f"docs/internals/formats/README.md: {name}: its page {page} is missing")
     for g in golden:
         if not (GOLDEN / g).is_file() or (GOLDEN / g).stat().st_size == 0:
-            findings.append(f"docs/formats/README.md: {name}: the golden file tests/compat/{g} is missing")
+            findings.append(f"docs/internals/formats/README.md: {name}: the golden file tests/compat/{g} is missing")
 
 
 def check_constants(known):
@@ -58,7 +58,7 @@ def check_constants(known):
             constant = m.group(1)
             if (source, constant) in known or (source, constant) in EXCEPTIONS_AT or constant in EXCEPTIONS:
                 continue
-            findings.append(f"{source}: {constant}: no row in docs/formats/README.md: add one with page and golden file")
+            findings.append(f"{source}: {constant}: no row in docs/internals/formats/README.md: add one with page and golden file")
 
 
 def main():

@@ -133,7 +133,7 @@ def check_readmes():
 
 
 def main():
-    files = [p for top in ("lib", "services", "tools", "tests", "bench")
+    files = [p for top in ("lib", "services", "cli", "tools", "tests", "bench")
              for p in sorted((ROOT / top).rglob("*.[ch]"))]
     for path in files:
         raw = path.read_text(errors="replace")

@@ -16,7 +16,7 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-TOPS = ("lib", "services", "tools")
+TOPS = ("lib", "services", "cli", "tools")
 CACHE = pathlib.Path(os.environ.get("TERCET_TIDY_CACHE") or pathlib.Path.home() / ".cache/tercet/tidy")
 
 

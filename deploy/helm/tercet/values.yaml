@@ -1,4 +1,4 @@
-# docs/KUBERNETES.md is the manual of this chart. values.schema.json rejects keys that are not described here.
+# docs/operating/kubernetes.md is the manual of this chart. values.schema.json rejects keys that are not described here.
 
 image:
   repository: "" # required: where you have pushed the image of docker/Dockerfile

@@ -1,5 +1,5 @@
 /* DynamoDB expressions: compiled at the router, evaluated at storage
- * (docs/decisions/0003-expression-programs.md).
+ * (docs/internals/decisions/0003-expression-programs.md).
  *
  * Condition, filter, projection and update texts become programs: position independent prefix
  * bytes with attribute names and literal values inlined, so that they travel in one message field

@@ -1,4 +1,5 @@
-/* Secondary indexes and expiry times: which rows follow from an item (docs/protocols/index.md).
+/* Secondary indexes and expiry times: which rows follow from an item
+ * (docs/internals/protocols/index.md).
  *
  * A schema says what a group keeps besides items. Its bytes travel in the group's Partition, so it
  * is decoded from disk and network: everything is checked and bounded. The functions on rows are

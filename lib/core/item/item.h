@@ -1,4 +1,5 @@
-/* Items and attribute values in Tercet's binary encoding (docs/CONTRACTS.md, "Item encoding").
+/* Items and attribute values in Tercet's binary encoding (docs/internals/contracts.md, "Item
+ * encoding").
  *
  * Pure; views borrow the encoded bytes. The encoding is canonical: two equal items have equal
  * bytes. item_check must accept bytes from disk or network once before the walkers are used on

@@ -1,7 +1,7 @@
 /* Numbers of the API: up to 38 significant decimal digits, 1E-130 to 9.99..E+125, and zero.
  *
  * Pure; no allocation. The bytes are canonical (equal numbers have equal bytes) and order by
- * tc_slice_cmp as the numbers do. Layout (docs/formats/item.md):
+ * tc_slice_cmp as the numbers do. Layout (docs/internals/formats/item.md):
  *
  *   u8  class     0x00 negative, 0x80 zero (nothing follows), 0xff positive
  *   u8  exponent  decimal exponent of the leading digit + 130; complemented when negative

@@ -3,8 +3,8 @@
  * Only committed entries are archived, and every quorum has a member that holds all of them. If the
  * logs of a whole quorum end below the archive's end, a member was started from an old copy of its
  * data. A leader elected by that quorum would overwrite acknowledged writes, so the replica does
- * not campaign until a member with a longer log answers (docs/protocols/rollback.md). FORCE is not
- * affected: it reads the missing entries from the archive.
+ * not campaign until a member with a longer log answers (docs/internals/protocols/rollback.md).
+ * FORCE is not affected: it reads the missing entries from the archive.
  */
 #ifndef TC_CORE_PAXOS_ARCHIVE_END_H
 #define TC_CORE_PAXOS_ARCHIVE_END_H

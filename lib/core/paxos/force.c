@@ -1,5 +1,5 @@
 /* The members that are left decide alone, because an operator gives the others up for good
- * (docs/protocols/recover.md).
+ * (docs/internals/protocols/recover.md).
  *
  * Everybody who is left has to promise, so that the best log of all is adopted as in any campaign;
  * then the new leader states a configuration without the lost ones. It begins a new generation: its

@@ -208,7 +208,8 @@ enum paxos_event_type {
      * it stopped. */
     PAXOS_EV_BEGIN,
     /* Lead without members that are lost for good, although those who are left are no quorum: an
-     * operator's word (docs/protocols/recover.md). Asked again until those who are left are one. */
+     * operator's word (docs/internals/protocols/recover.md). Asked again until those who are left
+     * are one. */
     PAXOS_EV_FORCE,
 };
 

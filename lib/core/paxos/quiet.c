@@ -1,5 +1,5 @@
 /* Quiet groups: nothing is in flight, everybody knows so, and the nodes' support for each other
- * (core/support) stands in for this group's own beats (docs/protocols/beats.md). */
+ * (core/support) stands in for this group's own beats (docs/internals/protocols/beats.md). */
 #include "core/paxos/paxos_private.h"
 
 #include "core/support/support.h"

@@ -1,7 +1,8 @@
 /* plan_heal: which groups change their members next, and who leads them.
  *
  * A group's leader replaces a silent member by a log replica by itself, within seconds and without
- * a control plane (docs/protocols/paxos.md). What is planned here is the rest, most urgent first:
+ * a control plane (docs/internals/protocols/paxos.md). What is planned here is the rest, most
+ * urgent first:
  *   1. a member whose disk is lost or that has been silent for PLAN_DEAD_MS and pace.dead_ms is
  *      replaced, should its leader not have done so
  *   2. a log replica becomes a storage replica, likewise

@@ -3,7 +3,7 @@
  * A transaction is decided by one group, the home of its first item. Items of other groups are
  * locked first: a row beside each says what the item will be. The decision is one entry of the
  * home's log, with the home's own items and an outcome row; then the locks are resolved. The
- * protocol: docs/protocols/transactions.md.
+ * protocol: docs/internals/protocols/transactions.md.
  *
  * Rows are decoded from disk: everything is checked, results borrow. Pure.
  */

@@ -1,5 +1,5 @@
-/* A group went on without members that an operator gave up (docs/protocols/recover.md), from a
- * place below the archive's end: what is archived above that place is of a line that nobody
+/* A group went on without members that an operator gave up (docs/internals/protocols/recover.md),
+ * from a place below the archive's end: what is archived above that place is of a line that nobody
  * continues. The manifest goes back to where both lines part; the objects stay, unnamed. */
 #include "engine/archive/intake_private.h"
 

@@ -170,9 +170,9 @@ struct objstore_s3_config {
 
 /* An S3 bucket over HTTP(S), requests signed with Signature Version 4. Bodies are sent with their
  * SHA-256 (signed) and CRC32C; whole reads are verified where the server returns the checksum.
- * A status alone is not believed: docs/decisions/0005-object-store.md. Strings are copied.
- * curl_global_init must have run (it does at the first curl_easy_init of a single thread). Errors
- * TC_EINVAL (endpoint, bucket, prefix), TC_ENOMEM */
+ * A status alone is not believed: docs/internals/decisions/0005-object-store.md. Strings are
+ * copied. curl_global_init must have run (it does at the first curl_easy_init of a single thread).
+ * Errors TC_EINVAL (endpoint, bucket, prefix), TC_ENOMEM */
 TC_MUST_USE tc_err objstore_s3_new(const struct objstore_s3_config *config,
                                    struct objstore **ret_store);
 

@@ -3,7 +3,7 @@
  * Durability comes from the write-ahead log: put and delete change pages in memory and never touch
  * the disk for writing. A checkpoint writes a frozen version: pages, sync, superblock, sync; after
  * a crash the file holds the previous or the new checkpoint, never a mixture. The byte tables are
- * in format.h, their page in docs/formats/btree.md.
+ * in format.h, their page in docs/internals/formats/btree.md.
  *
  * Threads: a tree has one owner thread and every function belongs to it, except
  *   btree_checkpoint_write   any one thread between begin and end, while the owner reads and writes

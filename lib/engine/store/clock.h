@@ -1,5 +1,5 @@
 /* store__clock: what time it is for this store, whatever its own clock of the wall says
- * (core/clocks, docs/protocols/beats.md).
+ * (core/clocks, docs/internals/protocols/beats.md).
  *
  * Acknowledgements of beats bring the peers' clocks. Everything that needs to know the time asks
  * store__wall_ns (store_private.h): the median of all clocks. A store whose own clock is far from

@@ -58,7 +58,7 @@ void store_replica_alive(struct store *s, uint64_t token,
  *   Errors   TC_ENOTFOUND */
 TC_MUST_USE tc_err store_get_partition(struct store *s, uint64_t group_id, struct tc_buf *out);
 /* A quorum of this group is lost for good: say what is left of it here, and, if req names lost
- * members, go on without them (docs/protocols/recover.md). Repeatable; appends the packed
+ * members, go on without them (docs/internals/protocols/recover.md). Repeatable; appends the packed
  * RecoverReply with TC_OK. With accept_rollback, remove all fences instead (members/rollback.h).
  *   Errors   TC_ENOTFOUND; those of proto/storage.proto */
 TC_MUST_USE tc_err store_recover(struct store *s, const Tercet__Pb__RecoverRequest *req,
@@ -127,15 +127,14 @@ TC_MUST_USE tc_err store_scrub_index(struct store *s, const Tercet__Pb__ScrubInd
 TC_MUST_USE tc_err store_split(struct store *s, const Tercet__Pb__SplitRequest *req,
                                struct tc_buf *out);
 
-/* Make one group of two neighbours (docs/protocols/merge.md): seal the right one, then merge the
- * left one with it. Both idempotent; each appends its packed reply with TC_OK and TC_ENOTLEADER.
- *   Errors   TC_ENOTFOUND     no such group here
- *            TC_ENOTLEADER    reply.moved says who may lead
- *            TC_EINVAL        not neighbours, or the group_ids are not possible
- *            TC_EEXISTS       it was split, sealed or merged otherwise, or merged_group_id was used
- *            TC_EBUSY         not now: members are being changed, a log replica is a member, what
- *                             is in memory goes to disk first, or the right one is not sealed yet
- *            TC_ENOTALIGNED   the stores of both groups are not the same: move one, or transfer */
+/* Make one group of two neighbours (docs/internals/protocols/merge.md): seal the right one, then
+ * merge the left one with it. Both idempotent; each appends its packed reply with TC_OK and
+ * TC_ENOTLEADER. Errors   TC_ENOTFOUND     no such group here TC_ENOTLEADER    reply.moved says who
+ * may lead TC_EINVAL        not neighbours, or the group_ids are not possible TC_EEXISTS       it
+ * was split, sealed or merged otherwise, or merged_group_id was used TC_EBUSY         not now:
+ * members are being changed, a log replica is a member, what is in memory goes to disk first, or
+ * the right one is not sealed yet TC_ENOTALIGNED   the stores of both groups are not the same: move
+ * one, or transfer */
 TC_MUST_USE tc_err store_seal(struct store *s, const Tercet__Pb__SealRequest *req,
                               struct tc_buf *out);
 TC_MUST_USE tc_err store_merge(struct store *s, const Tercet__Pb__MergeRequest *req,
@@ -144,7 +143,7 @@ TC_MUST_USE tc_err store_merge(struct store *s, const Tercet__Pb__MergeRequest *
 /* ---- a table's schema */
 
 /* Put a schema in force in a group that this node leads: what it keeps besides items
- * (docs/protocols/index.md). Idempotent; appends the packed SetSchemaReply with TC_OK and
+ * (docs/internals/protocols/index.md). Idempotent; appends the packed SetSchemaReply with TC_OK and
  * TC_ENOTLEADER.
  *   Errors   TC_ENOTFOUND   no such group here
  *            TC_ENOTLEADER  reply.moved says who may lead

@@ -1,4 +1,5 @@
-/* system: the records of the system tables, as ordinary items of group 1 (docs/CONTRACTS.md).
+/* system: the records of the system tables, as ordinary items of group 1
+ * (docs/internals/contracts.md).
  *
  * One record is one item of table id 1:
  *   k (S) partition key, the kind    n (S) sort key, the name
@@ -20,7 +21,7 @@
  *   "window"     table id, 20 digits  WindowCheck: the last test restore from its recovery window
  *   "export"     id            ExportRecord
  *   "import"     id            ImportRecord; an id is "<created_ms>-<8 hex digits>"
- *   "job"        kind/hash     holder of a long job's lease (docs/protocols/jobs.md)
+ *   "job"        kind/hash     holder of a long job's lease (docs/internals/protocols/jobs.md)
  *   "worker"     "archive"     holder of the global job lease that older scrubbers use
  *   "service"    "backup"      name of the first tercet-backup; scrubbers leave the jobs to it
  *
@@ -37,12 +38,13 @@ enum {
     SYSTEM_GID = 1,
     SYSTEM_TABLE_ID = 1,
     SYSTEM_NAME_BYTES_MAX = 255,
-    SYSTEM_FORMAT_LEVEL = 3, /* of the newest formats that this build reads: docs/formats */
+    SYSTEM_FORMAT_LEVEL =
+        3, /* of the newest formats that this build reads: docs/internals/formats */
 };
 
 /* Tables of the cluster's own: their names begin so, and ListTables leaves them out. */
 #define SYSTEM_TABLE_PREFIX "tercet-canary-"
-/* Holds the claims of ClientRequestTokens (docs/protocols/transactions.md). */
+/* Holds the claims of ClientRequestTokens (docs/internals/protocols/transactions.md). */
 #define SYSTEM_TOKEN_TABLE SYSTEM_TABLE_PREFIX "txn.tokens"
 
 #define SYSTEM_KIND_TABLE     "table"

@@ -2,8 +2,8 @@
  *
  * The log is a sequence of segments, a segment a sequence of batches, a batch what was queued while
  * the batch before it was being written. All integers are little endian, all offsets count from
- * the segment's beginning. docs/formats/wal.md draws whole segments; lib/engine/wal/format.h holds
- * the frame and segment header tables.
+ * the segment's beginning. docs/internals/formats/wal.md draws whole segments;
+ * lib/engine/wal/format.h holds the frame and segment header tables.
  *
  *   record  offset  0  u32  magic 0x43455254 "TREC"
  *                   4  u32  CRC32C of header bytes 8..63

@@ -4,7 +4,8 @@
  * Any number of processes may run jobs. A lease for each long job selects the worker, but
  * correctness does not depend on it: every record write is conditional, and a worker that starts a
  * restore, export or import first raises the version of its record, which fences earlier workers.
- * An interrupted job starts again from the beginning. docs/protocols/jobs.md has the protocol.
+ * An interrupted job starts again from the beginning. docs/internals/protocols/jobs.md has the
+ * protocol.
  *
  * Threads: one scans for jobs, one renews leases, JOBS_QUICK_WORKERS run quick steps and
  * options.workers run long ones. The functions below may be called from any thread.

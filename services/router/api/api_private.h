@@ -9,7 +9,8 @@
 #include "sigv4/sigv4.h"
 
 enum {
-    /* Smaller answers are sent as they are: see docs/PERFORMANCE.md for what packing costs. */
+    /* Smaller answers are sent as they are: see docs/reference/performance.md for what packing
+     * costs. */
     API__GZIP_BYTES_MIN = 4096,
 };
 

@@ -1,5 +1,5 @@
 /* TransactWriteItems and TransactGetItems: what a transaction is made of while it runs here. The
- * protocol: docs/protocols/transactions.md. */
+ * protocol: docs/internals/protocols/transactions.md. */
 #ifndef TC_ROUTER_EXEC_TRANSACT_H
 #define TC_ROUTER_EXEC_TRANSACT_H
 

@@ -1,5 +1,5 @@
 /* UpdateTimeToLive, DescribeTimeToLive: what the record says. Groups learn of a change by their
- * schema (docs/protocols/index.md), and delete what is due. */
+ * schema (docs/internals/protocols/index.md), and delete what is due. */
 #include "exec_settings.h"
 #include "exec_table.h"
 

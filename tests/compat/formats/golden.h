@@ -1,6 +1,6 @@
 /* Golden files: bytes that an earlier version wrote and that this one must read, and where writing
  * is a function of the input alone, write bit for bit. TERCET_GOLDEN=write makes them anew; do that
- * only together with a new format version (docs/formats/README.md). */
+ * only together with a new format version (docs/internals/formats/README.md). */
 #ifndef TEST_COMPAT_GOLDEN_H
 #define TEST_COMPAT_GOLDEN_H
 

@@ -1,5 +1,5 @@
-/* A quorum is lost for good and given up (docs/protocols/recover.md): nothing that the survivors or
- * the archive have may be missing afterwards, and who comes back must not matter. */
+/* A quorum is lost for good and given up (docs/internals/protocols/recover.md): nothing that the
+ * survivors or the archive have may be missing afterwards, and who comes back must not matter. */
 #include "base/assert.h"
 #include "sim/core/cluster.h"
 

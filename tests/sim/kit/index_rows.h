@@ -1,8 +1,8 @@
 /* index_rows: do the auxiliary rows of a group say what its items say?
  *
  * It shares no code with core/index: what a local row, a size of a collection or an expiry row must
- * be is written here once more, by the page (docs/protocols/index.md). One local index over one
- * attribute with the keys projected, and one expiry attribute.
+ * be is written here once more, by the page (docs/internals/protocols/index.md). One local index
+ * over one attribute with the keys projected, and one expiry attribute.
  *
  * Rows are fed in the order of the B-tree and copied. One thread; heap.
  */

@@ -1,6 +1,6 @@
 /* The last act of some seeds: all stores but one are lost for good, under load and while that one
- * lags; an operator orders it to go on (docs/protocols/recover.md). It has to lead every group that
- * it holds, and what it said before of what may be missing has to be true. */
+ * lags; an operator orders it to go on (docs/internals/protocols/recover.md). It has to lead every
+ * group that it holds, and what it said before of what may be missing has to be true. */
 #include "sim/store/world.h"
 
 #include "base/assert.h"

@@ -1,5 +1,6 @@
 /* revert: a node is started from an old copy of its data directory, in five situations
- * (docs/protocols/rollback.md). The scenario replaces the random faults in its own range of seeds.
+ * (docs/internals/protocols/rollback.md). The scenario replaces the random faults in its own range
+ * of seeds.
  */
 #ifndef TC_SIM_STORE_REVERT_H
 #define TC_SIM_STORE_REVERT_H

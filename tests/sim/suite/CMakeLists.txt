@@ -140,7 +140,7 @@ foreach(flavour "" "_mutant")
     target_compile_options(${target} PRIVATE ${TC_WARNINGS})
     target_compile_definitions(${target} PRIVATE _GNU_SOURCE)
     target_include_directories(${target} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}
-        ${PROJECT_SOURCE_DIR}/services ${PROJECT_SOURCE_DIR}/tests ${PROJECT_SOURCE_DIR}/tools)
+        ${PROJECT_SOURCE_DIR}/services ${PROJECT_SOURCE_DIR}/tests ${PROJECT_SOURCE_DIR})
     target_link_options(${target} PRIVATE ${suite_wraps})
     target_link_libraries(${target} PRIVATE ${suite_faults${flavour}} ${suite_links} sim_kit sim_load env_sim
         sigv4 proto base)

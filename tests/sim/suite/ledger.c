@@ -341,7 +341,8 @@ void suite_ledger_read(struct ledger_state *state, uint32_t table, struct tc_sli
 }
 
 /* When all storage nodes have been down, the first writes may bear the time before that
- * (docs/LIMITATIONS.md). So a moment of an outage may show what was under way when it ended. */
+ * (docs/reference/known-issues.md). So a moment of an outage may show what was under way when it
+ * ended. */
 static uint64_t latest_at(uint64_t at_ns, uint64_t apart_ns) {
     uint64_t from_ns = 0, to_ns = UINT64_MAX;
     for (uint32_t i = 0; i < LEDGER_ITEMS; i++)

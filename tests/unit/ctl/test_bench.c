@@ -1,4 +1,4 @@
-#include "ctl/bench.h"
+#include "cli/bench.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-/* Tests of tools/ctl that main in test_layout.c runs too. */
+/* Tests of cli that main in test_layout.c runs too. */
 #ifndef TC_TESTS_CTL_H
 #define TC_TESTS_CTL_H
 

@@ -1,5 +1,5 @@
 /* The layout of a local cluster: ports, arguments, and the file that brings it back. */
-#include "ctl/layout.h"
+#include "cli/layout.h"
 #include "test_ctl.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* Sessions of daemons: shared by those that are started together, never this terminal's. */
-#include "ctl/process.h"
+#include "cli/process.h"
 #include "test_ctl.h"
 
 #include <setjmp.h>

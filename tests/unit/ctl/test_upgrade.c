@@ -1,4 +1,4 @@
-#include "ctl/upgrade.h"
+#include "cli/upgrade.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,2 +1,2 @@
-tc_test(ctl_groups LINK proto base SOURCES ${PROJECT_SOURCE_DIR}/tools/ctl/groups.c)
-target_include_directories(test_ctl_groups PRIVATE ${PROJECT_SOURCE_DIR}/tools)
+tc_test(ctl_groups LINK proto base SOURCES ${PROJECT_SOURCE_DIR}/cli/groups.c)
+target_include_directories(test_ctl_groups PRIVATE ${PROJECT_SOURCE_DIR})

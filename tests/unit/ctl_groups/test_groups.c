@@ -1,5 +1,5 @@
 /* What the operator's commands conclude from the nodes' reports. */
-#include "ctl/groups.h"
+#include "cli/groups.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

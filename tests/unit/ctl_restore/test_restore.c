@@ -1,6 +1,6 @@
 /* The parts of `tercet restore` that need no cluster. */
-#include "ctl/restore_line.h"
-#include "ctl/restore_time.h"
+#include "cli/restore_line.h"
+#include "cli/restore_time.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

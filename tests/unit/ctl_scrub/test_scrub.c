@@ -1,5 +1,5 @@
 /* What people are told while a scrub goes on, and at its end. */
-#include "ctl/scrub_wait.h"
+#include "cli/scrub_wait.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

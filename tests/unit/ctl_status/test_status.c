@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "ctl/status.h"
+#include "cli/status.h"
 
 #include <stdio.h>
 #include <stdlib.h>

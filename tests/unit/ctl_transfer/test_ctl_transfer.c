@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "ctl/export.h"
-#include "ctl/import.h"
+#include "cli/export.h"
+#include "cli/import.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 /* store__restore: archived entries for a replica whose log no other log joins any more.
  *
  * When the only storage replica that is left lags below what the log replicas have trimmed, the
- * core asks for the entries between (out->restore_index, docs/protocols/paxos.md). They are read
- * from the archive in pages, by offers that ask (SegmentOffer.read_first), one at a time, and given
- * to the core, which counts them as committed only when they end in the very entry at which the
- * other log begins.
+ * core asks for the entries between (out->restore_index, docs/internals/protocols/paxos.md). They
+ * are read from the archive in pages, by offers that ask (SegmentOffer.read_first), one at a time,
+ * and given to the core, which counts them as committed only when they end in the very entry at
+ * which the other log begins.
  *
  * Nothing that arrives is trusted: number, order, lengths and checksums are checked here, chain
  * hashes and ballots by the core. What does not fit is dropped, named in the replica's archive

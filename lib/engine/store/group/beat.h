@@ -1,5 +1,5 @@
 /* store__beat: this store's beats, which stand for all its quiet groups (core/support,
- * docs/protocols/beats.md).
+ * docs/internals/protocols/beats.md).
  *
  * One support machine per store. Here are its messages on the wire and its place in the
  * tick. A beat carries a CRC32C of its fixed fields as

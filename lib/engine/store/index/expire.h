@@ -1,4 +1,4 @@
-/* store__expire: the leader deletes items whose time is over (docs/protocols/index.md).
+/* store__expire: the leader deletes items whose time is over (docs/internals/protocols/index.md).
  *
  * Rows 0x14 stand in order of time. A leader that knows when the first one is due does nothing
  * until then: it learns of earlier ones as they are applied (aux.h), and looks again when a term

@@ -9,7 +9,7 @@
  * each other as soon as they have one seed in common.
  *
  * The file `addresses` keeps the book: a file of file.h with u8 version = 1 and a packed
- * AddressBook. See docs/formats/addresses.md.
+ * AddressBook. See docs/internals/formats/addresses.md.
  *
  * Twins: a store that finds itself at another address than before, or is told that it lives
  * elsewhere, asks there. If the same store answers, somebody uses a copy of its folder, and the

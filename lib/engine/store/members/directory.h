@@ -2,7 +2,8 @@
  * with or without a control plane. The newest one ever sent is kept in the store's directory.
  *
  * The file `directory` is a file of file.h with u8 version = 1 and a packed Directory. A damaged
- * one is reported and forgotten: the next one sent replaces it. See docs/formats/directory.md.
+ * one is reported and forgotten: the next one sent replaces it. See
+ * docs/internals/formats/directory.md.
  */
 #ifndef TC_ENGINE_STORE_DIRECTORY_H
 #define TC_ENGINE_STORE_DIRECTORY_H
@@ -35,7 +36,7 @@ bool store__directory_is_local(const struct store *s, struct tc_slice store_uuid
 void store__directory_avoid(struct store *s, struct tc_slice store_uuid, uint64_t until_ns);
 /* One more replica was put there. */
 void store__directory_placed(struct store *s, struct tc_slice store_uuid);
-/* Formats up to this level may be written (docs/formats/README.md). */
+/* Formats up to this level may be written (docs/internals/formats/README.md). */
 uint32_t store__directory_level(const struct store *s);
 /* The cluster's identity; 0: not known. */
 uint64_t store__directory_cluster_id(const struct store *s);

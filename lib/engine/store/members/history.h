@@ -1,12 +1,12 @@
 /* store__history: how far one store has written its log, in a form that tells two copies of its
- * data directory apart (docs/protocols/rollback.md).
+ * data directory apart (docs/internals/protocols/rollback.md).
  *
  * A history is a list of runs. A run is one process of the store that appended log entries: a
  * random id, and the range of log sequence numbers (lsn) that the process made durable. Two
  * histories of one store are either prefixes of each other, or the store was started from an old
  * copy and has written since.
  *
- * These functions do no I/O. The encoding is described in docs/formats/store.md.
+ * These functions do no I/O. The encoding is described in docs/internals/formats/store.md.
  */
 #ifndef TC_ENGINE_STORE_HISTORY_H
 #define TC_ENGINE_STORE_HISTORY_H

@@ -1,5 +1,5 @@
 /* store__lost_quorum: what is left here of a group of which a quorum is lost for good, and an
- * operator's order to go on with that (docs/protocols/recover.md).
+ * operator's order to go on with that (docs/internals/protocols/recover.md).
  *
  * The archive is asked where it ends, through the same offers that ask for entries (restore.h), for
  * what it has belongs to what is left. Everything is volatile but what the core writes: an order

@@ -1,5 +1,5 @@
 /* store__rollback: this store's own history, and the fence around replicas that must not vote
- * because a data directory was replaced by an old copy (docs/protocols/rollback.md).
+ * because a data directory was replaced by an old copy (docs/internals/protocols/rollback.md).
  *
  * A fenced replica sends and receives no replication messages and serves no requests. A replica
  * that was rolled back counts as absent, so the leader of its group replaces it under a new replica

@@ -1,5 +1,5 @@
 /* store__witness: what this store knows of the histories of other stores, and their exchange in
- * heartbeats (docs/protocols/rollback.md).
+ * heartbeats (docs/internals/protocols/rollback.md).
  *
  * Every heartbeat and acknowledgement carries the histories of its sender, of its receiver and of
  * one other store in turn. A store that has just started, or has not heard a peer for three leases,

@@ -55,9 +55,9 @@ const char *store__replica_state_text(const struct replica *r);
 /* One line for the operator, through store_env.notice; bad may be NULL. */
 void store__replica_notice(const struct replica *r, const char *why,
                            const struct btree_damage *bad);
-/* Encode the blob of a B-tree's stamp (docs/formats/store.md): where an installed snapshot's log
- * begins, the configuration, the counts of auxiliary rows, and the hybrid time. A time other than 0
- * needs format level 3 (store__hybrid_time_for_stamp). */
+/* Encode the blob of a B-tree's stamp (docs/internals/formats/store.md): where an installed
+ * snapshot's log begins, the configuration, the counts of auxiliary rows, and the hybrid time. A
+ * time other than 0 needs format level 3 (store__hybrid_time_for_stamp). */
 void store__replica_blob(struct tc_buf *out, const struct paxos_mark *base,
                          const struct quorum_config *config, const struct store_aux *aux,
                          uint64_t time_ns);

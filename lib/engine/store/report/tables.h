@@ -1,4 +1,5 @@
-/* store__tables: the leader of the system group tells memds about tables (docs/CONTRACTS.md). */
+/* store__tables: the leader of the system group tells memds about tables
+ * (docs/internals/contracts.md). */
 #ifndef TC_ENGINE_STORE_TABLES_H
 #define TC_ENGINE_STORE_TABLES_H
 

@@ -2,8 +2,8 @@
  *
  * A router repeats a request id for at most 10 s; a replica remembers every applied id for
  * STORE_DEDUP_KEEP_NS, and the log keeps its entries at least as long, so a repeat is answered from
- * its entry instead of being done again (docs/CONTRACTS.md). The table is a function of the log:
- * after a restart it is rebuilt from the retained tail.
+ * its entry instead of being done again (docs/internals/contracts.md). The table is a function of
+ * the log: after a restart it is rebuilt from the retained tail.
  *
  * One owner, one thread. Memory: heap, 56 to 112 bytes an id and none without ids, up to
  * STORE_DEDUP_COUNT_MAX ids at which the leader refuses new writes, plus what its pipeline held

@@ -81,8 +81,9 @@ static tc_err add_items(struct txn_entry *e, const Tercet__Pb__FillRequest *req)
     return err;
 }
 
-/* A ticket fences the Fill requests of a worker that has been replaced (docs/protocols/jobs.md).
- * It is kept only in the leader's memory, so a new term invalidates it too. */
+/* A ticket fences the Fill requests of a worker that has been replaced
+ * (docs/internals/protocols/jobs.md). It is kept only in the leader's memory, so a new term
+ * invalidates it too. */
 static uint64_t issue_ticket(struct replica *r) {
     const uint64_t state[] = {r->term_ballot, r->fill_ticket, store__now_ns(r->store)};
     r->fill_ballot = r->term_ballot;

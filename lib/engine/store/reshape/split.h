@@ -1,4 +1,5 @@
-/* store__split: one group becomes two, or two become one (docs/protocols/split.md and merge.md).
+/* store__split: one group becomes two, or two become one (docs/internals/protocols/split.md and
+ * merge.md).
  *
  * An entry seals a group's log: nothing that means anything follows it. SPLIT at s makes two
  * children, MERGE makes one of the left one of two neighbours and of the right one, which a SEAL

@@ -1,5 +1,5 @@
 /* store_import: a group that no store has any more comes back from what the archive holds, into a
- * store that serves nobody yet (docs/protocols/recover.md).
+ * store that serves nobody yet (docs/internals/protocols/recover.md).
  *
  * It begins with one member, this store, in a new generation, where the archive ends: the store is
  * closed afterwards, and the storage node that opens it leads the group and heals it. Owner thread.

@@ -1,4 +1,4 @@
-/* store__txn: a group's part in transactions (docs/protocols/transactions.md).
+/* store__txn: a group's part in transactions (docs/internals/protocols/transactions.md).
  *
  * Locks and outcomes are rows of the B-tree (core/txn), written by ordinary entries. What stands
  * here is a leader's memory of them: which keys are locked, who may still decide, and which items

@@ -1,6 +1,6 @@
-/* Rules of transactions (docs/protocols/transactions.md) at a group's leader, with the messages
- * that seldom come in this order. Each rule holds, and does not with the deliberate fault that
- * breaks it. */
+/* Rules of transactions (docs/internals/protocols/transactions.md) at a group's leader, with the
+ * messages that seldom come in this order. Each rule holds, and does not with the deliberate fault
+ * that breaks it. */
 #include "coordinator.h"
 
 #include "engine/store/request/load.h"
