@@ -1,17 +1,21 @@
-/* tc_mutant: deliberate faults for the simulator's own test.
+/* Mutants: named bugs that can be switched on, to check that the tests detect them.
  *
- * A patch point asks TC_MUTANT(n); the answer is the constant 0 in everything that ships. Only the
- * simulator's own build of a library defines TC_MUTANTS, and the program it is linked into owns the
- * number. tests/sim/store/mutants.txt lists the numbers; ./dev mutants runs them.
+ * TC_MUTANT("name") is the constant 0 in everything that ships. Only the test builds of a library
+ * define TC_MUTANTS. Each name is listed in a mutants.txt under tests/sim, together with the test
+ * that must catch it; `./dev mutants` runs them.
  */
 #ifndef TC_BASE_MUTANT_H
 #define TC_BASE_MUTANT_H
 
+#include <string.h>
+
+/* The name of the enabled mutant, or NULL. Only tests set it. */
+extern const char *tc_mutant;
+
 #ifdef TC_MUTANTS
-extern unsigned tc_mutant; /* 0: none */
-#define TC_MUTANT(n) (tc_mutant == (n))
+#define TC_MUTANT(name) (tc_mutant != NULL && strcmp(tc_mutant, name) == 0)
 #else
-#define TC_MUTANT(n) (0)
+#define TC_MUTANT(name) (0)
 #endif
 
 #endif

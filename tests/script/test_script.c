@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/crc32c.h"
+#include "base/mutant.h"
 #include "sim/core/cluster.h"
 
 #include <dirent.h>
@@ -63,7 +64,7 @@ static void drop_cluster(struct script *s) {
         sim_cluster_deinit(s->cluster);
     free(s->cluster);
     s->cluster = NULL;
-    paxos_mutant = 0;
+    tc_mutant = NULL;
 }
 
 static void new_cluster(struct script *s, const struct words *w) {
@@ -76,11 +77,14 @@ static void new_cluster(struct script *s, const struct words *w) {
     swarm.paxos.beat_ns = 150 * SIM_MS;
     unsigned beats = 0;
     drop_cluster(s);
+    static char mutant[64];
+    mutant[0] = '\0';
     for (int i = 2; i < w->count; i++)
-        assert_true(sscanf(w->at[i], "mutant=%u", &paxos_mutant) == 1 ||
+        assert_true(sscanf(w->at[i], "mutant=%63s", mutant) == 1 ||
                     sscanf(w->at[i], "spare=%u", &spare) == 1 ||
                     sscanf(w->at[i], "batch=%u", &swarm.paxos.batch_count_max) == 1 ||
                     sscanf(w->at[i], "beats=%u", &beats) == 1);
+    tc_mutant = mutant[0] ? mutant : NULL;
     swarm.tree_max_ns = 50 * SIM_MS;
     swarm.nodes = swarm.members + spare;
     assert_true(swarm.nodes <= SIM_NODES_MAX);

@@ -7,7 +7,7 @@ bin=${TERCET_BIN:-build/release/bin}
 
 usage() {
   cat >&2 <<'TEXT'
-usage: ./dev sim [--seeds N] [--seed FIRST] [--core | --store | --suite] [--trace] [--probes] [--mutant NAME|NUMBER] [--scenario NAME]
+usage: ./dev sim [--seeds N] [--seed FIRST] [--core | --store | --suite] [--trace] [--probes] [--mutant NAME] [--scenario NAME]
 
   --seeds N        N seeds of whole nodes, 4 N of the replication core, N / 4 of whole clusters (default 200)
   --seed S         seeds from S on; without --seeds only that one
@@ -18,9 +18,7 @@ usage: ./dev sim [--seeds N] [--seed FIRST] [--core | --store | --suite] [--trac
                    restore: tables are restored to moments of the run;
                    lifetime: 400 days of tables, backups, restores and disasters;
                    admission: gacs and up to 1,000 routers, each seed a row of a table
-  --mutant ack-before-sync   whole nodes that acknowledge before the log is synced: must be caught
-  --mutant M       the core with fault M of tests/sim/core/mutants.txt (with --store: whole nodes with
-                   fault M of tests/sim/store/mutants.txt): must be caught; ./dev mutants runs all
+  --mutant NAME    enable a mutant, such as ack-before-sync, and succeed only if a seed catches it
 TEXT
   exit 2
 }
@@ -43,10 +41,10 @@ done
 [[ -n $seeds ]] || { [[ -n $seed ]] && seeds=1 || seeds=200; }
 first=${seed:-1}
 
-if [[ $mutant == ack-before-sync ]]; then
-  which=store mutant=1
-fi
 if [[ -n $mutant ]]; then
+  list=$(grep -l "^$mutant |" tests/sim/{core,store,suite}/mutants.txt | head -1) ||
+    { echo "./dev sim: these simulators have no mutant '$mutant'; ./dev mutants --list shows all names" >&2; exit 2; }
+  [[ $which != both ]] || which=$(basename "$(dirname "$list")")
   program=tercet-sim
   [[ $which != store ]] || program=tercet-sim-store_mutant
   [[ $which != suite ]] || program=tercet-sim-suite_mutant

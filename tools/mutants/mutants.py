@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Runs every deliberate fault of the lists tests/**/mutants.txt and says which were caught.
 
-Usage: tools/mutants/mutants.py [--quick] [--list] [--check] [--jobs N] [--bin DIR] [NUMBER...]
+Usage: tools/mutants/mutants.py [--quick] [--list] [--check] [--jobs N] [--bin DIR] [NAME...]
 
-  A line of a list:   number | what is wrong | how it must be caught
+  A line of a list:   name | what is wrong | how it must be caught
   how:   seeds N            within the simulator's seeds 1 to N
          seeds N from S     within seeds S to S+N-1 (a bug found far out keeps its seed)
          scenario NAME seeds N [from S]   likewise, in a scenario of the simulator of whole clusters
@@ -11,7 +11,7 @@ Usage: tools/mutants/mutants.py [--quick] [--list] [--check] [--jobs N] [--bin D
          test NAME          by the ctest NAME, which must pass with the mutant switched on inside it
   The folder of the list says which simulator is meant (SIMULATORS below).
 
-  Each patch point of the code stands in a list, and each number of a list has a patch point; if not, nothing runs.
+  Each patch point of the code stands in a list, and each name of a list has a patch point; if not, nothing runs.
 
   --check   only that; a part of ./dev lint
   --quick   only scripts, and mutants whose bound is at most QUICK_SEEDS seeds
@@ -42,12 +42,7 @@ SIMULATORS = {
 }
 
 
-# What a patch point asks, and whose number it is.
-POINTS = {
-    "core/paxos": re.compile(r"\bPAXOS_MUTANT\((\d+)\)|\bpaxos_mutant == (\d+)"),
-    "engine": re.compile(r"\bTC_MUTANT\((\d+)\)|\btc_mutant == (\d+)"),
-}
-PAXOS_FROM = 1000  # numbers of core/paxos in the suite's list begin here
+POINT = re.compile(r'\bTC_MUTANT\(\s*"([a-z0-9-]+)"\)')
 
 
 class ListError(Exception):
@@ -56,7 +51,7 @@ class ListError(Exception):
 
 class Mutant:
     def __init__(self, folder, number, what, how):
-        self.folder, self.number, self.what, self.how = folder, number, what, how
+        self.folder, self.id, self.what, self.how = folder, number, what, how
         words = how.split()
         self.kind = words[0] if words else ""
         shape = {"seeds": r"seeds \d+( from \d+)?", "scenario": r"scenario [a-z-]+ seeds \d+( from \d+)?", "script": r"script \w+", "test": r"test \w+"}
@@ -80,7 +75,7 @@ def read_list(path):
             continue
         fields = [f.strip() for f in line.split("|")]
         if len(fields) != 3 or not fields[0]:
-            raise ListError(f"{path.relative_to(ROOT)}: not 'number | what | how': {line}")
+            raise ListError(f"{path.relative_to(ROOT)}: not 'name | what | how': {line}")
         found.append(Mutant(folder, *fields))
     return found
 
@@ -89,38 +84,29 @@ def read_lists():
     mutants = []
     for path in sorted((ROOT / "tests").glob("**/mutants.txt")):
         mutants += read_list(path)
-    numbers = [(m.folder, m.number) for m in mutants]
+    numbers = [(m.folder, m.id) for m in mutants]
     twice = sorted({n for n in numbers if numbers.count(n) > 1})
     if twice:
         raise ListError(f"listed twice: {twice}")
     return mutants
 
 
-def owner_of(m):
-    """Whose patch point a line switches on, and its number there."""
-    number = int(m.number)
-    if m.folder == "tests/sim/core":
-        return "core/paxos", number
-    return ("core/paxos", number - PAXOS_FROM) if number >= PAXOS_FROM else ("engine", number)
-
-
 def patch_points():
-    """(owner, number) -> the first place that asks for it."""
+    """name -> the first place that asks for it."""
     found = {}
     paths = [p for folder in ("lib", "services", "tests/sim") for p in sorted((ROOT / folder).rglob("*.[ch]"))]
     for path in paths:
-        for line, text in enumerate(path.read_text().splitlines(), 1):
-            for owner, pattern in POINTS.items():
-                for numbers in pattern.findall(text):
-                    found.setdefault((owner, int(numbers[0] or numbers[1])), f"{path.relative_to(ROOT)}:{line}")
+        if path != ROOT / "lib/base/mutant.h":
+            for name in POINT.findall(path.read_text()):
+                found.setdefault(name, path.relative_to(ROOT))
     return found
 
 
 def check(mutants):
-    points, listed = patch_points(), {owner_of(m): m for m in mutants}
-    wrong = [f"{place}: fault {number} of {owner} stands in no mutants.txt; list it with how it is caught, or take it out"
-             for (owner, number), place in sorted(points.items()) if (owner, number) not in listed]
-    wrong += [f"{m.folder}/mutants.txt: no code asks for mutant {m.number}" for key, m in sorted(listed.items()) if key not in points]
+    points, listed = patch_points(), {m.id: m for m in mutants}
+    wrong = [f"{place}: mutant {name} is in no mutants.txt; list it with how it is caught, or remove it"
+             for name, place in sorted(points.items()) if name not in listed]
+    wrong += [f"{m.folder}/mutants.txt: no code refers to mutant {m.id}" for key, m in sorted(listed.items()) if key not in points]
     if wrong:
         raise ListError("\n".join(wrong))
 
@@ -136,9 +122,9 @@ def run_seeds(m, build):
         raise ListError(f"{m.folder}/mutants.txt: no simulator is known for this folder; add it to SIMULATORS")
     program, failed = SIMULATORS[m.folder]
     scenario = ["--scenario", m.name] if m.kind == "scenario" else []
-    code, out = run([build / "bin" / program, "--mutant", m.number, *scenario, "--seed", m.first, "--seeds", m.count])
+    code, out = run([build / "bin" / program, "--mutant", m.id, *scenario, "--seed", m.first, "--seeds", m.count])
     if code not in (0, 1, -6, 134):
-        raise ListError(f"mutant {m.number}: {program} ended with {code}: {out[-300:]}")
+        raise ListError(f"mutant {m.id}: {program} ended with {code}: {out[-300:]}")
     said = failed.findall(out)
     if code == 0:
         return False, f"survives {m.count} seeds"
@@ -147,8 +133,8 @@ def run_seeds(m, build):
 
 def run_script(m, build):
     text = (ROOT / "tests/script" / f"{m.name}.txt").read_text()
-    if f"mutant={m.number}" not in text or "expect failure" not in text:
-        raise ListError(f"script {m.name} does not switch mutant {m.number} on and expect a failure")
+    if f"mutant={m.id}" not in text or "expect failure" not in text:
+        raise ListError(f"script {m.name} does not switch mutant {m.id} on and expect a failure")
     code, out = run([build / "tests/script/test_script", f"{m.name}.txt"])
     said = re.findall(r"^\[ *\d+\] !!! (.*)$", text, re.M)
     return code == 0, f"script {m.name}: {said[-1] if said else ''}" if code == 0 else out[-200:]
@@ -180,7 +166,7 @@ def judge(m, build):
 
 def print_row(m, caught, text, seconds):
     layer = m.folder.rsplit("/", 1)[-1]
-    print(f"{m.number:>5}  {layer:<6} {m.what[:70]:<70}  {m.how:<37}  {'caught' if caught else 'SURVIVES':<8} "
+    print(f"{m.id:<34}  {layer:<6} {m.how:<37}  {'caught' if caught else 'SURVIVES':<8} "
           f"{seconds:6.1f} s  {text.strip()[:90]}", flush=True)
 
 
@@ -191,7 +177,7 @@ def main():
     parser.add_argument("--check", action="store_true")
     parser.add_argument("--jobs", type=int, default=os.cpu_count())
     parser.add_argument("--bin", default=str(ROOT / "build/release"), help="build folder")
-    parser.add_argument("numbers", nargs="*")
+    parser.add_argument("names", nargs="*")
     args = parser.parse_args()
     try:
         listed = read_lists()
@@ -199,13 +185,13 @@ def main():
         if args.check:
             print(f"{len(listed)} deliberate faults listed, each with a patch point")
             return 0
-        mutants = [m for m in listed if not args.numbers or m.number in args.numbers]
+        mutants = [m for m in listed if not args.names or m.id in args.names]
         mutants = [m for m in mutants if not args.quick or m.is_quick()]
         if not mutants:
             raise ListError("no such mutant; --list shows them")
         if args.list:
             for m in mutants:
-                print(f"{m.number:>5}  {m.folder:<16} {m.what}  [{m.how}]")
+                print(f"{m.id:<34}  {m.folder:<16} {m.what}  [{m.how}]")
             return 0
         build = pathlib.Path(args.bin).resolve()
         with concurrent.futures.ThreadPoolExecutor(max_workers=args.jobs) as pool:

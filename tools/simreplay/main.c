@@ -1,5 +1,6 @@
 /* tercet-sim: seeds of the replication core's simulation, and the replay of one. */
 #include "base/assert.h"
+#include "base/mutant.h"
 #include "base/probe.h"
 #include "sim/core/cluster.h"
 
@@ -40,8 +41,8 @@ static void keep_line(void *user, const char *line) {
 
 static void print_replay(uint64_t seed) {
     printf("replay: tercet-sim --seed %llu", (unsigned long long)seed);
-    if (paxos_mutant)
-        printf(" --mutant %u", paxos_mutant);
+    if (tc_mutant)
+        printf(" --mutant %s", tc_mutant);
     puts(" --trace");
 }
 
@@ -102,7 +103,7 @@ static bool parse(int argc, char **argv, struct options *o) {
             o->seed = strtoull(optarg, NULL, 10);
             one = true;
         } else if (opt == 'm') {
-            paxos_mutant = (unsigned)strtoul(optarg, NULL, 10);
+            tc_mutant = optarg;
         } else if (opt == 't') {
             o->trace = true;
         } else if (opt == 'p') {

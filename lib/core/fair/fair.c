@@ -44,7 +44,7 @@ void fair_adjust(struct fair *f, uint64_t waited_ms) {
         return;
     if (waited_ms >= FAIR_LONG_MS && f->share > FAIR_SHARE_MIN)
         f->share = down(f->share, SHARE_DOWN, FAIR_SHARE_MIN);
-    else if (waited_ms >= FAIR_LONG_MS && !TC_MUTANT(284))
+    else if (waited_ms >= FAIR_LONG_MS && !TC_MUTANT("serve-beyond-node-capacity"))
         f->kept = down(f->kept, KEPT_DOWN, FAIR_KEPT_MIN);
     if (waited_ms >= FAIR_SHORT_MS)
         return;
@@ -61,7 +61,7 @@ static uint64_t least(uint64_t a, uint64_t b) {
 }
 
 static uint64_t kept_of(const struct fair *f, const struct fair_part *p) {
-    return TC_MUTANT(230) ? 0 : p->promised * f->kept / FAIR_ALL;
+    return TC_MUTANT("overload-no-reserve") ? 0 : p->promised * f->kept / FAIR_ALL;
 }
 
 static uint64_t over_of(const struct fair *f, const struct fair_part *p) {
@@ -88,11 +88,12 @@ static uint64_t water_level(const struct fair_owner *owners, size_t count, uint6
 static uint64_t extra_of(const struct fair *f, const struct fair_part *p, uint64_t over,
                          uint64_t owner_over, uint64_t level) {
     uint64_t extra = over;
-    if (TC_MUTANT(231)) /* whoever asks for more gets more */
+    if (TC_MUTANT("overload-favors-largest")) /* whoever asks for more gets more */
         extra = over * f->share / FAIR_ALL;
     else if (owner_over > level)
         extra = over * level / owner_over;
-    return TC_MUTANT(232) ? extra : least(extra, over * p->share / FAIR_ALL);
+    return TC_MUTANT("leader-ignores-follower-load") ? extra
+                                                     : least(extra, over * p->share / FAIR_ALL);
 }
 
 void fair_divide(const struct fair *f, struct fair_owner *owners, size_t owner_count,

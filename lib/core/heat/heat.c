@@ -29,8 +29,9 @@ void heat_note(struct heat *h, struct tc_slice key) {
         return;
     }
     /* from every / 2 to every * 3 / 2 */
-    h->skip =
-        TC_MUTANT(233) ? h->every : h->every / 2 + (uint32_t)tc_prng_below(&h->prng, h->every + 1u);
+    h->skip = TC_MUTANT("periodic-sampling")
+                  ? h->every
+                  : h->every / 2 + (uint32_t)tc_prng_below(&h->prng, h->every + 1u);
     if (h->skip > 0)
         h->skip--;
     struct heat_sample *s = &h->at[h->next];
@@ -150,7 +151,7 @@ struct heat_point heat_split_point(const struct heat *h) {
     if (at > 0 && larger_share(sorted, at, 0, half) <= SHARE_MAX &&
         ((larger_share(sorted, at, half, n) <= SHARE_MAX &&
           larger_share(sorted, at, n - n / 4, n) <= SHARE_LAST_MAX) ||
-         TC_MUTANT(234))) {
+         TC_MUTANT("split-point-unverified"))) {
         at = best_boundary(sorted, n, 0, n);
         return (struct heat_point){HEAT_SPLITS, key_of(&sorted[at]),
                                    larger_share(sorted, at, 0, n)};

@@ -100,11 +100,11 @@ static const char *refusal(const struct paxos *p, const struct paxos_msg *m) {
         return NULL;
     if (paxos__quarantined(p))
         return "refuse, just started";
-    if (granted && !proof && !PAXOS_MUTANT(9))
+    if (granted && !proof && !TC_MUTANT("promise-during-grant"))
         return "refuse, a lease runs";
-    if (p->role == PAXOS_LEADER && paxos__lease_valid(p) && !PAXOS_MUTANT(9))
+    if (p->role == PAXOS_LEADER && paxos__lease_valid(p) && !TC_MUTANT("promise-during-grant"))
         return "refuse, leads with a lease";
-    if (PAXOS_MUTANT(31) && log_is_better(p, m))
+    if (TC_MUTANT("vote-without-adoption") && log_is_better(p, m))
         return "refuse, the own log is better";
     return NULL;
 }
@@ -124,7 +124,7 @@ static void refuse_prepare(struct paxos *p, const struct paxos_msg *m) {
 static void send_promise(struct paxos *p, const struct paxos_msg *m) {
     struct paxos_mark last = paxos__last(p);
     uint64_t from = max_u64(m->commit, p->log.base.index);
-    bool better = log_is_better(p, m) || PAXOS_MUTANT(12);
+    bool better = log_is_better(p, m) || TC_MUTANT("adopt-longest-log");
     if (paxos__log_holds(&p->log, &m->mark))
         from = m->mark.index;
     from = min_u64(from, last.index);
@@ -152,7 +152,7 @@ static bool may_prepare(const struct paxos *p, const struct paxos_msg *m) {
     if (m->config == NULL || !quorum_valid(m->config) || !quorum_may_vote(m->config, m->from))
         return false;
     TC_PROBE("paxos: a candidate that the own configuration does not name");
-    return m->config->version > committed->version || PAXOS_MUTANT(36);
+    return m->config->version > committed->version || TC_MUTANT("removed-replica-not-told");
 }
 
 tc_err paxos__recv_prepare(struct paxos *p, const struct paxos_msg *m) {
@@ -225,7 +225,7 @@ static void answer(struct paxos *p, const struct paxos_msg *m, bool matched) {
     }
     if (paxos__follow_quiet(p, m, matched))
         confirm_quiet(p, m, &r);
-    paxos__send(p, &r, PAXOS_MUTANT(1) ? AFTER_NOTHING : AFTER_INDEX);
+    paxos__send(p, &r, TC_MUTANT("follower-acks-before-sync") ? AFTER_NOTHING : AFTER_INDEX);
 }
 
 /* The sender leads at a ballot that may be followed: promise it, follow it, grant it a lease. */
@@ -255,7 +255,7 @@ static tc_err accept_entries(struct paxos *p, const struct paxos_msg *m) {
     TC_TRY(paxos__store_entries(p, m->entries, m->entry_count));
     uint64_t end = min_u64(m->mark.index + m->entry_count, paxos__log_last(&p->log));
     p->verified = max_u64(max_u64(p->verified, end), p->commit);
-    uint64_t limit = PAXOS_MUTANT(21) ? paxos__log_last(&p->log) : p->verified;
+    uint64_t limit = TC_MUTANT("commit-beyond-match") ? paxos__log_last(&p->log) : p->verified;
     p->commit = max_u64(p->commit, min_u64(m->commit, limit));
     p->archived = max_u64(p->archived, min_u64(m->archived, p->commit));
     return TC_OK;
@@ -265,7 +265,7 @@ tc_err paxos__recv_accept(struct paxos *p, const struct paxos_msg *m) {
     /* Who leads at a ballot has won it, whether the own configuration names it yet or not. */
     if (paxos_ballot_replica_id(m->ballot) != m->from)
         return TC_EINVAL;
-    if (m->ballot < p->promised && !PAXOS_MUTANT(4)) {
+    if (m->ballot < p->promised && !TC_MUTANT("accept-stale-ballot")) {
         TC_PROBE("paxos: an accept of a stale ballot was refused");
         TRACE(p, "recv accept " B_FMT " from %" PRIu32 ", promised " B_FMT " -> refuse, stale",
               B_ARGS(m->ballot), m->from, B_ARGS(p->promised));

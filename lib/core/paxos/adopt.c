@@ -5,7 +5,7 @@
 #include "core/paxos/paxos_private.h"
 
 bool paxos__log_better(const struct paxos_mark *a, const struct paxos_mark *b) {
-    if (PAXOS_MUTANT(12))
+    if (TC_MUTANT("adopt-longest-log"))
         return a->index > b->index;
     return a->ballot != b->ballot ? a->ballot > b->ballot : a->index > b->index;
 }
@@ -73,7 +73,7 @@ static void note_joined(struct paxos *p, uint32_t from, uint64_t begin, uint64_t
 /* Take the page of the best log that came with a promise, up to the first unreadable entry. */
 tc_err paxos__adopt(struct paxos *p, const struct paxos_msg *m) {
     size_t count = 0;
-    if (!paxos__log_holds(&p->log, &m->mark) && !PAXOS_MUTANT(33)) {
+    if (!paxos__log_holds(&p->log, &m->mark) && !TC_MUTANT("adopt-without-prefix-check")) {
         TC_PROBE("paxos: the suffix of a promise does not join the own log");
         p->restore = m->mark.index > p->commit ? m->mark : (struct paxos_mark){0};
         p->out->restore_index = p->restore.index;

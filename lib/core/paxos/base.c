@@ -58,7 +58,7 @@ tc_err paxos__installed(struct paxos *p, const struct paxos_event *ev) {
 
 bool paxos__log_reaches_tree(const struct paxos *p) {
     struct paxos_mark at = {.index = p->checkpoint, .chain = p->checkpoint_chain};
-    if (p->log_only || at.index <= p->commit || PAXOS_MUTANT(104))
+    if (p->log_only || at.index <= p->commit || TC_MUTANT("recovery-log-behind-tree"))
         return true;
     return at.index <= paxos__log_last(&p->log) &&
            (at.chain == 0 || paxos__log_holds(&p->log, &at));
@@ -67,13 +67,13 @@ bool paxos__log_reaches_tree(const struct paxos *p) {
 bool paxos__tree_astray(const struct paxos *p) {
     struct paxos_mark at = {.index = p->checkpoint, .chain = p->checkpoint_chain};
     return !p->log_only && at.chain != 0 && at.index > p->log.base.index && at.index <= p->commit &&
-           !paxos__log_holds(&p->log, &at) && !PAXOS_MUTANT(105);
+           !paxos__log_holds(&p->log, &at) && !TC_MUTANT("recovery-keeps-newer-tree");
 }
 
 uint64_t paxos_trim_max(const struct paxos *p) {
     if (paxos__tree_astray(p))
         return p->log.base.index;
-    uint64_t max = min_u64(PAXOS_MUTANT(17) ? UINT64_MAX : p->archived, p->commit);
+    uint64_t max = min_u64(TC_MUTANT("trim-unarchived-log") ? UINT64_MAX : p->archived, p->commit);
     max = min_u64(max, p->log_only ? p->applied : p->checkpoint);
     max = min_u64(max, p->durable);
     uint64_t unreadable = paxos__log_faulty_conf(&p->log, max);

@@ -14,7 +14,8 @@ void paxos__send_prepare(struct paxos *p, const struct peer *to, struct paxos_ma
 }
 
 void paxos__campaign(struct paxos *p, uint64_t resigned_ballot) {
-    uint64_t ballot = paxos_ballot(PAXOS_MUTANT(30) ? 1 : p->round_seen + 1, p->replica_id);
+    uint64_t ballot =
+        paxos_ballot(TC_MUTANT("forget-ballot-rounds") ? 1 : p->round_seen + 1, p->replica_id);
     TC_ASSERT(p->round_seen < (1ull << PAXOS_ROUND_BITS) - 1 && ballot > p->promised);
     if (resigned_ballot == 0) {
         TC_PROBE("paxos: a campaign because no leader was heard");
@@ -87,7 +88,7 @@ void paxos__candidate_advance(struct paxos *p) {
         return;
     }
     struct peer *best = paxos__best_promiser(p);
-    if (best && !PAXOS_MUTANT(11)) {
+    if (best && !TC_MUTANT("leader-skips-adoption")) {
         paxos__pull(p, best);
         return;
     }

@@ -107,7 +107,7 @@ static tc_err may_change(const struct paxos *p, const struct quorum_config *next
     bool settled = paxos__config_index(p) <= p->commit && p->commit >= p->lead_index;
     if (p->log.seal_index)
         return TC_EMOVED;
-    if (quorum_is_joint(now) || (!settled && !PAXOS_MUTANT(13)))
+    if (quorum_is_joint(now) || (!settled && !TC_MUTANT("overlapping-config-changes")))
         return TC_EBUSY;
     if (paxos__log_config_count(&p->log) >= PAXOS_CONFIGS_MAX ||
         p->log.count + 2 > PAXOS_LOG_COUNT_MAX)
@@ -138,7 +138,7 @@ tc_err paxos__configure(struct paxos *p, const struct paxos_event *ev) {
     if (!is_restatement(paxos__config(p), next))
         TC_TRY(may_step(p, next));
     p->out->first_index = paxos__log_last(&p->log) + 1;
-    if (PAXOS_MUTANT(14) && quorum_is_joint(next)) {
+    if (TC_MUTANT("no-joint-config") && quorum_is_joint(next)) {
         struct quorum_config at_once = {.version = next->version, .sets[0] = next->sets[1]};
         return paxos__append_conf(p, &at_once, ev->configure.driver);
     }
@@ -186,7 +186,7 @@ static void propose_final(struct paxos *p, const struct quorum_config *joint, ui
     struct quorum_config ignored;
     struct tc_slice driver = TC_SLICE_EMPTY;
     const struct paxos_entry *e = paxos__log_at(&p->log, index);
-    if (!PAXOS_MUTANT(106) && !find_successor(p, &next.sets[0], index))
+    if (!TC_MUTANT("leave-before-successor-knows") && !find_successor(p, &next.sets[0], index))
         return;
     if (e == NULL || e->body == NULL)
         TC_PROBE("paxos: a final configuration was proposed without the driver's bytes");
@@ -207,7 +207,7 @@ void paxos__advance_config(struct paxos *p) {
         p->resign_leaves = p->resign_leaves || removed;
         return;
     }
-    if (!settled && !(PAXOS_MUTANT(13) && quorum_is_joint(now)))
+    if (!settled && !(TC_MUTANT("overlapping-config-changes") && quorum_is_joint(now)))
         return;
     if (quorum_is_joint(now)) {
         if (p->log.count < PAXOS_LOG_COUNT_MAX)

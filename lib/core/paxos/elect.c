@@ -3,7 +3,7 @@
 #include "core/paxos/paxos_private.h"
 
 bool paxos__quarantined(const struct paxos *p) {
-    return p->now_ns < p->quarantine_until_ns && !PAXOS_MUTANT(8);
+    return p->now_ns < p->quarantine_until_ns && !TC_MUTANT("no-quarantine-after-start");
 }
 
 void paxos__follow(struct paxos *p, uint64_t ballot, const char *why) {
@@ -167,7 +167,7 @@ static void maybe_campaign(struct paxos *p) {
         TRACE(p, "a quorum hears no leader, but others went on without it -> ask only");
         return;
     }
-    if (paxos__granted_until(p) > p->now_ns && !PAXOS_MUTANT(9)) {
+    if (paxos__granted_until(p) > p->now_ns && !TC_MUTANT("promise-during-grant")) {
         TRACE(p, "a quorum hears no leader, own grant runs -> wait");
         return;
     }

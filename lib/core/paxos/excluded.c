@@ -12,7 +12,8 @@ bool paxos__excluded(const struct paxos *p) {
 /* A sender that the configuration committed here does not name must stop campaigning. */
 bool paxos__notify_removed(struct paxos *p, const struct paxos_msg *m) {
     const struct quorum_config *committed = paxos__log_config(&p->log, p->commit);
-    if ((m->type != PAXOS_PREVOTE && m->type != PAXOS_PREPARE) || PAXOS_MUTANT(36))
+    if ((m->type != PAXOS_PREVOTE && m->type != PAXOS_PREPARE) ||
+        TC_MUTANT("removed-replica-not-told"))
         return false;
     if (quorum_may_vote(committed, m->from) || quorum_may_vote(paxos__config(p), m->from))
         return false;
@@ -31,7 +32,7 @@ tc_err paxos__recv_removed(struct paxos *p, const struct paxos_msg *m) {
         return TC_ECORRUPT;
     if (m->config->version < paxos__config(p)->version ||
         quorum_may_vote(m->config, p->replica_id) || !paxos__log_named(&p->log, p->replica_id) ||
-        PAXOS_MUTANT(36))
+        TC_MUTANT("removed-replica-not-told"))
         return TC_OK;
     TRACE(p, "recv removed from %" PRIu32 ", configuration %" PRIu64 " -> outcast", m->from,
           m->config->version);

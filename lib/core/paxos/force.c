@@ -63,7 +63,8 @@ bool paxos__outlived(const struct paxos *p) {
     uint64_t version = paxos__config(p)->version;
     if (shown && shown->version > version)
         version = shown->version;
-    return generation_of_round(p->round_seen) > paxos_generation(version) && !PAXOS_MUTANT(101);
+    return generation_of_round(p->round_seen) > paxos_generation(version) &&
+           !TC_MUTANT("abandoned-replica-campaigns");
 }
 
 /* Above every one that this replica ever heard of. */
@@ -99,7 +100,8 @@ static tc_err check(const struct paxos *p, const struct force *f) {
 
 /* What is archived was committed, whoever else is lost. */
 static tc_err hold_archived(struct paxos *p, const struct paxos_mark *end) {
-    if (end->index <= p->log.base.index || paxos__log_holds(&p->log, end) || PAXOS_MUTANT(102))
+    if (end->index <= p->log.base.index || paxos__log_holds(&p->log, end) ||
+        TC_MUTANT("recovery-ignores-archive"))
         return TC_OK;
     if (end->index <= p->commit)
         return TC_ECORRUPT;
@@ -129,7 +131,7 @@ tc_err paxos__force(struct paxos *p, const struct paxos_event *ev) {
     tc_buf_clear(&p->force);
     tc_buf_append(&p->force, &f, sizeof f);
     tc_buf_append_slice(&p->force, ev->force.driver);
-    if (!PAXOS_MUTANT(103))
+    if (!TC_MUTANT("recovery-keeps-generation"))
         p->round_seen = next_generation(p) << PAXOS_GENERATION_ROUND_BITS;
     paxos__campaign(p, /* resigned_ballot= */ 0);
     return TC_OK;
@@ -147,7 +149,7 @@ void paxos__force_config(struct paxos *p) {
                     left.count)) { /* an adopted one may have decided otherwise */
         uint64_t generation = generation_of_round(paxos_ballot_round(p->ballot));
         struct quorum_config next = {.version = generation << PAXOS_GENERATION_VERSION_BITS};
-        if (PAXOS_MUTANT(103))
+        if (TC_MUTANT("recovery-keeps-generation"))
             next.version = now->version + 1;
         for (uint32_t i = 0; i < left.count; i++)
             next.sets[0].members[next.sets[0].count++] = *quorum_find(now, left.replica_ids[i]);

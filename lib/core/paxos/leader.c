@@ -74,7 +74,7 @@ static uint64_t peer_match(const struct paxos *p, const struct peer *f) {
 
 bool paxos__lease_valid(const struct paxos *p) {
     struct quorum_value values[PAXOS_PEERS_MAX + 1];
-    uint64_t now = PAXOS_MUTANT(22) ? p->before_ns : p->now_ns;
+    uint64_t now = TC_MUTANT("lease-check-stale-clock") ? p->before_ns : p->now_ns;
     uint64_t rho = p->opt.drift_ppm;
     uint64_t length = p->opt.lease_ns / (1000000 + rho) * (1000000 - rho);
     if (p->role != PAXOS_LEADER || p->resigning)
@@ -86,7 +86,8 @@ bool paxos__lease_valid(const struct paxos *p) {
 
 static void advance_commit(struct paxos *p) {
     struct quorum_value values[PAXOS_PEERS_MAX + 1];
-    uint64_t own = PAXOS_MUTANT(2) ? last_index(p) : paxos__sound(p, p->durable);
+    uint64_t own =
+        TC_MUTANT("leader-counts-unsynced-entry") ? last_index(p) : paxos__sound(p, p->durable);
     size_t count = collect(p, values, own, peer_match);
     uint64_t reached = paxos__reached(p, values, count);
     uint64_t before = p->commit;
@@ -94,7 +95,7 @@ static void advance_commit(struct paxos *p) {
         return;
     /* An entry of an older ballot may be overwritten even when a quorum holds it; it is committed
      * by the first own entry above it. */
-    if (reached < p->lead_index && !PAXOS_MUTANT(10)) {
+    if (reached < p->lead_index && !TC_MUTANT("commit-old-ballot-by-count")) {
         TC_PROBE("paxos: older-ballot entries on a quorum waited for an own entry");
         return;
     }

@@ -14,9 +14,10 @@ uint64_t paxos__config_index(const struct paxos *p) {
 }
 
 uint64_t paxos__reached(const struct paxos *p, const struct quorum_value *values, size_t count) {
-    const struct quorum_config *c =
-        PAXOS_MUTANT(29) ? paxos__log_config(&p->log, p->commit) : paxos__config(p);
-    if (PAXOS_MUTANT(35)) {
+    const struct quorum_config *c = TC_MUTANT("commit-by-old-config")
+                                        ? paxos__log_config(&p->log, p->commit)
+                                        : paxos__config(p);
+    if (TC_MUTANT("joint-quorum-one-set")) {
         struct quorum_config half = *c;
         half.sets[1].count = 0;
         return quorum_reached(&half, values, count);
@@ -25,7 +26,7 @@ uint64_t paxos__reached(const struct paxos *p, const struct quorum_value *values
 }
 
 bool paxos__has(const struct paxos *p, const uint32_t *replica_ids, size_t count) {
-    if (PAXOS_MUTANT(35)) {
+    if (TC_MUTANT("joint-quorum-one-set")) {
         struct quorum_config half = *paxos__config(p);
         half.sets[1].count = 0;
         return quorum_has(&half, replica_ids, count);

@@ -52,7 +52,7 @@ void paxos__ask_snapshot(struct paxos *p, uint32_t replica_id) {
 void paxos__promise(struct paxos *p, uint64_t ballot) {
     TC_ASSERT(ballot > p->promised);
     p->promised = ballot;
-    p->hardstate = !PAXOS_MUTANT(3);
+    p->hardstate = !TC_MUTANT("promise-not-durable");
     if (p->hardstate)
         p->hard_seq = p->seq + 1; /* this step's unit: not durable before it is even written */
     paxos__see_round(p, ballot);

@@ -2,10 +2,6 @@
  * is done for the role that the replica has now. */
 #include "core/paxos/paxos_private.h"
 
-#ifdef PAXOS_MUTANTS
-unsigned paxos_mutant;
-#endif
-
 const struct quorum_config *paxos__config(const struct paxos *p) {
     return paxos__log_config(&p->log, UINT64_MAX);
 }
@@ -126,11 +122,11 @@ static void faulty(struct paxos *p, uint64_t index) {
 }
 
 static tc_err read_err(const struct paxos *p) {
-    if (PAXOS_MUTANT(24))
+    if (TC_MUTANT("follower-serves-strong-read"))
         return TC_OK;
     if (!paxos__serving(p))
         return TC_ENOTLEADER;
-    return paxos__lease_valid(p) || PAXOS_MUTANT(6) ? TC_OK : TC_EUNAVAILABLE;
+    return paxos__lease_valid(p) || TC_MUTANT("read-without-lease") ? TC_OK : TC_EUNAVAILABLE;
 }
 
 static tc_err handle(struct paxos *p, const struct paxos_event *ev) {
@@ -209,7 +205,7 @@ tc_err paxos_step(struct paxos *p, const struct paxos_event *ev, struct paxos_ou
         paxos__leader_advance(p);
     if (p->role == PAXOS_LEADER)
         paxos__advance_quiet(p);
-    if (p->role == PAXOS_FOLLOWER && paxos__excluded(p) && !PAXOS_MUTANT(36))
+    if (p->role == PAXOS_FOLLOWER && paxos__excluded(p) && !TC_MUTANT("removed-replica-not-told"))
         paxos__become_excluded(p);
     paxos__out_end(p);
     apply_nothing(p, out->apply_index);

@@ -11,19 +11,12 @@
 #define TC_CORE_PAXOS_PRIVATE_H
 
 #include "base/assert.h"
+#include "base/mutant.h"
 #include "base/probe.h"
 #include "core/paxos/paxos.h"
 #include "core/paxos/paxos_state.h"
 
 #include <inttypes.h>
-
-/* Deliberate faults for the simulator's own test: zero in shipped builds. */
-#ifdef PAXOS_MUTANTS
-extern unsigned paxos_mutant;
-#define PAXOS_MUTANT(n) (paxos_mutant == (n))
-#else
-#define PAXOS_MUTANT(n) (0)
-#endif
 
 #define PAXOS_ROUND_LEAP_MAX (1ull << 32)
 /* Ballot of a restore mark: what leads there was committed, for the archive says so. */

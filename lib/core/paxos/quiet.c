@@ -41,8 +41,10 @@ void paxos__drop_slots(struct paxos *p) {
 
 /* The peer's node is the one that confirmed, and has let nobody else have what it promised. */
 static bool confirmed(const struct paxos *p, const struct peer *f) {
-    bool boot = support_acker_boot(p->support, f->slot) == f->fort_boot || PAXOS_MUTANT(54);
-    bool epoch = support_acker_epoch(p->support, f->slot) == f->fort_epoch || PAXOS_MUTANT(94);
+    bool boot = support_acker_boot(p->support, f->slot) == f->fort_boot ||
+                TC_MUTANT("support-ignores-boot-id");
+    bool epoch = support_acker_epoch(p->support, f->slot) == f->fort_epoch ||
+                 TC_MUTANT("support-ignores-epoch");
     return boot && epoch;
 }
 
@@ -66,7 +68,7 @@ void paxos__wake_peer(struct paxos *p, struct peer *f) {
     f->heard_ns = paxos__heard(p, f);
     f->asked_quiet = f->quiet = false;
     p->quiet_number++;
-    if (PAXOS_MUTANT(91))
+    if (TC_MUTANT("woken-group-not-listed"))
         return;
     struct support_wake wake = {.group_id = p->group_id, .number = p->quiet_number};
     support_wake(p->support, f->slot, wake);
@@ -196,7 +198,7 @@ void paxos__check_peers_support(struct paxos *p) {
 /* ---- follower -------------------------------------------------------------------------------- */
 
 uint64_t paxos__granted_until(const struct paxos *p) {
-    if (!p->fortified || PAXOS_MUTANT(92))
+    if (!p->fortified || TC_MUTANT("promise-during-node-support"))
         return p->grant_until_ns;
     return max_u64(p->grant_until_ns, support_until_ns(p->support, p->fort_slot, p->fort_boot));
 }
@@ -232,7 +234,7 @@ void paxos__unfortify(struct paxos *p) {
 /* About to promise to somebody else although the leader has not said that its lease is over: its
  * node must never again count what this one acknowledged (M53). */
 void paxos__renounce(struct paxos *p) {
-    if (p->fortified && !PAXOS_MUTANT(53))
+    if (p->fortified && !TC_MUTANT("promise-without-epoch-bump"))
         support_raise(p->support, p->fort_slot, p->fort_epoch);
 }
 

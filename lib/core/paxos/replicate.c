@@ -109,7 +109,7 @@ static void rewind_to(struct paxos *p, struct peer *f, const struct paxos_msg *m
  * archive, so that a later leader must have been: then this one has had its time. Or somebody is
  * wrong. */
 static tc_err contradicted(struct paxos *p, const struct paxos_msg *m) {
-    if (PAXOS_MUTANT(5))
+    if (TC_MUTANT("count-old-ballot-acks"))
         return TC_OK;
     if (m->commit < m->mark.index)
         return TC_ECORRUPT;
@@ -121,7 +121,7 @@ static tc_err contradicted(struct paxos *p, const struct paxos_msg *m) {
 static tc_err matched(struct paxos *p, struct peer *f, const struct paxos_msg *m) {
     uint64_t match = m->mark.index;
     bool beside = match >= p->log.base.index && !paxos__log_holds(&p->log, &m->mark);
-    if (match > paxos__log_last(&p->log) || (beside && !PAXOS_MUTANT(5)))
+    if (match > paxos__log_last(&p->log) || (beside && !TC_MUTANT("count-old-ballot-acks")))
         return contradicted(p, m);
     if (f->mode == PEER_SNAPSHOT && match < p->log.base.index)
         return TC_OK;
@@ -142,7 +142,8 @@ static tc_err matched(struct paxos *p, struct peer *f, const struct paxos_msg *m
 tc_err paxos__recv_accepted(struct paxos *p, const struct paxos_msg *m) {
     struct peer *f = paxos__peer(p, m->from);
     paxos__see_round(p, m->seen_ballot);
-    if (f == NULL || p->role != PAXOS_LEADER || (m->ballot != p->ballot && !PAXOS_MUTANT(5)))
+    if (f == NULL || p->role != PAXOS_LEADER ||
+        (m->ballot != p->ballot && !TC_MUTANT("count-old-ballot-acks")))
         return TC_OK;
     if (m->flags & PAXOS_F_REFUSED) {
         if (m->seen_ballot <= p->ballot)
@@ -158,7 +159,7 @@ tc_err paxos__recv_accepted(struct paxos *p, const struct paxos_msg *m) {
         f->has_tree = (m->flags & PAXOS_F_BTREE) != 0;
         f->quarantined = (m->flags & PAXOS_F_QUARANTINE) != 0;
     }
-    uint64_t echo = PAXOS_MUTANT(7) ? p->now_ns : m->echo_ns;
+    uint64_t echo = TC_MUTANT("lease-starts-at-ack") ? p->now_ns : m->echo_ns;
     if (echo <= p->now_ns && echo >= p->echo_floor_ns && echo > f->echo_ns)
         f->echo_ns = echo;
     if (m->flags & PAXOS_F_MISMATCH) {

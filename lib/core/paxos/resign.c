@@ -29,7 +29,7 @@ static bool can_campaign(const struct paxos *p, const struct peer *f) {
 
 /* It has answered the question, and lags by no more than what a pipeline holds. */
 static bool answered(const struct paxos *p, const struct peer *f) {
-    bool fresh = f->echo_ns >= p->resign_asked_ns || PAXOS_MUTANT(95);
+    bool fresh = f->echo_ns >= p->resign_asked_ns || TC_MUTANT("transfer-without-probe");
     return can_campaign(p, f) && fresh && f->has_tree && f->mode == PEER_REPLICATE &&
            f->match + p->opt.window_count_max >= paxos__log_last(&p->log);
 }
@@ -135,7 +135,7 @@ static void step_down(struct paxos *p, const struct peer *successor) {
         p->take_back_at_ns = patience_ns(p);
     }
     p->resigning = false;
-    if (PAXOS_MUTANT(20))
+    if (TC_MUTANT("lease-kept-after-transfer"))
         return;
     TC_PROBE("paxos: a leader handed over");
     paxos__follow(p, 0, "resigned");

@@ -49,7 +49,7 @@ static tc_err load_entries(struct paxos *p, const struct paxos_recovery *r) {
  * chosen: a checkpoint says nothing about a log that does not hold its place. */
 static uint64_t commit_at_start(const struct paxos *p, const struct paxos_recovery *r) {
     struct paxos_mark at = {.index = r->checkpoint_index, .chain = r->checkpoint_chain};
-    if (PAXOS_MUTANT(70))
+    if (TC_MUTANT("checkpoint-trusts-stale-log"))
         return at.index < paxos__log_last(&p->log) ? at.index : paxos__log_last(&p->log);
     if (r->log_only || at.index == p->log.base.index || !paxos__log_holds(&p->log, &at)) {
         if (at.index > p->log.base.index && !r->log_only)
@@ -78,11 +78,12 @@ static void start(struct paxos *p, const struct paxos_recovery *r) {
     p->archived = r->archived;
     p->durable = last;
     p->commit = commit_at_start(p, r);
-    if (PAXOS_MUTANT(19))
+    if (TC_MUTANT("restart-commits-whole-log"))
         p->commit = last;
     /* Grants are volatile: whatever this replica granted before it stopped runs out first. One that
      * never promised anything cannot have granted anything. */
-    p->quarantine_until_ns = virgin || PAXOS_MUTANT(8) ? 0 : p->now_ns + p->opt.lease_ns;
+    p->quarantine_until_ns =
+        virgin || TC_MUTANT("no-quarantine-after-start") ? 0 : p->now_ns + p->opt.lease_ns;
     p->suspect_at_ns = p->now_ns + (virgin ? 0 : p->opt.suspect_ns);
     p->suspect_at_ns += paxos__jitter(p, p->opt.beat_ns);
     paxos__sync_peers(p);

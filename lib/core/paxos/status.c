@@ -57,7 +57,7 @@ static bool check_leader(const struct paxos *p) {
     struct paxos_entry *lead = paxos__log_at(&p->log, p->lead_index);
     if (p->leader != p->replica_id || paxos_ballot_replica_id(p->ballot) != p->replica_id)
         return false;
-    if (p->promised != p->ballot && !PAXOS_MUTANT(4))
+    if (p->promised != p->ballot && !TC_MUTANT("accept-stale-ballot"))
         return false;
     if (lead && (lead->type != PAXOS_LEAD || lead->ballot != p->ballot))
         return false;
@@ -101,7 +101,7 @@ bool paxos_check(const struct paxos *p) {
     if (p->log_only && p->role == PAXOS_CANDIDATE)
         return false;
     if (p->verified > last || p->ballot > p->promised)
-        return PAXOS_MUTANT(4);
+        return TC_MUTANT("accept-stale-ballot");
     if (p->role == PAXOS_CANDIDATE && p->ballot != p->promised)
         return false;
     if (p->role == PAXOS_LEADER && !check_leader(p))

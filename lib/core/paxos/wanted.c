@@ -33,7 +33,7 @@ static bool absent_block(struct paxos *p, const struct quorum_config *c) {
 static bool drop_wanted(struct paxos *p) {
     const struct quorum_config *there = paxos__log_config(&p->log, p->want.index - 1);
     bool blocked = absent_block(p, there) && absent_block(p, paxos__config(p));
-    if (!blocked && !PAXOS_MUTANT(34))
+    if (!blocked && !TC_MUTANT("drop-unreadable-entry"))
         return false;
     TC_PROBE("paxos: an unreadable entry was dropped, a blocking set never had it");
     TRACE(p, "a blocking set never had " AT_FMT " -> drop it", AT_ARGS(p->want));

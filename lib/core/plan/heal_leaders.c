@@ -43,7 +43,7 @@ static bool may_lead(const struct plan_snapshot *s, const struct spread *d,
 }
 
 static uint64_t weight(const struct plan_group *g) {
-    return PLAN_GROUP_LOAD + (TC_MUTANT(237) ? 0 : g->load);
+    return PLAN_GROUP_LOAD + (TC_MUTANT("balance-leaders-by-count") ? 0 : g->load);
 }
 
 /* A retired group's replicas go one after the other, and its leader does nothing. */
@@ -84,7 +84,9 @@ struct transfer {
 static void consider(const struct plan_snapshot *s, const struct plan_group *g,
                      const struct spread *d, struct transfer *best) {
     uint64_t carried = weight(g), here = d->load[g->leader_node];
-    uint64_t least = carried + (TC_MUTANT(235) ? 0 : carried / 2 + here / PLAN_EVEN_SHARE);
+    uint64_t least =
+        carried +
+        (TC_MUTANT("leader-move-no-hysteresis") ? 0 : carried / 2 + here / PLAN_EVEN_SHARE);
     for (uint32_t i = 0; i < g->member_count; i++) {
         const struct plan_member *m = &g->members[i];
         if (m->replica_id == g->leader_replica_id || !may_lead(s, d, m) ||

@@ -45,7 +45,7 @@ static uint32_t busiest(const struct plan_snapshot *s) {
         if (best == PLAN_NODE_NONE || n->busy > s->nodes[best].busy)
             best = i;
     }
-    if (best == PLAN_NODE_NONE || TC_MUTANT(236))
+    if (best == PLAN_NODE_NONE || TC_MUTANT("replica-move-no-hysteresis"))
         return best;
     bool needs_help = s->nodes[best].busy >= BUSY &&
                       (uint64_t)s->nodes[best].busy * count * 100 > (uint64_t)sum * (100 + BUSIER);
@@ -55,7 +55,7 @@ static uint32_t busiest(const struct plan_snapshot *s) {
 static bool is_settled(const struct plan_snapshot *s, const struct plan_group *g, uint32_t node) {
     const struct plan_replica *r = plan__replica(s, g->group_id, node);
     return r && r->here_ms >= STOOD_MS && !g->retired && !g->changing &&
-           (g->load < SPLITS || TC_MUTANT(283));
+           (g->load < SPLITS || TC_MUTANT("move-hot-replica"));
 }
 
 struct move {
@@ -73,7 +73,8 @@ static void consider(const struct plan_snapshot *s, const struct plan_group *g,
         uint64_t there = n->busy + part, here = from - part;
         uint64_t busier = there > here ? there : here;
         if (!tc_slice_eq(n->zone, m->zone) || n->leads_not || busier >= best->busier ||
-            (busier + part / 2 > from && !TC_MUTANT(236)) || !plan__fits(s, g, m, to))
+            (busier + part / 2 > from && !TC_MUTANT("replica-move-no-hysteresis")) ||
+            !plan__fits(s, g, m, to))
             continue;
         *best = (struct move){g, m, to, busier};
     }

@@ -93,7 +93,7 @@ static void credit_flows(struct quota *q, const struct quota_report *report, uin
         q->credit_mu += limit * (int64_t)least(passed_us, 600 * US_PER_S) / (int64_t)US_PER_S;
         q->at_ns += passed_us * 1000;
     }
-    if (report->knows_credit && !TC_MUTANT(205))
+    if (report->knows_credit && !TC_MUTANT("quota-account-not-transferred"))
         q->credit_mu = within(q->credit_mu, INT64_MIN, report->credit_mu);
     q->credit_mu = within(q->credit_mu, -limit * OWED_S, saved);
 }
@@ -145,7 +145,7 @@ static uint64_t take_used(struct router *r, const struct quota_report *report,
     *ret_refused_mu = first ? 0 : report->refused_mu - r->refused_mu;
     r->used_mu = report->used_mu;
     r->refused_mu = report->refused_mu;
-    if (report->since_first_ns > OUTAGE_NS && !TC_MUTANT(206))
+    if (report->since_first_ns > OUTAGE_NS && !TC_MUTANT("quota-outage-charged-at-once"))
         used_mu /= report->since_first_ns / NS_PER_S;
     return used_mu;
 }
@@ -206,11 +206,11 @@ static uint64_t scarce(const struct quota *q, struct router *me, uint64_t total_
     /* A router asks again as soon as it has run dry, or wants no more. */
     uint64_t silent_ns = 2 * interval_ns + NS_PER_S * QUOTA_UNIT_MU / most(me->demand_mu, 1);
     uint64_t counts_ns = most(g->next_ms * MS_NS * 3 / 2, silent_ns);
-    if (TC_MUTANT(207)) /* forgotten before the router may ask again */
+    if (TC_MUTANT("quota-demand-expires-early")) /* forgotten before the router may ask again */
         counts_ns = NEXT_MS_MIN * MS_NS;
     if (wanted_mu > level_mu)
         me->until_ns = now_ns + least(counts_ns, DEMAND_NS);
-    if (TC_MUTANT(203))
+    if (TC_MUTANT("quota-shares-by-demand"))
         return budget_mu * (me->demand_mu * PERMILLE / total_mu) / PERMILLE;
     return least(wanted_mu, level_mu);
 }
@@ -230,7 +230,7 @@ static struct quota_grant grant(struct quota *q, struct router *me, uint64_t int
         g.rate_mu = scarce(q, me, total_mu, count, interval_ns, &g, now_ns);
     else
         g.rate_mu = me->demand_mu + me->demand_mu / 4 + (budget_mu - total_mu) / most(count, 1);
-    if (now_ns < me->cap_ns && !TC_MUTANT(208))
+    if (now_ns < me->cap_ns && !TC_MUTANT("quota-takeover-overshares"))
         g.rate_mu = least(g.rate_mu, me->cap_mu);
     q->budget_mu = budget_mu;
     g.hold_mu = least(q->limit.rate_mu, g.rate_mu * PERMILLE / plenty_of(q));
@@ -249,7 +249,7 @@ struct quota_grant quota_take_report(struct quota *q, const struct quota_limit *
         return (struct quota_grant){.next_ms = NEXT_MS_MAX, .credit_mu = q->credit_mu};
     uint64_t refused_mu, used_mu = take_used(me, report, &refused_mu);
     uint64_t interval_ns = me->seen_ns && now_ns > me->seen_ns ? now_ns - me->seen_ns : 0;
-    if (!TC_MUTANT(201))
+    if (!TC_MUTANT("quota-usage-not-charged"))
         q->credit_mu =
             within(q->credit_mu - (int64_t)used_mu, -(int64_t)limit->rate_mu * OWED_S, INT64_MAX);
     take_demand(me, report, used_mu + refused_mu, now_ns);

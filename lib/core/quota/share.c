@@ -101,7 +101,8 @@ uint64_t quota_share_due(const struct quota_share *s, uint64_t now_ns) {
         return s->silent_count == 1 ? now_ns : every_ns;
     if (now_ns >= s->lease_ns)
         return now_ns;
-    if (s->bucket.tokens_mu > 0 || s->total.refused_mu == s->asked.refused_mu || TC_MUTANT(204))
+    if (s->bucket.tokens_mu > 0 || s->total.refused_mu == s->asked.refused_mu ||
+        TC_MUTANT("quota-no-urgent-report"))
         return every_ns;
     uint64_t dry_ns = most(s->next_ns, s->asked_ns + (uint64_t)DRY_ASK_MS * MS_NS);
     return dry_ns < every_ns ? dry_ns : every_ns;
@@ -119,7 +120,8 @@ struct quota_report quota_share_ask(struct quota_share *s, uint64_t now_ns) {
     struct quota_report r = {
         .used_mu = s->total.used_mu,
         .refused_mu = s->total.refused_mu,
-        .recent_mu = s->total.used_mu - (TC_MUTANT(202) ? s->asked : s->answered).used_mu,
+        .recent_mu =
+            s->total.used_mu - (TC_MUTANT("quota-reports-deltas") ? s->asked : s->answered).used_mu,
         .since_first_ns = s->first_ns ? now_ns - s->first_ns : 0,
         .hold_mu = now_ns < s->lease_ns ? s->grant.hold_mu : 0,
         .knows_credit = s->knows_credit,
@@ -149,7 +151,7 @@ void quota_share_answered(struct quota_share *s, const struct quota_grant *grant
 }
 
 void quota_share_unanswered(struct quota_share *s, uint32_t routers, uint64_t now_ns) {
-    if (routers > 0 && !TC_MUTANT(209))
+    if (routers > 0 && !TC_MUTANT("quota-router-assumes-alone"))
         s->routers = routers;
     s->asking = false;
     if (s->asked_first_ns != 0)

@@ -84,7 +84,7 @@ void intake__drop(struct intake_group *g) {
 static tc_err make_durable(struct intake *in, struct intake_group *g) {
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     archive_manifest_key(g->group_id, g->manifest.version, key);
-    tc_err err = TC_MUTANT(341) ? TC_OK : objstore_sync(in->store, key);
+    tc_err err = TC_MUTANT("archiver-acks-unsynced-name") ? TC_OK : objstore_sync(in->store, key);
     if (err != TC_OK)
         intake__drop(g);
     return err;

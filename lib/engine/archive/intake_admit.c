@@ -140,7 +140,7 @@ tc_err intake__admit(struct intake *in, const struct intake_offer *o, struct int
     struct intake_owner *owner = &in->owner;
     struct intake_group *system = NULL;
     bool proven = false;
-    if (!in->requires_owner || TC_MUTANT(340) ||
+    if (!in->requires_owner || TC_MUTANT("archiver-admits-other-cluster") ||
         (o->cluster_id != 0 && o->cluster_id == owner->cluster_id))
         return TC_OK;
     if (o->cluster_id == 0 && owner->proven && o->segment.group_id != SYSTEM_GID)

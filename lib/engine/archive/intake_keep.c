@@ -22,7 +22,7 @@ tc_err intake__read_bundles(struct intake *in) {
     tc_err err = archive_tails_renew(in->tails);
     archive_bundle_key(in->tails->number, key);
     if (err == TC_OK && in->tails->number != 0 &&
-        !TC_MUTANT(341)) /* its writer synced all before it */
+        !TC_MUTANT("archiver-acks-unsynced-name")) /* its writer synced all before it */
         err = objstore_sync(in->store, key);
     in->counters.bundles_damaged += err == TC_OK && !in->tails_known && in->tails->damaged != 0;
     in->tails_known = err == TC_OK;

@@ -38,14 +38,14 @@ tc_err intake__check_timeline(struct intake *in) {
     bool changed = false;
     TC_TRY(archive_timeline_check(in->store, &in->timeline, &changed));
     in->timeline_is_fresh = true;
-    if (changed && !TC_MUTANT(308))
+    if (changed && !TC_MUTANT("archiver-keeps-stale-cache"))
         forget_archive(in);
     return TC_OK;
 }
 
 void intake__note_generation(struct intake_group *g) {
     const struct archive_manifest *m = &g->manifest;
-    if (m->segment_count == 0 || TC_MUTANT(308))
+    if (m->segment_count == 0 || TC_MUTANT("archiver-keeps-stale-cache"))
         return;
     uint64_t round = paxos_ballot_round(m->segments[m->segment_count - 1].last_ballot);
     uint64_t generation = round >> PAXOS_GENERATION_ROUND_BITS;
@@ -65,7 +65,7 @@ static bool contradicts(const struct intake *in, const struct intake_group *g,
 }
 
 tc_err intake__refresh(struct intake *in, struct intake_group *g, const struct intake_offer *o) {
-    if (!contradicts(in, g, o) || TC_MUTANT(308))
+    if (!contradicts(in, g, o) || TC_MUTANT("archiver-keeps-stale-cache"))
         return TC_OK;
     TC_TRY(intake__check_timeline(in));
     return intake__reload(in, g);

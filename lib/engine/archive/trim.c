@@ -65,14 +65,15 @@ static void need_extent(const struct need *n, struct archive_extent e) {
     const struct archive_manifest *m = n->m;
     for (size_t i = segment_after(m, e.snapshot);
          i < m->segment_count && reads_log(&e, m->segments[i].first, m->segments[i].last); i++)
-        n->segments[i] = !TC_MUTANT(274) || m->segments[i].first > e.snapshot + 1;
+        n->segments[i] =
+            !TC_MUTANT("trim-one-segment-too-many") || m->segments[i].first > e.snapshot + 1;
     for (size_t i = 0; i < m->snapshot_count; i++)
         n->snapshots[i] |= m->snapshots[i].index == e.snapshot;
 }
 
 static void need_moments(const struct need *n, const struct archive_moments *moments) {
     const struct archive_manifest *m = n->m;
-    uint64_t since_ms = TC_MUTANT(273) ? UINT64_MAX : moments->since_ms;
+    uint64_t since_ms = TC_MUTANT("trim-picks-newer-snapshot") ? UINT64_MAX : moments->since_ms;
     uint64_t oldest = archive_extent_at(m, since_ms, n->sound_index).snapshot;
     need_extent(n, (struct archive_extent){.snapshot = oldest, .last = UINT64_MAX});
     for (size_t i = 0; i < m->snapshot_count; i++)

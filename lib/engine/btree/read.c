@@ -34,7 +34,7 @@ const char *btree__check_tree_page(const uint8_t *data, uint32_t page, uint64_t 
                                    uint32_t level, uint32_t crc) {
     const struct btree_page *p = (const struct btree_page *)(const void *)data;
     uint32_t actual = crc_of(data, BTREE_PAGE_BYTES);
-    if (TC_MUTANT(59) && level == 0)
+    if (TC_MUTANT("skip-leaf-checksum") && level == 0)
         actual = p->crc; /* a leaf's checksum is believed, not computed */
     const char *what = check_identity(p, actual, crc, page, group_id);
     if (what)

@@ -115,7 +115,9 @@ static enum heal_opinion here(struct store *s, const Tercet__Pb__ReplicaAliveReq
     if (!tc_slice_eq(proto_slice(req->store_uuid), tc_slice(s->uuid, STORE_UUID_BYTES)))
         return HEAL_LOST;
     if (r == NULL)
-        return store__replica_is_free(s, req->group_id) && !TC_MUTANT(83) ? HEAL_ABSENT : HEAL_LOST;
+        return store__replica_is_free(s, req->group_id) && !TC_MUTANT("absent-replica-not-reported")
+                   ? HEAL_ABSENT
+                   : HEAL_LOST;
     if (r->fence == FENCE_ROLLED_BACK)
         return HEAL_ABSENT;
     bool alive =

@@ -49,8 +49,8 @@ static void update_known(struct store *s) {
     if (s->clock_known || !clocks_answered(&s->clocks))
         return;
     bool waited = s->clock_answered_ns != 0 && store__clock_waited_since(s, s->clock_answered_ns);
-    s->clock_known =
-        has_majority(s) || support_all_answered(s->support) || waited || TC_MUTANT(363);
+    s->clock_known = has_majority(s) || support_all_answered(s->support) || waited ||
+                     TC_MUTANT("trust-first-clock");
 }
 
 void store__clock_hear(struct store *s, const uint8_t *peer, uint64_t sent_ns,
@@ -60,7 +60,7 @@ void store__clock_hear(struct store *s, const uint8_t *peer, uint64_t sent_ns,
     uint32_t slot = support_find(s->support, peer);
     if (slot == 0)
         return;
-    bool own = ack->clock_id == s->clock_id, silent = own || TC_MUTANT(96);
+    bool own = ack->clock_id == s->clock_id, silent = own || TC_MUTANT("trust-wrong-clock");
     uint32_t id = ack->clock_id ? ack->clock_id | CLOCK_ID : slot;
     const char *addr = store__addresses_find(s, tc_slice(peer, STORE_UUID_BYTES));
     clocks_hear(&s->clocks, id, sent_ns, store__now_ns(s), silent ? 0 : ack->wall_ns);

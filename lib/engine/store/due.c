@@ -70,7 +70,7 @@ static void judge_time(struct store *s, uint64_t now_ns) {
 }
 
 bool store__due_has_time(const struct store *s) {
-    return (!s->due.starving && !s->due.pressed) || TC_MUTANT(104);
+    return (!s->due.starving && !s->due.pressed) || TC_MUTANT("leader-search-unpaced");
 }
 
 /* ---- looking */

@@ -107,7 +107,7 @@ struct store_batch *store_batch_take(struct store *s) {
     if (s->batch->wal || s->failed)
         return NULL;
     s->batch->wal = wal_batch_take(s->wal);
-    if (TC_MUTANT(1)) /* the batch counts as synced before it is */
+    if (TC_MUTANT("ack-before-sync")) /* the batch counts as synced before it is */
         became_durable(s, wal_last_lsn(s->wal));
     if (s->batch->wal == NULL)
         return NULL;
@@ -133,7 +133,7 @@ tc_err store_batch_done(struct store *s, struct store_batch *b, tc_err err) {
             store__fail_write(s, "a write of the log failed");
         return TC_EIO;
     }
-    if (TC_MUTANT(1) && lsn < s->durable_lsn)
+    if (TC_MUTANT("ack-before-sync") && lsn < s->durable_lsn)
         lsn = s->durable_lsn;
     TC_ASSERT(lsn >= s->durable_lsn);
     s->counters.batches++;

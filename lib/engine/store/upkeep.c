@@ -54,7 +54,7 @@ static void trim(struct replica *r, bool pressure) {
 /* Without an archive the applied log counts as archived. */
 static void assume_archived(struct replica *r) {
     uint64_t known = lower(r->reported, r->status.commit);
-    bool archive = r->store->options.archive_required && !TC_MUTANT(56);
+    bool archive = r->store->options.archive_required && !TC_MUTANT("trim-on-local-checkpoint");
     if (archive || known <= r->status.archived)
         return;
     struct paxos_event ev = {.type = PAXOS_EV_ARCHIVED, .index = known};

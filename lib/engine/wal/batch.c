@@ -173,7 +173,7 @@ tc_err wal_batch_write(struct wal_batch *b) {
         TC_TRY(encode_record(b, &b->queue.records[i]));
     encode_frame(b, b->memory + b->frame.tail_offset, WAL_FRAME_TAIL);
     tc_err err = tc_file_write_at(b->file, b->frame.batch_offset, b->memory, b->frame.batch_bytes);
-    if (TC_MUTANT(58) && err == TC_EIO)
+    if (TC_MUTANT("retry-failed-sync") && err == TC_EIO)
         err = tc_file_sync(b->file); /* the second sync says yes, the pages are gone */
     TC_TRY(err);
     uint8_t mark[WAL_MARK_BYTES];

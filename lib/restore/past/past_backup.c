@@ -34,7 +34,7 @@ tc_err past_open_backup(const struct pass_env *env, const struct pass_nodes *nod
         tc_buf_printf(ret_why, "%s: %s", b->plan,
                       err == TC_ECORRUPT ? "the restore plan is missing or damaged"
                                          : objstore_why(env->store, err));
-    if (err == TC_OK && TC_MUTANT(303))
+    if (err == TC_OK && TC_MUTANT("restore-reads-old-catalog"))
         err = past__read_tables(p, ret_why);
     if (err != TC_OK) {
         past_close(p);

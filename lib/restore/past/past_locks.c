@@ -64,7 +64,7 @@ static tc_err decide(struct reference *home, struct past_locked *l, uint64_t tab
     index_outcome_key(l->words.token, l->words.home_key, &at);
     tc_err err = reference_get(home, tc_buf_slice(&at), &value);
     tc_buf_deinit(&at);
-    l->decided = err == TC_ENOTFOUND || TC_MUTANT(270);
+    l->decided = err == TC_ENOTFOUND || TC_MUTANT("restore-ignores-lock-outcome");
     if (l->decided)
         return TC_OK;
     TC_TRY(err);
@@ -132,7 +132,7 @@ static tc_err decide_in(struct past *p, struct homes *h, uint64_t table_id,
     struct tc_slice key;
     void *value;
     tc_err err = read_homes(p, h, table_id, ret_why);
-    if (err != TC_OK && (!past_is_damage(err) || TC_MUTANT(305)))
+    if (err != TC_OK && (!past_is_damage(err) || TC_MUTANT("restore-needs-primary-history")))
         return err;
     tc_buf_clear(ret_why);
     while (tc_map_next(h->locks, &at, &key, &value)) {

@@ -115,7 +115,9 @@ bool pins_has_plan(const struct pins *p, const char *key) {
 
 const struct archive_extent *pins_of(const struct pins *p, uint64_t group_id, size_t *ret_count) {
     const struct tc_buf *extents = tc_map_get(&p->groups, tc_map_u64_key(&group_id));
-    *ret_count = extents && !TC_MUTANT(301) ? extents->len / sizeof(struct archive_extent) : 0;
+    *ret_count = extents && !TC_MUTANT("trim-cuts-backup-log")
+                     ? extents->len / sizeof(struct archive_extent)
+                     : 0;
     return extents ? (const struct archive_extent *)(const void *)extents->data : NULL;
 }
 

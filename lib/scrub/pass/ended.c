@@ -211,7 +211,7 @@ static bool is_ended(void *user, const char *name) {
 
 static bool is_pinned(const struct pass_wants *wants, const char *key) {
     struct archive_waste w = {0};
-    if (TC_MUTANT(302))
+    if (TC_MUTANT("trim-deletes-needed-group"))
         return false;
     if (sscanf(key, "groups/%*16[0-9a-f]/snapshot/%20" SCNu64, &w.first) == 1)
         w.parts = 1;

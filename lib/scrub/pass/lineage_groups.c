@@ -48,7 +48,9 @@ static tc_err look_into(struct lineage *m, struct lineage__group *g,
         g->later = at.at_ms > m->at_ms;
         *ret_found = g->later || at.is_end;
         if (*ret_found)
-            g->log_end = g->later ? e.index - 1 + TC_MUTANT(271) - TC_MUTANT(272) : e.index;
+            g->log_end = g->later ? e.index - 1 + TC_MUTANT("restore-one-write-late") -
+                                        TC_MUTANT("restore-one-write-early")
+                                  : e.index;
         if (*ret_found && !g->later) {
             memcpy(g->next, at.next, sizeof g->next);
             g->left_group_id = at.left_group_id;
@@ -83,7 +85,8 @@ static tc_err find_end(struct lineage *m, struct lineage__group *g) {
         if (err != TC_ECORRUPT || !pass__archive_is_covered(a, &a->segments[i], m->at_ms))
             TC_TRY(err);
     }
-    bool whole = found || m->as_archived || lineage__is_gone(m, a->group_id) || TC_MUTANT(276);
+    bool whole = found || m->as_archived || lineage__is_gone(m, a->group_id) ||
+                 TC_MUTANT("restore-before-archived");
     m->behind = whole ? 0 : a->group_id;
     if (!whole)
         return TC_ETIMEOUT;
@@ -98,7 +101,7 @@ static tc_err find_end(struct lineage *m, struct lineage__group *g) {
 static struct archive_extent choose_extent(const struct lineage *m,
                                            const struct lineage__group *g) {
     struct archive_extent e = archive_extent_at(&g->m, m->at_ms, g->snapshots_below - 1);
-    if (!m->retained || g->next[0] != 0 || g->log_end < e.last || TC_MUTANT(301))
+    if (!m->retained || g->next[0] != 0 || g->log_end < e.last || TC_MUTANT("trim-cuts-backup-log"))
         e.last = g->log_end > e.snapshot ? g->log_end : e.snapshot;
     return e;
 }
@@ -233,7 +236,7 @@ tc_err lineage__place(struct lineage *m, uint64_t group_id) {
     g->placed = true;
     TC_TRY(was_made(m, g, &made));
     TC_TRY(waits_for_merge(m, g, &waits));
-    if (!made || waits || g->next[0] == 0 || TC_MUTANT(275))
+    if (!made || waits || g->next[0] == 0 || TC_MUTANT("restore-ignores-successors"))
         return hold(m, g);
     TC_TRY(lineage__place(m, g->next[0]));
     return g->next[1] ? lineage__place(m, g->next[1]) : TC_OK;

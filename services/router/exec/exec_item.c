@@ -42,7 +42,7 @@ static void send_get(struct exec_op *op) {
     tercet__pb__item_request__init(&op->call.request.item);
     op->call.request.item.op = TERCET__PB__ITEM_OP__ITEM_GET;
     op->call.request.item.projection = exec__pb(&op->programs.projection);
-    bool consistent = in->consistent_read == API_TRUE && !TC_MUTANT(103);
+    bool consistent = in->consistent_read == API_TRUE && !TC_MUTANT("strong-read-any-replica");
     op->call.request.item.consistent = consistent;
     op->call.any_replica = !consistent;
     call_partition(op, /* write= */ false, answer_get);

@@ -131,7 +131,7 @@ static void all_same(struct transact *t) {
 static void all_read(struct transact *t) {
     if (!check_parts(t))
         return;
-    if (t->part_count > 1 && !TC_MUTANT(264))
+    if (t->part_count > 1 && !TC_MUTANT("multi-get-skips-validation"))
         ask_all(t, TERCET__PB__TXN_STEP__TXN_SAME, all_same);
     else
         exec__transact_answer_read(t);

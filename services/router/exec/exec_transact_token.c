@@ -22,7 +22,7 @@ static void done(struct transact *t, tc_err err) {
 bool exec__transact_must_claim(const struct transact *t) {
     const struct api_transact *in = t->op->req->input;
     return in->token.len > 0 && t->pass.claims_tokens && t->claim.state == CLAIM_UNKNOWN &&
-           !TC_MUTANT(370);
+           !TC_MUTANT("client-token-not-claimed");
 }
 
 /* ---- the token table */

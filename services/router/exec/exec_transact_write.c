@@ -54,7 +54,7 @@ static void answer_mismatch(struct transact *t) {
 static void committed_before(struct transact *t, const Tercet__Pb__TxnReply *reply) {
     t->repeated =
         reply->hash.len == sizeof t->hash && memcmp(reply->hash.data, t->hash, sizeof t->hash) == 0;
-    exec__transact_finish(t, /* commit= */ TC_MUTANT(263),
+    exec__transact_finish(t, /* commit= */ TC_MUTANT("replayed-outcome-writes-again"),
                           t->repeated ? exec__transact_answer_write : answer_mismatch);
 }
 
@@ -70,7 +70,7 @@ static void answer_rejected(struct transact *t) {
     if (t->claim.err != TC_OK) {
         t->verdict = t->claim.err;
         answer_error(t);
-    } else if (t->claim.state == CLAIM_MISMATCH && !TC_MUTANT(371)) {
+    } else if (t->claim.state == CLAIM_MISMATCH && !TC_MUTANT("token-mismatch-as-cancelled")) {
         answer_mismatch(t);
     } else {
         exec__transact_cancel(t);
@@ -105,7 +105,7 @@ static void stopped(struct route_call *c, tc_err err, const ProtobufCMessage *me
 
 /* A mismatch goes to the home too: this request may have committed before tokens were claimed. */
 static void cancel(struct transact *t) {
-    if ((t->fenced || TC_MUTANT(261)) && t->claim.state != CLAIM_MISMATCH)
+    if ((t->fenced || TC_MUTANT("cancel-before-fence")) && t->claim.state != CLAIM_MISMATCH)
         exec__transact_cancel(t);
     else
         exec__transact_ask_home(t, TERCET__PB__TXN_STEP__TXN_FENCE, t->op->deadline_ns, 0, stopped);
@@ -381,7 +381,8 @@ static uint64_t age_ms(const struct transact *t) {
  * router knows its token. */
 static bool is_fresh(const struct transact *t) {
     const struct api_transact *in = t->op->req->input;
-    return in->token.len == 0 || age_ms(t) < FRESH_MS || TC_MUTANT(262);
+    return in->token.len == 0 || age_ms(t) < FRESH_MS ||
+           TC_MUTANT("expired-request-gets-new-token");
 }
 
 static void have_pass(struct route_call *c, tc_err err, const ProtobufCMessage *message,

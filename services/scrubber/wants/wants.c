@@ -99,12 +99,14 @@ static void add_backup(struct wants *w, const Tercet__Pb__BackupRecord *b) {
         memcpy(plan->key, b->plan, key_bytes);
         free(tc_map_put(&w->plans, tc_slice_str(b->plan), plan));
     }
-    if (b->plan[0] == 0 || b->damage[0] || TC_MUTANT(301))
-        add_moment(w, (struct wants__moment){
-                          .reason = REASON_UNPLANNED,
-                          .table_id = b->table->table_id,
-                          .at_ms = b->at_ms,
-                          .replan_ms = b->plan[0] && TC_MUTANT(301) ? UINT64_MAX : b->replan_ms});
+    if (b->plan[0] == 0 || b->damage[0] || TC_MUTANT("trim-cuts-backup-log"))
+        add_moment(
+            w, (struct wants__moment){.reason = REASON_UNPLANNED,
+                                      .table_id = b->table->table_id,
+                                      .at_ms = b->at_ms,
+                                      .replan_ms = b->plan[0] && TC_MUTANT("trim-cuts-backup-log")
+                                                       ? UINT64_MAX
+                                                       : b->replan_ms});
 }
 
 static tc_err take_backup(struct wants *w, struct tc_slice data) {

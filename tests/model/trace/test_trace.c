@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "base/mutant.h"
 #include "model/trace/trace.h"
 
 #include <stdlib.h>
@@ -54,21 +55,24 @@ static void test_core_follows_the_model(void **state) {
 
 static void test_faults_are_rejected(void **state) {
     (void)state;
-    static const unsigned mutants[] = {1, 2, 3, 4, 11, 12, 19};
+    static const char *const mutants[] = {
+        "follower-acks-before-sync", "leader-counts-unsynced-entry", "promise-not-durable",
+        "accept-stale-ballot",       "leader-skips-adoption",        "adopt-longest-log",
+        "restart-commits-whole-log"};
     for (size_t i = 0; i < sizeof mutants / sizeof mutants[0]; i++) {
         bool rejected = false;
-        paxos_mutant = mutants[i];
+        tc_mutant = mutants[i];
         for (uint64_t seed = 1; seed <= MUTANT_SEEDS && !rejected; seed++) {
             struct trace t;
             (void)run(seed, &t);
             rejected = t.rejected;
             if (rejected)
-                print_message("mutant %u, seed %lu: %s\n", mutants[i], (unsigned long)seed, t.why);
+                print_message("mutant %s, seed %lu: %s\n", mutants[i], (unsigned long)seed, t.why);
             trace_deinit(&t);
         }
-        paxos_mutant = 0;
+        tc_mutant = NULL;
         if (!rejected)
-            fail_msg("the traces of mutant %u are accepted", mutants[i]);
+            fail_msg("the traces of mutant %s are accepted", mutants[i]);
     }
 }
 

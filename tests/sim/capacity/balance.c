@@ -105,15 +105,15 @@ static struct plan_snapshot look(struct day *d) {
         const struct group *g = &d->groups[i];
         struct plan_group *to = &d->seen[i];
         uint64_t term_s = (uint64_t)d->now_s - g->term_s;
-        *to = (struct plan_group){.group_id = FIRST_ID + i,
-                                  .leader_replica_id = g->leader + 1,
-                                  .leader_node = g->node[g->leader],
-                                  .member_count = 3,
-                                  .load = (uint32_t)(TC_MUTANT(238) ? g->now : g->steady),
-                                  .term_ms = 1 + (TC_MUTANT(238) ? 1000000 : term_s * 1000),
-                                  .changing = d->now_s < (double)g->copy_s,
-                                  .change_node =
-                                      d->now_s < (double)g->copy_s ? g->to : PLAN_NODE_NONE};
+        *to = (struct plan_group){
+            .group_id = FIRST_ID + i,
+            .leader_replica_id = g->leader + 1,
+            .leader_node = g->node[g->leader],
+            .member_count = 3,
+            .load = (uint32_t)(TC_MUTANT("balance-by-instant-load") ? g->now : g->steady),
+            .term_ms = 1 + (TC_MUTANT("balance-by-instant-load") ? 1000000 : term_s * 1000),
+            .changing = d->now_s < (double)g->copy_s,
+            .change_node = d->now_s < (double)g->copy_s ? g->to : PLAN_NODE_NONE};
         d->records[i] = (struct plan_partition){.group_id = FIRST_ID + i};
         for (uint32_t k = 0; k < 3; k++) {
             to->members[k] = (struct plan_member){.replica_id = k + 1,

@@ -117,7 +117,7 @@ static void plan(const struct table *t, struct plan_out *out) {
     static struct plan_replica leaders[PLAN_PARTITIONS_PER_TABLE_MAX];
     static struct plan_partition records[PLAN_PARTITIONS_PER_TABLE_MAX];
     static uint64_t group_ids[PLAN_PARTITIONS_PER_TABLE_MAX];
-    double cold_after_s = TC_MUTANT(239) ? 600 : DAY_S;
+    double cold_after_s = TC_MUTANT("merge-too-early") ? 600 : DAY_S;
     for (uint32_t i = 0; i < t->count; i++) {
         const struct partition *p = &t->at[i];
         bool hot = t->now_s - p->hot_s >= SPLIT_S, half = t->now_s - p->half_s >= HALF_S;

@@ -1,16 +1,12 @@
 /* tercet-sim-capacity: what reshapes tables and nodes (core/fair, core/heat, core/plan), in
- * simulated time and under loads drawn from a seed. Each row has bounds that must hold; --mutant N
- * switches on a fault of mutants.txt. */
+ * simulated time and under loads drawn from a seed. Each row has bounds that must hold; --mutant
+ * NAME enables a mutant of mutants.txt. */
 #include "base/mutant.h"
 #include "capacity.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#ifdef TC_MUTANTS
-unsigned tc_mutant;
-#endif
 
 static const struct {
     const char *name;
@@ -42,7 +38,7 @@ int main(int argc, char **argv) {
             only = argv[i + 1];
 #ifdef TC_MUTANTS
         else if (strcmp(argv[i], "--mutant") == 0)
-            tc_mutant = (unsigned)value;
+            tc_mutant = argv[i + 1];
 #endif
         else {
             fprintf(stderr, "usage: tercet-sim-capacity [--seed S] [--seeds N] [--scene NAME]\n");

@@ -1,6 +1,7 @@
 /* Clients issue one operation at a time; the node's side of it is what the store's shell does. */
 #include "base/assert.h"
 #include "base/crc32c.h"
+#include "base/mutant.h"
 #include "sim/core/cluster.h"
 
 #include <stdlib.h>
@@ -70,7 +71,7 @@ static void serve_read(struct sim_cluster *c, uint32_t node, struct reply r, uin
     uint64_t ballot = sim_node_status(c, node).ballot;
     (void)sim_node_step(c, node, &ev, &out);
     bool leads = sim_node_status(c, node).serving;
-    bool mutant = paxos_mutant == 23 && failed_condition && leads;
+    bool mutant = TC_MUTANT("failed-condition-without-lease") && failed_condition && leads;
     r.outcome = out.read_err == TC_OK || mutant ? DONE : REFUSED;
     r.as_read = true;
     r.version = n->state.version[key];

@@ -1,4 +1,5 @@
 #include "sim/core/cluster.h"
+#include "base/mutant.h"
 
 #include "base/assert.h"
 
@@ -63,7 +64,7 @@ static void init_config(struct sim_cluster *c) {
 
 static void init_node(struct sim_cluster *c, uint32_t i) {
     struct sim_node *n = &c->nodes[i];
-    uint32_t wrong_ppm = paxos_mutant == 26 ? 300000 : c->swarm.drift_ppm;
+    uint32_t wrong_ppm = TC_MUTANT("excessive-clock-drift") ? 300000 : c->swarm.drift_ppm;
     int64_t drift = (int64_t)tc_prng_below(&c->prng, 2 * (uint64_t)wrong_ppm + 1);
     bool member = i < c->swarm.members;
     n->replica_id = member ? i + 1 : 0;

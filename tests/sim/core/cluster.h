@@ -6,7 +6,7 @@
  * one replica, whose replica_id is its own for ever, or none. Who is replaced,
  * moved and healed is decided by an administrator that sees what the daemons' one sees.
  *
- * One thread, no globals but paxos_mutant. A failed check ends the run: `failure` says what.
+ * One thread, no globals but tc_mutant. A failed check ends the run: `failure` says what.
  *
  * cluster.c life and event loop · node.c driver · store.c replicas come and go · ship.c snapshots,
  * archive · admin.c replacement, moves, healing · disk.c durable state · machine.c the replicated
@@ -39,8 +39,6 @@ enum {
 };
 
 #define SIM_MS 1000000u
-
-extern unsigned paxos_mutant;
 
 /* ---- disk ------------------------------------------------------------------------------------ */
 

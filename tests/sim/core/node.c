@@ -1,6 +1,7 @@
 /* The driver of one replica: performs what a step put out, and reports back. */
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/mutant.h"
 #include "sim/core/cluster.h"
 
 #include <stdlib.h>
@@ -141,7 +142,7 @@ static bool apply_to(struct sim_cluster *c, uint32_t node, uint64_t index) {
         uint32_t key;
         uint64_t before;
         sim_apply(&n->state, &full, &key, &before);
-        if (paxos_mutant == 27)
+        if (TC_MUTANT("nondeterministic-apply"))
             n->state.sum += n->replica_id;
         sim_check_applied(c, node, &full, key, before);
         sim_client_applied(c, node, &full, before);
@@ -261,7 +262,7 @@ static void maybe_rot(struct sim_cluster *c, uint32_t node) {
     struct paxos_entry *e = sim_disk_entry(d, sim_disk_last(d) - tc_prng_below(&c->prng, back));
     if (!copied(c, node, e, 0) && !dispensable(c, node, e))
         return;
-    if (paxos_mutant == 16) {
+    if (TC_MUTANT("truncate-corrupt-entry")) {
         sim_disk_cut(d, e->index);
         return;
     }
@@ -339,7 +340,7 @@ void sim_node_pause(struct sim_cluster *c, uint32_t node, uint64_t for_ns) {
     if (!n->up)
         return;
     sim_note(c, "    %u stops for %lu ms", n->replica_id, (unsigned long)(for_ns / SIM_MS));
-    if (paxos_mutant == 25) /* a virtual machine: its clock stops too */
+    if (TC_MUTANT("clock-stops-in-pause")) /* a virtual machine: its clock stops too */
         n->clock.origin_ns -= for_ns;
     n->paused_until_ns = c->now_ns + for_ns;
 }

@@ -1,6 +1,7 @@
 /* What crosses from store to store beside messages: snapshots, and the archive of committed
  * entries. */
 #include "base/assert.h"
+#include "base/mutant.h"
 #include "sim/core/cluster.h"
 
 #include <stdlib.h>
@@ -46,7 +47,7 @@ void sim_ship_snapshot(struct sim_cluster *c, uint32_t node, uint32_t to, bool t
     struct snapshot *snap = calloc(1, sizeof *snap);
     TC_ASSERT(snap != NULL);
     uint64_t index = s.archived < n->state.applied ? s.archived : n->state.applied;
-    if (paxos_mutant == 18 && !tree)
+    if (TC_MUTANT("log-replica-skips-unarchived") && !tree)
         index = n->state.applied;
     if (index < s.base.index)
         index = s.base.index;
@@ -192,7 +193,7 @@ void sim_ship_restore(struct sim_cluster *c, uint32_t node, void *data) {
 static void archive_to(struct sim_cluster *c, uint32_t node, uint64_t index) {
     const struct sim_node *n = &c->nodes[node];
     for (uint64_t i = sim_archived(c) + 1; i <= index && !c->failed; i++) {
-        uint64_t at = paxos_mutant == 32 && i % 16 == 0 ? i + 1 : i;
+        uint64_t at = TC_MUTANT("archiver-skips-entry") && i % 16 == 0 ? i + 1 : i;
         const struct paxos_entry *e = paxos_entry_at(n->paxos, at);
         if (e == NULL) {
             sim_fail(c, "I9: archive hole, entry %lu is gone at %u", (unsigned long)i,

@@ -1,5 +1,6 @@
 /* Replicas come to stores and go: creation, removal, lost disks. */
 #include "base/assert.h"
+#include "base/mutant.h"
 #include "sim/core/cluster.h"
 
 int sim_store_of(const struct sim_cluster *c, uint32_t replica_id) {
@@ -49,7 +50,7 @@ void sim_store_lose(struct sim_cluster *c, uint32_t node) {
     c->lost_replica_id = n->replica_id;
     n->disk = (struct sim_disk){.log_only = true};
     forget(c, node);
-    if (paxos_mutant == 15)
+    if (TC_MUTANT("lost-disk-keeps-replica-id"))
         n->disk.log_only = false;
     else
         n->replica_id = 0;

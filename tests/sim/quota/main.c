@@ -1,7 +1,7 @@
 /* tercet-sim-quota: the rows of load.h on the pure core of global admission control.
  *
  * Routers (core/quota/share.h) and gacs (quota.h) as they ship; messages take a millisecond each
- * way, or are lost. Prints a table; --mutant N switches on a fault of mutants.txt.
+ * way, or are lost. Prints a table; --mutant NAME enables a mutant of mutants.txt.
  */
 #include "base/mutant.h"
 #include "base/prng.h"
@@ -11,10 +11,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#ifdef TC_MUTANTS
-unsigned tc_mutant;
-#endif
 
 enum {
     TIMEOUT_TICKS = 300,
@@ -144,7 +140,7 @@ int main(int argc, char **argv) {
             only = value;
 #ifdef TC_MUTANTS
         else if (strcmp(argv[i], "--mutant") == 0)
-            tc_mutant = (unsigned)value;
+            tc_mutant = argv[i + 1];
 #endif
         else {
             fprintf(stderr, "usage: tercet-sim-quota [--seed S] [--seeds N] [--only ROW]\n");

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/mutant.h"
 #include "sim/core/cluster.h"
 
 enum {
@@ -76,12 +77,12 @@ static void test_kept_seeds(void **state) {
 }
 
 /* In a child, because an assertion of the core ends the process: that counts as found. */
-static bool found_within(unsigned mutant, uint64_t first, uint64_t seeds) {
+static bool found_within(const char *mutant, uint64_t first, uint64_t seeds) {
     fflush(stdout);
     pid_t child = fork();
     assert_true(child >= 0);
     if (child == 0) {
-        paxos_mutant = mutant;
+        tc_mutant = mutant;
         if (freopen("/dev/null", "w", stderr) == NULL)
             _exit(0);
         for (uint64_t seed = first; seed < first + seeds; seed++)
@@ -94,22 +95,46 @@ static bool found_within(unsigned mutant, uint64_t first, uint64_t seeds) {
     return !WIFEXITED(status) || WEXITSTATUS(status) != 0;
 }
 
-/* The others (5, 10, 15, 20, 31, 36, 70) have scripted scenarios: tests/script, and the whole list
+/* The other mutants have scripted scenarios: tests/script, and the whole list
  * with the same bounds is tests/sim/core/mutants.txt. */
 static void test_mutants_are_found(void **state) {
     (void)state;
     static const struct {
-        unsigned mutant;
+        const char *mutant;
         uint64_t first; /* some need a seed that aims at leaders: start near one */
         uint64_t seeds;
-    } table[] = {{1, 1, 20},  {2, 1, 20},  {3, 1, 20},   {4, 1, 20},   {6, 1, 20},  {7, 1, 20},
-                 {8, 20, 40}, {9, 1, 20},  {11, 1, 40},  {12, 1, 20},  {13, 1, 40}, {14, 1, 40},
-                 {16, 1, 20}, {17, 1, 20}, {18, 1, 20},  {19, 1, 20},  {21, 1, 40}, {22, 130, 40},
-                 {23, 1, 40}, {24, 1, 20}, {25, 1, 20},  {26, 90, 40}, {27, 1, 20}, {29, 1, 20},
-                 {30, 1, 20}, {32, 1, 20}, {33, 20, 40}, {34, 1, 20},  {35, 1, 40}};
+    } table[] = {{"follower-acks-before-sync", 1, 20},
+                 {"leader-counts-unsynced-entry", 1, 20},
+                 {"promise-not-durable", 1, 20},
+                 {"accept-stale-ballot", 1, 20},
+                 {"read-without-lease", 1, 20},
+                 {"lease-starts-at-ack", 1, 20},
+                 {"no-quarantine-after-start", 20, 40},
+                 {"promise-during-grant", 1, 20},
+                 {"leader-skips-adoption", 1, 40},
+                 {"adopt-longest-log", 1, 20},
+                 {"overlapping-config-changes", 1, 40},
+                 {"no-joint-config", 1, 40},
+                 {"truncate-corrupt-entry", 1, 20},
+                 {"trim-unarchived-log", 1, 20},
+                 {"log-replica-skips-unarchived", 1, 20},
+                 {"restart-commits-whole-log", 1, 20},
+                 {"commit-beyond-match", 1, 40},
+                 {"lease-check-stale-clock", 130, 40},
+                 {"failed-condition-without-lease", 1, 40},
+                 {"follower-serves-strong-read", 1, 20},
+                 {"clock-stops-in-pause", 1, 20},
+                 {"excessive-clock-drift", 90, 40},
+                 {"nondeterministic-apply", 1, 20},
+                 {"commit-by-old-config", 1, 20},
+                 {"forget-ballot-rounds", 1, 20},
+                 {"archiver-skips-entry", 1, 20},
+                 {"adopt-without-prefix-check", 20, 40},
+                 {"drop-unreadable-entry", 1, 20},
+                 {"joint-quorum-one-set", 1, 40}};
     for (size_t i = 0; i < sizeof table / sizeof table[0]; i++)
         if (!found_within(table[i].mutant, table[i].first, table[i].seeds))
-            fail_msg("mutant %u survives %lu seeds", table[i].mutant,
+            fail_msg("mutant %s survives %lu seeds", table[i].mutant,
                      (unsigned long)table[i].seeds);
 }
 

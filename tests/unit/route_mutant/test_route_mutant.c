@@ -9,13 +9,6 @@
 
 #include "base/mutant.h"
 
-unsigned tc_mutant;
-
-enum {
-    THROTTLED_DECISION_IS_FINAL = 265,
-    THROTTLED_RETRY_IS_FINAL = 266,
-};
-
 struct write {
     struct world world;
     tc_err result;
@@ -32,7 +25,8 @@ static void written(struct route_call *c, tc_err err, const ProtobufCMessage *re
     pthread_mutex_unlock(&w->world.lock);
 }
 
-static tc_err send_write(bool is_decision, unsigned mutant, const tc_err *failures, size_t count) {
+static tc_err send_write(bool is_decision, const char *mutant, const tc_err *failures,
+                         size_t count) {
     struct write w;
     tc_mutant = mutant;
     world_begin(&w.world);
@@ -59,17 +53,17 @@ static tc_err send_write(bool is_decision, unsigned mutant, const tc_err *failur
     return w.result;
 }
 
-static void check_retry(bool is_decision, unsigned mutant) {
+static void check_retry(bool is_decision, const char *mutant) {
     static const tc_err failures[] = {TC_EUNKNOWN, TC_ETHROTTLED};
-    assert_int_equal(send_write(is_decision, 0, &failures[1], 1), TC_ETHROTTLED);
-    assert_int_equal(send_write(is_decision, 0, failures, 2), TC_OK);
+    assert_int_equal(send_write(is_decision, NULL, &failures[1], 1), TC_ETHROTTLED);
+    assert_int_equal(send_write(is_decision, NULL, failures, 2), TC_OK);
     assert_int_equal(send_write(is_decision, mutant, failures, 2), TC_ETHROTTLED);
 }
 
 static void a_throttled_retry_does_not_end_a_write_of_unknown_outcome(void **state) {
     (void)state;
-    check_retry(/* is_decision= */ false, THROTTLED_RETRY_IS_FINAL);
-    check_retry(/* is_decision= */ true, THROTTLED_DECISION_IS_FINAL);
+    check_retry(/* is_decision= */ false, "throttled-retry-is-final");
+    check_retry(/* is_decision= */ true, "throttled-decision-is-final");
 }
 
 int main(void) {

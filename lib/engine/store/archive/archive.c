@@ -376,7 +376,7 @@ static void segment_read(struct replica *r, struct segment *g) {
 /* Deliberate fault 55: what was sent counts as archived. */
 static void count_unverified(struct replica *r, uint64_t last) {
     struct paxos_event ev = {.type = PAXOS_EV_ARCHIVED, .index = last};
-    if (TC_MUTANT(55))
+    if (TC_MUTANT("archived-before-verified"))
         (void)store__group_step(r, &ev);
 }
 

@@ -23,7 +23,7 @@ static void wait_for(struct replica *r, const char *why) {
 }
 
 void store__restore_wanted(struct replica *r, uint64_t index) {
-    if (r->archive.restore_index == index || TC_MUTANT(67))
+    if (r->archive.restore_index == index || TC_MUTANT("never-fetch-archived-entries"))
         return; /* it goes on */
     TC_PROBE("store: archived entries are wanted");
     r->archive.restore_index = index;

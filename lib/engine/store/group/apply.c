@@ -32,7 +32,8 @@ void store__apply_hear_time(struct replica *r, uint64_t hlc_ns) {
 
 uint64_t store__apply_hlc_ns(struct replica *r) {
     uint64_t wall_ns = store__hybrid_time_now(r);
-    r->hlc_ns = wall_ns > r->hlc_ns || TC_MUTANT(360) ? wall_ns : r->hlc_ns + 1;
+    r->hlc_ns =
+        wall_ns > r->hlc_ns || TC_MUTANT("entry-ignores-log-time") ? wall_ns : r->hlc_ns + 1;
     return r->hlc_ns;
 }
 

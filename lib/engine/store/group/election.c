@@ -142,7 +142,7 @@ void store__election_tick(struct store *s, uint64_t now_ns) {
     end_turns(s, now_ns);
     size_t seats = store__due_has_time(s) ? e->seats : ELECTION_SEATS_MIN;
     size_t turns = ELECTION_SEATS_MAX;
-    if (TC_MUTANT(104))
+    if (TC_MUTANT("leader-search-unpaced"))
         seats = turns = s->replica_count; /* all at once */
     for (size_t n = 0; n < turns && !tc_list_empty(&e->waiting); n++) {
         struct replica *r = TC_CONTAINER(e->waiting.next, struct replica, election_link);

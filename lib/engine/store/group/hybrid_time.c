@@ -52,7 +52,7 @@ static bool knows_time(const struct replica *r) {
 }
 
 bool store__hybrid_time_allows(const struct replica *r, uint16_t type) {
-    if (!has_time(type) || knows_time(r) || TC_MUTANT(361))
+    if (!has_time(type) || knows_time(r) || TC_MUTANT("propose-without-cluster-time"))
         return true;
     TC_PROBE("store: an entry waits for the cluster's time");
     return false;
@@ -114,7 +114,9 @@ void store__hybrid_time_recover(struct replica *r, const struct paxos_entry *ent
 }
 
 uint64_t store__hybrid_time_for_stamp(const struct store *s, uint64_t time_ns) {
-    return store__directory_level(s) >= STAMP_TIME_LEVEL && !TC_MUTANT(362) ? time_ns : 0;
+    return store__directory_level(s) >= STAMP_TIME_LEVEL && !TC_MUTANT("checkpoint-without-time")
+               ? time_ns
+               : 0;
 }
 
 tc_err store__hybrid_time_inherit(struct replica *r, const Tercet__Pb__SnapshotChunk *first) {

@@ -36,7 +36,8 @@ static TC_MUST_USE tc_err backfill_step(struct store_outbox *o, struct backfill_
 /* The entry after which the walk may begin. */
 static bool is_marked(struct store_outbox *o, const struct backfill_task *t) {
     struct store_backfill *b = &o->backfill;
-    if (TC_MUTANT(73) && o->r->applied_hlc_ns > 0) /* before what is under way is applied */
+    if (TC_MUTANT("backfill-before-apply") &&
+        o->r->applied_hlc_ns > 0) /* before what is under way is applied */
         return true;
     if (b->mark_index == 0 && backfill_mark(o, t) != TC_OK)
         return false;
@@ -96,7 +97,8 @@ void store__backfill_delivered(struct replica *r, const struct delivery *d) {
     TC_ASSERT(t != NULL);
     s->counters.index_rows_sent += d->row_count;
     b->refusals = d->owners[0].failed ? b->refusals + 1 : 0;
-    if (d->owners[0].failed && !TC_MUTANT(75)) { /* else on, whatever the index said */
+    if (d->owners[0].failed &&
+        !TC_MUTANT("backfill-ignores-rejection")) { /* else on, whatever the index said */
         s->counters.index_refused++;
         b->wait_ns = store__now_ns(s) + store__outbox_backoff_ns(s, b->refusals - 1);
     } else {
@@ -180,7 +182,7 @@ bool store__backfill_unmarked(const struct store_outbox *o) {
     bool open = false;
     for (size_t i = 0; i < b->task_count; i++)
         open = open || (b->tasks[i].id != STORE_BACKFILL_EXPIRY && !b->tasks[i].done);
-    if (TC_MUTANT(73)) /* they leave */
+    if (TC_MUTANT("backfill-before-apply")) /* they leave */
         return false;
     open = open && (b->mark_index == 0 || o->r->applied.index < b->mark_index);
     if (open)
@@ -304,7 +306,7 @@ static bool visit_index(struct store_outbox *o, const struct backfill_task *t, s
     struct tc_buf row_key = {0};
     const struct index_def *def = index_schema_find(o->r->schema, t->id);
     uint64_t version = o->r->applied_hlc_ns;
-    if (TC_MUTANT(73)) /* ... as if it were, too */
+    if (TC_MUTANT("backfill-before-apply")) /* ... as if it were, too */
         version = o->r->hlc_ns;
     store__outbox_add_row(d, o->r->schema, def, item, key, version, &row_key);
     tc_buf_deinit(&row_key);

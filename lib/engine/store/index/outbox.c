@@ -362,7 +362,7 @@ static bool is_unchanged(struct replica *r, struct tc_slice key, uint64_t hlc_ns
     struct store_overlay_hit hit;
     struct tc_slice value;
     struct index_outbox pending;
-    if (TC_MUTANT(70)) /* whatever stands there is deleted */
+    if (TC_MUTANT("outbox-deletes-changed-row")) /* whatever stands there is deleted */
         return true;
     bool same = !store_overlay_get(&r->overlay, key, &hit) &&
                 btree_get(r->tree, key, &value) == TC_OK &&
@@ -378,7 +378,8 @@ static void outbox_delete_paid(struct replica *r, const struct delivery *d) {
     size_t count = 0;
     for (size_t i = 0; i < d->owner_count; i++) {
         struct tc_slice key = store__delivery_owner_key(d, i);
-        bool paid = !d->owners[i].failed || TC_MUTANT(76); /* whatever the index said */
+        bool paid = !d->owners[i].failed ||
+                    TC_MUTANT("outbox-deletes-rejected-row"); /* whatever the index said */
         if (paid && is_unchanged(r, key, d->owners[i].hlc_ns))
             mutations[count++] = (struct entry_mutation){.op = ENTRY_DELETE, .key = key};
     }

@@ -134,7 +134,8 @@ static tc_err change(struct rows_op *op, const Tercet__Pb__IndexRow *row, struct
     tc_buf_clear(buf);
     index_version_put(item, row->version, buf);
     TC_TRY(keep(op, buf, &value));
-    if (TC_MUTANT(72) && item.len == 0) { /* nothing is left that knows of a newer state */
+    if (TC_MUTANT("index-drops-tombstone") &&
+        item.len == 0) { /* nothing is left that knows of a newer state */
         add(op, ENTRY_DELETE, key, TC_SLICE_EMPTY);
         return TC_OK;
     }
@@ -148,7 +149,8 @@ static tc_err take_row(struct rows_op *op, const Tercet__Pb__IndexRow *row, stru
     TC_TRY(store__newest(op->r, proto_slice(row->key), &old, &index));
     if (old.len > 0 && !index_version_take(old, &old_version))
         return TC_ECORRUPT;
-    bool is_newer = row->version > old_version || TC_MUTANT(71); /* whatever comes is taken */
+    bool is_newer = row->version > old_version ||
+                    TC_MUTANT("index-accepts-old-version"); /* whatever comes is taken */
     if (is_newer)
         return change(op, row, old, buf);
     if (row->version == old_version)

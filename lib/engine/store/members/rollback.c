@@ -72,7 +72,8 @@ static tc_err save(struct store *s, const struct history *h, bool running) {
 }
 
 static void load_fences(struct store *s, struct tc_reader *reader) {
-    while (tc_reader_ok(reader) && !tc_reader_at_end(reader) && !TC_MUTANT(353)) {
+    while (tc_reader_ok(reader) && !tc_reader_at_end(reader) &&
+           !TC_MUTANT("restart-clears-fences")) {
         struct replica *r = store__find(s, tc_reader_varint(reader));
         uint64_t replica_id = tc_reader_varint(reader);
         uint8_t fence = tc_reader_u8(reader);
@@ -210,7 +211,8 @@ void store__rollback_check(struct store *s, const struct history *reported) {
     bool accused = reported->diverged > own->diverged;
     own->diverged = accused ? reported->diverged : own->diverged;
     own->resolved = reported->resolved > own->resolved ? reported->resolved : own->resolved;
-    if ((!(order & HISTORY_BEHIND) && !accused && reported->boot <= s->boot) || TC_MUTANT(350))
+    if ((!(order & HISTORY_BEHIND) && !accused && reported->boot <= s->boot) ||
+        TC_MUTANT("rollback-evidence-ignored"))
         return;
     own->era = (reported->era > own->era ? reported->era : own->era) + 1;
     if (order == HISTORY_DIVERGED && !accused)
@@ -238,7 +240,7 @@ static bool has_member(const struct replica *r, const uint8_t *store) {
 
 void store__rollback_diverged(struct store *s, const uint8_t *store) {
     bool any = false;
-    for (size_t i = 0; i < s->replica_count && !TC_MUTANT(354); i++)
+    for (size_t i = 0; i < s->replica_count && !TC_MUTANT("follow-rolled-back-leader"); i++)
         if (has_member(s->replicas[i], store)) {
             set_fence(s->replicas[i], FENCE_DIVERGED);
             any = true;
@@ -390,7 +392,7 @@ void store__rollback_archive_end(struct replica *r, const Tercet__Pb__SegmentRep
         store_archive_foreign(r->store, r->group_id);
     if (reply->problem[0] != 0)
         return;
-    paxos_set_archive_end(r->paxos, TC_MUTANT(355) ? 0 : reply->archived);
+    paxos_set_archive_end(r->paxos, TC_MUTANT("elect-below-archive") ? 0 : reply->archived);
     bool held =
         reply->archived <= r->status.base.index ||
         (store__archive_chain_at(r, reply->archived, &chain) && chain == reply->archived_chain);

@@ -82,7 +82,8 @@ tc_err store__witness_open(struct store *s) {
     TC_ASSERT(s->witness != NULL);
     tc_err err = store__file_load(s->env.fs, s->dir, PEERS_FILE, &content);
     struct tc_reader r = tc_reader(tc_buf_slice(&content));
-    if (err == TC_OK && tc_reader_u8(&r) == PEERS_VERSION && !TC_MUTANT(351))
+    if (err == TC_OK && tc_reader_u8(&r) == PEERS_VERSION &&
+        !TC_MUTANT("peer-histories-not-durable"))
         while (store__history_decode(&r, &h))
             add_peer(s, h.store)->history = h;
     tc_buf_deinit(&content);
@@ -167,7 +168,8 @@ ProtobufCBinaryData store__witness_pack(struct store *s, const uint8_t *to) {
     store__history_encode(store__rollback_history(s), &w->field);
     for (size_t i = 0; i < peer_count(w); i++) {
         const struct peer_history *p = peer_at(w, i);
-        bool relayed = (all || i == turn || is_unresolved(&p->history)) && !TC_MUTANT(352);
+        bool relayed =
+            (all || i == turn || is_unresolved(&p->history)) && !TC_MUTANT("history-not-relayed");
         if (p == receiver || relayed)
             store__history_encode(&p->history, &w->field);
     }

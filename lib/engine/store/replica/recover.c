@@ -69,7 +69,8 @@ static tc_err recover_one(struct store *s, uint64_t group_id) {
         return TC_OK;
     }
     struct replica *r = store__replica_new(s, desc);
-    r->may_begin = TC_MUTANT(40); /* a start takes the first ballot of a child once more */
+    r->may_begin = TC_MUTANT(
+        "child-reuses-first-ballot"); /* a start takes the first ballot of a child once more */
     open_tree(r);
     struct btree_stamp stamp = {0};
     if (r->tree)

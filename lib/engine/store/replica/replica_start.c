@@ -107,7 +107,7 @@ static void finish_install(struct replica *r, struct btree_stamp stamp, struct s
         return;
     if (r->aux.outbox_count > 0)
         TC_PROBE("index: a start found rows that are pending in its checkpoint");
-    if (TC_MUTANT(77)) /* and nobody tells that there are any */
+    if (TC_MUTANT("restart-forgets-outbox")) /* and nobody tells that there are any */
         r->aux.outbox_count = 0;
     count_locals(r);
     if (mark.index <= base->mark.index || log_holds(r, &mark))

@@ -113,7 +113,8 @@ tc_err store_scrub_vector(struct store *s, uint64_t group_id, uint64_t index, st
     Tercet__Pb__ScrubVectorReply reply = TERCET__PB__SCRUB_VECTOR_REPLY__INIT;
     struct btree_sums sums;
     kept_sums(mark, &sums);
-    if (TC_MUTANT(60) && btree_wake(r->tree) == TC_OK) /* of whatever is applied now */
+    if (TC_MUTANT("scrub-at-different-indexes") &&
+        btree_wake(r->tree) == TC_OK) /* of whatever is applied now */
         btree_sums(r->tree, &sums);
     reply.sums = (uint64_t *)(uintptr_t)sums.sum;
     reply.n_sums = (size_t)2 * BTREE_BUCKET_COUNT;

@@ -42,7 +42,8 @@ enum {
 static struct bucket_config limits(uint64_t units_per_s) {
     uint64_t rate_mu = units_per_s * CAPACITY_UNIT_MU;
     return (struct bucket_config){.rate_mu_per_s = rate_mu,
-                                  .burst_mu = rate_mu * BURST_S * (TC_MUTANT(280) ? 2 : 1),
+                                  .burst_mu = rate_mu * BURST_S *
+                                              (TC_MUTANT("unbounded-burst-reserve") ? 2 : 1),
                                   .debt_mu_max = rate_mu * DEBT_S};
 }
 

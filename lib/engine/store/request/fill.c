@@ -70,11 +70,12 @@ static tc_err admit(struct replica *r, const Tercet__Pb__FillRequest *req) {
 static tc_err add_items(struct txn_entry *e, const Tercet__Pb__FillRequest *req) {
     struct tc_buf message = {0};
     tc_err err = TC_OK;
-    e->allow_violations = !TC_MUTANT(304);
+    e->allow_violations = !TC_MUTANT("restore-drops-violating-items");
     for (size_t i = 0; i < req->n_keys && err == TC_OK; i++) {
-        err = store__txn_entry_item(e, proto_slice(req->keys[i]), proto_slice(req->items[i]),
-                                    /* updated= */ false, /* forced= */ !TC_MUTANT(330), &message);
-        if (err == TC_EINVAL && TC_MUTANT(304))
+        err = store__txn_entry_item(
+            e, proto_slice(req->keys[i]), proto_slice(req->items[i]),
+            /* updated= */ false, /* forced= */ !TC_MUTANT("restore-limits-collections"), &message);
+        if (err == TC_EINVAL && TC_MUTANT("restore-drops-violating-items"))
             err = TC_OK;
     }
     tc_buf_deinit(&message);
@@ -97,7 +98,7 @@ static tc_err check_ticket(struct replica *r, uint64_t ticket) {
         return TC_OK;
     }
     bool current = ticket == r->fill_ticket && r->fill_ballot == r->term_ballot;
-    return current || TC_MUTANT(320) ? TC_OK : TC_ESTALE;
+    return current || TC_MUTANT("fill-from-replaced-worker") ? TC_OK : TC_ESTALE;
 }
 
 void store_fill(struct store *s, uint64_t token, const Tercet__Pb__FillRequest *req) {

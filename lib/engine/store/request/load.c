@@ -39,7 +39,7 @@ static uint32_t permille(uint64_t mu, uint64_t ms, const struct bucket *b) {
 /* What was asked for since the last look. */
 static uint32_t asked(struct replica *r, uint64_t ms) {
     struct replica_asked *a = &r->asked;
-    uint64_t refused_mu = TC_MUTANT(282) ? 0 : CAPACITY_UNIT_MU;
+    uint64_t refused_mu = TC_MUTANT("throttled-not-counted") ? 0 : CAPACITY_UNIT_MU;
     uint64_t read_mu = r->use.read_mu + r->use.refused_reads * refused_mu;
     uint64_t write_mu = r->use.write_mu + r->use.refused_writes * refused_mu;
     uint32_t reads = r->limits_reads ? permille(read_mu - a->read_mu, ms, &r->reads) : 0;
@@ -105,7 +105,7 @@ static void follow(struct replica *r, uint32_t load, uint64_t now_ns) {
     if (hot != l->hot)
         l->next_ns = 0; /* it may be another load than the one that was judged */
     l->hot = hot;
-    if (hot || (half && !TC_MUTANT(285))) {
+    if (hot || (half && !TC_MUTANT("no-early-capacity-request"))) {
         look_for_point(r, now_ns);
         return;
     }
@@ -142,7 +142,7 @@ static void note(struct replica *r, struct tc_slice key, uint64_t now_ns) {
 }
 
 static bool counts(tc_err admitted) {
-    return admitted == TC_OK || (admitted == TC_ETHROTTLED && !TC_MUTANT(281));
+    return admitted == TC_OK || (admitted == TC_ETHROTTLED && !TC_MUTANT("throttled-not-sampled"));
 }
 
 void store__load_note(struct replica *r, struct tc_slice key, tc_err admitted) {

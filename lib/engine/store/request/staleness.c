@@ -6,7 +6,7 @@
 
 void store__staleness_note(struct replica *r) {
     /* A new child of a split has applied ballot 0, which is also the ballot of "no leader". */
-    bool has_leader = r->status.ballot != 0 || TC_MUTANT(365);
+    bool has_leader = r->status.ballot != 0 || TC_MUTANT("leaderless-child-serves-reads");
     if (r->lag_index == 0 || r->applied.index < r->lag_index || !has_leader ||
         r->applied.ballot != r->status.ballot)
         return;
@@ -25,7 +25,8 @@ void store__staleness_heard(struct replica *r, uint64_t commit) {
 /* No other leader can have committed anything while this one's lease was valid. Its role alone
  * proves nothing: a leader that is cut off keeps it for several leases if its group is quiet. */
 static bool held_lease_since(const struct replica *r, uint64_t since_ns) {
-    return r->status.serving && (paxos_knows_leader(r->paxos, since_ns) || TC_MUTANT(366));
+    return r->status.serving &&
+           (paxos_knows_leader(r->paxos, since_ns) || TC_MUTANT("expired-leader-serves-reads"));
 }
 
 bool store__is_current(const struct replica *r) {

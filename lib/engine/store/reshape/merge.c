@@ -17,7 +17,8 @@
 
 static bool is_saved(const struct replica *r, uint64_t index) {
     return r->checkpoint.durable + 1 == index ||
-           (TC_MUTANT(65) && r->checkpoint.durable > 0); /* an older one will do */
+           (TC_MUTANT("merge-from-old-checkpoint") &&
+            r->checkpoint.durable > 0); /* an older one will do */
 }
 
 /* A left one may wait for this with its MERGE. */
@@ -54,7 +55,7 @@ static Tercet__Pb__CreateReplicaRequest *merged_desc(struct replica *r, const st
     struct paxos_mark at = {e->index, e->ballot, e->chain};
     struct paxos_mark seal = {.index = m->right_index, .chain = m->right_chain};
     struct paxos_mark base = paxos_merged_base(&at, &seal, m->merged_group_id);
-    if (TC_MUTANT(62))
+    if (TC_MUTANT("merge-ignores-right-index"))
         base.index = e->index; /* above the left one's log alone */
     Tercet__Pb__CreateReplicaRequest *d = store__split_child_desc(r, e, m->merged_group_id, &base);
     store__split_set_bytes(&d->partition->end, m->end);

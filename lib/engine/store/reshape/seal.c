@@ -186,13 +186,13 @@ tc_err store__seal_propose(struct replica *r, enum paxos_entry_type type, struct
 
 /* The right one of a merge serves nobody: what comes after it may write already. */
 static tc_err admit_right(const struct replica *r) {
-    if (TC_MUTANT(63))
+    if (TC_MUTANT("serve-after-seal"))
         return TC_OK;
     return store__find(r->store, r->seal->group_ids[0]) ? TC_EMOVED : TC_EBUSY;
 }
 
 tc_err store__seal_admit(const struct replica *r) {
-    if (TC_MUTANT(41))
+    if (TC_MUTANT("parent-serves-after-split"))
         return TC_OK;
     if (r->seal)
         return r->seal->type == PAXOS_SEAL ? admit_right(r) : TC_EMOVED;

@@ -67,7 +67,8 @@ static bool is_built(const struct replica *r, int side) {
 /* From its half, if that was made ahead, else from the checkpoint right below the SPLIT. */
 static void build(struct replica *r) {
     bool reached = r->checkpoint.durable + 1 == r->seal->at.index ||
-                   (TC_MUTANT(61) && r->checkpoint.durable > 0); /* an older one will do */
+                   (TC_MUTANT("split-from-old-checkpoint") &&
+                    r->checkpoint.durable > 0); /* an older one will do */
     for (int side = 0; side < 2; side++) {
         struct replica *child = store__find(r->store, r->seal->group_ids[side]);
         if (is_built(r, side) || child->building || store__ahead_give(r, child) || !reached)

@@ -163,12 +163,12 @@ void store__ahead_applied(struct replica *r, const struct entry_mutation *m) {
     if (a->ending)
         return;
     if (a->state == AHEAD_FOLLOWS && a->changed.len == 0) {
-        if (TC_MUTANT(105) || repeat(a, m) == TC_OK)
+        if (TC_MUTANT("presplit-misses-later-writes") || repeat(a, m) == TC_OK)
             return;
         give_up(a, "a change could not be repeated");
         return;
     }
-    if (TC_MUTANT(106) && a->state == AHEAD_COPYING)
+    if (TC_MUTANT("presplit-misses-concurrent-writes") && a->state == AHEAD_COPYING)
         return;
     tc_buf_append_varint(&a->changed, m->key.len);
     tc_buf_append_slice(&a->changed, m->key);

@@ -61,7 +61,7 @@ Tercet__Pb__CreateReplicaRequest *store__split_child_desc(struct replica *parent
     d->parent_group_id = parent->group_id;
     d->parent_chain = e->chain;
     d->parent_index = d->right_group_id = d->right_index = d->right_chain = 0;
-    d->base_index = TC_MUTANT(43) ? 0 : base->index;
+    d->base_index = TC_MUTANT("child-log-restarts-at-one") ? 0 : base->index;
     d->base_ballot = base->ballot;
     d->base_chain = base->chain;
     d->begin_ballot = paxos_child_ballot(e->ballot);
@@ -101,7 +101,7 @@ void store__split_inherit(struct replica *child, const struct replica *left,
     if (has_inherited(child))
         return;
     store_dedup_copy(&left->dedup, end_of(child, left), left->group_id, &older);
-    if (right && !TC_MUTANT(66))
+    if (right && !TC_MUTANT("merge-drops-request-ids"))
         store_dedup_copy(&right->dedup, end_of(child, right), right->group_id, &others);
     store_dedup_unite_take(&older, &others);
     store_dedup_prepend_take(&child->dedup, &older);
@@ -159,7 +159,7 @@ static void inherit_from_log(struct replica *child, struct replica *left, struct
     if (has_inherited(child) || !is_whole(child, left) || waits)
         return;
     collect(child, left, &older);
-    if (is_whole(child, right) && !TC_MUTANT(66))
+    if (is_whole(child, right) && !TC_MUTANT("merge-drops-request-ids"))
         collect(child, right, &others);
     store_dedup_unite_take(&older, &others);
     store_dedup_prepend_take(&child->dedup, &older);

@@ -85,7 +85,8 @@ static tc_err load_homeless(struct split_rows *b, struct split_source *from) {
         err = load_backfill(b, from);
     else if (store__split_loses(from->key))
         return advance(from);
-    else if (key_in_range(home, tc_buf_slice(&b->start), tc_buf_slice(&b->end)) || TC_MUTANT(80))
+    else if (key_in_range(home, tc_buf_slice(&b->start), tc_buf_slice(&b->end)) ||
+             TC_MUTANT("split-copies-hash-zero-rows"))
         err = load(b, from->key, from->value);
     return err == TC_OK ? advance(from) : err;
 }
@@ -103,7 +104,7 @@ static tc_err seek(struct split_rows *b, struct split_source *from) {
 
 /* This source holds no more of the child's range. */
 static void next_source(struct split_rows *b) {
-    if (++b->source_at == b->source_count || TC_MUTANT(64))
+    if (++b->source_at == b->source_count || TC_MUTANT("merge-left-tree-only"))
         finish(b);
     else
         b->err = seek(b, &b->sources[b->source_at]);

@@ -60,8 +60,8 @@ void store__split_rows_free(struct split_rows *b);
 
 /* A deliberate fault: locks, or outcomes, do not go where their items go. */
 static inline bool store__split_loses(struct tc_slice key) {
-    return (TC_MUTANT(251) && index_key_kind(key) == INDEX_KIND_LOCK) ||
-           (TC_MUTANT(252) && index_key_kind(key) == INDEX_KIND_OUTCOME);
+    return (TC_MUTANT("reshape-drops-locks") && index_key_kind(key) == INDEX_KIND_LOCK) ||
+           (TC_MUTANT("reshape-drops-outcomes") && index_key_kind(key) == INDEX_KIND_OUTCOME);
 }
 
 #endif

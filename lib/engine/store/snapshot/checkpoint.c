@@ -106,7 +106,7 @@ static void apply_again(struct replica *r, uint64_t now_ns) {
 
 void store__checkpoint_maybe(struct replica *r, uint64_t now_ns) {
     struct store *s = r->store;
-    if (r->state == REPLICA_OK && !TC_MUTANT(86))
+    if (r->state == REPLICA_OK && !TC_MUTANT("no-apply-retry-after-full-disk"))
         apply_again(r, now_ns);
     if (r->state != REPLICA_OK || r->checkpoint.running || s->job_count >= STORE_JOBS_COUNT_MAX ||
         !checkpoint_is_due(r, now_ns))

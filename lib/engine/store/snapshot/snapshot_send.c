@@ -268,8 +268,9 @@ static void post_chunk(struct snapshot_send *send, const struct fill_job *f) {
     if (chunk.seq == 0) {
         chunk.partition = send->r->desc->partition;
         chunk.config_version = store__members_version(send->r);
-        chunk.applied_time_ns = TC_MUTANT(364) ? 0 : store__replica_blob_time(stamp.blob);
-        chunk.hlc_ns = TC_MUTANT(364) ? 0 : send->r->hlc_ns;
+        chunk.applied_time_ns =
+            TC_MUTANT("snapshot-without-time") ? 0 : store__replica_blob_time(stamp.blob);
+        chunk.hlc_ns = TC_MUTANT("snapshot-without-time") ? 0 : send->r->hlc_ns;
     }
     send->item_count += f->item_count;
     send->r->store->counters.copy_bytes_out += f->data.len;

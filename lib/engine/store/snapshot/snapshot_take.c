@@ -204,7 +204,7 @@ static tc_err take_begin(struct replica *r, const Tercet__Pb__SnapshotChunk *c) 
     take->config_version = c->config_version;
     r->take = take;
     r->state = REPLICA_INSTALLING;
-    if (!TC_MUTANT(390))
+    if (!TC_MUTANT("presplit-survives-snapshot"))
         store__ahead_drop(r); /* they follow what is applied, and lack what this copy brings */
     return TC_OK;
 }

@@ -61,7 +61,7 @@ static bool conflicts(struct txn_op *op, size_t i, struct txn_lock *lock, bool *
     *ret_own = false;
     tc_err err =
         store__txn_find(op->r, proto_slice(op->req->actions[i]->key), lock, &op->entry.seen_index);
-    if (err == TC_ENOTFOUND || TC_MUTANT(216))
+    if (err == TC_ENOTFOUND || TC_MUTANT("txn-ignores-locks"))
         return false;
     op->failure = err;
     if (err != TC_OK)
@@ -254,7 +254,8 @@ void store__txn_decide(struct txn_op *op) {
     tc_err err = store__txn_begin_actions(op);
     if (err == TC_OK && store__txn_answer_by_outcome(op))
         return;
-    if (err == TC_OK && !txn_passes_valid(passes, &pass, op->req->token.data) && !TC_MUTANT(242)) {
+    if (err == TC_OK && !txn_passes_valid(passes, &pass, op->req->token.data) &&
+        !TC_MUTANT("decide-with-fenced-token")) {
         store__txn_answer(op, TERCET__PB__TXN_OUTCOME__TXN_FENCED, 0);
         return;
     }
@@ -270,7 +271,7 @@ void store__txn_decide(struct txn_op *op) {
         propose(op, TERCET__PB__TXN_OUTCOME__TXN_COMMITTED);
         return;
     }
-    if (!TC_MUTANT(243))
+    if (!TC_MUTANT("reject-without-fence"))
         txn_passes_fence(passes, op->req->token.data); /* a copy of this message may be under way */
     store__txn_fill_pass(op);
     answer_refused(op);

@@ -41,7 +41,7 @@ void store__txn_claim(struct txn_op *op) {
     if (err == TC_ENOTFOUND)
         err = TC_OK;
     /* An existing claim is renewed, because this may be the retry that commits. */
-    if (err == TC_OK && op->req->commit && !(found && TC_MUTANT(372)))
+    if (err == TC_OK && op->req->commit && !(found && TC_MUTANT("retry-keeps-old-claim")))
         err = write_claim(op, &claim, &index);
     if (err == TC_OK)
         store__txn_answer(op, TERCET__PB__TXN_OUTCOME__TXN_DONE, index);

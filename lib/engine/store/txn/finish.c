@@ -6,11 +6,13 @@
 /* Write a prepared item. An index that was added since the item was prepared cannot reject it. */
 static tc_err put_item(struct txn_entry *e, struct tc_slice key, struct tc_slice item) {
     struct tc_buf message = {0};
-    e->allow_violations = !TC_MUTANT(312);
+    e->allow_violations = !TC_MUTANT("violating-item-skips-indexes");
     tc_err err =
         store__txn_entry_item(e, key, item, /* updated= */ true, /* forced= */ true, &message);
     tc_buf_deinit(&message);
-    if (err == TC_EINVAL && TC_MUTANT(312)) { /* the item is written without its derived rows */
+    if (err == TC_EINVAL &&
+        TC_MUTANT(
+            "violating-item-skips-indexes")) { /* the item is written without its derived rows */
         e->m[e->count++] = (struct entry_mutation){.op = ENTRY_PUT, .key = key, .item = item};
         return TC_OK;
     }
@@ -24,7 +26,7 @@ tc_err store__txn_finish(struct replica *r, const uint8_t txid[TXN_ID_BYTES],
     struct tc_buf row = {0};
     *ret_index = 0;
     TC_TRY(store__txn_entry(r, &e));
-    bool any = (part->lock == 0 && !commit) || TC_MUTANT(240);
+    bool any = (part->lock == 0 && !commit) || TC_MUTANT("lock-without-identity");
     tc_err err = store__txn_find(r, part->key, &lock, &e.seen_index);
     if (err == TC_EUNAVAILABLE)
         return err;

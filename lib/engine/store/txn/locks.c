@@ -42,7 +42,7 @@ static bool load_locks(struct replica *r) {
     btree_cursor_deinit(&c);
     tc_buf_deinit(&from);
     tc_buf_deinit(&to);
-    if (TC_MUTANT(256))
+    if (TC_MUTANT("serve-with-unreadable-locks"))
         return true;
     store__replica_note_read(r, err);
     return err == TC_OK || err == TC_EEND;
@@ -62,7 +62,7 @@ static void begin_term(struct replica *r) {
     t->confirmed_count = 0;
     tc_map_deinit(&t->gone);
     txn_passes_begin(&t->passes, r->group_id, t->term, r->term_ns);
-    t->locks_known = r->aux.count == 0 || TC_MUTANT(212);
+    t->locks_known = r->aux.count == 0 || TC_MUTANT("leader-forgets-locks");
 }
 
 struct store_txn *store__txn_state(struct replica *r) {
@@ -102,7 +102,7 @@ tc_err store__txn_find(struct replica *r, struct tc_slice key, struct txn_lock *
         *ret_index = index;
     if (err == TC_OK && value.len == 0 && index <= r->applied.index)
         free(tc_map_del(&t->locks, key));
-    if (value.len == 0 && (err == TC_OK || TC_MUTANT(255)))
+    if (value.len == 0 && (err == TC_OK || TC_MUTANT("unreadable-lock-is-resolved")))
         return TC_ENOTFOUND;
     return err == TC_OK && txn_lock_decode(value, ret_lock) == TC_OK ? TC_OK : TC_EUNAVAILABLE;
 }
@@ -110,7 +110,8 @@ tc_err store__txn_find(struct replica *r, struct tc_slice key, struct txn_lock *
 bool store__txn_is_locked(struct replica *r, struct tc_slice key) {
     struct txn_lock lock;
     uint64_t index = 0;
-    return store__txn_find(r, key, &lock, &index) != TC_ENOTFOUND && !TC_MUTANT(213);
+    return store__txn_find(r, key, &lock, &index) != TC_ENOTFOUND &&
+           !TC_MUTANT("write-ignores-locks");
 }
 
 enum txn_sight store__txn_look(struct replica *r, struct tc_slice key, struct txn_lock *ret_lock,
@@ -122,7 +123,9 @@ enum txn_sight store__txn_look(struct replica *r, struct tc_slice key, struct tx
     if (err == TC_OK && ret_lock->writes)
         return TXN_SIGHT_LOCKED;
     /* Also when somebody only checks the item now: a lock before that one may have written it. */
-    return *ret_index > r->applied.index && !TC_MUTANT(220) ? TXN_SIGHT_PENDING : TXN_SIGHT_CLEAR;
+    return *ret_index > r->applied.index && !TC_MUTANT("read-before-resolve-applied")
+               ? TXN_SIGHT_PENDING
+               : TXN_SIGHT_CLEAR;
 }
 
 void store__txn_applied(struct replica *r, const struct entry_mutation *m, uint64_t index) {
@@ -136,6 +139,7 @@ void store__txn_applied(struct replica *r, const struct entry_mutation *m, uint6
         else if (tc_map_get(&t->locks, key) == NULL)
             store__txn_lock(r, key);
     }
-    if (t->watch.on && m->key.len >= 8 && (m->op == ENTRY_PUT || !TC_MUTANT(249)))
+    if (t->watch.on && m->key.len >= 8 &&
+        (m->op == ENTRY_PUT || !TC_MUTANT("validation-ignores-deletes")))
         t->watch.last[m->key.data[7]] = index;
 }

@@ -63,7 +63,7 @@ static void answer_outcome(struct txn_op *op, const struct txn_outcome *o) {
     op->reply.n_parts = own ? o->part_count : 0;
     op->reply.hlc_ns = o->hlc_ns;
     op->reply.hash = (ProtobufCBinaryData){TXN_HASH_BYTES, (uint8_t *)(uintptr_t)o->hash};
-    if (!own && !TC_MUTANT(247))
+    if (!own && !TC_MUTANT("replayed-outcome-not-fenced"))
         txn_passes_fence(&store__txn_state(op->r)->passes, op->req->token.data);
     store__txn_answer(
         op, own ? TERCET__PB__TXN_OUTCOME__TXN_COMMITTED : TERCET__PB__TXN_OUTCOME__TXN_BEFORE, 0);
@@ -74,7 +74,7 @@ bool store__txn_answer_by_outcome(struct txn_op *op) {
     tc_err err = store__txn_find_outcome(op, &o);
     if (err == TC_ENOTFOUND)
         err = find_token(op, &o);
-    if (err == TC_ENOTFOUND || (err != TC_OK && TC_MUTANT(254)))
+    if (err == TC_ENOTFOUND || (err != TC_OK && TC_MUTANT("unreadable-outcome-is-absent")))
         return false;
     if (err == TC_OK)
         answer_outcome(op, &o);
@@ -104,7 +104,8 @@ tc_err store__txn_add_outcome(struct txn_op *op) {
 void store__txn_fence(struct txn_op *op) {
     if (store__txn_answer_by_outcome(op))
         return;
-    if (!TC_MUTANT(244) || op->req->n_parts == 0) /* whoever holds a lock leaves none */
+    if (!TC_MUTANT("lock-query-without-fence") ||
+        op->req->n_parts == 0) /* whoever holds a lock leaves none */
         txn_passes_fence(&store__txn_state(op->r)->passes, op->req->token.data);
     store__txn_fill_pass(op);
     store__txn_answer(op, TERCET__PB__TXN_OUTCOME__TXN_FENCED, 0);

@@ -15,7 +15,8 @@
 static bool is_written(struct txn_op *op, struct tc_slice key) {
     struct txn_lock lock;
     uint64_t index = 0;
-    return store__txn_look(op->r, key, &lock, &index) != TXN_SIGHT_CLEAR && !TC_MUTANT(218);
+    return store__txn_look(op->r, key, &lock, &index) != TXN_SIGHT_CLEAR &&
+           !TC_MUTANT("multi-get-ignores-locks");
 }
 
 static tc_err project(struct txn_op *op, size_t i, struct tc_slice item) {
@@ -75,12 +76,12 @@ void store__txn_same(struct txn_op *op) {
     uint64_t since = op->req->since;
     bool changed = !w->on || w->floor > since || pass == NULL || pass->term != t->term ||
                    pass->group_id != op->r->group_id;
-    if (TC_MUTANT(250)) /* nothing did before this leader began */
+    if (TC_MUTANT("validation-trusts-old-leader")) /* nothing did before this leader began */
         changed = false;
     for (size_t i = 0; i < op->req->n_actions; i++) {
         struct tc_slice key = proto_slice(op->req->actions[i]->key);
         changed = changed || key.len < 8 || w->last[key.data[7]] > since ||
-                  (is_written(op, key) && !TC_MUTANT(248));
+                  (is_written(op, key) && !TC_MUTANT("validation-ignores-locks"));
     }
     store__txn_answer(
         op, changed ? TERCET__PB__TXN_OUTCOME__TXN_REFUSED : TERCET__PB__TXN_OUTCOME__TXN_DONE, 0);

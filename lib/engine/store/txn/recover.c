@@ -141,7 +141,7 @@ static void look_at_locks(struct replica *r, uint64_t now_ns) {
         TC_PROBE("txn: a lock is asked about, its coordinator is silent");
         note->asked = true;
         ask_home(r, a, &lock, TERCET__PB__TXN_STEP__TXN_FENCE);
-        if (TC_MUTANT(241)) /* it has lasted long enough */
+        if (TC_MUTANT("old-lock-dropped")) /* it has lasted long enough */
             TC_IGNORE(resolve(r, a, /* commit= */ false, &index));
     }
 }
@@ -152,7 +152,7 @@ static bool is_named(const struct replica *r, const struct txn_ask *a,
     if (reply->outcome != TERCET__PB__TXN_OUTCOME__TXN_COMMITTED)
         return false;
     for (size_t i = 0; i < reply->n_parts; i++)
-        if ((reply->parts[i]->lock == a->lock || TC_MUTANT(240)) &&
+        if ((reply->parts[i]->lock == a->lock || TC_MUTANT("lock-without-identity")) &&
             reply->parts[i]->table_id == r->desc->partition->table_id &&
             tc_slice_eq(proto_slice(reply->parts[i]->key), tc_buf_slice(&a->key)))
             return true;
@@ -250,7 +250,8 @@ static void defer(struct replica *r, const struct sight *met, uint64_t token,
 static bool settle(struct replica *r, uint64_t token, const Tercet__Pb__RangeRequest *req) {
     const struct txn_ask *before = r->store->txn_read;
     uint64_t index = newest_proposed(r);
-    if (before == NULL || before->settled || index <= r->applied.index || TC_MUTANT(253))
+    if (before == NULL || before->settled || index <= r->applied.index ||
+        TC_MUTANT("page-waits-for-one-lock"))
         return false;
     struct txn_ask *a = keep_read(r, token, &req->base, /* is_range= */ true);
     if (a == NULL)
@@ -272,7 +273,7 @@ static bool look(struct replica *r, struct tc_slice key, struct sight *met) {
 
 bool store__txn_defers_item(struct replica *r, uint64_t token, const Tercet__Pb__ItemRequest *req) {
     struct sight met;
-    if (!look(r, proto_slice(req->key), &met) || TC_MUTANT(219))
+    if (!look(r, proto_slice(req->key), &met) || TC_MUTANT("strong-read-ignores-locks"))
         return false;
     defer(r, &met, token, &req->base, /* is_range= */ false);
     return true;
@@ -283,7 +284,7 @@ bool store__txn_defers_item(struct replica *r, uint64_t token, const Tercet__Pb_
  * A write may move the item into or out of the bounds, so its whole item collection counts. */
 static bool affects_range(struct tc_slice key, const Tercet__Pb__RangeRequest *req) {
     struct tc_slice start = proto_slice(req->start);
-    if (req->auxiliary && !TC_MUTANT(311)) {
+    if (req->auxiliary && !TC_MUTANT("local-index-ignores-locks")) {
         key.len = key.len < HASH_BYTES ? key.len : HASH_BYTES;
         start.len = start.len < HASH_BYTES ? start.len : HASH_BYTES;
     }
@@ -428,7 +429,7 @@ void store__txn_tick(struct replica *r, uint64_t now_ns) {
         return;
     t = store__txn_state(r);
     t->tick_ns = now_ns + (uint64_t)TICK_MS * STORE_MS_NS;
-    if (!TC_MUTANT(246))
+    if (!TC_MUTANT("token-never-expires"))
         txn_passes_tick(&t->passes, now_ns);
     if (t->locks.count > 0)
         look_at_locks(r, now_ns);

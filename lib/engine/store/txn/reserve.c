@@ -50,7 +50,8 @@ static tc_err reserve_item(struct replica *r, const struct txn_entry *e, struct 
 
 tc_err store__txn_reserve(struct replica *r, const struct txn_entry *e,
                           struct store_derivation *d) {
-    if (r->txn == NULL || !index_schema_has_local(r->schema) || TC_MUTANT(257))
+    if (r->txn == NULL || !index_schema_has_local(r->schema) ||
+        TC_MUTANT("prepared-growth-not-reserved"))
         return TC_OK;
     uint64_t items = r->txn->locks.count + (e ? e->count : 0) + 1;
     if (d->write.collection_bytes + items * GROWTH_BYTES_MAX <= d->write.collection_bytes_max)

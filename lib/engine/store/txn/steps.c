@@ -34,10 +34,11 @@ void store__txn_answer(struct txn_op *op, Tercet__Pb__TxnOutcome outcome, uint64
     op->reply.outcome = outcome;
     if (op->entry.hlc_ns)
         op->reply.hlc_ns = op->entry.hlc_ns;
-    if (index < op->entry.seen_index && !TC_MUTANT(214))
+    if (index < op->entry.seen_index && !TC_MUTANT("txn-reports-uncommitted"))
         index = op->entry.seen_index;
     bool proposed = op->entry.count > 0 && outcome != TERCET__PB__TXN_OUTCOME__TXN_REFUSED;
-    store__answer_at(op->r, op->token, TC_MUTANT(215) ? 0 : index, proposed, &op->reply.base);
+    store__answer_at(op->r, op->token, TC_MUTANT("txn-responds-before-apply") ? 0 : index, proposed,
+                     &op->reply.base);
 }
 
 void store__txn_answer_err(struct txn_op *op, tc_err err) {

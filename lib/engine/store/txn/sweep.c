@@ -23,7 +23,7 @@ enum {
 static bool is_old(const struct store_txn *t, struct tc_slice value, struct txn_outcome *ret) {
     if (txn_outcome_decode(value, ret) != TC_OK)
         return false;
-    bool claim = txn_outcome_is_claim(ret) && !TC_MUTANT(373);
+    bool claim = txn_outcome_is_claim(ret) && !TC_MUTANT("claim-expires-early");
     return ret->hlc_ns <= t->marks[claim ? STORE_TXN_CLAIM_MINUTES : STORE_TXN_OUTCOME_MINUTES];
 }
 
@@ -90,7 +90,7 @@ static void sweep(struct replica *r, uint64_t now_ns) {
         tc_buf_clear(&t->swept_to);
         tc_buf_append_slice(&t->swept_to, tc_buf_slice(&c.key));
         if (btree_cursor_value(&c, &value) == TC_OK && is_old(t, value, &o)) {
-            if (o.part_count > 0 && !TC_MUTANT(245))
+            if (o.part_count > 0 && !TC_MUTANT("outcome-forgotten-early"))
                 store__txn_ask_parts(r, tc_buf_slice(&t->swept_to), &o);
             else
                 store__txn_confirmed(r, tc_buf_slice(&t->swept_to), /* gone= */ false);

@@ -25,10 +25,6 @@ struct tail {
     bool all;
 };
 
-#ifdef TC_MUTANTS
-unsigned tc_mutant;
-#endif
-
 struct options {
     uint64_t from;
     uint64_t seeds;
@@ -191,12 +187,12 @@ static _Noreturn void usage(void) {
     exit(2);
 }
 
-static void set_mutant(const char *number) {
+static void set_mutant(const char *name) {
 #ifdef TC_MUTANTS
-    tc_mutant = (unsigned)strtoul(number, NULL, 10);
+    tc_mutant = name;
 #else
-    fprintf(stderr, "tercet-sim-store is built without fault %s: tercet-sim-store_mutant has it\n",
-            number);
+    fprintf(stderr, "tercet-sim-store is built without mutant %s; use tercet-sim-store_mutant\n",
+            name);
     exit(2);
 #endif
 }

@@ -17,7 +17,7 @@
 struct options {
     uint64_t from, seeds;
     bool trace;
-    unsigned mutant;
+    const char *mutant;
     enum suite_scenario scenario;
     bool probes;
     bool twice; /* run each seed a second time and compare the hashes */
@@ -131,22 +131,15 @@ static void one(const struct options *o, uint64_t seed, struct totals *t) {
            o->scenario ? suite_scenario_name(o->scenario) : "", (unsigned long)seed);
 }
 
-unsigned tc_mutant; /* both programs share the daemons' objects, which read it */
-
+/* Return false if this program was built without mutants and one is requested. */
+static bool set_mutant(const char *name) {
 #ifdef TC_MUTANTS
-extern unsigned paxos_mutant;
-
-/* Faults of the core have the numbers of tests/sim/core/mutants.txt and add 1000 here. */
-static bool set_mutant(unsigned m) {
-    tc_mutant = m < 1000 ? m : 0;
-    paxos_mutant = m >= 1000 ? m - 1000 : 0;
+    tc_mutant = name;
     return true;
-}
 #else
-static bool set_mutant(unsigned m) {
-    return m == 0;
-}
+    return name == NULL;
 #endif
+}
 
 int __real_clock_gettime(clockid_t clock, struct timespec *ret);
 
@@ -167,7 +160,7 @@ int main(int argc, char **argv) {
         else if (c == 't')
             o.trace = true;
         else if (c == 'm')
-            o.mutant = (unsigned)strtoul(optarg, NULL, 10);
+            o.mutant = optarg;
         else if (c == 'l')
             suite_scenario_last(strtoull(optarg, NULL, 10) * SUITE_S);
         else if (c == '2')

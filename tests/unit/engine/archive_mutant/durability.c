@@ -59,10 +59,10 @@ static void test_acknowledged_entries_survive(void **state) {
 
 static void test_without_the_sync_they_are_lost(void **state) {
     (void)state;
-    tc_mutant = 341;
+    tc_mutant = "archiver-acks-unsynced-name";
     assert_int_not_equal(count_losses(/* format_level= */ 1, 2), 0); /* a manifest */
     assert_int_not_equal(count_losses(/* format_level= */ 3, 2), 0); /* a bundle */
-    tc_mutant = 0;
+    tc_mutant = NULL;
 }
 
 int durability_tests(void) {

@@ -59,7 +59,7 @@ static struct cluster start_first(const struct archive *a, uint64_t id) {
 }
 
 /* Its tables offer before its system group does, and again afterwards. */
-static bool second_is_kept_out(uint64_t first_id, uint64_t second_id, unsigned mutant) {
+static bool second_is_kept_out(uint64_t first_id, uint64_t second_id, const char *mutant) {
     struct archive a = archive_new(1);
     struct cluster first = start_first(&a, first_id), second = cluster_new(&a, second_id);
     uint64_t keys = archive_keys(&a);
@@ -72,7 +72,7 @@ static bool second_is_kept_out(uint64_t first_id, uint64_t second_id, unsigned m
           strcmp(intake_why(second.archiver, TC_EAUTH), ARCHIVE_FOREIGN_TEXT) == 0;
     intake_hold_bytes(second.archiver, 0); /* it would turn every tail into a segment */
     out = out && !intake_tend(second.archiver, 0) && archive_keys(&a) == keys;
-    tc_mutant = 0;
+    tc_mutant = NULL;
     if (out) {
         OK(write_one(&first, &first.fresh));
         OK(write_one(&first, &first.idle));
@@ -87,8 +87,9 @@ static void test_second_cluster_is_rejected(void **state) {
     (void)state;
     for (unsigned i = 0; i < 4; i++) {
         uint64_t first_id = i & 1 ? FIRST : 0, second_id = i & 2 ? SECOND : 0;
-        assert_true(second_is_kept_out(first_id, second_id, /* mutant= */ 0));
-        assert_false(second_is_kept_out(first_id, second_id, /* mutant= */ 340));
+        assert_true(second_is_kept_out(first_id, second_id, /* mutant= */ NULL));
+        assert_false(
+            second_is_kept_out(first_id, second_id, /* mutant= */ "archiver-admits-other-cluster"));
     }
 }
 
@@ -132,9 +133,9 @@ static void test_foreign_group_does_not_adopt(void **state) {
     (void)state;
     struct archive a = archive_new(1);
     struct cluster first = start_first(&a, 0), second = cluster_new(&a, 0);
-    tc_mutant = 340;
+    tc_mutant = "archiver-admits-other-cluster";
     OK(write_one(&second, &second.fresh));
-    tc_mutant = 0;
+    tc_mutant = NULL;
     restart_archiver(&second, &a);
     set_id(&second, SECOND);
     OK(write_one(&second, &second.fresh));

@@ -43,9 +43,9 @@ static void test_archiving_continues_after_restores(void **state) {
     for (uint32_t level = 1; level <= 3; level++)
         for (int marks = 0; marks < 2; marks++) {
             assert_true(survives_three_restores(level, marks));
-            tc_mutant = 308;
+            tc_mutant = "archiver-keeps-stale-cache";
             assert_false(survives_three_restores(level, marks));
-            tc_mutant = 0;
+            tc_mutant = NULL;
         }
 }
 

@@ -4,8 +4,6 @@
 
 #include "base/mutant.h"
 
-unsigned tc_mutant;
-
 int main(void) {
     return restore_tests() | identity_tests() | durability_tests();
 }

@@ -1,5 +1,5 @@
 /* Fill stores every item, and FillChecksum sums the items without their auxiliary rows.
- * Mutants 304, 320 and 330 drop, accept or reject the wrong items, and the same checks catch them.
+ * Three mutants drop, accept or reject the wrong items, and the same checks catch them.
  */
 #include "index_fixture.h"
 
@@ -10,14 +10,6 @@
 #include "proto/bytes.h"
 
 #include <stdio.h>
-
-enum {
-    DROPS_VIOLATING_ITEMS = 304,
-    IGNORES_TICKETS = 320,
-    LIMITS_COLLECTIONS = 330,
-};
-
-unsigned tc_mutant;
 
 struct sum {
     uint64_t items, lo, hi;
@@ -91,7 +83,7 @@ static void fill_violating(struct cluster *c, struct sum *sent) {
 static void items_that_violate_an_index_are_stored(void **state) {
     struct cluster *c = *state;
     struct sum sent = {0}, stored;
-    tc_mutant = 0;
+    tc_mutant = NULL;
     fill_violating(c, &sent);
     read_sum(c, &stored);
     assert_memory_equal(&stored, &sent, sizeof sent);
@@ -100,7 +92,7 @@ static void items_that_violate_an_index_are_stored(void **state) {
 
 static void the_checksum_shows_dropped_items(void **state) {
     struct sum sent = {0}, stored;
-    tc_mutant = DROPS_VIOLATING_ITEMS;
+    tc_mutant = "restore-drops-violating-items";
     fill_violating(*state, &sent);
     read_sum(*state, &stored);
     assert_int_equal(stored.items, 1);
@@ -110,7 +102,7 @@ static void the_checksum_shows_dropped_items(void **state) {
 static void a_collection_may_exceed_its_limit(void **state) {
     struct cluster *c = *state;
     struct sum sent = {0}, stored;
-    tc_mutant = 0;
+    tc_mutant = NULL;
     index_put_in_force(c, 1);
     for (int n = 0; n < NODES; n++)
         c->nodes[n].store->options.collection_bytes_max = 10;
@@ -118,7 +110,7 @@ static void a_collection_may_exceed_its_limit(void **state) {
     assert_int_equal(fill(c, ITEM("a", "2", "2", ""), &sent), TC_OK);
     read_sum(c, &stored);
     assert_memory_equal(&stored, &sent, sizeof sent);
-    tc_mutant = LIMITS_COLLECTIONS;
+    tc_mutant = "restore-limits-collections";
     assert_int_equal(fill(c, ITEM("a", "3", "3", ""), &sent), TC_ELIMIT);
 }
 
@@ -127,7 +119,7 @@ static void the_checksum_is_paged_and_comes_from_the_leader(void **state) {
     struct sum sent = {0}, stored;
     struct tc_buf out = {0};
     char json[128];
-    tc_mutant = 0;
+    tc_mutant = NULL;
     index_put_in_force(c, 1);
     for (int i = 0; i < 300; i++) {
         (void)snprintf(json, sizeof json, ITEM("p%d", "%d", "1", T(FUTURE)), i % 7, i);
@@ -160,7 +152,7 @@ static uint64_t new_ticket(struct cluster *c) {
 static void only_the_newest_ticket_is_accepted(void **state) {
     struct cluster *c = *state;
     struct sum sent = {0}, rejected = {0}, stored;
-    tc_mutant = 0;
+    tc_mutant = NULL;
     index_put_in_force(c, 1);
     const uint64_t first = new_ticket(c);
     assert_int_equal(fill_with(c, first, ITEM("a", "1", "1", ""), &sent), TC_OK);
@@ -171,14 +163,14 @@ static void only_the_newest_ticket_is_accepted(void **state) {
     assert_int_equal(fill_with(c, second, ITEM("a", "5", "5", ""), &rejected), TC_ESTALE);
     read_sum(c, &stored);
     assert_memory_equal(&stored, &sent, sizeof sent);
-    tc_mutant = IGNORES_TICKETS;
+    tc_mutant = "fill-from-replaced-worker";
     assert_int_equal(fill_with(c, first, ITEM("a", "2", "2", ""), &rejected), TC_OK);
 }
 
 static void a_ticket_ends_with_the_term(void **state) {
     struct cluster *c = *state;
     struct sum sent = {0};
-    tc_mutant = 0;
+    tc_mutant = NULL;
     index_put_in_force(c, 1);
     const uint64_t ticket = new_ticket(c);
     assert_true(store__group_resign(store__find(c->nodes[index_leader(c, GID)].store, GID), false));

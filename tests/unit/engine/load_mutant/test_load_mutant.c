@@ -12,8 +12,6 @@ enum {
     KEYS = 1000,
 };
 
-unsigned tc_mutant;
-
 static struct cluster cluster;
 static int leader;
 static Tercet__Pb__NodeInfoReply *info;
@@ -85,19 +83,22 @@ static bool want_of_reserve_is_told_with_its_cause(void) {
 }
 
 static const struct rule {
-    unsigned fault; /* 0: it has none */
+    const char *mutant; /* NULL if the rule has none */
     bool (*holds)(void);
 } rules[] = {
-    {280, reserve_is_bounded},        {281, throttled_key_is_hot},
-    {282, refusals_are_load},         {285, room_is_asked_for},
-    {0, follower_tells_of_its_reads}, {0, want_of_reserve_is_told_with_its_cause},
+    {"unbounded-burst-reserve", reserve_is_bounded},
+    {"throttled-not-sampled", throttled_key_is_hot},
+    {"throttled-not-counted", refusals_are_load},
+    {"no-early-capacity-request", room_is_asked_for},
+    {NULL, follower_tells_of_its_reads},
+    {NULL, want_of_reserve_is_told_with_its_cause},
 };
 
-static bool try_rule(const struct rule *rule, unsigned fault) {
+static bool try_rule(const struct rule *rule, const char *mutant) {
     struct store_options options = store_options_default();
     options.archive_required = false;
     options.read_units = UNITS;
-    tc_mutant = fault;
+    tc_mutant = mutant;
     cluster_init(&cluster, 9, &options);
     cluster_create_group(&cluster);
     leader = cluster_wait_leader(&cluster);
@@ -109,10 +110,10 @@ static bool try_rule(const struct rule *rule, unsigned fault) {
 static void each_rule_holds_but_with_its_fault(void **state) {
     (void)state;
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
-        if (!try_rule(&rules[i], 0))
+        if (!try_rule(&rules[i], NULL))
             fail_msg("rule %zu does not hold", i + 1);
-        if (rules[i].fault && try_rule(&rules[i], rules[i].fault))
-            fail_msg("fault %u is not noticed", rules[i].fault);
+        if (rules[i].mutant && try_rule(&rules[i], rules[i].mutant))
+            fail_msg("mutant %s is not noticed", rules[i].mutant);
     }
 }
 

@@ -1,14 +1,8 @@
-/* What an index refused stays pending; the deliberate fault 76 loses it, and is seen to. */
+/* What an index refused stays pending; the mutant loses it, and is seen to. */
 #include "index_fixture.h"
 
 #include "base/mutant.h"
 #include "engine/store/store_private.h"
-
-enum {
-    FORGETS_WHAT_WAS_REFUSED = 76
-};
-
-unsigned tc_mutant;
 
 static void refuse(struct cluster *c, struct node *n, const struct store_effect *e) {
     (void)c;
@@ -24,12 +18,12 @@ static uint64_t pending_after_refusals(struct cluster *c) {
 }
 
 static void refused_rows_stay_pending(void **state) {
-    tc_mutant = 0;
+    tc_mutant = NULL;
     assert_int_equal(pending_after_refusals(*state), 1);
 }
 
 static void the_fault_loses_them(void **state) {
-    tc_mutant = FORGETS_WHAT_WAS_REFUSED;
+    tc_mutant = "outbox-deletes-rejected-row";
     assert_int_equal(pending_after_refusals(*state), 0);
 }
 

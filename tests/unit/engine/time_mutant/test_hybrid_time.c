@@ -1,5 +1,6 @@
 /* Hybrid time across restarts and snapshots. Each scenario must hold for the real code and fail
  * with its mutant. */
+#include "base/mutant.h"
 #include "cluster.h"
 
 #include "base/assert.h"
@@ -12,17 +13,7 @@
 #define HOUR_NS   (3600 * SECOND_NS)
 #define OUTAGE_NS (40 * 24 * HOUR_NS)
 
-enum {
-    IGNORES_LOG_TIME = 360,
-    WRITES_WITHOUT_TIME = 361,
-    STAMP_WITHOUT_TIME = 362,
-    TRUSTS_FIRST_ANSWER = 363,
-    SNAPSHOT_WITHOUT_TIME = 364,
-};
-
-unsigned tc_mutant;
-
-static struct cluster *start(unsigned mutant, uint32_t format_level) {
+static struct cluster *start(const char *mutant, uint32_t format_level) {
     static struct cluster c;
     struct store_options o = store_options_default();
     o.archive_required = false;
@@ -96,7 +87,7 @@ static uint64_t write_and_trim(struct cluster *c) {
 
 /* ---- time never falls */
 
-static bool rises_after_restart(unsigned mutant) {
+static bool rises_after_restart(const char *mutant) {
     struct cluster *c = start(mutant, 3);
     uint64_t before_ns = write_and_trim(c);
     stop_all(c);
@@ -109,11 +100,11 @@ static bool rises_after_restart(unsigned mutant) {
 
 static void time_rises_after_a_restart_with_a_trimmed_log(void **state) {
     (void)state;
-    assert_true(rises_after_restart(0));
-    assert_false(rises_after_restart(STAMP_WITHOUT_TIME));
+    assert_true(rises_after_restart(NULL));
+    assert_false(rises_after_restart("checkpoint-without-time"));
 }
 
-static bool rises_after_snapshot(unsigned mutant, uint32_t format_level) {
+static bool rises_after_snapshot(const char *mutant, uint32_t format_level) {
     struct cluster *c = start(mutant, format_level);
     int behind = (cluster_leader(c) + 1) % NODES;
     cluster_stop(c, behind, /* power_loss= */ true);
@@ -133,16 +124,16 @@ static bool rises_after_snapshot(unsigned mutant, uint32_t format_level) {
 
 static void time_rises_on_a_replica_that_installed_a_snapshot(void **state) {
     (void)state;
-    assert_true(rises_after_snapshot(0, 3));
-    assert_true(rises_after_snapshot(0, 2));
-    assert_false(rises_after_snapshot(SNAPSHOT_WITHOUT_TIME, 3));
+    assert_true(rises_after_snapshot(NULL, 3));
+    assert_true(rises_after_snapshot(NULL, 2));
+    assert_false(rises_after_snapshot("snapshot-without-time", 3));
 }
 
 /* The previous release must be able to open the B-tree until the upgrade is finalized. */
 static void a_stamp_has_no_time_below_level_3(void **state) {
     (void)state;
     for (uint32_t level = 2; level <= 3; level++) {
-        struct cluster *c = start(0, level);
+        struct cluster *c = start(NULL, level);
         cluster_run(c, 2000);
         struct btree_stamp stamp = btree_durable_stamp(replica_on(c, 0)->tree);
         assert_int_equal(stamp.blob.data[0], level == 3 ? 4 : 1);
@@ -152,13 +143,13 @@ static void a_stamp_has_no_time_below_level_3(void **state) {
 
 static void a_log_whose_time_falls_is_applied_and_reported(void **state) {
     (void)state;
-    struct cluster *c = start(0, 3);
+    struct cluster *c = start(NULL, 3);
     uint64_t before_ns = write_time_ns(c);
     c->clock.wall_offset_ns -= HOUR_NS;
     cluster_run(c, 1000);
-    tc_mutant = IGNORES_LOG_TIME;
+    tc_mutant = "entry-ignores-log-time";
     cluster_put(c, 3, "earlier");
-    tc_mutant = 0;
+    tc_mutant = NULL;
     cluster_run(c, 1000);
     for (int n = 0; n < NODES; n++)
         assert_int_equal(store_counters(c->nodes[n].store)->time_regressions, 1);
@@ -181,7 +172,7 @@ static tc_err scrub_mark(struct cluster *c, int n, uint64_t group_id) {
 static void first_entries_after_an_outage_have_the_current_time(void **state) {
     (void)state;
     for (int mark = 0; mark < 2; mark++) {
-        struct cluster *c = start(0, 3);
+        struct cluster *c = start(NULL, 3);
         struct op put = {.op = TERCET__PB__ITEM_OP__ITEM_PUT, .key = 2, .value = "value"};
         stop_all(c);
         c->clock.wall_offset_ns += OUTAGE_NS;
@@ -202,7 +193,7 @@ static void first_entries_after_an_outage_have_the_current_time(void **state) {
 /* Earlier releases could heal a group into a second store of the same process. */
 static void a_quorum_inside_one_process_takes_writes_after_a_restart(void **state) {
     (void)state;
-    struct cluster *c = start(0, 3);
+    struct cluster *c = start(NULL, 3);
     c->first_two_share_a_process = true;
     cluster_report_directory(c, 2);
     stop_all(c);
@@ -232,7 +223,7 @@ static void split(struct cluster *c, int leader) {
 /* Below level 3 a snapshot raises the time in the descriptor above that of the log's entries. */
 static void a_child_that_is_built_again_starts_at_the_time_of_the_split(void **state) {
     (void)state;
-    struct cluster *c = start(0, 2);
+    struct cluster *c = start(NULL, 2);
     int leader = cluster_leader(c), n = (leader + 1) % NODES;
     char path[TC_FS_PATH_MAX];
     split(c, leader);
@@ -261,7 +252,7 @@ static tc_err no_rows(void *user, struct tc_slice *ret_key, struct tc_slice *ret
 
 /* A group of one elects itself before its store has heard another clock. The store shares another
  * group with peers that stay down, so it never hears one. */
-static bool is_current_alone(unsigned mutant) {
+static bool is_current_alone(const char *mutant) {
     struct cluster *c = start(mutant, 3);
     Tercet__Pb__Partition p = TERCET__PB__PARTITION__INIT;
     p.group_id = GID + 1;
@@ -286,8 +277,8 @@ static bool is_current_alone(unsigned mutant) {
 
 static void a_group_of_one_does_not_wait_for_dead_peers(void **state) {
     (void)state;
-    assert_true(is_current_alone(0));
-    assert_false(is_current_alone(WRITES_WITHOUT_TIME));
+    assert_true(is_current_alone(NULL));
+    assert_false(is_current_alone("propose-without-cluster-time"));
 }
 
 struct wrong_clock {
@@ -308,7 +299,7 @@ static struct tc_wall wrong_wall(struct tc_clock *c) {
 }
 
 /* Two nodes start, one of them with a wrong clock. The third starts when they have a leader. */
-static bool is_current_beside_wrong_clock(unsigned mutant, int64_t off_ns, bool third_starts) {
+static bool is_current_beside_wrong_clock(const char *mutant, int64_t off_ns, bool third_starts) {
     struct cluster *c = start(mutant, 3);
     struct wrong_clock wrong = {
         {.mono_ns = wrong_mono_ns, .wall = wrong_wall}, &c->clock.clock, off_ns};
@@ -330,10 +321,10 @@ static bool is_current_beside_wrong_clock(unsigned mutant, int64_t off_ns, bool 
 static void one_wrong_clock_does_not_date_the_first_entries(void **state) {
     (void)state;
     const int64_t off_ns = (int64_t)OUTAGE_NS;
-    assert_true(is_current_beside_wrong_clock(0, off_ns, /* third_starts= */ true));
-    assert_true(is_current_beside_wrong_clock(0, off_ns, /* third_starts= */ false));
-    assert_true(is_current_beside_wrong_clock(0, -off_ns, /* third_starts= */ true));
-    assert_false(is_current_beside_wrong_clock(TRUSTS_FIRST_ANSWER, -off_ns, true));
+    assert_true(is_current_beside_wrong_clock(NULL, off_ns, /* third_starts= */ true));
+    assert_true(is_current_beside_wrong_clock(NULL, off_ns, /* third_starts= */ false));
+    assert_true(is_current_beside_wrong_clock(NULL, -off_ns, /* third_starts= */ true));
+    assert_false(is_current_beside_wrong_clock("trust-first-clock", -off_ns, true));
 }
 
 int staleness_tests(void);

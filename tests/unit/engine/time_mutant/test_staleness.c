@@ -7,13 +7,11 @@
 #include "engine/store/request/staleness.h"
 
 enum {
-    FRESH_WITHOUT_LEADER = 365,
-    LEADER_WITHOUT_LEASE = 366,
     LEFT = 20,
     RIGHT = 21,
 };
 
-static struct cluster *start(unsigned mutant, uint64_t lease_ms) {
+static struct cluster *start(const char *mutant, uint64_t lease_ms) {
     static struct cluster c;
     struct store_options o = store_options_default();
     o.archive_required = false;
@@ -28,7 +26,7 @@ static struct cluster *start(unsigned mutant, uint64_t lease_ms) {
 }
 
 /* The leader of a quiet group is cut off, and the others elect a new one and overwrite an item. */
-static bool cut_off_leader_serves_stale_item(unsigned mutant) {
+static bool cut_off_leader_serves_stale_item(const char *mutant) {
     struct cluster *c = start(mutant, 1000);
     struct op put = {.op = TERCET__PB__ITEM_OP__ITEM_PUT, .key = 1, .value = "new"};
     struct op read = {.op = TERCET__PB__ITEM_OP__ITEM_GET, .key = 1};
@@ -51,8 +49,8 @@ static bool cut_off_leader_serves_stale_item(unsigned mutant) {
 
 static void a_leader_without_a_lease_stops_serving_reads(void **state) {
     (void)state;
-    assert_false(cut_off_leader_serves_stale_item(0));
-    assert_true(cut_off_leader_serves_stale_item(LEADER_WITHOUT_LEASE));
+    assert_false(cut_off_leader_serves_stale_item(NULL));
+    assert_true(cut_off_leader_serves_stale_item("expired-leader-serves-reads"));
 }
 
 static bool has_child(struct cluster *c, int n) {
@@ -79,7 +77,7 @@ static void split(struct cluster *c, int follower) {
 
 /* After a restart a child's B-tree is at the base of its log. A new leader, which knows of no later
  * commit yet, names that index and is deposed before its first entry is committed. */
-static bool child_without_leader_is_current(unsigned mutant) {
+static bool child_without_leader_is_current(const char *mutant) {
     struct cluster *c = start(mutant, 300);
     int follower = (cluster_leader(c) + 1) % NODES;
     split(c, follower);
@@ -97,8 +95,8 @@ static bool child_without_leader_is_current(unsigned mutant) {
 
 static void a_child_without_a_leader_is_not_current(void **state) {
     (void)state;
-    assert_false(child_without_leader_is_current(0));
-    assert_true(child_without_leader_is_current(FRESH_WITHOUT_LEADER));
+    assert_false(child_without_leader_is_current(NULL));
+    assert_true(child_without_leader_is_current("leaderless-child-serves-reads"));
 }
 
 int staleness_tests(void);

@@ -40,7 +40,7 @@ bool claim_outlasts_the_idempotency_window(void) {
 
 void a_claim_binds_one_request(void **state) {
     (void)state;
-    start(0);
+    start(NULL);
     assert_true(claim(1, 2, /* write= */ false)); /* a lookup binds nothing */
     assert_true(claim(1, 1, /* write= */ true));
     assert_false(claim(1, 2, /* write= */ true));
@@ -55,7 +55,7 @@ void a_claim_binds_one_request(void **state) {
 
 void claims_begin_with_format_level_3(void **state) {
     (void)state;
-    start(0);
+    start(NULL);
     (void)begin(1, 1);
     assert_false(last->pass->claims_tokens);
     cluster.format_level = 3;

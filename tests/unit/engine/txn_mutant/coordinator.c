@@ -4,8 +4,6 @@
 #include "base/mutant.h"
 #include "core/expr/expr.h"
 
-unsigned tc_mutant;
-
 struct cluster cluster;
 struct tc_buf keys[KEYS];
 Tercet__Pb__TxnReply *last;
@@ -193,11 +191,11 @@ void remove_item(int key) {
 
 /* ---- the group */
 
-void start(unsigned fault) {
+void start(const char *mutant) {
     struct store_options options = store_options_default();
     options.archive_required = false;
     options.read_units = 3000;
-    tc_mutant = fault;
+    tc_mutant = mutant;
     question_count = 0;
     refusal = TC_OK;
     on_status = NULL;

@@ -24,8 +24,8 @@ extern Tercet__Pb__TxnReply *last; /* answer */
 extern tc_err refusal;             /* of all that the leader asks; TC_OK: none */
 extern void (*on_status)(const Tercet__Pb__TxnRequest *request); /* the test is the home */
 
-/* A new cluster with this deliberate fault; 0: none. */
-void start(unsigned fault);
+/* A new cluster with this mutant enabled, or none if it is NULL. */
+void start(const char *mutant);
 int leader(void);
 void run(uint64_t ms);
 uint64_t post(Tercet__Pb__TxnRequest *req);

@@ -223,7 +223,7 @@ static void each_rule_holds(void **state) {
     (void)state;
     int broken = 0;
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
-        if (try_rule(&rules[i], 0))
+        if (try_rule(&rules[i], NULL))
             continue;
         print_error("the rule that fault %u breaks does not hold\n", rules[i].fault);
         broken++;
@@ -246,7 +246,7 @@ static uint64_t outcomes(void) {
 
 static void outcome_goes_although_a_table_was_deleted(void **state) {
     (void)state;
-    start(0);
+    start(NULL);
     struct attempt a = begin(1, 1);
     prepare(&a, X, "new");
     assert_true(decide(&a));
@@ -261,7 +261,7 @@ static void outcome_goes_although_a_table_was_deleted(void **state) {
 
 static void outcomes_go_faster_than_they_come(void **state) {
     (void)state;
-    start(0);
+    start(NULL);
     for (int i = 0; i < MANY; i++) {
         struct attempt a = begin((uint8_t)i, (uint8_t)i);
         a.txid[1] = a.token[1] = (uint8_t)(i >> 8);
@@ -279,7 +279,7 @@ static void outcomes_go_faster_than_they_come(void **state) {
 
 static void transactions_are_load(void **state) {
     (void)state;
-    start(0);
+    start(NULL);
     struct store *s = cluster.nodes[leader()].store; /* not asked again: that is a read */
     struct attempt a = begin(1, 1);
     Tercet__Pb__TxnRequest req = step_of(&a, TERCET__PB__TXN_STEP__TXN_READ);

@@ -1,0 +1,3 @@
+#include "base/mutant.h"
+
+const char *tc_mutant;
