@@ -207,9 +207,8 @@ enum paxos_event_type {
      * the SPLIT or MERGE may send it, and only once: a second start may have used the ballot before
      * it stopped. */
     PAXOS_EV_BEGIN,
-    /* Lead without members that are lost for good, although those who are left are no quorum: an
-     * operator's word (docs/internals/protocols/recover.md). Asked again until those who are left
-     * are one. */
+    /* An operator forces the survivors to lead although they are not a quorum. The driver repeats
+     * the event until they are one (docs/internals/protocols/recover.md). */
     PAXOS_EV_FORCE,
 };
 

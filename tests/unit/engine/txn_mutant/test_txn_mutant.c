@@ -186,34 +186,34 @@ static bool page_sees_what_was_committed(void) {
 /* ---- all of them */
 
 static const struct rule {
-    unsigned fault;
+    const char *mutant;
     bool (*holds)(void);
     void (*change)(void); /* instead: it is noticed */
 } rules[] = {
-    {240, late_lock_is_dropped, NULL},
-    {241, old_lock_is_asked_about, NULL},
-    {242, fenced_means_never, NULL},
-    {243, refused_means_never, NULL},
-    {244, asked_means_never, NULL},
-    {245, outcome_waits_for_locks, NULL},
-    {246, late_decision_is_refused, NULL},
-    {247, answered_repeat_is_refused_later, NULL},
-    {248, NULL, lock_x},
-    {249, NULL, delete_x},
-    {250, NULL, change_leader},
-    {253, page_sees_what_was_committed, NULL},
-    {254, unreadable_outcome_is_not_denied, NULL},
-    {255, unreadable_lock_is_not_denied, NULL},
-    {256, unreadable_locks_hold_for_a_new_leader, NULL},
-    {257, growth_is_reserved, NULL},
-    {311, local_index_reads_see_commits, NULL},
-    {312, violating_item_keeps_other_indexes, NULL},
-    {372, claim_is_renewed_by_a_retry, NULL},
-    {373, claim_outlasts_the_idempotency_window, NULL},
+    {"lock-without-identity", late_lock_is_dropped, NULL},
+    {"old-lock-dropped", old_lock_is_asked_about, NULL},
+    {"decide-with-fenced-token", fenced_means_never, NULL},
+    {"reject-without-fence", refused_means_never, NULL},
+    {"lock-query-without-fence", asked_means_never, NULL},
+    {"outcome-forgotten-early", outcome_waits_for_locks, NULL},
+    {"token-never-expires", late_decision_is_refused, NULL},
+    {"replayed-outcome-not-fenced", answered_repeat_is_refused_later, NULL},
+    {"validation-ignores-locks", NULL, lock_x},
+    {"validation-ignores-deletes", NULL, delete_x},
+    {"validation-trusts-old-leader", NULL, change_leader},
+    {"page-waits-for-one-lock", page_sees_what_was_committed, NULL},
+    {"unreadable-outcome-is-absent", unreadable_outcome_is_not_denied, NULL},
+    {"unreadable-lock-is-resolved", unreadable_lock_is_not_denied, NULL},
+    {"serve-with-unreadable-locks", unreadable_locks_hold_for_a_new_leader, NULL},
+    {"prepared-growth-not-reserved", growth_is_reserved, NULL},
+    {"local-index-ignores-locks", local_index_reads_see_commits, NULL},
+    {"violating-item-skips-indexes", violating_item_keeps_other_indexes, NULL},
+    {"retry-keeps-old-claim", claim_is_renewed_by_a_retry, NULL},
+    {"claim-expires-early", claim_outlasts_the_idempotency_window, NULL},
 };
 
-static bool try_rule(const struct rule *rule, unsigned fault) {
-    start(fault);
+static bool try_rule(const struct rule *rule, const char *mutant) {
+    start(mutant);
     bool holds = rule->holds ? rule->holds() : notices(rule->change);
     cluster_deinit(&cluster);
     return holds;
@@ -225,7 +225,7 @@ static void each_rule_holds(void **state) {
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
         if (try_rule(&rules[i], NULL))
             continue;
-        print_error("the rule that fault %u breaks does not hold\n", rules[i].fault);
+        print_error("the rule that mutant %s breaks does not hold\n", rules[i].mutant);
         broken++;
     }
     assert_int_equal(broken, 0);
@@ -234,8 +234,8 @@ static void each_rule_holds(void **state) {
 static void each_fault_breaks_its_rule(void **state) {
     (void)state;
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++)
-        if (try_rule(&rules[i], rules[i].fault))
-            fail_msg("fault %u is not noticed", rules[i].fault);
+        if (try_rule(&rules[i], rules[i].mutant))
+            fail_msg("mutant %s is not noticed", rules[i].mutant);
 }
 
 /* ---- outcomes go */

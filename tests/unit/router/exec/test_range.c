@@ -32,7 +32,7 @@ static void random_sort(struct sort *s, enum item_type type, struct tc_prng *prn
     for (size_t i = 0; i < s->len; i++)
         s->bytes[i] = (type == ITEM_B ? alphabet : letters)[tc_prng_below(prng, 4)];
     s->number = (int)tc_prng_between(prng, 0, 400) - 200;
-    char text[16];
+    char text[32];
     snprintf(text, sizeof text, "%d.%de%d", s->number / 10, abs(s->number) % 10, 3);
     if (s->number < 0 && s->number > -10)
         snprintf(text, sizeof text, "-0.%de3", -s->number);
