@@ -59,7 +59,7 @@ static struct held held_by(const struct drain *d, const char *node) {
     h.answers = r != NULL;
     for (size_t k = 0; r && k < r->n_replicas; k++) {
         h.replicas++;
-        h.leads += r->replicas[k]->role == 2;
+        h.leads += r->replicas[k]->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER;
     }
     return h;
 }

@@ -43,7 +43,9 @@ const Tercet__Pb__Member *group_member_on(const struct group *g, const char *nod
 enum group_kind group_kind_of(const Tercet__Pb__ReplicaInfo *r) {
     for (size_t i = 0; i < r->partition->n_members; i++)
         if (r->partition->members[i]->replica_id == r->replica_id)
-            return r->partition->members[i]->role == 1 ? GROUP_LOG : GROUP_STORAGE;
+            return r->partition->members[i]->role == TERCET__PB__MEMBER_ROLE__MEMBER_LOG
+                       ? GROUP_LOG
+                       : GROUP_STORAGE;
     return GROUP_LEARNER;
 }
 
@@ -57,7 +59,8 @@ static void take_report(struct group *g, const struct reported *r) {
         g->members = p;
     if (g->busiest == NULL || r->info->load_permille > g->busiest->load_permille)
         g->busiest = r->info;
-    if (r->info->role != 2 || (g->leader && g->leader->partition->leader_round >= p->leader_round))
+    if (r->info->role != TERCET__PB__REPLICA_ROLE__REPLICA_LEADER ||
+        (g->leader && g->leader->partition->leader_round >= p->leader_round))
         return;
     g->leader = r->info;
     g->leader_node = r->node;
@@ -68,7 +71,8 @@ static void count_storage(struct group *g) {
         g->members = g->leader->partition; /* it knows, and it is the one that acts */
     for (size_t i = 0; i < g->members->n_members; i++) {
         const Tercet__Pb__Member *m = g->members->members[i];
-        g->storage_count += m->role == 0 && group_silent_ms(g, m->replica_id) < GROUPS_SILENT_MS;
+        g->storage_count += m->role == TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE &&
+                            group_silent_ms(g, m->replica_id) < GROUPS_SILENT_MS;
     }
 }
 

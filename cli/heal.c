@@ -116,7 +116,7 @@ static void describe_members(struct line *l) {
     for (size_t i = 0; i < l->group->members->n_members; i++) {
         const Tercet__Pb__Member *m = l->group->members->members[i];
         bool silent = group_silent_ms(l->group, m->replica_id) >= GROUPS_SILENT_MS;
-        if (l->replica_id != 0 || (!silent && m->role == 0))
+        if (l->replica_id != 0 || (!silent && m->role == TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE))
             continue;
         l->state = silent ? "silent" : "log";
         l->replica_id = m->replica_id;
@@ -168,7 +168,8 @@ static void print_json(const struct line *l, const struct records *r, bool first
         uint64_t silent_ms = group_silent_ms(g, m->replica_id);
         printf("%s{\"rid\":%" PRIu32 ",\"node\":", i ? "," : "", m->replica_id);
         json_text(m->node);
-        printf(",\"kind\":\"%s\",\"silent_ms\":", m->role == 1 ? "log" : "storage");
+        printf(",\"kind\":\"%s\",\"silent_ms\":",
+               m->role == TERCET__PB__MEMBER_ROLE__MEMBER_LOG ? "log" : "storage");
         if (silent_ms == UINT64_MAX)
             printf("null}");
         else

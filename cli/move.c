@@ -225,7 +225,7 @@ static int transfer(struct view *v, uint64_t group_id, const char *node) {
         printf("%s leads group %" PRIu64 " already\n", node, group_id);
         return 0;
     }
-    if (to && to->role == 1) {
+    if (to && to->role == TERCET__PB__MEMBER_ROLE__MEMBER_LOG) {
         fprintf(stderr,
                 "tercet transfer: %s has a log replica of group %" PRIu64 ", which never leads\n",
                 node, group_id);

@@ -11,7 +11,9 @@
 #include <stdlib.h>
 
 static const char *role_name(uint32_t role) {
-    return role == 2 ? "leader" : role == 1 ? "candidate" : "follower";
+    return role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER      ? "leader"
+           : role == TERCET__PB__REPLICA_ROLE__REPLICA_CANDIDATE ? "candidate"
+                                                                 : "follower";
 }
 
 /* What stands on a node, by kind, and what it leads. */
@@ -23,7 +25,7 @@ struct tally {
 static struct tally tally_of(const Tercet__Pb__NodeInfoReply *r) {
     struct tally t = {0};
     for (size_t k = 0; r && k < r->n_replicas; k++) {
-        t.leads += r->replicas[k]->role == 2;
+        t.leads += r->replicas[k]->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER;
         if (r->replicas[k]->partition)
             t.kinds[group_kind_of(r->replicas[k])]++;
     }

@@ -136,7 +136,7 @@ static void gather(struct top *t, double seconds) {
             row->load = load_of(t, i, r, seconds);
             row->hottest = r->partition->group_id;
             row->hottest_units = row->load.reads + row->load.writes;
-            if (r->role == 2)
+            if (r->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER)
                 add_leader(row, r);
             add_load(&t->nodes[i], row->load);
         }
@@ -197,7 +197,7 @@ static void print_nodes(const struct top *t) {
         const Tercet__Pb__NodeInfoReply *r = c->reports[i];
         size_t leads = 0;
         for (size_t k = 0; r && k < r->n_replicas; k++)
-            leads += r->replicas[k]->role == 2;
+            leads += r->replicas[k]->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER;
         if (r)
             printf("%-32s %9.0f %9.0f %9.0f %7zu%s%s\n", r->node, t->nodes[i].reads,
                    t->nodes[i].writes, t->nodes[i].refused, leads,

@@ -54,7 +54,7 @@ static void fill_member(const struct shell_view *v, const Tercet__Pb__ReplicaInf
                                 .node = tc_slice_str(m->node),
                                 .node_index = node,
                                 .zone = tc_slice_str(m->zone),
-                                .log = m->role == 1,
+                                .log = m->role == TERCET__PB__MEMBER_ROLE__MEMBER_LOG,
                                 .silent_ms = silence_of(leader, m->replica_id)};
     /* Known only while the node answers: a silent node's disk may be what it was. */
     if (node != PLAN_NODE_NONE && v->snapshot.nodes[node].alive)
@@ -87,7 +87,7 @@ static bool is_retired(const Tercet__Pb__ReplicaInfo *r) {
 static const struct reported *find_leader(const struct reports *all, size_t first, size_t end) {
     const struct reported *best = NULL;
     for (size_t i = first; i < end; i++)
-        if (all->at[i].info->role == 2 &&
+        if (all->at[i].info->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER &&
             (best == NULL ||
              all->at[i].info->partition->leader_round > best->info->partition->leader_round))
             best = &all->at[i];

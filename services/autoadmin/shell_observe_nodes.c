@@ -101,7 +101,7 @@ static struct plan_replica held_by(size_t node, const Tercet__Pb__ReplicaInfo *r
         .table_id = p ? p->table_id : 0,
         .epoch = p ? p->epoch : 0,
         .first_hash = p ? shell_view_hash(p->start) : 0,
-        .leader = r->role == 2,
+        .leader = r->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER,
         .has_items = r->item_count > 0,
         .over_rate = r->over_rate,
         .large = limits->partition_bytes > 0 && r->item_bytes > limits->partition_bytes,

@@ -29,12 +29,12 @@ static void locate(const struct pass_nodes *n, uint64_t group_id, const Tercet__
 /* Storage members only: log replicas hold no items. The leader first, it takes the mark. */
 static void gather(struct pass *p, const struct pass_nodes *n, const Tercet__Pb__Partition *d) {
     for (size_t i = 0; i < d->n_members && p->replica_count < PASS_REPLICAS_MAX; i++) {
-        if (d->members[i]->role != 0)
+        if (d->members[i]->role != TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE)
             continue;
         struct pass_replica r = {.addr = NULL};
         locate(n, p->group_id, d->members[i], &r);
         size_t at = p->replica_count++;
-        if (r.info && r.info->role == 2) {
+        if (r.info && r.info->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER) {
             p->replica[at] = p->replica[0];
             at = 0;
         }

@@ -28,7 +28,7 @@ static bool find_leader(const struct pass_nodes *n, uint64_t group_id,
     const Tercet__Pb__ReplicaInfo *best = NULL;
     for (size_t i = 0; i < n->count; i++) {
         const Tercet__Pb__ReplicaInfo *r = pass__find(n->node[i].info, group_id);
-        if (r == NULL || r->role != 2 ||
+        if (r == NULL || r->role != TERCET__PB__REPLICA_ROLE__REPLICA_LEADER ||
             (best && r->partition->leader_round <= best->partition->leader_round))
             continue;
         best = r;

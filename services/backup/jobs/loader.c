@@ -67,7 +67,7 @@ static struct part *part_of(const struct loader *l, uint64_t group_id) {
 static void take_replica(struct loader *l, const char *addr, const Tercet__Pb__ReplicaInfo *r) {
     const Tercet__Pb__Partition *p = r->partition;
     struct part *part = p && p->table_id == l->table->table_id ? part_of(l, p->group_id) : NULL;
-    if (part == NULL || r->role != 2)
+    if (part == NULL || r->role != TERCET__PB__REPLICA_ROLE__REPLICA_LEADER)
         return;
     part->addr = addr;
     if (part->start.len + part->end.len > 0)

@@ -56,7 +56,7 @@ static void ask_mark(struct world *w, const struct world_group *g, struct conver
         struct world_node *n = &w->nodes[g->nodes[i]];
         Tercet__Pb__NodeInfoReply *info = world_node_info(n);
         const Tercet__Pb__ReplicaInfo *r = find_replica(info, g->group_id);
-        bool leads = r && r->role == 2;
+        bool leads = r && r->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER;
         if (info)
             tercet__pb__node_info_reply__free_unpacked(info, NULL);
         if (!leads)

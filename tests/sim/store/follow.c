@@ -173,7 +173,8 @@ static bool is_filled(struct world *w, uint32_t group) {
         Tercet__Pb__NodeInfoReply *info = world_node_info(&w->nodes[i]);
         for (size_t k = 0; info && k < info->n_replicas; k++) {
             const Tercet__Pb__ReplicaInfo *r = info->replicas[k];
-            if (r->partition->group_id != w->groups[group].group_id || r->role != 2 ||
+            if (r->partition->group_id != w->groups[group].group_id ||
+                r->role != TERCET__PB__REPLICA_ROLE__REPLICA_LEADER ||
                 r->partition->leader_round < round)
                 continue;
             round = r->partition->leader_round;

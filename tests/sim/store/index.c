@@ -100,7 +100,8 @@ struct said {
 static void listen(const Tercet__Pb__NodeInfoReply *info, uint64_t group_id, struct said *said) {
     for (size_t i = 0; info && i < info->n_replicas; i++) {
         const Tercet__Pb__ReplicaInfo *r = info->replicas[i];
-        if (r->partition->group_id != group_id || r->role != 2 ||
+        if (r->partition->group_id != group_id ||
+            r->role != TERCET__PB__REPLICA_ROLE__REPLICA_LEADER ||
             r->partition->leader_round < said->round)
             continue;
         said->round = r->partition->leader_round;

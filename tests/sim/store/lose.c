@@ -170,10 +170,11 @@ static size_t count_rotted(struct world_node *n, const Tercet__Pb__NodeInfoReply
     size_t count = 0;
     for (size_t i = 0; now && i < now->n_replicas; i++) {
         const Tercet__Pb__ReplicaInfo *r = now->replicas[i];
-        if (r->role == 2 || strncmp(r->state, "damaged", strlen("damaged")) != 0)
+        if (r->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER ||
+            strncmp(r->state, "damaged", strlen("damaged")) != 0)
             continue;
         for (size_t k = 0; k < before->n_replicas; k++)
-            count += before->replicas[k]->role == 2 &&
+            count += before->replicas[k]->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER &&
                      before->replicas[k]->partition->group_id == r->partition->group_id;
     }
     if (now)

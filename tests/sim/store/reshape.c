@@ -30,7 +30,8 @@ Tercet__Pb__ReplicaInfo *world_group_leader(struct world *w, uint64_t group_id,
         Tercet__Pb__ReplicaInfo *found = NULL;
         for (size_t k = 0; info && k < info->n_replicas; k++)
             if (info->replicas[k]->partition->group_id == group_id &&
-                info->replicas[k]->role == 2 && info->replicas[k]->change)
+                info->replicas[k]->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER &&
+                info->replicas[k]->change)
                 found = info->replicas[k];
         bool newer =
             found && (!best || found->partition->leader_round > best->partition->leader_round);
@@ -78,7 +79,8 @@ static bool is_whole(const struct world *w, const Tercet__Pb__ReplicaInfo *r) {
             return false;
     }
     for (size_t i = 0; i < r->partition->n_members; i++)
-        if (r->partition->members[i]->role != 0 || !is_there(w, r->partition->members[i]))
+        if (r->partition->members[i]->role != TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE ||
+            !is_there(w, r->partition->members[i]))
             return false;
     return true;
 }

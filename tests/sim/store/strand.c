@@ -57,7 +57,8 @@ struct scene {
 static bool names(const struct world *w, const Tercet__Pb__Partition *p, uint32_t node) {
     for (size_t i = 0; i < p->n_members; i++) {
         const Tercet__Pb__Member *m = p->members[i];
-        if (m->role == 0 && m->store_uuid.len == STORE_UUID_BYTES &&
+        if (m->role == TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE &&
+            m->store_uuid.len == STORE_UUID_BYTES &&
             memcmp(m->store_uuid.data, w->nodes[node].uuid, STORE_UUID_BYTES) == 0)
             return true;
     }
@@ -81,7 +82,8 @@ static struct scene look(struct world *w) {
         Tercet__Pb__NodeInfoReply *info = NULL;
         const Tercet__Pb__ReplicaInfo *r = replica_on(w, n, &info);
         bool is_log = r && strcmp(r->state, "log") == 0;
-        if (r && r->role == 2 && r->partition->leader_round >= round) {
+        if (r && r->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER &&
+            r->partition->leader_round >= round) {
             round = r->partition->leader_round;
             s.leader = (int)n;
             s.member = names(w, r->partition, w->strand.behind) && !is_being_replaced(r);

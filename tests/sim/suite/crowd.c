@@ -110,7 +110,8 @@ static size_t count_led(struct suite *s) {
             info = tercet__pb__node_info_reply__unpack(NULL, q.reply.len, q.reply.data);
         suite_question_deinit(&q);
         for (size_t k = 0; info && k < info->n_replicas && count < GROUPS_MAX; k++)
-            if (info->replicas[k]->role == 2 && info->replicas[k]->partition)
+            if (info->replicas[k]->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER &&
+                info->replicas[k]->partition)
                 group_ids[count++] = info->replicas[k]->partition->group_id;
         if (info && info->disk_slow)
             suite_fail(s, "%s calls its disk slow, but only its CPU is busy", info->node);

@@ -125,7 +125,7 @@ static bool is_whole(const Tercet__Pb__ReplicaInfo *r) {
         heard += !r->peers[i]->learner && r->peers[i]->has_tree && r->peers[i]->silent_ms < 2000;
     bool whole = r->partition->n_members == 3 && heard == 2;
     for (size_t k = 0; k < r->partition->n_members; k++)
-        whole = whole && r->partition->members[k]->role == 0;
+        whole = whole && r->partition->members[k]->role == TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE;
     return whole;
 }
 
@@ -143,7 +143,8 @@ static uint32_t broken_groups(struct suite *s, const Tercet__Pb__NodeInfoReply *
     uint32_t broken = 0;
     for (size_t i = 0; i < info->n_replicas; i++) {
         const Tercet__Pb__ReplicaInfo *r = info->replicas[i];
-        if (r->role != 2 || r->partition == NULL || is_whole(r))
+        if (r->role != TERCET__PB__REPLICA_ROLE__REPLICA_LEADER || r->partition == NULL ||
+            is_whole(r))
             continue;
         report_broken(s, info->node, r);
         broken++;

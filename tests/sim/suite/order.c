@@ -45,8 +45,8 @@ static bool lives(const Tercet__Pb__ReplicaInfo *r) {
 
 static bool holds(const Tercet__Pb__ReplicaInfo *r, uint64_t table_id, struct tc_slice key) {
     const Tercet__Pb__Partition *p = r->partition;
-    return p && r->role == 2 && lives(r) && p->table_id >= SUITE_FIRST_TABLE_ID &&
-           (table_id == 0 || p->table_id == table_id) &&
+    return p && r->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER && lives(r) &&
+           p->table_id >= SUITE_FIRST_TABLE_ID && (table_id == 0 || p->table_id == table_id) &&
            key_in_range(key, tc_slice(p->start.data, p->start.len),
                         tc_slice(p->end.data, p->end.len));
 }
@@ -157,7 +157,7 @@ static void give_transfer(struct suite_errand *e, struct catalog *c) {
     for (uint32_t i = 0; i < e->storage_count; i++)
         for (size_t k = 0; e->infos[i] && k < e->infos[i]->n_replicas; k++) {
             const Tercet__Pb__ReplicaInfo *r = e->infos[i]->replicas[k];
-            if (r->role != 2 || r->partition == NULL ||
+            if (r->role != TERCET__PB__REPLICA_ROLE__REPLICA_LEADER || r->partition == NULL ||
                 r->partition->table_id < SUITE_FIRST_TABLE_ID || r->partition->n_members == 0 ||
                 tc_prng_below(&dice, ++others) > 0)
                 continue;

@@ -90,7 +90,7 @@ static void check_replicas(struct suite_errand *e, const struct whole *t) {
             const Tercet__Pb__ReplicaInfo *r = e->infos[i]->replicas[k];
             if (r->partition == NULL || r->partition->table_id != t->table_id)
                 continue;
-            led += r->role == 2;
+            led += r->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER;
             if (!is_listed(t, r->partition->group_id))
                 snprintf(e->text, sizeof e->text, "a replica of group %lu is left",
                          (unsigned long)r->partition->group_id);

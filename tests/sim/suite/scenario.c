@@ -147,7 +147,9 @@ static void transfer(struct suite *s, const struct suite_proc *a, const struct s
     Tercet__Pb__TransferRequest wish = TERCET__PB__TRANSFER_REQUEST__INIT;
     for (size_t i = 0; info && i < info->n_replicas; i++) {
         const Tercet__Pb__Partition *p = info->replicas[i]->partition;
-        for (size_t k = 0; info->replicas[i]->role == 2 && p && k < p->n_members; k++)
+        for (size_t k = 0; info->replicas[i]->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER &&
+                           p && k < p->n_members;
+             k++)
             if (strcmp(p->members[k]->node, to->name) == 0) {
                 wish.group_id = p->group_id;
                 wish.replica_id = p->members[k]->replica_id;

@@ -28,7 +28,8 @@ static int setup(void **state) {
         tercet__pb__member__init(&members[i]);
         members[i].replica_id = i + 1;
         members[i].node = names[i];
-        members[i].role = i == 2;
+        members[i].role =
+            i == 2 ? TERCET__PB__MEMBER_ROLE__MEMBER_LOG : TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE;
         member_list[i] = &members[i];
     }
     for (uint32_t i = 0; i < 2; i++) {
@@ -54,7 +55,7 @@ static int setup(void **state) {
         reports[i].n_replicas = 1;
         c.reports[i] = &reports[i];
     }
-    replicas[0].role = 2;
+    replicas[0].role = TERCET__PB__REPLICA_ROLE__REPLICA_LEADER;
     replicas[0].peers = peer_list;
     replicas[0].n_peers = 2;
     partitions[0].leader_round = 7;
@@ -98,7 +99,7 @@ static void silent_member_does_not_count(void **state) {
 static void of_two_leaders_the_newer_counts(void **state) {
     (void)state;
     struct groups g;
-    replicas[1].role = 2;
+    replicas[1].role = TERCET__PB__REPLICA_ROLE__REPLICA_LEADER;
     partitions[1].leader_round = 8;
     partitions[1].epoch = 6;
     for (int turn = 0; turn < 2; turn++) {
@@ -114,7 +115,7 @@ static void of_two_leaders_the_newer_counts(void **state) {
 static void without_a_leader_nothing_answers(void **state) {
     (void)state;
     struct groups g;
-    replicas[0].role = 0;
+    replicas[0].role = TERCET__PB__REPLICA_ROLE__REPLICA_FOLLOWER;
     c.reports[3] = NULL;
     groups_of(&c, &g);
     assert_null(g.at[0].leader);

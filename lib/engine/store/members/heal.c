@@ -266,7 +266,7 @@ tc_err store__heal_begin(struct replica *r, const Tercet__Pb__DirectoryNode *nod
     m.node = node->node;
     m.zone = node->zone;
     m.addr = node->addr;
-    m.role = 1;
+    m.role = TERCET__PB__MEMBER_ROLE__MEMBER_LOG;
     m.store_uuid = node->store_uuid;
     h->newcomer = (Tercet__Pb__Member *)proto_dup(&m.base);
     h->change = (struct heal_change){

@@ -108,7 +108,8 @@ void store__members_self(const struct replica *r, Tercet__Pb__Member *m) {
     m->node = s->node;
     m->zone = s->zone;
     m->addr = s->addr;
-    m->role = r->status.log_only;
+    m->role = r->status.log_only ? TERCET__PB__MEMBER_ROLE__MEMBER_LOG
+                                 : TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE;
     m->store_uuid = proto_bytes(tc_slice(s->uuid, STORE_UUID_BYTES));
 }
 
@@ -165,7 +166,8 @@ static Tercet__Pb__Member *member_of(const struct replica *r, const struct quoru
     else
         TC_PROBE("store: a member whose address is not known");
     m.replica_id = q->replica_id;
-    m.role = q->role == QUORUM_LOG;
+    m.role = q->role == QUORUM_LOG ? TERCET__PB__MEMBER_ROLE__MEMBER_LOG
+                                   : TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE;
     m.zone = (char *)(uintptr_t)q->zone;
     m.store_uuid = proto_bytes(tc_slice(q->store, QUORUM_UUID_BYTES));
     return (Tercet__Pb__Member *)proto_dup(&m.base);

@@ -38,7 +38,8 @@ static tc_err config_of(const Tercet__Pb__Partition *p, struct quorum_config *re
     for (size_t i = 0; i < p->n_members; i++) {
         struct quorum_member *m = &c.sets[0].members[i];
         m->replica_id = p->members[i]->replica_id;
-        m->role = p->members[i]->role == 0 ? QUORUM_STORAGE : QUORUM_LOG;
+        m->role = p->members[i]->role == TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE ? QUORUM_STORAGE
+                                                                                 : QUORUM_LOG;
         if (p->members[i]->store_uuid.len != QUORUM_UUID_BYTES)
             return TC_EINVAL;
         memcpy(m->store, p->members[i]->store_uuid.data, QUORUM_UUID_BYTES);

@@ -100,7 +100,9 @@ static void fill_state(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
     tc_buf_printf(state, "%s%s", bad ? "damaged: " : "", store__replica_state_text(r));
     tc_buf_append_u8(state, 0);
     info->state = (char *)state->data;
-    info->role = r->status.role == PAXOS_LEADER ? 2 : r->status.role == PAXOS_CANDIDATE ? 1 : 0;
+    info->role = r->status.role == PAXOS_LEADER      ? TERCET__PB__REPLICA_ROLE__REPLICA_LEADER
+                 : r->status.role == PAXOS_CANDIDATE ? TERCET__PB__REPLICA_ROLE__REPLICA_CANDIDATE
+                                                     : TERCET__PB__REPLICA_ROLE__REPLICA_FOLLOWER;
     info->archive_waits = store__archive_waits(r);
     info->last = r->status.last.index;
     info->commit = r->status.commit;

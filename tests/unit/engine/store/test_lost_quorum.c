@@ -357,7 +357,7 @@ static void an_imported_group_serves_after_the_next_start(void **state) {
     Tercet__Pb__NodeInfoReply *info = cluster_info(c, SPARE);
     assert_int_equal(info->n_replicas, 1);
     const Tercet__Pb__ReplicaInfo *r = info->replicas[0];
-    assert_int_equal(r->role, 2);
+    assert_int_equal(r->role, TERCET__PB__REPLICA_ROLE__REPLICA_LEADER);
     assert_int_equal(r->item_count, 10);
     assert_true(store__find(c->nodes[SPARE].store, GID)->hlc_ns >= ahead_ns);
     assert_true(r->commit > 900 && r->partition->epoch > p.epoch && r->replica_id > 3);

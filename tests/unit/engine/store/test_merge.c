@@ -32,7 +32,7 @@ static int leader_of(struct cluster *c, uint64_t group_id) {
             continue;
         Tercet__Pb__NodeInfoReply *info = cluster_info(c, n);
         const Tercet__Pb__ReplicaInfo *r = replica_of(info, group_id);
-        if (r && r->role == 2)
+        if (r && r->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER)
             leader = n;
         tercet__pb__node_info_reply__free_unpacked(info, NULL);
     }

@@ -25,7 +25,9 @@ static void node_info(struct cluster *c, const struct cluster_node *n, struct tc
         tercet__pb__member__init(&members[i]);
         members[i].replica_id = i + 1;
         members[i].node = i < CLUSTER_NODES ? c->node[i].name : (char *)(uintptr_t) "node-log";
-        members[i].role = i == CLUSTER_NODES || c->node[i].left; /* 1: holds no items */
+        members[i].role = i == CLUSTER_NODES || c->node[i].left
+                              ? TERCET__PB__MEMBER_ROLE__MEMBER_LOG
+                              : TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE;
         list[i] = &members[i];
     }
     Tercet__Pb__Partition p = TERCET__PB__PARTITION__INIT;
@@ -36,7 +38,8 @@ static void node_info(struct cluster *c, const struct cluster_node *n, struct tc
     p.members = list;
     Tercet__Pb__ReplicaInfo r = TERCET__PB__REPLICA_INFO__INIT, *replicas[] = {&r};
     r.partition = &p;
-    r.role = n->leads ? 2 : 0;
+    r.role = n->leads ? TERCET__PB__REPLICA_ROLE__REPLICA_LEADER
+                      : TERCET__PB__REPLICA_ROLE__REPLICA_FOLLOWER;
     r.state = (char *)(uintptr_t) "ok";
     Tercet__Pb__NodeInfoReply reply = TERCET__PB__NODE_INFO_REPLY__INIT;
     reply.node = (char *)(uintptr_t)n->name;

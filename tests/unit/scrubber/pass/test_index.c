@@ -77,7 +77,8 @@ static void answer_info(struct fixture *f, struct tc_buf *out) {
         if (g->table_id == TABLE)
             partitions[i].schema = proto_bytes(tc_buf_slice(&f->schema));
         replicas[i].partition = &partitions[i];
-        replicas[i].role = g->leads ? 2 : 0;
+        replicas[i].role = g->leads ? TERCET__PB__REPLICA_ROLE__REPLICA_LEADER
+                                    : TERCET__PB__REPLICA_ROLE__REPLICA_FOLLOWER;
         list[i] = &replicas[i];
     }
     info.replicas = list;

@@ -42,7 +42,8 @@ static void node_info(const struct shelf *s, bool leads, struct tc_buf *out) {
         partitions[i].members = list;
         partitions[i].n_members = SHELF_NODES;
         replicas[i].partition = &partitions[i];
-        replicas[i].role = leads ? 2 : 0;
+        replicas[i].role = leads ? TERCET__PB__REPLICA_ROLE__REPLICA_LEADER
+                                 : TERCET__PB__REPLICA_ROLE__REPLICA_FOLLOWER;
         held[reply.n_replicas++] = &replicas[i];
     }
     pack(out, &reply.base);
