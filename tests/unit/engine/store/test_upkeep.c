@@ -464,7 +464,7 @@ static void unarchived_writes_are_reported_throughout_a_handover(void **state) {
     for (int ms = 0; ms < 60; ms++) {
         for (int i = 0; i < NODES; i++) {
             Tercet__Pb__NodeInfoReply *info = cluster_info(&c, i);
-            assert_true(info->replicas[0]->role != PAXOS_LEADER ||
+            assert_true(info->replicas[0]->role != TERCET__PB__REPLICA_ROLE__REPLICA_LEADER ||
                         info->replicas[0]->archive_waits);
             tercet__pb__node_info_reply__free_unpacked(info, NULL);
         }
