@@ -1,9 +1,9 @@
 /* `tercet init`: create or change the plan of a cluster, and write the files of its machines. */
 #include "ctl.h"
-#include "engine/archive/credentials.h"
 #include "files.h"
 #include "init_steps.h"
 #include "local.h"
+#include "objstore/credentials.h"
 #include "transfer/bucket_list.h"
 
 #include <openssl/rand.h>

@@ -5,11 +5,11 @@
 #include "ctl.h"
 #include "daemon/folder.h"
 #include "engine/archive/tails.h"
-#include "engine/archive/url.h"
 #include "engine/store/store.h"
 #include "env/fs.h"
 #include "env/posix/posix.h"
 #include "layout.h"
+#include "objstore/url.h"
 #include "process.h"
 #include "restore_groups.h"
 

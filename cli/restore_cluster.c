@@ -4,16 +4,16 @@
  *
  * Nothing but that folder is written until all groups are there. Only then the archive follows, and
  * last the folder may be opened. A run that was stopped is continued by the next one. */
+#include "archiver/intake/intake.h"
 #include "ctl.h"
 #include "daemon/folder.h"
-#include "engine/archive/intake.h"
 #include "engine/archive/tails.h"
 #include "engine/archive/timeline.h"
-#include "engine/archive/url.h"
 #include "engine/reference/reference.h"
 #include "engine/store/store.h"
 #include "engine/system/system.h"
 #include "env/posix/posix.h"
+#include "objstore/url.h"
 #include "process.h"
 #include "progress.h"
 #include "restore_groups.h"

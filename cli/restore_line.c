@@ -1,9 +1,9 @@
 #include "restore_line.h"
 
+#include "archiver/intake/intake.h"
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "core/paxos/paxos.h"
-#include "engine/archive/intake.h"
 #include "engine/reference/reference.h"
 #include "engine/system/system.h"
 #include "proto/bytes.h"

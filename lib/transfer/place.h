@@ -11,7 +11,7 @@
 #define TC_TRANSFER_PLACE_H
 
 #include "base/buf.h"
-#include "engine/archive/url.h"
+#include "objstore/url.h"
 #include "transfer/source.h"
 
 enum {

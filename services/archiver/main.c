@@ -3,8 +3,8 @@
 #include "daemon/daemon.h"
 #include "daemon/folder.h"
 #include "daemon/rpc/daemon_rpc.h"
-#include "engine/archive/url.h"
 #include "env/posix/posix.h"
+#include "objstore/url.h"
 
 #include <stdlib.h>
 

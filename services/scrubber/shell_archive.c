@@ -1,7 +1,7 @@
 #include "scrubber/shell_archive.h"
 
 #include "daemon/worker.h"
-#include "engine/archive/objstore.h"
+#include "objstore/objstore.h"
 #include "scrubber/moments/moments.h"
 
 #include <inttypes.h>

@@ -2,7 +2,7 @@
 
 #include "availability/archive/archive.h"
 #include "base/assert.h"
-#include "engine/archive/url.h"
+#include "objstore/url.h"
 
 #include <stdlib.h>
 

@@ -7,8 +7,8 @@
 #define TC_SERVICES_SCRUBBER_SHELL_AVAILABILITY_H
 
 #include "daemon/worker.h"
-#include "engine/archive/objstore.h"
 #include "env/posix/posix.h"
+#include "objstore/objstore.h"
 #include "scrubber/shell_moment.h"
 
 struct availability {

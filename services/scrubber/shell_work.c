@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "daemon/worker.h"
 #include "engine/archive/tails.h"
-#include "engine/archive/url.h"
+#include "objstore/url.h"
 #include "scrubber/shell_archive.h"
 #include "scrubber/shell_owner.h"
 

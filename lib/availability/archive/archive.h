@@ -13,7 +13,7 @@
 #define TC_AVAILABILITY_ARCHIVE_H
 
 #include "availability/tally/tally.h"
-#include "engine/archive/objstore.h"
+#include "objstore/objstore.h"
 
 /* Store a report, and delete the ones that it replaces.
  *   Errors   TC_EINVAL  it is invalid; TC_ESTALE  its day's deadline has passed at now_hour */

@@ -1,1 +1,1 @@
-tc_library(engine_archive LINK core_entry core_paxos sigv4 base curl expat zstd)
+tc_library(engine_archive LINK objstore core_entry core_paxos base zstd)

@@ -15,7 +15,7 @@
 #ifndef TC_ENGINE_ARCHIVE_IDENTITY_H
 #define TC_ENGINE_ARCHIVE_IDENTITY_H
 
-#include "engine/archive/objstore.h"
+#include "objstore/objstore.h"
 
 enum archive_standing {
     ARCHIVE_UNCLAIMED, /* the archive records no identity */

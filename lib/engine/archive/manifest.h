@@ -44,8 +44,8 @@
 #ifndef TC_ENGINE_ARCHIVE_MANIFEST_H
 #define TC_ENGINE_ARCHIVE_MANIFEST_H
 
-#include "engine/archive/objstore.h"
 #include "engine/archive/segment.h"
+#include "objstore/objstore.h"
 
 enum {
     ARCHIVE_SEGMENTS_MAX = 1 << 24,

@@ -10,7 +10,7 @@
 #ifndef TC_ENGINE_ARCHIVE_TIMELINE_H
 #define TC_ENGINE_ARCHIVE_TIMELINE_H
 
-#include "engine/archive/objstore.h"
+#include "objstore/objstore.h"
 
 /* What a process saw at its last check. A zeroed struct has seen nothing. */
 struct archive_timeline {

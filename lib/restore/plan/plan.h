@@ -11,7 +11,7 @@
 #ifndef TC_RESTORE_PLAN_H
 #define TC_RESTORE_PLAN_H
 
-#include "engine/archive/objstore.h"
+#include "objstore/objstore.h"
 #include "proto/restore_plan.pb-c.h"
 
 #define RESTORE_PLAN_PREFIX "backups/"

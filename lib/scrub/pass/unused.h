@@ -12,7 +12,7 @@
 #ifndef TC_SCRUB_PASS_UNUSED_H
 #define TC_SCRUB_PASS_UNUSED_H
 
-#include "engine/archive/objstore.h"
+#include "objstore/objstore.h"
 
 #define UNUSED_PREFIX "unused/"
 

@@ -4,7 +4,7 @@
 #include "base/assert.h"
 #include "daemon/turns.h"
 #include "engine/archive/tails.h"
-#include "engine/archive/url.h"
+#include "objstore/url.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 #include "scrubber/moments/moments.h"
 
-#include "engine/archive/objstore.h"
+#include "objstore/objstore.h"
 
 #include <inttypes.h>
 #include <stdbool.h>

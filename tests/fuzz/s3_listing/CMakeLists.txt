@@ -1,1 +1,1 @@
-tc_fuzz(s3_listing LINK engine_archive)
+tc_fuzz(s3_listing LINK objstore)

@@ -1,7 +1,7 @@
 /* Any bytes as an answer of S3. What counts as a page is one: its keys rise, are below the prefix
  * asked for, and are as many as it counts; an answer is never both a page and an error. */
 #include "base/assert.h"
-#include "engine/archive/s3_xml.h"
+#include "objstore/s3_xml.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

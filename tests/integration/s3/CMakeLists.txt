@@ -1,8 +1,8 @@
 # Run by run.sh against a real server, not by ctest.
 add_executable(test_objstore_s3 test_s3.c
-    ${PROJECT_SOURCE_DIR}/tests/unit/engine/archive/check_store.c)
+    ${PROJECT_SOURCE_DIR}/tests/unit/objstore/dir/check_store.c)
 target_compile_options(test_objstore_s3 PRIVATE ${TC_WARNINGS} -Wno-missing-prototypes)
 target_compile_definitions(test_objstore_s3 PRIVATE _GNU_SOURCE)
 target_include_directories(test_objstore_s3 PRIVATE
-    ${PROJECT_SOURCE_DIR}/tests/unit/engine/archive)
-target_link_libraries(test_objstore_s3 PRIVATE engine_archive env_posix cmocka)
+    ${PROJECT_SOURCE_DIR}/tests/unit/objstore/dir)
+target_link_libraries(test_objstore_s3 PRIVATE objstore env_posix cmocka)

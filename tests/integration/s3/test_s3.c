@@ -4,8 +4,8 @@
  * (bucket as host name), _TLS_ENDPOINT with _CA, _FLAKY_ENDPOINT. run.sh sets them. */
 #include "check_store.h"
 
-#include "engine/archive/credentials.h"
 #include "env/posix/posix.h"
+#include "objstore/credentials.h"
 
 #include <stdio.h>
 

@@ -123,7 +123,8 @@ target_link_libraries(suite_router_mutants PUBLIC router_api router_admit engine
 # An object library, so that the linker never prefers a file of the ordinary libraries.
 file(GLOB suite_archive_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/scrub/*/*.c
     ${PROJECT_SOURCE_DIR}/lib/restore/*/*.c ${PROJECT_SOURCE_DIR}/services/scrubber/*/*.c
-    ${PROJECT_SOURCE_DIR}/services/backup/*/*.c ${PROJECT_SOURCE_DIR}/lib/engine/archive/*.c)
+    ${PROJECT_SOURCE_DIR}/services/backup/*/*.c ${PROJECT_SOURCE_DIR}/lib/engine/archive/*.c
+    ${PROJECT_SOURCE_DIR}/services/archiver/intake/*.c)
 add_library(suite_archive_mutants OBJECT ${suite_archive_sources})
 target_compile_options(suite_archive_mutants PRIVATE ${TC_WARNINGS})
 target_compile_definitions(suite_archive_mutants PRIVATE _GNU_SOURCE TC_MUTANTS)

@@ -11,9 +11,9 @@
 
 #include <cmocka.h>
 
+#include "archiver/intake/intake.h"
 #include "base/crc32c.h"
 #include "core/paxos/paxos.h"
-#include "engine/archive/intake.h"
 #include "engine/archive/tails.h"
 #include "engine/reference/reference.h"
 #include "engine/system/system.h"

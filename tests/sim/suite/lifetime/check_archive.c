@@ -4,8 +4,8 @@
 #include "base/assert.h"
 #include "base/probe.h"
 #include "engine/archive/manifest.h"
-#include "engine/archive/url.h"
 #include "engine/system/system.h"
+#include "objstore/url.h"
 #include "sim/suite/lifetime/world.h"
 
 #include <inttypes.h>

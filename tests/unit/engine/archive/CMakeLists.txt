@@ -1,1 +1,1 @@
-tc_test(engine_archive LINK engine_archive env_sim env_posix)
+tc_test(engine_archive LINK engine_archive env_sim)

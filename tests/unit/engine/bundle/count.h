@@ -3,7 +3,7 @@
 #define TEST_BUNDLE_COUNT_H
 
 #include "base/map.h"
-#include "engine/archive/objstore.h"
+#include "objstore/objstore.h"
 
 struct count_store {
     struct objstore store;

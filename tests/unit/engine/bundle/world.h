@@ -3,8 +3,8 @@
 #ifndef TEST_BUNDLE_WORLD_H
 #define TEST_BUNDLE_WORLD_H
 
+#include "archiver/intake/intake.h"
 #include "base/prng.h"
-#include "engine/archive/intake.h"
 #include "engine/archive/tails.h"
 #include "env/sim/sim.h"
 

@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "engine/archive/objstore.h"
 #include "env/sim/sim.h"
+#include "objstore/objstore.h"
 
 #define OK(call) assert_int_equal(call, TC_OK)
 

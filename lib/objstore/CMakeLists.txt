@@ -1,0 +1,1 @@
+tc_library(objstore LINK sigv4 base curl expat)

@@ -1,0 +1,297 @@
+#include "objstore/dir.h"
+
+#include "base/assert.h"
+#include "base/crc32c.h"
+#include "base/reader.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define FOOTER_MAGIC 0x4a424f54u
+
+enum {
+    FOOTER_BYTES = 16,
+    PUTS_MAX = 5,
+    ABANDONED_AFTER_PUTS = 16,
+    DURABLE_MAX = 1 << 16, /* directories that are remembered as durable */
+};
+
+void dir__path(const struct objstore_dir *d, const char *key, char *to) {
+    int n = snprintf(to, TC_FS_PATH_MAX, "%s/%s", d->root, key);
+    TC_ASSERT(n > 0 && n < TC_FS_PATH_MAX);
+}
+
+/* A directory that exists is not necessarily durable: its creator may have been killed. */
+static tc_err sync_in_parent(struct objstore_dir *d, const char *dir, const char *parent) {
+    if (tc_map_get(&d->durable, tc_slice_str(dir)) != NULL)
+        return TC_OK;
+    TC_TRY(tc_fs_sync_dir(d->fs, parent));
+    if (d->durable.count >= DURABLE_MAX) {
+        tc_map_deinit(&d->durable);
+        d->durable = (struct tc_map){0};
+    }
+    (void)tc_map_put(&d->durable, tc_slice_str(dir), d);
+    return TC_OK;
+}
+
+/* Make each directory that leads to path durable in its parent. create: make missing ones. */
+static tc_err sync_parents(struct objstore_dir *d, const char *path, bool create) {
+    char dir[TC_FS_PATH_MAX];
+    char parent[TC_FS_PATH_MAX];
+    memcpy(parent, d->root, strlen(d->root) + 1);
+    const char *slash = path + strlen(d->root);
+    while ((slash = strchr(slash + 1, '/')) != NULL) {
+        memcpy(dir, path, (size_t)(slash - path));
+        dir[slash - path] = 0;
+        tc_err err = create ? tc_fs_mkdir(d->fs, dir) : TC_EEXISTS;
+        if (err == TC_OK)
+            (void)tc_map_del(&d->durable, tc_slice_str(dir)); /* it was removed meanwhile */
+        else if (err != TC_EEXISTS)
+            return err;
+        TC_TRY(sync_in_parent(d, dir, parent));
+        memcpy(parent, dir, sizeof dir);
+    }
+    return TC_OK;
+}
+
+/* An existing file is another writer's, or a second name of a stored object that a killed process
+ * has left (tc_fs_rename_new). It is never opened or replaced. */
+static tc_err create_temporary(struct objstore_dir *d, char *ret_path, struct tc_file **ret_file) {
+    tc_err err = TC_EEXISTS;
+    while (err == TC_EEXISTS) {
+        char name[64];
+        (void)snprintf(name, sizeof name, DIR_TEMPORARY ".%" PRIx64 ".%" PRIx64, d->seed,
+                       d->next_temporary++);
+        dir__path(d, name, ret_path);
+        err = tc_fs_open(d->fs, ret_path, TC_FS_CREATE | TC_FS_EXCLUSIVE, ret_file);
+    }
+    return err;
+}
+
+static void note_temporary(void *user, const char *name) {
+    if (strncmp(name, DIR_TEMPORARY, strlen(DIR_TEMPORARY)) == 0 &&
+        strlen(name) < OBJSTORE_KEY_BYTES_MAX)
+        tc_buf_append(user, name, strlen(name) + 1);
+}
+
+/* Killed writers leave temporary files. Remove those that were there at this store's first put and
+ * have outlasted several more. A writer that was only slow finds its file gone and writes again. */
+static void remove_abandoned(struct objstore_dir *d) {
+    if (d->put_count++ == 0)
+        TC_IGNORE(tc_fs_list(d->fs, d->root, note_temporary, &d->abandoned)); /* the next start */
+    if (d->put_count != ABANDONED_AFTER_PUTS)
+        return;
+    for (size_t at = 0; at < d->abandoned.len;) {
+        char path[TC_FS_PATH_MAX];
+        const char *name = (const char *)d->abandoned.data + at;
+        dir__path(d, name, path);
+        TC_IGNORE(tc_fs_unlink(d->fs, path)); /* usually its writer has finished */
+        at += strlen(name) + 1;
+    }
+}
+
+/* Closes f. */
+static tc_err write_file(struct tc_file *f, struct tc_slice bytes) {
+    struct tc_buf footer = {0};
+    tc_buf_append_u32(&footer, FOOTER_MAGIC);
+    tc_buf_append_u32(&footer, tc_crc32c(0, bytes.data, bytes.len));
+    tc_buf_append_u64(&footer, bytes.len);
+    tc_err err = bytes.len > 0 ? tc_file_write_at(f, 0, bytes.data, bytes.len) : TC_OK;
+    if (err == TC_OK)
+        err = tc_file_write_at(f, bytes.len, footer.data, footer.len);
+    if (err == TC_OK)
+        err = tc_file_sync(f);
+    tc_file_close(f);
+    tc_buf_deinit(&footer);
+    return err;
+}
+
+static bool exists(struct objstore_dir *d, const char *path) {
+    struct tc_file *f = NULL;
+    if (tc_fs_open(d->fs, path, TC_FS_READ_ONLY, &f) != TC_OK)
+        return false;
+    tc_file_close(f);
+    return true;
+}
+
+/* Make the object's name durable: a process that died may have renamed it and no more. */
+static tc_err settle(struct objstore_dir *d, char *path) {
+    *strrchr(path, '/') = 0;
+    return tc_fs_sync_dir(d->fs, path);
+}
+
+/* Of several processes that write the same key, one is the first. A file system that cannot tell
+ * which (FAT on an old kernel) is for one writer: the caller has just looked. */
+static tc_err publish(struct objstore_dir *d, const char *temporary, const char *path) {
+    tc_err err = tc_fs_rename_new(d->fs, temporary, path);
+    return err == TC_EUNSUPPORTED ? tc_fs_rename(d->fs, temporary, path) : err;
+}
+
+static tc_err put_new(struct objstore_dir *d, const char *path, struct tc_slice bytes) {
+    char temporary[TC_FS_PATH_MAX];
+    struct tc_file *f = NULL;
+    TC_TRY(sync_parents(d, path, /* create= */ true));
+    TC_TRY(create_temporary(d, temporary, &f));
+    tc_err err = write_file(f, bytes);
+    if (err == TC_OK)
+        err = publish(d, temporary, path);
+    if (err != TC_OK)
+        TC_IGNORE(tc_fs_unlink(d->fs, temporary)); /* else remove_abandoned does it */
+    return err;
+}
+
+static tc_err put(struct objstore *o, const char *key, struct tc_slice bytes) {
+    struct objstore_dir *d = dir__self(o);
+    char path[TC_FS_PATH_MAX];
+    if (!objstore_key_ok(key))
+        return TC_EINVAL;
+    if (bytes.len > OBJSTORE_OBJECT_BYTES_MAX)
+        return TC_ELIMIT;
+    remove_abandoned(d);
+    dir__path(d, key, path);
+    tc_err err = exists(d, path) ? TC_EEXISTS : TC_ENOTFOUND;
+    for (int i = 0; i < PUTS_MAX && err == TC_ENOTFOUND; i++)
+        err = put_new(d, path, bytes); /* not found: its directory or file was removed */
+    if (err != TC_OK && err != TC_EEXISTS)
+        return err;
+    TC_TRY(settle(d, path));
+    return err == TC_EEXISTS ? objstore__taken(o, key, bytes) : TC_OK;
+}
+
+static tc_err open_object(struct objstore_dir *d, const char *key, struct tc_file **ret_file,
+                          uint64_t *ret_len) {
+    char path[TC_FS_PATH_MAX];
+    if (!objstore_key_ok(key))
+        return TC_EINVAL;
+    dir__path(d, key, path);
+    struct tc_file *f = NULL;
+    TC_TRY(tc_fs_open(d->fs, path, TC_FS_READ_ONLY, &f));
+    uint64_t size = 0;
+    tc_err err = tc_file_size(f, &size);
+    if (err == TC_OK && (size < FOOTER_BYTES || size - FOOTER_BYTES > OBJSTORE_OBJECT_BYTES_MAX))
+        err = TC_ECORRUPT;
+    if (err != TC_OK) {
+        tc_file_close(f);
+        return err;
+    }
+    *ret_file = f;
+    *ret_len = size - FOOTER_BYTES;
+    return TC_OK;
+}
+
+static bool footer_ok(const uint8_t *footer, struct tc_slice content) {
+    struct tc_reader r = tc_reader(tc_slice(footer, FOOTER_BYTES));
+    return tc_reader_u32(&r) == FOOTER_MAGIC &&
+           tc_reader_u32(&r) == tc_crc32c(0, content.data, content.len) &&
+           tc_reader_u64(&r) == content.len;
+}
+
+static tc_err get(struct objstore *o, const char *key, struct tc_buf *out) {
+    struct tc_file *f = NULL;
+    uint64_t len = 0;
+    TC_TRY(open_object(dir__self(o), key, &f, &len));
+    size_t before = out->len;
+    uint8_t *to = tc_buf_extend(out, (size_t)len + FOOTER_BYTES);
+    tc_err err = tc_file_read_at(f, 0, to, (size_t)len + FOOTER_BYTES);
+    tc_file_close(f);
+    if (err == TC_OK && !footer_ok(to + len, tc_slice(to, (size_t)len)))
+        err = TC_ECORRUPT;
+    out->len = err == TC_OK ? before + (size_t)len : before;
+    return err;
+}
+
+static tc_err get_range(struct objstore *o, const char *key, uint64_t offset, size_t len,
+                        struct tc_buf *out) {
+    struct tc_file *f = NULL;
+    uint64_t total = 0;
+    TC_TRY(open_object(dir__self(o), key, &f, &total));
+    tc_err err = offset <= total && len <= total - offset ? TC_OK : TC_EEND;
+    size_t before = out->len;
+    if (err == TC_OK)
+        err = tc_file_read_at(f, offset, tc_buf_extend(out, len), len);
+    if (err != TC_OK)
+        out->len = before;
+    tc_file_close(f);
+    return err;
+}
+
+static tc_err head(struct objstore *o, const char *key, uint64_t *ret_size_bytes) {
+    struct tc_file *f = NULL;
+    TC_TRY(open_object(dir__self(o), key, &f, ret_size_bytes));
+    tc_file_close(f);
+    return TC_OK;
+}
+
+/* Folders are no objects: nobody else would remove one. */
+static void remove_empty(struct objstore_dir *d, char *path) {
+    char *slash = strrchr(path, '/');
+    while (slash > path + strlen(d->root)) {
+        *slash = 0;
+        if (tc_fs_unlink(d->fs, path) != TC_OK)
+            return;
+        slash = strrchr(path, '/');
+    }
+}
+
+static tc_err remove_object(struct objstore *o, const char *key) {
+    struct objstore_dir *d = dir__self(o);
+    char path[TC_FS_PATH_MAX];
+    if (!objstore_key_ok(key))
+        return TC_EINVAL;
+    dir__path(d, key, path);
+    tc_err err = tc_fs_unlink(d->fs, path);
+    if (err == TC_ENOTFOUND)
+        return TC_OK;
+    TC_TRY(err);
+    TC_TRY(settle(d, path));
+    dir__path(d, key, path);
+    remove_empty(d, path);
+    return TC_OK;
+}
+
+static tc_err sync_object(struct objstore *o, const char *key) {
+    struct objstore_dir *d = dir__self(o);
+    char path[TC_FS_PATH_MAX];
+    if (!objstore_key_ok(key))
+        return TC_EINVAL;
+    dir__path(d, key, path);
+    tc_err err = sync_parents(d, path, /* create= */ false);
+    if (err == TC_OK)
+        err = settle(d, path);
+    return err == TC_ENOTFOUND ? TC_OK : err;
+}
+
+static void free_store(struct objstore *o) {
+    tc_map_deinit(&dir__self(o)->durable);
+    tc_buf_deinit(&dir__self(o)->abandoned);
+    free(dir__self(o));
+}
+
+static const struct objstore_ops DIR_OPS = {
+    .put = put,
+    .get = get,
+    .get_range = get_range,
+    .head = head,
+    .list = dir__list,
+    .remove = remove_object,
+    .free = free_store,
+    .sync = sync_object,
+};
+
+tc_err objstore_dir_open(struct tc_fs *fs, const char *dir, uint64_t seed,
+                         struct objstore **ret_store) {
+    struct objstore_dir *d = calloc(1, sizeof *d);
+    if (d == NULL)
+        return TC_ENOMEM;
+    if (strlen(dir) + 8 > sizeof d->root) {
+        free(d);
+        return TC_EINVAL;
+    }
+    d->store.ops = &DIR_OPS;
+    d->fs = fs;
+    memcpy(d->root, dir, strlen(dir) + 1);
+    d->seed = seed;
+    *ret_store = &d->store;
+    return TC_OK;
+}

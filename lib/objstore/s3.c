@@ -1,0 +1,205 @@
+#include "objstore/s3.h"
+
+#include "base/assert.h"
+#include "base/utf8.h"
+
+#include <curl/curl.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    ERROR_BYTES_MAX = 64 * 1024,
+};
+
+static tc_err put(struct objstore *o, const char *key, struct tc_slice bytes) {
+    struct objstore_s3 *s = s3__self(o);
+    if (!s3__key_ok(s, key))
+        return TC_EINVAL;
+    if (bytes.len > OBJSTORE_OBJECT_BYTES_MAX)
+        return TC_ELIMIT;
+    struct s3_request req = {.method = "PUT",
+                             .key = key,
+                             .query = "",
+                             .body = bytes,
+                             .if_absent = !s->shared,
+                             .answer_bytes_max = ERROR_BYTES_MAX};
+    struct s3_answer answer = {0};
+    tc_err err = s3__request(s, &req, &answer);
+    tc_buf_deinit(&answer.body);
+    return err == TC_EEXISTS ? objstore__taken(o, key, bytes) : err;
+}
+
+static tc_err fetch(struct objstore_s3 *s, const struct s3_request *req, struct s3_answer *answer) {
+    if (!s3__key_ok(s, req->key))
+        return TC_EINVAL;
+    return s3__request(s, req, answer);
+}
+
+static tc_err get(struct objstore *o, const char *key, struct tc_buf *out) {
+    struct s3_request req = {
+        .method = "GET", .key = key, .query = "", .answer_bytes_max = OBJSTORE_OBJECT_BYTES_MAX};
+    struct s3_answer answer = {0};
+    tc_err err = fetch(s3__self(o), &req, &answer);
+    char crc[9];
+    s3__crc32c(tc_buf_slice(&answer.body), crc);
+    if (err == TC_OK && answer.crc32c[0] && strcmp(answer.crc32c, crc) != 0)
+        err = TC_ECORRUPT;
+    if (err == TC_OK)
+        tc_buf_append_slice(out, tc_buf_slice(&answer.body));
+    tc_buf_deinit(&answer.body);
+    return err;
+}
+
+static tc_err get_range(struct objstore *o, const char *key, uint64_t offset, size_t len,
+                        struct tc_buf *out) {
+    if (len == 0)
+        return TC_OK;
+    const uint64_t max = s3__self(o)->shared ? INT64_MAX : OBJSTORE_OBJECT_BYTES_MAX;
+    if (offset > max || len > max - offset)
+        return TC_EEND;
+    struct s3_request req = {.method = "GET",
+                             .key = key,
+                             .query = "",
+                             .has_range = true,
+                             .range_first = offset,
+                             .range_last = offset + len - 1,
+                             .answer_bytes_max = OBJSTORE_OBJECT_BYTES_MAX};
+    struct s3_answer answer = {0};
+    tc_err err = fetch(s3__self(o), &req, &answer);
+    if (err == TC_OK && (answer.status != 206 || answer.body.len != len))
+        err = answer.status == 206 ? TC_EEND : TC_EINTERNAL;
+    if (err == TC_OK)
+        tc_buf_append_slice(out, tc_buf_slice(&answer.body));
+    tc_buf_deinit(&answer.body);
+    return err;
+}
+
+static tc_err head(struct objstore *o, const char *key, uint64_t *ret_size_bytes) {
+    struct s3_request req = {
+        .method = "HEAD", .key = key, .query = "", .answer_bytes_max = ERROR_BYTES_MAX};
+    struct s3_answer answer = {0};
+    tc_err err = fetch(s3__self(o), &req, &answer);
+    if (err == TC_OK)
+        *ret_size_bytes = answer.content_length;
+    tc_buf_deinit(&answer.body);
+    if (err != TC_ENOTFOUND)
+        return err;
+    struct tc_buf first = {0};
+    err = get_range(o, key, 0, 1, &first);
+    tc_buf_deinit(&first);
+    return err == TC_OK || err == TC_EEND ? TC_ENOTFOUND : err; /* it came just now */
+}
+
+static tc_err remove_object(struct objstore *o, const char *key) {
+    struct s3_request req = {
+        .method = "DELETE", .key = key, .query = "", .answer_bytes_max = ERROR_BYTES_MAX};
+    struct s3_answer answer = {0};
+    tc_err err = fetch(s3__self(o), &req, &answer);
+    tc_buf_deinit(&answer.body);
+    return err == TC_ENOTFOUND ? TC_OK : err;
+}
+
+bool s3__text_ok(const struct objstore_s3 *s, const char *text) {
+    if (s->shared)
+        return strlen(text) <= OBJSTORE_SHARED_KEY_BYTES_MAX && tc_utf8_valid(tc_slice_str(text));
+    for (const char *c = text; *c; c++)
+        if (!strchr("._-/", *c) &&
+            !((*c >= 'a' && *c <= 'z') || (*c >= 'A' && *c <= 'Z') || (*c >= '0' && *c <= '9')))
+            return false;
+    return strlen(text) <= OBJSTORE_KEY_BYTES_MAX;
+}
+
+bool s3__key_ok(const struct objstore_s3 *s, const char *key) {
+    return s->shared ? *key && s3__text_ok(s, key) : objstore_key_ok(key);
+}
+
+/* ---- life ------------------------------------------------------------------------------------ */
+
+static void free_store(struct objstore *o) {
+    struct objstore_s3 *s = s3__self(o);
+    curl_easy_cleanup(s->curl);
+    sigv4_free(s->sigv4);
+    archive_credentials_wipe(&s->credentials);
+    free(s);
+}
+
+static const char *why(struct objstore *o) {
+    return s3__self(o)->why;
+}
+
+static bool transient(struct objstore *o) {
+    return s3__self(o)->failing;
+}
+
+static const struct objstore_ops S3_OPS = {
+    .put = put,
+    .get = get,
+    .get_range = get_range,
+    .head = head,
+    .list = s3__list,
+    .remove = remove_object,
+    .free = free_store,
+    .why = why,
+    .transient = transient,
+};
+
+static bool copy(char *to, size_t cap, const char *from) {
+    const char *text = from ? from : "";
+    if (strlen(text) >= cap)
+        return false;
+    memcpy(to, text, strlen(text) + 1);
+    return true;
+}
+
+/* Split the endpoint and, for virtual hosts, put the bucket before the host. */
+static bool set_host(struct objstore_s3 *s, const struct objstore_s3_config *c) {
+    bool tls = strncmp(c->endpoint, "https://", 8) == 0;
+    if (!tls && strncmp(c->endpoint, "http://", 7) != 0)
+        return false;
+    const char *host = c->endpoint + (tls ? 8 : 7);
+    size_t len = strcspn(host, "/");
+    if (len == 0 || len >= S3_NAME_BYTES_MAX || (host[len] == '/' && host[len + 1]))
+        return false;
+    char whole[S3_NAME_BYTES_MAX * 2];
+    (void)snprintf(whole, sizeof whole, "%s%s%.*s", c->virtual_host ? s->bucket : "",
+                   c->virtual_host ? "." : "", (int)len, host);
+    (void)snprintf(s->endpoint_host, sizeof s->endpoint_host, "%.*s",
+                   (int)s3__host_length(host, len), host);
+    return s3__target_host(tls, whole, strlen(whole), s->scheme_host, s->host);
+}
+
+static bool set_all(struct objstore_s3 *s, const struct objstore_s3_config *c) {
+    bool fits = copy(s->bucket, 64, c->bucket) && copy(s->prefix, sizeof s->prefix, c->prefix) &&
+                copy(s->region, sizeof s->region, c->region) &&
+                copy(s->ca_file, sizeof s->ca_file, c->ca_file);
+    s->shared = c->shared;
+    if (!fits || !s3__text_ok(s, s->prefix) || !objstore_key_ok(s->bucket) ||
+        strchr(s->bucket, '/') || !*s->region || !*c->credentials->key.id)
+        return false;
+    s->credentials = *c->credentials;
+    s->virtual_host = c->virtual_host;
+    s->deadline_ms = c->deadline_ms ? c->deadline_ms : 30000;
+    s->attempts_max = c->attempts_max ? c->attempts_max : 6;
+    s->prng = tc_prng(c->seed);
+    s->clock = c->clock;
+    return set_host(s, c);
+}
+
+tc_err objstore_s3_new(const struct objstore_s3_config *config, struct objstore **ret_store) {
+    struct objstore_s3 *s = calloc(1, sizeof *s);
+    if (s == NULL)
+        return TC_ENOMEM;
+    s->store.ops = &S3_OPS;
+    if (!set_all(s, config)) {
+        free(s);
+        return TC_EINVAL;
+    }
+    s->sigv4 = sigv4_new();
+    s->curl = curl_easy_init();
+    if (s->curl == NULL) {
+        free_store(&s->store);
+        return TC_ENOMEM;
+    }
+    *ret_store = &s->store;
+    return TC_OK;
+}

@@ -1,0 +1,187 @@
+/* What an answer of S3 means, and what people must do about it.
+ *
+ * S3's codes decide, for one status stands for many things: a 400 can be an expired session, a
+ * damaged upload or a wrong region, and a 200 can have an error in its body. */
+#include "objstore/s3.h"
+
+#include <stdio.h>
+
+enum fault {
+    FAULT_AGAIN,    /* the server's trouble, or the network's: soon it may be over */
+    FAULT_IDENTITY, /* an operator must mend key, permissions or clock */
+    FAULT_SETUP,    /* ... the archive's URL or the bucket */
+};
+
+/* "Error responses", Amazon S3 API Reference, and what servers beside Amazon's say. */
+static const struct code {
+    const char *code;
+    enum fault fault;
+    const char *advice;
+} CODES[] = {
+    {"AccessDenied", FAULT_IDENTITY,
+     "let the key do s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject there"},
+    {"AccountProblem", FAULT_IDENTITY, "the account needs its provider's help"},
+    {"AllAccessDisabled", FAULT_IDENTITY, "the account needs its provider's help"},
+    {"AuthorizationHeaderMalformed", FAULT_SETUP, "set the bucket's region in the archive's URL"},
+    {"BadDigest", FAULT_AGAIN, "what is sent arrives damaged: the network or this memory"},
+    {"BandwidthLimitExceeded", FAULT_AGAIN, ""},
+    {"Busy", FAULT_AGAIN, ""},
+    {"ConditionalRequestConflict", FAULT_AGAIN, ""},
+    {"ExpiredToken", FAULT_IDENTITY,
+     "the session has ended: give new credentials (a credentials file is read again by itself)"},
+    {"IllegalLocationConstraintException", FAULT_SETUP,
+     "set the bucket's region and its endpoint in the archive's URL"},
+    {"IncompleteBody", FAULT_AGAIN, ""},
+    {"InternalError", FAULT_AGAIN, ""},
+    {"InvalidAccessKeyId", FAULT_IDENTITY, "the server does not know this key"},
+    {"InvalidToken", FAULT_IDENTITY, "the session token does not belong to this key"},
+    {"NoSuchBucket", FAULT_SETUP, "make the bucket, or name the right one in the archive's URL"},
+    {"OperationAborted", FAULT_AGAIN, ""},
+    {"PermanentRedirect", FAULT_SETUP, "set the bucket's own endpoint and region in the URL"},
+    {"QuotaExceeded", FAULT_SETUP, "make room in the bucket"},
+    {"RequestTimeTooSkewed", FAULT_IDENTITY, "set this machine's clock"},
+    {"RequestTimeout", FAULT_AGAIN, ""},
+    {"RequestLimitExceeded", FAULT_AGAIN, ""},
+    {"ServiceUnavailable", FAULT_AGAIN, ""},
+    {"SignatureDoesNotMatch", FAULT_IDENTITY, "the secret does not belong to this key"},
+    {"SlowDown", FAULT_AGAIN, ""},
+    {"Throttling", FAULT_AGAIN, ""},
+    {"ThrottlingException", FAULT_AGAIN, ""},
+    {"TokenRefreshRequired", FAULT_IDENTITY, "give new credentials"},
+    {"XAmzContentChecksumMismatch", FAULT_AGAIN, "what is sent arrives damaged"},
+    {"XAmzContentSHA256Mismatch", FAULT_AGAIN, "what is sent arrives damaged"},
+    {"XMinioStorageFull", FAULT_SETUP, "make room on the server"},
+};
+
+/* Of an answer without a code that is known. */
+static struct code by_status(long status) {
+    switch (status) {
+    case 301:
+    case 302:
+    case 307:
+    case 308:
+        return (struct code){"", FAULT_SETUP, "set the endpoint that it names in the URL"};
+    case 401:
+    case 403:
+        return (struct code){"", FAULT_IDENTITY, "see what the key may do"};
+    case 408:
+    case 409:
+    case 425:
+    case 429:
+        return (struct code){"", FAULT_AGAIN, ""};
+    case 404:
+        return (struct code){"", FAULT_SETUP,
+                             "is the endpoint an S3 server, and the bucket there?"};
+    default:
+        /* An error inside a 200 that we do not know is the server's. */
+        return status >= 500 || status < 300 ? (struct code){"", FAULT_AGAIN, ""}
+                                             : (struct code){"", FAULT_SETUP, "see its message"};
+    }
+}
+
+static struct code meaning(long status, const char *code) {
+    for (size_t i = 0; i < sizeof CODES / sizeof *CODES; i++)
+        if (strcmp(CODES[i].code, code) == 0)
+            return CODES[i];
+    return by_status(status);
+}
+
+/* ---- texts */
+
+static void say(struct objstore_s3 *s, const struct s3_request *req, const struct s3_answer *a,
+                const struct s3_error *e, const char *advice) {
+    const char *region = e->region[0] ? e->region : a->bucket_region;
+    const char *endpoint = e->endpoint[0] ? e->endpoint : a->location;
+    struct tc_buf b = {0};
+    tc_buf_printf(&b, "%s answers %ld", req->method, a->status);
+    if (e->code[0])
+        tc_buf_printf(&b, " %s", e->code);
+    if (e->message[0])
+        tc_buf_printf(&b, " (%s)", e->message);
+    if (region[0])
+        tc_buf_printf(&b, "; the bucket's region is %s", region);
+    if (endpoint[0])
+        tc_buf_printf(&b, "; it names %s", endpoint);
+    if (advice[0])
+        tc_buf_printf(&b, ": %s", advice);
+    (void)snprintf(s->why, sizeof s->why, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&b)));
+    tc_buf_deinit(&b);
+}
+
+static tc_err fail(struct objstore_s3 *s, const struct s3_request *req, const struct s3_answer *a,
+                   const struct s3_error *e, enum s3_next *ret_next) {
+    struct code c = meaning(a->status, e->code);
+    say(s, req, a, e, c.advice);
+    *ret_next = c.fault == FAULT_AGAIN ? S3_AGAIN : S3_DONE;
+    return c.fault == FAULT_IDENTITY ? TC_EAUTH : TC_EUNAVAILABLE;
+}
+
+/* ---- verdicts */
+
+/* Is there an error in an answer that says 200? Of an object only where its checksum does not vouch
+ * for what arrived. */
+static bool error_inside(const struct s3_answer *a, struct s3_error *e) {
+    struct tc_slice body = tc_buf_slice(&a->body);
+    return body.len > 0 && body.data[0] == '<' && s3_xml_error(body, e);
+}
+
+static tc_err judge_page(struct objstore_s3 *s, const struct s3_request *req,
+                         const struct s3_answer *a, enum s3_next *ret_next) {
+    char why[S3_TEXT_BYTES];
+    s3_page_deinit(req->page);
+    tc_err err = s3_xml_page(tc_buf_slice(&a->body), req->page_prefix, req->page, why);
+    if (err == TC_OK)
+        return TC_OK;
+    (void)snprintf(s->why, sizeof s->why,
+                   "the store's listing is not believed: %s: is the endpoint an S3 server?", why);
+    *ret_next = S3_AGAIN;
+    return TC_EUNAVAILABLE;
+}
+
+/* Proxies, and networks that want a password first, answer 200 to anything. Taken for S3's, that
+ * would call an object stored that is nowhere, or an intact one damaged. */
+static bool of_s3(const struct s3_request *req, const struct s3_answer *a) {
+    bool writes = strcmp(req->method, "PUT") == 0 || strcmp(req->method, "DELETE") == 0;
+    return (a->has_etag || strcmp(req->method, "DELETE") == 0) && !(writes && a->body.len > 0);
+}
+
+static tc_err judge_success(struct objstore_s3 *s, const struct s3_request *req,
+                            const struct s3_answer *a, enum s3_next *ret_next) {
+    struct s3_error e = {0};
+    bool vouched = a->crc32c[0] != 0 && strcmp(req->method, "GET") == 0;
+    if (!vouched && a->status != 206 && error_inside(a, &e))
+        return fail(s, req, a, &e, ret_next);
+    if (req->page)
+        return judge_page(s, req, a, ret_next);
+    if (of_s3(req, a))
+        return TC_OK;
+    *ret_next = S3_AGAIN;
+    say(s, req, a, &e, "that is no answer of an S3 server: does something else answer there?");
+    return TC_EUNAVAILABLE;
+}
+
+/* "Not found" must mean the object: taken for that, a missing bucket, an unknown user or a server
+ * that is none of S3 would look like an empty archive. A HEAD has no body; its caller asks again.
+ */
+static bool absent(const struct s3_request *req, const struct s3_error *e) {
+    return req->key[0] && (strcmp(e->code, "NoSuchKey") == 0 || strcmp(req->method, "HEAD") == 0);
+}
+
+tc_err s3__judge(struct objstore_s3 *s, const struct s3_request *req, const struct s3_answer *a,
+                 enum s3_next *ret_next) {
+    struct s3_error e = {0};
+    *ret_next = S3_DONE;
+    if (a->status >= 200 && a->status < 300)
+        return judge_success(s, req, a, ret_next);
+    (void)s3_xml_error(tc_buf_slice(&a->body), &e);
+    if (a->status == 404 && absent(req, &e))
+        return TC_ENOTFOUND;
+    if (a->status == 412 && req->if_absent)
+        return TC_EEXISTS;
+    if (a->status == 416 && req->has_range)
+        return TC_EEND;
+    tc_err err = fail(s, req, a, &e, ret_next);
+    if ((a->status == 307 || a->status == 302) && a->location[0])
+        *ret_next = S3_ELSEWHERE;
+    return err;
+}

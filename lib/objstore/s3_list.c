@@ -1,0 +1,137 @@
+/* ListObjectsV2: keys, of which only those in our alphabet are ours. */
+#include "objstore/s3.h"
+
+#include <stdio.h>
+
+enum {
+    LIST_BYTES_MAX = 4 * 1024 * 1024,
+    /* Pages without a key of ours, one behind the other, before the store is taken to be lost. */
+    EMPTY_PAGES_MAX = 10000,
+};
+
+static void append_encoded(struct tc_buf *b, const char *text) {
+    for (; *text; text++) {
+        char c = *text;
+        bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+                     strchr("-._~", c) != NULL;
+        if (plain)
+            tc_buf_append_u8(b, (uint8_t)c);
+        else
+            tc_buf_printf(b, "%%%02X", (unsigned)(uint8_t)c);
+    }
+}
+
+/* Parameters in the order of their names, as they are signed. */
+static void make_query(const struct objstore_s3 *s, const char *prefix, const char *after,
+                       const char *token, struct tc_buf *query) {
+    tc_buf_clear(query);
+    if (token) {
+        tc_buf_append_str(query, "continuation-token=");
+        append_encoded(query, token);
+        tc_buf_append_u8(query, '&');
+    }
+    tc_buf_printf(query, "list-type=2&max-keys=%d&prefix=", (int)OBJSTORE_LIST_COUNT_MAX);
+    append_encoded(query, s->prefix);
+    append_encoded(query, prefix);
+    if (after && !token) {
+        tc_buf_append_str(query, "&start-after=");
+        append_encoded(query, s->prefix);
+        append_encoded(query, after);
+    }
+    tc_buf_append_u8(query, 0);
+}
+
+/* The key as ours, or NULL: outside our alphabet it is somebody else's, and passed over. */
+static const char *own_key(const struct objstore_s3 *s, const char *key) {
+    const char *name = key + strlen(s->prefix); /* every key of a page begins with it */
+    return s3__key_ok(s, name) ? name : NULL;
+}
+
+static size_t count_own(const struct objstore_s3 *s, const struct s3_page *page) {
+    size_t at = 0, count = 0;
+    const char *key;
+    uint64_t size;
+    while (s3_page_next(page, &at, &key, &size))
+        count += own_key(s, key) != NULL;
+    return count;
+}
+
+static tc_err one_page(struct objstore_s3 *s, const char *query, const char *prefix,
+                       struct s3_page *page) {
+    struct s3_request req = {.method = "GET",
+                             .key = "",
+                             .query = query,
+                             .answer_bytes_max = LIST_BYTES_MAX,
+                             .page = page,
+                             .page_prefix = prefix};
+    struct s3_answer answer = {0};
+    tc_err err = strlen(query) < S3_QUERY_BYTES_MAX ? s3__request(s, &req, &answer) : TC_EINVAL;
+    tc_buf_deinit(&answer.body);
+    return err;
+}
+
+static tc_err lost(struct objstore_s3 *s, const char *why) {
+    (void)snprintf(s->why, sizeof s->why, "the store's listing is not believed: %s", why);
+    return TC_EUNAVAILABLE;
+}
+
+/* Does the page begin behind the key after which it was to begin? A store that ignores that would
+ * give the same page for ever. */
+static bool goes_on(const struct objstore_s3 *s, const struct s3_page *page, const char *after) {
+    size_t at = 0;
+    const char *key;
+    uint64_t size;
+    return after == NULL || !s3_page_next(page, &at, &key, &size) ||
+           strcmp(key + strlen(s->prefix), after) > 0;
+}
+
+/* Both zero-ended, or empty. */
+static bool same_text(const struct tc_buf *a, const struct tc_buf *b) {
+    return a->len > 0 && b->len > 0 && strcmp((const char *)a->data, (const char *)b->data) == 0;
+}
+
+/* A page may be empty and not the last. */
+static tc_err first_keys(struct objstore_s3 *s, const char *prefix, const char *after,
+                         struct s3_page *page) {
+    struct tc_buf query = {0}, whole_prefix = {0}, token = {0};
+    tc_buf_printf(&whole_prefix, "%s%s", s->prefix, prefix);
+    tc_buf_append_u8(&whole_prefix, 0);
+    tc_err err = TC_OK;
+    for (int empty = 0; err == TC_OK; empty++) {
+        make_query(s, prefix, after, empty ? (const char *)token.data : NULL, &query);
+        err = one_page(s, (const char *)query.data, (const char *)whole_prefix.data, page);
+        if (err == TC_OK && !goes_on(s, page, after))
+            err = lost(s, "it begins before the key that was asked for");
+        if (err != TC_OK || !page->truncated || count_own(s, page) > 0)
+            break;
+        if (page->token.len <= 1 || same_text(&page->token, &token))
+            err = lost(s, "it says that there is more, and not where");
+        if (empty == EMPTY_PAGES_MAX)
+            err = lost(s, "it does not end");
+        tc_buf_clear(&token);
+        tc_buf_append_slice(&token, tc_buf_slice(&page->token));
+    }
+    tc_buf_deinit(&query);
+    tc_buf_deinit(&whole_prefix);
+    tc_buf_deinit(&token);
+    return err;
+}
+
+tc_err s3__list(struct objstore *o, const char *prefix, const char *after, objstore_visit *visit,
+                void *user, bool *ret_more) {
+    struct objstore_s3 *s = s3__self(o);
+    if (!s3__text_ok(s, prefix) || (after && !s3__text_ok(s, after)))
+        return TC_EINVAL;
+    struct s3_page page = {0};
+    tc_err err = first_keys(s, prefix, after, &page);
+    size_t at = 0;
+    const char *key;
+    uint64_t size;
+    while (err == TC_OK && s3_page_next(&page, &at, &key, &size))
+        if (own_key(s, key))
+            visit(user, own_key(s, key), size);
+    if (err == TC_OK)
+        *ret_more = page.truncated;
+    s3_page_deinit(&page);
+    return err;
+}

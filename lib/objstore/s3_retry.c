@@ -1,0 +1,95 @@
+/* When the same is asked again, and where. */
+#include "objstore/s3.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#define BACKOFF_FIRST_MS 50u
+#define BACKOFF_MAX_MS   5000u
+#define REDIRECTS_MAX    3
+/* Large bodies have more time: a second for each of these. */
+#define BYTES_PER_SECOND 1000000u
+
+/* Full jitter: anywhere between nothing and the doubled step, so that many clients spread out. */
+static uint64_t backoff_ms(struct objstore_s3 *s, uint32_t attempt) {
+    uint64_t step = attempt < 10 ? (uint64_t)BACKOFF_FIRST_MS << attempt : BACKOFF_MAX_MS;
+    return tc_prng_below(&s->prng, (step < BACKOFF_MAX_MS ? step : BACKOFF_MAX_MS) + 1);
+}
+
+static void pause_ms(uint64_t ms) {
+    struct timespec t = {.tv_sec = (time_t)(ms / 1000), .tv_nsec = (long)(ms % 1000 * 1000000)};
+    nanosleep(&t, NULL);
+}
+
+static void refuse_redirect(struct objstore_s3 *s, const struct s3_answer *a) {
+    (void)snprintf(s->why, sizeof s->why,
+                   "the store sends requests to %.300s, where this endpoint may not send them: if "
+                   "that is right, set it as the endpoint in the archive's URL",
+                   a->location);
+}
+
+/* One attempt, with the redirects that the store answers; each is for this once. */
+static tc_err attempt(struct objstore_s3 *s, const struct s3_request *req, uint64_t timeout_ms,
+                      struct s3_answer *answer, enum s3_next *ret_next) {
+    struct s3_target to;
+    s3__target_of(s, req, &to);
+    for (int hops = 0;; hops++) {
+        *ret_next = S3_AGAIN;
+        tc_err err = s3__exchange(s, req, &to, timeout_ms, answer);
+        if (err == TC_EAUTH || err == TC_ELIMIT)
+            *ret_next = S3_DONE;
+        if (err != TC_OK)
+            return err;
+        err = s3__judge(s, req, answer, ret_next);
+        if (*ret_next != S3_ELSEWHERE)
+            return err;
+        *ret_next = S3_DONE;
+        if (hops == REDIRECTS_MAX)
+            return err;
+        if (!s3__target_follow(s, answer, &to)) {
+            refuse_redirect(s, answer);
+            return err;
+        }
+    }
+}
+
+/* The credentials may have been renewed since: then they have not been refused yet. */
+static bool renewed(struct objstore_s3 *s, tc_err err, uint32_t tried) {
+    return err == TC_EAUTH && tried == 0 && archive_credentials_reload(&s->credentials);
+}
+
+/* S3 refuses signatures that are a quarter of an hour off, and answers with its own time: sign by
+ * that, so that an archive does not hang on this machine's clock. */
+static bool follow_clock(struct objstore_s3 *s, tc_err err, const struct s3_answer *a) {
+    int64_t ahead_s = a->date_s - s3__wall_s(s);
+    if (err != TC_EAUTH || a->date_s < 0 || llabs(ahead_s - s->ahead_s) < SIGV4_SKEW_S_MAX)
+        return false;
+    s->ahead_s = ahead_s;
+    return true;
+}
+
+tc_err s3__request(struct objstore_s3 *s, const struct s3_request *req, struct s3_answer *answer) {
+    uint64_t start_ns = tc_clock_mono_ns(s->clock);
+    uint64_t deadline_ms = s->deadline_ms + req->body.len / BYTES_PER_SECOND * 1000;
+    uint32_t attempts_max = s->failing ? 1 : s->attempts_max;
+    tc_err err = TC_ETIMEOUT;
+    enum s3_next next = S3_AGAIN;
+    for (uint32_t tried = 0; tried < attempts_max; tried++) {
+        uint64_t spent_ms = (tc_clock_mono_ns(s->clock) - start_ns) / 1000000;
+        if (spent_ms >= deadline_ms)
+            break;
+        err = attempt(s, req, deadline_ms - spent_ms, answer, &next);
+        if (follow_clock(s, err, answer) || renewed(s, err, tried))
+            err = attempt(s, req, deadline_ms - spent_ms, answer, &next);
+        uint64_t wait_ms = backoff_ms(s, tried);
+        if (next == S3_DONE || tried + 1 == attempts_max || spent_ms + wait_ms >= deadline_ms)
+            break;
+        pause_ms(wait_ms);
+    }
+    bool answered = err == TC_OK || err == TC_ENOTFOUND || err == TC_EEXISTS || err == TC_EEND;
+    if (answered)
+        s->why[0] = 0;
+    s->failing = next == S3_AGAIN && !answered;
+    return err == TC_ECLOSED ? TC_EUNAVAILABLE : err;
+}

@@ -1,0 +1,226 @@
+#include "objstore/s3_xml.h"
+
+#include "base/reader.h"
+
+#include <expat.h>
+#include <stdio.h>
+#include <string.h>
+
+/* One document being read: the text of the element that is open, and how deep it stands. */
+struct document {
+    XML_Parser parser;
+    int depth;
+    bool in_contents;
+    bool stopped; /* said what is wrong, or why is NULL */
+    char *why;
+    char text[S3_TOKEN_BYTES_MAX + 1];
+    size_t len;
+    struct s3_error *error; /* one of both is wanted */
+    struct s3_page *page;
+    const char *prefix;
+    /* Of a page: */
+    bool knows_truncated;
+    bool has_key;
+    bool has_size;
+    uint64_t size;
+    uint64_t said_count;
+    char key[S3_TOKEN_BYTES_MAX + 1];
+    char last[S3_TOKEN_BYTES_MAX + 1];
+};
+
+static void stop(struct document *d, const char *why) {
+    if (d->why && !d->stopped)
+        (void)snprintf(d->why, S3_TEXT_BYTES, "%s", why);
+    d->stopped = true;
+    (void)XML_StopParser(d->parser, XML_FALSE);
+}
+
+static bool number(const char *text, uint64_t *ret) {
+    uint64_t n = 0;
+    for (const char *c = text; *c; c++) {
+        if (*c < '0' || *c > '9' || n > UINT64_MAX / 10 - 10)
+            return false;
+        n = n * 10 + (uint64_t)(*c - '0');
+    }
+    *ret = n;
+    return *text != 0;
+}
+
+static void on_begin(void *user, const char *name, const char **attributes) {
+    (void)attributes;
+    struct document *d = user;
+    const char *root = d->page ? "ListBucketResult" : "Error";
+    d->len = 0;
+    if (++d->depth == 1 && strcmp(name, root) != 0)
+        stop(d, "the answer is no listing of a bucket");
+    if (d->depth == 2 && strcmp(name, "Contents") == 0) {
+        d->in_contents = true;
+        d->has_key = d->has_size = false;
+    }
+}
+
+static void on_text(void *user, const char *text, int len) {
+    struct document *d = user;
+    if ((size_t)len > sizeof d->text - 1 - d->len) {
+        stop(d, "the answer has an endless text");
+        return;
+    }
+    memcpy(d->text + d->len, text, (size_t)len);
+    d->len += (size_t)len;
+}
+
+static void on_doctype(void *user, const char *name, const char *system, const char *public,
+                       int internal) {
+    (void)name, (void)system, (void)public, (void)internal;
+    stop(user, "the answer has a document type");
+}
+
+/* ---- an error */
+
+/* On one line, and cut between characters. */
+static void keep(char *to, size_t cap, const char *text) {
+    size_t len = strlen(text) < cap ? strlen(text) : cap - 1;
+    while (len > 0 && ((unsigned char)text[len] & 0xc0) == 0x80)
+        len--;
+    for (size_t i = 0; i < len; i++)
+        to[i] = (unsigned char)text[i] < ' ' ? ' ' : text[i];
+    to[len] = 0;
+}
+
+static void take_error(struct s3_error *e, const char *name, const char *text) {
+    if (strcmp(name, "Code") == 0)
+        keep(e->code, sizeof e->code, text);
+    else if (strcmp(name, "Message") == 0)
+        keep(e->message, sizeof e->message, text);
+    else if (strcmp(name, "Region") == 0)
+        keep(e->region, sizeof e->region, text);
+    else if (strcmp(name, "Endpoint") == 0)
+        keep(e->endpoint, sizeof e->endpoint, text);
+}
+
+/* ---- a page */
+
+static void take_object(struct document *d) {
+    d->in_contents = false;
+    if (!d->has_key || !d->has_size)
+        stop(d, "the listing has an object without key or size");
+    else if (strncmp(d->key, d->prefix, strlen(d->prefix)) != 0)
+        stop(d, "the listing has keys that were not asked for");
+    else if (d->page->count > 0 && strcmp(d->last, d->key) >= 0)
+        stop(d, "the listing is not in the order of keys, as that of a directory bucket");
+    if (d->stopped)
+        return;
+    size_t bytes = strlen(d->key) + 1;
+    tc_buf_append_u64(&d->page->keys, d->size);
+    tc_buf_append(&d->page->keys, d->key, bytes);
+    memcpy(d->last, d->key, bytes);
+    d->page->count++;
+}
+
+static void take_of_object(struct document *d, const char *name) {
+    if (strcmp(name, "Key") == 0) {
+        memcpy(d->key, d->text, d->len + 1);
+        d->has_key = true;
+    } else if (strcmp(name, "Size") == 0) {
+        d->has_size = number(d->text, &d->size);
+    }
+}
+
+static void take_of_page(struct document *d, const char *name) {
+    if (strcmp(name, "IsTruncated") == 0) {
+        d->page->truncated = strcmp(d->text, "true") == 0;
+        d->knows_truncated = d->page->truncated || strcmp(d->text, "false") == 0;
+    } else if (strcmp(name, "NextContinuationToken") == 0) {
+        tc_buf_clear(&d->page->token);
+        tc_buf_append(&d->page->token, d->text, d->len + 1);
+    } else if (strcmp(name, "KeyCount") == 0) {
+        if (!number(d->text, &d->said_count))
+            stop(d, "the listing's count of keys is no number");
+    } else if (strcmp(name, "EncodingType") == 0 && d->len > 0) {
+        stop(d, "the listing has encoded keys, which was not asked for");
+    }
+}
+
+static void on_end(void *user, const char *name) {
+    struct document *d = user;
+    if (d->stopped)
+        return;
+    d->text[d->len] = 0;
+    if (d->error && d->depth == 2)
+        take_error(d->error, name, d->text);
+    else if (d->page && d->depth == 3 && d->in_contents)
+        take_of_object(d, name);
+    else if (d->page && d->depth == 2 && d->in_contents)
+        take_object(d);
+    else if (d->page && d->depth == 2)
+        take_of_page(d, name);
+    d->depth--;
+    d->len = 0;
+}
+
+/* ---- */
+
+static bool parse(struct document *d, struct tc_slice body) {
+    if (body.len == 0 || body.len > INT32_MAX)
+        return false;
+    d->parser = XML_ParserCreate(NULL);
+    if (d->parser == NULL)
+        return false;
+    XML_SetUserData(d->parser, d);
+    XML_SetElementHandler(d->parser, on_begin, on_end);
+    XML_SetCharacterDataHandler(d->parser, on_text);
+    XML_SetStartDoctypeDeclHandler(d->parser, on_doctype);
+    bool whole =
+        XML_Parse(d->parser, (const char *)body.data, (int)body.len, XML_TRUE) == XML_STATUS_OK;
+    XML_ParserFree(d->parser);
+    return whole && !d->stopped;
+}
+
+bool s3_xml_error(struct tc_slice body, struct s3_error *ret_error) {
+    struct s3_error e = {0};
+    struct document d = {.error = &e};
+    if (!parse(&d, body))
+        return false;
+    *ret_error = e;
+    return true;
+}
+
+static const char *contradiction(const struct document *d) {
+    if (!d->knows_truncated)
+        return "the listing does not say whether it is whole";
+    if (d->said_count != UINT64_MAX && d->said_count != d->page->count)
+        return "the listing has another number of keys than it says";
+    return NULL;
+}
+
+tc_err s3_xml_page(struct tc_slice body, const char *prefix, struct s3_page *ret_page,
+                   char why[S3_TEXT_BYTES]) {
+    struct s3_page page = {0};
+    struct document d = {.page = &page, .prefix = prefix, .why = why, .said_count = UINT64_MAX};
+    bool whole = parse(&d, body);
+    const char *wrong = whole ? contradiction(&d) : "the answer is cut off, or no XML";
+    if (wrong == NULL) {
+        *ret_page = page;
+        return TC_OK;
+    }
+    if (!d.stopped)
+        (void)snprintf(why, S3_TEXT_BYTES, "%s", wrong);
+    s3_page_deinit(&page);
+    return TC_ECORRUPT;
+}
+
+bool s3_page_next(const struct s3_page *p, size_t *at, const char **ret_key, uint64_t *ret_size) {
+    if (*at >= p->keys.len)
+        return false;
+    struct tc_reader r = tc_reader(tc_slice_from(tc_buf_slice(&p->keys), *at));
+    *ret_size = tc_reader_u64(&r);
+    *ret_key = (const char *)p->keys.data + *at + 8;
+    *at += 8 + strlen(*ret_key) + 1;
+    return true;
+}
+
+void s3_page_deinit(struct s3_page *p) {
+    tc_buf_deinit(&p->keys);
+    tc_buf_deinit(&p->token);
+    *p = (struct s3_page){0};
+}

@@ -1,0 +1,365 @@
+/* The groups that are archived, and one offer of a replica. */
+#include "archiver/intake/intake_private.h"
+
+#include "base/assert.h"
+#include "base/mutant.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    HOLD_BYTES = 128 << 20,
+};
+
+/* Another archiver goes on with the group: what is known of it here may be old. */
+static void touched(void *user, uint64_t group_id) {
+    struct intake *in = user;
+    struct intake_group *g = tc_map_get(&in->groups, tc_map_u64_key(&group_id));
+    if (g == NULL)
+        return;
+    intake__drop(g);
+    intake__forget_kept(in, g);
+}
+
+struct intake *intake_new(struct objstore *store, bool compress) {
+    struct intake *in = calloc(1, sizeof *in);
+    TC_ASSERT(in != NULL);
+    in->store = store;
+    in->compress = compress;
+    in->hold_bytes = HOLD_BYTES;
+    in->tails = archive_tails_new(store);
+    in->tails->touched = touched;
+    in->tails->user = in;
+    return in;
+}
+
+void intake_hold_bytes(struct intake *in, uint64_t bytes) {
+    in->hold_bytes = bytes;
+}
+
+void intake_free(struct intake *in) {
+    if (in == NULL)
+        return;
+    size_t at = 0;
+    struct tc_slice key;
+    void *value;
+    while (tc_map_next(&in->groups, &at, &key, &value)) {
+        struct intake_group *g = value;
+        archive_manifest_deinit(&g->manifest);
+        archive_manifest_deinit(&g->dropped);
+        tc_buf_deinit(&g->kept_entries);
+        free(g);
+    }
+    tc_map_deinit(&in->groups);
+    archive_tails_free(in->tails);
+    free(in);
+}
+
+void intake_begin_anew(struct intake *in) {
+    in->begins_anew = true;
+}
+
+const char *intake_why(struct intake *in, tc_err err) {
+    return in->why[0] ? in->why : objstore_why(in->store, err);
+}
+
+const struct intake_counters *intake_counters(const struct intake *in) {
+    return &in->counters;
+}
+
+void intake__drop(struct intake_group *g) {
+    if (g->manifest.sealed) {
+        archive_manifest_deinit(&g->dropped);
+        g->dropped = g->manifest;
+        g->manifest = (struct archive_manifest){0};
+    }
+    archive_manifest_deinit(&g->manifest);
+    g->loaded = false;
+    for (size_t i = 0; i < INTAKE_REPLICAS_MAX; i++)
+        g->replicas[i].chain = 0;
+}
+
+/* Replicas trim their logs up to the end that this manifest names. */
+static tc_err make_durable(struct intake *in, struct intake_group *g) {
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    archive_manifest_key(g->group_id, g->manifest.version, key);
+    tc_err err = TC_MUTANT("archiver-acks-unsynced-name") ? TC_OK : objstore_sync(in->store, key);
+    if (err != TC_OK)
+        intake__drop(g);
+    return err;
+}
+
+static tc_err load(struct intake *in, struct intake_group *g) {
+    if (g->loaded)
+        return TC_OK;
+    tc_err err = archive_manifest_reload(in->store, g->group_id, &g->dropped);
+    if (err == TC_OK) {
+        g->manifest = g->dropped;
+        g->dropped = (struct archive_manifest){0};
+    }
+    if (err == TC_ECORRUPT)
+        in->counters.archive_damaged++;
+    if (err != TC_OK && err != TC_ENOTFOUND)
+        return err;
+    if (err == TC_OK)
+        TC_TRY(make_durable(in, g));
+    in->shown |= err == TC_OK;
+    g->loaded = true;
+    intake__note_generation(g);
+    return TC_OK;
+}
+
+tc_err intake__group(struct intake *in, uint64_t group_id, struct intake_group **ret_group) {
+    struct intake_group *g = tc_map_get(&in->groups, tc_map_u64_key(&group_id));
+    if (g == NULL) {
+        if (in->groups.count >= INTAKE_GROUPS_MAX)
+            return TC_ELIMIT;
+        g = calloc(1, sizeof *g);
+        TC_ASSERT(g != NULL);
+        g->group_id = group_id;
+        tc_map_put(&in->groups, tc_map_u64_key(&group_id), g);
+    }
+    TC_TRY(load(in, g));
+    *ret_group = g;
+    return TC_OK;
+}
+
+tc_err intake__reload(struct intake *in, struct intake_group *g) {
+    intake__drop(g);
+    TC_TRY(intake__read_bundles(in));
+    return load(in, g);
+}
+
+const struct archive_tail *intake__tail(const struct intake *in, const struct intake_group *g) {
+    uint64_t chain = 0, last = archive_manifest_last(&g->manifest, &chain);
+    const struct archive_tail *tail = archive_tails_find(in->tails, g->group_id);
+    bool goes_on =
+        g->manifest.version != 0 && tail != NULL && archive_tail_continues(tail, last, chain);
+    return goes_on ? tail : NULL;
+}
+
+uint64_t intake__end(const struct intake *in, const struct intake_group *g, uint64_t *ret_chain) {
+    const struct archive_tail *tail = intake__tail(in, g);
+    if (tail == NULL)
+        return archive_manifest_last(&g->manifest, ret_chain);
+    *ret_chain = tail->run.chain_after;
+    return tail->run.last;
+}
+
+static struct intake_replica *find_replica(struct intake_group *g, uint32_t replica_id) {
+    struct intake_replica *oldest = &g->replicas[0];
+    for (size_t i = 0; i < INTAKE_REPLICAS_MAX; i++) {
+        struct intake_replica *r = &g->replicas[i];
+        if (r->replica_id == replica_id) {
+            r->seen_turn = ++g->turn;
+            return r;
+        }
+        if (r->seen_turn < oldest->seen_turn)
+            oldest = r;
+    }
+    /* New here: it is compared from the newest segment on; older ones it may have trimmed. */
+    size_t count = g->manifest.segment_count;
+    uint64_t from = count ? g->manifest.segments[count - 1].first - 1 : g->manifest.base_index;
+    *oldest =
+        (struct intake_replica){.replica_id = replica_id, .asked = from, .seen_turn = ++g->turn};
+    return oldest;
+}
+
+void intake__say(struct intake_group *g, const struct intake_offer *o, const char *what,
+                 uint64_t first, uint64_t last) {
+    snprintf(g->problem, sizeof g->problem,
+             "%.*s rid %" PRIu32 ": %s at [%" PRIu64 ", %" PRIu64 "]", TC_SLICE_ARGS(o->node),
+             o->replica_id, what, first, last);
+}
+
+static tc_err take_entries(struct intake *in, struct intake_group *g,
+                           const struct intake_offer *o) {
+    const struct archive_segment *s = &o->segment;
+    if (!intake__joins_parent(g, o)) {
+        in->counters.holes_refused++;
+        return TC_OK;
+    }
+    if (g->manifest.version == 0)
+        return intake__archive(in, g, o);
+    TC_TRY(intake__follow_fork(in, g, o));
+    uint64_t chain = 0;
+    uint64_t last = intake__end(in, g, &chain);
+    if (s->first != last + 1) {
+        /* The answer tells where to go on. */
+        in->counters.holes_refused++;
+        return s->last <= last ? intake__compare(in, g, o) : TC_OK;
+    }
+    if (s->chain_before != chain) {
+        in->counters.replicas_differ++;
+        intake__say(g, o, "chain differs", last, last);
+        return TC_OK;
+    }
+    if (!intake__may_keep(in, g, o))
+        return intake__archive(in, g, o);
+    if (intake__entries_ok(in, g, o))
+        intake__keep(in, g, o);
+    return TC_OK;
+}
+
+/* A merged group's log begins above both its parents'. */
+static bool malformed_merge(const struct intake_offer *o) {
+    uint64_t higher = o->parent_index > o->right_index ? o->parent_index : o->right_index;
+    return o->right_group_id != 0 &&
+           (o->parent_group_id == 0 || o->parent_group_id == o->right_group_id ||
+            o->parent_index == 0 || o->right_index == 0 || o->base_index != higher);
+}
+
+static bool malformed(const struct intake_offer *o) {
+    const struct archive_segment *s = &o->segment;
+    bool asking = s->first == 0;
+    return o->replica_id == 0 || s->group_id == 0 || o->node.len > INTAKE_NODE_BYTES_MAX ||
+           s->table.len > ARCHIVE_NAME_BYTES_MAX || s->start.len > ARCHIVE_KEY_BYTES_MAX ||
+           s->end.len > ARCHIVE_KEY_BYTES_MAX ||
+           (!asking && (s->last < s->first || s->last == UINT64_MAX)) || malformed_merge(o);
+}
+
+/* Ask each replica once for each segment, and for what bundles have as it is; whoever archived it
+ * has shown it already. What was asked for when it stood in a bundle is not again in a segment. */
+static void choose_range(struct intake_group *g, uint32_t replica_id, uint64_t uploaded,
+                         struct intake_reply *reply) {
+    struct intake_replica *r = find_replica(g, replica_id);
+    uint64_t last = reply->archived;
+    if (uploaded == last)
+        *r = (struct intake_replica){replica_id, last, reply->archived_chain, r->seen_turn};
+    const struct archive_segment_ref *next = archive_manifest_find(&g->manifest, r->asked + 1);
+    uint64_t chain = 0, named = archive_manifest_last(&g->manifest, &chain);
+    if (next == NULL && r->asked < named) { /* nobody needs that any more */
+        r->asked = named;
+        r->chain = chain;
+    }
+    if (r->asked >= last)
+        return;
+    bool begun = next == NULL || (next->first <= r->asked && r->chain != 0);
+    reply->verify_first = begun ? r->asked + 1 : next->first;
+    reply->verify_last = next ? next->last : last;
+    r->asked = reply->verify_last;
+    r->chain = next ? next->chain_after : reply->archived_chain;
+}
+
+/* Segments without a write have no time. */
+uint64_t intake__newest_ms(const struct intake *in, const struct intake_group *g) {
+    const struct archive_manifest *m = &g->manifest;
+    const struct archive_tail *tail = intake__tail(in, g);
+    if (tail && tail->run.last_ms != 0)
+        return tail->run.last_ms;
+    size_t at = m->segment_count;
+    while (at > 0 && m->segments[at - 1].last_ms == 0)
+        at--;
+    if (at > 0)
+        return m->segments[at - 1].last_ms;
+    return m->snapshot_count > 0 ? m->snapshots[m->snapshot_count - 1].wall_ms : 0;
+}
+
+/* uploaded: what the replica has shown just now, up to there; 0: nothing. */
+static void fill_reply(struct intake *in, struct intake_group *g, uint32_t replica_id,
+                       uint64_t uploaded, struct intake_reply *reply) {
+    reply->archived = intake__end(in, g, &reply->archived_chain);
+    reply->archived_ms = intake__newest_ms(in, g);
+    choose_range(g, replica_id, uploaded, reply);
+}
+
+tc_err intake_answer(struct intake *in, uint64_t group_id, uint32_t replica_id, uint64_t last,
+                     struct intake_reply *ret_reply) {
+    struct intake_group *g = NULL;
+    struct intake_reply reply = {0};
+    TC_TRY(intake__group(in, group_id, &g));
+    if (g->manifest.version == 0 || intake__end(in, g, &reply.archived_chain) < last)
+        return TC_ESTALE;
+    fill_reply(in, g, replica_id, last, &reply);
+    *ret_reply = reply;
+    return TC_OK;
+}
+
+/* What it shows or offers; a question has neither. */
+static tc_err take_segment(struct intake *in, struct intake_group *g,
+                           const struct intake_offer *o) {
+    if (o->segment.first == 0)
+        return TC_OK;
+    if (o->segment.entries.len == 0)
+        return g->manifest.version != 0 ? intake__compare(in, g, o) : TC_OK;
+    if (g->kept.last != 0)
+        return TC_ESTALE; /* somebody has offered some a moment ago */
+    return take_entries(in, g, o);
+}
+
+static tc_err take_admitted(struct intake *in, const struct intake_offer *o,
+                            struct intake_reply *ret_reply) {
+    struct intake_group *g = NULL;
+    TC_TRY(intake__group(in, o->segment.group_id, &g));
+    TC_TRY(intake__refresh(in, g, o));
+    TC_TRY(intake__believe(in, g, o));
+    in->counters.offers++;
+    if (o->format_level > in->format_level)
+        in->format_level = o->format_level;
+    const uint64_t differed = in->counters.replicas_differ;
+    char before[INTAKE_PROBLEM_BYTES_MAX];
+    memcpy(before, g->problem, sizeof before);
+    TC_TRY(take_segment(in, g, o));
+    bool offers = o->segment.first != 0 && o->segment.entries.len > 0;
+    struct intake_reply reply = {.waits = offers && g->kept.last != 0};
+    if (g->manifest.version != 0 && !reply.waits) {
+        fill_reply(in, g, o->replica_id, offers ? o->segment.last : 0, &reply);
+    } else if (o->parent_group_id != 0 && !reply.waits) {
+        reply.archived = o->base_index; /* what is below is its parent's */
+        reply.archived_chain = o->base_chain;
+    }
+    /* Told to the replica whose offer showed it; the status keeps it for people. */
+    if (strcmp(before, g->problem) != 0)
+        memcpy(reply.problem, g->problem, sizeof reply.problem);
+    intake__note_rejection(g, o, in->counters.replicas_differ != differed, &reply);
+    *ret_reply = reply;
+    return TC_OK;
+}
+
+tc_err intake_take(struct intake *in, const struct intake_offer *o,
+                   struct intake_reply *ret_reply) {
+    struct intake_reply reply = {0};
+    if (malformed(o))
+        return TC_EINVAL;
+    in->why[0] = 0;
+    TC_TRY(intake__look_at_bundles(in));
+    TC_TRY(intake__admit(in, o, &reply));
+    if (reply.rejection[0] == 0)
+        TC_TRY(take_admitted(in, o, &reply));
+    reply.unproven = reply.archived > o->base_index && intake__may_be_foreign(in, o);
+    *ret_reply = reply;
+    return TC_OK;
+}
+
+static int ascending(const void *a, const void *b) {
+    uint64_t left = (*(struct intake_group *const *)a)->group_id;
+    uint64_t right = (*(struct intake_group *const *)b)->group_id;
+    return (left > right) - (left < right);
+}
+
+void intake_each_group(struct intake *in,
+                       void (*visit)(void *user, const struct intake_group_status *g), void *user) {
+    struct intake_group **all = calloc(in->groups.count + 1, sizeof *all);
+    TC_ASSERT(all != NULL);
+    size_t count = 0;
+    size_t at = 0;
+    struct tc_slice key;
+    void *value;
+    while (tc_map_next(&in->groups, &at, &key, &value))
+        all[count++] = value;
+    qsort((void *)all, count, sizeof *all, ascending);
+    for (size_t i = 0; i < count; i++) {
+        const struct archive_manifest *m = &all[i]->manifest;
+        uint64_t chain = 0;
+        struct intake_group_status st = {
+            .group_id = all[i]->group_id,
+            .archived = m->version ? intake__end(in, all[i], &chain) : 0,
+            .segment_count = m->segment_count,
+            .last_ms = intake__newest_ms(in, all[i]),
+            .problem = all[i]->problem,
+        };
+        visit(user, &st);
+    }
+    free((void *)all);
+}

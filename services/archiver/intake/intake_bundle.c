@@ -1,0 +1,299 @@
+/* Short runs of many groups' logs, kept for a moment and stored as one bundle.
+ *
+ * What old bundles have of a group's tail is written again with newer ones, so that the old ones
+ * can go: no group needs a bundle that is more than INTAKE_LIVE_MAX below the newest one. So
+ * whoever begins anew reads no more than these, however many groups there are and however seldom
+ * they are written. */
+#include "archiver/intake/intake_private.h"
+
+#include "base/assert.h"
+#include "base/mutant.h"
+
+#include <stdlib.h>
+
+enum {
+    AGAIN_BYTES = 1 << 20, /* written again with one bundle, at least */
+    AGAIN_SHARE = 8,       /* ... and so many times the share that is due with each */
+    PUTS_MAX = 1000,       /* numbers that others may take before it is given up */
+};
+
+tc_err intake__read_bundles(struct intake *in) {
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    tc_err err = archive_tails_renew(in->tails);
+    archive_bundle_key(in->tails->number, key);
+    if (err == TC_OK && in->tails->number != 0 &&
+        !TC_MUTANT("archiver-acks-unsynced-name")) /* its writer synced all before it */
+        err = objstore_sync(in->store, key);
+    in->counters.bundles_damaged += err == TC_OK && !in->tails_known && in->tails->damaged != 0;
+    in->tails_known = err == TC_OK;
+    return err;
+}
+
+tc_err intake__look_at_bundles(struct intake *in) {
+    if (!in->timeline_is_fresh)
+        TC_TRY(intake__check_timeline(in));
+    return in->tails_known ? TC_OK : intake__read_bundles(in);
+}
+
+/* ---- what is kept */
+
+static bool is_shared(struct intake *in) {
+    if (in->if_absent == INTAKE_UNTRIED) {
+        tc_err err = objstore_try_if_absent(in->store);
+        if (err == TC_OK || err == TC_EUNSUPPORTED)
+            in->if_absent = err == TC_OK ? INTAKE_SHARED : INTAKE_ALONE;
+    }
+    return in->if_absent == INTAKE_SHARED;
+}
+
+/* The manifest ends where bundles go on, or behind that. Where something seems to be missing
+ * between them, the listing that led to the manifest was behind, perhaps: then the next version of
+ * that must be stored, which only works if it was not. */
+static bool is_joined(const struct intake *in, const struct intake_group *g) {
+    uint64_t chain = 0;
+    const struct archive_tail *tail = archive_tails_find(in->tails, g->group_id);
+    return tail == NULL || tail->run.last <= archive_manifest_last(&g->manifest, &chain) ||
+           intake__tail(in, g) != NULL;
+}
+
+bool intake__may_keep(struct intake *in, const struct intake_group *g,
+                      const struct intake_offer *o) {
+    const struct archive_tail *tail = archive_tails_find(in->tails, g->group_id);
+    return o->format_level >= INTAKE_BUNDLES_LEVEL && o->forced_index == 0 &&
+           o->segment.entries.len <= INTAKE_RUN_BYTES_MAX &&
+           (tail == NULL || tail->entries.len < INTAKE_FOLD_BYTES) && is_joined(in, g) &&
+           is_shared(in);
+}
+
+void intake__keep(struct intake *in, struct intake_group *g, const struct intake_offer *o) {
+    tc_buf_clear(&g->kept_entries);
+    tc_buf_append_slice(&g->kept_entries, o->segment.entries);
+    g->kept = o->segment;
+    g->kept.table = g->kept.start = g->kept.end = TC_SLICE_EMPTY;
+    g->kept.entries = tc_buf_slice(&g->kept_entries);
+    in->kept_count++;
+    in->kept_bytes += g->kept.entries.len;
+    in->awaited |= o->awaited;
+}
+
+void intake__forget_kept(struct intake *in, struct intake_group *g) {
+    if (g->kept.last == 0)
+        return;
+    in->kept_count--;
+    in->kept_bytes -= g->kept.entries.len;
+    g->kept = (struct archive_segment){0};
+    tc_buf_deinit(&g->kept_entries);
+}
+
+bool intake_is_full(const struct intake *in) {
+    return in->kept_count > 0 && (in->awaited || in->kept_bytes >= INTAKE_BUNDLE_BYTES);
+}
+
+/* ---- one bundle */
+
+struct piece {
+    uint64_t group_id;
+    const struct archive_segment *kept; /* NULL: nothing new */
+    const struct archive_tail *again;   /* its tail is written again; NULL: it stays where it is */
+    uint64_t since;                     /* of the tail, once this is stored */
+};
+
+struct draft {
+    uint64_t number;
+    struct piece *pieces;
+    size_t count;
+};
+
+static int by_since(const void *a, const void *b) {
+    const struct piece *x = a, *y = b;
+    return (x->since > y->since) - (x->since < y->since);
+}
+
+static int by_group_id(const void *a, const void *b) {
+    const struct piece *x = a, *y = b;
+    return (x->group_id > y->group_id) - (x->group_id < y->group_id);
+}
+
+/* Every tail, with what is new of its group. */
+static void add_tails(const struct intake *in, struct draft *d) {
+    size_t at = 0;
+    struct tc_slice key;
+    void *value;
+    while (tc_map_next(&in->tails->groups, &at, &key, &value)) {
+        const struct archive_tail *tail = value;
+        const struct intake_group *g = tc_map_get(&in->groups, key);
+        d->pieces[d->count++] = (struct piece){.group_id = tail->run.group_id,
+                                               .kept = g && g->kept.last ? &g->kept : NULL,
+                                               .again = tail,
+                                               .since = tail->since};
+    }
+}
+
+static void add_new(const struct intake *in, struct draft *d) {
+    size_t at = 0;
+    struct tc_slice key;
+    void *value;
+    while (tc_map_next(&in->groups, &at, &key, &value)) {
+        const struct intake_group *g = value;
+        if (g->kept.last != 0 && archive_tails_find(in->tails, g->group_id) == NULL)
+            d->pieces[d->count++] =
+                (struct piece){.group_id = g->group_id, .kept = &g->kept, .since = d->number};
+    }
+}
+
+/* The oldest ones are written again, a few with each bundle, so that it never gets large. */
+static void choose_again(const struct intake *in, struct draft *d) {
+    uint64_t bytes = 0, most = in->tails->bytes / INTAKE_LIVE_MAX * AGAIN_SHARE;
+    most = most > AGAIN_BYTES ? most : AGAIN_BYTES;
+    qsort(d->pieces, d->count, sizeof *d->pieces, by_since);
+    for (size_t i = 0; i < d->count; i++) {
+        struct piece *p = &d->pieces[i];
+        bool due = p->again && p->since + INTAKE_LIVE_MAX / 2 <= d->number && bytes < most;
+        bytes += due ? p->again->entries.len : 0;
+        p->again = due ? p->again : NULL;
+        p->since = due ? d->number : p->since;
+    }
+}
+
+/* Nobody needs bundles below this, once the draft is stored: every tail begins above. What could
+ * not be read stays, so that it can be repaired. A tail may also begin below the current floor, if
+ * another archiver has stored that part as a segment; those bundles may be deleted already. */
+static uint64_t floor_of(const struct intake *in, const struct draft *d) {
+    uint64_t floor = d->number;
+    for (size_t i = 0; i < d->count; i++)
+        floor = d->pieces[i].since < floor ? d->pieces[i].since : floor;
+    if (in->tails->damaged != 0 && in->tails->damaged < floor && !in->begins_anew)
+        floor = in->tails->damaged;
+    return floor > in->tails->floor ? floor : in->tails->floor;
+}
+
+static void encode_piece(const struct piece *p, struct tc_buf *pieces) {
+    const struct archive_segment *kept = p->kept;
+    struct tc_buf entries = {0};
+    struct archive_segment s = p->again ? p->again->run : *kept;
+    if (p->again && kept && kept->first == s.last + 1 && kept->chain_before == s.chain_after) {
+        tc_buf_append_slice(&entries, s.entries);
+        tc_buf_append_slice(&entries, kept->entries);
+        s.entries = tc_buf_slice(&entries);
+        s.last = kept->last;
+        s.chain_after = kept->chain_after;
+        s.first_ms = s.first_ms ? s.first_ms : kept->first_ms;
+        s.last_ms = kept->last_ms ? kept->last_ms : s.last_ms;
+    } else if (kept) {
+        s = *kept; /* the manifest has got beyond the tail */
+    }
+    archive_piece_encode(&s, pieces);
+    tc_buf_deinit(&entries);
+}
+
+/* Of the draft only what is stored. */
+static uint32_t encode_pieces(struct draft *d, struct tc_buf *pieces) {
+    uint32_t count = 0;
+    qsort(d->pieces, d->count, sizeof *d->pieces, by_group_id);
+    for (size_t i = 0; i < d->count; i++)
+        if (d->pieces[i].kept || d->pieces[i].again) {
+            encode_piece(&d->pieces[i], pieces);
+            count++;
+        }
+    return count;
+}
+
+static void note_any(void *user, const char *key, uint64_t size_bytes) {
+    (void)key, (void)size_bytes;
+    *(bool *)user = true;
+}
+
+/* Old bundles are deleted, so one that has slept finds the next number free again; but then there
+ * is a higher one. It loses the race that it never saw. */
+static tc_err check_newest(struct intake *in, const char *key) {
+    bool later = false, more = false;
+    TC_TRY(objstore_list(in->store, ARCHIVE_BUNDLE_PREFIX, key, note_any, &later, &more));
+    if (!later)
+        return TC_OK;
+    archive_tails_clear(in->tails);
+    in->tails_known = false;
+    TC_TRY(objstore_remove(in->store, key));
+    return TC_ESTALE;
+}
+
+static tc_err put_bundle(struct intake *in, const struct archive_bundle *b) {
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    struct tc_buf object = {0};
+    archive_bundle_key(b->number, key);
+    tc_err err = archive_bundle_encode(b, in->compress, &object);
+    if (err == TC_OK)
+        err = objstore_put(in->store, key, tc_buf_slice(&object));
+    if (err == TC_OK)
+        err = check_newest(in, key);
+    if (err == TC_OK) {
+        in->counters.bundles++;
+        in->counters.bundle_bytes += object.len;
+    }
+    tc_buf_deinit(&object);
+    return err;
+}
+
+/* TC_EEXISTS: somebody else has stored the next one. */
+static tc_err try_bundle(struct intake *in, uint64_t now_ms) {
+    struct tc_buf pieces = {0};
+    struct draft d = {.number = in->tails->number + 1,
+                      .pieces =
+                          calloc(in->tails->groups.count + in->kept_count + 1, sizeof *d.pieces)};
+    TC_ASSERT(d.pieces != NULL);
+    add_tails(in, &d);
+    add_new(in, &d);
+    choose_again(in, &d);
+    struct archive_bundle b = {.number = d.number, .floor = floor_of(in, &d), .wall_ms = now_ms};
+    b.piece_count = encode_pieces(&d, &pieces);
+    b.pieces = tc_buf_slice(&pieces);
+    tc_err err = put_bundle(in, &b);
+    if (err == TC_OK)
+        archive_tails_take(in->tails, &b);
+    free(d.pieces);
+    tc_buf_deinit(&pieces);
+    return err;
+}
+
+/* What another one has stored of the same groups is not stored again: it is offered again, and
+ * looked at (touched, in intake.c). */
+static tc_err store_kept(struct intake *in, uint64_t now_ms) {
+    tc_err err = TC_EEXISTS;
+    for (int tries = 0; err == TC_EEXISTS && in->kept_count > 0; tries++) {
+        uint64_t number = in->tails->number;
+        err = try_bundle(in, now_ms);
+        if (err != TC_EEXISTS)
+            break;
+        in->counters.races_lost++;
+        TC_TRY(intake__read_bundles(in));
+        if (in->tails->number == number || tries == PUTS_MAX)
+            return TC_EUNAVAILABLE;
+    }
+    return err == TC_EEXISTS ? TC_OK : err; /* that was all of it */
+}
+
+static void end_kept(struct intake *in, bool stored) {
+    size_t at = 0;
+    struct tc_slice key;
+    void *value;
+    while (in->kept_count > 0 && tc_map_next(&in->groups, &at, &key, &value)) {
+        struct intake_group *g = value;
+        if (stored && g->kept.last != 0) {
+            in->counters.bundled_runs++;
+            in->counters.entries += g->kept.last - g->kept.first + 1;
+            g->problem[0] = 0;
+        }
+        intake__forget_kept(in, g);
+    }
+    in->awaited = false;
+}
+
+tc_err intake_flush(struct intake *in, uint64_t now_ms) {
+    in->why[0] = 0;
+    if (in->kept_count == 0)
+        return TC_OK;
+    tc_err err = intake__check_timeline(in);
+    if (err == TC_OK) /* a restore empties what was kept: it belongs to the old timeline */
+        err = in->kept_count > 0 ? store_kept(in, now_ms) : TC_ESTALE;
+    end_kept(in, err == TC_OK);
+    return err;
+}

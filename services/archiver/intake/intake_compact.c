@@ -1,0 +1,111 @@
+/* What has time between two bundles: long tails become segments, bundles that nobody needs go. */
+#include "archiver/intake/intake_private.h"
+
+#include <stdlib.h>
+
+enum {
+    DELETED_MAX = 32, /* bundles, in one step */
+};
+
+#define QUIET_MS                                                                                   \
+    (UINT64_C(24) * 60 * 60 * 1000)       /* without a write: the tail will not grow soon          \
+                                           */
+#define OLD_MS (UINT64_C(60) * 60 * 1000) /* a bundle stays so long when nobody needs it */
+
+/* False if a restore has invalidated the cached tails, or that cannot be ruled out. */
+static bool is_current(struct intake *in) {
+    return intake__check_timeline(in) == TC_OK && in->tails_known;
+}
+
+/* ---- segments */
+
+/* It is a segment's worth; or it has not grown for long, and would be written again for nothing. */
+static bool is_due(const struct intake *in, const struct archive_tail *tail, uint64_t now_ms) {
+    bool old = tail->since + INTAKE_LIVE_MAX / 4 <= in->tails->number;
+    return tail->entries.len >= INTAKE_FOLD_BYTES || (old && tail->run.last_ms + QUIET_MS < now_ms);
+}
+
+/* The longest one of those that are due; of all, if they take too much memory. */
+static struct archive_tail *choose(const struct intake *in, uint64_t now_ms) {
+    size_t at = 0;
+    struct tc_slice key;
+    void *value;
+    struct archive_tail *best = NULL;
+    bool all = in->tails->bytes > in->hold_bytes;
+    while (tc_map_next(&in->tails->groups, &at, &key, &value)) {
+        struct archive_tail *tail = value;
+        if (!tail->apart && (all || is_due(in, tail, now_ms)) &&
+            (best == NULL || tail->entries.len > best->entries.len))
+            best = tail;
+    }
+    return best;
+}
+
+/* A group that was not written for long may have been deleted from the archive meanwhile: it must
+ * not come back. */
+static tc_err fold(struct intake *in, struct archive_tail *tail, uint64_t now_ms) {
+    struct intake_group *g = NULL;
+    uint64_t chain = 0, group_id = tail->run.group_id;
+    TC_TRY(intake__group(in, group_id, &g));
+    if (tail->run.last_ms + QUIET_MS < now_ms) {
+        intake__drop(g);
+        TC_TRY(intake__group(in, group_id, &g));
+    }
+    if (g->manifest.version == 0 || tail->run.last <= archive_manifest_last(&g->manifest, &chain))
+        archive_tails_forget(in->tails, group_id);
+    else if (intake__tail(in, g) != NULL)
+        return intake__fold(in, g);
+    else
+        tail->apart = true; /* what was between them is missing */
+    return TC_OK;
+}
+
+/* ---- old bundles */
+
+static void note_lowest(void *user, const char *key, uint64_t size_bytes) {
+    uint64_t *lowest = user;
+    (void)size_bytes;
+    if (*lowest == 0)
+        *lowest = strtoull(key + strlen(ARCHIVE_BUNDLE_PREFIX), NULL, 10);
+}
+
+static tc_err delete_some(struct intake *in) {
+    struct intake_old_bundles *o = &in->old;
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    bool more = false;
+    if (o->lowest == 0)
+        TC_TRY(
+            objstore_list(in->store, ARCHIVE_BUNDLE_PREFIX, NULL, note_lowest, &o->lowest, &more));
+    o->lowest = o->lowest ? o->lowest : o->floor;
+    for (int i = 0; i < DELETED_MAX && o->lowest < o->floor; i++) {
+        archive_bundle_key(o->lowest, key);
+        TC_TRY(objstore_remove(in->store, key));
+        o->lowest++;
+    }
+    return TC_OK;
+}
+
+/* Whoever reads them while they cease to be needed has time to finish. False: there are none. */
+static bool delete_old(struct intake *in, uint64_t now_ms) {
+    struct intake_old_bundles *o = &in->old;
+    bool done = o->lowest >= o->floor;
+    if (o->floor == 0 || (done && o->floor < in->tails->floor) || now_ms < o->since_ms) {
+        o->floor = in->tails->floor;
+        o->since_ms = now_ms;
+        return false;
+    }
+    return !done && now_ms - o->since_ms >= OLD_MS && is_current(in) && delete_some(in) == TC_OK;
+}
+
+bool intake_tend(struct intake *in, uint64_t now_ms) {
+    in->timeline_is_fresh = in->owner.looked_up = false;
+    if (!in->tails_known || (in->requires_owner && !in->owner.proven))
+        return false;
+    struct archive_tail *tail = choose(in, now_ms);
+    if (tail == NULL)
+        return delete_old(in, now_ms);
+    if (!is_current(in))
+        return false;
+    tc_err err = fold(in, tail, now_ms);
+    return err == TC_OK || err == TC_ESTALE;
+}

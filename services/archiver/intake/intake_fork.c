@@ -1,0 +1,85 @@
+/* A group went on without members that an operator gave up (docs/internals/protocols/recover.md),
+ * from a place below the archive's end: what is archived above that place is of a line that nobody
+ * continues. The manifest goes back to where both lines part; the objects stay, unnamed. */
+#include "archiver/intake/intake_private.h"
+
+#include <stdlib.h>
+
+/* The archive's line is not the offer's, nor one that goes on from where members were given up. */
+static tc_err parts(struct intake *in, const struct intake_group *g, const struct intake_offer *o,
+                    bool *ret_parts) {
+    const struct archive_segment *s = &o->segment;
+    uint64_t chain = 0, last = archive_manifest_last(&g->manifest, &chain);
+    *ret_parts = false;
+    if (s->first > last || o->forced_index < s->first)
+        return TC_OK;
+    TC_TRY(intake__chain_at(in, g, s->first - 1, &chain));
+    if (chain != s->chain_before)
+        return TC_OK;
+    if (o->forced_index <= last) {
+        TC_TRY(intake__chain_at(in, g, o->forced_index, &chain));
+        if (chain == o->forced_chain)
+            return TC_OK;
+    }
+    uint64_t common = last < s->last ? last : s->last;
+    TC_TRY(intake__chain_at(in, g, common, &chain));
+    *ret_parts = chain != intake__offered_at(o, common);
+    return TC_OK;
+}
+
+/* The part of a segment up to index, as a segment of its own. Its newest write is not looked for:
+ * too old a time promises nothing. */
+static tc_err cut(struct intake *in, struct intake_group *g, struct archive_segment_ref *ref,
+                  uint64_t index) {
+    struct tc_buf object = {0}, scratch = {0};
+    struct archive_segment s;
+    struct archive_entry e = {0};
+    tc_err err = intake__read_segment(in, g, ref, &object, &scratch, &s);
+    if (err == TC_OK) {
+        struct tc_slice rest = s.entries;
+        while (e.index < index && archive_entry_next(&rest, &e)) {
+        }
+        s.entries.len -= rest.len;
+        s.last = index;
+        s.chain_after = e.chain;
+        s.last_ms = s.first_ms;
+        err = intake__put_segment(in, g, &s, ref);
+    }
+    tc_buf_deinit(&object);
+    tc_buf_deinit(&scratch);
+    return err == TC_ENOTFOUND ? TC_ECORRUPT : err;
+}
+
+static tc_err go_back(struct intake *in, struct intake_group *g, uint64_t index) {
+    struct archive_manifest *m = &g->manifest;
+    if (m->cut_count > 0 && m->cuts[m->cut_count - 1].last > index)
+        return TC_ENOTFOUND; /* log was taken away behind the place where the lines part */
+    while (m->segment_count > 0 && m->segments[m->segment_count - 1].first > index)
+        m->segment_count--;
+    if (m->segment_count > 0 && m->segments[m->segment_count - 1].last > index)
+        TC_TRY(cut(in, g, &m->segments[m->segment_count - 1], index));
+    while (m->snapshot_count > 0 && m->snapshots[m->snapshot_count - 1].index > index)
+        m->snapshot_count--;
+    return archive_manifest_store(in->store, m);
+}
+
+tc_err intake__follow_fork(struct intake *in, struct intake_group *g,
+                           const struct intake_offer *o) {
+    bool other = false;
+    if (o->forced_index == 0 || g->manifest.version == 0)
+        return TC_OK;
+    TC_TRY(intake__fold(in, g)); /* bundles cannot go back */
+    TC_TRY(parts(in, g, o, &other));
+    if (!other)
+        return TC_OK;
+    memset(g->replicas, 0, sizeof g->replicas);   /* what they were asked for was of that line */
+    archive_tails_forget(in->tails, g->group_id); /* nor may it go on from where both part */
+    tc_err err = go_back(in, g, o->segment.first - 1);
+    if (err != TC_OK) {
+        intake__drop(g);
+        return err == TC_EEXISTS ? TC_ESTALE : err;
+    }
+    g->known = o->segment.first - 1;
+    in->counters.lines_given_up++;
+    return TC_OK;
+}

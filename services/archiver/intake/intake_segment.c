@@ -1,0 +1,175 @@
+/* Entries that are new: an object, then the manifest that names it. */
+#include "archiver/intake/intake_private.h"
+
+#include "base/crc32c.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+enum {
+    RACES_MAX = 4, /* for one segment's place in the manifest */
+};
+
+static tc_err put_object(struct intake *in, struct intake_group *g, const struct archive_segment *s,
+                         struct archive_segment_ref *ref) {
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    struct tc_buf object = {0};
+    tc_err err = archive_segment_encode(s, in->compress, &object);
+    if (err == TC_OK) {
+        ref->bytes = object.len;
+        ref->crc = tc_crc32c(0, object.data, object.len);
+        archive_segment_key(g->group_id, s->first, s->last, s->chain_after, key);
+        err = objstore_put(in->store, key, tc_buf_slice(&object));
+    }
+    if (err == TC_OK)
+        in->counters.segment_bytes += object.len;
+    tc_buf_deinit(&object);
+    return err == TC_EEXISTS ? intake__compare_existing(in, g, s, ref) : err;
+}
+
+static struct archive_segment_ref ref_of(const struct archive_segment *s) {
+    struct archive_segment_ref ref = {
+        .first = s->first,
+        .last = s->last,
+        .chain_before = s->chain_before,
+        .chain_after = s->chain_after,
+        .first_ms = s->first_ms,
+        .last_ms = s->last_ms,
+    };
+    struct tc_slice rest = s->entries;
+    struct archive_entry e;
+    while (archive_entry_next(&rest, &e)) {
+        if (ref.first_ballot == 0)
+            ref.first_ballot = e.ballot;
+        ref.last_ballot = e.ballot;
+    }
+    return ref;
+}
+
+tc_err intake__put_segment(struct intake *in, struct intake_group *g,
+                           const struct archive_segment *s, struct archive_segment_ref *ret_ref) {
+    struct archive_segment_ref ref = ref_of(s);
+    TC_TRY(put_object(in, g, s, &ref));
+    *ret_ref = ref;
+    return TC_OK;
+}
+
+static void describe(struct archive_manifest *m, const struct archive_segment *s) {
+    if (m->version == 0) {
+        m->group_id = s->group_id;
+        m->base_index = s->first - 1;
+        m->base_chain = s->chain_before;
+    }
+    m->table_id = s->table_id;
+    tc_buf_clear(&m->table);
+    tc_buf_clear(&m->start);
+    tc_buf_clear(&m->end);
+    tc_buf_append_slice(&m->table, s->table);
+    tc_buf_append_slice(&m->start, s->start);
+    tc_buf_append_slice(&m->end, s->end);
+}
+
+static void note_parents(struct archive_manifest *m, const struct intake_offer *o) {
+    m->parent_group_id = o->parent_group_id;
+    if (o->right_group_id == 0)
+        return;
+    m->parent_index = o->parent_index;
+    m->right_group_id = o->right_group_id;
+    m->right_index = o->right_index;
+}
+
+bool intake__joins_parent(struct intake_group *g, const struct intake_offer *o) {
+    const struct archive_segment *s = &o->segment;
+    if (g->manifest.version != 0 || o->parent_group_id == 0)
+        return true;
+    bool joins = s->first == o->base_index + 1 && s->chain_before == o->base_chain;
+    if (!joins)
+        intake__say(g, o, "does not begin where its parents end", s->first, s->last);
+    return joins;
+}
+
+bool intake__entries_ok(struct intake *in, struct intake_group *g, const struct intake_offer *o) {
+    struct tc_buf diag = {0};
+    bool ok = archive_entries_check(&o->segment, &diag) == TC_OK;
+    if (!ok) {
+        in->counters.entries_refused++;
+        snprintf(g->problem, sizeof g->problem, "%.*s rid %" PRIu32 ": %.*s",
+                 TC_SLICE_ARGS(o->node), o->replica_id, TC_SLICE_ARGS(tc_buf_slice(&diag)));
+    }
+    tc_buf_deinit(&diag);
+    return ok;
+}
+
+/* What bundles have of the group is an object of its own, and the manifest names it, once stored.
+ */
+static tc_err settle(struct intake *in, struct intake_group *g) {
+    const struct archive_tail *tail = intake__tail(in, g);
+    if (tail == NULL || !archive_tail_join(tail, &g->manifest))
+        return TC_OK;
+    TC_TRY(archive_tail_settle(in->store, &g->manifest, in->compress));
+    in->counters.segments++;
+    in->counters.segment_bytes += g->manifest.segments[g->manifest.segment_count - 1].bytes;
+    return TC_OK;
+}
+
+/* The tail goes only when a manifest names all of it. */
+static tc_err store_manifest(struct intake *in, struct intake_group *g) {
+    g->manifest.sealed |= in->format_level >= ARCHIVE_SEALED_LEVEL;
+    TC_TRY(archive_manifest_store_appended(in->store, &g->manifest));
+    archive_tails_forget(in->tails, g->group_id);
+    return TC_OK;
+}
+
+static tc_err give_up(struct intake *in, struct intake_group *g, tc_err err) {
+    intake__drop(g);
+    in->counters.races_lost += err == TC_EEXISTS;
+    return err == TC_EEXISTS ? TC_ESTALE : err;
+}
+
+tc_err intake__fold(struct intake *in, struct intake_group *g) {
+    if (intake__tail(in, g) == NULL)
+        return TC_OK;
+    tc_err err = settle(in, g);
+    if (err == TC_OK)
+        err = store_manifest(in, g);
+    return err == TC_OK ? TC_OK : give_up(in, g, err);
+}
+
+static tc_err name_segment(struct intake *in, struct intake_group *g, const struct intake_offer *o,
+                           const struct archive_segment_ref *ref) {
+    if (g->manifest.version == 0)
+        note_parents(&g->manifest, o);
+    describe(&g->manifest, &o->segment);
+    TC_TRY(archive_manifest_add_segment(&g->manifest, ref));
+    return store_manifest(in, g);
+}
+
+/* The scrubber was first, which adds snapshots and takes away what is old: the end is the same, and
+ * the object can be named there. */
+static bool goes_on(struct intake *in, struct intake_group *g, const struct archive_segment *s) {
+    uint64_t chain = 0;
+    in->counters.races_lost++;
+    intake__drop(g);
+    return intake__group(in, g->group_id, &g) == TC_OK && g->manifest.version != 0 &&
+           archive_manifest_last(&g->manifest, &chain) == s->first - 1 && chain == s->chain_before;
+}
+
+tc_err intake__archive(struct intake *in, struct intake_group *g, const struct intake_offer *o) {
+    const struct archive_segment *s = &o->segment;
+    struct archive_segment_ref ref;
+    if (!intake__entries_ok(in, g, o))
+        return TC_OK;
+    tc_err err = settle(in, g);
+    if (err == TC_OK)
+        err = intake__put_segment(in, g, s, &ref);
+    if (err == TC_OK)
+        err = name_segment(in, g, o, &ref);
+    for (int tries = 0; err == TC_EEXISTS && tries < RACES_MAX && goes_on(in, g, s); tries++)
+        err = name_segment(in, g, o, &ref);
+    if (err != TC_OK)
+        return give_up(in, g, err);
+    in->counters.segments++;
+    in->counters.entries += s->last - s->first + 1;
+    g->problem[0] = 0;
+    return TC_OK;
+}

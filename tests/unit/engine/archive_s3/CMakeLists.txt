@@ -1,1 +1,0 @@
-tc_test(engine_archive_s3 LINK engine_archive env_sim env_posix LABELS unit daemon)

@@ -1,1 +1,0 @@
-tc_test(engine_archive_url LINK engine_archive env_sim)

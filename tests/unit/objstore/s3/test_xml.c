@@ -1,0 +1,91 @@
+#include "test_s3.h"
+
+#include "objstore/s3_xml.h"
+
+#define PAGE(inner)                                                                                \
+    "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<ListBucketResult "                               \
+    "xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">" inner "</ListBucketResult>"
+#define OBJECT(key, size)                                                                          \
+    "<Contents><Key>" key "</Key><ETag>&quot;x&quot;</ETag><Size>" size                            \
+    "</Size><Owner><ID>Key</ID></Owner></Contents>"
+#define END "<IsTruncated>false</IsTruncated>"
+
+static tc_err parse(const char *text, struct s3_page *page, char *why) {
+    return s3_xml_page(tc_slice_str(text), "p/", page, why);
+}
+
+void test_pages(void **state) {
+    (void)state;
+    struct s3_page page;
+    char why[S3_TEXT_BYTES] = "";
+    size_t at = 0;
+    const char *key;
+    uint64_t size;
+    OK(parse(
+        PAGE("<Name>b</Name><Prefix>p/</Prefix><KeyCount>2</KeyCount>" OBJECT("p/a", "7") OBJECT(
+            "p/b&amp;c", "18446744073") "<IsTruncated>true</IsTruncated>"
+                                        "<NextContinuationToken>1/+=&lt;</NextContinuationToken>"),
+        &page, why));
+    assert_true(page.truncated && page.count == 2);
+    assert_string_equal((const char *)page.token.data, "1/+=<");
+    assert_true(s3_page_next(&page, &at, &key, &size) && size == 7);
+    assert_string_equal(key, "p/a");
+    assert_true(s3_page_next(&page, &at, &key, &size) && size == 18446744073);
+    assert_string_equal(key, "p/b&c");
+    assert_false(s3_page_next(&page, &at, &key, &size));
+    s3_page_deinit(&page);
+    OK(parse(PAGE(END), &page, why));
+    assert_true(!page.truncated && page.count == 0);
+    s3_page_deinit(&page);
+}
+
+/* Taken for a page, each of these would make an archive look empty or shorter than it is. */
+void test_pages_that_are_none(void **state) {
+    (void)state;
+    static const struct {
+        const char *text, *why;
+    } BAD[] = {
+        {"", "the answer is cut off, or no XML"},
+        {"<html><body>Welcome to this hotel</body></html>", "the answer is no listing of a bucket"},
+        {"<Error><Code>InternalError</Code></Error>", "the answer is no listing of a bucket"},
+        {"<ListBucketResult>" END OBJECT("p/a", "1"), "the answer is cut off, or no XML"},
+        {PAGE(""), "the listing does not say whether it is whole"},
+        {PAGE("<IsTruncated>maybe</IsTruncated>"), "the listing does not say whether it is whole"},
+        {PAGE(END "<KeyCount>1</KeyCount>"), "the listing has another number of keys than it says"},
+        {PAGE(END "<KeyCount>x</KeyCount>"), "the listing's count of keys is no number"},
+        {PAGE(END OBJECT("q/a", "1")), "the listing has keys that were not asked for"},
+        {PAGE(END OBJECT("p/a", "")), "the listing has an object without key or size"},
+        {PAGE(END "<Contents><Size>1</Size></Contents>"),
+         "the listing has an object without key or size"},
+        {PAGE(END OBJECT("p/b", "1") OBJECT("p/a", "1")),
+         "the listing is not in the order of keys, as that of a directory bucket"},
+        {PAGE(END "<EncodingType>url</EncodingType>"),
+         "the listing has encoded keys, which was not asked for"},
+        {"<!DOCTYPE x [<!ENTITY a \"b\">]><ListBucketResult>" END "</ListBucketResult>",
+         "the answer has a document type"},
+    };
+    for (size_t i = 0; i < sizeof BAD / sizeof *BAD; i++) {
+        struct s3_page page = {.count = 99};
+        char why[S3_TEXT_BYTES] = "";
+        assert_int_equal(parse(BAD[i].text, &page, why), TC_ECORRUPT);
+        assert_string_equal(why, BAD[i].why);
+        assert_int_equal(page.count, 99);
+    }
+}
+
+void test_errors(void **state) {
+    (void)state;
+    struct s3_error e;
+    assert_true(s3_xml_error(
+        tc_slice_str("<?xml version=\"1.0\"?><Error><Code>PermanentRedirect</Code>"
+                     "<Message>Go\nthere &amp; stay</Message><Region>eu-west-1</Region>"
+                     "<Endpoint>b.s3.eu-west-1.amazonaws.com</Endpoint></Error>"),
+        &e));
+    assert_string_equal(e.code, "PermanentRedirect");
+    assert_string_equal(e.message, "Go there & stay");
+    assert_string_equal(e.region, "eu-west-1");
+    assert_string_equal(e.endpoint, "b.s3.eu-west-1.amazonaws.com");
+    assert_false(s3_xml_error(tc_slice_str("<Error><Code>SlowDown</Code>"), &e));
+    assert_false(s3_xml_error(tc_slice_str(PAGE(END)), &e));
+    assert_false(s3_xml_error(TC_SLICE_EMPTY, &e));
+}

@@ -1,0 +1,1 @@
+tc_test(objstore_url LINK objstore env_sim)
