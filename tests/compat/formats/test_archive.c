@@ -64,13 +64,13 @@ static void test_segment(void **state) {
     struct tc_buf entries = {0}, object = {0};
     struct archive_segment s = make_segment(&entries);
     OK(archive_segment_encode(&s, /* compress= */ false, &object));
-    golden_same("archive-segment-v1", tc_buf_slice(&object));
-    check_segment("archive-segment-v1");
+    golden_same("archive/archive-segment-v1", tc_buf_slice(&object));
+    check_segment("archive/archive-segment-v1");
     /* What zstd makes of the same entries is its own business: it is read, not compared. */
     tc_buf_clear(&object);
     OK(archive_segment_encode(&s, /* compress= */ true, &object));
-    (void)golden_make("archive-segment-zstd-v1", tc_buf_slice(&object));
-    check_segment("archive-segment-zstd-v1");
+    (void)golden_make("archive/archive-segment-zstd-v1", tc_buf_slice(&object));
+    check_segment("archive/archive-segment-zstd-v1");
     tc_buf_deinit(&entries);
     tc_buf_deinit(&object);
 }
@@ -85,8 +85,8 @@ static void test_bundle(void **state) {
     archive_piece_encode(&s, &pieces);
     b.pieces = tc_buf_slice(&pieces);
     OK(archive_bundle_encode(&b, /* compress= */ false, &object));
-    golden_same("archive-bundle-v1", tc_buf_slice(&object));
-    golden_read("archive-bundle-v1", &file);
+    golden_same("archive/archive-bundle-v1", tc_buf_slice(&object));
+    golden_read("archive/archive-bundle-v1", &file);
     OK(archive_bundle_decode(tc_buf_slice(&file), &scratch, &again));
     assert_true(again.number == 12 && again.floor == 5 && again.piece_count == 1);
     assert_true(archive_piece_next(&again.pieces, &s) && s.group_id == GID && s.last == 14);
@@ -126,8 +126,8 @@ static void test_manifest(void **state) {
         .index = 25, .ballot = 3, .chain = 79, .wall_ms = 1500, .key_count = 8, .part_count = 1};
     OK(archive_manifest_add_snapshot(&m, &snapshot));
     archive_manifest_encode(&m, &object);
-    golden_same("archive-manifest-v1", tc_buf_slice(&object));
-    golden_read("archive-manifest-v1", &file);
+    golden_same("archive/archive-manifest-v1", tc_buf_slice(&object));
+    golden_read("archive/archive-manifest-v1", &file);
     OK(archive_manifest_decode(tc_buf_slice(&file), &again));
     assert_true(again.version == 5 && again.segment_count == 3 && again.snapshot_count == 1);
     assert_int_equal(again.segments[2].last, 40);
@@ -153,8 +153,8 @@ static void test_manifest_merged(void **state) {
     m.right_index = 14;
     tc_buf_append_str(&m.table, "things");
     archive_manifest_encode(&m, &object);
-    golden_same("archive-manifest-v2", tc_buf_slice(&object));
-    golden_read("archive-manifest-v2", &file);
+    golden_same("archive/archive-manifest-v2", tc_buf_slice(&object));
+    golden_read("archive/archive-manifest-v2", &file);
     OK(archive_manifest_decode(tc_buf_slice(&file), &again));
     assert_true(again.parent_group_id == 2 && again.right_group_id == 4 && again.base_index == 14);
     assert_true(again.parent_index == 10 && again.right_index == 14);
@@ -187,8 +187,8 @@ static void test_manifest_trimmed(void **state) {
     OK(archive_manifest_add_segment(&m, &s));
     OK(archive_manifest_add_snapshot(&m, &snapshot));
     archive_manifest_encode(&m, &object);
-    golden_same("archive-manifest-v3", tc_buf_slice(&object));
-    golden_read("archive-manifest-v3", &file);
+    golden_same("archive/archive-manifest-v3", tc_buf_slice(&object));
+    golden_read("archive/archive-manifest-v3", &file);
     OK(archive_manifest_decode(tc_buf_slice(&file), &again));
     assert_true(again.version == 9 && again.segment_count == 1 && again.snapshot_count == 1);
     assert_true(again.cut_count == 1 && again.cuts[0].last == 20 && again.waste_count == 2);
@@ -231,17 +231,17 @@ static void test_manifest_sealed(void **state) {
     OK(objstore_dir_new(sim_fs_fs(disk), "s", &o));
     OK(archive_manifest_store(o, &m));
     archive_manifest_key(GID, 9, key);
-    same_object(o, key, "archive-manifest-v4");
+    same_object(o, key, "archive/archive-manifest-v4");
     manifest__run_key(GID, &m.runs[MANIFEST_WASTES].at[0], key);
     assert_string_equal(
         key, "groups/0000000000000007/manifest-runs/00000000000000000009-8eeed20807b5efa7");
-    same_object(o, key, "archive-manifest-run-v1");
+    same_object(o, key, "archive/archive-manifest-run-v1");
     archive_manifest_deinit(&m);
     OK(archive_manifest_load(o, GID, &m));
     assert_true(m.sealed && m.waste_count == 128 && m.wastes[127].chain == 1127);
     assert_true(m.segment_count == 1 && m.segments[0].last == 210);
     OK(archive_identity_claim(o, 0x0123456789abcdefu));
-    same_object(o, "identity/owner", "archive-identity-v1");
+    same_object(o, "identity/owner", "archive/archive-identity-v1");
     archive_manifest_deinit(&m);
     objstore_free(o);
     sim_fs_free(disk);
@@ -256,8 +256,8 @@ static void test_snapshot_part(void **state) {
         .group_id = GID, .index = 25, .part = 0, .item_count = 2, .items = tc_buf_slice(&items)};
     struct archive_part again;
     OK(archive_part_encode(&p, /* compress= */ false, &object));
-    golden_same("archive-part-v1", tc_buf_slice(&object));
-    golden_read("archive-part-v1", &file);
+    golden_same("archive/archive-part-v1", tc_buf_slice(&object));
+    golden_read("archive/archive-part-v1", &file);
     OK(archive_part_decode(tc_buf_slice(&file), &scratch, &again));
     assert_true(again.index == 25 && tc_slice_eq(again.items, tc_buf_slice(&items)));
     tc_buf_deinit(&items);
@@ -285,8 +285,8 @@ static void test_snapshot_index(void **state) {
                                  .parts = tc_buf_slice(&parts)};
     struct archive_snapshot again;
     OK(archive_snapshot_encode(&s, &object));
-    golden_same("archive-snapshot-v1", tc_buf_slice(&object));
-    golden_read("archive-snapshot-v1", &file);
+    golden_same("archive/archive-snapshot-v1", tc_buf_slice(&object));
+    golden_read("archive/archive-snapshot-v1", &file);
     OK(archive_snapshot_decode(tc_buf_slice(&file), &again));
     assert_true(again.index == 25 && again.part_count == 1 && again.item_count == 2);
     tc_buf_deinit(&parts);
@@ -320,9 +320,9 @@ static void test_directory_object(void **state) {
     OK(objstore_dir_new(fs, "d", &o));
     OK(objstore_put(o, "object", tc_slice_str("content")));
     read_file(fs, "d/object", &file);
-    golden_same("archive-dir-object-v1", tc_buf_slice(&file));
+    golden_same("archive/archive-dir-object-v1", tc_buf_slice(&file));
     tc_buf_clear(&file);
-    golden_read("archive-dir-object-v1", &file);
+    golden_read("archive/archive-dir-object-v1", &file);
     write_file(fs, "d/other", tc_buf_slice(&file));
     OK(objstore_get(o, "other", &got));
     assert_true(tc_slice_eq(tc_buf_slice(&got), tc_slice_str("content")));

@@ -12,7 +12,7 @@ static void test_totals(void **state) {
     availability_tally_add(&t, "router", TC_SLICE_LIT("things"), 287,
                            (struct availability_count){9, 2});
     availability_tally_pack(&t, /* as_totals= */ true, &object);
-    golden_same("archive-availability-v1", tc_buf_slice(&object));
+    golden_same("archive/archive-availability-v1", tc_buf_slice(&object));
     Tercet__Pb__AvailabilityDay *day = availability_unpack(tc_buf_slice(&object), 20000);
     assert_true(day->rows[0]->clean_requests == 70 && day->rows[0]->windows[0]->failed == 2);
     tercet__pb__availability_day__free_unpacked(day, NULL);

@@ -65,8 +65,8 @@ static void test_item(void **state) {
     (void)state;
     struct tc_buf item = {0}, file = {0};
     make_item(&item);
-    golden_same("item-v1", tc_buf_slice(&item));
-    golden_read("item-v1", &file);
+    golden_same("item/item-v1", tc_buf_slice(&item));
+    golden_read("item/item-v1", &file);
     OK(item_check(tc_buf_slice(&file)));
     struct item_value v;
     assert_true(item_get(tc_buf_slice(&file), S("map"), &v));
@@ -85,8 +85,8 @@ static void test_storage_key(void **state) {
     tc_buf_clear(&value);
     OK(item_put_number(&value, S("-42")));
     key_append_range(&key, item_value_at(tc_buf_slice(&value)));
-    golden_same("storage-key-v1", tc_buf_slice(&key));
-    golden_read("storage-key-v1", &file);
+    golden_same("item/storage-key-v1", tc_buf_slice(&key));
+    golden_read("item/storage-key-v1", &file);
     size_t range_at = 0;
     OK(key_check(tc_buf_slice(&file), &range_at));
     assert_true(range_at > 8 && range_at < file.len);
@@ -121,11 +121,11 @@ static void test_program(void **state) {
         const char *file;
         const char *text;
     } programs[] = {
-        {EXPR_CONDITION, "program-condition-v1",
+        {EXPR_CONDITION, "item/program-condition-v1",
          "attribute_not_exists(b) OR (#a BETWEEN :five AND :five AND NOT contains(c.d[2], :five))"},
-        {EXPR_UPDATE, "program-update-v1",
+        {EXPR_UPDATE, "item/program-update-v1",
          "SET #a = if_not_exists(#a, :five) + :five, m.x = :five REMOVE gone ADD n :five"},
-        {EXPR_PROJECTION, "program-projection-v1", "#a, c.d[2], c.e"},
+        {EXPR_PROJECTION, "item/program-projection-v1", "#a, c.d[2], c.e"},
     };
     for (size_t i = 0; i < sizeof programs / sizeof programs[0]; i++) {
         struct tc_buf program = {0}, file = {0};
@@ -143,7 +143,7 @@ static void test_program_means_the_same(void **state) {
     (void)state;
     struct tc_buf program = {0}, item = {0}, five = {0};
     struct item_builder b = {0};
-    golden_read("program-condition-v1", &program);
+    golden_read("item/program-condition-v1", &program);
     assert_true(expr_match(tc_buf_slice(&program), TC_SLICE_EMPTY));
     OK(item_put_number(&five, S("5")));
     item_builder_add(&b, S("b"), tc_buf_slice(&five));
@@ -176,8 +176,8 @@ static void test_entry_write(void **state) {
         {.op = ENTRY_DELETE, .key = S("12345678other")},
     };
     entry_write_encode(&w, m, 2, &body);
-    golden_same("entry-write-v1", tc_buf_slice(&body));
-    golden_read("entry-write-v1", &file);
+    golden_same("entry/entry-write-v1", tc_buf_slice(&body));
+    golden_read("entry/entry-write-v1", &file);
     struct entry_write again;
     OK(entry_write_decode(tc_buf_slice(&file), &again));
     assert_true(again.hlc_ns == w.hlc_ns && again.mutation_count == 2 && again.old_bytes == 77);
@@ -196,8 +196,8 @@ static void test_entry_scrub(void **state) {
     struct tc_buf body = {0}, file = {0};
     uint64_t hlc_ns = 0;
     entry_scrub_encode(1700000000000000002u, &body);
-    golden_same("entry-scrub-v1", tc_buf_slice(&body));
-    golden_read("entry-scrub-v1", &file);
+    golden_same("entry/entry-scrub-v1", tc_buf_slice(&body));
+    golden_read("entry/entry-scrub-v1", &file);
     OK(entry_scrub_decode(tc_buf_slice(&file), &hlc_ns));
     assert_int_equal(hlc_ns, 1700000000000000002u);
     tc_buf_deinit(&body);
@@ -211,8 +211,8 @@ static void test_entry_split(void **state) {
         .hlc_ns = 1700000000000000003u, .group_ids = {300, 301}, .key = S("12345678a key")};
     struct entry_split again;
     entry_split_encode(&split, &body);
-    golden_same("entry-split-v1", tc_buf_slice(&body));
-    golden_read("entry-split-v1", &file);
+    golden_same("entry/entry-split-v1", tc_buf_slice(&body));
+    golden_read("entry/entry-split-v1", &file);
     OK(entry_split_decode(tc_buf_slice(&file), &again));
     assert_true(again.hlc_ns == split.hlc_ns && tc_slice_eq(again.key, split.key));
     assert_true(again.group_ids[0] == 300 && again.group_ids[1] == 301);
@@ -227,8 +227,8 @@ static void test_entry_seal(void **state) {
         .hlc_ns = 1700000000000000004u, .left_group_id = 300, .merged_group_id = 302};
     struct entry_seal again;
     entry_seal_encode(&seal, &body);
-    golden_same("entry-seal-v1", tc_buf_slice(&body));
-    golden_read("entry-seal-v1", &file);
+    golden_same("entry/entry-seal-v1", tc_buf_slice(&body));
+    golden_read("entry/entry-seal-v1", &file);
     OK(entry_seal_decode(tc_buf_slice(&file), &again));
     assert_true(again.hlc_ns == seal.hlc_ns && again.left_group_id == 300 &&
                 again.merged_group_id == 302);
@@ -248,8 +248,8 @@ static void test_entry_merge(void **state) {
                                 .end = S("12345678a key")};
     struct entry_merge again;
     entry_merge_encode(&merge, &body);
-    golden_same("entry-merge-v1", tc_buf_slice(&body));
-    golden_read("entry-merge-v1", &file);
+    golden_same("entry/entry-merge-v1", tc_buf_slice(&body));
+    golden_read("entry/entry-merge-v1", &file);
     OK(entry_merge_decode(tc_buf_slice(&file), &again));
     assert_true(again.hlc_ns == merge.hlc_ns && tc_slice_eq(again.end, merge.end));
     assert_true(again.merged_group_id == 302 && again.epoch == 4 && again.right_group_id == 301);
@@ -281,8 +281,8 @@ static void test_entry_conf(void **state) {
     struct tc_slice driver;
     assert_true(quorum_valid(&c));
     paxos_conf_encode(&c, S("driver's own bytes"), &body);
-    golden_same("entry-conf-v1", tc_buf_slice(&body));
-    golden_read("entry-conf-v1", &file);
+    golden_same("entry/entry-conf-v1", tc_buf_slice(&body));
+    golden_read("entry/entry-conf-v1", &file);
     OK(paxos_conf_decode(tc_buf_slice(&file), &again, &driver));
     assert_true(again.version == 9 && again.sets[1].members[2].role == QUORUM_LOG);
     assert_true(tc_slice_eq(driver, S("driver's own bytes")));
@@ -298,7 +298,7 @@ static void test_chain_hash(void **state) {
     struct tc_buf chain = {0};
     tc_buf_append_u64(&chain, paxos_chain(7, 0, &e));
     tc_buf_append_u64(&chain, paxos_chain(7, UINT64_MAX, &e));
-    golden_same("chain-v1", tc_buf_slice(&chain));
+    golden_same("entry/chain-v1", tc_buf_slice(&chain));
     tc_buf_deinit(&chain);
 }
 
@@ -312,8 +312,8 @@ static void test_suspect_record(void **state) {
     disk_init(&again, &o);
     disk_error(&d, 1700000000000000000u);
     disk_error(&d, 1700000001000000000u);
-    golden_same("suspect-record-v1", tc_slice(bytes, disk_record_encode(&d, bytes)));
-    golden_read("suspect-record-v1", &file);
+    golden_same("store/suspect-record-v1", tc_slice(bytes, disk_record_encode(&d, bytes)));
+    golden_read("store/suspect-record-v1", &file);
     OK(disk_record_decode(&again, tc_buf_slice(&file)));
     assert_int_equal(disk_errors(&again, 1700000002000000000u), 2);
     tc_buf_deinit(&file);

@@ -53,7 +53,7 @@ static void test_history_and_peers(void **state) {
     struct tc_buf bytes = {0};
     tc_buf_append_u8(&bytes, 1);
     store__history_encode(&peer, &bytes);
-    golden_same("store-peers-v1", tc_buf_slice(&bytes));
+    golden_same("store/store-peers-v1", tc_buf_slice(&bytes));
     tc_buf_deinit(&bytes);
 
     struct sim_fs *disk = sim_fs_new(5);
@@ -67,10 +67,10 @@ static void test_history_and_peers(void **state) {
     o.segment_bytes = WAL_SEGMENT;
     OK(tc_fs_mkdir(env.fs, "d"));
     OK(tc_fs_mkdir(env.fs, "d/wal"));
-    install(env.fs, "d/store", "store-identity-v1");
-    install(env.fs, "d/replica-0000000000000007.desc", "replica-descriptor-v1");
-    save(env.fs, "history", "store-history-v1");
-    save(env.fs, "peers", "store-peers-v1");
+    install(env.fs, "d/store", "store/store-identity-v1");
+    install(env.fs, "d/replica-0000000000000007.desc", "store/replica-descriptor-v1");
+    save(env.fs, "history", "store/store-history-v1");
+    save(env.fs, "peers", "store/store-peers-v1");
     OK(store_open(&env, "d", &o, /* diag= */ NULL, &s));
     check_store(s);
     store_close(s);

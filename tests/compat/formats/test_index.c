@@ -50,8 +50,8 @@ static void test_schema(void **state) {
     struct index_schema s = schema(), again;
     struct tc_buf bytes = {0}, file = {0};
     OK(index_schema_encode(&s, &bytes));
-    golden_same("index-schema-v1", tc_buf_slice(&bytes));
-    golden_read("index-schema-v1", &file);
+    golden_same("index/index-schema-v1", tc_buf_slice(&bytes));
+    golden_read("index/index-schema-v1", &file);
     OK(index_schema_decode(tc_buf_slice(&file), &again));
     assert_int_equal(again.version, 300);
     assert_int_equal(again.ttl_tag, 7);
@@ -112,8 +112,8 @@ static void test_rows(void **state) {
     struct entry_write e = {.hlc_ns = 9, .answer = tc_buf_slice(&answer)};
     memcpy(e.request_id, "sixteen bytes id", sizeof e.request_id);
     entry_write_encode(&e, m, 1 + d.count, &body);
-    golden_same("entry-write-v2-outbox-v2", tc_buf_slice(&body));
-    golden_read("entry-write-v2", &file); /* with an outbox row of layout 1 */
+    golden_same("entry/entry-write-v2-outbox-v2", tc_buf_slice(&body));
+    golden_read("entry/entry-write-v2", &file); /* with an outbox row of layout 1 */
     struct entry_write again;
     struct index_answer said;
     OK(entry_write_decode(tc_buf_slice(&file), &again));
@@ -136,11 +136,11 @@ static void test_global_row(void **state) {
     make_item(&item);
     assert_true(index_base_key(&s, tc_buf_slice(&item), &base));
     assert_true(index_row_key(&s.defs[1], tc_buf_slice(&item), tc_buf_slice(&base), &key));
-    golden_same("index-row-key-v1", tc_buf_slice(&key));
+    golden_same("index/index-row-key-v1", tc_buf_slice(&key));
     index_row_item(&s, &s.defs[1], tc_buf_slice(&item), &row);
     index_version_put(tc_buf_slice(&row), 0x1122334455667788u, &versioned);
-    golden_same("index-row-v1", tc_buf_slice(&versioned));
-    golden_read("index-row-v1", &file);
+    golden_same("index/index-row-v1", tc_buf_slice(&versioned));
+    golden_read("index/index-row-v1", &file);
     uint64_t version = 0;
     assert_true(index_version_take(tc_buf_slice(&file), &version));
     assert_true(version == 0x1122334455667788u);
@@ -159,8 +159,8 @@ static void test_outbox(void **state) {
     o.refs[0] = (struct index_outbox_ref){1, S("a key")};
     o.refs[1] = (struct index_outbox_ref){200, S("another key")};
     index_outbox_encode(&o, &bytes);
-    golden_same("index-outbox-v1", tc_buf_slice(&bytes));
-    golden_read("index-outbox-v1", &file);
+    golden_same("index/index-outbox-v1", tc_buf_slice(&bytes));
+    golden_read("index/index-outbox-v1", &file);
     OK(index_outbox_decode(tc_buf_slice(&file), &again));
     assert_int_equal(again.count, 2);
     assert_true(again.all && index_outbox_concerns(&again, 7));
@@ -172,8 +172,8 @@ static void test_outbox(void **state) {
     tc_buf_clear(&bytes);
     tc_buf_clear(&file);
     index_outbox_encode(&o, &bytes);
-    golden_same("index-outbox-v2", tc_buf_slice(&bytes));
-    golden_read("index-outbox-v2", &file);
+    golden_same("index/index-outbox-v2", tc_buf_slice(&bytes));
+    golden_read("index/index-outbox-v2", &file);
     OK(index_outbox_decode(tc_buf_slice(&file), &again));
     assert_true(again.count == 2 && index_outbox_concerns(&again, 9));
     assert_false(index_outbox_concerns(&again, 7));
@@ -186,10 +186,10 @@ static void test_backfill(void **state) {
     struct index_backfill b = {.tag = 5000, .items = 300, .after = S("12345678a key")}, again;
     struct tc_buf bytes = {0}, key = {0}, file = {0};
     index_backfill_key(200, &key);
-    golden_same("index-backfill-key-v1", tc_buf_slice(&key));
+    golden_same("index/index-backfill-key-v1", tc_buf_slice(&key));
     index_backfill_encode(&b, &bytes);
-    golden_same("index-backfill-v1", tc_buf_slice(&bytes));
-    golden_read("index-backfill-v1", &file);
+    golden_same("index/index-backfill-v1", tc_buf_slice(&bytes));
+    golden_read("index/index-backfill-v1", &file);
     OK(index_backfill_decode(tc_buf_slice(&file), &again));
     assert_int_equal(again.items, 300);
     assert_true(tc_slice_eq(again.after, b.after));
@@ -208,14 +208,14 @@ static void test_stamp(void **state) {
         .replica_id = 1, .role = QUORUM_STORAGE, .store = {1, 2, 3}, .zone = "a"};
     aux.locals[aux.local_count++] = (struct store_aux_local){.id = 3, .count = 2, .bytes = 50};
     store__replica_blob(&bytes, &base, &config, &aux, /* time_ns= */ 0);
-    golden_same("tree-stamp-v3", tc_buf_slice(&bytes));
-    golden_read("tree-stamp-v3", &file);
+    golden_same("store/tree-stamp-v3", tc_buf_slice(&bytes));
+    golden_read("store/tree-stamp-v3", &file);
     OK(store__replica_blob_decode(tc_buf_slice(&file), &mark, &got, &counted));
     assert_true(counted.count == 5 && counted.outbox_count == 2 && !counted.uncounted);
     assert_true(counted.local_count == 1 && counted.locals[0].id == 3);
     assert_true(counted.locals[0].count == 2 && counted.locals[0].bytes == 50);
     tc_buf_clear(&file);
-    golden_read("tree-stamp-v2", &file); /* local indexes are counted when it is opened */
+    golden_read("store/tree-stamp-v2", &file); /* local indexes are counted when it is opened */
     OK(store__replica_blob_decode(tc_buf_slice(&file), &mark, &got, &counted));
     assert_true(mark.index == 9 && got.version == 3);
     assert_true(counted.count == 5 && counted.bytes == 600 && counted.outbox_count == 2);
@@ -224,8 +224,8 @@ static void test_stamp(void **state) {
     tc_buf_clear(&bytes);
     tc_buf_clear(&file);
     store__replica_blob(&bytes, &base, &config, &aux, UINT64_C(1700000000123456789));
-    golden_same("tree-stamp-v4", tc_buf_slice(&bytes));
-    golden_read("tree-stamp-v4", &file);
+    golden_same("store/tree-stamp-v4", tc_buf_slice(&bytes));
+    golden_read("store/tree-stamp-v4", &file);
     OK(store__replica_blob_decode(tc_buf_slice(&file), &mark, &got, &counted));
     assert_true(mark.index == 9 && got.version == 3 && counted.locals[0].bytes == 50);
     assert_true(store__replica_blob_time(tc_buf_slice(&file)) == UINT64_C(1700000000123456789));

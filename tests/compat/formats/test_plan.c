@@ -48,7 +48,7 @@ static void test_restore_plan(void **state) {
     Tercet__Pb__RestorePlan *plan = NULL;
     (void)state;
     encode_example(&object);
-    golden_same("archive-plan-v1", tc_buf_slice(&object));
+    golden_same("archive/archive-plan-v1", tc_buf_slice(&object));
     OK(restore_plan_decode(tc_buf_slice(&object), &plan));
     assert_true(plan->items == 40 && plan->groups[0]->segments[0]->crc == 32);
     restore_plan_free(plan);

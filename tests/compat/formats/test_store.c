@@ -218,7 +218,7 @@ static void read_file(struct tc_fs *fs, const char *name, struct tc_buf *out) {
 
 static void golden_name(const char *name, char *to, size_t cap) {
     const char *slash = strchr(name, '/');
-    (void)snprintf(to, cap, "store-v1-%s.zst", slash ? slash + 1 : name);
+    (void)snprintf(to, cap, "store/store-v1-%s.zst", slash ? slash + 1 : name);
 }
 
 static void save_golden(struct rig *r) {
@@ -330,10 +330,10 @@ static void test_identity_and_descriptor_bit_for_bit(void **state) {
     rig_open(&r);
     create_group(&r);
     read_file(r.env.fs, "store", &bytes);
-    golden_same("store-identity-v1", tc_buf_slice(&bytes));
+    golden_same("store/store-identity-v1", tc_buf_slice(&bytes));
     tc_buf_clear(&bytes);
     read_file(r.env.fs, files[1], &bytes);
-    golden_same("replica-descriptor-v1", tc_buf_slice(&bytes));
+    golden_same("store/replica-descriptor-v1", tc_buf_slice(&bytes));
     tc_buf_deinit(&bytes);
     rig_deinit(&r);
 }
@@ -356,9 +356,9 @@ static void test_directory(void **state) {
     d.n_nodes = 1;
     OK(store_set_directory(r.store, &d));
     read_file(r.env.fs, "directory", &bytes);
-    golden_same("directory-v1", tc_buf_slice(&bytes));
+    golden_same("store/directory-v1", tc_buf_slice(&bytes));
     tc_buf_clear(&bytes);
-    golden_read("directory-v1", &bytes);
+    golden_read("store/directory-v1", &bytes);
     store_close(r.store);
     struct tc_file *f = NULL;
     OK(tc_fs_open(r.env.fs, "d/directory", TC_FS_CREATE, &f));
@@ -395,9 +395,9 @@ static void test_addresses(void **state) {
     OK(store_set_directory(r.store, &d));
     rig_run(&r, 2);
     read_file(r.env.fs, "addresses", &bytes);
-    golden_same("addresses-v1", tc_buf_slice(&bytes));
+    golden_same("store/addresses-v1", tc_buf_slice(&bytes));
     tc_buf_clear(&bytes);
-    golden_read("addresses-v1", &bytes);
+    golden_read("store/addresses-v1", &bytes);
     store_close(r.store);
     OK(tc_fs_unlink(r.env.fs, "d/directory"));
     struct tc_file *f = NULL;
@@ -427,13 +427,13 @@ static void test_system_record(void **state) {
                                    .data = tc_slice("\x08\x01", 2)};
     struct system_record again;
     system_item(&item, &record);
-    golden_same("system-record-v1", tc_buf_slice(&item));
-    golden_read("system-record-v1", &file);
+    golden_same("store/system-record-v1", tc_buf_slice(&item));
+    golden_read("store/system-record-v1", &file);
     OK(item_check(tc_buf_slice(&file)));
     OK(system_decode(tc_buf_slice(&file), &again));
     assert_true(again.version == 12 && tc_slice_eq(again.name, record.name));
     system_key(&key, SYSTEM_KIND_NODE, record.name);
-    golden_same("system-key-v1", tc_buf_slice(&key));
+    golden_same("store/system-key-v1", tc_buf_slice(&key));
     tc_buf_deinit(&item);
     tc_buf_deinit(&file);
     tc_buf_deinit(&key);
@@ -455,8 +455,8 @@ static void test_reshape_order(void **state) {
     order.step_ms = 1700000000456;
     order.waits = (char *)(uintptr_t) "a storage node is silent";
     proto_append(&packed, &order.base);
-    golden_same("reshape-order-v1", tc_buf_slice(&packed));
-    golden_read("reshape-order-v1", &file);
+    golden_same("entry/reshape-order-v1", tc_buf_slice(&packed));
+    golden_read("entry/reshape-order-v1", &file);
     Tercet__Pb__ReshapeOrder *again = tercet__pb__reshape_order__unpack(NULL, file.len, file.data);
     assert_non_null(again);
     assert_true(again->step == order.step && again->table_id == 100 && again->key.len == 8);

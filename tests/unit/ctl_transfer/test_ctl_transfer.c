@@ -19,8 +19,8 @@ static char scratch[64];
 static void check_file(const char *name, const char *golden) {
     struct transfer_place *there, *here;
     struct tc_buf wanted = {0}, got = {0};
-    assert_int_equal(transfer_place_dir(TC_SOURCE_DIR "/tests/compat/formats", false, &there),
-                     TC_OK);
+    assert_int_equal(
+        transfer_place_dir(TC_SOURCE_DIR "/tests/compat/formats/transfer", false, &there), TC_OK);
     assert_int_equal(transfer_place_dir(scratch, false, &here), TC_OK);
     assert_int_equal(transfer_place_read_all(there, golden, 1 << 20, &wanted), TC_OK);
     assert_int_equal(transfer_place_read_all(here, name, 1 << 20, &got), TC_OK);
@@ -39,8 +39,9 @@ static void export_states(void **state) {
                                        .id = TC_SLICE_LIT("800879ce")}};
     struct tc_buf files = {0};
     uint64_t billed = 0;
-    assert_int_equal(transfer_place_dir(TC_SOURCE_DIR "/tests/compat/formats", false, &run.place),
-                     TC_OK);
+    assert_int_equal(
+        transfer_place_dir(TC_SOURCE_DIR "/tests/compat/formats/transfer", false, &run.place),
+        TC_OK);
     assert_int_equal(export_state_load(&run, &files, &billed), TC_OK);
     assert_string_equal(run.id, "01798116946192-01b5e18b");
     assert_int_equal(run.format, TRANSFER_FORMAT_JSON);
