@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """promtool test rules: each alarm of docs/alerts against series in which it must fire, and in which it must not.
 
-Usage: tests/alerts/run.py [--keep FILE]    exit 0: all as expected; 1: not; 77: no promtool (Debian: prometheus)
+Usage: tests/alerts/run.py [--keep FILE]    exits with 1 if a case fails or promtool is missing
 """
 import json
 import pathlib
@@ -55,8 +55,8 @@ def main() -> int:
     for alarm in sorted(missing):
         print(f"tests/alerts/cases.py: no case lets {alarm} fire")
     if shutil.which("promtool") is None:
-        print("promtool is missing (Debian: prometheus): rules are not tried")
-        return 1 if missing else 77
+        print("cannot test the alert rules because promtool is missing; install the Debian package prometheus")
+        return 1
     tests = {"rule_files": [str(RULES)], "evaluation_interval": "1m", "tests": [test_of(n, *c) for n, c in CASES.items()]}
     with tempfile.NamedTemporaryFile("w", suffix=".yml") as f:
         json.dump(tests, f) # which is YAML

@@ -17,7 +17,6 @@ SHARED = {"tercet_build_info", "process_"}  # of every daemon; the page's `proce
 ROW = re.compile(r"X\((COUNTER|GAUGE|HISTOGRAM),\s*(\w+),")
 MODULE = re.compile(r'DAEMON_METRICS\(\w+,\s*"(\w+)",')
 RANGE_MINUTES_MIN = 4
-NO_PROMTOOL = 77
 
 
 def metrics():
@@ -66,7 +65,7 @@ def main():
         print(f)
     print(f"{len(alarms)} alarms on {len(used)} metrics, {len(findings)} findings", flush=True)
     tried = subprocess.run([ROOT / "tests/alerts/run.py"], check=False).returncode
-    return 1 if findings or not alarms or tried not in (0, NO_PROMTOOL) else 0
+    return 1 if findings or not alarms or tried else 0
 
 
 if __name__ == "__main__":

@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
-"""Checks of Python: ruff on every file, mypy on every file that is no test. The files named in older_python.txt are left as they are.
+"""Run ruff on every Python file and mypy on every file that is not a test, except for the files in older_python.txt.
 
-Both tools come from PyPI (requirements.txt) into ~/.cache/tercet/lint at the first run. Where that cannot be reached, nothing is checked,
-which is said in one line.
+The first run installs both tools from PyPI (requirements.txt) into ~/.cache/tercet/lint. The lint fails if they cannot be installed.
 """
 import os
 import pathlib
@@ -25,7 +24,7 @@ def installed() -> bool:
         done = subprocess.run(command, capture_output=True, text=True)
         if done.returncode:
             why = (done.stderr or done.stdout).strip().splitlines()[-1:]
-            print(f"python: not checked, ruff and mypy cannot be installed: {''.join(why)}")
+            print(f"python: cannot install ruff and mypy; check the connection to PyPI: {''.join(why)}")
             return False
     mark.write_text(REQUIREMENTS.read_text())
     return True
@@ -39,8 +38,8 @@ def files() -> list[str]:
 
 def main() -> int:
     new = files()
-    if not new or not installed():
-        return 0
+    if not installed():
+        return 1
     typed = [f for f in new if not f.startswith("tests/") and "/test_" not in f]
     checks = [["ruff", "check", "-q", *new],
               ["mypy", "--strict", "--allow-untyped-calls", "--ignore-missing-imports", "--follow-imports=silent", "--no-error-summary",
