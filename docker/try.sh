@@ -20,9 +20,8 @@ done
 export COMPOSE_PROJECT_NAME=tercet
 compose=(docker/compose.sh "${s3[@]}")
 if ((${#s3[@]})); then
-  cache=${TERCET_CACHE:-$HOME/.cache/tercet}/s3
-  [[ -x $cache/versitygw ]] || GOBIN=$cache go install github.com/versity/versitygw/cmd/versitygw@latest
-  export TERCET_VERSITYGW_BIN=$cache/versitygw TERCET_ARCHIVE='s3://tercet?endpoint=http://s3:7070'
+  server=$(tests/integration/s3/server.sh)
+  export TERCET_VERSITYGW_BIN=$server TERCET_ARCHIVE='s3://tercet?endpoint=http://s3:7070'
 fi
 endpoint=http://127.0.0.1:8000
 

@@ -10,12 +10,10 @@ export TERCET_BIN=$build/bin TERCET_CLIENTS=$build/clients
 mkdir -p "$TERCET_CLIENTS"
 if [[ ! -d $TERCET_CLIENTS/node_modules/dynamodb-toolbox ]]; then
   (cd "$TERCET_CLIENTS" && npm init -y >/dev/null && npm install --loglevel=error --no-audit --no-fund --ignore-scripts \
-    @aws-sdk/client-dynamodb @aws-sdk/lib-dynamodb dynamodb-onetable@2 dynamodb-toolbox@2 aws-sdk@2 dynamodb-admin@5.3.3 electrodb@3.9.3 puppeteer-core@24 >/dev/null)
+    @aws-sdk/client-dynamodb@3.1189.0 @aws-sdk/lib-dynamodb@3.1186.0 dynamodb-onetable@2.7.7 dynamodb-toolbox@2.10.6 aws-sdk@2.1693.0 \
+    dynamodb-admin@5.3.3 electrodb@3.9.3 puppeteer-core@24.43.1 >/dev/null)
 fi
-if [[ ! -x $TERCET_CLIENTS/venv/bin/pytest ]]; then
-  /usr/bin/python3 -m venv "$TERCET_CLIENTS/venv"
-  "$TERCET_CLIENTS/venv/bin/pip" install -q --disable-pip-version-check boto3 pytest pynamodb aiodynamo httpx 'Flask-Session[dynamodb]' mypy-boto3-dynamodb
-fi
+"$here/../integration/venv.sh" "$TERCET_CLIENTS/venv" "$here/requirements.txt"
 # The SDK asks for a newer Go than Debian 12 has; test_go_sdk is skipped, and says so, where there is none.
 rm -f "$TERCET_CLIENTS/go-client"
 wants=$(sed -n 's/^go //p' "$here/go/go.mod")

@@ -7,8 +7,7 @@ shift
 cd "$(dirname "${BASH_SOURCE[0]}")"
 cache=${TERCET_CACHE:-$HOME/.cache/tercet}
 
-server=$cache/s3/versitygw
-[[ -x $server ]] || GOBIN=$cache/s3 go install "github.com/versity/versitygw/cmd/versitygw@${TERCET_VERSITYGW:-latest}"
+server=$(../integration/s3/server.sh)
 
 # The containers have no network beyond the test, so the image includes what the package depends on.
 depends=$(dpkg-deb --field "$package" Depends | sed -E 's/ \([^)]*\)//g; s/ \| [^,]*//g; s/ //g')

@@ -27,8 +27,7 @@ if [[ ! -e $tools/complete ]]; then
   touch "$tools/complete"
 fi
 
-server=$cache/s3/versitygw
-[[ -x $server ]] || GOBIN=$cache/s3 go install "github.com/versity/versitygw/cmd/versitygw@${TERCET_VERSITYGW:-latest}"
+server=$(../integration/s3/server.sh)
 
 export PATH=$tools/bin:$PATH TERCET_BIN=$bin TERCET_S3_SERVER=$server
 # The shell stays as PID 1 to reap orphans: a container cannot end while a probe that has timed out remains as a zombie.

@@ -4,13 +4,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 build=${1:-build/dev}
-cache=${TERCET_CACHE:-$HOME/.cache/tercet}/s3
-server=$cache/versitygw
-
-if [[ ! -x $server ]]; then
-  mkdir -p "$cache"
-  GOBIN=$cache go install "github.com/versity/versitygw/cmd/versitygw@${TERCET_VERSITYGW:-latest}"
-fi
+server=$(tests/integration/s3/server.sh)
 work=$(mktemp -d)
 pids=()
 stop() {
