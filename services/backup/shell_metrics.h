@@ -1,4 +1,4 @@
-/* shell_metrics: feeds the metrics of tercet-backup from its job runner. */
+/* Updates the metrics of tercet-backup from its job runner. */
 #ifndef TC_SERVICES_BACKUP_SHELL_METRICS_H
 #define TC_SERVICES_BACKUP_SHELL_METRICS_H
 
@@ -7,7 +7,7 @@
 
 /* The runner's observer; metrics is a struct backup_metrics. */
 void backup_metrics_count(void *metrics, const struct jobs_event *event);
-/* Compute the gauges from the runner at each export. It must outlive the admin endpoint. */
+/* Compute the gauges from the runner at each scrape. The runner must outlive the admin endpoint. */
 void backup_metrics_watch(struct backup_metrics *m, struct job_runner *runner);
 
 #endif

@@ -34,9 +34,9 @@ static bool ready(void *user, struct tc_buf *ret_why) {
 static tc_err check(void *user, struct tc_buf *ret_problem) {
     struct scrubber *s = user;
     if (s->daemon.common.data[0] == 0)
-        tc_buf_append_str(ret_problem, "--data: a folder for the scratch copy is needed");
+        tc_buf_append_str(ret_problem, "--data: a directory for scratch files is required");
     else if (s->options.storage.count == 0)
-        tc_buf_append_str(ret_problem, "--storage: at least one storage node is needed");
+        tc_buf_append_str(ret_problem, "--storage: at least one storage node is required");
     else
         (void)fallback_check(&s->options, ret_problem);
     return ret_problem->len ? TC_EINVAL : TC_OK;
@@ -84,8 +84,8 @@ static int serve(struct scrubber *s) {
     if (err == TC_OK && (err = daemon_serve(d)) == TC_OK)
         daemon_wait(d);
     daemon_drain(d);
-    rpc_server_stop(s->server); /* no method runs any more */
-    run_halt(s->run); /* all three at once: each may wait for a node that does not answer */
+    rpc_server_stop(s->server); /* no RPC method runs after this */
+    run_halt(s->run); /* signal all three first: each may be waiting for an unreachable node */
     jobs_halt(s->fallback.runner);
     moment_halt(s->moment);
     run_stop(s->run);
@@ -121,6 +121,6 @@ int main(int argc, char **argv) {
     code = serve(&s);
     int left = daemon_teardown(&s.daemon);
     jobs_free(s.fallback.runner);
-    board_free(s.board); /* the admin thread showed it until now */
+    board_free(s.board); /* the admin thread used it until daemon_teardown */
     return code != 0 ? code : left;
 }

@@ -5,49 +5,75 @@
 #include "daemon/metrics.h"
 
 #define SCRUBBER_METRICS(X)                                                                        \
-    X(COUNTER, groups_total, "", "depth", "groups scrubbed, quick or deep")                        \
-    X(COUNTER, damaged_total, "", "check", "checks that found damage")                             \
-    X(COUNTER, not_run_total, "", "check", "checks that could not run; silence is not success")    \
-    X(COUNTER, pages_total, "", "", "live pages read and checked at replicas")                     \
-    X(COUNTER, snapshots_total, "", "", "snapshots written to the archive")                        \
-    X(COUNTER, snapshot_bytes_total, "bytes", "", "their objects")                                 \
-    X(COUNTER, archive_deleted_total, "", "", "archived objects deleted that nobody needed")       \
+    X(COUNTER, groups_total, "", "depth",                                                          \
+      "Groups scrubbed, by depth of the scrub run (quick or deep).")                               \
+    X(COUNTER, damaged_total, "", "check", "Scrub checks that found damage, by check.")            \
+    X(COUNTER, not_run_total, "", "check",                                                         \
+      "Scrub checks that could not run, by check. A check that did not run is never counted "      \
+      "as clean.")                                                                                 \
+    X(COUNTER, pages_total, "", "",                                                                \
+      "Live B-tree pages that replicas read and verified for scrub runs.")                         \
+    X(COUNTER, snapshots_total, "", "", "Snapshots that the scrubber wrote to the archive.")       \
+    X(COUNTER, snapshot_bytes_total, "bytes", "",                                                  \
+      "Total size of the snapshots that the scrubber wrote to the archive.")                       \
+    X(COUNTER, archive_deleted_total, "", "",                                                      \
+      "Segments and snapshots deleted from the archive because no restore point needed them.")     \
     X(COUNTER, archive_failed_total, "", "",                                                       \
-      "snapshots that were due and not written, and objects that could not be deleted")            \
-    X(COUNTER, archive_entries_total, "", "", "log entries read back from the archive")            \
-    X(GAUGE, archive_log_bytes, "bytes", "", "archived log of all groups, as last scrubbed")       \
-    X(GAUGE, archive_snapshot_bytes, "bytes", "", "their snapshots")                               \
-    X(GAUGE, archive_waste_objects, "", "", "archived objects that will be deleted")               \
-    X(GAUGE, archive_ended_groups, "", "", "ended groups whose archive will be deleted")           \
-    X(GAUGE, archive_foreign, "", "", "1: the archive belongs to another cluster and is not used") \
+      "Failed attempts to write a snapshot to the archive or to trim a group's archive.")          \
+    X(COUNTER, archive_entries_total, "", "",                                                      \
+      "Log entries that scrub runs read back from the archive.")                                   \
+    X(GAUGE, archive_log_bytes, "bytes", "",                                                       \
+      "Size of the archived log of all groups, as of each group's last deep scrub.")               \
+    X(GAUGE, archive_snapshot_bytes, "bytes", "",                                                  \
+      "Size of the archived snapshots of all groups, as of each group's last deep scrub.")         \
+    X(GAUGE, archive_waste_objects, "", "",                                                        \
+      "Archived segments and snapshots that are waiting to be deleted.")                           \
+    X(GAUGE, archive_ended_groups, "", "",                                                         \
+      "Groups that were deleted, split or merged and whose archive is waiting to be deleted.")     \
+    X(GAUGE, archive_foreign, "", "",                                                              \
+      "1 if the configured archive belongs to another cluster and is therefore not used, "         \
+      "otherwise 0.")                                                                              \
     X(GAUGE, moment_seconds, "seconds", "",                                                        \
-      "so much would be lost if all disks were lost now; since the start if no moment is known; "  \
-      "-1: there is no archive")                                                                   \
+      "Age of the latest restore point: the period of writes that would be lost if every disk "    \
+      "failed now. Until a restore point is known, the time since the scrubber started. -1 "       \
+      "if no archive is configured.")                                                              \
     X(COUNTER, jobs_total, "", "kind",                                                             \
-      "backups, restores, exports and imports begun; what has to wait is begun again and again")   \
-    X(COUNTER, restores_failed_total, "", "", "restores that failed permanently")                  \
-    X(GAUGE, job_running, "", "", "1: one of them is under way")                                   \
-    X(GAUGE, jobs_enabled, "", "", "1: this scrubber runs jobs in place of tercet-backup")         \
+      "Attempts that this scrubber started for backup, restore, export and import jobs. A job "    \
+      "that has to wait is counted again for each attempt.")                                       \
+    X(COUNTER, restores_failed_total, "", "",                                                      \
+      "Table restores run by this scrubber that failed permanently.")                              \
+    X(GAUGE, job_running, "", "",                                                                  \
+      "1 if this scrubber is running a backup, restore, export or import job, otherwise 0.")       \
+    X(GAUGE, jobs_enabled, "", "",                                                                 \
+      "1 if this scrubber runs jobs in place of tercet-backup, otherwise 0.")                      \
     X(GAUGE, job_stalled_seconds, "seconds", "",                                                   \
-      "longest time for which one of its jobs has been failing, or running without progress")      \
+      "Longest time for which a job of this scrubber has been failing, or running without "        \
+      "progress.")                                                                                 \
     X(COUNTER, test_restores_total, "", "kind,result",                                             \
-      "test restores of backups and of points in recovery windows")                                \
-    X(COUNTER, test_restore_bytes_total, "bytes", "", "archive objects that test restores read")   \
-    X(GAUGE, backup_damaged, "", "table,backup", "1 for each backup that cannot be restored")      \
+      "Test restores of backups and of points in recovery windows, by kind and result.")           \
+    X(COUNTER, test_restore_bytes_total, "bytes", "",                                              \
+      "Bytes that periodic test restores read from the archive.")                                  \
+    X(GAUGE, backup_damaged, "", "table,backup", "1 for each backup that cannot be restored.")     \
     X(GAUGE, window_damaged, "", "table",                                                          \
-      "1 for each table with a point in its recovery window that cannot be restored")              \
+      "1 for each table that has a point in its recovery window that cannot be restored.")         \
     X(GAUGE, test_restore_overdue_seconds, "seconds", "",                                          \
-      "the longest time for which a backup or recovery window has been due for a test restore")    \
+      "Longest time for which a backup or recovery window has been overdue for a test "            \
+      "restore.")                                                                                  \
     X(GAUGE, test_restore_last_seconds, "seconds", "",                                             \
-      "Unix time of the newest test restore of a backup or recovery window; 0: there was none")    \
+      "Unix time of the most recent test restore of a backup or recovery window, or 0 if "         \
+      "there has been none.")                                                                      \
     X(GAUGE, deep_pass_end_seconds, "seconds", "",                                                 \
-      "Unix time at which this scrubber last finished a deep pass; 0: not since its start")        \
-    X(GAUGE, nodes_silent, "", "", "storage nodes that did not answer the last pass")              \
-    X(GAUGE, groups_clean, "", "", "groups whose last results are all clean")                      \
-    X(GAUGE, groups_damaged, "", "", "groups with damage in their last results")                   \
-    X(GAUGE, groups_not_run, "", "", "groups not damaged, but with a check that did not run")      \
-    X(GAUGE, findings, "", "", "findings in the last results of all groups")                       \
-    X(HISTOGRAM, pass_seconds, "seconds", "depth", "time of a pass over all groups")
+      "Unix time at which this scrubber last finished a deep scrub run, or 0 if it has "           \
+      "finished none since it started.")                                                           \
+    X(GAUGE, nodes_silent, "", "", "Storage nodes that did not respond in the last scrub run.")    \
+    X(GAUGE, groups_clean, "", "", "Groups whose latest scrub results are all clean.")             \
+    X(GAUGE, groups_damaged, "", "", "Groups whose latest scrub results show damage.")             \
+    X(GAUGE, groups_not_run, "", "",                                                               \
+      "Groups whose latest scrub results show no damage but include a check that could not "       \
+      "run.")                                                                                      \
+    X(GAUGE, findings, "", "", "Damage findings in the latest scrub results of all groups.")       \
+    X(HISTOGRAM, pass_seconds, "seconds", "depth",                                                 \
+      "Duration of a scrub run, by depth (quick or deep).")
 
 DAEMON_METRICS(scrubber_metrics, "scrubber", SCRUBBER_METRICS)
 

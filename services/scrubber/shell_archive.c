@@ -7,8 +7,9 @@
 #include <inttypes.h>
 
 enum {
-    MANIFESTS_LEVEL = 2, /* of formats, from which on others than the archiver write manifests */
-    PLANS_LEVEL = 3,     /* from which on every daemon restores backups from their plans */
+    /* From this format level on, daemons other than the archiver write manifests. */
+    MANIFESTS_LEVEL = 2,
+    PLANS_LEVEL = 3, /* from this format level on, all daemons restore backups from their plans */
 };
 
 void archive_note(struct work *w, const Tercet__Pb__ScrubGroup *g) {
@@ -28,13 +29,14 @@ void archive_note(struct work *w, const Tercet__Pb__ScrubGroup *g) {
     daemon_metric_add(m->archive_deleted_total, a->deleted);
     if (a->problem[0]) {
         daemon_metric_add(m->archive_failed_total, 1);
-        DAEMON_WARN(w->config.log, "archive not changed: gid=%" PRIu64 " why=\"%s\"", g->group_id,
-                    a->problem);
+        DAEMON_WARN(w->config.log,
+                    "failed to snapshot or trim a group's archive: gid=%" PRIu64 " why=\"%s\"",
+                    g->group_id, a->problem);
     }
 }
 
-/* An archiver of the version before, which may still run until the operator raises the level, does
- * not notice in time that somebody else writes manifests. */
+/* Until the operator raises the format level, an archiver of the previous release may be running.
+ * It would not notice in time that another process writes manifests. */
 static bool may_write(struct work *w) {
     tc_err err = TC_OK;
     if (!w->owns_archive || records_read(&w->records, &w->stores) != TC_OK ||
@@ -44,26 +46,28 @@ static bool may_write(struct work *w) {
         err = objstore_try_if_absent(w->store);
     w->shared = err == TC_OK;
     if (!w->shared)
-        DAEMON_WARN(w->config.log, "the archive gets no snapshots and is not trimmed: why=\"%s\"",
-                    err == TC_EUNSUPPORTED ? "the object store overwrites what is there"
-                                           : objstore_why(w->store, err));
+        DAEMON_WARN(w->config.log, "snapshots and trimming of the archive are disabled: why=\"%s\"",
+                    err == TC_EUNSUPPORTED
+                        ? "the object store does not support conditional writes (put-if-absent)"
+                        : objstore_why(w->store, err));
     return w->shared;
 }
 
-/* However long ago the archive had everything: a lost cluster would be brought back to then. */
+/* Return the age of the latest restore point. It is added to every retention period, because a
+ * cluster that lost all its disks would be restored to that point. */
 static uint64_t since_whole_ms(const struct work *w) {
     uint64_t now_ms = w->env.wall_ms(w->env.user);
     return w->whole_ms < now_ms ? now_ms - w->whole_ms : 0;
 }
 
-/* A table whose recovery was switched on since they were read wants more than they say: that must
- * still lie in the moments that every table keeps. */
+/* A table may have enabled point-in-time recovery since the records were read. Limiting their age
+ * keeps the start of its recovery window inside the window that every table retains. */
 static uint64_t records_age_max_ms(const struct work *w) {
     uint64_t half_ms = w->config.options->trim_window_ms / 2;
     return half_ms < RECORDS_AGE_MAX_MS ? half_ms : RECORDS_AGE_MAX_MS;
 }
 
-/* The restore points that every table retains. */
+/* Return the length of the window of restore points that every table retains. */
 static uint64_t last_ms(const struct work *w) {
     return w->config.options->trim_window_ms + since_whole_ms(w);
 }
@@ -102,7 +106,7 @@ void archive_prepare(struct work *w, const struct work_what *what) {
 
 struct rules {
     struct work *work;
-    struct tc_map groups; /* on record */
+    struct tc_map groups; /* groups that the catalog refers to */
 };
 
 static bool on_record(void *user, uint64_t group_id) {
@@ -120,7 +124,7 @@ static void report(struct work *w, const struct pass_ended_counts *c, tc_err err
     if (c->deleted > 0)
         DAEMON_INFO(w->config.log, "archive of ended groups deleted: groups=%" PRIu64, c->deleted);
     if (err != TC_OK && err != TC_ECLOSED)
-        DAEMON_WARN(w->config.log, "ended groups stay in the archive: why=\"%s\"",
+        DAEMON_WARN(w->config.log, "failed to delete the archive of ended groups: why=\"%s\"",
                     objstore_why(w->store, err));
 }
 
@@ -137,7 +141,7 @@ static void sweep_groups(struct work *w, const struct pass_nodes *nodes) {
                                        .user = &rules,
                                        .keep_ms = o->trim_ended_ms + since_whole_ms(w),
                                        .prunes = w->records.level >= PLANS_LEVEL};
-    /* A backup may be made just before its table is deleted, so the backups are read last. */
+    /* A backup may be created just before its table is deleted, so the backups are read last. */
     if (records_read(&w->records, &w->stores) == TC_OK) {
         tc_err err = pass_ended_run(&w->env, nodes, &r, &counts);
         report(w, &counts, err);
@@ -148,7 +152,7 @@ static void sweep_groups(struct work *w, const struct pass_nodes *nodes) {
 
 /* ---- plans of deleted backups */
 
-/* The record of a frozen table's backup may be about to name the plan. */
+/* A frozen table's plans are kept, because a backup's record may be about to refer to one. */
 static bool plan_is_needed(void *user, const char *key, uint64_t table_id) {
     struct work *w = user;
     return wants_names_plan(&w->records.wants, key) ||

@@ -16,7 +16,7 @@ struct queued_call {
     tc_err (*serve)(struct availability *a, struct tc_slice payload, struct tc_buf *ret_reply);
 };
 
-/* A day is closed only when the reporter's clock agrees that it is over. */
+/* Write a day's totals only when the reporter's clock agrees that the day is over. */
 static void close_days(struct availability *a, uint64_t now_hour, uint64_t reported_hour) {
     uint64_t hour = now_hour < reported_hour ? now_hour : reported_hour;
     if (hour == a->closed_hour)
@@ -47,7 +47,7 @@ static tc_err store_report(struct availability *a, struct tc_slice payload,
     return err;
 }
 
-/* The reply to a failure is its reason, as text. */
+/* On failure, the response is the reason as text. */
 static tc_err read_day(struct availability *a, struct tc_slice payload, struct tc_buf *ret_reply) {
     Tercet__Pb__AvailabilityRequest *request =
         tercet__pb__availability_request__unpack(NULL, payload.len, payload.data);

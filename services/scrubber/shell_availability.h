@@ -1,7 +1,7 @@
-/* shell_availability: stores the availability reports of routers and canaries in the archive, and
- * reads them for `tercet availability` (lib/availability/archive/archive.h).
+/* Stores the availability reports of routers and canaries in the archive, and reads them for
+ * `tercet availability` (lib/availability/archive/archive.h).
  *
- * Threads: a worker of its own uses the archive; the methods run on rpc's threads and only queue.
+ * Threads: the RPC methods only queue requests. A worker thread accesses the archive.
  */
 #ifndef TC_SERVICES_SCRUBBER_SHELL_AVAILABILITY_H
 #define TC_SERVICES_SCRUBBER_SHELL_AVAILABILITY_H
@@ -13,19 +13,19 @@
 
 struct availability {
     struct daemon_log *log;
-    const struct moment *moment; /* it knows whether the archive is this cluster's */
+    const struct moment *moment; /* knows whether the archive belongs to this cluster */
     struct posix_fs fs;
     struct posix_clock clock;
     struct objstore *store;
     struct daemon_worker *worker; /* NULL: there is no archive */
-    uint64_t closed_hour;         /* when days were last closed */
+    uint64_t closed_hour;         /* the hour in which daily totals were last written */
     bool stopping;                /* atomic */
 };
 
 /* Errors: TC_EINVAL (archive URL), TC_ENOMEM */
 TC_MUST_USE tc_err availability_start(struct availability *a, const struct run_config *config,
                                       const struct moment *moment);
-/* Call it after the server has stopped. A zeroed struct is allowed. */
+/* Stop the worker. Call this after the RPC server has stopped. A zeroed struct is allowed. */
 void availability_stop(struct availability *a);
 /* The two methods of tally.h; user is the struct availability. Without an archive, they fail with
  * TC_ENOTFOUND. */

@@ -70,7 +70,7 @@ static struct board_row *find_or_add(struct board *b, uint64_t group_id) {
     return &b->rows[i];
 }
 
-/* A group is as bad as the worse of its two results. */
+/* A group's state is the worse of its quick and deep results. */
 static Tercet__Pb__ScrubState row_state(const struct board_row *r) {
     Tercet__Pb__ScrubState worst = TERCET__PB__SCRUB_STATE__SCRUB_CLEAN;
     for (int d = 0; d < BOARD_DEPTHS; d++) {
@@ -112,7 +112,7 @@ static void export(struct board *b) {
     daemon_metric_set(b->metrics->findings, findings);
 }
 
-/* Not after every result of very many. */
+/* Computing the gauges walks all rows, so do it at most about EXPORTS_PER_PASS times per run. */
 static void export_now_and_then(struct board *b) {
     if (++b->posts * EXPORTS_PER_PASS < b->count)
         return;
@@ -151,7 +151,7 @@ void board_post_take(struct board *b, Tercet__Pb__ScrubGroup *g, enum pass_depth
     r->posted = ++b->posted;
     drop(r->last[depth]);
     r->last[depth] = g;
-    if (depth == PASS_DEEP) { /* it answers the quick question too */
+    if (depth == PASS_DEEP) { /* a deep result includes the quick check */
         drop(r->last[PASS_QUICK]);
         r->last[PASS_QUICK] = NULL;
     }
@@ -186,7 +186,7 @@ uint64_t board_pass_begins(struct board *b) {
     return mark;
 }
 
-/* A deep result answers the quick question too; the newer of the two counts for that. */
+/* A deep result includes the quick check, so for PASS_QUICK return the newer of the two results. */
 static const Tercet__Pb__ScrubGroup *newest(const struct board_row *r, enum pass_depth depth) {
     const Tercet__Pb__ScrubGroup *deep = r->last[PASS_DEEP], *quick = r->last[PASS_QUICK];
     if (depth == PASS_DEEP || quick == NULL)

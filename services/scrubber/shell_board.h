@@ -1,8 +1,8 @@
-/* shell_board: the last results of every group, as the status page and the Last call show them, and
- * the job under way.
+/* The result board: the latest scrub results of every group and the job in progress, as shown by
+ * the status page and the Last RPC.
  *
- * Threads: every function may be called from any thread. Memory: two results per group (the last
- * quick and the last deep one).
+ * Threads: every function may be called from any thread. Memory: two results per group, the last
+ * quick one and the last deep one.
  */
 #ifndef TC_SERVICES_SCRUBBER_SHELL_BOARD_H
 #define TC_SERVICES_SCRUBBER_SHELL_BOARD_H
@@ -14,22 +14,24 @@ struct board;
 
 struct board *board_new(struct scrubber_metrics *metrics);
 void board_free(struct board *b);
-/* Takes the result, which stays on the board until the group's next one. */
+/* Take ownership of a result. It stays on the board until the group's next result. */
 void board_post_take(struct board *b, Tercet__Pb__ScrubGroup *g, enum pass_depth depth);
-/* The group's last result at this depth or a deeper one stands: it was clean, at the index that is
- * still the last one of every replica (pass_nodes_idle_index), and is not older than age_max_ms. */
+/* Keep the group's last result of at least this depth, and return true, if it is still valid. It is
+ * valid if it was clean, is younger than age_max_ms, and was taken at `index`, the group's current
+ * idle index (pass_nodes_idle_index). */
 bool board_keep(struct board *b, uint64_t group_id, enum pass_depth depth, uint64_t index,
                 uint64_t now_ms, uint64_t age_max_ms);
-/* This pass did not look: its last results stay. */
+/* Keep the last results of a group that this scrub run skips. */
 void board_stand(struct board *b, uint64_t group_id);
-/* What is wrong with the passes as a whole; "" when nothing is. */
+/* Set the problem that affects scrub runs as a whole. An empty text clears it. */
 void board_problem(struct board *b, struct tc_slice text);
-/* A pass over all groups begins; the mark is for its end. Not by the wall clock, which jumps. */
+/* Start a run over all groups, and return a sequence number to pass to board_pass_ended. A sequence
+ * number is used because the wall clock may jump. */
 uint64_t board_pass_begins(struct board *b);
-/* It ended: forget groups neither scrubbed nor kept since the mark. 0: not all nodes answered, so a
- * group not seen may still be there, and nothing is forgotten. */
+/* End a run, and drop the groups that were neither scrubbed nor kept since `mark`. Pass 0 to drop
+ * nothing if a node did not respond, because the unseen groups may still exist. */
 void board_pass_ended(struct board *b, enum pass_depth depth, uint64_t mark);
-/* What is being restored, backed up, exported or imported from now on; kind "": nothing. */
+/* Set the restore, backup, export or import job in progress. A kind of "" means none. */
 void board_job(struct board *b, const char *kind, const char *table, uint64_t now_ms);
 /* Append a packed ScrubRunReply with the last results of group_id (0: all groups). */
 void board_pack(struct board *b, uint64_t group_id, struct tc_buf *ret_reply);

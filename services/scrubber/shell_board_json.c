@@ -1,4 +1,4 @@
-/* The board as the status page shows it. */
+/* Formats the result board as JSON for the status page. */
 #include "scrubber/shell_board_private.h"
 
 #include <inttypes.h>
@@ -49,7 +49,7 @@ static void json_findings(struct tc_buf *out, const Tercet__Pb__ScrubGroup *g) {
     }
 }
 
-/* Oldest first. */
+/* Append the recent findings, oldest first. */
 static void json_recent(struct tc_buf *out, const struct board *b) {
     uint64_t first =
         b->recent_count > BOARD_RECENT_COUNT_MAX ? b->recent_count - BOARD_RECENT_COUNT_MAX : 0;

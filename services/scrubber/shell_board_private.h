@@ -1,4 +1,4 @@
-/* The board as its own files see it: what is kept of each group, and what was told lately. */
+/* The internal state of the result board. */
 #ifndef TC_SERVICES_SCRUBBER_SHELL_BOARD_PRIVATE_H
 #define TC_SERVICES_SCRUBBER_SHELL_BOARD_PRIVATE_H
 
@@ -14,7 +14,7 @@ enum {
 
 extern const char *const board_depth_names[BOARD_DEPTHS];
 
-/* A finding as it was told, kept after its group has become clean again. */
+/* A recent finding, kept even after its group has become clean again. */
 struct board_recent {
     uint64_t group_id;
     uint64_t ms;
@@ -23,12 +23,12 @@ struct board_recent {
 
 struct board_row {
     uint64_t group_id;
-    uint64_t posted;                            /* number of its newest result, or since it stood */
+    uint64_t posted; /* sequence number at which the row was last updated or kept */
     Tercet__Pb__ScrubGroup *last[BOARD_DEPTHS]; /* by enum pass_depth; NULL: none yet */
 };
 
 struct board_job {
-    const char *kind; /* static text; "": none */
+    const char *kind; /* a static string; "": no job */
     char table[256];
     uint64_t began_ms;
 };
@@ -37,13 +37,13 @@ struct board {
     pthread_mutex_t lock;
     struct board_row *rows; /* ascending group_id */
     size_t count, max;
-    uint64_t posted;                                    /* results ever */
-    struct board_recent recent[BOARD_RECENT_COUNT_MAX]; /* a ring */
-    uint64_t recent_count;                              /* ever */
+    uint64_t posted;                                    /* the last sequence number used */
+    struct board_recent recent[BOARD_RECENT_COUNT_MAX]; /* a ring buffer */
+    uint64_t recent_count; /* total number of findings added to the ring */
     struct tc_buf problem;
     struct board_job job;
     uint64_t passes[BOARD_DEPTHS];
-    size_t posts; /* since the last export, which walks all rows */
+    size_t posts; /* results since the gauges were last recomputed */
     struct scrubber_metrics *metrics;
 };
 

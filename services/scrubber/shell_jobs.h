@@ -1,4 +1,4 @@
-/* shell_jobs: the scrubber as a fallback for tercet-backup, in clusters that have never had one. */
+/* Runs jobs in the scrubber as a fallback, in clusters that have never had a tercet-backup. */
 #ifndef TC_SERVICES_SCRUBBER_SHELL_JOBS_H
 #define TC_SERVICES_SCRUBBER_SHELL_JOBS_H
 

@@ -19,10 +19,10 @@
 #define MS_NS INT64_C(1000000)
 
 enum {
-    ASK_MS = 1000,    /* one node */
-    FIND_MS = 10000,  /* between two looks for nodes */
-    TELL_MS = 600000, /* between two log lines about the same trouble */
-    TAILS_KEPT = 100, /* rounds without reading a bundle, after which the tails' memory is freed */
+    ASK_MS = 1000,    /* timeout for querying one node */
+    FIND_MS = 10000,  /* interval between node discoveries */
+    TELL_MS = 600000, /* minimum interval between repeated warnings */
+    TAILS_KEPT = 100, /* free the log tails after this many rounds without reading a bundle */
 };
 
 _Static_assert((int)CATALOG_ADDRS_MAX <= (int)PASS_NODES_MAX, "a pass_nodes holds every store");
@@ -34,10 +34,11 @@ struct moment {
     struct posix_clock clock;
     struct objstore *store;
     struct archive_tails *tails; /* read only while the archive does not record the identity */
-    uint64_t unchanged;          /* rounds since it last read a bundle */
+    uint64_t unchanged;          /* rounds since a bundle was last read */
     struct archive_timeline timeline;
     struct catalog_stores stores;
-    struct moments_node nodes[CATALOG_ADDRS_MAX]; /* as stores.at; zones stay known */
+    /* Parallel to stores.at; remembers each node's zone. */
+    struct moments_node nodes[CATALOG_ADDRS_MAX];
     struct tc_buf question;
     struct moments_kept kept;
     uint64_t began_ms;
@@ -47,9 +48,9 @@ struct moment {
     pthread_t thread;
 };
 
-/* ---- the nodes */
+/* ---- querying the nodes */
 
-/* Who stands at a place may have changed: what is known goes with the address. */
+/* Rediscover the nodes. Their order may change, so carry the known state over by address. */
 static void find_nodes(struct moment *m) {
     static _Thread_local struct catalog_stores before;
     static _Thread_local struct moments_node known[CATALOG_ADDRS_MAX];
@@ -68,7 +69,7 @@ static void find_nodes(struct moment *m) {
                 m->nodes[i] = known[k];
 }
 
-/* NULL: no response. */
+/* Request NodeInfo from node i. Return NULL if it does not respond. */
 static Tercet__Pb__NodeInfoReply *ask(struct moment *m, size_t i) {
     struct tc_buf reply = {0};
     struct moments_node *n = &m->nodes[i];
@@ -85,7 +86,7 @@ static Tercet__Pb__NodeInfoReply *ask(struct moment *m, size_t i) {
     return info;
 }
 
-/* ---- what becomes of it */
+/* ---- recording the restore point */
 
 static void warn(struct moment *m, struct tc_slice why) {
     uint64_t now_ns = daemon_now_ns();
@@ -98,7 +99,7 @@ static void warn(struct moment *m, struct tc_slice why) {
                 TC_SLICE_ARGS(why));
 }
 
-/* A restore replaces the moments that this thread remembers. */
+/* A cluster restore replaces the stored restore points, so the cached ones are dropped after it. */
 static tc_err put(struct moment *m, uint64_t ms) {
     bool restored = false;
     TC_TRY(archive_timeline_check(m->store, &m->timeline, &restored));
@@ -127,7 +128,7 @@ static void show(const struct moment *m) {
     uint64_t now_ms = posix_wall_ms();
     uint64_t last_ms = m->kept.ms[1] ? m->kept.ms[1] : m->began_ms;
     int64_t ago_ms = last_ms < now_ms ? (int64_t)(now_ms - last_ms) : 0;
-    daemon_metric_set(m->config.metrics->moment_seconds, ago_ms * MS_NS); /* it tells seconds */
+    daemon_metric_set(m->config.metrics->moment_seconds, ago_ms * MS_NS); /* exported in seconds */
 }
 
 static void *work(void *user) {
@@ -150,7 +151,7 @@ bool moment_owns_archive(const struct moment *m) {
     return __atomic_load_n(&m->owns_archive, __ATOMIC_RELAXED);
 }
 
-/* ---- life */
+/* ---- starting and stopping */
 
 static void moment_free(struct moment *m) {
     archive_tails_free(m->tails);

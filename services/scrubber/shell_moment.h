@@ -1,5 +1,6 @@
-/* shell_moment: asks all storage nodes every --moment-interval-ms up to when the archive has what
- * they know, and writes the moment up to which it has everything (moments/moments.h).
+/* Records the latest restore point. Every --moment-interval-ms, it asks each storage node up to
+ * what time its logs are archived, and stores the time up to which the archive has every write
+ * (services/scrubber/moments/moments.h).
  *
  * Threads: one of its own. Memory: this struct.
  */
@@ -10,12 +11,13 @@
 
 struct moment;
 
-/* Without an archive there is nothing to do. Errors: TC_EINVAL (archive URL), TC_EUNAVAILABLE (no
- * thread). */
+/* Start the thread, unless no archive is configured.
+ * Errors: TC_EINVAL (archive URL), TC_EUNAVAILABLE (cannot create the thread). */
 TC_MUST_USE tc_err moment_start(const struct run_config *config, struct moment **ret_moment);
-/* Whether the last round found that the archive is this cluster's. Any thread. */
+/* Return true if the last check found that the archive belongs to this cluster. Thread-safe. */
 bool moment_owns_archive(const struct moment *m);
-/* Wake it out of whatever it waits for; moment_stop waits for its end. NULL is a no-op for both. */
+/* moment_halt signals the thread to stop. moment_stop also joins it and frees m. NULL is a no-op
+ * for both. */
 void moment_halt(struct moment *m);
 void moment_stop(struct moment *m);
 

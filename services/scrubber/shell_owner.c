@@ -16,7 +16,7 @@ bool owner_check(struct work *w, const struct pass_nodes *nodes) {
                      "docs/runbooks/archive-down.md");
         board_problem(w->config.board, tc_buf_slice(&why));
     } else if (err != TC_OK) {
-        DAEMON_WARN(w->config.log, "this pass does not change the archive: why=\"%.*s\"",
+        DAEMON_WARN(w->config.log, "this scrub run will not change the archive: why=\"%.*s\"",
                     TC_SLICE_ARGS(tc_buf_slice(&why)));
     }
     tc_buf_deinit(&why);
@@ -25,7 +25,7 @@ bool owner_check(struct work *w, const struct pass_nodes *nodes) {
 
 void owner_follow_restore(struct work *w) {
     bool restored = false;
-    /* A failed check is repeated for the next group; this group's reads fail the same way. */
+    /* If the check fails, it is retried for the next group. This group's reads will fail too. */
     if (w->store == NULL || archive_timeline_check(w->store, &w->timeline, &restored) != TC_OK ||
         !restored)
         return;
@@ -33,7 +33,7 @@ void owner_follow_restore(struct work *w) {
                 w->config.options->archive);
     pass_seen_forget(w->seen, 0);
     w->system_is_clean = false;
-    w->env.wants = NULL; /* the retention of this pass was computed before the restore */
+    w->env.wants = NULL; /* this run's retention was computed before the restore */
 }
 
 bool owner_ready(const struct scrubber_metrics *metrics, struct tc_buf *ret_why) {

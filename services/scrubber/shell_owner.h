@@ -1,20 +1,20 @@
-/* shell_owner: keeps the scrubber's passes off an archive that is another cluster's, and drops what
- * they have cached when the cluster is restored.
+/* Prevents scrub runs from using another cluster's archive, and drops their cached state when the
+ * cluster is restored.
  *
- * Threads: the scrub thread's, except owner_ready.
+ * Threads: the scrub thread only, except for owner_ready.
  */
 #ifndef TC_SERVICES_SCRUBBER_SHELL_OWNER_H
 #define TC_SERVICES_SCRUBBER_SHELL_OWNER_H
 
 #include "scrubber/shell_work.h"
 
-/* At the start of a pass: set w->owns_archive. False: the archive is another cluster's, which has
- * been logged and reported; the pass must not use it. */
+/* Set w->owns_archive at the start of a scrub run. If the archive belongs to another cluster, log
+ * and report that and return false; the run must then not use the archive. */
 bool owner_check(struct work *w, const struct pass_nodes *nodes);
-/* Before a group's archive is used. After a restore, objects that were verified may have been
- * replaced by others at the same log positions. */
+/* Forget the verified objects if the cluster has been restored, because a restore may replace them
+ * with others at the same log positions. Call this before using a group's archive. */
 void owner_follow_restore(struct work *w);
-/* False if the last check found another cluster's archive. Any thread. */
+/* Return false if the last check found another cluster's archive. Thread-safe. */
 bool owner_ready(const struct scrubber_metrics *metrics, struct tc_buf *ret_why);
 
 #endif

@@ -33,7 +33,7 @@ static bool has_plan(void *user, const char *key) {
     return pins_has_plan(user, key);
 }
 
-/* A plan is stored before its backup's record names it, so the plans are read after the records. */
+/* A plan is stored before its backup's record refers to it, so read the plans after the records. */
 static tc_err read_plans(struct records *r) {
     if (r->store)
         TC_TRY(pins_refresh(&r->pins, r->store));
@@ -65,7 +65,7 @@ tc_err records_renew(struct records *r, const struct catalog_stores *stores, uin
     return fresh ? TC_OK : records_read(r, stores);
 }
 
-/* ---- groups on record */
+/* ---- groups in the catalog */
 
 static void add_groups(struct tc_map *groups, const uint64_t *group_ids, size_t count) {
     for (size_t i = 0; i < count; i++)

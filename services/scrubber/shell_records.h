@@ -1,7 +1,7 @@
-/* shell_records: what the system tables say about the archive: which formats may be written, and
- * which moments must stay restorable.
+/* Reads from the system tables which archive formats may be written and which restore points must
+ * be retained.
  *
- * Threads: the scrub thread's. Blocking reads from whoever leads group 1.
+ * Threads: the scrub thread only. Calls block while they read from the leader of group 1.
  */
 #ifndef TC_SERVICES_SCRUBBER_SHELL_RECORDS_H
 #define TC_SERVICES_SCRUBBER_SHELL_RECORDS_H
@@ -13,24 +13,27 @@
 
 enum {
     RECORDS_BYTES_MAX = 256 * 1024 * 1024,
-    RECORDS_AGE_MAX_MS = 300000, /* then they are read again before anything is judged by them */
+    RECORDS_AGE_MAX_MS = 300000, /* older records are read again before they are used */
 };
 
 struct records {
-    uint64_t level;   /* of the formats that may be written (docs/internals/formats/README.md) */
-    uint64_t read_ns; /* 0: what follows is not known */
+    uint64_t level;   /* the format level (docs/internals/formats/README.md) */
+    uint64_t read_ns; /* when the records were read; 0: they are not valid */
     struct wants wants;
     struct objstore *store; /* the archive, set by the owner; NULL: there is none */
-    struct pins pins;       /* of the restore plans in it */
+    struct pins pins;       /* objects pinned by the restore plans in the archive */
 };
 
-/*   Errors   those of catalog_read, TC_ECORRUPT: nothing is known then */
+/* Read the records. After an error, r has no valid records.
+ * Errors  TC_ECORRUPT; those of catalog_read */
 TC_MUST_USE tc_err records_read(struct records *r, const struct catalog_stores *stores);
-/* The numbers of all groups that a record names: of partitions, tables, orders to split and merge
- * that are not done.
- *   Errors   as records_read; ret_groups is empty then. Its values are not to be freed. */
+/* Collect the IDs of all groups that the catalog refers to in partitions, tables, and unfinished
+ * splits and merges. Do not free the map's values.
+ *
+ * Errors  as records_read; ret_groups is then empty
+ */
 TC_MUST_USE tc_err records_groups(const struct catalog_stores *stores, struct tc_map *ret_groups);
-/* Unless they were read within the last age_max_ms. */
+/* Read the records again unless they were read within the last age_max_ms. */
 TC_MUST_USE tc_err records_renew(struct records *r, const struct catalog_stores *stores,
                                  uint64_t age_max_ms);
 void records_deinit(struct records *r);

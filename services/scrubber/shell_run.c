@@ -20,7 +20,7 @@ struct run {
     struct work work;
     struct verifier *verifier;
     pthread_t thread;
-    struct demand demands[RUN_REQUESTS_MAX]; /* under the bell's lock */
+    struct demand demands[RUN_REQUESTS_MAX]; /* protected by the lock of work.bell */
     size_t demand_count;
 };
 
@@ -63,7 +63,7 @@ static bool take_demand(struct run *r, struct demand *ret_demand) {
     return any;
 }
 
-/* Sleep until the time, a demand or the stop. */
+/* Sleep until until_ns, a scrub request or shutdown, whichever comes first. */
 static void rest(struct run *r, uint64_t until_ns) {
     struct timespec end = {.tv_sec = (time_t)(until_ns / 1000000000),
                            .tv_nsec = (long)(until_ns % 1000000000)};
@@ -96,7 +96,7 @@ static void *work(void *user) {
     return NULL;
 }
 
-/* ---- methods */
+/* ---- RPC methods */
 
 void run_method_run(void *user, struct rpc_call *call, struct tc_slice payload) {
     struct run *r = user;
@@ -133,13 +133,13 @@ void run_method_last(void *user, struct rpc_call *call, struct tc_slice payload)
 void run_method_progress(void *user, struct rpc_call *call, struct tc_slice payload) {
     struct run *r = user;
     struct tc_buf reply = {0};
-    (void)payload; /* it asks nothing */
+    (void)payload; /* the request has no fields */
     progress_pack(&r->work.progress, daemon_now_ns(), &reply);
     rpc_call_reply(call, TC_OK, tc_buf_slice(&reply));
     tc_buf_deinit(&reply);
 }
 
-/* ---- life */
+/* ---- starting and stopping */
 
 static void run_free(struct run *r) {
     verifier_stop(r->verifier);

@@ -1,8 +1,8 @@
-/* shell_run: the scrub thread. Passes over all groups, quick and deep, each at its interval, and
- * deep scrubs on demand between them. It also starts and stops the test restores (shell_verify.h).
+/* The scrub thread. It starts quick and deep runs over all groups at their intervals, and serves
+ * requests for deep runs in between. It also starts and stops the test restores (shell_verify.h).
  *
- * Threads: one of its own does all the work; methods run on rpc threads and only queue.
- * Limits: RUN_REQUESTS_MAX demands waiting, then TC_EBUSY.
+ * Threads: the RPC methods only queue requests, and the scrub thread does all the work. Limits:
+ * RUN_REQUESTS_MAX queued requests; further ones fail with TC_EBUSY.
  */
 #ifndef TC_SERVICES_SCRUBBER_SHELL_RUN_H
 #define TC_SERVICES_SCRUBBER_SHELL_RUN_H
@@ -24,17 +24,17 @@ struct run_config {
     struct board *board;
     const struct scrubber_options *options;
     struct scrubber_metrics *metrics;
-    const char *dir;  /* scratch; exists */
-    const char *node; /* its name */
+    const char *dir;  /* scratch directory; must exist */
+    const char *node; /* this node's name */
 };
 
 /* Errors: TC_EINVAL (archive URL), TC_EUNAVAILABLE (no thread). */
 TC_MUST_USE tc_err run_start(const struct run_config *config, struct run **ret_run);
-/* Its thread is to end, soon; run_stop waits for that. NULL is a no-op for both. */
+/* Signal the thread to stop, without waiting for it. NULL is a no-op. */
 void run_halt(struct run *r);
-/* Wake the thread out of whatever it waits for, join it, refuse what is queued, free. */
+/* Stop and join the thread, reject the queued requests, and free r. NULL is a no-op. */
 void run_stop(struct run *r);
-/* /tercet.Scrubber/Run, /Last and /Progress; user is the struct run. */
+/* The RPC methods /tercet.Scrubber/Run, /Last and /Progress. user is the struct run. */
 void run_method_run(void *user, struct rpc_call *call, struct tc_slice payload);
 void run_method_last(void *user, struct rpc_call *call, struct tc_slice payload);
 void run_method_progress(void *user, struct rpc_call *call, struct tc_slice payload);

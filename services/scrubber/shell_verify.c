@@ -9,15 +9,16 @@
 #include <stdlib.h>
 
 struct verifier {
-    struct work work; /* first: the callbacks of its env get its address */
+    struct work work; /* must be first: the env callbacks cast its address to the verifier */
     pthread_t thread;
     char dir[TC_FS_PATH_MAX];
-    uint64_t unpaid_bytes; /* read, and not yet waited for */
+    uint64_t unpaid_bytes; /* bytes read that pacing has not yet slept for */
 };
 
 /* ---- rounds */
 
-/* A backup without a plan is about to be read by tercet-backup. Until then it only ages. */
+/* A backup without a plan is skipped, because tercet-backup is about to read it. It still counts as
+ * overdue meanwhile. */
 static bool is_tested(const struct round *r, const struct subject *s) {
     const Tercet__Pb__BackupRecord *b = s->backup;
     if (b && b->state != TERCET__PB__BACKUP_STATE__BACKUP_AVAILABLE && b->damage[0] == 0)
@@ -29,7 +30,7 @@ static bool is_tested(const struct round *r, const struct subject *s) {
 static tc_err run_round(struct work *w, struct tc_buf *reply) {
     struct round r = {.work = w, .reply = reply};
     if (daemon_metric_value(w->config.metrics->archive_foreign) != 0)
-        return TC_OK; /* the passes report it; sound backups must not be marked as damaged */
+        return TC_OK; /* scrub runs report this; intact backups must not be marked as damaged */
     tc_err err = verify__begin(&r);
     if (err == TC_OK)
         verify__publish(&r);

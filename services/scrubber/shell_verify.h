@@ -1,8 +1,9 @@
-/* shell_verify: test restores of every backup and of random points in every recovery window.
+/* Test restores of every backup and of random points in every recovery window.
  *
- * A test restore runs the code of a real restore (restore/past) and discards the items. A backup
- * must yield its recorded item count and checksum. The result is written to the backup's record, or
- * to the table's "window" record, so it survives a restart and every scrubber reports the same.
+ * A test restore runs the code of a real restore (lib/restore/past) and discards the items. A
+ * backup must yield its recorded item count and checksum. The result is written to the backup's
+ * record, or to the table's "window" record, so it survives a restart and every scrubber reports
+ * the same result.
  *
  * Threads: one of its own, which reads at most --verify-bytes-per-s. verify_now runs in its
  * caller's thread.
@@ -16,7 +17,8 @@ struct verifier;
 
 /* Errors: TC_EINVAL (archive URL), TC_EIO (directory), TC_EUNAVAILABLE (no thread) */
 TC_MUST_USE tc_err verifier_start(const struct run_config *config, struct verifier **ret_verifier);
-/* Ask the thread to end; verifier_stop waits for it and frees. NULL is a no-op for both. */
+/* verifier_halt signals the thread to stop. verifier_stop also joins it and frees v. NULL is a
+ * no-op for both. */
 void verifier_halt(struct verifier *v);
 void verifier_stop(struct verifier *v);
 

@@ -1,17 +1,18 @@
-/* shell_verify, private: one round of test restores. */
+/* The internal state of one round of test restores. */
 #ifndef TC_SERVICES_SCRUBBER_SHELL_VERIFY_PRIVATE_H
 #define TC_SERVICES_SCRUBBER_SHELL_VERIFY_PRIVATE_H
 
 #include "proto/recovery.pb-c.h"
 #include "scrubber/shell_verify.h"
 
-/* A backup, or the recovery window of a table. Its records are those read when the round began. */
+/* What a test restore tests: a backup, or the recovery window of a table. The records are those
+ * that were read at the start of the round. */
 struct subject {
-    struct tc_slice name;               /* of the record that takes the result */
-    uint64_t version;                   /* of that record; 0: there is none yet */
+    struct tc_slice name;               /* name of the record that stores the result */
+    uint64_t version;                   /* version of that record; 0: it does not exist yet */
     Tercet__Pb__BackupRecord *backup;   /* NULL: a recovery window */
-    Tercet__Pb__TableDescriptor *table; /* of a window */
-    Tercet__Pb__WindowCheck *check;     /* of a window */
+    Tercet__Pb__TableDescriptor *table; /* only for a recovery window */
+    Tercet__Pb__WindowCheck *check;     /* only for a recovery window */
     uint64_t due_ms;
 };
 
@@ -20,25 +21,27 @@ struct round {
     struct catalog catalog;
     bool connected;
     struct tc_arena arena;
-    struct subject *subjects; /* the longest overdue first */
+    struct subject *subjects; /* sorted by due_ms */
     size_t count;
-    struct tc_buf *reply; /* of a requested round, which tests everything; NULL: a periodic one */
+    /* Response of a requested round, which tests everything; NULL if periodic. */
+    struct tc_buf *reply;
 };
 
-/* shell_verify_subjects.c */
-/* Read the records, and delete results of windows that no longer exist. End r also after an error.
- */
+/* ---- shell_verify_subjects.c */
+/* Read the records, and delete the results of recovery windows that no longer exist. Call
+ * verify__end even after an error. */
 TC_MUST_USE tc_err verify__begin(struct round *r);
 void verify__end(struct round *r);
 /* Set the gauges from the subjects. */
 void verify__publish(const struct round *r);
 /* Set due_ms from the last result. */
 void verify__schedule(const struct round *r, struct subject *s);
-/* The restore points of the table that can be tested now; false: there is none. */
+/* Get the range of the table's restore points that can be tested now. Return false if it is empty.
+ */
 bool verify__window(const Tercet__Pb__TableDescriptor *d, uint64_t now_ms, uint64_t *ret_first_ms,
                     uint64_t *ret_last_ms);
 
-/* shell_verify_restore.c: test the subject, record the result and update the subject. */
+/* Test the subject, store the result in its record, and update the subject. */
 void verify__test(struct round *r, struct subject *s);
 
 #endif

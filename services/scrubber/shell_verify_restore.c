@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 enum {
-    REPLAN_AFTER_MS = 3600000, /* tercet-backup then looks for another way to the same items */
+    REPLAN_AFTER_MS = 3600000, /* after this long, tercet-backup tries to make a new restore plan */
 };
 
 struct result {
@@ -37,7 +37,7 @@ static const char *table_of(const struct subject *s) {
 
 /* ---- the restore */
 
-/* A point that failed is tried again for as long as it is in the window. */
+/* Choose a random point, but retest a failed point for as long as it is in the window. */
 static uint64_t choose_point(const struct subject *s, uint64_t now_ms) {
     uint64_t first_ms = 0, last_ms = 0;
     if (!verify__window(s->table, now_ms, &first_ms, &last_ms))
@@ -71,7 +71,7 @@ static struct result restore(struct work *w, const struct subject *s) {
     return out;
 }
 
-/* ---- its result */
+/* ---- recording the result */
 
 static tc_err write_result(struct round *r, const struct subject *s, const char *kind,
                            const ProtobufCMessage *message) {
@@ -84,7 +84,7 @@ static tc_err write_result(struct round *r, const struct subject *s, const char 
     return err;
 }
 
-/* The subject takes the result only if the record does: the backup may have been deleted. */
+/* Update the subject only if the record was written, because the backup may have been deleted. */
 static tc_err record_backup(struct round *r, struct subject *s, const struct result *result,
                             uint64_t now_ms) {
     Tercet__Pb__BackupRecord *b = (Tercet__Pb__BackupRecord *)proto_dup(&s->backup->base);
@@ -102,7 +102,7 @@ static tc_err record_backup(struct round *r, struct subject *s, const struct res
     return err;
 }
 
-/* TC_ESTALE: the point has left the window, so it may have been trimmed during the test. */
+/* Return TC_ESTALE if the point has left the window: it may have been trimmed during the test. */
 static tc_err check_in_window(struct round *r, const struct subject *s, uint64_t at_ms) {
     struct catalog_records tables = {0};
     struct tc_arena arena;
@@ -159,7 +159,7 @@ static void log_result(const struct round *r, const struct subject *s, const str
             table_of(s), backup, why_of(result));
 }
 
-/* Packed messages that follow each other are read as one. */
+/* Protobuf merges concatenated messages, so each result is appended as its own message. */
 static void append_reply(const struct round *r, const struct subject *s,
                          const struct result *result, Tercet__Pb__ScrubState state) {
     Tercet__Pb__ScrubRunReply reply = TERCET__PB__SCRUB_RUN_REPLY__INIT;
@@ -194,7 +194,7 @@ void verify__test(struct round *r, struct subject *s) {
             s->backup ? record_backup(r, s, &result, now_ms) : record_window(r, s, &result, now_ms);
     if (recorded == TC_OK)
         verify__schedule(r, s);
-    /* The record has changed: the backup or the window is gone, or has a newer result. */
+    /* TC_ESTALE means that the backup or window is gone, or has a newer result. */
     if (recorded != TC_ESTALE && result.err != TC_ECLOSED)
         log_result(r, s, &result, state);
     bool known = s->backup ? s->backup->damage[0] : s->check->damage[0];

@@ -1,4 +1,4 @@
-/* Which backups and recovery windows exist, and when each is due for a test restore. */
+/* Lists the backups and recovery windows, and computes when each is due for a test restore. */
 #include "base/assert.h"
 #include "proto/bytes.h"
 #include "schema/recovery.h"
@@ -10,8 +10,7 @@
 
 enum {
     NAME_BYTES = 21,
-    /* Tests keep this far from both ends of a window, which routers and logs date by other clocks.
-     */
+    /* Tests stay this far inside a window, because routers and logs date it with other clocks. */
     WINDOW_MARGIN_MS = 2000,
 };
 
@@ -31,7 +30,7 @@ static uint64_t checked_ms_of(const struct subject *s) {
     return s->backup ? s->backup->checked_ms : s->check->checked_ms;
 }
 
-/* Damage is tested again sooner, so that the alert ends soon after a repair. */
+/* A damaged subject is retested sooner, so that the alert clears soon after a repair. */
 void verify__schedule(const struct round *r, struct subject *s) {
     const struct scrubber_options *o = r->work->config.options;
     uint64_t now_ms = r->work->env.wall_ms(r->work), interval_ms = o->verify_interval_ms;
@@ -58,7 +57,7 @@ static void add_backups(struct round *r, const struct catalog_records *backups) 
     }
 }
 
-/* Takes the table. Its last result is taken out of checks. */
+/* Take ownership of d, and remove the table's last result from `checks`. */
 static void add_window(struct round *r, Tercet__Pb__TableDescriptor *d, struct tc_map *checks) {
     Tercet__Pb__WindowCheck none = TERCET__PB__WINDOW_CHECK__INIT;
     char *name = tc_arena_alloc(&r->arena, NAME_BYTES);

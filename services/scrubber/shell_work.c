@@ -18,7 +18,7 @@ enum {
     REST_MAX_MS = 1000,
 };
 
-/* ---- what a pass sees of the outside */
+/* ---- the environment of a scrub run */
 
 static tc_err call_node(void *user, const char *addr, const char *method, struct tc_slice request,
                         uint32_t deadline_ms, struct tc_buf *ret_reply) {
@@ -26,8 +26,8 @@ static tc_err call_node(void *user, const char *addr, const char *method, struct
     return bell_call(w->bell, w->config.rpc, addr, method, request, deadline_ms, ret_reply);
 }
 
-/* Of the time since the last rest three times as much: the archive, the disks and the CPU are there
- * for clients. */
+/* Sleep for at least ms. A background run sleeps three times as long as it has worked since the
+ * last pause, up to REST_MAX_MS, to leave the archive, disks and CPU to clients. */
 static bool pause_ms(void *user, uint32_t ms) {
     struct work *w = user;
     uint64_t worked_ms = (daemon_now_ns() - w->rested_ns) / 1000000;
@@ -49,7 +49,7 @@ static void waits(void *user, const char *what, uint32_t max_ms) {
     progress_waits(&w->progress, what, max_ms, daemon_now_ns());
 }
 
-/* ---- passes */
+/* ---- scrub runs */
 
 static bool stopping(struct work *w) {
     return !bell_pause(w->bell, 0);
@@ -66,8 +66,9 @@ static void log_group(const struct work *w, const Tercet__Pb__ScrubGroup *g) {
                         g->group_id, g->checks[i]->name, g->checks[i]->why);
 }
 
-/* Nothing was written to the group since its last result: comparing again would wake it for
- * nothing. What rots on disks meanwhile is looked for when idle_interval_ms have passed. */
+/* Return true if the group's last result is still valid because nothing was written since.
+ * Scrubbing would wake a quiet group needlessly. Disk corruption is still found, because a result
+ * expires after idle_interval_ms. */
 static bool stands(struct work *w, const struct pass_nodes *nodes, uint64_t group_id,
                    enum pass_depth depth) {
     return board_keep(w->config.board, group_id, depth, pass_nodes_idle_index(nodes, group_id),
@@ -81,8 +82,8 @@ static bool is_undecided(const Tercet__Pb__ScrubGroup *g) {
     return false;
 }
 
-/* Leaderships move while the groups before it are read: who leads is asked for each index, and
- * again when the answer was of no use. */
+/* Leaders may have changed while earlier groups were scrubbed, so query the nodes for each index
+ * and again after an inconclusive result. */
 static Tercet__Pb__ScrubGroup *pass_one_index(struct work *w, const struct pass_index *which) {
     for (int tries = 1;; tries++) {
         struct pass_nodes nodes;
@@ -97,7 +98,7 @@ static Tercet__Pb__ScrubGroup *pass_one_index(struct work *w, const struct pass_
     }
 }
 
-/* Every table against each of its global indexes: it reads all items, so no quick pass does it. */
+/* Compare every global index with its table. This reads all items, so quick runs skip it. */
 static void pass_all_indexes(struct work *w, const struct pass_nodes *nodes, enum pass_depth depth,
                              bool demanded) {
     struct pass_index *indexes = calloc(PASS_INDEXES_MAX, sizeof *indexes);
@@ -122,16 +123,16 @@ static void pass_all_indexes(struct work *w, const struct pass_nodes *nodes, enu
     free(indexes);
 }
 
-/* One archive serves all groups: where it did not get on for one, the next ones wait a moment only,
- * until one of them was answered. */
+/* All groups share one archive. If it lagged for this group, shorten the wait for the following
+ * groups until one of them is up to date. */
 static void note_archive(struct work *w, const Tercet__Pb__ScrubGroup *g) {
     uint32_t whole_ms = (uint32_t)w->config.options->archive_wait_ms;
     bool lags = w->store && g->index > g->archive_index;
     w->env.archive_wait_ms = lags && whole_ms > ARCHIVE_AGAIN_MS ? ARCHIVE_AGAIN_MS : whole_ms;
 }
 
-/* Who asks for one group by its number is told that it is not there; in a pass over all groups one
- * that ended meanwhile is passed over. */
+/* A group that was requested by ID gets a result even if it does not exist. A run over all groups
+ * skips a group that has ended since the run began. */
 static void pass_one_group(struct work *w, struct pass_nodes *nodes, uint64_t group_id,
                            const struct work_what *what) {
     if (what->depth == PASS_DEEP)
@@ -142,7 +143,7 @@ static void pass_one_group(struct work *w, struct pass_nodes *nodes, uint64_t gr
     if (g == NULL)
         return;
     log_group(w, g);
-    /* If one group stays without a leader, many may: the next ones do not wait for theirs. */
+    /* If one group stays without a leader, many may, so do not wait for the next group's leader. */
     w->env.election_wait_ms = g->index != 0 ? ELECTION_WAIT_MS : 0;
     if (what->depth == PASS_DEEP) {
         note_archive(w, g);
@@ -159,7 +160,7 @@ static uint64_t count_groups(const struct pass_nodes *nodes) {
     return count;
 }
 
-/* Ask all nodes; how many are silent is told. */
+/* Query all nodes. Report and return the number of unreachable ones. */
 static size_t ask_nodes(struct work *w, struct pass_nodes *ret_nodes) {
     struct tc_buf problem = {0};
     (void)catalog_stores_find(&w->stores);
@@ -167,7 +168,7 @@ static size_t ask_nodes(struct work *w, struct pass_nodes *ret_nodes) {
     size_t silent = pass_nodes_silent(ret_nodes, &problem);
     daemon_metric_set(w->config.metrics->nodes_silent, (int64_t)silent);
     if (silent > 0)
-        DAEMON_WARN(w->config.log, "pass incomplete: why=\"%.*s\"",
+        DAEMON_WARN(w->config.log, "scrub run is incomplete: why=\"%.*s\"",
                     TC_SLICE_ARGS(tc_buf_slice(&problem)));
     board_problem(w->config.board, tc_buf_slice(&problem));
     tc_buf_deinit(&problem);
@@ -216,7 +217,7 @@ bool work_pass(struct work *w, const struct work_what *what) {
     return true;
 }
 
-/* ---- life */
+/* ---- initialization */
 
 static tc_err open_archive(struct work *w, const char *url) {
     const struct archive_url_env env = {.fs = &w->fs.fs,
@@ -225,7 +226,7 @@ static tc_err open_archive(struct work *w, const char *url) {
                                         .secret = getenv("TERCET_S3_SECRET"),
                                         .seed = daemon_now_ns()};
     if (url[0] == 0)
-        return TC_OK; /* no archive: its checks say so */
+        return TC_OK; /* the archive checks will report that none is configured */
     return archive_url_open(url, &env, &w->store);
 }
 

@@ -1,7 +1,7 @@
-/* shell_work: passes over all groups, as the scrub thread makes them: what a pass sees of the
- * outside, what is left alone, where results and progress go.
+/* Performs a scrub run over all groups: provides its environment, skips idle groups, and publishes
+ * results and progress.
  *
- * Threads: the scrub thread's, but for progress, which anybody may read.
+ * Threads: the scrub thread only, except that any thread may read `progress`.
  */
 #ifndef TC_SERVICES_SCRUBBER_SHELL_WORK_H
 #define TC_SERVICES_SCRUBBER_SHELL_WORK_H
@@ -16,35 +16,35 @@
 
 struct work {
     struct run_config config;
-    struct bell *bell; /* a reference */
+    struct bell *bell; /* a counted reference */
     struct posix_fs fs;
     struct posix_clock clock;
-    struct objstore *store; /* NULL: none configured */
-    struct pass_seen *seen; /* of its objects */
-    struct records records; /* what is said about it */
-    uint64_t swept_ns;      /* when ended groups were looked for; 0: not yet */
-    bool system_is_clean;   /* group 1, the last time it was scrubbed in full */
-    uint64_t whole_ms;      /* the moment that a lost cluster would be brought back to */
-    bool shared;            /* "if absent" holds there: the archiver is not the only writer */
+    struct objstore *store; /* the archive; NULL: none is configured */
+    struct pass_seen *seen; /* recently verified archive objects */
+    struct records records; /* format level and retention, from the system tables */
+    uint64_t swept_ns;      /* when ended groups were last collected; 0: never */
+    bool system_is_clean;   /* the last deep scrub of group 1 was clean */
+    uint64_t whole_ms;      /* the latest restore point of the whole cluster */
+    bool shared;            /* the store supports put-if-absent, which concurrent writers need */
     struct pass_env env;
     struct archive_timeline timeline;
-    bool owns_archive;            /* as checked at the start of this pass */
-    uint64_t rested_ns;           /* since then it works */
-    bool hurries;                 /* somebody waits for this pass */
-    struct catalog_stores stores; /* looked for at the beginning of each pass */
+    bool owns_archive;            /* as checked at the start of this run */
+    uint64_t rested_ns;           /* when the last pause ended */
+    bool hurries;                 /* a client is waiting for this run, so it is not throttled */
+    struct catalog_stores stores; /* rediscovered at the start of each run */
     struct progress progress;
 };
 
 struct work_what {
     uint64_t group_id; /* 0: every group */
     enum pass_depth depth;
-    bool demanded; /* idle groups too */
+    bool demanded; /* requested by a client; idle groups are scrubbed too */
 };
 
-/* Errors: TC_EINVAL (archive URL); nothing is held then. */
+/* Errors: TC_EINVAL (archive URL); w then needs no cleanup. */
 TC_MUST_USE tc_err work_init(struct work *w, const struct run_config *config);
 void work_deinit(struct work *w);
-/* False: the stop came first. */
+/* Perform one scrub run. Return false if it was interrupted by shutdown. */
 bool work_pass(struct work *w, const struct work_what *what);
 
 #endif

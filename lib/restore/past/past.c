@@ -123,7 +123,7 @@ tc_err past_reach(const struct pass_env *env, const struct pass_nodes *nodes, ui
 
 struct walk {
     struct past *past;
-    struct tc_map locks; /* of struct past_locked */
+    struct tc_map locks; /* item key -> struct past_locked */
     past_visit *visit;
     void *user;
 };
@@ -148,7 +148,7 @@ struct past_totals past_totals(const struct past *p) {
     return p->totals;
 }
 
-/* Locked ones come last: what they were may be known only then. */
+/* Locked items are held back, because their value is known only once the locks are decided. */
 static tc_err visit_row(void *user, struct tc_slice key, struct tc_slice item) {
     struct walk *w = user;
     if (index_key_kind(key) != INDEX_KIND_ITEM)
@@ -214,7 +214,7 @@ tc_err past_items(struct past *p, uint64_t table_id, past_visit *visit, void *us
                   struct tc_buf *ret_why) {
     const Tercet__Pb__TableDescriptor *d = past_table(p, table_id);
     if (d == NULL || (p->backup && d != p->backup->table)) {
-        tc_buf_append_str(ret_why, "there was no such table then");
+        tc_buf_append_str(ret_why, "the table did not exist at the restore point");
         return TC_ENOTFOUND;
     }
     struct walk w = {.past = p, .visit = visit, .user = user};

@@ -1,18 +1,20 @@
-/* past: what tables held at a restore point, from the archive alone.
+/* Reads the content of tables at a restore point, from the archive alone.
  *
- * The system tables of that time say which groups a table had; scrub/pass/lineage.h reads them. A
- * backup needs no system tables: its record, and later its restore plan, name the groups.
+ * The system tables of that time list the groups that a table had, and lineage.h reads those
+ * groups. A backup needs no system tables, because its record, and later its restore plan, list the
+ * groups.
  *
- * Transactions are complete or absent. A write that was prepared at the restore point is included
- * exactly if the group that decides the transaction had committed it by then. Entries of one
- * transaction have rising hybrid times (engine/store/txn), so no restore point divides a decision.
- * If the archive does not have that group's history, the table's own later log decides.
+ * A transaction is included completely or not at all. A write that was prepared at the restore
+ * point is included exactly if the transaction's primary partition had committed it by then. The
+ * entries of one transaction have increasing hybrid timestamps (engine/store/txn), so no restore
+ * point divides a decision. If the archive lacks the history of the primary partition, the table's
+ * own later log decides.
  *
- * The only request to the cluster is to log scrub marks if the archive does not go beyond the
- * restore point yet. Nothing is read from tables.
+ * The cluster is asked only to log scrub markers, if the archive does not extend beyond the restore
+ * point yet. Nothing is read from live tables.
  *
- * Threads: one; blocks. Memory: that of a lineage, the records of all tables, and the items that
- * were locked at the restore point. One walk at a time in env->dir.
+ * Threads: one; calls block. Memory: that of a lineage, the records of all tables, and the items
+ * that were locked at the restore point. Only one walk at a time may use env->dir.
  */
 #ifndef TC_RESTORE_PAST_H
 #define TC_RESTORE_PAST_H
@@ -23,10 +25,13 @@
 
 struct past;
 
-/* at_ms: to the end of that millisecond. env, with store and tails, and nodes must outlive it.
- * ret_why: what is missing, for people; empty before.
- *   Errors   TC_EUNAVAILABLE  a node or the archive does not answer now; TC_ETIMEOUT  it lags;
- *            TC_ECORRUPT, TC_ECLOSED */
+/* Open the state at the end of millisecond at_ms. env must have a store and tails. env and nodes
+ * must outlive the result. ret_why must be empty, and receives a description of a failure.
+ *
+ * Errors  TC_EUNAVAILABLE  a node or the archive is unreachable
+ *         TC_ETIMEOUT      the archive lags
+ *         TC_ECORRUPT, TC_ECLOSED
+ */
 TC_MUST_USE tc_err past_open(const struct pass_env *env, const struct pass_nodes *nodes,
                              uint64_t at_ms, struct past **ret_past, struct tc_buf *ret_why);
 /* Open the table of a backup; b is copied. With a restore plan, exactly the plan's objects are
@@ -38,32 +43,39 @@ TC_MUST_USE tc_err past_open_backup(const struct pass_env *env, const struct pas
 /* NULL is a no-op. */
 void past_close(struct past *p);
 
-/* Wait until the archive has all that was written to the table to the end of that millisecond.
- *   Errors   as past_open */
+/* Wait until the archive has every write to the table up to the end of millisecond at_ms.
+ *
+ * Errors  as past_open
+ */
 TC_MUST_USE tc_err past_reach(const struct pass_env *env, const struct pass_nodes *nodes,
                               uint64_t at_ms, const Tercet__Pb__TableDescriptor *d,
                               struct tc_buf *ret_why);
 
-/* The table's record as it was then, borrowed; NULL: there was no such table. */
+/* Return the table's record at the restore point (borrowed), or NULL if the table did not exist. */
 const Tercet__Pb__TableDescriptor *past_table(const struct past *p, uint64_t table_id);
 
-/* From now on past_items also tells every key of the table that a transaction had locked to write
- * it at the moment, decided or not, before it visits the items around it. An error ends the walk.
- */
+/* Make past_items also report every key that a transaction, decided or not, had locked for writing
+ * at the restore point. A key is reported before the items of its group are visited. An error from
+ * the callback stops the walk. */
 typedef tc_err past_locked_key(void *user, struct tc_slice key);
 void past_watch_locks(struct past *p, past_locked_key *locked, void *user);
 
-/* Keys and items are borrowed for the call; an error ends the walk and is what past_items returns.
+/* The key and item are borrowed for the call. An error stops the walk, and past_items returns it.
  */
 typedef tc_err past_visit(void *user, struct tc_slice key, struct tc_slice item);
-/* From now on past_items also reports the other version (empty: no item) of each item for which
- * another walk of the same point may differ. Such an item was locked by a transaction that another
- * table decided. Once that table's history is gone, the time of the decision is unknown, and a
- * write that was decided just after the point is included. */
+/* Make past_items also report the alternative version of each item for which another walk of the
+ * same restore point may give a different result. An empty version means no item.
+ *
+ * Such an item was locked by a transaction that another table decided. Once that table's history is
+ * deleted, the time of the decision is unknown, and a write that was decided just after the restore
+ * point is included.
+ */
 void past_watch_alternatives(struct past *p, past_visit *alternative, void *user);
-/* Every item of the table, each once; in order of key within groups that are read together, but for
- * those that were locked at the moment, which come last.
- *   Errors   TC_ENOTFOUND  there was no such table; those of past_open and of visit */
+/* Visit every item of the table once. Items are in key order within groups that are read together,
+ * except that items that were locked at the restore point come last.
+ *
+ * Errors  TC_ENOTFOUND  the table did not exist; those of past_open and of visit
+ */
 TC_MUST_USE tc_err past_items(struct past *p, uint64_t table_id, past_visit *visit, void *user,
                               struct tc_buf *ret_why);
 
@@ -75,17 +87,19 @@ struct past_totals {
 };
 struct past_totals past_totals(const struct past *p);
 
-/* Read the backup's table through the groups' manifests and list everything that was needed. If b
- * has a plan already, the new one must yield the same items. visit may be NULL.
- *   ret_plan  to be freed with restore_plan_free
- *   Errors    as past_items */
+/* Create a restore plan by reading the backup's table through the groups' manifests and listing
+ * every object that was needed. If b already has a plan, the new one must yield the same items.
+ * visit may be NULL. Free *ret_plan with restore_plan_free.
+ *
+ * Errors  as past_items
+ */
 TC_MUST_USE tc_err past_plan_backup(const struct pass_env *env, const struct pass_nodes *nodes,
                                     const Tercet__Pb__BackupRecord *b, past_visit *visit,
                                     void *user, Tercet__Pb__RestorePlan **ret_plan,
                                     struct tc_buf *ret_why);
 
-/* Return true if the error means that the archive lacks or has damaged what the restore point
- * needs, so that a retry does not help. */
+/* Return true if the error means that data which the restore point needs is missing or damaged in
+ * the archive, so that a retry will not help. */
 static inline bool past_is_damage(tc_err err) {
     return err == TC_ENOTFOUND || err == TC_ECORRUPT;
 }

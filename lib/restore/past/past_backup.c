@@ -1,4 +1,4 @@
-/* Backups: following a restore plan, and making one. */
+/* Follows and creates the restore plans of backups. */
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "proto/bytes.h"

@@ -1,4 +1,5 @@
-/* Locks that stood at the moment. The home's outcome row stays until every lock is gone. */
+/* Resolves the locks that existed at the restore point. This relies on the primary partition
+ * keeping a transaction's outcome row until all its locks are released. */
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "core/key/key.h"
@@ -20,7 +21,8 @@ static tc_err take_lock(void *user, struct tc_slice key, struct tc_slice value) 
     tc_buf_append_slice(&l->lock, value);
     tc_err err = txn_lock_decode(tc_buf_slice(&l->lock), &l->words);
     if (err == TC_OK && l->words.writes) {
-        l = tc_map_put(t->locks, index_key_home(key), l); /* NULL: an item has one lock */
+        /* Returns NULL, because an item has one lock. */
+        l = tc_map_put(t->locks, index_key_home(key), l);
         if (t->past->locked)
             err = t->past->locked(t->past->locked_user, index_key_home(key));
     }
@@ -54,7 +56,7 @@ void past__locks_free(struct tc_map *locks) {
     tc_map_deinit(locks);
 }
 
-/* ---- what became of their transactions */
+/* ---- the outcomes of their transactions */
 
 static tc_err decide(struct reference *home, struct past_locked *l, uint64_t table_id,
                      struct tc_slice key) {
@@ -92,7 +94,7 @@ tc_err past__locks_decide(struct tc_map *locks, uint64_t table_id, uint64_t home
 
 struct homes {
     struct tc_map *locks;
-    uint64_t table_id; /* theirs */
+    uint64_t table_id; /* the table of the primary partitions */
 };
 
 static bool is_home(void *user, struct tc_slice start, struct tc_slice end) {

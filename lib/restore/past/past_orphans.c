@@ -19,7 +19,7 @@ struct transaction {
     bool began_late; /* it committed a lock that was placed after the restore point */
 };
 
-/* One lock of such a transaction, until the log shows its end. */
+/* A lock of such a transaction, tracked until the log shows its release. */
 struct open_lock {
     struct transaction *transaction;
     uint64_t number;
@@ -72,7 +72,7 @@ static void begin(struct search *s, const struct tc_map *locks) {
     }
 }
 
-/* ---- the later log */
+/* ---- reading the later log */
 
 static bool writes_item(const struct entry_write *w, struct tc_slice key) {
     struct entry_mutation m;
@@ -123,7 +123,7 @@ static tc_err take_write(void *user, const struct entry_write *w) {
     return TC_OK;
 }
 
-/* ---- the verdict */
+/* ---- deciding the outcome */
 
 static void leave_out_late(const struct search *s, struct tc_map *locks) {
     size_t at = 0;
@@ -172,7 +172,7 @@ static tc_err search_others(const struct past *p, uint64_t table_id, struct sear
     return open && until_ms != UINT64_MAX ? TC_EEND : TC_OK;
 }
 
-/* TC_EEND: the log up to until_ms does not show every outcome. */
+/* Return TC_EEND if the log up to until_ms does not show every outcome. */
 static tc_err search_until(const struct past *p, uint64_t table_id, struct tc_map *locks,
                            struct lineage *m, uint64_t until_ms, struct tc_buf *ret_why) {
     struct search s = {0};

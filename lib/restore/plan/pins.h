@@ -1,10 +1,10 @@
-/* pins: what the stored restore plans name, by group. These are the roots of garbage collection.
+/* The objects that stored restore plans list, by group. These are the roots of garbage collection.
  *
  * Plans are immutable, so each is read once. A plan pins its objects for as long as it is stored,
- * also after its backup was deleted: `tercet restore` may bring the backup's record back.
+ * even after its backup was deleted, because `tercet restore` may bring the backup's record back.
  *
  * Threads: one; calls block on the object store. Memory: 24 bytes for each group of each plan, and
- * as much again by group. A zeroed struct is valid and empty.
+ * as much again for the index by group. A zeroed struct is valid and empty.
  */
 #ifndef TC_RESTORE_PLAN_PINS_H
 #define TC_RESTORE_PLAN_PINS_H
@@ -23,7 +23,7 @@ void pins_deinit(struct pins *p);
 TC_MUST_USE tc_err pins_refresh(struct pins *p, struct objstore *store);
 /* Return true if the plan is stored and could be read. */
 bool pins_has_plan(const struct pins *p, const char *key);
-/* The extents are borrowed until the next refresh. */
+/* Return the pinned extents of a group. They are borrowed until the next refresh. */
 const struct archive_extent *pins_of(const struct pins *p, uint64_t group_id, size_t *ret_count);
 
 struct pins_rules {
@@ -31,9 +31,9 @@ struct pins_rules {
     bool (*is_needed)(void *user, const char *key, uint64_t table_id);
     void *user;
     uint64_t now_ms;
-    uint64_t keep_ms; /* after a plan was first found not to be needed (scrub/pass/unused.h) */
+    uint64_t keep_ms; /* delay after a plan is first found unneeded (scrub/pass/unused.h) */
 };
-/* Delete the plans that have not been needed for keep_ms. Their pins go at the next refresh. */
+/* Delete the plans that have not been needed for keep_ms. The next refresh drops their pins. */
 TC_MUST_USE tc_err pins_collect(const struct pins *p, struct objstore *store,
                                 const struct pins_rules *rules);
 

@@ -1,12 +1,14 @@
-/* plan: the restore plans of backups, as objects in the archive.
+/* Stores and loads the restore plans of backups as objects in the archive.
  *
  * A plan lists everything that the restore of one backup reads (proto/restore_plan.proto). The
- * restore reads nothing else, and garbage collection deletes nothing that a stored plan names.
+ * restore reads nothing else, and garbage collection deletes nothing that a stored plan lists.
  *
  *   backups/<backup id>-<CRC32C of the packed plan>
  *
- * Two workers may store different plans for one backup; the backup's record names the one that
- * counts. Threads: one for each object store; calls block.
+ * Two workers may store different plans for one backup. The backup's record refers to the valid
+ * one.
+ *
+ * Threads: one for each object store; calls block.
  */
 #ifndef TC_RESTORE_PLAN_H
 #define TC_RESTORE_PLAN_H

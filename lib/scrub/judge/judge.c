@@ -2,13 +2,13 @@
 
 #include "base/assert.h"
 
-/* How many of the votes equal vote i; votes are compared by the caller's function. */
+/* Pairwise agreement: same[i][k] is true if copies i and k are equal. */
 struct ballot {
     size_t count;
     bool same[JUDGE_COPIES_MAX][JUDGE_COPIES_MAX];
 };
 
-/* The copy that more than half agree with, or count if there is none. */
+/* Return a copy that belongs to the majority, or count if there is no majority. */
 static size_t majority(const struct ballot *b) {
     for (size_t i = 0; i < b->count; i++) {
         size_t votes = 0;
@@ -56,7 +56,7 @@ void judge_copies(const struct judge_copy *const *copies, size_t count,
     mark_buckets(copies, count, ret_verdict);
 }
 
-/* The lowest key that some copy stands on; false at the end of all. */
+/* Find the lowest key at the cursors in `at`. Return false if all copies are exhausted. */
 static bool lowest(const struct judge_keys *copies, size_t count, const size_t *at,
                    struct tc_slice *ret_key) {
     bool any = false;
@@ -71,7 +71,7 @@ static bool lowest(const struct judge_keys *copies, size_t count, const size_t *
     return any;
 }
 
-/* Compare the copies at one key and step past it; true if they are not all the same. */
+/* Compare the copies at one key and advance past it. Return true if they differ. */
 static bool judge_one(const struct judge_keys *copies, size_t count, size_t *at,
                       struct judge_key *k) {
     uint64_t hash[JUDGE_COPIES_MAX] = {0};

@@ -1,10 +1,11 @@
-/* judge: given what several copies of one group say about themselves, which of them is wrong?
+/* Compares several copies of one group and determines which of them are wrong.
  *
- * Pure. The copies are the storage replicas and, when it could be built, the reference rebuilt from
- * the archive; all at one log index. What more than half of the copies say is the truth, and the
- * others are wrong. Without such a majority nobody is accused: the copies differ, undecided, and a
- * person must look.
- * Limits: JUDGE_COPIES_MAX copies.
+ * The copies are the storage replicas and, if it could be built, the reference replica rebuilt from
+ * the archive. All are taken at the same log index. If more than half of the copies agree, the
+ * others are wrong. Without such a majority no copy is blamed: the result is undecided, and an
+ * operator must investigate.
+ *
+ * Pure. Limits: JUDGE_COPIES_MAX copies.
  */
 #ifndef TC_SCRUB_JUDGE_H
 #define TC_SCRUB_JUDGE_H
@@ -18,15 +19,15 @@ enum {
 struct judge_copy {
     struct btree_sums sums;
     uint64_t item_count;
-    uint64_t chain; /* of the log at the index */
+    uint64_t chain; /* chain hash of the log at the compared index */
 };
 
 struct judge_verdict {
     bool equal;
-    bool decided; /* a majority agrees; bad[] names the others */
+    bool decided; /* a majority agrees, and bad[] marks the other copies */
     bool bad[JUDGE_COPIES_MAX];
-    bool other_log[JUDGE_COPIES_MAX]; /* bad, and already its log differs */
-    bool bucket[BTREE_BUCKET_COUNT];  /* copies differ there */
+    bool other_log[JUDGE_COPIES_MAX]; /* the copy's log also differs from the majority's */
+    bool bucket[BTREE_BUCKET_COUNT];  /* the copies differ in this bucket */
     uint32_t bucket_count;
 };
 
@@ -43,11 +44,11 @@ struct judge_keys {
 struct judge_key {
     struct tc_slice key;
     bool decided;
-    bool bad[JUDGE_COPIES_MAX];    /* decided: not what the majority has */
+    bool bad[JUDGE_COPIES_MAX];    /* the copy differs from the majority; only if decided */
     bool absent[JUDGE_COPIES_MAX]; /* this copy does not have the key */
 };
 
-/* Visit every key that is not the same in all copies, in key order. */
+/* Call visit, in key order, for every key whose item is not the same in all copies. */
 void judge_bucket(const struct judge_keys *copies, size_t count,
                   void (*visit)(void *user, const struct judge_key *key), void *user);
 

@@ -26,7 +26,7 @@ tc_err pass__archive_read(struct pass *p, const char *key, uint32_t crc, struct 
     else if (err == TC_ECORRUPT)
         pass__finding(p, "archive", key, "the object fails its checksum");
     else if (err == TC_OK && tc_crc32c(0, object->data, object->len) != crc) {
-        pass__finding(p, "archive", key, "the object is not the one that was stored");
+        pass__finding(p, "archive", key, "the object does not match its checksum in the manifest");
         err = TC_ECORRUPT;
     }
     if (err == TC_OK && p->env->did_read && !p->env->did_read(p->env->user, object->len))
@@ -51,7 +51,8 @@ static void report_lag(const struct pass *p, const struct archive_manifest *m, t
                     last_of(m));
     else
         pass__waits(p, p->env->archive_wait_ms,
-                    "the archive to reach index %" PRIu64 " (it has nothing of the group yet)",
+                    "the archive to reach index %" PRIu64
+                    " (nothing is archived for this group yet)",
                     p->index);
 }
 
@@ -77,7 +78,7 @@ static bool same_place(const struct archive_segment *s, const struct archive_seg
            s->chain_before == ref->chain_before && s->chain_after == ref->chain_after;
 }
 
-/* Feed the reference what it still needs of a sound segment. */
+/* Apply those entries of an intact segment that the reference replica still needs. */
 static void apply_segment(struct pass *p, const char *key, const struct archive_segment *s,
                           uint64_t last) {
     struct tc_slice rest = s->entries;
@@ -115,8 +116,8 @@ tc_err pass__archive_load(struct pass *p, const struct archive_manifest *m,
     if (err == TC_OK && same_place(ret_segment, ref, m->group_id))
         return TC_OK;
     pass__finding(p, "archive", key, "%s",
-                  err != TC_OK ? "the segment's content fails its checks"
-                               : "the segment is not what the manifest says of it");
+                  err != TC_OK ? "the segment's content is corrupt"
+                               : "the segment does not match its manifest entry");
     return TC_ECORRUPT;
 }
 
@@ -134,7 +135,7 @@ static bool feeds_reference(const struct pass *p, const struct archive_segment_r
     return p->reference && s->first <= p->index && s->last > reference_mark(p->reference).index;
 }
 
-/* What the reference needs, and what was not looked at lately. */
+/* Read the segments that the reference needs, and those that were not verified recently. */
 static tc_err read_segments(struct pass *p, const struct archive_manifest *m) {
     tc_err result = TC_OK;
     for (size_t i = 0; i < m->segment_count; i++) {
@@ -146,7 +147,7 @@ static tc_err read_segments(struct pass *p, const struct archive_manifest *m) {
             pass__damage_note(p, &(struct archive_waste){
                                      .first = s->first, .last = s->last, .chain = s->chain_after});
         if (err != TC_OK && feeds_reference(p, s))
-            pass__archive_give_up(p, "a segment it needs cannot be read");
+            pass__archive_give_up(p, "a required log segment cannot be read");
         if (err != TC_OK && err != TC_ECORRUPT)
             result = err;
         if (p->env->pace_ms && !p->env->pause(p->env->user, p->env->pace_ms))
@@ -161,11 +162,13 @@ void pass__archive_begin(struct pass *p, const struct archive_manifest *m) {
     char path[TC_FS_PATH_MAX];
     struct reference_opts opts = {.group_id = p->group_id};
     if (p->index == 0) {
-        pass__archive_give_up(p, "no mark could be set in the log");
+        pass__archive_give_up(p, "no scrub marker could be logged");
         return;
     }
     if (last_of(m) < p->index) {
-        (void)snprintf(path, sizeof path, "archived to %" PRIu64 ", the mark is at %" PRIu64,
+        (void)snprintf(path, sizeof path,
+                       "the log is archived up to index %" PRIu64
+                       ", but the scrub marker is at index %" PRIu64,
                        last_of(m), p->index);
         pass__archive_give_up(p, path);
         return;
@@ -180,7 +183,7 @@ void pass__archive_finish(struct pass *p) {
     if (p->reference == NULL)
         return;
     if (reference_mark(p->reference).index != p->index) {
-        pass__archive_give_up(p, "the archive does not lead to the mark");
+        pass__archive_give_up(p, "the archived log does not reach the scrub marker");
         return;
     }
     reference_sums(p->reference, &p->reference_copy.sums);
@@ -193,7 +196,8 @@ static void conclude(struct pass *p, const struct archive_manifest *m, tc_err er
     if (count > 0)
         pass__check(p, "archive", DAMAGED, "%zu findings", count);
     else if (err != TC_OK)
-        pass__check(p, "archive", NOT_RUN, "not all of it could be read: %s", tc_err_text(err));
+        pass__check(p, "archive", NOT_RUN, "failed to read part of the archive: %s",
+                    tc_err_text(err));
     else
         pass__check(p, "archive", CLEAN, "%zu segments, %zu snapshots, up to index %" PRIu64,
                     m->segment_count, m->snapshot_count, p->out->archive_index);
@@ -228,11 +232,11 @@ void pass__archive_tell_problem(struct pass *p, const char *why) {
     TC_ASSERT(p->out->archive->problem != NULL);
 }
 
-/* Damage is looked at again every time, and so is what could not be read. */
+/* Record what was verified. Damaged or unreadable objects are read again by the next run. */
 static void note_seen(const struct pass *p, const struct archive_manifest *m, tc_err err) {
     struct pass_known all = {.log = last_of(m), .since_ms = p->known.since_ms};
     const struct pass_known nothing = {0};
-    if (m->tail.len > 0) /* what bundles have will be an object, which is to be read once */
+    if (m->tail.len > 0) /* the bundled tail will become a segment, which must be verified too */
         all.log = m->segments[m->segment_count - 1].first - 1;
     if (m->snapshot_count > 0)
         all.snapshot = m->snapshots[m->snapshot_count - 1].index;
@@ -244,7 +248,7 @@ static void note_seen(const struct pass *p, const struct archive_manifest *m, tc
         pass__seen_note(p, &all);
 }
 
-/* The group's log goes on behind a bundle that nobody can read. */
+/* Add a finding if the group's log has a gap that an unreadable bundle explains. */
 static void look_for_lost_bundle(struct pass *p, const struct archive_manifest *m) {
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     const struct archive_tails *t = p->env->tails;

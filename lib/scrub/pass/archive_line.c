@@ -1,7 +1,9 @@
-/* The reference of a group that was split off another one or merged from two: it is rebuilt from
- * what all that it comes from held, each group up to the entry that ended it: from its newest sound
- * snapshot on, or from its own parents' end. Lines of descent part and meet again, so every group
- * is read once, parents before children. */
+/* Builds the reference replica of a group that was created by a split or merge.
+ *
+ * Each ancestor is replayed up to the entry that ended it, starting from its newest intact snapshot
+ * or from the end of its own parents. Splits and merges can lead to one ancestor along several
+ * paths, so all ancestors are collected first and each is read once, parents before children.
+ */
 #include "base/assert.h"
 #include "base/probe.h"
 #include "scrub/pass/archive_private.h"
@@ -16,15 +18,14 @@ enum {
 
 struct line_group {
     struct archive_manifest m;
-    uint64_t end;                /* where its descendants say that it ends */
-    uint32_t uses;               /* descendants that have not taken what it holds */
-    struct reference *reference; /* what it held at a snapshot, then at its end; NULL: not yet, or
-                                  * taken */
+    uint64_t end;                /* its last log index, according to its children */
+    uint32_t uses;               /* children that have not yet taken its content */
+    struct reference *reference; /* its content so far; NULL: not built yet, or taken by a child */
 };
 
 struct line {
     struct pass *p;
-    struct line_group *groups; /* the last one is the group itself, once sorted */
+    struct line_group *groups; /* after sorting, the scrubbed group is last */
     uint32_t count;
 };
 
@@ -40,9 +41,9 @@ static void path_of(const struct line *l, uint64_t group_id, char path[TC_FS_PAT
                    l->p->group_id, group_id);
 }
 
-/* ---- who is in it */
+/* ---- finding the ancestors */
 
-/* A snapshot of the group before its end makes its own parents superfluous. */
+/* Start from a snapshot before the group's end, if it has one. Its parents are then not needed. */
 static tc_err begin_at_snapshot(const struct line *l, struct line_group *g) {
     char path[TC_FS_PATH_MAX];
     struct pass *p = l->p;
@@ -51,7 +52,7 @@ static tc_err begin_at_snapshot(const struct line *l, struct line_group *g) {
     for (size_t i = g->m.snapshot_count; i-- > 0 && g->reference == NULL;) {
         if (g->m.snapshots[i].index >= g->end || g->m.group_id == p->group_id ||
             !archive_manifest_leads(&g->m, g->m.snapshots[i].index, g->end))
-            continue; /* the pass has tried its own */
+            continue; /* the run has already tried the scrubbed group's own snapshots */
         TC_TRY(reference_new(p->env->fs, path, &opts, &p->reference));
         tc_err err = pass__archive_snapshot(p, g->m.group_id, &g->m.snapshots[i], /* feed= */ true);
         if (err == TC_OK)
@@ -82,7 +83,7 @@ static tc_err note_parent(struct line *l, uint64_t group_id, uint64_t end) {
 }
 
 static tc_err note_parents(struct line *l, uint32_t at) {
-    /* What it points to may move; the words are copied. */
+    /* Copy the fields, because adding a parent reallocates l->groups. */
     uint64_t parent = l->groups[at].m.parent_group_id, right = l->groups[at].m.right_group_id;
     uint64_t right_end = l->groups[at].m.right_index;
     uint64_t end = right ? l->groups[at].m.parent_index : l->groups[at].m.base_index;
@@ -98,7 +99,7 @@ static int by_base(const void *a, const void *b) {
     return x->m.base_index < y->m.base_index ? -1 : x->m.base_index > y->m.base_index;
 }
 
-/* All that group_id comes from, and itself; along every line of descent the log's base rises. */
+/* Collect the group and its ancestors. Sorting by base index puts parents before children. */
 static tc_err gather(struct line *l, uint64_t group_id) {
     TC_TRY(note_parent(l, group_id, UINT64_MAX));
     for (uint32_t at = 0; at < l->count; at++)
@@ -107,14 +108,14 @@ static tc_err gather(struct line *l, uint64_t group_id) {
     return TC_OK;
 }
 
-/* ---- what they held */
+/* ---- replaying the ancestors */
 
-/* Its parent's reference, or a copy if others want it too. */
+/* Take the parent's reference, or a copy of it if another child still needs it. */
 static tc_err take_reference(const struct line *l, struct line_group *parent, uint64_t group_id,
                              struct reference **ret) {
     char path[TC_FS_PATH_MAX];
     if (parent == NULL || parent->reference == NULL || parent->uses == 0)
-        return TC_ECORRUPT; /* the line runs in a circle */
+        return TC_ECORRUPT; /* the ancestry has a cycle */
     if (--parent->uses > 0) {
         path_of(l, group_id, path);
         return reference_copy(parent->reference, path, ret);
@@ -128,7 +129,7 @@ static tc_err merge(const struct line *l, struct line_group *g) {
     struct reference *right = NULL;
     const struct line_group *r = find_group(l, g->m.right_group_id);
     if (r == NULL || r->uses != 1)
-        return TC_ECORRUPT; /* a group is merged once */
+        return TC_ECORRUPT; /* a group can be merged only once */
     TC_TRY(take_reference(l, find_group(l, g->m.right_group_id), g->m.right_group_id, &right));
     tc_err err = reference_merge(g->reference, right, g->m.group_id);
     reference_free(right);
@@ -154,12 +155,12 @@ tc_err pass__archive_replay(struct pass *p, const struct archive_manifest *m, ui
             continue;
         TC_TRY(pass__archive_segment(p, m, &m->segments[i], last));
         if (p->reference == NULL)
-            return TC_ECORRUPT; /* given up, and the check says why */
+            return TC_ECORRUPT; /* the reference was abandoned; the check has the reason */
     }
     return reference_mark(p->reference).index == last ? TC_OK : TC_ENOTFOUND;
 }
 
-/* Everybody but the group itself, whose own entries the pass reads. */
+/* Replay all ancestors. The caller replays the scrubbed group's own log. */
 static tc_err grow(const struct line *l) {
     struct pass *p = l->p;
     for (uint32_t i = 0; i < l->count; i++) {
@@ -174,7 +175,7 @@ static tc_err grow(const struct line *l) {
         g->reference = p->reference;
         p->reference = NULL;
     }
-    return TC_ECORRUPT; /* it is below some of what it comes from: a circle */
+    return TC_ECORRUPT; /* the group sorts before an ancestor, so there is a cycle */
 }
 
 static void deinit(struct line *l) {
@@ -193,11 +194,12 @@ void pass__archive_line(struct pass *p, const struct archive_manifest *m) {
     if (err == TC_OK)
         err = grow(&l);
     if (err == TC_OK && reference_mark(p->reference).chain != m->base_chain) {
-        pass__finding(p, "archive", "manifest", "the log does not begin where its parents end");
+        pass__finding(p, "archive", "manifest",
+                      "the log does not begin where the logs of its parent groups end");
         err = TC_ECORRUPT;
     }
     deinit(&l);
     if (err != TC_OK)
-        pass__archive_give_up(p, "what its parents' archive holds up to their end cannot be read");
+        pass__archive_give_up(p, "the archive of a parent group cannot be read to its end");
     TC_PROBE("scrubber: a reference was rebuilt through a line of groups");
 }

@@ -1,74 +1,82 @@
-/* What the archive's part of a pass is made of; see pass_private.h. */
+/* Private functions with which a scrub run reads the archive. See also pass_private.h. */
 #ifndef TC_SCRUB_PASS_ARCHIVE_PRIVATE_H
 #define TC_SCRUB_PASS_ARCHIVE_PRIVATE_H
 
 #include "engine/archive/tails.h"
 #include "scrub/pass/pass_private.h"
 
-/* An empty reference, if the mark is set and archived; else the check says why there is none. */
+/* Create an empty reference replica if the scrub marker has been logged and archived. Otherwise
+ * record in the "reference" check why there is none. */
 void pass__archive_begin(struct pass *p, const struct archive_manifest *m);
-/* The reference has been fed: record its sums, or give up if it has not reached the mark. */
+/* Record the content checksums of the completed reference replica. Abandon the reference if it has
+ * not reached the scrub marker. */
 void pass__archive_finish(struct pass *p);
-/* Load the newest manifest once it covers the mark or the wait is over. */
+/* Load the newest manifest, waiting up to env->archive_wait_ms for it to include the scrub marker.
+ */
 TC_MUST_USE tc_err pass__archive_wait(struct pass *p, struct archive_manifest *m);
-/* Drop the reference and say why there is none. */
+/* Free the reference replica and record why the "reference" check did not run. */
 void pass__archive_give_up(struct pass *p, const char *why);
-/* Read one object and hold it against the checksum the manifest has of it. TC_ECORRUPT: missing or
- * damaged, and a finding names it. */
+/* Read one object and verify it against its checksum from the manifest.
+ * Errors  TC_ECORRUPT  the object is missing or damaged; a finding was added */
 tc_err pass__archive_read(struct pass *p, const char *key, uint32_t crc, struct tc_buf *object);
-/* All that is archived of a group, as archive_log_load tells. */
+/* Load the description of a group's whole archived log; see archive_log_load. */
 TC_MUST_USE tc_err pass__archive_log(const struct pass *p, uint64_t group_id,
                                      struct archive_manifest *ret_manifest);
-/* Read and decode one segment of m; it lies in p's buffers or in m. TC_ECORRUPT: a finding was
- * added. */
+/* Read and decode one segment of m. The result points into p's buffers or into m.
+ * Errors  TC_ECORRUPT  a finding was added */
 tc_err pass__archive_load(struct pass *p, const struct archive_manifest *m,
                           const struct archive_segment_ref *ref,
                           struct archive_segment *ret_segment);
-/* Read one segment of m and feed the reference its entries up to last. TC_ECORRUPT: a finding was
- * added; others: the segment could not be read. */
+/* Read one segment of m and apply its entries up to index `last` to the reference replica.
+ * Errors  TC_ECORRUPT  a finding was added; other errors mean that the read failed */
 tc_err pass__archive_segment(struct pass *p, const struct archive_manifest *m,
                              const struct archive_segment_ref *ref, uint64_t last);
-/* The last segment that begins by then; times rise. Of one that was cut off when a group went on
- * below its archive's end, the time of the newest write is not known. */
+/* Return the position of the last segment whose first write is not after at_ms. The search uses
+ * first writes because a segment that a restore has truncated has no time for its last write. */
 size_t pass__archive_begun(const struct archive_manifest *m, uint64_t at_ms);
-/* The snapshot that a restore to at_ms starts from includes the whole segment. Such a segment has
- * no later write and does not end the log, so damage to it does not affect the restore. */
+/* Return true if the snapshot that a restore to at_ms starts from covers the whole segment. Such a
+ * segment has no later write and does not end the log, so damage to it does not affect the restore.
+ */
 bool pass__archive_is_covered(const struct archive_manifest *m,
                               const struct archive_segment_ref *ref, uint64_t at_ms);
-/* The first segment that may hold the entry which ended the log. Segments say when their newest
- * write came, but not when a split or merge ended the log: that stands in the last one, or before
- * some that only say who led. */
+/* Return the position of the first segment that may hold the split or merge entry that ended the
+ * log. Manifests do not record that entry. It is in the last segment, or is followed only by
+ * segments that hold nothing but leader changes. */
 size_t pass__archive_end(const struct archive_manifest *m);
-/* Feed p's reference the log that m names, up to last. TC_ENOTFOUND: it does not lead there. After
- * TC_ECORRUPT there may be no reference any more. */
+/* Apply the log that m lists to p's reference replica, up to index `last`.
+ * Errors  TC_ENOTFOUND  the archived log does not reach that index
+ *         TC_ECORRUPT   p->reference may have been freed */
 tc_err pass__archive_replay(struct pass *p, const struct archive_manifest *m, uint64_t last);
-/* The group of m was split off another one or merged from two: begin the reference with what their
- * archive holds up to their ends, and what their own parents' holds. */
+/* Initialize the reference replica of a group that was created by a split or merge. Its initial
+ * content is rebuilt from the archives of its ancestors. */
 void pass__archive_line(struct pass *p, const struct archive_manifest *m);
-/* The newest sound snapshot at or below the mark becomes the reference's start. Older ones are read
- * if that was not done lately. */
+/* Load the newest intact snapshot at or below the scrub marker into the reference replica. Also
+ * verify older snapshots, unless they were verified recently. */
 tc_err pass__archive_snapshots(struct pass *p, const struct archive_manifest *m);
-/* Read one snapshot of group group_id; feed: into the reference, which is empty. TC_ECORRUPT: a
- * finding was added. After an error the reference is of no use. */
+/* Read one snapshot of a group. If `feed` is set, load it into the reference replica, which must be
+ * empty and is unusable after an error.
+ * Errors  TC_ECORRUPT  a finding was added */
 tc_err pass__archive_snapshot(struct pass *p, uint64_t group_id,
                               const struct archive_snapshot_ref *ref, bool feed);
 
-/* replica_copy.c: a new pass at a later mark, whose reference was copied from a replica and equals
- * all replicas. The replicas of `from` must agree at its mark. m is its manifest, and is reloaded.
- * End the new pass with pass__end.
- *   Errors   TC_ESTALE  the copy differs; TC_ECLOSED; those of the replicas and the archive */
+/* Start a new run at a later scrub marker, with a reference that is copied from a replica and
+ * verified to equal all replicas. The replicas of `from` must agree at its marker. m is the group's
+ * manifest, and is reloaded. Free the new run with pass__end.
+ *
+ * Errors  TC_ESTALE  the copy differs; TC_ECLOSED; those of the replicas and the archive
+ */
 TC_MUST_USE tc_err pass__replica_copy(const struct pass *from, struct archive_manifest *m,
                                       struct pass **ret_pass);
 
-/* damage.c: record a segment or snapshot of the pass's own group that has caused one finding. */
+/* Record a damaged segment or snapshot of the run's own group. Call this once per finding. */
 void pass__damage_note(struct pass *p, const struct archive_waste *object);
 bool pass__damage_has_snapshot(const struct pass *p, uint64_t index);
-/* All damage that the pass has found lies in objects that m does not name. */
+/* Return true if all damage that the run has found is in objects that m does not list. */
 bool pass__damage_is_gone(const struct pass *p, const struct archive_manifest *m);
 
-/* Put what the manifest names into the result, in place of what stood there. */
+/* Store the manifest's statistics in the result, replacing earlier values. */
 void pass__archive_tell(struct pass *p, const struct archive_manifest *m);
-/* Why a snapshot that was due was not written. */
+/* Record in the result why the archive could not be changed. The first reason is kept. */
 void pass__archive_tell_problem(struct pass *p, const char *why);
 
 #endif

@@ -6,7 +6,7 @@
 
 struct reading {
     struct pass *p;
-    bool feed; /* into the reference */
+    bool feed; /* load the items into the reference replica */
     struct tc_buf object;
     struct tc_buf scratch;
 };
@@ -34,10 +34,10 @@ static tc_err read_part(struct reading *r, const struct archive_snapshot *s, uin
     archive_part_key(s->group_id, s->index, number, key);
     TC_TRY(pass__archive_read(r->p, key, ref->crc, &r->object));
     if (archive_part_decode(tc_buf_slice(&r->object), &r->scratch, &part) != TC_OK)
-        return bad(r, key, "the part's content fails its checks");
+        return bad(r, key, "the snapshot part's content is corrupt");
     if (part.group_id != s->group_id || part.index != s->index || part.part != number ||
         part.item_count != ref->item_count)
-        return bad(r, key, "the part is not what the snapshot's index says of it");
+        return bad(r, key, "the snapshot part does not match the snapshot's index");
     return feed_items(r, key, part.items);
 }
 
@@ -58,7 +58,7 @@ static tc_err finish(struct reading *r, const char *key, const struct archive_sn
     if (!r->feed)
         return TC_OK;
     if (s->sums.len != sizeof sums.sum)
-        return bad(r, key, "the snapshot does not state its content sums");
+        return bad(r, key, "the snapshot has no content checksums");
     memcpy(sums.sum, s->sums.data, sizeof sums.sum);
     reference_snapshot_time(r->p->reference, s->wall_ms);
     tc_err err = reference_snapshot_end(r->p->reference, &at, &sums);
@@ -68,13 +68,13 @@ static tc_err finish(struct reading *r, const char *key, const struct archive_sn
 static tc_err read_snapshot(struct reading *r, uint64_t group_id,
                             const struct archive_snapshot_ref *ref) {
     char key[ARCHIVE_OBJECT_KEY_BYTES];
-    struct tc_buf index = {0}; /* the views of s point into it while parts are read */
+    struct tc_buf index = {0}; /* s points into this buffer while the parts are read */
     struct archive_snapshot s;
     archive_snapshot_key(group_id, ref->index, key);
     tc_err err = pass__archive_read(r->p, key, ref->crc, &index);
     if (err == TC_OK && (archive_snapshot_decode(tc_buf_slice(&index), &s) != TC_OK ||
                          s.group_id != group_id || s.index != ref->index || s.chain != ref->chain))
-        err = bad(r, key, "the snapshot's index is not what the manifest says of it");
+        err = bad(r, key, "the snapshot's index does not match its manifest entry");
     if (err == TC_OK)
         err = read_parts(r, &s);
     if (err == TC_OK)
@@ -92,7 +92,7 @@ tc_err pass__archive_snapshot(struct pass *p, uint64_t group_id,
     return err;
 }
 
-/* One snapshot; a reference that took half of a bad one starts over. */
+/* Verify one snapshot. If loading it into the reference fails midway, reset the reference. */
 static tc_err check_snapshot(struct pass *p, const struct archive_manifest *m,
                              const struct archive_snapshot_ref *ref) {
     bool feed = p->reference && reference_mark(p->reference).index == 0 && ref->index <= p->index &&
@@ -122,7 +122,8 @@ tc_err pass__archive_snapshots(struct pass *p, const struct archive_manifest *m)
         pass__archive_line(p, m);
     if (p->reference && !archive_manifest_leads(m, reference_mark(p->reference).index, p->index)) {
         p->lacks_beginning = m->snapshot_count == 0;
-        pass__archive_give_up(p, "the log's beginning is not archived and no snapshot is sound");
+        pass__archive_give_up(
+            p, "the start of the log is not archived and there is no intact snapshot");
     }
     return result;
 }

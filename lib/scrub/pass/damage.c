@@ -1,4 +1,4 @@
-/* Which objects of a group's archive a pass has found damaged. */
+/* Tracks the objects in a group's archive that a scrub run has found damaged. */
 #include "engine/archive/trim.h"
 #include "scrub/pass/archive_private.h"
 

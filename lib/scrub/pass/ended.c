@@ -1,6 +1,7 @@
 /* Garbage collection of ended groups: those of deleted tables, and partitions that were split or
- * merged. No replica is left to compare them with, so they are not trimmed. A group stays complete
- * while a restore point in some window can reach it; after that only what backups name stays. */
+ * merged. They are not trimmed, because no replica is left to compare them with. A group's archive
+ * is kept complete while any restore point in a retention window needs it. After that, only the
+ * objects that backups pin are kept. */
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "engine/archive/tails.h"
@@ -19,19 +20,19 @@
 
 enum {
     NAME_BYTES = 64,
-    REST_AFTER = 100, /* deleted objects */
+    REST_AFTER = 100, /* pause after deleting this many objects */
 };
 
 struct entry {
     uint64_t group_id;
     uint64_t table_id;   /* 0: it has no manifest */
     uint64_t parents[2]; /* 0: none */
-    uint64_t newest_ms;  /* write; 0: none is known */
+    uint64_t newest_ms;  /* time of the newest write; 0: not known */
     uint64_t last_chain;
     bool needs_parents;
     bool ended;
     bool stays;
-    bool due; /* unless it stays: the delay before deletion has passed */
+    bool due; /* the deletion delay has passed; ignored if it stays */
 };
 
 struct run {
@@ -40,8 +41,9 @@ struct run {
     const struct pass_ended_rules *rules;
     struct entry *at; /* ascending by group_id */
     size_t count;
-    /* The wall clock and the newest write of all groups. One wrong clock must not age anything, so
-     * ages are measured by the earlier of the two and events are dated by the later. */
+    /* The earlier and the later of the wall clock and the newest write of any group. Ages are
+     * measured with low_ms and events are dated with high_ms, so one wrong clock cannot cause an
+     * early deletion. */
     uint64_t low_ms;
     uint64_t high_ms;
 };
@@ -56,7 +58,7 @@ static void marker_name(uint64_t group_id, char ret_name[NAME_BYTES]) {
     (void)snprintf(ret_name, NAME_BYTES, MARKER_PREFIX "%016" PRIx64, group_id);
 }
 
-/* ---- what there is */
+/* ---- listing the groups */
 
 static void note_group(void *user, const char *key, uint64_t size_bytes) {
     struct tc_buf *ids = user;
@@ -68,7 +70,7 @@ static void note_group(void *user, const char *key, uint64_t size_bytes) {
         tc_buf_append(ids, &group_id, sizeof group_id);
 }
 
-/* One group may have any number of objects: the next page begins behind the last one seen. */
+/* A group may have any number of objects, so each page starts after the last group seen. */
 tc_err pass_archived_groups(struct objstore *store, struct tc_buf *ret_ids) {
     char after[64] = "";
     uint64_t last = 0;
@@ -102,7 +104,7 @@ static uint64_t newest_ms(const struct archive_manifest *m) {
     return ms;
 }
 
-/* Once a group's log has lost its beginning, no restore point needs what was before that. */
+/* Once the start of a group's log has been trimmed, no restore point needs its parents. */
 static bool needs_parents(const struct run *r, const struct archive_manifest *m) {
     uint64_t now_ms = r->env->wall_ms(r->env->user), back_ms = r->rules->keep_ms + DAY_MS;
     uint64_t window_ms = wants_of(r, m->group_id, m->table_id).window_ms;
@@ -137,7 +139,7 @@ static tc_err read_groups(struct run *r) {
     return TC_OK;
 }
 
-/* ---- what stays */
+/* ---- choosing what to retain */
 
 static bool on_a_node(const struct run *r, uint64_t group_id) {
     for (size_t i = 0; i < r->nodes->count; i++)
@@ -151,7 +153,7 @@ static int by_group_id(const void *a, const void *b) {
     return (x->group_id > y->group_id) - (x->group_id < y->group_id);
 }
 
-/* Whoever stays and is rebuilt from its parents keeps them, and these theirs. */
+/* Retain, transitively, the parents of every retained group that is rebuilt from its parents. */
 static void keep_parents(struct run *r) {
     for (bool changed = true; changed;) {
         changed = false;
@@ -170,7 +172,8 @@ static uint64_t age_ms(const struct run *r, uint64_t at_ms) {
     return r->low_ms > at_ms ? r->low_ms - at_ms : 0;
 }
 
-/* A group's life ends when the records stop naming it, which may be long after its newest write. */
+/* Decide whether to retain an ended group. It ended when the catalog stopped referring to it, which
+ * may be long after its newest write. */
 static tc_err judge_ended(struct run *r, struct entry *e) {
     char name[NAME_BYTES];
     uint64_t ended_ms = 0;
@@ -199,7 +202,7 @@ static tc_err choose(struct run *r) {
     return TC_OK;
 }
 
-/* `tercet restore` can bring an ended group back, and its marker must not outlive that. */
+/* `tercet restore` can bring an ended group back. Its marker must then be removed. */
 static bool is_ended(void *user, const char *name) {
     const struct run *r = user;
     const struct entry key = {.group_id = strtoull(name + strlen(MARKER_PREFIX), NULL, 16)};
@@ -207,7 +210,7 @@ static bool is_ended(void *user, const char *name) {
     return e != NULL && e->ended;
 }
 
-/* ---- what goes */
+/* ---- deleting */
 
 static bool is_pinned(const struct pass_wants *wants, const char *key) {
     struct archive_waste w = {0};
@@ -241,7 +244,7 @@ static tc_err delete_below(const struct run *r, const struct entry *e, const cha
     return err;
 }
 
-/* The manifests go after the data, because they say which table the rest belongs to. */
+/* Delete the manifests after the data, because they record which table the data belongs to. */
 static tc_err delete_group(const struct run *r, const struct entry *e) {
     TC_TRY(delete_below(r, e, "log/"));
     TC_TRY(delete_below(r, e, "snapshot/"));
@@ -270,7 +273,7 @@ static tc_err delete_due(struct run *r, struct pass_ended_counts *counts) {
         if (pinned && e->table_id != 0)
             TC_TRY(backdate_marker(r, e));
         counts->deleted += !pinned;
-        e->ended = pinned; /* otherwise its marker goes too */
+        e->ended = pinned; /* otherwise its marker is deleted too */
     }
     return TC_OK;
 }

@@ -3,7 +3,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* The group's newest description among all that nodes gave. */
+/* Return the group's partition descriptor with the highest epoch among those that nodes reported.
+ */
 static const Tercet__Pb__Partition *newest(const struct pass_nodes *n, uint64_t group_id) {
     const Tercet__Pb__Partition *best = NULL;
     for (size_t i = 0; i < n->count; i++) {
@@ -26,7 +27,8 @@ static void locate(const struct pass_nodes *n, uint64_t group_id, const Tercet__
     }
 }
 
-/* Storage members only: log replicas hold no items. The leader first, it takes the mark. */
+/* Add the storage members only, because log replicas hold no items. The leader comes first, because
+ * it logs the scrub marker. */
 static void gather(struct pass *p, const struct pass_nodes *n, const Tercet__Pb__Partition *d) {
     for (size_t i = 0; i < d->n_members && p->replica_count < PASS_REPLICAS_MAX; i++) {
         if (d->members[i]->role != TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE)
@@ -51,7 +53,7 @@ bool pass__gather(struct pass *p, const struct pass_nodes *nodes) {
     return true;
 }
 
-/* ret_stale: a check did not run, possibly because the nodes' reports are out of date. */
+/* Sets *ret_stale if a check did not run, possibly because the nodes' reports are out of date. */
 static Tercet__Pb__ScrubGroup *check_group(const struct pass_env *env,
                                            const struct pass_nodes *nodes, uint64_t group_id,
                                            enum pass_depth depth, bool *ret_stale) {
@@ -70,7 +72,7 @@ static Tercet__Pb__ScrubGroup *check_group(const struct pass_env *env,
             pass__pages(p);
     } else {
         pass__check(p, "vectors", TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN,
-                    "no storage node that answers holds the group");
+                    "no reachable storage node holds the group");
     }
     p->out->ended_ms = env->wall_ms(env->user);
     Tercet__Pb__ScrubGroup *out = p->out;

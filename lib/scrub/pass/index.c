@@ -1,5 +1,6 @@
-/* A table against one of its global indexes: sums of the rows that its items should have, asked of
- * the leaders of the table's groups, against those that the index's leaders hold. */
+/* Compares a table with one of its global indexes. The leaders of the table's groups compute
+ * checksums of the index rows that their items imply. The leaders of the index's groups compute
+ * checksums of the rows that they hold. */
 #include "scrub/pass/index_private.h"
 
 #include "base/assert.h"
@@ -20,9 +21,9 @@ enum {
     PAGES_MAX = 1000000,
 };
 
-/* ---- which groups */
+/* ---- finding the groups */
 
-/* The replica that leads with the newest ballot. */
+/* Find the leader with the highest ballot. */
 static bool find_leader(const struct pass_nodes *n, uint64_t group_id,
                         struct pass_side_group *ret) {
     const Tercet__Pb__ReplicaInfo *best = NULL;
@@ -51,7 +52,7 @@ static int by_start(const void *a, const void *b) {
     return tc_slice_cmp(proto_slice(x->partition->start), proto_slice(y->partition->start));
 }
 
-/* Groups without a hole between them hold the whole table. */
+/* Return true if the groups cover the whole key space without a gap. */
 static bool is_whole(const struct pass_side *s) {
     struct tc_slice at = TC_SLICE_EMPTY;
     for (size_t i = 0; i < s->count; i++) {
@@ -79,7 +80,7 @@ static const char *gather(const struct pass_nodes *n, uint64_t table_id, struct 
     return is_whole(s) ? NULL : "its partitions are changing";
 }
 
-/* ---- asking */
+/* ---- fetching checksums */
 
 Tercet__Pb__ScrubIndexReply *pass__index_ask(struct pass_index_run *x, const struct pass_side *s,
                                              size_t group, struct tc_slice after, uint32_t bucket) {
@@ -116,7 +117,7 @@ static void add(struct pass_side *s, size_t group, const Tercet__Pb__ScrubIndexR
 
 static const char *sum_group(struct pass_index_run *x, struct pass_side *s, size_t group) {
     struct tc_buf after = {0};
-    const char *why = "a leader does not answer";
+    const char *why = "a leader does not respond";
     for (int page = 0; page < PAGES_MAX; page++) {
         Tercet__Pb__ScrubIndexReply *m =
             pass__index_ask(x, s, group, tc_buf_slice(&after), /* bucket= */ 0);
@@ -147,7 +148,7 @@ static const char *sum_side(struct pass_index_run *x, struct pass_side *s) {
     return why;
 }
 
-/* A page behind all keys: only to see whether something was written meanwhile. */
+/* Detect writes since the scan by requesting an empty page after the last key. */
 static void look_again(struct pass_index_run *x, struct pass_side *s) {
     static const uint8_t last[9] = {255, 255, 255, 255, 255, 255, 255, 255, 255};
     for (size_t i = 0; i < s->count; i++) {
@@ -159,14 +160,15 @@ static void look_again(struct pass_index_run *x, struct pass_side *s) {
     }
 }
 
-/* ---- the verdict */
+/* ---- comparing */
 
 static bool are_equal(const struct pass_index_run *x) {
     return x->table.rows == x->index.rows &&
            memcmp(x->table.sums, x->index.sums, sizeof x->table.sums) == 0;
 }
 
-/* What is not equal while writes go on says nothing. NULL: it can be said. */
+/* Return NULL if the comparison is conclusive, or else the reason why it is not. A difference
+ * proves nothing while writes are in progress. */
 static const char *compare_once(struct pass_index_run *x) {
     const char *why = sum_side(x, &x->table);
     if (why == NULL && x->table.outbox_count > 0)
@@ -177,7 +179,7 @@ static const char *compare_once(struct pass_index_run *x) {
         return why;
     look_again(x, &x->table);
     look_again(x, &x->index);
-    return x->table.moved || x->index.moved ? "writes go on" : NULL;
+    return x->table.moved || x->index.moved ? "writes are in progress" : NULL;
 }
 
 static void judge(struct pass_index_run *x, struct pass *p) {
@@ -189,7 +191,7 @@ static void judge(struct pass_index_run *x, struct pass *p) {
     }
     p->out->items = x->index.rows;
     if (why) {
-        pass__check(p, PASS_INDEX_CHECK, NOT_RUN, "cannot say: %s", why);
+        pass__check(p, PASS_INDEX_CHECK, NOT_RUN, "inconclusive: %s", why);
         return;
     }
     if (are_equal(x)) {
@@ -239,7 +241,7 @@ uint64_t pass_index_idle(const struct pass_nodes *n, const struct pass_index *wh
         uint64_t index = pass_nodes_idle_index(n, group_id);
         if (index == 0)
             return 0;
-        sum += index + group_id; /* other groups, other sum */
+        sum += index + group_id; /* the sum also changes when the set of groups does */
     }
     return sum;
 }
@@ -261,7 +263,7 @@ Tercet__Pb__ScrubGroup *pass_index(const struct pass_env *env, const struct pass
     if (why == NULL)
         why = gather(nodes, which->index_table_id, &x->index);
     if (why)
-        pass__check(p, PASS_INDEX_CHECK, NOT_RUN, "cannot say: %s", why);
+        pass__check(p, PASS_INDEX_CHECK, NOT_RUN, "inconclusive: %s", why);
     else
         judge(x, p);
     p->out->ended_ms = env->wall_ms(env->user);

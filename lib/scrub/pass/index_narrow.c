@@ -1,4 +1,4 @@
-/* From sums that differ to the rows that do. */
+/* Finds the individual index rows that differ, given the buckets whose checksums differ. */
 #include "scrub/pass/index_private.h"
 
 #include "base/assert.h"
@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 enum {
-    BUCKETS_MAX = 4, /* looked into; the others are counted */
+    BUCKETS_MAX = 4, /* buckets examined row by row; the rest are only counted */
     PAGES_MAX = 1000000,
 };
 
@@ -49,7 +49,7 @@ static void add_finding(struct pass *p, const char *name, struct tc_slice key, c
         f->key = pass__bytes(key);
 }
 
-/* Rows of from that to has not, or has otherwise. */
+/* Report the rows of `from` that are missing or different in `to`. */
 static void compare(struct pass *p, const char *name, const struct tc_map *from,
                     const struct tc_map *to, bool table, uint32_t bucket) {
     size_t at = 0;
@@ -59,10 +59,11 @@ static void compare(struct pass *p, const char *name, const struct tc_map *from,
         const uint64_t *other = tc_map_get(to, key);
         if (other == NULL)
             add_finding(p, name, key,
-                        table ? "a row is missing in the index" : "a row follows from no item",
+                        table ? "a row is missing in the index"
+                              : "an index row has no matching item",
                         bucket);
         else if (table && *other != *(uint64_t *)value)
-            add_finding(p, name, key, "the row shows another state than the item", bucket);
+            add_finding(p, name, key, "an index row does not match its item", bucket);
     }
 }
 
@@ -96,6 +97,6 @@ void pass__index_narrow(struct pass_index_run *x, struct pass *p) {
         deinit(&index);
     }
     pass__check(p, PASS_INDEX_CHECK, TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED,
-                "index %s differs in %u of %u buckets, from bucket %u on", x->which->name, differ,
-                BTREE_BUCKET_COUNT, first);
+                "index %s differs in %u of %u buckets, starting at bucket %u", x->which->name,
+                differ, BTREE_BUCKET_COUNT, first);
 }

@@ -10,12 +10,12 @@
 #include <stdlib.h>
 
 enum {
-    CATCH_UP_MAX = 50, /* one after the other, until the logs' clock is past the moment */
+    CATCH_UP_MAX = 50, /* attempts to advance the logs' time past the restore point */
 };
 
-/* ---- life */
+/* ---- opening and closing */
 
-/* What was found wrong says more than the error. */
+/* A finding is preferred to the error text, because it names the damaged object. */
 tc_err lineage__explain(const struct lineage *m, tc_err err, struct tc_buf *ret_why) {
     const Tercet__Pb__ScrubGroup *found = m->p->out;
     if (ret_why->len > 0)
@@ -25,12 +25,13 @@ tc_err lineage__explain(const struct lineage *m, tc_err err, struct tc_buf *ret_
     else if (found->n_findings > 0)
         tc_buf_printf(ret_why, "%s: %s", found->findings[0]->copy, found->findings[0]->what);
     else
-        tc_buf_append_str(ret_why, err == TC_ENOTFOUND ? "the archive does not reach back so far"
-                                                       : objstore_why(m->p->env->store, err));
+        tc_buf_append_str(ret_why, err == TC_ENOTFOUND
+                                       ? "the archive does not reach back to the restore point"
+                                       : objstore_why(m->p->env->store, err));
     return err;
 }
 
-/* Logs that have been found whole stay so, and are not read again. */
+/* Logs that were found complete are cached and not read again. */
 static tc_err place_all(struct lineage *m, const struct lineage_config *config) {
     m->behind = 0;
     for (size_t i = 0; i < m->count; i++)
@@ -64,7 +65,8 @@ tc_err lineage_open(const struct lineage_config *config, struct lineage **ret_li
             err = caught;
             break;
         }
-        err = place_all(m, config); /* even so: a log that has ended takes no mark */
+        /* Even after an error: a log that has ended accepts no marker. */
+        err = place_all(m, config);
         if (caught != TC_OK && m->behind != 0) {
             err = caught;
             break;
@@ -107,7 +109,7 @@ void lineage_narrow(struct lineage *m,
     }
 }
 
-/* ---- who is in a family */
+/* ---- choosing a family */
 
 static tc_err want(struct lineage *m, uint64_t group_id) {
     struct lineage__group *g = NULL;
@@ -118,7 +120,8 @@ static tc_err want(struct lineage *m, uint64_t group_id) {
     return TC_OK;
 }
 
-/* Parts that were not given yet, and all that they need; parents may become known only here. */
+/* Set `wanted` on the groups that have not been returned yet and on the ancestors that they need.
+ * This may load ancestors for the first time. */
 static tc_err want_lines(struct lineage *m) {
     for (size_t i = 0; i < m->count; i++)
         m->groups[i].wanted = m->groups[i].holds && !m->groups[i].given;
@@ -153,7 +156,7 @@ static bool take_in(struct lineage *m, uint64_t group_id) {
     return false;
 }
 
-/* Parents and children of who is in it are in it. False: nobody was added. */
+/* Add the parents and children of the family's members. Return false if no group was added. */
 static bool spread(struct lineage *m) {
     bool added = false;
     for (size_t i = 0; i < m->count; i++) {
@@ -187,7 +190,7 @@ static tc_err gather(struct lineage *m) {
     return TC_OK;
 }
 
-/* ---- reading it */
+/* ---- reading a family */
 
 static struct reference *any_reference(const struct lineage *m) {
     for (size_t i = 0; i < m->count; i++)
@@ -208,7 +211,7 @@ static tc_err begin_empty(struct lineage *m, struct lineage__group *g) {
     return reference_new(m->p->env->fs, path, &opts, &g->reference);
 }
 
-/* TC_ECORRUPT: the snapshot is not used again, and the family has to be gathered anew. */
+/* After TC_ECORRUPT the snapshot is excluded, and the family must be chosen again. */
 static tc_err begin_at_snapshot(struct lineage *m, struct lineage__group *g) {
     struct pass *p = m->p;
     p->reference = g->reference;
@@ -225,7 +228,7 @@ static tc_err begin_at_parents(struct lineage *m, struct lineage__group *g) {
     struct lineage__group *left = inside(m, g->m.parent_group_id);
     struct lineage__group *right = inside(m, g->m.right_group_id);
     if (left == NULL || left->reference == NULL || (right && right->reference == NULL))
-        return TC_ECORRUPT; /* the line runs in a circle */
+        return TC_ECORRUPT; /* the ancestry has a cycle */
     tc_err err =
         right ? reference_unite(left->reference, right->reference, g->m.group_id, &g->reference)
               : reference_branch(left->reference, g->m.group_id, &g->reference);
@@ -233,21 +236,23 @@ static tc_err begin_at_parents(struct lineage *m, struct lineage__group *g) {
         return TC_OK;
     if (err != TC_OK && err != TC_EINVAL)
         return err;
-    pass__finding(m->p, "archive", "manifest", "the log does not begin where its parents end");
+    pass__finding(m->p, "archive", "manifest",
+                  "the log does not begin where the logs of its parent groups end");
     return TC_ECORRUPT;
 }
 
 static tc_err begin(struct lineage *m, struct lineage__group *g) {
     uint64_t from = g->m.snapshot_count > 0 ? g->m.snapshots[0].index : g->m.base_index;
     if (!archive_manifest_leads(&g->m, from, g->end))
-        return TC_ENOTFOUND; /* what was there is trimmed */
+        return TC_ENOTFOUND; /* the required log has been trimmed */
     if (lineage__needs_parents(g))
         return begin_at_parents(m, g);
     TC_TRY(begin_empty(m, g));
     return g->m.snapshot_count > 0 ? begin_at_snapshot(m, g) : TC_OK;
 }
 
-/* A half that nobody here goes on from is another family's, or begins at a snapshot. */
+/* Drop the rows of each split child that does not continue from g in this family. That child
+ * belongs to another family, or starts from a snapshot. */
 static tc_err drop_halves(struct lineage *m, struct lineage__group *g) {
     for (int i = 0; i < 2 && g->next[1] != 0; i++) {
         const struct lineage__group *child = inside(m, g->next[i]);
@@ -272,7 +277,7 @@ static tc_err read_group(struct lineage *m, struct lineage__group *g) {
     return reference_times(g->reference).write_ms <= m->at_ms ? TC_OK : TC_ENOTFOUND;
 }
 
-/* Along every line of descent the log's base rises: parents first. */
+/* Choose the unread group with the lowest base index, so that parents come before children. */
 static struct lineage__group *next_to_read(struct lineage *m) {
     struct lineage__group *next = NULL;
     for (size_t i = 0; i < m->count; i++) {
@@ -302,7 +307,7 @@ static tc_err read_family(struct lineage *m) {
 tc_err lineage_next(struct lineage *m, struct reference **ret_rows, struct tc_buf *ret_why) {
     tc_err err = TC_EBUSY;
     end_family(m);
-    while (err == TC_EBUSY) { /* a snapshot was damaged: without it */
+    while (err == TC_EBUSY) { /* a snapshot was damaged, so retry without it */
         err = gather(m);
         if (err == TC_EEND)
             return err;

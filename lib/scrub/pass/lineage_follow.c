@@ -1,4 +1,4 @@
-/* The writes that follow a restore point, through later splits and merges. */
+/* Visits the writes after a restore point, following later splits and merges. */
 #include "base/assert.h"
 #include "scrub/pass/lineage_private.h"
 
@@ -10,9 +10,9 @@ struct follower {
     uint64_t complete_ms;
     lineage_visit_write *visit;
     void *user;
-    struct archive_manifest *logs; /* those that were read keep only their group id */
+    struct archive_manifest *logs; /* a log that has been read keeps only its group ID */
     size_t count;
-    /* Of the log that is being read: */
+    /* State of the log that is being read: */
     uint64_t seen_ms; /* the newest time so far */
     uint64_t next[2];
     bool over;
@@ -54,7 +54,8 @@ static void note_gap(struct follower *f) {
     f->over = true;
 }
 
-/* Trimmed log held no unseen write if a snapshot that covers it has no newer one. */
+/* Return true if the trimmed log before resumes_at had no write after the restore point. A snapshot
+ * that covers the gap and has no later write proves this. */
 static bool skips_no_write(const struct follower *f, const struct archive_manifest *a,
                            uint64_t resumes_at) {
     for (size_t i = 0; i < a->snapshot_count; i++)
@@ -90,7 +91,7 @@ static tc_err read_log(struct follower *f, const struct archive_manifest *a) {
     return TC_OK;
 }
 
-/* A log begins at a higher index than those of its ancestors, so the lowest one comes first. */
+/* Choose the unread log with the lowest base index, so that parents come before children. */
 static struct archive_manifest *next_log(const struct follower *f) {
     struct archive_manifest *next = NULL;
     for (size_t i = 0; i < f->count; i++)

@@ -1,5 +1,5 @@
-/* Which groups a table had at a moment. Manifests name parents, the last entry of a log names what
- * came of its group. */
+/* Determines which groups a table had at a restore point. A manifest lists the group's parents, and
+ * the last entry of a log lists its successors. */
 #include "base/mutant.h"
 #include "core/entry/entry.h"
 #include "engine/archive/trim.h"
@@ -37,7 +37,7 @@ struct lineage__ending lineage__read_entry(const struct archive_entry *e) {
     return out;
 }
 
-/* Look through a segment for the first entry behind the moment, or the one that ends the log. */
+/* Search a segment for the first entry after the restore point, or the entry that ends the log. */
 static tc_err look_into(struct lineage *m, struct lineage__group *g,
                         const struct archive_segment_ref *ref, bool *ret_found) {
     struct archive_segment s;
@@ -59,7 +59,7 @@ static tc_err look_into(struct lineage *m, struct lineage__group *g,
     return TC_OK;
 }
 
-/* A log that does not say where it ends may go on in a bundle that nobody can read. */
+/* A log without a known end may continue in an unreadable bundle. */
 static tc_err check_bundles(const struct lineage *m) {
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     uint64_t damaged = m->p->env->tails->damaged;
@@ -70,7 +70,8 @@ static tc_err check_bundles(const struct lineage *m) {
     return TC_ECORRUPT;
 }
 
-/* TC_ETIMEOUT: the log does not say that it has all of the moment: m->behind. */
+/* Set g->log_end. If the log cannot prove that it is complete up to the restore point, set
+ * m->behind and return TC_ETIMEOUT. */
 static tc_err find_end(struct lineage *m, struct lineage__group *g) {
     const struct archive_manifest *a = &g->m;
     size_t begun = pass__archive_begun(a, m->at_ms), end = pass__archive_end(a);
@@ -93,11 +94,11 @@ static tc_err find_end(struct lineage *m, struct lineage__group *g) {
     return found ? TC_OK : check_bundles(m);
 }
 
-/* ---- what is to be read of it */
+/* ---- choosing the objects to read */
 
-/* Trimming keeps the same extent. Its snapshot may stand after the restore point in the log, if
- * nothing was written in between. The extent's end is trusted only for a retained point: for any
- * other, the log must lead to an entry that proves the point complete. */
+/* Choose the same extent that trimming retains. Its snapshot may be after the restore point in the
+ * log if nothing was written in between. The extent's end is trusted only for a retained point. For
+ * any other point, the log must reach an entry that proves the point complete. */
 static struct archive_extent choose_extent(const struct lineage *m,
                                            const struct lineage__group *g) {
     struct archive_extent e = archive_extent_at(&g->m, m->at_ms, g->snapshots_below - 1);
@@ -106,7 +107,8 @@ static struct archive_extent choose_extent(const struct lineage *m,
     return e;
 }
 
-/* One snapshot at most, and the segments behind it: a manifest may name a month of log. */
+/* Reduce the manifest to at most one snapshot and the required segments after it, because a
+ * manifest may list a month of log. */
 static void keep_needed(const struct lineage *m, struct lineage__group *g) {
     struct archive_manifest *a = &g->m;
     const struct archive_extent extent = choose_extent(m, g);
@@ -120,7 +122,7 @@ static void keep_needed(const struct lineage *m, struct lineage__group *g) {
         if (g->end > from && a->segments[i].last > from && a->segments[i].first <= g->end)
             a->segments[kept++] = a->segments[i];
     if (kept == 0 || a->segments[kept - 1].last != last)
-        tc_buf_deinit(&a->tail); /* it was the last one's */
+        tc_buf_deinit(&a->tail); /* the tail belonged to the last segment */
     a->segment_count = kept;
     if (start > 0)
         a->snapshots[0] = a->snapshots[start - 1];
@@ -156,7 +158,7 @@ tc_err lineage__group(struct lineage *m, uint64_t group_id, struct lineage__grou
     struct lineage__group *g = &m->groups[m->count];
     tc_err err = pass__archive_log(m->p, group_id, &g->m);
     if (err == TC_ENOTFOUND && !m->as_archived)
-        m->behind = group_id; /* it is new */
+        m->behind = group_id; /* the group is too new to be archived */
     if (err == TC_OK)
         err = find_end(m, g);
     if (err != TC_OK) {
@@ -171,10 +173,11 @@ tc_err lineage__group(struct lineage *m, uint64_t group_id, struct lineage__grou
     return TC_OK;
 }
 
-/* ---- which of them held the table */
+/* ---- finding the groups that held the table */
 
-/* A group that starts from a snapshot asks its parent only whether it was made by the moment. The
- * parent's archive may have been collected, which means that it ended long before. */
+/* A group that starts from a snapshot needs its parent only to learn whether the group existed at
+ * the restore point. If the parent's archive has been garbage-collected, the parent ended long
+ * before. */
 static tc_err parent_of(struct lineage *m, const struct lineage__group *g, uint64_t parent_id,
                         struct lineage__group **ret) {
     tc_err err = parent_id != 0 ? lineage__group(m, parent_id, ret) : TC_OK;
@@ -194,7 +197,7 @@ static tc_err parents_of(struct lineage *m, const struct lineage__group *g,
     return parent_of(m, g, g->m.right_group_id, &ret[1]);
 }
 
-/* One that was made after the moment held nothing yet. */
+/* Determine whether the group had been created by the restore point. */
 static tc_err was_made(struct lineage *m, const struct lineage__group *g, bool *ret) {
     struct lineage__group *parents[2];
     TC_TRY(parents_of(m, g, parents));
@@ -202,7 +205,7 @@ static tc_err was_made(struct lineage *m, const struct lineage__group *g, bool *
     return TC_OK;
 }
 
-/* It held a part, or what it was made from did. */
+/* Set `holds` on the group or, if it did not exist yet, on its ancestors. */
 static tc_err hold(struct lineage *m, struct lineage__group *g) {
     struct lineage__group *parents[2];
     TC_TRY(was_made(m, g, &g->holds));
@@ -215,8 +218,8 @@ static tc_err hold(struct lineage *m, struct lineage__group *g) {
     return parents[1] ? hold(m, parents[1]) : TC_OK;
 }
 
-/* Between the seal of the right one and the merge there is no merged group yet, not even in the
- * archive. */
+/* After the right group is sealed and before the merge is logged, the merged group does not exist
+ * yet, not even in the archive. */
 static tc_err waits_for_merge(struct lineage *m, const struct lineage__group *g, bool *ret) {
     struct lineage__group *left = NULL;
     *ret = false;
@@ -232,7 +235,7 @@ tc_err lineage__place(struct lineage *m, uint64_t group_id) {
     bool made = false, waits = false;
     TC_TRY(lineage__group(m, group_id, &g));
     if (g->placed)
-        return TC_OK; /* both halves of a merge lead to it */
+        return TC_OK; /* both sides of a merge lead to this group */
     g->placed = true;
     TC_TRY(was_made(m, g, &made));
     TC_TRY(waits_for_merge(m, g, &waits));

@@ -84,7 +84,7 @@ static void load_objects(const Tercet__Pb__PlanGroup *in, struct archive_manifes
     tc_buf_append_slice(&a->tail, proto_slice(in->tail));
 }
 
-/* Segment objects are checked when they are decoded. A tail is no object, so it is checked here. */
+/* Segments are verified when they are decoded. A tail is not decoded, so it is verified here. */
 static tc_err check_tail(const struct archive_manifest *a) {
     if (a->tail.len == 0)
         return TC_OK;

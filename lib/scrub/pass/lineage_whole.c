@@ -1,4 +1,4 @@
-/* Until the archive has all of a moment. */
+/* Waits until the archive has every write up to a restore point. */
 #include "scrub/pass/lineage_private.h"
 
 bool lineage__is_gone(const struct lineage *m, uint64_t group_id) {
@@ -22,8 +22,9 @@ static bool is_archived(const struct lineage *m, uint64_t group_id) {
     return err == TC_OK;
 }
 
-/* Replicas are not deleted before the archive has their end. Only groups count that there were
- * before the nodes were asked. */
+/* Record the groups that no node holds any more. They are fully archived, because a replica is not
+ * deleted before the end of its log is archived. Only groups that existed before the nodes were
+ * queried are considered. */
 static tc_err look_for_gone(struct lineage *m, const struct lineage_config *config,
                             struct tc_buf *ret_why) {
     struct pass_nodes nodes;

@@ -4,10 +4,13 @@
 
 #include <stdlib.h>
 
-/* From buckets to keys. The lists are of the replicas' present state, which may be later than the
- * mark, so they are compared only when all are of one index, and with the reference only when that
- * index is the mark's; a group under constant writes is tried a few times and then left at buckets,
- * which the finding of the whole copy already tells. */
+/* Finds the individual keys that differ, given the buckets whose checksums differ.
+ *
+ * Replicas list their current keys, which may be newer than the scrub marker. The lists are
+ * compared only if all have the same log index, and the reference is included only if that is the
+ * marker's index. A group under constant writes is tried a few times. After that, the finding for
+ * the whole copy, which counts the differing buckets, has to suffice.
+ */
 
 enum {
     BUCKETS_MAX = 4,
@@ -20,7 +23,7 @@ struct keys {
     uint64_t *hashes;
     size_t count, max;
     Tercet__Pb__ScrubBucketReply *reply; /* owns the bytes of a replica's keys */
-    struct tc_buf bytes;                 /* owns those of the reference */
+    struct tc_buf bytes;                 /* owns the bytes of the reference's keys */
 };
 
 struct round {
@@ -28,7 +31,7 @@ struct round {
     struct keys list[JUDGE_COPIES_MAX];
     const char *name[JUDGE_COPIES_MAX];
     size_t count;
-    bool has_reference; /* the last list */
+    bool has_reference; /* the last list is the reference's */
     size_t told;
 };
 
@@ -74,7 +77,7 @@ static tc_err ask_bucket(struct pass *p, const struct pass_replica *r, uint32_t 
 
 static void note_reference(void *user, struct tc_slice key, const struct btree_item_hash *hash) {
     struct keys *k = user;
-    /* The buffer may still move: remember lengths now, set the views when it is complete. */
+    /* The buffer may be reallocated, so store only the length. add_reference sets the pointers. */
     tc_buf_append_slice(&k->bytes, key);
     keys_add(k, tc_slice(NULL, key.len), hash->lo);
 }
@@ -101,7 +104,8 @@ static void round_deinit(struct round *r) {
     r->has_reference = false;
 }
 
-/* All lists at one index; false: a replica failed or they were not. */
+/* Fetch the bucket's keys from all copies. Return false if a replica fails or the lists are not of
+ * the same log index. */
 static bool collect(struct round *r, uint32_t bucket) {
     struct pass *p = r->p;
     uint64_t index = 0;
@@ -125,7 +129,7 @@ static void add_finding(struct round *r, const struct judge_key *key, size_t i) 
     bool reference = r->has_reference && i + 1 == r->count;
     Tercet__Pb__ScrubFinding *f =
         pass__finding(r->p, reference ? "reference" : "vectors", r->name[i], "this item %s",
-                      key->absent[i] ? "is missing" : "is not what the majority of copies has");
+                      key->absent[i] ? "is missing" : "differs from the majority of copies");
     if (f)
         f->key = pass__bytes(key->key);
 }

@@ -14,7 +14,7 @@ static int by_group_id(const void *a, const void *b) {
     return (group_id_of(*x) > group_id_of(*y)) - (group_id_of(*x) < group_id_of(*y));
 }
 
-/* The first replica with this group_id or a higher one. */
+/* Return the position of the first replica whose group ID is at least group_id. */
 static size_t lower_bound(const Tercet__Pb__NodeInfoReply *info, uint64_t group_id) {
     size_t low = 0, high = info->n_replicas;
     while (low < high) {
@@ -58,8 +58,8 @@ void pass_nodes_deinit(struct pass_nodes *n) {
     n->count = 0;
 }
 
-/* A group that was split or merged has no content of its own any more: what it became is scrubbed.
- * One that is sealed logs no mark. */
+/* A group that was split or merged holds no data any more, and its successors are scrubbed instead.
+ * A sealed group cannot log a scrub marker. */
 static bool has_ended(const Tercet__Pb__ReplicaInfo *r) {
     return (r->split && r->split->n_children > 0) ||
            (r->merge && r->merge->state >= TERCET__PB__MERGE_STATE__MERGE_MADE) ||
@@ -127,7 +127,7 @@ size_t pass_nodes_silent(const struct pass_nodes *n, struct tc_buf *ret_text) {
         if (n->node[i].info)
             continue;
         if (ret_text)
-            tc_buf_printf(ret_text, "%s%s", count ? ", " : "no answer from storage ",
+            tc_buf_printf(ret_text, "%s%s", count ? ", " : "no response from storage ",
                           n->node[i].addr);
         count++;
     }

@@ -8,11 +8,11 @@ enum {
     IDENTITY_LEVEL = 3, /* builds that read this format level report an identity */
 };
 
-/* The newest of what the nodes report. */
+/* The most recent values that any node reports. */
 struct evidence {
     uint64_t cluster_id;
     uint64_t directory_version;
-    uint64_t index; /* of the system group's log, archived; 0: none is known */
+    uint64_t index; /* archived index of the system group's log; 0: not known */
     uint64_t chain;
     bool has_older_node;
 };
@@ -58,7 +58,7 @@ static tc_err chain_in_segment(struct objstore *store, const struct archive_mani
     return err;
 }
 
-/* TC_ENOTFOUND: the archive does not have that entry. */
+/* Get the chain hash of a system group entry. Return TC_ENOTFOUND if it is not archived. */
 static tc_err system_chain_at(const struct pass_env *env, uint64_t index, uint64_t *ret_chain) {
     struct archive_manifest m = {0};
     TC_TRY(archive_log_load(env->store, env->tails, SYSTEM_GID, &m));
@@ -92,6 +92,6 @@ tc_err pass_owns_archive(const struct pass_env *env, const struct pass_nodes *no
     if (e.has_older_node && e.index == 0)
         return TC_OK;
     return fail(why, TC_EUNAVAILABLE,
-                "the cluster has not shown yet that this archive is its own: if this lasts, check "
-                "--archive, the storage nodes and the archiver's /readyz");
+                "cannot confirm yet that this archive belongs to this cluster: if this persists, "
+                "check --archive, the storage nodes and the archiver's /readyz");
 }

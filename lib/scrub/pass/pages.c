@@ -30,7 +30,7 @@ static tc_err scrub_replica(struct pass *p, const struct pass_replica *r) {
         if (err == TC_ECORRUPT && reply->n_bad == 0)
             pass__finding(
                 p, "pages", r->name,
-                "every page is sound, but their items do not have the sums kept for them");
+                "all pages are intact, but their items do not match the stored content checksums");
         tercet__pb__scrub_pages_reply__free_unpacked(reply, NULL);
     }
     tc_buf_deinit(&packed);
@@ -42,7 +42,7 @@ void pass__pages(struct pass *p) {
     for (size_t i = 0; i < p->replica_count; i++) {
         const struct pass_replica *r = &p->replica[i];
         if (r->info && strncmp(r->info->state, "damaged", 7) == 0)
-            pass__finding(p, "pages", r->name, "the node itself says: %s", r->info->state);
+            pass__finding(p, "pages", r->name, "the node reports: %s", r->info->state);
         tc_err err = scrub_replica(p, r);
         bool may_be_deleted = err == TC_ENOTFOUND || err == TC_EBUSY || err == TC_ECLOSED;
         p->replica_moved |= may_be_deleted && r->has_vector;

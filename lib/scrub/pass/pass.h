@@ -1,22 +1,25 @@
-/* pass: scrub one group once: ask its replicas, rebuild it from the archive, compare, attribute.
+/* Scrubs one group: queries its replicas, rebuilds a reference replica from the archive, compares
+ * all copies, and reports which of them are damaged.
  *
- * Straight-line code that waits for answers, on a thread of its own; everything outside (calls to
- * storage nodes, waiting, the archive) comes in through struct pass_env, so that tests run it over
- * replicas in memory. Results are protobuf messages (proto/scrubber.proto), which are what the
- * daemon keeps, shows and sends.
+ * The leader first logs a scrub marker. These checks then run for the marker's log index:
+ *   vectors    the content checksums of all storage replicas are equal
+ *   reference  a replica rebuilt from the archive alone has the same checksums
+ *   pages      every live page of every replica is intact
+ *   archive    the manifest, snapshots and segments are intact and have no gap
  *
- * A pass answers, for one group, at one log index:
- *   vectors    do the content sums of all storage replicas agree?
- *   reference  does a replica rebuilt from the archive alone agree with them?
- *   pages      is every live page of every replica sound?
- *   archive    are the manifest, the snapshots and the segments whole, without a hole?
- * and for one global index of a table:
- *   index      does it hold the rows that follow from the table's items, and no other?
- * Each check says clean, damaged (findings name the copy), or not run and why.
+ * One more check runs for each global index of a table:
+ *   index      the index holds exactly the rows that the table's items imply
  *
- * Memory: results are heap, freed with tercet__pb__scrub_group__free_unpacked(g, NULL).
- * Limits: PASS_NODES_MAX nodes, PASS_FINDINGS_MAX findings a group (further ones are counted in the
- * last one's text), JUDGE_COPIES_MAX - 1 replicas.
+ * A check is either clean, damaged (its findings name the copy), or not run (with a reason).
+ *
+ * Threads: calls block, so they need a thread of their own. All calls to storage nodes, sleeps and
+ * archive accesses go through struct pass_env, so tests can use in-memory replicas.
+ *
+ * Memory: results are protobuf messages (proto/scrubber.proto), which the daemon stores, displays
+ * and sends. Free them with tercet__pb__scrub_group__free_unpacked(g, NULL).
+ *
+ * Limits: PASS_NODES_MAX nodes, JUDGE_COPIES_MAX - 1 replicas, and PASS_FINDINGS_MAX findings per
+ * group. Further findings are dropped.
  */
 #ifndef TC_SCRUB_PASS_H
 #define TC_SCRUB_PASS_H
@@ -29,19 +32,19 @@
 enum {
     PASS_NODES_MAX = 64,
     PASS_FINDINGS_MAX = 200,
-    PASS_INDEXES_MAX = 4096, /* of one pass */
+    PASS_INDEXES_MAX = 4096, /* per scrub run */
 };
 
 struct archive_extent;
 
-/* What must stay in a group's archive. */
+/* What trimming must retain in a group's archive. */
 struct pass_wants {
-    uint64_t window_ms;    /* every moment of the last so many ms, */
-    const uint64_t *at_ms; /* and these: borrowed until the next call */
+    uint64_t window_ms;    /* retain every restore point of the last window_ms */
+    const uint64_t *at_ms; /* additional restore points; borrowed until the next call */
     size_t at_count;
-    const struct archive_extent *pins; /* what backups' restore plans name of the group; borrowed */
+    const struct archive_extent *pins; /* extents that restore plans list; borrowed */
     size_t pin_count;
-    bool frozen; /* nothing may be removed, because it is not known what a backup needs */
+    bool frozen; /* remove nothing, because it is not known what a backup needs */
 };
 
 struct archive_tails;
@@ -50,142 +53,152 @@ struct tc_fs;
 struct pass_seen;
 
 struct pass_env {
-    /* A unary call to a storage node; the reply is appended. Blocks. */
+    /* Make a blocking unary call to a storage node and append the response to ret_reply. */
     tc_err (*ask)(void *user, const char *addr, const char *method, struct tc_slice request,
                   uint32_t deadline_ms, struct tc_buf *ret_reply);
-    /* Wait; false: the daemon is stopping, give up soon. */
+    /* Sleep. Return false if the daemon is stopping and the run should end. */
     bool (*pause)(void *user, uint32_t ms);
     uint64_t (*wall_ms)(void *user);
-    /* What the pass waits for from now on, at most so long; "": it goes on. NULL: nobody listens.
-     */
+    /* Report what the run is waiting for, and the timeout. "" means that the wait is over. May be
+     * NULL. */
     void (*waits)(void *user, const char *what, uint32_t max_ms);
-    /* Called after each segment or snapshot object was read; it may wait. False: give up. NULL:
-     * reads are not paced. */
+    /* Called after each segment or snapshot object is read. It may sleep to pace the reads, and
+     * returns false to abort the run. May be NULL. */
     bool (*did_read)(void *user, uint64_t bytes);
     void *user;
-    struct tc_fs *fs;            /* for the reference's scratch file */
-    const char *dir;             /* where it lies; must exist */
-    struct objstore *store;      /* the archive; NULL: none configured */
-    struct archive_tails *tails; /* of its bundles, which are read once for all groups; NULL: they
-                                    are not looked at */
-    uint32_t election_wait_ms;   /* for a leader, if all storage replicas respond */
-    uint32_t apply_wait_ms;      /* for replicas to apply the mark */
-    uint32_t archive_wait_ms;    /* for the archive to reach the mark */
-    uint32_t pages_deadline_ms;  /* of one replica's page scrub */
-    uint32_t pace_ms;            /* rest between two archive objects */
-    /* Objects of the archive that a rebuild does not need are read if they are not on record here.
-     * NULL: they are not read at all. */
+    struct tc_fs *fs;       /* for the scratch file of the reference replica */
+    const char *dir;        /* directory of the scratch file; must exist */
+    struct objstore *store; /* the archive; NULL: none configured */
+    /* Log tails from bundles, shared by all groups; NULL: ignore bundles. */
+    struct archive_tails *tails;
+    uint32_t election_wait_ms;  /* wait for a leader, if all storage replicas respond */
+    uint32_t apply_wait_ms;     /* wait for replicas to apply the scrub marker */
+    uint32_t archive_wait_ms;   /* wait for the archive to reach the scrub marker */
+    uint32_t pages_deadline_ms; /* timeout for checking the pages of one replica */
+    uint32_t pace_ms;           /* pause between two archive objects */
+    /* Recently verified archive objects. An object that the rebuild does not need is read only if
+     * it is not recorded here. If this is NULL, such objects are never read. */
     struct pass_seen *seen;
-    /* Archived log behind the newest snapshot at which the next one is due, if that is not larger.
-     * 0: none is written. */
+    /* A snapshot is due when the log archived since the newest snapshot has reached both this size
+     * and the size of that snapshot. 0 disables snapshots. */
     uint64_t snapshot_bytes;
-    /* What must stay in the archive; false: that is not known, so all of it. NULL: nothing is ever
-     * taken away. */
+    /* Get what the archive must retain for a group. Return false if that is not known, in which
+     * case everything is retained. NULL disables trimming. */
     bool (*wants)(void *user, uint64_t group_id, uint64_t table_id, struct pass_wants *ret_wants);
-    uint64_t delete_after_ms; /* so long do objects stay that nobody needs any more */
+    uint64_t delete_after_ms; /* delay before unneeded objects are deleted */
 };
 
-/* What the storage nodes said about themselves at the start of a pass. */
+/* The NodeInfo responses of the storage nodes at the start of a scrub run. */
 struct pass_nodes {
     size_t count;
     struct {
         const char *addr;                /* borrowed */
-        Tercet__Pb__NodeInfoReply *info; /* NULL: no answer; replicas ascending by group_id */
+        Tercet__Pb__NodeInfoReply *info; /* replicas sorted by group_id; NULL: no response */
     } node[PASS_NODES_MAX];
 };
 
-/* Ask every address, which must outlive nodes; count is cut at PASS_NODES_MAX. */
+/* Request NodeInfo from the first PASS_NODES_MAX addresses, which must outlive ret_nodes. */
 void pass_nodes_ask(const struct pass_env *env, const char *const *addrs, size_t count,
                     struct pass_nodes *ret_nodes);
 void pass_nodes_deinit(struct pass_nodes *n);
-/* The next group after group_id that any node holds, in rising order; 0: none. */
+/* Return the lowest group ID above group_id that any node holds, or 0 if there is none. */
 uint64_t pass_nodes_next_group_id(const struct pass_nodes *n, uint64_t group_id);
-/* The last index of the group's log if every member holds and has applied exactly that and says it
- * is well: nothing was written since that index was marked. 0: not so, or not known. */
+/* Return the last index of the group's log if every member is healthy and has stored and applied
+ * exactly that index. Otherwise return 0. If the result equals the index of an earlier scrub
+ * marker, nothing has been written since. */
 uint64_t pass_nodes_idle_index(const struct pass_nodes *n, uint64_t group_id);
-/* How many did not answer; appends "no answer from storage A, B", if ret_text is not NULL. */
+/* Return the number of nodes that did not respond. If ret_text is not NULL, append a message that
+ * lists them. */
 size_t pass_nodes_silent(const struct pass_nodes *n, struct tc_buf *ret_text);
 
 enum pass_depth {
-    PASS_QUICK, /* vectors only: a message or two per replica */
-    PASS_DEEP,  /* everything: reads all live pages and the group's archive */
+    PASS_QUICK, /* only the vectors check: one or two messages per replica */
+    PASS_DEEP,  /* all checks: reads all live pages and the group's archive */
 };
 
 Tercet__Pb__ScrubGroup *pass_group(const struct pass_env *env, const struct pass_nodes *nodes,
                                    uint64_t group_id, enum pass_depth depth);
-/* The same in the middle of a long pass. If no replica logs the mark, or one has moved away,
- * `nodes` is refreshed and the group is checked once more. NULL: the group has ended since; the
- * groups that it was split or merged into have results of their own. */
+/* Like pass_group, for a long run in which `nodes` may have become stale. If no replica logs the
+ * scrub marker or a replica has moved, refresh `nodes` and check the group once more. Return NULL
+ * if the group has been split, merged or deleted; its successors get their own results. */
 Tercet__Pb__ScrubGroup *pass_group_now(const struct pass_env *env, struct pass_nodes *nodes,
                                        uint64_t group_id, enum pass_depth depth);
 
-/* A global index, as the schemas of its table's groups name it. */
+/* A global index, as described by the schema of its table's groups. */
 struct pass_index {
     uint64_t table_id;
-    uint64_t index_table_id; /* of its own groups */
+    uint64_t index_table_id; /* table ID of the index's own groups */
     uint32_t id;
     char name[256];
 };
-/* All global indexes in the reported schemas, at most max. */
+/* List up to max global indexes from the reported schemas, and return their number. */
 size_t pass_indexes(const struct pass_nodes *n, struct pass_index *ret, size_t max);
-/* As pass_nodes_idle_index, of all groups of both: a number that changes when anything is written;
- * 0: something may be. */
+/* Like pass_nodes_idle_index, for all groups of the table and the index. Return a number that
+ * changes with every write, or 0 if a write may be in progress. */
 uint64_t pass_index_idle(const struct pass_nodes *n, const struct pass_index *which);
-/* Compare; the result stands under the index's table id, which is no group's number. */
+/* Compare a global index with its table. The group_id of the result is the index's table ID, which
+ * never equals the ID of a group. */
 Tercet__Pb__ScrubGroup *pass_index(const struct pass_env *env, const struct pass_nodes *nodes,
                                    const struct pass_index *which);
 
 struct reference;
-/* The group as the archive alone holds it, with all that was written to the end of this
- * millisecond. A log that was ended by a split or merge by then is sealed. NULL: as below. */
+/* Like pass_rebuild, but include only the writes up to the end of millisecond at_ms. If a split or
+ * merge had ended the log by then, the result is sealed. */
 struct reference *pass_rebuild_at(const struct pass_env *env, uint64_t group_id, uint64_t at_ms,
                                   struct tc_buf *ret_problem);
-/* The group as the archive alone holds it, to its end, through all that it was split off or merged
- * from. To be freed with reference_free; NULL: it cannot be had, and ret_problem says why. */
+/* Rebuild a group from the archive alone, including its ancestors, up to the end of its log. Free
+ * the result with reference_free. On failure, return NULL and append the reason to ret_problem. */
 struct reference *pass_rebuild(const struct pass_env *env, uint64_t group_id,
                                struct tc_buf *ret_problem);
 
-/* Which objects of the archive were read and found sound, so that each is read once when it is new
- * and again every again_ms. Memory: one small record a group. */
+/* Create a cache of the archive objects that were verified. With it, an object is read when it is
+ * new and then once every again_ms. Memory: one small record per group. */
 struct pass_seen *pass_seen_new(uint64_t again_ms);
-/* Everything is to be read again; of one group, or of all (0). */
+/* Forget which objects of a group were verified. A group_id of 0 means all groups. */
 void pass_seen_forget(struct pass_seen *s, uint64_t group_id);
 /* NULL is a no-op. */
 void pass_seen_free(struct pass_seen *s);
 
-/* Append the numbers of all groups of which the archive has anything, rising: uint64_t[].
- *   Errors   those of objstore_list */
+/* Append the IDs of all groups that have objects in the archive, as a sorted uint64_t array.
+ *
+ * Errors  those of objstore_list
+ */
 TC_MUST_USE tc_err pass_archived_groups(struct objstore *store, struct tc_buf *ret_ids);
 
 struct pass_ended_rules {
     bool (*on_record)(void *user, uint64_t group_id);
-    /* What must stay of the group, whether or not its table still exists. table_id is 0 for a group
-     * without a manifest. */
+    /* Get what the archive must retain for the group, even if its table no longer exists. table_id
+     * is 0 for a group without a manifest. */
     void (*wants)(void *user, uint64_t group_id, uint64_t table_id, struct pass_wants *ret_wants);
     void *user;
-    uint64_t keep_ms; /* after the newest write */
-    /* Objects that no restore plan names may be deleted from a group of which a plan names others.
-     * Releases before format level 3 restore backups from the group's manifest. */
+    uint64_t keep_ms; /* minimum retention after the group's newest write */
+    /* Allow deleting the unpinned objects of a group that also has objects pinned by a restore
+     * plan. This is unsafe before format level 3, where backups are restored from the group's
+     * manifest. */
     bool prunes;
 };
 
 struct pass_ended_counts {
-    uint64_t groups; /* in the archive */
-    uint64_t ended;  /* of them, and their archive will be deleted */
+    uint64_t groups; /* groups in the archive */
+    uint64_t ended;  /* ended groups whose archive will be deleted */
     uint64_t deleted;
 };
 
-/* Collect the archive of ended groups: those of deleted tables, and partitions that were split or
- * merged. The first run that finds a group in no record and on no node stores the time (unused.h).
- * A later run deletes the group's objects if that time has been outside every wanted window for
- * env->delete_after_ms, its newest write is keep_ms old, and no retained group is rebuilt from it.
- * Objects that a restore plan names always stay.
- *   Errors   those of archive_manifest_load and objstore: nothing more was deleted */
+/* Garbage-collect the archive of ended groups: those of deleted tables, and partitions that were
+ * split or merged.
+ *
+ * The first call that finds a group neither in the catalog nor on any node stores the current time
+ * (unused.h). A later call deletes the group's objects once that time has been outside every
+ * retention window for env->delete_after_ms, the group's newest write is keep_ms old, and no
+ * retained group is rebuilt from it. Objects that a restore plan lists are never deleted.
+ *
+ * Errors  those of archive_manifest_load and objstore; deletion stops at the first error
+ */
 TC_MUST_USE tc_err pass_ended_run(const struct pass_env *env, const struct pass_nodes *nodes,
                                   const struct pass_ended_rules *rules,
                                   struct pass_ended_counts *ret_counts);
 
-/* The worst state of a group's checks: damaged before not run before clean. */
+/* Return the worst state among a group's checks: damaged, then not run, then clean. */
 Tercet__Pb__ScrubState pass_group_state(const Tercet__Pb__ScrubGroup *g);
 
 #endif

@@ -1,4 +1,4 @@
-/* What the files of pass share: one group's pass under way. */
+/* The state of a scrub run for one group, and the private functions that work on it. */
 #ifndef TC_SCRUB_PASS_PRIVATE_H
 #define TC_SCRUB_PASS_PRIVATE_H
 
@@ -14,18 +14,18 @@ enum {
 };
 
 struct pass_replica {
-    const char *addr; /* NULL: its node does not answer */
+    const char *addr; /* NULL: its node is unreachable */
     char name[PASS_NAME_BYTES_MAX];
     const Tercet__Pb__ReplicaInfo *info;
     bool has_vector;
     struct judge_copy copy;
 };
 
-/* Objects of a group's archive that were found sound lately, from its beginning on. */
+/* The prefix of a group's archive that was verified recently. */
 struct pass_known {
     uint64_t log;      /* segments up to this index */
-    uint64_t snapshot; /* snapshots up to this one */
-    uint64_t since_ms; /* when the first of them was read; 0: nothing is known */
+    uint64_t snapshot; /* snapshots up to this index */
+    uint64_t since_ms; /* when the first of them was read; 0: none is verified */
 };
 
 struct pass {
@@ -34,90 +34,93 @@ struct pass {
     Tercet__Pb__ScrubGroup *out;
     struct pass_replica replica[PASS_REPLICAS_MAX];
     size_t replica_count;
-    bool replica_moved;          /* a replica in the report of a node is missing there */
-    uint64_t index;              /* of the mark; 0: no mark could be set */
-    struct reference *reference; /* at index; NULL: could not be built */
+    bool replica_moved;          /* a node no longer has a replica that it reported */
+    uint64_t index;              /* log index of the scrub marker; 0: none could be logged */
+    struct reference *reference; /* the reference replica at index; NULL: could not be built */
     struct judge_copy reference_copy;
-    struct pass_known known; /* what of its archive need not be read */
-    struct tc_buf damaged;   /* struct archive_waste[]: its damaged segments and snapshots */
+    struct pass_known known; /* archive objects that need not be read again */
+    struct tc_buf damaged;   /* struct archive_waste[]: damaged segments and snapshots */
     size_t archive_findings; /* including those beyond PASS_FINDINGS_MAX */
-    bool lacks_beginning;    /* the archive began after its log was trimmed, and has no snapshot */
-    uint64_t read_snapshot;  /* the newest one, if every object could be read or is damaged */
-    struct tc_buf object;    /* scratch of the archive's part */
+    bool lacks_beginning; /* archiving began after the log was trimmed, and there is no snapshot */
+    /* Index of the newest snapshot; 0 after a read error other than damage. */
+    uint64_t read_snapshot;
+    struct tc_buf object; /* buffer for reading archive objects */
     struct tc_buf scratch;
 };
 
-/* rebuild.c: for work that is no scrub. What end returns, the reference, is the caller's. */
+/* Create and free a run. pass__end returns the reference replica, which the caller must free. */
 struct pass *pass__new(const struct pass_env *env, uint64_t group_id);
 struct reference *pass__end(struct pass *p);
 
-/* result.c */
-/* Set a check's state; one that was set stays, unless the new state is damaged. */
+/* ---- result.c */
+/* Set the state of a check. A state that is already set can only be replaced by "damaged". */
 void pass__check(struct pass *p, const char *name, Tercet__Pb__ScrubState state, const char *fmt,
                  ...) __attribute__((format(printf, 4, 5)));
-/* NULL when there are too many. */
+/* Add a finding and return it. Return NULL if the result already has PASS_FINDINGS_MAX. */
 Tercet__Pb__ScrubFinding *pass__finding(struct pass *p, const char *check, const char *copy,
                                         const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 ProtobufCBinaryData pass__bytes(struct tc_slice s);
-/* The check ran and found nothing. */
+/* Return true if the check ran and found no damage. */
 bool pass__is_clean(const struct pass *p, const char *name);
-/* Findings of one check so far. */
+/* Return the number of findings that the check has so far. */
 size_t pass__findings(const struct pass *p, const char *check);
 
-/* result.c: tell what is waited for, at most so long; over: it goes on. */
+/* Report what the run is waiting for, with a timeout of max_ms, and the end of that wait. */
 void pass__waits(const struct pass *p, uint32_t max_ms, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 void pass__waits_over(const struct pass *p);
 
-/* nodes.c: the node's replica of the group, or NULL. */
-/* All nodes answered, and none holds the group as one that has content of its own. */
+/* ---- nodes.c */
+/* Return true if all nodes responded and none has a replica of the group that still holds data. */
 bool pass__has_ended(const struct pass_nodes *n, uint64_t group_id);
-/* Ask the same nodes once more. */
+/* Request NodeInfo again from the nodes in `known`. */
 void pass__nodes_ask_same(const struct pass_env *env, const struct pass_nodes *known,
                           struct pass_nodes *ret_nodes);
-/* In place of what they said before. */
+/* Request NodeInfo again and replace the responses in n. */
 void pass__nodes_again(const struct pass_env *env, struct pass_nodes *n);
 const Tercet__Pb__ReplicaInfo *pass__find(const Tercet__Pb__NodeInfoReply *info, uint64_t group_id);
-/* pack, ask, unpack is the caller's. */
+/* Pack the request and send it to the replica's node. The caller unpacks the response. */
 tc_err pass__ask(const struct pass *p, const struct pass_replica *r, const char *method,
                  const ProtobufCMessage *request, uint32_t deadline_ms, struct tc_buf *ret_reply);
 
-/* group.c: the group's storage replicas, by what nodes told. False: no node has it. */
+/* Fill p->replica with the group's storage replicas. Return false if no node has the group. */
 bool pass__gather(struct pass *p, const struct pass_nodes *nodes);
 
-/* reach.c */
-/* The archive is waited for until it has all that was written to the table before the call: whoever
- * leads its groups logs a mark in each, and then all marks are waited for together. Groups that
- * have ended are waited for to their end. nodes: whom to ask. ret_why: of a failure, for people.
- *   Errors   TC_EUNAVAILABLE  a group is not led; TC_ETIMEOUT  the archive lags; TC_ECLOSED */
+/* ---- archive_sync.c */
+/* Wait until the archive has everything that was written to the table before this call. The leader
+ * of each group logs a scrub marker, and the call then waits for all markers together. For a group
+ * that has ended, it waits for the last log entry. ret_why describes a failure.
+ *
+ * Errors  TC_EUNAVAILABLE  a group has no leader; TC_ETIMEOUT  the archive lags; TC_ECLOSED
+ */
 TC_MUST_USE tc_err pass__reach(const struct pass_env *env, const struct pass_nodes *nodes,
                                uint64_t table_id, struct tc_buf *ret_why);
 
-/* vectors.c: have a mark logged; its index in p. */
+/* Have the leader log a scrub marker, and store its index in p->index. */
 tc_err pass__mark(struct pass *p);
-/* Set the mark and take every replica's vector at it. */
+/* Log a scrub marker and fetch every replica's vector of content checksums at its index. */
 void pass__vectors_take(struct pass *p);
-/* Compare replicas and reference; fills the checks "vectors" and "reference". */
+/* Compare the replicas and the reference, and set the "vectors" and "reference" checks. */
 void pass__vectors_judge(struct pass *p);
 
-/* narrow.c: findings for single keys in the buckets where copies differ. */
+/* Add findings for the individual keys in the buckets in which the copies differ. */
 void pass__narrow(struct pass *p, const struct judge_verdict *v);
 
-/* pages.c */
+/* Have every replica verify its live pages, and set the "pages" check. */
 void pass__pages(struct pass *p);
 
-/* seen.c: what is known of the group's archive; and, after it was read, note it (zeros: forget). */
+/* Get and set the recently verified part of the group's archive. Setting zeros forgets it. */
 struct pass_known pass__seen(const struct pass *p);
 void pass__seen_note(const struct pass *p, const struct pass_known *known);
 
-/* snapshot.c: if a snapshot is due, store the reference as one, provided that it equals the
- * replicas. If damage to the archive has left no reference, store a copy of the replicas. */
+/* If a snapshot is due and the reference equals the replicas, store the reference as a snapshot. If
+ * archive damage prevented building a reference, store a copy of the replicas instead. */
 void pass__snapshot(struct pass *p);
 
-/* trim.c: if all copies are equal, remove what no restore point needs from the archive. */
+/* If all copies are equal, remove from the archive what no retained restore point needs. */
 void pass__trim(struct pass *p);
 
-/* archive.c: read the archive, fill the check "archive"; build the reference at index if it can. */
+/* Verify the archive, set the "archive" check, and build the reference at p->index if possible. */
 void pass__archive(struct pass *p);
 
 #endif

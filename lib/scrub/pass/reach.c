@@ -1,5 +1,5 @@
-/* The archive reaches the present of a table. What that takes is the archiver's turn, once, and not
- * once for each group. */
+/* Waits until the archive has all writes made to a table so far. All groups are awaited together,
+ * so the wait is one archiver interval in total, not one per group. */
 #include "base/assert.h"
 #include "engine/archive/tails.h"
 #include "scrub/pass/pass_private.h"
@@ -8,13 +8,13 @@
 #include <stdlib.h>
 
 enum {
-    MARK_TRIES_MAX = 20, /* groups are being split, or elect a leader */
+    MARK_TRIES_MAX = 20, /* retries cover splits and leader elections */
 };
 
 struct awaited {
     uint64_t group_id;
-    uint64_t index; /* that the archive has to reach; 0: not known yet */
-    bool there;     /* a node has it */
+    uint64_t index; /* log index that the archive must reach; 0: not known yet */
+    bool there;     /* some node holds the group */
 };
 
 struct reaching {
@@ -38,7 +38,8 @@ static struct awaited *await(struct reaching *r, uint64_t group_id) {
     return &r->all[r->count++];
 }
 
-/* A group that was split or merged logs no mark any more; its last entry is asked for instead. */
+/* Return the last log index of a group that was split or merged, or 0. Such a group cannot log a
+ * scrub marker, so this entry is awaited instead. */
 static uint64_t end_of(const Tercet__Pb__ReplicaInfo *r) {
     if (r->split && r->split->n_children > 0)
         return r->split->index;
@@ -59,7 +60,7 @@ static void take_replicas(struct reaching *r, const Tercet__Pb__NodeInfoReply *i
     }
 }
 
-/* False: a group has none yet. */
+/* Log a scrub marker in each group that has none. Return false if a group is still without one. */
 static bool mark_all(struct reaching *r, const struct pass_nodes *nodes, tc_err *ret_err) {
     bool all = true;
     for (size_t i = 0; i < r->count; i++) {
@@ -77,7 +78,7 @@ static bool mark_all(struct reaching *r, const struct pass_nodes *nodes, tc_err 
     return all;
 }
 
-/* Groups come and go meanwhile, so the nodes are asked anew each time. */
+/* Groups may be created or deleted meanwhile, so each attempt queries the nodes again. */
 static tc_err mark(struct reaching *r, const struct pass_nodes *known) {
     for (int tries = 0; tries < MARK_TRIES_MAX; tries++) {
         struct pass_nodes nodes;
@@ -127,7 +128,8 @@ static void explain(const struct reaching *r, tc_err err, struct tc_buf *ret_why
         const struct awaited *a = &r->all[i];
         if (err == TC_EUNAVAILABLE ? a->there && a->index == 0 : !is_archived(r, a)) {
             tc_buf_printf(ret_why, "group %" PRIu64 ": %s", a->group_id,
-                          err == TC_EUNAVAILABLE ? "nobody leads it" : "the archive lags behind");
+                          err == TC_EUNAVAILABLE ? "the group has no leader"
+                                                 : "the archive lags behind");
             return;
         }
     }

@@ -1,5 +1,5 @@
-/* A group as the archive alone holds it, to its very end or to a moment: for whoever has lost every
- * copy, or wants to go back in time. */
+/* Rebuilds a group from the archive alone, either to the end of its log or to a restore point. This
+ * serves to recover a group that has lost every replica, and to go back in time. */
 #include "base/assert.h"
 #include "core/entry/entry.h"
 #include "engine/archive/trim.h"
@@ -34,10 +34,10 @@ static void report_problem(const Tercet__Pb__ScrubGroup *g, struct tc_buf *ret_p
         tc_buf_printf(ret_problem, "%s: %s", g->findings[i]->copy, g->findings[i]->what);
         return;
     }
-    tc_buf_append_str(ret_problem, "the archive does not lead to its end");
+    tc_buf_append_str(ret_problem, "the archived log cannot be replayed to its end");
 }
 
-/* A write, or the end of the log by a split or merge, that came after the moment. */
+/* Return true if the entry is a write, split, seal or merge that is later than at_ms. */
 static bool is_later(const struct archive_entry *e, uint64_t at_ms) {
     struct entry_write w;
     struct entry_split split;
@@ -55,7 +55,7 @@ static bool is_later(const struct archive_entry *e, uint64_t at_ms) {
     return hlc_ns / 1000000 > at_ms;
 }
 
-/* Of a segment the last entry before the first one that is later. */
+/* Find the index before the segment's first entry that is later than at_ms. */
 static tc_err cut_segment(struct pass *p, const struct archive_manifest *m,
                           const struct archive_segment_ref *ref, uint64_t at_ms,
                           uint64_t *ret_index) {
@@ -91,7 +91,7 @@ bool pass__archive_is_covered(const struct archive_manifest *m,
     return ref->last <= archive_extent_at(m, at_ms, /* index_max= */ UINT64_MAX).snapshot;
 }
 
-/* The last index up to that moment. */
+/* Find the last log index that belongs to the restore point at_ms. */
 static tc_err find_index(struct pass *p, const struct archive_manifest *m, uint64_t at_ms,
                          uint64_t *ret_index) {
     uint64_t chain = 0;
@@ -108,7 +108,7 @@ static tc_err find_index(struct pass *p, const struct archive_manifest *m, uint6
     return TC_OK;
 }
 
-/* at_ms UINT64_MAX: all of it. */
+/* An at_ms of UINT64_MAX rebuilds the whole log. */
 static struct reference *rebuild(const struct pass_env *env, uint64_t group_id, uint64_t at_ms,
                                  struct tc_buf *ret_problem) {
     struct archive_manifest m = {0};
@@ -118,8 +118,8 @@ static struct reference *rebuild(const struct pass_env *env, uint64_t group_id, 
         err = find_index(p, &m, at_ms, &p->index);
     archive_manifest_deinit(&m);
     if (err != TC_OK) {
-        tc_buf_append_str(ret_problem,
-                          err == TC_ENOTFOUND ? "nothing of it is archived" : tc_err_text(err));
+        tc_buf_append_str(ret_problem, err == TC_ENOTFOUND ? "nothing is archived for this group"
+                                                           : tc_err_text(err));
     } else {
         pass__archive(p);
         if (p->reference == NULL || reference_mark(p->reference).index != p->index)

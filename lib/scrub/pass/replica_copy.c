@@ -1,13 +1,15 @@
-/* A reference that starts from a replica, for a group that a damaged archive cannot rebuild.
+/* Builds a reference from a replica, for a group whose archive is too damaged to rebuild it.
  *
- * The rows are read while writes continue, so each one has its value of some moment after the
- * pass's mark. Log entries store whole rows, so replaying the archived log from that mark to a
- * second one leaves exactly the rows of the second mark. The result counts only if its sums and its
- * chain hash equal those of every replica. */
+ * The rows are read while writes continue, so each row has its value from some time after the run's
+ * scrub marker. Log entries store whole rows, so replaying the archived log from that marker to a
+ * second one yields exactly the rows at the second marker. The result is used only if its content
+ * checksums and chain hash equal those of every replica.
+ */
 #include "proto/bytes.h"
 #include "scrub/pass/archive_private.h"
 
-/* after: the last key so far; it is advanced. Returns TC_EEND after the last page. */
+/* Copy the rows that follow the key in `after`, and advance it. Return TC_EEND after the last page.
+ */
 static tc_err copy_page(struct pass *p, struct tc_buf *after) {
     Tercet__Pb__ScrubRowsRequest request = TERCET__PB__SCRUB_ROWS_REQUEST__INIT;
     request.group_id = p->group_id;
@@ -43,9 +45,9 @@ static tc_err copy_rows(struct pass *p) {
                           : err;
 }
 
-/* A time that no row is newer than: that of the newest write if the manifest knows it, else the
- * mark's. It is unknown in a group that has only its parents' rows, and in a segment that a restore
- * has cut, which is dated by its first write alone. */
+/* Return an upper bound for the time of every row: the time of the newest write if the manifest has
+ * it, or else that of the scrub marker. The manifest lacks it for a group that has only its
+ * parents' rows, and for a segment that a restore has truncated. */
 static uint64_t newest_write_ms(const struct pass *p, const struct archive_manifest *m) {
     const struct archive_snapshot_ref none = {0};
     const struct archive_snapshot_ref *snapshot =
@@ -58,7 +60,7 @@ static uint64_t newest_write_ms(const struct pass *p, const struct archive_manif
     }
     if (ms != 0)
         return ms;
-    return mark_ms != 0 ? mark_ms : p->env->wall_ms(p->env->user); /* old marks have no time */
+    return mark_ms != 0 ? mark_ms : p->env->wall_ms(p->env->user); /* old markers have no time */
 }
 
 static tc_err replay_to_second_mark(struct pass *p, struct archive_manifest *m) {

@@ -1,4 +1,4 @@
-/* Which objects of the archive were read, by group. */
+/* Records, for each group, which archive objects were verified recently. */
 #include "base/assert.h"
 #include "base/map.h"
 #include "scrub/pass/pass_private.h"

@@ -1,6 +1,6 @@
-/* The next snapshot of a group in the archive: the rows of a reference that was just found equal
- * to the replicas. Parts first, then the index that names them, then the manifest that names the
- * index: whatever comes between leaves objects that nobody reads. */
+/* Writes a group's next snapshot to the archive, from a reference that was just found equal to the
+ * replicas. The parts are written first, then the index that lists them, then the manifest that
+ * lists the index. A crash in between leaves only unreferenced objects. */
 #include "engine/archive/snapshot.h"
 
 #include "base/crc32c.h"
@@ -11,26 +11,28 @@
 #include <stdio.h>
 
 enum {
-    PART_BYTES = 8 * 1024 * 1024,  /* what a part may hold before the next one begins */
-    SEGMENT_BYTES_MIN = 64 * 1024, /* a small one costs requests and a place in the manifest too */
+    PART_BYTES = 8 * 1024 * 1024, /* a new part begins when the current one reaches this size */
+    /* Minimum counted size: a small segment also costs requests and a manifest entry. */
+    SEGMENT_BYTES_MIN = 64 * 1024,
     TRIES_MAX = 10,
 };
 
 struct writing {
     struct pass *p;
-    uint32_t part;        /* the one that is being filled */
-    uint64_t part_items;  /* in it */
-    struct tc_buf items;  /* their encoding */
-    struct tc_buf first;  /* its first key */
+    uint32_t part;        /* number of the current part */
+    uint64_t part_items;  /* items in the current part */
+    struct tc_buf items;  /* the encoded items of the current part */
+    struct tc_buf first;  /* first key of the current part */
     struct tc_buf object; /* scratch */
-    struct tc_buf parts;  /* references of those before it */
+    struct tc_buf parts;  /* encoded references to the completed parts */
     uint64_t item_count;
-    uint64_t bytes; /* of all part objects */
+    uint64_t bytes; /* total size of the completed parts */
 };
 
-/* ---- when */
+/* ---- deciding when a snapshot is due */
 
-/* A group that came from others is read together with all their archives until it has one. */
+/* A group created by a split or merge is due immediately, because until its first snapshot every
+ * rebuild must read the archives of all its ancestors. */
 static bool is_due(const struct pass *p, const struct archive_manifest *m) {
     const struct archive_snapshot_ref *newest =
         m->snapshot_count ? &m->snapshots[m->snapshot_count - 1] : NULL;
@@ -46,7 +48,7 @@ static bool is_due(const struct pass *p, const struct archive_manifest *m) {
            (newest == NULL || behind >= newest->bytes);
 }
 
-/* ---- the objects */
+/* ---- writing the objects */
 
 static tc_err put_part(struct writing *w) {
     struct pass *p = w->p;
@@ -138,9 +140,10 @@ static tc_err put_objects(struct pass *p, const struct archive_manifest *m,
     return err;
 }
 
-/* ---- the manifest */
+/* ---- updating the manifest */
 
-/* The archiver adds to it meanwhile; m becomes the newest one. */
+/* Add the snapshot to the manifest, retrying if the archiver updates the manifest concurrently. On
+ * return, m is the newest manifest. */
 static tc_err name_snapshot(struct pass *p, const struct archive_snapshot_ref *ref,
                             struct archive_manifest *m) {
     tc_err err = TC_EEXISTS;
@@ -148,7 +151,7 @@ static tc_err name_snapshot(struct pass *p, const struct archive_snapshot_ref *r
         archive_manifest_deinit(m);
         TC_TRY(pass__archive_log(p, p->group_id, m));
         if (archive_trim_is_waste(m, &(struct archive_waste){.first = ref->index, .parts = 1}))
-            return TC_ESTALE; /* another scrubber took it for one that nobody will finish */
+            return TC_ESTALE; /* another scrubber has marked the unfinished snapshot as garbage */
         TC_TRY(archive_manifest_add_snapshot(m, ref));
         TC_TRY(archive_tail_settle(p->env->store, m, /* compress= */ true));
         err = archive_manifest_store(p->env->store, m);
@@ -156,9 +159,9 @@ static tc_err name_snapshot(struct pass *p, const struct archive_snapshot_ref *r
     return err;
 }
 
-/* ---- one pass */
+/* ---- choosing the source */
 
-/* source: the pass whose reference is stored. */
+/* Store the reference of `source` as a snapshot, and record it in p's result. */
 static tc_err store_snapshot(struct pass *p, struct pass *source, struct archive_manifest *m) {
     struct archive_snapshot_ref ref;
     TC_TRY(put_objects(source, m, &ref));

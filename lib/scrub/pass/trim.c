@@ -1,12 +1,14 @@
-/* The archive does not grow for ever: what no wanted moment needs leaves the manifest, and its
- * objects are deleted by a later pass.
+/* Trims a group's archive. Objects that no retained restore point needs are removed from the
+ * manifest, and a later scrub run deletes them.
  *
- * Only a group whose copies were all found equal just now, the one from the archive among them, is
- * touched. So no replica is behind that could want old entries, and every snapshot that takes the
- * place of log has been read back. Whatever cannot be read or is not known means that all stays.
+ * A group is trimmed only if this run found all its copies equal, including the one rebuilt from
+ * the archive. That guarantees that no lagging replica needs old entries, and that every snapshot
+ * that replaces log has been read back. If anything is unreadable or unknown, everything is
+ * retained.
  *
- * A damaged archive is trimmed only if that removes every damaged object. Until then a restore
- * point may need the older objects to get around the damage. */
+ * A damaged archive is trimmed only if that removes every damaged object. Until then, a restore may
+ * need the older objects to bypass the damage.
+ */
 #include "engine/archive/trim.h"
 
 #include "engine/archive/snapshot.h"
@@ -18,14 +20,15 @@
 
 enum {
     TRIES_MAX = 10,
-    DELETED_MAX = 10000, /* of one pass; the next one goes on */
+    DELETED_MAX = 10000, /* per scrub run; the next run continues */
     REST_AFTER = 100,
 };
 
-/* One clock that runs ahead must not make the past older than it is. */
+/* The earlier and the later of the wall clock and the log's time. Using both prevents one fast
+ * clock from making objects look older than they are. */
 struct now {
-    uint64_t low_ms;  /* by which things are old */
-    uint64_t high_ms; /* by which they are new */
+    uint64_t low_ms;  /* used to compute ages */
+    uint64_t high_ms; /* used to date new garbage */
 };
 
 static struct now now_of(const struct pass *p) {
@@ -36,12 +39,12 @@ static struct now now_of(const struct pass *p) {
     return (struct now){behind ? wall_ms : log_ms, behind ? log_ms : wall_ms};
 }
 
-/* ---- objects that nobody needs */
+/* ---- deleting garbage */
 
 static tc_err delete_snapshot(struct pass *p, const struct archive_waste *w) {
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     archive_snapshot_key(p->group_id, w->first, key);
-    TC_TRY(objstore_remove(p->env->store, key)); /* it names the parts */
+    TC_TRY(objstore_remove(p->env->store, key)); /* first, because the index refers to the parts */
     for (uint32_t part = 0; part < w->parts; part++) {
         archive_part_key(p->group_id, w->first, part, key);
         TC_TRY(objstore_remove(p->env->store, key));
@@ -57,7 +60,8 @@ static tc_err delete_waste(struct pass *p, const struct archive_waste *w) {
     return objstore_remove(p->env->store, key);
 }
 
-/* Deleted first and forgotten then: whatever comes between, the next pass deletes them again. */
+/* Objects are deleted before they leave the manifest's garbage list. After a crash in between, the
+ * next run deletes them again. */
 static tc_err delete_due(struct pass *p, struct archive_manifest *m, const struct now *now,
                          const struct pass_wants *wants, uint64_t *ret_deleted) {
     size_t left = 0;
@@ -66,10 +70,10 @@ static tc_err delete_due(struct pass *p, struct archive_manifest *m, const struc
     for (size_t i = 0; i < m->waste_count; i++) {
         const struct archive_waste w = m->wastes[i];
         bool due = now->low_ms >= w.since_ms && now->low_ms - w.since_ms >= p->env->delete_after_ms;
-        /* A plan may name objects that the manifest has dropped, for example on an abandoned
+        /* A restore plan may pin objects that the manifest has dropped, for example on an abandoned
          * timeline. */
         due = due && !archive_extents_read(wants->pins, wants->pin_count, &w);
-        bool named = due && !archive_trim_may_delete(m, &w); /* then it is no waste */
+        bool named = due && !archive_trim_may_delete(m, &w); /* in use again, so not garbage */
         if (due && !named && err == TC_OK && *ret_deleted < DELETED_MAX) {
             err = delete_waste(p, &w);
             *ret_deleted += err == TC_OK;
@@ -86,12 +90,12 @@ static tc_err delete_due(struct pass *p, struct archive_manifest *m, const struc
     return err;
 }
 
-/* ---- objects that no manifest names */
+/* ---- objects that no manifest lists */
 
 struct leftovers {
     const struct archive_manifest *m;
-    uint64_t end;                   /* of its log */
-    struct archive_waste found[32]; /* another time it finds more */
+    uint64_t end;                   /* last index of the manifest's log */
+    struct archive_waste found[32]; /* a later run finds the rest */
     size_t count;
     char last[OBJSTORE_KEY_BYTES_MAX + 1];
 };
@@ -102,8 +106,8 @@ static void add(struct leftovers *l, const struct archive_waste *w) {
         l->found[l->count++] = *w;
 }
 
-/* Whoever writes a snapshot at this moment will not get it into the manifest, and writes another.
- */
+/* This may catch a snapshot that is being written. Its writer then fails to add it to the manifest,
+ * and writes another one later. */
 static void note_part(struct leftovers *l, uint64_t index, const char *part) {
     bool is_index = strcmp(part, "index") == 0;
     uint32_t parts = is_index ? 1 : (uint32_t)strtoul(part, NULL, 10) + 1;
@@ -114,8 +118,8 @@ static void note_part(struct leftovers *l, uint64_t index, const char *part) {
         add(l, &(struct archive_waste){.first = index, .last = index, .parts = parts});
 }
 
-/* Log is left by an archiver that was killed, or that another one was ahead of. Above the
- * manifest's end it may still be named. */
+/* Unlisted segments are left by an archiver that was killed or lost a race with another one. A
+ * segment beyond the end of the manifest may still be added, so it is left alone. */
 static void note_object(void *user, const char *key, uint64_t size_bytes) {
     struct leftovers *l = user;
     struct archive_waste w = {0};
@@ -152,14 +156,14 @@ static tc_err note_leftovers(struct pass *p, struct archive_manifest *m, const s
     return TC_OK;
 }
 
-/* ---- one pass */
+/* ---- trimming one group */
 
 static bool may_trim(const struct pass *p) {
     return p->env->wants && p->env->seen && p->reference && pass__is_clean(p, "vectors") &&
            pass__is_clean(p, "reference") && (pass__is_clean(p, "archive") || p->read_snapshot > 0);
 }
 
-/* TC_EEXISTS: somebody else has changed the manifest meanwhile. */
+/* Returns TC_EEXISTS if another process has changed the manifest concurrently. */
 static tc_err try_trim(struct pass *p, const struct pass_wants *wants, struct archive_manifest *m) {
     const struct now now = now_of(p);
     const struct archive_moments moments = {
@@ -180,7 +184,8 @@ static tc_err try_trim(struct pass *p, const struct pass_wants *wants, struct ar
     tc_err err = delete_due(p, m, &now, wants, &deleted);
     p->out->archive->deleted += deleted;
     changes = m->waste_count < wastes;
-    if (err == TC_OK && p->known.since_ms == 0) /* all of it was read: now and then */
+    /* Only in the occasional run that reads everything. */
+    if (err == TC_OK && p->known.since_ms == 0)
         err = note_leftovers(p, m, &now, &changes);
     if (err == TC_OK)
         changes |= archive_trim(m, &moments, p->read_snapshot, now.high_ms);
@@ -188,7 +193,7 @@ static tc_err try_trim(struct pass *p, const struct pass_wants *wants, struct ar
     return err != TC_OK ? err : stored;
 }
 
-/* What bundles have of the group is told too, but never taken away here. */
+/* Report the archive's statistics, including the group's bundled log, which is not trimmed here. */
 static void tell(struct pass *p, struct archive_manifest *m) {
     const struct archive_tails *t = p->env->tails;
     const struct archive_tail *tail = t ? archive_tails_find(t, p->group_id) : NULL;

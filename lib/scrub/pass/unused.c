@@ -12,7 +12,7 @@ static void marker_key(const char *name, char ret_key[OBJSTORE_KEY_BYTES_MAX + 1
     (void)snprintf(ret_key, OBJSTORE_KEY_BYTES_MAX + 1, UNUSED_PREFIX "%s", name);
 }
 
-/* 0: the marker is not valid. */
+/* Return the marker's time, or 0 if the marker is not valid. */
 static uint64_t marker_time(struct tc_slice marker, uint64_t state, uint64_t now_ms) {
     struct tc_reader r = tc_reader(marker);
     uint64_t since_ms = tc_reader_u64(&r), stored = tc_reader_u64(&r);

@@ -1,12 +1,12 @@
-/* unused: markers that record since when no record has referred to something in the archive.
+/* Markers that record since when the catalog has not referred to something in the archive.
  *
  * A restore point before that time may still need it, so garbage collection waits. The time is
- * stored in the archive because the wait is longer than the life of a scrubber process.
+ * stored in the archive because the wait can outlast a scrubber process.
  *
- *   unused/<name>   u64 time in ms since 1970 | u64 state; both little-endian
+ *   unused/<name>    u64 time in ms since 1970, u64 state; both little-endian
  *
- * `state` is whatever changes when the thing is used again, such as the last chain hash of a log.
- * A marker that is missing, damaged or of another state is written again, which only delays
+ * `state` is a value that changes when the data is used again, such as the last chain hash of a
+ * log. A marker that is missing, damaged or has another state is rewritten, which only delays
  * deletion.
  */
 #ifndef TC_SCRUB_PASS_UNUSED_H
@@ -20,9 +20,11 @@ enum {
     UNUSED_ANY_STATE = 0,
 };
 
-/* Get the time of the marker, after storing now_ms if there is no valid marker. A marker from the
- * future is not valid. ret_is_new: this call stored it.
- *   Errors   those of objstore */
+/* Get the marker's time. If there is no valid marker, first store one with now_ms and set
+ * *ret_is_new. A marker dated in the future is not valid.
+ *
+ * Errors  those of objstore
+ */
 TC_MUST_USE tc_err unused_since(struct objstore *store, const char *name, uint64_t state,
                                 uint64_t now_ms, uint64_t *ret_since_ms, bool *ret_is_new);
 /* Store or replace the marker. */

@@ -7,8 +7,9 @@
 #define DAMAGED TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED
 #define NOT_RUN TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN
 
-/* Only the leader logs a mark, so every replica is tried. TC_ENOTLEADER: all of them responded, and
- * none is the leader. A leader that resigns before the mark is committed returns TC_EUNKNOWN. */
+/* Only the leader can log a scrub marker, so try every replica. Return TC_ENOTLEADER if all
+ * responded and none is the leader. A leader that resigns before the marker is committed responds
+ * with TC_EUNKNOWN. */
 static tc_err request_mark(struct pass *p) {
     Tercet__Pb__ScrubMarkRequest request = TERCET__PB__SCRUB_MARK_REQUEST__INIT;
     request.group_id = p->group_id;
@@ -33,8 +34,9 @@ static tc_err request_mark(struct pass *p) {
     return err;
 }
 
-/* A leader that has just started is busy until it knows the cluster's time. A healthy group has no
- * leader for a few disk syncs whenever its leadership is transferred. */
+/* Return how long to retry after err. A leader that has just started is busy until it knows the
+ * cluster's time. A healthy group has no leader for a few disk syncs during a leadership transfer.
+ */
 static uint32_t mark_wait_ms(const struct pass *p, tc_err err) {
     if (err == TC_EBUSY)
         return PASS_DEADLINE_MS;
@@ -74,7 +76,7 @@ static tc_err ask_vector(struct pass *p, const struct pass_replica *r, struct tc
                      ret_reply);
 }
 
-/* A replica that has not applied the mark yet is asked again for a while. */
+/* Retry for up to apply_wait_ms while the replica has not applied the scrub marker. */
 static tc_err take_vector(struct pass *p, struct pass_replica *r) {
     struct tc_buf reply = {0};
     tc_err err = ask_vector(p, r, &reply);
@@ -94,7 +96,8 @@ static tc_err take_vector(struct pass *p, struct pass_replica *r) {
 void pass__vectors_take(struct pass *p) {
     tc_err err = pass__mark(p);
     if (p->index == 0) {
-        pass__check(p, "vectors", NOT_RUN, "no leader took the mark: %s", tc_err_text(err));
+        pass__check(p, "vectors", NOT_RUN, "no leader logged the scrub marker: %s",
+                    tc_err_text(err));
         return;
     }
     p->out->index = p->index;
@@ -108,7 +111,7 @@ void pass__vectors_take(struct pass *p) {
             (void)snprintf(missing, sizeof missing, "%s: %s", r->name, tc_err_text(err));
     }
     if (missing[0] != 0)
-        pass__check(p, "vectors", NOT_RUN, "not all replicas answered; %s", missing);
+        pass__check(p, "vectors", NOT_RUN, "not all replicas responded; %s", missing);
 }
 
 struct panel {
@@ -147,7 +150,7 @@ static void accuse(struct pass *p, const struct panel *panel, const struct judge
         pass__finding(p, reference ? "reference" : "vectors", panel->name[i],
                       "differs from the majority of %zu copies at index %" PRIu64 ": %s, %u of %u "
                       "buckets, %" PRIu64 " items",
-                      panel->count, p->index, v->other_log[i] ? "another log" : "same log",
+                      panel->count, p->index, v->other_log[i] ? "different log" : "same log",
                       v->bucket_count, BTREE_BUCKET_COUNT, panel->copy[i]->item_count);
     }
 }
@@ -163,7 +166,7 @@ void pass__vectors_judge(struct pass *p) {
     struct panel live = gather(p, false), all = gather(p, true);
     struct judge_verdict v;
     if (live.count == 0)
-        return; /* the check already says that and why it did not run */
+        return; /* the check already records why it did not run */
     p->out->items = live.copy[0]->item_count;
     judge_copies(live.copy, live.count, &v);
     conclude(p, "vectors", v.equal, live.count);

@@ -6,7 +6,7 @@
 
 enum {
     DIRTY_BYTES = 64 << 20,
-    ASK_ITEMS = 1000, /* between two questions whether to go on */
+    ASK_ITEMS = 1000, /* items between two calls of config.go_on */
 };
 
 #define MARK        'm'
@@ -76,10 +76,11 @@ static void close_tree(struct changes *c) {
         return;
     btree_close(c->tree);
     (void)snprintf(path, sizeof path, "%s/changes", c->config.env->dir);
-    TC_IGNORE(tc_fs_unlink(c->config.env->fs, path)); /* or the next one replaces it */
+    /* On failure, the next export replaces the file. */
+    TC_IGNORE(tc_fs_unlink(c->config.env->fs, path));
 }
 
-/* ---- both moments */
+/* ---- comparing the two points in time */
 
 struct walk {
     struct changes *c;
@@ -91,7 +92,7 @@ static tc_err go_on(struct walk *w) {
     return ++w->count % ASK_ITEMS || config->go_on(config->user) ? TC_OK : TC_ECLOSED;
 }
 
-/* A transaction may have been decided since, and its item not written even now. */
+/* The transaction may have been decided in the period even if its item has not been written yet. */
 static tc_err mark_locked(void *user, struct tc_slice key) {
     const struct walk *w = user;
     return changes__mark(w->c, key, &(struct changes_mark){0});
@@ -118,8 +119,9 @@ static tc_err keep_alternative(void *user, struct tc_slice key, struct tc_slice 
     return err;
 }
 
-/* What the log says of the item that is there; else a transaction's lock stands for it, and one
- * that is older than the period was decided in it. */
+/* Return the time of the change. Use the log's time if the log wrote this version of the item, or
+ * else the time of the transaction's lock. A lock from before the period was decided during it, so
+ * use the start of the period. */
 static uint64_t time_of(const struct changes *c, const struct changes_mark *m, struct tc_slice key,
                         struct tc_slice item) {
     if (m->written_us && m->hash == changes__hash(key, item))
@@ -165,7 +167,8 @@ static tc_err tell_new(void *user, struct tc_slice key, struct tc_slice item) {
     if (err == TC_OK)
         err = tell(w->c, &m, key, item);
     if (err == TC_OK)
-        err = btree_delete(w->c->tree, own_key(w->c, MARK, key)); /* what is left is gone */
+        /* The marks that remain belong to deleted items. */
+        err = btree_delete(w->c->tree, own_key(w->c, MARK, key));
     return err == TC_ENOTFOUND ? TC_OK : err;
 }
 
@@ -192,9 +195,9 @@ static tc_err tell_deleted(struct changes *c) {
     return err == TC_EEND ? TC_OK : err;
 }
 
-/* ---- all of it */
+/* ---- the whole comparison */
 
-/* The log is read first: of the items as they were, only those stay that may have changed. */
+/* Read the log first, so that only old items that may have changed need to be stored. */
 static tc_err read_before(struct changes *c) {
     const struct changes_config *config = &c->config;
     struct past *past = NULL;
@@ -214,7 +217,7 @@ tc_err changes_between(const struct changes_config *config, struct tc_buf *ret_w
     struct changes c = {.config = *config, .why = ret_why};
     struct walk w = {.c = &c};
     struct past *past = NULL;
-    /* The later moment first: it may have to be waited for. */
+    /* Open the later point first, because the archive may not have reached it yet. */
     tc_err err = past_open(config->env, config->nodes, config->to_ms, &past, ret_why);
     if (err == TC_OK)
         err = open_tree(&c);

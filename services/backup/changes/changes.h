@@ -1,12 +1,13 @@
-/* changes: what differs in a table between two moments, from the archive alone.
+/* Lists the items of a table that differ between two points in time, from the archive alone.
  *
- * The log between the moments says which items were written, and when; what they were is read from
- * the table as it stood at each moment (restore/past). So full exports and changes from there on
- * agree to the last transaction, whatever was split or merged in between. An item that was written
- * and is again as it was has not changed; one that came and went neither.
+ * The log between the two points shows which items were written, and when. Their values are read
+ * from the table's state at each point (lib/restore/past). A full export and the incremental
+ * exports that follow it therefore agree on every transaction, despite splits and merges. An item
+ * that ends up with its original value is not listed, nor is one that was created and deleted
+ * again.
  *
- * Threads: one; blocks. Memory: that of past, one segment of the log, and 64 MiB of a B-tree in a
- * scratch file, which holds what was written: the keys, and the items as they were before.
+ * Threads: one; calls block. Memory: that of reading a restore point, one log segment, and 64 MiB
+ * for a scratch B-tree that holds the written keys and their old items.
  */
 #ifndef TC_SERVICES_BACKUP_CHANGES_H
 #define TC_SERVICES_BACKUP_CHANGES_H
@@ -14,30 +15,33 @@
 #include "restore/past/past.h"
 
 struct change {
-    struct tc_slice item;  /* empty: it was deleted */
-    struct tc_slice old;   /* empty: it was not there */
+    struct tc_slice item;  /* the new item; empty: it was deleted */
+    struct tc_slice old;   /* the old item; empty: it did not exist */
     struct tc_slice keyed; /* some version of the item, for its key attributes; never empty */
-    uint64_t written_us;   /* the last time, Unix microseconds */
+    uint64_t written_us;   /* time of the last write, in Unix microseconds */
 };
 
-/* What changes are told to; an error ends the walk and is what changes_between returns. */
+/* Receives one change. An error stops the walk, and changes_between returns it. */
 typedef tc_err changes_visit(void *user, const struct change *c);
 
 struct changes_config {
     const struct pass_env *env;
     const struct pass_nodes *nodes;
     uint64_t table_id;
-    uint64_t from_ms; /* both to the end of that millisecond, as in past_open */
+    uint64_t from_ms; /* both times mean the end of that millisecond, as in past_open */
     uint64_t to_ms;
     changes_visit *visit;
-    bool (*go_on)(void *user); /* asked often; false: TC_ECLOSED */
+    bool (*go_on)(void *user); /* called often; false aborts the walk with TC_ECLOSED */
     void *user;
 };
 
-/* Every item that differs, each once, those that were deleted last. ret_why: as of past_open.
- *   Errors   TC_ENOTFOUND  the table was not there at one of the moments
- *            TC_ELIMIT     it had too many partitions
- *            TC_EFULL      the scratch file has no room; those of past_open and of visit */
+/* Visit every changed item once, with the deleted items last. ret_why is as in past_open.
+ *
+ * Errors  TC_ENOTFOUND  the table did not exist at one of the two times
+ *         TC_ELIMIT     the table had too many partitions
+ *         TC_EFULL      there is no space for the scratch file
+ *         those of past_open and of visit
+ */
 TC_MUST_USE tc_err changes_between(const struct changes_config *config, struct tc_buf *ret_why);
 
 #endif

@@ -1,4 +1,4 @@
-/* The log between two moments, as the archive has it: which items were written, and when. */
+/* Reads the archived log between two points in time to find which items were written, and when. */
 #include "backup/changes/changes_private.h"
 #include "base/assert.h"
 #include "base/crc32c.h"
@@ -12,17 +12,17 @@
 #include <stdlib.h>
 
 enum {
-    GROUPS_MAX = 4096, /* of one table, with what became of them */
+    GROUPS_MAX = 4096, /* per table, including successors from splits and merges */
     NS_PER_US = 1000,
     NS_PER_MS = 1000000,
 };
 
 struct log {
     struct changes *c;
-    uint64_t group_ids[GROUPS_MAX]; /* to be read, and before them those that were */
+    uint64_t group_ids[GROUPS_MAX]; /* queue of groups, including those already read */
     size_t count;
-    bool ends; /* in this segment, as past has it: by the times that the manifest names */
-    bool over; /* of the group: what follows was written later */
+    bool ends; /* according to the manifest, the period ends in this segment */
+    bool over; /* the rest of this group's log is after the period */
     struct tc_buf object, scratch;
 };
 
@@ -46,7 +46,7 @@ static tc_err add_groups(struct log *l, const uint64_t *group_ids, size_t count)
 
 static tc_err mark_lock(struct log *l, struct tc_slice key, struct tc_slice value, uint64_t us) {
     struct txn_lock lock;
-    if (value.len == 0) /* it is gone: what it stood for was written beside, or never */
+    if (value.len == 0) /* a lock release: a commit writes the item in the same entry */
         return TC_OK;
     if (txn_lock_decode(value, &lock) != TC_OK)
         return TC_ECORRUPT;
@@ -121,8 +121,8 @@ static tc_err read_segment(struct log *l, const struct archive_manifest *m,
     return TC_OK;
 }
 
-/* The newest segment with a write from before the period, for the log's end may stand behind that;
- * segments without a write have no time. */
+/* Start at the newest segment whose writes all precede the period, because the entry that ends the
+ * log may follow those writes. Segments without a write have no time. */
 static size_t first_segment(const struct archive_manifest *m, uint64_t from_ms) {
     size_t at = m->segment_count;
     while (at > 0 && (m->segments[at - 1].last_ms == 0 || m->segments[at - 1].last_ms > from_ms))
@@ -130,8 +130,8 @@ static size_t first_segment(const struct archive_manifest *m, uint64_t from_ms) 
     return at > 0 ? at - 1 : 0;
 }
 
-/* Log may have been trimmed away, but none with writes of the period: then a snapshot holds all
- * that was written in it. */
+/* Return true if no write of the period is missing before segment `at`. A trimmed gap is harmless
+ * if a snapshot from before the period covers it. */
 static bool follows(const struct archive_manifest *m, size_t at, uint64_t from_ms) {
     const struct archive_segment_ref *s = &m->segments[at];
     bool covered = at == 0 || s->first == m->segments[at - 1].last + 1;
@@ -162,7 +162,8 @@ static tc_err read_group(struct log *l, uint64_t group_id) {
         err = read_segments(l, &m);
     archive_manifest_deinit(&m);
     if (err != TC_OK && err != TC_ECLOSED)
-        tc_buf_printf(l->c->why, "the log of group %" PRIu64 ": %s", group_id, tc_err_text(err));
+        tc_buf_printf(l->c->why, "failed to read the log of group %" PRIu64 ": %s", group_id,
+                      tc_err_text(err));
     return err;
 }
 

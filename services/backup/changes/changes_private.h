@@ -1,33 +1,35 @@
-/* changes, private: what its files share. */
+/* The internal state and private functions of this module. */
 #ifndef TC_SERVICES_BACKUP_CHANGES_PRIVATE_H
 #define TC_SERVICES_BACKUP_CHANGES_PRIVATE_H
 
 #include "backup/changes/changes.h"
 #include "engine/btree/btree.h"
 
-/* Of an item that may have changed; its key stands in the scratch tree. */
+/* Stored in the scratch tree for each item that may have changed. */
 struct changes_mark {
-    uint64_t written_us; /* by the log: 0: not written */
-    uint64_t hash;       /* of what was written then */
-    uint64_t locked_us;  /* by a transaction that wrote it; 0: not locked in between */
+    uint64_t written_us; /* time of the last write in the log; 0: not written */
+    uint64_t hash;       /* hash of the item that was written then */
+    uint64_t locked_us;  /* when a transaction locked it for writing; 0: not in the period */
 };
 
 struct changes {
     struct changes_config config;
-    /* 'm' key: its changes_mark; 'o' key: the item as it was; 'a' key: as it may have been */
+    /* The key prefix selects the value: 'm' for the item's changes_mark, 'o' for the old item, and
+     * 'a' for an alternative version of the old item. */
     struct btree *tree;
     struct tc_buf key;
     struct tc_buf *why;
 };
 
-/* The item may differ. Times and hash that are not 0 take the place of those before. */
+/* Record that the item may have changed. Nonzero fields of `mark` replace the stored ones. */
 TC_MUST_USE tc_err changes__mark(struct changes *c, struct tc_slice key,
                                  const struct changes_mark *mark);
 uint64_t changes__hash(struct tc_slice key, struct tc_slice item);
 
-/* changes_log.c: mark all that was written to the table, which had these groups, and to
- * what became of them.
- *   Errors   TC_ECORRUPT  the log has holes; TC_ELIMIT */
+/* Mark every item that was written in the period, in d's groups and their successors.
+ *
+ * Errors  TC_ECORRUPT  the log has a gap; TC_ELIMIT
+ */
 TC_MUST_USE tc_err changes__read_log(struct changes *c, const Tercet__Pb__TableDescriptor *d);
 
 #endif

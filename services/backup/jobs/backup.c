@@ -1,7 +1,8 @@
-/* The life of a backup: it becomes available when the archive has every write up to its restore
- * point, then gets a restore plan, and a system backup finally expires.
+/* The lifecycle of a backup. It becomes available when the archive has every write up to its
+ * restore point, and then gets a restore plan. A system backup eventually expires.
  *
- * Backups of releases without restore plans are migrated by the same step that plans a new one. */
+ * Backups from releases without restore plans are migrated by the same step that plans a new one.
+ */
 #include "backup/jobs/jobs_private.h"
 #include "restore/plan/plan.h"
 #include "schema/recovery.h"
@@ -64,7 +65,7 @@ tc_err jobs__open_source(struct jobs *j, const Tercet__Pb__TableSource *s, struc
     return err;
 }
 
-/* What a step has found out. */
+/* The result of a step, to be written to the backup's record. */
 struct finding {
     char *damage; /* empty: none */
     char *plan;   /* NULL: no new plan */
@@ -89,8 +90,8 @@ static tc_err write_finding(struct jobs *j, struct job_record *r,
     return jobs__write(j, r, &b.base);
 }
 
-/* The scrubber may have recorded a test restore during a long step. If the plan has changed
- * instead, another worker was faster. */
+/* Retry if the scrubber has recorded a test restore during a long step. If the plan has changed
+ * instead, another worker finished first, and this result is dropped. */
 static tc_err record_finding(struct jobs *j, struct job_record *r,
                              const Tercet__Pb__BackupRecord *b, const struct finding *f) {
     tc_err err = write_finding(j, r, b, f);
@@ -162,7 +163,7 @@ static void advance(struct jobs *j, struct job_record *r, const Tercet__Pb__Back
     tc_buf_deinit(&why);
 }
 
-/* A restore that began before the expiry may finish. */
+/* Delete an expired backup, unless a restore from it is still in progress. */
 static void expire(struct jobs *j, const struct job_record *r, const Tercet__Pb__BackupRecord *b) {
     struct tc_arena arena;
     struct catalog_records tables = {0};

@@ -10,7 +10,7 @@
 #include <string.h>
 
 enum {
-    RETRY_BUDGET_MS = 300000, /* of one request; after that, the job starts again from scratch */
+    RETRY_BUDGET_MS = 300000, /* per request; after that, the job starts again from scratch */
 };
 
 static bool wait_to_retry(void *user, uint32_t delay_ms, const char *why) {
@@ -33,7 +33,7 @@ bool jobs_check_buckets(const char *buckets, const char *allowed, struct tc_buf 
     return false;
 }
 
-/* The path without links, followed by a slash. Its last parts need not exist. */
+/* Append the path with symbolic links resolved, and a slash. Its last components need not exist. */
 static void resolve(const char *path, struct tc_buf *ret_path) {
     char existing[PATH_MAX], real[PATH_MAX] = "";
     (void)snprintf(existing, sizeof existing, "%s%s", path[0] == '/' ? "" : "./", path);
@@ -49,7 +49,7 @@ static void resolve(const char *path, struct tc_buf *ret_path) {
     }
 }
 
-/* A location as text that ends with a slash, so that a location inside it has it as a prefix. The
+/* Normalize a location to text that ends with a slash, so that containment is a prefix test. The
  * endpoint of a URL is left out, because one server can have many names. */
 static void normalize(const char *location, struct tc_buf *ret_text) {
     size_t len = strcspn(location, "?");
@@ -59,8 +59,8 @@ static void normalize(const char *location, struct tc_buf *ret_text) {
         resolve(location, ret_text);
 }
 
-/* Find the prefix of the archive in the bucket at `location`, which is empty if the archive is
- * elsewhere. False: the whole bucket belongs to the archive. */
+/* Find the archive's prefix within the bucket at `location`. The prefix is empty if the archive is
+ * elsewhere. Return false if the whole bucket belongs to the archive. */
 static bool find_archive(const char *archive_url, const char *location,
                          char ret_prefix[TRANSFER_NAME_BYTES_MAX + 1]) {
     struct tc_buf archive = {0}, bucket = {0};
@@ -130,6 +130,6 @@ tc_err jobs__bucket(struct jobs *j, const char *bucket, bool create,
 
 const char *jobs__bucket_code(tc_err err, const char *why, const char *other) {
     return err == TC_EAUTH               ? "S3AccessDenied"
-           : strstr(why, "NoSuchBucket") ? "S3NoSuchBucket" /* the server's own code */
+           : strstr(why, "NoSuchBucket") ? "S3NoSuchBucket" /* the S3 server's code */
                                          : other;
 }

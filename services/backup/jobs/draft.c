@@ -42,7 +42,7 @@ tc_err draft_resume(const struct draft *d, const Tercet__Pb__ExportRecord *e,
 struct cleaning {
     const struct draft *draft;
     struct tc_slice listed;
-    struct tc_buf names; /* to remove, each with a final zero */
+    struct tc_buf names; /* names to remove, each terminated by a zero byte */
 };
 
 static void collect(void *user, const char *name, uint64_t size_bytes) {

@@ -1,9 +1,9 @@
-/* draft: the commit point of an export.
+/* Drafts are the commit point of an export.
  *
  * A bucket has no fencing, so a worker that lost its lease may still write any file that it was
  * about to write. That is harmless if every name has only one possible content. Data files are
  * named by their content. For the manifests, a worker saves its list of data files as a draft and
- * commits the draft's name to the export's record; all workers then write the manifests from that
+ * commits the draft's name to the export's record. All workers then write the manifests from that
  * draft.
  */
 #ifndef TC_SERVICES_BACKUP_JOBS_DRAFT_H
@@ -14,7 +14,7 @@
 
 struct draft {
     struct transfer_place *place;
-    char dir[2 * TRANSFER_NAME_BYTES_MAX]; /* of the export in the place, with a final slash */
+    char dir[2 * TRANSFER_NAME_BYTES_MAX]; /* the export's directory, with a trailing slash */
 };
 
 void draft_init(struct draft *d, struct transfer_place *place, const char *prefix, const char *id);

@@ -1,5 +1,5 @@
-/* A table as it stood at a moment, or what changed in it between two, as the files that DynamoDB
- * exports. */
+/* Exports a table at a point in time, or its changes between two points, in DynamoDB's file format.
+ */
 #include "transfer/export.h"
 #include "backup/changes/changes.h"
 #include "backup/jobs/draft.h"
@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define GZIP_LEVEL 1 /* a third of the default's time, for files a tenth larger */
+#define GZIP_LEVEL 1 /* a third of the default level's time, for files a tenth larger */
 #define ARN        "arn:aws:dynamodb:%s:000000000000:table/%s"
 
 struct exporting {
@@ -20,10 +20,10 @@ struct exporting {
     struct transfer_place *place;
     struct transfer_export *out;
     struct draft draft;
-    const char *code; /* of a failure */
+    const char *code; /* API failure code; empty: none */
     struct tc_buf why;
     struct item_builder key_builder;
-    struct tc_buf keys; /* of the item that changed */
+    struct tc_buf keys; /* primary key of the changed item */
 };
 
 static tc_err note_place(struct exporting *x, tc_err err) {
@@ -50,7 +50,7 @@ static tc_err add_item(void *user, struct tc_slice key, struct tc_slice item) {
     return add(user, &(struct transfer_record){.item = item});
 }
 
-/* The item's primary key, as an item. */
+/* Store the item's primary key attributes in x->keys, encoded as an item. */
 static tc_err find_keys(struct exporting *x, struct tc_slice item) {
     const Tercet__Pb__TableDescriptor *d = x->e->table;
     struct item_value v;
@@ -185,7 +185,8 @@ static void end(struct exporting *x, tc_err err) {
         draft_clean(&x->draft, x->out);
 }
 
-/* Storage nodes, the archive and the bucket may recover, and so may the disk of scratch files. */
+/* Return true if the job should be retried: storage nodes, the archive, the bucket and the scratch
+ * disk may all recover. */
 static bool may_pass(tc_err err, const char *code) {
     const enum tc_err_class class = tc_err_class(err);
     return code[0] == 0 && err != TC_OK && err != TC_ECLOSED &&
@@ -203,7 +204,7 @@ void jobs__export(struct jobs *j, struct job_record *r, Tercet__Pb__ExportRecord
     }
     if (may_pass(err, x.code)) {
         DAEMON_WARN(
-            j->config.log, "export waits: table=%s why=\"%.*s\"", e->table->name,
+            j->config.log, "export will be retried: table=%s why=\"%.*s\"", e->table->name,
             TC_SLICE_ARGS(x.why.len ? tc_buf_slice(&x.why) : tc_slice_str(tc_err_text(err))));
     } else if (err != TC_ECLOSED) {
         if (x.code[0] == 0)

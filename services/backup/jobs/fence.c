@@ -1,8 +1,10 @@
-/* Fill tickets: how a worker makes sure that no Fill of an earlier worker is applied after its own.
+/* Fill tickets ensure that no Fill request of an earlier worker is applied after those of its
+ * successor.
  *
  * A partition's leader accepts only its newest ticket. A worker gets a ticket first and confirms
- * its job's record afterwards. A successor raises the version of that record before it asks for a
- * ticket, so either the confirmation fails or the successor's ticket is the newer one. */
+ * its job's record afterwards. A successor increments the version of that record before it requests
+ * a ticket, so either the confirmation fails or the successor's ticket is the newer one.
+ */
 #include "backup/jobs/runner_private.h"
 #include "proto/bytes.h"
 

@@ -1,5 +1,5 @@
-/* Waiting for followers after a load, so that the first eventually consistent reads of the new
- * table see all of its items. */
+/* Waits for followers after a load, so that the first eventually consistent reads of the new table
+ * see all of its items. */
 #include "backup/jobs/jobs_private.h"
 
 enum {

@@ -1,5 +1,6 @@
-/* Import a new table's items from files in a bucket. Invalid rows are counted and reported, and the
- * table keeps the other rows. Any other failure deletes the table, unless a retry can succeed. */
+/* Imports a new table's items from files in a bucket. Invalid rows are counted and reported, and
+ * the table keeps the other rows. Any other failure deletes the table, unless a retry can succeed.
+ */
 #include "backup/jobs/jobs_private.h"
 #include "backup/jobs/loader.h"
 #include "base/assert.h"
@@ -13,20 +14,20 @@
 #include <stdlib.h>
 
 enum {
-    ATTRIBUTES_MAX = 128, /* keys of the table and of its indexes */
+    ATTRIBUTES_MAX = 128, /* key attributes of the table and its indexes */
     HEADER_MAX = 4096,
-    LOGGED_MAX = 100, /* bad rows that the log tells one by one ... */
-    TOLD_MAX = 5,     /* ... and whoever asks about the import */
+    LOGGED_MAX = 100, /* invalid rows that are logged individually */
+    TOLD_MAX = 5,     /* invalid rows that the import's failure message lists */
     TELL_MS = 5000,
 };
 
-#define INVALID_ROWS      "ItemValidationError" /* the only failure that leaves the table */
+#define INVALID_ROWS      "ItemValidationError" /* the only failure that keeps the table */
 #define INVALID_ROWS_TEXT "Some of the items failed validation checks and were not imported"
-#define BAD_FILE          "InvalidInputFile" /* unreadable, or not as its manifest records */
-/* Files of several exports lie in one folder, in no order. */
+#define BAD_FILE          "InvalidInputFile" /* unreadable, or does not match its manifest */
+/* Incremental exports are rejected, because their files would be read in no particular order. */
 #define CHANGE                                                                                     \
-    "a change, of an incremental export: `tercet import` puts these upon a table, one export "     \
-    "after the other"
+    "the row is a change from an incremental export; use `tercet import` to apply incremental "    \
+    "exports to a table in order"
 
 struct importing {
     struct jobs *jobs;
@@ -35,16 +36,16 @@ struct importing {
     const Tercet__Pb__TableDescriptor *table;
     struct index_schema schema;
     struct loader *loader;
-    struct transfer_tally *tally; /* of the rows that were given to the loader */
+    struct transfer_tally *tally; /* count and checksum of the rows given to the loader */
     struct transfer_place *place;
     struct transfer_found found;
     struct transfer_attribute attributes[ATTRIBUTES_MAX];
     size_t attribute_count;
     struct tc_slice *header;
     uint64_t told_ms;
-    const char *code; /* of a permanent failure; empty otherwise */
+    const char *code; /* API code of a permanent failure; empty otherwise */
     struct tc_buf why;
-    struct tc_buf bad; /* the first rows that were */
+    struct tc_buf bad; /* descriptions of the first invalid rows */
     struct tc_buf key;
 };
 
@@ -105,7 +106,7 @@ static void note_bad(struct importing *x, const char *file, uint64_t line, const
     }
     for (size_t i = 0; i < text.len; i++)
         if (text.data[i] == '"')
-            text.data[i] = '\''; /* it would end the log's value */
+            text.data[i] = '\''; /* a double quote would end the value in the log line */
     if (x->i->errors++ < LOGGED_MAX)
         DAEMON_WARN(x->jobs->config.log, "row not imported: table=%s why=\"%.*s\"", x->table->name,
                     TC_SLICE_ARGS(tc_buf_slice(&text)));
@@ -218,7 +219,7 @@ static tc_err find_files(struct importing *x) {
     struct transfer_found *f = &x->found;
     tc_err err = transfer_find(x->place, x->i->prefix, f);
     if (err == TC_ENOTFOUND && x->i->prefix[0] == 0 && !f->has_manifest)
-        return TC_OK; /* an empty bucket makes an empty table, a prefix that nothing has is wrong */
+        return TC_OK; /* an empty bucket gives an empty table; an unmatched prefix is an error */
     if (err != TC_OK) {
         tc_buf_append_str(&x->why, f->why[0] ? f->why : transfer_place_why(x->place, err));
         return note_source(x, err, f->why, err == TC_ECORRUPT ? BAD_FILE : "S3NoSuchKey");
@@ -248,9 +249,9 @@ static tc_err read_all(struct importing *x) {
     return loader_finish(x->loader, &expected);
 }
 
-/* ---- the end: of reading, on record; then the table serves, with what is good; then it is told */
+/* ---- finishing: record the end of reading, release the table, record the final state */
 
-/* From now on nothing is loaded again: somebody may write to the table soon. */
+/* Record the end of reading. No attempt loads items after this, because clients may soon write. */
 static tc_err put_on_record(struct importing *x, tc_err err) {
     Tercet__Pb__ImportRecord *i = x->i;
     i->taken_items = x->loader ? loader_count(x->loader) : 0;
@@ -259,7 +260,7 @@ static tc_err put_on_record(struct importing *x, tc_err err) {
     tc_buf_append_u8(&x->why, 0);
     if (err == TC_OK && i->errors > 0) {
         tc_buf_append_str(&x->bad,
-                          i->errors > TOLD_MAX ? "; the log of tercet-backup has more" : "");
+                          i->errors > TOLD_MAX ? "; see the log of tercet-backup for more" : "");
         tc_buf_append_u8(&x->bad, 0);
         i->failure_code = strdup(INVALID_ROWS);
         if (asprintf(&i->failure_text, INVALID_ROWS_TEXT "%s", (const char *)x->bad.data) < 0)
@@ -297,7 +298,7 @@ void jobs__import_end(struct jobs *j, struct job_record *r, Tercet__Pb__ImportRe
     if (d && (dropped || d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING))
         return; /* autoadmin makes it ACTIVE, or deletes it */
     i->state = failed ? TERCET__PB__JOB_STATE__JOB_FAILED : TERCET__PB__JOB_STATE__JOB_DONE;
-    TC_IGNORE(jobs__write(j, r, &i->base)); /* or it is looked at again */
+    TC_IGNORE(jobs__write(j, r, &i->base)); /* on failure, the step is retried */
 }
 
 static bool may_pass(const struct importing *x, tc_err err) {
@@ -310,7 +311,8 @@ void jobs__import(struct jobs *j, struct job_record *r, Tercet__Pb__ImportRecord
                   struct job_record *table, Tercet__Pb__TableDescriptor *d) {
     struct importing x = {
         .jobs = j, .record = r, .i = i, .table = d, .code = "", .told_ms = jobs__now_ms(j)};
-    i->read_bytes = i->read_items = i->taken_items = i->errors = 0; /* it begins anew */
+    /* Each attempt starts from scratch. */
+    i->read_bytes = i->read_items = i->taken_items = i->errors = 0;
     tc_err err = loader_open(j, d, &x.loader);
     if (err == TC_OK)
         err = jobs__bucket(j, i->bucket, /* create= */ false, &x.place, &x.code, &x.why);

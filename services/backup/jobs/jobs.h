@@ -1,11 +1,11 @@
-/* jobs: runs the backups, restores, exports and imports that routers record in the system tables
- * (proto/recovery.proto, TableSource in table.proto).
+/* Runs the backups, restores, exports and imports that routers record in the system tables
+ * (proto/recovery.proto, and TableSource in table.proto).
  *
- * Any number of processes may run jobs. A lease for each long job selects the worker, but
- * correctness does not depend on it: every record write is conditional, and a worker that starts a
- * restore, export or import first raises the version of its record, which fences earlier workers.
- * An interrupted job starts again from the beginning. docs/internals/protocols/jobs.md has the
- * protocol.
+ * Any number of processes may run jobs. A job lease selects the worker for each long job, but
+ * correctness does not depend on it. Every record write is conditional, and a worker that starts a
+ * restore, export or import first increments the version of its record, which fences earlier
+ * workers. An interrupted job starts again from the beginning. See
+ * docs/internals/protocols/jobs.md.
  *
  * Threads: one scans for jobs, one renews leases, JOBS_QUICK_WORKERS run quick steps and
  * options.workers run long ones. The functions below may be called from any thread.
@@ -84,8 +84,8 @@ bool jobs_check_buckets(const char *buckets, const char *allowed, struct tc_buf 
 
 /* Errors: TC_EINVAL (archive URL), TC_EIO (scratch directory), TC_EUNAVAILABLE (no thread) */
 TC_MUST_USE tc_err jobs_start(const struct jobs_config *config, struct job_runner **ret_runner);
-/* jobs_halt asks the threads to end, jobs_stop waits for them, and jobs_free frees a stopped
- * runner. The functions further below work until jobs_free. NULL is a no-op for all three. */
+/* jobs_halt signals the threads to stop, jobs_stop waits for them, and jobs_free frees a stopped
+ * runner. The functions below work until jobs_free. NULL is a no-op for all three. */
 void jobs_halt(struct job_runner *r);
 void jobs_stop(struct job_runner *r);
 void jobs_free(struct job_runner *r);

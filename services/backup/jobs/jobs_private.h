@@ -1,4 +1,4 @@
-/* jobs, private: what its files share. */
+/* The state of a job worker, and the private functions that the individual jobs use. */
 #ifndef TC_SERVICES_BACKUP_JOBS_PRIVATE_H
 #define TC_SERVICES_BACKUP_JOBS_PRIVATE_H
 
@@ -13,7 +13,7 @@
 
 #include <pthread.h>
 
-/* A record that a job is about. */
+/* The system table record that describes a job. */
 struct job_record {
     const char *kind;
     struct tc_slice name;
@@ -38,8 +38,8 @@ struct jobs {
     char dir[TC_FS_PATH_MAX]; /* for scratch files */
     struct pass_env env;
     struct catalog_stores stores;
-    struct catalog catalog;  /* of stores, once some are known */
-    struct pass_nodes nodes; /* their responses at the start of the attempt */
+    struct catalog catalog;  /* connection to `stores`, once any are known */
+    struct pass_nodes nodes; /* NodeInfo responses from the start of the attempt */
     enum job_need serves;    /* the kind of step that this worker runs */
     bool restore_failed;     /* set by jobs__restore for the event that ends the attempt */
 
@@ -49,7 +49,7 @@ struct jobs {
     bool started;
     bool connected;
     bool moved;        /* the catalog still uses an earlier list of stores */
-    uint64_t found_ms; /* latest refresh of that list */
+    uint64_t found_ms; /* when that list was last refreshed */
     uint64_t cpu_ns;   /* this thread's CPU time at the start of the attempt */
     bool low_priority;
     struct job *job; /* NULL: idle */
@@ -62,24 +62,26 @@ struct jobs {
 /* Return true if this worker may continue: it has not lost its lease and is not shutting down.
  * Blocks while the lease is unconfirmed. Cheap enough to call in a loop; counts as progress. */
 bool jobs__go_on(struct jobs *j);
-/* Write the message if the record is as it was read; r has the new version then. */
+/* Write the record if its version is still r->version, and update r->version. */
 TC_MUST_USE tc_err jobs__write(struct jobs *j, struct job_record *r,
                                const ProtobufCMessage *message);
-/* Delete the record if it is as it was read. Errors: those of catalog_delete. */
+/* Delete the record if its version is still r->version. Errors: those of catalog_delete. */
 TC_MUST_USE tc_err jobs__delete(struct jobs *j, const struct job_record *r);
 uint64_t jobs__now_ms(const struct jobs *j);
 /* Refresh the list of storage nodes that the catalog uses. */
 void jobs__find_stores(struct jobs *j);
 
 /* ---- followers.c */
-/* Wait up to two seconds until the table's followers have applied what its leaders have. */
+/* Wait up to two seconds for the table's followers to catch up with their leaders. */
 void jobs__await_followers(struct jobs *j, const Tercet__Pb__TableDescriptor *d);
 
 /* ---- fence.c */
-/* Get the ticket that this worker's Fill requests to a group's leader must carry. It invalidates
- * every Fill that is still in flight.
- *   Errors   TC_ECLOSED  the job's record has changed, and jobs__go_on is false from now on;
- *            those of the call and of the catalog */
+/* Get the ticket that this worker's Fill requests to a group's leader must carry. A new ticket
+ * invalidates every Fill that is still in flight.
+ *
+ * Errors  TC_ECLOSED  the job's record has changed; jobs__go_on returns false from now on
+ *         those of the call and of the catalog
+ */
 TC_MUST_USE tc_err jobs__fill_ticket(struct jobs *j, const char *addr, uint64_t group_id,
                                      uint64_t *ret_ticket);
 
@@ -91,25 +93,28 @@ enum job_need jobs__backup_needs(const Tercet__Pb__BackupRecord *b, uint64_t now
 TC_MUST_USE tc_err jobs__open_source(struct jobs *j, const Tercet__Pb__TableSource *s,
                                      struct past **ret_past, struct tc_buf *ret_why);
 
-/* ---- one file each. Done or failed, the record says so; else they come again. */
+/* Run one step of a job. Success or permanent failure is written to the record. If the record shows
+ * neither, the step is retried later. */
 void jobs__restore(struct jobs *j, struct job_record *r, Tercet__Pb__TableDescriptor *d);
 void jobs__backup(struct jobs *j, struct job_record *r, Tercet__Pb__BackupRecord *b);
 void jobs__export(struct jobs *j, struct job_record *r, Tercet__Pb__ExportRecord *e);
-/* table: the record of its new table. */
+/* `table` and d are the record of the table that the import fills. */
 void jobs__import(struct jobs *j, struct job_record *r, Tercet__Pb__ImportRecord *i,
                   struct job_record *table, Tercet__Pb__TableDescriptor *d);
-/* For an import whose ended_ms says that nothing more is read: let its table serve, then tell the
- * end. To be called until the record's state is one of an end. d: NULL if the table is gone. */
+/* Finish an import that has stopped reading (ended_ms is set): release its table, then record the
+ * final state. Call this until the record has a final state. d is NULL if the table is gone. */
 void jobs__import_end(struct jobs *j, struct job_record *r, Tercet__Pb__ImportRecord *i,
                       struct job_record *table, Tercet__Pb__TableDescriptor *d);
 
 /* ---- buckets.c */
-/* Open the bucket that an export or import names. Its requests are retried for five minutes after
- * transient failures. ret_code, ret_why: of a failure, as the API reports it. */
+/* Open the bucket of an export or import. Requests to it are retried for five minutes after
+ * transient failures. On failure, ret_code and ret_why receive the API's failure code and message.
+ */
 TC_MUST_USE tc_err jobs__bucket(struct jobs *j, const char *bucket, bool create,
                                 struct transfer_place **ret_place, const char **ret_code,
                                 struct tc_buf *ret_why);
-/* What the API calls a failure there; other: if nothing tells. why is what the place said. */
+/* Return the API's failure code for a bucket error with message `why`, or `other` if none applies.
+ */
 const char *jobs__bucket_code(tc_err err, const char *why, const char *other);
 
 #endif

@@ -1,4 +1,4 @@
-/* For each kind of record: which step it needs, and how that step is started. */
+/* Determines which step each kind of job record needs, and starts that step. */
 #include "backup/jobs/runner_private.h"
 
 #include "scrub/pass/owner.h"
@@ -61,13 +61,13 @@ struct job_step jobs__step(enum job_kind kind, const ProtobufCMessage *message, 
     return import_step((const Tercet__Pb__ImportRecord *)message);
 }
 
-/* ---- running it */
+/* ---- running the step */
 
 static void ask_nodes(struct jobs *j) {
     pass_nodes_ask(&j->env, j->stores.addrs, j->stores.count, &j->nodes);
 }
 
-/* Raise the record's version, so that no earlier worker can still report the job as finished while
+/* Increment the record's version, so that no earlier worker can report the job as finished while
  * this one is writing items or files. */
 static bool begin_fenced(struct jobs *j, struct job_record *r, const ProtobufCMessage *message) {
     if (jobs__write(j, r, message) != TC_OK)
@@ -76,8 +76,8 @@ static bool begin_fenced(struct jobs *j, struct job_record *r, const ProtobufCMe
     return true;
 }
 
-/* Table and group ids repeat between clusters, so another cluster's archive would yield its items.
- */
+/* Table and group IDs are not unique across clusters. Without this check, a job could read another
+ * cluster's items from a misconfigured archive. */
 static bool owns_archive(struct jobs *j) {
     struct tc_buf why = {0};
     tc_err err = j->store ? pass_owns_archive(&j->env, &j->nodes, &why) : TC_OK;

@@ -16,7 +16,8 @@
 
 enum {
     RENEW_MS = PLAN_LEASE_RENEW_NS / 1000000,
-    VALID_MS = (PLAN_LEASE_NS - PLAN_LEASE_RENEW_NS) / 1000000, /* ends before others take over */
+    /* Ends before another worker may take over. */
+    VALID_MS = (PLAN_LEASE_NS - PLAN_LEASE_RENEW_NS) / 1000000,
     SWEEP_MS = 30000, /* a lease that is unchanged for this long is deleted */
 };
 
@@ -28,8 +29,9 @@ static tc_err put(struct jobs *j, const char *kind, struct tc_slice name, struct
 
 /* ---- the gate */
 
-/* Make sure that the gate is ours and that its version rose after this call began.
- * Errors: TC_EBUSY (an old scrubber has it; with may_take, only while that scrubber renews it). */
+/* Acquire or renew the gate, so that its version has increased since this call began. If may_take
+ * is set, take it over from an old scrubber that has stopped renewing it.
+ * Errors: TC_EBUSY (an old scrubber holds the gate). */
 static tc_err hold_gate(struct jobs *j, bool may_take, struct tc_arena *arena) {
     struct job_runner *r = j->runner;
     struct system_record gate;
@@ -51,7 +53,7 @@ static tc_err hold_gate(struct jobs *j, bool may_take, struct tc_arena *arena) {
     return tc_slice_eq(gate.data, GATE_HOLDER) ? TC_OK : TC_EBUSY;
 }
 
-/* ---- a worker's side */
+/* ---- taking and releasing a lease */
 
 /* A table name can be as long as a record name, so the lease is named by a hash. Two jobs whose
  * names collide merely run one after the other. */
@@ -75,8 +77,8 @@ static tc_err take(struct jobs *j, struct job_lease *lease, struct tc_arena *are
         return TC_EBUSY;
     lease->valid_until_ms = jobs__mono_ms() + VALID_MS;
     TC_TRY(hold_gate(j, /* may_take= */ true, arena));
-    /* A new lease starts at a random version, so that a delayed write of a deleted lease's holder
-     * does not match it. */
+    /* A new lease starts at a random version, so that a delayed write from the holder of a deleted
+     * lease cannot match it. */
     uint64_t version = found.version ? found.version + 1 : (nonce >> 16) + 1;
     tc_err err = put(j, SYSTEM_KIND_JOB, name, tc_slice_str(lease->holder), version, found.version);
     *ret_takeover = found.version != 0;
@@ -126,7 +128,8 @@ void jobs__lease_release(struct jobs *j) {
     tc_err err = TC_ESTALE;
     set_lease(j, &(struct job_lease){0});
     tc_arena_init(&arena, JOBS_ARENA_BYTES);
-    /* One renewal may be in flight. A lease that cannot be deleted expires and is swept. */
+    /* Try twice, because one renewal may be in flight. A lease that cannot be deleted expires, and
+     * the keeper removes it. */
     for (int tries = 0; tries < 2 && err == TC_ESTALE; tries++) {
         err = read_own(j, &lease, &arena, &found);
         if (err == TC_OK)
@@ -135,7 +138,7 @@ void jobs__lease_release(struct jobs *j) {
     tc_arena_deinit(&arena);
 }
 
-/* ---- the keeper */
+/* ---- the keeper thread */
 
 static void record_renewal(struct jobs *worker, const struct job_lease *lease, tc_err err,
                            uint64_t began_ms) {

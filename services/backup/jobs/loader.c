@@ -15,47 +15,47 @@
 enum {
     BATCH_ITEMS = 100,
     BATCH_BYTES = 1 << 20,
-    PIECES = 100, /* written to a node that serves clients before a whole batch is tried again */
-    ALL_BYTES = 64 << 20, /* of all batches, whatever the number of partitions */
+    PIECES = 100, /* small requests sent to a busy node before a full batch is tried again */
+    ALL_BYTES = 64 << 20, /* limit for all batches together, however many partitions there are */
     CALL_MS = 10000,
-    BUSY_MS = 5, /* between two questions whether it has time */
+    BUSY_MS = 5, /* retry delay while a node is busy */
     LOST_MS = 500,
     LOST_MAX = 600, /* five minutes without a leader */
 };
 
 struct batch {
     struct tc_buf bytes;
-    size_t ends[BATCH_ITEMS * 2]; /* of keys and items in bytes */
+    size_t ends[BATCH_ITEMS * 2]; /* end offsets of the keys and items in `bytes` */
     size_t count;
-    bool rising; /* each key is above the one before */
+    bool rising; /* the keys are in ascending order */
 };
 
-/* A partition of the table. While one batch is written there, the next one is filled. */
+/* A partition of the table. While one batch is being written to it, the next one is filled. */
 struct part {
     uint64_t group_id;
-    const char *addr; /* of its leader; borrowed from stores */
+    const char *addr; /* address of its leader; borrowed from jobs.stores */
     struct tc_buf start, end;
     struct batch batches[2];
-    struct batch *next; /* is being filled */
-    struct call *call;  /* writes the other one; NULL: none is under way */
-    size_t call_count;  /* items in it */
-    uint64_t ticket;    /* for its leader's Fill */
+    struct batch *next; /* the batch that is being filled */
+    struct call *call;  /* the request that writes the other batch; NULL: none in flight */
+    size_t call_count;  /* items in that request */
+    uint64_t ticket;    /* the Fill ticket from its leader */
     bool has_ticket;
-    size_t pieces; /* the next calls have few items: the node serves clients, too */
+    size_t pieces; /* number of upcoming requests to keep small, because the node serves clients */
 };
 
 struct loader {
     struct jobs *jobs;
     const Tercet__Pb__TableDescriptor *table;
-    struct part *parts; /* the table is not reshaped while it is being filled */
+    struct part *parts; /* fixed: the table is not split or merged while it is loaded */
     size_t part_count;
-    size_t at;    /* the one that the last item was for */
-    size_t bytes; /* in all batches */
+    size_t at;    /* partition of the previous item */
+    size_t bytes; /* total size of all batches */
     uint64_t written;
     struct tc_buf why;
 };
 
-/* ---- where the table's partitions are led */
+/* ---- finding the partitions' leaders */
 
 static struct part *part_of(const struct loader *l, uint64_t group_id) {
     for (size_t i = 0; i < l->part_count; i++)
@@ -76,7 +76,7 @@ static void take_replica(struct loader *l, const char *addr, const Tercet__Pb__R
     tc_buf_append_slice(&part->end, proto_slice(p->end));
 }
 
-/* TC_EUNAVAILABLE: some are not led now. */
+/* Return TC_EUNAVAILABLE if a partition has no leader. */
 static tc_err find_leaders(struct loader *l) {
     struct jobs *j = l->jobs;
     struct pass_nodes nodes;
@@ -180,7 +180,7 @@ static void pack(const struct part *p, const struct batch *b, size_t first, size
     proto_append(out, &req.base);
 }
 
-/* Of the items that are left, so many go into the next call. */
+/* Return how many of the `left` remaining items go into the next request. */
 static size_t next_count(struct part *p, size_t left) {
     size_t max = p->pieces > 0 ? STORE_FILL_SERVING : BATCH_ITEMS;
     p->pieces -= p->pieces > 0;
@@ -203,7 +203,8 @@ static tc_err begin(const struct loader *l, struct part *p, const struct batch *
     return err;
 }
 
-/* TC_EUNSUPPORTED: the leader runs an older release, which has left items out. */
+/* Wait for the response to the request in flight. TC_EUNSUPPORTED means that the leader runs an
+ * older release and has dropped items. */
 static tc_err end(struct loader *l, struct part *p) {
     struct tc_buf reply = {0};
     tc_err err = bell_call_end(p->call, &reply);
@@ -236,11 +237,11 @@ static tc_err rejected(struct loader *l, const struct part *p, tc_err err) {
     return err == TC_EUNSUPPORTED ? TC_EUNAVAILABLE : err;
 }
 
-/* Until they are written. The call for the first of them may be under way. */
+/* Write the items, retrying as needed. The request for the first of them may be in flight. */
 static tc_err write_all(struct loader *l, struct part *p, const struct batch *b, size_t first,
                         size_t count);
 
-/* The same with one call, unless the node wants fewer. */
+/* Write the items in one request, or in several if the node rejects it as too large. */
 static tc_err write_items(struct loader *l, struct part *p, const struct batch *b, size_t first,
                           size_t count) {
     for (int lost = 0;;) {
@@ -251,7 +252,7 @@ static tc_err write_items(struct loader *l, struct part *p, const struct batch *
             return TC_ECLOSED;
         if (err == TC_OK)
             return TC_OK;
-        if (err == TC_ELIMIT && count > 1) { /* the rows of its indexes do not fit either */
+        if (err == TC_ELIMIT && count > 1) { /* too large together with their index rows */
             TC_TRY(write_all(l, p, b, first, count / 2));
             return write_all(l, p, b, first + count / 2, count - count / 2);
         }
@@ -279,7 +280,7 @@ static struct batch *other(struct part *p) {
     return p->next == &p->batches[0] ? &p->batches[1] : &p->batches[0];
 }
 
-/* The batch that is under way is written, and empty. */
+/* Finish writing the batch in flight, and empty it. */
 static tc_err settle(struct loader *l, struct part *p) {
     struct batch *b = other(p);
     tc_err err = write_all(l, p, b, 0, b->count);
@@ -289,14 +290,14 @@ static tc_err settle(struct loader *l, struct part *p) {
     return err;
 }
 
-/* The next batch is on its way. */
+/* Finish the batch in flight and start sending the next one. */
 static tc_err flush(struct loader *l, struct part *p) {
     TC_TRY(settle(l, p));
     if (!jobs__go_on(l->jobs)) /* another worker may have finished this table by now */
         return TC_ECLOSED;
     struct batch *b = p->next;
     p->next = other(p);
-    if (b->count > 0) /* what fails is tried again when it is waited for */
+    if (b->count > 0) /* a failure is retried when the batch is finished */
         TC_IGNORE(begin(l, p, b, 0, next_count(p, b->count)));
     return TC_OK;
 }
@@ -310,7 +311,7 @@ static tc_err flush_all(struct loader *l) {
     return err;
 }
 
-/* The later one of two items with one key counts, so they must not be in one batch. */
+/* Of two items with the same key the later one must win, so they cannot share a batch. */
 static bool has_key(struct batch *b, struct tc_slice key) {
     if (b->count == 0)
         b->rising = true;

@@ -1,10 +1,10 @@
-/* loader: writes the initial items of a table that is CREATING, and verifies what the table stores.
+/* Writes the initial items of a table that is CREATING, and verifies what the table stores.
  *
- * While a table is CREATING, it takes no client writes, cannot have TTL enabled, and is neither
+ * While a table is CREATING, it accepts no client writes, cannot have TTL enabled, and is neither
  * split nor merged. Its content therefore depends only on the loader. A job that is restarted
  * writes the same items again.
  *
- * Threads: the job's. Memory: at most 64 MB of batches.
+ * Threads: the job's thread only. Memory: at most 64 MB of batches.
  */
 #ifndef TC_SERVICES_BACKUP_JOBS_LOADER_H
 #define TC_SERVICES_BACKUP_JOBS_LOADER_H
@@ -21,11 +21,14 @@ TC_MUST_USE tc_err loader_open(struct jobs *j, const Tercet__Pb__TableDescriptor
                                struct loader **ret);
 void loader_free(struct loader *l); /* NULL is a no-op */
 
-/* Add items in any order; of two items with one key, the later one stays. An item that is not valid
- * for an index is stored and left out of that index. Waits while storage nodes are busy.
- *   Errors   TC_ECLOSED       the job must stop
- *            TC_EUNAVAILABLE  the job should be retried later
- *            TC_EINVAL, TC_ELIMIT  the table cannot store an item */
+/* Add an item. Items may come in any order; of two with the same key, the later one wins. An item
+ * that is not valid for an index is stored and left out of that index. The call blocks while
+ * storage nodes are busy.
+ *
+ * Errors  TC_ECLOSED            the job must stop
+ *         TC_EUNAVAILABLE       the job should be retried later
+ *         TC_EINVAL, TC_ELIMIT  the table cannot store an item
+ */
 TC_MUST_USE tc_err loader_add(struct loader *l, struct tc_slice key, struct tc_slice item);
 /* Write the remaining items, read the table's item count and checksum from the leaders of its
  * partitions, and compare them with the expected ones.
@@ -34,7 +37,8 @@ TC_MUST_USE tc_err loader_finish(struct loader *l, const struct transfer_checksu
 
 /* The number of puts that storage nodes have acknowledged. */
 uint64_t loader_count(const struct loader *l);
-/* Why a call failed, for operators. Empty if none has, or if it failed with TC_ECLOSED. */
+/* Return the reason for the last failure, for operators. It is empty if no call has failed, or if
+ * the error was TC_ECLOSED. */
 struct tc_slice loader_why(const struct loader *l);
 
 #endif

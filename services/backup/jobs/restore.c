@@ -1,4 +1,4 @@
-/* A table that is to hold what another one held at a moment. */
+/* Restores a backup or a point in time into a new table. */
 #include "backup/jobs/jobs_private.h"
 #include "backup/jobs/loader.h"
 #include "base/assert.h"
@@ -7,8 +7,8 @@
 #include <stdlib.h>
 
 enum {
-    TELL_MS = 5000, /* how far it is */
-    READS_MAX = 3,  /* of a source that fails its checksums: the fault may be in transit */
+    TELL_MS = 5000, /* interval between progress updates */
+    READS_MAX = 3,  /* reads of a source that fails its checksums; the fault may be in transit */
     REREAD_MS = 1000,
 };
 
@@ -17,11 +17,11 @@ struct restoring {
     struct job_record *record;
     Tercet__Pb__TableDescriptor *table;
     struct loader *loader;
-    struct transfer_checksum read; /* of the source's items, each of which is visited once */
+    struct transfer_checksum read; /* checksum of the source's items; each is visited once */
     uint64_t told_ms;
 };
 
-/* Its own words live in the message's memory. */
+/* Write the restore's state to the table's record. The message owns its copy of `problem`. */
 static tc_err tell(struct restoring *r, Tercet__Pb__SourceState state, const char *problem) {
     Tercet__Pb__TableSource *s = r->table->source;
     char *before = s->problem, *now = strdup(problem);
@@ -89,8 +89,7 @@ static bool is_final(tc_err err) {
            err == TC_ECORRUPT;
 }
 
-/* Errors of writing the record are ignored: the table then stays FILLING, and the job runs again.
- */
+/* A failure to write the record is ignored: the table stays FILLING, and the job runs again. */
 static void report(struct restoring *r, tc_err err, const char *why, uint64_t took_ms) {
     const Tercet__Pb__TableDescriptor *d = r->table;
     struct daemon_log *log = r->jobs->config.log;

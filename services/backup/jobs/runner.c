@@ -1,10 +1,10 @@
-/* The threads of one process: starting and stopping them, and handing jobs to workers. */
+/* Starts and stops the job threads of one process, and hands jobs to workers. */
 #include "backup/jobs/runner_private.h"
 #include "base/assert.h"
 
 #include <stdlib.h>
 
-/* ---- events; the lock is held */
+/* ---- events */
 
 static void report(struct job_runner *r, struct jobs_event event) {
     const struct jobs *oldest = NULL;

@@ -1,5 +1,5 @@
-/* jobs, private: the state that the threads of one process share, and the scheduling code's
- * functions. The code of the jobs themselves needs only jobs_private.h. */
+/* The state that the job threads of one process share, and the scheduling functions. The individual
+ * jobs need only jobs_private.h. */
 #ifndef TC_SERVICES_BACKUP_JOBS_RUNNER_PRIVATE_H
 #define TC_SERVICES_BACKUP_JOBS_RUNNER_PRIVATE_H
 
@@ -22,13 +22,13 @@ struct job_runner {
     size_t worker_count;
 
     pthread_mutex_t lock; /* guards what follows, and the job and lease of each worker */
-    pthread_cond_t work[JOB_NEED_LONG + 1]; /* by need: a job is due */
+    pthread_cond_t work[JOB_NEED_LONG + 1]; /* signaled when a job is due; one per job_need */
     struct job_queue queue;
     bool stopping;
     bool enabled;
-    uint64_t scanned_ms;    /* latest scan in which every read succeeded; 0: none */
-    tc_err scan_err;        /* of the latest scan */
-    struct plan_lease gate; /* the global lease of released scrubbers, as last seen */
+    uint64_t scanned_ms;    /* time of the last scan without a failed read; 0: none */
+    tc_err scan_err;        /* result of the last scan */
+    struct plan_lease gate; /* last seen state of the global lease (see lease.c) */
     uint64_t gate_shut_ms;  /* no long job starts before this time */
 };
 
@@ -36,8 +36,8 @@ struct job_runner {
 
 /* Monotonic time. */
 uint64_t jobs__mono_ms(void);
-/* Create the state of one thread. number > 0 makes it a worker, which has the archive and a scratch
- * directory. Errors: those of jobs_start. */
+/* Create the state of one thread. If number > 0, the thread is a worker and gets an archive
+ * connection and a scratch directory. Errors: those of jobs_start. */
 TC_MUST_USE tc_err jobs__new(struct job_runner *r, enum job_need serves, size_t number,
                              struct jobs **ret);
 /* Close the connections. Call it before RPC stops. */
@@ -45,7 +45,7 @@ void jobs__disconnect(struct jobs *j);
 void jobs__free(struct jobs *j); /* NULL is a no-op */
 /* Make j->catalog usable, and refresh the list of storage nodes every few seconds. */
 TC_MUST_USE tc_err jobs__connect(struct jobs *j);
-/* Run one attempt of j->job. ret_next is what its record needs afterwards. */
+/* Run one attempt of j->job, and set *ret_next to the step that its record needs afterwards. */
 enum job_outcome jobs__attempt(struct jobs *j, struct job_step *ret_next);
 
 /* ---- runner.c */
@@ -65,11 +65,11 @@ struct job_kind_info {
 
 extern const struct job_kind_info jobs__kinds[JOB_KINDS];
 
-/* Decode a record. NULL: it is damaged. */
+/* Decode a record. Return NULL if it is damaged. */
 ProtobufCMessage *jobs__unpack(enum job_kind kind, struct tc_slice data);
-/* Return the step that the record needs; none if message is NULL. */
+/* Return the step that the record needs. A NULL message needs none. */
 struct job_step jobs__step(enum job_kind kind, const ProtobufCMessage *message, uint64_t now_ms);
-/* Run that step. The record shows whether it succeeded. */
+/* Run the step that the record needs. The record afterwards shows whether it succeeded. */
 void jobs__run(struct jobs *j, enum job_kind kind, struct job_record *r, ProtobufCMessage *message);
 
 /* ---- scan.c */

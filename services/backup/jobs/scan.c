@@ -14,13 +14,13 @@
 enum {
     TICK_MS = 200,
     RECENT_MS = 5000,       /* age of the records that count as new */
-    REGISTRATION_MS = 5000, /* between checks of the registration */
-    FALLBACK_MS = 1000,     /* the same, while a scrubber runs the jobs */
+    REGISTRATION_MS = 5000, /* interval between checks of the registration */
+    FALLBACK_MS = 1000,     /* that interval while a scrubber runs the jobs */
 };
 
 static const struct {
-    uint32_t recent_ms; /* between scans for new records; 0: names do not begin with a time */
-    uint32_t full_ms;   /* between full scans */
+    uint32_t recent_ms; /* interval between scans for new records; 0: names have no time */
+    uint32_t full_ms;   /* base interval between full scans */
     uint32_t per_record_ms;
 } intervals[JOB_KINDS] = {
     [JOB_KIND_BACKUP] = {TICK_MS, 5000, 10},
@@ -48,9 +48,9 @@ static void log_fallback(const struct scan *s, bool enabled) {
                     "registered: help=\"%s\"",
                     "start tercet-backup to move them out of the scrubber");
     else
-        DAEMON_INFO(s->jobs->config.log,
-                    "leaving jobs to tercet-backup, which has registered: help=\"%s\"",
-                    "if it was removed for good, restart the scrubber with --jobs always");
+        DAEMON_INFO(
+            s->jobs->config.log, "leaving jobs to tercet-backup, which has registered: help=\"%s\"",
+            "if tercet-backup was removed permanently, restart the scrubber with --jobs always");
 }
 
 /* The registration has no expiry. A scrubber that took over from a daemon that is merely down might

@@ -1,4 +1,4 @@
-/* What a runner reports to the admin endpoint. */
+/* Reports the runner's readiness, statistics and status to the admin endpoint. */
 #include "backup/jobs/runner_private.h"
 #include "core/json/json.h"
 
@@ -49,7 +49,7 @@ struct jobs_stats jobs_stats(struct job_runner *r) {
     return stats;
 }
 
-/* Leaves the object open. */
+/* Append the job as a JSON object, without the closing brace. */
 static void json_job(struct tc_buf *out, const struct job *job, bool first) {
     tc_buf_printf(out, "%s{\"kind\":\"%s\",\"record\":", first ? "" : ",",
                   jobs__kinds[job->kind].name);

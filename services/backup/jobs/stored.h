@@ -1,7 +1,7 @@
-/* stored: the item count and checksum of one partition, read from its leader one page at a time.
+/* Reads the item count and checksum of one partition from its leader, one page at a time.
  *
  * The leader computes them (/tercet.Storage/FillChecksum). A storage node of release 3817545 lacks
- * that method, so its items are read with strongly consistent range requests and summed here.
+ * that method, so its items are read with strongly consistent range requests and checksummed here.
  */
 #ifndef TC_SERVICES_BACKUP_JOBS_STORED_H
 #define TC_SERVICES_BACKUP_JOBS_STORED_H
@@ -25,8 +25,10 @@ struct stored {
 };
 
 /* Read the next page from the leader at addr. After an error nothing has been added, and the call
- * may be repeated, also with another leader.
- *   Errors   TC_ETHROTTLED, TC_EBUSY  retry shortly; others: look for the leader again */
+ * may be retried, even with another leader.
+ *
+ * Errors  TC_ETHROTTLED, TC_EBUSY  retry shortly; after other errors, find the leader again
+ */
 TC_MUST_USE tc_err stored_next(struct stored *s, const char *addr);
 void stored_deinit(struct stored *s);
 

@@ -11,8 +11,8 @@
 #include <time.h>
 
 enum {
-    FIND_MS = 5000,            /* between refreshes of the list of storage nodes */
-    LOW_PRIORITY_CPU_MS = 500, /* a long job that has used more CPU yields to everything else */
+    FIND_MS = 5000,            /* interval between refreshes of the list of storage nodes */
+    LOW_PRIORITY_CPU_MS = 500, /* a long job drops to the lowest priority after this much CPU */
     QUICK_WAIT_MS = 3000,      /* a quick step that has to wait longer is retried instead */
     UNCONFIRMED_POLL_MS = 50,
 };
@@ -25,7 +25,7 @@ uint64_t jobs__now_ms(const struct jobs *j) {
     return tc_wall_ms(tc_clock_wall((struct tc_clock *)(uintptr_t)&j->clock.clock));
 }
 
-/* ---- what jobs call */
+/* ---- services for the individual jobs */
 
 static uint64_t own_cpu_ns(void) {
     struct timespec t = {0};

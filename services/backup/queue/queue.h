@@ -1,4 +1,4 @@
-/* job_queue: the jobs that one process knows to be unfinished, and which of them runs next.
+/* The queue of jobs that one process knows to be unfinished. It decides which job runs next.
  *
  * Quick jobs and long jobs have separate workers, so neither kind waits for the other. Within each
  * kind, background jobs come last and leave one worker free, unless there is only one. A background
@@ -19,7 +19,7 @@ enum {
     JOB_QUEUE_RETRY_QUICK_MAX_MS = 5000,
     JOB_QUEUE_RETRY_LONG_MAX_MS = 60000,
     JOB_QUEUE_FAILING_MS = 10000,
-    JOB_QUEUE_LEASED_MS = 500,       /* between checks of a job that another process runs */
+    JOB_QUEUE_LEASED_MS = 500,       /* poll interval for a job that another process runs */
     JOB_QUEUE_RECOVERED_MS = 600000, /* an attempt that lasts this long is no longer failing */
 };
 
@@ -45,8 +45,8 @@ struct job {
     uint64_t due_ms;         /* earliest start of the next attempt */
     uint64_t failing_ms;     /* when the first of these failures happened */
     uint64_t began_ms;       /* start of the running attempt */
-    uint64_t active_ms;      /* its latest sign of life; the caller updates this */
-    struct plan_lease watch; /* another process's lease; belongs to the worker that took the job */
+    uint64_t active_ms;      /* when the attempt last made progress; the caller updates this */
+    struct plan_lease watch; /* observed lease of another process; owned by the job's worker */
 };
 
 enum job_outcome {
@@ -74,7 +74,7 @@ bool job_queue_finish(struct job_queue *q, struct job *job, enum job_outcome out
                       const struct job_step *next, uint64_t now_ms);
 /* Forget every job that is not running. */
 void job_queue_drop_waiting(struct job_queue *q);
-/* Return how long the job has been failing, or running without a sign of life. */
+/* Return how long the job has been failing, or running without progress. */
 uint64_t job_stalled_ms(const struct job *job, uint64_t now_ms);
 
 #endif

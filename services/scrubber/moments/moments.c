@@ -16,13 +16,13 @@ enum {
     PAGE_MAX = 64,
 };
 
-/* ---- what nodes vouch for */
+/* ---- computing the restore point */
 
 static bool is_first_of_zone(const struct moments_node *nodes, size_t i) {
     for (size_t k = 0; k < i; k++)
         if (nodes[i].zone[0] && strcmp(nodes[k].zone, nodes[i].zone) == 0)
             return false;
-    return true; /* one that is not known may be any: it counts for itself */
+    return true; /* a node in an unknown zone counts as a zone of its own */
 }
 
 static bool zone_is_silent(const struct moments_node *nodes, size_t count, size_t first) {
@@ -66,14 +66,14 @@ static void note(void *user, const char *key, uint64_t size_bytes) {
     (void)size_bytes;
     if (sscanf(key, PREFIX "%20" SCNu64 "%n", &ms, &used) != 1 || key[used] != 0 || ms == 0)
         return;
-    if (p->count == PAGE_MAX) { /* the newest ones count */
+    if (p->count == PAGE_MAX) { /* keep the newest ones */
         memmove(&p->ms[0], &p->ms[1], sizeof p->ms - sizeof p->ms[0]);
         p->count--;
     }
     p->ms[p->count++] = ms;
 }
 
-/* In rising order; of very many the newest. */
+/* List the newest PAGE_MAX restore points in ascending order. */
 static tc_err list(struct objstore *store, struct page *ret) {
     char after[KEY_BYTES] = "";
     *ret = (struct page){0};
@@ -93,7 +93,7 @@ static tc_err forget(struct objstore *store, uint64_t ms) {
     return objstore_remove(store, key);
 }
 
-/* Those that an earlier scrubber left. */
+/* Adopt the newest restore point that an earlier scrubber left, and delete the others. */
 static tc_err take_over(struct objstore *store, struct moments_kept *kept) {
     struct page p;
     TC_TRY(list(store, &p));
@@ -133,7 +133,7 @@ tc_err moments_go_back(struct objstore *store, uint64_t ms) {
     TC_TRY(list(store, &p));
     if (p.count == 0)
         return TC_OK;
-    /* First the one that counts from now on, lest there be none. */
+    /* Store the new restore point first, so that one exists at all times. */
     if (p.ms[p.count - 1] > ms)
         TC_TRY(objstore_put(store, key, TC_SLICE_LIT(TEXT)));
     for (size_t i = p.count; i-- > 0 && p.ms[i] > ms;)

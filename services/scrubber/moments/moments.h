@@ -1,16 +1,15 @@
-/* moments: up to when the archive has everything that was written to any group.
+/* The latest restore point: the time up to which the archive has every write of every group.
  *
- * A quiet group's archive ends long ago, and so does that of a group whose last seconds are
- * missing: from the archive of the groups alone nobody can tell one from the other. So the moment
- * up to which all of them are whole is an object of its own, "moments/<ms, 20 digits>", written
- * every few seconds by the scrubber (shell_moment.h). `tercet restore` brings a cluster back to the
- * newest one.
+ * The archived logs alone do not show this time. A log that ends early may belong to a quiet group,
+ * or may be missing its last seconds. The scrubber (shell_moment.h) therefore stores the time every
+ * few seconds as the object "moments/<ms, 20 digits>". `tercet restore` restores a cluster to the
+ * newest of these.
  *
- * Every storage node says up to when the archive has what is in its own logs. An acknowledged write
- * is in the logs of two zones at least, so one zone may be silent. Not covered: a group that just
- * then has a single member, on a silent node.
+ * Each storage node reports up to what time its own logs are archived. An acknowledged write is in
+ * the logs of at least two zones, so one zone may be unreachable. This does not cover a group whose
+ * only member is on an unreachable node at that time.
  *
- * Threads: one, with the store; blocks. Memory: the caller's.
+ * Threads: one per object store; calls block. Memory: the caller's.
  */
 #ifndef TC_SERVICES_SCRUBBER_MOMENTS_H
 #define TC_SERVICES_SCRUBBER_MOMENTS_H
@@ -27,24 +26,30 @@ enum {
 struct objstore;
 
 struct moments_node {
-    char zone[MOMENTS_ZONE_BYTES]; /* "": not known, it has never answered */
-    uint64_t archived_ms;          /* 0: it is silent, or does not know */
+    char zone[MOMENTS_ZONE_BYTES]; /* "": not known, because the node has never responded */
+    uint64_t archived_ms;          /* 0: the node is unreachable or does not know */
 };
 
-/* The newest moment that these nodes vouch for; 0: none. */
+/* Return the latest restore point that the nodes' reports prove, or 0 if there is none. */
 uint64_t moments_of(const struct moments_node *nodes, size_t count);
 
-/* Of the last two moments written and still there; zeroed, it begins with those of before. */
+/* The two newest stored restore points, oldest first. If the struct is zeroed, moments_put first
+ * loads the newest one from the archive. */
 struct moments_kept {
     uint64_t ms[2];
 };
-/* Store a moment, and remove those before the last one.
- *   Errors   those of objstore; it may be tried again */
+/* Store a restore point, and delete all older ones except the previous one.
+ *
+ * Errors  those of objstore; the call may be retried
+ */
 TC_MUST_USE tc_err moments_put(struct objstore *store, uint64_t ms, struct moments_kept *kept);
-/* The newest one on record.
- *   Errors   TC_ENOTFOUND; those of objstore_list */
+/* Get the newest stored restore point.
+ *
+ * Errors  TC_ENOTFOUND; those of objstore_list
+ */
 TC_MUST_USE tc_err moments_newest(struct objstore *store, uint64_t *ret_ms);
-/* The log ends at ms from now on: no later moment is whole. Errors: those of objstore */
+/* Make ms the latest restore point by deleting all later ones, because the log now ends there.
+ * Errors  those of objstore */
 TC_MUST_USE tc_err moments_go_back(struct objstore *store, uint64_t ms);
 
 #endif

@@ -15,8 +15,8 @@ enum {
 
 struct wants__table {
     uint64_t table_id;
-    uint64_t window_ms; /* 0: without recovery */
-    uint64_t since_ms;  /* recovery is on since then */
+    uint64_t window_ms; /* 0: point-in-time recovery is disabled */
+    uint64_t since_ms;  /* when point-in-time recovery was enabled */
 };
 
 enum reason {
@@ -154,7 +154,7 @@ void wants_check_plans(struct wants *w, bool (*is_readable)(void *user, const ch
     }
 }
 
-/* ---- answers */
+/* ---- queries */
 
 bool wants_names_plan(const struct wants *w, const char *key) {
     return tc_map_get(&w->plans, tc_slice_str(key)) != NULL;

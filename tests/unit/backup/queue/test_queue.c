@@ -1,4 +1,4 @@
-/* The order of jobs, the worker that is kept free, backoff and stall time. */
+/* Tests the job queue: ordering, the worker that is kept free, backoff and stall time. */
 #include "backup/queue/queue.h"
 
 #include <setjmp.h>

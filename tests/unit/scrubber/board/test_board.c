@@ -1,4 +1,4 @@
-/* The board of results, and the scrub thread's way of waiting. */
+/* Tests the result board, progress reporting, and the scrub thread's interruptible waits. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -37,7 +37,7 @@ static int teardown(void **state) {
     return 0;
 }
 
-/* Through the wire form, so that every pointer is one that free_unpacked may free. */
+/* Build a result by packing and unpacking it, so that free_unpacked can free it. */
 static Tercet__Pb__ScrubGroup *group(uint64_t group_id, uint64_t ended_ms, bool damaged) {
     Tercet__Pb__ScrubCheck check = TERCET__PB__SCRUB_CHECK__INIT, *checks[] = {&check};
     Tercet__Pb__ScrubFinding finding = TERCET__PB__SCRUB_FINDING__INIT, *findings[] = {&finding};
@@ -108,13 +108,13 @@ static void the_job_under_way_is_shown(void **state) {
 static void json_is_escaped(void **state) {
     struct world *w = *state;
     board_post_take(w->board, group(5, 100, true), PASS_DEEP);
-    board_problem(w->board, TC_SLICE_LIT("no answer from storage \"x\""));
+    board_problem(w->board, TC_SLICE_LIT("no response from storage \"x\""));
     assert_true(json_has(w->board, "a \\\"quoted\\\" reason\\u000a"));
-    assert_true(json_has(w->board, "\"problem\":\"no answer from storage \\\"x\\\"\""));
+    assert_true(json_has(w->board, "\"problem\":\"no response from storage \\\"x\\\"\""));
     assert_true(json_has(w->board, "\"key\":\"ab01\""));
 }
 
-/* A group that is gone is forgotten after a whole pass, and only then. */
+/* A deleted group is dropped only after a run in which all nodes responded. */
 static void groups_are_forgotten_with_care(void **state) {
     struct world *w = *state;
     board_post_take(w->board, group(1, 100, true), PASS_DEEP);
@@ -134,7 +134,7 @@ static Tercet__Pb__ScrubGroup *group_at(uint64_t group_id, uint64_t index, uint6
     return g;
 }
 
-/* Nothing was written since: the result stands, is not forgotten, and at last grows too old. */
+/* The result of an idle group stays valid and on the board until it is too old. */
 static void a_clean_result_stands_while_nothing_is_written(void **state) {
     struct world *w = *state;
     assert_false(board_keep(w->board, 1, PASS_QUICK, 7, 150, 1000));
@@ -147,7 +147,7 @@ static void a_clean_result_stands_while_nothing_is_written(void **state) {
     assert_false(board_keep(w->board, 1, PASS_DEEP, 8, 150, 1000)); /* written to */
     assert_false(board_keep(w->board, 1, PASS_DEEP, 0, 150, 1000)); /* not known to be idle */
     assert_false(board_keep(w->board, 1, PASS_DEEP, 7, 1100, 1000));
-    assert_false(board_keep(w->board, 2, PASS_DEEP, 7, 150, 1000)); /* damage is looked at again */
+    assert_false(board_keep(w->board, 2, PASS_DEEP, 7, 150, 1000)); /* damage is rechecked */
     assert_true(board_keep(w->board, 3, PASS_QUICK, 7, 150, 1000));
     assert_false(board_keep(w->board, 3, PASS_DEEP, 7, 150, 1000)); /* no deep result yet */
     board_pass_ended(w->board, PASS_DEEP, mark);
@@ -182,7 +182,7 @@ static void the_stop_ends_every_wait(void **state) {
     bell_unref(b);
 }
 
-/* The answer comes after the waiter has gone: nobody leaks, nobody touches freed memory. */
+/* A response that arrives after the caller has left causes no leak and no use after free. */
 static void an_abandoned_call_cleans_up(void **state) {
     (void)state;
     struct rpc *rpc = NULL;
@@ -243,7 +243,7 @@ static void what_goes_on_is_shown(void **state) {
     progress_next(&p, 102);
     shows(&p, 1, 102, "", 0);
     progress_end(&p);
-    progress_begin(&p, /* demanded= */ true, 3); /* nothing of the last one is left */
+    progress_begin(&p, /* demanded= */ true, 3); /* resets the previous run */
     shows(&p, 0, 0, "", 0);
     progress_deinit(&p);
 }

@@ -1,4 +1,4 @@
-/* An archive written by hand: the logs of a few groups, of which none lives any more. */
+/* A test archive that is built entry by entry. None of its groups exists on a node. */
 #ifndef TC_TESTS_SCRUBBER_LOGS_H
 #define TC_TESTS_SCRUBBER_LOGS_H
 
@@ -24,7 +24,7 @@ enum {
 
 struct logs_group {
     struct archive_manifest m;
-    struct tc_buf entries; /* since the last segment */
+    struct tc_buf entries; /* entries since the last segment */
     struct archive_segment segment;
     struct paxos_mark at;
 };
@@ -33,24 +33,24 @@ struct logs {
     struct sim_fs *fs;
     struct objstore *store;
     struct pass_env env;
-    struct pass_nodes nodes; /* none */
+    struct pass_nodes nodes; /* empty */
     struct logs_group group[LOGS_GROUPS_MAX];
     size_t count;
 };
 
-/* With the table's record in group 1, which names group 7 alone. */
+/* Create the archive, with a table record in group 1 that lists only group 7. */
 void logs_init(struct logs *l);
 void logs_deinit(struct logs *l);
-/* A group that begins where parent was split; NULL: at the beginning. */
+/* Add a group that starts where `parent` was split, or at index 0 if parent is NULL. */
 struct logs_group *logs_group(struct logs *l, uint64_t group_id, const struct logs_group *parent);
 void logs_entry(struct logs_group *g, uint16_t type, struct tc_slice body);
 void logs_write(struct logs_group *g, uint64_t ms, const struct entry_mutation *m, size_t count);
-/* What was written since the last one becomes a segment. */
+/* Store the entries since the previous segment as a new segment. */
 void logs_cut(struct logs *l, struct logs_group *g);
-/* What the group holds here, by its keys: all of it, in order. The newest write came then. */
+/* Store a snapshot with these items, which must be complete and sorted. ms is its newest write. */
 void logs_snapshot(struct logs *l, struct logs_group *g, uint64_t ms,
                    const struct entry_mutation *items, size_t count);
-/* Store the manifests, and what was not cut as a bundle. Once. */
+/* Store the manifests, and bundle the entries that are in no segment. Call this once. */
 void logs_store(struct logs *l);
 
 #endif

@@ -1,4 +1,4 @@
-/* What differs between two moments, from logs that say exactly what a cluster rarely does. */
+/* Tests changes_between with constructed logs, including cases that a cluster rarely produces. */
 #include "logs.h"
 
 #include "backup/changes/changes.h"
@@ -39,7 +39,7 @@ static tc_err find(struct logs *l, struct tc_buf *found, struct tc_buf *why) {
     return changes_between(&config, why);
 }
 
-/* Each change as "old>new@microseconds ". */
+/* Check the changes, each formatted as "old>new@microseconds ". */
 static void expect(struct logs *l, const char *changes) {
     struct tc_buf found = {0}, why = {0};
     logs_store(l);
@@ -73,25 +73,25 @@ static void what_differs_is_told_once(void **state) {
         put(g, 50, tc_slice_str(key), "old");
     }
     logs_cut(&l, g);
-    put(g, FROM_MS, KEY("f"), "before"); /* the beginning does not belong to it */
+    put(g, FROM_MS, KEY("f"), "before"); /* the period excludes its start */
     put(g, FROM_MS + 1, KEY("a"), "first");
     logs_cut(&l, g);
     put(g, 150, KEY("b"), "between");
     put(g, 160, KEY("b"), "new");
     drop(g, 170, KEY("c"));
     put(g, 171, KEY("d"), "between");
-    put(g, 172, KEY("d"), "old"); /* as it was */
+    put(g, 172, KEY("d"), "old"); /* back to the old value */
     put(g, 173, KEY("x"), "came");
     drop(g, 174, KEY("x"));
     put(g, 175, KEY("y"), "came");
-    drop(g, TO_MS, KEY("e")); /* the end does */
+    drop(g, TO_MS, KEY("e")); /* the period includes its end */
     put(g, TO_MS + 1, KEY("e"), "late");
     put(g, 250, KEY("f"), "later");
     expect(&l, "old>first@101005 old>new@160005 >came@175005 old>@170005 old>@200005 ");
     logs_deinit(&l);
 }
 
-/* ---- transactions whose home is item h of the same group */
+/* ---- transactions whose primary item is h, in the same group */
 
 static void lock_for(struct logs_group *g, uint64_t ms, struct tc_slice item, const char *text,
                      uint64_t home_table_id) {
@@ -136,7 +136,7 @@ static void resolve(struct logs_group *g, uint64_t ms, struct tc_slice item, con
     tc_buf_deinit(&key);
 }
 
-/* ms of lock, decision and write; 0: never. */
+/* The arguments are the times in ms of the lock, the decision and the write. 0 means never. */
 static void expect_txn(uint64_t locked, uint64_t decided, uint64_t written, const char *changes) {
     struct logs l;
     logs_init(&l);
@@ -154,16 +154,16 @@ static void expect_txn(uint64_t locked, uint64_t decided, uint64_t written, cons
 static void a_transaction_counts_when_it_is_decided(void **state) {
     (void)state;
     expect_txn(110, 120, 130, "old>new@130005 ");
-    expect_txn(110, 120, 250, "old>new@110005 "); /* not written yet: since its lock */
+    expect_txn(110, 120, 250, "old>new@110005 "); /* not written yet: dated by its lock */
     expect_txn(110, 220, 250, "");
     expect_txn(110, 0, 0, "");
-    expect_txn(50, 60, 130, ""); /* it was there before, though written now */
+    expect_txn(50, 60, 130, ""); /* decided before the period, written during it */
     expect_txn(50, 120, 130, "old>new@130005 ");
-    expect_txn(50, 120, 0, "old>new@101000 "); /* the log of the period does not name the item */
+    expect_txn(50, 120, 0, "old>new@101000 "); /* the period's log does not mention the item */
 }
 
-/* A full export of the first moment may count these transactions differently, depending on what the
- * archive has of their home table when it is made. */
+/* A full export at the start of the period may count these transactions either way, depending on
+ * whether the archive still has the history of their primary table. */
 static void an_item_that_another_table_had_locked_is_listed_even_if_it_ends_equal(void **state) {
     struct logs l;
     struct tc_buf key = {0};
@@ -184,7 +184,7 @@ static void an_item_that_another_table_had_locked_is_listed_even_if_it_ends_equa
     logs_deinit(&l);
 }
 
-/* The table's record still names the group that was split. */
+/* The table's record still lists the group that was split. */
 static void splits_are_followed(void **state) {
     struct logs l;
     struct tc_buf body = {0};
@@ -203,7 +203,7 @@ static void splits_are_followed(void **state) {
     logs_deinit(&l);
 }
 
-/* A backup keeps its log, and what follows up to the next snapshot is gone. */
+/* A backup retains its log, and the log from there to the next snapshot is trimmed. */
 static void what_was_trimmed_is_no_hole(void **state) {
     static const uint64_t backup_ms = 10;
     const struct archive_moments moments = {

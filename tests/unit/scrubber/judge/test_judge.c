@@ -104,7 +104,7 @@ static void keys_are_narrowed(void **state) {
     assert_int_equal(seen.count, 0);
 }
 
-/* An absent key and one whose hash is 0 are different things. */
+/* An absent key differs from a key whose hash is 0. */
 static void absence_is_no_hash(void **state) {
     (void)state;
     const struct tc_slice a[] = {TC_SLICE_LIT("a")};

@@ -69,8 +69,7 @@ static void archive(struct family *f, struct family_group *g) {
     tc_buf_deinit(&object);
 }
 
-/* What is not archived yet becomes a piece of a bundle; that may also have what the manifest has
- * taken over since. */
+/* Add the unarchived entries to a bundle. At random, the piece also repeats the newest segment. */
 static void bundle(struct family *f, struct family_group *g, struct tc_buf *pieces) {
     struct archive_segment s = {.group_id = g->m.group_id,
                                 .first = g->segment_first,
@@ -204,7 +203,7 @@ static void split(struct family *f, struct family_group *g) {
     tc_buf_deinit(&body);
 }
 
-/* The right one has been sealed a while ago. */
+/* Merge two groups. The right one was sealed at sealed_ms. */
 static void merge(struct family *f, struct family_group *left, struct family_group *right,
                   uint64_t sealed_ms) {
     struct tc_buf body = {0};
@@ -253,7 +252,7 @@ static void put(struct family *f, uint32_t n, uint32_t value) {
     tc_buf_deinit(&body);
 }
 
-/* ---- life */
+/* ---- running the history */
 
 static void step(struct family *f, uint32_t snapshots) {
     uint32_t n = (uint32_t)tc_prng_below(&f->rng, FAMILY_KEYS);
@@ -280,7 +279,7 @@ static void store(struct family *f) {
     struct tc_buf pieces = {0};
     uint32_t count = 0;
     for (size_t i = 1; i <= f->count; i++) {
-        append(f, &f->groups[i], PAXOS_LEAD, TC_SLICE_EMPTY); /* the archive knows of all */
+        append(f, &f->groups[i], PAXOS_LEAD, TC_SLICE_EMPTY); /* so that every group is archived */
         bool bundled = tc_prng_chance(&f->rng, 2, 3);
         if (bundled)
             bundle(f, &f->groups[i], &pieces);

@@ -1,4 +1,4 @@
-/* Any moment of a table that was split and merged all the time comes back from its archive. */
+/* Tests that any restore point of a table with frequent splits and merges can be read back. */
 #include "family.h"
 
 #include "engine/archive/snapshot.h"
@@ -21,7 +21,7 @@ static tc_err take(void *user, struct tc_slice key, struct tc_slice value) {
     uint32_t *values = user, n = key.data[FAMILY_KEY_BYTES - 1];
     assert_int_equal(key.len, FAMILY_KEY_BYTES);
     assert_int_equal(value.len, sizeof *values);
-    assert_int_equal(values[n], 0); /* each once */
+    assert_int_equal(values[n], 0); /* each key is visited once */
     memcpy(&values[n], value.data, value.len);
     return TC_OK;
 }
@@ -33,7 +33,7 @@ static tc_err open_at(struct family *f, const uint64_t *group_ids, size_t count,
     return lineage_open(&config, ret_lineage, ret_why);
 }
 
-/* record_ms: the table's record is as old as that. */
+/* Check the content at at_ms, starting from the groups that the table had at record_ms. */
 static void compare(struct family *f, uint64_t at_ms, uint64_t record_ms) {
     uint64_t group_ids[FAMILY_GROUPS_MAX];
     uint32_t values[FAMILY_KEYS] = {0};
@@ -80,7 +80,7 @@ static void lose_snapshot(const struct family *f, uint64_t group_id, uint64_t in
     assert_int_equal(objstore_remove(f->store, key), TC_OK);
 }
 
-/* The log before it is still there, or its parents' is. */
+/* The read falls back to the group's earlier log, or to the logs of its parents. */
 static void damaged_snapshots_are_done_without(void **state) {
     static struct family f;
     (void)state;
@@ -95,7 +95,7 @@ static void damaged_snapshots_are_done_without(void **state) {
     }
 }
 
-/* A lost segment is told, whichever group's it is. */
+/* A lost segment is reported, even if it belongs to an ancestor. */
 static void what_is_missing_is_told(void **state) {
     static struct family f;
     struct tc_buf why = {0};
@@ -119,8 +119,8 @@ static void what_is_missing_is_told(void **state) {
     family_deinit(&f);
 }
 
-/* The archiver makes segments of what bundles have while somebody reads, and then a snapshot turns
- * out to be damaged: the manifests that are read again are others. */
+/* The archiver turns bundled log into segments during a read. A snapshot then turns out to be
+ * damaged, so the reader reloads manifests that have changed. */
 static void tails_become_segments_meanwhile(void **state) {
     static struct family f;
     (void)state;
@@ -171,7 +171,7 @@ static void store_plan(struct family *f, uint64_t at_ms, char key[OBJSTORE_KEY_B
     restore_plan_free(plan);
 }
 
-/* Manifests and bundles go too. */
+/* This deletes manifests and bundles too. */
 static void delete_all_but_pins(const struct family *f, const struct pins *pins) {
     struct tc_buf keys = {0};
     assert_int_equal(unused_list_keys(f->store, "groups/", &keys), TC_OK);

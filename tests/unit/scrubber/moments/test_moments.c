@@ -1,4 +1,4 @@
-/* Up to when nodes vouch for the archive, and the objects that say so. */
+/* Tests how the latest restore point is computed from node reports and stored in the archive. */
 #include "scrubber/moments/moments.h"
 
 #include <setjmp.h>
@@ -18,14 +18,14 @@ static void test_nodes(void **state) {
     (void)state;
     struct moments_node n[] = {{"a", 700}, {"b", 500}, {"c", 600}, {"a", 650}};
     assert_int_equal(moments_of(n, 0), 0);
-    assert_int_equal(moments_of(n, 4), 500); /* the oldest of all that answer */
+    assert_int_equal(moments_of(n, 4), 500); /* the oldest time of all responding nodes */
     n[1].archived_ms = 0;
     assert_int_equal(moments_of(n, 4), 600); /* two zones have every acknowledged write */
     n[2].archived_ms = 0;
     assert_int_equal(moments_of(n, 4), 0);
     n[1].archived_ms = 500;
     n[2].archived_ms = 600;
-    n[3].archived_ms = 0; /* half a zone is a zone */
+    n[3].archived_ms = 0; /* one unreachable node makes its zone unreachable */
     assert_int_equal(moments_of(n, 4), 500);
     n[1].archived_ms = 0;
     assert_int_equal(moments_of(n, 4), 0);
@@ -35,10 +35,10 @@ static void test_unknown_zones(void **state) {
     (void)state;
     struct moments_node n[] = {{"a", 700}, {"b", 500}, {"", 0}, {"", 0}};
     assert_int_equal(moments_of(n, 3), 500);
-    assert_int_equal(moments_of(n, 4), 0); /* they may stand in two others */
+    assert_int_equal(moments_of(n, 4), 0); /* they may be in two other zones */
     assert_int_equal(moments_of(n, 2), 500);
     n[1].archived_ms = 0;
-    assert_int_equal(moments_of(n, 2), 0); /* of two copies both count */
+    assert_int_equal(moments_of(n, 2), 0); /* with only two zones, both must respond */
 }
 
 static void count(void *user, const char *key, uint64_t size_bytes) {
@@ -67,17 +67,17 @@ static void test_objects(void **state) {
     assert_int_equal(objects(o), 0);
     for (uint64_t i = 1; i <= 10; i++)
         OK(moments_put(o, i * 1000, &kept));
-    OK(moments_put(o, 9500, &kept)); /* known already */
+    OK(moments_put(o, 9500, &kept)); /* older than the newest: ignored */
     OK(moments_newest(o, &ms));
     assert_int_equal(ms, 10000);
     assert_int_equal(objects(o), 2);
-    OK(moments_put(o, 11000, &next)); /* another scrubber goes on */
+    OK(moments_put(o, 11000, &next)); /* another scrubber takes over */
     assert_int_equal(objects(o), 2);
     OK(moments_go_back(o, 10500));
     OK(moments_newest(o, &ms));
     assert_int_equal(ms, 10500);
     OK(moments_go_back(o, 10500));
-    OK(moments_go_back(o, 20000)); /* nothing later is promised */
+    OK(moments_go_back(o, 20000)); /* it never moves forward */
     OK(moments_newest(o, &ms));
     assert_int_equal(ms, 10500);
     objstore_free(o);

@@ -159,7 +159,7 @@ static tc_err mark(struct cluster *c, const struct cluster_node *n, struct tc_bu
     if (!n->leads)
         return TC_ENOTLEADER;
     if (c->paused_ms < c->elected_ms)
-        return c->paused_ms == 0 ? TC_EUNKNOWN : TC_ENOTLEADER; /* it resigned with the mark */
+        return c->paused_ms == 0 ? TC_EUNKNOWN : TC_ENOTLEADER; /* resigned before commit */
     Tercet__Pb__ScrubMarkReply reply = TERCET__PB__SCRUB_MARK_REPLY__INIT;
     reply.index = c->index;
     pack(out, &reply.base);
@@ -324,7 +324,7 @@ static void archive_segment(struct cluster *c, struct archive_manifest *m, uint6
     tc_buf_deinit(&object);
 }
 
-/* The items at index, from the log. */
+/* Build a tree with the items at `index` by replaying the log. */
 static struct btree *tree_at(struct cluster *c, uint64_t index, uint32_t wrong) {
     struct btree_opts o = {.group_id = CLUSTER_GID, .create = true};
     struct btree *t = NULL;

@@ -1,4 +1,4 @@
-/* Three storage nodes of one group in memory, answering what the scrubber asks. */
+/* Three in-memory storage nodes that hold one group and respond to the scrubber's requests. */
 #ifndef TC_TESTS_SCRUBBER_CLUSTER_H
 #define TC_TESTS_SCRUBBER_CLUSTER_H
 
@@ -28,22 +28,22 @@ struct cluster_node {
     bool silent;
     bool leads;
     bool gone;     /* its replica is deleted */
-    bool left;     /* it is no member any more */
-    bool leaves;   /* during the page scrub */
-    uint32_t busy; /* this many vector requests answer "not applied yet" */
+    bool left;     /* it is no longer a storage member */
+    bool leaves;   /* it leaves the group during the page check */
+    uint32_t busy; /* number of vector requests that fail with "not applied yet" */
     uint64_t chain;
 };
 
 enum {
     CLUSTER_ENTRIES_MAX = 2048,
     CLUSTER_SEGMENT_ENTRIES = 100,
-    CLUSTER_BEGAN_MS = 1000,   /* entry i was written i ms later */
-    CLUSTER_AGAIN_MS = 100000, /* then sound objects are read again */
+    CLUSTER_BEGAN_MS = 1000,   /* entry i is written i ms after this time */
+    CLUSTER_AGAIN_MS = 100000, /* interval after which verified objects are read again */
 };
 
 struct cluster {
     struct sim_fs *fs;
-    struct archive_entry log[CLUSTER_ENTRIES_MAX + 1]; /* [1 .. index]: what made the items */
+    struct archive_entry log[CLUSTER_ENTRIES_MAX + 1]; /* indexed from 1 to `index` */
     struct tc_buf bodies[CLUSTER_ENTRIES_MAX + 1];
     struct objstore *store;
     struct cluster_node node[CLUSTER_NODES];
@@ -52,25 +52,25 @@ struct cluster {
     struct pass_env env;
     void (*after_page)(struct cluster *c); /* called when a page of rows has been read */
     uint64_t paused_ms;
-    uint64_t elected_ms;  /* no mark is logged before the pass has paused this long */
-    char waited_for[200]; /* the last thing that a pass said it waits for */
-    bool waits;           /* it still does */
+    uint64_t elected_ms;  /* no scrub marker is logged until the run has paused this long */
+    char waited_for[200]; /* the last wait that the run reported */
+    bool waits;           /* that wait has not ended */
 };
 
 void cluster_init(struct cluster *c);
 void cluster_deinit(struct cluster *c);
-/* The same item at every node, and an entry of the log. */
+/* Store an item on every node and append the write to the log. */
 void cluster_put(struct cluster *c, uint32_t key, const char *value);
-/* Checkpoint node i and flip a bit of the page that get reads for key. */
+/* Flip a bit of a page in node i's B-tree file. */
 void cluster_rot(struct cluster *c, size_t i, uint64_t page);
 void cluster_checkpoint(struct cluster *c);
-/* Archive the log up to index in segments, with a snapshot at snapshot_index (0: none) whose item
- * `wrong` (0: none) is not what the log says, but whose sums agree with it. */
+/* Archive the log up to `index` in segments, with a snapshot at snapshot_index (0: none). In the
+ * snapshot, item `wrong` (0: none) differs from the log, but the checksums match the snapshot. */
 void cluster_archive(struct cluster *c, uint64_t index, uint64_t snapshot_index, uint32_t wrong);
-/* The archiver goes on: the log from the archive's end on as one more segment, however often
- * somebody else is quicker. */
+/* Archive the rest of the log as one more segment, retrying if the manifest changes concurrently.
+ */
 void cluster_archive_more(struct cluster *c);
-/* The path of segment number n's object, and its key behind the store's folder. */
+/* Get the file path and the object key of segment number n. */
 void cluster_segment_path(const struct cluster *c, size_t n, char ret_path[256], const char **key);
 Tercet__Pb__ScrubGroup *cluster_scrub(struct cluster *c);
 const Tercet__Pb__ScrubCheck *cluster_check(const Tercet__Pb__ScrubGroup *g, const char *name);

@@ -9,7 +9,7 @@ static struct flaky *self(struct objstore *o) {
 static bool fails(struct flaky *f) {
     void (*before)(void *user) = f->before_change;
     f->changes++;
-    f->before_change = NULL; /* not by what it does itself */
+    f->before_change = NULL; /* the hook's own changes must not trigger it */
     if (before)
         before(f->user);
     f->before_change = before;

@@ -1,4 +1,5 @@
-/* An object store that fails, or lets somebody else act, at the n-th call that changes it. */
+/* An object store wrapper that can fail from the n-th modification on, or run a hook before each.
+ */
 #ifndef TC_TESTS_SCRUBBER_FLAKY_H
 #define TC_TESTS_SCRUBBER_FLAKY_H
 
@@ -7,9 +8,9 @@
 struct flaky {
     struct objstore store;
     struct objstore *inner;
-    uint64_t changes;                  /* so far */
-    uint64_t fails_from;               /* from this one on; 0: never. As if the process had died */
-    void (*before_change)(void *user); /* NULL: nothing happens */
+    uint64_t changes;                  /* number of modifications so far */
+    uint64_t fails_from;               /* first modification that fails, as in a crash; 0: never */
+    void (*before_change)(void *user); /* may be NULL */
     void *user;
 };
 

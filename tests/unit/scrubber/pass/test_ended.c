@@ -1,4 +1,4 @@
-/* Which ended groups lose their archive, and when. */
+/* Tests which ended groups are deleted from the archive, and when. */
 #include "flaky.h"
 
 #include "engine/archive/trim.h"
@@ -28,7 +28,7 @@ struct rig {
     Tercet__Pb__ReplicaInfo *replicas[1];
     Tercet__Pb__Partition partition;
     uint64_t now_ms;
-    uint64_t on_record; /* besides LIVE; 0: none */
+    uint64_t on_record; /* a group in the catalog besides LIVE; 0: none */
     struct pass_wants wants;
     uint64_t backup_ms;
 };
@@ -55,7 +55,7 @@ struct group {
     uint64_t group_id;
     uint64_t parent;
     uint64_t right;
-    uint64_t age_days; /* of its newest write; 0: there was none */
+    uint64_t age_days; /* age of its newest write; 0: never written */
     uint64_t snapshot_age_days;
 };
 
@@ -92,7 +92,7 @@ static void archive_group(struct rig *r, const struct group *g) {
     archive_manifest_deinit(&m);
 }
 
-/* The newest write of all groups tells the time, together with the wall clock. */
+/* Advance both the wall clock and the newest write, because ages are measured with both. */
 static void pass_time(struct rig *r, uint64_t ms) {
     struct archive_manifest m = {0};
     r->now_ms += ms;
@@ -159,7 +159,7 @@ static size_t objects(const struct rig *r, uint64_t group_id) {
     return found;
 }
 
-/* The archives of groups [2, 2 + count) after three runs: "-" gone, "+" whole. */
+/* Check each group's archive after three runs: "-" means deleted, "+" means complete. */
 static void expect(struct rig *r, const struct group *groups, size_t count_, const char *want) {
     char got[16] = "";
     for (size_t i = 0; i < count_; i++)
@@ -204,10 +204,10 @@ static void whoever_is_needed_stays(void **state) {
     r.on_record = 2;
     expect(&r, old, 1, "+");
     setup(&r);
-    r.partition.group_id = 2; /* a node has it */
+    r.partition.group_id = 2; /* a node holds it */
     expect(&r, old, 1, "+");
     setup(&r);
-    r.nodes.node[0].info = NULL; /* who knows what this one has? */
+    r.nodes.node[0].info = NULL; /* an unreachable node may hold it */
     expect(&r, old, 1, "+");
     setup(&r);
     r.backup_ms = NOW_MS - 40 * DAY_MS;
@@ -221,7 +221,7 @@ static void whoever_is_needed_stays(void **state) {
     r.wants = (struct pass_wants){.frozen = true};
     expect(&r, old, 1, "+");
     setup(&r);
-    r.wants = (struct pass_wants){.window_ms = 50 * DAY_MS}; /* an export is under way */
+    r.wants = (struct pass_wants){.window_ms = 50 * DAY_MS}; /* an export is in progress */
     expect(&r, old, 1, "+");
     setup(&r);
     r.rules.keep_ms = 37 * DAY_MS;
@@ -235,7 +235,7 @@ static size_t markers(const struct rig *r) {
     return found;
 }
 
-/* The window counts from the end of a group's life, however old its newest write is. */
+/* The window counts from the time when the group ended, however old its newest write is. */
 static void an_idle_parent_stays_for_the_whole_window(void **state) {
     (void)state;
     struct rig r;
@@ -300,11 +300,11 @@ static void parents_stay_as_long_as_children_need_them(void **state) {
     expect(&r, g, 4, "++++");
     setup(&r);
     r.on_record = 5;
-    g[1].snapshot_age_days = g[2].snapshot_age_days = 250; /* they need their own no more */
+    g[1].snapshot_age_days = g[2].snapshot_age_days = 250; /* they no longer need their parent */
     expect(&r, g, 4, "-+++");
     setup(&r);
     r.on_record = 5;
-    g[3].snapshot_age_days = 10; /* a moment before it may still be wanted */
+    g[3].snapshot_age_days = 10; /* an earlier restore point may still be retained */
     expect(&r, g, 4, "-+++");
     setup(&r);
     r.on_record = 5;
@@ -332,7 +332,7 @@ static void what_cannot_be_read_keeps_all(void **state) {
     teardown(&r);
 }
 
-/* The process dies before any of its deletions: what is left is found and deleted later. */
+/* The process crashes before each deletion in turn. A later run deletes what is left. */
 static void a_crash_while_deleting(void **state) {
     (void)state;
     const struct group old = {.group_id = 2, .age_days = 36};

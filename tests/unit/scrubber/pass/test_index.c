@@ -1,5 +1,4 @@
-/* A table of two groups against an index of one: what leaders answer, and what the pass makes of
- * it. */
+/* Tests the index check with a table of two groups, an index of one, and simulated leaders. */
 #include "cluster.h"
 
 #include "base/assert.h"
@@ -36,7 +35,7 @@ struct group {
     size_t count;
     uint64_t index;
     uint64_t outbox_count;
-    uint64_t writes; /* index rises with every answer */
+    uint64_t writes; /* added to `index` with every response */
     bool leads;
 };
 
@@ -157,7 +156,7 @@ static void add(struct group *g, int number) {
     r->hash = (uint64_t)number * UINT64_C(0x9e3779b97f4a7c15) + 1;
 }
 
-/* 300 rows, of items in both groups. */
+/* Create 300 index rows whose items are spread over both table groups. */
 static struct fixture *setup(void) {
     struct fixture *f = &fixture;
     tc_buf_deinit(&f->schema);
@@ -183,7 +182,7 @@ static Tercet__Pb__ScrubGroup *run(struct fixture *f) {
     struct pass_nodes nodes;
     struct pass_index indexes[4];
     pass_nodes_ask(&f->env, addrs, 1, &nodes);
-    assert_int_equal(pass_indexes(&nodes, indexes, 4), 1); /* both groups name the same one */
+    assert_int_equal(pass_indexes(&nodes, indexes, 4), 1); /* both groups list the same index */
     assert_int_equal(indexes[0].id, 4);
     assert_string_equal(indexes[0].name, "by-g");
     Tercet__Pb__ScrubGroup *g = pass_index(&f->env, &nodes, &indexes[0]);
@@ -214,23 +213,24 @@ static void an_equal_index_is_clean(void **state) {
 static void rows_that_differ_are_named(void **state) {
     (void)state;
     struct fixture *f = setup();
-    f->groups[2].rows[7].hash++;                      /* another state */
+    f->groups[2].rows[7].hash++;                      /* a stale row */
     f->groups[2].rows[f->groups[2].count - 1].hash++; /* in another bucket */
-    add(&f->groups[2], 590);                          /* of no item */
+    add(&f->groups[2], 590);                          /* a row without an item */
     memmove(&f->groups[2].rows[3], &f->groups[2].rows[4],
             (f->groups[2].count - 4) * sizeof f->groups[2].rows[0]);
     f->groups[2].count--; /* row 3 is missing */
     Tercet__Pb__ScrubGroup *g = run(f);
     assert_int_equal(g->checks[0]->state, DAMAGED);
-    assert_non_null(strstr(g->checks[0]->why, "differs in 3 of 256 buckets, from bucket 97 on"));
+    assert_non_null(
+        strstr(g->checks[0]->why, "differs in 3 of 256 buckets, starting at bucket 97"));
     int missing = 0, other = 0, too_many = 0;
     for (size_t i = 0; i < g->n_findings; i++) {
         const Tercet__Pb__ScrubFinding *finding = g->findings[i];
         assert_string_equal(finding->copy, "by-g");
         missing += strstr(finding->what, "missing") && memcmp(finding->key.data, "a00003", 6) == 0;
-        other += strstr(finding->what, "another state") != NULL;
-        too_many +=
-            strstr(finding->what, "from no item") && memcmp(finding->key.data, "t00590", 6) == 0;
+        other += strstr(finding->what, "does not match its item") != NULL;
+        too_many += strstr(finding->what, "no matching item") &&
+                    memcmp(finding->key.data, "t00590", 6) == 0;
     }
     assert_int_equal(missing, 1);
     assert_int_equal(other, 2);
@@ -243,7 +243,7 @@ static void what_is_owed_keeps_it_open(void **state) {
     (void)state;
     struct fixture *f = setup();
     f->groups[1].outbox_count = 1;
-    expect(f, NOT_RUN, "cannot say: outbox not empty", 0);
+    expect(f, NOT_RUN, "inconclusive: outbox not empty", 0);
 }
 
 static void writes_keep_it_open(void **state) {
@@ -251,9 +251,9 @@ static void writes_keep_it_open(void **state) {
     struct fixture *f = setup();
     f->groups[2].rows[7].hash++;
     f->groups[0].writes = 1;
-    expect(f, NOT_RUN, "cannot say: writes go on", 0);
+    expect(f, NOT_RUN, "inconclusive: writes are in progress", 0);
     f = setup();
-    f->groups[0].writes = 1; /* equal all the same */
+    f->groups[0].writes = 1; /* equal despite the writes */
     expect(f, CLEAN, "equal", 0);
 }
 
@@ -261,17 +261,17 @@ static void the_index_of_a_table_without_leaders_has_a_result(void **state) {
     (void)state;
     struct fixture *f = setup();
     f->groups[0].leads = f->groups[1].leads = false;
-    expect(f, NOT_RUN, "cannot say: a group has no leader", 0);
+    expect(f, NOT_RUN, "inconclusive: a group has no leader", 0);
 }
 
 static void groups_that_are_not_all_there_keep_it_open(void **state) {
     (void)state;
     struct fixture *f = setup();
     f->groups[1].start = "n";
-    expect(f, NOT_RUN, "cannot say: its partitions are changing", 0);
+    expect(f, NOT_RUN, "inconclusive: its partitions are changing", 0);
     f = setup();
     f->groups[2].leads = false;
-    expect(f, NOT_RUN, "cannot say: a group has no leader", 0);
+    expect(f, NOT_RUN, "inconclusive: a group has no leader", 0);
 }
 
 int index_tests(void);

@@ -58,7 +58,8 @@ static void a_bad_page_is_named(void **state) {
     cluster_checkpoint(&c);
     cluster_rot(&c, 0, 5);
     Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
-    assert_int_equal(cluster_check(g, "vectors")->state, CLEAN); /* memory is still right */
+    /* In-memory checksums are intact. */
+    assert_int_equal(cluster_check(g, "vectors")->state, CLEAN);
     assert_int_equal(cluster_check(g, "pages")->state, DAMAGED);
     assert_int_equal(g->n_findings, 1);
     assert_string_equal(g->findings[0]->copy, "node-a rid 1");
@@ -77,7 +78,7 @@ static void a_silent_node_is_no_success(void **state) {
     assert_non_null(strstr(cluster_check(g, "vectors")->why, "node-a rid 1"));
     assert_int_equal(pass_group_state(g), NOT_RUN);
     tercet__pb__scrub_group__free_unpacked(g, NULL);
-    /* What the others hold is compared all the same; between two there is no majority. */
+    /* The other two replicas are still compared, but two copies cannot form a majority. */
     uint32_t key = 5;
     assert_int_equal(btree_delete(c.node[1].tree, tc_slice(&key, 4)), TC_OK);
     g = cluster_scrub(&c);
@@ -110,7 +111,8 @@ static void a_change_of_leader_is_waited_for(void **state) {
     done(&c, g);
 }
 
-/* The check could not be complete, and an outage can leave thousands of groups like this. */
+/* The check could not complete anyway, and an outage can leave thousands of groups in this state.
+ */
 static void an_election_without_a_member_is_not_waited_for(void **state) {
     (void)state;
     struct cluster c;
@@ -140,7 +142,7 @@ static void a_replica_that_moved_during_the_pass_is_not_missed(void **state) {
     done(&c, g);
 }
 
-/* A long pass comes to a group that was split, merged or dropped since it asked who holds what. */
+/* A long run reaches a group that was split, merged or deleted since the nodes were queried. */
 static void a_group_that_ended_meanwhile_has_no_result(void **state) {
     (void)state;
     struct cluster c;
@@ -152,11 +154,11 @@ static void a_group_that_ended_meanwhile_has_no_result(void **state) {
         c.node[i].gone = true;
     c.node[2].silent = true;
     Tercet__Pb__ScrubGroup *g = pass_group_now(&c.env, &nodes, CLUSTER_GID, PASS_DEEP);
-    assert_non_null(g); /* the silent one may know better */
+    assert_non_null(g); /* the unreachable node may still hold it */
     assert_int_equal(pass_group_state(g), NOT_RUN);
     c.node[2].silent = false;
     assert_null(pass_group_now(&c.env, &nodes, CLUSTER_GID, PASS_DEEP));
-    assert_int_equal(c.paused_ms, 0); /* without a mark nothing is waited for */
+    assert_int_equal(c.paused_ms, 0); /* without a scrub marker there is nothing to wait for */
     pass_nodes_deinit(&nodes);
     done(&c, g);
 }
@@ -183,7 +185,7 @@ static void another_log_is_damage(void **state) {
     Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
     assert_int_equal(cluster_check(g, "vectors")->state, DAMAGED);
     assert_string_equal(g->findings[0]->copy, "node-a rid 1");
-    assert_non_null(strstr(g->findings[0]->what, "another log"));
+    assert_non_null(strstr(g->findings[0]->what, "different log"));
     done(&c, g);
 }
 
@@ -207,7 +209,7 @@ static void archive_and_reference_agree(void **state) {
     }
 }
 
-/* Any bit of any segment: the object is named, and the reference is not pretended to. */
+/* A flipped bit in any segment is reported with the object's key, and no reference is built. */
 static void a_rotten_segment_is_named(void **state) {
     (void)state;
     struct cluster c;
@@ -230,7 +232,7 @@ static void a_rotten_segment_is_named(void **state) {
     cluster_deinit(&c);
 }
 
-/* Rot below a sound snapshot is found too, and the reference does not need that segment. */
+/* Corruption below an intact snapshot is found too, although the reference does not need it. */
 static void rot_below_a_snapshot_is_found(void **state) {
     (void)state;
     struct cluster c;
@@ -247,7 +249,7 @@ static void rot_below_a_snapshot_is_found(void **state) {
     done(&c, g);
 }
 
-/* A rotten snapshot is named, and the reference is built from the log's beginning instead. */
+/* A corrupt snapshot is reported, and the reference is built from the start of the log instead. */
 static void a_rotten_snapshot_is_named(void **state) {
     (void)state;
     struct cluster c;
@@ -279,7 +281,7 @@ static void a_missing_object_is_named(void **state) {
     done(&c, g);
 }
 
-/* What was archived is not what the replicas hold, although every checksum in it is right. */
+/* The archive differs from the replicas, although all of its own checksums are valid. */
 static void a_wrong_archive_is_told_from_wrong_replicas(void **state) {
     (void)state;
     struct cluster c;
@@ -322,7 +324,9 @@ static void a_lagging_archive_is_no_success(void **state) {
     Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
     assert_int_equal(cluster_check(g, "archive")->state, CLEAN);
     assert_int_equal(cluster_check(g, "reference")->state, NOT_RUN);
-    assert_string_equal(cluster_check(g, "reference")->why, "archived to 480, the mark is at 500");
+    assert_string_equal(
+        cluster_check(g, "reference")->why,
+        "the log is archived up to index 480, but the scrub marker is at index 500");
     assert_true(c.paused_ms >= 1000);
     assert_string_equal(c.waited_for, "the archive to reach index 500 (it has 480), 1000 ms");
     assert_false(c.waits);

@@ -1,4 +1,4 @@
-/* Snapshots that a scrub writes, and what it reads from then on. */
+/* Tests when a scrub run writes a snapshot, and what later runs read. */
 #include "engine/reference/reference.h"
 #include "flaky.h"
 
@@ -19,7 +19,7 @@ static size_t snapshots(const struct cluster *c) {
     return count;
 }
 
-/* A deep pass finds everything right; how many log entries it read. */
+/* Assert that a deep run is clean, and return the number of log entries that it read. */
 static uint64_t scrub_clean(struct cluster *c) {
     Tercet__Pb__ScrubGroup *g = cluster_scrub(c);
     assert_int_equal(g->n_findings, 0);
@@ -48,19 +48,17 @@ static void a_snapshot_is_written_when_it_is_due(void **state) {
     tercet__pb__scrub_group__free_unpacked(g, NULL);
     struct archive_manifest m = manifest(&c);
     assert_true(m.snapshots[0].index == 500 && m.snapshots[0].key_count == 500);
-    assert_int_equal(m.snapshots[0].wall_ms,
-                     CLUSTER_BEGAN_MS + 500); /* of the newest write in it */
+    assert_int_equal(m.snapshots[0].wall_ms, CLUSTER_BEGAN_MS + 500); /* its newest write */
     archive_manifest_deinit(&m);
     c.env.snapshot_bytes = 1u << 30;
-    /* It is the start of the next reference: no entry is read any more, until there are new ones.
-     */
+    /* The next reference starts from the snapshot, so only newer entries are read. */
     assert_int_equal(scrub_clean(&c), 0);
     for (uint32_t k = 0; k < 5; k++)
         cluster_put(&c, 1000 + k, "another one");
     cluster_archive_more(&c);
     assert_int_equal(scrub_clean(&c), 5);
     assert_int_equal(snapshots(&c), 1);
-    /* After a while everything is read again, what lies before the snapshot too. */
+    /* Eventually everything is verified again, including the log before the snapshot. */
     c.paused_ms += CLUSTER_AGAIN_MS;
     assert_int_equal(scrub_clean(&c), 505);
     pass_seen_forget(c.env.seen, CLUSTER_GID);
@@ -69,7 +67,7 @@ static void a_snapshot_is_written_when_it_is_due(void **state) {
     cluster_deinit(&c);
 }
 
-/* Who has lost every copy reads the newest snapshot and the log behind it, and nothing else. */
+/* A rebuild reads only the newest snapshot and the log after it. */
 static void a_rebuild_reads_what_it_needs(void **state) {
     (void)state;
     struct cluster c;
@@ -79,7 +77,7 @@ static void a_rebuild_reads_what_it_needs(void **state) {
     cluster_archive(&c, c.index, 300, 0);
     pass_seen_free(c.env.seen);
     c.env.seen = NULL;
-    for (size_t n = 0; n < 4; n++) { /* the first three lie before the snapshot */
+    for (size_t n = 0; n < 4; n++) { /* the first three precede the snapshot */
         struct tc_buf problem = {0};
         struct reference *made = pass_rebuild(&c.env, CLUSTER_GID, &problem);
         assert_int_equal(problem.len, 0);
@@ -115,8 +113,8 @@ static void a_doubtful_state_is_not_kept(void **state) {
     cluster_deinit(&c);
 }
 
-/* The process dies before any one of its changes to the store: the next one finds a whole archive,
- * and writes what was due. */
+/* The process crashes before each of its writes in turn. The next run finds an intact archive and
+ * writes the snapshot that was due. */
 static void a_crash_between_two_steps_does_no_harm(void **state) {
     (void)state;
     uint64_t changes = 0;
@@ -126,14 +124,14 @@ static void a_crash_between_two_steps_does_no_harm(void **state) {
         cluster_init(&c);
         cluster_checkpoint(&c);
         cluster_archive(&c, c.index, 0, 0);
-        c.env.snapshot_bytes = 100000; /* more than one more segment */
+        c.env.snapshot_bytes = 100000; /* one more segment does not make another due */
         flaky_init(&f, c.store);
         f.fails_from = at;
         c.env.store = &f.store;
         Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
         assert_int_equal(g->n_findings, 0);
         if (g->archive->problem[0] == 0 && changes == 0)
-            changes = f.changes; /* it needs no more of them */
+            changes = f.changes; /* the run completed with this many writes */
         tercet__pb__scrub_group__free_unpacked(g, NULL);
         cluster_put(&c, 1000, "the log goes on");
         c.env.store = c.store;

@@ -1,4 +1,4 @@
-/* What a scrub takes away from the archive, and when it does not. */
+/* Tests what a scrub run trims from the archive, and when it trims nothing. */
 #include "engine/reference/reference.h"
 #include "flaky.h"
 
@@ -12,7 +12,7 @@ enum {
 struct rig {
     struct cluster c;
     uint64_t backup_ms; /* 0: there is none */
-    bool nobody_knows;  /* what is wanted */
+    bool nobody_knows;  /* the retention is not known */
 };
 
 static struct rig *the_rig; /* pass_env.user is the cluster */
@@ -25,7 +25,7 @@ static bool wants(void *user, uint64_t group_id, uint64_t table_id, struct pass_
     return !the_rig->nobody_knows;
 }
 
-/* 500 entries, archived, with a snapshot at the end that the next pass reads back. */
+/* Archive 500 entries. The first run writes a snapshot, and the next one reads it back. */
 static void setup(struct rig *r) {
     *r = (struct rig){.backup_ms = 0};
     the_rig = r;
@@ -71,7 +71,7 @@ static size_t objects(const struct rig *r, const char *below) {
     return found;
 }
 
-/* All that the replicas hold comes back from the archive alone. */
+/* Assert that the archive alone can rebuild everything that the replicas hold. */
 static void expect_whole(struct rig *r) {
     struct tc_buf problem = {0};
     struct pass_env env = r->c.env;
@@ -92,7 +92,7 @@ static void log_that_nobody_needs_goes(void **state) {
     struct rig r;
     setup(&r);
     struct archive_manifest m = scrub(&r);
-    assert_true(m.snapshot_count == 1 && m.segment_count == 5); /* it was not read back yet */
+    assert_true(m.snapshot_count == 1 && m.segment_count == 5); /* snapshot not verified yet */
     archive_manifest_deinit(&m);
     r.c.env.snapshot_bytes = 0;
     go_on(&r, 30);
@@ -100,7 +100,7 @@ static void log_that_nobody_needs_goes(void **state) {
     assert_true(m.cut_count == 1 && m.cuts[0].first == 1 && m.cuts[0].last == 500);
     assert_true(m.segment_count == 1 && m.waste_count == 5);
     archive_manifest_deinit(&m);
-    assert_int_equal(objects(&r, "log"), 6); /* who has the manifest before may still read them */
+    assert_int_equal(objects(&r, "log"), 6); /* readers of the old manifest still need them */
     expect_whole(&r);
     scrub_only(&r);
     assert_int_equal(objects(&r, "log"), 6);
@@ -186,8 +186,8 @@ static void a_damaged_archive_is_trimmed_only_if_the_damage_goes_too(void **stat
     cluster_deinit(&r.c);
 }
 
-/* The process dies before any of its changes, in any of four passes. Nothing is missing at any
- * time, and in the end nothing is left over. */
+/* The process crashes before each of its writes in turn, over several runs. No data is missing at
+ * any time, and no garbage is left in the end. */
 static void a_crash_while_trimming_does_no_harm(void **state) {
     (void)state;
     bool struck = true;
@@ -225,7 +225,7 @@ static void a_crash_while_trimming_does_no_harm(void **state) {
     }
 }
 
-/* Two archivers race, or one dies between the object and the manifest. */
+/* Unlisted segments arise when two archivers race, or one crashes before updating the manifest. */
 static void log_that_no_manifest_names_goes(void **state) {
     (void)state;
     struct rig r;
@@ -237,7 +237,7 @@ static void log_that_no_manifest_names_goes(void **state) {
     archive_segment_key(CLUSTER_GID, r.c.index + 1, r.c.index + 9, 7, key);
     assert_int_equal(objstore_put(r.c.store, key, TC_SLICE_LIT("to be named next")), TC_OK);
     scrub_only(&r);
-    assert_int_equal(objects(&r, "log"), 7); /* who was ahead may still compare */
+    assert_int_equal(objects(&r, "log"), 7); /* not deleted before the delay has passed */
     go_on(&r, DELAY_MS + 1);
     struct archive_manifest m = scrub(&r);
     assert_int_equal(objects(&r, "log"), m.segment_count + 1);

@@ -41,7 +41,7 @@ int setup(void **state) {
     return 0;
 }
 
-/* The same archive, but short runs stand in bundles. */
+/* Like setup, but most of the log is archived in bundles. */
 int setup_bundled(void **state) {
     int err = setup(state);
     struct rig *r = *state;
@@ -56,7 +56,7 @@ int teardown(void **state) {
     return 0;
 }
 
-/* Eight bytes of hash, and a value: what an item's storage key looks like. */
+/* Return a storage key: eight bytes of hash followed by a value. */
 struct tc_slice key_of(char name) {
     static char keys[4][17];
     static int next;
@@ -66,7 +66,7 @@ struct tc_slice key_of(char name) {
     return tc_slice(key, 16);
 }
 
-/* When it was written. */
+/* Write an item and return the time of the write. */
 uint64_t put(struct rig *r, struct shelf_log *l, char name, const char *item) {
     uint64_t at_ms = r->shelf.now_ms;
     shelf_put(&r->shelf, l, key_of(name), tc_slice_str(item));

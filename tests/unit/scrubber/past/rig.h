@@ -1,11 +1,11 @@
-/* Two tables on a shelf, with items and transactions that are named by single letters. */
+/* A test fixture with two tables, whose items are identified by single letters. */
 #ifndef TC_TESTS_SCRUBBER_PAST_RIG_H
 #define TC_TESTS_SCRUBBER_PAST_RIG_H
 
 #include "shelf.h"
 
 enum {
-    TABLE = 100, /* groups 7 and what it was split into */
+    TABLE = 100, /* group 7 and the groups that it is split into */
     OTHER = 101, /* group 8 */
 };
 
@@ -28,7 +28,7 @@ void expect(struct rig *r, uint64_t at_ms, uint64_t table_id, const char *items)
 void lock(struct rig *r, char name, const char *item, uint64_t number);
 uint64_t decide(struct rig *r, const char *names, uint64_t number);
 
-/* Each archive once with segments alone, and once with bundles. */
+/* Run a test twice: with segments only, and with bundles. */
 #define BOTH(test)                                                                                 \
     cmocka_unit_test_setup_teardown(test, setup, teardown),                                        \
         cmocka_unit_test_setup_teardown(test, setup_bundled, teardown)

@@ -16,7 +16,7 @@ static void pack(struct tc_buf *out, const ProtobufCMessage *m) {
     protobuf_c_message_pack(m, tc_buf_extend(out, len));
 }
 
-/* ---- the nodes: the first one leads everything */
+/* ---- the nodes; the first one leads every group */
 
 static void node_info(const struct shelf *s, bool leads, struct tc_buf *out) {
     static char names[SHELF_NODES][8] = {"a", "b"};
@@ -91,7 +91,7 @@ static bool pause_ms(void *user, uint32_t ms) {
     return true;
 }
 
-/* The scrubber's own clock is years behind; nothing may depend on it. */
+/* The scrubber's own clock is years behind, to prove that nothing depends on it. */
 static uint64_t wall_ms(void *user) {
     (void)user;
     return 1;
@@ -273,7 +273,7 @@ struct shelf_log *shelf_merge(struct shelf *s, struct shelf_log *left, struct sh
     return merged;
 }
 
-/* ---- life */
+/* ---- setup */
 
 void shelf_init(struct shelf *s) {
     static const char *const addrs[SHELF_NODES] = {"a:1", "b:1"};

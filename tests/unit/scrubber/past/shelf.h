@@ -1,4 +1,4 @@
-/* An archive of several groups, and a storage node that holds some of them. */
+/* A simulated archive of several groups, and two storage nodes that hold some of the groups. */
 #ifndef TC_TESTS_SCRUBBER_SHELF_H
 #define TC_TESTS_SCRUBBER_SHELF_H
 
@@ -24,10 +24,10 @@ struct shelf_log {
     uint64_t group_id, table_id;
     struct paxos_mark at;       /* its last entry */
     struct paxos_mark stored;   /* the last one that is archived */
-    uint64_t first_ms, last_ms; /* writes that are not archived */
-    struct tc_buf entries;      /* likewise */
+    uint64_t first_ms, last_ms; /* times of the writes that are not archived yet */
+    struct tc_buf entries;      /* entries that are not archived yet */
     struct archive_manifest manifest;
-    bool held; /* by the nodes */
+    bool held; /* the nodes hold the group */
 };
 
 struct shelf {
@@ -37,29 +37,29 @@ struct shelf {
     struct pass_nodes nodes;
     struct shelf_log logs[SHELF_LOGS_MAX];
     size_t count;
-    uint64_t now_ms; /* by the logs' clock */
+    uint64_t now_ms; /* the logs' clock */
     uint32_t marks;
-    uint64_t bundles; /* so many there are */
-    bool bundled;     /* whatever follows on the first segment of a log */
-    bool lags;        /* marks are not archived */
-    bool wiped;       /* the nodes do not know what they said they hold */
+    uint64_t bundles; /* number of bundles */
+    bool bundled;     /* archive everything after a log's first segment in bundles */
+    bool lags;        /* scrub markers are not archived */
+    bool wiped;       /* the nodes report their groups but reject scrub markers for them */
     bool silent;
 };
 
 void shelf_init(struct shelf *s);
 void shelf_deinit(struct shelf *s);
 struct shelf_log *shelf_log_new(struct shelf *s, uint64_t group_id, uint64_t table_id);
-/* One entry at now_ms, a millisecond later than the one before. */
+/* Append one entry at now_ms, and advance now_ms by one. */
 void shelf_append(struct shelf *s, struct shelf_log *l, uint16_t type, struct tc_slice body);
-/* A WRITE of one row; an empty item deletes it. */
+/* Append a WRITE of one row. An empty item deletes the row. */
 void shelf_put(struct shelf *s, struct shelf_log *l, struct tc_slice key, struct tc_slice item);
 void shelf_archive(struct shelf *s, struct shelf_log *l);
-/* The newest bundle and other take each other's place. */
+/* Exchange the content of the newest bundle with `other`. */
 void shelf_swap_bundle(struct shelf *s, struct tc_buf *other);
-/* The log ends in two others, parted at the key. */
+/* Split the group at the key. */
 void shelf_split(struct shelf *s, struct shelf_log *l, struct tc_slice key,
                  struct shelf_log *ret_children[2]);
-/* Of two neighbours the right one is sealed; shelf_merge makes one of both then. */
+/* Seal the right one of two adjacent groups. shelf_merge then merges them. */
 void shelf_seal(struct shelf *s, struct shelf_log *left, struct shelf_log *right);
 struct shelf_log *shelf_merge(struct shelf *s, struct shelf_log *left, struct shelf_log *right);
 

@@ -1,4 +1,4 @@
-/* Backups and their plans; transactions whose deciding table has no history. */
+/* Tests backups, their restore plans, and transactions whose primary table has no history. */
 #include "core/index/index_aux.h"
 #include "engine/archive/trim.h"
 #include "restore/plan/plan.h"
@@ -69,7 +69,7 @@ static void lose_history(struct rig *r, struct shelf_log *l) {
     delete_objects(r, l->group_id, "");
 }
 
-/* The entry that ends a lock; item NULL: the transaction was aborted. */
+/* Append the entry that releases a lock. A NULL item means that the transaction was aborted. */
 static void finish(struct rig *r, struct shelf_log *l, char name, const char *item) {
     struct tc_buf row = {0}, body = {0};
     index_lock_key(key_of(name), &row);
@@ -127,8 +127,8 @@ static void damage_is_reported(void **state) {
     assert_non_null(memmem(r->why.data, r->why.len, "/log/", 5));
 }
 
-/* What release 3817545 leaves of a backup: its log ends with the segment of its last write, and the
- * system tables of its time are gone. */
+/* Release 3817545 trims a backup's log to the segment of its last write, and does not retain the
+ * system tables of its time. */
 static void a_backup_that_was_trimmed_to_its_last_write_is_planned(void **state) {
     struct rig *r = *state;
     struct backup b;
@@ -148,7 +148,8 @@ static void a_backup_that_was_trimmed_to_its_last_write_is_planned(void **state)
     shelf_archive(&r->shelf, r->group);
     assert_true(archive_trim(m, &kept, UINT64_MAX, 1));
     assert_int_equal(archive_manifest_store(r->shelf.store, m), TC_OK);
-    /* For a point that was not retained, nothing proves that the cut held no earlier write. */
+    /* For a point that was not retained, nothing proves that the trimmed log held no earlier write.
+     */
     assert_int_equal(read_at(r, b.record.at_ms, TABLE), TC_ENOTFOUND);
     lose_history(r, r->system);
     assert_int_equal(plan_backup(r, &b), TC_OK);

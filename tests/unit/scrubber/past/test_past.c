@@ -1,4 +1,4 @@
-/* What tables held at a moment: cuts, splits, locks; and archives that do not reach it yet. */
+/* Tests reading tables at a restore point, with splits, merges, locks and a lagging archive. */
 #include "rig.h"
 
 static void a_moment_has_what_was_written_by_its_end(void **state) {
@@ -12,18 +12,18 @@ static void a_moment_has_what_was_written_by_its_end(void **state) {
     expect(r, third_ms, TABLE, "a=2 b=1 ");
     expect(r, gone_ms, TABLE, "a=2 ");
     assert_int_equal(read_at(r, gone_ms, 99), TC_ENOTFOUND);
-    assert_int_equal(read_at(r, 999, TABLE), TC_ENOTFOUND); /* it was created later */
+    assert_int_equal(read_at(r, 999, TABLE), TC_ENOTFOUND); /* before the table was created */
 }
 
-/* Whoever knows that the archive goes beyond the moment need not ask anybody. */
+/* No scrub marker is needed if the archive already extends beyond the restore point. */
 static void marks_are_set_only_where_the_archive_ends_before(void **state) {
     struct rig *r = *state;
     uint64_t at_ms = put(r, r->group, 'a', "1");
     expect(r, at_ms, TABLE, "a=1 ");
-    assert_int_equal(r->shelf.marks, 2); /* of the system's group and the table's */
+    assert_int_equal(r->shelf.marks, 2); /* one for the system group and one for the table */
     expect(r, at_ms, TABLE, "a=1 ");
     assert_int_equal(r->shelf.marks, 2);
-    uint64_t later_ms = r->shelf.now_ms + 300; /* the log's clock is behind whoever asks */
+    uint64_t later_ms = r->shelf.now_ms + 300; /* the log's clock is behind the client's */
     expect(r, later_ms, TABLE, "a=1 ");
     assert_true(r->shelf.now_ms > later_ms && r->shelf.marks > 4);
 }
@@ -39,7 +39,7 @@ static void an_archive_that_lags_is_no_answer(void **state) {
     expect(r, at_ms, TABLE, "a=2 ");
 }
 
-/* The end of a group that was split may still be on its way. */
+/* The last entry of a group that was split may not be archived yet. */
 static void the_end_of_a_split_group_is_waited_for(void **state) {
     struct rig *r = *state;
     struct shelf_log *children[2];
@@ -47,10 +47,10 @@ static void the_end_of_a_split_group_is_waited_for(void **state) {
     shelf_archive(&r->shelf, r->group);
     put(r, r->group, 'x', "1");
     shelf_split(&r->shelf, r->group, key_of('m'), children);
-    r->group->held = true; /* its replicas stay until their end is archived */
+    r->group->held = true; /* replicas remain until their log is fully archived */
     uint64_t at_ms = put(r, children[0], 'b', "1");
     shelf_archive(&r->shelf, children[0]);
-    r->shelf.wiped = true; /* it takes no mark */
+    r->shelf.wiped = true; /* it rejects scrub markers */
     shelf_archive(&r->shelf, r->system);
     record_table(r, TABLE, 7);
     shelf_archive(&r->shelf, r->system);
@@ -62,8 +62,8 @@ static void the_end_of_a_split_group_is_waited_for(void **state) {
     expect(r, at_ms, TABLE, "a=1 b=1 x=1 ");
 }
 
-/* The left one may rest while the right one is written to: what came after the moment is in the
- * merged group from its beginning on. */
+/* The left group may be idle while the right one is written to. The merged group's initial content
+ * then includes writes that are later than the restore point. */
 static void a_merge_counts_from_its_own_time_on(void **state) {
     struct rig *r = *state;
     struct shelf_log *halves[2];
@@ -84,7 +84,7 @@ static void a_merge_counts_from_its_own_time_on(void **state) {
     expect(r, last_ms, TABLE, "a=3 x=2 ");
 }
 
-/* The right one is sealed a while before the merged group is there, or anybody knows of it. */
+/* The right group is sealed some time before the merged group exists. */
 static void a_sealed_group_may_wait_for_its_merge(void **state) {
     struct rig *r = *state;
     struct shelf_log *halves[2];
@@ -93,7 +93,7 @@ static void a_sealed_group_may_wait_for_its_merge(void **state) {
     shelf_archive(&r->shelf, r->group);
     put(r, halves[1], 'x', "1");
     shelf_seal(&r->shelf, halves[0], halves[1]);
-    halves[1]->held = false; /* it takes no mark */
+    halves[1]->held = false; /* it rejects scrub markers */
     uint64_t sealed_ms = r->shelf.now_ms++;
     expect(r, sealed_ms, TABLE, "a=1 x=1 ");
     struct shelf_log *merged = shelf_merge(&r->shelf, halves[0], halves[1]);
@@ -102,14 +102,14 @@ static void a_sealed_group_may_wait_for_its_merge(void **state) {
     expect(r, last_ms, TABLE, "a=1 x=2 ");
 }
 
-/* A node that lost its disk knows no group any more: that passes, the archive has all. */
+/* A node that lost its disk has no groups. The error is transient, because the archive has them. */
 static void what_a_node_has_lost_is_not_final(void **state) {
     struct rig *r = *state;
     uint64_t at_ms = put(r, r->group, 'a', "1");
     r->shelf.wiped = true;
     assert_int_equal(read_at(r, at_ms, TABLE), TC_EUNAVAILABLE);
     r->shelf.wiped = false;
-    r->shelf.silent = true; /* and may hold what nobody else has */
+    r->shelf.silent = true; /* an unreachable node may hold a group that no other node has */
     r->system->held = false;
     assert_int_equal(read_at(r, at_ms, TABLE), TC_EUNAVAILABLE);
     r->shelf.silent = false;
@@ -117,10 +117,10 @@ static void what_a_node_has_lost_is_not_final(void **state) {
     expect(r, at_ms, TABLE, "a=1 ");
 }
 
-/* ---- transactions: the home is group 8, of another table */
+/* ---- transactions whose primary partition is group 8, of another table */
 
-/* The end of a group that is on no node any more stood there: what came of it seems to begin from
- * nothing. That is told as damage, which can be mended, and no older items are given instead. */
+/* The bundle held the end of a group that no node has any more, so its successors appear to start
+ * from nothing. This is reported as damage, which can be repaired. Older items are not returned. */
 static void a_damaged_bundle_is_told(void **state) {
     struct rig *r = *state;
     struct shelf_log *halves[2];
@@ -150,7 +150,7 @@ static void a_transaction_is_there_from_its_decision_on(void **state) {
     lock(r, 'a', "2", 5);
     lock(r, 'b', "", 5);
     lock(r, 'c', "2", 5);
-    lock(r, 'd', "2", 6); /* by a message that came late: nobody decides about it */
+    lock(r, 'd', "2", 6); /* from a delayed message; it is never decided */
     uint64_t decided_ms = decide(r, "abc", 5);
     expect(r, decided_ms - 1, TABLE, "a=1 b=1 ");
     expect(r, decided_ms, TABLE, "a=2 c=2 ");

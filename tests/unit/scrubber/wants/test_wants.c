@@ -1,4 +1,4 @@
-/* Which moments of a table stay restorable, by its records. */
+/* Tests which restore points of a table are retained, given the system records. */
 #include "scrubber/wants/wants.h"
 
 #include <setjmp.h>
@@ -42,7 +42,7 @@ static Tercet__Pb__TableDescriptor table(void) {
     return d;
 }
 
-/* The window without LAST_MS, and how many single moments. */
+/* Check the window, excluding LAST_MS, and the number of individual restore points. */
 static void expect(struct wants *w, uint64_t table_id, uint64_t window_ms, size_t moments) {
     const struct wants_answer a = wants_of(w, table_id, NOW_MS, LAST_MS);
     assert_true(wants_has_table(w, table_id));
@@ -74,7 +74,7 @@ static void test_tables(void **state) {
     expect(&w, TABLE, 10 * DAY_MS, 0);
     wants_deinit(&w);
     w = (struct wants){0};
-    d.recovery_days = 0; /* not known: as many as there can be */
+    d.recovery_days = 0; /* not known, so the maximum applies */
     assert_int_equal(take(&w, SYSTEM_KIND_TABLE, &d.base), TC_OK);
     expect(&w, TABLE, 35 * DAY_MS, 0);
     wants_deinit(&w);
@@ -87,7 +87,7 @@ static void test_backups_and_jobs(void **state) {
     Tercet__Pb__BackupRecord b = TERCET__PB__BACKUP_RECORD__INIT;
     Tercet__Pb__ExportRecord e = TERCET__PB__EXPORT_RECORD__INIT;
     assert_int_equal(take(&w, SYSTEM_KIND_TABLE, &d.base), TC_OK);
-    assert_int_equal(take(&w, SYSTEM_KIND_BACKUP, &b.base), TC_ECORRUPT); /* of no table */
+    assert_int_equal(take(&w, SYSTEM_KIND_BACKUP, &b.base), TC_ECORRUPT); /* it has no table */
     b.table = &d;
     b.at_ms = NOW_MS - 100 * DAY_MS;
     b.replan_ms = NOW_MS + 1; /* it is damaged, and no attempt to plan it is due */
@@ -107,7 +107,7 @@ static void test_backups_and_jobs(void **state) {
     e.from_ms = NOW_MS - 2 * DAY_MS;
     assert_int_equal(take(&w, SYSTEM_KIND_EXPORT, &e.base), TC_OK);
     expect(&w, TABLE, 2 * DAY_MS, 2);
-    /* A table that is being filled from this one, as it stood three days ago. */
+    /* A restore in progress reads this table as of three days ago. */
     Tercet__Pb__TableSource s = TERCET__PB__TABLE_SOURCE__INIT;
     copy.table_id = 20;
     copy.source = &s;
