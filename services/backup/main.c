@@ -14,17 +14,17 @@ struct backup {
     struct job_runner *runner;
 };
 
-static bool ready(void *user, struct tc_buf *ret_why) {
+static bool check_ready(void *user, struct tc_buf *ret_why) {
     struct backup *b = user;
     return jobs_ready(b->runner, ret_why);
 }
 
-static void status(void *user, struct tc_buf *ret_json) {
+static void write_status(void *user, struct tc_buf *ret_json) {
     struct backup *b = user;
     jobs_status(b->runner, ret_json);
 }
 
-static tc_err check(void *user, struct tc_buf *ret_problem) {
+static tc_err check_options(void *user, struct tc_buf *ret_problem) {
     struct backup *b = user;
     if (b->daemon.common.data[0] == 0)
         tc_buf_append_str(ret_problem, "--data: a directory for scratch files is required");
@@ -38,7 +38,7 @@ static tc_err check(void *user, struct tc_buf *ret_problem) {
     return ret_problem->len ? TC_EINVAL : TC_OK;
 }
 
-static tc_err start(struct backup *b) {
+static tc_err start_backup_daemon(struct backup *b) {
     struct daemon *d = &b->daemon;
     TC_TRY(daemon_folder_own(d->log, d->common.data));
     TC_TRY(daemon_rpc_start(&b->rpc, d));
@@ -63,9 +63,9 @@ static tc_err start(struct backup *b) {
     return TC_OK;
 }
 
-static int serve(struct backup *b) {
+static int run_backup_daemon(struct backup *b) {
     struct daemon *d = &b->daemon;
-    tc_err err = start(b);
+    tc_err err = start_backup_daemon(b);
     if (err != TC_OK)
         DAEMON_ERROR(d->log, "cannot start: data=\"%s\" archive=\"%s\" err=%s", d->common.data,
                      b->options.archive, tc_err_name(err));
@@ -92,16 +92,16 @@ int main(int argc, char **argv) {
         .metrics_values = &b.metrics,
         .shared_metrics = daemon_rpc_metrics_table(),
         .shared_metrics_values = &b.rpc.metrics,
-        .check = check,
+        .check = check_options,
         .keeps_files = true,
-        .ready = ready,
-        .status = status,
+        .ready = check_ready,
+        .status = write_status,
         .user = &b,
     };
     int code = 0;
     if (!daemon_setup(&b.daemon, &spec, argc, argv, &code))
         return code;
-    code = serve(&b);
+    code = run_backup_daemon(&b);
     int left = daemon_teardown(&b.daemon);
     return code != 0 ? code : left;
 }

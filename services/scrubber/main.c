@@ -17,21 +17,21 @@ struct scrubber {
     struct board *board;
     struct run *run;
     struct fallback fallback;
-    struct moment *moment;
+    struct recorder *recorder;
     struct availability availability;
 };
 
-static void status(void *user, struct tc_buf *ret_json) {
+static void write_status(void *user, struct tc_buf *ret_json) {
     struct scrubber *s = user;
     board_json(s->board, ret_json);
 }
 
-static bool ready(void *user, struct tc_buf *ret_why) {
+static bool check_ready(void *user, struct tc_buf *ret_why) {
     struct scrubber *s = user;
     return owner_ready(&s->metrics, ret_why);
 }
 
-static tc_err check(void *user, struct tc_buf *ret_problem) {
+static tc_err check_options(void *user, struct tc_buf *ret_problem) {
     struct scrubber *s = user;
     if (s->daemon.common.data[0] == 0)
         tc_buf_append_str(ret_problem, "--data: a directory for scratch files is required");
@@ -42,7 +42,7 @@ static tc_err check(void *user, struct tc_buf *ret_problem) {
     return ret_problem->len ? TC_EINVAL : TC_OK;
 }
 
-static tc_err start(struct scrubber *s) {
+static tc_err start_scrubber(struct scrubber *s) {
     struct daemon *d = &s->daemon;
     TC_TRY(daemon_folder_own(d->log, d->common.data));
     TC_TRY(daemon_rpc_start(&s->rpc, d));
@@ -55,8 +55,8 @@ static tc_err start(struct scrubber *s) {
                                    .node = d->node};
     TC_TRY(run_start(&run, &s->run));
     TC_TRY(fallback_start(&s->fallback, &run));
-    TC_TRY(moment_start(&run, &s->moment));
-    TC_TRY(availability_start(&s->availability, &run, s->moment));
+    TC_TRY(recorder_start(&run, &s->recorder));
+    TC_TRY(availability_start(&s->availability, &run, s->recorder));
     const struct rpc_method methods[] = {
         {"/tercet.Scrubber/Run", run_method_run, s->run},
         {"/tercet.Scrubber/Last", run_method_last, s->run},
@@ -73,10 +73,10 @@ static tc_err start(struct scrubber *s) {
     return rpc_server_start(s->rpc.rpc, &listen, &s->server);
 }
 
-static int serve(struct scrubber *s) {
+static int run_scrubber(struct scrubber *s) {
     struct daemon *d = &s->daemon;
     s->board = board_new(&s->metrics);
-    tc_err err = start(s);
+    tc_err err = start_scrubber(s);
     if (err != TC_OK)
         DAEMON_ERROR(d->log, "cannot start: address=%s data=\"%s\" archive=\"%s\" err=%s",
                      d->common.rpc_listen.items[0], d->common.data, s->options.archive,
@@ -87,11 +87,11 @@ static int serve(struct scrubber *s) {
     rpc_server_stop(s->server); /* no RPC method runs after this */
     run_halt(s->run); /* signal all three first: each may be waiting for an unreachable node */
     jobs_halt(s->fallback.runner);
-    moment_halt(s->moment);
+    recorder_halt(s->recorder);
     run_stop(s->run);
     jobs_stop(s->fallback.runner);
     availability_stop(&s->availability);
-    moment_stop(s->moment);
+    recorder_stop(s->recorder);
     daemon_rpc_stop(&s->rpc);
     return err == TC_OK ? 0 : 1;
 }
@@ -109,16 +109,16 @@ int main(int argc, char **argv) {
         .metrics_values = &s.metrics,
         .shared_metrics = daemon_rpc_metrics_table(),
         .shared_metrics_values = &s.rpc.metrics,
-        .check = check,
+        .check = check_options,
         .keeps_files = true,
-        .ready = ready,
-        .status = status,
+        .ready = check_ready,
+        .status = write_status,
         .user = &s,
     };
     int code = 0;
     if (!daemon_setup(&s.daemon, &spec, argc, argv, &code))
         return code;
-    code = serve(&s);
+    code = run_scrubber(&s);
     int left = daemon_teardown(&s.daemon);
     jobs_free(s.fallback.runner);
     board_free(s.board); /* the admin thread used it until daemon_teardown */

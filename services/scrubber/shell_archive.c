@@ -12,11 +12,11 @@ enum {
     PLANS_LEVEL = 3, /* from this format level on, all daemons restore backups from their plans */
 };
 
-void archive_note(struct work *w, const Tercet__Pb__ScrubGroup *g) {
+void archive_report_changes(struct work *w, const Tercet__Pb__ScrubGroup *g) {
     const Tercet__Pb__ScrubArchive *a = g->archive;
     struct scrubber_metrics *m = w->config.metrics;
     if (g->group_id == SYSTEM_GID)
-        w->system_is_clean = pass_group_state(g) == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN;
+        w->system_is_clean = scrub_group_state(g) == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN;
     if (a == NULL)
         return;
     if (a->written_bytes > 0) {
@@ -55,9 +55,9 @@ static bool may_write(struct work *w) {
 
 /* Return the age of the latest restore point. It is added to every retention period, because a
  * cluster that lost all its disks would be restored to that point. */
-static uint64_t since_whole_ms(const struct work *w) {
+static uint64_t restore_point_age_ms(const struct work *w) {
     uint64_t now_ms = w->env.wall_ms(w->env.user);
-    return w->whole_ms < now_ms ? now_ms - w->whole_ms : 0;
+    return w->restore_point_ms < now_ms ? now_ms - w->restore_point_ms : 0;
 }
 
 /* A table may have enabled point-in-time recovery since the records were read. Limiting their age
@@ -68,38 +68,38 @@ static uint64_t records_age_max_ms(const struct work *w) {
 }
 
 /* Return the length of the window of restore points that every table retains. */
-static uint64_t last_ms(const struct work *w) {
-    return w->config.options->trim_window_ms + since_whole_ms(w);
+static uint64_t base_window_ms(const struct work *w) {
+    return w->config.options->trim_window_ms + restore_point_age_ms(w);
 }
 
-static void retained(struct work *w, uint64_t group_id, uint64_t table_id,
-                     struct pass_wants *ret_wants) {
-    const struct wants_answer a =
-        wants_of(&w->records.wants, table_id, w->env.wall_ms(w), last_ms(w));
-    *ret_wants = (struct pass_wants){
+static void compute_retention(struct work *w, uint64_t group_id, uint64_t table_id,
+                              struct scrub_retention *ret_retention) {
+    const struct retention_policy a =
+        retention_of_table(&w->records.retention, table_id, w->env.wall_ms(w), base_window_ms(w));
+    *ret_retention = (struct scrub_retention){
         .window_ms = a.window_ms, .at_ms = a.at_ms, .at_count = a.at_count, .frozen = a.frozen};
-    ret_wants->pins = pins_of(&w->records.pins, group_id, &ret_wants->pin_count);
+    ret_retention->pins = pins_of(&w->records.pins, group_id, &ret_retention->pin_count);
 }
 
-static bool what_is_wanted(void *user, uint64_t group_id, uint64_t table_id,
-                           struct pass_wants *ret_wants) {
+static bool get_group_retention(void *user, uint64_t group_id, uint64_t table_id,
+                                struct scrub_retention *ret_retention) {
     struct work *w = user;
     if (records_renew(&w->records, &w->stores, records_age_max_ms(w)) != TC_OK ||
-        !wants_has_table(&w->records.wants, table_id))
+        !retention_has_table(&w->records.retention, table_id))
         return false;
-    retained(w, group_id, table_id, ret_wants);
+    compute_retention(w, group_id, table_id, ret_retention);
     return true;
 }
 
-void archive_prepare(struct work *w, const struct work_what *what) {
+void archive_prepare(struct work *w, const struct work_request *what) {
     const struct scrubber_options *o = w->config.options;
-    bool writes = what->depth == PASS_DEEP && may_write(w);
-    bool trims = writes && o->trim && moments_newest(w->store, &w->whole_ms) == TC_OK;
+    bool writes = what->depth == SCRUB_DEEP && may_write(w);
+    bool trims = writes && o->trim && moments_newest(w->store, &w->restore_point_ms) == TC_OK;
     w->env.snapshot_bytes = writes ? o->snapshot_bytes : 0;
-    w->env.wants = trims ? what_is_wanted : NULL;
+    w->env.retention = trims ? get_group_retention : NULL;
     w->env.delete_after_ms = o->trim_delay_ms;
     if (what->demanded)
-        pass_seen_forget(w->seen, what->group_id);
+        scrub_verified_forget(w->verified, what->group_id);
 }
 
 /* ---- groups that have ended */
@@ -109,17 +109,17 @@ struct rules {
     struct tc_map groups; /* groups that the catalog refers to */
 };
 
-static bool on_record(void *user, uint64_t group_id) {
+static bool in_catalog(void *user, uint64_t group_id) {
     const struct rules *r = user;
     return tc_map_get(&r->groups, tc_map_u64_key(&group_id)) != NULL;
 }
 
-static void wanted_of_ended(void *user, uint64_t group_id, uint64_t table_id,
-                            struct pass_wants *ret_wants) {
-    retained(((struct rules *)user)->work, group_id, table_id, ret_wants);
+static void get_ended_retention(void *user, uint64_t group_id, uint64_t table_id,
+                                struct scrub_retention *ret_retention) {
+    compute_retention(((struct rules *)user)->work, group_id, table_id, ret_retention);
 }
 
-static void report(struct work *w, const struct pass_ended_counts *c, tc_err err) {
+static void report_ended_groups(struct work *w, const struct scrub_ended_counts *c, tc_err err) {
     daemon_metric_set(w->config.metrics->archive_ended_groups, (int64_t)(c->ended - c->deleted));
     if (c->deleted > 0)
         DAEMON_INFO(w->config.log, "archive of ended groups deleted: groups=%" PRIu64, c->deleted);
@@ -130,21 +130,21 @@ static void report(struct work *w, const struct pass_ended_counts *c, tc_err err
 
 static void sweep_groups(struct work *w, const struct pass_nodes *nodes) {
     struct rules rules = {.work = w};
-    struct pass_ended_counts counts;
+    struct scrub_ended_counts counts;
     uint64_t now_ns = daemon_now_ns();
     const struct scrubber_options *o = w->config.options;
     bool due = w->swept_ns == 0 || now_ns - w->swept_ns >= o->idle_interval_ms * 1000000;
     if (!due || records_groups(&w->stores, &rules.groups) != TC_OK)
         return;
-    const struct pass_ended_rules r = {.on_record = on_record,
-                                       .wants = wanted_of_ended,
-                                       .user = &rules,
-                                       .keep_ms = o->trim_ended_ms + since_whole_ms(w),
-                                       .prunes = w->records.level >= PLANS_LEVEL};
+    const struct scrub_ended_rules r = {.in_catalog = in_catalog,
+                                        .retention = get_ended_retention,
+                                        .user = &rules,
+                                        .keep_ms = o->trim_ended_ms + restore_point_age_ms(w),
+                                        .prunes = w->records.level >= PLANS_LEVEL};
     /* A backup may be created just before its table is deleted, so the backups are read last. */
     if (records_read(&w->records, &w->stores) == TC_OK) {
-        tc_err err = pass_ended_run(&w->env, nodes, &r, &counts);
-        report(w, &counts, err);
+        tc_err err = scrub_collect_ended(&w->env, nodes, &r, &counts);
+        report_ended_groups(w, &counts, err);
         w->swept_ns = err == TC_OK ? now_ns : w->swept_ns;
     }
     tc_map_deinit(&rules.groups);
@@ -155,13 +155,17 @@ static void sweep_groups(struct work *w, const struct pass_nodes *nodes) {
 /* A frozen table's plans are kept, because a backup's record may be about to refer to one. */
 static bool plan_is_needed(void *user, const char *key, uint64_t table_id) {
     struct work *w = user;
-    return wants_names_plan(&w->records.wants, key) ||
-           wants_of(&w->records.wants, table_id, w->env.wall_ms(w), /* last_ms= */ 0).frozen;
+    return retention_uses_plan(&w->records.retention, key) ||
+           retention_of_table(&w->records.retention, table_id, w->env.wall_ms(w),
+                              /* base_window_ms= */ 0)
+               .frozen;
 }
 
 static void sweep_plans(struct work *w) {
-    const struct pins_rules rules = {
-        .is_needed = plan_is_needed, .user = w, .now_ms = w->env.wall_ms(w), .keep_ms = last_ms(w)};
+    const struct pins_rules rules = {.is_needed = plan_is_needed,
+                                     .user = w,
+                                     .now_ms = w->env.wall_ms(w),
+                                     .keep_ms = base_window_ms(w)};
     if (records_read(&w->records, &w->stores) != TC_OK)
         return;
     tc_err err = pins_collect(&w->records.pins, w->store, &rules);
@@ -171,7 +175,7 @@ static void sweep_plans(struct work *w) {
 }
 
 void archive_sweep(struct work *w, const struct pass_nodes *nodes) {
-    if (w->env.wants == NULL || !w->system_is_clean)
+    if (w->env.retention == NULL || !w->system_is_clean)
         return;
     sweep_plans(w);
     sweep_groups(w, nodes);

@@ -33,7 +33,7 @@ static void close_days(struct availability *a, uint64_t now_hour, uint64_t repor
 static tc_err store_report(struct availability *a, struct tc_slice payload,
                            struct tc_buf *ret_reply) {
     (void)ret_reply;
-    if (!moment_owns_archive(a->moment))
+    if (!recorder_owns_archive(a->recorder))
         return TC_EBUSY;
     Tercet__Pb__AvailabilityReport *report =
         tercet__pb__availability_report__unpack(NULL, payload.len, payload.data);
@@ -77,7 +77,7 @@ static uint64_t serve_calls(void *user, void **entries, size_t count, uint64_t n
     return UINT64_MAX;
 }
 
-static void queue(struct availability *a, struct queued_call call) {
+static void enqueue_call(struct availability *a, struct queued_call call) {
     struct queued_call *q = malloc(sizeof *q);
     TC_ASSERT(q != NULL);
     *q = call;
@@ -89,19 +89,19 @@ static void queue(struct availability *a, struct queued_call call) {
 }
 
 void availability_method_report(void *user, struct rpc_call *call, struct tc_slice payload) {
-    queue(user, (struct queued_call){call, payload, store_report});
+    enqueue_call(user, (struct queued_call){call, payload, store_report});
 }
 
 void availability_method_read(void *user, struct rpc_call *call, struct tc_slice payload) {
-    queue(user, (struct queued_call){call, payload, read_day});
+    enqueue_call(user, (struct queued_call){call, payload, read_day});
 }
 
 tc_err availability_start(struct availability *a, const struct run_config *config,
-                          const struct moment *moment) {
+                          const struct recorder *recorder) {
     if (config->options->archive[0] == '\0')
         return TC_OK;
     a->log = config->log;
-    a->moment = moment;
+    a->recorder = recorder;
     posix_fs_init(&a->fs);
     posix_clock_init(&a->clock);
     const struct archive_url_env env = {.fs = &a->fs.fs,

@@ -13,7 +13,7 @@
 
 struct availability {
     struct daemon_log *log;
-    const struct moment *moment; /* knows whether the archive belongs to this cluster */
+    const struct recorder *recorder; /* knows whether the archive belongs to this cluster */
     struct posix_fs fs;
     struct posix_clock clock;
     struct objstore *store;
@@ -24,7 +24,7 @@ struct availability {
 
 /* Errors: TC_EINVAL (archive URL), TC_ENOMEM */
 TC_MUST_USE tc_err availability_start(struct availability *a, const struct run_config *config,
-                                      const struct moment *moment);
+                                      const struct recorder *recorder);
 /* Stop the worker. Call this after the RPC server has stopped. A zeroed struct is allowed. */
 void availability_stop(struct availability *a);
 /* The two methods of tally.h; user is the struct availability. Without an archive, they fail with

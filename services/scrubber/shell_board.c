@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 enum {
-    EXPORTS_PER_PASS = 100,
+    GAUGE_UPDATES_PER_RUN = 100,
 };
 
 const char *const board_depth_names[BOARD_DEPTHS] = {"quick", "deep"};
@@ -23,7 +23,7 @@ struct board *board_new(struct scrubber_metrics *metrics) {
     return b;
 }
 
-static void drop(Tercet__Pb__ScrubGroup *g) {
+static void free_result(Tercet__Pb__ScrubGroup *g) {
     if (g)
         tercet__pb__scrub_group__free_unpacked(g, NULL);
 }
@@ -33,7 +33,7 @@ void board_free(struct board *b) {
         return;
     for (size_t i = 0; i < b->count; i++)
         for (int d = 0; d < BOARD_DEPTHS; d++)
-            drop(b->rows[i].last[d]);
+            free_result(b->rows[i].last[d]);
     for (size_t i = 0; i < BOARD_RECENT_COUNT_MAX; i++)
         if (b->recent[i].finding)
             tercet__pb__scrub_finding__free_unpacked(b->recent[i].finding, NULL);
@@ -74,7 +74,7 @@ static struct board_row *find_or_add(struct board *b, uint64_t group_id) {
 static Tercet__Pb__ScrubState row_state(const struct board_row *r) {
     Tercet__Pb__ScrubState worst = TERCET__PB__SCRUB_STATE__SCRUB_CLEAN;
     for (int d = 0; d < BOARD_DEPTHS; d++) {
-        Tercet__Pb__ScrubState one = r->last[d] ? pass_group_state(r->last[d]) : worst;
+        Tercet__Pb__ScrubState one = r->last[d] ? scrub_group_state(r->last[d]) : worst;
         if (one == TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED)
             return one;
         if (one != TERCET__PB__SCRUB_STATE__SCRUB_CLEAN)
@@ -83,10 +83,10 @@ static Tercet__Pb__ScrubState row_state(const struct board_row *r) {
     return worst;
 }
 
-static void export_archive(struct board *b) {
+static void update_archive_gauges(struct board *b) {
     uint64_t log_bytes = 0, snapshot_bytes = 0, waste = 0;
     for (size_t i = 0; i < b->count; i++) {
-        const Tercet__Pb__ScrubGroup *g = b->rows[i].last[PASS_DEEP];
+        const Tercet__Pb__ScrubGroup *g = b->rows[i].last[SCRUB_DEEP];
         if (g == NULL || g->archive == NULL)
             continue;
         log_bytes += g->archive->segment_bytes;
@@ -98,8 +98,8 @@ static void export_archive(struct board *b) {
     daemon_metric_set(b->metrics->archive_waste_objects, (int64_t)waste);
 }
 
-static void export(struct board *b) {
-    export_archive(b);
+static void update_gauges(struct board *b) {
+    update_archive_gauges(b);
     int64_t count[3] = {0}, findings = 0;
     for (size_t i = 0; i < b->count; i++) {
         count[row_state(&b->rows[i])]++;
@@ -112,12 +112,13 @@ static void export(struct board *b) {
     daemon_metric_set(b->metrics->findings, findings);
 }
 
-/* Computing the gauges walks all rows, so do it at most about EXPORTS_PER_PASS times per run. */
-static void export_now_and_then(struct board *b) {
-    if (++b->posts * EXPORTS_PER_PASS < b->count)
+/* Computing the gauges walks all rows, so do it at most about GAUGE_UPDATES_PER_RUN times per run.
+ */
+static void update_gauges_if_due(struct board *b) {
+    if (++b->posts * GAUGE_UPDATES_PER_RUN < b->count)
         return;
     b->posts = 0;
-    export(b);
+    update_gauges(b);
 }
 
 static void count_checks(struct board *b, const Tercet__Pb__ScrubGroup *g) {
@@ -133,7 +134,7 @@ static void count_checks(struct board *b, const Tercet__Pb__ScrubGroup *g) {
     daemon_metric_add(b->metrics->archive_entries_total, g->archive_entries);
 }
 
-static void remember(struct board *b, const Tercet__Pb__ScrubGroup *g) {
+static void add_recent_findings(struct board *b, const Tercet__Pb__ScrubGroup *g) {
     for (size_t i = 0; i < g->n_findings; i++) {
         struct board_recent *r = &b->recent[b->recent_count++ % BOARD_RECENT_COUNT_MAX];
         if (r->finding)
@@ -145,21 +146,21 @@ static void remember(struct board *b, const Tercet__Pb__ScrubGroup *g) {
     }
 }
 
-void board_post_take(struct board *b, Tercet__Pb__ScrubGroup *g, enum pass_depth depth) {
+void board_post_take(struct board *b, Tercet__Pb__ScrubGroup *g, enum scrub_depth depth) {
     pthread_mutex_lock(&b->lock);
     struct board_row *r = find_or_add(b, g->group_id);
     r->posted = ++b->posted;
-    drop(r->last[depth]);
+    free_result(r->last[depth]);
     r->last[depth] = g;
-    if (depth == PASS_DEEP) { /* a deep result includes the quick check */
-        drop(r->last[PASS_QUICK]);
-        r->last[PASS_QUICK] = NULL;
+    if (depth == SCRUB_DEEP) { /* a deep result includes the quick check */
+        free_result(r->last[SCRUB_QUICK]);
+        r->last[SCRUB_QUICK] = NULL;
     }
     daemon_metric_add(daemon_metric_with(b->metrics->groups_total, board_depth_names[depth], ""),
                       1);
     count_checks(b, g);
-    remember(b, g);
-    export_now_and_then(b);
+    add_recent_findings(b, g);
+    update_gauges_if_due(b);
     pthread_mutex_unlock(&b->lock);
 }
 
@@ -179,37 +180,39 @@ void board_problem(struct board *b, struct tc_slice text) {
     pthread_mutex_unlock(&b->lock);
 }
 
-uint64_t board_pass_begins(struct board *b) {
+uint64_t board_run_begin(struct board *b) {
     pthread_mutex_lock(&b->lock);
     uint64_t mark = b->posted + 1;
     pthread_mutex_unlock(&b->lock);
     return mark;
 }
 
-/* A deep result includes the quick check, so for PASS_QUICK return the newer of the two results. */
-static const Tercet__Pb__ScrubGroup *newest(const struct board_row *r, enum pass_depth depth) {
-    const Tercet__Pb__ScrubGroup *deep = r->last[PASS_DEEP], *quick = r->last[PASS_QUICK];
-    if (depth == PASS_DEEP || quick == NULL)
+/* A deep result includes the quick check, so for SCRUB_QUICK return the newer of the two results.
+ */
+static const Tercet__Pb__ScrubGroup *newest_result(const struct board_row *r,
+                                                   enum scrub_depth depth) {
+    const Tercet__Pb__ScrubGroup *deep = r->last[SCRUB_DEEP], *quick = r->last[SCRUB_QUICK];
+    if (depth == SCRUB_DEEP || quick == NULL)
         return deep;
     return deep && deep->index > quick->index ? deep : quick;
 }
 
-bool board_keep(struct board *b, uint64_t group_id, enum pass_depth depth, uint64_t index,
+bool board_keep(struct board *b, uint64_t group_id, enum scrub_depth depth, uint64_t index,
                 uint64_t now_ms, uint64_t age_max_ms) {
     pthread_mutex_lock(&b->lock);
     size_t at = lower_bound(b, group_id);
     struct board_row *r = at < b->count && b->rows[at].group_id == group_id ? &b->rows[at] : NULL;
-    const Tercet__Pb__ScrubGroup *g = r ? newest(r, depth) : NULL;
+    const Tercet__Pb__ScrubGroup *g = r ? newest_result(r, depth) : NULL;
     bool keep = g && index != 0 && g->index == index && now_ms >= g->ended_ms &&
                 now_ms - g->ended_ms < age_max_ms &&
-                pass_group_state(g) == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN;
+                scrub_group_state(g) == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN;
     if (keep)
         r->posted = ++b->posted;
     pthread_mutex_unlock(&b->lock);
     return keep;
 }
 
-void board_stand(struct board *b, uint64_t group_id) {
+void board_keep_skipped(struct board *b, uint64_t group_id) {
     pthread_mutex_lock(&b->lock);
     size_t at = lower_bound(b, group_id);
     if (at < b->count && b->rows[at].group_id == group_id)
@@ -217,20 +220,20 @@ void board_stand(struct board *b, uint64_t group_id) {
     pthread_mutex_unlock(&b->lock);
 }
 
-void board_pass_ended(struct board *b, enum pass_depth depth, uint64_t mark) {
+void board_run_end(struct board *b, enum scrub_depth depth, uint64_t mark) {
     pthread_mutex_lock(&b->lock);
     b->passes[depth]++;
     size_t kept = 0;
     for (size_t i = 0; i < b->count; i++) {
         if (b->rows[i].posted < mark) {
-            drop(b->rows[i].last[PASS_QUICK]);
-            drop(b->rows[i].last[PASS_DEEP]);
+            free_result(b->rows[i].last[SCRUB_QUICK]);
+            free_result(b->rows[i].last[SCRUB_DEEP]);
         } else {
             b->rows[kept++] = b->rows[i];
         }
     }
     b->count = kept;
-    export(b);
+    update_gauges(b);
     pthread_mutex_unlock(&b->lock);
 }
 

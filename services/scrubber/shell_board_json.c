@@ -71,7 +71,7 @@ static void json_group(struct tc_buf *out, const Tercet__Pb__ScrubGroup *g, int 
         "{\"gid\":%" PRIu64 ",\"table_id\":%" PRIu64
         ",\"depth\":\"%s\",\"state\":\"%s\",\"index\":%" PRIu64 ",\"archive_index\":%" PRIu64
         ",\"items\":%" PRIu64 ",\"pages\":%" PRIu64 ",\"ended_ms\":%" PRIu64 ",\"checks\":[",
-        g->group_id, g->table_id, board_depth_names[depth], state_name(pass_group_state(g)),
+        g->group_id, g->table_id, board_depth_names[depth], state_name(scrub_group_state(g)),
         g->index, g->archive_index, g->items, g->pages, g->ended_ms);
     json_checks(out, g);
     tc_buf_append_str(out, "],\"findings\":[");
@@ -94,7 +94,7 @@ void board_json(struct board *b, struct tc_buf *ret_json) {
     pthread_mutex_lock(&b->lock);
     tc_buf_printf(ret_json,
                   "{\"quick_passes\":%" PRIu64 ",\"deep_passes\":%" PRIu64 ",\"problem\":",
-                  b->passes[PASS_QUICK], b->passes[PASS_DEEP]);
+                  b->passes[SCRUB_QUICK], b->passes[SCRUB_DEEP]);
     tc_buf_append_u8(&b->problem, 0);
     b->problem.len--;
     json_text(ret_json, (const char *)b->problem.data);

@@ -24,7 +24,7 @@ struct board_recent {
 struct board_row {
     uint64_t group_id;
     uint64_t posted; /* sequence number at which the row was last updated or kept */
-    Tercet__Pb__ScrubGroup *last[BOARD_DEPTHS]; /* by enum pass_depth; NULL: none yet */
+    Tercet__Pb__ScrubGroup *last[BOARD_DEPTHS]; /* by enum scrub_depth; NULL: none yet */
 };
 
 struct board_job {

@@ -12,7 +12,7 @@ bool fallback_check(const struct scrubber_options *o, struct tc_buf *ret_problem
     return false;
 }
 
-static void observe(void *user, const struct jobs_event *event) {
+static void on_job_event(void *user, const struct jobs_event *event) {
     const struct fallback *f = user;
     board_job(f->board, event->oldest.kind, event->oldest.table, event->oldest.began_ms);
     if (event->type == JOBS_STARTED)
@@ -48,7 +48,7 @@ tc_err fallback_start(struct fallback *f, const struct run_config *config) {
                                                                             : JOBS_FALLBACK,
                                      .dir = config->dir,
                                      .node = config->node,
-                                     .observe = observe,
+                                     .observe = on_job_event,
                                      .user = f};
     TC_TRY(jobs_start(&jobs, &f->runner));
     daemon_metric_set_read(f->metrics->jobs_enabled, read_enabled, f->runner);

@@ -9,16 +9,16 @@
 
 #include "scrubber/shell_run.h"
 
-struct moment;
+struct recorder;
 
 /* Start the thread, unless no archive is configured.
  * Errors: TC_EINVAL (archive URL), TC_EUNAVAILABLE (cannot create the thread). */
-TC_MUST_USE tc_err moment_start(const struct run_config *config, struct moment **ret_moment);
+TC_MUST_USE tc_err recorder_start(const struct run_config *config, struct recorder **ret_recorder);
 /* Return true if the last check found that the archive belongs to this cluster. Thread-safe. */
-bool moment_owns_archive(const struct moment *m);
-/* moment_halt signals the thread to stop. moment_stop also joins it and frees m. NULL is a no-op
- * for both. */
-void moment_halt(struct moment *m);
-void moment_stop(struct moment *m);
+bool recorder_owns_archive(const struct recorder *m);
+/* recorder_halt signals the thread to stop. recorder_stop also joins it and frees m. NULL is a
+ * no-op for both. */
+void recorder_halt(struct recorder *m);
+void recorder_stop(struct recorder *m);
 
 #endif

@@ -31,9 +31,9 @@ void owner_follow_restore(struct work *w) {
         return;
     DAEMON_INFO(w->config.log, "the cluster was restored, verifying its archive again: archive=%s",
                 w->config.options->archive);
-    pass_seen_forget(w->seen, 0);
+    scrub_verified_forget(w->verified, 0);
     w->system_is_clean = false;
-    w->env.wants = NULL; /* this run's retention was computed before the restore */
+    w->env.retention = NULL; /* this run's retention was computed before the restore */
 }
 
 bool owner_ready(const struct scrubber_metrics *metrics, struct tc_buf *ret_why) {

@@ -29,7 +29,7 @@ void progress_end(struct progress *p) {
     pthread_mutex_unlock(&p->lock);
 }
 
-void progress_more(struct progress *p, uint64_t count) {
+void progress_add_total(struct progress *p, uint64_t count) {
     pthread_mutex_lock(&p->lock);
     p->total += count;
     pthread_mutex_unlock(&p->lock);

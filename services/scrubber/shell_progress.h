@@ -27,7 +27,7 @@ void progress_deinit(struct progress *p);
 void progress_begin(struct progress *p, bool demanded, uint64_t total);
 void progress_end(struct progress *p);
 /* Add `count` to the total. */
-void progress_more(struct progress *p, uint64_t count);
+void progress_add_total(struct progress *p, uint64_t count);
 /* Report that the run has moved on to the next group. */
 void progress_next(struct progress *p, uint64_t group_id);
 /* Report what the run is waiting for. "" means that the wait is over. */

@@ -7,7 +7,7 @@
 #include "proto/table.pb-c.h"
 
 void records_deinit(struct records *r) {
-    wants_deinit(&r->wants);
+    retention_deinit(&r->retention);
     pins_deinit(&r->pins);
     *r = (struct records){0};
 }
@@ -19,12 +19,12 @@ static tc_err read_level(struct records *r, struct catalog *c, struct tc_arena *
     return TC_OK;
 }
 
-static tc_err read_wants(struct records *r, struct catalog *c, struct tc_arena *arena) {
-    for (const char *const *kind = wants_kinds; *kind; kind++) {
+static tc_err read_retention(struct records *r, struct catalog *c, struct tc_arena *arena) {
+    for (const char *const *kind = retention_kinds; *kind; kind++) {
         struct catalog_records all = {0};
         TC_TRY(catalog_read(c, *kind, arena, &all));
         for (size_t i = 0; i < all.count; i++)
-            TC_TRY(wants_take(&r->wants, *kind, all.at[i].data));
+            TC_TRY(retention_add_record(&r->retention, *kind, all.at[i].data));
     }
     return TC_OK;
 }
@@ -37,7 +37,7 @@ static bool has_plan(void *user, const char *key) {
 static tc_err read_plans(struct records *r) {
     if (r->store)
         TC_TRY(pins_refresh(&r->pins, r->store));
-    wants_check_plans(&r->wants, has_plan, &r->pins);
+    retention_check_plans(&r->retention, has_plan, &r->pins);
     return TC_OK;
 }
 
@@ -45,13 +45,13 @@ tc_err records_read(struct records *r, const struct catalog_stores *stores) {
     struct catalog c;
     struct tc_arena arena;
     uint64_t now_ns = daemon_now_ns();
-    wants_deinit(&r->wants);
+    retention_deinit(&r->retention);
     r->read_ns = 0;
     TC_TRY(catalog_init(&c, stores->rpc, stores->addrs, stores->count));
     tc_arena_init(&arena, RECORDS_BYTES_MAX);
     tc_err err = read_level(r, &c, &arena);
     if (err == TC_OK)
-        err = read_wants(r, &c, &arena);
+        err = read_retention(r, &c, &arena);
     tc_arena_deinit(&arena);
     catalog_deinit(&c);
     if (err == TC_OK)
@@ -72,7 +72,7 @@ static void add_groups(struct tc_map *groups, const uint64_t *group_ids, size_t 
         tc_map_put(groups, tc_map_u64_key(&group_ids[i]), groups); /* any value but NULL */
 }
 
-static tc_err take_partition(struct tc_map *groups, struct tc_slice data) {
+static tc_err add_partition_groups(struct tc_map *groups, struct tc_slice data) {
     Tercet__Pb__Partition *p = tercet__pb__partition__unpack(NULL, data.len, data.data);
     if (p == NULL)
         return TC_ECORRUPT;
@@ -81,7 +81,7 @@ static tc_err take_partition(struct tc_map *groups, struct tc_slice data) {
     return TC_OK;
 }
 
-static tc_err take_table(struct tc_map *groups, struct tc_slice data) {
+static tc_err add_table_groups(struct tc_map *groups, struct tc_slice data) {
     Tercet__Pb__TableDescriptor *d =
         tercet__pb__table_descriptor__unpack(NULL, data.len, data.data);
     if (d == NULL)
@@ -93,7 +93,7 @@ static tc_err take_table(struct tc_map *groups, struct tc_slice data) {
     return TC_OK;
 }
 
-static tc_err take_order(struct tc_map *groups, struct tc_slice data) {
+static tc_err add_reshape_groups(struct tc_map *groups, struct tc_slice data) {
     Tercet__Pb__ReshapeOrder *o = tercet__pb__reshape_order__unpack(NULL, data.len, data.data);
     if (o == NULL)
         return TC_ECORRUPT;
@@ -108,15 +108,15 @@ static tc_err take_order(struct tc_map *groups, struct tc_slice data) {
 static tc_err read_groups(struct catalog *c, struct tc_arena *arena, struct tc_map *groups) {
     static const struct {
         const char *kind;
-        tc_err (*take)(struct tc_map *groups, struct tc_slice data);
-    } kinds[] = {{SYSTEM_KIND_PARTITION, take_partition},
-                 {SYSTEM_KIND_TABLE, take_table},
-                 {SYSTEM_KIND_RESHAPE, take_order}};
+        tc_err (*add)(struct tc_map *groups, struct tc_slice data);
+    } kinds[] = {{SYSTEM_KIND_PARTITION, add_partition_groups},
+                 {SYSTEM_KIND_TABLE, add_table_groups},
+                 {SYSTEM_KIND_RESHAPE, add_reshape_groups}};
     for (size_t k = 0; k < sizeof kinds / sizeof kinds[0]; k++) {
         struct catalog_records all = {0};
         TC_TRY(catalog_read(c, kinds[k].kind, arena, &all));
         for (size_t i = 0; i < all.count; i++)
-            TC_TRY(kinds[k].take(groups, all.at[i].data));
+            TC_TRY(kinds[k].add(groups, all.at[i].data));
     }
     return TC_OK;
 }

@@ -19,7 +19,7 @@ enum {
 struct records {
     uint64_t level;   /* the format level (docs/internals/formats/README.md) */
     uint64_t read_ns; /* when the records were read; 0: they are not valid */
-    struct wants wants;
+    struct retention retention;
     struct objstore *store; /* the archive, set by the owner; NULL: there is none */
     struct pins pins;       /* objects pinned by the restore plans in the archive */
 };

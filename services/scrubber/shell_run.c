@@ -11,7 +11,7 @@
 
 #define MS_NS UINT64_C(1000000)
 
-struct demand {
+struct scrub_request {
     struct rpc_call *call;
     uint64_t group_id; /* 0: every group */
 };
@@ -20,20 +20,21 @@ struct run {
     struct work work;
     struct verifier *verifier;
     pthread_t thread;
-    struct demand demands[RUN_REQUESTS_MAX]; /* protected by the lock of work.bell */
-    size_t demand_count;
+    struct scrub_request requests[RUN_REQUESTS_MAX]; /* protected by the lock of work.bell */
+    size_t request_count;
 };
 
-static bool stopping(struct run *r) {
+static bool is_stopping(struct run *r) {
     return !bell_pause(r->work.bell, 0);
 }
 
-static bool pass(struct run *r, uint64_t group_id, enum pass_depth depth, bool demanded) {
-    const struct work_what what = {.group_id = group_id, .depth = depth, .demanded = demanded};
-    return work_pass(&r->work, &what);
+static bool perform_run(struct run *r, uint64_t group_id, enum scrub_depth depth, bool demanded) {
+    const struct work_request what = {.group_id = group_id, .depth = depth, .demanded = demanded};
+    return work_run_scrub(&r->work, &what);
 }
 
-static void answer(struct run *r, const struct demand *d, tc_err err, struct tc_slice restores) {
+static void send_results(struct run *r, const struct scrub_request *d, tc_err err,
+                         struct tc_slice restores) {
     struct tc_buf reply = {0};
     if (err == TC_OK)
         board_pack(r->work.config.board, d->group_id, &reply);
@@ -43,54 +44,54 @@ static void answer(struct run *r, const struct demand *d, tc_err err, struct tc_
     tc_buf_deinit(&reply);
 }
 
-static void serve_demand(struct run *r, const struct demand *d) {
+static void serve_request(struct run *r, const struct scrub_request *d) {
     struct tc_buf restores = {0};
-    if (pass(r, d->group_id, PASS_DEEP, /* demanded= */ true) && d->group_id == 0)
+    if (perform_run(r, d->group_id, SCRUB_DEEP, /* demanded= */ true) && d->group_id == 0)
         verify_now(&r->work, &restores);
-    answer(r, d, stopping(r) ? TC_ECLOSED : TC_OK, tc_buf_slice(&restores));
+    send_results(r, d, is_stopping(r) ? TC_ECLOSED : TC_OK, tc_buf_slice(&restores));
     tc_buf_deinit(&restores);
 }
 
-static bool take_demand(struct run *r, struct demand *ret_demand) {
+static bool dequeue_request(struct run *r, struct scrub_request *ret_request) {
     pthread_mutex_lock(&r->work.bell->lock);
-    bool any = r->demand_count > 0;
+    bool any = r->request_count > 0;
     if (any) {
-        *ret_demand = r->demands[0];
-        r->demand_count--;
-        memmove(&r->demands[0], &r->demands[1], r->demand_count * sizeof r->demands[0]);
+        *ret_request = r->requests[0];
+        r->request_count--;
+        memmove(&r->requests[0], &r->requests[1], r->request_count * sizeof r->requests[0]);
     }
     pthread_mutex_unlock(&r->work.bell->lock);
     return any;
 }
 
 /* Sleep until until_ns, a scrub request or shutdown, whichever comes first. */
-static void rest(struct run *r, uint64_t until_ns) {
+static void wait_for_work(struct run *r, uint64_t until_ns) {
     struct timespec end = {.tv_sec = (time_t)(until_ns / 1000000000),
                            .tv_nsec = (long)(until_ns % 1000000000)};
     int rc = 0;
     pthread_mutex_lock(&r->work.bell->lock);
-    while (!r->work.bell->stopping && r->demand_count == 0 && rc == 0)
+    while (!r->work.bell->stopping && r->request_count == 0 && rc == 0)
         rc = pthread_cond_timedwait(&r->work.bell->cond, &r->work.bell->lock, &end);
     pthread_mutex_unlock(&r->work.bell->lock);
 }
 
-static void *work(void *user) {
+static void *run_scrub_thread(void *user) {
     struct run *r = user;
     const struct scrubber_options *o = r->work.config.options;
     uint64_t quick_ns = daemon_now_ns(), deep_ns = quick_ns + o->quick_interval_ms * MS_NS;
-    while (!stopping(r)) {
-        struct demand d;
+    while (!is_stopping(r)) {
+        struct scrub_request d;
         uint64_t now_ns = daemon_now_ns();
-        if (take_demand(r, &d)) {
-            serve_demand(r, &d);
+        if (dequeue_request(r, &d)) {
+            serve_request(r, &d);
         } else if (now_ns >= deep_ns) {
-            (void)pass(r, 0, PASS_DEEP, /* demanded= */ false);
+            (void)perform_run(r, 0, SCRUB_DEEP, /* demanded= */ false);
             deep_ns = daemon_now_ns() + o->deep_interval_ms * MS_NS;
         } else if (now_ns >= quick_ns) {
-            (void)pass(r, 0, PASS_QUICK, /* demanded= */ false);
+            (void)perform_run(r, 0, SCRUB_QUICK, /* demanded= */ false);
             quick_ns = daemon_now_ns() + o->quick_interval_ms * MS_NS;
         } else {
-            rest(r, quick_ns < deep_ns ? quick_ns : deep_ns);
+            wait_for_work(r, quick_ns < deep_ns ? quick_ns : deep_ns);
         }
     }
     return NULL;
@@ -107,12 +108,12 @@ void run_method_run(void *user, struct rpc_call *call, struct tc_slice payload) 
         return;
     }
     pthread_mutex_lock(&r->work.bell->lock);
-    tc_err err = r->work.bell->stopping                ? TC_EUNAVAILABLE
-                 : r->demand_count >= RUN_REQUESTS_MAX ? TC_EBUSY
-                                                       : TC_OK;
+    tc_err err = r->work.bell->stopping                 ? TC_EUNAVAILABLE
+                 : r->request_count >= RUN_REQUESTS_MAX ? TC_EBUSY
+                                                        : TC_OK;
     if (err == TC_OK)
-        r->demands[r->demand_count++] =
-            (struct demand){.call = call, .group_id = request->group_id};
+        r->requests[r->request_count++] =
+            (struct scrub_request){.call = call, .group_id = request->group_id};
     pthread_cond_broadcast(&r->work.bell->cond);
     pthread_mutex_unlock(&r->work.bell->lock);
     if (err != TC_OK)
@@ -124,8 +125,8 @@ void run_method_last(void *user, struct rpc_call *call, struct tc_slice payload)
     struct run *r = user;
     Tercet__Pb__ScrubRunRequest *request =
         tercet__pb__scrub_run_request__unpack(NULL, payload.len, payload.data);
-    struct demand d = {.call = call, .group_id = request ? request->group_id : 0};
-    answer(r, &d, request ? TC_OK : TC_EINVAL, TC_SLICE_EMPTY);
+    struct scrub_request d = {.call = call, .group_id = request ? request->group_id : 0};
+    send_results(r, &d, request ? TC_OK : TC_EINVAL, TC_SLICE_EMPTY);
     if (request)
         tercet__pb__scrub_run_request__free_unpacked(request, NULL);
 }
@@ -156,7 +157,7 @@ tc_err run_start(const struct run_config *config, struct run **ret_run) {
         return err;
     }
     err = verifier_start(config, &r->verifier);
-    if (err == TC_OK && pthread_create(&r->thread, NULL, work, r) != 0)
+    if (err == TC_OK && pthread_create(&r->thread, NULL, run_scrub_thread, r) != 0)
         err = TC_EUNAVAILABLE;
     if (err != TC_OK) {
         run_free(r);
@@ -174,12 +175,12 @@ void run_halt(struct run *r) {
 }
 
 void run_stop(struct run *r) {
-    struct demand d;
+    struct scrub_request d;
     if (!r)
         return;
     run_halt(r);
     pthread_join(r->thread, NULL);
-    while (take_demand(r, &d))
-        answer(r, &d, TC_ECLOSED, TC_SLICE_EMPTY);
+    while (dequeue_request(r, &d))
+        send_results(r, &d, TC_ECLOSED, TC_SLICE_EMPTY);
     run_free(r);
 }

@@ -19,7 +19,7 @@ struct verifier {
 
 /* A backup without a plan is skipped, because tercet-backup is about to read it. It still counts as
  * overdue meanwhile. */
-static bool is_tested(const struct round *r, const struct subject *s) {
+static bool should_test(const struct round *r, const struct subject *s) {
     const Tercet__Pb__BackupRecord *b = s->backup;
     if (b && b->state != TERCET__PB__BACKUP_STATE__BACKUP_AVAILABLE && b->damage[0] == 0)
         return false;
@@ -35,11 +35,11 @@ static tc_err run_round(struct work *w, struct tc_buf *reply) {
     if (err == TC_OK)
         verify__publish(&r);
     if (reply)
-        progress_more(&w->progress, r.count);
+        progress_add_total(&w->progress, r.count);
     for (size_t i = 0; err == TC_OK && i < r.count && bell_pause(w->bell, 0); i++) {
         if (reply)
             progress_next(&w->progress, 0);
-        if (!is_tested(&r, &r.subjects[i]))
+        if (!should_test(&r, &r.subjects[i]))
             continue;
         verify__test(&r, &r.subjects[i]);
         verify__publish(&r);
@@ -62,7 +62,7 @@ void verify_now(struct work *w, struct tc_buf *ret_reply) {
 
 /* ---- the thread */
 
-static bool pace(void *user, uint64_t bytes) {
+static bool pace_reads(void *user, uint64_t bytes) {
     struct verifier *v = user;
     uint64_t bytes_per_ms = v->work.config.options->verify_bytes_per_s / 1000;
     daemon_metric_add(v->work.config.metrics->test_restore_bytes_total, bytes);
@@ -105,7 +105,7 @@ tc_err verifier_start(const struct run_config *config, struct verifier **ret_ver
         free(v);
         return err;
     }
-    v->work.env.did_read = pace;
+    v->work.env.on_read = pace_reads;
     err = make_directory(v, config->dir);
     if (err == TC_OK && pthread_create(&v->thread, NULL, verify_periodically, v) != 0)
         err = TC_EUNAVAILABLE;

@@ -16,7 +16,7 @@ struct result {
     tc_err err;
     struct tc_buf why; /* ends with a zero byte */
     uint64_t at_ms;
-    struct past_totals totals;
+    struct restore_history_totals totals;
 };
 
 static void set_text(char **field, const char *text) {
@@ -47,21 +47,22 @@ static uint64_t choose_point(const struct subject *s, uint64_t now_ms) {
     return first_ms + tc_hash64(s->name, now_ms) % (last_ms - first_ms + 1);
 }
 
-static struct result restore(struct work *w, const struct subject *s) {
+static struct result run_test_restore(struct work *w, const struct subject *s) {
     struct result out = {.at_ms =
                              s->backup ? s->backup->at_ms : choose_point(s, w->env.wall_ms(w))};
     struct pass_nodes nodes = {0};
-    struct past *past = NULL;
+    struct restore_history *history = NULL;
     if (s->backup == NULL || s->backup->plan[0] == 0)
         pass_nodes_ask(&w->env, w->stores.addrs, w->stores.count, &nodes);
-    out.err = s->backup ? past_open_backup(&w->env, &nodes, s->backup, &past, &out.why)
-                        : past_open(&w->env, &nodes, out.at_ms, &past, &out.why);
+    out.err = s->backup
+                  ? restore_history_open_backup(&w->env, &nodes, s->backup, &history, &out.why)
+                  : past_open(&w->env, &nodes, out.at_ms, &history, &out.why);
     if (out.err == TC_OK) {
         uint64_t table_id = s->backup ? s->backup->table->table_id : s->table->table_id;
-        out.err = past_items(past, table_id, /* visit= */ NULL, NULL, &out.why);
-        out.totals = past_totals(past);
+        out.err = past_items(history, table_id, /* visit= */ NULL, NULL, &out.why);
+        out.totals = restore_history_totals(history);
     }
-    past_close(past);
+    past_close(history);
     pass_nodes_deinit(&nodes);
     if (out.err == TC_OK)
         tc_buf_clear(&out.why);
@@ -182,9 +183,9 @@ static void append_reply(const struct round *r, const struct subject *s,
 }
 
 void verify__test(struct round *r, struct subject *s) {
-    struct result result = restore(r->work, s);
+    struct result result = run_test_restore(r->work, s);
     Tercet__Pb__ScrubState state = result.err == TC_OK ? TERCET__PB__SCRUB_STATE__SCRUB_CLEAN
-                                   : past_is_damage(result.err)
+                                   : restore_history_is_damage(result.err)
                                        ? TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED
                                        : TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN;
     uint64_t now_ms = r->work->env.wall_ms(r->work);

@@ -14,7 +14,7 @@ enum {
     INDEX_TRIES_MAX = 3,
     INDEX_RETRY_MS = 500,
     ELECTION_WAIT_MS = 5000,
-    ARCHIVE_AGAIN_MS = 2000,
+    ARCHIVE_SHORT_WAIT_MS = 2000,
     REST_MAX_MS = 1000,
 };
 
@@ -30,13 +30,13 @@ static tc_err call_node(void *user, const char *addr, const char *method, struct
  * last pause, up to REST_MAX_MS, to leave the archive, disks and CPU to clients. */
 static bool pause_ms(void *user, uint32_t ms) {
     struct work *w = user;
-    uint64_t worked_ms = (daemon_now_ns() - w->rested_ns) / 1000000;
+    uint64_t worked_ms = (daemon_now_ns() - w->paused_ns) / 1000000;
     uint64_t rest_ms = worked_ms * 3 < REST_MAX_MS ? worked_ms * 3 : REST_MAX_MS;
-    if (w->hurries)
+    if (w->is_urgent)
         rest_ms = 0;
-    bool go_on = bell_pause(w->bell, rest_ms > ms ? (uint32_t)rest_ms : ms);
-    w->rested_ns = daemon_now_ns();
-    return go_on;
+    bool keep_running = bell_pause(w->bell, rest_ms > ms ? (uint32_t)rest_ms : ms);
+    w->paused_ns = daemon_now_ns();
+    return keep_running;
 }
 
 static uint64_t wall_ms(void *user) {
@@ -44,14 +44,14 @@ static uint64_t wall_ms(void *user) {
     return tc_wall_ms(tc_clock_wall(&w->clock.clock));
 }
 
-static void waits(void *user, const char *what, uint32_t max_ms) {
+static void on_wait(void *user, const char *what, uint32_t max_ms) {
     struct work *w = user;
     progress_waits(&w->progress, what, max_ms, daemon_now_ns());
 }
 
 /* ---- scrub runs */
 
-static bool stopping(struct work *w) {
+static bool is_stopping(struct work *w) {
     return !bell_pause(w->bell, 0);
 }
 
@@ -69,9 +69,9 @@ static void log_group(const struct work *w, const Tercet__Pb__ScrubGroup *g) {
 /* Return true if the group's last result is still valid because nothing was written since.
  * Scrubbing would wake a quiet group needlessly. Disk corruption is still found, because a result
  * expires after idle_interval_ms. */
-static bool stands(struct work *w, const struct pass_nodes *nodes, uint64_t group_id,
-                   enum pass_depth depth) {
-    return board_keep(w->config.board, group_id, depth, pass_nodes_idle_index(nodes, group_id),
+static bool keep_idle_result(struct work *w, const struct pass_nodes *nodes, uint64_t group_id,
+                             enum scrub_depth depth) {
+    return board_keep(w->config.board, group_id, depth, scrub_nodes_idle_index(nodes, group_id),
                       wall_ms(w), w->config.options->idle_interval_ms);
 }
 
@@ -84,12 +84,13 @@ static bool is_undecided(const Tercet__Pb__ScrubGroup *g) {
 
 /* Leaders may have changed while earlier groups were scrubbed, so query the nodes for each index
  * and again after an inconclusive result. */
-static Tercet__Pb__ScrubGroup *pass_one_index(struct work *w, const struct pass_index *which) {
+static Tercet__Pb__ScrubGroup *scrub_one_index(struct work *w,
+                                               const struct scrub_global_index *which) {
     for (int tries = 1;; tries++) {
         struct pass_nodes nodes;
         pass_nodes_ask(&w->env, w->stores.addrs, w->stores.count, &nodes);
-        Tercet__Pb__ScrubGroup *g = pass_index(&w->env, &nodes, which);
-        bool all_respond = pass_nodes_silent(&nodes, /* ret_text= */ NULL) == 0;
+        Tercet__Pb__ScrubGroup *g = scrub_check_index(&w->env, &nodes, which);
+        bool all_respond = scrub_nodes_unreachable(&nodes, /* ret_text= */ NULL) == 0;
         pass_nodes_deinit(&nodes);
         if (!is_undecided(g) || tries == INDEX_TRIES_MAX ||
             !bell_pause(w->bell, all_respond ? INDEX_RETRY_MS : 0))
@@ -99,120 +100,122 @@ static Tercet__Pb__ScrubGroup *pass_one_index(struct work *w, const struct pass_
 }
 
 /* Compare every global index with its table. This reads all items, so quick runs skip it. */
-static void pass_all_indexes(struct work *w, const struct pass_nodes *nodes, enum pass_depth depth,
-                             bool demanded) {
-    struct pass_index *indexes = calloc(PASS_INDEXES_MAX, sizeof *indexes);
+static void scrub_all_indexes(struct work *w, const struct pass_nodes *nodes,
+                              enum scrub_depth depth, bool demanded) {
+    struct scrub_global_index *indexes = calloc(SCRUB_INDEXES_MAX, sizeof *indexes);
     TC_ASSERT(indexes != NULL);
-    size_t count = pass_indexes(nodes, indexes, PASS_INDEXES_MAX);
-    progress_more(&w->progress, count);
-    for (size_t i = 0; i < count && !stopping(w); i++) {
+    size_t count = scrub_list_indexes(nodes, indexes, SCRUB_INDEXES_MAX);
+    progress_add_total(&w->progress, count);
+    for (size_t i = 0; i < count && !is_stopping(w); i++) {
         uint64_t group_id = indexes[i].index_table_id;
         progress_next(&w->progress, group_id);
-        if (depth == PASS_QUICK) {
-            board_stand(w->config.board, group_id);
+        if (depth == SCRUB_QUICK) {
+            board_keep_skipped(w->config.board, group_id);
             continue;
         }
         if (!demanded &&
-            board_keep(w->config.board, group_id, PASS_DEEP, pass_index_idle(nodes, &indexes[i]),
+            board_keep(w->config.board, group_id, SCRUB_DEEP, scrub_index_idle(nodes, &indexes[i]),
                        wall_ms(w), w->config.options->idle_interval_ms))
             continue;
-        Tercet__Pb__ScrubGroup *g = pass_one_index(w, &indexes[i]);
+        Tercet__Pb__ScrubGroup *g = scrub_one_index(w, &indexes[i]);
         log_group(w, g);
-        board_post_take(w->config.board, g, PASS_DEEP);
+        board_post_take(w->config.board, g, SCRUB_DEEP);
     }
     free(indexes);
 }
 
 /* All groups share one archive. If it lagged for this group, shorten the wait for the following
  * groups until one of them is up to date. */
-static void note_archive(struct work *w, const Tercet__Pb__ScrubGroup *g) {
-    uint32_t whole_ms = (uint32_t)w->config.options->archive_wait_ms;
+static void adjust_archive_wait(struct work *w, const Tercet__Pb__ScrubGroup *g) {
+    uint32_t full_wait_ms = (uint32_t)w->config.options->archive_wait_ms;
     bool lags = w->store && g->index > g->archive_index;
-    w->env.archive_wait_ms = lags && whole_ms > ARCHIVE_AGAIN_MS ? ARCHIVE_AGAIN_MS : whole_ms;
+    w->env.archive_wait_ms =
+        lags && full_wait_ms > ARCHIVE_SHORT_WAIT_MS ? ARCHIVE_SHORT_WAIT_MS : full_wait_ms;
 }
 
 /* A group that was requested by ID gets a result even if it does not exist. A run over all groups
  * skips a group that has ended since the run began. */
-static void pass_one_group(struct work *w, struct pass_nodes *nodes, uint64_t group_id,
-                           const struct work_what *what) {
-    if (what->depth == PASS_DEEP)
+static void scrub_one_group(struct work *w, struct pass_nodes *nodes, uint64_t group_id,
+                            const struct work_request *what) {
+    if (what->depth == SCRUB_DEEP)
         owner_follow_restore(w);
-    Tercet__Pb__ScrubGroup *g = what->group_id
-                                    ? pass_group(&w->env, nodes, group_id, what->depth)
-                                    : pass_group_now(&w->env, nodes, group_id, what->depth);
+    Tercet__Pb__ScrubGroup *g =
+        what->group_id ? scrub_check_group(&w->env, nodes, group_id, what->depth)
+                       : scrub_check_group_refreshing(&w->env, nodes, group_id, what->depth);
     if (g == NULL)
         return;
     log_group(w, g);
     /* If one group stays without a leader, many may, so do not wait for the next group's leader. */
     w->env.election_wait_ms = g->index != 0 ? ELECTION_WAIT_MS : 0;
-    if (what->depth == PASS_DEEP) {
-        note_archive(w, g);
-        archive_note(w, g);
+    if (what->depth == SCRUB_DEEP) {
+        adjust_archive_wait(w, g);
+        archive_report_changes(w, g);
     }
     board_post_take(w->config.board, g, what->depth);
 }
 
 static uint64_t count_groups(const struct pass_nodes *nodes) {
     uint64_t count = 0;
-    for (uint64_t group_id = pass_nodes_next_group_id(nodes, 0); group_id != 0;
-         group_id = pass_nodes_next_group_id(nodes, group_id))
+    for (uint64_t group_id = scrub_nodes_next_group_id(nodes, 0); group_id != 0;
+         group_id = scrub_nodes_next_group_id(nodes, group_id))
         count++;
     return count;
 }
 
 /* Query all nodes. Report and return the number of unreachable ones. */
-static size_t ask_nodes(struct work *w, struct pass_nodes *ret_nodes) {
+static size_t query_nodes(struct work *w, struct pass_nodes *ret_nodes) {
     struct tc_buf problem = {0};
     (void)catalog_stores_find(&w->stores);
     pass_nodes_ask(&w->env, w->stores.addrs, w->stores.count, ret_nodes);
-    size_t silent = pass_nodes_silent(ret_nodes, &problem);
-    daemon_metric_set(w->config.metrics->nodes_silent, (int64_t)silent);
-    if (silent > 0)
+    size_t unreachable = scrub_nodes_unreachable(ret_nodes, &problem);
+    daemon_metric_set(w->config.metrics->nodes_silent, (int64_t)unreachable);
+    if (unreachable > 0)
         DAEMON_WARN(w->config.log, "scrub run is incomplete: why=\"%.*s\"",
                     TC_SLICE_ARGS(tc_buf_slice(&problem)));
     board_problem(w->config.board, tc_buf_slice(&problem));
     tc_buf_deinit(&problem);
-    return silent;
+    return unreachable;
 }
 
-static void pass_all(struct work *w, struct pass_nodes *nodes, const struct work_what *what) {
-    uint64_t group_id = what->group_id ? what->group_id : pass_nodes_next_group_id(nodes, 0);
-    while (group_id != 0 && !stopping(w)) {
+static void scrub_all_groups(struct work *w, struct pass_nodes *nodes,
+                             const struct work_request *what) {
+    uint64_t group_id = what->group_id ? what->group_id : scrub_nodes_next_group_id(nodes, 0);
+    while (group_id != 0 && !is_stopping(w)) {
         progress_next(&w->progress, group_id);
-        if (what->demanded || !stands(w, nodes, group_id, what->depth))
-            pass_one_group(w, nodes, group_id, what);
-        group_id = what->group_id ? 0 : pass_nodes_next_group_id(nodes, group_id);
+        if (what->demanded || !keep_idle_result(w, nodes, group_id, what->depth))
+            scrub_one_group(w, nodes, group_id, what);
+        group_id = what->group_id ? 0 : scrub_nodes_next_group_id(nodes, group_id);
     }
     if (what->group_id == 0)
-        pass_all_indexes(w, nodes, what->depth, what->demanded);
+        scrub_all_indexes(w, nodes, what->depth, what->demanded);
 }
 
-bool work_pass(struct work *w, const struct work_what *what) {
-    w->hurries = what->demanded;
-    uint64_t mark = board_pass_begins(w->config.board), began_ns = daemon_now_ns();
+bool work_run_scrub(struct work *w, const struct work_request *what) {
+    w->is_urgent = what->demanded;
+    uint64_t mark = board_run_begin(w->config.board), began_ns = daemon_now_ns();
     struct pass_nodes nodes;
     w->env.election_wait_ms = ELECTION_WAIT_MS;
     w->env.archive_wait_ms = (uint32_t)w->config.options->archive_wait_ms;
     progress_begin(&w->progress, what->demanded, 0);
-    size_t silent = ask_nodes(w, &nodes);
-    progress_more(&w->progress, what->group_id ? 1 : count_groups(&nodes));
+    size_t unreachable = query_nodes(w, &nodes);
+    progress_add_total(&w->progress, what->group_id ? 1 : count_groups(&nodes));
     owner_follow_restore(w);
-    bool runs = owner_check(w, &nodes) || what->depth == PASS_QUICK;
+    bool runs = owner_check(w, &nodes) || what->depth == SCRUB_QUICK;
     archive_prepare(w, what);
     if (runs)
-        pass_all(w, &nodes, what);
-    if (what->group_id == 0 && silent == 0 && !stopping(w))
+        scrub_all_groups(w, &nodes, what);
+    if (what->group_id == 0 && unreachable == 0 && !is_stopping(w))
         archive_sweep(w, &nodes);
     pass_nodes_deinit(&nodes);
     progress_end(&w->progress);
-    if (stopping(w))
+    if (is_stopping(w))
         return false;
     if (what->group_id == 0 && runs)
-        board_pass_ended(w->config.board, what->depth, silent == 0 ? mark : 0);
-    if (what->group_id == 0 && runs && what->depth == PASS_DEEP)
+        board_run_end(w->config.board, what->depth, unreachable == 0 ? mark : 0);
+    if (what->group_id == 0 && runs && what->depth == SCRUB_DEEP)
         daemon_metric_set(w->config.metrics->deep_pass_end_seconds, (int64_t)wall_ms(w) * 1000000);
     daemon_metric_observe(daemon_metric_with(w->config.metrics->pass_seconds,
-                                             what->depth == PASS_DEEP ? "deep" : "quick", ""),
+                                             what->depth == SCRUB_DEEP ? "deep" : "quick", ""),
                           daemon_now_ns() - began_ns);
     return true;
 }
@@ -237,20 +240,20 @@ tc_err work_init(struct work *w, const struct run_config *config) {
     posix_clock_init(&w->clock);
     TC_TRY(open_archive(w, o->archive));
     w->bell = bell_new();
-    w->seen = pass_seen_new(o->idle_interval_ms);
+    w->verified = scrub_verified_new(o->idle_interval_ms);
     w->records.store = w->store;
     progress_init(&w->progress);
     catalog_stores_init(&w->stores, config->rpc, o->storage.items, o->storage.count);
     w->env = (struct pass_env){.ask = call_node,
                                .pause = pause_ms,
                                .wall_ms = wall_ms,
-                               .waits = waits,
+                               .on_wait = on_wait,
                                .user = w,
                                .fs = &w->fs.fs,
                                .dir = config->dir,
                                .store = w->store,
                                .tails = w->store ? archive_tails_new(w->store) : NULL,
-                               .seen = w->seen,
+                               .verified = w->verified,
                                .apply_wait_ms = (uint32_t)o->apply_wait_ms,
                                .archive_wait_ms = (uint32_t)o->archive_wait_ms,
                                .pages_deadline_ms = (uint32_t)o->pages_deadline_ms,
@@ -261,7 +264,7 @@ tc_err work_init(struct work *w, const struct run_config *config) {
 void work_deinit(struct work *w) {
     archive_tails_free(w->env.tails);
     objstore_free(w->store);
-    pass_seen_free(w->seen);
+    scrub_verified_free(w->verified);
     records_deinit(&w->records);
     bell_unref(w->bell);
     progress_deinit(&w->progress);

@@ -19,25 +19,25 @@ struct work {
     struct bell *bell; /* a counted reference */
     struct posix_fs fs;
     struct posix_clock clock;
-    struct objstore *store; /* the archive; NULL: none is configured */
-    struct pass_seen *seen; /* recently verified archive objects */
-    struct records records; /* format level and retention, from the system tables */
-    uint64_t swept_ns;      /* when ended groups were last collected; 0: never */
-    bool system_is_clean;   /* the last deep scrub of group 1 was clean */
-    uint64_t whole_ms;      /* the latest restore point of the whole cluster */
-    bool shared;            /* the store supports put-if-absent, which concurrent writers need */
+    struct objstore *store;          /* the archive; NULL: none is configured */
+    struct scrub_verified *verified; /* recently verified archive objects */
+    struct records records;          /* format level and retention, from the system tables */
+    uint64_t swept_ns;               /* when ended groups were last collected; 0: never */
+    bool system_is_clean;            /* the last deep scrub of group 1 was clean */
+    uint64_t restore_point_ms;       /* the latest restore point of the whole cluster */
+    bool shared; /* the store supports put-if-absent, which concurrent writers need */
     struct pass_env env;
     struct archive_timeline timeline;
     bool owns_archive;            /* as checked at the start of this run */
-    uint64_t rested_ns;           /* when the last pause ended */
-    bool hurries;                 /* a client is waiting for this run, so it is not throttled */
+    uint64_t paused_ns;           /* when the last pause ended */
+    bool is_urgent;               /* a client is waiting for this run, so it is not throttled */
     struct catalog_stores stores; /* rediscovered at the start of each run */
     struct progress progress;
 };
 
-struct work_what {
+struct work_request {
     uint64_t group_id; /* 0: every group */
-    enum pass_depth depth;
+    enum scrub_depth depth;
     bool demanded; /* requested by a client; idle groups are scrubbed too */
 };
 
@@ -45,6 +45,6 @@ struct work_what {
 TC_MUST_USE tc_err work_init(struct work *w, const struct run_config *config);
 void work_deinit(struct work *w);
 /* Perform one scrub run. Return false if it was interrupted by shutdown. */
-bool work_pass(struct work *w, const struct work_what *what);
+bool work_run_scrub(struct work *w, const struct work_request *what);
 
 #endif

@@ -9,8 +9,8 @@
 
 /* ---- the system tables */
 
-static tc_err take_record(void *user, struct tc_slice key, struct tc_slice item) {
-    struct past *p = user;
+static tc_err add_table_record(void *user, struct tc_slice key, struct tc_slice item) {
+    struct restore_history *p = user;
     struct system_record r;
     if (index_key_kind(key) != INDEX_KIND_ITEM || system_decode(item, &r) != TC_OK ||
         !tc_slice_eq(r.kind, tc_slice_str(SYSTEM_KIND_TABLE)))
@@ -22,7 +22,7 @@ static tc_err take_record(void *user, struct tc_slice key, struct tc_slice item)
     return TC_OK;
 }
 
-tc_err past__read_tables(struct past *p, struct tc_buf *ret_why) {
+tc_err restore_history__read_tables(struct restore_history *p, struct tc_buf *ret_why) {
     if (p->has_tables)
         return TC_OK;
     uint64_t group_id = SYSTEM_GID;
@@ -32,33 +32,35 @@ tc_err past__read_tables(struct past *p, struct tc_buf *ret_why) {
     system.table_id = SYSTEM_TABLE_ID;
     system.group_ids = &group_id;
     system.n_group_ids = 1;
-    tc_err err = past__lineage(p, &system, &m, ret_why);
+    tc_err err = restore_history__open_lineage(p, &system, &m, ret_why);
     while (err == TC_OK && (err = lineage_next(m, &rows, ret_why)) == TC_OK)
-        err = reference_rows(rows, TC_SLICE_EMPTY, TC_SLICE_EMPTY, take_record, p);
+        err = reference_rows(rows, TC_SLICE_EMPTY, TC_SLICE_EMPTY, add_table_record, p);
     lineage_free(m);
     p->has_tables = err == TC_EEND;
     return err == TC_EEND ? TC_OK : err;
 }
 
-size_t past__table_count(const struct past *p) {
+size_t restore_history__table_count(const struct restore_history *p) {
     return p->tables.len / sizeof(Tercet__Pb__TableDescriptor *);
 }
 
-Tercet__Pb__TableDescriptor *past__table_at(const struct past *p, size_t i) {
+Tercet__Pb__TableDescriptor *restore_history__table_at(const struct restore_history *p, size_t i) {
     return ((Tercet__Pb__TableDescriptor **)(void *)p->tables.data)[i];
 }
 
-const Tercet__Pb__TableDescriptor *past_table(const struct past *p, uint64_t table_id) {
+const Tercet__Pb__TableDescriptor *restore_history_table(const struct restore_history *p,
+                                                         uint64_t table_id) {
     if (p->backup && p->backup->table->table_id == table_id)
         return p->backup->table;
-    for (size_t i = 0; i < past__table_count(p); i++)
-        if (past__table_at(p, i)->table_id == table_id)
-            return past__table_at(p, i);
+    for (size_t i = 0; i < restore_history__table_count(p); i++)
+        if (restore_history__table_at(p, i)->table_id == table_id)
+            return restore_history__table_at(p, i);
     return NULL;
 }
 
-struct past *past__new(const struct pass_env *env, const struct pass_nodes *nodes, uint64_t at_ms) {
-    struct past *p = calloc(1, sizeof *p);
+struct restore_history *restore_history__new(const struct pass_env *env,
+                                             const struct pass_nodes *nodes, uint64_t at_ms) {
+    struct restore_history *p = calloc(1, sizeof *p);
     TC_ASSERT(p != NULL);
     p->env = env;
     p->nodes = nodes;
@@ -67,24 +69,24 @@ struct past *past__new(const struct pass_env *env, const struct pass_nodes *node
 }
 
 tc_err past_open(const struct pass_env *env, const struct pass_nodes *nodes, uint64_t at_ms,
-                 struct past **ret_past, struct tc_buf *ret_why) {
-    struct past *p = past__new(env, nodes, at_ms);
-    tc_err err = env->store ? past__read_tables(p, ret_why) : TC_EUNSUPPORTED;
+                 struct restore_history **ret_history, struct tc_buf *ret_why) {
+    struct restore_history *p = restore_history__new(env, nodes, at_ms);
+    tc_err err = env->store ? restore_history__read_tables(p, ret_why) : TC_EUNSUPPORTED;
     if (env->store == NULL)
-        tc_buf_append_str(ret_why, PAST__NO_ARCHIVE);
+        tc_buf_append_str(ret_why, RESTORE_HISTORY__NO_ARCHIVE);
     if (err != TC_OK) {
         past_close(p);
         return err;
     }
-    *ret_past = p;
+    *ret_history = p;
     return TC_OK;
 }
 
-void past_close(struct past *p) {
+void past_close(struct restore_history *p) {
     if (p == NULL)
         return;
-    for (size_t i = 0; i < past__table_count(p); i++)
-        tercet__pb__table_descriptor__free_unpacked(past__table_at(p, i), NULL);
+    for (size_t i = 0; i < restore_history__table_count(p); i++)
+        tercet__pb__table_descriptor__free_unpacked(restore_history__table_at(p, i), NULL);
     tc_buf_deinit(&p->tables);
     if (p->backup)
         tercet__pb__backup_record__free_unpacked(p->backup, NULL);
@@ -93,8 +95,9 @@ void past_close(struct past *p) {
     free(p);
 }
 
-tc_err past__lineage(struct past *p, const Tercet__Pb__TableDescriptor *d,
-                     struct lineage **ret_lineage, struct tc_buf *ret_why) {
+tc_err restore_history__open_lineage(struct restore_history *p,
+                                     const Tercet__Pb__TableDescriptor *d,
+                                     struct lineage **ret_lineage, struct tc_buf *ret_why) {
     const struct lineage_config config = {.env = p->env,
                                           .nodes = p->nodes,
                                           .table_id = d->table_id,
@@ -110,11 +113,12 @@ tc_err past__lineage(struct past *p, const Tercet__Pb__TableDescriptor *d,
     return err;
 }
 
-tc_err past_reach(const struct pass_env *env, const struct pass_nodes *nodes, uint64_t at_ms,
-                  const Tercet__Pb__TableDescriptor *d, struct tc_buf *ret_why) {
-    struct past p = {.env = env, .nodes = nodes, .at_ms = at_ms};
+tc_err restore_history_wait(const struct pass_env *env, const struct pass_nodes *nodes,
+                            uint64_t at_ms, const Tercet__Pb__TableDescriptor *d,
+                            struct tc_buf *ret_why) {
+    struct restore_history p = {.env = env, .nodes = nodes, .at_ms = at_ms};
     struct lineage *m = NULL;
-    tc_err err = past__lineage(&p, d, &m, ret_why);
+    tc_err err = restore_history__open_lineage(&p, d, &m, ret_why);
     lineage_free(m);
     return err;
 }
@@ -122,29 +126,31 @@ tc_err past_reach(const struct pass_env *env, const struct pass_nodes *nodes, ui
 /* ---- items */
 
 struct walk {
-    struct past *past;
-    struct tc_map locks; /* item key -> struct past_locked */
-    past_visit *visit;
+    struct restore_history *history;
+    struct tc_map locks; /* item key -> struct restore_history_lock */
+    restore_history_visit *visit;
     void *user;
 };
 
-void past_watch_locks(struct past *p, past_locked_key *locked, void *user) {
+void restore_history_watch_locks(struct restore_history *p, restore_history_visit_lock *locked,
+                                 void *user) {
     p->locked = locked;
     p->locked_user = user;
 }
 
-void past_watch_alternatives(struct past *p, past_visit *alternative, void *user) {
+void restore_history_watch_alternatives(struct restore_history *p,
+                                        restore_history_visit *alternative, void *user) {
     p->alternative = alternative;
     p->alternative_user = user;
 }
 
-static tc_err emit(const struct walk *w, struct tc_slice key, struct tc_slice item) {
-    w->past->totals.items++;
-    w->past->totals.checksum += tc_hash64(item, tc_hash64(key, 0));
+static tc_err emit_item(const struct walk *w, struct tc_slice key, struct tc_slice item) {
+    w->history->totals.items++;
+    w->history->totals.checksum += tc_hash64(item, tc_hash64(key, 0));
     return w->visit ? w->visit(w->user, key, item) : TC_OK;
 }
 
-struct past_totals past_totals(const struct past *p) {
+struct restore_history_totals restore_history_totals(const struct restore_history *p) {
     return p->totals;
 }
 
@@ -153,20 +159,20 @@ static tc_err visit_row(void *user, struct tc_slice key, struct tc_slice item) {
     struct walk *w = user;
     if (index_key_kind(key) != INDEX_KIND_ITEM)
         return TC_OK;
-    struct past_locked *l = w->locks.count ? tc_map_get(&w->locks, key) : NULL;
+    struct restore_history_lock *l = w->locks.count ? tc_map_get(&w->locks, key) : NULL;
     if (l == NULL)
-        return emit(w, key, item);
+        return emit_item(w, key, item);
     tc_buf_append_slice(&l->before, item);
     return TC_OK;
 }
 
 /* Whether a write counts depends on what the archive still has of the table that decided it. */
-static tc_err report_alternative(const struct past *p, uint64_t table_id, struct tc_slice key,
-                                 const struct past_locked *l) {
-    if (p->alternative == NULL || !l->words.writes || l->words.home_table_id == table_id)
+static tc_err report_alternative(const struct restore_history *p, uint64_t table_id,
+                                 struct tc_slice key, const struct restore_history_lock *l) {
+    if (p->alternative == NULL || !l->decoded.writes || l->decoded.home_table_id == table_id)
         return TC_OK;
     if (!l->committed)
-        return p->alternative(p->alternative_user, key, l->words.item);
+        return p->alternative(p->alternative_user, key, l->decoded.item);
     return l->orphaned ? p->alternative(p->alternative_user, key, tc_buf_slice(&l->before)) : TC_OK;
 }
 
@@ -175,11 +181,11 @@ static tc_err visit_locked(const struct walk *w, uint64_t table_id) {
     struct tc_slice key;
     void *value;
     while (tc_map_next(&w->locks, &at, &key, &value)) {
-        const struct past_locked *l = value;
-        struct tc_slice item = l->committed ? l->words.item : tc_buf_slice(&l->before);
-        TC_TRY(report_alternative(w->past, table_id, key, l));
+        const struct restore_history_lock *l = value;
+        struct tc_slice item = l->committed ? l->decoded.item : tc_buf_slice(&l->before);
+        TC_TRY(report_alternative(w->history, table_id, key, l));
         if (item.len > 0)
-            TC_TRY(emit(w, key, item));
+            TC_TRY(emit_item(w, key, item));
     }
     return TC_OK;
 }
@@ -189,9 +195,9 @@ static tc_err visit_groups(struct walk *w, struct lineage *m, uint64_t table_id,
     struct reference *rows = NULL;
     tc_err err = TC_OK;
     while (err == TC_OK && (err = lineage_next(m, &rows, ret_why)) == TC_OK) {
-        err = past__locks_take(w->past, &w->locks, rows);
-        if (err == TC_OK && w->past->plan == NULL)
-            err = past__locks_decide(&w->locks, table_id, table_id, m, rows);
+        err = restore_history__collect_locks(w->history, &w->locks, rows);
+        if (err == TC_OK && w->history->plan == NULL)
+            err = restore_history__locks_decide(&w->locks, table_id, table_id, m, rows);
         if (err == TC_OK)
             err = reference_rows(rows, TC_SLICE_EMPTY, TC_SLICE_EMPTY, visit_row, w);
     }
@@ -200,29 +206,29 @@ static tc_err visit_groups(struct walk *w, struct lineage *m, uint64_t table_id,
 
 static tc_err walk_table(struct walk *w, struct lineage *m, uint64_t table_id,
                          struct tc_buf *ret_why) {
-    struct past *p = w->past;
+    struct restore_history *p = w->history;
     TC_TRY(visit_groups(w, m, table_id, ret_why));
     if (p->plan)
-        past__plan_decide(p->plan, &w->locks);
-    TC_TRY(past__locks_decide_all(p, &w->locks, table_id, ret_why));
-    TC_TRY(past__orphans_decide(p, table_id, &w->locks, m, ret_why));
+        restore_history__plan_decide(p->plan, &w->locks);
+    TC_TRY(restore_history__locks_decide_all(p, &w->locks, table_id, ret_why));
+    TC_TRY(restore_history__orphans_decide(p, table_id, &w->locks, m, ret_why));
     TC_TRY(visit_locked(w, table_id));
-    return p->backup ? past__backup_finish(p, m, &w->locks, ret_why) : TC_OK;
+    return p->backup ? restore_history__backup_finish(p, m, &w->locks, ret_why) : TC_OK;
 }
 
-tc_err past_items(struct past *p, uint64_t table_id, past_visit *visit, void *user,
-                  struct tc_buf *ret_why) {
-    const Tercet__Pb__TableDescriptor *d = past_table(p, table_id);
+tc_err past_items(struct restore_history *p, uint64_t table_id, restore_history_visit *visit,
+                  void *user, struct tc_buf *ret_why) {
+    const Tercet__Pb__TableDescriptor *d = restore_history_table(p, table_id);
     if (d == NULL || (p->backup && d != p->backup->table)) {
         tc_buf_append_str(ret_why, "the table did not exist at the restore point");
         return TC_ENOTFOUND;
     }
-    struct walk w = {.past = p, .visit = visit, .user = user};
+    struct walk w = {.history = p, .visit = visit, .user = user};
     struct lineage *m = NULL;
-    p->totals = (struct past_totals){0};
-    TC_TRY(past__lineage(p, d, &m, ret_why));
+    p->totals = (struct restore_history_totals){0};
+    TC_TRY(restore_history__open_lineage(p, d, &m, ret_why));
     tc_err err = walk_table(&w, m, table_id, ret_why);
     lineage_free(m);
-    past__locks_free(&w.locks);
+    restore_history__locks_free(&w.locks);
     return err;
 }

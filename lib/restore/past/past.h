@@ -23,7 +23,7 @@
 #include "proto/restore_plan.pb-c.h"
 #include "scrub/pass/pass.h"
 
-struct past;
+struct restore_history;
 
 /* Open the state at the end of millisecond at_ms. env must have a store and tails. env and nodes
  * must outlive the result. ret_why must be empty, and receives a description of a failure.
@@ -33,36 +33,41 @@ struct past;
  *         TC_ECORRUPT, TC_ECLOSED
  */
 TC_MUST_USE tc_err past_open(const struct pass_env *env, const struct pass_nodes *nodes,
-                             uint64_t at_ms, struct past **ret_past, struct tc_buf *ret_why);
+                             uint64_t at_ms, struct restore_history **ret_history,
+                             struct tc_buf *ret_why);
 /* Open the table of a backup; b is copied. With a restore plan, exactly the plan's objects are
  * read, and past_items fails unless the items have the recorded count and checksum.
  *   Errors   TC_ECORRUPT  the plan is missing or damaged; those of the object store */
-TC_MUST_USE tc_err past_open_backup(const struct pass_env *env, const struct pass_nodes *nodes,
-                                    const Tercet__Pb__BackupRecord *b, struct past **ret_past,
-                                    struct tc_buf *ret_why);
+TC_MUST_USE tc_err restore_history_open_backup(const struct pass_env *env,
+                                               const struct pass_nodes *nodes,
+                                               const Tercet__Pb__BackupRecord *b,
+                                               struct restore_history **ret_history,
+                                               struct tc_buf *ret_why);
 /* NULL is a no-op. */
-void past_close(struct past *p);
+void past_close(struct restore_history *p);
 
 /* Wait until the archive has every write to the table up to the end of millisecond at_ms.
  *
  * Errors  as past_open
  */
-TC_MUST_USE tc_err past_reach(const struct pass_env *env, const struct pass_nodes *nodes,
-                              uint64_t at_ms, const Tercet__Pb__TableDescriptor *d,
-                              struct tc_buf *ret_why);
+TC_MUST_USE tc_err restore_history_wait(const struct pass_env *env, const struct pass_nodes *nodes,
+                                        uint64_t at_ms, const Tercet__Pb__TableDescriptor *d,
+                                        struct tc_buf *ret_why);
 
 /* Return the table's record at the restore point (borrowed), or NULL if the table did not exist. */
-const Tercet__Pb__TableDescriptor *past_table(const struct past *p, uint64_t table_id);
+const Tercet__Pb__TableDescriptor *restore_history_table(const struct restore_history *p,
+                                                         uint64_t table_id);
 
 /* Make past_items also report every key that a transaction, decided or not, had locked for writing
  * at the restore point. A key is reported before the items of its group are visited. An error from
  * the callback stops the walk. */
-typedef tc_err past_locked_key(void *user, struct tc_slice key);
-void past_watch_locks(struct past *p, past_locked_key *locked, void *user);
+typedef tc_err restore_history_visit_lock(void *user, struct tc_slice key);
+void restore_history_watch_locks(struct restore_history *p, restore_history_visit_lock *locked,
+                                 void *user);
 
 /* The key and item are borrowed for the call. An error stops the walk, and past_items returns it.
  */
-typedef tc_err past_visit(void *user, struct tc_slice key, struct tc_slice item);
+typedef tc_err restore_history_visit(void *user, struct tc_slice key, struct tc_slice item);
 /* Make past_items also report the alternative version of each item for which another walk of the
  * same restore point may give a different result. An empty version means no item.
  *
@@ -70,22 +75,23 @@ typedef tc_err past_visit(void *user, struct tc_slice key, struct tc_slice item)
  * deleted, the time of the decision is unknown, and a write that was decided just after the restore
  * point is included.
  */
-void past_watch_alternatives(struct past *p, past_visit *alternative, void *user);
+void restore_history_watch_alternatives(struct restore_history *p,
+                                        restore_history_visit *alternative, void *user);
 /* Visit every item of the table once. Items are in key order within groups that are read together,
  * except that items that were locked at the restore point come last.
  *
  * Errors  TC_ENOTFOUND  the table did not exist; those of past_open and of visit
  */
-TC_MUST_USE tc_err past_items(struct past *p, uint64_t table_id, past_visit *visit, void *user,
-                              struct tc_buf *ret_why);
+TC_MUST_USE tc_err past_items(struct restore_history *p, uint64_t table_id,
+                              restore_history_visit *visit, void *user, struct tc_buf *ret_why);
 
 /* The items that the last past_items visited. The checksum does not depend on their order: it is
  * the sum of XXH3-64 of each item, seeded with XXH3-64 of its storage key. */
-struct past_totals {
+struct restore_history_totals {
     uint64_t items;
     uint64_t checksum;
 };
-struct past_totals past_totals(const struct past *p);
+struct restore_history_totals restore_history_totals(const struct restore_history *p);
 
 /* Create a restore plan by reading the backup's table through the groups' manifests and listing
  * every object that was needed. If b already has a plan, the new one must yield the same items.
@@ -93,14 +99,16 @@ struct past_totals past_totals(const struct past *p);
  *
  * Errors  as past_items
  */
-TC_MUST_USE tc_err past_plan_backup(const struct pass_env *env, const struct pass_nodes *nodes,
-                                    const Tercet__Pb__BackupRecord *b, past_visit *visit,
-                                    void *user, Tercet__Pb__RestorePlan **ret_plan,
-                                    struct tc_buf *ret_why);
+TC_MUST_USE tc_err restore_history_plan_backup(const struct pass_env *env,
+                                               const struct pass_nodes *nodes,
+                                               const Tercet__Pb__BackupRecord *b,
+                                               restore_history_visit *visit, void *user,
+                                               Tercet__Pb__RestorePlan **ret_plan,
+                                               struct tc_buf *ret_why);
 
 /* Return true if the error means that data which the restore point needs is missing or damaged in
  * the archive, so that a retry will not help. */
-static inline bool past_is_damage(tc_err err) {
+static inline bool restore_history_is_damage(tc_err err) {
     return err == TC_ENOTFOUND || err == TC_ECORRUPT;
 }
 

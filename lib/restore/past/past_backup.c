@@ -9,25 +9,25 @@
 #include <stdlib.h>
 
 static tc_err open_unplanned(const struct pass_env *env, const struct pass_nodes *nodes,
-                             const Tercet__Pb__BackupRecord *b, struct past **ret_past,
-                             struct tc_buf *ret_why) {
+                             const Tercet__Pb__BackupRecord *b,
+                             struct restore_history **ret_history, struct tc_buf *ret_why) {
     if (env->store == NULL) {
-        tc_buf_append_str(ret_why, PAST__NO_ARCHIVE);
+        tc_buf_append_str(ret_why, RESTORE_HISTORY__NO_ARCHIVE);
         return TC_EUNSUPPORTED;
     }
     if (b->table == NULL) {
         tc_buf_append_str(ret_why, "the backup's record names no table");
         return TC_ECORRUPT;
     }
-    *ret_past = past__new(env, nodes, b->at_ms);
-    (*ret_past)->backup = (Tercet__Pb__BackupRecord *)proto_dup(&b->base);
+    *ret_history = restore_history__new(env, nodes, b->at_ms);
+    (*ret_history)->backup = (Tercet__Pb__BackupRecord *)proto_dup(&b->base);
     return TC_OK;
 }
 
-tc_err past_open_backup(const struct pass_env *env, const struct pass_nodes *nodes,
-                        const Tercet__Pb__BackupRecord *b, struct past **ret_past,
-                        struct tc_buf *ret_why) {
-    struct past *p = NULL;
+tc_err restore_history_open_backup(const struct pass_env *env, const struct pass_nodes *nodes,
+                                   const Tercet__Pb__BackupRecord *b,
+                                   struct restore_history **ret_history, struct tc_buf *ret_why) {
+    struct restore_history *p = NULL;
     TC_TRY(open_unplanned(env, nodes, b, &p, ret_why));
     tc_err err = b->plan[0] ? restore_plan_load(env->store, b->plan, &p->plan) : TC_OK;
     if (err != TC_OK)
@@ -35,23 +35,23 @@ tc_err past_open_backup(const struct pass_env *env, const struct pass_nodes *nod
                       err == TC_ECORRUPT ? "the restore plan is missing or damaged"
                                          : objstore_why(env->store, err));
     if (err == TC_OK && TC_MUTANT("restore-reads-old-catalog"))
-        err = past__read_tables(p, ret_why);
+        err = restore_history__read_tables(p, ret_why);
     if (err != TC_OK) {
         past_close(p);
         return err;
     }
-    *ret_past = p;
+    *ret_history = p;
     return TC_OK;
 }
 
-void past__plan_decide(const Tercet__Pb__RestorePlan *plan, struct tc_map *locks) {
+void restore_history__plan_decide(const Tercet__Pb__RestorePlan *plan, struct tc_map *locks) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
     while (tc_map_next(locks, &at, &key, &value))
-        ((struct past_locked *)value)->decided = true;
+        ((struct restore_history_lock *)value)->decided = true;
     for (size_t i = 0; i < plan->n_committed; i++) {
-        struct past_locked *l = tc_map_get(locks, proto_slice(plan->committed[i]));
+        struct restore_history_lock *l = tc_map_get(locks, proto_slice(plan->committed[i]));
         if (l)
             l->committed = true;
     }
@@ -64,7 +64,7 @@ static void describe_outcomes(const struct tc_map *locks, Tercet__Pb__RestorePla
     plan->committed = calloc(locks->count + 1, sizeof *plan->committed);
     TC_ASSERT(plan->committed != NULL);
     while (tc_map_next(locks, &at, &key, &value)) {
-        if (!((const struct past_locked *)value)->committed)
+        if (!((const struct restore_history_lock *)value)->committed)
             continue;
         uint8_t *copy = malloc(key.len);
         TC_ASSERT(copy != NULL);
@@ -73,8 +73,8 @@ static void describe_outcomes(const struct tc_map *locks, Tercet__Pb__RestorePla
     }
 }
 
-tc_err past__backup_finish(struct past *p, const struct lineage *m, const struct tc_map *locks,
-                           struct tc_buf *ret_why) {
+tc_err restore_history__backup_finish(struct restore_history *p, const struct lineage *m,
+                                      const struct tc_map *locks, struct tc_buf *ret_why) {
     const Tercet__Pb__BackupRecord *b = p->backup;
     if (b->plan[0] && (p->totals.items != b->items || p->totals.checksum != b->checksum)) {
         tc_buf_printf(ret_why,
@@ -92,10 +92,11 @@ tc_err past__backup_finish(struct past *p, const struct lineage *m, const struct
     return TC_OK;
 }
 
-tc_err past_plan_backup(const struct pass_env *env, const struct pass_nodes *nodes,
-                        const Tercet__Pb__BackupRecord *b, past_visit *visit, void *user,
-                        Tercet__Pb__RestorePlan **ret_plan, struct tc_buf *ret_why) {
-    struct past *p = NULL;
+tc_err restore_history_plan_backup(const struct pass_env *env, const struct pass_nodes *nodes,
+                                   const Tercet__Pb__BackupRecord *b, restore_history_visit *visit,
+                                   void *user, Tercet__Pb__RestorePlan **ret_plan,
+                                   struct tc_buf *ret_why) {
+    struct restore_history *p = NULL;
     Tercet__Pb__RestorePlan header = TERCET__PB__RESTORE_PLAN__INIT;
     TC_TRY(open_unplanned(env, nodes, b, &p, ret_why));
     header.table = b->table;

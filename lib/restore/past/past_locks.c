@@ -9,22 +9,22 @@
 
 /* ---- the locks of a table */
 
-struct taking {
-    const struct past *past;
+struct lock_collector {
+    const struct restore_history *history;
     struct tc_map *locks;
 };
 
-static tc_err take_lock(void *user, struct tc_slice key, struct tc_slice value) {
-    const struct taking *t = user;
-    struct past_locked *l = calloc(1, sizeof *l);
+static tc_err collect_lock(void *user, struct tc_slice key, struct tc_slice value) {
+    const struct lock_collector *t = user;
+    struct restore_history_lock *l = calloc(1, sizeof *l);
     TC_ASSERT(l != NULL);
     tc_buf_append_slice(&l->lock, value);
-    tc_err err = txn_lock_decode(tc_buf_slice(&l->lock), &l->words);
-    if (err == TC_OK && l->words.writes) {
+    tc_err err = txn_lock_decode(tc_buf_slice(&l->lock), &l->decoded);
+    if (err == TC_OK && l->decoded.writes) {
         /* Returns NULL, because an item has one lock. */
         l = tc_map_put(t->locks, index_key_home(key), l);
-        if (t->past->locked)
-            err = t->past->locked(t->past->locked_user, index_key_home(key));
+        if (t->history->locked)
+            err = t->history->locked(t->history->locked_user, index_key_home(key));
     }
     if (l) {
         tc_buf_deinit(&l->lock);
@@ -33,22 +33,23 @@ static tc_err take_lock(void *user, struct tc_slice key, struct tc_slice value) 
     return err;
 }
 
-tc_err past__locks_take(const struct past *p, struct tc_map *locks, struct reference *rows) {
-    struct taking t = {.past = p, .locks = locks};
+tc_err restore_history__collect_locks(const struct restore_history *p, struct tc_map *locks,
+                                      struct reference *rows) {
+    struct lock_collector t = {.history = p, .locks = locks};
     struct tc_buf start = {0}, end = {0};
     index_kind_range(INDEX_KIND_LOCK, &start, &end);
-    tc_err err = reference_rows(rows, tc_buf_slice(&start), tc_buf_slice(&end), take_lock, &t);
+    tc_err err = reference_rows(rows, tc_buf_slice(&start), tc_buf_slice(&end), collect_lock, &t);
     tc_buf_deinit(&start);
     tc_buf_deinit(&end);
     return err;
 }
 
-void past__locks_free(struct tc_map *locks) {
+void restore_history__locks_free(struct tc_map *locks) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
     while (tc_map_next(locks, &at, &key, &value)) {
-        struct past_locked *l = value;
+        struct restore_history_lock *l = value;
         tc_buf_deinit(&l->lock);
         tc_buf_deinit(&l->before);
         free(l);
@@ -58,13 +59,13 @@ void past__locks_free(struct tc_map *locks) {
 
 /* ---- the outcomes of their transactions */
 
-static tc_err decide(struct reference *home, struct past_locked *l, uint64_t table_id,
-                     struct tc_slice key) {
+static tc_err decide_lock(struct reference *primary, struct restore_history_lock *l,
+                          uint64_t table_id, struct tc_slice key) {
     static _Thread_local struct txn_outcome o;
     struct tc_buf at = {0};
     struct tc_slice value;
-    index_outcome_key(l->words.token, l->words.home_key, &at);
-    tc_err err = reference_get(home, tc_buf_slice(&at), &value);
+    index_outcome_key(l->decoded.token, l->decoded.home_key, &at);
+    tc_err err = reference_get(primary, tc_buf_slice(&at), &value);
     tc_buf_deinit(&at);
     l->decided = err == TC_ENOTFOUND || TC_MUTANT("restore-ignores-lock-outcome");
     if (l->decided)
@@ -72,74 +73,76 @@ static tc_err decide(struct reference *home, struct past_locked *l, uint64_t tab
     TC_TRY(err);
     TC_TRY(txn_outcome_decode(value, &o));
     l->decided = true;
-    l->committed = memcmp(o.txid, l->words.txid, TXN_ID_BYTES) == 0 &&
-                   txn_outcome_names(&o, table_id, key, l->words.lock);
+    l->committed = memcmp(o.txid, l->decoded.txid, TXN_ID_BYTES) == 0 &&
+                   txn_outcome_names(&o, table_id, key, l->decoded.lock);
     return TC_OK;
 }
 
-tc_err past__locks_decide(struct tc_map *locks, uint64_t table_id, uint64_t home_table_id,
-                          const struct lineage *m, struct reference *rows) {
+tc_err restore_history__locks_decide(struct tc_map *locks, uint64_t table_id,
+                                     uint64_t home_table_id, const struct lineage *m,
+                                     struct reference *rows) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
     while (tc_map_next(locks, &at, &key, &value)) {
-        struct past_locked *l = value;
-        if (l->decided || l->words.home_table_id != home_table_id ||
-            !lineage_covers(m, l->words.home_key))
+        struct restore_history_lock *l = value;
+        if (l->decided || l->decoded.home_table_id != home_table_id ||
+            !lineage_covers(m, l->decoded.home_key))
             continue;
-        TC_TRY(decide(rows, l, table_id, key));
+        TC_TRY(decide_lock(rows, l, table_id, key));
     }
     return TC_OK;
 }
 
-struct homes {
+struct primaries {
     struct tc_map *locks;
     uint64_t table_id; /* the table of the primary partitions */
 };
 
-static bool is_home(void *user, struct tc_slice start, struct tc_slice end) {
-    const struct homes *h = user;
+static bool holds_primary_key(void *user, struct tc_slice start, struct tc_slice end) {
+    const struct primaries *h = user;
     size_t at = 0;
     struct tc_slice key;
     void *value;
     while (tc_map_next(h->locks, &at, &key, &value)) {
-        const struct past_locked *l = value;
-        if (!l->decided && l->words.home_table_id == h->table_id &&
-            key_in_range(l->words.home_key, start, end))
+        const struct restore_history_lock *l = value;
+        if (!l->decided && l->decoded.home_table_id == h->table_id &&
+            key_in_range(l->decoded.home_key, start, end))
             return true;
     }
     return false;
 }
 
-static tc_err read_homes(struct past *p, struct homes *h, uint64_t table_id,
-                         struct tc_buf *ret_why) {
+static tc_err read_primaries(struct restore_history *p, struct primaries *h, uint64_t table_id,
+                             struct tc_buf *ret_why) {
     struct lineage *m = NULL;
     struct reference *rows = NULL;
-    if (past_table(p, h->table_id) == NULL)
-        TC_TRY(past__read_tables(p, ret_why));
-    const Tercet__Pb__TableDescriptor *d = past_table(p, h->table_id);
-    tc_err err = d ? past__lineage(p, d, &m, ret_why) : TC_EEND;
+    if (restore_history_table(p, h->table_id) == NULL)
+        TC_TRY(restore_history__read_tables(p, ret_why));
+    const Tercet__Pb__TableDescriptor *d = restore_history_table(p, h->table_id);
+    tc_err err = d ? restore_history__open_lineage(p, d, &m, ret_why) : TC_EEND;
     if (m)
-        lineage_narrow(m, is_home, h);
+        lineage_filter(m, holds_primary_key, h);
     while (err == TC_OK && (err = lineage_next(m, &rows, ret_why)) == TC_OK)
-        err = past__locks_decide(h->locks, table_id, h->table_id, m, rows);
+        err = restore_history__locks_decide(h->locks, table_id, h->table_id, m, rows);
     lineage_free(m);
     return err == TC_EEND ? TC_OK : err;
 }
 
 /* A table or group that did not exist at the restore point had committed nothing. */
-static tc_err decide_in(struct past *p, struct homes *h, uint64_t table_id,
-                        struct tc_buf *ret_why) {
+static tc_err decide_in_table(struct restore_history *p, struct primaries *h, uint64_t table_id,
+                              struct tc_buf *ret_why) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
-    tc_err err = read_homes(p, h, table_id, ret_why);
-    if (err != TC_OK && (!past_is_damage(err) || TC_MUTANT("restore-needs-primary-history")))
+    tc_err err = read_primaries(p, h, table_id, ret_why);
+    if (err != TC_OK &&
+        (!restore_history_is_damage(err) || TC_MUTANT("restore-needs-primary-history")))
         return err;
     tc_buf_clear(ret_why);
     while (tc_map_next(h->locks, &at, &key, &value)) {
-        struct past_locked *l = value;
-        if (l->decided || l->words.home_table_id != h->table_id)
+        struct restore_history_lock *l = value;
+        if (l->decided || l->decoded.home_table_id != h->table_id)
             continue;
         l->decided = true;
         l->orphaned = err != TC_OK;
@@ -147,16 +150,16 @@ static tc_err decide_in(struct past *p, struct homes *h, uint64_t table_id,
     return TC_OK;
 }
 
-tc_err past__locks_decide_all(struct past *p, struct tc_map *locks, uint64_t table_id,
-                              struct tc_buf *ret_why) {
+tc_err restore_history__locks_decide_all(struct restore_history *p, struct tc_map *locks,
+                                         uint64_t table_id, struct tc_buf *ret_why) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
     while (tc_map_next(locks, &at, &key, &value)) {
-        const struct past_locked *l = value;
-        struct homes h = {.locks = locks, .table_id = l->words.home_table_id};
+        const struct restore_history_lock *l = value;
+        struct primaries h = {.locks = locks, .table_id = l->decoded.home_table_id};
         if (!l->decided)
-            TC_TRY(decide_in(p, &h, table_id, ret_why));
+            TC_TRY(decide_in_table(p, &h, table_id, ret_why));
     }
     return TC_OK;
 }

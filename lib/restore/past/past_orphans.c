@@ -23,7 +23,7 @@ struct transaction {
 struct open_lock {
     struct transaction *transaction;
     uint64_t number;
-    struct past_locked *orphan; /* NULL: placed after the restore point */
+    struct restore_history_lock *orphan; /* NULL: placed after the restore point */
 };
 
 struct search {
@@ -36,7 +36,7 @@ static struct tc_slice txid_of(const struct txn_lock *lock) {
     return tc_slice(lock->txid, TXN_ID_BYTES);
 }
 
-static void track(struct search *s, struct tc_slice key, struct open_lock lock) {
+static void track_lock(struct search *s, struct tc_slice key, struct open_lock lock) {
     struct open_lock *copy = malloc(sizeof *copy);
     TC_ASSERT(copy != NULL);
     *copy = lock;
@@ -53,22 +53,23 @@ static void free_values(struct tc_map *map) {
     *map = (struct tc_map){0};
 }
 
-static void begin(struct search *s, const struct tc_map *locks) {
+static void begin_search(struct search *s, const struct tc_map *locks) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
     while (tc_map_next(locks, &at, &key, &value)) {
-        struct past_locked *l = value;
+        struct restore_history_lock *l = value;
         if (!l->orphaned)
             continue;
-        struct transaction *t = tc_map_get(&s->transactions, txid_of(&l->words));
+        struct transaction *t = tc_map_get(&s->transactions, txid_of(&l->decoded));
         if (t == NULL) {
             t = calloc(1, sizeof *t);
             TC_ASSERT(t != NULL);
-            tc_map_put(&s->transactions, txid_of(&l->words), t);
+            tc_map_put(&s->transactions, txid_of(&l->decoded), t);
         }
         l->committed = false;
-        track(s, key, (struct open_lock){.transaction = t, .number = l->words.lock, .orphan = l});
+        track_lock(s, key,
+                   (struct open_lock){.transaction = t, .number = l->decoded.lock, .orphan = l});
     }
 }
 
@@ -82,7 +83,7 @@ static bool writes_item(const struct entry_write *w, struct tc_slice key) {
     return false;
 }
 
-static void take_unlock(struct search *s, const struct entry_write *w, struct tc_slice key) {
+static void handle_unlock(struct search *s, const struct entry_write *w, struct tc_slice key) {
     struct open_lock *lock = tc_map_del(&s->open, key);
     if (lock && writes_item(w, key)) {
         uint64_t at_ms = w->hlc_ns / NS_PER_MS;
@@ -97,7 +98,7 @@ static void take_unlock(struct search *s, const struct entry_write *w, struct tc
 }
 
 /* A lock with another number replaces the one of an abandoned attempt. */
-static tc_err take_lock(struct search *s, struct tc_slice key, struct tc_slice row) {
+static tc_err handle_lock(struct search *s, struct tc_slice key, struct tc_slice row) {
     struct txn_lock lock;
     TC_TRY(txn_lock_decode(row, &lock));
     const struct open_lock *before = tc_map_get(&s->open, key);
@@ -106,19 +107,19 @@ static tc_err take_lock(struct search *s, struct tc_slice key, struct tc_slice r
     free(tc_map_del(&s->open, key));
     struct transaction *t = tc_map_get(&s->transactions, txid_of(&lock));
     if (t && lock.writes)
-        track(s, key, (struct open_lock){.transaction = t, .number = lock.lock});
+        track_lock(s, key, (struct open_lock){.transaction = t, .number = lock.lock});
     return TC_OK;
 }
 
-static tc_err take_write(void *user, const struct entry_write *w) {
+static tc_err handle_write(void *user, const struct entry_write *w) {
     struct entry_mutation m;
     for (struct entry_iter it = entry_iter(w); entry_next(&it, &m);) {
         if (index_key_kind(m.key) != INDEX_KIND_LOCK)
             continue;
         if (m.op == ENTRY_DELETE)
-            take_unlock(user, w, index_key_home(m.key));
+            handle_unlock(user, w, index_key_home(m.key));
         else
-            TC_TRY(take_lock(user, index_key_home(m.key), m.item));
+            TC_TRY(handle_lock(user, index_key_home(m.key), m.item));
     }
     return TC_OK;
 }
@@ -130,8 +131,8 @@ static void leave_out_late(const struct search *s, struct tc_map *locks) {
     struct tc_slice key;
     void *value;
     while (tc_map_next(locks, &at, &key, &value)) {
-        struct past_locked *l = value;
-        const struct transaction *t = tc_map_get(&s->transactions, txid_of(&l->words));
+        struct restore_history_lock *l = value;
+        const struct transaction *t = tc_map_get(&s->transactions, txid_of(&l->decoded));
         if (l->orphaned && t && t->began_late)
             l->committed = false;
     }
@@ -139,7 +140,7 @@ static void leave_out_late(const struct search *s, struct tc_map *locks) {
 
 /* Search another table for late locks of the same transactions. A table that cannot be restored to
  * this point need not agree. */
-static tc_err search_other(const struct past *p, const Tercet__Pb__TableDescriptor *d,
+static tc_err search_other(const struct restore_history *p, const Tercet__Pb__TableDescriptor *d,
                            struct search *s, uint64_t until_ms, bool *ret_open,
                            struct tc_buf *ret_why) {
     const struct lineage_config config = {.env = p->env,
@@ -151,21 +152,21 @@ static tc_err search_other(const struct past *p, const Tercet__Pb__TableDescript
     uint64_t complete_ms = 0;
     tc_err err = lineage_open(&config, &m, ret_why);
     if (err == TC_OK)
-        err = lineage_follow(m, until_ms, take_write, s, &complete_ms, ret_why);
+        err = lineage_follow(m, until_ms, handle_write, s, &complete_ms, ret_why);
     lineage_free(m);
     *ret_open |= err == TC_OK && s->open.count > 0 && complete_ms == until_ms;
     free_values(&s->open);
-    if (!past_is_damage(err))
+    if (!restore_history_is_damage(err))
         return err;
     tc_buf_clear(ret_why);
     return TC_OK;
 }
 
-static tc_err search_others(const struct past *p, uint64_t table_id, struct search *s,
+static tc_err search_others(const struct restore_history *p, uint64_t table_id, struct search *s,
                             uint64_t until_ms, struct tc_buf *ret_why) {
     bool open = false;
-    for (size_t i = 0; p->backup == NULL && i < past__table_count(p); i++) {
-        const Tercet__Pb__TableDescriptor *d = past__table_at(p, i);
+    for (size_t i = 0; p->backup == NULL && i < restore_history__table_count(p); i++) {
+        const Tercet__Pb__TableDescriptor *d = restore_history__table_at(p, i);
         if (d->recovery && d->table_id != table_id)
             TC_TRY(search_other(p, d, s, until_ms, &open, ret_why));
     }
@@ -173,14 +174,14 @@ static tc_err search_others(const struct past *p, uint64_t table_id, struct sear
 }
 
 /* Return TC_EEND if the log up to until_ms does not show every outcome. */
-static tc_err search_until(const struct past *p, uint64_t table_id, struct tc_map *locks,
+static tc_err search_until(const struct restore_history *p, uint64_t table_id, struct tc_map *locks,
                            struct lineage *m, uint64_t until_ms, struct tc_buf *ret_why) {
     struct search s = {0};
     uint64_t complete_ms = 0;
     tc_err err = TC_OK;
-    begin(&s, locks);
+    begin_search(&s, locks);
     if (s.open.count > 0)
-        err = lineage_follow(m, until_ms, take_write, &s, &complete_ms, ret_why);
+        err = lineage_follow(m, until_ms, handle_write, &s, &complete_ms, ret_why);
     if (err == TC_OK && (s.open.count > 0 || s.committed_ms > complete_ms))
         err = TC_EEND;
     if (err == TC_OK && s.committed_ms != 0)
@@ -192,8 +193,9 @@ static tc_err search_until(const struct past *p, uint64_t table_id, struct tc_ma
     return err;
 }
 
-tc_err past__orphans_decide(const struct past *p, uint64_t table_id, struct tc_map *locks,
-                            struct lineage *m, struct tc_buf *ret_why) {
+tc_err restore_history__orphans_decide(const struct restore_history *p, uint64_t table_id,
+                                       struct tc_map *locks, struct lineage *m,
+                                       struct tc_buf *ret_why) {
     /* A lock normally ends within milliseconds, and within seconds if its coordinator died. */
     const uint64_t until_ms[] = {p->at_ms + 10000, p->at_ms + 3600000, UINT64_MAX};
     for (size_t i = 0; i < sizeof until_ms / sizeof *until_ms; i++) {

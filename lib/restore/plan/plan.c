@@ -28,8 +28,8 @@ tc_err restore_plan_store(struct objstore *store, struct tc_slice backup_id,
     return err;
 }
 
-static tc_err decode(struct tc_slice object, uint32_t *ret_crc,
-                     Tercet__Pb__RestorePlan **ret_plan) {
+static tc_err decode_plan(struct tc_slice object, uint32_t *ret_crc,
+                          Tercet__Pb__RestorePlan **ret_plan) {
     struct tc_buf scratch = {0};
     struct tc_slice packed;
     Tercet__Pb__RestorePlan *plan = NULL;
@@ -48,16 +48,16 @@ static tc_err decode(struct tc_slice object, uint32_t *ret_crc,
 
 tc_err restore_plan_decode(struct tc_slice object, Tercet__Pb__RestorePlan **ret_plan) {
     uint32_t crc = 0;
-    return decode(object, &crc, ret_plan);
+    return decode_plan(object, &crc, ret_plan);
 }
 
 /* An intact plan under another plan's key would pin the wrong objects. */
-static tc_err decode_as(const char *key, struct tc_slice object,
-                        Tercet__Pb__RestorePlan **ret_plan) {
+static tc_err decode_plan_for_key(const char *key, struct tc_slice object,
+                                  Tercet__Pb__RestorePlan **ret_plan) {
     Tercet__Pb__RestorePlan *plan = NULL;
     const char *suffix = strrchr(key, '-');
     uint32_t crc = 0;
-    TC_TRY(decode(object, &crc, &plan));
+    TC_TRY(decode_plan(object, &crc, &plan));
     if (suffix == NULL || strtoul(suffix + 1, NULL, 16) != crc) {
         restore_plan_free(plan);
         return TC_ECORRUPT;
@@ -71,7 +71,7 @@ tc_err restore_plan_load(struct objstore *store, const char *key,
     struct tc_buf object = {0};
     tc_err err = objstore_get(store, key, &object);
     if (err == TC_OK)
-        err = decode_as(key, tc_buf_slice(&object), ret_plan);
+        err = decode_plan_for_key(key, tc_buf_slice(&object), ret_plan);
     tc_buf_deinit(&object);
     return err == TC_ENOTFOUND ? TC_ECORRUPT : err;
 }

@@ -12,74 +12,76 @@
 #define DAMAGED TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED
 #define NOT_RUN TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN
 
-void pass__archive_give_up(struct pass *p, const char *why) {
+void scrub__abandon_reference(struct scrub_run *p, const char *why) {
     reference_free(p->reference);
     p->reference = NULL;
-    pass__check(p, "reference", NOT_RUN, "%s", why);
+    scrub__set_check(p, "reference", NOT_RUN, "%s", why);
 }
 
-tc_err pass__archive_read(struct pass *p, const char *key, uint32_t crc, struct tc_buf *object) {
+tc_err scrub__read_object(struct scrub_run *p, const char *key, uint32_t crc,
+                          struct tc_buf *object) {
     tc_buf_clear(object);
     tc_err err = objstore_get(p->env->store, key, object);
     if (err == TC_ENOTFOUND)
-        pass__finding(p, "archive", key, "the object is missing");
+        scrub__add_finding(p, "archive", key, "the object is missing");
     else if (err == TC_ECORRUPT)
-        pass__finding(p, "archive", key, "the object fails its checksum");
+        scrub__add_finding(p, "archive", key, "the object fails its checksum");
     else if (err == TC_OK && tc_crc32c(0, object->data, object->len) != crc) {
-        pass__finding(p, "archive", key, "the object does not match its checksum in the manifest");
+        scrub__add_finding(p, "archive", key,
+                           "the object does not match its checksum in the manifest");
         err = TC_ECORRUPT;
     }
-    if (err == TC_OK && p->env->did_read && !p->env->did_read(p->env->user, object->len))
+    if (err == TC_OK && p->env->on_read && !p->env->on_read(p->env->user, object->len))
         return TC_ECLOSED;
     return err == TC_ENOTFOUND ? TC_ECORRUPT : err;
 }
 
-tc_err pass__archive_log(const struct pass *p, uint64_t group_id,
-                         struct archive_manifest *ret_manifest) {
+tc_err scrub__load_manifest(const struct scrub_run *p, uint64_t group_id,
+                            struct archive_manifest *ret_manifest) {
     return archive_log_load(p->env->store, p->env->tails, group_id, ret_manifest);
 }
 
-static uint64_t last_of(const struct archive_manifest *m) {
+static uint64_t last_archived_index(const struct archive_manifest *m) {
     uint64_t chain = 0;
     return archive_manifest_last(m, &chain);
 }
 
-static void report_lag(const struct pass *p, const struct archive_manifest *m, tc_err err) {
+static void report_lag(const struct scrub_run *p, const struct archive_manifest *m, tc_err err) {
     if (err == TC_OK)
-        pass__waits(p, p->env->archive_wait_ms,
-                    "the archive to reach index %" PRIu64 " (it has %" PRIu64 ")", p->index,
-                    last_of(m));
+        scrub__report_wait(p, p->env->archive_wait_ms,
+                           "the archive to reach index %" PRIu64 " (it has %" PRIu64 ")", p->index,
+                           last_archived_index(m));
     else
-        pass__waits(p, p->env->archive_wait_ms,
-                    "the archive to reach index %" PRIu64
-                    " (nothing is archived for this group yet)",
-                    p->index);
+        scrub__report_wait(p, p->env->archive_wait_ms,
+                           "the archive to reach index %" PRIu64
+                           " (nothing is archived for this group yet)",
+                           p->index);
 }
 
-tc_err pass__archive_wait(struct pass *p, struct archive_manifest *m) {
-    for (uint32_t waited_ms = 0;; waited_ms += PASS_POLL_MS) {
-        tc_err err = pass__archive_log(p, p->group_id, m);
-        bool covers = err == TC_OK && last_of(m) >= p->index;
+tc_err scrub__wait_for_archive(struct scrub_run *p, struct archive_manifest *m) {
+    for (uint32_t waited_ms = 0;; waited_ms += SCRUB_POLL_MS) {
+        tc_err err = scrub__load_manifest(p, p->group_id, m);
+        bool covers = err == TC_OK && last_archived_index(m) >= p->index;
         bool lags = err == TC_ENOTFOUND || (err == TC_OK && !covers);
         bool waits = lags && p->index != 0 && waited_ms < p->env->archive_wait_ms;
         if (waits && waited_ms == 0)
             report_lag(p, m, err);
-        if (!waits || !p->env->pause(p->env->user, PASS_POLL_MS)) {
-            pass__waits_over(p);
+        if (!waits || !p->env->pause(p->env->user, SCRUB_POLL_MS)) {
+            scrub__report_wait_end(p);
             return err;
         }
         archive_manifest_deinit(m);
     }
 }
 
-static bool same_place(const struct archive_segment *s, const struct archive_segment_ref *ref,
-                       uint64_t group_id) {
+static bool segment_matches_ref(const struct archive_segment *s,
+                                const struct archive_segment_ref *ref, uint64_t group_id) {
     return s->group_id == group_id && s->first == ref->first && s->last == ref->last &&
            s->chain_before == ref->chain_before && s->chain_after == ref->chain_after;
 }
 
 /* Apply those entries of an intact segment that the reference replica still needs. */
-static void apply_segment(struct pass *p, const char *key, const struct archive_segment *s,
+static void apply_segment(struct scrub_run *p, const char *key, const struct archive_segment *s,
                           uint64_t last) {
     struct tc_slice rest = s->entries;
     struct archive_entry e;
@@ -96,58 +98,58 @@ static void apply_segment(struct pass *p, const char *key, const struct archive_
                                           .flags = e.flags};
         tc_err err = reference_apply(p->reference, &entry, e.body);
         if (err == TC_ECORRUPT)
-            pass__finding(p, "archive", key, "%s", reference_problem(p->reference));
+            scrub__add_finding(p, "archive", key, "%s", reference_problem(p->reference));
         if (err == TC_ECORRUPT || err == TC_EUNSUPPORTED)
-            pass__archive_give_up(p, reference_problem(p->reference));
+            scrub__abandon_reference(p, reference_problem(p->reference));
         else if (err != TC_OK)
-            pass__archive_give_up(p, tc_err_text(err));
+            scrub__abandon_reference(p, tc_err_text(err));
     }
 }
 
-tc_err pass__archive_load(struct pass *p, const struct archive_manifest *m,
-                          const struct archive_segment_ref *ref,
-                          struct archive_segment *ret_segment) {
+tc_err scrub__load_segment(struct scrub_run *p, const struct archive_manifest *m,
+                           const struct archive_segment_ref *ref,
+                           struct archive_segment *ret_segment) {
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     if (archive_tail_segment(m, ref, ret_segment))
         return TC_OK;
     archive_segment_key(m->group_id, ref->first, ref->last, ref->chain_after, key);
-    TC_TRY(pass__archive_read(p, key, ref->crc, &p->object));
+    TC_TRY(scrub__read_object(p, key, ref->crc, &p->object));
     tc_err err = archive_segment_decode(tc_buf_slice(&p->object), &p->scratch, ret_segment);
-    if (err == TC_OK && same_place(ret_segment, ref, m->group_id))
+    if (err == TC_OK && segment_matches_ref(ret_segment, ref, m->group_id))
         return TC_OK;
-    pass__finding(p, "archive", key, "%s",
-                  err != TC_OK ? "the segment's content is corrupt"
-                               : "the segment does not match its manifest entry");
+    scrub__add_finding(p, "archive", key, "%s",
+                       err != TC_OK ? "the segment's content is corrupt"
+                                    : "the segment does not match its manifest entry");
     return TC_ECORRUPT;
 }
 
-tc_err pass__archive_segment(struct pass *p, const struct archive_manifest *m,
-                             const struct archive_segment_ref *ref, uint64_t last) {
+tc_err scrub__apply_segment(struct scrub_run *p, const struct archive_manifest *m,
+                            const struct archive_segment_ref *ref, uint64_t last) {
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     struct archive_segment s;
-    TC_TRY(pass__archive_load(p, m, ref, &s));
+    TC_TRY(scrub__load_segment(p, m, ref, &s));
     archive_segment_key(m->group_id, ref->first, ref->last, ref->chain_after, key);
     apply_segment(p, key, &s, last);
     return TC_OK;
 }
 
-static bool feeds_reference(const struct pass *p, const struct archive_segment_ref *s) {
+static bool feeds_reference(const struct scrub_run *p, const struct archive_segment_ref *s) {
     return p->reference && s->first <= p->index && s->last > reference_mark(p->reference).index;
 }
 
 /* Read the segments that the reference needs, and those that were not verified recently. */
-static tc_err read_segments(struct pass *p, const struct archive_manifest *m) {
+static tc_err read_segments(struct scrub_run *p, const struct archive_manifest *m) {
     tc_err result = TC_OK;
     for (size_t i = 0; i < m->segment_count; i++) {
         const struct archive_segment_ref *s = &m->segments[i];
         if (!feeds_reference(p, s) && s->last <= p->known.log)
             continue;
-        tc_err err = pass__archive_segment(p, m, s, p->index);
+        tc_err err = scrub__apply_segment(p, m, s, p->index);
         if (err == TC_ECORRUPT)
-            pass__damage_note(p, &(struct archive_waste){
+            scrub__damage_add(p, &(struct archive_waste){
                                      .first = s->first, .last = s->last, .chain = s->chain_after});
         if (err != TC_OK && feeds_reference(p, s))
-            pass__archive_give_up(p, "a required log segment cannot be read");
+            scrub__abandon_reference(p, "a required log segment cannot be read");
         if (err != TC_OK && err != TC_ECORRUPT)
             result = err;
         if (p->env->pace_ms && !p->env->pause(p->env->user, p->env->pace_ms))
@@ -158,32 +160,32 @@ static tc_err read_segments(struct pass *p, const struct archive_manifest *m) {
     return result;
 }
 
-void pass__archive_begin(struct pass *p, const struct archive_manifest *m) {
+void scrub__begin_reference(struct scrub_run *p, const struct archive_manifest *m) {
     char path[TC_FS_PATH_MAX];
     struct reference_opts opts = {.group_id = p->group_id};
     if (p->index == 0) {
-        pass__archive_give_up(p, "no scrub marker could be logged");
+        scrub__abandon_reference(p, "no scrub marker could be logged");
         return;
     }
-    if (last_of(m) < p->index) {
+    if (last_archived_index(m) < p->index) {
         (void)snprintf(path, sizeof path,
                        "the log is archived up to index %" PRIu64
                        ", but the scrub marker is at index %" PRIu64,
-                       last_of(m), p->index);
-        pass__archive_give_up(p, path);
+                       last_archived_index(m), p->index);
+        scrub__abandon_reference(p, path);
         return;
     }
     (void)snprintf(path, sizeof path, "%s/reference-%" PRIu64, p->env->dir, p->group_id);
     tc_err err = reference_new(p->env->fs, path, &opts, &p->reference);
     if (err != TC_OK)
-        pass__archive_give_up(p, tc_err_text(err));
+        scrub__abandon_reference(p, tc_err_text(err));
 }
 
-void pass__archive_finish(struct pass *p) {
+void scrub__finish_reference(struct scrub_run *p) {
     if (p->reference == NULL)
         return;
     if (reference_mark(p->reference).index != p->index) {
-        pass__archive_give_up(p, "the archived log does not reach the scrub marker");
+        scrub__abandon_reference(p, "the archived log does not reach the scrub marker");
         return;
     }
     reference_sums(p->reference, &p->reference_copy.sums);
@@ -191,19 +193,19 @@ void pass__archive_finish(struct pass *p) {
     p->reference_copy.chain = reference_mark(p->reference).chain;
 }
 
-static void conclude(struct pass *p, const struct archive_manifest *m, tc_err err) {
-    size_t count = pass__findings(p, "archive");
+static void set_archive_check(struct scrub_run *p, const struct archive_manifest *m, tc_err err) {
+    size_t count = scrub__count_findings(p, "archive");
     if (count > 0)
-        pass__check(p, "archive", DAMAGED, "%zu findings", count);
+        scrub__set_check(p, "archive", DAMAGED, "%zu findings", count);
     else if (err != TC_OK)
-        pass__check(p, "archive", NOT_RUN, "failed to read part of the archive: %s",
-                    tc_err_text(err));
+        scrub__set_check(p, "archive", NOT_RUN, "failed to read part of the archive: %s",
+                         tc_err_text(err));
     else
-        pass__check(p, "archive", CLEAN, "%zu segments, %zu snapshots, up to index %" PRIu64,
-                    m->segment_count, m->snapshot_count, p->out->archive_index);
+        scrub__set_check(p, "archive", CLEAN, "%zu segments, %zu snapshots, up to index %" PRIu64,
+                         m->segment_count, m->snapshot_count, p->out->archive_index);
 }
 
-void pass__archive_tell(struct pass *p, const struct archive_manifest *m) {
+void scrub__report_archive(struct scrub_run *p, const struct archive_manifest *m) {
     if (p->out->archive == NULL) {
         p->out->archive = calloc(1, sizeof *p->out->archive);
         TC_ASSERT(p->out->archive != NULL);
@@ -225,7 +227,7 @@ void pass__archive_tell(struct pass *p, const struct archive_manifest *m) {
     }
 }
 
-void pass__archive_tell_problem(struct pass *p, const char *why) {
+void scrub__report_archive_problem(struct scrub_run *p, const char *why) {
     if (p->out->archive == NULL || p->out->archive->problem[0])
         return;
     p->out->archive->problem = strdup(why);
@@ -233,70 +235,72 @@ void pass__archive_tell_problem(struct pass *p, const char *why) {
 }
 
 /* Record what was verified. Damaged or unreadable objects are read again by the next run. */
-static void note_seen(const struct pass *p, const struct archive_manifest *m, tc_err err) {
-    struct pass_known all = {.log = last_of(m), .since_ms = p->known.since_ms};
-    const struct pass_known nothing = {0};
+static void record_verified(const struct scrub_run *p, const struct archive_manifest *m,
+                            tc_err err) {
+    struct scrub_verified_prefix all = {.log = last_archived_index(m),
+                                        .since_ms = p->known.since_ms};
+    const struct scrub_verified_prefix nothing = {0};
     if (m->tail.len > 0) /* the bundled tail will become a segment, which must be verified too */
         all.log = m->segments[m->segment_count - 1].first - 1;
     if (m->snapshot_count > 0)
         all.snapshot = m->snapshots[m->snapshot_count - 1].index;
     if (all.since_ms == 0)
         all.since_ms = p->env->wall_ms(p->env->user);
-    if (pass__findings(p, "archive") > 0)
-        pass__seen_note(p, &nothing);
+    if (scrub__count_findings(p, "archive") > 0)
+        scrub__set_verified(p, &nothing);
     else if (err == TC_OK)
-        pass__seen_note(p, &all);
+        scrub__set_verified(p, &all);
 }
 
 /* Add a finding if the group's log has a gap that an unreadable bundle explains. */
-static void look_for_lost_bundle(struct pass *p, const struct archive_manifest *m) {
+static void check_for_lost_bundle(struct scrub_run *p, const struct archive_manifest *m) {
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     const struct archive_tails *t = p->env->tails;
     const struct archive_tail *tail = t ? archive_tails_find(t, p->group_id) : NULL;
-    if (tail == NULL || t->damaged == 0 || tail->run.first <= last_of(m) + 1)
+    if (tail == NULL || t->damaged == 0 || tail->run.first <= last_archived_index(m) + 1)
         return;
     archive_bundle_key(t->damaged, key);
-    pass__finding(p, "archive", key, "the bundle is missing or damaged");
+    scrub__add_finding(p, "archive", key, "the bundle is missing or damaged");
 }
 
-static void read_all(struct pass *p, const struct archive_manifest *m) {
-    p->out->archive_index = last_of(m);
+static void verify_archive(struct scrub_run *p, const struct archive_manifest *m) {
+    p->out->archive_index = last_archived_index(m);
     struct tc_buf hole = {0};
     if (archive_manifest_check(m, &hole) != TC_OK)
-        pass__finding(p, "archive", "manifest", "%.*s", TC_SLICE_ARGS(tc_buf_slice(&hole)));
+        scrub__add_finding(p, "archive", "manifest", "%.*s", TC_SLICE_ARGS(tc_buf_slice(&hole)));
     tc_buf_deinit(&hole);
-    look_for_lost_bundle(p, m);
-    p->known = pass__seen(p);
-    pass__archive_tell(p, m);
-    pass__archive_begin(p, m);
-    tc_err err = pass__archive_snapshots(p, m);
+    check_for_lost_bundle(p, m);
+    p->known = scrub__get_verified(p);
+    scrub__report_archive(p, m);
+    scrub__begin_reference(p, m);
+    tc_err err = scrub__check_snapshots(p, m);
     tc_err segments = err == TC_ECLOSED ? err : read_segments(p, m);
-    pass__archive_finish(p);
+    scrub__finish_reference(p);
     err = err != TC_OK ? err : segments;
     if (err == TC_OK && m->snapshot_count > 0)
         p->read_snapshot = m->snapshots[m->snapshot_count - 1].index;
-    note_seen(p, m, err);
-    conclude(p, m, err);
+    record_verified(p, m, err);
+    set_archive_check(p, m, err);
 }
 
-void pass__archive(struct pass *p) {
+void scrub__check_archive(struct scrub_run *p) {
     if (p->env->store == NULL) {
-        pass__check(p, "archive", NOT_RUN, "no archive is configured");
-        pass__check(p, "reference", NOT_RUN, "no archive is configured");
+        scrub__set_check(p, "archive", NOT_RUN, "no archive is configured");
+        scrub__set_check(p, "reference", NOT_RUN, "no archive is configured");
         return;
     }
     struct archive_manifest m = {0};
-    tc_err err = pass__archive_wait(p, &m);
+    tc_err err = scrub__wait_for_archive(p, &m);
     if (err == TC_OK) {
-        read_all(p, &m);
+        verify_archive(p, &m);
     } else if (err == TC_ECORRUPT) {
-        pass__finding(p, "archive", "manifest", "the newest manifest is damaged");
-        pass__check(p, "archive", DAMAGED, "the newest manifest is damaged");
-        pass__check(p, "reference", NOT_RUN, "the newest manifest is damaged");
+        scrub__add_finding(p, "archive", "manifest", "the newest manifest is damaged");
+        scrub__set_check(p, "archive", DAMAGED, "the newest manifest is damaged");
+        scrub__set_check(p, "reference", NOT_RUN, "the newest manifest is damaged");
     } else {
         const char *why = err == TC_ENOTFOUND ? "nothing is archived yet" : tc_err_text(err);
-        pass__check(p, "archive", NOT_RUN, "%s", why);
-        pass__check(p, "reference", NOT_RUN, "%s", why);
+        scrub__set_check(p, "archive", NOT_RUN, "%s", why);
+        scrub__set_check(p, "reference", NOT_RUN, "%s", why);
     }
     archive_manifest_deinit(&m);
 }

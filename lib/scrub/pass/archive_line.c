@@ -13,30 +13,30 @@
 #include <stdlib.h>
 
 enum {
-    LINE_GROUPS_MAX = 1024,
+    ANCESTORS_MAX = 1024,
 };
 
-struct line_group {
+struct ancestor {
     struct archive_manifest m;
     uint64_t end;                /* its last log index, according to its children */
     uint32_t uses;               /* children that have not yet taken its content */
     struct reference *reference; /* its content so far; NULL: not built yet, or taken by a child */
 };
 
-struct line {
-    struct pass *p;
-    struct line_group *groups; /* after sorting, the scrubbed group is last */
+struct ancestry {
+    struct scrub_run *p;
+    struct ancestor *groups; /* after sorting, the scrubbed group is last */
     uint32_t count;
 };
 
-static struct line_group *find_group(const struct line *l, uint64_t group_id) {
+static struct ancestor *find_group(const struct ancestry *l, uint64_t group_id) {
     for (uint32_t i = 0; i < l->count; i++)
         if (l->groups[i].m.group_id == group_id)
             return &l->groups[i];
     return NULL;
 }
 
-static void path_of(const struct line *l, uint64_t group_id, char path[TC_FS_PATH_MAX]) {
+static void scratch_path(const struct ancestry *l, uint64_t group_id, char path[TC_FS_PATH_MAX]) {
     (void)snprintf(path, TC_FS_PATH_MAX, "%s/reference-%" PRIu64 "-%" PRIu64, l->p->env->dir,
                    l->p->group_id, group_id);
 }
@@ -44,17 +44,17 @@ static void path_of(const struct line *l, uint64_t group_id, char path[TC_FS_PAT
 /* ---- finding the ancestors */
 
 /* Start from a snapshot before the group's end, if it has one. Its parents are then not needed. */
-static tc_err begin_at_snapshot(const struct line *l, struct line_group *g) {
+static tc_err begin_at_snapshot(const struct ancestry *l, struct ancestor *g) {
     char path[TC_FS_PATH_MAX];
-    struct pass *p = l->p;
+    struct scrub_run *p = l->p;
     const struct reference_opts opts = {.group_id = g->m.group_id};
-    path_of(l, g->m.group_id, path);
+    scratch_path(l, g->m.group_id, path);
     for (size_t i = g->m.snapshot_count; i-- > 0 && g->reference == NULL;) {
         if (g->m.snapshots[i].index >= g->end || g->m.group_id == p->group_id ||
             !archive_manifest_leads(&g->m, g->m.snapshots[i].index, g->end))
             continue; /* the run has already tried the scrubbed group's own snapshots */
         TC_TRY(reference_new(p->env->fs, path, &opts, &p->reference));
-        tc_err err = pass__archive_snapshot(p, g->m.group_id, &g->m.snapshots[i], /* feed= */ true);
+        tc_err err = scrub__read_snapshot(p, g->m.group_id, &g->m.snapshots[i], /* feed= */ true);
         if (err == TC_OK)
             g->reference = p->reference;
         else
@@ -66,23 +66,23 @@ static tc_err begin_at_snapshot(const struct line *l, struct line_group *g) {
     return TC_OK;
 }
 
-static tc_err note_parent(struct line *l, uint64_t group_id, uint64_t end) {
-    struct line_group *g = find_group(l, group_id);
+static tc_err add_parent(struct ancestry *l, uint64_t group_id, uint64_t end) {
+    struct ancestor *g = find_group(l, group_id);
     if (g == NULL) {
-        if (l->count == LINE_GROUPS_MAX)
+        if (l->count == ANCESTORS_MAX)
             return TC_ELIMIT;
         l->groups = realloc(l->groups, (l->count + 1) * sizeof *l->groups);
         TC_ASSERT(l->groups != NULL);
         g = &l->groups[l->count];
-        *g = (struct line_group){.end = end};
-        TC_TRY(pass__archive_log(l->p, group_id, &g->m));
+        *g = (struct ancestor){.end = end};
+        TC_TRY(scrub__load_manifest(l->p, group_id, &g->m));
         l->count++;
     }
     g->uses++;
     return g->end == end ? TC_OK : TC_ECORRUPT;
 }
 
-static tc_err note_parents(struct line *l, uint32_t at) {
+static tc_err add_parents(struct ancestry *l, uint32_t at) {
     /* Copy the fields, because adding a parent reallocates l->groups. */
     uint64_t parent = l->groups[at].m.parent_group_id, right = l->groups[at].m.right_group_id;
     uint64_t right_end = l->groups[at].m.right_index;
@@ -90,20 +90,20 @@ static tc_err note_parents(struct line *l, uint32_t at) {
     TC_TRY(begin_at_snapshot(l, &l->groups[at]));
     if (parent == 0 || l->groups[at].reference != NULL)
         return TC_OK;
-    TC_TRY(note_parent(l, parent, end));
-    return right ? note_parent(l, right, right_end) : TC_OK;
+    TC_TRY(add_parent(l, parent, end));
+    return right ? add_parent(l, right, right_end) : TC_OK;
 }
 
 static int by_base(const void *a, const void *b) {
-    const struct line_group *x = a, *y = b;
+    const struct ancestor *x = a, *y = b;
     return x->m.base_index < y->m.base_index ? -1 : x->m.base_index > y->m.base_index;
 }
 
 /* Collect the group and its ancestors. Sorting by base index puts parents before children. */
-static tc_err gather(struct line *l, uint64_t group_id) {
-    TC_TRY(note_parent(l, group_id, UINT64_MAX));
+static tc_err collect_ancestors(struct ancestry *l, uint64_t group_id) {
+    TC_TRY(add_parent(l, group_id, UINT64_MAX));
     for (uint32_t at = 0; at < l->count; at++)
-        TC_TRY(note_parents(l, at));
+        TC_TRY(add_parents(l, at));
     qsort(l->groups, l->count, sizeof *l->groups, by_base);
     return TC_OK;
 }
@@ -111,13 +111,13 @@ static tc_err gather(struct line *l, uint64_t group_id) {
 /* ---- replaying the ancestors */
 
 /* Take the parent's reference, or a copy of it if another child still needs it. */
-static tc_err take_reference(const struct line *l, struct line_group *parent, uint64_t group_id,
+static tc_err take_reference(const struct ancestry *l, struct ancestor *parent, uint64_t group_id,
                              struct reference **ret) {
     char path[TC_FS_PATH_MAX];
     if (parent == NULL || parent->reference == NULL || parent->uses == 0)
         return TC_ECORRUPT; /* the ancestry has a cycle */
     if (--parent->uses > 0) {
-        path_of(l, group_id, path);
+        scratch_path(l, group_id, path);
         return reference_copy(parent->reference, path, ret);
     }
     *ret = parent->reference;
@@ -125,9 +125,9 @@ static tc_err take_reference(const struct line *l, struct line_group *parent, ui
     return TC_OK;
 }
 
-static tc_err merge(const struct line *l, struct line_group *g) {
+static tc_err merge_parents(const struct ancestry *l, struct ancestor *g) {
     struct reference *right = NULL;
-    const struct line_group *r = find_group(l, g->m.right_group_id);
+    const struct ancestor *r = find_group(l, g->m.right_group_id);
     if (r == NULL || r->uses != 1)
         return TC_ECORRUPT; /* a group can be merged only once */
     TC_TRY(take_reference(l, find_group(l, g->m.right_group_id), g->m.right_group_id, &right));
@@ -137,23 +137,23 @@ static tc_err merge(const struct line *l, struct line_group *g) {
     return err;
 }
 
-static tc_err begin(const struct line *l, struct line_group *g) {
+static tc_err begin_reference(const struct ancestry *l, struct ancestor *g) {
     char path[TC_FS_PATH_MAX];
     struct reference_opts opts = {.group_id = g->m.group_id};
-    path_of(l, g->m.group_id, path);
+    scratch_path(l, g->m.group_id, path);
     if (g->reference != NULL)
         return TC_OK;
     if (g->m.parent_group_id == 0)
         return reference_new(l->p->env->fs, path, &opts, &g->reference);
     TC_TRY(take_reference(l, find_group(l, g->m.parent_group_id), g->m.group_id, &g->reference));
-    return g->m.right_group_id ? merge(l, g) : reference_child(g->reference, g->m.group_id);
+    return g->m.right_group_id ? merge_parents(l, g) : reference_child(g->reference, g->m.group_id);
 }
 
-tc_err pass__archive_replay(struct pass *p, const struct archive_manifest *m, uint64_t last) {
+tc_err scrub__replay_log(struct scrub_run *p, const struct archive_manifest *m, uint64_t last) {
     for (size_t i = 0; i < m->segment_count && m->segments[i].first <= last; i++) {
         if (m->segments[i].last <= reference_mark(p->reference).index)
             continue;
-        TC_TRY(pass__archive_segment(p, m, &m->segments[i], last));
+        TC_TRY(scrub__apply_segment(p, m, &m->segments[i], last));
         if (p->reference == NULL)
             return TC_ECORRUPT; /* the reference was abandoned; the check has the reason */
     }
@@ -161,24 +161,24 @@ tc_err pass__archive_replay(struct pass *p, const struct archive_manifest *m, ui
 }
 
 /* Replay all ancestors. The caller replays the scrubbed group's own log. */
-static tc_err grow(const struct line *l) {
-    struct pass *p = l->p;
+static tc_err replay_ancestors(const struct ancestry *l) {
+    struct scrub_run *p = l->p;
     for (uint32_t i = 0; i < l->count; i++) {
-        struct line_group *g = &l->groups[i];
-        TC_TRY(begin(l, g));
+        struct ancestor *g = &l->groups[i];
+        TC_TRY(begin_reference(l, g));
         bool is_last = g->m.group_id == p->group_id;
         p->reference = g->reference;
         g->reference = NULL;
         if (is_last)
             return TC_OK;
-        TC_TRY(pass__archive_replay(p, &g->m, g->end));
+        TC_TRY(scrub__replay_log(p, &g->m, g->end));
         g->reference = p->reference;
         p->reference = NULL;
     }
     return TC_ECORRUPT; /* the group sorts before an ancestor, so there is a cycle */
 }
 
-static void deinit(struct line *l) {
+static void ancestry_deinit(struct ancestry *l) {
     for (uint32_t i = 0; i < l->count; i++) {
         reference_free(l->groups[i].reference);
         archive_manifest_deinit(&l->groups[i].m);
@@ -186,20 +186,20 @@ static void deinit(struct line *l) {
     free(l->groups);
 }
 
-void pass__archive_line(struct pass *p, const struct archive_manifest *m) {
-    struct line l = {.p = p};
+void scrub__rebuild_from_ancestors(struct scrub_run *p, const struct archive_manifest *m) {
+    struct ancestry l = {.p = p};
     reference_free(p->reference);
     p->reference = NULL;
-    tc_err err = gather(&l, m->group_id);
+    tc_err err = collect_ancestors(&l, m->group_id);
     if (err == TC_OK)
-        err = grow(&l);
+        err = replay_ancestors(&l);
     if (err == TC_OK && reference_mark(p->reference).chain != m->base_chain) {
-        pass__finding(p, "archive", "manifest",
-                      "the log does not begin where the logs of its parent groups end");
+        scrub__add_finding(p, "archive", "manifest",
+                           "the log does not begin where the logs of its parent groups end");
         err = TC_ECORRUPT;
     }
-    deinit(&l);
+    ancestry_deinit(&l);
     if (err != TC_OK)
-        pass__archive_give_up(p, "the archive of a parent group cannot be read to its end");
+        scrub__abandon_reference(p, "the archive of a parent group cannot be read to its end");
     TC_PROBE("scrubber: a reference was rebuilt through a line of groups");
 }

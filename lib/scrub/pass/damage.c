@@ -2,26 +2,26 @@
 #include "engine/archive/trim.h"
 #include "scrub/pass/archive_private.h"
 
-static size_t damaged_count(const struct pass *p) {
+static size_t damaged_count(const struct scrub_run *p) {
     return p->damaged.len / sizeof(struct archive_waste);
 }
 
-static const struct archive_waste *damaged_at(const struct pass *p, size_t i) {
+static const struct archive_waste *damaged_at(const struct scrub_run *p, size_t i) {
     return (const struct archive_waste *)(const void *)p->damaged.data + i;
 }
 
-void pass__damage_note(struct pass *p, const struct archive_waste *object) {
+void scrub__damage_add(struct scrub_run *p, const struct archive_waste *object) {
     tc_buf_append(&p->damaged, object, sizeof *object);
 }
 
-bool pass__damage_has_snapshot(const struct pass *p, uint64_t index) {
+bool scrub__damage_has_snapshot(const struct scrub_run *p, uint64_t index) {
     for (size_t i = 0; i < damaged_count(p); i++)
         if (damaged_at(p, i)->parts > 0 && damaged_at(p, i)->first == index)
             return true;
     return false;
 }
 
-bool pass__damage_is_gone(const struct pass *p, const struct archive_manifest *m) {
+bool scrub__damage_is_gone(const struct scrub_run *p, const struct archive_manifest *m) {
     if (p->archive_findings != damaged_count(p))
         return false; /* something other than a segment or snapshot is damaged */
     for (size_t i = 0; i < damaged_count(p); i++)

@@ -20,10 +20,10 @@
 
 enum {
     NAME_BYTES = 64,
-    REST_AFTER = 100, /* pause after deleting this many objects */
+    PAUSE_AFTER_DELETES = 100, /* pause after deleting this many objects */
 };
 
-struct entry {
+struct archived_group {
     uint64_t group_id;
     uint64_t table_id;   /* 0: it has no manifest */
     uint64_t parents[2]; /* 0: none */
@@ -35,11 +35,11 @@ struct entry {
     bool due; /* the deletion delay has passed; ignored if it stays */
 };
 
-struct run {
+struct collection {
     const struct pass_env *env;
     const struct pass_nodes *nodes;
-    const struct pass_ended_rules *rules;
-    struct entry *at; /* ascending by group_id */
+    const struct scrub_ended_rules *rules;
+    struct archived_group *at; /* ascending by group_id */
     size_t count;
     /* The earlier and the later of the wall clock and the newest write of any group. Ages are
      * measured with low_ms and events are dated with high_ms, so one wrong clock cannot cause an
@@ -48,10 +48,11 @@ struct run {
     uint64_t high_ms;
 };
 
-static struct pass_wants wants_of(const struct run *r, uint64_t group_id, uint64_t table_id) {
-    struct pass_wants wants = {0};
-    r->rules->wants(r->rules->user, group_id, table_id, &wants);
-    return wants;
+static struct scrub_retention group_retention(const struct collection *r, uint64_t group_id,
+                                              uint64_t table_id) {
+    struct scrub_retention retention = {0};
+    r->rules->retention(r->rules->user, group_id, table_id, &retention);
+    return retention;
 }
 
 static void marker_name(uint64_t group_id, char ret_name[NAME_BYTES]) {
@@ -60,7 +61,7 @@ static void marker_name(uint64_t group_id, char ret_name[NAME_BYTES]) {
 
 /* ---- listing the groups */
 
-static void note_group(void *user, const char *key, uint64_t size_bytes) {
+static void add_listed_group(void *user, const char *key, uint64_t size_bytes) {
     struct tc_buf *ids = user;
     uint64_t group_id = 0, last = 0;
     (void)size_bytes;
@@ -75,8 +76,8 @@ tc_err pass_archived_groups(struct objstore *store, struct tc_buf *ret_ids) {
     char after[64] = "";
     uint64_t last = 0;
     for (bool more = true; more;) {
-        TC_TRY(
-            objstore_list(store, "groups/", after[0] ? after : NULL, note_group, ret_ids, &more));
+        TC_TRY(objstore_list(store, "groups/", after[0] ? after : NULL, add_listed_group, ret_ids,
+                             &more));
         if (ret_ids->len == 0)
             break;
         memcpy(&last, ret_ids->data + ret_ids->len - sizeof last, sizeof last);
@@ -85,7 +86,7 @@ tc_err pass_archived_groups(struct objstore *store, struct tc_buf *ret_ids) {
     return TC_OK;
 }
 
-static tc_err list_groups(struct run *r) {
+static tc_err list_groups(struct collection *r) {
     struct tc_buf ids = {0};
     tc_err err = pass_archived_groups(r->env->store, &ids);
     r->count = err == TC_OK ? ids.len / sizeof(uint64_t) : 0;
@@ -105,19 +106,19 @@ static uint64_t newest_ms(const struct archive_manifest *m) {
 }
 
 /* Once the start of a group's log has been trimmed, no restore point needs its parents. */
-static bool needs_parents(const struct run *r, const struct archive_manifest *m) {
+static bool needs_parents(const struct collection *r, const struct archive_manifest *m) {
     uint64_t now_ms = r->env->wall_ms(r->env->user), back_ms = r->rules->keep_ms + DAY_MS;
-    uint64_t window_ms = wants_of(r, m->group_id, m->table_id).window_ms;
+    uint64_t window_ms = group_retention(r, m->group_id, m->table_id).window_ms;
     back_ms = window_ms > back_ms ? window_ms : back_ms;
     const struct archive_moments moments = {.since_ms = now_ms > back_ms ? now_ms - back_ms : 0};
     bool begins = m->cut_count == 0 || m->cuts[0].first > m->base_index + 1;
     return m->parent_group_id != 0 && begins && archive_trim_needs_parents(m, &moments);
 }
 
-static tc_err read_groups(struct run *r) {
+static tc_err read_groups(struct collection *r) {
     uint64_t log_ms = 0;
     for (size_t i = 0; i < r->count; i++) {
-        struct entry *e = &r->at[i];
+        struct archived_group *e = &r->at[i];
         struct archive_manifest m = {0};
         tc_err err = archive_log_load(r->env->store, r->env->tails, e->group_id, &m);
         if (err != TC_OK && err != TC_ENOTFOUND)
@@ -141,26 +142,27 @@ static tc_err read_groups(struct run *r) {
 
 /* ---- choosing what to retain */
 
-static bool on_a_node(const struct run *r, uint64_t group_id) {
+static bool may_be_on_a_node(const struct collection *r, uint64_t group_id) {
     for (size_t i = 0; i < r->nodes->count; i++)
-        if (r->nodes->node[i].info == NULL || pass__find(r->nodes->node[i].info, group_id))
+        if (r->nodes->node[i].info == NULL || scrub__find_replica(r->nodes->node[i].info, group_id))
             return true;
     return false;
 }
 
 static int by_group_id(const void *a, const void *b) {
-    const struct entry *x = a, *y = b;
+    const struct archived_group *x = a, *y = b;
     return (x->group_id > y->group_id) - (x->group_id < y->group_id);
 }
 
 /* Retain, transitively, the parents of every retained group that is rebuilt from its parents. */
-static void keep_parents(struct run *r) {
+static void keep_parents(struct collection *r) {
     for (bool changed = true; changed;) {
         changed = false;
         for (size_t i = 0; i < r->count; i++)
             for (int side = 0; side < 2 && r->at[i].stays && r->at[i].needs_parents; side++) {
-                const struct entry key = {.group_id = r->at[i].parents[side]};
-                struct entry *parent = bsearch(&key, r->at, r->count, sizeof key, by_group_id);
+                const struct archived_group key = {.group_id = r->at[i].parents[side]};
+                struct archived_group *parent =
+                    bsearch(&key, r->at, r->count, sizeof key, by_group_id);
                 changed |= parent && !parent->stays;
                 if (parent)
                     parent->stays = true;
@@ -168,35 +170,36 @@ static void keep_parents(struct run *r) {
     }
 }
 
-static uint64_t age_ms(const struct run *r, uint64_t at_ms) {
+static uint64_t age_ms(const struct collection *r, uint64_t at_ms) {
     return r->low_ms > at_ms ? r->low_ms - at_ms : 0;
 }
 
 /* Decide whether to retain an ended group. It ended when the catalog stopped referring to it, which
  * may be long after its newest write. */
-static tc_err judge_ended(struct run *r, struct entry *e) {
+static tc_err decide_ended_group(struct collection *r, struct archived_group *e) {
     char name[NAME_BYTES];
     uint64_t ended_ms = 0;
     bool is_new = false;
     marker_name(e->group_id, name);
     TC_TRY(unused_since(r->env->store, name, e->last_chain, r->high_ms, &ended_ms, &is_new));
-    const struct pass_wants wants = wants_of(r, e->group_id, e->table_id);
-    uint64_t window_ms = e->table_id != 0 ? wants.window_ms : UNKNOWN_WINDOW_MS;
+    const struct scrub_retention retention = group_retention(r, e->group_id, e->table_id);
+    uint64_t window_ms = e->table_id != 0 ? retention.window_ms : UNKNOWN_WINDOW_MS;
     uint64_t ended_for_ms = age_ms(r, ended_ms);
-    e->stays = wants.frozen || wants.at_count > 0 || ended_for_ms < window_ms ||
+    e->stays = retention.frozen || retention.at_count > 0 || ended_for_ms < window_ms ||
                age_ms(r, e->newest_ms != 0 ? e->newest_ms : ended_ms) < r->rules->keep_ms ||
-               (wants.pin_count > 0 && !r->rules->prunes);
+               (retention.pin_count > 0 && !r->rules->prunes);
     e->due = !is_new && !e->stays && ended_for_ms - window_ms >= r->env->delete_after_ms;
     return TC_OK;
 }
 
-static tc_err choose(struct run *r) {
+static tc_err choose_retained(struct collection *r) {
     for (size_t i = 0; i < r->count; i++) {
-        struct entry *e = &r->at[i];
-        e->ended = !r->rules->on_record(r->rules->user, e->group_id) && !on_a_node(r, e->group_id);
+        struct archived_group *e = &r->at[i];
+        e->ended =
+            !r->rules->in_catalog(r->rules->user, e->group_id) && !may_be_on_a_node(r, e->group_id);
         e->stays = !e->ended;
         if (e->ended)
-            TC_TRY(judge_ended(r, e));
+            TC_TRY(decide_ended_group(r, e));
     }
     keep_parents(r);
     return TC_OK;
@@ -204,15 +207,16 @@ static tc_err choose(struct run *r) {
 
 /* `tercet restore` can bring an ended group back. Its marker must then be removed. */
 static bool is_ended(void *user, const char *name) {
-    const struct run *r = user;
-    const struct entry key = {.group_id = strtoull(name + strlen(MARKER_PREFIX), NULL, 16)};
-    const struct entry *e = bsearch(&key, r->at, r->count, sizeof key, by_group_id);
+    const struct collection *r = user;
+    const struct archived_group key = {.group_id =
+                                           strtoull(name + strlen(MARKER_PREFIX), NULL, 16)};
+    const struct archived_group *e = bsearch(&key, r->at, r->count, sizeof key, by_group_id);
     return e != NULL && e->ended;
 }
 
 /* ---- deleting */
 
-static bool is_pinned(const struct pass_wants *wants, const char *key) {
+static bool is_pinned(const struct scrub_retention *retention, const char *key) {
     struct archive_waste w = {0};
     if (TC_MUTANT("trim-deletes-needed-group"))
         return false;
@@ -221,22 +225,23 @@ static bool is_pinned(const struct pass_wants *wants, const char *key) {
     else if (sscanf(key, "groups/%*16[0-9a-f]/log/%20" SCNu64 "-%20" SCNu64, &w.first, &w.last) !=
              2)
         return false;
-    return archive_extents_read(wants->pins, wants->pin_count, &w);
+    return archive_extents_read(retention->pins, retention->pin_count, &w);
 }
 
-static tc_err delete_below(const struct run *r, const struct entry *e, const char *what) {
+static tc_err delete_below(const struct collection *r, const struct archived_group *e,
+                           const char *what) {
     char prefix[NAME_BYTES];
     struct tc_buf keys = {0};
-    const struct pass_wants wants = wants_of(r, e->group_id, e->table_id);
+    const struct scrub_retention retention = group_retention(r, e->group_id, e->table_id);
     (void)snprintf(prefix, sizeof prefix, "groups/%016" PRIx64 "/%s", e->group_id, what);
     tc_err err = unused_list_keys(r->env->store, prefix, &keys);
     for (size_t at = 0, deleted = 0; at < keys.len && err == TC_OK;) {
         const char *key = (const char *)keys.data + at;
         at += strlen(key) + 1;
-        if (is_pinned(&wants, key))
+        if (is_pinned(&retention, key))
             continue;
         err = objstore_remove(r->env->store, key);
-        if (err == TC_OK && ++deleted % REST_AFTER == 0 &&
+        if (err == TC_OK && ++deleted % PAUSE_AFTER_DELETES == 0 &&
             !r->env->pause(r->env->user, r->env->pace_ms))
             err = TC_ECLOSED;
     }
@@ -245,7 +250,7 @@ static tc_err delete_below(const struct run *r, const struct entry *e, const cha
 }
 
 /* Delete the manifests after the data, because they record which table the data belongs to. */
-static tc_err delete_group(const struct run *r, const struct entry *e) {
+static tc_err delete_group(const struct collection *r, const struct archived_group *e) {
     TC_TRY(delete_below(r, e, "log/"));
     TC_TRY(delete_below(r, e, "snapshot/"));
     TC_TRY(delete_below(r, e, "manifest/"));
@@ -254,18 +259,18 @@ static tc_err delete_group(const struct run *r, const struct entry *e) {
 
 /* A pruned group has no manifest. Its marker is backdated, so that the rest is deleted with the
  * last plan instead of waiting for UNKNOWN_WINDOW_MS. */
-static tc_err backdate_marker(const struct run *r, const struct entry *e) {
+static tc_err backdate_marker(const struct collection *r, const struct archived_group *e) {
     char name[NAME_BYTES];
     marker_name(e->group_id, name);
     return unused_store(r->env->store, name, e->last_chain, /* since_ms= */ 1);
 }
 
-static tc_err delete_due(struct run *r, struct pass_ended_counts *counts) {
+static tc_err delete_due(struct collection *r, struct scrub_ended_counts *counts) {
     for (size_t i = 0; i < r->count; i++) {
-        struct entry *e = &r->at[i];
+        struct archived_group *e = &r->at[i];
         if (e->stays)
             continue;
-        bool pinned = wants_of(r, e->group_id, e->table_id).pin_count > 0;
+        bool pinned = group_retention(r, e->group_id, e->table_id).pin_count > 0;
         counts->ended += !pinned;
         if (!e->due)
             continue;
@@ -278,16 +283,17 @@ static tc_err delete_due(struct run *r, struct pass_ended_counts *counts) {
     return TC_OK;
 }
 
-tc_err pass_ended_run(const struct pass_env *env, const struct pass_nodes *nodes,
-                      const struct pass_ended_rules *rules, struct pass_ended_counts *ret_counts) {
-    struct run r = {.env = env, .nodes = nodes, .rules = rules};
-    *ret_counts = (struct pass_ended_counts){0};
+tc_err scrub_collect_ended(const struct pass_env *env, const struct pass_nodes *nodes,
+                           const struct scrub_ended_rules *rules,
+                           struct scrub_ended_counts *ret_counts) {
+    struct collection r = {.env = env, .nodes = nodes, .rules = rules};
+    *ret_counts = (struct scrub_ended_counts){0};
     tc_err err = list_groups(&r);
     if (err == TC_OK)
         err = read_groups(&r);
     ret_counts->groups = r.count;
     if (err == TC_OK)
-        err = choose(&r);
+        err = choose_retained(&r);
     if (err == TC_OK)
         err = delete_due(&r, ret_counts);
     if (err == TC_OK)

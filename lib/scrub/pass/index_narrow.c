@@ -21,13 +21,13 @@ static void add_keys(struct tc_map *rows, const Tercet__Pb__ScrubIndexReply *m) 
     }
 }
 
-static void collect(struct pass_index_run *x, const struct pass_side *s, uint32_t bucket,
-                    struct tc_map *rows) {
+static void fetch_bucket_rows(struct scrub_index_run *x, const struct scrub_side *s,
+                              uint32_t bucket, struct tc_map *rows) {
     for (size_t g = 0; g < s->count; g++) {
         struct tc_buf after = {0};
         for (int page = 0; page < PAGES_MAX; page++) {
             Tercet__Pb__ScrubIndexReply *m =
-                pass__index_ask(x, s, g, tc_buf_slice(&after), bucket + 1);
+                scrub__request_index_page(x, s, g, tc_buf_slice(&after), bucket + 1);
             if (m == NULL)
                 break;
             add_keys(rows, m);
@@ -41,17 +41,17 @@ static void collect(struct pass_index_run *x, const struct pass_side *s, uint32_
     }
 }
 
-static void add_finding(struct pass *p, const char *name, struct tc_slice key, const char *what,
-                        uint32_t bucket) {
+static void add_finding(struct scrub_run *p, const char *name, struct tc_slice key,
+                        const char *what, uint32_t bucket) {
     Tercet__Pb__ScrubFinding *f =
-        pass__finding(p, PASS_INDEX_CHECK, name, "differs in bucket %u: %s", bucket, what);
+        scrub__add_finding(p, SCRUB_INDEX_CHECK, name, "differs in bucket %u: %s", bucket, what);
     if (f)
-        f->key = pass__bytes(key);
+        f->key = scrub__dup_bytes(key);
 }
 
 /* Report the rows of `from` that are missing or different in `to`. */
-static void compare(struct pass *p, const char *name, const struct tc_map *from,
-                    const struct tc_map *to, bool table, uint32_t bucket) {
+static void compare_rows(struct scrub_run *p, const char *name, const struct tc_map *from,
+                         const struct tc_map *to, bool table, uint32_t bucket) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
@@ -67,7 +67,7 @@ static void compare(struct pass *p, const char *name, const struct tc_map *from,
     }
 }
 
-static void deinit(struct tc_map *rows) {
+static void free_rows(struct tc_map *rows) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
@@ -76,7 +76,7 @@ static void deinit(struct tc_map *rows) {
     tc_map_deinit(rows);
 }
 
-void pass__index_narrow(struct pass_index_run *x, struct pass *p) {
+void scrub__find_differing_rows(struct scrub_index_run *x, struct scrub_run *p) {
     uint32_t differ = 0, first = 0;
     for (uint32_t b = BTREE_BUCKET_COUNT; b-- > 0;) {
         if (x->table.sums[b] == x->index.sums[b])
@@ -84,19 +84,19 @@ void pass__index_narrow(struct pass_index_run *x, struct pass *p) {
         differ++;
         first = b;
     }
-    for (uint32_t b = first, looked = 0; b < BTREE_BUCKET_COUNT && looked < BUCKETS_MAX; b++) {
+    for (uint32_t b = first, examined = 0; b < BTREE_BUCKET_COUNT && examined < BUCKETS_MAX; b++) {
         struct tc_map table = {0}, index = {0};
         if (x->table.sums[b] == x->index.sums[b])
             continue;
-        looked++;
-        collect(x, &x->table, b, &table);
-        collect(x, &x->index, b, &index);
-        compare(p, x->which->name, &table, &index, /* table= */ true, b);
-        compare(p, x->which->name, &index, &table, /* table= */ false, b);
-        deinit(&table);
-        deinit(&index);
+        examined++;
+        fetch_bucket_rows(x, &x->table, b, &table);
+        fetch_bucket_rows(x, &x->index, b, &index);
+        compare_rows(p, x->which->name, &table, &index, /* table= */ true, b);
+        compare_rows(p, x->which->name, &index, &table, /* table= */ false, b);
+        free_rows(&table);
+        free_rows(&index);
     }
-    pass__check(p, PASS_INDEX_CHECK, TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED,
-                "index %s differs in %u of %u buckets, starting at bucket %u", x->which->name,
-                differ, BTREE_BUCKET_COUNT, first);
+    scrub__set_check(p, SCRUB_INDEX_CHECK, TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED,
+                     "index %s differs in %u of %u buckets, starting at bucket %u", x->which->name,
+                     differ, BTREE_BUCKET_COUNT, first);
 }

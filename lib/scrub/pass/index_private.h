@@ -4,21 +4,21 @@
 
 #include "scrub/pass/pass_private.h"
 
-#define PASS_INDEX_CHECK "index"
+#define SCRUB_INDEX_CHECK "index"
 
 enum {
-    PASS_SIDE_GROUPS_MAX = 4096,
+    SCRUB_SIDE_GROUPS_MAX = 4096,
 };
 
-struct pass_side_group {
+struct scrub_side_group {
     const char *addr; /* address of the group's leader */
     const Tercet__Pb__Partition *partition;
     uint64_t index; /* applied log index when its first page was read */
 };
 
 /* One side of the comparison: the groups of the table, or those of the index. */
-struct pass_side {
-    struct pass_side_group group[PASS_SIDE_GROUPS_MAX]; /* sorted by start key */
+struct scrub_side {
+    struct scrub_side_group group[SCRUB_SIDE_GROUPS_MAX]; /* sorted by start key */
     size_t count;
     uint64_t sums[BTREE_BUCKET_COUNT];
     uint64_t rows;
@@ -26,17 +26,18 @@ struct pass_side {
     bool moved; /* a group was written to during the scan */
 };
 
-struct pass_index_run {
+struct scrub_index_run {
     const struct pass_env *env;
-    const struct pass_index *which;
-    struct pass_side table;
-    struct pass_side index;
+    const struct scrub_global_index *which;
+    struct scrub_side table;
+    struct scrub_side index;
 };
 
 /* Request one page from a group's leader. Return NULL if there is no valid response. */
-Tercet__Pb__ScrubIndexReply *pass__index_ask(struct pass_index_run *x, const struct pass_side *s,
-                                             size_t group, struct tc_slice after, uint32_t bucket);
+Tercet__Pb__ScrubIndexReply *scrub__request_index_page(struct scrub_index_run *x,
+                                                       const struct scrub_side *s, size_t group,
+                                                       struct tc_slice after, uint32_t bucket);
 /* Mark the check as damaged, and add findings for the differing rows in the first few buckets. */
-void pass__index_narrow(struct pass_index_run *x, struct pass *p);
+void scrub__find_differing_rows(struct scrub_index_run *x, struct scrub_run *p);
 
 #endif

@@ -20,8 +20,8 @@ tc_err lineage__explain(const struct lineage *m, tc_err err, struct tc_buf *ret_
     const Tercet__Pb__ScrubGroup *found = m->p->out;
     if (ret_why->len > 0)
         return err;
-    if (m->behind != 0)
-        tc_buf_printf(ret_why, "group %" PRIu64 ": the archive lags behind", m->behind);
+    if (m->lagging_group_id != 0)
+        tc_buf_printf(ret_why, "group %" PRIu64 ": the archive lags behind", m->lagging_group_id);
     else if (found->n_findings > 0)
         tc_buf_printf(ret_why, "%s: %s", found->findings[0]->copy, found->findings[0]->what);
     else
@@ -33,18 +33,18 @@ tc_err lineage__explain(const struct lineage *m, tc_err err, struct tc_buf *ret_
 
 /* Logs that were found complete are cached and not read again. */
 static tc_err place_all(struct lineage *m, const struct lineage_config *config) {
-    m->behind = 0;
+    m->lagging_group_id = 0;
     for (size_t i = 0; i < m->count; i++)
-        m->groups[i].placed = m->groups[i].holds = false;
+        m->groups[i].resolved = m->groups[i].holds = false;
     for (size_t i = 0; i < config->group_count; i++)
-        TC_TRY(lineage__place(m, config->group_ids[i]));
+        TC_TRY(lineage__resolve_group(m, config->group_ids[i]));
     return TC_OK;
 }
 
 struct lineage *lineage__new(const struct pass_env *env, uint64_t first_group_id, uint64_t at_ms) {
     struct lineage *m = calloc(1, sizeof *m);
     TC_ASSERT(m != NULL);
-    m->p = pass__new(env, first_group_id);
+    m->p = scrub__run_new(env, first_group_id);
     m->at_ms = at_ms;
     return m;
 }
@@ -59,7 +59,8 @@ tc_err lineage_open(const struct lineage_config *config, struct lineage **ret_li
     m->table_id = config->table_id;
     m->as_archived = config->nodes == NULL;
     tc_err err = place_all(m, config);
-    for (int tries = 0; m->behind != 0 && config->nodes && tries < CATCH_UP_MAX; tries++) {
+    for (int tries = 0; m->lagging_group_id != 0 && config->nodes && tries < CATCH_UP_MAX;
+         tries++) {
         tc_err caught = lineage__catch_up(m, config, tries > 0, ret_why);
         if (caught == TC_ECLOSED || caught == TC_ENOTFOUND) {
             err = caught;
@@ -67,7 +68,7 @@ tc_err lineage_open(const struct lineage_config *config, struct lineage **ret_li
         }
         /* Even after an error: a log that has ended accepts no marker. */
         err = place_all(m, config);
-        if (caught != TC_OK && m->behind != 0) {
+        if (caught != TC_OK && m->lagging_group_id != 0) {
             err = caught;
             break;
         }
@@ -95,12 +96,12 @@ void lineage_free(struct lineage *m) {
     end_family(m);
     for (size_t i = 0; i < m->count; i++)
         archive_manifest_deinit(&m->groups[i].m);
-    reference_free(pass__end(m->p));
-    tc_buf_deinit(&m->gone);
+    reference_free(scrub__run_end(m->p));
+    tc_buf_deinit(&m->deleted_groups);
     free(m);
 }
 
-void lineage_narrow(struct lineage *m,
+void lineage_filter(struct lineage *m,
                     bool (*is_asked)(void *user, struct tc_slice start, struct tc_slice end),
                     void *user) {
     for (size_t i = 0; i < m->count; i++) {
@@ -111,7 +112,7 @@ void lineage_narrow(struct lineage *m,
 
 /* ---- choosing a family */
 
-static tc_err want(struct lineage *m, uint64_t group_id) {
+static tc_err require_group(struct lineage *m, uint64_t group_id) {
     struct lineage__group *g = NULL;
     if (group_id == 0)
         return TC_OK;
@@ -122,9 +123,9 @@ static tc_err want(struct lineage *m, uint64_t group_id) {
 
 /* Set `wanted` on the groups that have not been returned yet and on the ancestors that they need.
  * This may load ancestors for the first time. */
-static tc_err want_lines(struct lineage *m) {
+static tc_err require_ancestors(struct lineage *m) {
     for (size_t i = 0; i < m->count; i++)
-        m->groups[i].wanted = m->groups[i].holds && !m->groups[i].given;
+        m->groups[i].wanted = m->groups[i].holds && !m->groups[i].returned;
     for (bool more = true; more;) {
         size_t before = 0, after = 0;
         for (size_t i = 0; i < m->count; i++) {
@@ -132,8 +133,8 @@ static tc_err want_lines(struct lineage *m) {
             before += g->wanted;
             if (!g->wanted || !lineage__needs_parents(g))
                 continue;
-            TC_TRY(want(m, g->m.parent_group_id));
-            TC_TRY(want(m, g->m.right_group_id));
+            TC_TRY(require_group(m, g->m.parent_group_id));
+            TC_TRY(require_group(m, g->m.right_group_id));
         }
         for (size_t i = 0; i < m->count; i++)
             after += m->groups[i].wanted;
@@ -142,50 +143,51 @@ static tc_err want_lines(struct lineage *m) {
     return TC_OK;
 }
 
-static struct lineage__group *inside(struct lineage *m, uint64_t group_id) {
+static struct lineage__group *in_family(struct lineage *m, uint64_t group_id) {
     for (size_t i = 0; group_id != 0 && i < m->count; i++)
-        if (m->groups[i].inside && m->groups[i].m.group_id == group_id)
+        if (m->groups[i].in_family && m->groups[i].m.group_id == group_id)
             return &m->groups[i];
     return NULL;
 }
 
-static bool take_in(struct lineage *m, uint64_t group_id) {
+static bool add_to_family(struct lineage *m, uint64_t group_id) {
     for (size_t i = 0; group_id != 0 && i < m->count; i++)
-        if (!m->groups[i].inside && m->groups[i].m.group_id == group_id)
-            return m->groups[i].inside = true;
+        if (!m->groups[i].in_family && m->groups[i].m.group_id == group_id)
+            return m->groups[i].in_family = true;
     return false;
 }
 
 /* Add the parents and children of the family's members. Return false if no group was added. */
-static bool spread(struct lineage *m) {
+static bool grow_family(struct lineage *m) {
     bool added = false;
     for (size_t i = 0; i < m->count; i++) {
         struct lineage__group *g = &m->groups[i];
         if (!g->wanted || !lineage__needs_parents(g))
             continue;
-        if (!g->inside && !inside(m, g->m.parent_group_id) && !inside(m, g->m.right_group_id))
+        if (!g->in_family && !in_family(m, g->m.parent_group_id) &&
+            !in_family(m, g->m.right_group_id))
             continue;
-        added = !g->inside || added;
-        g->inside = true;
-        added = take_in(m, g->m.parent_group_id) || added;
-        added = take_in(m, g->m.right_group_id) || added;
+        added = !g->in_family || added;
+        g->in_family = true;
+        added = add_to_family(m, g->m.parent_group_id) || added;
+        added = add_to_family(m, g->m.right_group_id) || added;
     }
     return added;
 }
 
-static tc_err gather(struct lineage *m) {
+static tc_err choose_family(struct lineage *m) {
     struct lineage__group *first = NULL;
-    TC_TRY(want_lines(m));
+    TC_TRY(require_ancestors(m));
     for (size_t i = 0; i < m->count; i++) {
         struct lineage__group *g = &m->groups[i];
-        g->inside = false;
-        if (first == NULL && g->holds && !g->given)
+        g->in_family = false;
+        if (first == NULL && g->holds && !g->returned)
             first = g;
     }
     if (first == NULL)
         return TC_EEND;
-    first->inside = true;
-    while (spread(m))
+    first->in_family = true;
+    while (grow_family(m))
         TC_PROBE("scrubber: groups of a table are read together");
     return TC_OK;
 }
@@ -213,10 +215,10 @@ static tc_err begin_empty(struct lineage *m, struct lineage__group *g) {
 
 /* After TC_ECORRUPT the snapshot is excluded, and the family must be chosen again. */
 static tc_err begin_at_snapshot(struct lineage *m, struct lineage__group *g) {
-    struct pass *p = m->p;
+    struct scrub_run *p = m->p;
     p->reference = g->reference;
     g->reference = NULL;
-    tc_err err = pass__archive_snapshot(p, g->m.group_id, &g->m.snapshots[0], /* feed= */ true);
+    tc_err err = scrub__read_snapshot(p, g->m.group_id, &g->m.snapshots[0], /* feed= */ true);
     g->reference = p->reference;
     p->reference = NULL;
     if (err == TC_ECORRUPT)
@@ -225,8 +227,8 @@ static tc_err begin_at_snapshot(struct lineage *m, struct lineage__group *g) {
 }
 
 static tc_err begin_at_parents(struct lineage *m, struct lineage__group *g) {
-    struct lineage__group *left = inside(m, g->m.parent_group_id);
-    struct lineage__group *right = inside(m, g->m.right_group_id);
+    struct lineage__group *left = in_family(m, g->m.parent_group_id);
+    struct lineage__group *right = in_family(m, g->m.right_group_id);
     if (left == NULL || left->reference == NULL || (right && right->reference == NULL))
         return TC_ECORRUPT; /* the ancestry has a cycle */
     tc_err err =
@@ -236,12 +238,12 @@ static tc_err begin_at_parents(struct lineage *m, struct lineage__group *g) {
         return TC_OK;
     if (err != TC_OK && err != TC_EINVAL)
         return err;
-    pass__finding(m->p, "archive", "manifest",
-                  "the log does not begin where the logs of its parent groups end");
+    scrub__add_finding(m->p, "archive", "manifest",
+                       "the log does not begin where the logs of its parent groups end");
     return TC_ECORRUPT;
 }
 
-static tc_err begin(struct lineage *m, struct lineage__group *g) {
+static tc_err begin_group(struct lineage *m, struct lineage__group *g) {
     uint64_t from = g->m.snapshot_count > 0 ? g->m.snapshots[0].index : g->m.base_index;
     if (!archive_manifest_leads(&g->m, from, g->end))
         return TC_ENOTFOUND; /* the required log has been trimmed */
@@ -255,7 +257,7 @@ static tc_err begin(struct lineage *m, struct lineage__group *g) {
  * belongs to another family, or starts from a snapshot. */
 static tc_err drop_halves(struct lineage *m, struct lineage__group *g) {
     for (int i = 0; i < 2 && g->next[1] != 0; i++) {
-        const struct lineage__group *child = inside(m, g->next[i]);
+        const struct lineage__group *child = in_family(m, g->next[i]);
         if (child == NULL || !lineage__needs_parents(child))
             TC_TRY(reference_drop_child(g->reference, g->next[i], tc_buf_slice(&g->m.start),
                                         tc_buf_slice(&g->m.end)));
@@ -264,11 +266,11 @@ static tc_err drop_halves(struct lineage *m, struct lineage__group *g) {
 }
 
 static tc_err read_group(struct lineage *m, struct lineage__group *g) {
-    struct pass *p = m->p;
-    TC_TRY(begin(m, g));
+    struct scrub_run *p = m->p;
+    TC_TRY(begin_group(m, g));
     p->reference = g->reference;
     g->reference = NULL;
-    tc_err err = pass__archive_replay(p, &g->m, g->end);
+    tc_err err = scrub__replay_log(p, &g->m, g->end);
     g->reference = p->reference;
     p->reference = NULL;
     TC_TRY(err);
@@ -282,7 +284,7 @@ static struct lineage__group *next_to_read(struct lineage *m) {
     struct lineage__group *next = NULL;
     for (size_t i = 0; i < m->count; i++) {
         struct lineage__group *g = &m->groups[i];
-        if (g->inside && g->reference == NULL &&
+        if (g->in_family && g->reference == NULL &&
             (next == NULL || g->m.base_index < next->m.base_index))
             next = g;
     }
@@ -308,7 +310,7 @@ tc_err lineage_next(struct lineage *m, struct reference **ret_rows, struct tc_bu
     tc_err err = TC_EBUSY;
     end_family(m);
     while (err == TC_EBUSY) { /* a snapshot was damaged, so retry without it */
-        err = gather(m);
+        err = choose_family(m);
         if (err == TC_EEND)
             return err;
         if (err == TC_OK)
@@ -318,8 +320,8 @@ tc_err lineage_next(struct lineage *m, struct reference **ret_rows, struct tc_bu
         return lineage__explain(m, err, ret_why);
     for (size_t i = 0; i < m->count; i++) {
         struct lineage__group *g = &m->groups[i];
-        g->given = g->given || (g->inside && g->holds);
-        g->was_read = g->was_read || g->inside;
+        g->returned = g->returned || (g->in_family && g->holds);
+        g->was_read = g->was_read || g->in_family;
     }
     *ret_rows = any_reference(m);
     return TC_OK;
@@ -328,7 +330,7 @@ tc_err lineage_next(struct lineage *m, struct reference **ret_rows, struct tc_bu
 bool lineage_covers(const struct lineage *m, struct tc_slice key) {
     for (size_t i = 0; i < m->count; i++) {
         const struct lineage__group *g = &m->groups[i];
-        if (g->inside && g->holds &&
+        if (g->in_family && g->holds &&
             key_in_range(key, tc_buf_slice(&g->m.start), tc_buf_slice(&g->m.end)))
             return true;
     }

@@ -68,7 +68,7 @@ void lineage_describe(const struct lineage *m, Tercet__Pb__RestorePlan *plan);
 /* NULL is a no-op. */
 void lineage_free(struct lineage *m);
 /* Skip the groups for whose key range is_asked returns false. Call this before lineage_next. */
-void lineage_narrow(struct lineage *m,
+void lineage_filter(struct lineage *m,
                     bool (*is_asked)(void *user, struct tc_slice start, struct tc_slice end),
                     void *user);
 /* Read the next family and return its rows, which are valid until the next call.

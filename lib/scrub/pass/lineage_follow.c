@@ -24,7 +24,7 @@ static tc_err add_log(struct follower *f, uint64_t group_id) {
             return TC_OK;
     if (f->count == LINEAGE_GROUPS_MAX)
         return TC_ELIMIT;
-    TC_TRY(pass__archive_log(f->m->p, group_id, &f->logs[f->count]));
+    TC_TRY(scrub__load_manifest(f->m->p, group_id, &f->logs[f->count]));
     f->count++;
     return TC_OK;
 }
@@ -34,7 +34,7 @@ static tc_err read_segment(struct follower *f, const struct archive_manifest *a,
     struct archive_segment s;
     struct archive_entry e;
     struct entry_write w;
-    TC_TRY(pass__archive_load(f->m->p, a, ref, &s));
+    TC_TRY(scrub__load_segment(f->m->p, a, ref, &s));
     while (!f->over && archive_entry_next(&s.entries, &e)) {
         const struct lineage__ending at = lineage__read_entry(&e);
         f->seen_ms = at.at_ms > f->seen_ms ? at.at_ms : f->seen_ms;
@@ -65,7 +65,7 @@ static bool skips_no_write(const struct follower *f, const struct archive_manife
 }
 
 static tc_err read_log(struct follower *f, const struct archive_manifest *a) {
-    size_t first = pass__archive_begun(a, f->m->at_ms);
+    size_t first = scrub__find_segment_at(a, f->m->at_ms);
     f->seen_ms = f->m->at_ms;
     f->next[0] = f->next[1] = 0;
     f->over = false;
@@ -78,7 +78,7 @@ static tc_err read_log(struct follower *f, const struct archive_manifest *a) {
             note_gap(f);
         else
             err = read_segment(f, a, ref);
-        if (err != TC_ECORRUPT || !pass__archive_is_covered(a, ref, f->m->at_ms))
+        if (err != TC_ECORRUPT || !scrub__segment_is_covered(a, ref, f->m->at_ms))
             TC_TRY(err);
     }
     for (size_t i = 0; i < 2 && f->next[i] != 0; i++) {
@@ -100,7 +100,7 @@ static struct archive_manifest *next_log(const struct follower *f) {
     return next;
 }
 
-static tc_err follow(struct follower *f) {
+static tc_err follow_logs(struct follower *f) {
     struct archive_manifest *a = NULL;
     for (size_t i = 0; i < f->m->count; i++)
         if (f->m->groups[i].holds)
@@ -117,7 +117,7 @@ static tc_err follow(struct follower *f) {
 tc_err lineage_follow(struct lineage *m, uint64_t until_ms, lineage_visit_write *visit, void *user,
                       uint64_t *ret_complete_ms, struct tc_buf *ret_why) {
     if (m->nodes)
-        TC_TRY(pass__reach(m->p->env, m->nodes, m->table_id, ret_why));
+        TC_TRY(scrub__sync_archive(m->p->env, m->nodes, m->table_id, ret_why));
     struct follower f = {.m = m,
                          .until_ms = until_ms,
                          .complete_ms = until_ms,
@@ -125,7 +125,7 @@ tc_err lineage_follow(struct lineage *m, uint64_t until_ms, lineage_visit_write 
                          .user = user,
                          .logs = calloc(LINEAGE_GROUPS_MAX, sizeof *f.logs)};
     TC_ASSERT(f.logs != NULL);
-    tc_err err = follow(&f);
+    tc_err err = follow_logs(&f);
     for (size_t i = 0; i < f.count; i++)
         archive_manifest_deinit(&f.logs[i]);
     free(f.logs);

@@ -38,20 +38,20 @@ struct lineage__ending lineage__read_entry(const struct archive_entry *e) {
 }
 
 /* Search a segment for the first entry after the restore point, or the entry that ends the log. */
-static tc_err look_into(struct lineage *m, struct lineage__group *g,
-                        const struct archive_segment_ref *ref, bool *ret_found) {
+static tc_err search_segment(struct lineage *m, struct lineage__group *g,
+                             const struct archive_segment_ref *ref, bool *ret_found) {
     struct archive_segment s;
     struct archive_entry e;
-    TC_TRY(pass__archive_load(m->p, &g->m, ref, &s));
+    TC_TRY(scrub__load_segment(m->p, &g->m, ref, &s));
     while (!*ret_found && archive_entry_next(&s.entries, &e)) {
         struct lineage__ending at = lineage__read_entry(&e);
-        g->later = at.at_ms > m->at_ms;
-        *ret_found = g->later || at.is_end;
+        g->continues_later = at.at_ms > m->at_ms;
+        *ret_found = g->continues_later || at.is_end;
         if (*ret_found)
-            g->log_end = g->later ? e.index - 1 + TC_MUTANT("restore-one-write-late") -
-                                        TC_MUTANT("restore-one-write-early")
-                                  : e.index;
-        if (*ret_found && !g->later) {
+            g->log_end = g->continues_later ? e.index - 1 + TC_MUTANT("restore-one-write-late") -
+                                                  TC_MUTANT("restore-one-write-early")
+                                            : e.index;
+        if (*ret_found && !g->continues_later) {
             memcpy(g->next, at.next, sizeof g->next);
             g->left_group_id = at.left_group_id;
         }
@@ -66,7 +66,7 @@ static tc_err check_bundles(const struct lineage *m) {
     if (damaged == 0)
         return TC_OK;
     archive_bundle_key(damaged, key);
-    pass__finding(m->p, "archive", key, "the bundle is missing or damaged");
+    scrub__add_finding(m->p, "archive", key, "the bundle is missing or damaged");
     return TC_ECORRUPT;
 }
 
@@ -74,7 +74,7 @@ static tc_err check_bundles(const struct lineage *m) {
  * m->behind and return TC_ETIMEOUT. */
 static tc_err find_end(struct lineage *m, struct lineage__group *g) {
     const struct archive_manifest *a = &g->m;
-    size_t begun = pass__archive_begun(a, m->at_ms), end = pass__archive_end(a);
+    size_t begun = scrub__find_segment_at(a, m->at_ms), end = scrub__find_ending_segment(a);
     uint64_t chain = 0;
     bool found = false;
     g->log_end = archive_manifest_last(a, &chain);
@@ -82,14 +82,14 @@ static tc_err find_end(struct lineage *m, struct lineage__group *g) {
     for (size_t i = begun; i < a->segment_count && !found; i++) {
         if (a->segments[i].last_ms <= m->at_ms && i != begun && i < end)
             continue;
-        tc_err err = look_into(m, g, &a->segments[i], &found);
-        if (err != TC_ECORRUPT || !pass__archive_is_covered(a, &a->segments[i], m->at_ms))
+        tc_err err = search_segment(m, g, &a->segments[i], &found);
+        if (err != TC_ECORRUPT || !scrub__segment_is_covered(a, &a->segments[i], m->at_ms))
             TC_TRY(err);
     }
-    bool whole = found || m->as_archived || lineage__is_gone(m, a->group_id) ||
-                 TC_MUTANT("restore-before-archived");
-    m->behind = whole ? 0 : a->group_id;
-    if (!whole)
+    bool complete = found || m->as_archived || lineage__is_gone(m, a->group_id) ||
+                    TC_MUTANT("restore-before-archived");
+    m->lagging_group_id = complete ? 0 : a->group_id;
+    if (!complete)
         return TC_ETIMEOUT;
     return found ? TC_OK : check_bundles(m);
 }
@@ -138,7 +138,7 @@ tc_err lineage__reload(struct lineage *m, struct lineage__group *g) {
     uint64_t group_id = g->m.group_id;
     archive_manifest_deinit(&g->m);
     g->m = (struct archive_manifest){0};
-    tc_err err = pass__archive_log(m->p, group_id, &g->m);
+    tc_err err = scrub__load_manifest(m->p, group_id, &g->m);
     g->m.group_id = group_id;
     if (err == TC_OK)
         keep_needed(m, g);
@@ -156,9 +156,9 @@ tc_err lineage__group(struct lineage *m, uint64_t group_id, struct lineage__grou
     if (m->count == LINEAGE_GROUPS_MAX)
         return TC_ELIMIT;
     struct lineage__group *g = &m->groups[m->count];
-    tc_err err = pass__archive_log(m->p, group_id, &g->m);
+    tc_err err = scrub__load_manifest(m->p, group_id, &g->m);
     if (err == TC_ENOTFOUND && !m->as_archived)
-        m->behind = group_id; /* the group is too new to be archived */
+        m->lagging_group_id = group_id; /* the group is too new to be archived */
     if (err == TC_OK)
         err = find_end(m, g);
     if (err != TC_OK) {
@@ -181,10 +181,10 @@ tc_err lineage__group(struct lineage *m, uint64_t group_id, struct lineage__grou
 static tc_err parent_of(struct lineage *m, const struct lineage__group *g, uint64_t parent_id,
                         struct lineage__group **ret) {
     tc_err err = parent_id != 0 ? lineage__group(m, parent_id, ret) : TC_OK;
-    bool collected = err == TC_ENOTFOUND || err == TC_ECORRUPT || m->behind == parent_id;
+    bool collected = err == TC_ENOTFOUND || err == TC_ECORRUPT || m->lagging_group_id == parent_id;
     if (err == TC_OK || lineage__needs_parents(g) || !collected)
         return err;
-    m->behind = 0;
+    m->lagging_group_id = 0;
     return TC_OK;
 }
 
@@ -198,24 +198,25 @@ static tc_err parents_of(struct lineage *m, const struct lineage__group *g,
 }
 
 /* Determine whether the group had been created by the restore point. */
-static tc_err was_made(struct lineage *m, const struct lineage__group *g, bool *ret) {
+static tc_err was_created(struct lineage *m, const struct lineage__group *g, bool *ret) {
     struct lineage__group *parents[2];
     TC_TRY(parents_of(m, g, parents));
-    *ret = !(parents[0] && parents[0]->later) && !(parents[1] && parents[1]->later);
+    *ret = !(parents[0] && parents[0]->continues_later) &&
+           !(parents[1] && parents[1]->continues_later);
     return TC_OK;
 }
 
 /* Set `holds` on the group or, if it did not exist yet, on its ancestors. */
-static tc_err hold(struct lineage *m, struct lineage__group *g) {
+static tc_err mark_holders(struct lineage *m, struct lineage__group *g) {
     struct lineage__group *parents[2];
-    TC_TRY(was_made(m, g, &g->holds));
+    TC_TRY(was_created(m, g, &g->holds));
     TC_TRY(parents_of(m, g, parents));
     if (g->holds)
         return TC_OK;
     if (parents[0] == NULL || (g->m.right_group_id != 0 && parents[1] == NULL))
         return TC_ENOTFOUND;
-    TC_TRY(hold(m, parents[0]));
-    return parents[1] ? hold(m, parents[1]) : TC_OK;
+    TC_TRY(mark_holders(m, parents[0]));
+    return parents[1] ? mark_holders(m, parents[1]) : TC_OK;
 }
 
 /* After the right group is sealed and before the merge is logged, the merged group does not exist
@@ -230,17 +231,17 @@ static tc_err waits_for_merge(struct lineage *m, const struct lineage__group *g,
     return TC_OK;
 }
 
-tc_err lineage__place(struct lineage *m, uint64_t group_id) {
+tc_err lineage__resolve_group(struct lineage *m, uint64_t group_id) {
     struct lineage__group *g = NULL;
     bool made = false, waits = false;
     TC_TRY(lineage__group(m, group_id, &g));
-    if (g->placed)
+    if (g->resolved)
         return TC_OK; /* both sides of a merge lead to this group */
-    g->placed = true;
-    TC_TRY(was_made(m, g, &made));
+    g->resolved = true;
+    TC_TRY(was_created(m, g, &made));
     TC_TRY(waits_for_merge(m, g, &waits));
     if (!made || waits || g->next[0] == 0 || TC_MUTANT("restore-ignores-successors"))
-        return hold(m, g);
-    TC_TRY(lineage__place(m, g->next[0]));
-    return g->next[1] ? lineage__place(m, g->next[1]) : TC_OK;
+        return mark_holders(m, g);
+    TC_TRY(lineage__resolve_group(m, g->next[0]));
+    return g->next[1] ? lineage__resolve_group(m, g->next[1]) : TC_OK;
 }

@@ -7,7 +7,7 @@
 
 /* ---- lineage to plan */
 
-static void *allocate(size_t count, size_t bytes) {
+static void *allocate_array(size_t count, size_t bytes) {
     void *memory = calloc(count > 0 ? count : 1, bytes);
     TC_ASSERT(memory != NULL);
     return memory;
@@ -15,15 +15,15 @@ static void *allocate(size_t count, size_t bytes) {
 
 static void describe_objects(const struct archive_manifest *a, Tercet__Pb__PlanGroup *out) {
     if (a->snapshot_count > 0) {
-        out->snapshot = allocate(1, sizeof *out->snapshot);
+        out->snapshot = allocate_array(1, sizeof *out->snapshot);
         tercet__pb__plan_snapshot__init(out->snapshot);
         out->snapshot->index = a->snapshots[0].index;
         out->snapshot->chain = a->snapshots[0].chain;
         out->snapshot->crc = a->snapshots[0].crc;
     }
-    out->segments = allocate(a->segment_count, sizeof(Tercet__Pb__PlanSegment *));
+    out->segments = allocate_array(a->segment_count, sizeof(Tercet__Pb__PlanSegment *));
     for (size_t i = 0; i < a->segment_count; i++) {
-        Tercet__Pb__PlanSegment *s = allocate(1, sizeof *s);
+        Tercet__Pb__PlanSegment *s = allocate_array(1, sizeof *s);
         tercet__pb__plan_segment__init(s);
         s->first = a->segments[i].first;
         s->last = a->segments[i].last;
@@ -32,22 +32,22 @@ static void describe_objects(const struct archive_manifest *a, Tercet__Pb__PlanG
         s->crc = a->segments[i].crc;
         out->segments[out->n_segments++] = s;
     }
-    out->tail = pass__bytes(tc_buf_slice(&a->tail));
+    out->tail = scrub__dup_bytes(tc_buf_slice(&a->tail));
 }
 
 static Tercet__Pb__PlanGroup *describe_group(const struct lineage__group *g) {
-    Tercet__Pb__PlanGroup *out = allocate(1, sizeof *out);
+    Tercet__Pb__PlanGroup *out = allocate_array(1, sizeof *out);
     tercet__pb__plan_group__init(out);
     out->group_id = g->m.group_id;
     out->holds = g->holds;
-    out->start = pass__bytes(tc_buf_slice(&g->m.start));
-    out->end = pass__bytes(tc_buf_slice(&g->m.end));
+    out->start = scrub__dup_bytes(tc_buf_slice(&g->m.start));
+    out->end = scrub__dup_bytes(tc_buf_slice(&g->m.end));
     out->parent_group_id = g->m.parent_group_id;
     out->right_group_id = g->m.right_group_id;
     out->base_index = g->m.base_index;
     out->base_chain = g->m.base_chain;
     out->last = g->end;
-    out->next = allocate(2, sizeof *out->next);
+    out->next = allocate_array(2, sizeof *out->next);
     for (size_t i = 0; i < 2 && g->next[i] != 0; i++)
         out->next[out->n_next++] = g->next[i];
     describe_objects(&g->m, out);
@@ -56,7 +56,7 @@ static Tercet__Pb__PlanGroup *describe_group(const struct lineage__group *g) {
 
 void lineage_describe(const struct lineage *m, Tercet__Pb__RestorePlan *plan) {
     TC_ASSERT(plan->groups == NULL);
-    plan->groups = allocate(m->count, sizeof(Tercet__Pb__PlanGroup *));
+    plan->groups = allocate_array(m->count, sizeof(Tercet__Pb__PlanGroup *));
     for (size_t i = 0; i < m->count; i++)
         if (m->groups[i].was_read)
             plan->groups[plan->n_groups++] = describe_group(&m->groups[i]);
@@ -66,12 +66,12 @@ void lineage_describe(const struct lineage *m, Tercet__Pb__RestorePlan *plan) {
 
 static void load_objects(const Tercet__Pb__PlanGroup *in, struct archive_manifest *a) {
     if (in->snapshot) {
-        a->snapshots = allocate(1, sizeof *a->snapshots);
+        a->snapshots = allocate_array(1, sizeof *a->snapshots);
         a->snapshots[0] = (struct archive_snapshot_ref){
             .index = in->snapshot->index, .chain = in->snapshot->chain, .crc = in->snapshot->crc};
         a->snapshot_count = a->snapshot_cap = 1;
     }
-    a->segments = allocate(in->n_segments, sizeof *a->segments);
+    a->segments = allocate_array(in->n_segments, sizeof *a->segments);
     a->segment_count = a->segment_cap = in->n_segments;
     for (size_t i = 0; i < in->n_segments; i++) {
         const Tercet__Pb__PlanSegment *s = in->segments[i];

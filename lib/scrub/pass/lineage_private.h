@@ -11,29 +11,29 @@ struct lineage__group {
     uint64_t log_end;          /* index of the last entry up to the restore point */
     bool has_writes;           /* its own log has a write up to the restore point */
     bool was_read;             /* it was in a family that lineage_next has returned */
-    bool later;                /* its log continues after the restore point */
+    bool continues_later;      /* its log continues after the restore point */
     uint64_t next[2];          /* groups it was split or merged into by then; 0: none */
     uint64_t left_group_id;    /* the left side of the merge that it was sealed for; 0: none */
     uint64_t snapshots_below;  /* snapshots at or above this index are damaged */
-    bool placed;
-    bool holds; /* it held part of the table at the restore point */
-    bool given; /* that part has been returned by lineage_next */
+    bool resolved;
+    bool holds;    /* it held part of the table at the restore point */
+    bool returned; /* that part has been returned by lineage_next */
     /* State for the family that is being read: */
     bool wanted; /* it holds a part not yet returned, or is a required ancestor */
-    bool inside;
+    bool in_family;
     struct reference *reference;
 };
 
 struct lineage {
-    struct pass *p; /* reads objects and collects findings */
+    struct scrub_run *p; /* reads objects and collects findings */
     uint64_t at_ms;
     bool as_archived;               /* logs need not prove that they are complete */
     bool retained;                  /* as in lineage_config */
     bool planned;                   /* only the groups of a restore plan may be read */
     const struct pass_nodes *nodes; /* NULL if as_archived */
     uint64_t table_id;
-    uint64_t behind;    /* a group whose archived log may be incomplete; 0: none */
-    struct tc_buf gone; /* uint64_t[]: groups deleted from all nodes, so fully archived */
+    uint64_t lagging_group_id;    /* a group whose archived log may be incomplete; 0: none */
+    struct tc_buf deleted_groups; /* uint64_t[]: groups deleted from all nodes, so fully archived */
     size_t count;
     struct lineage__group groups[LINEAGE_GROUPS_MAX];
 };
@@ -59,7 +59,7 @@ TC_MUST_USE tc_err lineage__group(struct lineage *m, uint64_t group_id,
 TC_MUST_USE tc_err lineage__reload(struct lineage *m, struct lineage__group *g);
 /* Set `holds` on the groups that held this group's data at the restore point: the group itself, its
  * descendants or its ancestors. */
-TC_MUST_USE tc_err lineage__place(struct lineage *m, uint64_t group_id);
+TC_MUST_USE tc_err lineage__resolve_group(struct lineage *m, uint64_t group_id);
 /* Return true if the group has no snapshot to start from, and so starts where its parents end. */
 static inline bool lineage__needs_parents(const struct lineage__group *g) {
     return g->m.snapshot_count == 0 && g->m.parent_group_id != 0;

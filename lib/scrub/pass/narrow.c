@@ -26,13 +26,13 @@ struct keys {
     struct tc_buf bytes;                 /* owns the bytes of the reference's keys */
 };
 
-struct round {
-    struct pass *p;
-    struct keys list[JUDGE_COPIES_MAX];
-    const char *name[JUDGE_COPIES_MAX];
+struct bucket_comparison {
+    struct scrub_run *p;
+    struct keys list[COMPARE_COPIES_MAX];
+    const char *name[COMPARE_COPIES_MAX];
     size_t count;
     bool has_reference; /* the last list is the reference's */
-    size_t told;
+    size_t reported;
 };
 
 static void keys_deinit(struct keys *k) {
@@ -55,14 +55,14 @@ static void keys_add(struct keys *k, struct tc_slice key, uint64_t hash) {
     k->hashes[k->count++] = hash;
 }
 
-static tc_err ask_bucket(struct pass *p, const struct pass_replica *r, uint32_t bucket,
-                         struct keys *k) {
+static tc_err request_bucket(struct scrub_run *p, const struct scrub_run_replica *r,
+                             uint32_t bucket, struct keys *k) {
     Tercet__Pb__ScrubBucketRequest request = TERCET__PB__SCRUB_BUCKET_REQUEST__INIT;
     request.group_id = p->group_id;
     request.bucket = bucket;
     struct tc_buf packed = {0};
-    tc_err err =
-        pass__ask(p, r, "/tercet.Storage/ScrubBucket", &request.base, PASS_DEADLINE_MS, &packed);
+    tc_err err = scrub__call_replica(p, r, "/tercet.Storage/ScrubBucket", &request.base,
+                                     SCRUB_DEADLINE_MS, &packed);
     if (err == TC_OK)
         k->reply = tercet__pb__scrub_bucket_reply__unpack(NULL, packed.len, packed.data);
     tc_buf_deinit(&packed);
@@ -75,16 +75,16 @@ static tc_err ask_bucket(struct pass *p, const struct pass_replica *r, uint32_t 
     return TC_OK;
 }
 
-static void note_reference(void *user, struct tc_slice key, const struct btree_item_hash *hash) {
+static void add_reference_key(void *user, struct tc_slice key, const struct btree_item_hash *hash) {
     struct keys *k = user;
     /* The buffer may be reallocated, so store only the length. add_reference sets the pointers. */
     tc_buf_append_slice(&k->bytes, key);
     keys_add(k, tc_slice(NULL, key.len), hash->lo);
 }
 
-static void add_reference(struct round *r, uint32_t bucket) {
+static void add_reference(struct bucket_comparison *r, uint32_t bucket) {
     struct keys *k = &r->list[r->count];
-    if (reference_bucket(r->p->reference, bucket, note_reference, k) != TC_OK) {
+    if (reference_bucket(r->p->reference, bucket, add_reference_key, k) != TC_OK) {
         keys_deinit(k);
         return;
     }
@@ -97,8 +97,8 @@ static void add_reference(struct round *r, uint32_t bucket) {
     r->has_reference = true;
 }
 
-static void round_deinit(struct round *r) {
-    for (size_t i = 0; i < JUDGE_COPIES_MAX; i++)
+static void comparison_deinit(struct bucket_comparison *r) {
+    for (size_t i = 0; i < COMPARE_COPIES_MAX; i++)
         keys_deinit(&r->list[i]);
     r->count = 0;
     r->has_reference = false;
@@ -106,14 +106,14 @@ static void round_deinit(struct round *r) {
 
 /* Fetch the bucket's keys from all copies. Return false if a replica fails or the lists are not of
  * the same log index. */
-static bool collect(struct round *r, uint32_t bucket) {
-    struct pass *p = r->p;
+static bool fetch_key_lists(struct bucket_comparison *r, uint32_t bucket) {
+    struct scrub_run *p = r->p;
     uint64_t index = 0;
     for (size_t i = 0; i < p->replica_count; i++) {
         struct keys *k = &r->list[r->count];
         if (!p->replica[i].has_vector)
             continue;
-        if (ask_bucket(p, &p->replica[i], bucket, k) != TC_OK)
+        if (request_bucket(p, &p->replica[i], bucket, k) != TC_OK)
             return false;
         if (index != 0 && k->reply->index != index)
             return false;
@@ -125,39 +125,41 @@ static bool collect(struct round *r, uint32_t bucket) {
     return r->count > 1;
 }
 
-static void add_finding(struct round *r, const struct judge_key *key, size_t i) {
+static void add_finding(struct bucket_comparison *r, const struct compare_key_result *key,
+                        size_t i) {
     bool reference = r->has_reference && i + 1 == r->count;
     Tercet__Pb__ScrubFinding *f =
-        pass__finding(r->p, reference ? "reference" : "vectors", r->name[i], "this item %s",
-                      key->absent[i] ? "is missing" : "differs from the majority of copies");
+        scrub__add_finding(r->p, reference ? "reference" : "vectors", r->name[i], "this item %s",
+                           key->absent[i] ? "is missing" : "differs from the majority of copies");
     if (f)
-        f->key = pass__bytes(key->key);
+        f->key = scrub__dup_bytes(key->key);
 }
 
-static void visit(void *user, const struct judge_key *key) {
-    struct round *r = user;
-    if (r->told++ >= KEYS_MAX)
+static void report_key(void *user, const struct compare_key_result *key) {
+    struct bucket_comparison *r = user;
+    if (r->reported++ >= KEYS_MAX)
         return;
     for (size_t i = 0; i < r->count && key->decided; i++)
         if (key->bad[i])
             add_finding(r, key, i);
     if (key->decided)
         return;
-    Tercet__Pb__ScrubFinding *f = pass__finding(r->p, r->has_reference ? "reference" : "vectors",
-                                                "?", "this item differs and no majority agrees");
+    Tercet__Pb__ScrubFinding *f =
+        scrub__add_finding(r->p, r->has_reference ? "reference" : "vectors", "?",
+                           "this item differs and no majority agrees");
     if (f)
-        f->key = pass__bytes(key->key);
+        f->key = scrub__dup_bytes(key->key);
 }
 
-static void judge(struct round *r) {
-    struct judge_keys lists[JUDGE_COPIES_MAX];
+static void compare_key_lists(struct bucket_comparison *r) {
+    struct compare_key_list lists[COMPARE_COPIES_MAX];
     for (size_t i = 0; i < r->count; i++)
-        lists[i] = (struct judge_keys){r->list[i].count, r->list[i].keys, r->list[i].hashes};
-    judge_bucket(lists, r->count, visit, r);
+        lists[i] = (struct compare_key_list){r->list[i].count, r->list[i].keys, r->list[i].hashes};
+    compare_bucket(lists, r->count, report_key, r);
 }
 
-void pass__narrow(struct pass *p, const struct judge_verdict *v) {
-    struct round r = {.p = p};
+void scrub__find_differing_keys(struct scrub_run *p, const struct compare_result *v) {
+    struct bucket_comparison r = {.p = p};
     uint32_t done = 0;
     for (uint32_t b = 0; b < BTREE_BUCKET_COUNT && done < BUCKETS_MAX; b++) {
         if (!v->bucket[b])
@@ -165,11 +167,12 @@ void pass__narrow(struct pass *p, const struct judge_verdict *v) {
         done++;
         bool ok = false;
         for (int attempt = 0; attempt < ATTEMPTS_MAX && !ok; attempt++) {
-            round_deinit(&r);
-            ok = (attempt == 0 || p->env->pause(p->env->user, PASS_POLL_MS)) && collect(&r, b);
+            comparison_deinit(&r);
+            ok = (attempt == 0 || p->env->pause(p->env->user, SCRUB_POLL_MS)) &&
+                 fetch_key_lists(&r, b);
         }
         if (ok)
-            judge(&r);
+            compare_key_lists(&r);
     }
-    round_deinit(&r);
+    comparison_deinit(&r);
 }

@@ -27,8 +27,8 @@ static size_t lower_bound(const Tercet__Pb__NodeInfoReply *info, uint64_t group_
     return low;
 }
 
-const Tercet__Pb__ReplicaInfo *pass__find(const Tercet__Pb__NodeInfoReply *info,
-                                          uint64_t group_id) {
+const Tercet__Pb__ReplicaInfo *scrub__find_replica(const Tercet__Pb__NodeInfoReply *info,
+                                                   uint64_t group_id) {
     size_t at = info ? lower_bound(info, group_id) : 0;
     bool found = info && at < info->n_replicas && group_id_of(info->replicas[at]) == group_id;
     return found ? info->replicas[at] : NULL;
@@ -36,12 +36,12 @@ const Tercet__Pb__ReplicaInfo *pass__find(const Tercet__Pb__NodeInfoReply *info,
 
 void pass_nodes_ask(const struct pass_env *env, const char *const *addrs, size_t count,
                     struct pass_nodes *ret_nodes) {
-    *ret_nodes = (struct pass_nodes){.count = count < PASS_NODES_MAX ? count : PASS_NODES_MAX};
+    *ret_nodes = (struct pass_nodes){.count = count < SCRUB_NODES_MAX ? count : SCRUB_NODES_MAX};
     for (size_t i = 0; i < ret_nodes->count; i++) {
         struct tc_buf reply = {0};
         ret_nodes->node[i].addr = addrs[i];
         if (env->ask(env->user, addrs[i], "/tercet.Storage/NodeInfo", TC_SLICE_EMPTY,
-                     PASS_DEADLINE_MS, &reply) == TC_OK)
+                     SCRUB_DEADLINE_MS, &reply) == TC_OK)
             ret_nodes->node[i].info =
                 tercet__pb__node_info_reply__unpack(NULL, reply.len, reply.data);
         tc_buf_deinit(&reply);
@@ -66,27 +66,27 @@ static bool has_ended(const Tercet__Pb__ReplicaInfo *r) {
            (r->seal && r->seal->state == TERCET__PB__SEAL_STATE__SEAL_DONE);
 }
 
-bool pass__has_ended(const struct pass_nodes *n, uint64_t group_id) {
-    return pass_nodes_silent(n, /* ret_text= */ NULL) == 0 &&
-           pass_nodes_next_group_id(n, group_id - 1) != group_id;
+bool scrub__has_ended(const struct pass_nodes *n, uint64_t group_id) {
+    return scrub_nodes_unreachable(n, /* ret_text= */ NULL) == 0 &&
+           scrub_nodes_next_group_id(n, group_id - 1) != group_id;
 }
 
-void pass__nodes_ask_same(const struct pass_env *env, const struct pass_nodes *known,
-                          struct pass_nodes *ret_nodes) {
-    const char *addrs[PASS_NODES_MAX] = {NULL};
+void scrub__nodes_query_again(const struct pass_env *env, const struct pass_nodes *known,
+                              struct pass_nodes *ret_nodes) {
+    const char *addrs[SCRUB_NODES_MAX] = {NULL};
     for (size_t i = 0; i < known->count; i++)
         addrs[i] = known->node[i].addr;
     pass_nodes_ask(env, addrs, known->count, ret_nodes);
 }
 
-void pass__nodes_again(const struct pass_env *env, struct pass_nodes *n) {
+void scrub__nodes_refresh(const struct pass_env *env, struct pass_nodes *n) {
     struct pass_nodes now;
-    pass__nodes_ask_same(env, n, &now);
+    scrub__nodes_query_again(env, n, &now);
     pass_nodes_deinit(n);
     *n = now;
 }
 
-uint64_t pass_nodes_next_group_id(const struct pass_nodes *n, uint64_t group_id) {
+uint64_t scrub_nodes_next_group_id(const struct pass_nodes *n, uint64_t group_id) {
     uint64_t next = 0;
     for (size_t i = 0; i < n->count; i++) {
         const Tercet__Pb__NodeInfoReply *info = n->node[i].info;
@@ -99,29 +99,29 @@ uint64_t pass_nodes_next_group_id(const struct pass_nodes *n, uint64_t group_id)
     return next;
 }
 
-static bool is_well_at(const Tercet__Pb__ReplicaInfo *r, uint64_t index) {
+static bool is_healthy_at(const Tercet__Pb__ReplicaInfo *r, uint64_t index) {
     return r->last == index && r->applied == index && strcmp(r->state, "ok") == 0;
 }
 
-uint64_t pass_nodes_idle_index(const struct pass_nodes *n, uint64_t group_id) {
+uint64_t scrub_nodes_idle_index(const struct pass_nodes *n, uint64_t group_id) {
     const Tercet__Pb__Partition *newest = NULL;
     uint64_t index = 0;
-    size_t well = 0;
+    size_t healthy = 0;
     for (size_t i = 0; i < n->count; i++) {
-        const Tercet__Pb__ReplicaInfo *r = pass__find(n->node[i].info, group_id);
+        const Tercet__Pb__ReplicaInfo *r = scrub__find_replica(n->node[i].info, group_id);
         if (r == NULL)
             continue;
         if (newest == NULL || r->partition->epoch > newest->epoch)
             newest = r->partition;
         index = index ? index : r->last;
-        if (!is_well_at(r, index))
+        if (!is_healthy_at(r, index))
             return 0;
-        well++;
+        healthy++;
     }
-    return newest && well == newest->n_members ? index : 0;
+    return newest && healthy == newest->n_members ? index : 0;
 }
 
-size_t pass_nodes_silent(const struct pass_nodes *n, struct tc_buf *ret_text) {
+size_t scrub_nodes_unreachable(const struct pass_nodes *n, struct tc_buf *ret_text) {
     size_t count = 0;
     for (size_t i = 0; i < n->count; i++) {
         if (n->node[i].info)
@@ -134,8 +134,9 @@ size_t pass_nodes_silent(const struct pass_nodes *n, struct tc_buf *ret_text) {
     return count;
 }
 
-tc_err pass__ask(const struct pass *p, const struct pass_replica *r, const char *method,
-                 const ProtobufCMessage *request, uint32_t deadline_ms, struct tc_buf *ret_reply) {
+tc_err scrub__call_replica(const struct scrub_run *p, const struct scrub_run_replica *r,
+                           const char *method, const ProtobufCMessage *request,
+                           uint32_t deadline_ms, struct tc_buf *ret_reply) {
     if (r->addr == NULL)
         return TC_EUNAVAILABLE;
     struct tc_buf packed = {0};

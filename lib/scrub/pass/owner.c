@@ -17,7 +17,7 @@ struct evidence {
     bool has_older_node;
 };
 
-static struct evidence gather(const struct pass_nodes *nodes) {
+static struct evidence collect_evidence(const struct pass_nodes *nodes) {
     struct evidence e = {0};
     for (size_t i = 0; i < nodes->count; i++) {
         const Tercet__Pb__NodeInfoReply *info = nodes->node[i].info;
@@ -68,14 +68,14 @@ static tc_err system_chain_at(const struct pass_env *env, uint64_t index, uint64
     return err;
 }
 
-static tc_err fail(struct tc_buf *why, tc_err err, const char *text) {
+static tc_err fail_with_reason(struct tc_buf *why, tc_err err, const char *text) {
     tc_buf_append_str(why, text);
     return err;
 }
 
 tc_err pass_owns_archive(const struct pass_env *env, const struct pass_nodes *nodes,
                          struct tc_buf *why) {
-    const struct evidence e = gather(nodes);
+    const struct evidence e = collect_evidence(nodes);
     enum archive_standing standing = ARCHIVE_UNCLAIMED;
     uint64_t chain = 0;
     tc_err err = archive_identity_find(env->store, e.cluster_id, &standing);
@@ -84,14 +84,15 @@ tc_err pass_owns_archive(const struct pass_env *env, const struct pass_nodes *no
     if (err == TC_OK)
         err = e.index != 0 ? system_chain_at(env, e.index, &chain) : TC_ENOTFOUND;
     if (err != TC_OK && err != TC_ENOTFOUND)
-        return fail(why, err, objstore_why(env->store, err));
+        return fail_with_reason(why, err, objstore_why(env->store, err));
     if (err == TC_OK)
-        return chain == e.chain ? TC_OK : fail(why, TC_EAUTH, ARCHIVE_FOREIGN_TEXT);
+        return chain == e.chain ? TC_OK : fail_with_reason(why, TC_EAUTH, ARCHIVE_FOREIGN_TEXT);
     if (standing == ARCHIVE_FOREIGN && e.cluster_id != 0)
-        return fail(why, TC_EAUTH, ARCHIVE_FOREIGN_TEXT);
+        return fail_with_reason(why, TC_EAUTH, ARCHIVE_FOREIGN_TEXT);
     if (e.has_older_node && e.index == 0)
         return TC_OK;
-    return fail(why, TC_EUNAVAILABLE,
-                "cannot confirm yet that this archive belongs to this cluster: if this persists, "
-                "check --archive, the storage nodes and the archiver's /readyz");
+    return fail_with_reason(
+        why, TC_EUNAVAILABLE,
+        "cannot confirm yet that this archive belongs to this cluster: if this persists, "
+        "check --archive, the storage nodes and the archiver's /readyz");
 }

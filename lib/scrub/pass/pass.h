@@ -18,8 +18,8 @@
  * Memory: results are protobuf messages (proto/scrubber.proto), which the daemon stores, displays
  * and sends. Free them with tercet__pb__scrub_group__free_unpacked(g, NULL).
  *
- * Limits: PASS_NODES_MAX nodes, JUDGE_COPIES_MAX - 1 replicas, and PASS_FINDINGS_MAX findings per
- * group. Further findings are dropped.
+ * Limits: SCRUB_NODES_MAX nodes, COMPARE_COPIES_MAX - 1 replicas, and SCRUB_FINDINGS_MAX findings
+ * per group. Further findings are dropped.
  */
 #ifndef TC_SCRUB_PASS_H
 #define TC_SCRUB_PASS_H
@@ -30,15 +30,15 @@
 #include "proto/storage.pb-c.h"
 
 enum {
-    PASS_NODES_MAX = 64,
-    PASS_FINDINGS_MAX = 200,
-    PASS_INDEXES_MAX = 4096, /* per scrub run */
+    SCRUB_NODES_MAX = 64,
+    SCRUB_FINDINGS_MAX = 200,
+    SCRUB_INDEXES_MAX = 4096, /* per scrub run */
 };
 
 struct archive_extent;
 
 /* What trimming must retain in a group's archive. */
-struct pass_wants {
+struct scrub_retention {
     uint64_t window_ms;    /* retain every restore point of the last window_ms */
     const uint64_t *at_ms; /* additional restore points; borrowed until the next call */
     size_t at_count;
@@ -50,7 +50,7 @@ struct pass_wants {
 struct archive_tails;
 struct objstore;
 struct tc_fs;
-struct pass_seen;
+struct scrub_verified;
 
 struct pass_env {
     /* Make a blocking unary call to a storage node and append the response to ret_reply. */
@@ -61,10 +61,10 @@ struct pass_env {
     uint64_t (*wall_ms)(void *user);
     /* Report what the run is waiting for, and the timeout. "" means that the wait is over. May be
      * NULL. */
-    void (*waits)(void *user, const char *what, uint32_t max_ms);
+    void (*on_wait)(void *user, const char *what, uint32_t max_ms);
     /* Called after each segment or snapshot object is read. It may sleep to pace the reads, and
      * returns false to abort the run. May be NULL. */
-    bool (*did_read)(void *user, uint64_t bytes);
+    bool (*on_read)(void *user, uint64_t bytes);
     void *user;
     struct tc_fs *fs;       /* for the scratch file of the reference replica */
     const char *dir;        /* directory of the scratch file; must exist */
@@ -78,13 +78,14 @@ struct pass_env {
     uint32_t pace_ms;           /* pause between two archive objects */
     /* Recently verified archive objects. An object that the rebuild does not need is read only if
      * it is not recorded here. If this is NULL, such objects are never read. */
-    struct pass_seen *seen;
+    struct scrub_verified *verified;
     /* A snapshot is due when the log archived since the newest snapshot has reached both this size
      * and the size of that snapshot. 0 disables snapshots. */
     uint64_t snapshot_bytes;
     /* Get what the archive must retain for a group. Return false if that is not known, in which
      * case everything is retained. NULL disables trimming. */
-    bool (*wants)(void *user, uint64_t group_id, uint64_t table_id, struct pass_wants *ret_wants);
+    bool (*retention)(void *user, uint64_t group_id, uint64_t table_id,
+                      struct scrub_retention *ret_retention);
     uint64_t delete_after_ms; /* delay before unneeded objects are deleted */
 };
 
@@ -94,70 +95,73 @@ struct pass_nodes {
     struct {
         const char *addr;                /* borrowed */
         Tercet__Pb__NodeInfoReply *info; /* replicas sorted by group_id; NULL: no response */
-    } node[PASS_NODES_MAX];
+    } node[SCRUB_NODES_MAX];
 };
 
-/* Request NodeInfo from the first PASS_NODES_MAX addresses, which must outlive ret_nodes. */
+/* Request NodeInfo from the first SCRUB_NODES_MAX addresses, which must outlive ret_nodes. */
 void pass_nodes_ask(const struct pass_env *env, const char *const *addrs, size_t count,
                     struct pass_nodes *ret_nodes);
 void pass_nodes_deinit(struct pass_nodes *n);
 /* Return the lowest group ID above group_id that any node holds, or 0 if there is none. */
-uint64_t pass_nodes_next_group_id(const struct pass_nodes *n, uint64_t group_id);
+uint64_t scrub_nodes_next_group_id(const struct pass_nodes *n, uint64_t group_id);
 /* Return the last index of the group's log if every member is healthy and has stored and applied
  * exactly that index. Otherwise return 0. If the result equals the index of an earlier scrub
  * marker, nothing has been written since. */
-uint64_t pass_nodes_idle_index(const struct pass_nodes *n, uint64_t group_id);
+uint64_t scrub_nodes_idle_index(const struct pass_nodes *n, uint64_t group_id);
 /* Return the number of nodes that did not respond. If ret_text is not NULL, append a message that
  * lists them. */
-size_t pass_nodes_silent(const struct pass_nodes *n, struct tc_buf *ret_text);
+size_t scrub_nodes_unreachable(const struct pass_nodes *n, struct tc_buf *ret_text);
 
-enum pass_depth {
-    PASS_QUICK, /* only the vectors check: one or two messages per replica */
-    PASS_DEEP,  /* all checks: reads all live pages and the group's archive */
+enum scrub_depth {
+    SCRUB_QUICK, /* only the vectors check: one or two messages per replica */
+    SCRUB_DEEP,  /* all checks: reads all live pages and the group's archive */
 };
 
-Tercet__Pb__ScrubGroup *pass_group(const struct pass_env *env, const struct pass_nodes *nodes,
-                                   uint64_t group_id, enum pass_depth depth);
-/* Like pass_group, for a long run in which `nodes` may have become stale. If no replica logs the
- * scrub marker or a replica has moved, refresh `nodes` and check the group once more. Return NULL
- * if the group has been split, merged or deleted; its successors get their own results. */
-Tercet__Pb__ScrubGroup *pass_group_now(const struct pass_env *env, struct pass_nodes *nodes,
-                                       uint64_t group_id, enum pass_depth depth);
+Tercet__Pb__ScrubGroup *scrub_check_group(const struct pass_env *env,
+                                          const struct pass_nodes *nodes, uint64_t group_id,
+                                          enum scrub_depth depth);
+/* Like scrub_check_group, for a long run in which `nodes` may have become stale. If no replica logs
+ * the scrub marker or a replica has moved, refresh `nodes` and check the group once more. Return
+ * NULL if the group has been split, merged or deleted; its successors get their own results. */
+Tercet__Pb__ScrubGroup *scrub_check_group_refreshing(const struct pass_env *env,
+                                                     struct pass_nodes *nodes, uint64_t group_id,
+                                                     enum scrub_depth depth);
 
 /* A global index, as described by the schema of its table's groups. */
-struct pass_index {
+struct scrub_global_index {
     uint64_t table_id;
     uint64_t index_table_id; /* table ID of the index's own groups */
     uint32_t id;
     char name[256];
 };
 /* List up to max global indexes from the reported schemas, and return their number. */
-size_t pass_indexes(const struct pass_nodes *n, struct pass_index *ret, size_t max);
-/* Like pass_nodes_idle_index, for all groups of the table and the index. Return a number that
+size_t scrub_list_indexes(const struct pass_nodes *n, struct scrub_global_index *ret, size_t max);
+/* Like scrub_nodes_idle_index, for all groups of the table and the index. Return a number that
  * changes with every write, or 0 if a write may be in progress. */
-uint64_t pass_index_idle(const struct pass_nodes *n, const struct pass_index *which);
+uint64_t scrub_index_idle(const struct pass_nodes *n, const struct scrub_global_index *which);
 /* Compare a global index with its table. The group_id of the result is the index's table ID, which
  * never equals the ID of a group. */
-Tercet__Pb__ScrubGroup *pass_index(const struct pass_env *env, const struct pass_nodes *nodes,
-                                   const struct pass_index *which);
+Tercet__Pb__ScrubGroup *scrub_check_index(const struct pass_env *env,
+                                          const struct pass_nodes *nodes,
+                                          const struct scrub_global_index *which);
 
 struct reference;
-/* Like pass_rebuild, but include only the writes up to the end of millisecond at_ms. If a split or
- * merge had ended the log by then, the result is sealed. */
+/* Like scrub_rebuild_group, but include only the writes up to the end of millisecond at_ms. If a
+ * split or merge had ended the log by then, the result is sealed. */
 struct reference *pass_rebuild_at(const struct pass_env *env, uint64_t group_id, uint64_t at_ms,
                                   struct tc_buf *ret_problem);
 /* Rebuild a group from the archive alone, including its ancestors, up to the end of its log. Free
  * the result with reference_free. On failure, return NULL and append the reason to ret_problem. */
-struct reference *pass_rebuild(const struct pass_env *env, uint64_t group_id,
-                               struct tc_buf *ret_problem);
+struct reference *scrub_rebuild_group(const struct pass_env *env, uint64_t group_id,
+                                      struct tc_buf *ret_problem);
 
 /* Create a cache of the archive objects that were verified. With it, an object is read when it is
  * new and then once every again_ms. Memory: one small record per group. */
-struct pass_seen *pass_seen_new(uint64_t again_ms);
+struct scrub_verified *scrub_verified_new(uint64_t again_ms);
 /* Forget which objects of a group were verified. A group_id of 0 means all groups. */
-void pass_seen_forget(struct pass_seen *s, uint64_t group_id);
+void scrub_verified_forget(struct scrub_verified *s, uint64_t group_id);
 /* NULL is a no-op. */
-void pass_seen_free(struct pass_seen *s);
+void scrub_verified_free(struct scrub_verified *s);
 
 /* Append the IDs of all groups that have objects in the archive, as a sorted uint64_t array.
  *
@@ -165,11 +169,12 @@ void pass_seen_free(struct pass_seen *s);
  */
 TC_MUST_USE tc_err pass_archived_groups(struct objstore *store, struct tc_buf *ret_ids);
 
-struct pass_ended_rules {
-    bool (*on_record)(void *user, uint64_t group_id);
+struct scrub_ended_rules {
+    bool (*in_catalog)(void *user, uint64_t group_id);
     /* Get what the archive must retain for the group, even if its table no longer exists. table_id
      * is 0 for a group without a manifest. */
-    void (*wants)(void *user, uint64_t group_id, uint64_t table_id, struct pass_wants *ret_wants);
+    void (*retention)(void *user, uint64_t group_id, uint64_t table_id,
+                      struct scrub_retention *ret_retention);
     void *user;
     uint64_t keep_ms; /* minimum retention after the group's newest write */
     /* Allow deleting the unpinned objects of a group that also has objects pinned by a restore
@@ -178,7 +183,7 @@ struct pass_ended_rules {
     bool prunes;
 };
 
-struct pass_ended_counts {
+struct scrub_ended_counts {
     uint64_t groups; /* groups in the archive */
     uint64_t ended;  /* ended groups whose archive will be deleted */
     uint64_t deleted;
@@ -194,11 +199,11 @@ struct pass_ended_counts {
  *
  * Errors  those of archive_manifest_load and objstore; deletion stops at the first error
  */
-TC_MUST_USE tc_err pass_ended_run(const struct pass_env *env, const struct pass_nodes *nodes,
-                                  const struct pass_ended_rules *rules,
-                                  struct pass_ended_counts *ret_counts);
+TC_MUST_USE tc_err scrub_collect_ended(const struct pass_env *env, const struct pass_nodes *nodes,
+                                       const struct scrub_ended_rules *rules,
+                                       struct scrub_ended_counts *ret_counts);
 
 /* Return the worst state among a group's checks: damaged, then not run, then clean. */
-Tercet__Pb__ScrubState pass_group_state(const Tercet__Pb__ScrubGroup *g);
+Tercet__Pb__ScrubState scrub_group_state(const Tercet__Pb__ScrubGroup *g);
 
 #endif

@@ -7,40 +7,40 @@
 #include "scrub/pass/pass.h"
 
 enum {
-    PASS_REPLICAS_MAX = JUDGE_COPIES_MAX - 1,
-    PASS_NAME_BYTES_MAX = 160,
-    PASS_POLL_MS = 100,
-    PASS_DEADLINE_MS = 5000,
+    SCRUB_REPLICAS_MAX = COMPARE_COPIES_MAX - 1,
+    SCRUB_NAME_BYTES_MAX = 160,
+    SCRUB_POLL_MS = 100,
+    SCRUB_DEADLINE_MS = 5000,
 };
 
-struct pass_replica {
+struct scrub_run_replica {
     const char *addr; /* NULL: its node is unreachable */
-    char name[PASS_NAME_BYTES_MAX];
+    char name[SCRUB_NAME_BYTES_MAX];
     const Tercet__Pb__ReplicaInfo *info;
     bool has_vector;
-    struct judge_copy copy;
+    struct compare_copy copy;
 };
 
 /* The prefix of a group's archive that was verified recently. */
-struct pass_known {
+struct scrub_verified_prefix {
     uint64_t log;      /* segments up to this index */
     uint64_t snapshot; /* snapshots up to this index */
     uint64_t since_ms; /* when the first of them was read; 0: none is verified */
 };
 
-struct pass {
+struct scrub_run {
     const struct pass_env *env;
     uint64_t group_id;
     Tercet__Pb__ScrubGroup *out;
-    struct pass_replica replica[PASS_REPLICAS_MAX];
+    struct scrub_run_replica replica[SCRUB_REPLICAS_MAX];
     size_t replica_count;
     bool replica_moved;          /* a node no longer has a replica that it reported */
     uint64_t index;              /* log index of the scrub marker; 0: none could be logged */
     struct reference *reference; /* the reference replica at index; NULL: could not be built */
-    struct judge_copy reference_copy;
-    struct pass_known known; /* archive objects that need not be read again */
-    struct tc_buf damaged;   /* struct archive_waste[]: damaged segments and snapshots */
-    size_t archive_findings; /* including those beyond PASS_FINDINGS_MAX */
+    struct compare_copy reference_copy;
+    struct scrub_verified_prefix known; /* archive objects that need not be read again */
+    struct tc_buf damaged;              /* struct archive_waste[]: damaged segments and snapshots */
+    size_t archive_findings;            /* including those beyond SCRUB_FINDINGS_MAX */
     bool lacks_beginning; /* archiving began after the log was trimmed, and there is no snapshot */
     /* Index of the newest snapshot; 0 after a read error other than damage. */
     uint64_t read_snapshot;
@@ -48,43 +48,47 @@ struct pass {
     struct tc_buf scratch;
 };
 
-/* Create and free a run. pass__end returns the reference replica, which the caller must free. */
-struct pass *pass__new(const struct pass_env *env, uint64_t group_id);
-struct reference *pass__end(struct pass *p);
+/* Create and free a run. scrub__run_end returns the reference replica, which the caller must free.
+ */
+struct scrub_run *scrub__run_new(const struct pass_env *env, uint64_t group_id);
+struct reference *scrub__run_end(struct scrub_run *p);
 
 /* ---- result.c */
 /* Set the state of a check. A state that is already set can only be replaced by "damaged". */
-void pass__check(struct pass *p, const char *name, Tercet__Pb__ScrubState state, const char *fmt,
-                 ...) __attribute__((format(printf, 4, 5)));
-/* Add a finding and return it. Return NULL if the result already has PASS_FINDINGS_MAX. */
-Tercet__Pb__ScrubFinding *pass__finding(struct pass *p, const char *check, const char *copy,
-                                        const char *fmt, ...) __attribute__((format(printf, 4, 5)));
-ProtobufCBinaryData pass__bytes(struct tc_slice s);
+void scrub__set_check(struct scrub_run *p, const char *name, Tercet__Pb__ScrubState state,
+                      const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+/* Add a finding and return it. Return NULL if the result already has SCRUB_FINDINGS_MAX. */
+Tercet__Pb__ScrubFinding *scrub__add_finding(struct scrub_run *p, const char *check,
+                                             const char *copy, const char *fmt, ...)
+    __attribute__((format(printf, 4, 5)));
+ProtobufCBinaryData scrub__dup_bytes(struct tc_slice s);
 /* Return true if the check ran and found no damage. */
-bool pass__is_clean(const struct pass *p, const char *name);
+bool scrub__is_clean(const struct scrub_run *p, const char *name);
 /* Return the number of findings that the check has so far. */
-size_t pass__findings(const struct pass *p, const char *check);
+size_t scrub__count_findings(const struct scrub_run *p, const char *check);
 
 /* Report what the run is waiting for, with a timeout of max_ms, and the end of that wait. */
-void pass__waits(const struct pass *p, uint32_t max_ms, const char *fmt, ...)
+void scrub__report_wait(const struct scrub_run *p, uint32_t max_ms, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
-void pass__waits_over(const struct pass *p);
+void scrub__report_wait_end(const struct scrub_run *p);
 
 /* ---- nodes.c */
 /* Return true if all nodes responded and none has a replica of the group that still holds data. */
-bool pass__has_ended(const struct pass_nodes *n, uint64_t group_id);
+bool scrub__has_ended(const struct pass_nodes *n, uint64_t group_id);
 /* Request NodeInfo again from the nodes in `known`. */
-void pass__nodes_ask_same(const struct pass_env *env, const struct pass_nodes *known,
-                          struct pass_nodes *ret_nodes);
+void scrub__nodes_query_again(const struct pass_env *env, const struct pass_nodes *known,
+                              struct pass_nodes *ret_nodes);
 /* Request NodeInfo again and replace the responses in n. */
-void pass__nodes_again(const struct pass_env *env, struct pass_nodes *n);
-const Tercet__Pb__ReplicaInfo *pass__find(const Tercet__Pb__NodeInfoReply *info, uint64_t group_id);
+void scrub__nodes_refresh(const struct pass_env *env, struct pass_nodes *n);
+const Tercet__Pb__ReplicaInfo *scrub__find_replica(const Tercet__Pb__NodeInfoReply *info,
+                                                   uint64_t group_id);
 /* Pack the request and send it to the replica's node. The caller unpacks the response. */
-tc_err pass__ask(const struct pass *p, const struct pass_replica *r, const char *method,
-                 const ProtobufCMessage *request, uint32_t deadline_ms, struct tc_buf *ret_reply);
+tc_err scrub__call_replica(const struct scrub_run *p, const struct scrub_run_replica *r,
+                           const char *method, const ProtobufCMessage *request,
+                           uint32_t deadline_ms, struct tc_buf *ret_reply);
 
 /* Fill p->replica with the group's storage replicas. Return false if no node has the group. */
-bool pass__gather(struct pass *p, const struct pass_nodes *nodes);
+bool scrub__collect_replicas(struct scrub_run *p, const struct pass_nodes *nodes);
 
 /* ---- archive_sync.c */
 /* Wait until the archive has everything that was written to the table before this call. The leader
@@ -93,34 +97,34 @@ bool pass__gather(struct pass *p, const struct pass_nodes *nodes);
  *
  * Errors  TC_EUNAVAILABLE  a group has no leader; TC_ETIMEOUT  the archive lags; TC_ECLOSED
  */
-TC_MUST_USE tc_err pass__reach(const struct pass_env *env, const struct pass_nodes *nodes,
-                               uint64_t table_id, struct tc_buf *ret_why);
+TC_MUST_USE tc_err scrub__sync_archive(const struct pass_env *env, const struct pass_nodes *nodes,
+                                       uint64_t table_id, struct tc_buf *ret_why);
 
 /* Have the leader log a scrub marker, and store its index in p->index. */
-tc_err pass__mark(struct pass *p);
+tc_err scrub__log_marker(struct scrub_run *p);
 /* Log a scrub marker and fetch every replica's vector of content checksums at its index. */
-void pass__vectors_take(struct pass *p);
+void scrub__fetch_vectors(struct scrub_run *p);
 /* Compare the replicas and the reference, and set the "vectors" and "reference" checks. */
-void pass__vectors_judge(struct pass *p);
+void scrub__compare_vectors(struct scrub_run *p);
 
 /* Add findings for the individual keys in the buckets in which the copies differ. */
-void pass__narrow(struct pass *p, const struct judge_verdict *v);
+void scrub__find_differing_keys(struct scrub_run *p, const struct compare_result *v);
 
 /* Have every replica verify its live pages, and set the "pages" check. */
-void pass__pages(struct pass *p);
+void scrub__check_pages(struct scrub_run *p);
 
 /* Get and set the recently verified part of the group's archive. Setting zeros forgets it. */
-struct pass_known pass__seen(const struct pass *p);
-void pass__seen_note(const struct pass *p, const struct pass_known *known);
+struct scrub_verified_prefix scrub__get_verified(const struct scrub_run *p);
+void scrub__set_verified(const struct scrub_run *p, const struct scrub_verified_prefix *known);
 
 /* If a snapshot is due and the reference equals the replicas, store the reference as a snapshot. If
  * archive damage prevented building a reference, store a copy of the replicas instead. */
-void pass__snapshot(struct pass *p);
+void scrub__write_snapshot(struct scrub_run *p);
 
 /* If all copies are equal, remove from the archive what no retained restore point needs. */
-void pass__trim(struct pass *p);
+void scrub__trim_archive(struct scrub_run *p);
 
 /* Verify the archive, set the "archive" check, and build the reference at p->index if possible. */
-void pass__archive(struct pass *p);
+void scrub__check_archive(struct scrub_run *p);
 
 #endif

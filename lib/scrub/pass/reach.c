@@ -14,10 +14,10 @@ enum {
 struct awaited {
     uint64_t group_id;
     uint64_t index; /* log index that the archive must reach; 0: not known yet */
-    bool there;     /* some node holds the group */
+    bool is_held;   /* some node holds the group */
 };
 
-struct reaching {
+struct table_sync {
     const struct pass_env *env;
     uint64_t table_id;
     struct awaited *all;
@@ -25,7 +25,7 @@ struct reaching {
     size_t cap;
 };
 
-static struct awaited *await(struct reaching *r, uint64_t group_id) {
+static struct awaited *find_or_add_group(struct table_sync *r, uint64_t group_id) {
     for (size_t i = 0; i < r->count; i++)
         if (r->all[i].group_id == group_id)
             return &r->all[i];
@@ -48,30 +48,30 @@ static uint64_t end_of(const Tercet__Pb__ReplicaInfo *r) {
     return r->seal && r->seal->state == TERCET__PB__SEAL_STATE__SEAL_DONE ? r->seal->index : 0;
 }
 
-static void take_replicas(struct reaching *r, const Tercet__Pb__NodeInfoReply *info) {
+static void add_replicas(struct table_sync *r, const Tercet__Pb__NodeInfoReply *info) {
     for (size_t i = 0; info && i < info->n_replicas; i++) {
         const Tercet__Pb__ReplicaInfo *replica = info->replicas[i];
         if (replica->partition == NULL || replica->partition->table_id != r->table_id)
             continue;
-        struct awaited *a = await(r, replica->partition->group_id);
+        struct awaited *a = find_or_add_group(r, replica->partition->group_id);
         uint64_t end = end_of(replica);
-        a->there = true;
+        a->is_held = true;
         a->index = end > a->index ? end : a->index;
     }
 }
 
 /* Log a scrub marker in each group that has none. Return false if a group is still without one. */
-static bool mark_all(struct reaching *r, const struct pass_nodes *nodes, tc_err *ret_err) {
+static bool try_log_markers(struct table_sync *r, const struct pass_nodes *nodes, tc_err *ret_err) {
     bool all = true;
     for (size_t i = 0; i < r->count; i++) {
         struct awaited *a = &r->all[i];
-        if (!a->there || a->index != 0)
+        if (!a->is_held || a->index != 0)
             continue;
-        struct pass *p = pass__new(r->env, a->group_id);
-        *ret_err = pass__gather(p, nodes) ? pass__mark(p) : TC_EUNAVAILABLE;
+        struct scrub_run *p = scrub__run_new(r->env, a->group_id);
+        *ret_err = scrub__collect_replicas(p, nodes) ? scrub__log_marker(p) : TC_EUNAVAILABLE;
         a->index = p->index;
         all = all && a->index != 0;
-        reference_free(pass__end(p));
+        reference_free(scrub__run_end(p));
         if (*ret_err == TC_ECLOSED)
             return false;
     }
@@ -79,26 +79,26 @@ static bool mark_all(struct reaching *r, const struct pass_nodes *nodes, tc_err 
 }
 
 /* Groups may be created or deleted meanwhile, so each attempt queries the nodes again. */
-static tc_err mark(struct reaching *r, const struct pass_nodes *known) {
+static tc_err log_markers(struct table_sync *r, const struct pass_nodes *known) {
     for (int tries = 0; tries < MARK_TRIES_MAX; tries++) {
         struct pass_nodes nodes;
         tc_err err = TC_OK;
         for (size_t i = 0; i < r->count; i++)
-            r->all[i].there = false;
-        pass__nodes_ask_same(r->env, known, &nodes);
+            r->all[i].is_held = false;
+        scrub__nodes_query_again(r->env, known, &nodes);
         for (size_t i = 0; i < nodes.count; i++)
-            take_replicas(r, nodes.node[i].info);
-        bool all = mark_all(r, &nodes, &err);
+            add_replicas(r, nodes.node[i].info);
+        bool all = try_log_markers(r, &nodes, &err);
         pass_nodes_deinit(&nodes);
         if (all)
             return TC_OK;
-        if (err == TC_ECLOSED || !r->env->pause(r->env->user, PASS_POLL_MS))
+        if (err == TC_ECLOSED || !r->env->pause(r->env->user, SCRUB_POLL_MS))
             return TC_ECLOSED;
     }
     return TC_EUNAVAILABLE;
 }
 
-static bool is_archived(const struct reaching *r, const struct awaited *a) {
+static bool is_archived(const struct table_sync *r, const struct awaited *a) {
     struct archive_manifest m = {0};
     uint64_t chain = 0, last = 0;
     if (a->index != 0 && archive_log_load(r->env->store, r->env->tails, a->group_id, &m) == TC_OK)
@@ -107,7 +107,7 @@ static bool is_archived(const struct reaching *r, const struct awaited *a) {
     return last >= a->index;
 }
 
-static tc_err wait_for_archive(struct reaching *r) {
+static tc_err wait_for_archive(struct table_sync *r) {
     uint32_t waited_ms = 0;
     for (size_t i = 0; i < r->count;) {
         if (is_archived(r, &r->all[i])) {
@@ -116,17 +116,17 @@ static tc_err wait_for_archive(struct reaching *r) {
         }
         if (waited_ms >= r->env->archive_wait_ms)
             return TC_ETIMEOUT;
-        if (!r->env->pause(r->env->user, PASS_POLL_MS))
+        if (!r->env->pause(r->env->user, SCRUB_POLL_MS))
             return TC_ECLOSED;
-        waited_ms += PASS_POLL_MS;
+        waited_ms += SCRUB_POLL_MS;
     }
     return TC_OK;
 }
 
-static void explain(const struct reaching *r, tc_err err, struct tc_buf *ret_why) {
+static void explain_failure(const struct table_sync *r, tc_err err, struct tc_buf *ret_why) {
     for (size_t i = 0; i < r->count; i++) {
         const struct awaited *a = &r->all[i];
-        if (err == TC_EUNAVAILABLE ? a->there && a->index == 0 : !is_archived(r, a)) {
+        if (err == TC_EUNAVAILABLE ? a->is_held && a->index == 0 : !is_archived(r, a)) {
             tc_buf_printf(ret_why, "group %" PRIu64 ": %s", a->group_id,
                           err == TC_EUNAVAILABLE ? "the group has no leader"
                                                  : "the archive lags behind");
@@ -135,14 +135,14 @@ static void explain(const struct reaching *r, tc_err err, struct tc_buf *ret_why
     }
 }
 
-tc_err pass__reach(const struct pass_env *env, const struct pass_nodes *nodes, uint64_t table_id,
-                   struct tc_buf *ret_why) {
-    struct reaching r = {.env = env, .table_id = table_id};
-    tc_err err = mark(&r, nodes);
+tc_err scrub__sync_archive(const struct pass_env *env, const struct pass_nodes *nodes,
+                           uint64_t table_id, struct tc_buf *ret_why) {
+    struct table_sync r = {.env = env, .table_id = table_id};
+    tc_err err = log_markers(&r, nodes);
     if (err == TC_OK)
         err = wait_for_archive(&r);
     if (err == TC_EUNAVAILABLE || err == TC_ETIMEOUT)
-        explain(&r, err, ret_why);
+        explain_failure(&r, err, ret_why);
     free(r.all);
     return err;
 }

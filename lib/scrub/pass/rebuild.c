@@ -8,8 +8,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-struct pass *pass__new(const struct pass_env *env, uint64_t group_id) {
-    struct pass *p = calloc(1, sizeof *p);
+struct scrub_run *scrub__run_new(const struct pass_env *env, uint64_t group_id) {
+    struct scrub_run *p = calloc(1, sizeof *p);
     TC_ASSERT(p != NULL);
     p->env = env;
     p->group_id = group_id;
@@ -19,7 +19,7 @@ struct pass *pass__new(const struct pass_env *env, uint64_t group_id) {
     return p;
 }
 
-struct reference *pass__end(struct pass *p) {
+struct reference *scrub__run_end(struct scrub_run *p) {
     struct reference *made = p->reference;
     tercet__pb__scrub_group__free_unpacked(p->out, NULL);
     tc_buf_deinit(&p->damaged);
@@ -56,12 +56,12 @@ static bool is_later(const struct archive_entry *e, uint64_t at_ms) {
 }
 
 /* Find the index before the segment's first entry that is later than at_ms. */
-static tc_err cut_segment(struct pass *p, const struct archive_manifest *m,
+static tc_err cut_segment(struct scrub_run *p, const struct archive_manifest *m,
                           const struct archive_segment_ref *ref, uint64_t at_ms,
                           uint64_t *ret_index) {
     struct archive_segment s;
     struct archive_entry e;
-    TC_TRY(pass__archive_load(p, m, ref, &s));
+    TC_TRY(scrub__load_segment(p, m, ref, &s));
     while (archive_entry_next(&s.entries, &e)) {
         if (!is_later(&e, at_ms))
             continue;
@@ -71,14 +71,14 @@ static tc_err cut_segment(struct pass *p, const struct archive_manifest *m,
     return TC_ENOTFOUND;
 }
 
-size_t pass__archive_end(const struct archive_manifest *m) {
+size_t scrub__find_ending_segment(const struct archive_manifest *m) {
     size_t at = m->segment_count;
     while (at > 1 && m->segments[at - 1].last_ms == 0)
         at--;
     return at ? at - 1 : 0;
 }
 
-size_t pass__archive_begun(const struct archive_manifest *m, uint64_t at_ms) {
+size_t scrub__find_segment_at(const struct archive_manifest *m, uint64_t at_ms) {
     size_t at = 0;
     for (size_t i = 0; i < m->segment_count && m->segments[i].first_ms <= at_ms; i++)
         if (m->segments[i].first_ms != 0)
@@ -86,21 +86,21 @@ size_t pass__archive_begun(const struct archive_manifest *m, uint64_t at_ms) {
     return at;
 }
 
-bool pass__archive_is_covered(const struct archive_manifest *m,
-                              const struct archive_segment_ref *ref, uint64_t at_ms) {
+bool scrub__segment_is_covered(const struct archive_manifest *m,
+                               const struct archive_segment_ref *ref, uint64_t at_ms) {
     return ref->last <= archive_extent_at(m, at_ms, /* index_max= */ UINT64_MAX).snapshot;
 }
 
 /* Find the last log index that belongs to the restore point at_ms. */
-static tc_err find_index(struct pass *p, const struct archive_manifest *m, uint64_t at_ms,
+static tc_err find_index(struct scrub_run *p, const struct archive_manifest *m, uint64_t at_ms,
                          uint64_t *ret_index) {
     uint64_t chain = 0;
-    size_t begun = pass__archive_begun(m, at_ms), end = pass__archive_end(m);
+    size_t begun = scrub__find_segment_at(m, at_ms), end = scrub__find_ending_segment(m);
     size_t from = at_ms == UINT64_MAX ? m->segment_count : begun;
     tc_err err = TC_ENOTFOUND;
     for (size_t i = from; i < m->segment_count && err == TC_ENOTFOUND; i++)
         if ((m->segments[i].last_ms > at_ms || i == begun || i >= end) &&
-            !pass__archive_is_covered(m, &m->segments[i], at_ms))
+            !scrub__segment_is_covered(m, &m->segments[i], at_ms))
             err = cut_segment(p, m, &m->segments[i], at_ms, ret_index);
     if (err != TC_ENOTFOUND)
         return err;
@@ -109,11 +109,11 @@ static tc_err find_index(struct pass *p, const struct archive_manifest *m, uint6
 }
 
 /* An at_ms of UINT64_MAX rebuilds the whole log. */
-static struct reference *rebuild(const struct pass_env *env, uint64_t group_id, uint64_t at_ms,
-                                 struct tc_buf *ret_problem) {
+static struct reference *rebuild_group(const struct pass_env *env, uint64_t group_id,
+                                       uint64_t at_ms, struct tc_buf *ret_problem) {
     struct archive_manifest m = {0};
-    struct pass *p = pass__new(env, group_id);
-    tc_err err = pass__archive_log(p, group_id, &m);
+    struct scrub_run *p = scrub__run_new(env, group_id);
+    tc_err err = scrub__load_manifest(p, group_id, &m);
     if (err == TC_OK)
         err = find_index(p, &m, at_ms, &p->index);
     archive_manifest_deinit(&m);
@@ -121,23 +121,23 @@ static struct reference *rebuild(const struct pass_env *env, uint64_t group_id, 
         tc_buf_append_str(ret_problem, err == TC_ENOTFOUND ? "nothing is archived for this group"
                                                            : tc_err_text(err));
     } else {
-        pass__archive(p);
+        scrub__check_archive(p);
         if (p->reference == NULL || reference_mark(p->reference).index != p->index)
             report_problem(p->out, ret_problem);
     }
-    struct reference *made = pass__end(p);
+    struct reference *made = scrub__run_end(p);
     if (ret_problem->len == 0)
         return made;
     reference_free(made);
     return NULL;
 }
 
-struct reference *pass_rebuild(const struct pass_env *env, uint64_t group_id,
-                               struct tc_buf *ret_problem) {
-    return rebuild(env, group_id, UINT64_MAX, ret_problem);
+struct reference *scrub_rebuild_group(const struct pass_env *env, uint64_t group_id,
+                                      struct tc_buf *ret_problem) {
+    return rebuild_group(env, group_id, UINT64_MAX, ret_problem);
 }
 
 struct reference *pass_rebuild_at(const struct pass_env *env, uint64_t group_id, uint64_t at_ms,
                                   struct tc_buf *ret_problem) {
-    return rebuild(env, group_id, at_ms, ret_problem);
+    return rebuild_group(env, group_id, at_ms, ret_problem);
 }

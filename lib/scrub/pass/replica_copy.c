@@ -10,13 +10,13 @@
 
 /* Copy the rows that follow the key in `after`, and advance it. Return TC_EEND after the last page.
  */
-static tc_err copy_page(struct pass *p, struct tc_buf *after) {
+static tc_err copy_page(struct scrub_run *p, struct tc_buf *after) {
     Tercet__Pb__ScrubRowsRequest request = TERCET__PB__SCRUB_ROWS_REQUEST__INIT;
     request.group_id = p->group_id;
     request.after = proto_bytes(tc_buf_slice(after));
-    const struct pass_replica *follower = &p->replica[p->replica_count - 1];
-    TC_TRY(pass__ask(p, follower, "/tercet.Storage/ScrubRows", &request.base, PASS_DEADLINE_MS,
-                     &p->object));
+    const struct scrub_run_replica *follower = &p->replica[p->replica_count - 1];
+    TC_TRY(scrub__call_replica(p, follower, "/tercet.Storage/ScrubRows", &request.base,
+                               SCRUB_DEADLINE_MS, &p->object));
     Tercet__Pb__ScrubRowsReply *page =
         tercet__pb__scrub_rows_reply__unpack(NULL, p->object.len, p->object.data);
     if (page == NULL)
@@ -33,7 +33,7 @@ static tc_err copy_page(struct pass *p, struct tc_buf *after) {
     return err;
 }
 
-static tc_err copy_rows(struct pass *p) {
+static tc_err copy_rows(struct scrub_run *p) {
     const struct paxos_mark first_mark = {.index = p->index, .chain = p->replica[0].copy.chain};
     struct tc_buf after = {0};
     tc_err err = TC_OK;
@@ -48,7 +48,7 @@ static tc_err copy_rows(struct pass *p) {
 /* Return an upper bound for the time of every row: the time of the newest write if the manifest has
  * it, or else that of the scrub marker. The manifest lacks it for a group that has only its
  * parents' rows, and for a segment that a restore has truncated. */
-static uint64_t newest_write_ms(const struct pass *p, const struct archive_manifest *m) {
+static uint64_t newest_write_ms(const struct scrub_run *p, const struct archive_manifest *m) {
     const struct archive_snapshot_ref none = {0};
     const struct archive_snapshot_ref *snapshot =
         m->snapshot_count > 0 ? &m->snapshots[m->snapshot_count - 1] : &none;
@@ -63,33 +63,33 @@ static uint64_t newest_write_ms(const struct pass *p, const struct archive_manif
     return mark_ms != 0 ? mark_ms : p->env->wall_ms(p->env->user); /* old markers have no time */
 }
 
-static tc_err replay_to_second_mark(struct pass *p, struct archive_manifest *m) {
+static tc_err replay_to_second_mark(struct scrub_run *p, struct archive_manifest *m) {
     p->index = 0;
-    pass__vectors_take(p);
+    scrub__fetch_vectors(p);
     if (p->index == 0)
         return TC_EUNAVAILABLE;
     archive_manifest_deinit(m);
-    TC_TRY(pass__archive_wait(p, m));
-    TC_TRY(pass__archive_replay(p, m, p->index));
+    TC_TRY(scrub__wait_for_archive(p, m));
+    TC_TRY(scrub__replay_log(p, m, p->index));
     if (reference_times(p->reference).write_ms == 0)
         reference_snapshot_time(p->reference, newest_write_ms(p, m));
-    pass__archive_finish(p);
-    pass__vectors_judge(p);
-    return pass__is_clean(p, "vectors") && pass__is_clean(p, "reference") ? TC_OK : TC_ESTALE;
+    scrub__finish_reference(p);
+    scrub__compare_vectors(p);
+    return scrub__is_clean(p, "vectors") && scrub__is_clean(p, "reference") ? TC_OK : TC_ESTALE;
 }
 
-tc_err pass__replica_copy(const struct pass *from, struct archive_manifest *m,
-                          struct pass **ret_pass) {
-    struct pass *p = pass__new(from->env, from->group_id);
+tc_err scrub__copy_replica(const struct scrub_run *from, struct archive_manifest *m,
+                           struct scrub_run **ret_pass) {
+    struct scrub_run *p = scrub__run_new(from->env, from->group_id);
     memcpy(p->replica, from->replica, sizeof p->replica);
     p->replica_count = from->replica_count;
     p->index = from->index;
-    pass__archive_begin(p, m);
+    scrub__begin_reference(p, m);
     tc_err err = p->reference ? copy_rows(p) : TC_EUNAVAILABLE;
     if (err == TC_OK)
         err = replay_to_second_mark(p, m);
     if (err != TC_OK) {
-        reference_free(pass__end(p));
+        reference_free(scrub__run_end(p));
         return err;
     }
     *ret_pass = p;

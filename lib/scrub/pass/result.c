@@ -11,7 +11,7 @@ enum {
     CHECKS_MAX = 8,
 };
 
-static char *format(const char *fmt, va_list args) {
+static char *format_text(const char *fmt, va_list args) {
     char text[TEXT_BYTES_MAX];
     (void)vsnprintf(text, sizeof text, fmt, args);
     char *copy = strdup(text);
@@ -44,8 +44,8 @@ static Tercet__Pb__ScrubCheck *new_check(Tercet__Pb__ScrubGroup *g, const char *
     return c;
 }
 
-void pass__check(struct pass *p, const char *name, Tercet__Pb__ScrubState state, const char *fmt,
-                 ...) {
+void scrub__set_check(struct scrub_run *p, const char *name, Tercet__Pb__ScrubState state,
+                      const char *fmt, ...) {
     Tercet__Pb__ScrubCheck *c = find_check(p->out, name);
     if (c && state != TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED)
         return;
@@ -55,18 +55,18 @@ void pass__check(struct pass *p, const char *name, Tercet__Pb__ScrubState state,
     c->state = state;
     va_list args;
     va_start(args, fmt);
-    c->why = format(fmt, args);
+    c->why = format_text(fmt, args);
     va_end(args);
 }
 
-Tercet__Pb__ScrubFinding *pass__finding(struct pass *p, const char *check, const char *copy,
-                                        const char *fmt, ...) {
+Tercet__Pb__ScrubFinding *scrub__add_finding(struct scrub_run *p, const char *check,
+                                             const char *copy, const char *fmt, ...) {
     Tercet__Pb__ScrubGroup *g = p->out;
     p->archive_findings += strcmp(check, "archive") == 0;
-    if (g->n_findings >= PASS_FINDINGS_MAX)
+    if (g->n_findings >= SCRUB_FINDINGS_MAX)
         return NULL;
     if (g->findings == NULL)
-        g->findings = calloc(PASS_FINDINGS_MAX, sizeof(Tercet__Pb__ScrubFinding *));
+        g->findings = calloc(SCRUB_FINDINGS_MAX, sizeof(Tercet__Pb__ScrubFinding *));
     Tercet__Pb__ScrubFinding *f = calloc(1, sizeof *f);
     TC_ASSERT(f != NULL && g->findings != NULL);
     tercet__pb__scrub_finding__init(f);
@@ -74,33 +74,33 @@ Tercet__Pb__ScrubFinding *pass__finding(struct pass *p, const char *check, const
     f->copy = dup_text(copy);
     va_list args;
     va_start(args, fmt);
-    f->what = format(fmt, args);
+    f->what = format_text(fmt, args);
     va_end(args);
     g->findings[g->n_findings++] = f;
     return f;
 }
 
-bool pass__is_clean(const struct pass *p, const char *name) {
+bool scrub__is_clean(const struct scrub_run *p, const char *name) {
     const Tercet__Pb__ScrubCheck *c = find_check(p->out, name);
     return c && c->state == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN;
 }
 
-void pass__waits(const struct pass *p, uint32_t max_ms, const char *fmt, ...) {
+void scrub__report_wait(const struct scrub_run *p, uint32_t max_ms, const char *fmt, ...) {
     char text[TEXT_BYTES_MAX];
     va_list args;
     va_start(args, fmt);
     (void)vsnprintf(text, sizeof text, fmt, args);
     va_end(args);
-    if (p->env->waits)
-        p->env->waits(p->env->user, text, max_ms);
+    if (p->env->on_wait)
+        p->env->on_wait(p->env->user, text, max_ms);
 }
 
-void pass__waits_over(const struct pass *p) {
-    if (p->env->waits)
-        p->env->waits(p->env->user, "", 0);
+void scrub__report_wait_end(const struct scrub_run *p) {
+    if (p->env->on_wait)
+        p->env->on_wait(p->env->user, "", 0);
 }
 
-ProtobufCBinaryData pass__bytes(struct tc_slice s) {
+ProtobufCBinaryData scrub__dup_bytes(struct tc_slice s) {
     ProtobufCBinaryData b = {.len = s.len, .data = NULL};
     if (s.len == 0)
         return b;
@@ -110,14 +110,14 @@ ProtobufCBinaryData pass__bytes(struct tc_slice s) {
     return b;
 }
 
-size_t pass__findings(const struct pass *p, const char *check) {
+size_t scrub__count_findings(const struct scrub_run *p, const char *check) {
     size_t count = 0;
     for (size_t i = 0; i < p->out->n_findings; i++)
         count += strcmp(p->out->findings[i]->check, check) == 0;
     return count;
 }
 
-Tercet__Pb__ScrubState pass_group_state(const Tercet__Pb__ScrubGroup *g) {
+Tercet__Pb__ScrubState scrub_group_state(const Tercet__Pb__ScrubGroup *g) {
     Tercet__Pb__ScrubState worst =
         g->n_checks ? TERCET__PB__SCRUB_STATE__SCRUB_CLEAN : TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN;
     for (size_t i = 0; i < g->n_checks; i++) {

@@ -5,19 +5,19 @@
 
 #include <stdlib.h>
 
-struct pass_seen {
+struct scrub_verified {
     uint64_t again_ms;
-    struct tc_map groups; /* group_id -> struct pass_known */
+    struct tc_map groups; /* group_id -> struct scrub_verified_prefix */
 };
 
-struct pass_seen *pass_seen_new(uint64_t again_ms) {
-    struct pass_seen *s = calloc(1, sizeof *s);
+struct scrub_verified *scrub_verified_new(uint64_t again_ms) {
+    struct scrub_verified *s = calloc(1, sizeof *s);
     TC_ASSERT(s != NULL);
     s->again_ms = again_ms;
     return s;
 }
 
-void pass_seen_forget(struct pass_seen *s, uint64_t group_id) {
+void scrub_verified_forget(struct scrub_verified *s, uint64_t group_id) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
@@ -31,32 +31,32 @@ void pass_seen_forget(struct pass_seen *s, uint64_t group_id) {
     s->groups = (struct tc_map){0};
 }
 
-void pass_seen_free(struct pass_seen *s) {
+void scrub_verified_free(struct scrub_verified *s) {
     if (s == NULL)
         return;
-    pass_seen_forget(s, 0);
+    scrub_verified_forget(s, 0);
     free(s);
 }
 
-struct pass_known pass__seen(const struct pass *p) {
-    const struct pass_seen *s = p->env->seen;
-    const struct pass_known nothing = {0};
+struct scrub_verified_prefix scrub__get_verified(const struct scrub_run *p) {
+    const struct scrub_verified *s = p->env->verified;
+    const struct scrub_verified_prefix nothing = {0};
     if (s == NULL)
-        return (struct pass_known){.log = UINT64_MAX, .snapshot = UINT64_MAX};
-    const struct pass_known *k = tc_map_get(&s->groups, tc_map_u64_key(&p->group_id));
+        return (struct scrub_verified_prefix){.log = UINT64_MAX, .snapshot = UINT64_MAX};
+    const struct scrub_verified_prefix *k = tc_map_get(&s->groups, tc_map_u64_key(&p->group_id));
     uint64_t now_ms = p->env->wall_ms(p->env->user);
     bool fresh = k != NULL && now_ms >= k->since_ms && now_ms - k->since_ms < s->again_ms;
     return fresh ? *k : nothing;
 }
 
-void pass__seen_note(const struct pass *p, const struct pass_known *known) {
-    struct pass_seen *s = p->env->seen;
+void scrub__set_verified(const struct scrub_run *p, const struct scrub_verified_prefix *known) {
+    struct scrub_verified *s = p->env->verified;
     if (s == NULL)
         return;
-    pass_seen_forget(s, p->group_id);
+    scrub_verified_forget(s, p->group_id);
     if (known->since_ms == 0)
         return;
-    struct pass_known *k = malloc(sizeof *k);
+    struct scrub_verified_prefix *k = malloc(sizeof *k);
     TC_ASSERT(k != NULL);
     *k = *known;
     tc_map_put(&s->groups, tc_map_u64_key(&p->group_id), k);

@@ -17,8 +17,8 @@ enum {
     TRIES_MAX = 10,
 };
 
-struct writing {
-    struct pass *p;
+struct snapshot_writer {
+    struct scrub_run *p;
     uint32_t part;        /* number of the current part */
     uint64_t part_items;  /* items in the current part */
     struct tc_buf items;  /* the encoded items of the current part */
@@ -33,25 +33,25 @@ struct writing {
 
 /* A group created by a split or merge is due immediately, because until its first snapshot every
  * rebuild must read the archives of all its ancestors. */
-static bool is_due(const struct pass *p, const struct archive_manifest *m) {
+static bool is_due(const struct scrub_run *p, const struct archive_manifest *m) {
     const struct archive_snapshot_ref *newest =
         m->snapshot_count ? &m->snapshots[m->snapshot_count - 1] : NULL;
-    uint64_t behind = 0, from = newest ? newest->index : 0;
+    uint64_t log_bytes = 0, from = newest ? newest->index : 0;
     if (newest == NULL && m->parent_group_id != 0)
         return true;
-    if (from < p->index && pass__damage_has_snapshot(p, from))
+    if (from < p->index && scrub__damage_has_snapshot(p, from))
         return true;
     for (size_t i = m->segment_count; i-- > 0 && m->segments[i].last > from;)
-        behind +=
+        log_bytes +=
             m->segments[i].bytes > SEGMENT_BYTES_MIN ? m->segments[i].bytes : SEGMENT_BYTES_MIN;
-    return from < p->index && behind >= p->env->snapshot_bytes &&
-           (newest == NULL || behind >= newest->bytes);
+    return from < p->index && log_bytes >= p->env->snapshot_bytes &&
+           (newest == NULL || log_bytes >= newest->bytes);
 }
 
 /* ---- writing the objects */
 
-static tc_err put_part(struct writing *w) {
-    struct pass *p = w->p;
+static tc_err put_part(struct snapshot_writer *w) {
+    struct scrub_run *p = w->p;
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     const struct archive_part part = {.group_id = p->group_id,
                                       .index = p->index,
@@ -75,7 +75,7 @@ static tc_err put_part(struct writing *w) {
     return p->env->pause(p->env->user, p->env->pace_ms) ? TC_OK : TC_ECLOSED;
 }
 
-static tc_err put_parts(struct writing *w) {
+static tc_err put_parts(struct snapshot_writer *w) {
     struct tc_buf key = {0};
     struct tc_slice value;
     tc_err err = TC_OK;
@@ -94,9 +94,9 @@ static tc_err put_parts(struct writing *w) {
     return w->part_items > 0 || w->part == 0 ? put_part(w) : TC_OK;
 }
 
-static tc_err put_index(struct writing *w, const struct archive_manifest *m,
+static tc_err put_index(struct snapshot_writer *w, const struct archive_manifest *m,
                         struct archive_snapshot_ref *ret_ref) {
-    struct pass *p = w->p;
+    struct scrub_run *p = w->p;
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     const struct paxos_mark at = reference_mark(p->reference);
     const struct btree_sums *sums = &p->reference_copy.sums;
@@ -127,9 +127,9 @@ static tc_err put_index(struct writing *w, const struct archive_manifest *m,
     return TC_OK;
 }
 
-static tc_err put_objects(struct pass *p, const struct archive_manifest *m,
+static tc_err put_objects(struct scrub_run *p, const struct archive_manifest *m,
                           struct archive_snapshot_ref *ret_ref) {
-    struct writing w = {.p = p};
+    struct snapshot_writer w = {.p = p};
     tc_err err = put_parts(&w);
     if (err == TC_OK)
         err = put_index(&w, m, ret_ref);
@@ -144,12 +144,12 @@ static tc_err put_objects(struct pass *p, const struct archive_manifest *m,
 
 /* Add the snapshot to the manifest, retrying if the archiver updates the manifest concurrently. On
  * return, m is the newest manifest. */
-static tc_err name_snapshot(struct pass *p, const struct archive_snapshot_ref *ref,
-                            struct archive_manifest *m) {
+static tc_err add_to_manifest(struct scrub_run *p, const struct archive_snapshot_ref *ref,
+                              struct archive_manifest *m) {
     tc_err err = TC_EEXISTS;
     for (int tries = 0; err == TC_EEXISTS && tries < TRIES_MAX; tries++) {
         archive_manifest_deinit(m);
-        TC_TRY(pass__archive_log(p, p->group_id, m));
+        TC_TRY(scrub__load_manifest(p, p->group_id, m));
         if (archive_trim_is_waste(m, &(struct archive_waste){.first = ref->index, .parts = 1}))
             return TC_ESTALE; /* another scrubber has marked the unfinished snapshot as garbage */
         TC_TRY(archive_manifest_add_snapshot(m, ref));
@@ -162,50 +162,51 @@ static tc_err name_snapshot(struct pass *p, const struct archive_snapshot_ref *r
 /* ---- choosing the source */
 
 /* Store the reference of `source` as a snapshot, and record it in p's result. */
-static tc_err store_snapshot(struct pass *p, struct pass *source, struct archive_manifest *m) {
+static tc_err store_snapshot(struct scrub_run *p, struct scrub_run *source,
+                             struct archive_manifest *m) {
     struct archive_snapshot_ref ref;
     TC_TRY(put_objects(source, m, &ref));
-    TC_TRY(name_snapshot(source, &ref, m));
-    pass__archive_tell(p, m);
+    TC_TRY(add_to_manifest(source, &ref, m));
+    scrub__report_archive(p, m);
     p->out->archive->written_bytes = ref.bytes;
     return TC_OK;
 }
 
-static tc_err snapshot_reference(struct pass *p, struct archive_manifest *m) {
-    TC_TRY(pass__archive_log(p, p->group_id, m));
-    pass__archive_tell(p, m);
+static tc_err snapshot_reference(struct scrub_run *p, struct archive_manifest *m) {
+    TC_TRY(scrub__load_manifest(p, p->group_id, m));
+    scrub__report_archive(p, m);
     return is_due(p, m) ? store_snapshot(p, p, m) : TC_OK;
 }
 
 /* Without this snapshot, every later restore point would depend on what the archive has lost. */
-static tc_err snapshot_replicas(struct pass *p, struct archive_manifest *m) {
-    struct pass *copy = NULL;
-    TC_TRY(pass__archive_log(p, p->group_id, m));
-    tc_err err = pass__replica_copy(p, m, &copy);
+static tc_err snapshot_replicas(struct scrub_run *p, struct archive_manifest *m) {
+    struct scrub_run *copy = NULL;
+    TC_TRY(scrub__load_manifest(p, p->group_id, m));
+    tc_err err = scrub__copy_replica(p, m, &copy);
     if (err != TC_OK) {
         char why[128];
         (void)snprintf(why, sizeof why, "failed to take a snapshot from the replicas: %s",
                        tc_err_text(err));
         if (err != TC_ECLOSED)
-            pass__archive_tell_problem(p, why);
+            scrub__report_archive_problem(p, why);
         return err;
     }
     TC_PROBE("scrubber: a snapshot was taken from the replicas");
     err = reference_is_sealed(copy->reference) ? TC_OK : store_snapshot(p, copy, m);
-    reference_free(pass__end(copy));
+    reference_free(scrub__run_end(copy));
     return err;
 }
 
-void pass__snapshot(struct pass *p) {
+void scrub__write_snapshot(struct scrub_run *p) {
     struct archive_manifest m = {0};
     tc_err err = TC_OK;
-    if (p->env->snapshot_bytes == 0 || !pass__is_clean(p, "vectors"))
+    if (p->env->snapshot_bytes == 0 || !scrub__is_clean(p, "vectors"))
         return;
     if (p->reference == NULL && (p->archive_findings > 0 || p->lacks_beginning))
         err = snapshot_replicas(p, &m);
-    else if (p->reference && !reference_is_sealed(p->reference) && pass__is_clean(p, "reference"))
+    else if (p->reference && !reference_is_sealed(p->reference) && scrub__is_clean(p, "reference"))
         err = snapshot_reference(p, &m);
     if (err != TC_OK && err != TC_ECLOSED)
-        pass__archive_tell_problem(p, objstore_why(p->env->store, err));
+        scrub__report_archive_problem(p, objstore_why(p->env->store, err));
     archive_manifest_deinit(&m);
 }

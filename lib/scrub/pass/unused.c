@@ -74,7 +74,7 @@ struct listing {
     char last[OBJSTORE_KEY_BYTES_MAX + 1];
 };
 
-static void note_key(void *user, const char *key, uint64_t size_bytes) {
+static void add_listed_key(void *user, const char *key, uint64_t size_bytes) {
     struct listing *l = user;
     (void)size_bytes;
     tc_buf_append(l->keys, key, strlen(key) + 1);
@@ -85,6 +85,6 @@ tc_err unused_list_keys(struct objstore *store, const char *prefix, struct tc_bu
     struct listing l = {.keys = ret_keys};
     char after[sizeof l.last] = "";
     for (bool more = true; more; memcpy(after, l.last, sizeof after))
-        TC_TRY(objstore_list(store, prefix, after[0] ? after : NULL, note_key, &l, &more));
+        TC_TRY(objstore_list(store, prefix, after[0] ? after : NULL, add_listed_key, &l, &more));
     return TC_OK;
 }

@@ -6,7 +6,7 @@
 
 enum {
     DIRTY_BYTES = 64 << 20,
-    ASK_ITEMS = 1000, /* items between two calls of config.go_on */
+    CANCEL_CHECK_ITEMS = 1000, /* items between two calls of config.may_continue */
 };
 
 #define MARK        'm'
@@ -15,15 +15,16 @@ enum {
 
 /* ---- the scratch tree */
 
-static struct tc_slice own_key(struct changes *c, char kind, struct tc_slice key) {
+static struct tc_slice scratch_key(struct changes *c, char kind, struct tc_slice key) {
     tc_buf_clear(&c->key);
     tc_buf_append_u8(&c->key, (uint8_t)kind);
     tc_buf_append_slice(&c->key, key);
     return tc_buf_slice(&c->key);
 }
 
-static tc_err put(struct changes *c, char kind, struct tc_slice key, struct tc_slice value) {
-    const struct tc_slice own = own_key(c, kind, key);
+static tc_err put_scratch(struct changes *c, char kind, struct tc_slice key,
+                          struct tc_slice value) {
+    const struct tc_slice own = scratch_key(c, kind, key);
     tc_err err = btree_put(c->tree, own, value);
     if (err != TC_EBUSY)
         return err;
@@ -33,7 +34,7 @@ static tc_err put(struct changes *c, char kind, struct tc_slice key, struct tc_s
 
 static tc_err find_mark(struct changes *c, struct tc_slice key, struct changes_mark *ret) {
     struct tc_slice value;
-    TC_TRY(btree_get(c->tree, own_key(c, MARK, key), &value));
+    TC_TRY(btree_get(c->tree, scratch_key(c, MARK, key), &value));
     if (value.len != sizeof *ret)
         return TC_ECORRUPT;
     memcpy(ret, value.data, sizeof *ret);
@@ -55,7 +56,7 @@ tc_err changes__mark(struct changes *c, struct tc_slice key, const struct change
     }
     if (mark->locked_us)
         m.locked_us = mark->locked_us;
-    return put(c, MARK, key, tc_slice(&m, sizeof m));
+    return put_scratch(c, MARK, key, tc_slice(&m, sizeof m));
 }
 
 static tc_err open_tree(struct changes *c) {
@@ -87,9 +88,10 @@ struct walk {
     uint64_t count;
 };
 
-static tc_err go_on(struct walk *w) {
+static tc_err may_continue(struct walk *w) {
     const struct changes_config *config = &w->c->config;
-    return ++w->count % ASK_ITEMS || config->go_on(config->user) ? TC_OK : TC_ECLOSED;
+    return ++w->count % CANCEL_CHECK_ITEMS || config->may_continue(config->user) ? TC_OK
+                                                                                 : TC_ECLOSED;
 }
 
 /* The transaction may have been decided in the period even if its item has not been written yet. */
@@ -101,10 +103,10 @@ static tc_err mark_locked(void *user, struct tc_slice key) {
 static tc_err keep_old(void *user, struct tc_slice key, struct tc_slice item) {
     struct walk *w = user;
     struct changes_mark m;
-    TC_TRY(go_on(w));
+    TC_TRY(may_continue(w));
     tc_err err = find_mark(w->c, key, &m);
     if (err == TC_OK)
-        err = put(w->c, OLD, key, item);
+        err = put_scratch(w->c, OLD, key, item);
     return err == TC_ENOTFOUND ? TC_OK : err;
 }
 
@@ -114,7 +116,7 @@ static tc_err keep_alternative(void *user, struct tc_slice key, struct tc_slice 
     struct tc_buf value = {0};
     tc_buf_append_u8(&value, 0); /* so that the value of an absent item is not empty */
     tc_buf_append_slice(&value, item);
-    tc_err err = put(w->c, ALTERNATIVE, key, tc_buf_slice(&value));
+    tc_err err = put_scratch(w->c, ALTERNATIVE, key, tc_buf_slice(&value));
     tc_buf_deinit(&value);
     return err;
 }
@@ -122,8 +124,8 @@ static tc_err keep_alternative(void *user, struct tc_slice key, struct tc_slice 
 /* Return the time of the change. Use the log's time if the log wrote this version of the item, or
  * else the time of the transaction's lock. A lock from before the period was decided during it, so
  * use the start of the period. */
-static uint64_t time_of(const struct changes *c, const struct changes_mark *m, struct tc_slice key,
-                        struct tc_slice item) {
+static uint64_t change_time_us(const struct changes *c, const struct changes_mark *m,
+                               struct tc_slice key, struct tc_slice item) {
     if (m->written_us && m->hash == changes__hash(key, item))
         return m->written_us;
     if (m->locked_us)
@@ -132,9 +134,9 @@ static uint64_t time_of(const struct changes *c, const struct changes_mark *m, s
 }
 
 /* List an item that is equal at both times if the export that this one continues may differ. */
-static tc_err tell_if_ambiguous(struct changes *c, struct tc_slice key, struct change *change) {
+static tc_err report_if_ambiguous(struct changes *c, struct tc_slice key, struct change *change) {
     struct tc_slice other;
-    tc_err err = btree_get(c->tree, own_key(c, ALTERNATIVE, key), &other);
+    tc_err err = btree_get(c->tree, scratch_key(c, ALTERNATIVE, key), &other);
     if (err != TC_OK)
         return err == TC_ENOTFOUND ? TC_OK : err;
     if (other.len == 0)
@@ -145,10 +147,10 @@ static tc_err tell_if_ambiguous(struct changes *c, struct tc_slice key, struct c
     return tc_slice_eq(other, change->item) ? TC_OK : c->config.visit(c->config.user, change);
 }
 
-static tc_err tell(struct changes *c, const struct changes_mark *m, struct tc_slice key,
-                   struct tc_slice item) {
-    struct change change = {.item = item, .written_us = time_of(c, m, key, item)};
-    tc_err err = btree_get(c->tree, own_key(c, OLD, key), &change.old);
+static tc_err report_change(struct changes *c, const struct changes_mark *m, struct tc_slice key,
+                            struct tc_slice item) {
+    struct change change = {.item = item, .written_us = change_time_us(c, m, key, item)};
+    tc_err err = btree_get(c->tree, scratch_key(c, OLD, key), &change.old);
     if (err != TC_OK && err != TC_ENOTFOUND)
         return err;
     if (err == TC_ENOTFOUND)
@@ -156,23 +158,23 @@ static tc_err tell(struct changes *c, const struct changes_mark *m, struct tc_sl
     change.keyed = item.len > 0 ? item : change.old;
     if (!tc_slice_eq(change.old, item))
         return c->config.visit(c->config.user, &change);
-    return m->written_us ? tell_if_ambiguous(c, key, &change) : TC_OK;
+    return m->written_us ? report_if_ambiguous(c, key, &change) : TC_OK;
 }
 
-static tc_err tell_new(void *user, struct tc_slice key, struct tc_slice item) {
+static tc_err report_new_item(void *user, struct tc_slice key, struct tc_slice item) {
     struct walk *w = user;
     struct changes_mark m;
-    TC_TRY(go_on(w));
+    TC_TRY(may_continue(w));
     tc_err err = find_mark(w->c, key, &m);
     if (err == TC_OK)
-        err = tell(w->c, &m, key, item);
+        err = report_change(w->c, &m, key, item);
     if (err == TC_OK)
         /* The marks that remain belong to deleted items. */
-        err = btree_delete(w->c->tree, own_key(w->c, MARK, key));
+        err = btree_delete(w->c->tree, scratch_key(w->c, MARK, key));
     return err == TC_ENOTFOUND ? TC_OK : err;
 }
 
-static tc_err tell_deleted(struct changes *c) {
+static tc_err report_deleted_items(struct changes *c) {
     struct walk w = {.c = c};
     struct btree_cursor at;
     struct changes_mark m;
@@ -182,11 +184,11 @@ static tc_err tell_deleted(struct changes *c) {
     while (err == TC_OK && at.key.data[0] == MARK) {
         tc_buf_clear(&key);
         tc_buf_append_slice(&key, tc_slice_from(tc_buf_slice(&at.key), 1));
-        err = go_on(&w);
+        err = may_continue(&w);
         if (err == TC_OK)
             err = find_mark(c, tc_buf_slice(&key), &m);
         if (err == TC_OK)
-            err = tell(c, &m, tc_buf_slice(&key), TC_SLICE_EMPTY);
+            err = report_change(c, &m, tc_buf_slice(&key), TC_SLICE_EMPTY);
         if (err == TC_OK)
             err = btree_cursor_next(&at);
     }
@@ -200,34 +202,34 @@ static tc_err tell_deleted(struct changes *c) {
 /* Read the log first, so that only old items that may have changed need to be stored. */
 static tc_err read_before(struct changes *c) {
     const struct changes_config *config = &c->config;
-    struct past *past = NULL;
+    struct restore_history *history = NULL;
     struct walk w = {.c = c};
-    TC_TRY(past_open(config->env, config->nodes, config->from_ms, &past, c->why));
-    const Tercet__Pb__TableDescriptor *d = past_table(past, config->table_id);
+    TC_TRY(past_open(config->env, config->nodes, config->from_ms, &history, c->why));
+    const Tercet__Pb__TableDescriptor *d = restore_history_table(history, config->table_id);
     tc_err err = d ? changes__read_log(c, d) : TC_OK;
-    past_watch_locks(past, mark_locked, &w);
-    past_watch_alternatives(past, keep_alternative, &w);
+    restore_history_watch_locks(history, mark_locked, &w);
+    restore_history_watch_alternatives(history, keep_alternative, &w);
     if (err == TC_OK)
-        err = past_items(past, config->table_id, keep_old, &w, c->why);
-    past_close(past);
+        err = past_items(history, config->table_id, keep_old, &w, c->why);
+    past_close(history);
     return err;
 }
 
 tc_err changes_between(const struct changes_config *config, struct tc_buf *ret_why) {
     struct changes c = {.config = *config, .why = ret_why};
     struct walk w = {.c = &c};
-    struct past *past = NULL;
+    struct restore_history *history = NULL;
     /* Open the later point first, because the archive may not have reached it yet. */
-    tc_err err = past_open(config->env, config->nodes, config->to_ms, &past, ret_why);
+    tc_err err = past_open(config->env, config->nodes, config->to_ms, &history, ret_why);
     if (err == TC_OK)
         err = open_tree(&c);
     if (err == TC_OK)
         err = read_before(&c);
     if (err == TC_OK)
-        err = past_items(past, config->table_id, tell_new, &w, ret_why);
+        err = past_items(history, config->table_id, report_new_item, &w, ret_why);
     if (err == TC_OK)
-        err = tell_deleted(&c);
-    past_close(past);
+        err = report_deleted_items(&c);
+    past_close(history);
     close_tree(&c);
     tc_buf_deinit(&c.key);
     return err;

@@ -31,7 +31,7 @@ struct changes_config {
     uint64_t from_ms; /* both times mean the end of that millisecond, as in past_open */
     uint64_t to_ms;
     changes_visit *visit;
-    bool (*go_on)(void *user); /* called often; false aborts the walk with TC_ECLOSED */
+    bool (*may_continue)(void *user); /* called often; false aborts the walk with TC_ECLOSED */
     void *user;
 };
 

@@ -55,7 +55,7 @@ static tc_err mark_lock(struct log *l, struct tc_slice key, struct tc_slice valu
                : TC_OK;
 }
 
-static tc_err take_write(struct log *l, struct tc_slice body) {
+static tc_err mark_write(struct log *l, struct tc_slice body) {
     struct entry_write w;
     struct entry_mutation m;
     TC_TRY(entry_write_decode(body, &w));
@@ -74,13 +74,13 @@ static tc_err take_write(struct log *l, struct tc_slice body) {
     return TC_OK;
 }
 
-static tc_err take_entry(struct log *l, const struct archive_entry *e) {
+static tc_err process_entry(struct log *l, const struct archive_entry *e) {
     struct entry_split split;
     struct entry_merge merge;
     struct entry_seal seal;
     switch (e->type) {
     case PAXOS_WRITE:
-        return take_write(l, e->body);
+        return mark_write(l, e->body);
     case PAXOS_SPLIT:
         TC_TRY(entry_split_decode(e->body, &split));
         return add_groups(l, split.group_ids, 2);
@@ -117,7 +117,7 @@ static tc_err read_segment(struct log *l, const struct archive_manifest *m,
     TC_TRY(load_segment(l, m, ref, &s));
     l->ends = ref->last_ms > l->c->config.to_ms;
     while (!l->over && archive_entry_next(&s.entries, &e))
-        TC_TRY(take_entry(l, &e));
+        TC_TRY(process_entry(l, &e));
     return TC_OK;
 }
 
@@ -132,7 +132,7 @@ static size_t first_segment(const struct archive_manifest *m, uint64_t from_ms) 
 
 /* Return true if no write of the period is missing before segment `at`. A trimmed gap is harmless
  * if a snapshot from before the period covers it. */
-static bool follows(const struct archive_manifest *m, size_t at, uint64_t from_ms) {
+static bool follows_without_gap(const struct archive_manifest *m, size_t at, uint64_t from_ms) {
     const struct archive_segment_ref *s = &m->segments[at];
     bool covered = at == 0 || s->first == m->segments[at - 1].last + 1;
     for (size_t i = 0; i < m->snapshot_count && !covered; i++)
@@ -145,9 +145,9 @@ static tc_err read_segments(struct log *l, const struct archive_manifest *m) {
     size_t first = first_segment(m, config->from_ms);
     l->over = false;
     for (size_t i = first; i < m->segment_count && !l->over; i++) {
-        if (i > first && !follows(m, i, config->from_ms))
+        if (i > first && !follows_without_gap(m, i, config->from_ms))
             return TC_ECORRUPT;
-        if (!config->go_on(config->user))
+        if (!config->may_continue(config->user))
             return TC_ECLOSED;
         TC_TRY(read_segment(l, m, &m->segments[i]));
     }
@@ -168,7 +168,7 @@ static tc_err read_group(struct log *l, uint64_t group_id) {
 }
 
 tc_err changes__read_log(struct changes *c, const Tercet__Pb__TableDescriptor *d) {
-    TC_TRY(past_reach(c->config.env, c->config.nodes, c->config.to_ms, d, c->why));
+    TC_TRY(restore_history_wait(c->config.env, c->config.nodes, c->config.to_ms, d, c->why));
     struct log *l = calloc(1, sizeof *l);
     TC_ASSERT(l != NULL);
     l->c = c;

@@ -50,30 +50,30 @@ static tc_err read_record(struct jobs *j, struct job_record *r, Tercet__Pb__Back
     return err;
 }
 
-tc_err jobs__open_source(struct jobs *j, const Tercet__Pb__TableSource *s, struct past **ret_past,
-                         struct tc_buf *ret_why) {
+tc_err jobs__open_source(struct jobs *j, const Tercet__Pb__TableSource *s,
+                         struct restore_history **ret_history, struct tc_buf *ret_why) {
     struct job_record r = {.kind = SYSTEM_KIND_BACKUP, .name = tc_slice_str(s->record)};
     Tercet__Pb__BackupRecord *b = NULL;
     if (s->kind != TERCET__PB__SOURCE_KIND__SOURCE_BACKUP)
-        return past_open(&j->env, &j->nodes, s->at_ms, ret_past, ret_why);
+        return past_open(&j->env, &j->nodes, s->at_ms, ret_history, ret_why);
     tc_err err = read_record(j, &r, &b);
     if (err == TC_ENOTFOUND)
         tc_buf_append_str(ret_why, "the backup has been deleted");
     TC_TRY(err);
-    err = past_open_backup(&j->env, &j->nodes, b, ret_past, ret_why);
+    err = restore_history_open_backup(&j->env, &j->nodes, b, ret_history, ret_why);
     tercet__pb__backup_record__free_unpacked(b, NULL);
     return err;
 }
 
 /* The result of a step, to be written to the backup's record. */
-struct finding {
+struct step_result {
     char *damage; /* empty: none */
     char *plan;   /* NULL: no new plan */
-    struct past_totals totals;
+    struct restore_history_totals totals;
 };
 
-static tc_err write_finding(struct jobs *j, struct job_record *r,
-                            const Tercet__Pb__BackupRecord *before, const struct finding *f) {
+static tc_err write_result(struct jobs *j, struct job_record *r,
+                           const Tercet__Pb__BackupRecord *before, const struct step_result *f) {
     Tercet__Pb__BackupRecord b = *before;
     b.damage = f->damage;
     bool creating = b.state == TERCET__PB__BACKUP_STATE__BACKUP_CREATING;
@@ -92,9 +92,9 @@ static tc_err write_finding(struct jobs *j, struct job_record *r,
 
 /* Retry if the scrubber has recorded a test restore during a long step. If the plan has changed
  * instead, another worker finished first, and this result is dropped. */
-static tc_err record_finding(struct jobs *j, struct job_record *r,
-                             const Tercet__Pb__BackupRecord *b, const struct finding *f) {
-    tc_err err = write_finding(j, r, b, f);
+static tc_err record_result(struct jobs *j, struct job_record *r, const Tercet__Pb__BackupRecord *b,
+                            const struct step_result *f) {
+    tc_err err = write_result(j, r, b, f);
     bool same = f->plan || f->damage[0];
     for (int tries = 1; err == TC_ESTALE && same && tries < WRITE_TRIES_MAX; tries++) {
         Tercet__Pb__BackupRecord *newer = NULL;
@@ -102,7 +102,7 @@ static tc_err record_finding(struct jobs *j, struct job_record *r,
             break;
         same = newer->state == b->state && strcmp(newer->plan, b->plan) == 0;
         if (same)
-            err = write_finding(j, r, newer, f);
+            err = write_result(j, r, newer, f);
         tercet__pb__backup_record__free_unpacked(newer, NULL);
     }
     return err;
@@ -113,23 +113,25 @@ static tc_err record_finding(struct jobs *j, struct job_record *r,
 static tc_err keep_lease(void *user, struct tc_slice key, struct tc_slice item) {
     (void)key;
     (void)item;
-    return jobs__go_on(user) ? TC_OK : TC_ECLOSED;
+    return jobs__may_continue(user) ? TC_OK : TC_ECLOSED;
 }
 
 static tc_err make_plan(struct jobs *j, const struct job_record *r,
-                        const Tercet__Pb__BackupRecord *b, struct finding *f, struct tc_buf *why) {
+                        const Tercet__Pb__BackupRecord *b, struct step_result *f,
+                        struct tc_buf *why) {
     Tercet__Pb__RestorePlan *plan = NULL;
-    TC_TRY(past_plan_backup(&j->env, &j->nodes, b, keep_lease, j, &plan, why));
-    f->totals = (struct past_totals){.items = plan->items, .checksum = plan->checksum};
+    TC_TRY(restore_history_plan_backup(&j->env, &j->nodes, b, keep_lease, j, &plan, why));
+    f->totals = (struct restore_history_totals){.items = plan->items, .checksum = plan->checksum};
     tc_err err = restore_plan_store(j->store, r->name, plan, f->plan);
     if (err != TC_OK)
         tc_buf_printf(why, "failed to store the restore plan: %s", objstore_why(j->store, err));
     restore_plan_free(plan);
-    return err == TC_OK || !past_is_damage(err) ? err : TC_EUNAVAILABLE;
+    return err == TC_OK || !restore_history_is_damage(err) ? err : TC_EUNAVAILABLE;
 }
 
 static tc_err run_step(struct jobs *j, const struct job_record *r,
-                       const Tercet__Pb__BackupRecord *b, struct finding *f, struct tc_buf *why) {
+                       const Tercet__Pb__BackupRecord *b, struct step_result *f,
+                       struct tc_buf *why) {
     if (j->store == NULL) {
         tc_buf_append_str(why, "no --archive is configured");
         return TC_EUNSUPPORTED;
@@ -137,26 +139,27 @@ static tc_err run_step(struct jobs *j, const struct job_record *r,
     if (b->state == TERCET__PB__BACKUP_STATE__BACKUP_AVAILABLE)
         return make_plan(j, r, b, f, why);
     f->plan = NULL;
-    return past_reach(&j->env, &j->nodes, b->at_ms, b->table, why);
+    return restore_history_wait(&j->env, &j->nodes, b->at_ms, b->table, why);
 }
 
-static void advance(struct jobs *j, struct job_record *r, const Tercet__Pb__BackupRecord *b) {
+static void advance_backup(struct jobs *j, struct job_record *r,
+                           const Tercet__Pb__BackupRecord *b) {
     char plan[OBJSTORE_KEY_BYTES_MAX + 1] = "", none[] = "";
-    struct finding f = {.damage = none, .plan = plan};
+    struct step_result f = {.damage = none, .plan = plan};
     struct tc_buf why = {0};
     tc_err err = run_step(j, r, b, &f, &why);
     if (why.len == 0)
         tc_buf_append_str(&why, tc_err_text(err));
     tc_buf_append_u8(&why, 0);
-    if (past_is_damage(err))
-        f = (struct finding){.damage = (char *)why.data};
+    if (restore_history_is_damage(err))
+        f = (struct step_result){.damage = (char *)why.data};
     if (err != TC_OK && f.damage[0] == 0) {
         if (err != TC_ECLOSED)
             DAEMON_WARN(j->config.log,
                         "backup step will be retried: step=%s table=%s backup=\"%s\" why=\"%s\"",
                         f.plan ? "plan" : "archive", b->table->name, b->name,
                         (const char *)why.data);
-    } else if (record_finding(j, r, b, &f) == TC_OK && f.damage[0]) {
+    } else if (record_result(j, r, b, &f) == TC_OK && f.damage[0]) {
         DAEMON_ERROR(j->config.log, "backup is damaged: table=%s backup=\"%s\" why=\"%s\"",
                      b->table->name, b->name, f.damage);
     }
@@ -164,7 +167,8 @@ static void advance(struct jobs *j, struct job_record *r, const Tercet__Pb__Back
 }
 
 /* Delete an expired backup, unless a restore from it is still in progress. */
-static void expire(struct jobs *j, const struct job_record *r, const Tercet__Pb__BackupRecord *b) {
+static void expire_backup(struct jobs *j, const struct job_record *r,
+                          const Tercet__Pb__BackupRecord *b) {
     struct tc_arena arena;
     struct catalog_records tables = {0};
     tc_arena_init(&arena, RECORDS_BYTES_MAX);
@@ -178,7 +182,7 @@ static void expire(struct jobs *j, const struct job_record *r, const Tercet__Pb_
 
 void jobs__backup(struct jobs *j, struct job_record *r, Tercet__Pb__BackupRecord *b) {
     if (has_expired(b, jobs__now_ms(j)))
-        expire(j, r, b);
+        expire_backup(j, r, b);
     else
-        advance(j, r, b);
+        advance_backup(j, r, b);
 }

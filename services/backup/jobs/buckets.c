@@ -17,7 +17,7 @@ static bool wait_to_retry(void *user, uint32_t delay_ms, const char *why) {
     struct jobs *j = user;
     DAEMON_WARN(j->config.log, "request to a bucket failed, retrying: delay_ms=%u why=\"%s\"",
                 delay_ms, why);
-    return bell_pause(j->bell, delay_ms); /* jobs__go_on would count the wait as progress */
+    return bell_pause(j->bell, delay_ms); /* jobs__may_continue would count the wait as progress */
 }
 
 /* ---- which buckets may be used */
@@ -34,7 +34,7 @@ bool jobs_check_buckets(const char *buckets, const char *allowed, struct tc_buf 
 }
 
 /* Append the path with symbolic links resolved, and a slash. Its last components need not exist. */
-static void resolve(const char *path, struct tc_buf *ret_path) {
+static void resolve_path(const char *path, struct tc_buf *ret_path) {
     char existing[PATH_MAX], real[PATH_MAX] = "";
     (void)snprintf(existing, sizeof existing, "%s%s", path[0] == '/' ? "" : "./", path);
     size_t start = path[0] == '/' ? 0 : 2;
@@ -51,12 +51,12 @@ static void resolve(const char *path, struct tc_buf *ret_path) {
 
 /* Normalize a location to text that ends with a slash, so that containment is a prefix test. The
  * endpoint of a URL is left out, because one server can have many names. */
-static void normalize(const char *location, struct tc_buf *ret_text) {
+static void normalize_location(const char *location, struct tc_buf *ret_text) {
     size_t len = strcspn(location, "?");
     if (strncmp(location, "s3://", 5) == 0)
         tc_buf_printf(ret_text, "%.*s%s", (int)len, location, location[len - 1] == '/' ? "" : "/");
     else
-        resolve(location, ret_text);
+        resolve_path(location, ret_text);
 }
 
 /* Find the archive's prefix within the bucket at `location`. The prefix is empty if the archive is
@@ -67,8 +67,8 @@ static bool find_archive(const char *archive_url, const char *location,
     ret_prefix[0] = 0;
     if (archive_url[0] == 0)
         return true;
-    normalize(archive_url + (strncmp(archive_url, "dir:", 4) == 0 ? 4 : 0), &archive);
-    normalize(location, &bucket);
+    normalize_location(archive_url + (strncmp(archive_url, "dir:", 4) == 0 ? 4 : 0), &archive);
+    normalize_location(location, &bucket);
     bool is_inside = tc_slice_has_prefix(tc_buf_slice(&bucket), tc_buf_slice(&archive));
     if (tc_slice_has_prefix(tc_buf_slice(&archive), tc_buf_slice(&bucket)))
         (void)snprintf(ret_prefix, TRANSFER_NAME_BYTES_MAX + 1, "%.*s",
@@ -96,16 +96,16 @@ static tc_err open_bucket(struct jobs *j, const char *location, bool create, con
     return TC_OK;
 }
 
-static tc_err deny(const char *bucket, const char *reason, const char **ret_code,
-                   struct tc_buf *ret_why) {
+static tc_err deny_access(const char *bucket, const char *reason, const char **ret_code,
+                          struct tc_buf *ret_why) {
     *ret_code = "S3AccessDenied";
     tc_buf_printf(ret_why, "Access to the bucket %s is denied: %s", bucket, reason);
     return TC_EAUTH;
 }
 
-tc_err jobs__bucket(struct jobs *j, const char *bucket, bool create,
-                    struct transfer_place **ret_place, const char **ret_code,
-                    struct tc_buf *ret_why) {
+tc_err jobs__open_bucket(struct jobs *j, const char *bucket, bool create,
+                         struct transfer_place **ret_place, const char **ret_code,
+                         struct tc_buf *ret_why) {
     const char *where = j->config.options->buckets;
     char path[TC_FS_PATH_MAX], reserved[TRANSFER_NAME_BYTES_MAX + 1];
     bool s3 = strncmp(where, "s3:", 3) == 0;
@@ -115,9 +115,10 @@ tc_err jobs__bucket(struct jobs *j, const char *bucket, bool create,
                          : snprintf(path, sizeof path, "%s/buckets/%s", j->config.dir, bucket);
     bool is_valid = transfer_is_bucket(bucket) && len > 0 && (size_t)len < sizeof path;
     if (is_valid && !transfer_bucket_list_has(j->config.options->allowed_buckets, bucket))
-        return deny(bucket, "the operator has not listed it in allowed-buckets", ret_code, ret_why);
+        return deny_access(bucket, "the operator has not listed it in allowed-buckets", ret_code,
+                           ret_why);
     if (is_valid && !find_archive(j->config.options->archive, path, reserved))
-        return deny(bucket, "it is reserved for the cluster's archive", ret_code, ret_why);
+        return deny_access(bucket, "it is reserved for the cluster's archive", ret_code, ret_why);
     tc_err err = is_valid ? open_bucket(j, path, create, reserved, ret_place) : TC_EINVAL;
     if (err == TC_EAUTH || (s3 && err == TC_EINVAL))
         *ret_code = "S3AccessDenied";

@@ -39,14 +39,14 @@ tc_err draft_resume(const struct draft *d, const Tercet__Pb__ExportRecord *e,
     return err;
 }
 
-struct cleaning {
+struct cleanup {
     const struct draft *draft;
     struct tc_slice listed;
     struct tc_buf names; /* names to remove, each terminated by a zero byte */
 };
 
-static void collect(void *user, const char *name, uint64_t size_bytes) {
-    struct cleaning *c = user;
+static void collect_obsolete(void *user, const char *name, uint64_t size_bytes) {
+    struct cleanup *c = user;
     size_t dir_len = strlen(c->draft->dir);
     (void)size_bytes;
     if (strncmp(name, c->draft->dir, dir_len) != 0)
@@ -59,8 +59,8 @@ static void collect(void *user, const char *name, uint64_t size_bytes) {
 }
 
 void draft_clean(const struct draft *d, const struct transfer_export *out) {
-    struct cleaning c = {.draft = d, .listed = transfer_export_files(out)};
-    TC_IGNORE(transfer_place_list(d->place, d->dir, collect, &c));
+    struct cleanup c = {.draft = d, .listed = transfer_export_files(out)};
+    TC_IGNORE(transfer_place_list(d->place, d->dir, collect_obsolete, &c));
     for (size_t at = 0; at < c.names.len; at += strlen((const char *)c.names.data + at) + 1)
         TC_IGNORE(transfer_place_remove(d->place, (const char *)c.names.data + at));
     tc_buf_deinit(&c.names);

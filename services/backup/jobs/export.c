@@ -13,7 +13,7 @@
 #define GZIP_LEVEL 1 /* a third of the default level's time, for files a tenth larger */
 #define ARN        "arn:aws:dynamodb:%s:000000000000:table/%s"
 
-struct exporting {
+struct export_job {
     struct jobs *jobs;
     struct job_record *record;
     Tercet__Pb__ExportRecord *e;
@@ -26,7 +26,7 @@ struct exporting {
     struct tc_buf keys; /* primary key of the changed item */
 };
 
-static tc_err note_place(struct exporting *x, tc_err err) {
+static tc_err classify_bucket_error(struct export_job *x, tc_err err) {
     if (err == TC_OK)
         return TC_OK;
     tc_buf_append_str(&x->why, transfer_place_why(x->place, err));
@@ -38,20 +38,21 @@ static tc_err note_place(struct exporting *x, tc_err err) {
     return err;
 }
 
-static tc_err add(struct exporting *x, const struct transfer_record *r) {
+static tc_err add_record(struct export_job *x, const struct transfer_record *r) {
     transfer_export_add(x->out, r);
     if (!transfer_export_is_full(x->out))
         return TC_OK;
-    return jobs__go_on(x->jobs) ? note_place(x, transfer_export_flush(x->out)) : TC_ECLOSED;
+    return jobs__may_continue(x->jobs) ? classify_bucket_error(x, transfer_export_flush(x->out))
+                                       : TC_ECLOSED;
 }
 
 static tc_err add_item(void *user, struct tc_slice key, struct tc_slice item) {
     (void)key;
-    return add(user, &(struct transfer_record){.item = item});
+    return add_record(user, &(struct transfer_record){.item = item});
 }
 
 /* Store the item's primary key attributes in x->keys, encoded as an item. */
-static tc_err find_keys(struct exporting *x, struct tc_slice item) {
+static tc_err find_keys(struct export_job *x, struct tc_slice item) {
     const Tercet__Pb__TableDescriptor *d = x->e->table;
     struct item_value v;
     x->key_builder.count = 0;
@@ -66,16 +67,17 @@ static tc_err find_keys(struct exporting *x, struct tc_slice item) {
 }
 
 static tc_err add_change(void *user, const struct change *c) {
-    struct exporting *x = user;
+    struct export_job *x = user;
     TC_TRY(find_keys(x, c->keyed));
-    return add(x, &(struct transfer_record){.is_change = true,
-                                            .item = c->item,
-                                            .keys = tc_buf_slice(&x->keys),
-                                            .old = x->e->old_images ? c->old : TC_SLICE_EMPTY,
-                                            .written_us = c->written_us});
+    return add_record(x,
+                      &(struct transfer_record){.is_change = true,
+                                                .item = c->item,
+                                                .keys = tc_buf_slice(&x->keys),
+                                                .old = x->e->old_images ? c->old : TC_SLICE_EMPTY,
+                                                .written_us = c->written_us});
 }
 
-static tc_err finish(struct exporting *x, const char *id) {
+static tc_err write_manifests(struct export_job *x, const char *id) {
     const Tercet__Pb__ExportRecord *e = x->e;
     char table_arn[512], export_arn[640], manifest[TRANSFER_NAME_BYTES_MAX];
     (void)snprintf(table_arn, sizeof table_arn, ARN, e->region, e->table->name);
@@ -93,7 +95,7 @@ static tc_err finish(struct exporting *x, const char *id) {
                                  .prefix = tc_slice_str(e->prefix),
                                  .sse_algorithm = tc_slice_str(e->sse_algorithm),
                                  .sse_kms_key = tc_slice_str(e->sse_kms_key)};
-    TC_TRY(note_place(x, transfer_export_finish(x->out, &s)));
+    TC_TRY(classify_bucket_error(x, transfer_export_finish(x->out, &s)));
     (void)snprintf(manifest, sizeof manifest, "%s%s" TRANSFER_FOLDER "%s/" TRANSFER_SUMMARY,
                    e->prefix, e->prefix[0] ? "/" : "", id);
     x->e->manifest = strdup(manifest);
@@ -102,48 +104,48 @@ static tc_err finish(struct exporting *x, const char *id) {
     return TC_OK;
 }
 
-static bool go_on(void *user) {
-    const struct exporting *x = user;
-    return jobs__go_on(x->jobs);
+static bool may_continue(void *user) {
+    const struct export_job *x = user;
+    return jobs__may_continue(x->jobs);
 }
 
-static tc_err write_changes(struct exporting *x) {
+static tc_err write_changes(struct export_job *x) {
     const struct changes_config config = {.env = &x->jobs->env,
                                           .nodes = &x->jobs->nodes,
                                           .table_id = x->e->table->table_id,
                                           .from_ms = x->e->from_ms,
                                           .to_ms = x->e->at_ms,
                                           .visit = add_change,
-                                          .go_on = go_on,
+                                          .may_continue = may_continue,
                                           .user = x};
     return changes_between(&config, &x->why);
 }
 
-static tc_err write_items(struct exporting *x) {
-    struct past *past = NULL;
-    tc_err err = past_open(&x->jobs->env, &x->jobs->nodes, x->e->at_ms, &past, &x->why);
+static tc_err write_items(struct export_job *x) {
+    struct restore_history *history = NULL;
+    tc_err err = past_open(&x->jobs->env, &x->jobs->nodes, x->e->at_ms, &history, &x->why);
     if (err == TC_OK)
-        err = past_items(past, x->e->table->table_id, add_item, x, &x->why);
-    past_close(past);
+        err = past_items(history, x->e->table->table_id, add_item, x, &x->why);
+    past_close(history);
     return err;
 }
 
 /* Write the data files and commit their list. */
-static tc_err write_data(struct exporting *x) {
+static tc_err write_data(struct export_job *x) {
     Tercet__Pb__ExportRecord *e = x->e;
-    TC_TRY(note_place(x, transfer_export_begin(x->out)));
+    TC_TRY(classify_bucket_error(x, transfer_export_begin(x->out)));
     TC_TRY(e->from_ms ? write_changes(x) : write_items(x));
-    if (!jobs__go_on(x->jobs))
+    if (!jobs__may_continue(x->jobs))
         return TC_ECLOSED;
-    TC_TRY(note_place(x, transfer_export_flush(x->out)));
-    TC_TRY(note_place(x, draft_save(&x->draft, x->record->version, x->out)));
+    TC_TRY(classify_bucket_error(x, transfer_export_flush(x->out)));
+    TC_TRY(classify_bucket_error(x, draft_save(&x->draft, x->record->version, x->out)));
     e->draft = x->record->version;
     e->draft_ms = jobs__now_ms(x->jobs);
     e->bytes = transfer_export_billed_bytes(x->out, /* gathered= */ true);
     return jobs__write(x->jobs, x->record, &e->base) == TC_OK ? TC_OK : TC_ECLOSED;
 }
 
-static tc_err write_all(struct exporting *x, const char *id) {
+static tc_err write_export(struct export_job *x, const char *id) {
     char folder[TRANSFER_NAME_BYTES_MAX];
     const char *prefix = x->e->prefix;
     (void)snprintf(folder, sizeof folder, "%s%s", prefix, prefix[0] ? "/" : "");
@@ -162,11 +164,11 @@ static tc_err write_all(struct exporting *x, const char *id) {
     x->out = transfer_export_new(&config);
     draft_init(&x->draft, x->place, prefix, id);
     tc_err err = draft_resume(&x->draft, x->e, x->out);
-    TC_TRY(err == TC_ENOTFOUND ? write_data(x) : note_place(x, err));
-    return finish(x, id);
+    TC_TRY(err == TC_ENOTFOUND ? write_data(x) : classify_bucket_error(x, err));
+    return write_manifests(x, id);
 }
 
-static void end(struct exporting *x, tc_err err) {
+static void record_outcome(struct export_job *x, tc_err err) {
     Tercet__Pb__ExportRecord *e = x->e;
     tc_buf_append_u8(&x->why, 0);
     e->state = err == TC_OK ? TERCET__PB__JOB_STATE__JOB_DONE : TERCET__PB__JOB_STATE__JOB_FAILED;
@@ -187,29 +189,29 @@ static void end(struct exporting *x, tc_err err) {
 
 /* Return true if the job should be retried: storage nodes, the archive, the bucket and the scratch
  * disk may all recover. */
-static bool may_pass(tc_err err, const char *code) {
+static bool is_transient(tc_err err, const char *code) {
     const enum tc_err_class class = tc_err_class(err);
     return code[0] == 0 && err != TC_OK && err != TC_ECLOSED &&
            (class == TC_CLASS_RETRY || class == TC_CLASS_UNKNOWN || err == TC_EIO);
 }
 
 void jobs__export(struct jobs *j, struct job_record *r, Tercet__Pb__ExportRecord *e) {
-    struct exporting x = {.jobs = j, .record = r, .e = e, .code = ""};
+    struct export_job x = {.jobs = j, .record = r, .e = e, .code = ""};
     char id[TRANSFER_ID_BYTES];
     (void)snprintf(id, sizeof id, "%.*s", TC_SLICE_ARGS(r->name));
-    tc_err err = jobs__bucket(j, e->bucket, /* create= */ true, &x.place, &x.code, &x.why);
+    tc_err err = jobs__open_bucket(j, e->bucket, /* create= */ true, &x.place, &x.code, &x.why);
     if (err == TC_OK) {
         x.code = "";
-        err = write_all(&x, id);
+        err = write_export(&x, id);
     }
-    if (may_pass(err, x.code)) {
+    if (is_transient(err, x.code)) {
         DAEMON_WARN(
             j->config.log, "export will be retried: table=%s why=\"%.*s\"", e->table->name,
             TC_SLICE_ARGS(x.why.len ? tc_buf_slice(&x.why) : tc_slice_str(tc_err_text(err))));
     } else if (err != TC_ECLOSED) {
         if (x.code[0] == 0)
             x.code = "InternalError";
-        end(&x, err);
+        record_outcome(&x, err);
     }
     transfer_export_free(x.out);
     transfer_place_free(x.place);

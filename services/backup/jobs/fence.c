@@ -12,8 +12,8 @@ enum {
     CALL_MS = 10000,
 };
 
-static tc_err ask_ticket(struct jobs *j, const char *addr, uint64_t group_id,
-                         uint64_t *ret_ticket) {
+static tc_err request_ticket(struct jobs *j, const char *addr, uint64_t group_id,
+                             uint64_t *ret_ticket) {
     Tercet__Pb__FillRequest request = TERCET__PB__FILL_REQUEST__INIT;
     struct tc_buf packed = {0}, reply = {0};
     request.group_id = group_id;
@@ -49,6 +49,6 @@ static tc_err confirm_record(struct jobs *j) {
 
 tc_err jobs__fill_ticket(struct jobs *j, const char *addr, uint64_t group_id,
                          uint64_t *ret_ticket) {
-    TC_TRY(ask_ticket(j, addr, group_id, ret_ticket));
+    TC_TRY(request_ticket(j, addr, group_id, ret_ticket));
     return confirm_record(j);
 }

@@ -8,7 +8,7 @@ enum {
 };
 
 /* Return the lowest or highest applied index among the group's storage replicas that responded. */
-static uint64_t applied(const struct pass_nodes *nodes, uint64_t group_id, bool lowest) {
+static uint64_t applied_index(const struct pass_nodes *nodes, uint64_t group_id, bool lowest) {
     uint64_t found = lowest ? UINT64_MAX : 0;
     for (size_t i = 0; i < nodes->count; i++)
         for (size_t k = 0; nodes->node[i].info && k < nodes->node[i].info->n_replicas; k++) {
@@ -23,8 +23,8 @@ static uint64_t applied(const struct pass_nodes *nodes, uint64_t group_id, bool 
 static bool caught_up(const Tercet__Pb__TableDescriptor *d, const struct pass_nodes *loaded,
                       const struct pass_nodes *now) {
     for (size_t i = 0; i < d->n_group_ids; i++)
-        if (applied(now, d->group_ids[i], /* lowest= */ true) <
-            applied(loaded, d->group_ids[i], /* lowest= */ false))
+        if (applied_index(now, d->group_ids[i], /* lowest= */ true) <
+            applied_index(loaded, d->group_ids[i], /* lowest= */ false))
             return false;
     return true;
 }
@@ -32,7 +32,7 @@ static bool caught_up(const Tercet__Pb__TableDescriptor *d, const struct pass_no
 void jobs__await_followers(struct jobs *j, const Tercet__Pb__TableDescriptor *d) {
     struct pass_nodes loaded, now;
     pass_nodes_ask(&j->env, j->stores.addrs, j->stores.count, &loaded);
-    const char *addrs[PASS_NODES_MAX];
+    const char *addrs[SCRUB_NODES_MAX];
     size_t count = 0;
     for (size_t i = 0; i < loaded.count; i++)
         if (loaded.node[i].info) /* an unreachable node would delay every poll */

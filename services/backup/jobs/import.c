@@ -17,19 +17,19 @@ enum {
     ATTRIBUTES_MAX = 128, /* key attributes of the table and its indexes */
     HEADER_MAX = 4096,
     LOGGED_MAX = 100, /* invalid rows that are logged individually */
-    TOLD_MAX = 5,     /* invalid rows that the import's failure message lists */
-    TELL_MS = 5000,
+    LISTED_MAX = 5,   /* invalid rows that the import's failure message lists */
+    PROGRESS_INTERVAL_MS = 5000,
 };
 
 #define INVALID_ROWS      "ItemValidationError" /* the only failure that keeps the table */
 #define INVALID_ROWS_TEXT "Some of the items failed validation checks and were not imported"
 #define BAD_FILE          "InvalidInputFile" /* unreadable, or does not match its manifest */
 /* Incremental exports are rejected, because their files would be read in no particular order. */
-#define CHANGE                                                                                     \
+#define INCREMENTAL_ROW_TEXT                                                                       \
     "the row is a change from an incremental export; use `tercet import` to apply incremental "    \
     "exports to a table in order"
 
-struct importing {
+struct import_job {
     struct jobs *jobs;
     struct job_record *record;
     Tercet__Pb__ImportRecord *i;
@@ -42,15 +42,15 @@ struct importing {
     struct transfer_attribute attributes[ATTRIBUTES_MAX];
     size_t attribute_count;
     struct tc_slice *header;
-    uint64_t told_ms;
+    uint64_t reported_ms;
     const char *code; /* API code of a permanent failure; empty otherwise */
     struct tc_buf why;
     struct tc_buf bad; /* descriptions of the first invalid rows */
     struct tc_buf key;
 };
 
-static void add_attributes(struct importing *x, Tercet__Pb__KeyAttribute *const *keys, size_t count,
-                           bool of_table) {
+static void add_attributes(struct import_job *x, Tercet__Pb__KeyAttribute *const *keys,
+                           size_t count, bool of_table) {
     for (size_t i = 0; i < count && x->attribute_count < ATTRIBUTES_MAX; i++)
         x->attributes[x->attribute_count++] =
             (struct transfer_attribute){.name = tc_slice_str(keys[i]->name),
@@ -62,7 +62,7 @@ static void add_attributes(struct importing *x, Tercet__Pb__KeyAttribute *const 
                                                          : TRANSFER_KEY_RANGE};
 }
 
-static struct transfer_rows_config config_of(struct importing *x) {
+static struct transfer_rows_config config_of(struct import_job *x) {
     const Tercet__Pb__ImportRecord *i = x->i;
     add_attributes(x, x->table->keys, x->table->n_keys, /* of_table= */ true);
     for (size_t k = 0; k < x->table->n_indexes; k++) {
@@ -96,11 +96,12 @@ static void make_utf8(struct tc_buf *text) {
             text->data[i] = text->data[i] < 0x80 ? text->data[i] : '?';
 }
 
-static void note_bad(struct importing *x, const char *file, uint64_t line, const char *why) {
+static void report_invalid_row(struct import_job *x, const char *file, uint64_t line,
+                               const char *why) {
     struct tc_buf text = {0};
     tc_buf_printf(&text, "%s, line %" PRIu64 ": %s", file, line, why);
     make_utf8(&text);
-    if (x->i->errors < TOLD_MAX) {
+    if (x->i->errors < LISTED_MAX) {
         tc_buf_append_str(&x->bad, x->i->errors ? "; " : ": ");
         tc_buf_append_slice(&x->bad, tc_buf_slice(&text));
     }
@@ -113,17 +114,17 @@ static void note_bad(struct importing *x, const char *file, uint64_t line, const
     tc_buf_deinit(&text);
 }
 
-static tc_err tell(struct importing *x) {
+static tc_err report_progress(struct import_job *x) {
     uint64_t now_ms = jobs__now_ms(x->jobs);
-    if (now_ms < x->told_ms + TELL_MS)
+    if (now_ms < x->reported_ms + PROGRESS_INTERVAL_MS)
         return TC_OK;
-    x->told_ms = now_ms;
+    x->reported_ms = now_ms;
     x->i->taken_items = loader_count(x->loader);
     return jobs__write(x->jobs, x->record, &x->i->base);
 }
 
 /* The loader stores any item, so the keys of indexes are checked here, as they are for PutItem. */
-static bool fits_indexes(struct importing *x, const char *name, const struct transfer_row *row) {
+static bool fits_indexes(struct import_job *x, const char *name, const struct transfer_row *row) {
     struct index_fault fault;
     struct tc_buf text = {0};
     if (index_item_check(&x->schema, row->record.item, TC_SLICE_EMPTY, tc_buf_slice(&x->key),
@@ -131,13 +132,13 @@ static bool fits_indexes(struct importing *x, const char *name, const struct tra
         return true;
     index_fault_text(&fault, /* updated= */ false, &text);
     tc_buf_append_u8(&text, 0);
-    note_bad(x, name, row->line, (const char *)text.data);
+    report_invalid_row(x, name, row->line, (const char *)text.data);
     tc_buf_deinit(&text);
     return false;
 }
 
 /* A full or failing scratch disk can be repaired, so the job is retried. */
-static tc_err note_tally(struct importing *x, tc_err err) {
+static tc_err classify_tally_error(struct import_job *x, tc_err err) {
     if (err == TC_OK || err == TC_ECLOSED)
         return err;
     tc_buf_printf(&x->why, "cannot use scratch files in %s: %s", x->jobs->env.dir,
@@ -145,23 +146,24 @@ static tc_err note_tally(struct importing *x, tc_err err) {
     return TC_EUNAVAILABLE;
 }
 
-static tc_err take_row(struct importing *x, const char *name, const struct transfer_row *row) {
+static tc_err import_row(struct import_job *x, const char *name, const struct transfer_row *row) {
     const struct transfer_record *r = &row->record;
     if (r->is_change) {
-        note_bad(x, name, row->line, CHANGE);
+        report_invalid_row(x, name, row->line, INCREMENTAL_ROW_TEXT);
         return TC_OK;
     }
     tc_buf_clear(&x->key);
     TC_TRY(schema_key_of_item(x->table, r->item, &x->key));
     if (!fits_indexes(x, name, row))
         return TC_OK;
-    TC_TRY(note_tally(x, transfer_tally_put(x->tally, tc_buf_slice(&x->key), r->item)));
+    TC_TRY(classify_tally_error(x, transfer_tally_put(x->tally, tc_buf_slice(&x->key), r->item)));
     return loader_add(x->loader, tc_buf_slice(&x->key), r->item);
 }
 
 /* Classify a failure to find or read files, which x->why describes. A transient one gets no failure
  * code, and the job is retried. */
-static tc_err note_source(struct importing *x, tc_err err, const char *why, const char *code) {
+static tc_err classify_source_error(struct import_job *x, tc_err err, const char *why,
+                                    const char *code) {
     if (x->place->transient)
         return TC_EUNAVAILABLE;
     x->code = jobs__bucket_code(err, why, code);
@@ -169,13 +171,13 @@ static tc_err note_source(struct importing *x, tc_err err, const char *why, cons
 }
 
 /* Skipping the rest of a file would leave a table that lacks an unknown number of items. */
-static tc_err note_unreadable(struct importing *x, const char *name, uint64_t row_count, tc_err err,
-                              const char *why) {
+static tc_err report_unreadable(struct import_job *x, const char *name, uint64_t row_count,
+                                tc_err err, const char *why) {
     tc_buf_printf(&x->why, "%s cannot be read after %" PRIu64 " rows: %s", name, row_count, why);
-    return note_source(x, err, why, err == TC_ENOTFOUND ? "S3NoSuchKey" : BAD_FILE);
+    return classify_source_error(x, err, why, err == TC_ENOTFOUND ? "S3NoSuchKey" : BAD_FILE);
 }
 
-static tc_err read_rows(struct importing *x, const char *name, struct transfer_rows *rows,
+static tc_err read_rows(struct import_job *x, const char *name, struct transfer_rows *rows,
                         uint64_t *ret_count) {
     for (;;) {
         struct transfer_row row;
@@ -183,22 +185,22 @@ static tc_err read_rows(struct importing *x, const char *name, struct transfer_r
         if (err == TC_EEND)
             return TC_OK;
         if (err != TC_OK && !transfer_rows_go_on(err))
-            return note_unreadable(x, name, *ret_count, err, transfer_rows_why(rows));
+            return report_unreadable(x, name, *ret_count, err, transfer_rows_why(rows));
         ++*ret_count;
         x->i->read_items++;
         if (err == TC_OK)
-            TC_TRY(take_row(x, name, &row));
+            TC_TRY(import_row(x, name, &row));
         else
-            note_bad(x, name, row.line, transfer_rows_why(rows));
-        TC_TRY(tell(x));
+            report_invalid_row(x, name, row.line, transfer_rows_why(rows));
+        TC_TRY(report_progress(x));
     }
 }
 
-static tc_err read_file(struct importing *x, size_t k, const struct transfer_rows_config *config) {
+static tc_err read_file(struct import_job *x, size_t k, const struct transfer_rows_config *config) {
     const struct transfer_found_file *listed = &x->found.files[k];
     const char *name = transfer_found_name(&x->found, k);
     uint64_t count = 0;
-    if (!jobs__go_on(x->jobs))
+    if (!jobs__may_continue(x->jobs))
         return TC_ECLOSED;
     struct transfer_source *file = transfer_file_new(x->place, name, 0);
     transfer_file_expect_md5(file, listed->md5);
@@ -215,14 +217,14 @@ static tc_err read_file(struct importing *x, size_t k, const struct transfer_row
     return TC_ECORRUPT;
 }
 
-static tc_err find_files(struct importing *x) {
+static tc_err find_files(struct import_job *x) {
     struct transfer_found *f = &x->found;
     tc_err err = transfer_find(x->place, x->i->prefix, f);
     if (err == TC_ENOTFOUND && x->i->prefix[0] == 0 && !f->has_manifest)
         return TC_OK; /* an empty bucket gives an empty table; an unmatched prefix is an error */
     if (err != TC_OK) {
         tc_buf_append_str(&x->why, f->why[0] ? f->why : transfer_place_why(x->place, err));
-        return note_source(x, err, f->why, err == TC_ECORRUPT ? BAD_FILE : "S3NoSuchKey");
+        return classify_source_error(x, err, f->why, err == TC_ECORRUPT ? BAD_FILE : "S3NoSuchKey");
     }
     if (!f->unfinished)
         return TC_OK;
@@ -233,11 +235,11 @@ static tc_err find_files(struct importing *x) {
     return TC_EINVAL;
 }
 
-static bool go_on(void *user) {
-    return jobs__go_on(user);
+static bool may_continue(void *user) {
+    return jobs__may_continue(user);
 }
 
-static tc_err read_all(struct importing *x) {
+static tc_err import_files(struct import_job *x) {
     const struct transfer_rows_config config = config_of(x);
     struct transfer_checksum expected;
     TC_TRY(schema_of_table(x->table, &x->schema));
@@ -245,14 +247,15 @@ static tc_err read_all(struct importing *x) {
     x->tally = transfer_tally_new(x->jobs->env.fs, x->jobs->env.dir, 0);
     for (size_t k = 0; k < x->found.count; k++)
         TC_TRY(read_file(x, k, &config));
-    TC_TRY(note_tally(x, transfer_tally_finish(x->tally, go_on, x->jobs, &expected)));
+    TC_TRY(
+        classify_tally_error(x, transfer_tally_finish(x->tally, may_continue, x->jobs, &expected)));
     return loader_finish(x->loader, &expected);
 }
 
 /* ---- finishing: record the end of reading, release the table, record the final state */
 
 /* Record the end of reading. No attempt loads items after this, because clients may soon write. */
-static tc_err put_on_record(struct importing *x, tc_err err) {
+static tc_err record_end_of_reading(struct import_job *x, tc_err err) {
     Tercet__Pb__ImportRecord *i = x->i;
     i->taken_items = x->loader ? loader_count(x->loader) : 0;
     i->ended_ms = jobs__now_ms(x->jobs);
@@ -260,7 +263,7 @@ static tc_err put_on_record(struct importing *x, tc_err err) {
     tc_buf_append_u8(&x->why, 0);
     if (err == TC_OK && i->errors > 0) {
         tc_buf_append_str(&x->bad,
-                          i->errors > TOLD_MAX ? "; see the log of tercet-backup for more" : "");
+                          i->errors > LISTED_MAX ? "; see the log of tercet-backup for more" : "");
         tc_buf_append_u8(&x->bad, 0);
         i->failure_code = strdup(INVALID_ROWS);
         if (asprintf(&i->failure_text, INVALID_ROWS_TEXT "%s", (const char *)x->bad.data) < 0)
@@ -279,8 +282,8 @@ static tc_err put_on_record(struct importing *x, tc_err err) {
     return jobs__write(x->jobs, x->record, &i->base);
 }
 
-static tc_err open_table(struct jobs *j, struct job_record *record, Tercet__Pb__TableDescriptor *d,
-                         bool failed, uint64_t items) {
+static tc_err release_table(struct jobs *j, struct job_record *record,
+                            Tercet__Pb__TableDescriptor *d, bool failed, uint64_t items) {
     d->source->state =
         failed ? TERCET__PB__SOURCE_STATE__SOURCE_FAILED : TERCET__PB__SOURCE_STATE__SOURCE_FILLED;
     d->source->items = items;
@@ -293,7 +296,7 @@ void jobs__import_end(struct jobs *j, struct job_record *r, Tercet__Pb__ImportRe
     const bool failed = i->failure_code[0] != 0;
     const bool dropped = failed && strcmp(i->failure_code, INVALID_ROWS) != 0;
     if (d && d->source->state == TERCET__PB__SOURCE_STATE__SOURCE_FILLING &&
-        open_table(j, table, d, dropped, i->taken_items) != TC_OK)
+        release_table(j, table, d, dropped, i->taken_items) != TC_OK)
         return;
     if (d && (dropped || d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING))
         return; /* autoadmin makes it ACTIVE, or deletes it */
@@ -301,7 +304,7 @@ void jobs__import_end(struct jobs *j, struct job_record *r, Tercet__Pb__ImportRe
     TC_IGNORE(jobs__write(j, r, &i->base)); /* on failure, the step is retried */
 }
 
-static bool may_pass(const struct importing *x, tc_err err) {
+static bool is_transient(const struct import_job *x, tc_err err) {
     const enum tc_err_class class = tc_err_class(err);
     return err != TC_OK && x->code[0] == 0 &&
            (class == TC_CLASS_RETRY || class == TC_CLASS_UNKNOWN);
@@ -309,20 +312,20 @@ static bool may_pass(const struct importing *x, tc_err err) {
 
 void jobs__import(struct jobs *j, struct job_record *r, Tercet__Pb__ImportRecord *i,
                   struct job_record *table, Tercet__Pb__TableDescriptor *d) {
-    struct importing x = {
-        .jobs = j, .record = r, .i = i, .table = d, .code = "", .told_ms = jobs__now_ms(j)};
+    struct import_job x = {
+        .jobs = j, .record = r, .i = i, .table = d, .code = "", .reported_ms = jobs__now_ms(j)};
     /* Each attempt starts from scratch. */
     i->read_bytes = i->read_items = i->taken_items = i->errors = 0;
     tc_err err = loader_open(j, d, &x.loader);
     if (err == TC_OK)
-        err = jobs__bucket(j, i->bucket, /* create= */ false, &x.place, &x.code, &x.why);
+        err = jobs__open_bucket(j, i->bucket, /* create= */ false, &x.place, &x.code, &x.why);
     if (err == TC_OK) {
         x.code = "";
-        err = read_all(&x);
+        err = import_files(&x);
         tc_buf_append_slice(&x.why, loader_why(x.loader));
     }
-    if (!may_pass(&x, err)) {
-        if (put_on_record(&x, err) == TC_OK)
+    if (!is_transient(&x, err)) {
+        if (record_end_of_reading(&x, err) == TC_OK)
             jobs__import_end(j, r, i, table, d);
     } else if (x.why.len > 0) {
         DAEMON_WARN(j->config.log, "import will be retried: table=%s why=\"%.*s\"", d->name,

@@ -61,7 +61,7 @@ struct jobs {
 /* ---- worker.c */
 /* Return true if this worker may continue: it has not lost its lease and is not shutting down.
  * Blocks while the lease is unconfirmed. Cheap enough to call in a loop; counts as progress. */
-bool jobs__go_on(struct jobs *j);
+bool jobs__may_continue(struct jobs *j);
 /* Write the record if its version is still r->version, and update r->version. */
 TC_MUST_USE tc_err jobs__write(struct jobs *j, struct job_record *r,
                                const ProtobufCMessage *message);
@@ -79,7 +79,7 @@ void jobs__await_followers(struct jobs *j, const Tercet__Pb__TableDescriptor *d)
 /* Get the ticket that this worker's Fill requests to a group's leader must carry. A new ticket
  * invalidates every Fill that is still in flight.
  *
- * Errors  TC_ECLOSED  the job's record has changed; jobs__go_on returns false from now on
+ * Errors  TC_ECLOSED  the job's record has changed; jobs__may_continue returns false from now on
  *         those of the call and of the catalog
  */
 TC_MUST_USE tc_err jobs__fill_ticket(struct jobs *j, const char *addr, uint64_t group_id,
@@ -91,7 +91,7 @@ TC_MUST_USE tc_err jobs__fill_ticket(struct jobs *j, const char *addr, uint64_t 
 enum job_need jobs__backup_needs(const Tercet__Pb__BackupRecord *b, uint64_t now_ms);
 /* Open the backup or the point in time that a table is restored from. Errors: as past_open. */
 TC_MUST_USE tc_err jobs__open_source(struct jobs *j, const Tercet__Pb__TableSource *s,
-                                     struct past **ret_past, struct tc_buf *ret_why);
+                                     struct restore_history **ret_history, struct tc_buf *ret_why);
 
 /* Run one step of a job. Success or permanent failure is written to the record. If the record shows
  * neither, the step is retried later. */
@@ -110,9 +110,9 @@ void jobs__import_end(struct jobs *j, struct job_record *r, Tercet__Pb__ImportRe
 /* Open the bucket of an export or import. Requests to it are retried for five minutes after
  * transient failures. On failure, ret_code and ret_why receive the API's failure code and message.
  */
-TC_MUST_USE tc_err jobs__bucket(struct jobs *j, const char *bucket, bool create,
-                                struct transfer_place **ret_place, const char **ret_code,
-                                struct tc_buf *ret_why);
+TC_MUST_USE tc_err jobs__open_bucket(struct jobs *j, const char *bucket, bool create,
+                                     struct transfer_place **ret_place, const char **ret_code,
+                                     struct tc_buf *ret_why);
 /* Return the API's failure code for a bucket error with message `why`, or `other` if none applies.
  */
 const char *jobs__bucket_code(tc_err err, const char *why, const char *other);

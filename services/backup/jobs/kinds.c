@@ -63,7 +63,7 @@ struct job_step jobs__step(enum job_kind kind, const ProtobufCMessage *message, 
 
 /* ---- running the step */
 
-static void ask_nodes(struct jobs *j) {
+static void query_nodes(struct jobs *j) {
     pass_nodes_ask(&j->env, j->stores.addrs, j->stores.count, &j->nodes);
 }
 
@@ -72,7 +72,7 @@ static void ask_nodes(struct jobs *j) {
 static bool begin_fenced(struct jobs *j, struct job_record *r, const ProtobufCMessage *message) {
     if (jobs__write(j, r, message) != TC_OK)
         return false;
-    ask_nodes(j);
+    query_nodes(j);
     return true;
 }
 
@@ -134,7 +134,7 @@ static void run_import(struct jobs *j, struct job_record *r, Tercet__Pb__ImportR
 void jobs__run(struct jobs *j, enum job_kind kind, struct job_record *r,
                ProtobufCMessage *message) {
     if (kind == JOB_KIND_BACKUP) {
-        ask_nodes(j);
+        query_nodes(j);
         if (owns_archive(j))
             jobs__backup(j, r, (Tercet__Pb__BackupRecord *)message);
     } else if (kind == JOB_KIND_RESTORE) {

@@ -21,8 +21,8 @@ enum {
     SWEEP_MS = 30000, /* a lease that is unchanged for this long is deleted */
 };
 
-static tc_err put(struct jobs *j, const char *kind, struct tc_slice name, struct tc_slice holder,
-                  uint64_t version, uint64_t expected) {
+static tc_err write_lease(struct jobs *j, const char *kind, struct tc_slice name,
+                          struct tc_slice holder, uint64_t version, uint64_t expected) {
     const struct system_record record = {tc_slice_str(kind), name, version, holder};
     return catalog_write(&j->catalog, &record, expected);
 }
@@ -46,7 +46,8 @@ static tc_err hold_gate(struct jobs *j, bool may_take, struct tc_arena *arena) {
         if (!expired || !may_take)
             return TC_EBUSY;
     }
-    tc_err err = put(j, SYSTEM_KIND_WORKER, GATE_NAME, GATE_HOLDER, gate.version + 1, gate.version);
+    tc_err err =
+        write_lease(j, SYSTEM_KIND_WORKER, GATE_NAME, GATE_HOLDER, gate.version + 1, gate.version);
     if (err != TC_ESTALE)
         return err;
     TC_TRY(catalog_get(&j->catalog, SYSTEM_KIND_WORKER, GATE_NAME, arena, &gate));
@@ -62,8 +63,8 @@ static void name_lease(const struct job *job, struct job_lease *lease) {
                    tc_hash64(tc_slice_str(job->name), 0));
 }
 
-static tc_err take(struct jobs *j, struct job_lease *lease, struct tc_arena *arena,
-                   bool *ret_takeover) {
+static tc_err acquire_lease(struct jobs *j, struct job_lease *lease, struct tc_arena *arena,
+                            bool *ret_takeover) {
     struct tc_slice name = tc_slice_str(lease->name);
     struct system_record found;
     uint64_t nonce;
@@ -80,7 +81,8 @@ static tc_err take(struct jobs *j, struct job_lease *lease, struct tc_arena *are
     /* A new lease starts at a random version, so that a delayed write from the holder of a deleted
      * lease cannot match it. */
     uint64_t version = found.version ? found.version + 1 : (nonce >> 16) + 1;
-    tc_err err = put(j, SYSTEM_KIND_JOB, name, tc_slice_str(lease->holder), version, found.version);
+    tc_err err =
+        write_lease(j, SYSTEM_KIND_JOB, name, tc_slice_str(lease->holder), version, found.version);
     *ret_takeover = found.version != 0;
     if (err == TC_OK && *ret_takeover)
         DAEMON_WARN(j->config.log,
@@ -100,7 +102,7 @@ tc_err jobs__lease_take(struct jobs *j, bool *ret_takeover) {
     struct tc_arena arena = {0};
     name_lease(j->job, &lease);
     tc_arena_init(&arena, JOBS_ARENA_BYTES);
-    tc_err err = take(j, &lease, &arena, ret_takeover);
+    tc_err err = acquire_lease(j, &lease, &arena, ret_takeover);
     tc_arena_deinit(&arena);
     if (err == TC_OK)
         set_lease(j, &lease);
@@ -115,8 +117,8 @@ static struct job_lease lease_of(struct jobs *worker) {
 }
 
 /* Errors: TC_EBUSY (the lease is gone or has another holder), those of the catalog. */
-static tc_err read_own(struct jobs *j, const struct job_lease *lease, struct tc_arena *arena,
-                       struct system_record *ret) {
+static tc_err read_own_lease(struct jobs *j, const struct job_lease *lease, struct tc_arena *arena,
+                             struct system_record *ret) {
     TC_TRY(catalog_get(&j->catalog, SYSTEM_KIND_JOB, tc_slice_str(lease->name), arena, ret));
     return tc_slice_eq(ret->data, tc_slice_str(lease->holder)) ? TC_OK : TC_EBUSY;
 }
@@ -131,7 +133,7 @@ void jobs__lease_release(struct jobs *j) {
     /* Try twice, because one renewal may be in flight. A lease that cannot be deleted expires, and
      * the keeper removes it. */
     for (int tries = 0; tries < 2 && err == TC_ESTALE; tries++) {
-        err = read_own(j, &lease, &arena, &found);
+        err = read_own_lease(j, &lease, &arena, &found);
         if (err == TC_OK)
             err = catalog_delete(&j->catalog, SYSTEM_KIND_JOB, found.name, found.version);
     }
@@ -154,10 +156,12 @@ static void record_renewal(struct jobs *worker, const struct job_lease *lease, t
     pthread_mutex_unlock(&worker->runner->lock);
 }
 
-static tc_err renew(struct jobs *keeper, const struct job_lease *lease, struct tc_arena *arena) {
+static tc_err renew_lease(struct jobs *keeper, const struct job_lease *lease,
+                          struct tc_arena *arena) {
     struct system_record found;
-    TC_TRY(read_own(keeper, lease, arena, &found));
-    return put(keeper, SYSTEM_KIND_JOB, found.name, found.data, found.version + 1, found.version);
+    TC_TRY(read_own_lease(keeper, lease, arena, &found));
+    return write_lease(keeper, SYSTEM_KIND_JOB, found.name, found.data, found.version + 1,
+                       found.version);
 }
 
 static void renew_all(struct jobs *keeper, struct tc_arena *arena) {
@@ -173,7 +177,7 @@ static void renew_all(struct jobs *keeper, struct tc_arena *arena) {
             began_ms = jobs__mono_ms();
             gate = gate == TC_OK ? hold_gate(keeper, /* may_take= */ false, arena) : gate;
         }
-        tc_err err = gate == TC_OK ? renew(keeper, &lease, arena) : gate;
+        tc_err err = gate == TC_OK ? renew_lease(keeper, &lease, arena) : gate;
         record_renewal(r->workers[i], &lease, err, began_ms);
     }
 }
@@ -181,7 +185,7 @@ static void renew_all(struct jobs *keeper, struct tc_arena *arena) {
 /* Delete the leases that have the same version as in the previous sweep. Their holders died after
  * finishing the job, or the job was deleted, so no worker will ever take them over. Lease versions
  * start at random numbers, so the version alone identifies a lease. */
-static void sweep(struct jobs *keeper, struct tc_arena *arena, struct tc_map *versions) {
+static void sweep_leases(struct jobs *keeper, struct tc_arena *arena, struct tc_map *versions) {
     struct catalog_records found = {0};
     struct tc_map current = {0};
     if (jobs__connect(keeper) != TC_OK ||
@@ -208,7 +212,7 @@ void *jobs__keeper_thread(void *user) {
         renew_all(keeper, &arena);
         if (jobs__mono_ms() >= swept_ms + SWEEP_MS) {
             if (jobs_stats(keeper->runner).enabled)
-                sweep(keeper, &arena, &versions);
+                sweep_leases(keeper, &arena, &versions);
             swept_ms = jobs__mono_ms();
         }
         tc_arena_deinit(&arena);

@@ -15,7 +15,8 @@
 enum {
     BATCH_ITEMS = 100,
     BATCH_BYTES = 1 << 20,
-    PIECES = 100, /* small requests sent to a busy node before a full batch is tried again */
+    SMALL_REQUESTS =
+        100, /* small requests sent to a busy node before a full batch is tried again */
     ALL_BYTES = 64 << 20, /* limit for all batches together, however many partitions there are */
     CALL_MS = 10000,
     BUSY_MS = 5, /* retry delay while a node is busy */
@@ -41,7 +42,8 @@ struct part {
     size_t call_count;  /* items in that request */
     uint64_t ticket;    /* the Fill ticket from its leader */
     bool has_ticket;
-    size_t pieces; /* number of upcoming requests to keep small, because the node serves clients */
+    size_t small_requests; /* number of upcoming requests to keep small, because the node serves
+                              clients */
 };
 
 struct loader {
@@ -64,7 +66,7 @@ static struct part *part_of(const struct loader *l, uint64_t group_id) {
     return NULL;
 }
 
-static void take_replica(struct loader *l, const char *addr, const Tercet__Pb__ReplicaInfo *r) {
+static void record_leader(struct loader *l, const char *addr, const Tercet__Pb__ReplicaInfo *r) {
     const Tercet__Pb__Partition *p = r->partition;
     struct part *part = p && p->table_id == l->table->table_id ? part_of(l, p->group_id) : NULL;
     if (part == NULL || r->role != TERCET__PB__REPLICA_ROLE__REPLICA_LEADER)
@@ -86,7 +88,7 @@ static tc_err find_leaders(struct loader *l) {
         l->parts[i].addr = NULL;
     for (size_t i = 0; i < nodes.count; i++)
         for (size_t k = 0; nodes.node[i].info && k < nodes.node[i].info->n_replicas; k++)
-            take_replica(l, nodes.node[i].addr, nodes.node[i].info->replicas[k]);
+            record_leader(l, nodes.node[i].addr, nodes.node[i].info->replicas[k]);
     pass_nodes_deinit(&nodes);
     for (size_t i = 0; i < l->part_count; i++)
         if (l->parts[i].addr == NULL)
@@ -159,18 +161,18 @@ static tc_err back_off(struct loader *l, const struct part *p, tc_err err, int *
 
 /* ---- batches */
 
-static struct tc_slice piece(const struct batch *b, size_t i) {
+static struct tc_slice batch_slice(const struct batch *b, size_t i) {
     size_t from = i ? b->ends[i - 1] : 0;
     return tc_slice(b->bytes.data + from, b->ends[i] - from);
 }
 
-static void pack(const struct part *p, const struct batch *b, size_t first, size_t count,
-                 struct tc_buf *out) {
+static void pack_request(const struct part *p, const struct batch *b, size_t first, size_t count,
+                         struct tc_buf *out) {
     Tercet__Pb__FillRequest req = TERCET__PB__FILL_REQUEST__INIT;
     ProtobufCBinaryData keys[BATCH_ITEMS], items[BATCH_ITEMS];
     for (size_t i = 0; i < count; i++) {
-        keys[i] = proto_bytes(piece(b, 2 * (first + i)));
-        items[i] = proto_bytes(piece(b, 2 * (first + i) + 1));
+        keys[i] = proto_bytes(batch_slice(b, 2 * (first + i)));
+        items[i] = proto_bytes(batch_slice(b, 2 * (first + i) + 1));
     }
     req.group_id = p->group_id;
     req.ticket = p->ticket;
@@ -182,20 +184,20 @@ static void pack(const struct part *p, const struct batch *b, size_t first, size
 
 /* Return how many of the `left` remaining items go into the next request. */
 static size_t next_count(struct part *p, size_t left) {
-    size_t max = p->pieces > 0 ? STORE_FILL_SERVING : BATCH_ITEMS;
-    p->pieces -= p->pieces > 0;
+    size_t max = p->small_requests > 0 ? STORE_FILL_SERVING : BATCH_ITEMS;
+    p->small_requests -= p->small_requests > 0;
     return left < max ? left : max;
 }
 
-static tc_err begin(const struct loader *l, struct part *p, const struct batch *b, size_t first,
-                    size_t count) {
+static tc_err send_request(const struct loader *l, struct part *p, const struct batch *b,
+                           size_t first, size_t count) {
     struct tc_buf request = {0};
     if (p->addr == NULL)
         return TC_EUNAVAILABLE;
     if (!p->has_ticket)
         TC_TRY(jobs__fill_ticket(l->jobs, p->addr, p->group_id, &p->ticket));
     p->has_ticket = true;
-    pack(p, b, first, count, &request);
+    pack_request(p, b, first, count, &request);
     tc_err err = bell_call_begin(l->jobs->bell, l->jobs->config.rpc, p->addr, METHOD,
                                  tc_buf_slice(&request), CALL_MS, &p->call);
     tc_buf_deinit(&request);
@@ -205,26 +207,26 @@ static tc_err begin(const struct loader *l, struct part *p, const struct batch *
 
 /* Wait for the response to the request in flight. TC_EUNSUPPORTED means that the leader runs an
  * older release and has dropped items. */
-static tc_err end(struct loader *l, struct part *p) {
+static tc_err await_response(struct loader *l, struct part *p) {
     struct tc_buf reply = {0};
     tc_err err = bell_call_end(p->call, &reply);
     p->call = NULL;
     /* A request that failed may still arrive. A new ticket keeps it from being applied later. */
     p->has_ticket = err == TC_OK || err == TC_EBUSY || err == TC_EFULL;
-    Tercet__Pb__FillReply *told =
+    Tercet__Pb__FillReply *response =
         err == TC_OK ? tercet__pb__fill_reply__unpack(NULL, reply.len, reply.data) : NULL;
-    if (err == TC_OK && told == NULL)
+    if (err == TC_OK && response == NULL)
         err = TC_ECORRUPT;
-    if (told) {
-        err = told->n_refused > 0 ? TC_EUNSUPPORTED : TC_OK;
+    if (response) {
+        err = response->n_refused > 0 ? TC_EUNSUPPORTED : TC_OK;
         l->written += err == TC_OK ? p->call_count : 0;
-        tercet__pb__fill_reply__free_unpacked(told, NULL);
+        tercet__pb__fill_reply__free_unpacked(response, NULL);
     }
     tc_buf_deinit(&reply);
     return err;
 }
 
-static tc_err rejected(struct loader *l, const struct part *p, tc_err err) {
+static tc_err report_rejection(struct loader *l, const struct part *p, tc_err err) {
     tc_buf_printf(&l->why, "the leader of group %" PRIu64 " ", p->group_id);
     if (err == TC_EUNSUPPORTED)
         tc_buf_append_str(&l->why, "runs an older release, which drops items that are not valid "
@@ -238,36 +240,36 @@ static tc_err rejected(struct loader *l, const struct part *p, tc_err err) {
 }
 
 /* Write the items, retrying as needed. The request for the first of them may be in flight. */
-static tc_err write_all(struct loader *l, struct part *p, const struct batch *b, size_t first,
-                        size_t count);
+static tc_err write_batch(struct loader *l, struct part *p, const struct batch *b, size_t first,
+                          size_t count);
 
 /* Write the items in one request, or in several if the node rejects it as too large. */
 static tc_err write_items(struct loader *l, struct part *p, const struct batch *b, size_t first,
                           size_t count) {
     for (int lost = 0;;) {
-        tc_err err = p->call ? TC_OK : begin(l, p, b, first, count);
+        tc_err err = p->call ? TC_OK : send_request(l, p, b, first, count);
         if (err == TC_OK)
-            err = end(l, p);
-        if (!jobs__go_on(l->jobs))
+            err = await_response(l, p);
+        if (!jobs__may_continue(l->jobs))
             return TC_ECLOSED;
         if (err == TC_OK)
             return TC_OK;
         if (err == TC_ELIMIT && count > 1) { /* too large together with their index rows */
-            TC_TRY(write_all(l, p, b, first, count / 2));
-            return write_all(l, p, b, first + count / 2, count - count / 2);
+            TC_TRY(write_batch(l, p, b, first, count / 2));
+            return write_batch(l, p, b, first + count / 2, count - count / 2);
         }
         if (err == TC_EINVAL || err == TC_ELIMIT || err == TC_EUNSUPPORTED)
-            return rejected(l, p, err);
+            return report_rejection(l, p, err);
         if (err == TC_EBUSY && count > STORE_FILL_SERVING) {
-            p->pieces = PIECES;
-            return write_all(l, p, b, first, count);
+            p->small_requests = SMALL_REQUESTS;
+            return write_batch(l, p, b, first, count);
         }
         TC_TRY(back_off(l, p, err, &lost));
     }
 }
 
-static tc_err write_all(struct loader *l, struct part *p, const struct batch *b, size_t first,
-                        size_t count) {
+static tc_err write_batch(struct loader *l, struct part *p, const struct batch *b, size_t first,
+                          size_t count) {
     tc_err err = TC_OK;
     for (size_t done = 0, now = 0; done < count && err == TC_OK; done += now) {
         now = p->call ? p->call_count : next_count(p, count - done);
@@ -276,14 +278,14 @@ static tc_err write_all(struct loader *l, struct part *p, const struct batch *b,
     return err;
 }
 
-static struct batch *other(struct part *p) {
+static struct batch *other_batch(struct part *p) {
     return p->next == &p->batches[0] ? &p->batches[1] : &p->batches[0];
 }
 
 /* Finish writing the batch in flight, and empty it. */
-static tc_err settle(struct loader *l, struct part *p) {
-    struct batch *b = other(p);
-    tc_err err = write_all(l, p, b, 0, b->count);
+static tc_err finish_batch(struct loader *l, struct part *p) {
+    struct batch *b = other_batch(p);
+    tc_err err = write_batch(l, p, b, 0, b->count);
     b->count = 0;
     l->bytes -= b->bytes.len;
     tc_buf_deinit(&b->bytes);
@@ -291,23 +293,23 @@ static tc_err settle(struct loader *l, struct part *p) {
 }
 
 /* Finish the batch in flight and start sending the next one. */
-static tc_err flush(struct loader *l, struct part *p) {
-    TC_TRY(settle(l, p));
-    if (!jobs__go_on(l->jobs)) /* another worker may have finished this table by now */
+static tc_err flush_batch(struct loader *l, struct part *p) {
+    TC_TRY(finish_batch(l, p));
+    if (!jobs__may_continue(l->jobs)) /* another worker may have finished this table by now */
         return TC_ECLOSED;
     struct batch *b = p->next;
-    p->next = other(p);
+    p->next = other_batch(p);
     if (b->count > 0) /* a failure is retried when the batch is finished */
-        TC_IGNORE(begin(l, p, b, 0, next_count(p, b->count)));
+        TC_IGNORE(send_request(l, p, b, 0, next_count(p, b->count)));
     return TC_OK;
 }
 
 static tc_err flush_all(struct loader *l) {
     tc_err err = TC_OK;
     for (size_t i = 0; i < l->part_count && err == TC_OK; i++)
-        err = flush(l, &l->parts[i]);
+        err = flush_batch(l, &l->parts[i]);
     for (size_t i = 0; i < l->part_count && err == TC_OK; i++)
-        err = settle(l, &l->parts[i]);
+        err = finish_batch(l, &l->parts[i]);
     return err;
 }
 
@@ -315,30 +317,30 @@ static tc_err flush_all(struct loader *l) {
 static bool has_key(struct batch *b, struct tc_slice key) {
     if (b->count == 0)
         b->rising = true;
-    else if (b->rising && tc_slice_cmp(piece(b, 2 * (b->count - 1)), key) < 0)
+    else if (b->rising && tc_slice_cmp(batch_slice(b, 2 * (b->count - 1)), key) < 0)
         return false;
     b->rising = b->count == 0;
     for (size_t i = 0; i < b->count; i++)
-        if (tc_slice_eq(piece(b, 2 * i), key))
+        if (tc_slice_eq(batch_slice(b, 2 * i), key))
             return true;
     return false;
 }
 
-static bool holds(const struct part *p, struct tc_slice key) {
+static bool covers_key(const struct part *p, struct tc_slice key) {
     return key_in_range(key, tc_buf_slice(&p->start), tc_buf_slice(&p->end));
 }
 
 tc_err loader_add(struct loader *l, struct tc_slice key, struct tc_slice item) {
-    for (size_t i = 0; i < l->part_count && !holds(&l->parts[l->at], key); i++)
+    for (size_t i = 0; i < l->part_count && !covers_key(&l->parts[l->at], key); i++)
         l->at = i;
     struct part *p = &l->parts[l->at];
-    if (!holds(p, key)) {
+    if (!covers_key(p, key)) {
         tc_buf_append_str(&l->why, "no partition of the new table covers the key of an item");
         return TC_EINVAL;
     }
     if (p->next->count == BATCH_ITEMS || p->next->bytes.len + key.len + item.len > BATCH_BYTES ||
         has_key(p->next, key))
-        TC_TRY(flush(l, p));
+        TC_TRY(flush_batch(l, p));
     if (l->bytes + key.len + item.len > ALL_BYTES)
         TC_TRY(flush_all(l));
     struct batch *b = p->next;
@@ -359,7 +361,7 @@ static tc_err add_stored(struct loader *l, const struct part *p, struct transfer
     tc_err err = TC_OK;
     for (int lost = 0; err == TC_OK && !s.done;) {
         err = p->addr ? stored_next(&s, p->addr) : TC_EUNAVAILABLE;
-        if (!jobs__go_on(l->jobs))
+        if (!jobs__may_continue(l->jobs))
             err = TC_ECLOSED;
         else if (err != TC_OK)
             err = back_off(l, p, err, &lost);

@@ -6,7 +6,7 @@
 
 /* ---- events */
 
-static void report(struct job_runner *r, struct jobs_event event) {
+static void emit_event(struct job_runner *r, struct jobs_event event) {
     const struct jobs *oldest = NULL;
     for (size_t i = 0; i < r->worker_count; i++) {
         const struct jobs *j = r->workers[i];
@@ -19,12 +19,12 @@ static void report(struct job_runner *r, struct jobs_event event) {
     r->config.observe(r->config.user, &event);
 }
 
-void jobs__announce(struct jobs *j, bool takeover) {
+void jobs__report_start(struct jobs *j, bool takeover) {
     pthread_mutex_lock(&j->runner->lock);
     j->began_ms = jobs__now_ms(j);
-    report(j->runner, (struct jobs_event){.type = JOBS_STARTED,
-                                          .kind = jobs__kinds[j->job->kind].name,
-                                          .takeover = takeover});
+    emit_event(j->runner, (struct jobs_event){.type = JOBS_STARTED,
+                                              .kind = jobs__kinds[j->job->kind].name,
+                                              .takeover = takeover});
     pthread_mutex_unlock(&j->runner->lock);
 }
 
@@ -44,7 +44,7 @@ void jobs__wake(struct job_runner *r) {
         pthread_cond_signal(&r->work[JOB_NEED_LONG]);
 }
 
-static void finish(struct jobs *j, enum job_outcome outcome, const struct job_step *next) {
+static void finish_attempt(struct jobs *j, enum job_outcome outcome, const struct job_step *next) {
     struct job_runner *r = j->runner;
     const char *kind = jobs__kinds[j->job->kind].name;
     bool announced = j->began_ms != 0;
@@ -52,9 +52,9 @@ static void finish(struct jobs *j, enum job_outcome outcome, const struct job_st
     j->job = NULL;
     j->began_ms = 0;
     if (announced)
-        report(r, (struct jobs_event){.type = failed ? JOBS_FAILED : JOBS_FINISHED,
-                                      .kind = kind,
-                                      .restore_failed = j->restore_failed});
+        emit_event(r, (struct jobs_event){.type = failed ? JOBS_FAILED : JOBS_FINISHED,
+                                          .kind = kind,
+                                          .restore_failed = j->restore_failed});
     j->restore_failed = false;
 }
 
@@ -75,7 +75,7 @@ static void *worker_thread(void *user) {
         pthread_mutex_unlock(&r->lock);
         enum job_outcome outcome = jobs__attempt(j, &next);
         pthread_mutex_lock(&r->lock);
-        finish(j, outcome, &next);
+        finish_attempt(j, outcome, &next);
     }
     pthread_mutex_unlock(&r->lock);
     return NULL;
@@ -136,7 +136,7 @@ static void for_each_thread(struct job_runner *r, void (*visit)(struct jobs *j))
         visit(r->scanner);
 }
 
-static void interrupt(struct jobs *j) {
+static void interrupt_thread(struct jobs *j) {
     bell_stop(j->bell);
 }
 
@@ -148,10 +148,10 @@ void jobs_halt(struct job_runner *r) {
     pthread_cond_broadcast(&r->work[JOB_NEED_QUICK]);
     pthread_cond_broadcast(&r->work[JOB_NEED_LONG]);
     pthread_mutex_unlock(&r->lock);
-    for_each_thread(r, interrupt);
+    for_each_thread(r, interrupt_thread);
 }
 
-static void join(struct jobs *j) {
+static void join_thread(struct jobs *j) {
     if (j->started)
         pthread_join(j->thread, NULL);
     j->started = false;
@@ -161,7 +161,7 @@ static void join(struct jobs *j) {
 void jobs_stop(struct job_runner *r) {
     jobs_halt(r);
     if (r)
-        for_each_thread(r, join);
+        for_each_thread(r, join_thread);
 }
 
 void jobs_free(struct job_runner *r) {

@@ -53,7 +53,7 @@ enum job_outcome jobs__attempt(struct jobs *j, struct job_step *ret_next);
 /* Wake a worker for each kind of job that is due. The caller holds the lock. */
 void jobs__wake(struct job_runner *r);
 /* Report that the worker's attempt has passed its lease check and begins its work. */
-void jobs__announce(struct jobs *j, bool takeover);
+void jobs__report_start(struct jobs *j, bool takeover);
 
 /* ---- kinds.c */
 

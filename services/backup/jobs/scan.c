@@ -91,7 +91,8 @@ static tc_err check_registration(struct scan *s, struct tc_arena *arena) {
 
 /* ---- finding jobs */
 
-static void consider(struct jobs *j, enum job_kind kind, const struct system_record *record) {
+static void enqueue_if_needed(struct jobs *j, enum job_kind kind,
+                              const struct system_record *record) {
     struct job_runner *r = j->runner;
     ProtobufCMessage *message = jobs__unpack(kind, record->data);
     struct job_step step = jobs__step(kind, message, jobs__now_ms(j));
@@ -117,7 +118,7 @@ static tc_err scan_kind(struct scan *s, enum job_kind kind, struct tc_arena *are
     TC_TRY(catalog_read_from(&j->catalog, jobs__kinds[kind].record_kind, tc_slice_str(first), arena,
                              &found));
     for (size_t i = 0; i < found.count; i++)
-        consider(j, kind, &found.at[i]);
+        enqueue_if_needed(j, kind, &found.at[i]);
     s->covered_ms[kind] = wall_ms;
     s->recent_due_ms[kind] = now_ms + intervals[kind].recent_ms;
     if (full)

@@ -28,7 +28,7 @@ static const struct job *each_job(const struct job_runner *r, size_t *at) {
     return tc_map_next(&r->queue.jobs, at, &key, &job) ? job : NULL;
 }
 
-static struct jobs_stats count(const struct job_runner *r) {
+static struct jobs_stats compute_stats(const struct job_runner *r) {
     struct jobs_stats stats = {.enabled = r->enabled};
     uint64_t now_ms = jobs__mono_ms();
     size_t at = 0;
@@ -44,7 +44,7 @@ static struct jobs_stats count(const struct job_runner *r) {
 
 struct jobs_stats jobs_stats(struct job_runner *r) {
     pthread_mutex_lock(&r->lock);
-    struct jobs_stats stats = count(r);
+    struct jobs_stats stats = compute_stats(r);
     pthread_mutex_unlock(&r->lock);
     return stats;
 }
@@ -96,7 +96,7 @@ static void json_waiting(const struct job_runner *r, struct tc_buf *out) {
 void jobs_status(struct job_runner *r, struct tc_buf *ret_json) {
     pthread_mutex_lock(&r->lock);
     tc_buf_printf(ret_json, "{\"workers\":%zu,\"waiting_count\":%" PRIu64 ",\"running\":[",
-                  r->queue.workers[JOB_NEED_LONG], count(r).waiting);
+                  r->queue.workers[JOB_NEED_LONG], compute_stats(r).waiting);
     json_running(r, ret_json);
     tc_buf_append_str(ret_json, "],\"waiting\":[");
     json_waiting(r, ret_json);

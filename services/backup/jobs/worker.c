@@ -39,7 +39,7 @@ static void set_low_priority(struct jobs *j, bool low) {
     j->low_priority = low;
 }
 
-bool jobs__go_on(struct jobs *j) {
+bool jobs__may_continue(struct jobs *j) {
     struct job_runner *r = j->runner;
     if (j->serves == JOB_NEED_LONG && !j->low_priority &&
         own_cpu_ns() > j->cpu_ns + LOW_PRIORITY_CPU_MS * UINT64_C(1000000))
@@ -83,15 +83,15 @@ void jobs__find_stores(struct jobs *j) {
         j->moved = catalog_move(&j->catalog, j->stores.addrs, j->stores.count) != TC_OK;
 }
 
-static tc_err ask(void *user, const char *addr, const char *method, struct tc_slice request,
-                  uint32_t deadline_ms, struct tc_buf *ret_reply) {
+static tc_err call_node(void *user, const char *addr, const char *method, struct tc_slice request,
+                        uint32_t deadline_ms, struct tc_buf *ret_reply) {
     struct jobs *j = user;
     return bell_call(j->bell, j->config.rpc, addr, method, request, deadline_ms, ret_reply);
 }
 
 static bool pause_ms(void *user, uint32_t ms) {
     struct jobs *j = user;
-    return bell_pause(j->bell, ms) && jobs__go_on(j);
+    return bell_pause(j->bell, ms) && jobs__may_continue(j);
 }
 
 static uint64_t wall_ms(void *user) {
@@ -140,7 +140,7 @@ static bool check_job(struct jobs *j, struct job_step *ret_step) {
 static void run_step(struct jobs *j, bool takeover, struct job_step *ret_next) {
     ProtobufCMessage *message = NULL;
     if (read_job(j, &message, ret_next) == TC_OK && ret_next->need == j->serves) {
-        jobs__announce(j, takeover);
+        jobs__report_start(j, takeover);
         j->cpu_ns = own_cpu_ns();
         jobs__run(j, j->job->kind, &j->record, message);
         set_low_priority(j, false);
@@ -220,7 +220,7 @@ static tc_err open_worker(struct jobs *j, size_t number) {
     TC_TRY(open_scratch(j, number));
     if (o->archive[0])
         TC_TRY(archive_url_open(o->archive, &env, &j->store));
-    j->env = (struct pass_env){.ask = ask,
+    j->env = (struct pass_env){.ask = call_node,
                                .pause = pause_ms,
                                .wall_ms = wall_ms,
                                .user = j,

@@ -16,13 +16,13 @@ static struct tc_slice key_of(struct key *key, uint8_t kind, struct tc_slice nam
     return tc_slice(key->bytes, 1 + name.len);
 }
 
-static struct job *each(const struct job_queue *q, size_t *at) {
+static struct job *iterate_jobs(const struct job_queue *q, size_t *at) {
     struct tc_slice key;
     void *job;
     return tc_map_next(&q->jobs, at, &key, &job) ? job : NULL;
 }
 
-static void drop(struct job_queue *q, struct job *job) {
+static void remove_job(struct job_queue *q, struct job *job) {
     struct key key;
     (void)tc_map_del(&q->jobs, key_of(&key, job->kind, tc_slice_str(job->name)));
     free(job);
@@ -30,7 +30,7 @@ static void drop(struct job_queue *q, struct job *job) {
 
 void job_queue_deinit(struct job_queue *q) {
     size_t at = 0;
-    for (struct job *job; (job = each(q, &at)) != NULL;)
+    for (struct job *job; (job = iterate_jobs(q, &at)) != NULL;)
         free(job);
     tc_map_deinit(&q->jobs);
 }
@@ -49,13 +49,13 @@ void job_queue_add(struct job_queue *q, uint8_t kind, struct tc_slice name,
     (void)tc_map_put(&q->jobs, key, job);
 }
 
-static uint64_t since(uint64_t then_ms, uint64_t now_ms) {
+static uint64_t elapsed_ms(uint64_t then_ms, uint64_t now_ms) {
     return now_ms > then_ms ? now_ms - then_ms : 0;
 }
 
 static bool is_background(const struct job *job, uint64_t now_ms) {
     return job->step.background ||
-           (job->failures > 0 && since(job->failing_ms, now_ms) >= JOB_QUEUE_FAILING_MS);
+           (job->failures > 0 && elapsed_ms(job->failing_ms, now_ms) >= JOB_QUEUE_FAILING_MS);
 }
 
 static bool is_before(const struct job *a, const struct job *b) {
@@ -67,7 +67,7 @@ static bool is_before(const struct job *a, const struct job *b) {
 struct job *job_queue_next(const struct job_queue *q, enum job_need need, uint64_t now_ms) {
     struct job *foreground = NULL, *background = NULL;
     size_t at = 0, running_background = 0;
-    for (struct job *job; (job = each(q, &at)) != NULL;) {
+    for (struct job *job; (job = iterate_jobs(q, &at)) != NULL;) {
         if (job->step.need != need)
             continue;
         struct job **best = is_background(job, now_ms) ? &background : &foreground;
@@ -88,7 +88,7 @@ void job_queue_start(struct job *job, uint64_t now_ms) {
 }
 
 static uint64_t retry_delay_ms(const struct job *job, uint64_t now_ms) {
-    uint64_t delay_ms = JOB_QUEUE_RETRY_MIN_MS + since(job->failing_ms, now_ms) / 4;
+    uint64_t delay_ms = JOB_QUEUE_RETRY_MIN_MS + elapsed_ms(job->failing_ms, now_ms) / 4;
     uint64_t max_ms = job->step.need == JOB_NEED_QUICK ? JOB_QUEUE_RETRY_QUICK_MAX_MS
                                                        : JOB_QUEUE_RETRY_LONG_MAX_MS;
     return delay_ms < max_ms ? delay_ms : max_ms;
@@ -98,7 +98,7 @@ bool job_queue_finish(struct job_queue *q, struct job *job, enum job_outcome out
                       const struct job_step *next, uint64_t now_ms) {
     TC_ASSERT(job->running);
     if (next->need == JOB_NEED_NONE) {
-        drop(q, job);
+        remove_job(q, job);
         return false;
     }
     bool failed = outcome == JOB_ATTEMPTED && next->need == job->step.need;
@@ -117,14 +117,14 @@ bool job_queue_finish(struct job_queue *q, struct job *job, enum job_outcome out
 
 void job_queue_drop_waiting(struct job_queue *q) {
     size_t at = 0;
-    for (struct job *job; (job = each(q, &at)) != NULL;)
+    for (struct job *job; (job = iterate_jobs(q, &at)) != NULL;)
         if (!job->running)
-            drop(q, job);
+            remove_job(q, job);
 }
 
 uint64_t job_stalled_ms(const struct job *job, uint64_t now_ms) {
-    bool recovered = job->running && since(job->began_ms, now_ms) >= JOB_QUEUE_RECOVERED_MS;
+    bool recovered = job->running && elapsed_ms(job->began_ms, now_ms) >= JOB_QUEUE_RECOVERED_MS;
     if (job->failures > 0 && !recovered)
-        return since(job->failing_ms, now_ms);
-    return job->running ? since(job->active_ms, now_ms) : 0;
+        return elapsed_ms(job->failing_ms, now_ms);
+    return job->running ? elapsed_ms(job->active_ms, now_ms) : 0;
 }

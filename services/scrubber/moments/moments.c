@@ -12,20 +12,21 @@
 
 enum {
     KEY_BYTES = 40,
-    ZONES_OF_A_GROUP = 3,
+    ZONES_PER_GROUP = 3,
     PAGE_MAX = 64,
 };
 
 /* ---- computing the restore point */
 
-static bool is_first_of_zone(const struct moments_node *nodes, size_t i) {
+static bool is_first_of_zone(const struct restore_points_node *nodes, size_t i) {
     for (size_t k = 0; k < i; k++)
         if (nodes[i].zone[0] && strcmp(nodes[k].zone, nodes[i].zone) == 0)
             return false;
     return true; /* a node in an unknown zone counts as a zone of its own */
 }
 
-static bool zone_is_silent(const struct moments_node *nodes, size_t count, size_t first) {
+static bool zone_is_unreachable(const struct restore_points_node *nodes, size_t count,
+                                size_t first) {
     for (size_t i = first; i < count; i++)
         if (nodes[i].archived_ms == 0 &&
             (i == first || (nodes[i].zone[0] && strcmp(nodes[i].zone, nodes[first].zone) == 0)))
@@ -33,8 +34,8 @@ static bool zone_is_silent(const struct moments_node *nodes, size_t count, size_
     return false;
 }
 
-uint64_t moments_of(const struct moments_node *nodes, size_t count) {
-    size_t zones = 0, silent = 0;
+uint64_t restore_points_compute(const struct restore_points_node *nodes, size_t count) {
+    size_t zones = 0, unreachable = 0;
     uint64_t least_ms = 0;
     for (size_t i = 0; i < count; i++) {
         uint64_t ms = nodes[i].archived_ms;
@@ -43,9 +44,9 @@ uint64_t moments_of(const struct moments_node *nodes, size_t count) {
         if (!is_first_of_zone(nodes, i))
             continue;
         zones++;
-        silent += zone_is_silent(nodes, count, i);
+        unreachable += zone_is_unreachable(nodes, count, i);
     }
-    return silent <= (zones >= ZONES_OF_A_GROUP) ? least_ms : 0;
+    return unreachable <= (zones >= ZONES_PER_GROUP) ? least_ms : 0;
 }
 
 /* ---- objects */
@@ -59,7 +60,7 @@ static void key_of(uint64_t ms, char key[KEY_BYTES]) {
     (void)snprintf(key, KEY_BYTES, PREFIX "%020" PRIu64, ms);
 }
 
-static void note(void *user, const char *key, uint64_t size_bytes) {
+static void add_listed_point(void *user, const char *key, uint64_t size_bytes) {
     struct page *p = user;
     uint64_t ms = 0;
     int used = 0;
@@ -74,12 +75,12 @@ static void note(void *user, const char *key, uint64_t size_bytes) {
 }
 
 /* List the newest PAGE_MAX restore points in ascending order. */
-static tc_err list(struct objstore *store, struct page *ret) {
+static tc_err list_points(struct objstore *store, struct page *ret) {
     char after[KEY_BYTES] = "";
     *ret = (struct page){0};
     for (bool more = true; more;) {
         uint64_t last = ret->count ? ret->ms[ret->count - 1] : 0;
-        TC_TRY(objstore_list(store, PREFIX, after[0] ? after : NULL, note, ret, &more));
+        TC_TRY(objstore_list(store, PREFIX, after[0] ? after : NULL, add_listed_point, ret, &more));
         if (ret->count == 0 || ret->ms[ret->count - 1] == last)
             break;
         key_of(ret->ms[ret->count - 1], after);
@@ -87,26 +88,26 @@ static tc_err list(struct objstore *store, struct page *ret) {
     return TC_OK;
 }
 
-static tc_err forget(struct objstore *store, uint64_t ms) {
+static tc_err delete_point(struct objstore *store, uint64_t ms) {
     char key[KEY_BYTES];
     key_of(ms, key);
     return objstore_remove(store, key);
 }
 
 /* Adopt the newest restore point that an earlier scrubber left, and delete the others. */
-static tc_err take_over(struct objstore *store, struct moments_kept *kept) {
+static tc_err adopt_stored_points(struct objstore *store, struct restore_points_stored *kept) {
     struct page p;
-    TC_TRY(list(store, &p));
+    TC_TRY(list_points(store, &p));
     for (size_t i = 0; i + 1 < p.count; i++)
-        TC_TRY(forget(store, p.ms[i]));
+        TC_TRY(delete_point(store, p.ms[i]));
     kept->ms[1] = p.count ? p.ms[p.count - 1] : 0;
     return TC_OK;
 }
 
-tc_err moments_put(struct objstore *store, uint64_t ms, struct moments_kept *kept) {
+tc_err restore_points_put(struct objstore *store, uint64_t ms, struct restore_points_stored *kept) {
     char key[KEY_BYTES];
     if (kept->ms[1] == 0)
-        TC_TRY(take_over(store, kept));
+        TC_TRY(adopt_stored_points(store, kept));
     if (ms <= kept->ms[1])
         return TC_OK;
     key_of(ms, key);
@@ -114,12 +115,12 @@ tc_err moments_put(struct objstore *store, uint64_t ms, struct moments_kept *kep
     uint64_t old_ms = kept->ms[0];
     kept->ms[0] = kept->ms[1];
     kept->ms[1] = ms;
-    return old_ms ? forget(store, old_ms) : TC_OK;
+    return old_ms ? delete_point(store, old_ms) : TC_OK;
 }
 
 tc_err moments_newest(struct objstore *store, uint64_t *ret_ms) {
     struct page p;
-    TC_TRY(list(store, &p));
+    TC_TRY(list_points(store, &p));
     if (p.count == 0)
         return TC_ENOTFOUND;
     *ret_ms = p.ms[p.count - 1];
@@ -130,13 +131,13 @@ tc_err moments_go_back(struct objstore *store, uint64_t ms) {
     struct page p;
     char key[KEY_BYTES];
     key_of(ms, key);
-    TC_TRY(list(store, &p));
+    TC_TRY(list_points(store, &p));
     if (p.count == 0)
         return TC_OK;
     /* Store the new restore point first, so that one exists at all times. */
     if (p.ms[p.count - 1] > ms)
         TC_TRY(objstore_put(store, key, TC_SLICE_LIT(TEXT)));
     for (size_t i = p.count; i-- > 0 && p.ms[i] > ms;)
-        TC_TRY(forget(store, p.ms[i]));
+        TC_TRY(delete_point(store, p.ms[i]));
     return TC_OK;
 }

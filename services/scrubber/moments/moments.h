@@ -20,29 +20,30 @@
 #include <stdint.h>
 
 enum {
-    MOMENTS_ZONE_BYTES = 33,
+    RESTORE_POINTS_ZONE_BYTES = 33,
 };
 
 struct objstore;
 
-struct moments_node {
-    char zone[MOMENTS_ZONE_BYTES]; /* "": not known, because the node has never responded */
-    uint64_t archived_ms;          /* 0: the node is unreachable or does not know */
+struct restore_points_node {
+    char zone[RESTORE_POINTS_ZONE_BYTES]; /* "": not known, because the node has never responded */
+    uint64_t archived_ms;                 /* 0: the node is unreachable or does not know */
 };
 
 /* Return the latest restore point that the nodes' reports prove, or 0 if there is none. */
-uint64_t moments_of(const struct moments_node *nodes, size_t count);
+uint64_t restore_points_compute(const struct restore_points_node *nodes, size_t count);
 
-/* The two newest stored restore points, oldest first. If the struct is zeroed, moments_put first
- * loads the newest one from the archive. */
-struct moments_kept {
+/* The two newest stored restore points, oldest first. If the struct is zeroed, restore_points_put
+ * first loads the newest one from the archive. */
+struct restore_points_stored {
     uint64_t ms[2];
 };
 /* Store a restore point, and delete all older ones except the previous one.
  *
  * Errors  those of objstore; the call may be retried
  */
-TC_MUST_USE tc_err moments_put(struct objstore *store, uint64_t ms, struct moments_kept *kept);
+TC_MUST_USE tc_err restore_points_put(struct objstore *store, uint64_t ms,
+                                      struct restore_points_stored *kept);
 /* Get the newest stored restore point.
  *
  * Errors  TC_ENOTFOUND; those of objstore_list

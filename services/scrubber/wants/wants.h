@@ -17,14 +17,15 @@
 #include "base/err.h"
 #include "base/map.h"
 
-struct wants {
-    struct tc_buf tables;  /* struct wants__table: every table and global index */
-    struct tc_buf moments; /* struct wants__moment */
-    struct tc_map plans;   /* key of each backup's restore plan -> struct wants__plan */
-    struct tc_buf answer;  /* uint64_t[]: storage for at_ms in the last result of wants_of */
+struct retention {
+    struct tc_buf tables; /* struct retention__table: every table and global index */
+    struct tc_buf points; /* struct retention__point */
+    struct tc_map plans;  /* key of each backup's restore plan -> struct retention__plan */
+    struct tc_buf
+        result_points; /* uint64_t[]: storage for at_ms in the last result of retention_of_table */
 };
 
-struct wants_answer {
+struct retention_policy {
     uint64_t window_ms;    /* retain every restore point of the last window_ms */
     const uint64_t *at_ms; /* additional restore points; borrowed until the next call */
     size_t at_count;
@@ -32,22 +33,24 @@ struct wants_answer {
 };
 
 /* The kinds of system records (engine/system) that affect retention, terminated by NULL. */
-extern const char *const wants_kinds[];
+extern const char *const retention_kinds[];
 
-void wants_deinit(struct wants *w);
-/* Add one record of a kind in wants_kinds.
+void retention_deinit(struct retention *w);
+/* Add one record of a kind in retention_kinds.
  *
  * Errors  TC_ECORRUPT  the record is invalid, so nothing may be removed from the archive
  */
-TC_MUST_USE tc_err wants_take(struct wants *w, const char *kind, struct tc_slice data);
+TC_MUST_USE tc_err retention_add_record(struct retention *w, const char *kind,
+                                        struct tc_slice data);
 /* Freeze the table of each backup whose plan cannot be read. Call this after the last record. */
-void wants_check_plans(struct wants *w, bool (*is_readable)(void *user, const char *key),
-                       void *user);
-bool wants_names_plan(const struct wants *w, const char *key);
-bool wants_has_table(const struct wants *w, uint64_t table_id);
+void retention_check_plans(struct retention *w, bool (*is_readable)(void *user, const char *key),
+                           void *user);
+bool retention_uses_plan(const struct retention *w, const char *key);
+bool retention_has_table(const struct retention *w, uint64_t table_id);
 /* Return what a table must retain. The table need not exist any more, and a table_id of 0 matches
  * any table. last_ms is the window that every table retains; it is added to the table's own window.
  */
-struct wants_answer wants_of(struct wants *w, uint64_t table_id, uint64_t now_ms, uint64_t last_ms);
+struct retention_policy retention_of_table(struct retention *w, uint64_t table_id, uint64_t now_ms,
+                                           uint64_t last_ms);
 
 #endif

@@ -126,7 +126,7 @@ static tc_err find_table(struct catalog *c, const char *name, uint64_t *ret_id) 
     return err;
 }
 
-static tc_err read_tables(struct reading *r, struct catalog *c, struct past *past) {
+static tc_err read_tables(struct reading *r, struct catalog *c, struct restore_history *past) {
     for (r->table = 0; r->table < LEDGER_TABLES; r->table++) {
         uint64_t id;
         TC_TRY(find_table(c, suite_ledger_table(r->table), &id));
@@ -147,7 +147,7 @@ static tc_err open_archive(struct reading *r) {
 
 static void read_moment(struct suite_errand *e, struct catalog *c) {
     struct reading r = {.suite = e->suite, .rpc = c->rpc};
-    struct past *past = NULL;
+    struct restore_history *past = NULL;
     struct pass_nodes nodes;
     const char *addrs[SUITE_PROCS_MAX];
     for (uint32_t i = 0; i < e->storage_count; i++)

@@ -38,7 +38,7 @@ static int teardown(void **state) {
 }
 
 /* Build a result by packing and unpacking it, so that free_unpacked can free it. */
-static Tercet__Pb__ScrubGroup *group(uint64_t group_id, uint64_t ended_ms, bool damaged) {
+static Tercet__Pb__ScrubGroup *make_result(uint64_t group_id, uint64_t ended_ms, bool damaged) {
     Tercet__Pb__ScrubCheck check = TERCET__PB__SCRUB_CHECK__INIT, *checks[] = {&check};
     Tercet__Pb__ScrubFinding finding = TERCET__PB__SCRUB_FINDING__INIT, *findings[] = {&finding};
     Tercet__Pb__ScrubGroup g = TERCET__PB__SCRUB_GROUP__INIT;
@@ -81,21 +81,21 @@ static bool json_has(struct board *b, const char *text) {
 
 static void a_quick_result_does_not_hide_a_deep_one(void **state) {
     struct world *w = *state;
-    board_post_take(w->board, group(5, 100, true), PASS_DEEP);
-    board_post_take(w->board, group(5, 200, false), PASS_QUICK);
-    board_post_take(w->board, group(3, 200, false), PASS_QUICK);
+    board_post_take(w->board, make_result(5, 100, true), SCRUB_DEEP);
+    board_post_take(w->board, make_result(5, 200, false), SCRUB_QUICK);
+    board_post_take(w->board, make_result(3, 200, false), SCRUB_QUICK);
     assert_int_equal(daemon_metric_value(w->metrics.groups_damaged), 1);
     assert_int_equal(daemon_metric_value(w->metrics.groups_clean), 1);
     assert_int_equal(count_groups(w->board, 0), 3);
     assert_int_equal(count_groups(w->board, 5), 2);
     assert_int_equal(count_groups(w->board, 9), 0);
-    board_post_take(w->board, group(5, 300, false), PASS_DEEP);
+    board_post_take(w->board, make_result(5, 300, false), SCRUB_DEEP);
     assert_int_equal(daemon_metric_value(w->metrics.groups_damaged), 0);
     assert_int_equal(daemon_metric_value(w->metrics.findings), 0);
     assert_true(json_has(w->board, "\"recent_findings\":[{\"gid\":5,\"ms\":100,"));
 }
 
-static void the_job_under_way_is_shown(void **state) {
+static void the_job_in_progress_is_shown(void **state) {
     struct world *w = *state;
     assert_true(json_has(w->board, "\"job\":null"));
     board_job(w->board, "export", "music", 123);
@@ -107,7 +107,7 @@ static void the_job_under_way_is_shown(void **state) {
 
 static void json_is_escaped(void **state) {
     struct world *w = *state;
-    board_post_take(w->board, group(5, 100, true), PASS_DEEP);
+    board_post_take(w->board, make_result(5, 100, true), SCRUB_DEEP);
     board_problem(w->board, TC_SLICE_LIT("no response from storage \"x\""));
     assert_true(json_has(w->board, "a \\\"quoted\\\" reason\\u000a"));
     assert_true(json_has(w->board, "\"problem\":\"no response from storage \\\"x\\\"\""));
@@ -115,42 +115,42 @@ static void json_is_escaped(void **state) {
 }
 
 /* A deleted group is dropped only after a run in which all nodes responded. */
-static void groups_are_forgotten_with_care(void **state) {
+static void groups_are_dropped_only_after_a_complete_run(void **state) {
     struct world *w = *state;
-    board_post_take(w->board, group(1, 100, true), PASS_DEEP);
-    uint64_t mark = board_pass_begins(w->board);
-    board_post_take(w->board, group(2, 50, false), PASS_DEEP); /* the wall clock went back */
-    board_pass_ended(w->board, PASS_DEEP, 0);
+    board_post_take(w->board, make_result(1, 100, true), SCRUB_DEEP);
+    uint64_t mark = board_run_begin(w->board);
+    board_post_take(w->board, make_result(2, 50, false), SCRUB_DEEP); /* the wall clock went back */
+    board_run_end(w->board, SCRUB_DEEP, 0);
     assert_int_equal(count_groups(w->board, 0), 2);
-    board_pass_ended(w->board, PASS_DEEP, mark);
+    board_run_end(w->board, SCRUB_DEEP, mark);
     assert_int_equal(count_groups(w->board, 0), 1);
     assert_int_equal(daemon_metric_value(w->metrics.groups_damaged), 0);
 }
 
 static Tercet__Pb__ScrubGroup *group_at(uint64_t group_id, uint64_t index, uint64_t ended_ms,
                                         bool damaged) {
-    Tercet__Pb__ScrubGroup *g = group(group_id, ended_ms, damaged);
+    Tercet__Pb__ScrubGroup *g = make_result(group_id, ended_ms, damaged);
     g->index = index;
     return g;
 }
 
 /* The result of an idle group stays valid and on the board until it is too old. */
-static void a_clean_result_stands_while_nothing_is_written(void **state) {
+static void a_clean_result_is_kept_while_nothing_is_written(void **state) {
     struct world *w = *state;
-    assert_false(board_keep(w->board, 1, PASS_QUICK, 7, 150, 1000));
-    board_post_take(w->board, group_at(1, 7, 100, false), PASS_DEEP);
-    board_post_take(w->board, group_at(2, 7, 100, true), PASS_DEEP);
-    board_post_take(w->board, group_at(3, 7, 100, false), PASS_QUICK);
-    uint64_t mark = board_pass_begins(w->board);
-    assert_true(board_keep(w->board, 1, PASS_QUICK, 7, 150, 1000));
-    assert_true(board_keep(w->board, 1, PASS_DEEP, 7, 150, 1000));
-    assert_false(board_keep(w->board, 1, PASS_DEEP, 8, 150, 1000)); /* written to */
-    assert_false(board_keep(w->board, 1, PASS_DEEP, 0, 150, 1000)); /* not known to be idle */
-    assert_false(board_keep(w->board, 1, PASS_DEEP, 7, 1100, 1000));
-    assert_false(board_keep(w->board, 2, PASS_DEEP, 7, 150, 1000)); /* damage is rechecked */
-    assert_true(board_keep(w->board, 3, PASS_QUICK, 7, 150, 1000));
-    assert_false(board_keep(w->board, 3, PASS_DEEP, 7, 150, 1000)); /* no deep result yet */
-    board_pass_ended(w->board, PASS_DEEP, mark);
+    assert_false(board_keep(w->board, 1, SCRUB_QUICK, 7, 150, 1000));
+    board_post_take(w->board, group_at(1, 7, 100, false), SCRUB_DEEP);
+    board_post_take(w->board, group_at(2, 7, 100, true), SCRUB_DEEP);
+    board_post_take(w->board, group_at(3, 7, 100, false), SCRUB_QUICK);
+    uint64_t mark = board_run_begin(w->board);
+    assert_true(board_keep(w->board, 1, SCRUB_QUICK, 7, 150, 1000));
+    assert_true(board_keep(w->board, 1, SCRUB_DEEP, 7, 150, 1000));
+    assert_false(board_keep(w->board, 1, SCRUB_DEEP, 8, 150, 1000)); /* written to */
+    assert_false(board_keep(w->board, 1, SCRUB_DEEP, 0, 150, 1000)); /* not known to be idle */
+    assert_false(board_keep(w->board, 1, SCRUB_DEEP, 7, 1100, 1000));
+    assert_false(board_keep(w->board, 2, SCRUB_DEEP, 7, 150, 1000)); /* damage is rechecked */
+    assert_true(board_keep(w->board, 3, SCRUB_QUICK, 7, 150, 1000));
+    assert_false(board_keep(w->board, 3, SCRUB_DEEP, 7, 150, 1000)); /* no deep result yet */
+    board_run_end(w->board, SCRUB_DEEP, mark);
     assert_int_equal(count_groups(w->board, 1), 1);
     assert_int_equal(count_groups(w->board, 2), 0);
 }
@@ -158,24 +158,24 @@ static void a_clean_result_stands_while_nothing_is_written(void **state) {
 static void findings_are_bounded(void **state) {
     struct world *w = *state;
     for (uint64_t n = 0; n < 200; n++)
-        board_post_take(w->board, group(1, n, true), PASS_DEEP);
+        board_post_take(w->board, make_result(1, n, true), SCRUB_DEEP);
     assert_true(json_has(w->board, "\"ms\":199,"));
     assert_true(json_has(w->board, "\"ms\":136,"));
     assert_false(json_has(w->board, "\"ms\":135,"));
 }
 
-static void *stop_it(void *user) {
+static void *stop_thread(void *user) {
     bell_stop(user);
     return NULL;
 }
 
-static void the_stop_ends_every_wait(void **state) {
+static void stopping_interrupts_every_wait(void **state) {
     (void)state;
     struct bell *b = bell_new();
     pthread_t t;
     assert_true(bell_pause(b, 0));
     assert_true(bell_pause(b, 1));
-    assert_int_equal(pthread_create(&t, NULL, stop_it, b), 0);
+    assert_int_equal(pthread_create(&t, NULL, stop_thread, b), 0);
     assert_false(bell_pause(b, 3600000));
     pthread_join(t, NULL);
     assert_false(bell_pause(b, 0));
@@ -203,7 +203,7 @@ static void an_abandoned_call_cleans_up(void **state) {
 
 /* ---- progress */
 
-static Tercet__Pb__ScrubProgressReply *progress(struct progress *p, uint64_t now_ns) {
+static Tercet__Pb__ScrubProgressReply *read_progress(struct progress *p, uint64_t now_ns) {
     struct tc_buf packed = {0};
     progress_pack(p, now_ns, &packed);
     Tercet__Pb__ScrubProgressReply *r =
@@ -213,9 +213,9 @@ static Tercet__Pb__ScrubProgressReply *progress(struct progress *p, uint64_t now
     return r;
 }
 
-static void shows(struct progress *p, uint64_t done, uint64_t group_id, const char *waits_for,
-                  uint64_t waited_ms) {
-    Tercet__Pb__ScrubProgressReply *r = progress(p, 5000000000);
+static void expect_progress(struct progress *p, uint64_t done, uint64_t group_id,
+                            const char *waits_for, uint64_t waited_ms) {
+    Tercet__Pb__ScrubProgressReply *r = read_progress(p, 5000000000);
     assert_true(r->running && r->demanded && r->total == 3);
     assert_int_equal(r->done, done);
     assert_int_equal(r->group_id, group_id);
@@ -225,41 +225,42 @@ static void shows(struct progress *p, uint64_t done, uint64_t group_id, const ch
     tercet__pb__scrub_progress_reply__free_unpacked(r, NULL);
 }
 
-static void what_goes_on_is_shown(void **state) {
+static void progress_is_reported(void **state) {
     (void)state;
     struct progress p;
     progress_init(&p);
-    Tercet__Pb__ScrubProgressReply *r = progress(&p, 1);
+    Tercet__Pb__ScrubProgressReply *r = read_progress(&p, 1);
     assert_false(r->running);
     tercet__pb__scrub_progress_reply__free_unpacked(r, NULL);
     progress_begin(&p, /* demanded= */ true, 2);
-    progress_more(&p, 1);
-    shows(&p, 0, 0, "", 0);
+    progress_add_total(&p, 1);
+    expect_progress(&p, 0, 0, "", 0);
     progress_next(&p, 101);
     progress_waits(&p, "the archive", 60000, 3000000000);
-    shows(&p, 0, 101, "the archive", 2000);
+    expect_progress(&p, 0, 101, "the archive", 2000);
     progress_waits(&p, "", 0, 4000000000);
-    shows(&p, 0, 101, "", 0);
+    expect_progress(&p, 0, 101, "", 0);
     progress_next(&p, 102);
-    shows(&p, 1, 102, "", 0);
+    expect_progress(&p, 1, 102, "", 0);
     progress_end(&p);
     progress_begin(&p, /* demanded= */ true, 3); /* resets the previous run */
-    shows(&p, 0, 0, "", 0);
+    expect_progress(&p, 0, 0, "", 0);
     progress_deinit(&p);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_quick_result_does_not_hide_a_deep_one, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_job_under_way_is_shown, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_job_in_progress_is_shown, setup, teardown),
         cmocka_unit_test_setup_teardown(json_is_escaped, setup, teardown),
-        cmocka_unit_test_setup_teardown(groups_are_forgotten_with_care, setup, teardown),
-        cmocka_unit_test_setup_teardown(findings_are_bounded, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_clean_result_stands_while_nothing_is_written, setup,
+        cmocka_unit_test_setup_teardown(groups_are_dropped_only_after_a_complete_run, setup,
                                         teardown),
-        cmocka_unit_test(the_stop_ends_every_wait),
+        cmocka_unit_test_setup_teardown(findings_are_bounded, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_clean_result_is_kept_while_nothing_is_written, setup,
+                                        teardown),
+        cmocka_unit_test(stopping_interrupts_every_wait),
         cmocka_unit_test(an_abandoned_call_cleans_up),
-        cmocka_unit_test(what_goes_on_is_shown),
+        cmocka_unit_test(progress_is_reported),
     };
     return cmocka_run_group_tests_name("board", tests, NULL, NULL);
 }

@@ -15,35 +15,35 @@ enum {
 /* Storage keys of items: eight bytes of hash, then the type. */
 #define KEY(letter) TC_SLICE_LIT("hashhas" letter "\1" letter)
 
-static tc_err note(void *user, const struct change *c) {
+static tc_err append_change(void *user, const struct change *c) {
     assert_true(c->keyed.len > 0);
     tc_buf_printf(user, "%.*s>%.*s@%llu ", TC_SLICE_ARGS(c->old), TC_SLICE_ARGS(c->item),
                   (unsigned long long)c->written_us);
     return TC_OK;
 }
 
-static bool go_on(void *user) {
+static bool may_continue(void *user) {
     (void)user;
     return true;
 }
 
-static tc_err find(struct logs *l, struct tc_buf *found, struct tc_buf *why) {
+static tc_err find_changes(struct logs *l, struct tc_buf *found, struct tc_buf *why) {
     const struct changes_config config = {.env = &l->env,
                                           .nodes = &l->nodes,
                                           .table_id = LOGS_TABLE,
                                           .from_ms = FROM_MS,
                                           .to_ms = TO_MS,
-                                          .visit = note,
-                                          .go_on = go_on,
+                                          .visit = append_change,
+                                          .may_continue = may_continue,
                                           .user = found};
     return changes_between(&config, why);
 }
 
 /* Check the changes, each formatted as "old>new@microseconds ". */
-static void expect(struct logs *l, const char *changes) {
+static void expect_changes(struct logs *l, const char *changes) {
     struct tc_buf found = {0}, why = {0};
     logs_store(l);
-    tc_err err = find(l, &found, &why);
+    tc_err err = find_changes(l, &found, &why);
     tc_buf_append_u8(&why, 0);
     assert_string_equal((const char *)why.data, "");
     assert_int_equal(err, TC_OK);
@@ -53,15 +53,15 @@ static void expect(struct logs *l, const char *changes) {
     tc_buf_deinit(&why);
 }
 
-static void put(struct logs_group *g, uint64_t ms, struct tc_slice key, const char *item) {
+static void put_item(struct logs_group *g, uint64_t ms, struct tc_slice key, const char *item) {
     logs_write(g, ms, &(struct entry_mutation){ENTRY_PUT, key, tc_slice_str(item)}, 1);
 }
 
-static void drop(struct logs_group *g, uint64_t ms, struct tc_slice key) {
+static void delete_item(struct logs_group *g, uint64_t ms, struct tc_slice key) {
     logs_write(g, ms, &(struct entry_mutation){ENTRY_DELETE, key, TC_SLICE_EMPTY}, 1);
 }
 
-static void what_differs_is_told_once(void **state) {
+static void each_changed_item_is_listed_once(void **state) {
     struct logs l;
     (void)state;
     logs_init(&l);
@@ -70,24 +70,24 @@ static void what_differs_is_told_once(void **state) {
         static const char *const letters[] = {"a", "b", "c", "d", "e", "f"};
         char key[] = "hashhas?\1?";
         key[7] = key[9] = letters[i][0];
-        put(g, 50, tc_slice_str(key), "old");
+        put_item(g, 50, tc_slice_str(key), "old");
     }
     logs_cut(&l, g);
-    put(g, FROM_MS, KEY("f"), "before"); /* the period excludes its start */
-    put(g, FROM_MS + 1, KEY("a"), "first");
+    put_item(g, FROM_MS, KEY("f"), "before"); /* the period excludes its start */
+    put_item(g, FROM_MS + 1, KEY("a"), "first");
     logs_cut(&l, g);
-    put(g, 150, KEY("b"), "between");
-    put(g, 160, KEY("b"), "new");
-    drop(g, 170, KEY("c"));
-    put(g, 171, KEY("d"), "between");
-    put(g, 172, KEY("d"), "old"); /* back to the old value */
-    put(g, 173, KEY("x"), "came");
-    drop(g, 174, KEY("x"));
-    put(g, 175, KEY("y"), "came");
-    drop(g, TO_MS, KEY("e")); /* the period includes its end */
-    put(g, TO_MS + 1, KEY("e"), "late");
-    put(g, 250, KEY("f"), "later");
-    expect(&l, "old>first@101005 old>new@160005 >came@175005 old>@170005 old>@200005 ");
+    put_item(g, 150, KEY("b"), "between");
+    put_item(g, 160, KEY("b"), "new");
+    delete_item(g, 170, KEY("c"));
+    put_item(g, 171, KEY("d"), "between");
+    put_item(g, 172, KEY("d"), "old"); /* back to the old value */
+    put_item(g, 173, KEY("x"), "came");
+    delete_item(g, 174, KEY("x"));
+    put_item(g, 175, KEY("y"), "came");
+    delete_item(g, TO_MS, KEY("e")); /* the period includes its end */
+    put_item(g, TO_MS + 1, KEY("e"), "late");
+    put_item(g, 250, KEY("f"), "later");
+    expect_changes(&l, "old>first@101005 old>new@160005 >came@175005 old>@170005 old>@200005 ");
     logs_deinit(&l);
 }
 
@@ -109,11 +109,11 @@ static void lock_for(struct logs_group *g, uint64_t ms, struct tc_slice item, co
     tc_buf_deinit(&value);
 }
 
-static void lock(struct logs_group *g, uint64_t ms, struct tc_slice item, const char *text) {
+static void lock_item(struct logs_group *g, uint64_t ms, struct tc_slice item, const char *text) {
     lock_for(g, ms, item, text, LOGS_TABLE);
 }
 
-static void commit(struct logs_group *g, uint64_t ms, struct tc_slice item) {
+static void commit_txn(struct logs_group *g, uint64_t ms, struct tc_slice item) {
     static struct txn_outcome o;
     static const uint8_t token[INDEX_TOKEN_BYTES] = {0};
     struct tc_buf key = {0}, value = {0};
@@ -127,7 +127,8 @@ static void commit(struct logs_group *g, uint64_t ms, struct tc_slice item) {
     tc_buf_deinit(&value);
 }
 
-static void resolve(struct logs_group *g, uint64_t ms, struct tc_slice item, const char *text) {
+static void resolve_lock(struct logs_group *g, uint64_t ms, struct tc_slice item,
+                         const char *text) {
     struct tc_buf key = {0};
     index_lock_key(item, &key);
     const struct entry_mutation m[] = {{ENTRY_PUT, item, tc_slice_str(text)},
@@ -141,13 +142,13 @@ static void expect_txn(uint64_t locked, uint64_t decided, uint64_t written, cons
     struct logs l;
     logs_init(&l);
     struct logs_group *g = logs_group(&l, 7, NULL);
-    put(g, 10, KEY("a"), "old");
-    lock(g, locked, KEY("a"), "new");
+    put_item(g, 10, KEY("a"), "old");
+    lock_item(g, locked, KEY("a"), "new");
     if (decided)
-        commit(g, decided, KEY("a"));
+        commit_txn(g, decided, KEY("a"));
     if (written)
-        resolve(g, written, KEY("a"), "new");
-    expect(&l, changes);
+        resolve_lock(g, written, KEY("a"), "new");
+    expect_changes(&l, changes);
     logs_deinit(&l);
 }
 
@@ -170,16 +171,16 @@ static void an_item_that_another_table_had_locked_is_listed_even_if_it_ends_equa
     (void)state;
     logs_init(&l);
     struct logs_group *g = logs_group(&l, 7, NULL);
-    put(g, 10, KEY("a"), "old");
+    put_item(g, 10, KEY("a"), "old");
     lock_for(g, 50, KEY("a"), "new", LOGS_TABLE + 1);
     lock_for(g, 51, KEY("b"), "new", LOGS_TABLE + 1);
-    resolve(g, 110, KEY("a"), "new");
-    put(g, 115, KEY("a"), "old");
+    resolve_lock(g, 110, KEY("a"), "new");
+    put_item(g, 115, KEY("a"), "old");
     index_lock_key(KEY("b"), &key);
-    drop(g, 120, tc_buf_slice(&key));
-    put(g, 130, KEY("b"), "came");
-    drop(g, 140, KEY("b"));
-    expect(&l, "old>old@115005 >@140005 ");
+    delete_item(g, 120, tc_buf_slice(&key));
+    put_item(g, 130, KEY("b"), "came");
+    delete_item(g, 140, KEY("b"));
+    expect_changes(&l, "old>old@115005 >@140005 ");
     tc_buf_deinit(&key);
     logs_deinit(&l);
 }
@@ -191,20 +192,20 @@ static void splits_are_followed(void **state) {
     (void)state;
     logs_init(&l);
     struct logs_group *g = logs_group(&l, 7, NULL);
-    put(g, 10, KEY("a"), "old");
-    put(g, 11, KEY("b"), "old");
+    put_item(g, 10, KEY("a"), "old");
+    put_item(g, 11, KEY("b"), "old");
     const struct entry_split s = {.hlc_ns = 120000000, .group_ids = {8, 9}, .key = KEY("b")};
     entry_split_encode(&s, &body);
     logs_entry(g, PAXOS_SPLIT, tc_buf_slice(&body));
-    put(logs_group(&l, 8, g), 130, KEY("a"), "left");
-    put(logs_group(&l, 9, g), 140, KEY("b"), "right");
-    expect(&l, "old>left@130005 old>right@140005 ");
+    put_item(logs_group(&l, 8, g), 130, KEY("a"), "left");
+    put_item(logs_group(&l, 9, g), 140, KEY("b"), "right");
+    expect_changes(&l, "old>left@130005 old>right@140005 ");
     tc_buf_deinit(&body);
     logs_deinit(&l);
 }
 
 /* A backup retains its log, and the log from there to the next snapshot is trimmed. */
-static void what_was_trimmed_is_no_hole(void **state) {
+static void trimmed_log_is_not_a_gap(void **state) {
     static const uint64_t backup_ms = 10;
     const struct archive_moments moments = {
         .since_ms = FROM_MS, .at_ms = &backup_ms, .at_count = 1};
@@ -214,17 +215,17 @@ static void what_was_trimmed_is_no_hole(void **state) {
     (void)state;
     logs_init(&l);
     struct logs_group *g = logs_group(&l, 7, NULL);
-    put(g, backup_ms, KEY("a"), "old");
+    put_item(g, backup_ms, KEY("a"), "old");
     logs_cut(&l, g);
-    put(g, 20, KEY("b"), "between");
+    put_item(g, 20, KEY("b"), "between");
     logs_cut(&l, g);
-    put(g, 30, KEY("b"), "old");
+    put_item(g, 30, KEY("b"), "old");
     logs_snapshot(&l, g, 30, then, 2);
-    put(g, 150, KEY("a"), "new");
+    put_item(g, 150, KEY("a"), "new");
     logs_cut(&l, g);
     assert_true(archive_trim(&g->m, &moments, g->at.index, LOGS_NOW_MS));
     assert_true(g->m.segment_count == 2 && g->m.cut_count == 1);
-    expect(&l, "old>new@150005 ");
+    expect_changes(&l, "old>new@150005 ");
     logs_deinit(&l);
 }
 
@@ -236,15 +237,15 @@ static void a_lost_segment_is_an_error(void **state) {
     (void)state;
     logs_init(&l);
     struct logs_group *g = logs_group(&l, 7, NULL);
-    put(g, 10, KEY("a"), "old");
+    put_item(g, 10, KEY("a"), "old");
     logs_cut(&l, g);
-    put(g, 150, KEY("a"), "new");
+    put_item(g, 150, KEY("a"), "new");
     logs_cut(&l, g);
     logs_store(&l);
     const struct archive_segment_ref *s = &g->m.segments[1];
     archive_segment_key(7, s->first, s->last, s->chain_after, key);
     assert_int_equal(objstore_remove(l.store, key), TC_OK);
-    assert_int_not_equal(find(&l, &found, &why), TC_OK);
+    assert_int_not_equal(find_changes(&l, &found, &why), TC_OK);
     assert_true(why.len > 0 && found.len == 0);
     tc_buf_deinit(&found);
     tc_buf_deinit(&why);
@@ -253,11 +254,11 @@ static void a_lost_segment_is_an_error(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_differs_is_told_once),
+        cmocka_unit_test(each_changed_item_is_listed_once),
         cmocka_unit_test(a_transaction_counts_when_it_is_decided),
         cmocka_unit_test(an_item_that_another_table_had_locked_is_listed_even_if_it_ends_equal),
         cmocka_unit_test(splits_are_followed),
-        cmocka_unit_test(what_was_trimmed_is_no_hole),
+        cmocka_unit_test(trimmed_log_is_not_a_gap),
         cmocka_unit_test(a_lost_segment_is_an_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

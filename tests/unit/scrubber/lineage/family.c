@@ -15,7 +15,8 @@ struct tc_slice family_key(uint32_t n, uint8_t out[FAMILY_KEY_BYTES]) {
 
 /* ---- logs */
 
-static void append(struct family *f, struct family_group *g, uint16_t type, struct tc_slice body) {
+static void append_entry(struct family *f, struct family_group *g, uint16_t type,
+                         struct tc_slice body) {
     struct paxos_entry e = {.index = g->at.index + 1,
                             .ballot = paxos_ballot(1, 1),
                             .type = type,
@@ -36,7 +37,7 @@ static void append(struct family *f, struct family_group *g, uint16_t type, stru
     g->first_ms = g->first_ms ? g->first_ms : f->now_ms;
 }
 
-static void archive(struct family *f, struct family_group *g) {
+static void archive_entries(struct family *f, struct family_group *g) {
     struct tc_buf object = {0};
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     if (g->entries.len == 0)
@@ -70,7 +71,7 @@ static void archive(struct family *f, struct family_group *g) {
 }
 
 /* Add the unarchived entries to a bundle. At random, the piece also repeats the newest segment. */
-static void bundle(struct family *f, struct family_group *g, struct tc_buf *pieces) {
+static void bundle_entries(struct family *f, struct family_group *g, struct tc_buf *pieces) {
     struct archive_segment s = {.group_id = g->m.group_id,
                                 .first = g->segment_first,
                                 .chain_before = g->segment_chain,
@@ -104,13 +105,13 @@ static void put_bundle(struct family *f, struct tc_buf *pieces, uint32_t count) 
     tc_buf_deinit(&object);
 }
 
-static void snapshot(struct family *f, struct family_group *g) {
+static void take_snapshot(struct family *f, struct family_group *g) {
     struct tc_buf items = {0}, parts = {0}, object = {0};
     struct btree_sums sums = {0};
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     uint8_t name[FAMILY_KEY_BYTES], first_key[FAMILY_KEY_BYTES];
     struct archive_part part = {.group_id = g->m.group_id, .index = g->at.index};
-    archive(f, g);
+    archive_entries(f, g);
     for (uint32_t n = g->end; n-- > g->first;)
         if (f->values[f->now_ms][n])
             memcpy(first_key, family_key(n, name).data, sizeof first_key);
@@ -165,8 +166,8 @@ static void snapshot(struct family *f, struct family_group *g) {
 
 /* ---- groups */
 
-static struct family_group *make(struct family *f, uint32_t first, uint32_t end,
-                                 const struct paxos_mark *base) {
+static struct family_group *create_group(struct family *f, uint32_t first, uint32_t end,
+                                         const struct paxos_mark *base) {
     struct family_group *g = &f->groups[++f->count];
     uint8_t key[FAMILY_KEY_BYTES];
     *g = (struct family_group){
@@ -182,7 +183,7 @@ static struct family_group *make(struct family *f, uint32_t first, uint32_t end,
     return g;
 }
 
-static void split(struct family *f, struct family_group *g) {
+static void split_group(struct family *f, struct family_group *g) {
     struct tc_buf body = {0};
     uint8_t key[FAMILY_KEY_BYTES];
     uint32_t middle = g->first + 1 + (uint32_t)tc_prng_below(&f->rng, g->end - g->first - 1);
@@ -190,28 +191,28 @@ static void split(struct family *f, struct family_group *g) {
                             .group_ids = {f->count + 1, f->count + 2},
                             .key = family_key(middle, key)};
     entry_split_encode(&s, &body);
-    append(f, g, PAXOS_SPLIT, tc_buf_slice(&body));
+    append_entry(f, g, PAXOS_SPLIT, tc_buf_slice(&body));
     g->ended_ms = f->now_ms;
     for (int i = 0; i < 2; i++) {
         struct paxos_mark base = paxos_child_base(&g->at, s.group_ids[i]);
         struct family_group *child =
-            make(f, i == 0 ? g->first : middle, i == 0 ? middle : g->end, &base);
+            create_group(f, i == 0 ? g->first : middle, i == 0 ? middle : g->end, &base);
         child->m.parent_group_id = g->m.group_id;
     }
     if (tc_prng_chance(&f->rng, 1, 3))
-        append(f, g, PAXOS_LEAD, TC_SLICE_EMPTY);
+        append_entry(f, g, PAXOS_LEAD, TC_SLICE_EMPTY);
     tc_buf_deinit(&body);
 }
 
 /* Merge two groups. The right one was sealed at sealed_ms. */
-static void merge(struct family *f, struct family_group *left, struct family_group *right,
-                  uint64_t sealed_ms) {
+static void merge_groups(struct family *f, struct family_group *left, struct family_group *right,
+                         uint64_t sealed_ms) {
     struct tc_buf body = {0};
     struct entry_seal seal = {.hlc_ns = sealed_ms * 1000000,
                               .left_group_id = left->m.group_id,
                               .merged_group_id = f->count + 1};
     entry_seal_encode(&seal, &body);
-    append(f, right, PAXOS_SEAL, tc_buf_slice(&body));
+    append_entry(f, right, PAXOS_SEAL, tc_buf_slice(&body));
     tc_buf_clear(&body);
     struct entry_merge m = {.hlc_ns = f->now_ms * 1000000,
                             .merged_group_id = f->count + 1,
@@ -220,10 +221,10 @@ static void merge(struct family *f, struct family_group *left, struct family_gro
                             .right_index = right->at.index,
                             .right_chain = right->at.chain};
     entry_merge_encode(&m, &body);
-    append(f, left, PAXOS_MERGE, tc_buf_slice(&body));
+    append_entry(f, left, PAXOS_MERGE, tc_buf_slice(&body));
     left->ended_ms = right->ended_ms = f->now_ms;
     struct paxos_mark base = paxos_merged_base(&left->at, &right->at, f->count + 1);
-    struct family_group *merged = make(f, left->first, right->end, &base);
+    struct family_group *merged = create_group(f, left->first, right->end, &base);
     merged->m.parent_group_id = left->m.group_id;
     merged->m.parent_index = left->at.index;
     merged->m.right_group_id = right->m.group_id;
@@ -238,7 +239,7 @@ static struct family_group *of_key(struct family *f, uint32_t n) {
     return NULL;
 }
 
-static void put(struct family *f, uint32_t n, uint32_t value) {
+static void put_item(struct family *f, uint32_t n, uint32_t value) {
     struct tc_buf body = {0};
     uint8_t key[FAMILY_KEY_BYTES];
     const struct entry_write w = {.hlc_ns = f->now_ms * 1000000};
@@ -247,27 +248,27 @@ static void put(struct family *f, uint32_t n, uint32_t value) {
                                      .item =
                                          value ? tc_slice(&value, sizeof value) : TC_SLICE_EMPTY};
     entry_write_encode(&w, &m, 1, &body);
-    append(f, of_key(f, n), PAXOS_WRITE, tc_buf_slice(&body));
+    append_entry(f, of_key(f, n), PAXOS_WRITE, tc_buf_slice(&body));
     f->values[f->now_ms][n] = value;
     tc_buf_deinit(&body);
 }
 
 /* ---- running the history */
 
-static void step(struct family *f, uint32_t snapshots) {
+static void run_step(struct family *f, uint32_t snapshots) {
     uint32_t n = (uint32_t)tc_prng_below(&f->rng, FAMILY_KEYS);
     struct family_group *g = of_key(f, n), *next = g->end < FAMILY_KEYS ? of_key(f, g->end) : NULL;
     uint64_t what = tc_prng_below(&f->rng, 100);
     if (what < 6 && g->end - g->first > 1)
-        split(f, g);
+        split_group(f, g);
     else if (what < 10 && next)
-        merge(f, g, next, next->written_ms);
+        merge_groups(f, g, next, next->written_ms);
     else if (what >= 10 && what < 10 + snapshots)
-        snapshot(f, g);
+        take_snapshot(f, g);
     else if (what < 60)
-        put(f, n, tc_prng_chance(&f->rng, 1, 4) ? 0 : (uint32_t)f->now_ms);
+        put_item(f, n, tc_prng_chance(&f->rng, 1, 4) ? 0 : (uint32_t)f->now_ms);
     if (tc_prng_chance(&f->rng, 1, 10))
-        archive(f, g);
+        archive_entries(f, g);
 }
 
 static bool pause_ms(void *user, uint32_t ms) {
@@ -275,16 +276,17 @@ static bool pause_ms(void *user, uint32_t ms) {
     return true;
 }
 
-static void store(struct family *f) {
+static void store_archive(struct family *f) {
     struct tc_buf pieces = {0};
     uint32_t count = 0;
     for (size_t i = 1; i <= f->count; i++) {
-        append(f, &f->groups[i], PAXOS_LEAD, TC_SLICE_EMPTY); /* so that every group is archived */
+        append_entry(f, &f->groups[i], PAXOS_LEAD,
+                     TC_SLICE_EMPTY); /* so that every group is archived */
         bool bundled = tc_prng_chance(&f->rng, 2, 3);
         if (bundled)
-            bundle(f, &f->groups[i], &pieces);
+            bundle_entries(f, &f->groups[i], &pieces);
         else
-            archive(f, &f->groups[i]);
+            archive_entries(f, &f->groups[i]);
         count += bundled;
         assert_int_equal(archive_manifest_store(f->store, &f->groups[i].m), TC_OK);
     }
@@ -307,7 +309,7 @@ void family_fold(const struct family *f) {
     archive_tails_free(tails);
 }
 
-void family_live(struct family *f, uint64_t seed, uint32_t snapshots) {
+void family_simulate(struct family *f, uint64_t seed, uint32_t snapshots) {
     const struct paxos_mark genesis = {0};
     f->rng = tc_prng(seed);
     f->fs = sim_fs_new(seed);
@@ -318,13 +320,13 @@ void family_live(struct family *f, uint64_t seed, uint32_t snapshots) {
     assert_int_equal(tc_fs_mkdir(sim_fs_fs(f->fs), "d"), TC_OK);
     assert_int_equal(tc_fs_mkdir(sim_fs_fs(f->fs), "d/archive"), TC_OK);
     assert_int_equal(objstore_dir_new(sim_fs_fs(f->fs), "d/archive", &f->store), TC_OK);
-    make(f, 0, FAMILY_KEYS / 2, &genesis);
-    make(f, FAMILY_KEYS / 2, FAMILY_KEYS, &genesis);
+    create_group(f, 0, FAMILY_KEYS / 2, &genesis);
+    create_group(f, FAMILY_KEYS / 2, FAMILY_KEYS, &genesis);
     for (f->now_ms = 1; f->now_ms <= FAMILY_STEPS; f->now_ms++) {
         memcpy(f->values[f->now_ms], f->values[f->now_ms - 1], sizeof f->values[0]);
-        step(f, snapshots);
+        run_step(f, snapshots);
     }
-    store(f);
+    store_archive(f);
     f->env = (struct pass_env){.pause = pause_ms,
                                .user = f,
                                .fs = sim_fs_fs(f->fs),

@@ -49,7 +49,7 @@ struct family {
 
 /* Run all steps and archive them, leaving the end of many logs in a bundle. `snapshots` is the
  * percentage of steps that take a snapshot. */
-void family_live(struct family *f, uint64_t seed, uint32_t snapshots);
+void family_simulate(struct family *f, uint64_t seed, uint32_t snapshots);
 /* Turn the bundled log into segments that the manifests list, as the archiver does. */
 void family_fold(const struct family *f);
 void family_deinit(struct family *f);

@@ -14,10 +14,10 @@
 
 enum {
     SEEDS = 10,
-    MOMENTS = 12,
+    POINTS = 12,
 };
 
-static tc_err take(void *user, struct tc_slice key, struct tc_slice value) {
+static tc_err collect_value(void *user, struct tc_slice key, struct tc_slice value) {
     uint32_t *values = user, n = key.data[FAMILY_KEY_BYTES - 1];
     assert_int_equal(key.len, FAMILY_KEY_BYTES);
     assert_int_equal(value.len, sizeof *values);
@@ -34,7 +34,7 @@ static tc_err open_at(struct family *f, const uint64_t *group_ids, size_t count,
 }
 
 /* Check the content at at_ms, starting from the groups that the table had at record_ms. */
-static void compare(struct family *f, uint64_t at_ms, uint64_t record_ms) {
+static void check_restore_point(struct family *f, uint64_t at_ms, uint64_t record_ms) {
     uint64_t group_ids[FAMILY_GROUPS_MAX];
     uint32_t values[FAMILY_KEYS] = {0};
     struct tc_buf why = {0};
@@ -45,7 +45,8 @@ static void compare(struct family *f, uint64_t at_ms, uint64_t record_ms) {
     if (f->folds)
         family_fold(f);
     while (err == TC_OK && (err = lineage_next(m, &rows, &why)) == TC_OK)
-        assert_int_equal(reference_rows(rows, TC_SLICE_EMPTY, TC_SLICE_EMPTY, take, values), TC_OK);
+        assert_int_equal(
+            reference_rows(rows, TC_SLICE_EMPTY, TC_SLICE_EMPTY, collect_value, values), TC_OK);
     if (err != TC_EEND)
         print_error("%.*s\n", TC_SLICE_ARGS(tc_buf_slice(&why)));
     assert_int_equal(err, TC_EEND);
@@ -54,22 +55,22 @@ static void compare(struct family *f, uint64_t at_ms, uint64_t record_ms) {
     tc_buf_deinit(&why);
 }
 
-static void try_moments(struct family *f) {
-    for (int i = 0; i < MOMENTS; i++) {
+static void check_random_points(struct family *f) {
+    for (int i = 0; i < POINTS; i++) {
         uint64_t at_ms = 1 + tc_prng_below(&f->rng, FAMILY_STEPS), apart = 0;
-        compare(f, at_ms, at_ms);
+        check_restore_point(f, at_ms, at_ms);
         apart = tc_prng_below(&f->rng, 20);
-        compare(f, at_ms, at_ms > apart ? at_ms - apart : 0);
-        compare(f, at_ms, at_ms + apart < FAMILY_STEPS ? at_ms + apart : FAMILY_STEPS);
+        check_restore_point(f, at_ms, at_ms > apart ? at_ms - apart : 0);
+        check_restore_point(f, at_ms, at_ms + apart < FAMILY_STEPS ? at_ms + apart : FAMILY_STEPS);
     }
 }
 
-static void any_moment_comes_back(void **state) {
+static void any_restore_point_can_be_read(void **state) {
     static struct family f;
     (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        family_live(&f, seed, (uint32_t)(seed % 3) * 4);
-        try_moments(&f);
+        family_simulate(&f, seed, (uint32_t)(seed % 3) * 4);
+        check_random_points(&f);
         family_deinit(&f);
     }
 }
@@ -81,22 +82,22 @@ static void lose_snapshot(const struct family *f, uint64_t group_id, uint64_t in
 }
 
 /* The read falls back to the group's earlier log, or to the logs of its parents. */
-static void damaged_snapshots_are_done_without(void **state) {
+static void damaged_snapshots_are_bypassed(void **state) {
     static struct family f;
     (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        family_live(&f, seed, 8);
+        family_simulate(&f, seed, 8);
         for (size_t i = 1; i <= f.count; i++)
             for (size_t k = 0; k < f.groups[i].m.snapshot_count; k++)
                 if (tc_prng_chance(&f.rng, 1, 2))
                     lose_snapshot(&f, i, f.groups[i].m.snapshots[k].index);
-        try_moments(&f);
+        check_random_points(&f);
         family_deinit(&f);
     }
 }
 
 /* A lost segment is reported, even if it belongs to an ancestor. */
-static void what_is_missing_is_told(void **state) {
+static void a_missing_segment_is_reported(void **state) {
     static struct family f;
     struct tc_buf why = {0};
     char key[ARCHIVE_OBJECT_KEY_BYTES];
@@ -104,7 +105,7 @@ static void what_is_missing_is_told(void **state) {
     struct lineage *m = NULL;
     struct reference *rows = NULL;
     (void)state;
-    family_live(&f, 1, 0);
+    family_simulate(&f, 1, 0);
     const struct archive_segment_ref *s = &f.groups[1].m.segments[0];
     archive_segment_key(1, s->first, s->last, s->chain_after, key);
     assert_int_equal(objstore_remove(f.store, key), TC_OK);
@@ -121,17 +122,17 @@ static void what_is_missing_is_told(void **state) {
 
 /* The archiver turns bundled log into segments during a read. A snapshot then turns out to be
  * damaged, so the reader reloads manifests that have changed. */
-static void tails_become_segments_meanwhile(void **state) {
+static void tails_may_become_segments_during_a_read(void **state) {
     static struct family f;
     (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        family_live(&f, seed, 8);
+        family_simulate(&f, seed, 8);
         for (size_t i = 1; i <= f.count; i++)
             for (size_t k = 0; k < f.groups[i].m.snapshot_count; k++)
                 lose_snapshot(&f, i, f.groups[i].m.snapshots[k].index);
-        for (int i = 0; i < MOMENTS; i++) {
+        for (int i = 0; i < POINTS; i++) {
             f.folds = tc_prng_chance(&f.rng, 1, 4);
-            compare(&f, 1 + tc_prng_below(&f.rng, FAMILY_STEPS), FAMILY_STEPS);
+            check_restore_point(&f, 1 + tc_prng_below(&f.rng, FAMILY_STEPS), FAMILY_STEPS);
         }
         family_deinit(&f);
     }
@@ -143,7 +144,8 @@ static void expect_rows(const struct family *f, struct lineage *m, uint64_t at_m
     struct reference *rows = NULL;
     tc_err err = TC_OK;
     while ((err = lineage_next(m, &rows, &why)) == TC_OK)
-        assert_int_equal(reference_rows(rows, TC_SLICE_EMPTY, TC_SLICE_EMPTY, take, values), TC_OK);
+        assert_int_equal(
+            reference_rows(rows, TC_SLICE_EMPTY, TC_SLICE_EMPTY, collect_value, values), TC_OK);
     assert_int_equal(err, TC_EEND);
     assert_memory_equal(values, f->values[at_ms], sizeof values);
 }
@@ -199,7 +201,7 @@ static void a_plan_needs_nothing_but_what_it_pins(void **state) {
         struct pins pins = {0};
         struct lineage *m = NULL;
         Tercet__Pb__RestorePlan *plan = NULL;
-        family_live(&f, seed, (uint32_t)(seed % 3) * 4);
+        family_simulate(&f, seed, (uint32_t)(seed % 3) * 4);
         uint64_t at_ms = 1 + tc_prng_below(&f.rng, FAMILY_STEPS);
         store_plan(&f, at_ms, key);
         assert_int_equal(pins_refresh(&pins, f.store), TC_OK);
@@ -221,7 +223,7 @@ static void trimming_keeps_what_restores_read(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 2 * SEEDS; seed++) {
         char key[OBJSTORE_KEY_BYTES_MAX + 1];
-        family_live(&f, seed, 12);
+        family_simulate(&f, seed, 12);
         family_fold(&f);
         uint64_t since_ms = 1 + tc_prng_below(&f.rng, FAMILY_STEPS);
         uint64_t backup_ms = 1 + tc_prng_below(&f.rng, since_ms);
@@ -235,9 +237,9 @@ static void trimming_keeps_what_restores_read(void **state) {
                 assert_int_equal(archive_manifest_store(f.store, &m), TC_OK);
             archive_manifest_deinit(&m);
         }
-        for (int i = 0; i < MOMENTS / 2; i++) {
+        for (int i = 0; i < POINTS / 2; i++) {
             uint64_t at_ms = since_ms + tc_prng_below(&f.rng, FAMILY_STEPS - since_ms + 1);
-            compare(&f, at_ms, i % 2 ? at_ms : FAMILY_STEPS);
+            check_restore_point(&f, at_ms, i % 2 ? at_ms : FAMILY_STEPS);
         }
         store_plan(&f, backup_ms, key);
         family_deinit(&f);
@@ -246,12 +248,12 @@ static void trimming_keeps_what_restores_read(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(any_moment_comes_back),
-        cmocka_unit_test(damaged_snapshots_are_done_without),
-        cmocka_unit_test(tails_become_segments_meanwhile),
+        cmocka_unit_test(any_restore_point_can_be_read),
+        cmocka_unit_test(damaged_snapshots_are_bypassed),
+        cmocka_unit_test(tails_may_become_segments_during_a_read),
         cmocka_unit_test(a_plan_needs_nothing_but_what_it_pins),
         cmocka_unit_test(trimming_keeps_what_restores_read),
-        cmocka_unit_test(what_is_missing_is_told),
+        cmocka_unit_test(a_missing_segment_is_reported),
     };
     return cmocka_run_group_tests_name("lineage", tests, NULL, NULL);
 }

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static void pack(struct tc_buf *out, const ProtobufCMessage *m) {
+static void pack_message(struct tc_buf *out, const ProtobufCMessage *m) {
     size_t len = protobuf_c_message_get_packed_size(m);
     protobuf_c_message_pack(m, tc_buf_extend(out, len));
 }
@@ -45,10 +45,10 @@ static void node_info(struct cluster *c, const struct cluster_node *n, struct tc
     reply.node = (char *)(uintptr_t)n->name;
     reply.n_replicas = !n->gone;
     reply.replicas = replicas;
-    pack(out, &reply.base);
+    pack_message(out, &reply.base);
 }
 
-static tc_err vector(struct cluster *c, struct cluster_node *n, struct tc_buf *out) {
+static tc_err serve_vector(struct cluster *c, struct cluster_node *n, struct tc_buf *out) {
     if (n->gone)
         return TC_ENOTFOUND;
     if (n->busy > 0) {
@@ -62,12 +62,12 @@ static tc_err vector(struct cluster *c, struct cluster_node *n, struct tc_buf *o
     reply.sums = sums.sum;
     reply.item_count = btree_stats(n->tree).item_count;
     reply.chain = n->chain;
-    pack(out, &reply.base);
+    pack_message(out, &reply.base);
     assert_true(c->index > 0);
     return TC_OK;
 }
 
-static void note_bad(void *user, const struct btree_damage *bad) {
+static void record_bad_page(void *user, const struct btree_damage *bad) {
     Tercet__Pb__ScrubPagesReply *reply = user;
     static Tercet__Pb__BadPage page;
     static Tercet__Pb__BadPage *list[] = {&page};
@@ -78,7 +78,7 @@ static void note_bad(void *user, const struct btree_damage *bad) {
     reply->n_bad = 1;
 }
 
-static tc_err pages(struct cluster_node *n, struct tc_buf *out) {
+static tc_err serve_pages(struct cluster_node *n, struct tc_buf *out) {
     Tercet__Pb__ScrubPagesReply reply = TERCET__PB__SCRUB_PAGES_REPLY__INIT;
     struct btree_verify *v = NULL;
     if (n->leaves) {
@@ -86,10 +86,10 @@ static tc_err pages(struct cluster_node *n, struct tc_buf *out) {
         return TC_EBUSY;
     }
     assert_int_equal(btree_verify_begin(n->tree, &v), TC_OK);
-    assert_int_equal(btree_verify_step(v, UINT32_MAX, note_bad, &reply), TC_EEND);
+    assert_int_equal(btree_verify_step(v, UINT32_MAX, record_bad_page, &reply), TC_EEND);
     reply.pages = btree_verify_result(v).page_count;
     btree_verify_end(n->tree, v);
-    pack(out, &reply.base);
+    pack_message(out, &reply.base);
     return TC_OK;
 }
 
@@ -99,7 +99,7 @@ struct bucket {
     size_t count;
 };
 
-static void note_key(void *user, struct tc_slice key, const struct btree_item_hash *hash) {
+static void record_key(void *user, struct tc_slice key, const struct btree_item_hash *hash) {
     struct bucket *b = user;
     assert_true(b->count < 64);
     b->keys[b->count].len = key.len;
@@ -108,29 +108,29 @@ static void note_key(void *user, struct tc_slice key, const struct btree_item_ha
     b->hashes[b->count++] = hash->lo;
 }
 
-static tc_err bucket(struct cluster *c, struct cluster_node *n, struct tc_slice request,
-                     struct tc_buf *out) {
+static tc_err serve_bucket(struct cluster *c, struct cluster_node *n, struct tc_slice request,
+                           struct tc_buf *out) {
     Tercet__Pb__ScrubBucketRequest *r =
         tercet__pb__scrub_bucket_request__unpack(NULL, request.len, request.data);
     struct bucket b = {.count = 0};
     struct tc_buf next = {0};
     assert_int_equal(
-        btree_bucket_scan(n->tree, r->bucket, TC_SLICE_EMPTY, UINT32_MAX, note_key, &b, &next),
+        btree_bucket_scan(n->tree, r->bucket, TC_SLICE_EMPTY, UINT32_MAX, record_key, &b, &next),
         TC_EEND);
     Tercet__Pb__ScrubBucketReply reply = TERCET__PB__SCRUB_BUCKET_REPLY__INIT;
     reply.n_keys = reply.n_hashes = b.count;
     reply.keys = b.keys;
     reply.hashes = b.hashes;
     reply.index = c->index;
-    pack(out, &reply.base);
+    pack_message(out, &reply.base);
     for (size_t i = 0; i < b.count; i++)
         free(b.keys[i].data);
     tercet__pb__scrub_bucket_request__free_unpacked(r, NULL);
     return TC_OK;
 }
 
-static tc_err rows(struct cluster *c, struct cluster_node *n, struct tc_slice request,
-                   struct tc_buf *out) {
+static tc_err serve_rows(struct cluster *c, struct cluster_node *n, struct tc_slice request,
+                         struct tc_buf *out) {
     Tercet__Pb__ScrubRowsRequest *r =
         tercet__pb__scrub_rows_request__unpack(NULL, request.len, request.data);
     Tercet__Pb__ScrubRowsReply reply = TERCET__PB__SCRUB_ROWS_REPLY__INIT;
@@ -144,7 +144,7 @@ static tc_err rows(struct cluster *c, struct cluster_node *n, struct tc_slice re
         reply.n_keys = reply.n_values = 1;
         reply.keys = &key;
         reply.values = &value;
-        pack(out, &reply.base);
+        pack_message(out, &reply.base);
     }
     btree_cursor_deinit(&cursor);
     tercet__pb__scrub_rows_request__free_unpacked(r, NULL);
@@ -153,7 +153,7 @@ static tc_err rows(struct cluster *c, struct cluster_node *n, struct tc_slice re
     return TC_OK;
 }
 
-static tc_err mark(struct cluster *c, const struct cluster_node *n, struct tc_buf *out) {
+static tc_err serve_marker(struct cluster *c, const struct cluster_node *n, struct tc_buf *out) {
     if (n->gone)
         return TC_ENOTFOUND;
     if (!n->leads)
@@ -162,31 +162,31 @@ static tc_err mark(struct cluster *c, const struct cluster_node *n, struct tc_bu
         return c->paused_ms == 0 ? TC_EUNKNOWN : TC_ENOTLEADER; /* resigned before commit */
     Tercet__Pb__ScrubMarkReply reply = TERCET__PB__SCRUB_MARK_REPLY__INIT;
     reply.index = c->index;
-    pack(out, &reply.base);
+    pack_message(out, &reply.base);
     return TC_OK;
 }
 
-static tc_err ask(void *user, const char *addr, const char *method, struct tc_slice request,
-                  uint32_t deadline_ms, struct tc_buf *ret_reply) {
+static tc_err serve_call(void *user, const char *addr, const char *method, struct tc_slice request,
+                         uint32_t deadline_ms, struct tc_buf *ret_reply) {
     struct cluster *c = user;
     struct cluster_node *n = NULL;
     for (size_t i = 0; i < CLUSTER_NODES; i++)
         if (strcmp(c->node[i].addr, addr) == 0)
             n = &c->node[i];
     assert_true(n != NULL && deadline_ms > 0);
-    if (n->silent)
+    if (n->unreachable)
         return TC_EUNAVAILABLE;
     method += strlen("/tercet.Storage/");
     if (strcmp(method, "ScrubMark") == 0)
-        return mark(c, n, ret_reply);
+        return serve_marker(c, n, ret_reply);
     if (strcmp(method, "ScrubVector") == 0)
-        return vector(c, n, ret_reply);
+        return serve_vector(c, n, ret_reply);
     if (strcmp(method, "ScrubPages") == 0)
-        return pages(n, ret_reply);
+        return serve_pages(n, ret_reply);
     if (strcmp(method, "ScrubBucket") == 0)
-        return bucket(c, n, request, ret_reply);
+        return serve_bucket(c, n, request, ret_reply);
     if (strcmp(method, "ScrubRows") == 0)
-        return rows(c, n, request, ret_reply);
+        return serve_rows(c, n, request, ret_reply);
     assert_string_equal(method, "NodeInfo");
     node_info(c, n, ret_reply);
     return TC_OK;
@@ -198,7 +198,7 @@ static bool pause_for(void *user, uint32_t ms) {
     return true;
 }
 
-static void waits(void *user, const char *what, uint32_t max_ms) {
+static void on_wait(void *user, const char *what, uint32_t max_ms) {
     struct cluster *c = user;
     if (what[0])
         snprintf(c->waited_for, sizeof c->waited_for, "%s, %u ms", what, max_ms);
@@ -213,10 +213,10 @@ static uint64_t wall_ms(void *user) {
 void cluster_init(struct cluster *c) {
     *c = (struct cluster){.fs = sim_fs_new(1)};
     assert_int_equal(tc_fs_mkdir(sim_fs_fs(c->fs), "d"), TC_OK);
-    c->env = (struct pass_env){.ask = ask,
+    c->env = (struct pass_env){.ask = serve_call,
                                .pause = pause_for,
                                .wall_ms = wall_ms,
-                               .waits = waits,
+                               .on_wait = on_wait,
                                .user = c,
                                .fs = sim_fs_fs(c->fs),
                                .dir = "d",
@@ -224,7 +224,7 @@ void cluster_init(struct cluster *c) {
                                .election_wait_ms = 1000,
                                .archive_wait_ms = 1000,
                                .pages_deadline_ms = 1000,
-                               .seen = pass_seen_new(CLUSTER_AGAIN_MS)};
+                               .verified = scrub_verified_new(CLUSTER_REVERIFY_MS)};
     for (size_t i = 0; i < CLUSTER_NODES; i++) {
         struct cluster_node *n = &c->node[i];
         snprintf(n->addr, sizeof n->addr, "h:%zu", i);
@@ -244,7 +244,7 @@ void cluster_deinit(struct cluster *c) {
     for (uint64_t i = 1; i <= c->index; i++)
         tc_buf_deinit(&c->bodies[i]);
     objstore_free(c->store);
-    pass_seen_free(c->env.seen);
+    scrub_verified_free(c->env.verified);
     sim_fs_free(c->fs);
 }
 
@@ -284,7 +284,7 @@ void cluster_checkpoint(struct cluster *c) {
                          TC_OK);
 }
 
-void cluster_rot(struct cluster *c, size_t i, uint64_t page) {
+void cluster_corrupt_page(struct cluster *c, size_t i, uint64_t page) {
     assert_int_equal(
         sim_fs_flip(c->fs, c->node[i].path, page * BTREE_PAGE_BYTES + BTREE_PAGE_BYTES - 9, 3),
         TC_OK);
@@ -447,9 +447,9 @@ void cluster_segment_path(const struct cluster *c, size_t n, char ret_path[256],
 Tercet__Pb__ScrubGroup *cluster_scrub(struct cluster *c) {
     struct pass_nodes nodes;
     pass_nodes_ask(&c->env, c->addrs, CLUSTER_NODES, &nodes);
-    uint64_t group_id = pass_nodes_next_group_id(&nodes, 0);
-    assert_int_equal(pass_nodes_next_group_id(&nodes, group_id), 0);
-    Tercet__Pb__ScrubGroup *g = pass_group(&c->env, &nodes, CLUSTER_GID, PASS_DEEP);
+    uint64_t group_id = scrub_nodes_next_group_id(&nodes, 0);
+    assert_int_equal(scrub_nodes_next_group_id(&nodes, group_id), 0);
+    Tercet__Pb__ScrubGroup *g = scrub_check_group(&c->env, &nodes, CLUSTER_GID, SCRUB_DEEP);
     pass_nodes_deinit(&nodes);
     return g;
 }

@@ -25,7 +25,7 @@ struct cluster_node {
     char name[16];
     char path[16];
     struct btree *tree;
-    bool silent;
+    bool unreachable;
     bool leads;
     bool gone;     /* its replica is deleted */
     bool left;     /* it is no longer a storage member */
@@ -37,8 +37,8 @@ struct cluster_node {
 enum {
     CLUSTER_ENTRIES_MAX = 2048,
     CLUSTER_SEGMENT_ENTRIES = 100,
-    CLUSTER_BEGAN_MS = 1000,   /* entry i is written i ms after this time */
-    CLUSTER_AGAIN_MS = 100000, /* interval after which verified objects are read again */
+    CLUSTER_BEGAN_MS = 1000,      /* entry i is written i ms after this time */
+    CLUSTER_REVERIFY_MS = 100000, /* interval after which verified objects are read again */
 };
 
 struct cluster {
@@ -62,7 +62,7 @@ void cluster_deinit(struct cluster *c);
 /* Store an item on every node and append the write to the log. */
 void cluster_put(struct cluster *c, uint32_t key, const char *value);
 /* Flip a bit of a page in node i's B-tree file. */
-void cluster_rot(struct cluster *c, size_t i, uint64_t page);
+void cluster_corrupt_page(struct cluster *c, size_t i, uint64_t page);
 void cluster_checkpoint(struct cluster *c);
 /* Archive the log up to `index` in segments, with a snapshot at snapshot_index (0: none). In the
  * snapshot, item `wrong` (0: none) differs from the log, but the checksums match the snapshot. */

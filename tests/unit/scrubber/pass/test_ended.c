@@ -21,15 +21,15 @@ struct rig {
     struct sim_fs *disk;
     struct objstore *store;
     struct pass_env env;
-    struct pass_ended_rules rules;
+    struct scrub_ended_rules rules;
     struct pass_nodes nodes;
     Tercet__Pb__NodeInfoReply info;
     Tercet__Pb__ReplicaInfo replica;
     Tercet__Pb__ReplicaInfo *replicas[1];
     Tercet__Pb__Partition partition;
     uint64_t now_ms;
-    uint64_t on_record; /* a group in the catalog besides LIVE; 0: none */
-    struct pass_wants wants;
+    uint64_t in_catalog; /* a group in the catalog besides LIVE; 0: none */
+    struct scrub_retention retention;
     uint64_t backup_ms;
 };
 
@@ -42,13 +42,14 @@ static bool pause_for(void *user, uint32_t ms) {
     return true;
 }
 
-static bool on_record(void *user, uint64_t group_id) {
-    return group_id == LIVE || group_id == ((struct rig *)user)->on_record;
+static bool in_catalog(void *user, uint64_t group_id) {
+    return group_id == LIVE || group_id == ((struct rig *)user)->in_catalog;
 }
 
-static void wants(void *user, uint64_t group_id, uint64_t table_id, struct pass_wants *ret_wants) {
+static void get_retention(void *user, uint64_t group_id, uint64_t table_id,
+                          struct scrub_retention *ret_retention) {
     (void)group_id, (void)table_id;
-    *ret_wants = ((struct rig *)user)->wants;
+    *ret_retention = ((struct rig *)user)->retention;
 }
 
 struct group {
@@ -93,7 +94,7 @@ static void archive_group(struct rig *r, const struct group *g) {
 }
 
 /* Advance both the wall clock and the newest write, because ages are measured with both. */
-static void pass_time(struct rig *r, uint64_t ms) {
+static void advance_time(struct rig *r, uint64_t ms) {
     struct archive_manifest m = {0};
     r->now_ms += ms;
     assert_int_equal(archive_manifest_load(r->store, LIVE, &m), TC_OK);
@@ -112,8 +113,10 @@ static void setup(struct rig *r) {
                                .pause = pause_for,
                                .user = r,
                                .delete_after_ms = DELAY_MS};
-    r->rules = (struct pass_ended_rules){
-        .on_record = on_record, .wants = wants, .user = r, .keep_ms = KEEP_DAYS * DAY_MS};
+    r->rules = (struct scrub_ended_rules){.in_catalog = in_catalog,
+                                          .retention = get_retention,
+                                          .user = r,
+                                          .keep_ms = KEEP_DAYS * DAY_MS};
     tercet__pb__node_info_reply__init(&r->info);
     tercet__pb__replica_info__init(&r->replica);
     tercet__pb__partition__init(&r->partition);
@@ -125,7 +128,7 @@ static void setup(struct rig *r) {
     r->nodes.count = 1;
     r->nodes.node[0].info = &r->info;
     archive_group(r, &live);
-    pass_time(r, 0);
+    advance_time(r, 0);
 }
 
 static void teardown(struct rig *r) {
@@ -133,105 +136,107 @@ static void teardown(struct rig *r) {
     sim_fs_free(r->disk);
 }
 
-static struct pass_ended_counts run_only(struct rig *r) {
-    struct pass_ended_counts c;
-    assert_int_equal(pass_ended_run(&r->env, &r->nodes, &r->rules, &c), TC_OK);
+static struct scrub_ended_counts run_only(struct rig *r) {
+    struct scrub_ended_counts c;
+    assert_int_equal(scrub_collect_ended(&r->env, &r->nodes, &r->rules, &c), TC_OK);
     return c;
 }
 
-static struct pass_ended_counts run(struct rig *r) {
-    struct pass_ended_counts c = run_only(r);
-    pass_time(r, DELAY_MS);
+static struct scrub_ended_counts run_and_wait(struct rig *r) {
+    struct scrub_ended_counts c = run_only(r);
+    advance_time(r, DELAY_MS);
     return c;
 }
 
-static void count(void *user, const char *key, uint64_t size_bytes) {
+static void count_object(void *user, const char *key, uint64_t size_bytes) {
     (void)key, (void)size_bytes;
     ++*(size_t *)user;
 }
 
-static size_t objects(const struct rig *r, uint64_t group_id) {
+static size_t count_objects(const struct rig *r, uint64_t group_id) {
     char prefix[64];
     size_t found = 0;
     bool more = false;
     snprintf(prefix, sizeof prefix, "groups/%016" PRIx64 "/", group_id);
-    assert_int_equal(objstore_list(r->store, prefix, NULL, count, &found, &more), TC_OK);
+    assert_int_equal(objstore_list(r->store, prefix, NULL, count_object, &found, &more), TC_OK);
     return found;
 }
 
 /* Check each group's archive after three runs: "-" means deleted, "+" means complete. */
-static void expect(struct rig *r, const struct group *groups, size_t count_, const char *want) {
+static void expect_archives(struct rig *r, const struct group *groups, size_t count_,
+                            const char *want) {
     char got[16] = "";
     for (size_t i = 0; i < count_; i++)
         archive_group(r, &groups[i]);
     for (int i = 0; i < 3; i++)
-        (void)run(r);
+        (void)run_and_wait(r);
     for (size_t i = 0; i < count_; i++) {
-        size_t left = objects(r, groups[i].group_id);
+        size_t left = count_objects(r, groups[i].group_id);
         assert_true(left == 0 || left == 4);
         got[i] = left ? '+' : '-';
     }
     assert_string_equal(got, want);
-    assert_int_equal(objects(r, LIVE), 5);
+    assert_int_equal(count_objects(r, LIVE), 5);
     teardown(r);
 }
 
-static void old_ones_go_at_the_second_look(void **state) {
+static void an_old_group_is_deleted_after_the_delay(void **state) {
     (void)state;
     struct rig r;
     setup(&r);
     const struct group dropped = {.group_id = 2, .age_days = 36};
     archive_group(&r, &dropped);
-    struct pass_ended_counts c = run_only(&r);
+    struct scrub_ended_counts c = run_only(&r);
     assert_true(c.groups == 2 && c.ended == 1 && c.deleted == 0);
-    assert_int_equal(run(&r).deleted, 0); /* too soon */
-    assert_int_equal(objects(&r, 2), 4);
-    c = run(&r);
+    assert_int_equal(run_and_wait(&r).deleted, 0); /* too soon */
+    assert_int_equal(count_objects(&r, 2), 4);
+    c = run_and_wait(&r);
     assert_true(c.ended == 1 && c.deleted == 1);
-    assert_int_equal(objects(&r, 2), 0);
-    assert_int_equal(run(&r).groups, 1);
+    assert_int_equal(count_objects(&r, 2), 0);
+    assert_int_equal(run_and_wait(&r).groups, 1);
     teardown(&r);
 }
 
-static void whoever_is_needed_stays(void **state) {
+static void a_group_that_is_needed_is_retained(void **state) {
     (void)state;
     struct rig r;
     const struct group old[] = {{.group_id = 2, .age_days = 36}};
     const struct group young[] = {{.group_id = 2, .age_days = 34}, {.group_id = 3, .age_days = 0}};
     setup(&r);
-    expect(&r, young, 2, "++"); /* the second was never written, and has just ended */
+    expect_archives(&r, young, 2, "++"); /* the second was never written, and has just ended */
     setup(&r);
-    r.on_record = 2;
-    expect(&r, old, 1, "+");
+    r.in_catalog = 2;
+    expect_archives(&r, old, 1, "+");
     setup(&r);
     r.partition.group_id = 2; /* a node holds it */
-    expect(&r, old, 1, "+");
+    expect_archives(&r, old, 1, "+");
     setup(&r);
     r.nodes.node[0].info = NULL; /* an unreachable node may hold it */
-    expect(&r, old, 1, "+");
+    expect_archives(&r, old, 1, "+");
     setup(&r);
     r.backup_ms = NOW_MS - 40 * DAY_MS;
-    r.wants = (struct pass_wants){.at_ms = &r.backup_ms, .at_count = 1};
-    expect(&r, old, 1, "+");
+    r.retention = (struct scrub_retention){.at_ms = &r.backup_ms, .at_count = 1};
+    expect_archives(&r, old, 1, "+");
     setup(&r);
     r.backup_ms = NOW_MS - 10 * DAY_MS; /* the table had been idle for 26 days */
-    r.wants = (struct pass_wants){.at_ms = &r.backup_ms, .at_count = 1};
-    expect(&r, old, 1, "+");
+    r.retention = (struct scrub_retention){.at_ms = &r.backup_ms, .at_count = 1};
+    expect_archives(&r, old, 1, "+");
     setup(&r);
-    r.wants = (struct pass_wants){.frozen = true};
-    expect(&r, old, 1, "+");
+    r.retention = (struct scrub_retention){.frozen = true};
+    expect_archives(&r, old, 1, "+");
     setup(&r);
-    r.wants = (struct pass_wants){.window_ms = 50 * DAY_MS}; /* an export is in progress */
-    expect(&r, old, 1, "+");
+    r.retention = (struct scrub_retention){.window_ms = 50 * DAY_MS}; /* an export is in progress */
+    expect_archives(&r, old, 1, "+");
     setup(&r);
     r.rules.keep_ms = 37 * DAY_MS;
-    expect(&r, old, 1, "+");
+    expect_archives(&r, old, 1, "+");
 }
 
-static size_t markers(const struct rig *r) {
+static size_t count_markers(const struct rig *r) {
     size_t found = 0;
     bool more = false;
-    assert_int_equal(objstore_list(r->store, UNUSED_PREFIX, NULL, count, &found, &more), TC_OK);
+    assert_int_equal(objstore_list(r->store, UNUSED_PREFIX, NULL, count_object, &found, &more),
+                     TC_OK);
     return found;
 }
 
@@ -242,13 +247,13 @@ static void an_idle_parent_stays_for_the_whole_window(void **state) {
     setup(&r);
     archive_group(&r, &(struct group){.group_id = 2, .age_days = 300});
     archive_group(&r, &(struct group){.group_id = 3}); /* never written */
-    r.wants = (struct pass_wants){.window_ms = 35 * DAY_MS};
-    (void)run(&r);
-    pass_time(&r, 34 * DAY_MS);
-    assert_int_equal(run(&r).ended, 0);
-    pass_time(&r, DAY_MS);
-    assert_int_equal(run(&r).deleted, 2);
-    assert_int_equal(markers(&r), 0);
+    r.retention = (struct scrub_retention){.window_ms = 35 * DAY_MS};
+    (void)run_and_wait(&r);
+    advance_time(&r, 34 * DAY_MS);
+    assert_int_equal(run_and_wait(&r).ended, 0);
+    advance_time(&r, DAY_MS);
+    assert_int_equal(run_and_wait(&r).deleted, 2);
+    assert_int_equal(count_markers(&r), 0);
     teardown(&r);
 }
 
@@ -257,33 +262,33 @@ static void a_group_that_comes_back_starts_its_wait_again(void **state) {
     struct rig r;
     setup(&r);
     archive_group(&r, &(struct group){.group_id = 2, .age_days = 300});
-    (void)run(&r);
-    r.on_record = 2;
-    (void)run(&r);
-    assert_int_equal(markers(&r), 0);
-    r.on_record = 0;
-    assert_int_equal(run(&r).deleted, 0);
-    assert_int_equal(run(&r).deleted, 1);
+    (void)run_and_wait(&r);
+    r.in_catalog = 2;
+    (void)run_and_wait(&r);
+    assert_int_equal(count_markers(&r), 0);
+    r.in_catalog = 0;
+    assert_int_equal(run_and_wait(&r).deleted, 0);
+    assert_int_equal(run_and_wait(&r).deleted, 1);
     teardown(&r);
 }
 
-static void only_what_a_plan_names_stays(void **state) {
+static void only_pinned_objects_are_retained(void **state) {
     (void)state;
     struct rig r;
     const struct archive_extent snapshot_only = {.snapshot = 15, .last = 15};
     setup(&r);
     archive_group(&r, &(struct group){.group_id = 2, .age_days = 300});
-    r.wants = (struct pass_wants){.pins = &snapshot_only, .pin_count = 1};
-    (void)run(&r);
-    (void)run(&r);
-    assert_int_equal(objects(&r, 2), 4); /* the previous release needs the manifest */
+    r.retention = (struct scrub_retention){.pins = &snapshot_only, .pin_count = 1};
+    (void)run_and_wait(&r);
+    (void)run_and_wait(&r);
+    assert_int_equal(count_objects(&r, 2), 4); /* the previous release needs the manifest */
     r.rules.prunes = true;
-    (void)run(&r);
-    (void)run(&r);
-    assert_int_equal(objects(&r, 2), 1);
-    r.wants = (struct pass_wants){0};
-    (void)run(&r);
-    assert_int_equal(objects(&r, 2) + markers(&r), 0);
+    (void)run_and_wait(&r);
+    (void)run_and_wait(&r);
+    assert_int_equal(count_objects(&r, 2), 1);
+    r.retention = (struct scrub_retention){0};
+    (void)run_and_wait(&r);
+    assert_int_equal(count_objects(&r, 2) + count_markers(&r), 0);
     teardown(&r);
 }
 
@@ -296,63 +301,63 @@ static void parents_stay_as_long_as_children_need_them(void **state) {
                         {.group_id = 4, .parent = 2, .age_days = 200},
                         {.group_id = 5, .parent = 3, .right = 4, .age_days = 100}};
     setup(&r);
-    r.on_record = 5;
-    expect(&r, g, 4, "++++");
+    r.in_catalog = 5;
+    expect_archives(&r, g, 4, "++++");
     setup(&r);
-    r.on_record = 5;
+    r.in_catalog = 5;
     g[1].snapshot_age_days = g[2].snapshot_age_days = 250; /* they no longer need their parent */
-    expect(&r, g, 4, "-+++");
+    expect_archives(&r, g, 4, "-+++");
     setup(&r);
-    r.on_record = 5;
+    r.in_catalog = 5;
     g[3].snapshot_age_days = 10; /* an earlier restore point may still be retained */
-    expect(&r, g, 4, "-+++");
+    expect_archives(&r, g, 4, "-+++");
     setup(&r);
-    r.on_record = 5;
+    r.in_catalog = 5;
     g[3].snapshot_age_days = 100;
-    expect(&r, g, 4, "---+");
+    expect_archives(&r, g, 4, "---+");
     setup(&r);
-    expect(&r, g, 4, "----"); /* the table is deleted */
+    expect_archives(&r, g, 4, "----"); /* the table is deleted */
 }
 
-static void what_cannot_be_read_keeps_all(void **state) {
+static void an_unreadable_manifest_prevents_all_deletion(void **state) {
     (void)state;
     struct rig r;
-    struct pass_ended_counts c;
+    struct scrub_ended_counts c;
     const struct group old = {.group_id = 2, .age_days = 36},
                        other = {.group_id = 3, .age_days = 36};
     setup(&r);
     archive_group(&r, &old);
     archive_group(&r, &other);
-    (void)run(&r);
+    (void)run_and_wait(&r);
     assert_int_equal(
         sim_fs_flip(r.disk, "s/groups/0000000000000003/manifest/00000000000000000002", 20, 1),
         TC_OK);
-    assert_int_equal(pass_ended_run(&r.env, &r.nodes, &r.rules, &c), TC_ECORRUPT);
-    assert_int_equal(objects(&r, 2), 4);
+    assert_int_equal(scrub_collect_ended(&r.env, &r.nodes, &r.rules, &c), TC_ECORRUPT);
+    assert_int_equal(count_objects(&r, 2), 4);
     teardown(&r);
 }
 
 /* The process crashes before each deletion in turn. A later run deletes what is left. */
-static void a_crash_while_deleting(void **state) {
+static void deletion_resumes_after_a_crash(void **state) {
     (void)state;
     const struct group old = {.group_id = 2, .age_days = 36};
     for (uint64_t at = 1; at <= 6; at++) {
         struct rig r;
         struct flaky f;
-        struct pass_ended_counts c;
+        struct scrub_ended_counts c;
         setup(&r);
         archive_group(&r, &old);
         flaky_init(&f, r.store);
         f.fails_from = at;
-        (void)run(&r);
+        (void)run_and_wait(&r);
         r.env.store = &f.store;
-        tc_err err = pass_ended_run(&r.env, &r.nodes, &r.rules, &c);
+        tc_err err = scrub_collect_ended(&r.env, &r.nodes, &r.rules, &c);
         assert_int_equal(err, at <= 5 ? TC_EUNAVAILABLE : TC_OK);
         r.env.store = r.store;
-        (void)run(&r);
-        (void)run(&r);
-        assert_int_equal(objects(&r, 2), 0);
-        assert_int_equal(objects(&r, LIVE), 5);
+        (void)run_and_wait(&r);
+        (void)run_and_wait(&r);
+        assert_int_equal(count_objects(&r, 2), 0);
+        assert_int_equal(count_objects(&r, LIVE), 5);
         teardown(&r);
     }
 }
@@ -361,14 +366,14 @@ int ended_tests(void);
 
 int ended_tests(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(old_ones_go_at_the_second_look),
-        cmocka_unit_test(whoever_is_needed_stays),
+        cmocka_unit_test(an_old_group_is_deleted_after_the_delay),
+        cmocka_unit_test(a_group_that_is_needed_is_retained),
         cmocka_unit_test(an_idle_parent_stays_for_the_whole_window),
         cmocka_unit_test(a_group_that_comes_back_starts_its_wait_again),
-        cmocka_unit_test(only_what_a_plan_names_stays),
+        cmocka_unit_test(only_pinned_objects_are_retained),
         cmocka_unit_test(parents_stay_as_long_as_children_need_them),
-        cmocka_unit_test(what_cannot_be_read_keeps_all),
-        cmocka_unit_test(a_crash_while_deleting),
+        cmocka_unit_test(an_unreadable_manifest_prevents_all_deletion),
+        cmocka_unit_test(deletion_resumes_after_a_crash),
     };
     return cmocka_run_group_tests_name("ended", tests, NULL, NULL);
 }

@@ -61,7 +61,7 @@ static void fill_schema(struct tc_buf *out) {
     assert_int_equal(index_schema_encode(&s, out), TC_OK);
 }
 
-static void answer_info(struct fixture *f, struct tc_buf *out) {
+static void serve_node_info(struct fixture *f, struct tc_buf *out) {
     Tercet__Pb__NodeInfoReply info = TERCET__PB__NODE_INFO_REPLY__INIT;
     Tercet__Pb__ReplicaInfo replicas[3], *list[3];
     Tercet__Pb__Partition partitions[3];
@@ -85,8 +85,8 @@ static void answer_info(struct fixture *f, struct tc_buf *out) {
     proto_append(out, &info.base);
 }
 
-static void answer_page(struct group *g, const Tercet__Pb__ScrubIndexRequest *req,
-                        struct tc_buf *out) {
+static void serve_page(struct group *g, const Tercet__Pb__ScrubIndexRequest *req,
+                       struct tc_buf *out) {
     Tercet__Pb__ScrubIndexReply m = TERCET__PB__SCRUB_INDEX_REPLY__INIT;
     uint64_t sums[256] = {0}, hashes[PAGE];
     ProtobufCBinaryData keys[PAGE];
@@ -116,14 +116,14 @@ static void answer_page(struct group *g, const Tercet__Pb__ScrubIndexRequest *re
     proto_append(out, &m.base);
 }
 
-static tc_err ask(void *user, const char *addr, const char *method, struct tc_slice request,
-                  uint32_t deadline_ms, struct tc_buf *ret_reply) {
+static tc_err serve_call(void *user, const char *addr, const char *method, struct tc_slice request,
+                         uint32_t deadline_ms, struct tc_buf *ret_reply) {
     struct fixture *f = user;
     (void)addr;
     (void)deadline_ms;
     f->asked++;
     if (strstr(method, "NodeInfo")) {
-        answer_info(f, ret_reply);
+        serve_node_info(f, ret_reply);
         return TC_OK;
     }
     assert_string_equal(method, "/tercet.Storage/ScrubIndex");
@@ -132,7 +132,7 @@ static tc_err ask(void *user, const char *addr, const char *method, struct tc_sl
     tc_err err = TC_ENOTFOUND;
     for (size_t i = 0; i < 3; i++)
         if (f->groups[i].group_id == req->group_id) {
-            answer_page(&f->groups[i], req, ret_reply);
+            serve_page(&f->groups[i], req, ret_reply);
             err = TC_OK;
         }
     tercet__pb__scrub_index_request__free_unpacked(req, NULL);
@@ -150,7 +150,7 @@ static uint64_t wall_ms(void *user) {
     return 1;
 }
 
-static void add(struct group *g, int number) {
+static void add_row(struct group *g, int number) {
     struct row *r = &g->rows[g->count++];
     snprintf(r->key, sizeof r->key, "%c%05d", 'a' + number * 20 / ROWS_MAX, number);
     r->hash = (uint64_t)number * UINT64_C(0x9e3779b97f4a7c15) + 1;
@@ -160,7 +160,8 @@ static void add(struct group *g, int number) {
 static struct fixture *setup(void) {
     struct fixture *f = &fixture;
     tc_buf_deinit(&f->schema);
-    *f = (struct fixture){.env = {.ask = ask, .pause = pause_ms, .wall_ms = wall_ms, .user = f}};
+    *f = (struct fixture){
+        .env = {.ask = serve_call, .pause = pause_ms, .wall_ms = wall_ms, .user = f}};
     f->groups[0] = (struct group){.group_id = LEFT, .table_id = TABLE, .start = "", .end = "m"};
     f->groups[1] = (struct group){.group_id = RIGHT, .table_id = TABLE, .start = "m", .end = ""};
     f->groups[2] =
@@ -170,22 +171,23 @@ static struct fixture *setup(void) {
         f->groups[i].index = 50;
     }
     for (int i = 0; i < 300; i++) {
-        add(&f->groups[i % 3 == 0], i);
-        add(&f->groups[2], i);
+        add_row(&f->groups[i % 3 == 0], i);
+        add_row(&f->groups[2], i);
     }
     fill_schema(&f->schema);
     return f;
 }
 
-static Tercet__Pb__ScrubGroup *run(struct fixture *f) {
+static Tercet__Pb__ScrubGroup *run_check(struct fixture *f) {
     static const char *const addrs[] = {"node"};
     struct pass_nodes nodes;
-    struct pass_index indexes[4];
+    struct scrub_global_index indexes[4];
     pass_nodes_ask(&f->env, addrs, 1, &nodes);
-    assert_int_equal(pass_indexes(&nodes, indexes, 4), 1); /* both groups list the same index */
+    assert_int_equal(scrub_list_indexes(&nodes, indexes, 4),
+                     1); /* both groups list the same index */
     assert_int_equal(indexes[0].id, 4);
     assert_string_equal(indexes[0].name, "by-g");
-    Tercet__Pb__ScrubGroup *g = pass_index(&f->env, &nodes, &indexes[0]);
+    Tercet__Pb__ScrubGroup *g = scrub_check_index(&f->env, &nodes, &indexes[0]);
     pass_nodes_deinit(&nodes);
     assert_int_equal(g->group_id, ROWS_TABLE);
     assert_int_equal(g->table_id, TABLE);
@@ -193,9 +195,9 @@ static Tercet__Pb__ScrubGroup *run(struct fixture *f) {
     return g;
 }
 
-static void expect(struct fixture *f, Tercet__Pb__ScrubState state, const char *why,
-                   size_t findings) {
-    Tercet__Pb__ScrubGroup *g = run(f);
+static void expect_result(struct fixture *f, Tercet__Pb__ScrubState state, const char *why,
+                          size_t findings) {
+    Tercet__Pb__ScrubGroup *g = run_check(f);
     if (strstr(g->checks[0]->why, why) == NULL)
         fail_msg("%s", g->checks[0]->why);
     assert_int_equal(g->checks[0]->state, state);
@@ -207,19 +209,19 @@ static void expect(struct fixture *f, Tercet__Pb__ScrubState state, const char *
 
 static void an_equal_index_is_clean(void **state) {
     (void)state;
-    expect(setup(), CLEAN, "equal: 300 rows of index by-g in 1 groups, items in 2", 0);
+    expect_result(setup(), CLEAN, "equal: 300 rows of index by-g in 1 groups, items in 2", 0);
 }
 
-static void rows_that_differ_are_named(void **state) {
+static void differing_rows_are_reported(void **state) {
     (void)state;
     struct fixture *f = setup();
     f->groups[2].rows[7].hash++;                      /* a stale row */
     f->groups[2].rows[f->groups[2].count - 1].hash++; /* in another bucket */
-    add(&f->groups[2], 590);                          /* a row without an item */
+    add_row(&f->groups[2], 590);                      /* a row without an item */
     memmove(&f->groups[2].rows[3], &f->groups[2].rows[4],
             (f->groups[2].count - 4) * sizeof f->groups[2].rows[0]);
     f->groups[2].count--; /* row 3 is missing */
-    Tercet__Pb__ScrubGroup *g = run(f);
+    Tercet__Pb__ScrubGroup *g = run_check(f);
     assert_int_equal(g->checks[0]->state, DAMAGED);
     assert_non_null(
         strstr(g->checks[0]->why, "differs in 3 of 256 buckets, starting at bucket 97"));
@@ -239,39 +241,39 @@ static void rows_that_differ_are_named(void **state) {
     tc_buf_deinit(&f->schema);
 }
 
-static void what_is_owed_keeps_it_open(void **state) {
+static void a_pending_outbox_is_inconclusive(void **state) {
     (void)state;
     struct fixture *f = setup();
     f->groups[1].outbox_count = 1;
-    expect(f, NOT_RUN, "inconclusive: outbox not empty", 0);
+    expect_result(f, NOT_RUN, "inconclusive: outbox not empty", 0);
 }
 
-static void writes_keep_it_open(void **state) {
+static void a_difference_during_writes_is_inconclusive(void **state) {
     (void)state;
     struct fixture *f = setup();
     f->groups[2].rows[7].hash++;
     f->groups[0].writes = 1;
-    expect(f, NOT_RUN, "inconclusive: writes are in progress", 0);
+    expect_result(f, NOT_RUN, "inconclusive: writes are in progress", 0);
     f = setup();
     f->groups[0].writes = 1; /* equal despite the writes */
-    expect(f, CLEAN, "equal", 0);
+    expect_result(f, CLEAN, "equal", 0);
 }
 
 static void the_index_of_a_table_without_leaders_has_a_result(void **state) {
     (void)state;
     struct fixture *f = setup();
     f->groups[0].leads = f->groups[1].leads = false;
-    expect(f, NOT_RUN, "inconclusive: a group has no leader", 0);
+    expect_result(f, NOT_RUN, "inconclusive: a group has no leader", 0);
 }
 
-static void groups_that_are_not_all_there_keep_it_open(void **state) {
+static void missing_groups_are_inconclusive(void **state) {
     (void)state;
     struct fixture *f = setup();
     f->groups[1].start = "n";
-    expect(f, NOT_RUN, "inconclusive: its partitions are changing", 0);
+    expect_result(f, NOT_RUN, "inconclusive: its partitions are changing", 0);
     f = setup();
     f->groups[2].leads = false;
-    expect(f, NOT_RUN, "inconclusive: a group has no leader", 0);
+    expect_result(f, NOT_RUN, "inconclusive: a group has no leader", 0);
 }
 
 int index_tests(void);
@@ -279,11 +281,11 @@ int index_tests(void);
 int index_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_equal_index_is_clean),
-        cmocka_unit_test(rows_that_differ_are_named),
-        cmocka_unit_test(what_is_owed_keeps_it_open),
-        cmocka_unit_test(writes_keep_it_open),
+        cmocka_unit_test(differing_rows_are_reported),
+        cmocka_unit_test(a_pending_outbox_is_inconclusive),
+        cmocka_unit_test(a_difference_during_writes_is_inconclusive),
         cmocka_unit_test(the_index_of_a_table_without_leaders_has_a_result),
-        cmocka_unit_test(groups_that_are_not_all_there_keep_it_open),
+        cmocka_unit_test(missing_groups_are_inconclusive),
     };
     return cmocka_run_group_tests_name("index", tests, NULL, NULL);
 }

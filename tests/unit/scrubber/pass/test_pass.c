@@ -6,7 +6,7 @@
 #define DAMAGED TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED
 #define NOT_RUN TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN
 
-static void done(struct cluster *c, Tercet__Pb__ScrubGroup *g) {
+static void clean_up(struct cluster *c, Tercet__Pb__ScrubGroup *g) {
     tercet__pb__scrub_group__free_unpacked(g, NULL);
     cluster_deinit(c);
 }
@@ -25,10 +25,10 @@ static void healthy_group_is_clean(void **state) {
     assert_int_equal(g->items, 500);
     assert_int_equal(g->table_id, 3);
     assert_true(g->pages > 3 && c.paused_ms == 300);
-    done(&c, g);
+    clean_up(&c, g);
 }
 
-static void a_wrong_item_is_named(void **state) {
+static void a_wrong_item_is_reported(void **state) {
     (void)state;
     struct cluster c;
     cluster_init(&c);
@@ -47,16 +47,16 @@ static void a_wrong_item_is_named(void **state) {
                       strcmp(g->findings[i]->what, "this item is missing") == 0;
     }
     assert_true(found_wrong && found_lost);
-    assert_int_equal(pass_group_state(g), DAMAGED);
-    done(&c, g);
+    assert_int_equal(scrub_group_state(g), DAMAGED);
+    clean_up(&c, g);
 }
 
-static void a_bad_page_is_named(void **state) {
+static void a_bad_page_is_reported(void **state) {
     (void)state;
     struct cluster c;
     cluster_init(&c);
     cluster_checkpoint(&c);
-    cluster_rot(&c, 0, 5);
+    cluster_corrupt_page(&c, 0, 5);
     Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
     /* In-memory checksums are intact. */
     assert_int_equal(cluster_check(g, "vectors")->state, CLEAN);
@@ -64,19 +64,19 @@ static void a_bad_page_is_named(void **state) {
     assert_int_equal(g->n_findings, 1);
     assert_string_equal(g->findings[0]->copy, "node-a rid 1");
     assert_int_equal(g->findings[0]->page, 5);
-    done(&c, g);
+    clean_up(&c, g);
 }
 
-static void a_silent_node_is_no_success(void **state) {
+static void an_unreachable_node_is_not_clean(void **state) {
     (void)state;
     struct cluster c;
     cluster_init(&c);
-    c.node[0].silent = true;
+    c.node[0].unreachable = true;
     Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
     assert_int_equal(cluster_check(g, "vectors")->state, NOT_RUN);
     assert_int_equal(cluster_check(g, "pages")->state, NOT_RUN);
     assert_non_null(strstr(cluster_check(g, "vectors")->why, "node-a rid 1"));
-    assert_int_equal(pass_group_state(g), NOT_RUN);
+    assert_int_equal(scrub_group_state(g), NOT_RUN);
     tercet__pb__scrub_group__free_unpacked(g, NULL);
     /* The other two replicas are still compared, but two copies cannot form a majority. */
     uint32_t key = 5;
@@ -85,7 +85,7 @@ static void a_silent_node_is_no_success(void **state) {
     assert_int_equal(cluster_check(g, "vectors")->state, DAMAGED);
     assert_string_equal(g->findings[0]->copy, "?");
     assert_int_equal(g->findings[1]->key.len, 4);
-    done(&c, g);
+    clean_up(&c, g);
 }
 
 static void without_a_leader_nothing_is_compared(void **state) {
@@ -97,7 +97,7 @@ static void without_a_leader_nothing_is_compared(void **state) {
     assert_int_equal(cluster_check(g, "vectors")->state, NOT_RUN);
     assert_int_equal(g->index, 0);
     assert_int_equal(c.paused_ms, c.env.election_wait_ms);
-    done(&c, g);
+    clean_up(&c, g);
 }
 
 static void a_change_of_leader_is_waited_for(void **state) {
@@ -108,7 +108,7 @@ static void a_change_of_leader_is_waited_for(void **state) {
     Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
     assert_int_equal(cluster_check(g, "vectors")->state, CLEAN);
     assert_int_equal(c.paused_ms, 300);
-    done(&c, g);
+    clean_up(&c, g);
 }
 
 /* The check could not complete anyway, and an outage can leave thousands of groups in this state.
@@ -117,29 +117,30 @@ static void an_election_without_a_member_is_not_waited_for(void **state) {
     (void)state;
     struct cluster c;
     cluster_init(&c);
-    c.node[1].silent = true;
+    c.node[1].unreachable = true;
     Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
     assert_int_equal(cluster_check(g, "vectors")->state, NOT_RUN);
     assert_int_equal(c.paused_ms, 0);
-    done(&c, g);
+    clean_up(&c, g);
 }
 
-static void a_replica_that_moved_during_the_pass_is_not_missed(void **state) {
+static void a_replica_that_moved_during_the_run_is_not_required(void **state) {
     (void)state;
     struct cluster c;
     struct pass_nodes nodes;
     cluster_init(&c);
     pass_nodes_ask(&c.env, c.addrs, CLUSTER_NODES, &nodes);
     c.node[2].gone = c.node[2].left = true;
-    Tercet__Pb__ScrubGroup *g = pass_group_now(&c.env, &nodes, CLUSTER_GID, PASS_QUICK);
-    assert_int_equal(pass_group_state(g), CLEAN);
+    Tercet__Pb__ScrubGroup *g =
+        scrub_check_group_refreshing(&c.env, &nodes, CLUSTER_GID, SCRUB_QUICK);
+    assert_int_equal(scrub_group_state(g), CLEAN);
     tercet__pb__scrub_group__free_unpacked(g, NULL);
     cluster_checkpoint(&c);
     c.node[0].leaves = true;
-    g = pass_group_now(&c.env, &nodes, CLUSTER_GID, PASS_DEEP);
+    g = scrub_check_group_refreshing(&c.env, &nodes, CLUSTER_GID, SCRUB_DEEP);
     assert_int_equal(cluster_check(g, "pages")->state, CLEAN);
     pass_nodes_deinit(&nodes);
-    done(&c, g);
+    clean_up(&c, g);
 }
 
 /* A long run reaches a group that was split, merged or deleted since the nodes were queried. */
@@ -152,18 +153,19 @@ static void a_group_that_ended_meanwhile_has_no_result(void **state) {
     pass_nodes_ask(&c.env, c.addrs, CLUSTER_NODES, &nodes);
     for (size_t i = 0; i < CLUSTER_NODES; i++)
         c.node[i].gone = true;
-    c.node[2].silent = true;
-    Tercet__Pb__ScrubGroup *g = pass_group_now(&c.env, &nodes, CLUSTER_GID, PASS_DEEP);
+    c.node[2].unreachable = true;
+    Tercet__Pb__ScrubGroup *g =
+        scrub_check_group_refreshing(&c.env, &nodes, CLUSTER_GID, SCRUB_DEEP);
     assert_non_null(g); /* the unreachable node may still hold it */
-    assert_int_equal(pass_group_state(g), NOT_RUN);
-    c.node[2].silent = false;
-    assert_null(pass_group_now(&c.env, &nodes, CLUSTER_GID, PASS_DEEP));
+    assert_int_equal(scrub_group_state(g), NOT_RUN);
+    c.node[2].unreachable = false;
+    assert_null(scrub_check_group_refreshing(&c.env, &nodes, CLUSTER_GID, SCRUB_DEEP));
     assert_int_equal(c.paused_ms, 0); /* without a scrub marker there is nothing to wait for */
     pass_nodes_deinit(&nodes);
-    done(&c, g);
+    clean_up(&c, g);
 }
 
-static void a_replica_that_never_applies_is_told(void **state) {
+static void a_replica_that_never_applies_is_reported(void **state) {
     (void)state;
     struct cluster c;
     cluster_init(&c);
@@ -174,10 +176,10 @@ static void a_replica_that_never_applies_is_told(void **state) {
     assert_string_equal(c.waited_for, "node-c rid 3 to apply index 500, 1000 ms");
     assert_false(c.waits);
     assert_true(c.paused_ms >= 1000 && c.paused_ms <= 1200);
-    done(&c, g);
+    clean_up(&c, g);
 }
 
-static void another_log_is_damage(void **state) {
+static void a_different_log_is_damage(void **state) {
     (void)state;
     struct cluster c;
     cluster_init(&c);
@@ -186,7 +188,7 @@ static void another_log_is_damage(void **state) {
     assert_int_equal(cluster_check(g, "vectors")->state, DAMAGED);
     assert_string_equal(g->findings[0]->copy, "node-a rid 1");
     assert_non_null(strstr(g->findings[0]->what, "different log"));
-    done(&c, g);
+    clean_up(&c, g);
 }
 
 /* ---- with an archive */
@@ -205,12 +207,12 @@ static void archive_and_reference_agree(void **state) {
         assert_int_equal(g->n_checks, 4);
         assert_int_equal(g->archive_index, 500);
         assert_int_equal(g->archive_entries, 500);
-        done(&c, g);
+        clean_up(&c, g);
     }
 }
 
 /* A flipped bit in any segment is reported with the object's key, and no reference is built. */
-static void a_rotten_segment_is_named(void **state) {
+static void a_corrupt_segment_is_reported(void **state) {
     (void)state;
     struct cluster c;
     cluster_init(&c);
@@ -233,7 +235,7 @@ static void a_rotten_segment_is_named(void **state) {
 }
 
 /* Corruption below an intact snapshot is found too, although the reference does not need it. */
-static void rot_below_a_snapshot_is_found(void **state) {
+static void corruption_below_a_snapshot_is_found(void **state) {
     (void)state;
     struct cluster c;
     char path[256];
@@ -246,11 +248,11 @@ static void rot_below_a_snapshot_is_found(void **state) {
     assert_int_equal(cluster_check(g, "archive")->state, DAMAGED);
     assert_int_equal(cluster_check(g, "reference")->state, CLEAN);
     assert_string_equal(g->findings[0]->copy, key);
-    done(&c, g);
+    clean_up(&c, g);
 }
 
 /* A corrupt snapshot is reported, and the reference is built from the start of the log instead. */
-static void a_rotten_snapshot_is_named(void **state) {
+static void a_corrupt_snapshot_is_reported(void **state) {
     (void)state;
     struct cluster c;
     char path[256], name[ARCHIVE_OBJECT_KEY_BYTES];
@@ -263,10 +265,10 @@ static void a_rotten_snapshot_is_named(void **state) {
     assert_int_equal(cluster_check(g, "archive")->state, DAMAGED);
     assert_int_equal(cluster_check(g, "reference")->state, CLEAN);
     assert_string_equal(g->findings[0]->copy, name);
-    done(&c, g);
+    clean_up(&c, g);
 }
 
-static void a_missing_object_is_named(void **state) {
+static void a_missing_object_is_reported(void **state) {
     (void)state;
     struct cluster c;
     char path[256];
@@ -278,11 +280,11 @@ static void a_missing_object_is_named(void **state) {
     Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
     assert_string_equal(g->findings[0]->copy, key);
     assert_string_equal(g->findings[0]->what, "the object is missing");
-    done(&c, g);
+    clean_up(&c, g);
 }
 
 /* The archive differs from the replicas, although all of its own checksums are valid. */
-static void a_wrong_archive_is_told_from_wrong_replicas(void **state) {
+static void a_wrong_archive_is_distinguished_from_wrong_replicas(void **state) {
     (void)state;
     struct cluster c;
     uint32_t wrong = 123;
@@ -296,7 +298,7 @@ static void a_wrong_archive_is_told_from_wrong_replicas(void **state) {
     assert_string_equal(g->findings[0]->copy, "archive");
     assert_true(tc_slice_eq(tc_slice(g->findings[1]->key.data, g->findings[1]->key.len),
                             tc_slice(&wrong, 4)));
-    done(&c, g);
+    clean_up(&c, g);
 }
 
 /* With one node down, the archive's copy decides between the two that are left. */
@@ -306,17 +308,17 @@ static void the_reference_decides_between_two(void **state) {
     uint32_t key = 9;
     cluster_init(&c);
     cluster_archive(&c, c.index, 0, 0);
-    c.node[2].silent = true;
+    c.node[2].unreachable = true;
     assert_int_equal(btree_delete(c.node[1].tree, tc_slice(&key, 4)), TC_OK);
     Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
     assert_int_equal(cluster_check(g, "vectors")->state, DAMAGED);
     assert_string_equal(g->findings[0]->copy, "node-b rid 2");
     assert_string_equal(g->findings[1]->copy, "node-b rid 2");
     assert_string_equal(g->findings[1]->what, "this item is missing");
-    done(&c, g);
+    clean_up(&c, g);
 }
 
-static void a_lagging_archive_is_no_success(void **state) {
+static void a_lagging_archive_is_not_clean(void **state) {
     (void)state;
     struct cluster c;
     cluster_init(&c);
@@ -340,10 +342,10 @@ static void a_lagging_archive_is_no_success(void **state) {
     g = cluster_scrub(&c);
     assert_int_equal(cluster_check(g, "archive")->state, NOT_RUN);
     assert_string_equal(cluster_check(g, "archive")->why, "nothing is archived yet");
-    done(&c, g);
+    clean_up(&c, g);
 }
 
-static void a_rotten_manifest_is_damage(void **state) {
+static void a_corrupt_manifest_is_damage(void **state) {
     (void)state;
     struct cluster c;
     char path[256], key[ARCHIVE_OBJECT_KEY_BYTES];
@@ -355,7 +357,7 @@ static void a_rotten_manifest_is_damage(void **state) {
     Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
     assert_int_equal(cluster_check(g, "archive")->state, DAMAGED);
     assert_int_equal(cluster_check(g, "reference")->state, NOT_RUN);
-    done(&c, g);
+    clean_up(&c, g);
 }
 
 int index_tests(void);    /* test_index.c */
@@ -366,25 +368,25 @@ int ended_tests(void);    /* test_ended.c */
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(healthy_group_is_clean),
-        cmocka_unit_test(a_wrong_item_is_named),
-        cmocka_unit_test(a_bad_page_is_named),
-        cmocka_unit_test(a_silent_node_is_no_success),
+        cmocka_unit_test(a_wrong_item_is_reported),
+        cmocka_unit_test(a_bad_page_is_reported),
+        cmocka_unit_test(an_unreachable_node_is_not_clean),
         cmocka_unit_test(without_a_leader_nothing_is_compared),
         cmocka_unit_test(a_change_of_leader_is_waited_for),
         cmocka_unit_test(an_election_without_a_member_is_not_waited_for),
-        cmocka_unit_test(a_replica_that_moved_during_the_pass_is_not_missed),
+        cmocka_unit_test(a_replica_that_moved_during_the_run_is_not_required),
         cmocka_unit_test(a_group_that_ended_meanwhile_has_no_result),
-        cmocka_unit_test(a_replica_that_never_applies_is_told),
-        cmocka_unit_test(another_log_is_damage),
+        cmocka_unit_test(a_replica_that_never_applies_is_reported),
+        cmocka_unit_test(a_different_log_is_damage),
         cmocka_unit_test(archive_and_reference_agree),
-        cmocka_unit_test(a_rotten_segment_is_named),
-        cmocka_unit_test(rot_below_a_snapshot_is_found),
-        cmocka_unit_test(a_rotten_snapshot_is_named),
-        cmocka_unit_test(a_missing_object_is_named),
-        cmocka_unit_test(a_wrong_archive_is_told_from_wrong_replicas),
+        cmocka_unit_test(a_corrupt_segment_is_reported),
+        cmocka_unit_test(corruption_below_a_snapshot_is_found),
+        cmocka_unit_test(a_corrupt_snapshot_is_reported),
+        cmocka_unit_test(a_missing_object_is_reported),
+        cmocka_unit_test(a_wrong_archive_is_distinguished_from_wrong_replicas),
         cmocka_unit_test(the_reference_decides_between_two),
-        cmocka_unit_test(a_lagging_archive_is_no_success),
-        cmocka_unit_test(a_rotten_manifest_is_damage),
+        cmocka_unit_test(a_lagging_archive_is_not_clean),
+        cmocka_unit_test(a_corrupt_manifest_is_damage),
     };
     return cmocka_run_group_tests_name("pass", tests, NULL, NULL) + index_tests() +
            snapshot_tests() + trim_tests() + ended_tests();

@@ -6,14 +6,14 @@
 
 #define CLEAN TERCET__PB__SCRUB_STATE__SCRUB_CLEAN
 
-static struct archive_manifest manifest(const struct cluster *c) {
+static struct archive_manifest load_manifest(const struct cluster *c) {
     struct archive_manifest m = {0};
     assert_int_equal(archive_manifest_load(c->store, CLUSTER_GID, &m), TC_OK);
     return m;
 }
 
-static size_t snapshots(const struct cluster *c) {
-    struct archive_manifest m = manifest(c);
+static size_t count_snapshots(const struct cluster *c) {
+    struct archive_manifest m = load_manifest(c);
     size_t count = m.snapshot_count;
     archive_manifest_deinit(&m);
     return count;
@@ -39,14 +39,14 @@ static void a_snapshot_is_written_when_it_is_due(void **state) {
     cluster_archive(&c, c.index, 0, 0);
     c.env.snapshot_bytes = 1u << 30;
     assert_int_equal(scrub_clean(&c), 500);
-    assert_int_equal(snapshots(&c), 0);
+    assert_int_equal(count_snapshots(&c), 0);
     c.env.snapshot_bytes = 1;
     Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
     assert_true(g->archive->written_bytes > 0 && g->archive->problem[0] == 0);
     assert_true(g->archive->snapshots == 1 && g->archive->segments == 5);
     assert_int_equal(g->archive->snapshot_bytes, g->archive->written_bytes);
     tercet__pb__scrub_group__free_unpacked(g, NULL);
-    struct archive_manifest m = manifest(&c);
+    struct archive_manifest m = load_manifest(&c);
     assert_true(m.snapshots[0].index == 500 && m.snapshots[0].key_count == 500);
     assert_int_equal(m.snapshots[0].wall_ms, CLUSTER_BEGAN_MS + 500); /* its newest write */
     archive_manifest_deinit(&m);
@@ -57,11 +57,11 @@ static void a_snapshot_is_written_when_it_is_due(void **state) {
         cluster_put(&c, 1000 + k, "another one");
     cluster_archive_more(&c);
     assert_int_equal(scrub_clean(&c), 5);
-    assert_int_equal(snapshots(&c), 1);
+    assert_int_equal(count_snapshots(&c), 1);
     /* Eventually everything is verified again, including the log before the snapshot. */
-    c.paused_ms += CLUSTER_AGAIN_MS;
+    c.paused_ms += CLUSTER_REVERIFY_MS;
     assert_int_equal(scrub_clean(&c), 505);
-    pass_seen_forget(c.env.seen, CLUSTER_GID);
+    scrub_verified_forget(c.env.verified, CLUSTER_GID);
     assert_int_equal(scrub_clean(&c), 505);
     assert_int_equal(scrub_clean(&c), 5);
     cluster_deinit(&c);
@@ -75,11 +75,11 @@ static void a_rebuild_reads_what_it_needs(void **state) {
     const char *key = NULL;
     cluster_init(&c);
     cluster_archive(&c, c.index, 300, 0);
-    pass_seen_free(c.env.seen);
-    c.env.seen = NULL;
+    scrub_verified_free(c.env.verified);
+    c.env.verified = NULL;
     for (size_t n = 0; n < 4; n++) { /* the first three precede the snapshot */
         struct tc_buf problem = {0};
-        struct reference *made = pass_rebuild(&c.env, CLUSTER_GID, &problem);
+        struct reference *made = scrub_rebuild_group(&c.env, CLUSTER_GID, &problem);
         assert_int_equal(problem.len, 0);
         assert_true(made && reference_mark(made).index == 500);
         assert_int_equal(reference_item_count(made), 500);
@@ -90,26 +90,26 @@ static void a_rebuild_reads_what_it_needs(void **state) {
         assert_int_equal(objstore_remove(c.store, key), TC_OK);
     }
     struct tc_buf problem = {0};
-    assert_null(pass_rebuild(&c.env, CLUSTER_GID, &problem));
+    assert_null(scrub_rebuild_group(&c.env, CLUSTER_GID, &problem));
     assert_true(problem.len > 0);
     tc_buf_deinit(&problem);
     cluster_deinit(&c);
 }
 
-static void a_doubtful_state_is_not_kept(void **state) {
+static void an_unverified_state_is_not_snapshotted(void **state) {
     (void)state;
     struct cluster c;
     uint32_t key = 9;
     cluster_init(&c);
     cluster_archive(&c, c.index, 0, 0);
     c.env.snapshot_bytes = 1;
-    c.node[0].silent = true;
+    c.node[0].unreachable = true;
     tercet__pb__scrub_group__free_unpacked(cluster_scrub(&c), NULL);
-    assert_int_equal(snapshots(&c), 0);
-    c.node[0].silent = false;
+    assert_int_equal(count_snapshots(&c), 0);
+    c.node[0].unreachable = false;
     assert_int_equal(btree_delete(c.node[2].tree, tc_slice(&key, 4)), TC_OK);
     tercet__pb__scrub_group__free_unpacked(cluster_scrub(&c), NULL);
-    assert_int_equal(snapshots(&c), 0);
+    assert_int_equal(count_snapshots(&c), 0);
     cluster_deinit(&c);
 }
 
@@ -136,16 +136,16 @@ static void a_crash_between_two_steps_does_no_harm(void **state) {
         cluster_put(&c, 1000, "the log goes on");
         c.env.store = c.store;
         cluster_archive_more(&c);
-        pass_seen_forget(c.env.seen, 0);
+        scrub_verified_forget(c.env.verified, 0);
         (void)scrub_clean(&c);
-        assert_int_equal(snapshots(&c), 1);
+        assert_int_equal(count_snapshots(&c), 1);
         (void)scrub_clean(&c);
         cluster_deinit(&c);
     }
     assert_int_equal(changes, 3); /* a part, the index, the manifest */
 }
 
-static void go_on(void *user) {
+static void write_and_archive(void *user) {
     struct cluster *c = user;
     if (c->index < 510) {
         cluster_put(c, (uint32_t)c->index, "written meanwhile");
@@ -162,14 +162,14 @@ static void two_writers_race_for_a_manifest(void **state) {
     cluster_archive(&c, c.index, 0, 0);
     c.env.snapshot_bytes = 1;
     flaky_init(&f, c.store);
-    f.before_change = go_on;
+    f.before_change = write_and_archive;
     f.user = &c;
     c.env.store = &f.store;
     Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
     assert_true(g->archive->written_bytes > 0);
     assert_int_equal(g->archive->segments, 15);
     tercet__pb__scrub_group__free_unpacked(g, NULL);
-    struct archive_manifest m = manifest(&c);
+    struct archive_manifest m = load_manifest(&c);
     uint64_t chain = 0;
     assert_int_equal(archive_manifest_last(&m, &chain), 510);
     assert_true(m.snapshot_count == 1 && m.snapshots[0].index == 500);
@@ -195,7 +195,7 @@ static void expect_rebuild_equals_replicas(struct cluster *c) {
     struct tc_buf problem = {0};
     struct pass_env env = c->env;
     struct btree_sums want, got;
-    env.seen = NULL;
+    env.verified = NULL;
     struct reference *made =
         pass_rebuild_at(&env, CLUSTER_GID, CLUSTER_BEGAN_MS + c->index, &problem);
     assert_non_null(made);
@@ -222,7 +222,7 @@ static void a_lost_segment_is_bypassed_by_a_snapshot_of_the_replicas(void **stat
         assert_int_equal(g->n_findings, 1);
         assert_true(g->archive->written_bytes > 0);
         tercet__pb__scrub_group__free_unpacked(g, NULL);
-        struct archive_manifest m = manifest(&c);
+        struct archive_manifest m = load_manifest(&c);
         assert_int_equal(m.snapshots[0].index, c.index);
         assert_int_equal(m.snapshots[0].wall_ms, CLUSTER_BEGAN_MS + c.index);
         archive_manifest_deinit(&m);
@@ -239,12 +239,12 @@ static void a_copy_is_not_dated_by_a_segment_that_was_cut(void **state) {
     (void)state;
     struct cluster c;
     open_with_lost_segment(&c);
-    struct archive_manifest m = manifest(&c);
+    struct archive_manifest m = load_manifest(&c);
     m.segments[4].last_ms = m.segments[4].first_ms;
     assert_int_equal(archive_manifest_store(c.store, &m), TC_OK);
     archive_manifest_deinit(&m);
     tercet__pb__scrub_group__free_unpacked(cluster_scrub(&c), NULL);
-    m = manifest(&c);
+    m = load_manifest(&c);
     assert_true(m.snapshots[0].wall_ms >= CLUSTER_BEGAN_MS + c.index);
     archive_manifest_deinit(&m);
     cluster_deinit(&c);
@@ -262,7 +262,7 @@ static void a_copy_that_differs_from_a_replica_is_not_stored(void **state) {
     c.after_page = lose_a_row;
     Tercet__Pb__ScrubGroup *g = cluster_scrub(&c);
     assert_non_null(strstr(g->archive->problem, "failed to take a snapshot from the replicas"));
-    assert_int_equal(snapshots(&c), 0);
+    assert_int_equal(count_snapshots(&c), 0);
     tercet__pb__scrub_group__free_unpacked(g, NULL);
     cluster_deinit(&c);
 }
@@ -277,7 +277,7 @@ static void a_damaged_snapshot_gets_a_successor(void **state) {
     archive_part_key(CLUSTER_GID, 300, 0, key);
     assert_int_equal(objstore_remove(c.store, key), TC_OK);
     tercet__pb__scrub_group__free_unpacked(cluster_scrub(&c), NULL);
-    assert_int_equal(snapshots(&c), 2);
+    assert_int_equal(count_snapshots(&c), 2);
     cluster_deinit(&c);
 }
 
@@ -287,7 +287,7 @@ int snapshot_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_snapshot_is_written_when_it_is_due),
         cmocka_unit_test(a_rebuild_reads_what_it_needs),
-        cmocka_unit_test(a_doubtful_state_is_not_kept),
+        cmocka_unit_test(an_unverified_state_is_not_snapshotted),
         cmocka_unit_test(a_crash_between_two_steps_does_no_harm),
         cmocka_unit_test(two_writers_race_for_a_manifest),
         cmocka_unit_test(a_lost_segment_is_bypassed_by_a_snapshot_of_the_replicas),

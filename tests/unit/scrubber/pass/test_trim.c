@@ -11,18 +11,19 @@ enum {
 
 struct rig {
     struct cluster c;
-    uint64_t backup_ms; /* 0: there is none */
-    bool nobody_knows;  /* the retention is not known */
+    uint64_t backup_ms;     /* 0: there is none */
+    bool retention_unknown; /* the retention is not known */
 };
 
 static struct rig *the_rig; /* pass_env.user is the cluster */
 
-static bool wants(void *user, uint64_t group_id, uint64_t table_id, struct pass_wants *ret_wants) {
+static bool get_retention(void *user, uint64_t group_id, uint64_t table_id,
+                          struct scrub_retention *ret_retention) {
     (void)user;
     assert_true(group_id == CLUSTER_GID && table_id == 3);
-    *ret_wants = (struct pass_wants){
+    *ret_retention = (struct scrub_retention){
         .window_ms = WINDOW_MS, .at_ms = &the_rig->backup_ms, .at_count = the_rig->backup_ms != 0};
-    return !the_rig->nobody_knows;
+    return !the_rig->retention_unknown;
 }
 
 /* Archive 500 entries. The first run writes a snapshot, and the next one reads it back. */
@@ -33,17 +34,17 @@ static void setup(struct rig *r) {
     cluster_checkpoint(&r->c);
     cluster_archive(&r->c, r->c.index, 0, 0);
     r->c.env.snapshot_bytes = 1;
-    r->c.env.wants = wants;
+    r->c.env.retention = get_retention;
     r->c.env.delete_after_ms = DELAY_MS;
 }
 
-static void go_on(struct rig *r, uint32_t entries) {
+static void write_and_archive(struct rig *r, uint32_t entries) {
     for (uint32_t i = 0; i < entries; i++)
         cluster_put(&r->c, i, "overwritten");
     cluster_archive_more(&r->c);
 }
 
-static struct archive_manifest scrub(struct rig *r) {
+static struct archive_manifest scrub_and_load(struct rig *r) {
     struct archive_manifest m = {0};
     Tercet__Pb__ScrubGroup *g = cluster_scrub(&r->c);
     assert_int_equal(g->n_findings, 0);
@@ -53,32 +54,32 @@ static struct archive_manifest scrub(struct rig *r) {
 }
 
 static void scrub_only(struct rig *r) {
-    struct archive_manifest m = scrub(r);
+    struct archive_manifest m = scrub_and_load(r);
     archive_manifest_deinit(&m);
 }
 
-static void count(void *user, const char *key, uint64_t size_bytes) {
+static void count_object(void *user, const char *key, uint64_t size_bytes) {
     (void)key, (void)size_bytes;
     ++*(size_t *)user;
 }
 
-static size_t objects(const struct rig *r, const char *below) {
+static size_t count_objects(const struct rig *r, const char *below) {
     char prefix[96];
     size_t found = 0;
     bool more = false;
     snprintf(prefix, sizeof prefix, "groups/%016x/%s/", CLUSTER_GID, below);
-    assert_int_equal(objstore_list(r->c.store, prefix, NULL, count, &found, &more), TC_OK);
+    assert_int_equal(objstore_list(r->c.store, prefix, NULL, count_object, &found, &more), TC_OK);
     return found;
 }
 
 /* Assert that the archive alone can rebuild everything that the replicas hold. */
-static void expect_whole(struct rig *r) {
+static void expect_complete(struct rig *r) {
     struct tc_buf problem = {0};
     struct pass_env env = r->c.env;
     struct btree_sums want, got;
-    env.seen = NULL;
+    env.verified = NULL;
     env.store = r->c.store;
-    struct reference *made = pass_rebuild(&env, CLUSTER_GID, &problem);
+    struct reference *made = scrub_rebuild_group(&env, CLUSTER_GID, &problem);
     assert_int_equal(problem.len, 0);
     assert_int_equal(reference_mark(made).index, r->c.index);
     reference_sums(made, &got);
@@ -87,47 +88,47 @@ static void expect_whole(struct rig *r) {
     reference_free(made);
 }
 
-static void log_that_nobody_needs_goes(void **state) {
+static void unneeded_log_is_deleted(void **state) {
     (void)state;
     struct rig r;
     setup(&r);
-    struct archive_manifest m = scrub(&r);
+    struct archive_manifest m = scrub_and_load(&r);
     assert_true(m.snapshot_count == 1 && m.segment_count == 5); /* snapshot not verified yet */
     archive_manifest_deinit(&m);
     r.c.env.snapshot_bytes = 0;
-    go_on(&r, 30);
-    m = scrub(&r);
+    write_and_archive(&r, 30);
+    m = scrub_and_load(&r);
     assert_true(m.cut_count == 1 && m.cuts[0].first == 1 && m.cuts[0].last == 500);
     assert_true(m.segment_count == 1 && m.waste_count == 5);
     archive_manifest_deinit(&m);
-    assert_int_equal(objects(&r, "log"), 6); /* readers of the old manifest still need them */
-    expect_whole(&r);
+    assert_int_equal(count_objects(&r, "log"), 6); /* readers of the old manifest still need them */
+    expect_complete(&r);
     scrub_only(&r);
-    assert_int_equal(objects(&r, "log"), 6);
-    go_on(&r, DELAY_MS);
-    m = scrub(&r);
+    assert_int_equal(count_objects(&r, "log"), 6);
+    write_and_archive(&r, DELAY_MS);
+    m = scrub_and_load(&r);
     assert_int_equal(m.waste_count, 0);
     archive_manifest_deinit(&m);
-    assert_int_equal(objects(&r, "log"), 2);
-    expect_whole(&r);
+    assert_int_equal(count_objects(&r, "log"), 2);
+    expect_complete(&r);
     cluster_deinit(&r.c);
 }
 
-static void a_backup_keeps_its_moment(void **state) {
+static void a_backup_retains_its_restore_point(void **state) {
     (void)state;
     struct rig r;
     setup(&r);
     r.backup_ms = CLUSTER_BEGAN_MS + 250;
     scrub_only(&r);
-    go_on(&r, 30);
-    struct archive_manifest m = scrub(&r);
+    write_and_archive(&r, 30);
+    struct archive_manifest m = scrub_and_load(&r);
     assert_true(m.cuts[0].first == 301 && m.cuts[0].last == 500 && m.segment_count == 4);
     archive_manifest_deinit(&m);
     r.backup_ms = 0;
-    m = scrub(&r);
+    m = scrub_and_load(&r);
     assert_true(m.cuts[0].first == 1 && m.cuts[0].last == 500 && m.segment_count == 1);
     archive_manifest_deinit(&m);
-    expect_whole(&r);
+    expect_complete(&r);
     cluster_deinit(&r.c);
 }
 
@@ -138,19 +139,19 @@ static void expect_all_kept(struct rig *r) {
     tercet__pb__scrub_group__free_unpacked(g, NULL);
 }
 
-static void in_doubt_all_of_it_stays(void **state) {
+static void nothing_is_trimmed_in_doubt(void **state) {
     (void)state;
     struct rig r;
     uint32_t item = 400;
     setup(&r);
     scrub_only(&r);
-    go_on(&r, 30);
-    r.nobody_knows = true;
+    write_and_archive(&r, 30);
+    r.retention_unknown = true;
     expect_all_kept(&r);
-    r.nobody_knows = false;
-    r.c.node[2].silent = true; /* it may lack old entries */
+    r.retention_unknown = false;
+    r.c.node[2].unreachable = true; /* it may lack old entries */
     expect_all_kept(&r);
-    r.c.node[2].silent = false;
+    r.c.node[2].unreachable = false;
     assert_int_equal(btree_delete(r.c.node[2].tree, tc_slice(&item, 4)), TC_OK);
     expect_all_kept(&r);
     assert_int_equal(
@@ -158,7 +159,7 @@ static void in_doubt_all_of_it_stays(void **state) {
             r.c.node[2].tree, tc_slice(&item, 4),
             TC_SLICE_LIT("some value that fills pages a little faster than a short one would")),
         TC_OK);
-    struct archive_manifest m = scrub(&r);
+    struct archive_manifest m = scrub_and_load(&r);
     assert_int_equal(m.segment_count, 1);
     archive_manifest_deinit(&m);
     cluster_deinit(&r.c);
@@ -171,10 +172,10 @@ static void a_damaged_archive_is_trimmed_only_if_the_damage_goes_too(void **stat
     const char *key = NULL;
     setup(&r);
     scrub_only(&r);
-    go_on(&r, 30);
+    write_and_archive(&r, 30);
     cluster_segment_path(&r.c, 1, path, &key);
     assert_int_equal(sim_fs_flip(r.c.fs, path, 300, 2), TC_OK);
-    pass_seen_forget(r.c.env.seen, 0);
+    scrub_verified_forget(r.c.env.verified, 0);
     r.backup_ms = CLUSTER_BEGAN_MS + 250;
     expect_all_kept(&r);
     r.backup_ms = 0;
@@ -182,7 +183,7 @@ static void a_damaged_archive_is_trimmed_only_if_the_damage_goes_too(void **stat
     assert_true(g->n_findings == 1 && g->archive->segments == 1);
     tercet__pb__scrub_group__free_unpacked(g, NULL);
     scrub_only(&r);
-    expect_whole(&r);
+    expect_complete(&r);
     cluster_deinit(&r.c);
 }
 
@@ -190,43 +191,43 @@ static void a_damaged_archive_is_trimmed_only_if_the_damage_goes_too(void **stat
  * any time, and no garbage is left in the end. */
 static void a_crash_while_trimming_does_no_harm(void **state) {
     (void)state;
-    bool struck = true;
-    for (uint64_t at = 1; struck; at++) {
+    bool crashed = true;
+    for (uint64_t at = 1; crashed; at++) {
         struct rig r;
         struct flaky f;
         setup(&r);
         flaky_init(&f, r.c.store);
         f.fails_from = at;
-        struck = false;
+        crashed = false;
         for (int pass = 0; pass < 8; pass++) {
             r.c.env.store = &f.store;
             scrub_only(&r);
             if (f.fails_from != 0 && f.changes >= f.fails_from) {
-                struck = true;
+                crashed = true;
                 f.fails_from = 0;
-                pass_seen_forget(r.c.env.seen, 0); /* a new process */
+                scrub_verified_forget(r.c.env.verified, 0); /* a new process */
             }
             r.c.env.store = r.c.store;
-            expect_whole(&r);
-            go_on(&r, DELAY_MS + 1);
+            expect_complete(&r);
+            write_and_archive(&r, DELAY_MS + 1);
         }
         r.c.env.snapshot_bytes = 0;
-        pass_seen_forget(r.c.env.seen, 0);
+        scrub_verified_forget(r.c.env.verified, 0);
         for (int pass = 0; pass < 3; pass++) {
             scrub_only(&r);
-            go_on(&r, DELAY_MS + 1);
+            write_and_archive(&r, DELAY_MS + 1);
         }
-        struct archive_manifest m = scrub(&r);
+        struct archive_manifest m = scrub_and_load(&r);
         assert_true(m.cut_count == 1 && m.waste_count == 0 && m.snapshot_count > 0);
-        assert_int_equal(objects(&r, "snapshot"), 2 * m.snapshot_count);
-        assert_int_equal(objects(&r, "log"), m.segment_count);
+        assert_int_equal(count_objects(&r, "snapshot"), 2 * m.snapshot_count);
+        assert_int_equal(count_objects(&r, "log"), m.segment_count);
         archive_manifest_deinit(&m);
         cluster_deinit(&r.c);
     }
 }
 
 /* Unlisted segments arise when two archivers race, or one crashes before updating the manifest. */
-static void log_that_no_manifest_names_goes(void **state) {
+static void unlisted_segments_are_deleted(void **state) {
     (void)state;
     struct rig r;
     char key[ARCHIVE_OBJECT_KEY_BYTES];
@@ -237,40 +238,40 @@ static void log_that_no_manifest_names_goes(void **state) {
     archive_segment_key(CLUSTER_GID, r.c.index + 1, r.c.index + 9, 7, key);
     assert_int_equal(objstore_put(r.c.store, key, TC_SLICE_LIT("to be named next")), TC_OK);
     scrub_only(&r);
-    assert_int_equal(objects(&r, "log"), 7); /* not deleted before the delay has passed */
-    go_on(&r, DELAY_MS + 1);
-    struct archive_manifest m = scrub(&r);
-    assert_int_equal(objects(&r, "log"), m.segment_count + 1);
+    assert_int_equal(count_objects(&r, "log"), 7); /* not deleted before the delay has passed */
+    write_and_archive(&r, DELAY_MS + 1);
+    struct archive_manifest m = scrub_and_load(&r);
+    assert_int_equal(count_objects(&r, "log"), m.segment_count + 1);
     assert_int_equal(m.waste_count, 0);
     archive_manifest_deinit(&m);
-    expect_whole(&r);
+    expect_complete(&r);
     cluster_deinit(&r.c);
 }
 
 static void archive_one(void *user) {
     struct rig *r = user;
     if (r->c.index < 535)
-        go_on(r, 1);
+        write_and_archive(r, 1);
 }
 
-static void the_archiver_goes_on_meanwhile(void **state) {
+static void trimming_tolerates_a_concurrent_archiver(void **state) {
     (void)state;
     struct rig r;
     struct flaky f;
     setup(&r);
     scrub_only(&r);
-    go_on(&r, 30);
+    write_and_archive(&r, 30);
     flaky_init(&f, r.c.store);
     f.before_change = archive_one;
     f.user = &r;
     r.c.env.store = &f.store;
-    struct archive_manifest m = scrub(&r);
+    struct archive_manifest m = scrub_and_load(&r);
     uint64_t chain = 0;
     assert_int_equal(archive_manifest_last(&m, &chain), r.c.index);
     assert_true(m.cut_count == 1 && m.waste_count == 5 && r.c.index > 530);
     archive_manifest_deinit(&m);
     r.c.env.store = r.c.store;
-    expect_whole(&r);
+    expect_complete(&r);
     cluster_deinit(&r.c);
 }
 
@@ -278,13 +279,13 @@ int trim_tests(void);
 
 int trim_tests(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(log_that_nobody_needs_goes),
-        cmocka_unit_test(a_backup_keeps_its_moment),
-        cmocka_unit_test(in_doubt_all_of_it_stays),
+        cmocka_unit_test(unneeded_log_is_deleted),
+        cmocka_unit_test(a_backup_retains_its_restore_point),
+        cmocka_unit_test(nothing_is_trimmed_in_doubt),
         cmocka_unit_test(a_damaged_archive_is_trimmed_only_if_the_damage_goes_too),
         cmocka_unit_test(a_crash_while_trimming_does_no_harm),
-        cmocka_unit_test(log_that_no_manifest_names_goes),
-        cmocka_unit_test(the_archiver_goes_on_meanwhile),
+        cmocka_unit_test(unlisted_segments_are_deleted),
+        cmocka_unit_test(trimming_tolerates_a_concurrent_archiver),
     };
     return cmocka_run_group_tests_name("trim", tests, NULL, NULL);
 }

@@ -22,7 +22,7 @@ void record_table(struct rig *r, uint64_t table_id, uint64_t group_id) {
                                          tc_buf_slice(&data)};
     system_key(&key, SYSTEM_KIND_TABLE, record.name);
     system_item(&item, &record);
-    shelf_put(&r->shelf, r->system, tc_buf_slice(&key), tc_buf_slice(&item));
+    fake_archive_put(&r->archive, r->system, tc_buf_slice(&key), tc_buf_slice(&item));
     tc_buf_deinit(&data);
     tc_buf_deinit(&key);
     tc_buf_deinit(&item);
@@ -31,10 +31,10 @@ void record_table(struct rig *r, uint64_t table_id, uint64_t group_id) {
 int setup(void **state) {
     static struct rig r;
     r = (struct rig){.why = {0}};
-    shelf_init(&r.shelf);
-    r.system = shelf_log_new(&r.shelf, SYSTEM_GID, SYSTEM_TABLE_ID);
-    r.group = shelf_log_new(&r.shelf, 7, TABLE);
-    r.other = shelf_log_new(&r.shelf, 8, OTHER);
+    fake_archive_init(&r.archive);
+    r.system = fake_archive_log_new(&r.archive, SYSTEM_GID, SYSTEM_TABLE_ID);
+    r.group = fake_archive_log_new(&r.archive, 7, TABLE);
+    r.other = fake_archive_log_new(&r.archive, 8, OTHER);
     record_table(&r, TABLE, 7);
     record_table(&r, OTHER, 8);
     *state = &r;
@@ -45,14 +45,14 @@ int setup(void **state) {
 int setup_bundled(void **state) {
     int err = setup(state);
     struct rig *r = *state;
-    r->shelf.bundled = true;
+    r->archive.bundled = true;
     return err;
 }
 
 int teardown(void **state) {
     struct rig *r = *state;
     tc_buf_deinit(&r->why);
-    shelf_deinit(&r->shelf);
+    fake_archive_deinit(&r->archive);
     return 0;
 }
 
@@ -67,9 +67,9 @@ struct tc_slice key_of(char name) {
 }
 
 /* Write an item and return the time of the write. */
-uint64_t put(struct rig *r, struct shelf_log *l, char name, const char *item) {
-    uint64_t at_ms = r->shelf.now_ms;
-    shelf_put(&r->shelf, l, key_of(name), tc_slice_str(item));
+uint64_t put(struct rig *r, struct fake_archive_log *l, char name, const char *item) {
+    uint64_t at_ms = r->archive.now_ms;
+    fake_archive_put(&r->archive, l, key_of(name), tc_slice_str(item));
     return at_ms;
 }
 
@@ -82,13 +82,13 @@ tc_err visit(void *user, struct tc_slice key, struct tc_slice item) {
 }
 
 tc_err read_at(struct rig *r, uint64_t at_ms, uint64_t table_id) {
-    struct past *past = NULL;
+    struct restore_history *history = NULL;
     tc_buf_clear(&r->why);
     r->seen[0] = 0;
-    tc_err err = past_open(&r->shelf.env, &r->shelf.nodes, at_ms, &past, &r->why);
+    tc_err err = past_open(&r->archive.env, &r->archive.nodes, at_ms, &history, &r->why);
     if (err == TC_OK)
-        err = past_items(past, table_id, visit, r, &r->why);
-    past_close(past);
+        err = past_items(history, table_id, visit, r, &r->why);
+    past_close(history);
     return err;
 }
 
@@ -109,7 +109,7 @@ void lock(struct rig *r, char name, const char *item, uint64_t number) {
     memcpy(l.token, token, sizeof token);
     txn_lock_encode(&l, &value);
     index_lock_key(key_of(name), &key);
-    shelf_put(&r->shelf, r->group, tc_buf_slice(&key), tc_buf_slice(&value));
+    fake_archive_put(&r->archive, r->group, tc_buf_slice(&key), tc_buf_slice(&value));
     tc_buf_deinit(&key);
     tc_buf_deinit(&value);
 }
@@ -118,7 +118,7 @@ uint64_t decide(struct rig *r, const char *names, uint64_t number) {
     static struct txn_outcome o;
     struct tc_buf key = {0}, value = {0};
     char keys[4][16];
-    uint64_t at_ms = r->shelf.now_ms;
+    uint64_t at_ms = r->archive.now_ms;
     o = (struct txn_outcome){.hlc_ns = at_ms * 1000000, .part_count = strlen(names)};
     for (size_t i = 0; i < o.part_count; i++) {
         memcpy(keys[i], key_of(names[i]).data, sizeof keys[i]);
@@ -126,7 +126,7 @@ uint64_t decide(struct rig *r, const char *names, uint64_t number) {
     }
     txn_outcome_encode(&o, &value);
     index_outcome_key(token, key_of('h'), &key);
-    shelf_put(&r->shelf, r->other, tc_buf_slice(&key), tc_buf_slice(&value));
+    fake_archive_put(&r->archive, r->other, tc_buf_slice(&key), tc_buf_slice(&value));
     tc_buf_deinit(&key);
     tc_buf_deinit(&value);
     return at_ms;

@@ -10,8 +10,8 @@ enum {
 };
 
 struct rig {
-    struct shelf shelf;
-    struct shelf_log *system, *group, *other;
+    struct fake_archive archive;
+    struct fake_archive_log *system, *group, *other;
     struct tc_buf why;
     char seen[200]; /* "key=item " of every item */
 };
@@ -21,7 +21,7 @@ int setup(void **state);
 int setup_bundled(void **state);
 int teardown(void **state);
 struct tc_slice key_of(char name);
-uint64_t put(struct rig *r, struct shelf_log *l, char name, const char *item);
+uint64_t put(struct rig *r, struct fake_archive_log *l, char name, const char *item);
 tc_err visit(void *user, struct tc_slice key, struct tc_slice item);
 tc_err read_at(struct rig *r, uint64_t at_ms, uint64_t table_id);
 void expect(struct rig *r, uint64_t at_ms, uint64_t table_id, const char *items);

@@ -4,27 +4,27 @@
 
 #include <stdlib.h>
 
-static struct shelf_log *find(struct shelf *s, uint64_t group_id) {
+static struct fake_archive_log *find_log(struct fake_archive *s, uint64_t group_id) {
     for (size_t i = 0; i < s->count; i++)
         if (s->logs[i].group_id == group_id)
             return &s->logs[i];
     return NULL;
 }
 
-static void pack(struct tc_buf *out, const ProtobufCMessage *m) {
+static void pack_message(struct tc_buf *out, const ProtobufCMessage *m) {
     size_t len = protobuf_c_message_get_packed_size(m);
     protobuf_c_message_pack(m, tc_buf_extend(out, len));
 }
 
 /* ---- the nodes; the first one leads every group */
 
-static void node_info(const struct shelf *s, bool leads, struct tc_buf *out) {
-    static char names[SHELF_NODES][8] = {"a", "b"};
-    Tercet__Pb__Member members[SHELF_NODES], *list[SHELF_NODES];
-    Tercet__Pb__Partition partitions[SHELF_LOGS_MAX];
-    Tercet__Pb__ReplicaInfo replicas[SHELF_LOGS_MAX], *held[SHELF_LOGS_MAX];
+static void node_info(const struct fake_archive *s, bool leads, struct tc_buf *out) {
+    static char names[FAKE_ARCHIVE_NODES][8] = {"a", "b"};
+    Tercet__Pb__Member members[FAKE_ARCHIVE_NODES], *list[FAKE_ARCHIVE_NODES];
+    Tercet__Pb__Partition partitions[FAKE_ARCHIVE_LOGS_MAX];
+    Tercet__Pb__ReplicaInfo replicas[FAKE_ARCHIVE_LOGS_MAX], *held[FAKE_ARCHIVE_LOGS_MAX];
     Tercet__Pb__NodeInfoReply reply = TERCET__PB__NODE_INFO_REPLY__INIT;
-    for (uint32_t i = 0; i < SHELF_NODES; i++) {
+    for (uint32_t i = 0; i < FAKE_ARCHIVE_NODES; i++) {
         tercet__pb__member__init(&members[i]);
         members[i].replica_id = i + 1;
         members[i].node = names[i];
@@ -40,19 +40,20 @@ static void node_info(const struct shelf *s, bool leads, struct tc_buf *out) {
         partitions[i].group_id = s->logs[i].group_id;
         partitions[i].table_id = s->logs[i].table_id;
         partitions[i].members = list;
-        partitions[i].n_members = SHELF_NODES;
+        partitions[i].n_members = FAKE_ARCHIVE_NODES;
         replicas[i].partition = &partitions[i];
         replicas[i].role = leads ? TERCET__PB__REPLICA_ROLE__REPLICA_LEADER
                                  : TERCET__PB__REPLICA_ROLE__REPLICA_FOLLOWER;
         held[reply.n_replicas++] = &replicas[i];
     }
-    pack(out, &reply.base);
+    pack_message(out, &reply.base);
 }
 
-static tc_err mark(struct shelf *s, bool leads, struct tc_slice request, struct tc_buf *out) {
+static tc_err serve_marker(struct fake_archive *s, bool leads, struct tc_slice request,
+                           struct tc_buf *out) {
     Tercet__Pb__ScrubMarkRequest *r =
         tercet__pb__scrub_mark_request__unpack(NULL, request.len, request.data);
-    struct shelf_log *l = find(s, r->group_id);
+    struct fake_archive_log *l = find_log(s, r->group_id);
     tercet__pb__scrub_mark_request__free_unpacked(r, NULL);
     if (l == NULL || !l->held || s->wiped)
         return TC_ENOTFOUND;
@@ -60,33 +61,33 @@ static tc_err mark(struct shelf *s, bool leads, struct tc_slice request, struct 
         return TC_ENOTLEADER;
     struct tc_buf body = {0};
     entry_scrub_encode(s->now_ms * 1000000, &body);
-    shelf_append(s, l, PAXOS_SCRUB, tc_buf_slice(&body));
+    fake_archive_append(s, l, PAXOS_SCRUB, tc_buf_slice(&body));
     tc_buf_deinit(&body);
     if (!s->lags)
-        shelf_archive(s, l);
+        fake_archive_archive(s, l);
     s->marks++;
     Tercet__Pb__ScrubMarkReply reply = TERCET__PB__SCRUB_MARK_REPLY__INIT;
     reply.index = l->at.index;
-    pack(out, &reply.base);
+    pack_message(out, &reply.base);
     return TC_OK;
 }
 
-static tc_err ask(void *user, const char *addr, const char *method, struct tc_slice request,
-                  uint32_t deadline_ms, struct tc_buf *ret_reply) {
-    struct shelf *s = user;
+static tc_err serve_call(void *user, const char *addr, const char *method, struct tc_slice request,
+                         uint32_t deadline_ms, struct tc_buf *ret_reply) {
+    struct fake_archive *s = user;
     bool leads = addr[0] == 'a';
     assert_true(deadline_ms > 0);
-    if (s->silent && !leads)
+    if (s->unreachable && !leads)
         return TC_EUNAVAILABLE;
     if (strcmp(method, "/tercet.Storage/ScrubMark") == 0)
-        return mark(s, leads, request, ret_reply);
+        return serve_marker(s, leads, request, ret_reply);
     assert_string_equal(method, "/tercet.Storage/NodeInfo");
     node_info(s, leads, ret_reply);
     return TC_OK;
 }
 
 static bool pause_ms(void *user, uint32_t ms) {
-    struct shelf *s = user;
+    struct fake_archive *s = user;
     s->now_ms += ms;
     return true;
 }
@@ -99,22 +100,25 @@ static uint64_t wall_ms(void *user) {
 
 /* ---- logs */
 
-static struct shelf_log *log_new(struct shelf *s, uint64_t group_id, uint64_t table_id) {
-    assert_true(s->count < SHELF_LOGS_MAX);
-    struct shelf_log *l = &s->logs[s->count++];
-    *l = (struct shelf_log){.group_id = group_id, .table_id = table_id, .held = true};
+static struct fake_archive_log *log_new(struct fake_archive *s, uint64_t group_id,
+                                        uint64_t table_id) {
+    assert_true(s->count < FAKE_ARCHIVE_LOGS_MAX);
+    struct fake_archive_log *l = &s->logs[s->count++];
+    *l = (struct fake_archive_log){.group_id = group_id, .table_id = table_id, .held = true};
     l->manifest = (struct archive_manifest){.group_id = group_id, .table_id = table_id};
     return l;
 }
 
 /* Every log begins with the election of a leader. */
-struct shelf_log *shelf_log_new(struct shelf *s, uint64_t group_id, uint64_t table_id) {
-    struct shelf_log *l = log_new(s, group_id, table_id);
-    shelf_append(s, l, PAXOS_LEAD, TC_SLICE_EMPTY);
+struct fake_archive_log *fake_archive_log_new(struct fake_archive *s, uint64_t group_id,
+                                              uint64_t table_id) {
+    struct fake_archive_log *l = log_new(s, group_id, table_id);
+    fake_archive_append(s, l, PAXOS_LEAD, TC_SLICE_EMPTY);
     return l;
 }
 
-void shelf_append(struct shelf *s, struct shelf_log *l, uint16_t type, struct tc_slice body) {
+void fake_archive_append(struct fake_archive *s, struct fake_archive_log *l, uint16_t type,
+                         struct tc_slice body) {
     struct paxos_entry e = {.index = l->at.index + 1,
                             .ballot = 5,
                             .type = type,
@@ -136,17 +140,18 @@ void shelf_append(struct shelf *s, struct shelf_log *l, uint16_t type, struct tc
     s->now_ms++;
 }
 
-void shelf_put(struct shelf *s, struct shelf_log *l, struct tc_slice key, struct tc_slice item) {
+void fake_archive_put(struct fake_archive *s, struct fake_archive_log *l, struct tc_slice key,
+                      struct tc_slice item) {
     struct tc_buf body = {0};
     const struct entry_write w = {.hlc_ns = s->now_ms * 1000000};
     const struct entry_mutation m = {
         .op = item.len ? ENTRY_PUT : ENTRY_DELETE, .key = key, .item = item};
     entry_write_encode(&w, &m, 1, &body);
-    shelf_append(s, l, PAXOS_WRITE, tc_buf_slice(&body));
+    fake_archive_append(s, l, PAXOS_WRITE, tc_buf_slice(&body));
     tc_buf_deinit(&body);
 }
 
-static void put_segment(struct shelf *s, struct shelf_log *l,
+static void put_segment(struct fake_archive *s, struct fake_archive_log *l,
                         const struct archive_segment *segment) {
     struct tc_buf object = {0};
     char key[ARCHIVE_OBJECT_KEY_BYTES];
@@ -166,7 +171,7 @@ static void put_segment(struct shelf *s, struct shelf_log *l,
     tc_buf_deinit(&object);
 }
 
-static void put_bundle(struct shelf *s, const struct archive_segment *piece) {
+static void put_bundle(struct fake_archive *s, const struct archive_segment *piece) {
     struct tc_buf pieces = {0}, object = {0};
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     archive_piece_encode(piece, &pieces);
@@ -179,7 +184,7 @@ static void put_bundle(struct shelf *s, const struct archive_segment *piece) {
     tc_buf_deinit(&object);
 }
 
-void shelf_swap_bundle(struct shelf *s, struct tc_buf *other) {
+void fake_archive_swap_bundle(struct fake_archive *s, struct tc_buf *other) {
     struct tc_buf object = {0};
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     archive_bundle_key(s->bundles, key);
@@ -191,7 +196,7 @@ void shelf_swap_bundle(struct shelf *s, struct tc_buf *other) {
     archive_tails_clear(s->env.tails);
 }
 
-void shelf_archive(struct shelf *s, struct shelf_log *l) {
+void fake_archive_archive(struct fake_archive *s, struct fake_archive_log *l) {
     const struct archive_segment segment = {.group_id = l->group_id,
                                             .table_id = l->table_id,
                                             .first = l->stored.index + 1,
@@ -212,43 +217,45 @@ void shelf_archive(struct shelf *s, struct shelf_log *l) {
     tc_buf_clear(&l->entries);
 }
 
-void shelf_split(struct shelf *s, struct shelf_log *l, struct tc_slice key,
-                 struct shelf_log *ret_children[2]) {
+void fake_archive_split(struct fake_archive *s, struct fake_archive_log *l, struct tc_slice key,
+                        struct fake_archive_log *ret_children[2]) {
     struct tc_buf body = {0};
     const struct entry_split split = {.hlc_ns = s->now_ms * 1000000,
                                       .group_ids = {l->group_id * 10, l->group_id * 10 + 1},
                                       .key = key};
     entry_split_encode(&split, &body);
-    shelf_append(s, l, PAXOS_SPLIT, tc_buf_slice(&body));
+    fake_archive_append(s, l, PAXOS_SPLIT, tc_buf_slice(&body));
     tc_buf_deinit(&body);
     l->held = false;
     for (int i = 0; i < 2; i++) {
-        struct shelf_log *child = log_new(s, split.group_ids[i], l->table_id);
+        struct fake_archive_log *child = log_new(s, split.group_ids[i], l->table_id);
         child->at = child->stored = paxos_child_base(&l->at, child->group_id);
         child->manifest.parent_group_id = l->group_id;
         child->manifest.base_index = child->at.index;
         child->manifest.base_chain = child->at.chain;
-        shelf_append(s, child, PAXOS_LEAD, TC_SLICE_EMPTY);
+        fake_archive_append(s, child, PAXOS_LEAD, TC_SLICE_EMPTY);
         ret_children[i] = child;
     }
 }
 
-static uint64_t merged_id(const struct shelf_log *left) {
+static uint64_t merged_id(const struct fake_archive_log *left) {
     return left->group_id * 10 + 2;
 }
 
-void shelf_seal(struct shelf *s, struct shelf_log *left, struct shelf_log *right) {
+void fake_archive_seal(struct fake_archive *s, struct fake_archive_log *left,
+                       struct fake_archive_log *right) {
     struct tc_buf body = {0};
     const struct entry_seal seal = {.hlc_ns = s->now_ms * 1000000,
                                     .left_group_id = left->group_id,
                                     .merged_group_id = merged_id(left)};
     entry_seal_encode(&seal, &body);
-    shelf_append(s, right, PAXOS_SEAL, tc_buf_slice(&body));
+    fake_archive_append(s, right, PAXOS_SEAL, tc_buf_slice(&body));
     tc_buf_deinit(&body);
-    shelf_archive(s, right);
+    fake_archive_archive(s, right);
 }
 
-struct shelf_log *shelf_merge(struct shelf *s, struct shelf_log *left, struct shelf_log *right) {
+struct fake_archive_log *fake_archive_merge(struct fake_archive *s, struct fake_archive_log *left,
+                                            struct fake_archive_log *right) {
     struct tc_buf body = {0};
     const struct entry_merge merge = {.hlc_ns = s->now_ms * 1000000,
                                       .merged_group_id = merged_id(left),
@@ -257,11 +264,11 @@ struct shelf_log *shelf_merge(struct shelf *s, struct shelf_log *left, struct sh
                                       .right_index = right->at.index,
                                       .right_chain = right->at.chain};
     entry_merge_encode(&merge, &body);
-    shelf_append(s, left, PAXOS_MERGE, tc_buf_slice(&body));
+    fake_archive_append(s, left, PAXOS_MERGE, tc_buf_slice(&body));
     tc_buf_deinit(&body);
-    shelf_archive(s, left);
+    fake_archive_archive(s, left);
     left->held = right->held = false;
-    struct shelf_log *merged = log_new(s, merged_id(left), left->table_id);
+    struct fake_archive_log *merged = log_new(s, merged_id(left), left->table_id);
     merged->at = merged->stored = paxos_merged_base(&left->at, &right->at, merged->group_id);
     merged->manifest.parent_group_id = left->group_id;
     merged->manifest.parent_index = left->at.index;
@@ -269,19 +276,19 @@ struct shelf_log *shelf_merge(struct shelf *s, struct shelf_log *left, struct sh
     merged->manifest.right_index = right->at.index;
     merged->manifest.base_index = merged->at.index;
     merged->manifest.base_chain = merged->at.chain;
-    shelf_append(s, merged, PAXOS_LEAD, TC_SLICE_EMPTY);
+    fake_archive_append(s, merged, PAXOS_LEAD, TC_SLICE_EMPTY);
     return merged;
 }
 
 /* ---- setup */
 
-void shelf_init(struct shelf *s) {
-    static const char *const addrs[SHELF_NODES] = {"a:1", "b:1"};
-    *s = (struct shelf){.fs = sim_fs_new(1), .now_ms = 1000};
+void fake_archive_init(struct fake_archive *s) {
+    static const char *const addrs[FAKE_ARCHIVE_NODES] = {"a:1", "b:1"};
+    *s = (struct fake_archive){.fs = sim_fs_new(1), .now_ms = 1000};
     assert_int_equal(tc_fs_mkdir(sim_fs_fs(s->fs), "d"), TC_OK);
     assert_int_equal(tc_fs_mkdir(sim_fs_fs(s->fs), "s"), TC_OK);
     assert_int_equal(objstore_dir_new(sim_fs_fs(s->fs), "s", &s->store), TC_OK);
-    s->env = (struct pass_env){.ask = ask,
+    s->env = (struct pass_env){.ask = serve_call,
                                .pause = pause_ms,
                                .wall_ms = wall_ms,
                                .user = s,
@@ -290,10 +297,10 @@ void shelf_init(struct shelf *s) {
                                .store = s->store,
                                .tails = archive_tails_new(s->store),
                                .archive_wait_ms = 500};
-    pass_nodes_ask(&s->env, addrs, SHELF_NODES, &s->nodes);
+    pass_nodes_ask(&s->env, addrs, FAKE_ARCHIVE_NODES, &s->nodes);
 }
 
-void shelf_deinit(struct shelf *s) {
+void fake_archive_deinit(struct fake_archive *s) {
     for (size_t i = 0; i < s->count; i++) {
         archive_manifest_deinit(&s->logs[i].manifest);
         tc_buf_deinit(&s->logs[i].entries);

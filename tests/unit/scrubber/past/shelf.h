@@ -16,11 +16,11 @@
 #include "restore/past/past.h"
 
 enum {
-    SHELF_LOGS_MAX = 8,
-    SHELF_NODES = 2,
+    FAKE_ARCHIVE_LOGS_MAX = 8,
+    FAKE_ARCHIVE_NODES = 2,
 };
 
-struct shelf_log {
+struct fake_archive_log {
     uint64_t group_id, table_id;
     struct paxos_mark at;       /* its last entry */
     struct paxos_mark stored;   /* the last one that is archived */
@@ -30,12 +30,12 @@ struct shelf_log {
     bool held; /* the nodes hold the group */
 };
 
-struct shelf {
+struct fake_archive {
     struct sim_fs *fs;
     struct objstore *store;
     struct pass_env env;
     struct pass_nodes nodes;
-    struct shelf_log logs[SHELF_LOGS_MAX];
+    struct fake_archive_log logs[FAKE_ARCHIVE_LOGS_MAX];
     size_t count;
     uint64_t now_ms; /* the logs' clock */
     uint32_t marks;
@@ -43,24 +43,29 @@ struct shelf {
     bool bundled;     /* archive everything after a log's first segment in bundles */
     bool lags;        /* scrub markers are not archived */
     bool wiped;       /* the nodes report their groups but reject scrub markers for them */
-    bool silent;
+    bool unreachable;
 };
 
-void shelf_init(struct shelf *s);
-void shelf_deinit(struct shelf *s);
-struct shelf_log *shelf_log_new(struct shelf *s, uint64_t group_id, uint64_t table_id);
+void fake_archive_init(struct fake_archive *s);
+void fake_archive_deinit(struct fake_archive *s);
+struct fake_archive_log *fake_archive_log_new(struct fake_archive *s, uint64_t group_id,
+                                              uint64_t table_id);
 /* Append one entry at now_ms, and advance now_ms by one. */
-void shelf_append(struct shelf *s, struct shelf_log *l, uint16_t type, struct tc_slice body);
+void fake_archive_append(struct fake_archive *s, struct fake_archive_log *l, uint16_t type,
+                         struct tc_slice body);
 /* Append a WRITE of one row. An empty item deletes the row. */
-void shelf_put(struct shelf *s, struct shelf_log *l, struct tc_slice key, struct tc_slice item);
-void shelf_archive(struct shelf *s, struct shelf_log *l);
+void fake_archive_put(struct fake_archive *s, struct fake_archive_log *l, struct tc_slice key,
+                      struct tc_slice item);
+void fake_archive_archive(struct fake_archive *s, struct fake_archive_log *l);
 /* Exchange the content of the newest bundle with `other`. */
-void shelf_swap_bundle(struct shelf *s, struct tc_buf *other);
+void fake_archive_swap_bundle(struct fake_archive *s, struct tc_buf *other);
 /* Split the group at the key. */
-void shelf_split(struct shelf *s, struct shelf_log *l, struct tc_slice key,
-                 struct shelf_log *ret_children[2]);
-/* Seal the right one of two adjacent groups. shelf_merge then merges them. */
-void shelf_seal(struct shelf *s, struct shelf_log *left, struct shelf_log *right);
-struct shelf_log *shelf_merge(struct shelf *s, struct shelf_log *left, struct shelf_log *right);
+void fake_archive_split(struct fake_archive *s, struct fake_archive_log *l, struct tc_slice key,
+                        struct fake_archive_log *ret_children[2]);
+/* Seal the right one of two adjacent groups. fake_archive_merge then merges them. */
+void fake_archive_seal(struct fake_archive *s, struct fake_archive_log *left,
+                       struct fake_archive_log *right);
+struct fake_archive_log *fake_archive_merge(struct fake_archive *s, struct fake_archive_log *left,
+                                            struct fake_archive_log *right);
 
 #endif

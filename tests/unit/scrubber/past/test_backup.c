@@ -23,15 +23,15 @@ static void take_backup(struct rig *r, struct backup *b) {
     b->table.n_group_ids = 1;
     b->record.table = &b->table;
     b->record.plan = b->plan;
-    b->record.at_ms = r->shelf.now_ms++;
+    b->record.at_ms = r->archive.now_ms++;
 }
 
 static tc_err plan_backup(struct rig *r, struct backup *b) {
     Tercet__Pb__RestorePlan *plan = NULL;
     tc_buf_clear(&r->why);
-    TC_TRY(
-        past_plan_backup(&r->shelf.env, &r->shelf.nodes, &b->record, NULL, NULL, &plan, &r->why));
-    assert_int_equal(restore_plan_store(r->shelf.store, TC_SLICE_LIT("b"), plan, b->plan), TC_OK);
+    TC_TRY(restore_history_plan_backup(&r->archive.env, &r->archive.nodes, &b->record, NULL, NULL,
+                                       &plan, &r->why));
+    assert_int_equal(restore_plan_store(r->archive.store, TC_SLICE_LIT("b"), plan, b->plan), TC_OK);
     b->record.items = plan->items;
     b->record.checksum = plan->checksum;
     restore_plan_free(plan);
@@ -39,13 +39,14 @@ static tc_err plan_backup(struct rig *r, struct backup *b) {
 }
 
 static tc_err read_backup(struct rig *r, const struct backup *b) {
-    struct past *past = NULL;
+    struct restore_history *history = NULL;
     tc_buf_clear(&r->why);
     r->seen[0] = 0;
-    tc_err err = past_open_backup(&r->shelf.env, &r->shelf.nodes, &b->record, &past, &r->why);
+    tc_err err = restore_history_open_backup(&r->archive.env, &r->archive.nodes, &b->record,
+                                             &history, &r->why);
     if (err == TC_OK)
-        err = past_items(past, TABLE, visit, r, &r->why);
-    past_close(past);
+        err = past_items(history, TABLE, visit, r, &r->why);
+    past_close(history);
     return err;
 }
 
@@ -58,27 +59,27 @@ static void delete_objects(struct rig *r, uint64_t group_id, const char *below) 
     char prefix[64];
     struct tc_buf keys = {0};
     snprintf(prefix, sizeof prefix, "groups/%016" PRIx64 "/%s", group_id, below);
-    assert_int_equal(unused_list_keys(r->shelf.store, prefix, &keys), TC_OK);
+    assert_int_equal(unused_list_keys(r->archive.store, prefix, &keys), TC_OK);
     for (size_t at = 0; at < keys.len; at += strlen((char *)keys.data + at) + 1)
-        assert_int_equal(objstore_remove(r->shelf.store, (char *)keys.data + at), TC_OK);
+        assert_int_equal(objstore_remove(r->archive.store, (char *)keys.data + at), TC_OK);
     tc_buf_deinit(&keys);
 }
 
-static void lose_history(struct rig *r, struct shelf_log *l) {
+static void lose_history(struct rig *r, struct fake_archive_log *l) {
     l->held = false;
     delete_objects(r, l->group_id, "");
 }
 
 /* Append the entry that releases a lock. A NULL item means that the transaction was aborted. */
-static void finish(struct rig *r, struct shelf_log *l, char name, const char *item) {
+static void release_lock(struct rig *r, struct fake_archive_log *l, char name, const char *item) {
     struct tc_buf row = {0}, body = {0};
     index_lock_key(key_of(name), &row);
     const struct entry_mutation m[] = {
         {.op = ENTRY_DELETE, .key = tc_buf_slice(&row)},
         {.op = ENTRY_PUT, .key = key_of(name), .item = tc_slice_str(item ? item : "")}};
-    entry_write_encode(&(struct entry_write){.hlc_ns = r->shelf.now_ms * 1000000}, m, item ? 2 : 1,
-                       &body);
-    shelf_append(&r->shelf, l, PAXOS_WRITE, tc_buf_slice(&body));
+    entry_write_encode(&(struct entry_write){.hlc_ns = r->archive.now_ms * 1000000}, m,
+                       item ? 2 : 1, &body);
+    fake_archive_append(&r->archive, l, PAXOS_WRITE, tc_buf_slice(&body));
     tc_buf_deinit(&row);
     tc_buf_deinit(&body);
 }
@@ -87,7 +88,7 @@ static void a_planned_backup_needs_no_other_table_manifest_or_node(void **state)
     struct rig *r = *state;
     struct backup b;
     put(r, r->group, 'a', "1");
-    shelf_archive(&r->shelf, r->group);
+    fake_archive_archive(&r->archive, r->group);
     lock(r, 'a', "2", 5);
     lock(r, 'd', "2", 6);
     decide(r, "a", 5);
@@ -96,7 +97,7 @@ static void a_planned_backup_needs_no_other_table_manifest_or_node(void **state)
     lose_history(r, r->system);
     lose_history(r, r->other);
     delete_objects(r, 7, "manifest/");
-    r->shelf.silent = r->shelf.wiped = true;
+    r->archive.unreachable = r->archive.wiped = true;
     expect_backup(r, &b, "a=2 ");
     assert_int_equal(b.record.items, 1);
 }
@@ -113,12 +114,12 @@ static void damage_is_reported(void **state) {
     b.record.checksum--;
     struct tc_buf object = {0};
     Tercet__Pb__RestorePlan *plan = NULL;
-    assert_int_equal(objstore_get(r->shelf.store, b.plan, &object), TC_OK);
-    assert_int_equal(objstore_put(r->shelf.store, "backups/c-00000000", tc_buf_slice(&object)),
+    assert_int_equal(objstore_get(r->archive.store, b.plan, &object), TC_OK);
+    assert_int_equal(objstore_put(r->archive.store, "backups/c-00000000", tc_buf_slice(&object)),
                      TC_OK);
-    assert_int_equal(restore_plan_load(r->shelf.store, "backups/c-00000000", &plan), TC_ECORRUPT);
+    assert_int_equal(restore_plan_load(r->archive.store, "backups/c-00000000", &plan), TC_ECORRUPT);
     tc_buf_deinit(&object);
-    assert_int_equal(objstore_remove(r->shelf.store, b.plan), TC_OK);
+    assert_int_equal(objstore_remove(r->archive.store, b.plan), TC_OK);
     assert_int_equal(read_backup(r, &b), TC_ECORRUPT);
     assert_int_equal(plan_backup(r, &b), TC_OK);
     expect_backup(r, &b, "a=1 ");
@@ -134,10 +135,10 @@ static void a_backup_that_was_trimmed_to_its_last_write_is_planned(void **state)
     struct backup b;
     struct archive_manifest *m = &r->group->manifest;
     put(r, r->group, 'a', "1");
-    shelf_archive(&r->shelf, r->group);
+    fake_archive_archive(&r->archive, r->group);
     take_backup(r, &b);
     uint64_t later_ms = put(r, r->group, 'a', "2");
-    shelf_archive(&r->shelf, r->group);
+    fake_archive_archive(&r->archive, r->group);
     const struct archive_snapshot_ref snapshot = {.index = r->group->at.index,
                                                   .chain = r->group->at.chain,
                                                   .wall_ms = later_ms,
@@ -145,9 +146,9 @@ static void a_backup_that_was_trimmed_to_its_last_write_is_planned(void **state)
     assert_int_equal(archive_manifest_add_snapshot(m, &snapshot), TC_OK);
     const struct archive_moments kept = {
         .since_ms = put(r, r->group, 'a', "3"), .at_ms = &b.record.at_ms, .at_count = 1};
-    shelf_archive(&r->shelf, r->group);
+    fake_archive_archive(&r->archive, r->group);
     assert_true(archive_trim(m, &kept, UINT64_MAX, 1));
-    assert_int_equal(archive_manifest_store(r->shelf.store, m), TC_OK);
+    assert_int_equal(archive_manifest_store(r->archive.store, m), TC_OK);
     /* For a point that was not retained, nothing proves that the trimmed log held no earlier write.
      */
     assert_int_equal(read_at(r, b.record.at_ms, TABLE), TC_ENOTFOUND);
@@ -156,20 +157,20 @@ static void a_backup_that_was_trimmed_to_its_last_write_is_planned(void **state)
     expect_backup(r, &b, "a=1 ");
 }
 
-static void the_own_log_shows_a_commit_and_an_abort(void **state) {
+static void the_tables_own_log_shows_a_commit_and_an_abort(void **state) {
     struct rig *r = *state;
-    struct shelf_log *halves[2];
+    struct fake_archive_log *halves[2];
     put(r, r->group, 'd', "1");
     lock(r, 'a', "2", 5);
     lock(r, 'x', "2", 5);
     lock(r, 'd', "2", 6);
     uint64_t at_ms = decide(r, "ax", 5);
-    finish(r, r->group, 'a', "2");
-    shelf_split(&r->shelf, r->group, key_of('m'), halves);
-    shelf_archive(&r->shelf, r->group);
-    r->shelf.now_ms += 60000; /* the coordinator has died */
-    finish(r, halves[1], 'x', "2");
-    finish(r, halves[0], 'd', NULL);
+    release_lock(r, r->group, 'a', "2");
+    fake_archive_split(&r->archive, r->group, key_of('m'), halves);
+    fake_archive_archive(&r->archive, r->group);
+    r->archive.now_ms += 60000; /* the coordinator has died */
+    release_lock(r, halves[1], 'x', "2");
+    release_lock(r, halves[0], 'd', NULL);
     lose_history(r, r->other);
     assert_int_equal(read_at(r, at_ms, TABLE), TC_OK);
     assert_true(strlen(r->seen) == 12 && strstr(r->seen, "a=2") && strstr(r->seen, "x=2") &&
@@ -180,26 +181,27 @@ static void a_transaction_that_was_still_locking_is_left_out(void **state) {
     struct rig *r = *state;
     put(r, r->group, 'a', "1");
     lock(r, 'a', "2", 5);
-    uint64_t at_ms = r->shelf.now_ms++;
+    uint64_t at_ms = r->archive.now_ms++;
     lock(r, 'b', "2", 5);
-    finish(r, r->group, 'a', "2");
-    finish(r, r->group, 'b', "2");
+    release_lock(r, r->group, 'a', "2");
+    release_lock(r, r->group, 'b', "2");
     lose_history(r, r->other);
     expect(r, at_ms, TABLE, "a=1 ");
 }
 
 static void tables_that_are_restored_to_one_point_agree(void **state) {
     struct rig *r = *state;
-    struct shelf_log *first = r->group, *third = shelf_log_new(&r->shelf, 9, OTHER + 1);
+    struct fake_archive_log *first = r->group,
+                            *third = fake_archive_log_new(&r->archive, 9, OTHER + 1);
     record_table(r, OTHER + 1, 9);
     put(r, first, 'a', "1");
     lock(r, 'a', "2", 5);
-    uint64_t at_ms = r->shelf.now_ms++;
+    uint64_t at_ms = r->archive.now_ms++;
     r->group = third;
     lock(r, 'b', "2", 5);
-    finish(r, first, 'a', "2");
-    finish(r, third, 'b', "2");
-    shelf_archive(&r->shelf, third);
+    release_lock(r, first, 'a', "2");
+    release_lock(r, third, 'b', "2");
+    fake_archive_archive(&r->archive, third);
     lose_history(r, r->other);
     expect(r, at_ms, TABLE, "a=1 ");
     expect(r, at_ms, OTHER + 1, "");
@@ -207,17 +209,18 @@ static void tables_that_are_restored_to_one_point_agree(void **state) {
 
 static void a_write_that_is_assumed_is_reported_with_the_item_before(void **state) {
     struct rig *r = *state;
-    struct past *past = NULL;
+    struct restore_history *history = NULL;
     put(r, r->group, 'a', "1");
     lock(r, 'a', "2", 5);
-    uint64_t at_ms = r->shelf.now_ms++;
-    finish(r, r->group, 'a', "2");
+    uint64_t at_ms = r->archive.now_ms++;
+    release_lock(r, r->group, 'a', "2");
     lose_history(r, r->other);
-    assert_int_equal(past_open(&r->shelf.env, &r->shelf.nodes, at_ms, &past, &r->why), TC_OK);
-    past_watch_alternatives(past, visit, r);
-    assert_int_equal(past_items(past, TABLE, visit, r, &r->why), TC_OK);
+    assert_int_equal(past_open(&r->archive.env, &r->archive.nodes, at_ms, &history, &r->why),
+                     TC_OK);
+    restore_history_watch_alternatives(history, visit, r);
+    assert_int_equal(past_items(history, TABLE, visit, r, &r->why), TC_OK);
     assert_string_equal(r->seen, "a=1 a=2 ");
-    past_close(past);
+    past_close(history);
 }
 
 static void an_outcome_that_no_log_shows_is_not_guessed(void **state) {
@@ -235,7 +238,7 @@ int backup_tests(void) {
         BOTH(damage_is_reported),
         cmocka_unit_test_setup_teardown(a_backup_that_was_trimmed_to_its_last_write_is_planned,
                                         setup, teardown),
-        BOTH(the_own_log_shows_a_commit_and_an_abort),
+        BOTH(the_tables_own_log_shows_a_commit_and_an_abort),
         BOTH(a_transaction_that_was_still_locking_is_left_out),
         BOTH(tables_that_are_restored_to_one_point_agree),
         BOTH(a_write_that_is_assumed_is_reported_with_the_item_before),

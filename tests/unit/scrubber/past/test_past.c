@@ -1,7 +1,7 @@
 /* Tests reading tables at a restore point, with splits, merges, locks and a lagging archive. */
 #include "rig.h"
 
-static void a_moment_has_what_was_written_by_its_end(void **state) {
+static void a_restore_point_includes_its_whole_millisecond(void **state) {
     struct rig *r = *state;
     uint64_t first_ms = put(r, r->group, 'a', "1"), second_ms = put(r, r->group, 'b', "1");
     uint64_t third_ms = put(r, r->group, 'a', "2");
@@ -16,49 +16,49 @@ static void a_moment_has_what_was_written_by_its_end(void **state) {
 }
 
 /* No scrub marker is needed if the archive already extends beyond the restore point. */
-static void marks_are_set_only_where_the_archive_ends_before(void **state) {
+static void markers_are_logged_only_if_the_archive_ends_earlier(void **state) {
     struct rig *r = *state;
     uint64_t at_ms = put(r, r->group, 'a', "1");
     expect(r, at_ms, TABLE, "a=1 ");
-    assert_int_equal(r->shelf.marks, 2); /* one for the system group and one for the table */
+    assert_int_equal(r->archive.marks, 2); /* one for the system group and one for the table */
     expect(r, at_ms, TABLE, "a=1 ");
-    assert_int_equal(r->shelf.marks, 2);
-    uint64_t later_ms = r->shelf.now_ms + 300; /* the log's clock is behind the client's */
+    assert_int_equal(r->archive.marks, 2);
+    uint64_t later_ms = r->archive.now_ms + 300; /* the log's clock is behind the client's */
     expect(r, later_ms, TABLE, "a=1 ");
-    assert_true(r->shelf.now_ms > later_ms && r->shelf.marks > 4);
+    assert_true(r->archive.now_ms > later_ms && r->archive.marks > 4);
 }
 
-static void an_archive_that_lags_is_no_answer(void **state) {
+static void a_lagging_archive_times_out(void **state) {
     struct rig *r = *state;
     uint64_t at_ms = put(r, r->group, 'a', "1");
     expect(r, at_ms, TABLE, "a=1 ");
     at_ms = put(r, r->group, 'a', "2");
-    r->shelf.lags = true;
+    r->archive.lags = true;
     assert_int_equal(read_at(r, at_ms, TABLE), TC_ETIMEOUT);
-    r->shelf.lags = false;
+    r->archive.lags = false;
     expect(r, at_ms, TABLE, "a=2 ");
 }
 
 /* The last entry of a group that was split may not be archived yet. */
 static void the_end_of_a_split_group_is_waited_for(void **state) {
     struct rig *r = *state;
-    struct shelf_log *children[2];
+    struct fake_archive_log *children[2];
     put(r, r->group, 'a', "1");
-    shelf_archive(&r->shelf, r->group);
+    fake_archive_archive(&r->archive, r->group);
     put(r, r->group, 'x', "1");
-    shelf_split(&r->shelf, r->group, key_of('m'), children);
+    fake_archive_split(&r->archive, r->group, key_of('m'), children);
     r->group->held = true; /* replicas remain until their log is fully archived */
     uint64_t at_ms = put(r, children[0], 'b', "1");
-    shelf_archive(&r->shelf, children[0]);
-    r->shelf.wiped = true; /* it rejects scrub markers */
-    shelf_archive(&r->shelf, r->system);
+    fake_archive_archive(&r->archive, children[0]);
+    r->archive.wiped = true; /* it rejects scrub markers */
+    fake_archive_archive(&r->archive, r->system);
     record_table(r, TABLE, 7);
-    shelf_archive(&r->shelf, r->system);
+    fake_archive_archive(&r->archive, r->system);
     assert_int_equal(read_at(r, at_ms, TABLE), TC_EUNAVAILABLE);
-    r->shelf.wiped = false;
-    shelf_archive(&r->shelf, r->group);
+    r->archive.wiped = false;
+    fake_archive_archive(&r->archive, r->group);
     put(r, children[1], 'x', "2");
-    shelf_archive(&r->shelf, children[1]);
+    fake_archive_archive(&r->archive, children[1]);
     expect(r, at_ms, TABLE, "a=1 b=1 x=1 ");
 }
 
@@ -66,16 +66,16 @@ static void the_end_of_a_split_group_is_waited_for(void **state) {
  * then includes writes that are later than the restore point. */
 static void a_merge_counts_from_its_own_time_on(void **state) {
     struct rig *r = *state;
-    struct shelf_log *halves[2];
+    struct fake_archive_log *halves[2];
     put(r, r->group, 'a', "1");
-    shelf_split(&r->shelf, r->group, key_of('m'), halves);
-    shelf_archive(&r->shelf, r->group);
+    fake_archive_split(&r->archive, r->group, key_of('m'), halves);
+    fake_archive_archive(&r->archive, r->group);
     uint64_t before_ms = put(r, halves[1], 'x', "1");
     uint64_t later_ms = put(r, halves[1], 'x', "2");
-    shelf_seal(&r->shelf, halves[0], halves[1]);
-    uint64_t sealed_ms = r->shelf.now_ms++;
-    uint64_t merged_ms = r->shelf.now_ms;
-    struct shelf_log *merged = shelf_merge(&r->shelf, halves[0], halves[1]);
+    fake_archive_seal(&r->archive, halves[0], halves[1]);
+    uint64_t sealed_ms = r->archive.now_ms++;
+    uint64_t merged_ms = r->archive.now_ms;
+    struct fake_archive_log *merged = fake_archive_merge(&r->archive, halves[0], halves[1]);
     uint64_t last_ms = put(r, merged, 'a', "3");
     expect(r, before_ms, TABLE, "a=1 x=1 ");
     expect(r, later_ms, TABLE, "a=1 x=2 ");
@@ -87,32 +87,32 @@ static void a_merge_counts_from_its_own_time_on(void **state) {
 /* The right group is sealed some time before the merged group exists. */
 static void a_sealed_group_may_wait_for_its_merge(void **state) {
     struct rig *r = *state;
-    struct shelf_log *halves[2];
+    struct fake_archive_log *halves[2];
     put(r, r->group, 'a', "1");
-    shelf_split(&r->shelf, r->group, key_of('m'), halves);
-    shelf_archive(&r->shelf, r->group);
+    fake_archive_split(&r->archive, r->group, key_of('m'), halves);
+    fake_archive_archive(&r->archive, r->group);
     put(r, halves[1], 'x', "1");
-    shelf_seal(&r->shelf, halves[0], halves[1]);
+    fake_archive_seal(&r->archive, halves[0], halves[1]);
     halves[1]->held = false; /* it rejects scrub markers */
-    uint64_t sealed_ms = r->shelf.now_ms++;
+    uint64_t sealed_ms = r->archive.now_ms++;
     expect(r, sealed_ms, TABLE, "a=1 x=1 ");
-    struct shelf_log *merged = shelf_merge(&r->shelf, halves[0], halves[1]);
+    struct fake_archive_log *merged = fake_archive_merge(&r->archive, halves[0], halves[1]);
     uint64_t last_ms = put(r, merged, 'x', "2");
     expect(r, sealed_ms, TABLE, "a=1 x=1 ");
     expect(r, last_ms, TABLE, "a=1 x=2 ");
 }
 
 /* A node that lost its disk has no groups. The error is transient, because the archive has them. */
-static void what_a_node_has_lost_is_not_final(void **state) {
+static void a_group_that_a_node_has_lost_is_a_transient_error(void **state) {
     struct rig *r = *state;
     uint64_t at_ms = put(r, r->group, 'a', "1");
-    r->shelf.wiped = true;
+    r->archive.wiped = true;
     assert_int_equal(read_at(r, at_ms, TABLE), TC_EUNAVAILABLE);
-    r->shelf.wiped = false;
-    r->shelf.silent = true; /* an unreachable node may hold a group that no other node has */
+    r->archive.wiped = false;
+    r->archive.unreachable = true; /* an unreachable node may hold a group that no other node has */
     r->system->held = false;
     assert_int_equal(read_at(r, at_ms, TABLE), TC_EUNAVAILABLE);
-    r->shelf.silent = false;
+    r->archive.unreachable = false;
     r->system->held = true;
     expect(r, at_ms, TABLE, "a=1 ");
 }
@@ -121,29 +121,29 @@ static void what_a_node_has_lost_is_not_final(void **state) {
 
 /* The bundle held the end of a group that no node has any more, so its successors appear to start
  * from nothing. This is reported as damage, which can be repaired. Older items are not returned. */
-static void a_damaged_bundle_is_told(void **state) {
+static void a_damaged_bundle_is_reported(void **state) {
     struct rig *r = *state;
-    struct shelf_log *halves[2];
+    struct fake_archive_log *halves[2];
     struct tc_buf other = {0};
     put(r, r->group, 'a', "1");
-    shelf_archive(&r->shelf, r->group);
+    fake_archive_archive(&r->archive, r->group);
     uint64_t before_ms = put(r, r->group, 'x', "1");
-    shelf_split(&r->shelf, r->group, key_of('m'), halves);
-    shelf_archive(&r->shelf, r->group);
+    fake_archive_split(&r->archive, r->group, key_of('m'), halves);
+    fake_archive_archive(&r->archive, r->group);
     tc_buf_append_str(&other, "no bundle");
-    shelf_swap_bundle(&r->shelf, &other);
+    fake_archive_swap_bundle(&r->archive, &other);
     uint64_t at_ms = put(r, halves[0], 'b', "1");
     assert_int_equal(read_at(r, before_ms, TABLE), TC_ECORRUPT);
     assert_int_equal(read_at(r, at_ms, TABLE), TC_ECORRUPT);
     assert_non_null(memmem(r->why.data, r->why.len, "bundles/", 8));
-    r->shelf.bundles = 1;
-    shelf_swap_bundle(&r->shelf, &other);
+    r->archive.bundles = 1;
+    fake_archive_swap_bundle(&r->archive, &other);
     expect(r, before_ms, TABLE, "a=1 x=1 ");
     expect(r, at_ms, TABLE, "a=1 b=1 x=1 ");
     tc_buf_deinit(&other);
 }
 
-static void a_transaction_is_there_from_its_decision_on(void **state) {
+static void a_transaction_is_visible_from_its_decision_on(void **state) {
     struct rig *r = *state;
     put(r, r->group, 'a', "1");
     put(r, r->group, 'b', "1");
@@ -156,25 +156,25 @@ static void a_transaction_is_there_from_its_decision_on(void **state) {
     expect(r, decided_ms, TABLE, "a=2 c=2 ");
 }
 
-static void one_that_was_given_up_never_is(void **state) {
+static void an_abandoned_transaction_is_never_visible(void **state) {
     struct rig *r = *state;
     put(r, r->group, 'a', "1");
     lock(r, 'a', "2", 5);
-    expect(r, r->shelf.now_ms, TABLE, "a=1 ");
+    expect(r, r->archive.now_ms, TABLE, "a=1 ");
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        BOTH(a_moment_has_what_was_written_by_its_end),
-        BOTH(marks_are_set_only_where_the_archive_ends_before),
-        BOTH(an_archive_that_lags_is_no_answer),
+        BOTH(a_restore_point_includes_its_whole_millisecond),
+        BOTH(markers_are_logged_only_if_the_archive_ends_earlier),
+        BOTH(a_lagging_archive_times_out),
         BOTH(the_end_of_a_split_group_is_waited_for),
         BOTH(a_merge_counts_from_its_own_time_on),
         BOTH(a_sealed_group_may_wait_for_its_merge),
-        BOTH(what_a_node_has_lost_is_not_final),
-        BOTH(a_transaction_is_there_from_its_decision_on),
-        BOTH(one_that_was_given_up_never_is),
-        cmocka_unit_test_setup_teardown(a_damaged_bundle_is_told, setup_bundled, teardown),
+        BOTH(a_group_that_a_node_has_lost_is_a_transient_error),
+        BOTH(a_transaction_is_visible_from_its_decision_on),
+        BOTH(an_abandoned_transaction_is_never_visible),
+        cmocka_unit_test_setup_teardown(a_damaged_bundle_is_reported, setup_bundled, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) + backup_tests();
 }
