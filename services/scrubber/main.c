@@ -2,10 +2,10 @@
 #include "daemon/daemon.h"
 #include "daemon/folder.h"
 #include "daemon/rpc/daemon_rpc.h"
+#include "scrubber/shell_archive.h"
 #include "scrubber/shell_availability.h"
 #include "scrubber/shell_jobs.h"
-#include "scrubber/shell_moment.h"
-#include "scrubber/shell_owner.h"
+#include "scrubber/shell_recorder.h"
 #include "scrubber/shell_run.h"
 
 struct scrubber {

@@ -1,14 +1,14 @@
-/* Decides what scrub runs may change in the archive, and reports what they changed.
+/* Decides what scrub runs may change in the archive, and reports what they changed. It also
+ * keeps them off another cluster's archive, and drops their cached state after a cluster restore.
  *
- * Threads: the scrub thread only.
+ * Threads: the scrub thread only, except for owner_ready.
  */
 #ifndef TC_SERVICES_SCRUBBER_SHELL_ARCHIVE_H
 #define TC_SERVICES_SCRUBBER_SHELL_ARCHIVE_H
 
 #include "scrubber/shell_work.h"
 
-/* Before a scrub run, configure whether it may write snapshots and trim, and what it must retain.
- */
+/* Configure whether the next scrub run may write snapshots and trim, and what it must retain. */
 void archive_prepare(struct work *w, const struct work_request *what);
 /* Update the metrics and log what a deep scrub of one group changed in the archive. */
 void archive_report_changes(struct work *w, const Tercet__Pb__ScrubGroup *g);
@@ -16,5 +16,14 @@ void archive_report_changes(struct work *w, const Tercet__Pb__ScrubGroup *g);
  * groups. Call this after a run over all groups in which every node responded. It does nothing
  * unless the last deep scrub found the system tables equal to their archive. */
 void archive_sweep(struct work *w, const struct pass_nodes *nodes);
+
+/* Set w->owns_archive at the start of a scrub run. If the archive belongs to another cluster, log
+ * and report that and return false; the run must then not use the archive. */
+bool owner_check(struct work *w, const struct pass_nodes *nodes);
+/* Forget the verified objects if the cluster has been restored, because a restore may replace them
+ * with others at the same log positions. Call this before using a group's archive. */
+void owner_follow_restore(struct work *w);
+/* Return false if the last check found another cluster's archive. Thread-safe. */
+bool owner_ready(const struct scrubber_metrics *metrics, struct tc_buf *ret_why);
 
 #endif

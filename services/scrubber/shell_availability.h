@@ -9,7 +9,7 @@
 #include "daemon/worker.h"
 #include "env/posix/posix.h"
 #include "objstore/objstore.h"
-#include "scrubber/shell_moment.h"
+#include "scrubber/shell_recorder.h"
 
 struct availability {
     struct daemon_log *log;

@@ -9,7 +9,7 @@
 #include "base/map.h"
 #include "catalog/stores.h"
 #include "restore/plan/pins.h"
-#include "scrubber/wants/wants.h"
+#include "scrubber/retention/retention.h"
 
 enum {
     RECORDS_BYTES_MAX = 256 * 1024 * 1024,

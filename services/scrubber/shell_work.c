@@ -5,7 +5,6 @@
 #include "engine/archive/tails.h"
 #include "objstore/url.h"
 #include "scrubber/shell_archive.h"
-#include "scrubber/shell_owner.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

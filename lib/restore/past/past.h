@@ -16,8 +16,8 @@
  * Threads: one; calls block. Memory: that of a lineage, the records of all tables, and the items
  * that were locked at the restore point. Only one walk at a time may use env->dir.
  */
-#ifndef TC_RESTORE_PAST_H
-#define TC_RESTORE_PAST_H
+#ifndef TC_RESTORE_HISTORY_H
+#define TC_RESTORE_HISTORY_H
 
 #include "proto/recovery.pb-c.h"
 #include "proto/restore_plan.pb-c.h"

@@ -1,1 +1,1 @@
-tc_library(scrub_pass LINK scrub_judge engine_reference engine_archive core_index proto)
+tc_library(scrub_pass LINK scrub_compare engine_reference engine_archive core_index proto)

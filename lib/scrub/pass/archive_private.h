@@ -1,9 +1,9 @@
-/* Private functions with which a scrub run reads the archive. See also pass_private.h. */
-#ifndef TC_SCRUB_PASS_ARCHIVE_PRIVATE_H
-#define TC_SCRUB_PASS_ARCHIVE_PRIVATE_H
+/* Private functions with which a scrub run reads the archive. See also run_private.h. */
+#ifndef TC_SCRUB_RUN_ARCHIVE_PRIVATE_H
+#define TC_SCRUB_RUN_ARCHIVE_PRIVATE_H
 
 #include "engine/archive/tails.h"
-#include "scrub/pass/pass_private.h"
+#include "scrub/pass/run_private.h"
 
 /* Create an empty reference replica if the scrub marker has been logged and archived. Otherwise
  * record in the "reference" check why there is none. */

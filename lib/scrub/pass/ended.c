@@ -6,7 +6,7 @@
 #include "base/mutant.h"
 #include "engine/archive/tails.h"
 #include "engine/archive/trim.h"
-#include "scrub/pass/pass_private.h"
+#include "scrub/pass/run_private.h"
 #include "scrub/pass/unused.h"
 
 #include <inttypes.h>

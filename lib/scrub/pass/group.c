@@ -1,4 +1,4 @@
-#include "scrub/pass/pass_private.h"
+#include "scrub/pass/run_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* The state of one comparison between a table and a global index. */
-#ifndef TC_SERVICES_SCRUBBER_INDEX_PRIVATE_H
-#define TC_SERVICES_SCRUBBER_INDEX_PRIVATE_H
+#ifndef TC_SCRUB_RUN_INDEX_PRIVATE_H
+#define TC_SCRUB_RUN_INDEX_PRIVATE_H
 
-#include "scrub/pass/pass_private.h"
+#include "scrub/pass/run_private.h"
 
 #define SCRUB_INDEX_CHECK "index"
 

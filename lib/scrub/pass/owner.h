@@ -3,8 +3,8 @@
  * Every daemon but the archiver must call this before it writes to the archive or deletes from it.
  * The archiver has its own check, and records the identities (engine/archive/identity.h).
  */
-#ifndef TC_SCRUB_PASS_OWNER_H
-#define TC_SCRUB_PASS_OWNER_H
+#ifndef TC_SCRUB_RUN_OWNER_H
+#define TC_SCRUB_RUN_OWNER_H
 
 #include "scrub/pass/pass.h"
 

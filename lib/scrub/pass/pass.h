@@ -21,8 +21,8 @@
  * Limits: SCRUB_NODES_MAX nodes, COMPARE_COPIES_MAX - 1 replicas, and SCRUB_FINDINGS_MAX findings
  * per group. Further findings are dropped.
  */
-#ifndef TC_SCRUB_PASS_H
-#define TC_SCRUB_PASS_H
+#ifndef TC_SCRUB_RUN_H
+#define TC_SCRUB_RUN_H
 
 #include "base/buf.h"
 #include "base/err.h"

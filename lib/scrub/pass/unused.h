@@ -9,8 +9,8 @@
  * log. A marker that is missing, damaged or has another state is rewritten, which only delays
  * deletion.
  */
-#ifndef TC_SCRUB_PASS_UNUSED_H
-#define TC_SCRUB_PASS_UNUSED_H
+#ifndef TC_SCRUB_RUN_UNUSED_H
+#define TC_SCRUB_RUN_UNUSED_H
 
 #include "objstore/objstore.h"
 

@@ -1,9 +1,9 @@
 /* The latest restore point: the time up to which the archive has every write of every group.
  *
  * The archived logs alone do not show this time. A log that ends early may belong to a quiet group,
- * or may be missing its last seconds. The scrubber (shell_moment.h) therefore stores the time every
- * few seconds as the object "moments/<ms, 20 digits>". `tercet restore` restores a cluster to the
- * newest of these.
+ * or may be missing its last seconds. The scrubber (shell_recorder.h) therefore stores the time
+ * every few seconds as the object "moments/<ms, 20 digits>". `tercet restore` restores a cluster to
+ * the newest of these.
  *
  * Each storage node reports up to what time its own logs are archived. An acknowledged write is in
  * the logs of at least two zones, so one zone may be unreachable. This does not cover a group whose
@@ -11,8 +11,8 @@
  *
  * Threads: one per object store; calls block. Memory: the caller's.
  */
-#ifndef TC_SERVICES_SCRUBBER_MOMENTS_H
-#define TC_SERVICES_SCRUBBER_MOMENTS_H
+#ifndef TC_SERVICES_SCRUBBER_RESTORE_POINTS_H
+#define TC_SERVICES_SCRUBBER_RESTORE_POINTS_H
 
 #include "base/err.h"
 

@@ -4,7 +4,7 @@
 #include "engine/archive/plan.h"
 #include "env/sim/sim.h"
 #include "restore/plan/plan.h"
-#include "scrub/pass/lineage.h"
+#include "scrub/lineage/lineage.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -129,7 +129,7 @@ add_library(suite_archive_mutants OBJECT ${suite_archive_sources})
 target_compile_options(suite_archive_mutants PRIVATE ${TC_WARNINGS})
 target_compile_definitions(suite_archive_mutants PRIVATE _GNU_SOURCE TC_MUTANTS)
 target_include_directories(suite_archive_mutants PRIVATE ${PROJECT_SOURCE_DIR}/services)
-target_link_libraries(suite_archive_mutants PUBLIC scrub_judge engine_reference engine_archive
+target_link_libraries(suite_archive_mutants PUBLIC scrub_compare engine_reference engine_archive
     engine_system core_txn core_index core_key proto base)
 get_target_property(suite_jobs_links backup_jobs LINK_LIBRARIES)
 target_link_libraries(suite_archive_mutants PUBLIC ${suite_jobs_links})

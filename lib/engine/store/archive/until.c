@@ -1,5 +1,6 @@
 /* Up to when the archive has all that is in this node's logs. The scrubber makes of all nodes'
- * answers a moment to which a whole cluster can be restored (services/scrubber/shell_moment.h). */
+ * answers a moment to which a whole cluster can be restored (services/scrubber/shell_recorder.h).
+ */
 #include "engine/store/archive/archive.h"
 #include "engine/store/clock.h"
 #include "engine/store/group/hybrid_time.h"

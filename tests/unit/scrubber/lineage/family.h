@@ -14,7 +14,7 @@
 #include "engine/archive/tails.h"
 #include "engine/btree/btree.h"
 #include "env/sim/sim.h"
-#include "scrub/pass/lineage.h"
+#include "scrub/lineage/lineage.h"
 
 enum {
     FAMILY_KEYS = 60,

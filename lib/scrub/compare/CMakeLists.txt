@@ -1,0 +1,1 @@
+tc_library(scrub_compare LINK engine_btree base)

@@ -1,1 +1,0 @@
-tc_library(scrub_judge LINK engine_btree base)

@@ -1,0 +1,95 @@
+/* Reconstructs the content of groups at a restore point from the archive, reading each log once.
+ *
+ * Splits and merges spread a table's history over the logs of many groups. A "family" is a set of
+ * groups whose logs continue each other without a snapshot in between. A family is read into one
+ * B-tree, parents before children. A group that starts from its own snapshot is a family of one.
+ * The cost therefore depends on the amount of data, not on the number of groups.
+ *
+ * Reading verifies what a deep scrub run verifies: each object against its checksum in the
+ * manifest, each entry against the log's hash chain, each snapshot against its content checksums,
+ * and the start of each log against the end of its parents' logs.
+ *
+ * Threads: one; calls block. Memory: the B-tree's cache and the list of objects to read. Limits:
+ * LINEAGE_GROUPS_MAX groups, including ancestors. The B-tree is a scratch file in env->dir that is
+ * named after the first group, so only one restore point of a table can be open at a time.
+ */
+#ifndef TC_SCRUB_LINEAGE_H
+#define TC_SCRUB_LINEAGE_H
+
+#include "core/entry/entry.h"
+#include "engine/reference/reference.h"
+#include "proto/restore_plan.pb-c.h"
+#include "scrub/pass/pass.h"
+
+enum {
+    LINEAGE_GROUPS_MAX = 8192,
+};
+
+struct lineage;
+
+struct lineage_config {
+    const struct pass_env *env;     /* must have tails, because many logs end in a bundle */
+    const struct pass_nodes *nodes; /* to request scrub markers; NULL: use the logs as archived */
+    uint64_t table_id;
+    const uint64_t *group_ids;
+    size_t group_count;
+    uint64_t at_ms;
+    /* Set this if trimming has always retained the restore point, as it does for a backup. Log that
+     * was trimmed after the point's extent (engine/archive/trim.h) then held none of its writes. */
+    bool retained;
+};
+
+/* Find the groups that held the data of config->group_ids at the end of millisecond at_ms. These
+ * are the groups themselves, their descendants or their ancestors. No items are read yet.
+ *
+ * The call waits until the archive has every write up to the restore point. Timestamps increase
+ * within a log, so an archived entry that is later than the restore point, or that ends the log,
+ * proves this. If a log has no such entry, the leaders of the table's groups are told to log scrub
+ * markers until the log's time has passed the restore point. No other clock is used.
+ *
+ * ret_why must be empty, and receives a description of a failure.
+ *
+ * Errors  TC_ENOTFOUND     the restore point was never archived, or has been trimmed
+ *         TC_EUNAVAILABLE  a group has no leader, or may be on an unreachable node
+ *         TC_ETIMEOUT      the archive lags, or the restore point is in the future
+ *         TC_ECORRUPT, TC_ELIMIT, TC_ECLOSED, and those of the archive
+ */
+TC_MUST_USE tc_err lineage_open(const struct lineage_config *config, struct lineage **ret_lineage,
+                                struct tc_buf *ret_why);
+/* Open the groups that a restore plan lists. No manifest is read and no node is contacted: exactly
+ * the objects of the plan are read, and a damaged one is an error. The plan is copied.
+ *   Errors   TC_ECORRUPT  the plan is malformed */
+TC_MUST_USE tc_err lineage_open_plan(const struct pass_env *env,
+                                     const Tercet__Pb__RestorePlan *plan,
+                                     struct lineage **ret_lineage);
+/* Add every group and object that was read to the plan. Call this after lineage_next has returned
+ * TC_EEND. The plan owns what is added, as if it had been unpacked. */
+void lineage_describe(const struct lineage *m, Tercet__Pb__RestorePlan *plan);
+/* NULL is a no-op. */
+void lineage_free(struct lineage *m);
+/* Skip the groups for whose key range is_asked returns false. Call this before lineage_next. */
+void lineage_filter(struct lineage *m,
+                    bool (*is_asked)(void *user, struct tc_slice start, struct tc_slice end),
+                    void *user);
+/* Read the next family and return its rows, which are valid until the next call.
+ *
+ * Errors  TC_EEND  no family is left; those of lineage_open and of the scratch file
+ */
+TC_MUST_USE tc_err lineage_next(struct lineage *m, struct reference **ret_rows,
+                                struct tc_buf *ret_why);
+/* Return true if the key is in the key range of the current family. */
+bool lineage_covers(const struct lineage *m, struct tc_slice key);
+
+/* Visit the table's writes after the restore point, up to until_ms, following later splits and
+ * merges. Writes to one key are visited in order. An error from visit stops the walk and is
+ * returned.
+ *
+ * No write up to *ret_complete_ms was missed. It is below until_ms if the log has been trimmed.
+ *
+ * Errors  as lineage_open
+ */
+typedef tc_err lineage_visit_write(void *user, const struct entry_write *w);
+TC_MUST_USE tc_err lineage_follow(struct lineage *m, uint64_t until_ms, lineage_visit_write *visit,
+                                  void *user, uint64_t *ret_complete_ms, struct tc_buf *ret_why);
+
+#endif

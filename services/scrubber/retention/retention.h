@@ -1,0 +1,56 @@
+/* Computes from the system tables which restore points of a table the archive must retain.
+ *
+ * Every table retains its most recent restore points. Point-in-time recovery adds its window, and
+ * an unfinished export or restore adds everything since the point that it reads.
+ *
+ * A backup is retained by its restore plan (restore/plan/pins.h), not by this module. While a plan
+ * is being created, nothing of its table is removed. Every other table then retains the backup's
+ * point too, because it may have decided a transaction that was in flight. Between two attempts to
+ * plan a damaged backup, whatever is left of its point is retained.
+ *
+ * Pure, except for heap buffers. A zeroed struct is valid. Limits: those of the records.
+ */
+#ifndef TC_SERVICES_SCRUBBER_RETENTION_H
+#define TC_SERVICES_SCRUBBER_RETENTION_H
+
+#include "base/buf.h"
+#include "base/err.h"
+#include "base/map.h"
+
+struct retention {
+    struct tc_buf tables; /* struct retention__table: every table and global index */
+    struct tc_buf points; /* struct retention__point */
+    struct tc_map plans;  /* key of each backup's restore plan -> struct retention__plan */
+    struct tc_buf
+        result_points; /* uint64_t[]: storage for at_ms in the last result of retention_of_table */
+};
+
+struct retention_policy {
+    uint64_t window_ms;    /* retain every restore point of the last window_ms */
+    const uint64_t *at_ms; /* additional restore points; borrowed until the next call */
+    size_t at_count;
+    bool frozen; /* nothing may be removed */
+};
+
+/* The kinds of system records (engine/system) that affect retention, terminated by NULL. */
+extern const char *const retention_kinds[];
+
+void retention_deinit(struct retention *w);
+/* Add one record of a kind in retention_kinds.
+ *
+ * Errors  TC_ECORRUPT  the record is invalid, so nothing may be removed from the archive
+ */
+TC_MUST_USE tc_err retention_add_record(struct retention *w, const char *kind,
+                                        struct tc_slice data);
+/* Freeze the table of each backup whose plan cannot be read. Call this after the last record. */
+void retention_check_plans(struct retention *w, bool (*is_readable)(void *user, const char *key),
+                           void *user);
+bool retention_uses_plan(const struct retention *w, const char *key);
+bool retention_has_table(const struct retention *w, uint64_t table_id);
+/* Return what a table must retain. The table need not exist any more, and a table_id of 0 matches
+ * any table. last_ms is the window that every table retains; it is added to the table's own window.
+ */
+struct retention_policy retention_of_table(struct retention *w, uint64_t table_id, uint64_t now_ms,
+                                           uint64_t last_ms);
+
+#endif

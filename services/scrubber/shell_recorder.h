@@ -1,0 +1,24 @@
+/* Records the latest restore point. Every --moment-interval-ms, it asks each storage node up to
+ * what time its logs are archived, and stores the time up to which the archive has every write
+ * (services/scrubber/moments/moments.h).
+ *
+ * Threads: one of its own. Memory: this struct.
+ */
+#ifndef TC_SERVICES_SCRUBBER_SHELL_RECORDER_H
+#define TC_SERVICES_SCRUBBER_SHELL_RECORDER_H
+
+#include "scrubber/shell_run.h"
+
+struct recorder;
+
+/* Start the thread, unless no archive is configured.
+ * Errors: TC_EINVAL (archive URL), TC_EUNAVAILABLE (cannot create the thread). */
+TC_MUST_USE tc_err recorder_start(const struct run_config *config, struct recorder **ret_recorder);
+/* Return true if the last check found that the archive belongs to this cluster. Thread-safe. */
+bool recorder_owns_archive(const struct recorder *m);
+/* recorder_halt signals the thread to stop. recorder_stop also joins it and frees m. NULL is a
+ * no-op for both. */
+void recorder_halt(struct recorder *m);
+void recorder_stop(struct recorder *m);
+
+#endif

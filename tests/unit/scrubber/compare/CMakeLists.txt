@@ -1,0 +1,1 @@
+tc_test(scrub_compare LINK scrub_compare)

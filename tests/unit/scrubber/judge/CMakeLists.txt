@@ -1,1 +1,0 @@
-tc_test(scrub_judge LINK scrub_judge)

@@ -1,1 +1,0 @@
-tc_test(scrubber_moments LINK scrubber_moments env_sim)

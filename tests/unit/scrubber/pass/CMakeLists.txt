@@ -1,1 +1,0 @@
-tc_test(scrub_pass LINK scrub_pass env_sim)

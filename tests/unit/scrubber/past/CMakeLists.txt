@@ -1,1 +1,0 @@
-tc_test(restore_past LINK restore_past env_sim)

@@ -1,0 +1,1 @@
+tc_test(scrubber_restore_points LINK scrubber_moments env_sim)

@@ -1,0 +1,1 @@
+tc_test(scrubber_retention LINK scrubber_retention)

@@ -1,0 +1,1 @@
+tc_test(scrub_run LINK scrub_pass env_sim)

@@ -1,1 +1,0 @@
-tc_test(scrubber_wants LINK scrubber_wants)
