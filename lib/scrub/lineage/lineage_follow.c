@@ -36,7 +36,7 @@ static tc_err read_segment(struct follower *f, const struct archive_manifest *a,
     struct entry_write w;
     TC_TRY(scrub__load_segment(f->m->p, a, ref, &s));
     while (!f->over && archive_entry_next(&s.entries, &e)) {
-        const struct lineage__ending at = lineage__read_entry(&e);
+        const struct scrub__entry_info at = scrub__read_entry(&e);
         f->seen_ms = at.at_ms > f->seen_ms ? at.at_ms : f->seen_ms;
         f->over = at.at_ms > f->until_ms || at.is_end;
         if (at.is_end && at.at_ms <= f->until_ms)

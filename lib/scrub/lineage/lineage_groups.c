@@ -1,41 +1,12 @@
 /* Determines which groups a table had at a restore point. A manifest lists the group's parents, and
  * the last entry of a log lists its successors. */
 #include "base/mutant.h"
-#include "core/entry/entry.h"
 #include "engine/archive/trim.h"
 #include "scrub/lineage/lineage_private.h"
 
 #include <stdlib.h>
 
-enum {
-    NS_PER_MS = 1000000,
-};
-
 /* ---- where a group's log ends */
-
-struct lineage__ending lineage__read_entry(const struct archive_entry *e) {
-    struct lineage__ending out = {.is_end = false};
-    struct entry_write w;
-    struct entry_split split;
-    struct entry_seal seal;
-    struct entry_merge merge;
-    uint64_t hlc_ns = 0;
-    if (e->type == PAXOS_WRITE && entry_write_decode(e->body, &w) == TC_OK)
-        out.at_ms = w.hlc_ns / NS_PER_MS;
-    if (e->type == PAXOS_SCRUB && entry_scrub_decode(e->body, &hlc_ns) == TC_OK)
-        out.at_ms = hlc_ns / NS_PER_MS;
-    if (e->type == PAXOS_SPLIT && entry_split_decode(e->body, &split) == TC_OK)
-        out = (struct lineage__ending){
-            true, {split.group_ids[0], split.group_ids[1]}, 0, split.hlc_ns};
-    if (e->type == PAXOS_SEAL && entry_seal_decode(e->body, &seal) == TC_OK)
-        out =
-            (struct lineage__ending){true, {seal.merged_group_id}, seal.left_group_id, seal.hlc_ns};
-    if (e->type == PAXOS_MERGE && entry_merge_decode(e->body, &merge) == TC_OK)
-        out = (struct lineage__ending){true, {merge.merged_group_id}, 0, merge.hlc_ns};
-    if (out.is_end)
-        out.at_ms /= NS_PER_MS;
-    return out;
-}
 
 /* Search a segment for the first entry after the restore point, or the entry that ends the log. */
 static tc_err search_segment(struct lineage *m, struct lineage__group *g,
@@ -44,7 +15,7 @@ static tc_err search_segment(struct lineage *m, struct lineage__group *g,
     struct archive_entry e;
     TC_TRY(scrub__load_segment(m->p, &g->m, ref, &s));
     while (!*ret_found && archive_entry_next(&s.entries, &e)) {
-        struct lineage__ending at = lineage__read_entry(&e);
+        struct scrub__entry_info at = scrub__read_entry(&e);
         g->continues_later = at.at_ms > m->at_ms;
         *ret_found = g->continues_later || at.is_end;
         if (*ret_found)

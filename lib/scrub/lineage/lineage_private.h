@@ -44,14 +44,6 @@ struct lineage *lineage__new(const struct pass_env *env, uint64_t first_group_id
 tc_err lineage__explain(const struct lineage *m, tc_err err, struct tc_buf *ret_why);
 
 /* ---- lineage_groups.c */
-/* The time of a log entry, and whether the entry ends its group. */
-struct lineage__ending {
-    bool is_end; /* the entry is a split, seal or merge */
-    uint64_t next[2];
-    uint64_t left_group_id; /* only for a SEAL entry */
-    uint64_t at_ms;         /* 0: the entry has no relevant timestamp */
-};
-struct lineage__ending lineage__read_entry(const struct archive_entry *e);
 /* Return the group, loading it from the archive on first use. An error may set m->behind. */
 TC_MUST_USE tc_err lineage__group(struct lineage *m, uint64_t group_id,
                                   struct lineage__group **ret);

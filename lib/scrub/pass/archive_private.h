@@ -32,6 +32,15 @@ tc_err scrub__load_segment(struct scrub_run *p, const struct archive_manifest *m
  * Errors  TC_ECORRUPT  a finding was added; other errors mean that the read failed */
 tc_err scrub__apply_segment(struct scrub_run *p, const struct archive_manifest *m,
                             const struct archive_segment_ref *ref, uint64_t last);
+/* The time of a log entry, and whether the entry ends its group. */
+struct scrub__entry_info {
+    bool is_end; /* the entry is a split, seal or merge */
+    uint64_t next[2];
+    uint64_t left_group_id; /* only for a SEAL entry */
+    uint64_t at_ms;         /* 0: the entry has no relevant timestamp */
+};
+struct scrub__entry_info scrub__read_entry(const struct archive_entry *e);
+
 /* Return the position of the last segment whose first write is not after at_ms. The search uses
  * first writes because a segment that a restore has truncated has no time for its last write. */
 size_t scrub__find_segment_at(const struct archive_manifest *m, uint64_t at_ms);

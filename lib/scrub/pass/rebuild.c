@@ -8,6 +8,10 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+enum {
+    NS_PER_MS = 1000000,
+};
+
 struct scrub_run *scrub__run_new(const struct pass_env *env, uint64_t group_id) {
     struct scrub_run *p = calloc(1, sizeof *p);
     TC_ASSERT(p != NULL);
@@ -37,22 +41,33 @@ static void report_problem(const Tercet__Pb__ScrubGroup *g, struct tc_buf *ret_p
     tc_buf_append_str(ret_problem, "the archived log cannot be replayed to its end");
 }
 
-/* Return true if the entry is a write, split, seal or merge that is later than at_ms. */
-static bool is_later(const struct archive_entry *e, uint64_t at_ms) {
+struct scrub__entry_info scrub__read_entry(const struct archive_entry *e) {
+    struct scrub__entry_info out = {.is_end = false};
     struct entry_write w;
     struct entry_split split;
     struct entry_seal seal;
     struct entry_merge merge;
     uint64_t hlc_ns = 0;
     if (e->type == PAXOS_WRITE && entry_write_decode(e->body, &w) == TC_OK)
-        hlc_ns = w.hlc_ns;
-    else if (e->type == PAXOS_SPLIT && entry_split_decode(e->body, &split) == TC_OK)
-        hlc_ns = split.hlc_ns;
-    else if (e->type == PAXOS_SEAL && entry_seal_decode(e->body, &seal) == TC_OK)
-        hlc_ns = seal.hlc_ns;
-    else if (e->type == PAXOS_MERGE && entry_merge_decode(e->body, &merge) == TC_OK)
-        hlc_ns = merge.hlc_ns;
-    return hlc_ns / 1000000 > at_ms;
+        out.at_ms = w.hlc_ns / NS_PER_MS;
+    if (e->type == PAXOS_SCRUB && entry_scrub_decode(e->body, &hlc_ns) == TC_OK)
+        out.at_ms = hlc_ns / NS_PER_MS;
+    if (e->type == PAXOS_SPLIT && entry_split_decode(e->body, &split) == TC_OK)
+        out = (struct scrub__entry_info){
+            true, {split.group_ids[0], split.group_ids[1]}, 0, split.hlc_ns};
+    if (e->type == PAXOS_SEAL && entry_seal_decode(e->body, &seal) == TC_OK)
+        out = (struct scrub__entry_info){
+            true, {seal.merged_group_id}, seal.left_group_id, seal.hlc_ns};
+    if (e->type == PAXOS_MERGE && entry_merge_decode(e->body, &merge) == TC_OK)
+        out = (struct scrub__entry_info){true, {merge.merged_group_id}, 0, merge.hlc_ns};
+    if (out.is_end)
+        out.at_ms /= NS_PER_MS;
+    return out;
+}
+
+/* Return true if the entry is a write, split, seal or merge that is later than at_ms. */
+static bool is_later(const struct archive_entry *e, uint64_t at_ms) {
+    return e->type != PAXOS_SCRUB && scrub__read_entry(e).at_ms > at_ms;
 }
 
 /* Find the index before the segment's first entry that is later than at_ms. */
