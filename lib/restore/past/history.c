@@ -183,6 +183,7 @@ static tc_err visit_locked(const struct walk *w, uint64_t table_id) {
     while (tc_map_next(&w->locks, &at, &key, &value)) {
         const struct restore_history_lock *l = value;
         struct tc_slice item = l->committed ? l->decoded.item : tc_buf_slice(&l->before);
+        TC_ASSERT(l->decided);
         TC_TRY(report_alternative(w->history, table_id, key, l));
         if (item.len > 0)
             TC_TRY(emit_item(w, key, item));

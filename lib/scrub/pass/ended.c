@@ -251,6 +251,7 @@ static tc_err delete_below(const struct collection *r, const struct archived_gro
 
 /* Delete the manifests after the data, because they record which table the data belongs to. */
 static tc_err delete_group(const struct collection *r, const struct archived_group *e) {
+    TC_ASSERT(e->ended && e->due && !e->stays);
     TC_TRY(delete_below(r, e, "log/"));
     TC_TRY(delete_below(r, e, "snapshot/"));
     TC_TRY(delete_below(r, e, "manifest/"));

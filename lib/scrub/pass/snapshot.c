@@ -3,6 +3,7 @@
  * lists the index. A crash in between leaves only unreferenced objects. */
 #include "engine/archive/snapshot.h"
 
+#include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/probe.h"
 #include "engine/archive/trim.h"
@@ -165,6 +166,8 @@ static tc_err add_to_manifest(struct scrub_run *p, const struct archive_snapshot
 static tc_err store_snapshot(struct scrub_run *p, struct scrub_run *source,
                              struct archive_manifest *m) {
     struct archive_snapshot_ref ref;
+    TC_ASSERT(reference_mark(source->reference).index == source->index);
+    TC_ASSERT(scrub__is_clean(source, "vectors") && scrub__is_clean(source, "reference"));
     TC_TRY(put_objects(source, m, &ref));
     TC_TRY(add_to_manifest(source, &ref, m));
     scrub__report_archive(p, m);

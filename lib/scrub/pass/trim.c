@@ -11,6 +11,7 @@
  */
 #include "engine/archive/trim.h"
 
+#include "base/assert.h"
 #include "engine/archive/snapshot.h"
 #include "scrub/pass/archive_private.h"
 
@@ -178,6 +179,7 @@ static tc_err try_trim(struct scrub_run *p, const struct scrub_retention *retent
         .pin_count = retention->pin_count};
     uint64_t deleted = 0;
     bool changes;
+    TC_ASSERT(!retention->frozen && now.low_ms <= now.high_ms);
     TC_TRY(archive_manifest_reload(p->env->store, p->group_id, m));
     if (p->archive_findings > 0) {
         if (archive_trim(m, &moments, p->read_snapshot, now.high_ms) && scrub__damage_is_gone(p, m))

@@ -7,6 +7,8 @@
 #include "base/hash.h"
 #include "daemon/worker.h"
 
+#include "base/assert.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <sys/random.h>
@@ -100,6 +102,7 @@ static void set_lease(struct jobs *j, const struct job_lease *lease) {
 tc_err jobs__lease_take(struct jobs *j, bool *ret_takeover) {
     struct job_lease lease = {.held = true};
     struct tc_arena arena = {0};
+    TC_ASSERT(j->serves == JOB_NEED_LONG);
     name_lease(j->job, &lease);
     tc_arena_init(&arena, JOBS_ARENA_BYTES);
     tc_err err = acquire_lease(j, &lease, &arena, ret_takeover);

@@ -192,6 +192,7 @@ static size_t next_count(struct part *p, size_t left) {
 static tc_err send_request(const struct loader *l, struct part *p, const struct batch *b,
                            size_t first, size_t count) {
     struct tc_buf request = {0};
+    TC_ASSERT(p->call == NULL && first + count <= b->count);
     if (p->addr == NULL)
         return TC_EUNAVAILABLE;
     if (!p->has_ticket)
@@ -287,6 +288,7 @@ static tc_err finish_batch(struct loader *l, struct part *p) {
     struct batch *b = other_batch(p);
     tc_err err = write_batch(l, p, b, 0, b->count);
     b->count = 0;
+    TC_ASSERT(l->bytes >= b->bytes.len);
     l->bytes -= b->bytes.len;
     tc_buf_deinit(&b->bytes);
     return err;
@@ -344,6 +346,7 @@ tc_err loader_add(struct loader *l, struct tc_slice key, struct tc_slice item) {
     if (l->bytes + key.len + item.len > ALL_BYTES)
         TC_TRY(flush_all(l));
     struct batch *b = p->next;
+    TC_ASSERT(b->count < BATCH_ITEMS);
     l->bytes += key.len + item.len;
     tc_buf_append_slice(&b->bytes, key);
     b->ends[2 * b->count] = b->bytes.len;
