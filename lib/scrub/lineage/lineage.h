@@ -44,7 +44,7 @@ struct lineage_config {
  *
  * The call waits until the archive has every write up to the restore point. Timestamps increase
  * within a log, so an archived entry that is later than the restore point, or that ends the log,
- * proves this. If a log has no such entry, the leaders of the table's groups are told to log scrub
+ * proves this. If a log has no such entry, the leaders of the table's groups are asked to log scrub
  * markers until the log's time has passed the restore point. No other clock is used.
  *
  * ret_why must be empty, and receives a description of a failure.

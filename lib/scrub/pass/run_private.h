@@ -90,7 +90,7 @@ tc_err scrub__call_replica(const struct scrub_run *p, const struct scrub_run_rep
 /* Fill p->replica with the group's storage replicas. Return false if no node has the group. */
 bool scrub__collect_replicas(struct scrub_run *p, const struct pass_nodes *nodes);
 
-/* ---- archive_sync.c */
+/* ---- the steps of a run */
 /* Wait until the archive has everything that was written to the table before this call. The leader
  * of each group logs a scrub marker, and the call then waits for all markers together. For a group
  * that has ended, it waits for the last log entry. ret_why describes a failure.

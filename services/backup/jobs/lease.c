@@ -4,10 +4,9 @@
  * processes that run long jobs hold the gate together, under one shared name, so such a scrubber
  * never runs a job at the same time as they do. */
 #include "backup/jobs/runner_private.h"
+#include "base/assert.h"
 #include "base/hash.h"
 #include "daemon/worker.h"
-
-#include "base/assert.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -42,8 +42,7 @@ struct part {
     size_t call_count;  /* items in that request */
     uint64_t ticket;    /* the Fill ticket from its leader */
     bool has_ticket;
-    size_t small_requests; /* number of upcoming requests to keep small, because the node serves
-                              clients */
+    size_t small_requests; /* upcoming requests to keep small, because the node is busy */
 };
 
 struct loader {
