@@ -22,18 +22,33 @@ static void append_range(const struct daemon_option *row, struct tc_buf *text) {
                       time ? " ms" : "");
 }
 
-static void help_row(const struct daemon_option *row, struct tc_buf *text) {
+static void append_description(const struct daemon_option *row, const struct daemon_option *target,
+                               struct tc_buf *text) {
+    if (row == target) {
+        tc_buf_append_str(text, row->help);
+        return;
+    }
+    tc_buf_append_str(text, "deprecated alias of ");
+    daemon__option_flag(target, text);
+}
+
+static void append_help_row(const struct daemon_option_table *table,
+                            const struct daemon_option *row, struct tc_buf *text) {
+    const struct daemon_option *target = daemon__option_resolve(table, row);
     size_t start = text->len;
     tc_buf_append_str(text, "  ");
     daemon__option_flag(row, text);
-    if (row->type != DAEMON_OPTION_BOOL)
-        tc_buf_printf(text, " %s", row->unit[0] ? row->unit : type_names[row->type]);
+    if (target->type != DAEMON_OPTION_BOOL)
+        tc_buf_printf(text, " %s", target->unit[0] ? target->unit : type_names[target->type]);
     size_t used = text->len - start;
-    tc_buf_printf(text, "%*s%s (", used < 34 ? (int)(34 - used) : 1, "", row->help);
-    tc_buf_append_str(text, row->value[0] ? "default " : "default none");
-    tc_buf_append_str(text, row->value);
-    append_range(row, text);
-    tc_buf_append_str(text, ")\n");
+    tc_buf_printf(text, "%*s", used < 34 ? (int)(34 - used) : 1, "");
+    append_description(row, target, text);
+    if (row == target) {
+        tc_buf_printf(text, " (default %s", row->value[0] ? row->value : "none");
+        append_range(row, text);
+        tc_buf_append_str(text, ")");
+    }
+    tc_buf_append_str(text, "\n");
 }
 
 void daemon_options_help(const struct daemon_options *o, struct tc_buf *ret_text) {
@@ -41,7 +56,7 @@ void daemon_options_help(const struct daemon_options *o, struct tc_buf *ret_text
         const struct daemon_option_table *t = &o->groups[g].table;
         tc_buf_printf(ret_text, "%s:\n", t->title);
         for (size_t i = 0; i < t->count; i++)
-            help_row(&t->rows[i], ret_text);
+            append_help_row(t, &t->rows[i], ret_text);
         tc_buf_append_str(ret_text, "\n");
     }
 }
@@ -51,9 +66,12 @@ void daemon_options_list(const struct daemon_options *o, struct tc_buf *ret_text
     for (size_t g = 0; g < o->group_count; g++)
         for (size_t i = 0; i < o->groups[g].table.count; i++) {
             const struct daemon_option *row = &o->groups[g].table.rows[i];
+            const struct daemon_option *target = daemon__option_resolve(&o->groups[g].table, row);
             append_name(row, ret_text);
-            tc_buf_printf(ret_text, "\t%s\t%s\t%" PRIu64 "\t%" PRIu64 "\t%s\t%s\n",
-                          type_names[row->type], row->value, row->min, row->max, row->unit,
-                          row->help);
+            tc_buf_printf(ret_text, "\t%s\t%s\t%" PRIu64 "\t%" PRIu64 "\t%s\t",
+                          type_names[target->type], target->value, target->min, target->max,
+                          target->unit);
+            append_description(row, target, ret_text);
+            tc_buf_append_str(ret_text, "\n");
         }
 }

@@ -22,13 +22,26 @@ bool daemon__same_name(const char *field, const char *name, size_t len) {
     return true;
 }
 
+const struct daemon_option *daemon__option_resolve(const struct daemon_option_table *table,
+                                                   const struct daemon_option *row) {
+    if (row->type != DAEMON_OPTION_ALIAS)
+        return row;
+    const struct daemon_option *target = NULL;
+    for (size_t i = 0; i < table->count && target == NULL; i++)
+        if (strcmp(table->rows[i].name, row->value) == 0)
+            target = &table->rows[i];
+    TC_ASSERT(target != NULL && target->type != DAEMON_OPTION_ALIAS);
+    return target;
+}
+
 struct daemon__found daemon__option_find(const struct daemon_options *o, const char *name,
                                          size_t len) {
     for (size_t g = 0; g < o->group_count; g++)
         for (size_t i = 0; i < o->groups[g].table.count; i++) {
             const struct daemon_option *row = &o->groups[g].table.rows[i];
             if (daemon__same_name(row->name, name, len))
-                return (struct daemon__found){row, o->groups[g].values};
+                return (struct daemon__found){daemon__option_resolve(&o->groups[g].table, row),
+                                              o->groups[g].values};
         }
     return (struct daemon__found){0};
 }
@@ -51,6 +64,8 @@ static tc_err apply_defaults(struct daemon_options *o) {
     for (size_t g = 0; g < o->group_count; g++)
         for (size_t i = 0; i < o->groups[g].table.count; i++) {
             struct daemon__found f = {&o->groups[g].table.rows[i], o->groups[g].values};
+            if (f.row->type == DAEMON_OPTION_ALIAS)
+                continue;
             /* An empty default stands for "not given", even where an empty value is refused. */
             if (f.row->value[0] == '\0')
                 daemon__option_clear(f);

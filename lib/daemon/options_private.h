@@ -14,6 +14,9 @@ struct daemon__found {
 bool daemon__same_name(const char *field, const char *name, size_t len);
 struct daemon__found daemon__option_find(const struct daemon_options *o, const char *name,
                                          size_t len);
+/* Return the option that an alias row stands for, or the row itself if it is not an alias. */
+const struct daemon_option *daemon__option_resolve(const struct daemon_option_table *table,
+                                                   const struct daemon_option *row);
 /* Check and store; why says what is accepted ("must be ..."). The field is untouched on failure. */
 TC_MUST_USE tc_err daemon__option_set(struct daemon_options *o, struct daemon__found f,
                                       const char *text, char *why, size_t why_bytes);

@@ -17,6 +17,8 @@ static size_t field_bytes(enum daemon_option_type type) {
         return sizeof(const char *);
     case DAEMON_OPTION_ADDRS:
         return sizeof(struct daemon_addrs);
+    case DAEMON_OPTION_ALIAS:
+        break;
     }
     return 0;
 }
@@ -52,6 +54,8 @@ static bool same(const struct daemon_option *row, const void *a, const void *b) 
                       *(const char *const *)(const void *)y) == 0;
     case DAEMON_OPTION_ADDRS:
         return same_addrs((const void *)x, (const void *)y);
+    case DAEMON_OPTION_ALIAS:
+        break;
     }
     return true;
 }

@@ -32,6 +32,8 @@ void daemon__option_clear(struct daemon__found f) {
     case DAEMON_OPTION_ADDRS:
         ((struct daemon_addrs *)field(f))->count = 0;
         break;
+    case DAEMON_OPTION_ALIAS:
+        break;
     }
 }
 
@@ -183,6 +185,8 @@ tc_err daemon__option_set(struct daemon_options *o, struct daemon__found f, cons
         return set_string(o, f, text, why, why_bytes);
     case DAEMON_OPTION_ADDRS:
         return set_addrs(o, f, text, why, why_bytes);
+    case DAEMON_OPTION_ALIAS:
+        break;
     }
     return TC_EINTERNAL;
 }

@@ -6,6 +6,8 @@ int main(void) {
         cmocka_unit_test(test_options_order),
         cmocka_unit_test(test_options_refusals),
         cmocka_unit_test(test_options_texts),
+        cmocka_unit_test(test_options_alias_sets_its_target),
+        cmocka_unit_test(test_options_alias_is_listed_as_deprecated),
         cmocka_unit_test(test_config_spellings),
         cmocka_unit_test(test_config_of_all_daemons),
         cmocka_unit_test(test_config_misplaced_option),

@@ -12,7 +12,9 @@
     X(BOOL, fast, "false", 0, 0, "", "skip nothing")                                               \
     X(DURATION, interval_ms, "1s", 10, 3600000, "ms", "time between probes")                       \
     X(STRING, name, "none", 1, 8, "name", "a name")                                                \
-    X(ADDRS, routers, "", 1, 3, "host:port,...", "whom to ask")
+    X(ADDRS, routers, "", 1, 3, "host:port,...", "routers to call")                                \
+    X(ALIAS, pause_ms, "interval_ms", 0, 0, "", "")                                                \
+    X(ALIAS, hasty, "fast", 0, 0, "", "")
 
 DAEMON_OPTIONS(test_options, "Test", TEST_OPTIONS)
 
@@ -123,6 +125,58 @@ void test_options_texts(void **state) {
     assert_non_null(strstr((const char *)text.data, "default 1s; 10 to 3600000 ms"));
     assert_non_null(
         strstr((const char *)text.data, "interval-ms\tduration\t1s\t10\t3600000\tms\t"));
+    tc_buf_deinit(&text);
+    daemon_options_deinit(&o);
+}
+
+static void expect_interval(const char *const *args, char **env, uint64_t interval_ms) {
+    struct daemon_options o;
+    struct test_options v;
+    assert_int_equal(parse(&o, &v, args, env), TC_OK);
+    assert_int_equal(v.interval_ms, interval_ms);
+    daemon_options_deinit(&o);
+}
+
+void test_options_alias_sets_its_target(void **state) {
+    (void)state;
+    char path[] = "/tmp/tercet-options-XXXXXX";
+    int fd = mkstemp(path);
+    static const char text[] = "pause-ms = 2s\n";
+    assert_true(fd >= 0 && write(fd, text, sizeof text - 1) == (ssize_t)sizeof text - 1);
+    close(fd);
+    char old_name[] = "TERCET_PAUSE_MS=3s", new_name[] = "TERCET_INTERVAL_MS=4s";
+    char *old_env[] = {old_name, NULL}, *new_env[] = {new_name, NULL};
+    expect_interval(ARGS("--config", path), NULL, 2000);
+    expect_interval(ARGS("--config", path), old_env, 3000);
+    /* The source decides which value wins, whichever name each source uses. */
+    expect_interval(ARGS("--config", path), new_env, 4000);
+    expect_interval(ARGS("--pause-ms", "5s"), new_env, 5000);
+    expect_interval(ARGS("--interval-ms=6s"), old_env, 6000);
+    unlink(path);
+    refused(ARGS("--pause-ms", "2h"), "10 to 3600000 ms");
+
+    struct daemon_options o;
+    struct test_options v;
+    assert_int_equal(parse(&o, &v, ARGS("--hasty"), NULL), TC_OK);
+    assert_true(v.fast);
+    daemon_options_deinit(&o);
+    assert_int_equal(parse(&o, &v, ARGS("--fast", "--no-hasty"), NULL), TC_OK);
+    assert_false(v.fast);
+    daemon_options_deinit(&o);
+}
+
+void test_options_alias_is_listed_as_deprecated(void **state) {
+    (void)state;
+    struct daemon_options o = {0};
+    struct test_options v;
+    struct tc_buf text = {0};
+    daemon_options_add(&o, test_options_table(), &v);
+    daemon_options_help(&o, &text);
+    daemon_options_list(&o, &text);
+    tc_buf_append_u8(&text, 0);
+    assert_non_null(strstr((const char *)text.data, "  deprecated alias of --fast\n"));
+    assert_non_null(strstr((const char *)text.data, "\npause-ms\tduration\t1s\t10\t3600000\tms\t"
+                                                    "deprecated alias of --interval-ms\n"));
     tc_buf_deinit(&text);
     daemon_options_deinit(&o);
 }

@@ -13,6 +13,8 @@ void test_options_defaults(void **state);
 void test_options_order(void **state);
 void test_options_refusals(void **state);
 void test_options_texts(void **state);
+void test_options_alias_sets_its_target(void **state);
+void test_options_alias_is_listed_as_deprecated(void **state);
 void test_config_spellings(void **state);
 void test_config_of_all_daemons(void **state);
 void test_config_misplaced_option(void **state);
