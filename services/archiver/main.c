@@ -82,7 +82,7 @@ static tc_err start(struct archiver *a) {
     struct daemon *d = &a->daemon;
     struct offers_config offers = {.store = a->store,
                                    .compress = a->options.compress,
-                                   .begin_anew = a->options.begin_anew,
+                                   .begin_anew = a->options.reset_lost_archive,
                                    .first_look = a->first_look,
                                    .queue_max_bytes = a->options.queue_bytes,
                                    .bundle_wait_ms = a->options.bundle_wait_ms,

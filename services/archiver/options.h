@@ -6,18 +6,24 @@
 
 #define ARCHIVER_OPTIONS(X)                                                                        \
     X(STRING, archive, "", 0, 1024, "URL",                                                         \
-      "where segments and manifests are kept: dir:PATH or s3://BUCKET/PREFIX?endpoint=URL")        \
+      "location of the archive, which stores log segments and manifests: dir:PATH or "             \
+      "s3://BUCKET/PREFIX?endpoint=URL")                                                           \
     X(BOOL, lock_archive, "true", 0, 0, "",                                                        \
       "refuse to start if another archiver uses the same dir: archive")                            \
     X(BOOL, compress, "true", 0, 0, "", "compress segments with zstd")                             \
     X(DURATION, bundle_wait_ms, "3s", 10, 60000, "ms",                                             \
-      "short runs of log are collected for so long and stored together")                           \
+      "how long short runs of log entries are collected before they are stored together in one "   \
+      "bundle")                                                                                    \
     X(U64, bundle_hold_bytes, "128M", 1048576, 17179869184, "bytes",                               \
-      "log in memory that stands in bundles; beyond, groups get segments of their own")            \
-    X(BOOL, begin_anew, "false", 0, 0, "",                                                         \
-      "groups whose archive is lost for good begin a new one; set it for one run only")            \
+      "memory for log entries that are stored only in bundles; above this limit, groups get "      \
+      "segments of their own")                                                                     \
+    X(BOOL, reset_lost_archive, "false", 0, 0, "",                                                 \
+      "start a new archive for each group whose archive is permanently lost; set this for one "    \
+      "run only")                                                                                  \
+    X(ALIAS, begin_anew, "reset_lost_archive", 0, 0, "", "")                                       \
     X(U64, queue_bytes, "256M", 1048576, 17179869184, "bytes",                                     \
-      "offers waiting for the archive; beyond, replicas are told to come again")
+      "memory for log segments that wait to be archived; above this limit, replicas are told to "  \
+      "retry later")
 
 DAEMON_OPTIONS(archiver_options, "Archiver", ARCHIVER_OPTIONS)
 

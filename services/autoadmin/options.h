@@ -6,27 +6,34 @@
 
 #define AUTOADMIN_OPTIONS(X)                                                                       \
     X(ADDRS, storage, "127.0.0.1:7100", 1, 64, "host:port,...",                                    \
-      "one or two storage nodes, or memds, which tell of all others; a new cluster is founded "    \
-      "when all that are named answer")                                                            \
+      "one or two storage nodes or memds nodes, from which the other storage nodes are "           \
+      "discovered; a new cluster is bootstrapped once all listed nodes respond")                   \
     X(DURATION, busy_interval_ms, "100ms", 10, 60000, "ms",                                        \
-      "time between rounds while work waits")                                                      \
-    X(DURATION, idle_interval_ms, "500ms", 10, 60000, "ms", "time between rounds otherwise")       \
+      "interval between planning rounds while work is pending")                                    \
+    X(DURATION, idle_interval_ms, "500ms", 10, 60000, "ms",                                        \
+      "interval between planning rounds while no work is pending")                                 \
     X(DURATION, node_interval_ms, "2s", 100, 60000, "ms",                                          \
-      "time between questions to every node while nothing is to be done")                          \
+      "interval between polls of all storage nodes while no work is pending")                      \
     X(DURATION, count_interval_ms, "30s", 100, 86400000, "ms",                                     \
-      "time after which items and bytes of tables are counted anew")                               \
-    X(U64, changes_max, "8", 1, 1024, "groups",                                                    \
-      "how many groups of the cluster may change their members or take copies at once")            \
-    X(U64, heals_per_node, "2", 1, 64, "groups", "how many of these one node may take in at once") \
-    X(DURATION, heal_dead_ms, "10s", 0, 3600000, "ms",                                             \
+      "interval between updates of each table's item count and size")                              \
+    X(U64, membership_changes_max, "8", 1, 1024, "groups",                                         \
+      "maximum number of groups in the cluster that change their members or copy a replica "       \
+      "concurrently")                                                                              \
+    X(ALIAS, changes_max, "membership_changes_max", 0, 0, "", "")                                  \
+    X(U64, heals_per_node, "2", 1, 64, "groups",                                                   \
+      "maximum number of replicas that one storage node receives concurrently")                    \
+    X(DURATION, replace_after_ms, "10s", 0, 3600000, "ms",                                         \
       "time after which an unreachable replica is replaced, if its leader has not done so; "       \
       "values below 10s count as 10s")                                                             \
-    X(U64, node_full_bytes, "1G", 0, 1125899906842624, "bytes",                                    \
-      "a node with less free space is given no replica")                                           \
+    X(ALIAS, heal_dead_ms, "replace_after_ms", 0, 0, "", "")                                       \
+    X(U64, node_min_free_bytes, "1G", 0, 1125899906842624, "bytes",                                \
+      "a storage node with less free disk space than this gets no new replicas")                   \
+    X(ALIAS, node_full_bytes, "node_min_free_bytes", 0, 0, "", "")                                 \
     X(U64, partition_bytes, "10G", 0, 1125899906842624, "bytes",                                   \
-      "a partition with more is split; 0: never")                                                  \
+      "size above which a partition is split; 0 disables splitting by size")                       \
     X(DURATION, merge_after_ms, "24h", 0, 31536000000, "ms",                                       \
-      "small neighbours that were hardly used for so long are merged again; 0: never")
+      "small adjacent partitions are merged after they have been nearly idle for this long; 0 "    \
+      "disables automatic merges")
 
 DAEMON_OPTIONS(autoadmin_options, "Control plane", AUTOADMIN_OPTIONS)
 

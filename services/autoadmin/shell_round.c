@@ -185,10 +185,10 @@ static void find_nodes(struct autoadmin *a, uint64_t now_ns) {
 static void round_once(struct autoadmin *a, uint64_t now_ns) {
     find_nodes(a, now_ns);
     const struct shell_limits limits = {
-        .pace = {.changes_max = (uint32_t)a->options.changes_max,
+        .pace = {.changes_max = (uint32_t)a->options.membership_changes_max,
                  .changes_per_node_max = (uint32_t)a->options.heals_per_node,
-                 .dead_ms = a->options.heal_dead_ms},
-        .full_bytes = a->options.node_full_bytes,
+                 .dead_ms = a->options.replace_after_ms},
+        .full_bytes = a->options.node_min_free_bytes,
         .partition_bytes = a->options.partition_bytes,
         .merge_after_ms = a->options.merge_after_ms};
     if (a->holder)

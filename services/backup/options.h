@@ -8,7 +8,8 @@
     X(ADDRS, storage, "", 0, 64, "host:port,...",                                                  \
       "one or more storage nodes or memds; the other storage nodes are discovered")                \
     X(STRING, archive, "", 0, 1024, "URL",                                                         \
-      "the archiver's archive: dir:PATH or s3://BUCKET/PREFIX?endpoint=URL")                       \
+      "location of the archive, as given to the archiver: dir:PATH or "                            \
+      "s3://BUCKET/PREFIX?endpoint=URL")                                                           \
     X(STRING, buckets, "", 0, 1024, "URL",                                                         \
       "location of export and import buckets, the same for every tercet-backup: dir:PATH with "    \
       "one directory per bucket, or s3:?endpoint=URL; empty: the directory buckets in --data")     \
@@ -16,11 +17,12 @@
       "buckets that exports and imports may use; *: all; empty: none. The archive's location is "  \
       "always excluded")                                                                           \
     X(U64, workers, "4", 1, 64, "count",                                                           \
-      "restores, exports, imports and other long jobs that this daemon runs concurrently")         \
+      "number of restores, exports, imports and other long jobs that this daemon runs "            \
+      "concurrently")                                                                              \
     X(DURATION, apply_wait_ms, "10s", 100, 600000, "ms",                                           \
-      "time that one attempt of a job waits for a partition's replicas")                           \
+      "how long one attempt of a job waits for a partition's replicas")                            \
     X(DURATION, archive_wait_ms, "1m", 0, 3600000, "ms",                                           \
-      "time that one attempt of a job waits for the archive to catch up")
+      "how long one attempt of a job waits for the archive to catch up")
 
 DAEMON_OPTIONS(backup_options, "Backup", BACKUP_OPTIONS)
 

@@ -6,12 +6,14 @@
 
 #define CANARY_METRICS(X)                                                                          \
     X(COUNTER, requests_total, "", "router,outcome",                                               \
-      "requests sent; outcome is ok, the API's exception, timeout or unreachable")                 \
+      "probe requests sent; outcome is ok, timeout, unreachable or the name of the API exception") \
     X(COUNTER, inconsistent_total, "", "router",                                                   \
-      "reads that contradict an acknowledged write: data was lost or is stale; act at once")       \
+      "reads that contradicted an acknowledged write, which means lost or stale data; "            \
+      "investigate any increase immediately")                                                      \
     X(GAUGE, availability_ppm, "", "router",                                                       \
-      "successful requests per million in the last complete window (5 minutes)")                   \
-    X(HISTOGRAM, request_seconds, "seconds", "router,op", "time to a successful answer")
+      "successful requests per million in the last complete window (--window-ms, 5 minutes by "    \
+      "default)")                                                                                  \
+    X(HISTOGRAM, request_seconds, "seconds", "router,op", "latency of successful probe requests")
 
 DAEMON_METRICS(canary_metrics, "canary", CANARY_METRICS)
 

@@ -5,10 +5,11 @@
 #include "daemon/metrics.h"
 
 #define GAC_METRICS(X)                                                                             \
-    X(COUNTER, topups_total, "", "", "reports of routers answered")                                \
-    X(COUNTER, shares_total, "", "", "table shares handed out")                                    \
-    X(COUNTER, refused_total, "", "", "reports refused: malformed, or too many tables")            \
-    X(GAUGE, tables, "", "", "tables accounted for")
+    X(COUNTER, topups_total, "", "", "usage reports from routers that were served")                \
+    X(COUNTER, shares_total, "", "", "per-table throughput shares granted to routers")             \
+    X(COUNTER, refused_total, "", "",                                                              \
+      "usage reports rejected because they were malformed or exceeded --tables-max")               \
+    X(GAUGE, tables, "", "", "tables whose throughput is tracked")
 
 DAEMON_METRICS(gac_metrics, "gac", GAC_METRICS)
 

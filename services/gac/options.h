@@ -6,7 +6,8 @@
 
 #define GAC_OPTIONS(X)                                                                             \
     X(U64, tables_max, "10000", 1, 1000000, "tables",                                              \
-      "tables accounted for; beyond, reports are refused")
+      "maximum number of tables whose throughput is tracked; reports for further tables are "      \
+      "rejected")
 
 DAEMON_OPTIONS(gac_options, "Global admission control", GAC_OPTIONS)
 

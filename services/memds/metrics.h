@@ -6,22 +6,31 @@
 
 #define MEMDS_METRICS(X)                                                                           \
     X(COUNTER, lookups_total, "", "",                                                              \
-      "lookups; follows the requests of all routers, cached or not, and nothing else")             \
-    X(COUNTER, lookup_batches_total, "", "", "messages that carried them")                         \
-    X(COUNTER, pushes_total, "", "", "messages from storage nodes")                                \
-    X(COUNTER, push_records_total, "", "result", "records in them: taken, stale or refused")       \
-    X(COUNTER, refused_total, "", "", "requests of a wrong kind or from a wrong daemon")           \
-    X(COUNTER, sync_rounds_total, "", "peer", "comparisons that came to their end")                \
-    X(COUNTER, sync_failures_total, "", "peer", "comparisons broken off: the peer is away")        \
-    X(COUNTER, sync_records_total, "", "peer", "records that a peer had and this node had not")    \
-    X(COUNTER, purged_total, "", "", "tombstones dropped after ten minutes")                       \
+      "route lookups served; tracks the request rate of all routers, regardless of their cache "   \
+      "hit rate")                                                                                  \
+    X(COUNTER, lookup_batches_total, "", "", "messages that carried route lookups")                \
+    X(COUNTER, pushes_total, "", "", "update messages received from storage nodes")                \
+    X(COUNTER, push_records_total, "", "result",                                                   \
+      "records received from storage nodes, by result: taken, stale or refused")                   \
+    X(COUNTER, refused_total, "", "",                                                              \
+      "requests rejected because they were malformed, of an unknown kind or from the wrong "       \
+      "daemon")                                                                                    \
+    X(COUNTER, sync_rounds_total, "", "peer", "completed synchronization rounds with the peer")    \
+    X(COUNTER, sync_failures_total, "", "peer",                                                    \
+      "synchronization rounds that failed because the peer was unavailable")                       \
+    X(COUNTER, sync_records_total, "", "peer", "records learned from the peer")                    \
+    X(COUNTER, purged_total, "", "", "tombstones purged at the age of ten minutes")                \
     X(COUNTER, begun_anew_total, "", "",                                                           \
-      "times the map was dropped because storage was not heard for nine minutes")                  \
-    X(GAUGE, records, "", "", "tables and partitions on record")                                   \
-    X(GAUGE, tombstones, "", "", "removals remembered")                                            \
-    X(GAUGE, warm, "", "", "1 when absence of a record is told as a fact")                         \
+      "times that the routing map was discarded after nine minutes without an update from any "    \
+      "storage node")                                                                              \
+    X(GAUGE, records, "", "", "table and partition records in the routing map")                    \
+    X(GAUGE, tombstones, "", "", "tombstones of removed tables and partitions in the routing map") \
+    X(GAUGE, warm, "", "",                                                                         \
+      "1 once the routing map is considered complete, so that a missing record is reported as "    \
+      "not found")                                                                                 \
     X(GAUGE, root_hash, "", "",                                                                    \
-      "48 bits of the map's hash; nodes that stay different do not hear each other")
+      "48 bits of the routing map's hash; memds nodes whose values stay different cannot reach "   \
+      "each other")
 
 DAEMON_METRICS(memds_metrics, "memds", MEMDS_METRICS)
 

@@ -6,11 +6,12 @@
 
 #define MEMDS_OPTIONS(X)                                                                           \
     X(ADDRS, peers, "", 0, 16, "[dns+]host:port,...",                                              \
-      "the other memds nodes; this node's own address may be among them; dns+ stands for every "   \
-      "address of a name")                                                                         \
-    X(DURATION, sync_interval_ms, "1s", 10, 60000, "ms", "time between comparisons with a peer")   \
+      "addresses of the other memds nodes; the list may include this node, and dns+NAME means "    \
+      "every address of NAME")                                                                     \
+    X(DURATION, sync_interval_ms, "1s", 10, 60000, "ms",                                           \
+      "interval between synchronizations of the routing map with each peer")                       \
     X(U64, records_max, "4M", 1, 1073741824, "",                                                   \
-      "bound on tables and partitions kept, about 500 bytes each")
+      "maximum number of table and partition records in memory; each takes about 500 bytes")
 
 DAEMON_OPTIONS(memds_options, "Routing map", MEMDS_OPTIONS)
 

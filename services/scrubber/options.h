@@ -6,50 +6,62 @@
 
 #define SCRUBBER_OPTIONS(X)                                                                        \
     X(ADDRS, storage, "", 0, 64, "host:port,...",                                                  \
-      "one or two storage nodes, or memds, which tell of all others")                              \
+      "one or two storage nodes or memds nodes, from which the other storage nodes are "           \
+      "discovered")                                                                                \
     X(STRING, archive, "", 0, 1024, "URL",                                                         \
-      "dir:PATH or s3://BUCKET/PREFIX?endpoint=URL; empty: the archive is not checked")            \
+      "location of the archive: dir:PATH or s3://BUCKET/PREFIX?endpoint=URL; if empty, the "       \
+      "archive is not checked")                                                                    \
     X(STRING, jobs, "auto", 4, 6, "when",                                                          \
-      "when to run backups, restores, exports and imports: auto (until a tercet-backup has "       \
-      "registered), always or never")                                                              \
+      "when the scrubber runs backups, restores, exports and imports: auto (until a "              \
+      "tercet-backup has registered), always or never")                                            \
     X(STRING, buckets, "", 0, 1024, "URL",                                                         \
-      "export and import buckets while the scrubber runs jobs: dir:PATH, one directory per "       \
-      "bucket, "                                                                                   \
-      "or s3:?endpoint=URL; empty: the directory buckets in --data")                               \
+      "location of export and import buckets while the scrubber runs jobs: dir:PATH with one "     \
+      "directory per bucket, or s3:?endpoint=URL; empty: the directory buckets in --data")         \
     X(STRING, allowed_buckets, "*", 0, 4096, "name,...",                                           \
       "buckets that exports and imports may use; *: all; empty: none. The archive's location is "  \
       "always excluded")                                                                           \
     X(DURATION, quick_interval_ms, "1m", 100, 86400000, "ms",                                      \
-      "time between comparisons of the replicas' content sums")                                    \
+      "interval between quick scrubs, which compare the content checksums of each group's "        \
+      "replicas")                                                                                  \
     X(DURATION, deep_interval_ms, "10m", 100, 2592000000, "ms",                                    \
-      "time between full scrubs: every page, the archive, the reference")                          \
+      "interval between deep scrubs, which check every page and compare the replicas with a "      \
+      "reference copy rebuilt from the archive")                                                   \
     X(DURATION, idle_interval_ms, "24h", 100, 2592000000, "ms",                                    \
-      "... of a group to which nothing was written since its last clean one")                      \
-    X(DURATION, moment_interval_ms, "2s", 100, 3600000, "ms",                                      \
-      "time between looks up to when the archive has everything: `tercet restore` brings a "       \
-      "cluster back to the last one")                                                              \
-    X(DURATION, apply_wait_ms, "10s", 100, 600000, "ms", "for replicas to apply the mark")         \
-    X(DURATION, archive_wait_ms, "1m", 0, 3600000, "ms", "for the archive to reach the mark")      \
-    X(DURATION, pages_deadline_ms, "10m", 1000, 86400000, "ms", "for one replica's pages")         \
-    X(DURATION, pace_ms, "5ms", 0, 60000, "ms", "rest between two archive objects")                \
+      "interval between deep scrubs of a group that has had no writes since its last clean deep "  \
+      "scrub")                                                                                     \
+    X(DURATION, restore_point_interval_ms, "2s", 100, 3600000, "ms",                               \
+      "interval between updates of the latest restore point, to which `tercet restore` recovers "  \
+      "a cluster")                                                                                 \
+    X(ALIAS, moment_interval_ms, "restore_point_interval_ms", 0, 0, "", "")                        \
+    X(DURATION, apply_wait_ms, "10s", 100, 600000, "ms",                                           \
+      "how long a scrub waits for the replicas to apply its scrub marker")                         \
+    X(DURATION, archive_wait_ms, "1m", 0, 3600000, "ms",                                           \
+      "how long a scrub waits for the archive to reach its scrub marker")                          \
+    X(DURATION, page_scrub_timeout_ms, "10m", 1000, 86400000, "ms",                                \
+      "timeout for checking all pages of one replica")                                             \
+    X(ALIAS, pages_deadline_ms, "page_scrub_timeout_ms", 0, 0, "", "")                             \
+    X(DURATION, archive_pause_ms, "5ms", 0, 60000, "ms",                                           \
+      "pause between two archive objects, which limits the load that a scrub causes")              \
+    X(ALIAS, pace_ms, "archive_pause_ms", 0, 0, "", "")                                            \
     X(U64, snapshot_bytes, "64M", 0, 1099511627776, "bytes",                                       \
-      "archived log after which a group's next snapshot is written, if the last one is not "       \
-      "larger; "                                                                                   \
-      "0: none is written")                                                                        \
+      "a group gets a new snapshot once its archived log since the last snapshot exceeds both "    \
+      "this size and the size of that snapshot; 0 disables snapshots")                             \
     X(DURATION, verify_interval_ms, "24h", 100, 2592000000, "ms",                                  \
       "interval between test restores of each backup, and of a random point in each table's "      \
       "recovery window")                                                                           \
     X(U64, verify_bytes_per_s, "8M", 1024, 1099511627776, "bytes",                                 \
-      "rate at which test restores read the archive")                                              \
-    X(BOOL, trim, "true", 0, 0, "", "delete what nobody needs of the archive")                     \
-    X(DURATION, trim_window_ms, "1h", 0, 2592000000, "ms",                                         \
-      "of every table the archive keeps the last moments, also without point-in-time recovery")    \
+      "bytes per second that test restores read from the archive")                                 \
+    X(BOOL, trim, "true", 0, 0, "", "delete archive objects that are no longer needed")            \
+    X(DURATION, archive_retention_ms, "1h", 0, 2592000000, "ms",                                   \
+      "how much recent history the archive keeps for every table, even without point-in-time "     \
+      "recovery")                                                                                  \
+    X(ALIAS, trim_window_ms, "archive_retention_ms", 0, 0, "", "")                                 \
     X(DURATION, trim_delay_ms, "1h", 0, 2592000000, "ms",                                          \
-      "an object is deleted so long after the manifest has ceased to name it")                     \
-    X(DURATION, trim_ended_ms, "840h", 0, 31536000000, "ms",                                       \
-      "of a deleted table, or a partition that was split or merged, all is kept at least so long " \
-      "after "                                                                                     \
-      "its newest write")
+      "delay between removing an object from the manifest and deleting it from the archive")       \
+    X(DURATION, deleted_retention_ms, "840h", 0, 31536000000, "ms",                                \
+      "minimum time after its last write that the archive keeps a deleted table, or a partition "  \
+      "that was split or merged")                                                                  \
+    X(ALIAS, trim_ended_ms, "deleted_retention_ms", 0, 0, "", "")
 
 DAEMON_OPTIONS(scrubber_options, "Scrubber", SCRUBBER_OPTIONS)
 

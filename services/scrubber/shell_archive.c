@@ -65,13 +65,13 @@ static uint64_t restore_point_age_ms(const struct work *w) {
 /* A table may have enabled point-in-time recovery since the records were read. Limiting their age
  * keeps the start of its recovery window inside the window that every table retains. */
 static uint64_t records_age_max_ms(const struct work *w) {
-    uint64_t half_ms = w->config.options->trim_window_ms / 2;
+    uint64_t half_ms = w->config.options->archive_retention_ms / 2;
     return half_ms < RECORDS_AGE_MAX_MS ? half_ms : RECORDS_AGE_MAX_MS;
 }
 
 /* Return the length of the window of restore points that every table retains. */
 static uint64_t base_window_ms(const struct work *w) {
-    return w->config.options->trim_window_ms + restore_point_age_ms(w);
+    return w->config.options->archive_retention_ms + restore_point_age_ms(w);
 }
 
 static void compute_retention(struct work *w, uint64_t group_id, uint64_t table_id,
@@ -141,7 +141,8 @@ static void sweep_groups(struct work *w, const struct pass_nodes *nodes) {
     const struct scrub_ended_rules r = {.in_catalog = in_catalog,
                                         .retention = get_ended_retention,
                                         .user = &rules,
-                                        .keep_ms = o->trim_ended_ms + restore_point_age_ms(w),
+                                        .keep_ms =
+                                            o->deleted_retention_ms + restore_point_age_ms(w),
                                         .prunes = w->records.level >= PLANS_LEVEL};
     /* A backup may be created just before its table is deleted, so the backups are read last. */
     if (records_read(&w->records, &w->stores) == TC_OK) {

@@ -133,7 +133,7 @@ static void update_age_gauge(const struct recorder *m) {
 
 static void *run_recorder_thread(void *user) {
     struct recorder *m = user;
-    while (bell_pause(m->bell, m->config.options->moment_interval_ms)) {
+    while (bell_pause(m->bell, m->config.options->restore_point_interval_ms)) {
         find_nodes(m);
         struct pass_nodes nodes = {.count = m->stores.count};
         for (size_t i = 0; i < m->stores.count; i++)

@@ -255,8 +255,8 @@ tc_err work_init(struct work *w, const struct run_config *config) {
                                .verified = w->verified,
                                .apply_wait_ms = (uint32_t)o->apply_wait_ms,
                                .archive_wait_ms = (uint32_t)o->archive_wait_ms,
-                               .pages_deadline_ms = (uint32_t)o->pages_deadline_ms,
-                               .pace_ms = (uint32_t)o->pace_ms};
+                               .pages_deadline_ms = (uint32_t)o->page_scrub_timeout_ms,
+                               .pace_ms = (uint32_t)o->archive_pause_ms};
     return TC_OK;
 }
 

@@ -6,68 +6,85 @@
 
 #define STORAGE_OPTIONS(X)                                                                         \
     X(ADDRS, rpc_advertise, "", 0, 1, "host:port",                                                 \
-      "where other storage nodes reach this one; none: at --rpc-listen")                           \
+      "address at which other storage nodes reach this node; if empty, --rpc-listen is used")      \
     X(U64, store_threads, "1", 0, 16, "",                                                          \
-      "stores in this process, each with threads, a log and a folder of its own; the second "      \
-      "listens on the next port, and so on; 0: one for every four cores")                          \
+      "number of stores in this process, each with its own threads, log and directory; each "      \
+      "further store listens on the next port; 0 means one store per four CPUs")                   \
     X(ADDRS, memds, "", 0, 16, "[dns+]host:port,...",                                              \
-      "metadata nodes that receive partition updates")                                             \
+      "addresses of the metadata (memds) nodes, which receive partition updates")                  \
     X(ADDRS, archiver, "", 0, 16, "[dns+]host:port,...",                                           \
-      "archivers; the first that responds is used, but with a dns+ name all share the groups; "    \
-      "none: the log is trimmed without an archive")                                               \
-    X(U64, wal_segment_bytes, "64M", 16777216, 1073741824, "bytes", "size of one log segment")     \
+      "addresses of the archivers; the first that responds is used, except that the archivers "    \
+      "behind a dns+ name share the groups; if empty, the log is trimmed without being archived")  \
+    X(U64, wal_segment_bytes, "64M", 16777216, 1073741824, "bytes",                                \
+      "size of one segment file of the write-ahead log")                                           \
     X(U64, wal_max_bytes, "4G", 134217728, 1099511627776, "bytes",                                 \
-      "log space; writes are refused shortly before it is used up")                                \
+      "maximum size of the write-ahead log; writes are rejected shortly before it is reached")     \
     X(U64, wal_cache_bytes, "64M", 0, 17179869184, "bytes",                                        \
-      "newest log entries kept in memory, for all replicas together; what is not on the disk yet " \
-      "comes on top, as do 200 bytes for each entry in the log")                                   \
+      "memory for the newest log entries of all replicas together; entries that are not yet on "   \
+      "disk, and 200 bytes per entry in the log, are not counted")                                 \
     X(U64, cache_bytes, "256M", 1048576, 1099511627776, "bytes",                                   \
-      "memory for B-tree pages of all replicas together, clean and changed; 64M at least")         \
+      "memory for the clean and dirty B-tree pages of all replicas together; values below 64M "    \
+      "count as 64M")                                                                              \
     X(U64, checkpoint_bytes, "64M", 65536, 17179869184, "bytes",                                   \
-      "log of one replica between its checkpoints")                                                \
+      "amount of log that one replica writes between two checkpoints")                             \
     X(DURATION, checkpoint_interval_ms, "1m", 100, 3600000, "ms",                                  \
-      "longest time between checkpoints of a replica that changes")                                \
+      "maximum time between two checkpoints of a replica that receives writes")                    \
     X(DURATION, segment_age_ms, "5s", 100, 600000, "ms",                                           \
-      "age at which committed log is offered to the archiver")                                     \
+      "age at which committed log entries are sent to the archiver")                               \
     X(DURATION, bundle_age_ms, "2s", 100, 600000, "ms",                                            \
-      "... from format level 2 on, if that is less: the archiver stores what is short together")   \
-    X(U64, segment_bytes, "4M", 65536, 16777216, "bytes", "... or size")                           \
+      "replaces --segment-age-ms, if lower, from format level 2 on, where the archiver bundles "   \
+      "short runs of log entries")                                                                 \
+    X(U64, segment_bytes, "4M", 65536, 16777216, "bytes",                                          \
+      "size at which committed log entries are sent to the archiver, even before "                 \
+      "--segment-age-ms has passed")                                                               \
     X(DURATION, lease_ms, "1s", 50, 60000, "ms",                                                   \
-      "leader lease; beats and suspicion follow by fixed ratios")                                  \
-    X(DURATION, heal_dead_ms, "2500ms", 0, 3600000, "ms",                                          \
-      "silence after which a leader replaces a member by a log replica; 0: never")                 \
+      "duration of a leader lease; the heartbeat interval and the failure detection timeout are "  \
+      "fixed ratios of it")                                                                        \
+    X(DURATION, replace_after_ms, "2500ms", 0, 3600000, "ms",                                      \
+      "time after which a leader replaces an unreachable member with a log replica; 0 disables "   \
+      "this")                                                                                      \
+    X(ALIAS, heal_dead_ms, "replace_after_ms", 0, 0, "", "")                                       \
     X(DURATION, learner_orphan_ms, "10s", 1000, 86400000, "ms",                                    \
-      "a replica without a leader for so long asks if it was removed")                             \
-    X(U64, partition_read_units, "3000", 0, 1000000, "units/s", "per partition; 0: no limit")      \
-    X(U64, partition_write_units, "1000", 0, 1000000, "units/s", "per partition; 0: no limit")     \
+      "time without a leader after which a replica checks whether it was removed from its group")  \
+    X(U64, partition_read_units, "3000", 0, 1000000, "units/s",                                    \
+      "maximum read units per second of one partition; 0 means no limit")                          \
+    X(U64, partition_write_units, "1000", 0, 1000000, "units/s",                                   \
+      "maximum write units per second of one partition; 0 means no limit")                         \
     X(U64, outbox_rows_max, "100000", 1, 10000000, "items",                                        \
-      "of one partition whose index rows are on their way; beyond, its writes are throttled")      \
+      "maximum number of items in one partition with pending global index updates; above it, the " \
+      "partition's writes are throttled")                                                          \
     X(DURATION, index_wait_ms, "100ms", 0, 1000, "ms",                                             \
-      "longest time a write's answer waits until its rows stand in global indexes; 0: not at all") \
+      "maximum time that the response to a write waits for the global indexes to be updated; 0 "   \
+      "means no waiting")                                                                          \
     X(U64, collection_bytes_max, "10G", 1024, 1099511627776, "bytes",                              \
-      "of all items of one partition key with their rows in local indexes; beyond, writes that "   \
-      "let them grow are refused. The node that leads the partition decides")                      \
+      "maximum size of an item collection (all items of one partition key and their local index "  \
+      "rows); writes that grow a larger one are rejected; the value on the partition's leader "    \
+      "applies")                                                                                   \
     X(DURATION, push_interval_ms, "3s", 100, 600000, "ms",                                         \
-      "time between two pushes of what may have been lost to memds: tables, and partitions in "    \
-      "turn")                                                                                      \
+      "interval at which the tables and a rotating share of the partitions are sent to memds "     \
+      "again, in case an update was lost")                                                         \
     X(U64, disk_no_replicas_permille, "850", 30, 1000, "permille",                                 \
-      "disk in use at which this node takes no new replica")                                       \
+      "disk usage, in thousandths, at which this node accepts no new replicas")                    \
     X(U64, disk_no_leaders_permille, "900", 30, 1000, "permille",                                  \
-      "... gives its leaderships away")                                                            \
+      "disk usage, in thousandths, at which this node transfers its leaderships to other nodes")   \
     X(U64, disk_no_writes_permille, "950", 30, 1000, "permille",                                   \
-      "... refuses user writes; deletes and trimming go on")                                       \
+      "disk usage, in thousandths, at which this node rejects client writes; deletes and log "     \
+      "trimming continue")                                                                         \
     X(U64, disk_ample_bytes, "16G", 0, 1125899906842624, "bytes",                                  \
-      "with so much free space none of the three applies")                                         \
+      "free disk space above which the three --disk-no-*-permille thresholds do not apply")        \
     X(DURATION, disk_slow_write_ms, "200ms", 1, 60000, "ms",                                       \
-      "a log write that takes so long is slow")                                                    \
+      "a log write that takes at least this long counts as slow")                                  \
     X(DURATION, disk_slow_window_ms, "10s", 100, 600000, "ms",                                     \
-      "slow writes for half of this time: leaderships are given away")                             \
+      "if log writes are slow for half of this window, the node transfers its leaderships to "     \
+      "other nodes")                                                                               \
     X(DURATION, disk_slow_drain_ms, "10m", 1000, 86400000, "ms",                                   \
-      "slow for so long: the store asks to be emptied")                                            \
-    X(STRING, suspect_dir, "", 0, 400, "folder",                                                   \
-      "on another disk: failures of the data's disk are noted there too, for the next start")      \
+      "if the disk stays slow for this long, the store asks autoadmin to drain it")                \
+    X(STRING, disk_failure_dir, "", 0, 400, "folder",                                              \
+      "directory on another disk in which failures of the data disk are also recorded, so that "   \
+      "the next start knows of them")                                                              \
+    X(ALIAS, suspect_dir, "disk_failure_dir", 0, 0, "", "")                                        \
     X(DURATION, drain_ms, "5s", 0, 600000, "ms",                                                   \
-      "time given to hand leaderships over before a stop")
+      "time allowed at shutdown for transferring leaderships to other nodes")
 
 DAEMON_OPTIONS(storage_options, "Storage", STORAGE_OPTIONS)
 

@@ -61,7 +61,7 @@ static struct store_options store_options_of(struct shell *s) {
     to.bundle_age_ms = o->bundle_age_ms;
     to.archive_required = o->archiver.count > 0;
     to.lease_ms = o->lease_ms;
-    to.dead_ms = o->heal_dead_ms;
+    to.dead_ms = o->replace_after_ms;
     to.learner_orphan_ms = o->learner_orphan_ms;
     to.read_units = o->partition_read_units;
     to.write_units = o->partition_write_units;
@@ -77,7 +77,7 @@ static struct store_options store_options_of(struct shell *s) {
         .slow_window_ns = o->disk_slow_window_ms * SHELL_MS_NS,
         .slow_drain_ns = o->disk_slow_drain_ms * SHELL_MS_NS,
     };
-    to.suspect_dir = o->suspect_dir;
+    to.suspect_dir = o->disk_failure_dir;
     to.files_max = shell_files_max() / s->share_count;
     return to;
 }
