@@ -14,12 +14,12 @@ enum {
 };
 
 struct daemon_admin {
-    struct daemon_admin_config config; /* listen is not kept */
+    struct daemon_admin_config config; /* config.listen is cleared after the start */
     struct MHD_Daemon *http;
     uint16_t port;
 };
 
-struct answer {
+struct response {
     unsigned status;
     const char *type;
     struct tc_buf body;
@@ -28,17 +28,17 @@ struct answer {
 struct resource {
     const char *path;
     const char *methods; /* "GET", "GET, PUT" */
-    void (*fn)(struct daemon_admin *a, struct MHD_Connection *c, bool put, struct answer *out);
+    void (*fn)(struct daemon_admin *a, struct MHD_Connection *c, bool put, struct response *out);
 };
 
 static void get_live(struct daemon_admin *a, struct MHD_Connection *c, bool put,
-                     struct answer *out) {
+                     struct response *out) {
     (void)a, (void)c, (void)put;
     tc_buf_append_str(&out->body, "ok\n");
 }
 
 static void get_ready(struct daemon_admin *a, struct MHD_Connection *c, bool put,
-                      struct answer *out) {
+                      struct response *out) {
     (void)c, (void)put;
     struct tc_buf why = {0};
     bool ready = a->config.ready == NULL || a->config.ready(a->config.user, &why);
@@ -52,7 +52,7 @@ static void get_ready(struct daemon_admin *a, struct MHD_Connection *c, bool put
 }
 
 static void get_metrics(struct daemon_admin *a, struct MHD_Connection *c, bool put,
-                        struct answer *out) {
+                        struct response *out) {
     (void)c, (void)put;
     out->type = "text/plain; version=0.0.4; charset=utf-8";
     if (a->config.metrics_lock)
@@ -71,7 +71,7 @@ static void get_metrics(struct daemon_admin *a, struct MHD_Connection *c, bool p
 }
 
 static void get_status(struct daemon_admin *a, struct MHD_Connection *c, bool put,
-                       struct answer *out) {
+                       struct response *out) {
     (void)c, (void)put;
     out->type = "application/json";
     if (a->config.status)
@@ -82,7 +82,7 @@ static void get_status(struct daemon_admin *a, struct MHD_Connection *c, bool pu
 }
 
 static void log_level(struct daemon_admin *a, struct MHD_Connection *c, bool put,
-                      struct answer *out) {
+                      struct response *out) {
     const char *text = MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "level");
     enum daemon_log_level level = DAEMON_LOG_INFO;
     if (put && (text == NULL || daemon_log_parse_level(text, &level) != TC_OK)) {
@@ -101,8 +101,8 @@ static const struct resource resources[] = {
     {"/log-level", "GET, PUT", log_level},
 };
 
-static void dispatch(struct daemon_admin *a, struct MHD_Connection *c, const char *url,
-                     const char *method, struct answer *out) {
+static void dispatch_request(struct daemon_admin *a, struct MHD_Connection *c, const char *url,
+                             const char *method, struct response *out) {
     bool put = strcmp(method, "PUT") == 0;
     bool get = strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0;
     for (size_t i = 0; i < sizeof resources / sizeof resources[0]; i++) {
@@ -117,13 +117,13 @@ static void dispatch(struct daemon_admin *a, struct MHD_Connection *c, const cha
         return;
     }
     out->status = MHD_HTTP_NOT_FOUND;
-    tc_buf_append_str(&out->body, "here are:");
+    tc_buf_append_str(&out->body, "not found; available paths:");
     for (size_t i = 0; i < sizeof resources / sizeof resources[0]; i++)
         tc_buf_printf(&out->body, " %s", resources[i].path);
     tc_buf_append_str(&out->body, "\n");
 }
 
-static enum MHD_Result respond(struct MHD_Connection *c, struct answer *out) {
+static enum MHD_Result send_response(struct MHD_Connection *c, struct response *out) {
     struct MHD_Response *r =
         MHD_create_response_from_buffer(out->body.len, out->body.data, MHD_RESPMEM_MUST_COPY);
     tc_buf_deinit(&out->body);
@@ -136,10 +136,11 @@ static enum MHD_Result respond(struct MHD_Connection *c, struct answer *out) {
     return ok;
 }
 
-/* Called with the head, then with each part of a body (skipped, up to a bound), then to answer. */
-static enum MHD_Result handle(void *user, struct MHD_Connection *c, const char *url,
-                              const char *method, const char *version, const char *data,
-                              size_t *data_bytes, void **state) {
+/* libmicrohttpd calls this once for the headers, once for each part of the body (which is
+ * discarded, up to a limit), and once more for the response. */
+static enum MHD_Result handle_request(void *user, struct MHD_Connection *c, const char *url,
+                                      const char *method, const char *version, const char *data,
+                                      size_t *data_bytes, void **state) {
     (void)version, (void)data;
     uintptr_t seen = (uintptr_t)*state;
     if (seen == 0) {
@@ -152,9 +153,9 @@ static enum MHD_Result handle(void *user, struct MHD_Connection *c, const char *
         *state = (void *)seen;
         return seen <= BODY_BYTES_MAX ? MHD_YES : MHD_NO;
     }
-    struct answer out = {.status = MHD_HTTP_OK, .type = "text/plain; charset=utf-8"};
-    dispatch(user, c, url, method, &out);
-    return respond(c, &out);
+    struct response out = {.status = MHD_HTTP_OK, .type = "text/plain; charset=utf-8"};
+    dispatch_request(user, c, url, method, &out);
+    return send_response(c, &out);
 }
 
 tc_err daemon_admin_start(const struct daemon_admin_config *config,
@@ -169,7 +170,7 @@ tc_err daemon_admin_start(const struct daemon_admin_config *config,
     a->config = *config;
     a->config.listen = NULL;
     a->http =
-        MHD_start_daemon(flags, 0, NULL, NULL, handle, a, MHD_OPTION_SOCK_ADDR, &addr,
+        MHD_start_daemon(flags, 0, NULL, NULL, handle_request, a, MHD_OPTION_SOCK_ADDR, &addr,
                          MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS_MAX,
                          MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_SECONDS_MAX, MHD_OPTION_END);
     if (a->http == NULL) {

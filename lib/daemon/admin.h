@@ -1,12 +1,13 @@
-/* Admin endpoint of a daemon: HTTP on its own thread and port, apart from the data plane.
+/* A daemon's admin endpoint: an HTTP server with its own thread and port, separate from the data
+ * plane.
  *
- *   GET /livez      200 "ok" while the process answers
- *   GET /readyz     200 "ready" (and behind "; " what is worth knowing), or 503 and why not
- *   GET /metrics    Prometheus text
- *   GET /status     JSON of the daemon's own choice
+ *   GET /livez       200 "ok" as long as the process responds
+ *   GET /readyz      200 "ready", optionally followed by "; " and a warning, or 503 and the reason
+ *   GET /metrics     metrics in Prometheus text format
+ *   GET /status      daemon-specific JSON
  *   GET /log-level, PUT /log-level?level=debug
  *
- * Callbacks run on the admin thread and may take locks, but must not wait for other machines.
+ * Callbacks run on the admin thread. They may take locks, but must not wait for other machines.
  */
 #ifndef TC_DAEMON_ADMIN_H
 #define TC_DAEMON_ADMIN_H
@@ -19,25 +20,25 @@
 struct daemon_admin;
 
 struct daemon_admin_config {
-    const char *listen; /* HOST:PORT; port 0: any free one */
-    const char *node;   /* NULL: it has no name, nor a zone */
+    const char *listen; /* HOST:PORT; port 0 picks a free port */
+    const char *node;   /* NULL if the process has no node name and zone */
     const char *zone;
     struct daemon_metrics *metrics;
     pthread_mutex_t *metrics_lock; /* held while metrics are exported; may be NULL */
     struct daemon_log *log;
-    /* Whether to send traffic here; if not, append one line of why. If so, a line may say what is
-     * not well all the same. NULL: always. */
+    /* Return true if the daemon is ready for traffic. If not, append a one-line reason. A ready
+     * daemon may append a warning. If this is NULL, the daemon is always ready. */
     bool (*ready)(void *user, struct tc_buf *ret_why);
-    /* Append one JSON object. NULL: "{}". */
+    /* Append one JSON object. If this is NULL, /status returns "{}". */
     void (*status)(void *user, struct tc_buf *ret_json);
     void *user;
 };
 
-/* Errors: TC_EINVAL (address), TC_EUNAVAILABLE (in use). */
+/* Start the server. Errors: TC_EINVAL (bad address), TC_EUNAVAILABLE (address in use). */
 TC_MUST_USE tc_err daemon_admin_start(const struct daemon_admin_config *config,
                                       struct daemon_admin **ret_admin);
 uint16_t daemon_admin_port(const struct daemon_admin *a);
-/* Joins the thread; no callback runs afterwards. NULL is a no-op. */
+/* Stop the server and join its thread. No callback runs afterwards. NULL is a no-op. */
 void daemon_admin_stop(struct daemon_admin *a);
 
 #endif

@@ -11,7 +11,8 @@
 /* Returns UINT64_MAX if the directory sets no limit. */
 typedef uint64_t limit_reader(const char *directory);
 
-/* The positive number in a column of a one-line file. 0: there is none, as for "max" and "-1". */
+/* Return the positive number in a column of a one-line file, or 0 if there is none, as for "max"
+ * and "-1". */
 static uint64_t read_number(const char *directory, const char *name, int column) {
     char path[PATH_MAX + 32], text[64] = "";
     snprintf(path, sizeof path, "%s/%s", directory, name);

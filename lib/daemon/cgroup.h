@@ -9,11 +9,12 @@
 
 #include <stdint.h>
 
-/* UINT64_MAX: there is no limit. */
+/* Return the memory limit, or UINT64_MAX if there is none. */
 uint64_t daemon_cgroup_memory_bytes(const char *root);
-/* The CPU quota, rounded up to whole processors. UINT64_MAX: there is none. */
+/* Return the CPU quota rounded up to whole processors, or UINT64_MAX if there is none. */
 uint64_t daemon_cgroup_cpus(const char *root);
-/* The processors in the affinity mask, which reflects cpusets, limited by the quota. At least 1. */
+/* Return the number of processors in the affinity mask (which reflects cpusets), limited by the CPU
+ * quota. The result is at least 1. */
 uint32_t daemon_cpu_count(void);
 
 #endif

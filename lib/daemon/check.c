@@ -21,16 +21,16 @@ static bool ends_with(const char *text, const char *end) {
     return len >= end_len && strcmp(text + len - end_len, end) == 0;
 }
 
-/* Its last part may be missing: the daemon makes it. The part before may not, or a disk that is not
- * mounted would be taken for an empty one. */
-static bool folder_ok(const char *path, struct tc_buf *why) {
+/* The last path component may be missing, because the daemon creates it. Its parent must exist;
+ * otherwise an unmounted disk would be mistaken for an empty one. */
+static bool directory_ok(const char *path, struct tc_buf *why) {
     struct stat st;
     char parent[4096];
     if (stat(path, &st) == 0) {
         if (S_ISDIR(st.st_mode) && access(path, W_OK | X_OK) == 0)
             return true;
         tc_buf_printf(why, "'%s' is %s", path,
-                      S_ISDIR(st.st_mode) ? "not writable by this user" : "no folder");
+                      S_ISDIR(st.st_mode) ? "not writable by this user" : "not a directory");
         return false;
     }
     snprintf(parent, sizeof parent, "%s", path);
@@ -44,7 +44,7 @@ static bool folder_ok(const char *path, struct tc_buf *why) {
     const char *above = slash ? parent : ".";
     if (stat(above, &st) == 0 && S_ISDIR(st.st_mode) && access(above, W_OK | X_OK) == 0)
         return true;
-    tc_buf_printf(why, "'%s' does not exist, and cannot be made in '%s'", path, above);
+    tc_buf_printf(why, "'%s' does not exist and cannot be created in '%s'", path, above);
     return false;
 }
 
@@ -60,13 +60,14 @@ static bool string_ok(const struct daemon_option *row, const char *value, bool k
                       struct tc_buf *why) {
     if (value[0] == '\0' || (strcmp(row->name, "data") == 0 && !keeps_files))
         return true;
-    if (strcmp(row->unit, "folder") == 0)
-        return folder_ok(value, why);
+    if (strcmp(row->unit, "directory") == 0)
+        return directory_ok(value, why);
     return !ends_with(row->unit, "file") || file_ok(value, why);
 }
 
-/* A name that means nothing cannot be served at. Configurations are also checked on machines that
- * have not the address, or reach not the others. */
+/* A listen address that does not resolve is an error. Other findings are only warnings, because a
+ * configuration may be checked on a machine that lacks the address or cannot reach the other nodes.
+ */
 static bool addrs_ok(const struct daemon_option *row, const struct daemon_addrs *a,
                      struct tc_buf *why, bool *ret_certain) {
     struct sockaddr_storage addr;

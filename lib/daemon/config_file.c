@@ -1,5 +1,5 @@
-/* The file of --config. One file may serve all daemons of a machine: "[storage]" begins lines that
- * only tercet-storage reads. */
+/* Reads the --config file. All daemons of a machine can share one file: lines below "[storage]"
+ * apply only to tercet-storage. */
 #include "daemon/config_line.h"
 #include "daemon/options_private.h"
 
@@ -21,7 +21,7 @@ static const struct {
 struct position {
     const char *path;
     unsigned line_number;
-    const char *section; /* NULL: above the first one */
+    const char *section; /* NULL above the first section */
 };
 
 static bool is_daemon(const char *name) {
@@ -31,7 +31,7 @@ static bool is_daemon(const char *name) {
     return false;
 }
 
-/* daemon NULL: any program. */
+/* Return true if the daemon has this option. A NULL daemon matches any program. */
 static bool has_option(const char *daemon, const char *name) {
     for (size_t i = 0; i < sizeof all_options / sizeof all_options[0]; i++) {
         const char *owner = all_options[i].owner;
@@ -57,7 +57,8 @@ static tc_err begin_section(struct daemon_options *o, struct daemon_config_line 
                             struct position *at) {
     if (line.kind != DAEMON_CONFIG_SECTION || !is_daemon(line.name)) {
         tc_buf_printf(&o->problem,
-                      "%s:%u: '%s' is no section; there are [storage], [router] and so on",
+                      "%s:%u: '%s' is not a valid section; use a daemon's name, such as [storage] "
+                      "or [router]",
                       at->path, at->line_number, line.name);
         return TC_EINVAL;
     }
@@ -66,7 +67,7 @@ static tc_err begin_section(struct daemon_options *o, struct daemon_config_line 
 }
 
 /* The tercet command reads all sections, except for the restricted certificates. */
-static bool applies(const struct daemon_options *o, const char *section, const char *name) {
+static bool section_applies(const struct daemon_options *o, const char *section, const char *name) {
     if (section == NULL || o->daemon != NULL)
         return section == NULL || strcmp(section, o->daemon) == 0;
     return strncmp(name, "tls", 3) != 0 ||
@@ -77,11 +78,13 @@ static tc_err apply_option(struct daemon_options *o, struct daemon_config_line l
                            const struct position *at) {
     struct daemon__found f = daemon__option_find(o, line.name, strlen(line.name));
     if (line.kind != DAEMON_CONFIG_OPTION || (f.row == NULL && !has_option(NULL, line.name))) {
-        tc_buf_printf(&o->problem, "%s:%u: '%s' is no option; lines are `key = value`", at->path,
-                      at->line_number, line.name);
+        tc_buf_printf(&o->problem,
+                      "%s:%u: '%s' is not a known option; each line must be `key = value` with a "
+                      "key that --help lists",
+                      at->path, at->line_number, line.name);
         return TC_EINVAL;
     }
-    bool in_our_section = applies(o, at->section, line.name);
+    bool in_our_section = section_applies(o, at->section, line.name);
     if (f.row != NULL && in_our_section) {
         char where[512];
         snprintf(where, sizeof where, "%s:%u", at->path, at->line_number);
@@ -108,7 +111,7 @@ static tc_err apply_lines(struct daemon_options *o, const char *path, char *text
     return TC_OK;
 }
 
-/* With a zero behind it; nothing to free after an error. */
+/* Read the file and append a NUL byte. After an error there is nothing to free. */
 static tc_err read_text(struct daemon_options *o, const char *path, struct tc_buf *ret_text) {
     FILE *f = fopen(path, "rb");
     if (f == NULL) {
@@ -136,7 +139,7 @@ tc_err daemon__apply_file(struct daemon_options *o, const char *path) {
     if (strlen(text) == file.len - 1) /* UTF-16 is full of zero bytes */
         err = apply_lines(o, path, text + daemon_config_bom_bytes(text));
     else
-        tc_buf_printf(&o->problem, "--config: '%s' is no UTF-8 text: save it as UTF-8", path);
+        tc_buf_printf(&o->problem, "--config: '%s' is not UTF-8 text; save it as UTF-8", path);
     tc_buf_deinit(&file);
     return err;
 }

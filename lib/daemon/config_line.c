@@ -2,14 +2,15 @@
 
 #include <string.h>
 
-/* Bytes of white space that text begins with: blank, tab, or the no-break space of web pages. */
+/* Return the length of the space, tab or no-break space at the start of text, or 0. No-break spaces
+ * come from text copied from web pages. */
 static size_t space_at(const char *text) {
     if (text[0] == ' ' || text[0] == '\t')
         return 1;
     return strncmp(text, "\xc2\xa0", 2) == 0 ? 2 : 0;
 }
 
-static char *trim(char *s) {
+static char *trim_spaces(char *s) {
     size_t end = 0;
     for (size_t len = space_at(s); len > 0; len = space_at(s))
         s += len;
@@ -21,12 +22,13 @@ static char *trim(char *s) {
     return s;
 }
 
-/* What stands in quotes is taken as it is; elsewhere white space and # begin a comment. */
+/* A quoted value is used verbatim. In an unquoted value, a '#' after white space starts a comment.
+ */
 static char *value_of(char *text) {
-    char *value = trim(text), quote = value[0];
+    char *value = trim_spaces(text), quote = value[0];
     char *end = quote == '"' || quote == '\'' ? strchr(value + 1, quote) : NULL;
     if (end) {
-        char *rest = trim(end + 1);
+        char *rest = trim_spaces(end + 1);
         if (rest[0] == '\0' || rest[0] == '#') {
             *end = '\0';
             return value + 1;
@@ -36,7 +38,7 @@ static char *value_of(char *text) {
     for (char *at = value; (at = strchr(at, '#')) != NULL; at++)
         if (at == value || at[-1] == ' ' || at[-1] == '\t') {
             *at = '\0';
-            return trim(value);
+            return trim_spaces(value);
         }
     return value;
 }
@@ -57,12 +59,12 @@ static struct daemon_config_line parse_section(char *line) {
     *end = '\0';
     enum daemon_config_kind kind =
         *value_of(end + 1) == '\0' ? DAEMON_CONFIG_SECTION : DAEMON_CONFIG_BAD_SECTION;
-    return (struct daemon_config_line){kind, trim(line + 1), ""};
+    return (struct daemon_config_line){kind, trim_spaces(line + 1), ""};
 }
 
 struct daemon_config_line daemon_config_line_parse(char *text) {
     text[strcspn(text, "\r\n")] = '\0';
-    char *line = trim(text), *equals = strchr(line, '=');
+    char *line = trim_spaces(text), *equals = strchr(line, '=');
     if (line[0] == '#' || line[0] == '\0')
         return (struct daemon_config_line){DAEMON_CONFIG_BLANK, "", ""};
     if (line[0] == '[')
@@ -70,5 +72,6 @@ struct daemon_config_line daemon_config_line_parse(char *text) {
     if (equals == NULL)
         return (struct daemon_config_line){DAEMON_CONFIG_BAD_OPTION, line, ""};
     *equals = '\0';
-    return (struct daemon_config_line){DAEMON_CONFIG_OPTION, trim(line), value_of(equals + 1)};
+    return (struct daemon_config_line){DAEMON_CONFIG_OPTION, trim_spaces(line),
+                                       value_of(equals + 1)};
 }

@@ -1,10 +1,10 @@
-/* config_line: the syntax of a configuration file, one line at a time.
+/* Parser for one line of a configuration file.
  *
  *   # a comment
  *   [storage]
- *   rpc-listen = 127.0.0.1:7000    # a value may stand in quotes
+ *   rpc-listen = 127.0.0.1:7000    # a value may be quoted
  *
- * Lines end with LF, CRLF or CR. All functions work in place on zero-terminated text.
+ * Lines end with LF, CRLF or CR. All functions work in place on NUL-terminated text.
  */
 #ifndef TC_DAEMON_CONFIG_LINE_H
 #define TC_DAEMON_CONFIG_LINE_H
@@ -12,7 +12,7 @@
 #include <stddef.h>
 
 enum daemon_config_kind {
-    DAEMON_CONFIG_BLANK, /* or a comment */
+    DAEMON_CONFIG_BLANK, /* an empty line or a comment */
     DAEMON_CONFIG_SECTION,
     DAEMON_CONFIG_OPTION,
     DAEMON_CONFIG_BAD_SECTION,
@@ -21,8 +21,8 @@ enum daemon_config_kind {
 
 struct daemon_config_line {
     enum daemon_config_kind kind;
-    const char *name;  /* of the section or option; never NULL */
-    const char *value; /* of the option, without quotes; never NULL */
+    const char *name;  /* section or option name; never NULL */
+    const char *value; /* option value without quotes; never NULL */
 };
 
 /* The length of the byte-order mark at the start of text, or 0. */

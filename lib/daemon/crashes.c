@@ -11,7 +11,8 @@ enum {
     RECENT_S = 1800,
 };
 
-/* Seconds since the machine's start, as is the life of the directory. The oldest comes first. */
+/* Start times in seconds since boot, oldest first. The runtime directory does not survive a reboot.
+ */
 static long starts[KEPT_MAX + 1];
 static size_t crash_count;
 
@@ -30,7 +31,7 @@ static FILE *open_file(const char *mode) {
     return len > 0 && (size_t)len < sizeof path ? fopen(path, mode) : NULL;
 }
 
-static void save(size_t count) {
+static void save_start_times(size_t count) {
     FILE *f = open_file("we");
     for (size_t i = 0; f && i < count; i++)
         fprintf(f, "%ld\n", starts[i]);
@@ -50,11 +51,11 @@ void daemon_crashes_begin(void) {
     }
     (void)fclose(f);
     starts[crash_count] = now_s();
-    save(crash_count + 1);
+    save_start_times(crash_count + 1);
 }
 
 void daemon_crashes_end(void) {
-    save(crash_count);
+    save_start_times(crash_count);
 }
 
 unsigned daemon_crashes_recent(void) {

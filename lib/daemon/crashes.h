@@ -9,7 +9,7 @@
 
 void daemon_crashes_begin(void);
 void daemon_crashes_end(void);
-/* The earlier processes that started within the last 30 minutes and crashed. Any thread. */
+/* Return how many earlier processes started within the last 30 minutes and crashed. Thread-safe. */
 unsigned daemon_crashes_recent(void);
 
 #endif

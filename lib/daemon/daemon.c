@@ -38,27 +38,27 @@ static void print_out(struct tc_buf *text) {
     tc_buf_deinit(text);
 }
 
-static void help(const struct daemon *d) {
+static void print_help(const struct daemon *d) {
     struct tc_buf text = {0};
     tc_buf_printf(&text, "tercet-%s: %s\n\nusage: tercet-%s [options]\n", d->spec.name,
                   d->spec.summary, d->spec.name);
     if (d->spec.example)
         tc_buf_printf(&text, "   e.g. tercet-%s %s\n", d->spec.name, d->spec.example);
-    tc_buf_append_str(&text, "\nEach option may stand on the command line (--rpc-listen ADDR), in "
-                             "the environment\n(TERCET_RPC_LISTEN=ADDR) or in the file of --config "
-                             "(rpc-listen = ADDR); the first found wins.\n\n");
+    tc_buf_append_str(&text,
+                      "\nAn option can be set on the command line (--rpc-listen ADDR), in the\n"
+                      "environment (TERCET_RPC_LISTEN=ADDR) or in the --config file\n"
+                      "(rpc-listen = ADDR), in that order of precedence.\n\n");
     daemon_options_help(&d->options, &text);
     tc_buf_append_str(
-        &text,
-        "Instead of running:\n"
-        "  --check-config    check all options, and the addresses, folders and files that they "
-        "name;\n"
-        "                    say what is wrong, exit 0 or 2\n"
-        "  --list-options    the table above, tab separated\n"
-        "  --list-metrics    every metric with unit, labels and meaning\n"
-        "  --version, --help\n"
-        "\nSignals: SIGTERM, SIGINT drain and stop; SIGHUP reads the options and the files "
-        "that they name\nanew; the log says what changed, and what waits for a restart.\n");
+        &text, "Flags that print a result and exit:\n"
+               "  --check-config    validate the options and the addresses, directories and\n"
+               "                    files that they name; exit with 0 if valid, 2 if not\n"
+               "  --list-options    list the options as a tab-separated table\n"
+               "  --list-metrics    list the metrics with their units, labels and descriptions\n"
+               "  --version, --help\n"
+               "\nSignals: SIGTERM and SIGINT drain and stop the daemon. SIGHUP reloads the\n"
+               "options and the files that they name; the log shows what changed and what\n"
+               "needs a restart.\n");
     print_out(&text);
 }
 
@@ -77,8 +77,8 @@ static void list_metrics(const struct daemon *d) {
     daemon_metrics_free(m);
 }
 
-/* What needs no valid options. */
-static bool serve_verb(const struct daemon *d, const char *verb) {
+/* Run a verb that does not need valid options. Returns false for --check-config. */
+static bool run_verb(const struct daemon *d, const char *verb) {
     struct tc_buf text = {0};
     if (strcmp(verb, "--check-config") == 0)
         return false;
@@ -90,7 +90,7 @@ static bool serve_verb(const struct daemon *d, const char *verb) {
     } else if (strcmp(verb, "--list-metrics") == 0)
         list_metrics(d);
     else
-        help(d);
+        print_help(d);
     return true;
 }
 
@@ -112,13 +112,13 @@ static tc_err check_common(struct daemon *d) {
     }
     int given = (tls->tls_cert[0] != 0) + (tls->tls_key[0] != 0) + (tls->tls_ca[0] != 0);
     if (given != 0 && given != 3) {
-        tc_buf_append_str(problem, "--tls-cert, --tls-key and --tls-ca: give all three or none");
+        tc_buf_append_str(problem, "--tls-cert, --tls-key and --tls-ca: set all three or none");
         return TC_EINVAL;
     }
     return TC_OK;
 }
 
-static tc_err parse(struct daemon *d, int argc, char **argv) {
+static tc_err parse_options(struct daemon *d, int argc, char **argv) {
     extern char **environ;
     TC_TRY(daemon_options_parse(&d->options, argc, argv, environ, verbs));
     TC_TRY(check_common(d));
@@ -129,7 +129,7 @@ static tc_err parse(struct daemon *d, int argc, char **argv) {
     return d->spec.check ? d->spec.check(d->spec.user, &d->options.problem) : TC_OK;
 }
 
-/* Blocked before any thread exists, so that only daemon_wait sees them. */
+/* The signals are blocked before any thread exists, so that only daemon_wait receives them. */
 static void block_signals(sigset_t *ret_set) {
     sigemptyset(ret_set);
     sigaddset(ret_set, SIGTERM);
@@ -156,7 +156,7 @@ static void set_up_parts(struct daemon *d) {
     sigset_t set;
     enum daemon_log_level level = DAEMON_LOG_INFO;
     block_signals(&set);
-    TC_IGNORE(daemon_log_parse_level(d->common.log_level, &level)); /* was checked */
+    TC_IGNORE(daemon_log_parse_level(d->common.log_level, &level)); /* validated earlier */
     d->log = daemon_log_new(2, wants_json(d), level);
     d->metrics = daemon_metrics_new();
     add_metrics(d, d->metrics);
@@ -165,13 +165,13 @@ static void set_up_parts(struct daemon *d) {
     TC_ASSERT(d->wake_fd >= 0);
 }
 
-/* --check-config: what a start would find out about this machine is found out now. */
+/* For --check-config: find the problems with this machine that would make a start fail. */
 static tc_err check_machine(struct daemon *d) {
     struct tc_buf warning = {0};
     tc_err err =
         daemon_check_machine(&d->options, d->spec.keeps_files, &d->options.problem, &warning);
     if (warning.len)
-        fprintf(stderr, "tercet-%s: may be right later, or on another machine: %.*s\n",
+        fprintf(stderr, "tercet-%s: warning (may work later or on another machine): %.*s\n",
                 d->spec.name, TC_SLICE_ARGS(tc_buf_slice(&warning)));
     tc_buf_deinit(&warning);
     return err;
@@ -186,11 +186,11 @@ bool daemon_setup(struct daemon *d, const struct daemon_spec *spec, int argc, ch
     daemon_options_add(&d->options, daemon_tls_options_table(), &d->tls);
     const char *verb = find_verb(argc, argv);
     *ret_code = 0;
-    if (verb && serve_verb(d, verb)) {
+    if (verb && run_verb(d, verb)) {
         daemon_options_deinit(&d->options);
         return false;
     }
-    tc_err err = parse(d, argc, argv);
+    tc_err err = parse_options(d, argc, argv);
     if (err == TC_OK && verb)
         err = check_machine(d);
     if (err != TC_OK) {
@@ -237,15 +237,15 @@ static void report_status(void *user, struct tc_buf *ret_json) {
         d->spec.status(d->spec.user, ret_json);
 }
 
-/* Convenient at first, and forgotten when others come to the network. */
-static void report_open(const struct daemon *d) {
+/* Running without TLS is convenient at first and easy to forget once the network is shared. */
+static void warn_if_unprotected(const struct daemon *d) {
     const char *address = d->common.rpc_listen.items[0];
     if (d->tls.tls_cert[0] || daemon_listen_is_local(address))
         return;
     DAEMON_WARN(d->log,
-                "whoever reaches this address may read, change and delete all data, for daemons "
-                "speak without TLS: address=%s do=\"set --tls-cert, --tls-key and --tls-ca, which "
-                "`tercet init` makes, or listen on 127.0.0.1\"",
+                "TLS is off, so anyone who can reach this address can read, change and delete all "
+                "data: address=%s do=\"set --tls-cert, --tls-key and --tls-ca, which `tercet init` "
+                "creates, or listen on 127.0.0.1\"",
                 address);
 }
 
@@ -261,7 +261,7 @@ tc_err daemon_serve(struct daemon *d) {
                                     .user = d};
     tc_err err = daemon_admin_start(&c, &d->admin);
     if (err != TC_OK) {
-        DAEMON_ERROR(d->log, "cannot serve the admin endpoint: address=%s err=%s", c.listen,
+        DAEMON_ERROR(d->log, "cannot start the admin endpoint: address=%s err=%s", c.listen,
                      tc_err_name(err));
         return err;
     }
@@ -269,12 +269,12 @@ tc_err daemon_serve(struct daemon *d) {
                 "started: daemon=%s node=%s zone=%s cluster=%s admin_port=%u version=\"%s\"",
                 d->spec.name, d->node, d->common.zone, d->common.cluster,
                 daemon_admin_port(d->admin), daemon_version());
-    report_open(d);
+    warn_if_unprotected(d);
     daemon_notify("READY=1");
     return TC_OK;
 }
 
-static void reload(struct daemon *d) {
+static void reload_options(struct daemon *d) {
     extern char **environ;
     struct daemon_reload r = {0};
     const char *old_level = d->common.log_level;
@@ -284,22 +284,24 @@ static void reload(struct daemon *d) {
         live[i + 1] = d->spec.live[i];
     }
     if (daemon_options_reload(&d->options, d->argc, d->argv, environ, verbs, live, &r) != TC_OK) {
-        DAEMON_ERROR(d->log, "nothing is reloaded, an option is wrong: why=\"%.*s\"",
-                     TC_SLICE_ARGS(tc_buf_slice(&r.problem)));
+        DAEMON_ERROR(
+            d->log,
+            "reload failed because an option is invalid, keeping the current options: why=\"%.*s\"",
+            TC_SLICE_ARGS(tc_buf_slice(&r.problem)));
         daemon_reload_deinit(&r);
         return;
     }
     enum daemon_log_level level;
     if (daemon_log_parse_level(d->common.log_level, &level) != TC_OK)
-        DAEMON_ERROR(d->log, "no such log level, the old one stays: log_level=\"%s\"",
+        DAEMON_ERROR(d->log, "unknown log level, keeping the current one: log_level=\"%s\"",
                      d->common.log_level);
-    else if (d->common.log_level != old_level) /* else PUT /log-level may have set it */
+    else if (d->common.log_level != old_level) /* otherwise keep a level set by PUT /log-level */
         daemon_log_set_level(d->log, level);
     if (r.changed.len == 0)
         tc_buf_append_str(&r.changed, "none");
-    DAEMON_INFO(d->log, "options read anew: changed=%.*s", TC_SLICE_ARGS(tc_buf_slice(&r.changed)));
+    DAEMON_INFO(d->log, "options reloaded: changed=%.*s", TC_SLICE_ARGS(tc_buf_slice(&r.changed)));
     if (r.waiting.len)
-        DAEMON_WARN(d->log, "changed options wait for a restart: options=%.*s",
+        DAEMON_WARN(d->log, "changed options need a restart to take effect: options=%.*s",
                     TC_SLICE_ARGS(tc_buf_slice(&r.waiting)));
     daemon_reload_deinit(&r);
     report_ignored_options(d);
@@ -310,30 +312,31 @@ static void reload(struct daemon *d) {
 void daemon_compare_options(struct daemon *d, struct daemon_reload *ret_changes) {
     extern char **environ;
     TC_IGNORE(daemon_options_reload(&d->options, d->argc, d->argv, environ, verbs, /* live= */ NULL,
-                                    ret_changes)); /* then ret_changes->problem says why */
+                                    /* On failure, ret_changes->problem has the reason. */
+                                    ret_changes));
 }
 
-/* True: stop. */
-static bool take_signal(struct daemon *d, int fd) {
+/* Returns true if the daemon should stop. */
+static bool handle_signal(struct daemon *d, int fd) {
     struct signalfd_siginfo info;
     if (read(fd, &info, sizeof info) != sizeof info)
         return false;
     if (info.ssi_signo != SIGHUP) {
         DAEMON_INFO(d->log, "stopping: signal=%u", info.ssi_signo);
-        d->ordered = true;
+        d->stop_signaled = true;
         return true;
     }
-    reload(d);
+    reload_options(d);
     return false;
 }
 
-/* When the periodic work of daemon_wait is due next, in milliseconds of the monotonic clock. */
+/* When each periodic task of daemon_wait is next due, in milliseconds of the monotonic clock. */
 struct timers {
     uint64_t history_ms;
     uint64_t turns_ms;
 };
 
-/* Returns the time until the next work is due. */
+/* Returns the milliseconds until the next task is due. */
 static int run_timers(struct daemon *d, struct timers *t) {
     uint64_t now_ms = daemon_now_ns() / 1000000;
     if (now_ms >= t->history_ms) {
@@ -360,7 +363,7 @@ void daemon_wait(struct daemon *d) {
     while (!__atomic_load_n(&d->stop_requested, __ATOMIC_ACQUIRE)) {
         if (poll(polls, 2, run_timers(d, &timers)) < 0 && errno != EINTR)
             break;
-        if (polls[0].revents != 0 && take_signal(d, fd))
+        if (polls[0].revents != 0 && handle_signal(d, fd))
             break;
         if (eventfd_read(d->wake_fd, &wakes) == 0 && d->on_wake)
             d->on_wake(d->on_wake_user);
@@ -369,7 +372,7 @@ void daemon_wait(struct daemon *d) {
 }
 
 void daemon_wake(struct daemon *d) {
-    (void)eventfd_write(d->wake_fd, 1); /* fails only if the counter is full, which wakes too */
+    (void)eventfd_write(d->wake_fd, 1); /* fails only if the counter is full, which also wakes */
 }
 
 void daemon_request_stop(struct daemon *d) {
@@ -387,12 +390,12 @@ void daemon_serve_end(struct daemon *d) {
     d->admin = NULL;
 }
 
-static void tell_end(struct daemon *d) {
+static void log_exit_reason(struct daemon *d) {
     char why[DAEMON_LOG_ERROR_BYTES_MAX], text[DAEMON_LOG_ERROR_BYTES_MAX + 16];
     daemon_log_last_error(d->log, why);
     snprintf(text, sizeof text, "ended: %s",
-             why[0] ? why : "no signal ordered it, no error was told");
-    if (d->ordered)
+             why[0] ? why : "no signal was received and no error was logged");
+    if (d->stop_signaled)
         DAEMON_INFO(d->log, "stopped");
     else
         daemon_log_text(d->log, DAEMON_LOG_ERROR, "ended", text);
@@ -400,7 +403,7 @@ static void tell_end(struct daemon *d) {
 
 int daemon_teardown(struct daemon *d) {
     daemon_serve_end(d);
-    tell_end(d);
+    log_exit_reason(d);
     daemon_crashes_end();
     daemon_history_deinit(&d->history);
     daemon_metrics_free(d->metrics);

@@ -37,7 +37,7 @@ static tc_err add_family(const struct addrinfo *list, int family, struct daemon_
     return TC_OK;
 }
 
-static tc_err fail(tc_err err, const char *why, struct tc_buf *ret_why) {
+static tc_err fail_with_reason(tc_err err, const char *why, struct tc_buf *ret_why) {
     if (ret_why)
         tc_buf_append_str(ret_why, why);
     return err;
@@ -51,19 +51,19 @@ tc_err daemon_discovery_resolve(const char *name, struct daemon_discovered *ret_
     struct daemon_discovered found = {0};
     char host[256];
     if (colon == NULL || (size_t)(colon - name) >= sizeof host)
-        return fail(TC_ENOTFOUND, "it is not NAME:PORT", ret_why);
+        return fail_with_reason(TC_ENOTFOUND, "it is not NAME:PORT", ret_why);
     snprintf(host, sizeof host, "%.*s", (int)(colon - name), name);
     int rc = getaddrinfo(host, colon + 1, &hints, &list);
     if (rc != 0)
-        return fail(TC_ENOTFOUND, gai_strerror(rc), ret_why);
+        return fail_with_reason(TC_ENOTFOUND, gai_strerror(rc), ret_why);
     tc_err err = add_family(list, AF_INET, &found);
     if (found.count == 0)
         err = add_family(list, AF_INET6, &found);
     freeaddrinfo(list);
     if (err != TC_OK)
-        return fail(err, "it has too many addresses", ret_why);
+        return fail_with_reason(err, "it has too many addresses", ret_why);
     if (found.count == 0)
-        return fail(TC_ENOTFOUND, "it has no IP address", ret_why);
+        return fail_with_reason(TC_ENOTFOUND, "it has no IP address", ret_why);
     qsort(found.addresses, found.count, sizeof found.addresses[0], compare_addresses);
     *ret_found = found;
     return TC_OK;

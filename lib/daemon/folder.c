@@ -5,19 +5,19 @@
 #include <time.h>
 
 enum {
-    LOOK_AGAIN_MS = 50,
+    RETRY_MS = 50,
 };
 
-static tc_err make(const char *folder) {
+static tc_err create_directory(const char *folder) {
     struct posix_fs fs;
     posix_fs_init(&fs);
     tc_err err = tc_fs_mkdir(&fs.fs, folder);
     return err == TC_EEXISTS ? TC_OK : err;
 }
 
-static tc_err lock(const char *folder, long *ret_pid) {
+static tc_err lock_directory(const char *folder, long *ret_pid) {
     uint64_t until_ns = posix_mono_ns() + (uint64_t)DAEMON_FOLDER_WAIT_MS * 1000000u;
-    struct timespec pause = {.tv_nsec = LOOK_AGAIN_MS * 1000000L};
+    struct timespec pause = {.tv_nsec = RETRY_MS * 1000000L};
     tc_err err;
     while ((err = posix_lock(folder, ret_pid)) == TC_EBUSY && posix_mono_ns() < until_ns)
         nanosleep(&pause, NULL);
@@ -26,20 +26,22 @@ static tc_err lock(const char *folder, long *ret_pid) {
 
 tc_err daemon_folder_own(struct daemon_log *log, const char *folder) {
     long pid = 0;
-    tc_err err = make(folder);
+    tc_err err = create_directory(folder);
     if (err == TC_OK)
-        err = lock(folder, &pid);
+        err = lock_directory(folder, &pid);
     if (err == TC_EUNSUPPORTED) {
         DAEMON_WARN(log,
-                    "this file system knows no locks, see to it that no other process uses the "
-                    "folder: folder=\"%s\"",
+                    "the file system does not support locks, so make sure that no other process "
+                    "uses the directory: folder=\"%s\"",
                     folder);
         return TC_OK;
     }
     if (err == TC_EBUSY)
-        DAEMON_ERROR(log, "another process uses this folder: folder=\"%s\" pid=%ld help=\"%s\"",
-                     folder, pid, "stop it, or name a folder of this node's own");
+        DAEMON_ERROR(log,
+                     "another process is using this directory: folder=\"%s\" pid=%ld help=\"%s\"",
+                     folder, pid, "stop that process, or give this node its own directory");
     else if (err != TC_OK)
-        DAEMON_ERROR(log, "cannot use the folder: folder=\"%s\" err=%s", folder, tc_err_name(err));
+        DAEMON_ERROR(log, "cannot use the directory: folder=\"%s\" err=%s", folder,
+                     tc_err_name(err));
     return err;
 }

@@ -13,7 +13,7 @@
 enum {
     DAEMON_HISTORY_TICK_MS = 10000,
     DAEMON_HISTORY_RECENT_COUNT = 2,
-    DAEMON_HISTORY_HOUR_TICKS = 60, /* between two snapshots of the last hour */
+    DAEMON_HISTORY_HOUR_TICKS = 60, /* ticks between two snapshots in `hour` */
     DAEMON_HISTORY_HOUR_COUNT = 7,
 };
 
@@ -21,7 +21,7 @@ struct daemon_history {
     struct tc_buf recent[DAEMON_HISTORY_RECENT_COUNT];
     struct tc_buf hour[DAEMON_HISTORY_HOUR_COUNT];
     uint64_t tick_count;
-    uint64_t hour_count; /* snapshots that were stored in hour */
+    uint64_t hour_count; /* number of snapshots stored in `hour` so far */
 };
 
 /* Call every DAEMON_HISTORY_TICK_MS. */

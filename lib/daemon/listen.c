@@ -14,8 +14,8 @@ static tc_err bad_address(struct tc_buf *ret_why, const char *address, const cha
     return TC_EINVAL;
 }
 
-/* HOST without the brackets of an IPv6 address. */
-static bool split(const char *address, char host[256], const char **ret_port) {
+/* Split HOST:PORT, and remove the brackets of an IPv6 address. */
+static bool split_host_port(const char *address, char host[256], const char **ret_port) {
     const char *colon = strrchr(address, ':');
     size_t len = colon ? (size_t)(colon - address) : 0;
     bool bracketed = len > 2 && address[0] == '[' && address[len - 1] == ']';
@@ -34,12 +34,12 @@ tc_err daemon_listen_resolve(const char *address, struct sockaddr_storage *ret_a
     const struct addrinfo hints = {.ai_family = AF_UNSPEC,
                                    .ai_socktype = SOCK_STREAM,
                                    .ai_flags = AI_PASSIVE | AI_NUMERICSERV};
-    if (!split(address, host, &port))
+    if (!split_host_port(address, host, &port))
         return bad_address(ret_why, address, "must be HOST:PORT");
     int rc = getaddrinfo(host, port, &hints, &found);
     if (rc != 0 || found == NULL)
         return bad_address(ret_why, address, gai_strerror(rc));
-    /* A name of both families means IPv4, which every client has. */
+    /* If the name has both address families, use IPv4, which every client supports. */
     const struct addrinfo *use = found;
     for (const struct addrinfo *a = found; a; a = a->ai_next)
         if (a->ai_family == AF_INET) {
@@ -61,7 +61,7 @@ tc_err daemon_listen_numeric(const char *address, char ret_host[64], uint16_t *r
     TC_TRY(daemon_listen_resolve(address, &addr, &len, ret_why));
     if (getnameinfo((const struct sockaddr *)&addr, len, ret_host, 64, port, sizeof port,
                     NI_NUMERICHOST | NI_NUMERICSERV) != 0)
-        return bad_address(ret_why, address, "is no address of a kind that is served");
+        return bad_address(ret_why, address, "unsupported address family");
     *ret_port = (uint16_t)strtoul(port, NULL, 10);
     return TC_OK;
 }
@@ -80,7 +80,7 @@ tc_err daemon_listen_check(const char *address, struct tc_buf *ret_why) {
     struct sockaddr_storage addr;
     socklen_t len = 0;
     TC_TRY(daemon_listen_resolve(address, &addr, &len, ret_why));
-    if (addr.ss_family == AF_INET6) /* any free port: a daemon may run there already */
+    if (addr.ss_family == AF_INET6) /* use any free port, as a daemon may be running */
         ((struct sockaddr_in6 *)&addr)->sin6_port = 0;
     else
         ((struct sockaddr_in *)&addr)->sin_port = 0;

@@ -12,10 +12,10 @@
 #include <unistd.h>
 
 enum {
-    SITES_MAX = 256, /* call sites watched for repetition; further ones share slots */
+    SITES_MAX = 256, /* call sites tracked for rate limiting; further ones share slots */
 };
 
-/* A call site is known by its format's address. */
+/* A call site is identified by the address of its format string. */
 struct site {
     const char *fmt;
     uint64_t window_ns;
@@ -87,7 +87,7 @@ static uint64_t now_ns(clockid_t clock) {
     return (uint64_t)ts.tv_sec * 1000000000U + (uint64_t)ts.tv_nsec;
 }
 
-static void put(struct line *l, const char *text, size_t len) {
+static void put_bytes(struct line *l, const char *text, size_t len) {
     size_t room = sizeof l->text - 2 - l->len; /* the newline always fits */
     len = len < room ? len : room;
     memcpy(l->text + l->len, text, len);
@@ -95,34 +95,35 @@ static void put(struct line *l, const char *text, size_t len) {
 }
 
 static void put_str(struct line *l, const char *text) {
-    put(l, text, strlen(text));
+    put_bytes(l, text, strlen(text));
 }
 
-__attribute__((format(printf, 2, 3))) static void putf(struct line *l, const char *fmt, ...) {
+__attribute__((format(printf, 2, 3))) static void put_formatted(struct line *l, const char *fmt,
+                                                                ...) {
     char text[128];
     va_list args;
     va_start(args, fmt);
     int len = vsnprintf(text, sizeof text, fmt, args);
     va_end(args);
-    put(l, text, (size_t)len < sizeof text ? (size_t)len : sizeof text - 1);
+    put_bytes(l, text, (size_t)len < sizeof text ? (size_t)len : sizeof text - 1);
 }
 
-/* Quoted, as a JSON string; good for logfmt, too. */
+/* Append text as a JSON string, which is also valid in logfmt. */
 static void put_quoted(struct line *l, const char *text, size_t len) {
     put_str(l, "\"");
     for (size_t i = 0; i < len; i++) {
         unsigned char c = (unsigned char)text[i];
         if (c == '"' || c == '\\')
-            putf(l, "\\%c", c);
+            put_formatted(l, "\\%c", c);
         else if (c < ' ' || c == 0x7f)
-            putf(l, "\\u%04x", c);
+            put_formatted(l, "\\u%04x", c);
         else
-            put(l, &text[i], 1);
+            put_bytes(l, &text[i], 1);
     }
     put_str(l, "\"");
 }
 
-/* key=value or key="value with spaces": the length of the pair's value at *at, quotes stripped. */
+/* Advance *at past a value, which may be quoted, and return its length without the quotes. */
 static size_t take_value(const char **at) {
     if (**at != '"') {
         size_t len = strcspn(*at, " ");
@@ -146,29 +147,29 @@ static void put_pair(struct line *l, bool json, const char *key, size_t key_len,
     if (json)
         put_quoted(l, key, key_len);
     else
-        put(l, key, key_len);
+        put_bytes(l, key, key_len);
     put_str(l, json ? ":" : "=");
     if (json || quoted || memchr(value, '\n', len))
         put_quoted(l, value, len);
     else
-        put(l, value, len);
+        put_bytes(l, value, len);
 }
 
-/* The length of the key that a pair begins with; 0: no pair stands here. */
+/* Return the length of the key if a key=value pair starts here, or 0. */
 static size_t key_at(const char *at) {
     size_t len = strspn(at, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.");
     return at[len] == '=' ? len : 0;
 }
 
-/* Words that belong to no pair stand behind the pairs as text="...": nothing is lost. */
+/* Words outside any pair are appended after the pairs as text="...", so that nothing is lost. */
 static void put_pairs(struct line *l, const char *pairs, bool json) {
     struct line words = {.len = 0};
     for (const char *at = pairs + strspn(pairs, " "); *at; at += strspn(at, " ")) {
         size_t key_len = key_at(at);
         if (key_len == 0) {
             size_t len = strcspn(at, " ");
-            put(&words, " ", words.len > 0);
-            put(&words, at, len);
+            put_bytes(&words, " ", words.len > 0);
+            put_bytes(&words, at, len);
             at += len;
             continue;
         }
@@ -190,15 +191,17 @@ static void put_head(struct line *l, bool json, enum daemon_log_level level) {
     char date[32];
     gmtime_r(&seconds, &tm);
     strftime(date, sizeof date, "%Y-%m-%dT%H:%M:%S", &tm);
-    putf(l,
-         json ? "{\"ts\":\"%s.%03uZ\",\"mono\":%" PRIu64 ".%06u,\"level\":\"%s\""
-              : "ts=%s.%03uZ mono=%" PRIu64 ".%06u level=%s",
-         date, (unsigned)(wall_ns / 1000000 % 1000), mono_ns / 1000000000U,
-         (unsigned)(mono_ns / 1000 % 1000000), level_names[level]);
+    put_formatted(l,
+                  json ? "{\"ts\":\"%s.%03uZ\",\"mono\":%" PRIu64 ".%06u,\"level\":\"%s\""
+                       : "ts=%s.%03uZ mono=%" PRIu64 ".%06u level=%s",
+                  date, (unsigned)(wall_ns / 1000000 % 1000), mono_ns / 1000000000U,
+                  (unsigned)(mono_ns / 1000 % 1000000), level_names[level]);
 }
 
-/* Whether the site may speak now; *ret_suppressed lines were left out before this one. */
-static bool may_speak(struct daemon_log *log, const char *fmt, uint32_t *ret_suppressed) {
+/* Return true if the call site is within its rate limit. *ret_suppressed is the number of lines
+ * dropped before this one. */
+static bool is_within_rate_limit(struct daemon_log *log, const char *fmt,
+                                 uint32_t *ret_suppressed) {
     uint64_t now = now_ns(CLOCK_MONOTONIC);
     struct site *s = &log->sites[((uintptr_t)fmt >> 3) % SITES_MAX];
     pthread_mutex_lock(&log->lock);
@@ -206,17 +209,17 @@ static bool may_speak(struct daemon_log *log, const char *fmt, uint32_t *ret_sup
         *ret_suppressed = s->fmt == fmt ? s->suppressed : 0;
         *s = (struct site){.fmt = fmt, .window_ns = now};
     }
-    bool speak = s->count < DAEMON_LOG_BURST;
-    if (speak)
+    bool allowed = s->count < DAEMON_LOG_BURST;
+    if (allowed)
         s->count++;
     else
         s->suppressed++;
     pthread_mutex_unlock(&log->lock);
-    return speak;
+    return allowed;
 }
 
-static void remember(struct daemon_log *log, const char *message, size_t message_len,
-                     const char *pairs) {
+static void save_last_error(struct daemon_log *log, const char *message, size_t message_len,
+                            const char *pairs) {
     pthread_mutex_lock(&log->lock);
     snprintf(log->last_error, sizeof log->last_error, "%.*s%s%s", (int)message_len, message,
              pairs[0] ? ": " : "", pairs);
@@ -233,18 +236,18 @@ static void write_line(struct daemon_log *log, enum daemon_log_level level, cons
                        size_t message_len, const char *pairs, uint32_t suppressed) {
     struct line l = {.len = 0};
     if (level == DAEMON_LOG_ERROR)
-        remember(log, message, message_len, pairs);
+        save_last_error(log, message, message_len, pairs);
     put_head(&l, log->json, level);
     put_str(&l, log->json ? ",\"msg\":" : " msg=");
     put_quoted(&l, message, message_len);
     put_pairs(&l, pairs, log->json);
     if (suppressed)
-        putf(&l, log->json ? ",\"suppressed\":%u" : " suppressed=%u", suppressed);
+        put_formatted(&l, log->json ? ",\"suppressed\":%u" : " suppressed=%u", suppressed);
     if (log->json && l.len < sizeof l.text - 2)
         put_str(&l, "}");
     l.text[l.len++] = '\n';
     ssize_t written = write(log->fd, l.text, l.len);
-    (void)written; /* there is no other place to tell */
+    (void)written; /* there is nowhere to report a failure */
 }
 
 void daemon_log_write(struct daemon_log *log, enum daemon_log_level level, const char *fmt, ...) {
@@ -254,7 +257,7 @@ void daemon_log_write(struct daemon_log *log, enum daemon_log_level level, const
         __atomic_fetch_add(&log->errors, 1, __ATOMIC_RELAXED);
     uint32_t suppressed = 0;
     if (level > daemon_log_level(log) ||
-        (level != DAEMON_LOG_DEBUG && !may_speak(log, fmt, &suppressed)))
+        (level != DAEMON_LOG_DEBUG && !is_within_rate_limit(log, fmt, &suppressed)))
         return;
     const char *colon = strstr(fmt, ": ");
     size_t message_len = colon ? (size_t)(colon - fmt) : strlen(fmt);
@@ -267,14 +270,14 @@ void daemon_log_write(struct daemon_log *log, enum daemon_log_level level, const
     write_line(log, level, fmt, message_len, colon ? text + message_len + 2 : "", suppressed);
 }
 
-/* A text that was made elsewhere has no call site: what it says without its numbers stands for one.
+/* A preformatted text has no call site, so a hash of the text without its digits is used instead.
  */
 static const char *site_of(const char *text, size_t len) {
     uintptr_t hash = 14695981039346656037u;
     for (size_t i = 0; i < len; i++)
         if (text[i] < '0' || text[i] > '9')
             hash = (hash ^ (unsigned char)text[i]) * 1099511628211u;
-    return (const char *)hash; /* compared, never read */
+    return (const char *)hash; /* only compared, never dereferenced */
 }
 
 static size_t words_before_pairs(const char *text) {
@@ -298,7 +301,7 @@ void daemon_log_text(struct daemon_log *log, enum daemon_log_level level, const 
     size_t len = words_before_pairs(text);
     uint32_t suppressed = 0;
     if (level > daemon_log_level(log) ||
-        !may_speak(log, len ? site_of(text, len) : what, &suppressed))
+        !is_within_rate_limit(log, len ? site_of(text, len) : what, &suppressed))
         return;
     const char *pairs = text + len + strspn(text + len, ": ");
     write_line(log, level, len ? text : what, len ? len : strlen(what), pairs, suppressed);

@@ -9,7 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Two arrays: posters fill one while the reader walks the other. */
+/* There are two arrays: producers fill one while the consumer reads the other. */
 struct daemon_mailbox {
     pthread_mutex_t lock;
     pthread_cond_t wake;
@@ -17,8 +17,8 @@ struct daemon_mailbox {
     size_t count;
     size_t count_max, reserve_max;
     bool closed;
-    uint32_t waking; /* posters that are between their unlock and the end of their wake; atomic */
-    int fd;          /* -1: condition variable, or the function */
+    uint32_t waking; /* atomic; producers that have unlocked but not finished waking */
+    int fd;          /* -1 if the condition variable or wake_fn is used */
     void (*wake_fn)(void *user);
     void *wake_user;
 };
@@ -64,7 +64,7 @@ void daemon_mailbox_free(struct daemon_mailbox *b) {
     free(b);
 }
 
-static void wake(struct daemon_mailbox *b) {
+static void wake_consumer(struct daemon_mailbox *b) {
     if (b->wake_fn) {
         b->wake_fn(b->wake_user);
         return;
@@ -78,40 +78,40 @@ static void wake(struct daemon_mailbox *b) {
     TC_ASSERT(n == sizeof one);
 }
 
-/* Wakes after the unlock: a reader woken inside the lock runs into it and sleeps again, two
- * switches more for every message. Once the entry is seen the owner may free the box, so it is
- * counted who still has to wake. */
-static void unlock(struct daemon_mailbox *b, bool and_wake) {
+/* Wake the consumer after unlocking. If it were woken under the lock, it would block on the lock,
+ * at the cost of two more context switches per message. The owner may free the mailbox as soon as
+ * it sees the entry, so `waking` counts the producers that still use it. */
+static void unlock_and_wake(struct daemon_mailbox *b, bool and_wake) {
     if (and_wake)
         __atomic_fetch_add(&b->waking, 1, __ATOMIC_RELAXED);
     pthread_mutex_unlock(&b->lock);
     if (!and_wake)
         return;
-    wake(b);
+    wake_consumer(b);
     __atomic_fetch_sub(&b->waking, 1, __ATOMIC_RELEASE);
 }
 
-static tc_err post(struct daemon_mailbox *b, void *entry, size_t max) {
+static tc_err post_entry(struct daemon_mailbox *b, void *entry, size_t max) {
     TC_ASSERT(entry != NULL);
     pthread_mutex_lock(&b->lock);
     tc_err err = b->closed ? TC_ECLOSED : b->count >= max ? TC_EBUSY : TC_OK;
     bool first = err == TC_OK && b->count == 0;
     if (err == TC_OK)
         b->filling[b->count++] = entry;
-    unlock(b, first);
+    unlock_and_wake(b, first);
     return err;
 }
 
 tc_err daemon_mailbox_post(struct daemon_mailbox *b, void *entry) {
-    return post(b, entry, b->count_max);
+    return post_entry(b, entry, b->count_max);
 }
 
 tc_err daemon_mailbox_post_reserved(struct daemon_mailbox *b, void *entry) {
-    return post(b, entry, b->reserve_max);
+    return post_entry(b, entry, b->reserve_max);
 }
 
-/* Lock held. */
-static size_t swap(struct daemon_mailbox *b, void ***ret_entries) {
+/* The caller holds the lock. */
+static size_t swap_arrays(struct daemon_mailbox *b, void ***ret_entries) {
     size_t count = b->count;
     void **full = b->filling;
     b->filling = b->draining;
@@ -126,9 +126,9 @@ size_t daemon_mailbox_drain(struct daemon_mailbox *b, void ***ret_entries) {
     if (b->fd >= 0 && !b->closed) {
         uint64_t seen;
         ssize_t n = read(b->fd, &seen, sizeof seen);
-        (void)n; /* nothing to read is fine */
+        (void)n; /* the eventfd may already be clear */
     }
-    size_t count = swap(b, ret_entries);
+    size_t count = swap_arrays(b, ret_entries);
     pthread_mutex_unlock(&b->lock);
     return count;
 }
@@ -145,7 +145,7 @@ size_t daemon_mailbox_wait(struct daemon_mailbox *b, uint64_t deadline_ns, void 
         else
             late = pthread_cond_timedwait(&b->wake, &b->lock, &at);
     }
-    size_t count = swap(b, ret_entries);
+    size_t count = swap_arrays(b, ret_entries);
     pthread_mutex_unlock(&b->lock);
     return count;
 }
@@ -157,7 +157,7 @@ int daemon_mailbox_fd(const struct daemon_mailbox *b) {
 void daemon_mailbox_close(struct daemon_mailbox *b) {
     pthread_mutex_lock(&b->lock);
     b->closed = true;
-    unlock(b, true);
+    unlock_and_wake(b, true);
 }
 
 bool daemon_mailbox_closed(struct daemon_mailbox *b) {

@@ -90,7 +90,7 @@ static char *label_dup(const char *text) {
     return copy;
 }
 
-/* Both values with a NUL between them: no two pairs give one key. */
+/* The key is both values separated by a NUL, so that different pairs never share a key. */
 static struct tc_slice make_key(const struct daemon_family *f, const char *first,
                                 const char *second, char key[KEY_BYTES_MAX]) {
     size_t len = strnlen(first, DAEMON_LABEL_BYTES_MAX);
@@ -113,7 +113,7 @@ static void drop_at(struct daemon_family *f, struct daemon_metric **at) {
     series_free(s);
 }
 
-/* Make room for a new series; false: all are in use. */
+/* Evict an idle series to make room for a new one. Returns false if all are in use. */
 static bool drop_idle(struct daemon_family *f) {
     for (struct daemon_metric **at = &f->first; *at; at = &(*at)->next)
         if (!(*at)->given && (*at)->idle_exports >= DAEMON_SERIES_IDLE_EXPORTS) {
@@ -140,7 +140,7 @@ static struct daemon_metric *find_or_add(struct daemon_family *f, const char *fi
     return s;
 }
 
-/* Its lock is held. */
+/* The caller holds the family's lock. */
 static struct daemon_metric *series_of(struct daemon_family *f, const char *first,
                                        const char *second) {
     TC_ASSERT(f->label_count > 0 && first != NULL);
@@ -148,7 +148,7 @@ static struct daemon_metric *series_of(struct daemon_family *f, const char *firs
     struct daemon_metric *s = find_or_add(f, first, second, DAEMON_SERIES_MAX - 1);
     if (s)
         return s;
-    s = find_or_add(f, "other", "other", DAEMON_SERIES_MAX); /* its place was kept */
+    s = find_or_add(f, "other", "other", DAEMON_SERIES_MAX); /* the last slot is reserved for it */
     TC_ASSERT(s != NULL);
     s->given = true;
     return s;
@@ -212,8 +212,8 @@ void daemon_metric_set_read(struct daemon_metric *m, int64_t (*read)(void *user)
     __atomic_store_n(&m->read, read, __ATOMIC_RELEASE);
 }
 
-/* Four buckets a power of two: the top bit chooses the octave, the next two the quarter. Values 0
- * to 3 have a bucket each. */
+/* There are four buckets per power of two: the top bit selects the power, and the next two bits
+ * select the quarter. The values 0 to 3 have one bucket each. */
 size_t daemon__bucket_of(uint64_t v) {
     if (v < 4)
         return (size_t)v;

@@ -1,22 +1,26 @@
-/* Metrics of a daemon, from one X-macro table per module; Prometheus text.
+/* Daemon metrics, declared in one X-macro table per module and exported in Prometheus text format.
  *
- * Each row: X(kind, name, unit, labels, help). Kinds COUNTER, GAUGE, HISTOGRAM. The exported name
- * is tercet_<module>_<name>; counters end in _total. unit: "seconds" (values are recorded in ns and
- * exported in seconds), "units" (recorded in thousandths), "bytes", or "" for plain numbers.
- * labels:
- * "" or up to two names, "table,op"; never keys or other unbounded values. help: one line, what it
- * means when it moves.
+ * Each row is X(kind, name, unit, labels, help):
+ *   kind    COUNTER, GAUGE or HISTOGRAM
+ *   name    exported as tercet_<module>_<name>; counters end in _total
+ *   unit    "seconds" (recorded in ns), "units" (recorded in thousandths), "bytes", or ""
+ *   labels  "" or up to two names, such as "table,op"; never item keys or other unbounded values
+ *   help    one line that makes sense on its own, as it also appears in the metrics reference
  *
  *   #define CANARY_METRICS(X) X(COUNTER, probes_total, "", "router", "probes started")
- *   DAEMON_METRICS(canary_metrics, "canary", CANARY_METRICS) -> struct canary_metrics of pointers
- *                                                               and canary_metrics_table()
+ *   DAEMON_METRICS(canary_metrics, "canary", CANARY_METRICS)
  *
- * Threads: recording is a relaxed atomic add, any thread. A labelled row is a family:
- * daemon_metric_with gives the series of label values (lock and hash; cache the pointer on hot
- * paths). At most DAEMON_SERIES_MAX series a family; further ones fall into label value "other".
- * Memory: series whose pointer was given live until daemon_metrics_free. Of those that were only
- * recorded by label values, one that did not move for DAEMON_SERIES_IDLE_EXPORTS exports gives its
- * place to a new one: tables come and go.
+ * This defines struct canary_metrics, with one pointer per row, and canary_metrics_table().
+ *
+ * A row with labels is a family of series. daemon_metric_with finds the series for given label
+ * values; it takes a lock and computes a hash, so cache the pointer on hot paths. A family has at
+ * most DAEMON_SERIES_MAX series, and further label values are counted as "other".
+ *
+ * Threads: recording is a relaxed atomic add and is safe on any thread.
+ *
+ * Memory: a series whose pointer was returned lives until daemon_metrics_free. A series that was
+ * only recorded by label values may be evicted for a new one after DAEMON_SERIES_IDLE_EXPORTS
+ * exports without a change, because tables are created and deleted over time.
  */
 #ifndef TC_DAEMON_METRICS_H
 #define TC_DAEMON_METRICS_H
@@ -26,7 +30,7 @@
 
 enum {
     DAEMON_SERIES_MAX = 512,
-    DAEMON_SERIES_IDLE_EXPORTS = 240, /* an hour, for a scraper that comes every 15 s */
+    DAEMON_SERIES_IDLE_EXPORTS = 240, /* one hour at a scrape interval of 15 s */
     DAEMON_LABELS_MAX = 2,
     DAEMON_LABEL_BYTES_MAX = 256,
     DAEMON_HISTOGRAM_BUCKETS = 192, /* 4 per power of two, up to 2^48 */
@@ -44,7 +48,7 @@ struct daemon_metric_row {
     const char *unit;
     const char *labels;
     const char *help;
-    size_t offset; /* of the pointer in the module's struct */
+    size_t offset; /* offset of the pointer in the module's struct */
 };
 
 struct daemon_metric_table {
@@ -53,19 +57,20 @@ struct daemon_metric_table {
     size_t count;
 };
 
-/* One series, or a family (labels not empty) that only daemon_metric_with may touch. */
+/* One series. If the row has labels, this is a handle for the family, to be passed only to the
+ * functions that take label values. */
 struct daemon_metric {
     const struct daemon_metric_row *row;
     struct daemon_family *family;
-    uint64_t value;              /* counter; gauge as two's complement; histogram: sum */
-    uint64_t *buckets;           /* histogram */
-    int64_t (*read)(void *user); /* computed when it is exported; or NULL */
+    uint64_t value;              /* a counter, a gauge in two's complement, or a histogram's sum */
+    uint64_t *buckets;           /* only for histograms */
+    int64_t (*read)(void *user); /* if not NULL, computes the value at each export */
     void *read_user;
     const char *labels[DAEMON_LABELS_MAX];
-    bool given;            /* its pointer may be held somewhere */
-    bool set;              /* since the last sweep */
+    bool given;            /* a caller may hold its pointer, so it is never evicted */
+    bool set;              /* was set since the last sweep */
     uint64_t exported;     /* value at the last export */
-    uint32_t idle_exports; /* since it moved */
+    uint32_t idle_exports; /* exports since the value last changed */
     struct daemon_metric *next;
 };
 
@@ -88,24 +93,26 @@ struct daemon_metrics *daemon_metrics_new(void);
 void daemon_metrics_free(struct daemon_metrics *m);
 /* Create the rows' metrics and store their pointers in values (the table's struct). */
 void daemon_metrics_add(struct daemon_metrics *m, struct daemon_metric_table table, void *values);
-/* The series of these label values; the second is ignored for one-label rows. */
+/* Return the series with these label values. `second` is ignored if the row has one label. */
 struct daemon_metric *daemon_metric_with(struct daemon_metric *family, const char *first,
                                          const char *second);
-/* Record in the series of these label values. */
+/* Record a value in the series with these label values. */
 void daemon_metric_add_in(struct daemon_metric *family, const char *first, const char *second,
                           uint64_t count);
 void daemon_metric_observe_in(struct daemon_metric *family, const char *first, const char *second,
                               uint64_t value);
-/* Gauges of things that come and go: set all of them, then sweep away those not set again. What is
- * beyond the family's bound is left out. */
+/* For gauges of objects that can disappear: set the gauge of every current object, then call
+ * daemon_metric_sweep to remove the series that were not set. Series beyond DAEMON_SERIES_MAX are
+ * omitted. */
 void daemon_metric_set_in(struct daemon_metric *family, const char *first, const char *second,
                           int64_t value);
 void daemon_metric_sweep(struct daemon_metric *family);
-/* Prometheus text format 0.0.4. */
+/* Append all metrics in Prometheus text format 0.0.4. */
 void daemon_metrics_text(struct daemon_metrics *m, struct tc_buf *ret_text);
-/* The samples alone, without counters and histograms by table, which can be very many. */
+/* Append the samples without HELP and TYPE lines. Per-table counters and histograms are omitted,
+ * because there can be very many. */
 void daemon_metrics_samples(struct daemon_metrics *m, bool with_gauges, struct tc_buf *ret_text);
-/* --list-metrics: name, kind, unit, labels, help; tab separated. */
+/* Append the tab-separated table for --list-metrics: name, kind, unit, labels, help. */
 void daemon_metrics_list(struct daemon_metrics *m, struct tc_buf *ret_text);
 
 static inline void daemon_metric_add(struct daemon_metric *m, uint64_t count) {
@@ -120,12 +127,13 @@ static inline uint64_t daemon_metric_value(const struct daemon_metric *m) {
     return __atomic_load_n(&m->value, __ATOMIC_RELAXED);
 }
 
-/* A gauge or counter whose value is asked for at each export, by one thread at a time. */
+/* Compute a gauge or counter by calling `read` at each export. Calls are never concurrent. */
 void daemon_metric_set_read(struct daemon_metric *m, int64_t (*read)(void *user), void *user);
 /* Record one observation (ns for "seconds"). */
 void daemon_metric_observe(struct daemon_metric *histogram, uint64_t value);
 uint64_t daemon_metric_count(const struct daemon_metric *histogram);
-/* Upper bound of the bucket that holds the given share (990 = p99); 0 without observations. */
+/* Return the upper bound of the bucket that contains the quantile (990 for p99), or 0 if there are
+ * no observations. */
 uint64_t daemon_metric_quantile(const struct daemon_metric *histogram, uint32_t permille);
 
 #endif

@@ -1,4 +1,4 @@
-/* What metrics.c (recording) and metrics_text.c (export) share. */
+/* Declarations shared by metrics.c (recording) and metrics_text.c (export). */
 #ifndef TC_DAEMON_METRICS_PRIVATE_H
 #define TC_DAEMON_METRICS_PRIVATE_H
 
@@ -12,7 +12,7 @@ struct daemon_family {
     const char *module;
     size_t label_count;
     struct daemon_metric *plain; /* the one series without labels, or the family's handle */
-    pthread_mutex_t lock;        /* the labelled series */
+    pthread_mutex_t lock;        /* guards the labeled series */
     struct daemon_metric *first;
     size_t series_count;
     struct tc_map by_labels;
@@ -26,7 +26,7 @@ struct daemon_metrics {
 /* Append a label's value with the escapes of the exposition format. */
 void daemon__metric_label(struct tc_buf *text, const char *value);
 size_t daemon__bucket_of(uint64_t v);
-/* The least value beyond bucket b. */
+/* Return the smallest value above bucket b. */
 uint64_t daemon__bucket_end(size_t b);
 
 #endif

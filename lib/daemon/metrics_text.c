@@ -8,7 +8,7 @@ static void append_name(const struct daemon_family *f, struct tc_buf *text) {
     tc_buf_printf(text, "tercet_%s_%s", f->module, f->row->name);
 }
 
-/* Backslash, quote, newline. */
+/* Backslashes, quotes and newlines must be escaped. */
 void daemon__metric_label(struct tc_buf *text, const char *value) {
     for (const char *c = value; *c; c++) {
         if (*c == '\n')
@@ -21,7 +21,7 @@ void daemon__metric_label(struct tc_buf *text, const char *value) {
     }
 }
 
-/* name_suffix{a="x",b="y",le="z"} and a space. */
+/* Append name_suffix{a="x",b="y",le="z"} and a space. */
 static void append_series(const struct daemon_metric *s, const char *suffix, const char *le,
                           struct tc_buf *text) {
     append_name(s->family, text);
@@ -47,7 +47,7 @@ static bool in_seconds(const struct daemon_metric *s) {
     return strcmp(s->row->unit, "seconds") == 0;
 }
 
-/* Nanoseconds as seconds and thousandths as units, without floating point. */
+/* Print nanoseconds as seconds and thousandths as units, without floating point. */
 static void append_value(const struct daemon_metric *s, uint64_t v, struct tc_buf *text) {
     if (in_seconds(s))
         tc_buf_printf(text, "%" PRIu64 ".%09" PRIu64, v / 1000000000U, v % 1000000000U);
@@ -57,7 +57,8 @@ static void append_value(const struct daemon_metric *s, uint64_t v, struct tc_bu
         tc_buf_printf(text, "%" PRIu64, v);
 }
 
-/* Every second power of two: 1 us to 69 s for times, 1 to 2^32 otherwise. */
+/* Exported bucket bounds are every second power of two: 1 us to 69 s for durations, and 1 to 2^32
+ * otherwise. */
 static void append_histogram(const struct daemon_metric *s, struct tc_buf *text) {
     uint64_t seen = 0;
     size_t b = 0;

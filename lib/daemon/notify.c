@@ -5,8 +5,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* The protocol of sd_notify(3): a datagram to the socket that systemd names; a leading @ stands for
- * the abstract name space. A lost message is systemd's to notice, by its timeout. */
+/* Implements sd_notify(3): send a datagram to the socket that systemd names. A leading @ denotes
+ * the abstract namespace. Errors are ignored, because systemd detects a lost message by its
+ * timeout. */
 void daemon_notify(const char *state) {
     const char *path = getenv("NOTIFY_SOCKET");
     struct sockaddr_un addr = {.sun_family = AF_UNIX};

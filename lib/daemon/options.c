@@ -66,7 +66,7 @@ static tc_err apply_defaults(struct daemon_options *o) {
             struct daemon__found f = {&o->groups[g].table.rows[i], o->groups[g].values};
             if (f.row->type == DAEMON_OPTION_ALIAS)
                 continue;
-            /* An empty default stands for "not given", even where an empty value is refused. */
+            /* An empty default means "not set", even for options that reject an empty value. */
             if (f.row->value[0] == '\0')
                 daemon__option_clear(f);
             else
@@ -103,9 +103,9 @@ static bool is_verb(const char *const *verbs, const char *arg) {
     return false;
 }
 
-/* One flag: its option and its text; *at moves over a separate value. */
-static tc_err take_flag(struct daemon_options *o, int argc, char **argv, int *at,
-                        struct daemon__found *ret_found, const char **ret_text) {
+/* Parse the flag at argv[*at] into its option and value. *at advances past a separate value. */
+static tc_err parse_flag(struct daemon_options *o, int argc, char **argv, int *at,
+                         struct daemon__found *ret_found, const char **ret_text) {
     const char *arg = argv[*at];
     const char *name = strncmp(arg, "--", 2) == 0 ? arg + 2 : "";
     const char *eq = strchr(name, '=');
@@ -118,7 +118,7 @@ static tc_err take_flag(struct daemon_options *o, int argc, char **argv, int *at
         f.row = negated ? f.row : NULL;
     }
     if (f.row == NULL) {
-        tc_buf_printf(&o->problem, "no option '%s'; --help lists them", arg);
+        tc_buf_printf(&o->problem, "unknown option '%s'; see --help", arg);
         return TC_EINVAL;
     }
     *ret_found = f;
@@ -127,7 +127,7 @@ static tc_err take_flag(struct daemon_options *o, int argc, char **argv, int *at
         *ret_text = eq + 1;
     else if (f.row->type != DAEMON_OPTION_BOOL) {
         if (*at + 1 >= argc) {
-            tc_buf_printf(&o->problem, "%s wants a value: %s", arg, f.row->help);
+            tc_buf_printf(&o->problem, "%s needs a value: %s", arg, f.row->help);
             return TC_EINVAL;
         }
         *ret_text = argv[++*at];
@@ -135,7 +135,8 @@ static tc_err take_flag(struct daemon_options *o, int argc, char **argv, int *at
     return TC_OK;
 }
 
-/* config_only: look for --config alone, which is needed before the rest applies. */
+/* With config_only, apply only --config, which must be known before the other sources are applied.
+ */
 static tc_err apply_flags(struct daemon_options *o, int argc, char **argv, const char *const *verbs,
                           bool config_only) {
     for (int i = 1; i < argc; i++) {
@@ -143,7 +144,7 @@ static tc_err apply_flags(struct daemon_options *o, int argc, char **argv, const
             continue;
         struct daemon__found f = {0};
         const char *text = NULL;
-        TC_TRY(take_flag(o, argc, argv, &i, &f, &text));
+        TC_TRY(parse_flag(o, argc, argv, &i, &f, &text));
         if (!config_only || strcmp(f.row->name, "config") == 0)
             TC_TRY(daemon__option_take(o, f, text, "command line"));
     }

@@ -13,7 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
-/* A file of /proc or /sys as text; "" if it is not there. */
+/* Read a file in /proc or /sys. Returns "" if it does not exist. */
 static const char *read_text(const char *path, char *to, size_t cap) {
     FILE *f = fopen(path, "re");
     size_t len = f ? fread(to, 1, cap - 1, f) : 0;
@@ -23,7 +23,7 @@ static const char *read_text(const char *path, char *to, size_t cap) {
     return to;
 }
 
-/* The number behind a key at the begin of a line. */
+/* Return the number that follows key in the file, or 0. */
 static uint64_t number_of(const char *path, const char *key) {
     char text[8192];
     const char *at = strstr(read_text(path, text, sizeof text), key);
@@ -43,7 +43,7 @@ static double limit_bytes(void) {
 
 static double open_files(void) {
     DIR *d = opendir("/proc/self/fd");
-    double count = -3; /* ".", ".." and the folder itself */
+    double count = -3; /* do not count ".", ".." and this directory's own descriptor */
     while (d && readdir(d))
         count++;
     if (d)
@@ -57,14 +57,15 @@ static double max_files(void) {
     return (double)files.rlim_cur;
 }
 
-static double seconds(clockid_t clock) {
+static double clock_seconds(clockid_t clock) {
     struct timespec t = {0};
     (void)clock_gettime(clock, &t);
     return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
 }
 
-/* Field 22 of /proc/self/stat, in ticks since the machine's start; names may hold spaces. Found out
- * once: a clock that is set later is no new start. */
+/* Field 22 of /proc/self/stat is the start time in ticks since boot. Fields are counted from the
+ * end of the command name, which may contain spaces. The result is cached, so that a later clock
+ * change does not look like a restart. */
 static double start_s(void) {
     static double started_s;
     if (started_s > 0)
@@ -74,19 +75,19 @@ static double start_s(void) {
     for (int field = 2; at && field < 22; field++)
         at = strchr(at + 1, ' ');
     double ticks = at ? strtod(at, NULL) : 0;
-    double age_s = seconds(CLOCK_BOOTTIME) - ticks / (double)sysconf(_SC_CLK_TCK);
-    return started_s = seconds(CLOCK_REALTIME) - age_s;
+    double age_s = clock_seconds(CLOCK_BOOTTIME) - ticks / (double)sysconf(_SC_CLK_TCK);
+    return started_s = clock_seconds(CLOCK_REALTIME) - age_s;
 }
 
 static double cpu_s(void) {
-    return seconds(CLOCK_PROCESS_CPUTIME_ID);
+    return clock_seconds(CLOCK_PROCESS_CPUTIME_ID);
 }
 
 static double recent_crashes(void) {
     return daemon_crashes_recent();
 }
 
-#define BUILD_HELP "1; which version and commit runs"
+#define BUILD_HELP "always 1; the labels give the version, commit, node and zone"
 
 const char *daemon_version(void) {
     return TERCET_VERSION " (" TERCET_COMMIT ")";
@@ -96,16 +97,19 @@ static const struct {
     const char *name, *kind, *unit, *help;
     double (*read)(void);
 } rows[] = {
-    {"process_resident_memory_bytes", "gauge", "bytes", "memory in use", resident_bytes},
+    {"process_resident_memory_bytes", "gauge", "bytes", "resident memory of the process",
+     resident_bytes},
     {"process_memory_limit_bytes", "gauge", "bytes",
      "the lowest memory limit of the process's cgroups, or the machine's memory", limit_bytes},
     {"process_open_fds", "gauge", "", "open files and connections", open_files},
-    {"process_max_fds", "gauge", "", "how many there may be", max_files},
-    {"process_start_time_seconds", "gauge", "seconds", "Unix time of the start", start_s},
+    {"process_max_fds", "gauge", "", "limit on open files and connections", max_files},
+    {"process_start_time_seconds", "gauge", "seconds", "Unix time at which the process started",
+     start_s},
     {"process_recent_crashes", "gauge", "",
      "earlier processes of this systemd service that started and crashed within 30 minutes",
      recent_crashes},
-    {"process_cpu_seconds_total", "counter", "seconds", "time on processors", cpu_s},
+    {"process_cpu_seconds_total", "counter", "seconds", "CPU time that the process has used",
+     cpu_s},
 };
 
 void daemon_process_metrics_text(const char *node, const char *zone, struct tc_buf *ret_text) {

@@ -1,19 +1,20 @@
-/* process_metrics: what every daemon tells of its process, under the names that Prometheus' own
- * client libraries use, read from /proc at each export. */
+/* The process metrics that every daemon exports. They have the same names as in the Prometheus
+ * client libraries and are read from /proc at each export. */
 #ifndef TC_DAEMON_PROCESS_METRICS_H
 #define TC_DAEMON_PROCESS_METRICS_H
 
 #include "base/buf.h"
 
 #define DAEMON_READY_HELP                                                                          \
-    "1: /readyz says ready" /* of process_ready, which the admin endpoint adds */
+    "1 while /readyz reports that the daemon is ready" /* help text of process_ready, which the    \
+                                                          admin endpoint exports */
 
-/* "0.1.0 (a81e6d3)": of what, and of which commit, this was built. */
+/* Return the version and commit of this build, such as "0.1.0 (a81e6d3)". */
 const char *daemon_version(void);
 
-/* node, zone: of this daemon, NULL for none. */
+/* Append the metrics. node and zone identify this daemon and may be NULL. */
 void daemon_process_metrics_text(const char *node, const char *zone, struct tc_buf *ret_text);
-/* Rows for --list-metrics, without its heading. */
+/* Append the rows for --list-metrics, without a heading. */
 void daemon_process_metrics_list(struct tc_buf *ret_text);
 
 #endif

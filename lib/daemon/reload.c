@@ -1,5 +1,5 @@
-/* SIGHUP: options are parsed anew from where they came; what may change while running changes, and
- * what may not is named. */
+/* On SIGHUP the options are parsed again from all their sources. Those that can change at run time
+ * are applied, and the other changes are reported. */
 #include "daemon/reload.h"
 #include "base/assert.h"
 #include "daemon/options_private.h"
@@ -23,7 +23,7 @@ static size_t field_bytes(enum daemon_option_type type) {
     return 0;
 }
 
-/* Memory for a table's values, as its struct lays them out. */
+/* Allocate memory with the layout of the table's struct. */
 static void *values_new(const struct daemon_option_table *table) {
     size_t bytes = 1;
     for (size_t i = 0; i < table->count; i++) {
@@ -42,7 +42,7 @@ static bool same_addrs(const struct daemon_addrs *a, const struct daemon_addrs *
     return same;
 }
 
-static bool same(const struct daemon_option *row, const void *a, const void *b) {
+static bool same_value(const struct daemon_option *row, const void *a, const void *b) {
     const char *x = (const char *)a + row->offset, *y = (const char *)b + row->offset;
     switch (row->type) {
     case DAEMON_OPTION_U64:
@@ -67,28 +67,28 @@ static bool is_live(const struct daemon_option *row, const char *const *live) {
     return false;
 }
 
-static void name(struct tc_buf *list, const struct daemon_option *row) {
+static void append_to_list(struct tc_buf *list, const struct daemon_option *row) {
     if (list->len)
         tc_buf_append_u8(list, ',');
     daemon__option_flag(row, list);
 }
 
-static void take_group(struct daemon_options *o, const struct daemon_options *fresh, size_t g,
-                       const char *const *live, struct daemon_reload *r) {
+static void apply_group(struct daemon_options *o, const struct daemon_options *fresh, size_t g,
+                        const char *const *live, struct daemon_reload *r) {
     const struct daemon_option_table *table = &o->groups[g].table;
     for (size_t i = 0; i < table->count; i++) {
         const struct daemon_option *row = &table->rows[i];
         char *to = o->groups[g].values;
         const char *from = fresh->groups[g].values;
-        if (same(row, to, from))
+        if (same_value(row, to, from))
             continue;
-        name(is_live(row, live) ? &r->changed : &r->waiting, row);
+        append_to_list(is_live(row, live) ? &r->changed : &r->waiting, row);
         if (is_live(row, live))
             memcpy(to + row->offset, from + row->offset, field_bytes(row->type));
     }
 }
 
-/* Strings that were handed out stay: somebody may still read them. */
+/* Keep the old strings as well as the new ones, because other code may still point to them. */
 static void keep_owned(struct daemon_options *o, struct daemon_options *fresh) {
     char **owned = realloc(o->owned, (o->owned_count + fresh->owned_count + 1) * sizeof owned[0]);
     TC_ASSERT(owned != NULL);
@@ -107,7 +107,7 @@ tc_err daemon_options_reload(struct daemon_options *o, int argc, char **argv, ch
     tc_err err = daemon_options_parse(&fresh, argc, argv, env, verbs);
     if (err == TC_OK) {
         for (size_t g = 0; g < o->group_count; g++)
-            take_group(o, &fresh, g, live, ret_reload);
+            apply_group(o, &fresh, g, live, ret_reload);
         if (ret_reload->changed.len)
             keep_owned(o, &fresh);
         tc_buf_clear(&o->warnings);

@@ -1,19 +1,21 @@
-/* reload: a running daemon's options, parsed anew. */
+/* Reloading the options of a running daemon. */
 #ifndef TC_DAEMON_RELOAD_H
 #define TC_DAEMON_RELOAD_H
 
 #include "daemon/options.h"
 
-/* Zeroed before use; flags with commas between, "--log-level,--credentials". */
+/* The result of a reload. Zero it before use. The lists are comma-separated flags, such as
+ * "--log-level,--credentials". */
 struct daemon_reload {
-    struct tc_buf changed; /* in force now */
-    struct tc_buf waiting; /* differ, and take a restart */
-    struct tc_buf problem; /* after an error: one line for people */
+    struct tc_buf changed; /* options whose new values are in effect */
+    struct tc_buf waiting; /* options that changed but need a restart */
+    struct tc_buf problem; /* one-line error message after a failure */
 };
 
-/* Parse again as daemon_options_parse did. Fields named in live (NULL-ended, or NULL) take their
- * new values; their readers must be on this thread. All others keep theirs.
- * Errors: TC_EINVAL, and nothing changed. */
+/* Parse the options again, as daemon_options_parse did. The fields named in live (NULL-terminated;
+ * may be NULL) take their new values, so only this thread may read them. All other fields keep
+ * their values.
+ * Errors: TC_EINVAL; nothing has changed. */
 TC_MUST_USE tc_err daemon_options_reload(struct daemon_options *o, int argc, char **argv,
                                          char **env, const char *const *verbs,
                                          const char *const *live, struct daemon_reload *ret_reload);

@@ -12,23 +12,26 @@
 #include <unistd.h>
 
 enum {
-    LOOK_MS = 1000,
+    CHECK_INTERVAL_MS = 1000,
     TRY_MS = 100,
-    REST_MS_MIN = 5000,
-    REST_MS_MAX = 60000,
-    WAIT_PER_RUN_MAX = 5, /* measured: up to 4 in a second among Tercet's own threads and clients, 5
-                             to 13 beside endless loops */
+    BACKOFF_MS_MIN = 5000,
+    BACKOFF_MS_MAX = 60000,
+    /* Measured ratios over one second: up to 4 among Tercet's own threads and clients, and 5 to 13
+     * next to busy loops. */
+    WAIT_PER_RUN_MAX = 5,
     WAIT_NS_MIN = 10000000,
-    RUN_NS_MIN = 5000000, /* less in one look: nothing to gain */
-    LOOKS_MIN = 3, /* in a row: a cluster that begins to be busy waits for itself for a moment */
+    RUN_NS_MIN = 5000000, /* with less CPU time per check, there is nothing to gain */
+    /* Consecutive checks, because threads briefly wait for each other when load starts. */
+    CHECKS_MIN = 3,
     URGENT_MAX = 64,
     URGENT_SLICE_NS = 100000,
-    BEHIND_NICE = 5, /* a third of the weight: later in the queue, and never starved */
+    BACKGROUND_NICE = 5, /* a third of the default weight: scheduled later, but never starved */
 };
 
 int daemon_turns_decide(struct daemon_turns *t, uint64_t run_ns, uint64_t wait_ns) {
     uint64_t ran = run_ns - t->run_ns;
-    uint64_t waited = wait_ns > t->wait_ns ? wait_ns - t->wait_ns : 0; /* a thread may have ended */
+    /* A thread may have exited. */
+    uint64_t waited = wait_ns > t->wait_ns ? wait_ns - t->wait_ns : 0;
     t->run_ns = run_ns;
     t->wait_ns = wait_ns;
     if (!t->taken) {
@@ -39,25 +42,25 @@ int daemon_turns_decide(struct daemon_turns *t, uint64_t run_ns, uint64_t wait_n
     t->recent_run_ns = t->recent_run_ns / 2 + ran;
     t->recent_wait_ns = t->recent_wait_ns / 2 + waited;
     if (t->recent_wait_ns < WAIT_NS_MIN)
-        return LOOK_MS;
+        return CHECK_INTERVAL_MS;
     if (t->recent_wait_ns <= t->recent_run_ns * WAIT_PER_RUN_MAX) {
         t->rest_ms = 0;
         t->waits = 0;
-        return LOOK_MS;
+        return CHECK_INTERVAL_MS;
     }
-    if (++t->waits < (t->rest_ms ? 1 : LOOKS_MIN))
-        return LOOK_MS;
+    if (++t->waits < (t->rest_ms ? 1 : CHECKS_MIN))
+        return CHECK_INTERVAL_MS;
     t->waits = 0;
     t->taken = false;
-    t->rest_ms = t->rest_ms * 2 < REST_MS_MIN   ? REST_MS_MIN
-                 : t->rest_ms * 2 > REST_MS_MAX ? REST_MS_MAX
-                                                : t->rest_ms * 2;
+    t->rest_ms = t->rest_ms * 2 < BACKOFF_MS_MIN   ? BACKOFF_MS_MIN
+                 : t->rest_ms * 2 > BACKOFF_MS_MAX ? BACKOFF_MS_MAX
+                                                   : t->rest_ms * 2;
     return (int)t->rest_ms;
 }
 
-/* ---- this process */
+/* ---- applying the decision to this process */
 
-/* The second number: ready to run, and another one ran. */
+/* The second field of schedstat is the time that the thread was runnable but not running. */
 static uint64_t waited_ns(const char *tid) {
     char path[64], text[128], *end;
     snprintf(path, sizeof path, "/proc/self/task/%.20s/schedstat", tid);
@@ -102,10 +105,10 @@ static bool is_urgent(pid_t tid) {
     return false;
 }
 
-/* Of an urgent thread; 0: the calling one. While threads take turns, a short slice would only have
- * it interrupted in the middle of a round. A kernel before 6.12 knows no slices, and does without.
- */
-static void fit_slice(pid_t tid) {
+/* Set the time slice of an urgent thread (0 for the calling thread). Under SCHED_BATCH it keeps the
+ * default, because a short slice would only preempt it in the middle of a round. Kernels before
+ * 6.12 ignore the slice. */
+static void set_time_slice(pid_t tid) {
     int class = sched_getscheduler(tid);
     if (class != SCHED_OTHER && class != SCHED_BATCH)
         return;
@@ -120,17 +123,17 @@ void daemon_turns_urgent(void) {
     size_t at = urgent_count++;
     if (at < URGENT_MAX)
         urgent[at] = gettid();
-    fit_slice(0);
+    set_time_slice(0);
 }
 
 void daemon_turns_behind(struct daemon_turns *t) {
     t->behind = true;
     if (sched_getscheduler(0) == SCHED_BATCH && getpriority(PRIO_PROCESS, 0) == 0)
-        (void)setpriority(PRIO_PROCESS, 0, BEHIND_NICE);
+        (void)setpriority(PRIO_PROCESS, 0, BACKGROUND_NICE);
 }
 
-/* Threads that begin meanwhile have the class of the one that made them. */
-static void set_class(int class) {
+/* A thread that is created meanwhile inherits the policy of its creator. */
+static void set_policy(int class) {
     const struct sched_param none = {0};
     DIR *d = opendir("/proc/self/task");
     for (const struct dirent *e; d && (e = readdir(d)) != NULL;) {
@@ -138,7 +141,7 @@ static void set_class(int class) {
         if (tid != 0 && sched_getscheduler(tid) != SCHED_IDLE)
             (void)sched_setscheduler(tid, class, &none);
         if (tid != 0 && is_urgent(tid))
-            fit_slice(tid);
+            set_time_slice(tid);
     }
     if (d)
         (void)closedir(d);
@@ -146,7 +149,7 @@ static void set_class(int class) {
 
 void daemon_turns_last(bool last) {
     const struct sched_param none = {0};
-    int others = sched_getscheduler(getpid()); /* the main thread's */
+    int others = sched_getscheduler(getpid()); /* the main thread's policy */
     (void)sched_setscheduler(0, last ? SCHED_IDLE : others, &none);
 }
 
@@ -163,10 +166,10 @@ int daemon_turns_look(struct daemon_turns *t) {
     if (t->run_ns == 0)
         t->taken = true;
     else if (t->taken && run_ns < t->run_ns + RUN_NS_MIN)
-        return LOOK_MS;
+        return CHECK_INTERVAL_MS;
     bool before = t->taken;
     int next_ms = daemon_turns_decide(t, run_ns, all_waited_ns());
     if (before != t->taken)
-        set_class(t->taken ? SCHED_BATCH : SCHED_OTHER);
+        set_policy(t->taken ? SCHED_BATCH : SCHED_OTHER);
     return next_ms;
 }

@@ -1,10 +1,11 @@
-/* turns: whether this daemon's threads take turns with others (SCHED_BATCH, see sched(7)).
+/* Adaptive use of the SCHED_BATCH scheduling policy (see sched(7)).
  *
- * `tercet local` starts its daemons so: a thread that a message wakes waits until the running one
- * rests, and then finds several messages. That halves the CPU of a read. But beside programs that
- * never rest, each message waits for the scheduler's tick, several milliseconds. Threads that wait
- * much longer than they run therefore interrupt others again, and later try anew to take turns.
- * A daemon that was started under another scheduling class keeps it.
+ * `tercet local` starts its daemons with SCHED_BATCH. A thread that a message wakes then does not
+ * preempt the running thread, and finds several messages by the time it runs. This halves the CPU
+ * cost of a read. Next to CPU-bound programs, however, each message waits several milliseconds for
+ * a scheduler tick. If the daemon's threads wait much longer than they run, the daemon therefore
+ * switches to SCHED_OTHER and tries SCHED_BATCH again later. A daemon that was started with another
+ * policy keeps it.
  */
 #ifndef TC_DAEMON_TURNS_H
 #define TC_DAEMON_TURNS_H
@@ -13,35 +14,37 @@
 #include <stdint.h>
 
 struct daemon_turns {
-    bool taken;                             /* zero: this class is none of our business */
-    bool behind;                            /* it goes on taking turns, however long it waits */
-    unsigned waits;                         /* looks in a row that found it so */
-    uint64_t rest_ms;                       /* how long the last attempt was given up for */
-    uint64_t run_ns;                        /* of all threads, until the last look */
-    uint64_t wait_ns;                       /* the same: ready to run while another one ran */
-    uint64_t recent_run_ns, recent_wait_ns; /* in the last looks, older ones halved each time */
+    bool taken;       /* SCHED_BATCH is in use; false until the first check */
+    bool behind;      /* stay with SCHED_BATCH, however long the threads wait */
+    unsigned waits;   /* consecutive checks that found excessive waiting */
+    uint64_t rest_ms; /* length of the last period without SCHED_BATCH */
+    uint64_t run_ns;  /* CPU time of all threads at the last check */
+    uint64_t wait_ns; /* time that all threads had spent runnable but not running */
+    uint64_t recent_run_ns, recent_wait_ns; /* recent totals, halved at each check */
 };
 
-/* One look at what threads ran and waited since they began. Decides taken; returns ms until the
- * next look. Pure. */
+/* Decide whether to use SCHED_BATCH (t->taken), given the threads' total run and wait times.
+ * Returns the milliseconds until the next check. Pure. */
 int daemon_turns_decide(struct daemon_turns *t, uint64_t run_ns, uint64_t wait_ns);
 
-/* The same for this process: reads /proc, sets its threads' class. Returns ms for poll(2), -1 for
- * never again. t is zero at first. */
+/* Read this process's times from /proc, call daemon_turns_decide and set the policy of all threads.
+ * Returns a timeout for poll(2): the milliseconds until the next check, or -1 if none is needed.
+ * Zero t before the first call. */
 int daemon_turns_look(struct daemon_turns *t);
 
-/* Clients wait for the calling thread. While its daemon does not take turns it has a short time
- * slice: beside programs that never rest it would else be woken at the next tick only, up to 4 ms
- * after its write to the disk is done. */
+/* Mark the calling thread as one that clients wait for. It gets a short time slice whenever the
+ * daemon does not use SCHED_BATCH. Otherwise, next to CPU-bound programs, it would wake only at the
+ * next tick, up to 4 ms after its disk write has completed. */
 void daemon_turns_urgent(void);
 
-/* No client waits for this daemon: if it takes turns it always will, and unless it was given a nice
- * value they come after those of others. Call it before the first thread is started. */
+/* Mark this daemon as one that no client waits for. If it was started with SCHED_BATCH, it keeps
+ * that policy and lowers its priority, unless it already has a nice value. Call this before
+ * starting any thread. */
 void daemon_turns_behind(struct daemon_turns *t);
 
-/* The calling thread runs only while no other wants to (SCHED_IDLE), or as others do again; that
- * may not be permitted, and then it stays as it is. For work of minutes that nobody waits for by
- * the millisecond. */
+/* Switch the calling thread to SCHED_IDLE if `last` is true, and otherwise back to the policy of
+ * the main thread. If the kernel does not permit the switch, the thread keeps its policy. This is
+ * for work that takes minutes and is not latency-sensitive. */
 void daemon_turns_last(bool last);
 
 #endif

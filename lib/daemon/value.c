@@ -8,29 +8,29 @@
 #include <stdlib.h>
 #include <strings.h>
 
-static void *field(struct daemon__found f) {
+static void *field_address(struct daemon__found f) {
     return (char *)f.values + f.row->offset;
 }
 
 const char **daemon__field_string(struct daemon__found f) {
     TC_ASSERT(f.row->type == DAEMON_OPTION_STRING);
-    return field(f);
+    return field_address(f);
 }
 
 void daemon__option_clear(struct daemon__found f) {
     switch (f.row->type) {
     case DAEMON_OPTION_U64:
     case DAEMON_OPTION_DURATION:
-        *(uint64_t *)field(f) = 0;
+        *(uint64_t *)field_address(f) = 0;
         break;
     case DAEMON_OPTION_BOOL:
-        *(bool *)field(f) = false;
+        *(bool *)field_address(f) = false;
         break;
     case DAEMON_OPTION_STRING:
         *daemon__field_string(f) = "";
         break;
     case DAEMON_OPTION_ADDRS:
-        ((struct daemon_addrs *)field(f))->count = 0;
+        ((struct daemon_addrs *)field_address(f))->count = 0;
         break;
     case DAEMON_OPTION_ALIAS:
         break;
@@ -56,7 +56,7 @@ struct unit {
 static const struct unit sizes[] = {{"", 1}, {"K", 1 << 10}, {"M", 1 << 20}, {"G", 1 << 30}};
 static const struct unit times[] = {{"", 1}, {"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}};
 
-/* Digits, then one of the units; no sign, no space, no overflow. */
+/* Parse digits followed by one of the units. Signs, spaces and overflow are rejected. */
 static bool parse_number(const char *text, const struct unit *units, size_t unit_count,
                          uint64_t *ret_value) {
     uint64_t v = 0;
@@ -84,7 +84,7 @@ static tc_err set_number(struct daemon__found f, const char *text, char *why, si
                  time ? " ms" : "");
         return TC_EINVAL;
     }
-    *(uint64_t *)field(f) = v;
+    *(uint64_t *)field_address(f) = v;
     return TC_OK;
 }
 
@@ -101,7 +101,7 @@ static tc_err set_bool(struct daemon__found f, const char *text, char *why, size
         snprintf(why, why_bytes, "must be true or false");
         return TC_EINVAL;
     }
-    *(bool *)field(f) = yes;
+    *(bool *)field_address(f) = yes;
     return TC_OK;
 }
 
@@ -117,7 +117,7 @@ static tc_err set_string(struct daemon_options *o, struct daemon__found f, const
     return TC_OK;
 }
 
-/* HOST:PORT with a port up to 65535. */
+/* Return true if text is HOST:PORT with a port up to 65535. */
 static bool addr_ok(const char *text, size_t len) {
     size_t colon = len;
     while (colon > 0 && text[colon - 1] != ':')
@@ -149,8 +149,9 @@ static bool discovery_ok(const struct daemon_option *row, const char *entry, cha
 static tc_err set_addrs(struct daemon_options *o, struct daemon__found f, const char *text,
                         char *why, size_t why_bytes) {
     struct daemon_addrs got = {0};
-    snprintf(why, why_bytes, "must be %" PRIu64 " to %" PRIu64 " of HOST:PORT, with commas between",
-             f.row->min, f.row->max);
+    snprintf(why, why_bytes,
+             "must be %" PRIu64 " to %" PRIu64 " comma-separated HOST:PORT addresses", f.row->min,
+             f.row->max);
     TC_ASSERT(f.row->max <= DAEMON_ADDRS_MAX);
     for (const char *at = text; *at != '\0';) {
         at += strspn(at, " \t");
@@ -169,7 +170,7 @@ static tc_err set_addrs(struct daemon_options *o, struct daemon__found f, const 
     }
     if (got.count < f.row->min)
         return TC_EINVAL;
-    *(struct daemon_addrs *)field(f) = got;
+    *(struct daemon_addrs *)field_address(f) = got;
     return TC_OK;
 }
 

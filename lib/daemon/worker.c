@@ -7,22 +7,22 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define PATIENCE_NS UINT64_C(10000000)
+#define TAKEOVER_NS UINT64_C(10000000)
 
 struct daemon_worker {
     struct daemon_worker_config config;
     char name[16], aside_name[16];
     struct daemon_mailbox *box;
-    bool ran; /* the worker's, as the next three */
+    bool ran; /* this and the next three fields belong to the current worker thread */
     uint64_t due_ns;
-    void *job;        /* to do after this run */
-    uint64_t numbers; /* given to jobs so far */
-    uint64_t doing;   /* atomic; the job that the worker's thread does now; 0: none */
-    bool asleep;      /* atomic; the other thread does not look at doing */
+    void *job;        /* job to run after run returns */
+    uint64_t numbers; /* last job number assigned */
+    uint64_t doing;   /* atomic; number of the job that the worker thread is running, or 0 */
+    bool asleep;      /* atomic; the helper thread is not watching `doing` */
 
-    pthread_mutex_t lock; /* what follows */
+    pthread_mutex_t lock; /* guards the fields below */
     pthread_cond_t changed;
-    void *handed; /* a job for the other thread */
+    void *handed; /* job for the helper thread */
     bool over;
     pthread_t threads[2];
 };
@@ -31,7 +31,7 @@ uint64_t daemon_now_ns(void) {
     return posix_mono_ns();
 }
 
-static void signal_other(struct daemon_worker *w, void *handed, bool over) {
+static void signal_helper(struct daemon_worker *w, void *handed, bool over) {
     pthread_mutex_lock(&w->lock);
     TC_ASSERT(handed == NULL || w->handed == NULL);
     w->handed = handed ? handed : w->handed;
@@ -40,16 +40,16 @@ static void signal_other(struct daemon_worker *w, void *handed, bool over) {
     pthread_mutex_unlock(&w->lock);
 }
 
-/* ---- the thread that runs */
+/* ---- the worker thread */
 
-/* False: it took so long that the other thread is the worker now. */
+/* Returns false if the job took so long that the helper thread has become the worker. */
 static bool do_job(struct daemon_worker *w) {
     void *job = w->job;
     uint64_t number = ++w->numbers;
     w->job = NULL;
     __atomic_store_n(&w->doing, number, __ATOMIC_SEQ_CST);
     if (__atomic_load_n(&w->asleep, __ATOMIC_SEQ_CST))
-        signal_other(w, NULL, false);
+        signal_helper(w, NULL, false);
     w->config.aside(w->config.user, job);
     return __atomic_compare_exchange_n(&w->doing, &number, 0, false, __ATOMIC_SEQ_CST,
                                        __ATOMIC_SEQ_CST);
@@ -64,13 +64,14 @@ static size_t wait_for_entries(struct daemon_worker *w, bool closed, void ***ret
     return daemon_mailbox_drain(w->box, ret_entries);
 }
 
-/* True: the mailbox is closed and empty. False: the other thread is the worker now. */
-static bool work(struct daemon_worker *w) {
+/* Returns true once the mailbox is closed and empty, or false if the helper thread has become the
+ * worker. */
+static bool run_worker_loop(struct daemon_worker *w) {
     void **entries = NULL;
     for (;;) {
         if (w->job && !do_job(w))
             return false;
-        /* Before the drain: an entry posted before the close is then certainly drained. */
+        /* Check before draining, so that every entry posted before the close is drained. */
         bool closed = daemon_mailbox_closed(w->box);
         size_t count = wait_for_entries(w, closed, &entries);
         uint64_t now_ns = daemon_now_ns();
@@ -81,13 +82,13 @@ static bool work(struct daemon_worker *w) {
     }
 }
 
-/* ---- the other one */
+/* ---- the helper thread */
 
-/* Lock held. Whether the job that the worker's thread does now has taken too long; it is then this
- * thread that goes on as the worker. */
+/* Return true if the worker thread's current job has taken too long, in which case this thread
+ * becomes the worker. The caller holds the lock. */
 static bool take_over(struct daemon_worker *w) {
     uint64_t number = __atomic_load_n(&w->doing, __ATOMIC_SEQ_CST);
-    uint64_t late_ns = daemon_now_ns() + PATIENCE_NS;
+    uint64_t late_ns = daemon_now_ns() + TAKEOVER_NS;
     struct timespec at = {.tv_sec = (time_t)(late_ns / 1000000000U),
                           .tv_nsec = (long)(late_ns % 1000000000U)};
     int late = 0;
@@ -98,7 +99,7 @@ static bool take_over(struct daemon_worker *w) {
                                        __ATOMIC_SEQ_CST);
 }
 
-/* Lock held. */
+/* The caller holds the lock. */
 static void sleep_until_needed(struct daemon_worker *w) {
     __atomic_store_n(&w->asleep, true, __ATOMIC_SEQ_CST);
     while (!w->over && w->handed == NULL && __atomic_load_n(&w->doing, __ATOMIC_SEQ_CST) == 0)
@@ -106,8 +107,8 @@ static void sleep_until_needed(struct daemon_worker *w) {
     __atomic_store_n(&w->asleep, false, __ATOMIC_SEQ_CST);
 }
 
-/* True: go on as the worker. False: it has ended. */
-static bool stand_by(struct daemon_worker *w) {
+/* Returns true if this thread must take over as the worker, or false if the worker has stopped. */
+static bool run_helper_loop(struct daemon_worker *w) {
     bool takes = false;
     pthread_mutex_lock(&w->lock);
     while (!takes && (!w->over || w->handed)) {
@@ -127,10 +128,10 @@ static bool stand_by(struct daemon_worker *w) {
     return takes;
 }
 
-/* ---- life */
+/* ---- life cycle */
 
-/* False: the worker has ended. */
-static bool work_in_turn(struct daemon_worker *w) {
+/* Returns false if the worker has stopped. */
+static bool act_as_worker(struct daemon_worker *w) {
     const struct daemon_poller *p = &w->config.poller;
     pthread_setname_np(pthread_self(), w->name);
     if (p->begin)
@@ -138,45 +139,45 @@ static bool work_in_turn(struct daemon_worker *w) {
     if (!w->ran)
         w->due_ns = w->config.run(w->config.user, NULL, 0, daemon_now_ns());
     w->ran = true;
-    if (!work(w))
+    if (!run_worker_loop(w))
         return true;
     if (p->end)
         p->end(p->user);
-    signal_other(w, NULL, /* over= */ true);
+    signal_helper(w, NULL, /* over= */ true);
     return false;
 }
 
-static bool stand_by_in_turn(struct daemon_worker *w) {
+static bool act_as_helper(struct daemon_worker *w) {
     pthread_setname_np(pthread_self(), w->aside_name);
-    return stand_by(w);
+    return run_helper_loop(w);
 }
 
 static void *worker_main(void *arg) {
     struct daemon_worker *w = arg;
     if (w->config.started)
         w->config.started(w->config.user);
-    while (work_in_turn(w) && stand_by_in_turn(w))
+    while (act_as_worker(w) && act_as_helper(w))
         ;
     return NULL;
 }
 
-static void *other_main(void *arg) {
+static void *helper_main(void *arg) {
     struct daemon_worker *w = arg;
     if (w->config.started)
         w->config.started(w->config.user);
-    while (stand_by_in_turn(w) && work_in_turn(w))
+    while (act_as_helper(w) && act_as_worker(w))
         ;
     return NULL;
 }
 
-static void destroy(struct daemon_worker *w) {
+static void destroy_worker(struct daemon_worker *w) {
     daemon_mailbox_free(w->box);
     pthread_mutex_destroy(&w->lock);
     pthread_cond_destroy(&w->changed);
     free(w);
 }
 
-static struct daemon_worker *create(const struct daemon_worker_config *config) {
+static struct daemon_worker *create_worker(const struct daemon_worker_config *config) {
     struct daemon_worker *w = calloc(1, sizeof *w);
     TC_ASSERT(w != NULL);
     w->config = *config;
@@ -196,25 +197,25 @@ static struct daemon_worker *create(const struct daemon_worker_config *config) {
 
 tc_err daemon_worker_start(const struct daemon_worker_config *config,
                            struct daemon_worker **ret_worker) {
-    struct daemon_worker *w = create(config);
+    struct daemon_worker *w = create_worker(config);
     struct daemon_mailbox_config box = {.count_max = config->count_max,
                                         .reserve_count = config->reserve_count,
                                         .wake = config->poller.wake,
                                         .wake_user = config->poller.user};
     tc_err err = daemon_mailbox_new(&box, &w->box);
-    if (err == TC_OK && config->aside && pthread_create(&w->threads[1], NULL, other_main, w) != 0)
+    if (err == TC_OK && config->aside && pthread_create(&w->threads[1], NULL, helper_main, w) != 0)
         err = TC_ENOMEM;
     if (err != TC_OK) {
-        destroy(w);
+        destroy_worker(w);
         return err;
     }
     *ret_worker = w; /* run may post to itself */
     if (pthread_create(&w->threads[0], NULL, worker_main, w) == 0)
         return TC_OK;
-    signal_other(w, NULL, /* over= */ true);
+    signal_helper(w, NULL, /* over= */ true);
     if (config->aside)
         pthread_join(w->threads[1], NULL);
-    destroy(w);
+    destroy_worker(w);
     return TC_ENOMEM;
 }
 
@@ -235,7 +236,7 @@ void daemon_worker_aside(struct daemon_worker *w, void *job, bool quick) {
     if (quick)
         w->job = job;
     else
-        signal_other(w, job, false);
+        signal_helper(w, job, false);
 }
 
 void daemon_worker_stop(struct daemon_worker *w) {
@@ -245,5 +246,5 @@ void daemon_worker_stop(struct daemon_worker *w) {
     pthread_join(w->threads[0], NULL);
     if (w->config.aside)
         pthread_join(w->threads[1], NULL);
-    destroy(w);
+    destroy_worker(w);
 }

@@ -84,7 +84,7 @@ void rpc__batch_append(struct tc_buf *message, const struct rpc_frame *head,
     TC_ASSERT(message->len <= message->cap);
 }
 
-/* Step over a field of a later protocol version. */
+/* Skip a field that a later protocol version added. */
 static tc_err skip_field(struct tc_reader *r, uint64_t tag) {
     switch (tag & 7) {
     case WIRE_VARINT:

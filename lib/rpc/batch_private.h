@@ -1,15 +1,17 @@
-/* The envelope of every stream message: tercet.pb.Batch (proto/common.proto), by hand.
+/* Hand-written codec for tercet.pb.Batch (proto/common.proto), the envelope of every stream
+ * message.
  *
- * Why not the generated code: a Batch is the concatenation of its frames, so each send appends
- * straight to the message that leaves next, and a received payload stays a view into the message;
- * generated code would copy every payload once more on each side. Tests hold both against the
- * generated code. Payloads themselves are packed and unpacked by generated code.
+ * A Batch is the concatenation of its frames, so a send can append directly to the next outgoing
+ * message, and a received payload can remain a view into its message. Generated code would copy
+ * every payload once more on each side. Tests compare both directions with the generated code. The
+ * payloads themselves are packed and unpacked by generated code.
  *
- *   message  { 0x0a varint(frame length) frame }*
- *   frame    08 kind, 10 id, 18 reply, 20 zigzag(err), 28 deadline_ms, 32 varint length, payload
- *            (proto3: zero values are left out; any order and unknown fields are read)
+ *   message   { 0x0a varint(frame length) frame }*
+ *   frame     08 kind, 10 id, 18 reply, 20 zigzag(err), 28 deadline_ms, 32 varint length, payload
  *
- * Pure functions over bytes. Decoding checks everything: TC_ECORRUPT.
+ * As in proto3, zero values are omitted, and the decoder accepts any field order and unknown
+ * fields. All functions are pure. The decoder validates all input and returns TC_ECORRUPT if it is
+ * malformed.
  */
 #ifndef TC_RPC_BATCH_PRIVATE_H
 #define TC_RPC_BATCH_PRIVATE_H
@@ -20,11 +22,11 @@
 #include <protobuf-c/protobuf-c.h>
 
 enum {
-    RPC__FRAME_HEAD_BYTES_MAX = 64, /* everything around a payload */
+    RPC__FRAME_HEAD_BYTES_MAX = 64, /* maximum size of a frame without its payload */
     RPC__BATCH_FRAMES_MAX = 1 << 20,
 };
 
-/* Bytes, or a message to be packed in place. */
+/* A payload: either bytes, or a protobuf message that is packed directly into the batch. */
 struct rpc__payload {
     struct tc_slice bytes;
     const ProtobufCMessage *message;
@@ -32,16 +34,16 @@ struct rpc__payload {
 };
 
 struct rpc__payload rpc__payload_bytes(struct tc_slice bytes);
-/* NULL: empty. */
+/* A NULL message is an empty payload. */
 struct rpc__payload rpc__payload_message(const ProtobufCMessage *message);
 void rpc__payload_write(const struct rpc__payload *p, uint8_t *to);
 
-/* head.payload is ignored; p is the payload. */
+/* Append a frame with payload p. head->payload is ignored. */
 void rpc__batch_append(struct tc_buf *message, const struct rpc_frame *head,
                        const struct rpc__payload *p);
-/* How many frames; TC_ECORRUPT also for more than RPC__BATCH_FRAMES_MAX. */
+/* Count the frames. Also returns TC_ECORRUPT if there are more than RPC__BATCH_FRAMES_MAX. */
 TC_MUST_USE tc_err rpc__batch_count(struct tc_slice message, size_t *ret_count);
-/* Decode count frames (as counted before); payloads are views into message. */
+/* Decode the frames; count comes from rpc__batch_count. The payloads are views into message. */
 TC_MUST_USE tc_err rpc__batch_decode(struct tc_slice message, struct rpc_frame *frames,
                                      size_t count);
 

@@ -7,14 +7,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* A unary call as the server sees it. References: the core's until every batch has returned, the
- * handler's from its start until rpc_call_reply. */
+/* The server side of a unary call. gRPC holds one reference until all its batches have completed,
+ * and the handler holds one until rpc_call_reply. */
 struct rpc_call {
     struct tc_list link;       /* server->calls */
-    struct rpc_server *server; /* valid while call is */
+    struct rpc_server *server; /* valid while `call` is not NULL */
     const struct rpc_method *method;
     pthread_mutex_t lock;
-    grpc_call *call; /* NULL: the core is done with it */
+    grpc_call *call; /* NULL once gRPC has finished with it */
     uint32_t ops, refs;
     struct rpc__tag received, closed, sent;
     grpc_byte_buffer *request, *response;
@@ -25,7 +25,7 @@ struct rpc_call {
     uint32_t deadline_ms;
 };
 
-static void unref(struct rpc_call *c) {
+static void unref_call(struct rpc_call *c) {
     pthread_mutex_lock(&c->lock);
     TC_ASSERT(c->refs > 0);
     bool last = --c->refs == 0;
@@ -55,11 +55,12 @@ static void op_done(struct rpc_call *c) {
     s->call_count--;
     pthread_cond_broadcast(&s->changed);
     pthread_mutex_unlock(&s->lock);
-    unref(c);
+    unref_call(c);
 }
 
-static void start(struct rpc_call *c, const grpc_op *ops, size_t count, struct rpc__tag *tag) {
-    grpc_call *call = c->call; /* once the tag is given, c may go at any time */
+static void start_batch(struct rpc_call *c, const grpc_op *ops, size_t count,
+                        struct rpc__tag *tag) {
+    grpc_call *call = c->call; /* c may be freed as soon as gRPC has the tag */
     grpc_call_error e = grpc_call_start_batch(call, ops, count, rpc__tag_give(tag), NULL);
     TC_ASSERT(e == GRPC_CALL_OK);
 }
@@ -78,9 +79,10 @@ static void on_closed(struct rpc__tag *tag, bool ok) {
     op_done(TC_CONTAINER(tag, struct rpc_call, closed));
 }
 
-/* Send the one answer, unless the client has gone. payload NULL: a bare status. */
-static void answer(struct rpc_call *c, grpc_status_code status, tc_err err, const char *why,
-                   const struct rpc__payload *payload) {
+/* Send the call's only response, unless the client has disconnected. A NULL payload sends only a
+ * status. */
+static void send_response(struct rpc_call *c, grpc_status_code status, tc_err err, const char *why,
+                          const struct rpc__payload *payload) {
     pthread_mutex_lock(&c->lock);
     bool live = c->call != NULL;
     c->ops += live;
@@ -106,7 +108,7 @@ static void answer(struct rpc_call *c, grpc_status_code status, tc_err err, cons
         grpc_slice_unref(bytes);
         ops[2].data.send_message.send_message = c->response;
     }
-    start(c, ops, payload ? 3 : 2, &c->sent);
+    start_batch(c, ops, payload ? 3 : 2, &c->sent);
     grpc_slice_unref(details);
 }
 
@@ -122,13 +124,13 @@ static void on_received(struct rpc__tag *tag, bool ok) {
         pthread_mutex_unlock(&c->lock);
         c->method->fn(c->method->user, c,
                       tc_slice(GRPC_SLICE_START_PTR(c->payload), GRPC_SLICE_LENGTH(c->payload)));
-    } else { /* the core may deliver no message at all: the client left, or misbehaves */
-        answer(c, GRPC_STATUS_INVALID_ARGUMENT, TC_EINVAL, "no message", NULL);
+    } else { /* gRPC delivers no message if the client disconnected or misbehaves */
+        send_response(c, GRPC_STATUS_INVALID_ARGUMENT, TC_EINVAL, "no message", NULL);
     }
     op_done(c);
 }
 
-static struct rpc_call *create(struct rpc_server *server, grpc_call *call) {
+static struct rpc_call *create_call(struct rpc_server *server, grpc_call *call) {
     struct rpc_call *c = calloc(1, sizeof *c);
     TC_ASSERT(c != NULL);
     c->server = server;
@@ -147,7 +149,7 @@ static struct rpc_call *create(struct rpc_server *server, grpc_call *call) {
 static void watch_close(struct rpc_call *c) {
     grpc_op op = {.op = GRPC_OP_RECV_CLOSE_ON_SERVER};
     op.data.recv_close_on_server.cancelled = &c->cancelled;
-    start(c, &op, 1, &c->closed);
+    start_batch(c, &op, 1, &c->closed);
 }
 
 static uint32_t left_ms(gpr_timespec deadline) {
@@ -160,41 +162,41 @@ static uint32_t left_ms(gpr_timespec deadline) {
 
 void rpc__call_accept(struct rpc_server *server, grpc_call *call, const struct rpc_method *method,
                       gpr_timespec deadline) {
-    struct rpc_call *c = create(server, call);
+    struct rpc_call *c = create_call(server, call);
     c->method = method;
     c->deadline_ms = left_ms(deadline);
     c->ops = 2;
     watch_close(c);
     grpc_op op = {.op = GRPC_OP_RECV_MESSAGE};
     op.data.recv_message.recv_message = &c->request;
-    start(c, &op, 1, &c->received);
+    start_batch(c, &op, 1, &c->received);
 }
 
 void rpc__call_refuse(struct rpc_server *server, grpc_call *call, grpc_status_code status,
                       tc_err err, const char *why) {
-    struct rpc_call *c = create(server, call);
+    struct rpc_call *c = create_call(server, call);
     struct rpc__payload none = rpc__payload_bytes(TC_SLICE_EMPTY);
-    c->ops = 2; /* one for the watch, one for this function */
+    c->ops = 2; /* one for watch_close, one for this function */
     watch_close(c);
-    answer(c, status, err, why, status == GRPC_STATUS_OK ? &none : NULL);
+    send_response(c, status, err, why, status == GRPC_STATUS_OK ? &none : NULL);
     op_done(c);
 }
 
-static void reply(struct rpc_call *call, tc_err err, struct rpc__payload p) {
+static void finish_call(struct rpc_call *call, tc_err err, struct rpc__payload p) {
     if (p.len > RPC_PAYLOAD_BYTES_MAX) {
         err = TC_ELIMIT;
         p = rpc__payload_bytes(TC_SLICE_EMPTY);
     }
-    answer(call, GRPC_STATUS_OK, err, "", &p);
-    unref(call);
+    send_response(call, GRPC_STATUS_OK, err, "", &p);
+    unref_call(call);
 }
 
 void rpc_call_reply(struct rpc_call *call, tc_err err, struct tc_slice payload) {
-    reply(call, err, rpc__payload_bytes(payload));
+    finish_call(call, err, rpc__payload_bytes(payload));
 }
 
 void rpc_call_reply_message(struct rpc_call *call, tc_err err, const ProtobufCMessage *message) {
-    reply(call, err, rpc__payload_message(message));
+    finish_call(call, err, rpc__payload_message(message));
 }
 
 uint32_t rpc_call_deadline_ms(const struct rpc_call *call) {

@@ -4,27 +4,27 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Channel and server arguments, each for a measured reason (docs: MEASURED, pitfalls of the core):
- * bound messages; two servers must not share a port in silence; no proxy from the environment; no
- * retries behind our back; pings never count as abuse. Dead peers are found by our own heartbeats
- * (peer.c, conn.c).
+/* gRPC channel and server arguments. They limit the message size, keep two servers from silently
+ * sharing a port, ignore proxy settings in the environment, disable gRPC's own retries, and never
+ * treat pings as abuse. Dead peers are detected by Tercet's own heartbeats (peer.c, conn.c).
  *
  * A handshake gets far more time than a request waits for it. On a machine that is short of CPU,
  * abandoning a TLS handshake and starting another only adds work, and none of them finishes. An
  * unreachable host still fails early, because UNACKNOWLEDGED_MS also applies to the TCP connect.
  * Nothing waits for gRPC's own reconnection: peer.c and unary.c replace a channel that has failed.
  *
- * A call that is cancelled ends only when the write that is in progress does, and while nothing is
- * acknowledged (a link cut in one direction is enough) that write waits for TCP, which tries again
- * ever more seldom: a stream given up after 3 s ended 13 s later, long after the link was whole. So
- * the kernel ends a connection whose data stays unacknowledged for as long as a peer may be silent.
- * The core sets that socket option only together with a keepalive of its own, which is made rare.
+ * A canceled call ends only when its current write does. If nothing is acknowledged (a link that is
+ * cut in one direction is enough), that write waits for TCP's exponential backoff: a stream
+ * abandoned after 3 s was measured to end 13 s later, long after the link had recovered. The kernel
+ * is therefore told to close a connection whose data stays unacknowledged for the peer timeout.
+ * gRPC sets that socket option only together with its own keepalive, so the keepalive is enabled
+ * with a long interval.
  *
- * Off, since each costs something for every message: channelz (its counters; nobody reads them
- * here) and the filters that compress and decompress (nobody compresses). Not "minimal stack",
- * which takes the filter that bounds received messages away with them. Not the bandwidth probe
- * either: it pings ever more seldom while the bandwidth stays the same, and without it a stream
- * between distant zones carries 64 KB in a round trip.
+ * Channelz and the compression filters are disabled, because they are unused and add to the cost of
+ * every message. The "minimal stack" option is not used, because it also removes the filter that
+ * limits received messages. The bandwidth probe stays enabled: its pings become rare while the
+ * bandwidth is stable, and without it a stream between distant zones carries only 64 KB per round
+ * trip.
  */
 
 enum {
@@ -69,7 +69,7 @@ bool rpc__target_ok(const char *target) {
     return colon[1] >= '0' && colon[1] <= '9' && *end == '\0' && port <= 65535;
 }
 
-/* An explicit scheme, so that no resolver guesses. */
+/* Add an explicit scheme, so that gRPC does not guess the resolver. */
 static void format_target(const char *target, char *to, size_t to_bytes) {
     bool numeric = target[strspn(target, "0123456789.")] == ':';
     snprintf(to, to_bytes, "%s%s", numeric ? "ipv4:" : "dns:///", target);

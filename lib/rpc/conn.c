@@ -11,11 +11,11 @@ enum {
     PING = TERCET__PB__FRAME_KIND__FRAME_PING,
 };
 
-/* One stream as the server sees it. References: the stream until it is gone, the timer, users. */
+/* The server side of a stream. The stream, the timer and each user hold a reference. */
 struct rpc_conn {
     struct tc_list link;       /* server->conns */
     int refs;                  /* atomic */
-    struct rpc_server *server; /* valid until the stream is gone */
+    struct rpc_server *server; /* valid until the stream has ended */
     struct rpc__stream stream;
     struct rpc__tag closed, refused;
     struct rpc__timer timer;
@@ -24,7 +24,7 @@ struct rpc_conn {
     struct rpc_identity identity;
     enum rpc_role role;
     void *user;
-    bool opened; /* on_open ran */
+    bool opened; /* on_open has been called */
     bool reported_role;
     int cancelled;
     char problem[128];
@@ -81,8 +81,8 @@ static void on_refused(struct rpc__tag *tag, bool ok) {
     rpc__stream_op_done(&c->stream);
 }
 
-/* Tell the client why, as a status, and end. */
-static void refuse_stream(struct rpc_conn *c) {
+/* End the stream with a status that tells the client why it was rejected. */
+static void reject_stream(struct rpc_conn *c) {
     struct rpc__stream *s = &c->stream;
     RPC__COUNT(s->rpc, hello_refused, 1);
     rpc__log(s->rpc, TC_EAUTH, "stream refused: why=\"%s\"", c->problem);
@@ -102,8 +102,8 @@ static void refuse_stream(struct rpc_conn *c) {
     grpc_slice_unref(details);
 }
 
-/* Our Hello goes out with the headers; from then on the outbox flows behind it. */
-static bool greet(struct rpc_conn *c) {
+/* Send our Hello with the headers. The outbox is sent after it. */
+static bool send_hello(struct rpc_conn *c) {
     struct rpc__stream *s = &c->stream;
     grpc_slice slice =
         grpc_slice_from_copied_buffer((const char *)s->rpc->hello.data, s->rpc->hello.len);
@@ -129,12 +129,12 @@ static bool open_conn(struct rpc_conn *c, struct rpc_frames *frames) {
     tc_err err = rpc__hello_check(c->stream.rpc, frames, &c->hello, c->problem, sizeof c->problem);
     rpc_frames_unref(frames);
     if (err != TC_OK) {
-        refuse_stream(c);
+        reject_stream(c);
         return false;
     }
     c->identity =
         (struct rpc_identity){c->hello.cluster, c->hello.daemon, c->hello.node, c->hello.zone};
-    if (!greet(c))
+    if (!send_hello(c))
         return false;
     RPC__COUNT(c->stream.rpc, conns_open, 1);
     c->opened = true;
@@ -143,7 +143,8 @@ static bool open_conn(struct rpc_conn *c, struct rpc_frames *frames) {
     return true;
 }
 
-/* Heartbeats and frames beyond the client's role are answered here. */
+/* Respond to heartbeats, and reject frames that the client's role does not allow. Returns true for
+ * all other frames. */
 static bool keep_frame(void *user, const struct rpc_frame *f) {
     struct rpc_conn *c = user;
     if (f->kind == PING) {
@@ -192,7 +193,7 @@ static uint64_t on_timer(struct rpc__timer *t, uint64_t now_ns) {
         return 0;
     if (now_ns < due_ns)
         return due_ns;
-    rpc__stream_cancel(&c->stream, GRPC_STATUS_CANCELLED, "silent");
+    rpc__stream_cancel(&c->stream, GRPC_STATUS_CANCELLED, "idle timeout");
     return 0;
 }
 
@@ -200,7 +201,7 @@ static void forget_timer(struct rpc__timer *t) {
     rpc_conn_unref(TC_CONTAINER(t, struct rpc_conn, timer));
 }
 
-static struct rpc_conn *create(struct rpc_server *server, grpc_call *call) {
+static struct rpc_conn *create_conn(struct rpc_server *server, grpc_call *call) {
     struct rpc_conn *c = calloc(1, sizeof *c);
     TC_ASSERT(c != NULL);
     c->refs = 2;
@@ -219,11 +220,11 @@ static struct rpc_conn *create(struct rpc_server *server, grpc_call *call) {
 }
 
 void rpc__conn_accept(struct rpc_server *server, grpc_call *call) {
-    struct rpc_conn *c = create(server, call);
+    struct rpc_conn *c = create_conn(server, call);
     pthread_mutex_lock(&server->lock);
     tc_list_push_back(&server->conns, &c->link);
     pthread_mutex_unlock(&server->lock);
-    rpc_conn_ref(c); /* until this function is through */
+    rpc_conn_ref(c); /* held until this function returns */
     rpc__timer_add(&server->rpc->timers, &c->timer,
                    rpc__now_ns() + (uint64_t)server->config.idle_ms * 1000000U);
     c->stream.ops = 1;
@@ -262,8 +263,8 @@ void rpc_conn_close(struct rpc_conn *conn) {
     rpc__stream_cancel(&conn->stream, GRPC_STATUS_UNAVAILABLE, "closed by the server");
 }
 
-static tc_err push(struct rpc_conn *c, const struct rpc_frame *head, const struct rpc__payload *p,
-                   uint64_t outbox_bytes_max) {
+static tc_err queue_frame(struct rpc_conn *c, const struct rpc_frame *head,
+                          const struct rpc__payload *p, uint64_t outbox_bytes_max) {
     if (p->len > RPC_PAYLOAD_BYTES_MAX)
         return TC_ELIMIT;
     pthread_mutex_lock(&c->lock);
@@ -279,41 +280,44 @@ static tc_err push(struct rpc_conn *c, const struct rpc_frame *head, const struc
     return TC_OK;
 }
 
-/* An answer cannot be refused. One that is too long, or that finds the outbox full, loses its
- * payload: TC_ELIMIT, or TC_EUNKNOWN, since what it answers may have been done. Such short answers
- * may use as much room again before a client that reads nothing is cut. */
-static void reply(struct rpc_conn *c, struct rpc_frame head, const struct rpc__payload *p) {
+/* Sending a response cannot fail, so a response that does not fit is sent without its payload. Its
+ * error becomes TC_ELIMIT if it is too long, or TC_EUNKNOWN if the outbox is full, because the
+ * request may have taken effect. These short responses may fill the outbox to twice its limit
+ * before a client that does not read is disconnected. */
+static void queue_response(struct rpc_conn *c, struct rpc_frame head,
+                           const struct rpc__payload *p) {
     head.reply = true;
-    tc_err err = push(c, &head, p, RPC_CONN_OUTBOX_BYTES_MAX);
+    tc_err err = queue_frame(c, &head, p, RPC_CONN_OUTBOX_BYTES_MAX);
     if (err == TC_ELIMIT || err == TC_EBUSY) {
         struct rpc__payload none = rpc__payload_bytes(TC_SLICE_EMPTY);
         if (p->len > 0)
             head.err = err == TC_EBUSY ? TC_EUNKNOWN : TC_ELIMIT;
-        err = push(c, &head, &none, 2 * (uint64_t)RPC_CONN_OUTBOX_BYTES_MAX);
+        err = queue_frame(c, &head, &none, 2 * (uint64_t)RPC_CONN_OUTBOX_BYTES_MAX);
     }
     if (err == TC_EBUSY)
-        rpc__stream_cancel(&c->stream, GRPC_STATUS_RESOURCE_EXHAUSTED, "answers are not read");
+        rpc__stream_cancel(&c->stream, GRPC_STATUS_RESOURCE_EXHAUSTED,
+                           "the client does not read its responses");
 }
 
 void rpc_conn_reply(struct rpc_conn *conn, uint64_t id, uint32_t kind, tc_err err,
                     struct tc_slice payload) {
     struct rpc__payload p = rpc__payload_bytes(payload);
-    reply(conn, (struct rpc_frame){.id = id, .kind = kind, .err = err}, &p);
+    queue_response(conn, (struct rpc_frame){.id = id, .kind = kind, .err = err}, &p);
 }
 
 void rpc_conn_reply_message(struct rpc_conn *conn, uint64_t id, uint32_t kind, tc_err err,
                             const ProtobufCMessage *message) {
     struct rpc__payload p = rpc__payload_message(message);
-    reply(conn, (struct rpc_frame){.id = id, .kind = kind, .err = err}, &p);
+    queue_response(conn, (struct rpc_frame){.id = id, .kind = kind, .err = err}, &p);
 }
 
 tc_err rpc_conn_send(struct rpc_conn *conn, uint32_t kind, struct tc_slice payload) {
     struct rpc__payload p = rpc__payload_bytes(payload);
-    return push(conn, &(struct rpc_frame){.kind = kind}, &p, RPC_CONN_OUTBOX_BYTES_MAX);
+    return queue_frame(conn, &(struct rpc_frame){.kind = kind}, &p, RPC_CONN_OUTBOX_BYTES_MAX);
 }
 
 tc_err rpc_conn_send_message(struct rpc_conn *conn, uint32_t kind,
                              const ProtobufCMessage *message) {
     struct rpc__payload p = rpc__payload_message(message);
-    return push(conn, &(struct rpc_frame){.kind = kind}, &p, RPC_CONN_OUTBOX_BYTES_MAX);
+    return queue_frame(conn, &(struct rpc_frame){.kind = kind}, &p, RPC_CONN_OUTBOX_BYTES_MAX);
 }

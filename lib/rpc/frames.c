@@ -6,10 +6,10 @@
 #include <stdlib.h>
 
 struct frames_box {
-    struct rpc_frames view;    /* first: what callers hold */
+    struct rpc_frames view;    /* must be first; callers hold a pointer to it */
     int refs;                  /* atomic */
-    grpc_slice bytes;          /* what payloads point into */
-    struct rpc_frames *source; /* or whose payloads these are */
+    grpc_slice bytes;          /* the buffer that the payloads point into */
+    struct rpc_frames *source; /* or the batch that owns the payloads */
     struct rpc_frame frames[];
 };
 
@@ -30,8 +30,8 @@ static struct tc_slice view_of(const grpc_slice *s) {
     return tc_slice(GRPC_SLICE_START_PTR(*s), GRPC_SLICE_LENGTH(*s));
 }
 
-/* The slice moves into the box before decoding: short slices hold their bytes inline. */
-static tc_err decode(grpc_slice bytes, struct rpc_frames **ret_frames) {
+/* Move the slice into the box before decoding, because short slices store their bytes inline. */
+static tc_err decode_frames(grpc_slice bytes, struct rpc_frames **ret_frames) {
     size_t count = 0;
     TC_TRY(rpc__batch_count(view_of(&bytes), &count));
     struct frames_box *b = malloc(sizeof *b + count * sizeof b->frames[0]);
@@ -56,7 +56,7 @@ tc_err rpc__frames_new(grpc_byte_buffer *message, struct rpc_frames **ret_frames
     grpc_byte_buffer_destroy(message);
     if (err != TC_OK)
         return err;
-    err = decode(bytes, ret_frames);
+    err = decode_frames(bytes, ret_frames);
     if (err != TC_OK)
         grpc_slice_unref(bytes);
     return err;

@@ -1,9 +1,11 @@
-/* rpc_frames: what one received message carried, handed on as one unit.
+/* The frames of one received message, which are passed on as one batch.
  *
- * A receiver gets a reference with each batch and may post the pointer to its mailbox as one entry:
- * one lock and one wake per batch. Frames and payloads are views that live as long as a reference.
- * Memory: counted; ref and unref are atomic. A batch from a server's connection also holds a
- * reference to that connection, so that answers find it.
+ * The receiver gets one reference with each batch. It can post the pointer to its mailbox as a
+ * single entry, which costs one lock and one wake-up per batch.
+ *
+ * Memory: the batch has an atomic reference count. Frames and payloads are views that are valid
+ * while a reference is held. A batch that a server received also holds a reference to its
+ * connection, so that responses can be sent on it.
  */
 #ifndef TC_RPC_FRAMES_H
 #define TC_RPC_FRAMES_H
@@ -16,18 +18,18 @@ struct rpc_conn;
 struct rpc_peer;
 
 struct rpc_frame {
-    uint64_t id; /* 0: one-way */
+    uint64_t id; /* 0 for a one-way frame */
     uint32_t kind;
-    uint32_t deadline_ms; /* what was left of the caller's deadline when it was queued; 0: none */
-    tc_err err;           /* of a reply */
+    uint32_t deadline_ms; /* time left until the caller's deadline when it was queued; 0 for none */
+    tc_err err;           /* result, in a reply */
     bool reply;
     struct tc_slice payload;
 };
 
 struct rpc_frames {
-    struct rpc_conn *conn; /* received by a server here; else NULL */
-    struct rpc_peer *peer; /* received by a client here (borrowed: valid while it is open) */
-    enum rpc_role role;    /* of conn's client */
+    struct rpc_conn *conn; /* set if a server received the batch; otherwise NULL */
+    struct rpc_peer *peer; /* set if a client received the batch; valid while the peer is open */
+    enum rpc_role role;    /* role of conn's client */
     uint64_t received_ns;  /* CLOCK_MONOTONIC */
     size_t count;
     const struct rpc_frame *frames;
@@ -36,8 +38,8 @@ struct rpc_frames {
 struct rpc_frames *rpc_frames_ref(struct rpc_frames *f);
 /* NULL is a no-op. */
 void rpc_frames_unref(struct rpc_frames *f);
-/* Answer every request of a server's batch with err and an empty payload (the mailbox is full:
- * TC_EBUSY), then drop the reference. */
+/* Fail every request in a batch that a server received with err (such as TC_EBUSY if the mailbox is
+ * full), and drop the reference. */
 void rpc_frames_refuse(struct rpc_frames *f, tc_err err);
 
 #endif

@@ -4,8 +4,9 @@
 #include <grpc/slice.h>
 #include <stdlib.h>
 
-/* A message takes frames until it has this size; one larger frame makes a message of its own. Small
- * enough that heartbeats and other frames never wait long behind it. */
+/* Frames are added to a message until it reaches CHUNK_BYTES_MAX; a larger frame gets its own
+ * message. The limit is small enough that heartbeats and other frames never wait long behind a
+ * message. */
 enum {
     CHUNK_BYTES_MAX = 256 << 10,
     CHUNK_BYTES_MIN = 512,

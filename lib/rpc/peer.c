@@ -46,7 +46,7 @@ void rpc__peer_up(struct rpc_peer *p, struct rpc__session *s) {
     rpc__timer_sooner(&p->rpc->timers, &p->timer, p->heartbeat_ns);
 }
 
-/* Each new reason is told once, not each attempt. */
+/* Log each new failure reason once, not on every attempt. */
 static void log_problem(struct rpc_peer *p) {
     char problem[sizeof p->problem];
     pthread_mutex_lock(&p->lock);
@@ -81,7 +81,7 @@ void rpc__peer_lost(struct rpc_peer *p, struct rpc__session *s, const char *why)
 }
 
 /* Lock held on entry, released on return. */
-static void beat_unlock(struct rpc_peer *p, uint64_t now_ns) {
+static void send_heartbeat_unlock(struct rpc_peer *p, uint64_t now_ns) {
     struct rpc__session *s = p->session;
     struct rpc_frame head = {.id = 1, .kind = TERCET__PB__FRAME_KIND__FRAME_PING};
     struct rpc__payload none = rpc__payload_bytes(TC_SLICE_EMPTY);
@@ -97,7 +97,8 @@ static uint64_t min_ns(uint64_t a, uint64_t b) {
     return a < b ? a : b;
 }
 
-/* Heartbeat, silence and connect timeout; when to look again. */
+/* Send a heartbeat if one is due, and enforce the receive and connect timeouts. Returns the time of
+ * the next check. */
 static uint64_t watch_session(struct rpc_peer *p, uint64_t now_ns) {
     pthread_mutex_lock(&p->lock);
     struct rpc__session *s = p->session;
@@ -113,7 +114,7 @@ static uint64_t watch_session(struct rpc_peer *p, uint64_t now_ns) {
         grpc_call *call = rpc__stream_end(&s->stream);
         pthread_mutex_unlock(&p->lock);
         rpc__cancel(call, GRPC_STATUS_UNAVAILABLE,
-                    unconnected ? "the connection is not established yet" : "peer is silent");
+                    unconnected ? "the connection is not established yet" : "peer is unresponsive");
         return UINT64_MAX;
     }
     if (p->state != RPC_PEER_UP) {
@@ -124,14 +125,15 @@ static uint64_t watch_session(struct rpc_peer *p, uint64_t now_ns) {
     uint64_t next_ns =
         beat ? now_ns + (uint64_t)p->config.heartbeat_ms * 1000000U : p->heartbeat_ns;
     if (beat)
-        beat_unlock(p, now_ns);
+        send_heartbeat_unlock(p, now_ns);
     else
         pthread_mutex_unlock(&p->lock);
     return min_ns(next_ns, silent_ns);
 }
 
-/* When to retry; UINT64_MAX if that is not the state or it was done. */
-static uint64_t retry(struct rpc_peer *p, uint64_t now_ns) {
+/* Reconnect if the backoff has ended. Returns when it ends, or UINT64_MAX if the peer is no longer
+ * backing off. */
+static uint64_t retry_connect(struct rpc_peer *p, uint64_t now_ns) {
     pthread_mutex_lock(&p->lock);
     bool waiting = p->state == RPC_PEER_BACKOFF;
     bool go = waiting && now_ns >= p->retry_ns;
@@ -149,7 +151,7 @@ static uint64_t on_timer(struct rpc__timer *t, uint64_t now_ns) {
     if (rpc_peer_state(p) == RPC_PEER_CLOSED)
         return 0;
     uint64_t next_ns = rpc__peer_expire(p, now_ns);
-    next_ns = min_ns(next_ns, retry(p, now_ns));
+    next_ns = min_ns(next_ns, retry_connect(p, now_ns));
     return min_ns(next_ns, watch_session(p, now_ns));
 }
 
@@ -157,7 +159,7 @@ static void forget_timer(struct rpc__timer *t) {
     rpc__peer_unref(TC_CONTAINER(t, struct rpc_peer, timer));
 }
 
-static void destroy(struct rpc_peer *p) {
+static void destroy_peer(struct rpc_peer *p) {
     if (p->unfinished.handle)
         grpc_channel_destroy(p->unfinished.handle);
     pthread_mutex_destroy(&p->lock);
@@ -166,7 +168,7 @@ static void destroy(struct rpc_peer *p) {
     free(p);
 }
 
-static struct rpc_peer *create(struct rpc *rpc, const struct rpc_peer_config *c) {
+static struct rpc_peer *create_peer(struct rpc *rpc, const struct rpc_peer_config *c) {
     struct rpc_peer *p = calloc(1, sizeof *p);
     TC_ASSERT(p != NULL);
     p->rpc = rpc;
@@ -192,11 +194,11 @@ tc_err rpc_peer_open(struct rpc *rpc, const struct rpc_peer_config *config,
                      struct rpc_peer **ret_peer) {
     if (!rpc__target_ok(config->target) || config->frames_max > RPC_PEER_FRAMES_MAX)
         return TC_EINVAL;
-    struct rpc_peer *p = create(rpc, config);
+    struct rpc_peer *p = create_peer(rpc, config);
     pthread_mutex_lock(&rpc->lock);
     tc_list_push_back(&rpc->peers, &p->link);
     pthread_mutex_unlock(&rpc->lock);
-    *ret_peer = p; /* before any callback may look for it */
+    *ret_peer = p; /* set before any callback can run */
     rpc__timer_add(&rpc->timers, &p->timer,
                    rpc__now_ns() + (uint64_t)p->config.silence_ms * 1000000U);
     rpc__session_start(p);
@@ -226,7 +228,7 @@ void rpc_peer_close(struct rpc_peer *p) {
     pthread_mutex_lock(&rpc->lock);
     tc_list_remove(&p->link);
     pthread_mutex_unlock(&rpc->lock);
-    destroy(p);
+    destroy_peer(p);
     rpc__poll_resume(rpc, paused);
 }
 
@@ -242,7 +244,7 @@ void rpc__peers_stop(struct rpc *rpc) {
 }
 
 enum rpc_peer_state rpc_peer_state(const struct rpc_peer *peer) {
-    struct rpc_peer *p = (struct rpc_peer *)(uintptr_t)peer; /* its lock */
+    struct rpc_peer *p = (struct rpc_peer *)(uintptr_t)peer; /* cast away const to take the lock */
     pthread_mutex_lock(&p->lock);
     enum rpc_peer_state state = p->state;
     pthread_mutex_unlock(&p->lock);

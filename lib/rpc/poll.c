@@ -1,4 +1,4 @@
-/* Who waits for the core's events: the queue threads, or one thread of the caller's. */
+/* Waits for gRPC events, either on the queue threads or on one of the caller's threads. */
 #include "rpc/poll.h"
 
 #include "rpc/rpc_private.h"
@@ -6,15 +6,15 @@
 #include <grpc/slice.h>
 
 enum {
-    EVENTS_PER_FLUSH = 64,  /* bounds how long an answer waits for the events behind it */
-    EVENTS_PER_POLL = 1024, /* and how long the caller's own work waits */
-    BUSY_NS = 3000,         /* an event that took less to come was ready: more may be */
+    EVENTS_PER_FLUSH = 64,  /* limits how long a response waits for later events */
+    EVENTS_PER_POLL = 1024, /* limits how long the caller's own work waits */
+    BUSY_NS = 3000,         /* an event that arrives faster was already queued, so more may be */
 };
 
 /* ---- queue threads */
 
-/* The next event. With sends held back it only looks whether one is ready (TIMEOUT: none).
- * *ret_idle: the thread slept for it. */
+/* Return the next event. If sends are being held, do not block, and return GRPC_QUEUE_TIMEOUT if
+ * none is ready. *ret_idle is set if the thread had to sleep. */
 static grpc_event next_event(struct rpc *rpc, bool *ret_idle) {
     bool look = rpc__deferred();
     gpr_timespec until =
@@ -25,30 +25,30 @@ static grpc_event next_event(struct rpc *rpc, bool *ret_idle) {
     return e;
 }
 
-static void rest_while_lent(struct rpc__polling *p) {
-    if (!__atomic_load_n(&p->lent, __ATOMIC_ACQUIRE))
+static void park_while_caller_polls(struct rpc__polling *p) {
+    if (!__atomic_load_n(&p->caller_polls, __ATOMIC_ACQUIRE))
         return;
     rpc__deferred_flush();
     pthread_mutex_lock(&p->lock);
-    p->resting++;
+    p->parked_count++;
     pthread_cond_broadcast(&p->changed);
-    while (p->lent)
+    while (p->caller_polls)
         pthread_cond_wait(&p->changed, &p->lock);
-    p->resting--;
+    p->parked_count--;
     pthread_cond_broadcast(&p->changed);
     pthread_mutex_unlock(&p->lock);
 }
 
-/* Under load, all events that are ready are handled before anything is sent; the answers leave
- * together. An event that the thread slept for is answered at once, since looking for another costs
- * as much as a send. */
+/* Under load, all ready events are handled before anything is sent, so that their responses are
+ * batched. If the thread slept for an event, its response is sent immediately, because checking for
+ * another event costs as much as a send. */
 void *rpc__queue_main(void *arg) {
     struct rpc *rpc = arg;
     pthread_setname_np(pthread_self(), "rpc-queue");
     rpc_hold(rpc);
     for (uint32_t events = 1;; events++) {
         bool idle = false;
-        rest_while_lent(&rpc->polling);
+        park_while_caller_polls(&rpc->polling);
         grpc_event e = next_event(rpc, &idle);
         if (e.type == GRPC_QUEUE_SHUTDOWN)
             return NULL;
@@ -62,8 +62,8 @@ void *rpc__queue_main(void *arg) {
     }
 }
 
-/* ---- waking: the core has no event of one's own but a batch without operations, which is done at
- * once. One is under way at a time. */
+/* ---- waking. gRPC has no user events, so an empty batch, which completes immediately, serves as
+ * one. At most one wake-up is in flight. */
 
 static void on_wake(struct rpc__tag *tag, bool ok) {
     struct rpc__polling *p = TC_CONTAINER(tag, struct rpc__polling, wake);
@@ -73,10 +73,10 @@ static void on_wake(struct rpc__tag *tag, bool ok) {
 }
 
 static void on_call_back(struct rpc__tag *tag, bool ok) {
-    (void)tag, (void)ok; /* the queue thread looks whether it may go on */
+    (void)tag, (void)ok; /* only makes the queue thread check whether it must park */
 }
 
-static void post(struct rpc *rpc, struct rpc__tag *tag) {
+static void post_event(struct rpc *rpc, struct rpc__tag *tag) {
     grpc_call_error e = grpc_call_start_batch(rpc->polling.call, NULL, 0, rpc__tag_give(tag), NULL);
     TC_ASSERT(e == GRPC_CALL_OK);
 }
@@ -94,7 +94,7 @@ void rpc__polling_start(struct rpc *rpc) {
 }
 
 void rpc__polling_stop(struct rpc *rpc) {
-    TC_ASSERT(!rpc->polling.lent);
+    TC_ASSERT(!rpc->polling.caller_polls);
     grpc_call_unref(rpc->polling.call);
     grpc_channel_destroy(rpc->polling.channel);
 }
@@ -105,7 +105,7 @@ void rpc__polling_deinit(struct rpc *rpc) {
 }
 
 static bool is_self(const struct rpc__polling *p) {
-    return __atomic_load_n(&p->lent, __ATOMIC_ACQUIRE) &&
+    return __atomic_load_n(&p->caller_polls, __ATOMIC_ACQUIRE) &&
            pthread_equal(__atomic_load_n(&p->thread, __ATOMIC_ACQUIRE), pthread_self());
 }
 
@@ -114,7 +114,7 @@ void rpc_poll_wake(struct rpc *rpc) {
     if (is_self(p))
         __atomic_store_n(&p->woken, true, __ATOMIC_RELAXED);
     else if (!__atomic_exchange_n(&p->waking, true, __ATOMIC_SEQ_CST))
-        post(rpc, &p->wake);
+        post_event(rpc, &p->wake);
 }
 
 /* ---- the caller's thread */
@@ -123,21 +123,21 @@ void rpc_poll_begin(struct rpc *rpc) {
     struct rpc__polling *p = &rpc->polling;
     __atomic_store_n(&p->thread, pthread_self(), __ATOMIC_RELEASE);
     pthread_mutex_lock(&p->lock);
-    bool lent = p->lent;
-    __atomic_store_n(&p->lent, true, __ATOMIC_RELEASE);
+    bool caller_polls = p->caller_polls;
+    __atomic_store_n(&p->caller_polls, true, __ATOMIC_RELEASE);
     pthread_mutex_unlock(&p->lock);
-    if (lent)
+    if (caller_polls)
         return;
-    for (uint32_t i = 0; i < rpc->thread_count; i++) /* each takes one before it rests */
-        post(rpc, &p->call_back);
+    for (uint32_t i = 0; i < rpc->thread_count; i++) /* each thread consumes one and parks */
+        post_event(rpc, &p->call_back);
     pthread_mutex_lock(&p->lock);
-    while (p->resting < rpc->thread_count)
+    while (p->parked_count < rpc->thread_count)
         pthread_cond_wait(&p->changed, &p->lock);
     pthread_mutex_unlock(&p->lock);
 }
 
-/* Whether there was an event to handle. */
-static bool take_event(struct rpc *rpc, gpr_timespec until) {
+/* Returns true if an event was handled. */
+static bool handle_next_event(struct rpc *rpc, gpr_timespec until) {
     grpc_event e = grpc_completion_queue_next(rpc->cq, until, NULL);
     if (e.type != GRPC_OP_COMPLETE)
         return false;
@@ -154,7 +154,8 @@ static gpr_timespec timespec_of(uint64_t ns) {
                           .clock_type = GPR_CLOCK_MONOTONIC};
 }
 
-/* Whoever was woken has work, to which all that is ready now is added. */
+/* After a wake-up the caller has work to do, so only the events that are already ready are handled.
+ */
 void rpc_poll(struct rpc *rpc, uint64_t until_ns) {
     struct rpc__polling *p = &rpc->polling;
     gpr_timespec until = timespec_of(until_ns), now = gpr_inf_past(GPR_CLOCK_MONOTONIC);
@@ -165,7 +166,7 @@ void rpc_poll(struct rpc *rpc, uint64_t until_ns) {
         bool woken = __atomic_load_n(&p->woken, __ATOMIC_RELAXED);
         if (!woken)
             rpc__deferred_flush();
-        more = take_event(rpc, woken ? now : until);
+        more = handle_next_event(rpc, woken ? now : until);
     }
     __atomic_store_n(&p->woken, false, __ATOMIC_RELAXED);
 }
@@ -174,7 +175,7 @@ void rpc_poll_ready(struct rpc *rpc) {
     TC_ASSERT(is_self(&rpc->polling));
     rpc__deferred_begin(rpc);
     for (uint32_t events = 0; events < EVENTS_PER_FLUSH; events++)
-        if (!take_event(rpc, gpr_inf_past(GPR_CLOCK_MONOTONIC)))
+        if (!handle_next_event(rpc, gpr_inf_past(GPR_CLOCK_MONOTONIC)))
             return;
 }
 
@@ -182,9 +183,9 @@ void rpc_poll_end(struct rpc *rpc) {
     struct rpc__polling *p = &rpc->polling;
     rpc__deferred_end();
     pthread_mutex_lock(&p->lock);
-    __atomic_store_n(&p->lent, false, __ATOMIC_RELEASE);
+    __atomic_store_n(&p->caller_polls, false, __ATOMIC_RELEASE);
     pthread_cond_broadcast(&p->changed);
-    while (p->resting > 0) /* or the next begin would count them */
+    while (p->parked_count > 0) /* otherwise the next rpc_poll_begin would count them as parked */
         pthread_cond_wait(&p->changed, &p->lock);
     pthread_mutex_unlock(&p->lock);
 }
@@ -200,5 +201,5 @@ void rpc__poll_resume(struct rpc *rpc, bool paused) {
     if (!paused)
         return;
     rpc_poll_begin(rpc);
-    rpc__deferred_begin(rpc); /* as it may have been before */
+    rpc__deferred_begin(rpc); /* sends may have been held before the pause */
 }

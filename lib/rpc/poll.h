@@ -1,29 +1,31 @@
-/* rpc_poll: one thread of the caller's does the work of the queue threads.
+/* Lets one of the caller's threads poll for RPC events in place of the queue threads.
  *
- * Callbacks of rpc then run on that thread, inside rpc_poll, so that what they hand to its owner
- * needs no other thread to be woken. Between begin and end the queue threads rest, and nothing
- * moves unless the polling thread comes back: streams of which nobody heard for their silence_ms
- * are cut. A thread that is busy for long calls rpc_poll_ready in between.
+ * RPC callbacks then run on that thread, inside rpc_poll, so it can handle their results without
+ * another thread being woken. Between rpc_poll_begin and rpc_poll_end the queue threads are parked,
+ * and RPC makes progress only while the thread polls. Streams are closed after silence_ms without
+ * traffic, so a thread that is busy for long must call rpc_poll_ready from time to time.
  *
- * Sends: what callbacks send is held (rpc_hold) until the thread's next rpc_release or rpc_poll.
- * Functions that block may be called by the polling thread outside of callbacks; the queue threads
- * work meanwhile. Only rpc_stop wants the polling to have ended.
+ * Frames that callbacks send are held (rpc_hold) until the thread's next rpc_release or rpc_poll.
+ *
+ * Outside callbacks, the polling thread may call blocking RPC functions; the queue threads run
+ * during such calls. Only rpc_stop requires that polling has ended.
  */
 #ifndef TC_RPC_POLL_H
 #define TC_RPC_POLL_H
 
 #include "rpc/rpc.h"
 
-/* From now on the calling thread polls; also instead of another one that did, and will not. */
+/* Make the calling thread the polling thread. It may replace an earlier one that no longer polls.
+ */
 void rpc_poll_begin(struct rpc *rpc);
-/* Run callbacks until rpc_poll_wake was called, in one of them, earlier or by another thread, or
- * until the monotonic time until_ns (UINT64_MAX: none), at most a millisecond later. */
+/* Run callbacks until rpc_poll_wake is called (earlier, by a callback or by another thread), or
+ * until the monotonic time until_ns (UINT64_MAX for none). The timeout may be up to 1 ms late. */
 void rpc_poll(struct rpc *rpc, uint64_t until_ns);
-/* Run the callbacks that are ready. */
+/* Run the callbacks that are ready, without waiting. */
 void rpc_poll_ready(struct rpc *rpc);
-/* Any thread. */
+/* Make rpc_poll return. Thread-safe. */
 void rpc_poll_wake(struct rpc *rpc);
-/* The queue threads go on. */
+/* Stop polling and resume the queue threads. */
 void rpc_poll_end(struct rpc *rpc);
 
 #endif

@@ -4,12 +4,12 @@
 #include "proto/common.pb-c.h"
 
 enum {
-    RESOLVE_BATCH = 64,        /* callbacks looked up under one lock */
-    FRAME_OVERHEAD_BYTES = 64, /* counted for every frame, so that empty ones are bounded, too */
+    RESOLVE_BATCH = 64,        /* callbacks looked up per lock acquisition */
+    FRAME_OVERHEAD_BYTES = 64, /* charged per frame, so that empty frames are limited too */
 };
 
-/* Whether a frame may be queued now. Lock held. */
-static tc_err admit(struct rpc_peer *p, uint64_t bytes, bool request) {
+/* Check whether a frame may be queued now. The caller holds the lock. */
+static tc_err admit_frame(struct rpc_peer *p, uint64_t bytes, bool request) {
     if (p->state == RPC_PEER_CLOSED)
         return TC_ECLOSED;
     if (p->session == NULL || p->session->stream.over)
@@ -20,15 +20,15 @@ static tc_err admit(struct rpc_peer *p, uint64_t bytes, bool request) {
     return err;
 }
 
-static tc_err request(struct rpc_peer *p, struct rpc_frame head, const struct rpc__payload *payload,
-                      rpc_reply_fn done, void *user) {
+static tc_err queue_request(struct rpc_peer *p, struct rpc_frame head,
+                            const struct rpc__payload *payload, rpc_reply_fn done, void *user) {
     if (payload->len > RPC_PAYLOAD_BYTES_MAX)
         return TC_ELIMIT;
     uint64_t bytes = payload->len + FRAME_OVERHEAD_BYTES;
     uint64_t deadline_ns =
         head.deadline_ms ? rpc__now_ns() + (uint64_t)head.deadline_ms * 1000000U : UINT64_MAX;
     pthread_mutex_lock(&p->lock);
-    tc_err err = admit(p, bytes, /* request= */ true);
+    tc_err err = admit_frame(p, bytes, /* request= */ true);
     if (err != TC_OK) {
         pthread_mutex_unlock(&p->lock);
         return err;
@@ -46,12 +46,13 @@ static tc_err request(struct rpc_peer *p, struct rpc_frame head, const struct rp
     return TC_OK;
 }
 
-static tc_err send(struct rpc_peer *p, struct rpc_frame head, const struct rpc__payload *payload) {
+static tc_err queue_one_way(struct rpc_peer *p, struct rpc_frame head,
+                            const struct rpc__payload *payload) {
     if (payload->len > RPC_PAYLOAD_BYTES_MAX)
         return TC_ELIMIT;
     uint64_t bytes = payload->len + FRAME_OVERHEAD_BYTES;
     pthread_mutex_lock(&p->lock);
-    tc_err err = admit(p, bytes, /* request= */ false);
+    tc_err err = admit_frame(p, bytes, /* request= */ false);
     if (err != TC_OK) {
         pthread_mutex_unlock(&p->lock);
         return err;
@@ -66,7 +67,7 @@ tc_err rpc_peer_request(struct rpc_peer *peer, uint32_t kind, struct tc_slice pa
                         uint32_t deadline_ms, rpc_reply_fn done, void *user) {
     struct rpc__payload p = rpc__payload_bytes(payload);
     struct rpc_frame head = {.kind = kind, .deadline_ms = deadline_ms};
-    return request(peer, head, &p, done, user);
+    return queue_request(peer, head, &p, done, user);
 }
 
 tc_err rpc_peer_request_message(struct rpc_peer *peer, uint32_t kind,
@@ -74,38 +75,38 @@ tc_err rpc_peer_request_message(struct rpc_peer *peer, uint32_t kind,
                                 rpc_reply_fn done, void *user) {
     struct rpc__payload p = rpc__payload_message(message);
     struct rpc_frame head = {.kind = kind, .deadline_ms = deadline_ms};
-    return request(peer, head, &p, done, user);
+    return queue_request(peer, head, &p, done, user);
 }
 
 tc_err rpc_peer_send(struct rpc_peer *peer, uint32_t kind, struct tc_slice payload) {
     struct rpc__payload p = rpc__payload_bytes(payload);
-    return send(peer, (struct rpc_frame){.kind = kind}, &p);
+    return queue_one_way(peer, (struct rpc_frame){.kind = kind}, &p);
 }
 
 tc_err rpc_peer_send_message(struct rpc_peer *peer, uint32_t kind,
                              const ProtobufCMessage *message) {
     struct rpc__payload p = rpc__payload_message(message);
-    return send(peer, (struct rpc_frame){.kind = kind}, &p);
+    return queue_one_way(peer, (struct rpc_frame){.kind = kind}, &p);
 }
 
-struct answer {
+struct completion {
     rpc_reply_fn done;
     void *user;
     struct rpc_reply reply;
 };
 
-/* Lock held. */
-static void take_ping(struct rpc_peer *p, uint64_t now_ns) {
+/* The caller holds the lock. */
+static void record_round_trip(struct rpc_peer *p, uint64_t now_ns) {
     if (p->session && p->session->ping_sent_ns != 0) {
         p->rtt_us = (now_ns - p->session->ping_sent_ns) / 1000;
         p->session->ping_sent_ns = 0;
     }
 }
 
-/* Find the requests that up to RESOLVE_BATCH replies answer, from frame *at on; late answers find
- * none. */
-static size_t resolve(struct rpc_peer *p, struct rpc_frames *frames, size_t *at,
-                      struct answer *answers) {
+/* Match up to RESOLVE_BATCH responses with their requests, starting at frame *at. Late responses
+ * match no request and are ignored. */
+static size_t match_responses(struct rpc_peer *p, struct rpc_frames *frames, size_t *at,
+                              struct completion *completions) {
     size_t count = 0;
     pthread_mutex_lock(&p->lock);
     for (; *at < frames->count && count < RESOLVE_BATCH; (*at)++) {
@@ -113,13 +114,13 @@ static size_t resolve(struct rpc_peer *p, struct rpc_frames *frames, size_t *at,
         if (!f->reply)
             continue;
         if (f->kind == TERCET__PB__FRAME_KIND__FRAME_PING)
-            take_ping(p, frames->received_ns);
+            record_round_trip(p, frames->received_ns);
         struct rpc__slot *slot = rpc__window_find(&p->window, f->id);
         if (slot == NULL)
             continue;
         struct rpc_reply reply = {
             .err = f->err, .from_peer = true, .payload = f->payload, .frames = frames};
-        answers[count++] = (struct answer){slot->done, slot->user, reply};
+        completions[count++] = (struct completion){slot->done, slot->user, reply};
         rpc__window_remove(&p->window, slot);
     }
     pthread_mutex_unlock(&p->lock);
@@ -127,11 +128,11 @@ static size_t resolve(struct rpc_peer *p, struct rpc_frames *frames, size_t *at,
 }
 
 void rpc__peer_replies(struct rpc_peer *p, struct rpc_frames *frames) {
-    struct answer answers[RESOLVE_BATCH];
+    struct completion completions[RESOLVE_BATCH];
     for (size_t at = 0; at < frames->count;) {
-        size_t count = resolve(p, frames, &at, answers);
+        size_t count = match_responses(p, frames, &at, completions);
         for (size_t i = 0; i < count; i++)
-            answers[i].done(answers[i].user, &answers[i].reply);
+            completions[i].done(completions[i].user, &completions[i].reply);
     }
 }
 

@@ -28,17 +28,17 @@ void rpc__slice_text(grpc_slice s, char *to, size_t to_bytes) {
     to[len] = '\0';
 }
 
-/* Read once by the core, so set before it starts; an operator's own values win. Its backup polls
- * are for programs that poll only while a call waits; here a queue thread always does. The core
- * would also write lines of its own form to stderr. */
+/* gRPC reads these variables once, so they are set before it starts; values that the operator set
+ * take precedence. Backup polling is disabled because a queue thread always polls. gRPC's logging
+ * is disabled because it writes to stderr in its own format. */
 static void set_environment(void) {
     setenv("GRPC_CLIENT_CHANNEL_BACKUP_POLL_INTERVAL_MS", "0", 0);
     setenv("GRPC_VERBOSITY", "NONE", 0);
 }
 
-/* Debian builds gRPC's locks so that they look for deadlocks of their own, for some hundredths of a
- * daemon's CPU. The name is of Debian 12; who builds them otherwise seldom has that search. */
-static void end_search_for_deadlocks(void) {
+/* Debian builds gRPC's mutexes with deadlock detection, which costs a few percent of a daemon's
+ * CPU. The symbol name is specific to Debian 12; other builds rarely enable the detection. */
+static void disable_deadlock_detection(void) {
     void (*set_mode)(int) = NULL;
     *(void **)&set_mode = dlsym(
         RTLD_DEFAULT, "_ZN4absl7debian329SetMutexDeadlockDetectionModeENS0_15OnDeadlockCycleE");
@@ -48,7 +48,7 @@ static void end_search_for_deadlocks(void) {
 
 static void prepare_grpc(void) {
     set_environment();
-    end_search_for_deadlocks();
+    disable_deadlock_detection();
 }
 
 static bool set_name(char *to, const char *from, bool needed) {

@@ -1,5 +1,5 @@
-/* What the files of rpc share: the instance, completion tags, timers, the outbox and the stream
- * that both a server's connection and a client's peer are made of. */
+/* Internals of lib/rpc: the instance, completion tags, timers, the outbox, and the stream that
+ * underlies both a server's connection and a client's peer. */
 #ifndef TC_RPC_RPC_PRIVATE_H
 #define TC_RPC_RPC_PRIVATE_H
 
@@ -15,11 +15,11 @@
 
 #define RPC__STREAM_METHOD "/tercet.Stream/Open"
 #define RPC__ERR_KEY       "tercet-err"
-#define RPC__CLUSTER_KEY   "tercet-cluster-bin" /* of a unary call's initial metadata */
+#define RPC__CLUSTER_KEY   "tercet-cluster-bin" /* key in a unary call's initial metadata */
 
-/* What a completion queue event points to; fn runs on a queue thread. Every hand-over to the core
- * goes through rpc__tag_give: the core orders it for real, but ThreadSanitizer cannot see into its
- * build, and this pair of release and acquire shows it. */
+/* The target of a completion queue event; fn runs on a queue thread. Always pass a tag to gRPC
+ * through rpc__tag_give. gRPC already synchronizes the handover, but ThreadSanitizer cannot see
+ * inside gRPC and needs this release/acquire pair. */
 struct rpc__tag {
     void (*fn)(struct rpc__tag *tag, bool ok);
     uint32_t given;
@@ -37,9 +37,9 @@ static inline struct rpc__tag *rpc__tag_take(void *from_queue) {
     return tag;
 }
 
-/* A timer of some object. fn runs on the timer thread and returns when it wants to run again; after
- * 0 the timer is unlinked and forget drops the reference that it held. Objects end their timer by
- * making it due. */
+/* A timer that is embedded in an object. fn runs on the timer thread and returns the time of its
+ * next run. If it returns 0, the timer is unlinked and `forget` drops the timer's reference to the
+ * object. An object ends its timer by making it due. */
 struct rpc__timer {
     struct tc_list link;
     uint64_t due_ns;
@@ -51,51 +51,50 @@ struct rpc__timers {
     pthread_mutex_t lock;
     pthread_cond_t wake;
     struct tc_list all;
-    uint64_t wake_ns; /* when the thread will look next */
+    uint64_t wake_ns; /* when the timer thread next wakes */
     bool stop;
     pthread_t thread;
 };
 
 struct rpc__unary_target;
 
-/* To know a file again without reading it. */
+/* File metadata that detects a change without reading the file. */
 struct rpc__stamp {
-    int64_t s, ns; /* modified */
+    int64_t s, ns; /* modification time */
     uint64_t inode, bytes;
 };
 
 enum {
-    RPC__TLS_FILES = 3, /* certificate, key, authority */
+    RPC__TLS_FILES = 3, /* certificate, key, CA */
 };
 
 struct rpc__tls {
-    char *paths[RPC__TLS_FILES];              /* NULL: plain text */
-    pthread_mutex_t lock;                     /* what follows */
-    struct tc_buf texts[RPC__TLS_FILES];      /* PEM, NUL-ended */
-    struct rpc__stamp stamps[RPC__TLS_FILES]; /* of the files last tried */
-    uint32_t version;                         /* atomic; of texts */
+    char *paths[RPC__TLS_FILES];              /* NULL without TLS */
+    pthread_mutex_t lock;                     /* guards the fields below */
+    struct tc_buf texts[RPC__TLS_FILES];      /* PEM, NUL-terminated */
+    struct rpc__stamp stamps[RPC__TLS_FILES]; /* of the files at the last load attempt */
+    uint32_t version;                         /* atomic; incremented when `texts` change */
 };
 
-/* poll.c: whether the queue threads wait for events, or rest since a thread of the caller's does.
- */
+/* poll.c: whether the queue threads poll, or are parked while one of the caller's threads polls. */
 struct rpc__polling {
-    pthread_mutex_t lock; /* resting; lent is written under it */
+    pthread_mutex_t lock; /* guards `resting` and writes to `lent` */
     pthread_cond_t changed;
-    uint32_t resting;      /* queue threads */
-    bool lent;             /* atomic: thread polls */
+    uint32_t parked_count; /* number of parked queue threads */
+    bool caller_polls;     /* atomic; `thread` is polling */
     pthread_t thread;      /* atomic */
-    bool woken;            /* atomic: rpc_poll is to return */
-    bool waking;           /* atomic: wake is in the queue */
-    grpc_channel *channel; /* lame: only of the call below */
-    grpc_call *call;       /* whose empty batches are events of one's own */
+    bool woken;            /* atomic; rpc_poll must return */
+    bool waking;           /* atomic; the `wake` tag is in the queue */
+    grpc_channel *channel; /* a lame channel that exists only for `call` */
+    grpc_call *call;       /* its empty batches serve as user events */
     struct rpc__tag wake;
-    struct rpc__tag call_back; /* sends a queue thread to rest */
+    struct rpc__tag call_back; /* makes a queue thread park */
 };
 
 struct rpc {
     char cluster[RPC_NAME_BYTES_MAX], daemon[RPC_NAME_BYTES_MAX];
     char node[RPC_NAME_BYTES_MAX], zone[RPC_NAME_BYTES_MAX];
-    struct rpc_identity self; /* the four above */
+    struct rpc_identity self; /* points to the four arrays above */
     void (*log)(void *user, tc_err err, const char *text);
     void *log_user;
     struct rpc__tls tls;
@@ -108,7 +107,7 @@ struct rpc {
     bool any_cluster;
     struct rpc__timers timers;
     struct rpc_stats stats; /* relaxed atomics */
-    pthread_mutex_t lock;   /* the lists below */
+    pthread_mutex_t lock;   /* guards the lists below */
     pthread_cond_t changed;
     struct tc_list servers, peers, unary_calls;
     struct rpc__unary_target *unary_targets;
@@ -121,35 +120,36 @@ struct rpc {
 uint64_t rpc__now_ns(void);
 __attribute__((format(printf, 3, 4))) void rpc__log(struct rpc *rpc, tc_err err, const char *fmt,
                                                     ...);
-/* A grpc_slice that points at text of static or longer life. */
+/* Return a grpc_slice that points to text, which must outlive the slice. */
 grpc_slice rpc__slice_static(const char *text);
-/* Copy a grpc_slice's text, cut to the array. */
+/* Copy a grpc_slice as a string, truncating it to fit. */
 void rpc__slice_text(grpc_slice s, char *to, size_t to_bytes);
 
 /* timer.c */
 void rpc__timers_start(struct rpc__timers *ts);
-void rpc__timers_stop(struct rpc__timers *ts); /* waits until all ended */
+void rpc__timers_stop(struct rpc__timers *ts); /* waits until all timers have ended */
 void rpc__timer_add(struct rpc__timers *ts, struct rpc__timer *t, uint64_t due_ns);
-/* Run it at due_ns if that is before its time. */
+/* Move the timer to due_ns if that is earlier than its current time. */
 void rpc__timer_sooner(struct rpc__timers *ts, struct rpc__timer *t, uint64_t due_ns);
 
 /* poll.c */
 void *rpc__queue_main(void *rpc);
 void rpc__polling_start(struct rpc *rpc);
 void rpc__polling_stop(struct rpc *rpc);   /* before the queue is shut down */
-void rpc__polling_deinit(struct rpc *rpc); /* no thread is left */
-/* Around what waits for events: should this thread be the one that polls, the queue threads work
- * meanwhile. */
+void rpc__polling_deinit(struct rpc *rpc); /* after all threads have exited */
+/* Call these around any wait for RPC events. If the caller is the polling thread, the queue threads
+ * run in between. */
 bool rpc__poll_pause(struct rpc *rpc);
 void rpc__poll_resume(struct rpc *rpc, bool paused);
 
-/* tls.c: read and try the files; credentials of both sides, plain ones without TLS. */
+/* tls.c: loads and validates the TLS files and creates client and server credentials, which are
+ * insecure without TLS. */
 TC_MUST_USE tc_err rpc__tls_load(struct rpc *rpc, const struct rpc_tls *tls);
 void rpc__tls_deinit(struct rpc__tls *t);
-/* Rises when other files came into force; asks no file. */
+/* Return a number that increases whenever new files take effect. Does no file I/O. */
 uint32_t rpc__tls_version(const struct rpc *rpc);
 grpc_channel_credentials *rpc__client_creds(struct rpc *rpc);
-/* What a server's handshakes have from the files; lives as long as the server. */
+/* The version of the TLS files that a server's handshakes use. Must live as long as the server. */
 struct rpc__tls_served {
     struct rpc *rpc;
     uint32_t version;
@@ -160,27 +160,28 @@ grpc_server_credentials *rpc__server_creds(struct rpc__tls_served *served);
 enum {
     RPC__HANDSHAKE_TIMEOUT_MS = 20000,
 };
-/* HOST:PORT, port up to 65535. */
+/* Return true if target is HOST:PORT with a port up to 65535. */
 bool rpc__target_ok(const char *target);
-/* A channel with a connection of its own. */
+/* Create a channel that has its own connection. */
 grpc_channel *rpc__channel_new(struct rpc *rpc, const char *target);
 grpc_server *rpc__server_new(uint32_t streams_max);
-/* The bound port, or 0. */
+/* Returns the bound port, or 0 on failure. */
 int rpc__server_bind(struct rpc__tls_served *served, grpc_server *server, const char *listen);
 
-/* frames.c: decode one received message; takes the buffer. */
+/* frames.c: decode one received message. Takes ownership of the buffer. */
 TC_MUST_USE tc_err rpc__frames_new(grpc_byte_buffer *message, struct rpc_frames **ret_frames);
-/* Drop the frames that keep refuses, in place. */
+/* Remove, in place, the frames for which keep returns false. */
 void rpc__frames_filter(struct rpc_frames *f,
                         bool (*keep)(void *user, const struct rpc_frame *frame), void *user);
-/* A batch of the frames that keep accepts, in place of f. */
+/* Return a new batch with the frames for which keep returns true. Takes over the reference to f. */
 struct rpc_frames *rpc__frames_view_take(struct rpc_frames *f,
                                          bool (*keep)(void *user, const struct rpc_frame *frame),
                                          void *user);
-/* Contiguous bytes of a buffer; unref the slice. */
+/* Return the buffer's bytes as one contiguous slice, which the caller must unref. */
 TC_MUST_USE tc_err rpc__flatten(grpc_byte_buffer *message, grpc_slice *ret_slice);
 
-/* hello.c: text problem says why it is refused. Views point into the frame. */
+/* hello.c: encodes and validates the Hello message. If the Hello is rejected, `problem` has the
+ * reason. */
 void rpc__hello_encode(const struct rpc_identity *self, struct tc_buf *ret_batch);
 struct rpc__hello {
     char cluster[RPC_NAME_BYTES_MAX], daemon[RPC_NAME_BYTES_MAX];
@@ -190,12 +191,12 @@ TC_MUST_USE tc_err rpc__hello_check(const struct rpc *rpc, const struct rpc_fram
                                     struct rpc__hello *ret_hello, char *problem,
                                     size_t problem_bytes);
 
-/* outbox.c: frames waiting to leave, grouped into the messages they will leave in. */
+/* outbox.c: frames that wait to be sent, grouped into chunks. Each chunk becomes one message. */
 struct rpc__chunk {
     struct rpc__chunk *next;
     struct tc_buf bytes;
-    uint64_t seq;           /* of the outbox, rising */
-    uint64_t release_bytes; /* window bytes that end with this send (one-way frames) */
+    uint64_t seq;           /* increasing sequence number within the outbox */
+    uint64_t release_bytes; /* window bytes of one-way frames, released when it is sent */
     uint32_t frames;
 };
 
@@ -203,34 +204,35 @@ struct rpc__outbox {
     struct rpc__chunk *head, *tail;
     uint64_t bytes;
     uint64_t next_seq;
-    size_t hint_bytes; /* size of the last message: what to reserve for the next */
+    size_t hint_bytes; /* size of the last message, reserved for the next */
 };
 
-/* Returns the seq of the chunk it went to. */
+/* Queue a frame and return the seq of its chunk. */
 uint64_t rpc__outbox_push(struct rpc__outbox *o, const struct rpc_frame *head,
                           const struct rpc__payload *p, uint64_t release_bytes);
 struct rpc__chunk *rpc__outbox_pop(struct rpc__outbox *o);
-/* Drops everything; the window bytes that ended with it. */
+/* Drop all chunks and return the window bytes that this releases. */
 uint64_t rpc__outbox_clear(struct rpc__outbox *o);
 void rpc__chunk_free(struct rpc__chunk *c);
-/* The chunk's bytes as a send buffer; the chunk keeps nothing of them. */
+/* Move the chunk's bytes into a send buffer. */
 grpc_byte_buffer *rpc__chunk_take_buffer(struct rpc__chunk *c);
 
-/* stream.c: one bidirectional call, either side.
+/* stream.c: one bidirectional call, on the client or the server.
  *
- * At most one receive and one send are in flight; `ops` counts batches handed to gRPC and not yet
- * returned. When the last returns after `over` was set, on_gone runs, once, and the call is
- * dropped. lock is the owner's and guards every field; the functions say whether they want it held.
+ * At most one receive and one send are in flight. `ops` counts the batches that gRPC has not
+ * completed yet. When the last one completes after `over` was set, the call is released and on_gone
+ * runs once. `lock` belongs to the owner and guards every field; each function says whether the
+ * caller must hold it.
  */
 struct rpc__stream {
     struct rpc *rpc;
     grpc_call *call;
     pthread_mutex_t *lock;
     struct rpc__outbox outbox;
-    bool open;     /* Hello done both ways: the outbox flows */
+    bool open;     /* both Hellos were exchanged, so the outbox may be sent */
     bool sending;  /* a send is in flight */
-    bool over;     /* nothing new may start */
-    bool deferred; /* a thread that holds will flush it soon */
+    bool over;     /* the stream is ending; no new batch may start */
+    bool deferred; /* a thread in rpc_hold will flush it soon */
     struct rpc__stream *next_deferred;
     uint32_t ops;
     uint64_t sent_seq; /* highest chunk handed to gRPC */
@@ -239,42 +241,42 @@ struct rpc__stream {
     grpc_byte_buffer *send_buffer, *receive_buffer;
     struct rpc__tag sent, received;
     grpc_metadata_array initial;
-    bool receives_initial; /* client, first receive */
-    /* A message came; frames is the callee's. Returns false to end the stream. */
+    bool receives_initial; /* set on a client until its first receive */
+    /* Called for each message; the callee owns frames. Returns false to end the stream. */
     bool (*on_message)(struct rpc__stream *s, struct rpc_frames *frames);
-    /* Window bytes that are free again: sent, or dropped with a lost stream. May be NULL. Lock
-     * held.
-     */
+    /* Called with the lock held when window bytes are released, because their frames were sent or
+     * dropped with the stream. May be NULL. */
     void (*on_sent)(struct rpc__stream *s, uint64_t release_bytes);
     void (*on_gone)(struct rpc__stream *s);
 };
 
 void rpc__stream_init(struct rpc__stream *s, struct rpc *rpc, pthread_mutex_t *lock);
-/* Hand a batch to gRPC; the caller counted it in ops. Not with the lock held. */
+/* Start a gRPC batch that the caller has already counted in ops. The lock must not be held. */
 void rpc__stream_start(struct rpc__stream *s, const grpc_op *ops, size_t count,
                        struct rpc__tag *tag);
-/* Post the next receive. Lock not held; no receive may be in flight. */
+/* Start the next receive. The lock must not be held, and no receive may be in flight. */
 void rpc__stream_receive(struct rpc__stream *s);
-/* Send what waits, if nothing is in flight. Lock held on entry, released on return. On a queue
- * thread the send waits until the events at hand are through (rpc__deferred_flush), so that the
- * answers to many messages leave as one. */
+/* Send the queued frames unless a send is in flight. The lock is held on entry and released on
+ * return. On a queue thread the send is deferred until the ready events have been handled
+ * (rpc__deferred_flush), so that the responses to many messages are sent as one. */
 void rpc__stream_flush_unlock(struct rpc__stream *s);
-/* Whether this thread holds sends back (rpc_hold), and sending them. */
+/* Deferred sends of the calling thread (rpc_hold). rpc__deferred returns true if there are any. */
 bool rpc__deferred(void);
-void rpc__deferred_idle(bool idle); /* of a queue thread: its event was not one of many */
+void rpc__deferred_idle(bool idle); /* set if a queue thread had to sleep for its event */
 void rpc__deferred_flush(void);
-void rpc__deferred_begin(struct rpc *rpc); /* of a thread that polls: hold, whether it did or not */
+void rpc__deferred_begin(struct rpc *rpc); /* make the polling thread hold its sends */
 void rpc__deferred_end(void);
-/* Nothing new may start: the call to be cancelled with rpc__cancel, or NULL if it is over already.
- * Lock held; works on a stream that may vanish as soon as the lock is released. */
+/* Mark the stream as ending. Returns the call, which the caller must pass to rpc__cancel, or NULL
+ * if the stream was already ending. The caller holds the lock; the stream may be freed as soon as
+ * the lock is released. */
 grpc_call *rpc__stream_end(struct rpc__stream *s);
 void rpc__cancel(grpc_call *call, grpc_status_code status, const char *why);
-/* Both; on_gone follows. Lock not held. */
+/* rpc__stream_end followed by rpc__cancel; on_gone runs later. The lock must not be held. */
 void rpc__stream_cancel(struct rpc__stream *s, grpc_status_code status, const char *why);
-/* One of the stream's batches returned. Lock not held; may run on_gone. */
+/* Record that a batch has completed. May call on_gone. The lock must not be held. */
 void rpc__stream_op_done(struct rpc__stream *s);
 
-/* peer.c, unary.c: end everything; rpc->stopping is set. */
+/* Close all peers and cancel all unary calls. rpc->stopping must be set. */
 void rpc__peers_stop(struct rpc *rpc);
 void rpc__unary_stop(struct rpc *rpc);
 

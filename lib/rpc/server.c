@@ -6,7 +6,7 @@
 #include <time.h>
 
 enum {
-    ACCEPTS = 16, /* posted at a time: bounds what waits unseen in the core */
+    ACCEPTS = 16, /* concurrent accepts, which limit the calls that wait inside gRPC */
 };
 
 struct accept {
@@ -17,7 +17,7 @@ struct accept {
     grpc_metadata_array metadata;
 };
 
-static void post(struct accept *a) {
+static void post_accept(struct accept *a) {
     struct rpc_server *s = a->server;
     grpc_call_details_init(&a->details);
     grpc_metadata_array_init(&a->metadata);
@@ -34,8 +34,8 @@ static const struct rpc_method *find_method(const struct rpc_server *s, const ch
     return NULL;
 }
 
-/* Count the call in if there is room. */
-static bool admit(struct rpc_server *s, uint32_t *count, uint32_t max) {
+/* Increment *count and return true if the server has room for another call. */
+static bool admit_call(struct rpc_server *s, uint32_t *count, uint32_t max) {
     pthread_mutex_lock(&s->lock);
     bool ok = !s->stopping && *count < max;
     *count += ok;
@@ -49,29 +49,29 @@ static void admit_always(struct rpc_server *s) {
     pthread_mutex_unlock(&s->lock);
 }
 
-static void refuse_call(struct rpc_server *s, grpc_call *call, grpc_status_code status, tc_err err,
+static void reject_call(struct rpc_server *s, grpc_call *call, grpc_status_code status, tc_err err,
                         const char *why) {
     admit_always(s);
     rpc__call_refuse(s, call, status, err, why);
 }
 
-static void dispatch(struct rpc_server *s, grpc_call *call, const char *name,
-                     gpr_timespec deadline) {
+static void dispatch_call(struct rpc_server *s, grpc_call *call, const char *name,
+                          gpr_timespec deadline) {
     bool stream = strcmp(name, RPC__STREAM_METHOD) == 0 && s->config.on_frames != NULL;
     const struct rpc_method *method = find_method(s, name);
     if (!stream && method == NULL)
-        refuse_call(s, call, GRPC_STATUS_UNIMPLEMENTED, TC_OK, "no such method");
-    else if (stream && admit(s, &s->conn_count, s->config.conns_max))
+        reject_call(s, call, GRPC_STATUS_UNIMPLEMENTED, TC_OK, "no such method");
+    else if (stream && admit_call(s, &s->conn_count, s->config.conns_max))
         rpc__conn_accept(s, call);
-    else if (!stream && admit(s, &s->call_count, s->config.calls_max))
+    else if (!stream && admit_call(s, &s->call_count, s->config.calls_max))
         rpc__call_accept(s, call, method, deadline);
     else if (stream)
-        refuse_call(s, call, GRPC_STATUS_UNAVAILABLE, TC_OK, "no room for another stream");
+        reject_call(s, call, GRPC_STATUS_UNAVAILABLE, TC_OK, "too many streams");
     else
-        refuse_call(s, call, GRPC_STATUS_OK, TC_EBUSY, "");
+        reject_call(s, call, GRPC_STATUS_OK, TC_EBUSY, "");
 }
 
-/* A unary call says its cluster as a stream's Hello does; one that says none is let in. */
+/* A unary call names its cluster in its metadata. A call that names none is accepted. */
 static bool is_of_cluster(const struct rpc *rpc, const grpc_metadata_array *metadata) {
     for (size_t i = 0; i < metadata->count; i++)
         if (grpc_slice_str_cmp(metadata->metadata[i].key, RPC__CLUSTER_KEY) == 0)
@@ -79,18 +79,18 @@ static bool is_of_cluster(const struct rpc *rpc, const grpc_metadata_array *meta
     return true;
 }
 
-static void refuse_stranger(struct rpc_server *s, grpc_call *call, const char *method) {
+static void reject_other_cluster(struct rpc_server *s, grpc_call *call, const char *method) {
     RPC__COUNT(s->rpc, hello_refused, 1);
     rpc__log(s->rpc, TC_EAUTH, "call of another cluster refused: method=%s", method);
-    refuse_call(s, call, GRPC_STATUS_OK, TC_EAUTH, "");
+    reject_call(s, call, GRPC_STATUS_OK, TC_EAUTH, "");
 }
 
-static void refuse_role(struct rpc_server *s, grpc_call *call, const char *method) {
+static void reject_role(struct rpc_server *s, grpc_call *call, const char *method) {
     const char *why = "the client's certificate has a role that does not allow it";
     bool stream = strcmp(method, RPC__STREAM_METHOD) == 0;
     RPC__COUNT(s->rpc, hello_refused, 1);
     rpc__log(s->rpc, TC_EAUTH, "call refused: method=%s why=\"%s\"", method, why);
-    refuse_call(s, call, stream ? GRPC_STATUS_FAILED_PRECONDITION : GRPC_STATUS_OK, TC_EAUTH,
+    reject_call(s, call, stream ? GRPC_STATUS_FAILED_PRECONDITION : GRPC_STATUS_OK, TC_EAUTH,
                 stream ? why : "");
 }
 
@@ -108,13 +108,13 @@ static void on_accept(struct rpc__tag *tag, bool ok) {
     bool again = ok && !s->stopping;
     pthread_mutex_unlock(&s->lock);
     if (ok && !ours)
-        refuse_stranger(s, call, name);
+        reject_other_cluster(s, call, name);
     else if (ok && !rpc__role_may_call(rpc__role_of(call), name))
-        refuse_role(s, call, name);
+        reject_role(s, call, name);
     else if (ok)
-        dispatch(s, call, name, deadline);
-    if (again) { /* the core refuses it by itself once the server was shut down */
-        post(a);
+        dispatch_call(s, call, name, deadline);
+    if (again) { /* gRPC fails the accept if the server has been shut down */
+        post_accept(a);
         return;
     }
     free(a);
@@ -133,7 +133,7 @@ static void on_shut(struct rpc__tag *tag, bool ok) {
     pthread_mutex_unlock(&s->lock);
 }
 
-static bool valid(const struct rpc_server_config *c) {
+static bool is_valid_config(const struct rpc_server_config *c) {
     if (!rpc__target_ok(c->listen) || c->method_count > RPC_METHODS_MAX)
         return false;
     for (size_t i = 0; i < c->method_count; i++)
@@ -142,7 +142,7 @@ static bool valid(const struct rpc_server_config *c) {
     return true;
 }
 
-static struct rpc_server *create(struct rpc *rpc, const struct rpc_server_config *c) {
+static struct rpc_server *create_server(struct rpc *rpc, const struct rpc_server_config *c) {
     struct rpc_server *s = calloc(1, sizeof *s);
     TC_ASSERT(s != NULL);
     s->rpc = rpc;
@@ -165,7 +165,7 @@ static struct rpc_server *create(struct rpc *rpc, const struct rpc_server_config
     return s;
 }
 
-static void destroy(struct rpc_server *s) {
+static void destroy_server(struct rpc_server *s) {
     grpc_server_destroy(s->server);
     pthread_mutex_destroy(&s->lock);
     pthread_cond_destroy(&s->changed);
@@ -173,12 +173,13 @@ static void destroy(struct rpc_server *s) {
     free(s);
 }
 
-/* The core wants shutdown before destroy, started or not; wait for its tag. */
-static void shut(struct rpc_server *s) {
+/* gRPC requires a shutdown before destroy, even if the server never started. wait_for_shutdown
+ * waits for its tag. */
+static void begin_shutdown(struct rpc_server *s) {
     grpc_server_shutdown_and_notify(s->server, s->rpc->cq, rpc__tag_give(&s->shut));
 }
 
-static void wait_shut(struct rpc_server *s) {
+static void wait_for_shutdown(struct rpc_server *s) {
     bool paused = rpc__poll_pause(s->rpc);
     pthread_mutex_lock(&s->lock);
     while (!s->shut_done || s->accept_count || s->conn_count || s->call_count)
@@ -189,9 +190,9 @@ static void wait_shut(struct rpc_server *s) {
 
 tc_err rpc_server_start(struct rpc *rpc, const struct rpc_server_config *config,
                         struct rpc_server **ret_server) {
-    if (!valid(config))
+    if (!is_valid_config(config))
         return TC_EINVAL;
-    struct rpc_server *s = create(rpc, config);
+    struct rpc_server *s = create_server(rpc, config);
     s->server = rpc__server_new(s->config.calls_max + s->config.conns_max);
     grpc_server_register_completion_queue(s->server, rpc->cq, NULL);
     s->served.rpc = rpc;
@@ -199,9 +200,9 @@ tc_err rpc_server_start(struct rpc *rpc, const struct rpc_server_config *config,
     grpc_server_start(s->server);
     if (s->port == 0) {
         rpc__log(rpc, TC_EUNAVAILABLE, "cannot listen: address=%s", config->listen);
-        shut(s);
-        wait_shut(s);
-        destroy(s);
+        begin_shutdown(s);
+        wait_for_shutdown(s);
+        destroy_server(s);
         return TC_EUNAVAILABLE;
     }
     pthread_mutex_lock(&rpc->lock);
@@ -214,7 +215,7 @@ tc_err rpc_server_start(struct rpc *rpc, const struct rpc_server_config *config,
         TC_ASSERT(a != NULL);
         a->tag.fn = on_accept;
         a->server = s;
-        post(a);
+        post_accept(a);
     }
     return TC_OK;
 }
@@ -223,8 +224,8 @@ uint16_t rpc_server_port(const struct rpc_server *server) {
     return (uint16_t)server->port;
 }
 
-/* Nothing waits to leave and no call waits for its handler. */
-static bool quiet(struct rpc_server *s) {
+/* Return true if no response is queued and no call is waiting for its handler. */
+static bool is_drained(struct rpc_server *s) {
     pthread_mutex_lock(&s->lock);
     bool idle = s->call_count == 0;
     for (struct tc_list *l = s->conns.next; idle && l != &s->conns; l = l->next)
@@ -233,11 +234,11 @@ static bool quiet(struct rpc_server *s) {
     return idle;
 }
 
-static void wait_quiet(struct rpc_server *s) {
+static void wait_until_drained(struct rpc_server *s) {
     uint64_t end_ns = rpc__now_ns() + (uint64_t)s->config.grace_ms * 1000000U;
     struct timespec step = {.tv_nsec = 2000000};
     bool paused = rpc__poll_pause(s->rpc);
-    while (!quiet(s) && rpc__now_ns() < end_ns)
+    while (!is_drained(s) && rpc__now_ns() < end_ns)
         nanosleep(&step, NULL);
     rpc__poll_resume(s->rpc, paused);
 }
@@ -251,13 +252,13 @@ void rpc_server_stop(struct rpc_server *s) {
     pthread_mutex_lock(&s->lock);
     s->stopping = true;
     pthread_mutex_unlock(&s->lock);
-    shut(s);
-    wait_quiet(s);
+    begin_shutdown(s);
+    wait_until_drained(s);
     pthread_mutex_lock(&s->lock);
     for (struct tc_list *l = s->conns.next; l != &s->conns; l = l->next)
         rpc__conn_cut(l);
     pthread_mutex_unlock(&s->lock);
     grpc_server_cancel_all_calls(s->server);
-    wait_shut(s);
-    destroy(s);
+    wait_for_shutdown(s);
+    destroy_server(s);
 }

@@ -1,14 +1,14 @@
-/* rpc server: streams from other nodes and unary control methods on one listening address.
+/* An RPC server, which accepts streams and unary control calls on one address.
  *
- * A stream is seen after its Hello was checked (protocol version, cluster): on_open, then any
- * number of on_frames in order of arrival, then on_close, exactly once each for open and close, one
- * at a time per connection. The next message is read after on_frames returns, so a slow receiver
- * slows its sender and nothing piles up here.
+ * A stream is reported once its Hello (protocol version and cluster) has been validated. The
+ * callbacks are on_open once, on_frames for each message in order of arrival, and on_close once.
+ * Callbacks of one connection never run concurrently. The next message is read only after on_frames
+ * returns, so a slow receiver applies backpressure to its sender.
  *
- * Limits: conns_max streams and calls_max unary calls, then refusal. While
- * RPC_CONN_OUTBOX_BYTES_MAX are queued for a connection that does not read, answers leave as
- * TC_EUNKNOWN without payload; at twice as much it is cut. One silent for idle_ms is
- * closed (peers send a heartbeat each second).
+ * Limits: more than conns_max streams or calls_max unary calls are rejected. While
+ * RPC_CONN_OUTBOX_BYTES_MAX are queued for a client that does not read, responses are replaced by
+ * TC_EUNKNOWN without a payload, and at twice that size the connection is closed. A connection that
+ * receives nothing for idle_ms is also closed; peers send a heartbeat every second.
  */
 #ifndef TC_RPC_SERVER_H
 #define TC_RPC_SERVER_H
@@ -25,8 +25,8 @@ struct rpc_server;
 struct rpc_conn;
 struct rpc_call;
 
-/* One unary call: payload is valid until the call is answered with rpc_call_reply, which must
- * happen exactly once, from any thread, also after the client has gone. */
+/* Handler of a unary method. It must call rpc_call_reply exactly once, from any thread, even if the
+ * client has disconnected. payload is valid until then. */
 typedef void (*rpc_method_fn)(void *user, struct rpc_call *call, struct tc_slice payload);
 
 struct rpc_method {
@@ -36,48 +36,52 @@ struct rpc_method {
 };
 
 struct rpc_server_config {
-    const char *listen;                                 /* HOST:PORT; port 0: any free one */
+    const char *listen;                                 /* HOST:PORT; port 0 picks a free port */
     void (*on_open)(void *user, struct rpc_conn *conn); /* may be NULL */
-    /* frames is one reference that now belongs to the receiver. NULL: streams are refused. */
+    /* The callee owns one reference to frames. If this is NULL, streams are rejected. */
     void (*on_frames)(void *user, struct rpc_conn *conn, struct rpc_frames *frames);
     void (*on_close)(void *user, struct rpc_conn *conn); /* may be NULL */
     void *user;
     const struct rpc_method *methods; /* copied */
     size_t method_count;
-    uint32_t conns_max; /* 0: 1024 */
-    uint32_t calls_max; /* 0: 256 */
-    uint32_t idle_ms;   /* 0: 5000 */
-    uint32_t grace_ms;  /* how long a stop lets queued answers leave; 0: 1000 */
+    uint32_t conns_max; /* 0 means 1024 */
+    uint32_t calls_max; /* 0 means 256 */
+    uint32_t idle_ms;   /* 0 means 5000 */
+    uint32_t grace_ms;  /* how long a stop waits for queued responses to be sent; 0 means 1000 */
 };
 
 /* Listen and serve. Errors: TC_EINVAL (address, method table), TC_EUNAVAILABLE (address in use). */
 TC_MUST_USE tc_err rpc_server_start(struct rpc *rpc, const struct rpc_server_config *config,
                                     struct rpc_server **ret_server);
 uint16_t rpc_server_port(const struct rpc_server *server);
-/* Refuse new work, let queued answers leave for grace_ms, close every connection (on_close runs),
- * free. Calls not answered yet end as TC_ECLOSED at the client; rpc_call_reply stays allowed.
- * Blocks. NULL is a no-op; rpc_stop does it for servers still running. */
+/* Reject new work, wait up to grace_ms for queued responses to be sent, close every connection
+ * (calling on_close) and free the server. Unfinished calls fail with TC_ECLOSED at the client, and
+ * their handlers may still call rpc_call_reply. Blocks. NULL is a no-op. rpc_stop stops any servers
+ * that are still running. */
 void rpc_server_stop(struct rpc_server *server);
 
-/* Keep a connection beyond its callbacks; after on_close it only answers TC_ECLOSED. */
+/* Take a reference, to use a connection outside its callbacks. After on_close, sends fail with
+ * TC_ECLOSED. */
 struct rpc_conn *rpc_conn_ref(struct rpc_conn *conn);
 void rpc_conn_unref(struct rpc_conn *conn);
-/* The other side's Hello; valid as long as the reference. */
+/* Return the identity from the client's Hello. It is valid while a reference is held. */
 const struct rpc_identity *rpc_conn_identity(const struct rpc_conn *conn);
-/* A pointer for the server's own use, NULL at first; set it in on_open. */
+/* A per-connection pointer for the server's use. It is initially NULL; set it in on_open. */
 void rpc_conn_set_user(struct rpc_conn *conn, void *user);
 void *rpc_conn_user(const struct rpc_conn *conn);
-/* Answer request id. A connection that is gone drops the answer (its client was told ECLOSED). */
+/* Respond to request id. If the connection is closed, the response is dropped; the client has
+ * already seen TC_ECLOSED. */
 void rpc_conn_reply(struct rpc_conn *conn, uint64_t id, uint32_t kind, tc_err err,
                     struct tc_slice payload);
-/* One-way to the client. Errors: TC_ECLOSED, TC_ELIMIT, TC_EBUSY (outbox full; nothing queued) */
+/* Send a one-way frame to the client. Errors: TC_ECLOSED, TC_ELIMIT, TC_EBUSY (the outbox is full;
+ * nothing was queued). */
 TC_MUST_USE tc_err rpc_conn_send(struct rpc_conn *conn, uint32_t kind, struct tc_slice payload);
-/* Cut the connection; on_close follows. */
+/* Close the connection. on_close is called later. */
 void rpc_conn_close(struct rpc_conn *conn);
 
-/* Answer with an error and payload, both of which reach the client exactly; frees the call. */
+/* Respond to a unary call and free it. The client receives err and payload unchanged. */
 void rpc_call_reply(struct rpc_call *call, tc_err err, struct tc_slice payload);
-/* What was left of the caller's deadline at arrival; 0: none. */
+/* Return the time that was left until the caller's deadline on arrival, or 0 if it has none. */
 uint32_t rpc_call_deadline_ms(const struct rpc_call *call);
 
 #endif

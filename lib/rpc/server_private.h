@@ -1,4 +1,4 @@
-/* What server.c, conn.c and call.c share: the server and its lists of connections and calls. */
+/* Declarations shared by server.c, conn.c and call.c. */
 #ifndef TC_RPC_SERVER_PRIVATE_H
 #define TC_RPC_SERVER_PRIVATE_H
 
@@ -8,12 +8,12 @@ struct rpc_server {
     struct tc_list link; /* rpc->servers */
     struct rpc *rpc;
     grpc_server *server;
-    struct rpc_server_config config; /* listen is not kept */
+    struct rpc_server_config config; /* config.listen is cleared after the start */
     struct rpc_method *methods;
     struct rpc__tls_served served;
     int port;
     struct rpc__tag shut;
-    pthread_mutex_t lock; /* everything below */
+    pthread_mutex_t lock; /* guards the fields below */
     pthread_cond_t changed;
     struct tc_list conns, calls;
     uint32_t conn_count, call_count, accept_count;
@@ -25,16 +25,18 @@ enum rpc_role rpc__role_of(grpc_call *call);
 bool rpc__role_may_call(enum rpc_role role, const char *method);
 bool rpc__role_may_send(enum rpc_role role, uint32_t kind);
 
-/* Take a new stream; the server has counted it in conn_count. */
+/* Accept a new stream that the server has already counted in conn_count. */
 void rpc__conn_accept(struct rpc_server *server, grpc_call *call);
-/* Nothing waits to leave. */
+/* Return true if the connection has nothing left to send. */
 bool rpc__conn_idle(struct tc_list *link);
-/* Cut the connection of this list entry; the server's lock is held, so it cannot go meanwhile. */
+/* Close the connection of this list entry. The caller holds the server's lock, so the connection
+ * cannot be freed meanwhile. */
 void rpc__conn_cut(struct tc_list *link);
-/* Take a unary call; counted in call_count. */
+/* Accept a unary call that the server has already counted in call_count. */
 void rpc__call_accept(struct rpc_server *server, grpc_call *call, const struct rpc_method *method,
                       gpr_timespec deadline);
-/* Answer a call that no handler sees: a bare status, or OK with err; counted in call_count. */
+/* Respond to a call without running a handler: with only a status, or with status OK and err. The
+ * call must be counted in call_count. */
 void rpc__call_refuse(struct rpc_server *server, grpc_call *call, grpc_status_code status,
                       tc_err err, const char *why);
 

@@ -11,8 +11,8 @@ static struct rpc__session *session_of(struct rpc__stream *s) {
     return TC_CONTAINER(s, struct rpc__session, stream);
 }
 
-/* Why the stream ended, in words an operator can act on. */
-static void explain(const struct rpc__session *s, char *to, size_t to_bytes) {
+/* Describe why the stream ended, for the operator. */
+static void describe_end(const struct rpc__session *s, char *to, size_t to_bytes) {
     char details[96];
     rpc__slice_text(s->details, details, sizeof details);
     for (char *c = details; *c; c++)
@@ -64,7 +64,7 @@ static struct rpc__peer_channel take_channel(struct rpc_peer *p, uint64_t now_ns
 static void on_gone(struct rpc__stream *stream) {
     struct rpc__session *s = session_of(stream);
     char why[96];
-    explain(s, why, sizeof why);
+    describe_end(s, why, sizeof why);
     release_channel(s); /* before the next session is scheduled */
     rpc__peer_lost(s->peer, s, why);
     grpc_metadata_array_destroy(&s->trailing);
@@ -91,7 +91,7 @@ static bool session_refused(struct rpc__session *s, const char *why) {
     return false;
 }
 
-static bool greet(struct rpc__session *s, struct rpc_frames *frames) {
+static bool handle_hello(struct rpc__session *s, struct rpc_frames *frames) {
     struct rpc__hello hello = {0};
     char why[112] = "";
     tc_err err = rpc__hello_check(s->peer->rpc, frames, &hello, why, sizeof why);
@@ -112,9 +112,9 @@ static bool keep_unsolicited(void *user, const struct rpc_frame *f) {
     return !f->reply && f->kind != TERCET__PB__FRAME_KIND__FRAME_PING;
 }
 
-/* Hand on what answers nothing. A callback may have kept the batch for its reply, so the receiver
- * gets a view of its own when the message carried both. */
-static void deliver(struct rpc_peer *p, struct rpc_frames *frames) {
+/* Pass the frames that are not responses to on_frames. A response callback may have kept a
+ * reference to the batch, so a message with both kinds is filtered into a separate view. */
+static void deliver_unsolicited(struct rpc_peer *p, struct rpc_frames *frames) {
     size_t count = 0;
     for (size_t i = 0; i < frames->count; i++)
         count += keep_unsolicited(NULL, &frames->frames[i]);
@@ -130,10 +130,10 @@ static void deliver(struct rpc_peer *p, struct rpc_frames *frames) {
 static bool on_message(struct rpc__stream *stream, struct rpc_frames *frames) {
     struct rpc__session *s = session_of(stream);
     if (!s->greeted)
-        return greet(s, frames);
+        return handle_hello(s, frames);
     frames->peer = s->peer;
     rpc__peer_replies(s->peer, frames);
-    deliver(s->peer, frames);
+    deliver_unsolicited(s->peer, frames);
     return true;
 }
 
@@ -143,7 +143,7 @@ static void on_sent(struct rpc__stream *stream, uint64_t release_bytes) {
     p->window.bytes -= release_bytes;
 }
 
-static struct rpc__session *create(struct rpc_peer *p) {
+static struct rpc__session *create_session(struct rpc_peer *p) {
     struct rpc__session *s = calloc(1, sizeof *s);
     TC_ASSERT(s != NULL);
     s->peer = p;
@@ -183,7 +183,7 @@ static void start_batches(struct rpc__session *s) {
 }
 
 void rpc__session_start(struct rpc_peer *p) {
-    struct rpc__session *s = create(p);
+    struct rpc__session *s = create_session(p);
     pthread_mutex_lock(&p->lock);
     bool go = p->state == RPC_PEER_CONNECTING;
     s->number = ++p->session_number;

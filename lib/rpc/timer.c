@@ -1,8 +1,9 @@
 #include "env/posix/posix.h"
 #include "rpc/rpc_private.h"
 
-/* Timers are few (peers and connections); a scan per wake is cheaper than a heap's upkeep. Wake-ups
- * are at least this far apart, so that many connections share one scan. */
+/* There are few timers (one per peer and connection), so a scan per wake-up is cheaper than
+ * maintaining a heap. Wake-ups are at least SPACING_NS apart, so that many connections share one
+ * scan. */
 enum {
     SPACING_NS = 1000000,
 };
@@ -15,8 +16,10 @@ static struct rpc__timer *timer_of(struct tc_list *link) {
     return TC_CONTAINER(link, struct rpc__timer, link);
 }
 
-/* The first due timer, or NULL; *ret_next is the earliest time of any. Lock held. */
-static struct rpc__timer *pick(struct rpc__timers *ts, uint64_t now_ns, uint64_t *ret_next) {
+/* Return the first due timer. If there is none, return NULL and set *ret_next to the earliest due
+ * time. The caller holds the lock. */
+static struct rpc__timer *find_due_timer(struct rpc__timers *ts, uint64_t now_ns,
+                                         uint64_t *ret_next) {
     uint64_t next = UINT64_MAX;
     for (struct tc_list *l = ts->all.next; l != &ts->all; l = l->next) {
         if (timer_of(l)->due_ns <= now_ns)
@@ -28,7 +31,7 @@ static struct rpc__timer *pick(struct rpc__timers *ts, uint64_t now_ns, uint64_t
     return NULL;
 }
 
-/* Run t without the lock; a concurrent rpc__timer_sooner during the run is kept. */
+/* Run t without the lock. A concurrent rpc__timer_sooner still takes effect. */
 static void run_timer(struct rpc__timers *ts, struct rpc__timer *t, uint64_t now_ns) {
     t->due_ns = UINT64_MAX;
     tc_list_remove(&t->link);
@@ -67,7 +70,7 @@ static void *timer_main(void *arg) {
         uint64_t now_ns = rpc__now_ns();
         uint64_t next_ns = UINT64_MAX;
         ts->wake_ns = 0;
-        struct rpc__timer *t = pick(ts, now_ns, &next_ns);
+        struct rpc__timer *t = find_due_timer(ts, now_ns, &next_ns);
         if (t != NULL)
             run_timer(ts, t, now_ns);
         else

@@ -1,10 +1,9 @@
-/* TLS files, read again when they change.
+/* Loads the TLS files, and reloads them when they change.
  *
- * The core has a provider that watches files, but calls it experimental and subject to change, in
- * the version that Debian 12 has (1.51) as in later ones. What it promises is enough: a server asks
- * for its certificates at each handshake (the fetcher below), and each stream has a channel of its
- * own, whose credentials are made when it is opened. So files are looked at when a connection is
- * made, and no thread watches them.
+ * gRPC has a certificate provider that watches files, but it is experimental in version 1.51
+ * (Debian 12) and later. The stable API is sufficient: a server fetches its certificates at each
+ * handshake, and each stream has its own channel, whose credentials are created when it opens. The
+ * files are therefore checked whenever a connection is made, and no thread watches them.
  */
 #include "rpc/rpc_private.h"
 
@@ -17,15 +16,15 @@
 
 enum {
     PEM_BYTES_MAX = 1 << 20,
-    CERT = 0, /* places in rpc__tls */
+    CERT = 0, /* indexes into the arrays of struct rpc__tls */
     KEY = 1,
     CA = 2,
 };
 
-/* Threads of the core may still be in a handshake, or come to their own end, while the process
- * exits: a library that cleans up before them crashes them, or loses what it keeps for each of
- * them. It must be told before its first use, which need not be this folder's. */
-__attribute__((constructor)) static void keep_openssl_to_the_end(void) {
+/* Disable OpenSSL's cleanup at exit. gRPC threads may still be in a handshake or exiting at that
+ * point, and the cleanup would crash them or leak their thread-local data. This must happen before
+ * the first use of OpenSSL, which may be outside lib/rpc. */
+__attribute__((constructor)) static void disable_openssl_cleanup(void) {
     (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
 }
 
@@ -43,13 +42,13 @@ static tc_err read_file(const char *path, struct tc_buf *ret_text) {
     return TC_OK;
 }
 
-static bool given(const char *path) {
+static bool is_set(const char *path) {
     return path != NULL && path[0] != '\0';
 }
 
-/* gRPC takes any text as PEM and fails each handshake later, with no more than a log line of its
- * own: try the files with OpenSSL first. */
-static bool usable(char *const paths[RPC__TLS_FILES]) {
+/* Validate the files with OpenSSL first. gRPC accepts any text as PEM and then fails every
+ * handshake, reporting this only in its own log. */
+static bool are_files_valid(char *const paths[RPC__TLS_FILES]) {
     SSL_CTX *ctx = SSL_CTX_new(TLS_method());
     bool ok = ctx != NULL && SSL_CTX_use_certificate_chain_file(ctx, paths[CERT]) == 1 &&
               SSL_CTX_use_PrivateKey_file(ctx, paths[KEY], SSL_FILETYPE_PEM) == 1 &&
@@ -62,26 +61,26 @@ static bool usable(char *const paths[RPC__TLS_FILES]) {
 static void stamp_files(const struct rpc__tls *t, struct rpc__stamp stamps[RPC__TLS_FILES]) {
     for (size_t i = 0; i < RPC__TLS_FILES; i++) {
         struct stat st;
-        stamps[i] = (struct rpc__stamp){.inode = 0}; /* none there */
+        stamps[i] = (struct rpc__stamp){.inode = 0}; /* the file does not exist */
         if (stat(t->paths[i], &st) == 0)
             stamps[i] = (struct rpc__stamp){st.st_mtim.tv_sec, st.st_mtim.tv_nsec,
                                             (uint64_t)st.st_ino, (uint64_t)st.st_size};
     }
 }
 
-static bool same(const struct rpc__stamp *a, const struct rpc__stamp *b) {
+static bool same_stamp(const struct rpc__stamp *a, const struct rpc__stamp *b) {
     return a->s == b->s && a->ns == b->ns && a->inode == b->inode && a->bytes == b->bytes;
 }
 
 static bool all_same(const struct rpc__stamp *a, const struct rpc__stamp *b) {
     bool equal = true;
     for (size_t i = 0; i < RPC__TLS_FILES; i++)
-        equal = equal && same(&a[i], &b[i]);
+        equal = equal && same_stamp(&a[i], &b[i]);
     return equal;
 }
 
-/* Into ret_texts; what is wrong is told. The files must be the same before and after, or what was
- * tried is not what was read. */
+/* Read the files into ret_texts and log any problem. The files must not change meanwhile, or the
+ * validated contents could differ from those that were read. */
 static tc_err read_files(struct rpc *rpc, struct tc_buf ret_texts[RPC__TLS_FILES]) {
     struct rpc__tls *t = &rpc->tls;
     struct rpc__stamp after[RPC__TLS_FILES];
@@ -90,18 +89,19 @@ static tc_err read_files(struct rpc *rpc, struct tc_buf ret_texts[RPC__TLS_FILES
             rpc__log(rpc, TC_EINVAL, "cannot read PEM file: path=%s", t->paths[i]);
             return TC_EINVAL;
         }
-    bool fit = usable(t->paths);
+    bool fit = are_files_valid(t->paths);
     stamp_files(t, after);
     if (!fit || !all_same(t->stamps, after)) {
-        rpc__log(rpc, TC_EINVAL, "TLS files do not fit together: cert=%s key=%s ca=%s",
+        rpc__log(rpc, TC_EINVAL,
+                 "TLS files are invalid or do not match each other: cert=%s key=%s ca=%s",
                  t->paths[CERT], t->paths[KEY], t->paths[CA]);
         return TC_EINVAL;
     }
     return TC_OK;
 }
 
-/* lock held. */
-static tc_err reload(struct rpc *rpc) {
+/* The caller holds the lock. */
+static tc_err reload_files(struct rpc *rpc) {
     struct rpc__tls *t = &rpc->tls;
     struct tc_buf texts[RPC__TLS_FILES] = {{0}};
     tc_err err = read_files(rpc, texts);
@@ -116,23 +116,22 @@ static tc_err reload(struct rpc *rpc) {
     return err;
 }
 
-/* Before a connection is made. Files that were tried are not tried again until they change. */
-static void refresh(struct rpc *rpc) {
+/* Reload the files if they have changed. Invalid files are not retried until they change again. */
+static void reload_if_changed(struct rpc *rpc) {
     struct rpc__tls *t = &rpc->tls;
     struct rpc__stamp now[RPC__TLS_FILES];
     stamp_files(t, now);
     if (all_same(now, t->stamps))
         return;
     memcpy(t->stamps, now, sizeof now);
-    if (reload(rpc) == TC_OK)
-        rpc__log(rpc, TC_OK, "TLS files changed and are in force for new connections: cert=%s",
-                 t->paths[CERT]);
+    if (reload_files(rpc) == TC_OK)
+        rpc__log(rpc, TC_OK, "TLS files reloaded for new connections: cert=%s", t->paths[CERT]);
 }
 
 static bool keep_paths(struct rpc__tls *t, const struct rpc_tls *tls) {
     const char *const paths[] = {tls->cert_path, tls->key_path, tls->ca_path};
     for (size_t i = 0; i < RPC__TLS_FILES; i++) {
-        if (!given(paths[i]))
+        if (!is_set(paths[i]))
             return false;
         t->paths[i] = strdup(paths[i]);
         TC_ASSERT(t->paths[i] != NULL);
@@ -142,18 +141,18 @@ static bool keep_paths(struct rpc__tls *t, const struct rpc_tls *tls) {
 
 tc_err rpc__tls_load(struct rpc *rpc, const struct rpc_tls *tls) {
     struct rpc__tls *t = &rpc->tls;
-    if (!given(tls->cert_path) && !given(tls->key_path) && !given(tls->ca_path))
+    if (!is_set(tls->cert_path) && !is_set(tls->key_path) && !is_set(tls->ca_path))
         return TC_OK;
     if (!keep_paths(t, tls)) {
-        rpc__log(rpc, TC_EINVAL,
-                 "TLS needs certificate, key and authority, or none: cert=%d "
-                 "key=%d ca=%d",
-                 given(tls->cert_path), given(tls->key_path), given(tls->ca_path));
+        rpc__log(
+            rpc, TC_EINVAL,
+            "TLS needs a certificate, a key and a CA file, or none of them: cert=%d key=%d ca=%d",
+            is_set(tls->cert_path), is_set(tls->key_path), is_set(tls->ca_path));
         return TC_EINVAL;
     }
     stamp_files(t, t->stamps);
-    TC_TRY(reload(rpc));
-    if (given(tls->server_name))
+    TC_TRY(reload_files(rpc));
+    if (is_set(tls->server_name))
         snprintf(rpc->server_name, sizeof rpc->server_name, "%s", tls->server_name);
     return TC_OK;
 }
@@ -182,7 +181,7 @@ grpc_channel_credentials *rpc__client_creds(struct rpc *rpc) {
     if (t->paths[CERT] == NULL)
         return grpc_insecure_credentials_create();
     pthread_mutex_lock(&t->lock);
-    refresh(rpc);
+    reload_if_changed(rpc);
     grpc_ssl_pem_key_cert_pair pair = pair_of(t);
     grpc_channel_credentials *creds =
         grpc_ssl_credentials_create_ex((const char *)t->texts[CA].data, &pair, NULL, NULL);
@@ -190,22 +189,22 @@ grpc_channel_credentials *rpc__client_creds(struct rpc *rpc) {
     return creds;
 }
 
-/* At the server's start and before each of its handshakes, on a thread of the core. */
+/* gRPC calls this on one of its threads when the server starts and before each handshake. */
 static grpc_ssl_certificate_config_reload_status
-fetch(void *user, grpc_ssl_server_certificate_config **ret_config) {
+fetch_server_certificates(void *user, grpc_ssl_server_certificate_config **ret_config) {
     struct rpc__tls_served *served = user;
     struct rpc__tls *t = &served->rpc->tls;
     pthread_mutex_lock(&t->lock);
-    refresh(served->rpc);
-    bool news = served->version != t->version;
+    reload_if_changed(served->rpc);
+    bool changed = served->version != t->version;
     served->version = t->version;
     grpc_ssl_pem_key_cert_pair pair = pair_of(t);
-    if (news)
+    if (changed)
         *ret_config =
             grpc_ssl_server_certificate_config_create((const char *)t->texts[CA].data, &pair, 1);
     pthread_mutex_unlock(&t->lock);
-    return news ? GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_NEW
-                : GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_UNCHANGED;
+    return changed ? GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_NEW
+                   : GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_UNCHANGED;
 }
 
 grpc_server_credentials *rpc__server_creds(struct rpc__tls_served *served) {
@@ -213,5 +212,6 @@ grpc_server_credentials *rpc__server_creds(struct rpc__tls_served *served) {
         return grpc_insecure_server_credentials_create();
     return grpc_ssl_server_credentials_create_with_options(
         grpc_ssl_server_credentials_create_options_using_config_fetcher(
-            GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY, fetch, served));
+            GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY, fetch_server_certificates,
+            served));
 }

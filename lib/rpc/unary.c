@@ -8,16 +8,17 @@
 #include <stdlib.h>
 
 enum {
-    WATCH_MS = 100, /* connectivity is looked at again at least so often, for a stop to be seen */
+    WATCH_MS = 100,         /* connectivity is checked at least this often, to notice a stop */
     CONNECT_WAIT_MS = 3000, /* calls wait for a channel's handshake until it is this old */
 };
 
-/* A target's connection; calls hold references, so a broken one is replaced while they end. */
+/* The connection to a target. Calls hold references, so a broken one can be replaced while they
+ * finish. */
 struct shared_channel {
     int refs; /* atomic */
     grpc_channel *channel;
-    bool connected;       /* atomic; it was once */
-    uint32_t tls_version; /* that it was made with, or an older one */
+    bool connected;       /* atomic; it has been connected at least once */
+    uint32_t tls_version; /* version of the TLS files that it uses, or an older one */
     uint64_t created_ns;
 };
 
@@ -27,7 +28,7 @@ struct rpc__unary_target {
     struct shared_channel *shared;
 };
 
-/* One call: wait for the connection (watched), then one batch (done). */
+/* One call. It waits for the connection (the `watched` tag) and then runs one batch (`done`). */
 struct unary {
     struct tc_list link; /* rpc->unary_calls */
     struct rpc *rpc;
@@ -37,7 +38,7 @@ struct unary {
     gpr_timespec deadline;
     grpc_call *call;
     grpc_byte_buffer *request, *response;
-    grpc_metadata cluster; /* sent */
+    grpc_metadata cluster; /* the cluster name that is sent */
     grpc_metadata_array initial, trailing;
     grpc_status_code status;
     grpc_slice details;
@@ -62,8 +63,9 @@ static struct shared_channel *shared_new(struct rpc *rpc, const char *target) {
     return s;
 }
 
-/* Nodes move, so what was not called for longest makes room; its calls keep their connection. */
-static void drop_last(struct rpc *rpc) {
+/* Evict the least recently used target, because node addresses change over time. Its calls keep
+ * their connection. */
+static void evict_oldest_target(struct rpc *rpc) {
     struct rpc__unary_target **at = &rpc->unary_targets;
     while ((*at)->next)
         at = &(*at)->next;
@@ -73,7 +75,7 @@ static void drop_last(struct rpc *rpc) {
     rpc->unary_target_count--;
 }
 
-/* rpc->lock held. The one used last comes first. */
+/* Find or add the target and move it to the front of the list. The caller holds rpc->lock. */
 static struct rpc__unary_target *find_target(struct rpc *rpc, const char *name) {
     struct rpc__unary_target **at = &rpc->unary_targets, *t;
     while (*at && strcmp((*at)->name, name) != 0)
@@ -83,7 +85,7 @@ static struct rpc__unary_target *find_target(struct rpc *rpc, const char *name) 
         *at = t->next;
     } else {
         if (rpc->unary_target_count == RPC_UNARY_TARGETS_MAX)
-            drop_last(rpc);
+            evict_oldest_target(rpc);
         t = calloc(1, sizeof *t);
         TC_ASSERT(t != NULL);
         snprintf(t->name, sizeof t->name, "%s", name);
@@ -99,9 +101,10 @@ static bool is_older(const struct shared_channel *s, uint32_t ms) {
     return rpc__now_ns() - s->created_ns >= (uint64_t)ms * 1000000U;
 }
 
-/* A channel that failed before keeps saying so until its own back-off ends, and one that has lost
- * its connection goes back to the address that it knows, where another node may answer by now: take
- * a fresh one, so that this call learns the state of now. rpc->lock held. */
+/* Replace a channel that has failed or lost its connection, so that this call sees the current
+ * state. A failed channel keeps failing until its own backoff ends, and a disconnected one
+ * reconnects to its cached address, which may now belong to another node. The caller holds
+ * rpc->lock. */
 static struct shared_channel *take_channel(struct rpc *rpc, const char *target) {
     struct rpc__unary_target *t = find_target(rpc, target);
     grpc_connectivity_state state = grpc_channel_check_connectivity_state(t->shared->channel, 0);
@@ -118,10 +121,10 @@ static struct shared_channel *take_channel(struct rpc *rpc, const char *target) 
     return t->shared;
 }
 
-static void finish(struct unary *u, const struct rpc_reply *reply) {
+static void finish_call(struct unary *u, const struct rpc_reply *reply) {
     struct rpc *rpc = u->rpc;
     u->fn(u->user, reply);
-    pthread_mutex_lock(&rpc->lock); /* a stop must not find the call any more */
+    pthread_mutex_lock(&rpc->lock); /* unlink it first, so that a stop cannot find it */
     tc_list_remove(&u->link);
     pthread_mutex_unlock(&rpc->lock);
     if (u->call)
@@ -139,12 +142,12 @@ static void finish(struct unary *u, const struct rpc_reply *reply) {
     pthread_mutex_unlock(&rpc->lock);
 }
 
-static void fail(struct unary *u, tc_err err) {
+static void fail_call(struct unary *u, tc_err err) {
     struct rpc_reply reply = {.err = err};
-    finish(u, &reply);
+    finish_call(u, &reply);
 }
 
-/* The server's own error, exactly; a server that does not send one is no Tercet server. */
+/* Return the error that the server sent. A server that sends none is not a Tercet server. */
 static tc_err trailing_err(const grpc_metadata_array *trailing) {
     for (size_t i = 0; i < trailing->count; i++) {
         if (grpc_slice_str_cmp(trailing->metadata[i].key, RPC__ERR_KEY) != 0)
@@ -171,32 +174,33 @@ static void on_done(struct rpc__tag *tag, bool ok) {
         tc_err err = status_err(u->status);
         if (u->response)
             grpc_byte_buffer_destroy(u->response);
-        fail(u, err);
+        fail_call(u, err);
         return;
     }
     grpc_slice bytes;
     tc_err err = rpc__flatten(u->response, &bytes);
     grpc_byte_buffer_destroy(u->response);
     if (err != TC_OK) {
-        fail(u, TC_EUNKNOWN);
+        fail_call(u, TC_EUNKNOWN);
         return;
     }
     struct rpc_reply reply = {.err = trailing_err(&u->trailing),
                               .from_peer = true,
                               .payload =
                                   tc_slice(GRPC_SLICE_START_PTR(bytes), GRPC_SLICE_LENGTH(bytes))};
-    finish(u, &reply);
+    finish_call(u, &reply);
     grpc_slice_unref(bytes);
 }
 
 static void start_call(struct unary *u) {
     __atomic_store_n(&u->shared->connected, true, __ATOMIC_RELAXED);
-    grpc_slice method = grpc_slice_from_copied_string(u->method); /* the call takes its own */
+    /* The call takes its own reference. */
+    grpc_slice method = grpc_slice_from_copied_string(u->method);
     grpc_call *call = grpc_channel_create_call(u->shared->channel, NULL, GRPC_PROPAGATE_DEFAULTS,
                                                u->rpc->cq, method, NULL, u->deadline, NULL);
     grpc_slice_unref(method);
     pthread_mutex_lock(&u->rpc->lock);
-    u->call = call; /* from here a stop may cancel it */
+    u->call = call; /* from now on a stop may cancel it */
     bool stopping = u->rpc->stopping;
     pthread_mutex_unlock(&u->rpc->lock);
     if (stopping)
@@ -217,17 +221,18 @@ static void start_call(struct unary *u) {
     TC_ASSERT(e == GRPC_CALL_OK);
 }
 
-/* u belongs to the queue's thread as soon as the tag is given. */
-static void watch(struct unary *u, grpc_connectivity_state state, gpr_timespec until) {
+/* The queue thread owns u as soon as gRPC has the tag. */
+static void watch_connectivity(struct unary *u, grpc_connectivity_state state, gpr_timespec until) {
     grpc_channel *channel = u->shared->channel;
     grpc_completion_queue *cq = u->rpc->cq;
     void *tag = rpc__tag_give(&u->watched);
     grpc_channel_watch_connectivity_state(channel, state, until, cq, tag);
 }
 
-/* Send over a ready connection only. A server that accepts connections but never answers must not
- * cost every call its deadline, so calls stop waiting for a slow handshake while it continues. */
-static void advance(struct unary *u) {
+/* Send only over a ready connection. A server that accepts connections but never responds must not
+ * make every call wait for its deadline, so calls stop waiting for a slow handshake while it
+ * continues. */
+static void start_call_when_ready(struct unary *u) {
     grpc_channel *channel = u->shared->channel;
     grpc_connectivity_state state = grpc_channel_check_connectivity_state(channel, 1);
     gpr_timespec now = gpr_now(GPR_CLOCK_MONOTONIC);
@@ -241,18 +246,18 @@ static void advance(struct unary *u) {
     bool failed = state == GRPC_CHANNEL_TRANSIENT_FAILURE || state == GRPC_CHANNEL_SHUTDOWN;
     bool slow = is_older(u->shared, CONNECT_WAIT_MS);
     if (stopping || failed || slow || gpr_time_cmp(now, u->deadline) >= 0) {
-        fail(u, TC_EUNAVAILABLE);
+        fail_call(u, TC_EUNAVAILABLE);
         return;
     }
-    gpr_timespec look = gpr_time_add(now, gpr_time_from_millis(WATCH_MS, GPR_TIMESPAN));
-    if (gpr_time_cmp(look, u->deadline) > 0)
-        look = u->deadline;
-    watch(u, state, look);
+    gpr_timespec check_at = gpr_time_add(now, gpr_time_from_millis(WATCH_MS, GPR_TIMESPAN));
+    if (gpr_time_cmp(check_at, u->deadline) > 0)
+        check_at = u->deadline;
+    watch_connectivity(u, state, check_at);
 }
 
 static void on_watched(struct rpc__tag *tag, bool ok) {
-    (void)ok; /* false: the look-again time passed */
-    advance(TC_CONTAINER(tag, struct unary, watched));
+    (void)ok; /* false if the watch timed out */
+    start_call_when_ready(TC_CONTAINER(tag, struct unary, watched));
 }
 
 static void set_request(struct unary *u, struct tc_slice payload) {
@@ -261,7 +266,7 @@ static void set_request(struct unary *u, struct tc_slice payload) {
     grpc_slice_unref(bytes);
 }
 
-static tc_err enlist(struct unary *u, const char *target) {
+static tc_err register_call(struct unary *u, const char *target) {
     struct rpc *rpc = u->rpc;
     pthread_mutex_lock(&rpc->lock);
     bool room = rpc->unary_call_count < RPC_UNARY_CALLS_MAX;
@@ -275,7 +280,8 @@ static tc_err enlist(struct unary *u, const char *target) {
     return err;
 }
 
-/* The first look happens on a queue thread as well, so that done never runs inside this call. */
+/* Even the first connectivity check completes on a queue thread, so that done never runs inside
+ * this function. */
 tc_err rpc_unary(struct rpc *rpc, const char *target, const char *method, struct tc_slice payload,
                  uint32_t deadline_ms, rpc_reply_fn done, void *user) {
     if (!rpc__target_ok(target) || deadline_ms == 0 || method == NULL || method[0] != '/' ||
@@ -290,7 +296,7 @@ tc_err rpc_unary(struct rpc *rpc, const char *target, const char *method, struct
     u->user = user;
     u->watched.fn = on_watched;
     u->done.fn = on_done;
-    tc_err err = enlist(u, target);
+    tc_err err = register_call(u, target);
     if (err != TC_OK) {
         free(u);
         return err;
@@ -309,7 +315,7 @@ tc_err rpc_unary(struct rpc *rpc, const char *target, const char *method, struct
         return TC_OK;
     }
     gpr_timespec soon = gpr_time_from_millis(1, GPR_TIMESPAN);
-    watch(u, GRPC_CHANNEL_IDLE, gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), soon));
+    watch_connectivity(u, GRPC_CHANNEL_IDLE, gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), soon));
     return TC_OK;
 }
 
@@ -321,7 +327,7 @@ struct waiter {
     struct tc_buf *payload;
 };
 
-static void wake(void *user, const struct rpc_reply *reply) {
+static void wake_waiter(void *user, const struct rpc_reply *reply) {
     struct waiter *w = user;
     pthread_mutex_lock(&w->lock);
     w->err = reply->err;
@@ -337,7 +343,7 @@ tc_err rpc_unary_wait(struct rpc *rpc, const char *target, const char *method,
     struct waiter w = {.lock = PTHREAD_MUTEX_INITIALIZER,
                        .changed = PTHREAD_COND_INITIALIZER,
                        .payload = ret_payload};
-    TC_TRY(rpc_unary(rpc, target, method, payload, deadline_ms, wake, &w));
+    TC_TRY(rpc_unary(rpc, target, method, payload, deadline_ms, wake_waiter, &w));
     bool paused = rpc__poll_pause(rpc);
     pthread_mutex_lock(&w.lock);
     while (!w.done)

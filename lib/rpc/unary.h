@@ -1,13 +1,16 @@
-/* Unary calls: control traffic, one message each way (rpc/server.h has the other side).
+/* The client side of unary calls, which carry control traffic with one message each way. The server
+ * side is in rpc/server.h.
  *
- * A call is sent only over an established connection, so that failure is told exactly:
- *   the server's answer   err and payload as given, from_peer is true
- *   TC_EUNAVAILABLE       no connection; never sent, nothing happened
- *   TC_ETIMEOUT, TC_ECLOSED   sent; outcome unknown
- *   TC_EUNSUPPORTED       the server has no such method
- *   TC_EAUTH              the server belongs to another cluster; nothing happened
- * Connections are kept per target and shared by calls; RPC_UNARY_TARGETS_MAX are kept.
- * Calls wait for the first 3 s of a handshake. After that they fail at once until it has finished.
+ * A call is sent only over an established connection, so that each failure has a precise meaning:
+ *   from_peer is true         the server responded; err and payload are the server's
+ *   TC_EUNAVAILABLE           there was no connection; the call was never sent
+ *   TC_ETIMEOUT, TC_ECLOSED   the call was sent, and its outcome is unknown
+ *   TC_EUNSUPPORTED           the server has no such method
+ *   TC_EAUTH                  the server belongs to another cluster; the call had no effect
+ *
+ * Calls to one target share a connection, and up to RPC_UNARY_TARGETS_MAX connections are cached.
+ * Calls wait during the first 3 s of a handshake. After that they fail immediately until the
+ * handshake has finished.
  */
 #ifndef TC_RPC_UNARY_H
 #define TC_RPC_UNARY_H
@@ -17,7 +20,7 @@
 
 enum {
     RPC_UNARY_TARGETS_MAX = 256,
-    RPC_UNARY_CALLS_MAX = 1024, /* outstanding; then TC_EBUSY */
+    RPC_UNARY_CALLS_MAX = 1024, /* outstanding calls; further ones get TC_EBUSY */
 };
 
 /* Start a call; done runs exactly once if and only if this returns TC_OK. deadline_ms > 0.
@@ -26,8 +29,9 @@ enum {
 TC_MUST_USE tc_err rpc_unary(struct rpc *rpc, const char *target, const char *method,
                              struct tc_slice payload, uint32_t deadline_ms, rpc_reply_fn done,
                              void *user);
-/* The same for tools: wait for the answer. ret_payload is appended to, also with a server's error.
- * Returns the answer's error or the local one. Blocks. */
+/* Make a call and block until it completes; intended for tools. The response is appended to
+ * ret_payload, even if the server returned an error. Returns the server's error or the local one.
+ */
 TC_MUST_USE tc_err rpc_unary_wait(struct rpc *rpc, const char *target, const char *method,
                                   struct tc_slice payload, uint32_t deadline_ms,
                                   struct tc_buf *ret_payload);

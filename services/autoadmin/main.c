@@ -1,6 +1,6 @@
 #include "shell_round.h"
 
-static int start(struct autoadmin *a) {
+static int run_autoadmin(struct autoadmin *a) {
     struct daemon *d = &a->daemon;
     struct daemon_worker *worker = NULL;
     struct daemon_worker_config work = {
@@ -30,7 +30,8 @@ int main(int argc, char **argv) {
     static struct autoadmin a = {.lock = PTHREAD_MUTEX_INITIALIZER};
     struct daemon_spec spec = {
         .name = "autoadmin",
-        .summary = "Control plane: founds the cluster, places partitions, drives table states.",
+        .summary = "Control plane: bootstraps the cluster, places partitions and manages the life "
+                   "cycle of tables.",
         .example = "--storage 10.0.0.1:7100,10.0.1.1:7100",
         .options = autoadmin_options_table(),
         .options_values = &a.options,
@@ -44,7 +45,7 @@ int main(int argc, char **argv) {
     int code = 0;
     if (!daemon_setup(&a.daemon, &spec, argc, argv, &code))
         return code;
-    code = start(&a);
+    code = run_autoadmin(&a);
     int left = daemon_teardown(&a.daemon);
     return code != 0 ? code : left;
 }

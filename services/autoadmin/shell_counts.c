@@ -14,16 +14,16 @@ enum {
 
 struct written {
     uint64_t table_id;
-    uint64_t version; /* of the record; 0: there is none */
+    uint64_t version; /* version of the record; 0 if there is none */
     Tercet__Pb__TableCount count;
     Tercet__Pb__IndexCount indexes[INDEXES_MAX];
     Tercet__Pb__IndexCount *list[INDEXES_MAX];
-    bool seen; /* its table is on record */
+    bool seen; /* its table is in the catalog */
 };
 
-/* ---- what was written, in memory ---- */
+/* ---- cache of the written records ---- */
 
-static struct written *entry(struct shell_counts *k, uint64_t table_id) {
+static struct written *find_or_add_entry(struct shell_counts *k, uint64_t table_id) {
     struct written *w = tc_map_get(&k->written, tc_map_u64_key(&table_id));
     if (w)
         return w;
@@ -35,7 +35,7 @@ static struct written *entry(struct shell_counts *k, uint64_t table_id) {
     return w;
 }
 
-static void adopt(struct written *w, const Tercet__Pb__TableCount *m) {
+static void copy_count(struct written *w, const Tercet__Pb__TableCount *m) {
     w->count = *m;
     w->count.n_indexes = m->n_indexes < INDEXES_MAX ? m->n_indexes : INDEXES_MAX;
     for (size_t i = 0; i < w->count.n_indexes; i++) {
@@ -60,8 +60,8 @@ void shell_counts_deinit(struct shell_counts *k) {
     forget_all(k);
 }
 
-/* A record that cannot be read is written anew. */
-static tc_err load(struct shell_counts *k, struct catalog *c) {
+/* A record that cannot be unpacked is overwritten later. */
+static tc_err load_records(struct shell_counts *k, struct catalog *c) {
     struct tc_arena arena = {0};
     struct catalog_records records = {0};
     if (k->loaded)
@@ -73,13 +73,13 @@ static tc_err load(struct shell_counts *k, struct catalog *c) {
         char text[24] = "";
         if (r->name.len < sizeof text)
             memcpy(text, r->name.data, r->name.len);
-        struct written *w = entry(k, strtoull(text, NULL, 10));
+        struct written *w = find_or_add_entry(k, strtoull(text, NULL, 10));
         w->version = r->version;
         Tercet__Pb__TableCount *m =
             tercet__pb__table_count__unpack(NULL, r->data.len, r->data.data);
         if (m == NULL)
             continue;
-        adopt(w, m);
+        copy_count(w, m);
         tercet__pb__table_count__free_unpacked(m, NULL);
     }
     tc_arena_deinit(&arena);
@@ -87,7 +87,7 @@ static tc_err load(struct shell_counts *k, struct catalog *c) {
     return err;
 }
 
-/* ---- what the view shows ---- */
+/* ---- counts in the view ---- */
 
 bool shell_counts_sum(const struct shell_view *v, const uint64_t *group_ids, size_t count,
                       struct shell_counts_sum *ret_sum) {
@@ -104,7 +104,7 @@ bool shell_counts_sum(const struct shell_view *v, const uint64_t *group_ids, siz
     return count > 0;
 }
 
-/* Rows of a local index stand in the groups of its table. */
+/* The rows of a local index are stored in the groups of its table. */
 static bool add_local(const struct shell_view *v, const Tercet__Pb__TableDescriptor *d, uint32_t id,
                       struct shell_counts_sum *ret_sum) {
     *ret_sum = (struct shell_counts_sum){0};
@@ -172,11 +172,11 @@ static tc_err write_count(struct catalog *c, struct written *w, struct written *
     if (err != TC_OK)
         return err;
     w->version++;
-    adopt(w, &seen->count);
+    copy_count(w, &seen->count);
     return TC_OK;
 }
 
-/* The records of tables that are gone. */
+/* Delete the records of tables that no longer exist. */
 static tc_err drop_unseen(struct shell_counts *k, struct catalog *c) {
     size_t at = 0;
     struct tc_slice key;
@@ -203,14 +203,14 @@ static void mark_unseen(struct shell_counts *k) {
         ((struct written *)value)->seen = false;
 }
 
-static tc_err publish(struct shell_counts *k, struct catalog *c, const struct shell_view *v,
-                      bool due, bool *ret_all) {
+static tc_err write_changed_counts(struct shell_counts *k, struct catalog *c,
+                                   const struct shell_view *v, bool due, bool *ret_all) {
     unsigned writes = 0;
     *ret_all = true;
     mark_unseen(k);
     for (size_t i = 0; i < v->table_records.count; i++) {
         const Tercet__Pb__TableDescriptor *d = v->descriptors[i];
-        struct written seen, *w = d->table_id ? entry(k, d->table_id) : NULL;
+        struct written seen, *w = d->table_id ? find_or_add_entry(k, d->table_id) : NULL;
         if (w == NULL)
             continue;
         w->seen = true;
@@ -232,10 +232,10 @@ tc_err shell_counts_publish(struct shell_counts *k, struct catalog *c, const str
                             uint64_t interval_ms, uint64_t now_ns) {
     bool all = true;
     bool due = k->written_ns == 0 || now_ns - k->written_ns >= interval_ms * 1000000;
-    TC_TRY(load(k, c));
-    tc_err err = publish(k, c, v, due, &all);
+    TC_TRY(load_records(k, c));
+    tc_err err = write_changed_counts(k, c, v, due, &all);
     if (err == TC_ESTALE)
-        forget_all(k); /* somebody else wrote: read them anew */
+        forget_all(k); /* another autoadmin wrote them, so reload the cache */
     if (err == TC_OK && due && all)
         k->written_ns = now_ns;
     return err == TC_ESTALE ? TC_OK : err;

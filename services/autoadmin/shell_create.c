@@ -17,7 +17,7 @@ struct slot {
     tc_err *ret_err;
 };
 
-static void leave(struct slot *slot, tc_err err) {
+static void complete_slot(struct slot *slot, tc_err err) {
     struct wave *wave = slot->wave;
     pthread_mutex_lock(&wave->lock);
     *slot->ret_err = err == TC_EEXISTS ? TC_OK : err;
@@ -26,8 +26,8 @@ static void leave(struct slot *slot, tc_err err) {
     pthread_mutex_unlock(&wave->lock);
 }
 
-static void answered(void *user, const struct rpc_reply *reply) {
-    leave(user, reply->err);
+static void on_create_response(void *user, const struct rpc_reply *reply) {
+    complete_slot(user, reply->err);
 }
 
 void shell_create_pack(const Tercet__Pb__Partition *p, uint32_t replica_id, const char *table,
@@ -39,7 +39,7 @@ void shell_create_pack(const Tercet__Pb__Partition *p, uint32_t replica_id, cons
     proto_append(out, &request.base);
 }
 
-/* The partition as the group reports it, if it is group 1, or as it is on record. */
+/* Return the partition from the catalog or, for the system group, from the nodes' reports. */
 static const Tercet__Pb__Partition *find_partition(const struct shell_view *v, uint64_t group_id) {
     for (size_t i = 0; group_id == SYSTEM_GID && i < CATALOG_ADDRS_MAX; i++)
         for (size_t k = 0; v->reports[i] && k < v->reports[i]->n_replicas; k++)
@@ -59,8 +59,8 @@ static const char *find_table(const struct shell_view *v, const Tercet__Pb__Part
     return shell_view_owner(v, p->table_id, &table, &index) ? v->descriptors[table]->name : NULL;
 }
 
-static void begin(const struct catalog *system, const struct shell_view *v,
-                  const struct plan_action *a, struct slot *slot) {
+static void start_create(const struct catalog *system, const struct shell_view *v,
+                         const struct plan_action *a, struct slot *slot) {
     const Tercet__Pb__Partition *p = find_partition(v, a->group_id);
     const char *table = p ? find_table(v, p) : NULL;
     struct tc_buf request = {0};
@@ -70,15 +70,16 @@ static void begin(const struct catalog *system, const struct shell_view *v,
     pthread_mutex_unlock(&slot->wave->lock);
     if (table) {
         shell_create_pack(p, a->replica_id, table, &request);
-        err = rpc_unary(system->rpc, system->addrs[a->node_index], "/tercet.Storage/CreateReplica",
-                        tc_buf_slice(&request), SHELL_CONTROL_DEADLINE_MS, answered, slot);
+        err =
+            rpc_unary(system->rpc, system->addrs[a->node_index], "/tercet.Storage/CreateReplica",
+                      tc_buf_slice(&request), SHELL_CONTROL_DEADLINE_MS, on_create_response, slot);
     }
     tc_buf_deinit(&request);
     if (err != TC_OK)
-        leave(slot, err);
+        complete_slot(slot, err);
 }
 
-static void wait_for(struct wave *wave, size_t pending_max) {
+static void wait_for_pending(struct wave *wave, size_t pending_max) {
     pthread_mutex_lock(&wave->lock);
     while (wave->pending > pending_max)
         pthread_cond_wait(&wave->done_cond, &wave->lock);
@@ -91,8 +92,8 @@ void shell_create_replicas(struct catalog *system, const struct shell_view *v,
     struct slot slots[PLAN_ACTIONS_MAX];
     for (size_t i = 0; i < count; i++) {
         slots[i] = (struct slot){&wave, &ret_errs[i]};
-        wait_for(&wave, SHELL_CREATES_MAX - 1);
-        begin(system, v, &actions[i], &slots[i]);
+        wait_for_pending(&wave, SHELL_CREATES_MAX - 1);
+        start_create(system, v, &actions[i], &slots[i]);
     }
-    wait_for(&wave, 0);
+    wait_for_pending(&wave, 0);
 }

@@ -6,7 +6,7 @@
 
 #include <sys/random.h>
 
-/* A directory under construction; everything borrows from the view. */
+/* A directory under construction. All its strings point into the view. */
 struct draft {
     Tercet__Pb__Directory directory;
     Tercet__Pb__DirectoryNode nodes[CATALOG_ADDRS_MAX];
@@ -27,7 +27,7 @@ static bool has_member(const Tercet__Pb__Partition *p, struct tc_slice store) {
     return false;
 }
 
-/* A silent node that was emptied was taken away. */
+/* An unreachable node that was completely drained is considered removed. */
 static bool is_gone(const struct shell_view *v, size_t i, struct tc_slice store) {
     const struct plan_node *n = &v->snapshot.nodes[i];
     if (!n->draining)
@@ -46,7 +46,7 @@ static void draft_node(struct draft *d, const struct catalog *c, const struct sh
     const Tercet__Pb__NodeInfoReply *r = v->reports[i];
     const Tercet__Pb__DirectoryNode *before = r ? NULL : shell_view_recorded(v, c, i);
     if (r == NULL && (before == NULL || is_gone(v, i, proto_slice(before->store_uuid))))
-        return; /* nobody knows who that is, or it is not to come back */
+        return; /* the node is unknown or has been removed */
     Tercet__Pb__DirectoryNode *n = &d->nodes[d->directory.n_nodes];
     tercet__pb__directory_node__init(n);
     if (r == NULL)
@@ -86,7 +86,7 @@ static bool same_nodes(const Tercet__Pb__Directory *a, const Tercet__Pb__Directo
     return same;
 }
 
-/* Free space counts as changed when it did by an eighth. */
+/* Free space counts as changed only if it differs by more than an eighth. */
 static bool same_counters(const Tercet__Pb__Directory *a, const Tercet__Pb__Directory *b) {
     for (size_t i = 0; i < a->n_nodes; i++) {
         uint64_t x = a->nodes[i]->disk_free_bytes, y = b->nodes[i]->disk_free_bytes;
@@ -96,12 +96,12 @@ static bool same_counters(const Tercet__Pb__Directory *a, const Tercet__Pb__Dire
     return true;
 }
 
-static bool passed(uint64_t since_ns, uint64_t now_ns, uint64_t ms) {
+static bool has_elapsed(uint64_t since_ns, uint64_t now_ns, uint64_t ms) {
     return since_ns == 0 || now_ns - since_ns >= ms * 1000000u;
 }
 
-/* Stores take no version below the one that they hold, and that may be newer than what is on
- * record: a clock was far ahead, and the system group came back from an older copy. */
+/* Stores reject a version below the one they hold. Theirs can be newer than the record if a clock
+ * was far ahead and the system group was then restored from an older copy. */
 static uint64_t newest_version(const struct catalog *c, const struct shell_view *v) {
     uint64_t newest = v->directory_version;
     for (size_t i = 0; i < c->addr_count; i++)
@@ -110,15 +110,15 @@ static uint64_t newest_version(const struct catalog *c, const struct shell_view 
     return newest;
 }
 
-/* TC_OK with nothing written: what is on record says the same. */
-static tc_err record(struct shell_directory *d, struct catalog *c, const struct shell_view *v,
-                     struct draft *draft, uint64_t now_ns) {
+/* Returns TC_OK without writing if the record is up to date. */
+static tc_err record_directory(struct shell_directory *d, struct catalog *c,
+                               const struct shell_view *v, struct draft *draft, uint64_t now_ns) {
     const Tercet__Pb__Directory *old = v->directory;
     uint64_t newest = newest_version(c, v);
     bool same = old && same_nodes(&draft->directory, old) && newest == v->directory_version;
     draft->directory.version = v->directory_version;
     if (same && (same_counters(&draft->directory, old) ||
-                 !passed(d->recorded_ns, now_ns, SHELL_DIRECTORY_COUNTERS_MS)))
+                 !has_elapsed(d->recorded_ns, now_ns, SHELL_DIRECTORY_COUNTERS_MS)))
         return TC_OK;
     uint64_t version = posix_wall_ms();
     if (version <= newest)
@@ -135,9 +135,9 @@ static tc_err record(struct shell_directory *d, struct catalog *c, const struct 
     return err;
 }
 
-static void push(struct shell_directory *d, const struct catalog *c, const struct shell_view *v,
-                 const struct draft *draft, uint64_t now_ns) {
-    struct shell_fan_answer answers[CATALOG_ADDRS_MAX] = {0};
+static void push_directory(struct shell_directory *d, const struct catalog *c,
+                           const struct shell_view *v, const struct draft *draft, uint64_t now_ns) {
+    struct shell_fan_response answers[CATALOG_ADDRS_MAX] = {0};
     bool to[CATALOG_ADDRS_MAX] = {false};
     struct tc_buf payload = {0};
     proto_append(&payload, &draft->directory.base);
@@ -155,8 +155,8 @@ static void push(struct shell_directory *d, const struct catalog *c, const struc
     d->pushed_ns = now_ns;
 }
 
-/* A new cluster begins with the newest formats that its nodes read; later it is the operator who
- * raises the level. */
+/* A new cluster starts at the highest format level that all its nodes support. After that, only the
+ * operator raises the level. */
 static tc_err first_level(struct catalog *c, const struct shell_view *v, uint32_t *ret_level) {
     uint32_t all = SYSTEM_FORMAT_LEVEL;
     *ret_level = v->format_level;
@@ -174,7 +174,8 @@ static tc_err first_level(struct catalog *c, const struct shell_view *v, uint32_
     return TC_OK;
 }
 
-/* The record loses the identity when an older autoadmin rewrites it; the nodes keep theirs. */
+/* An older autoadmin drops the cluster id when it rewrites the record, but the nodes keep theirs.
+ */
 static tc_err cluster_id(const struct catalog *c, const struct shell_view *v, uint64_t *ret_id) {
     *ret_id = v->directory ? v->directory->cluster_id : 0;
     for (size_t i = 0; i < c->addr_count && *ret_id == 0; i++)
@@ -195,9 +196,9 @@ tc_err shell_directory_publish(struct shell_directory *d, struct catalog *c,
     TC_TRY(cluster_id(c, v, &draft.directory.cluster_id));
     if (draft.directory.n_nodes == 0)
         return TC_OK;
-    TC_TRY(record(d, c, v, &draft, now_ns));
+    TC_TRY(record_directory(d, c, v, &draft, now_ns));
     if (draft.directory.version != d->pushed_version ||
-        passed(d->pushed_ns, now_ns, SHELL_DIRECTORY_PUSH_MS))
-        push(d, c, v, &draft, now_ns);
+        has_elapsed(d->pushed_ns, now_ns, SHELL_DIRECTORY_PUSH_MS))
+        push_directory(d, c, v, &draft, now_ns);
     return TC_OK;
 }

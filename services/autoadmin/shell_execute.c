@@ -77,8 +77,9 @@ static tc_err delete_replica(struct catalog *system, const struct plan_action *a
     return err == TC_ENOTFOUND ? TC_OK : err;
 }
 
-/* Another order may have come for the group meanwhile: the table is looked at again after it. */
-static tc_err order_split(struct catalog *system, const struct plan_action *a) {
+/* The group may have received another operation meanwhile. That is not an error: the table is
+ * planned again afterwards. */
+static tc_err request_split(struct catalog *system, const struct plan_action *a) {
     Tercet__Pb__ReshapeOrder order = TERCET__PB__RESHAPE_ORDER__INIT;
     uint64_t parent = a->group_id;
     uint8_t key[8];
@@ -94,7 +95,7 @@ static tc_err order_split(struct catalog *system, const struct plan_action *a) {
     return err == TC_EBUSY ? TC_OK : err;
 }
 
-static tc_err order_merge(struct catalog *system, const struct plan_action *a) {
+static tc_err request_merge(struct catalog *system, const struct plan_action *a) {
     Tercet__Pb__ReshapeOrder order = TERCET__PB__RESHAPE_ORDER__INIT;
     uint64_t parents[2] = {a->group_id, a->right_group_id};
     order.kind = TERCET__PB__RESHAPE_KIND__RESHAPE_MERGE;
@@ -143,11 +144,11 @@ tc_err shell_execute(struct catalog *system, const struct shell_view *v,
     case PLAN_SET_SCHEMA:
         return shell_set_schema(system, v, a);
     case PLAN_SPLIT:
-        return order_split(system, a);
+        return request_split(system, a);
     case PLAN_MERGE:
-        return order_merge(system, a);
+        return request_merge(system, a);
     case PLAN_GIVE_UP:
-        return shell_give_up(system, v, a);
+        return shell_abandon_table(system, v, a);
     case PLAN_UNPLACE:
         return shell_unplace(system, v, a);
     case PLAN_UNPLACE_INDEX:

@@ -1,4 +1,4 @@
-/* shell_execute: carries out one planned action; every one may be repeated without harm. */
+/* Executes one planned action. Every action is idempotent. */
 #ifndef TC_SERVICES_AUTOADMIN_SHELL_EXECUTE_H
 #define TC_SERVICES_AUTOADMIN_SHELL_EXECUTE_H
 
@@ -9,7 +9,7 @@ enum {
 };
 
 const char *shell_action_name(enum plan_action_type type);
-/* TC_ESTALE: the world moved on since the snapshot; plan again. */
+/* Returns TC_ESTALE if the state has changed since the snapshot, so that a new plan is needed. */
 TC_MUST_USE tc_err shell_execute(struct catalog *system, const struct shell_view *v,
                                  const struct plan_action *a);
 

@@ -1,4 +1,5 @@
-/* Actions on groups that live: asked of their leaders, who do the work and survive us. */
+/* Actions on running groups. Each is sent to the group's leader, which completes it even if
+ * autoadmin stops. */
 #include "base/assert.h"
 #include "shell_execute_private.h"
 #include "shell_groups.h"
@@ -6,7 +7,7 @@
 tc_err shell_change_replica(struct catalog *system, const struct shell_view *v,
                             const struct plan_action *a) {
     const Tercet__Pb__NodeInfoReply *to = v->reports[a->node_index];
-    TC_ASSERT(to != NULL); /* the plan moves to answering nodes only */
+    TC_ASSERT(to != NULL); /* the plan moves replicas only to reachable nodes */
     Tercet__Pb__DirectoryNode add = TERCET__PB__DIRECTORY_NODE__INIT;
     add.node = to->node;
     add.zone = to->zone;
@@ -33,11 +34,11 @@ tc_err shell_transfer(struct catalog *system, const struct plan_action *a) {
     return shell_control(system, a->leader_node, "/tercet.Storage/Transfer", &request.base);
 }
 
-/* Who leads is not a part of the record: it changes without anybody writing it. */
+/* The record omits the leader, which changes without the record being updated. */
 tc_err shell_record_members(struct catalog *system, const struct shell_view *v,
                             const struct plan_action *a) {
     const Tercet__Pb__ReplicaInfo *leader = shell_groups_leader(v, a->group_id);
-    TC_ASSERT(leader != NULL); /* the plan had it from there */
+    TC_ASSERT(leader != NULL); /* the plan was based on this report */
     Tercet__Pb__Partition p = *leader->partition;
     p.leader_replica_id = 0;
     p.leader_round = 0;

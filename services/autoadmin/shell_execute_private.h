@@ -1,4 +1,4 @@
-/* shell_execute, private: the actions by subject, and what all actions share. */
+/* The implementations of the actions, and the helpers that they share. */
 #ifndef TC_SERVICES_AUTOADMIN_SHELL_EXECUTE_PRIVATE_H
 #define TC_SERVICES_AUTOADMIN_SHELL_EXECUTE_PRIVATE_H
 
@@ -7,29 +7,30 @@
 
 #include <protobuf-c/protobuf-c.h>
 
-/* One unary call to a storage node; its answer's error. */
+/* Make one unary call to a storage node and return its error. */
 TC_MUST_USE tc_err shell_control(struct catalog *system, uint32_t node, const char *method,
                                  const ProtobufCMessage *message);
-/* message NULL: a record without data. */
+/* Write a system record if its current version is `expected`. A NULL message writes a record
+ * without data. */
 TC_MUST_USE tc_err shell_write_record(struct catalog *system, const char *kind,
                                       struct tc_slice name, uint64_t version, uint64_t expected,
                                       const ProtobufCMessage *message);
 
-/* A placement record's name. */
+/* Format the name of a group's placement record. */
 struct tc_slice shell_group_id_name(uint64_t group_id, char text[24]);
 
-/* A table's record that may be changed: the descriptor and its indexes are copies, what they point
- * to is the view's. */
+/* A modifiable copy of a table's record. The descriptor and its indexes are shallow copies that
+ * point into the view. */
 struct shell_table {
     const struct system_record *record;
     Tercet__Pb__TableDescriptor d;
     Tercet__Pb__IndexDescriptor indexes[INDEX_DEFS_MAX];
     Tercet__Pb__IndexDescriptor *list[INDEX_DEFS_MAX];
 };
-/* TC_ECORRUPT: more indexes than a table can have. */
+/* Returns TC_ECORRUPT if the record has more indexes than a table can have. */
 TC_MUST_USE tc_err shell_table_copy(const struct shell_view *v, size_t table,
                                     struct shell_table *ret_table);
-/* Over the record that it was copied from, or TC_ESTALE. */
+/* Write the copy back. Returns TC_ESTALE if the record has changed since it was read. */
 TC_MUST_USE tc_err shell_table_write(struct catalog *system, struct shell_table *t);
 
 /* shell_place.c */
@@ -43,8 +44,8 @@ TC_MUST_USE tc_err shell_place_index(struct catalog *system, const struct shell_
 /* shell_index.c */
 TC_MUST_USE tc_err shell_set_active(struct catalog *system, const struct shell_view *v,
                                     const struct plan_action *a);
-TC_MUST_USE tc_err shell_give_up(struct catalog *system, const struct shell_view *v,
-                                 const struct plan_action *a);
+TC_MUST_USE tc_err shell_abandon_table(struct catalog *system, const struct shell_view *v,
+                                       const struct plan_action *a);
 TC_MUST_USE tc_err shell_backfill(struct catalog *system, const struct shell_view *v,
                                   const struct plan_action *a);
 TC_MUST_USE tc_err shell_index_active(struct catalog *system, const struct shell_view *v,

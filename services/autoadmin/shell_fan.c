@@ -12,15 +12,15 @@ struct fan {
 
 struct slot {
     struct fan *fan;
-    struct shell_fan_answer *ret_answer;
+    struct shell_fan_response *ret_response;
 };
 
-static void arrived(void *user, const struct rpc_reply *reply) {
+static void on_node_response(void *user, const struct rpc_reply *reply) {
     struct slot *slot = user;
     pthread_mutex_lock(&slot->fan->lock);
-    slot->ret_answer->err = reply->err;
+    slot->ret_response->err = reply->err;
     if (reply->from_peer)
-        tc_buf_append_slice(&slot->ret_answer->payload, reply->payload);
+        tc_buf_append_slice(&slot->ret_response->payload, reply->payload);
     slot->fan->pending--;
     pthread_cond_signal(&slot->fan->done_cond);
     pthread_mutex_unlock(&slot->fan->lock);
@@ -31,21 +31,22 @@ static void call_node(struct fan *fan, struct slot *slot, const struct catalog *
     pthread_mutex_lock(&fan->lock);
     fan->pending++;
     pthread_mutex_unlock(&fan->lock);
-    tc_err err = rpc_unary(c->rpc, c->addrs[i], method, payload, deadline_ms, arrived, slot);
+    tc_err err =
+        rpc_unary(c->rpc, c->addrs[i], method, payload, deadline_ms, on_node_response, slot);
     if (err == TC_OK)
         return;
     pthread_mutex_lock(&fan->lock);
-    slot->ret_answer->err = err;
+    slot->ret_response->err = err;
     fan->pending--;
     pthread_mutex_unlock(&fan->lock);
 }
 
 void shell_fan(const struct catalog *c, const bool *to, const char *method, struct tc_slice payload,
-               uint32_t deadline_ms, struct shell_fan_answer *ret_answers) {
+               uint32_t deadline_ms, struct shell_fan_response *ret_responses) {
     struct fan fan = {.lock = PTHREAD_MUTEX_INITIALIZER, .done_cond = PTHREAD_COND_INITIALIZER};
     struct slot slots[CATALOG_ADDRS_MAX];
     for (size_t i = 0; i < c->addr_count; i++) {
-        slots[i] = (struct slot){&fan, &ret_answers[i]};
+        slots[i] = (struct slot){&fan, &ret_responses[i]};
         if (to == NULL || to[i])
             call_node(&fan, &slots[i], c, i, method, payload, deadline_ms);
     }

@@ -16,7 +16,7 @@ static void set_limits(const struct autoadmin_metrics *m, const char *table, con
         daemon_metric_set_in(m->write_units_limit, table, index, (int64_t)write);
 }
 
-/* The share of the table's items that its leaders have carried into a new index. */
+/* Set the percentage of the table's items that its leaders have backfilled into a new index. */
 static void set_built(const struct autoadmin_metrics *m, const struct shell_view *v,
                       const Tercet__Pb__TableDescriptor *d, const Tercet__Pb__IndexDescriptor *x) {
     uint64_t items = 0, built = 0;
@@ -82,7 +82,7 @@ static const char *table_of(const struct shell_view *v, uint64_t table_id) {
     return shell_view_owner(v, table_id, &table, &index) ? v->descriptors[table]->name : "";
 }
 
-/* The groups with the largest values, by insertion into a short list. */
+/* Export the groups with the largest values, found by insertion sort into a short list. */
 static void set_largest(struct daemon_metric *family, const struct shell_view *v,
                         group_value *value_of) {
     struct {

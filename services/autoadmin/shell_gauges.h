@@ -1,7 +1,7 @@
-/* shell_gauges: metrics by table and by group, of the autoadmin that holds the lease.
+/* Per-table and per-group metrics, exported by the autoadmin that holds the lease.
  *
- * Labels are bounded: tables as DAEMON_SERIES_MAX has it, groups to the SHELL_GAUGE_GROUPS with the
- * largest values. One thread.
+ * The number of series is bounded: by DAEMON_SERIES_MAX for tables, and to the SHELL_GAUGE_GROUPS
+ * largest values for groups. Single-threaded.
  */
 #ifndef TC_SERVICES_AUTOADMIN_SHELL_GAUGES_H
 #define TC_SERVICES_AUTOADMIN_SHELL_GAUGES_H
@@ -13,7 +13,8 @@ enum {
     SHELL_GAUGE_GROUPS = 20
 };
 
-/* Tell what a whole view shows. v NULL: nothing any more, another one holds the lease. */
+/* Set the gauges from a full view. Pass NULL to remove them when another autoadmin holds the lease.
+ */
 void shell_gauges_set(const struct autoadmin_metrics *m, const struct shell_view *v);
 
 #endif

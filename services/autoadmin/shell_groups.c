@@ -22,7 +22,7 @@ static int by_group_id_replica_id(const void *a, const void *b) {
            (x->info->replica_id < y->info->replica_id);
 }
 
-static struct reports gather(struct shell_view *v, const struct catalog *c) {
+static struct reports collect_reports(struct shell_view *v, const struct catalog *c) {
     struct reports all = {0};
     size_t count = 0;
     for (size_t i = 0; i < c->addr_count; i++)
@@ -37,8 +37,8 @@ static struct reports gather(struct shell_view *v, const struct catalog *c) {
     return all;
 }
 
-/* A node of an older version says nothing about its peers: then nobody is held to be silent. */
-static uint64_t silence_of(const Tercet__Pb__ReplicaInfo *leader, uint32_t replica_id) {
+/* Nodes of older versions do not report their peers. All members then count as reachable. */
+static uint64_t unreachable_ms(const Tercet__Pb__ReplicaInfo *leader, uint32_t replica_id) {
     if (replica_id == leader->replica_id || leader->n_peers == 0)
         return 0;
     for (size_t i = 0; i < leader->n_peers; i++)
@@ -55,14 +55,15 @@ static void fill_member(const struct shell_view *v, const Tercet__Pb__ReplicaInf
                                 .node_index = node,
                                 .zone = tc_slice_str(m->zone),
                                 .log = m->role == TERCET__PB__MEMBER_ROLE__MEMBER_LOG,
-                                .silent_ms = silence_of(leader, m->replica_id)};
-    /* Known only while the node answers: a silent node's disk may be what it was. */
+                                .silent_ms = unreachable_ms(leader, m->replica_id)};
+    /* A replaced disk can be detected only while the node is reachable. An unreachable node may
+     * still have its data. */
     if (node != PLAN_NODE_NONE && v->snapshot.nodes[node].alive)
         out->lost = !tc_slice_eq(v->snapshot.nodes[node].store,
                                  tc_slice(m->store_uuid.data, m->store_uuid.len));
 }
 
-/* The node whose replica of the group has the replica_id that the change is about. */
+/* Return the node that holds the group's replica with this replica_id. */
 static uint32_t changing_node(const struct reports *all, size_t first, size_t end,
                               uint32_t replica_id) {
     for (size_t i = first; i < end; i++)
@@ -71,7 +72,7 @@ static uint32_t changing_node(const struct reports *all, size_t first, size_t en
     return PLAN_NODE_NONE;
 }
 
-static bool goes_on(const Tercet__Pb__ChangeReplicaReply *change) {
+static bool is_in_progress(const Tercet__Pb__ChangeReplicaReply *change) {
     return change && change->state != TERCET__PB__CHANGE_STATE__CHANGE_NONE &&
            change->state != TERCET__PB__CHANGE_STATE__CHANGE_LOG &&
            change->state != TERCET__PB__CHANGE_STATE__CHANGE_DONE;
@@ -83,7 +84,7 @@ static bool is_retired(const Tercet__Pb__ReplicaInfo *r) {
            (r->merge && r->merge->state >= TERCET__PB__MERGE_STATE__MERGE_MADE);
 }
 
-/* Of several that say they lead, the one with the newest ballot does. */
+/* If several replicas claim to lead, the one with the highest ballot is the leader. */
 static const struct reported *find_leader(const struct reports *all, size_t first, size_t end) {
     const struct reported *best = NULL;
     for (size_t i = first; i < end; i++)
@@ -94,7 +95,7 @@ static const struct reported *find_leader(const struct reports *all, size_t firs
     return best;
 }
 
-/* What the leader says of its group's schema, and of what was carried over under it. */
+/* Copy the schema and the completed backfills from the leader's report. */
 static void add_schema(struct shell_view *v, const Tercet__Pb__ReplicaInfo *leader,
                        struct plan_group *g) {
     const ProtobufCBinaryData *schema = &leader->partition->schema;
@@ -126,7 +127,7 @@ static void add_group(struct shell_view *v, const struct reports *all, size_t fi
                              .term_ms = r->term_ms,
                              .leader_node = leader->node,
                              .retired = is_retired(r),
-                             .changing = goes_on(r->change),
+                             .changing = is_in_progress(r->change),
                              .change_node = PLAN_NODE_NONE};
     add_schema(v, r, g);
     if (g->changing)
@@ -136,7 +137,7 @@ static void add_group(struct shell_view *v, const struct reports *all, size_t fi
 }
 
 void shell_groups_fill(struct shell_view *v, const struct catalog *c) {
-    struct reports all = gather(v, c);
+    struct reports all = collect_reports(v, c);
     struct plan_group *groups = shell_view_alloc(v, all.count, sizeof *groups);
     v->leaders = shell_view_alloc(v, all.count, sizeof *v->leaders);
     v->snapshot.groups = groups;
@@ -148,7 +149,7 @@ void shell_groups_fill(struct shell_view *v, const struct catalog *c) {
     }
 }
 
-/* Groups ascend by group_id, as the reports they were made of. */
+/* Groups are sorted by group_id, like the reports that they were built from. */
 const struct plan_group *shell_groups_find(const struct shell_view *v, uint64_t group_id) {
     uint32_t from = 0, to = v->snapshot.group_count;
     while (from < to) {

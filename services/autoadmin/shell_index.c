@@ -1,4 +1,5 @@
-/* Tables, their indexes and schemas on record: from being made to being gone. */
+/* Actions that update the catalog records of tables, indexes and schemas, from creation to
+ * deletion. */
 #include "base/assert.h"
 #include "shell_execute_private.h"
 
@@ -23,8 +24,8 @@ tc_err shell_table_write(struct catalog *system, struct shell_table *t) {
                               t->record->version, &t->d.base);
 }
 
-/* A table that waited for its indexes only is ACTIVE with the last of them. */
-static void settle(struct shell_table *t) {
+/* An UPDATING table becomes ACTIVE when its last index does. */
+static void activate_if_indexes_active(struct shell_table *t) {
     bool all = t->d.status == TERCET__PB__TABLE_STATUS__TABLE_UPDATING;
     for (size_t i = 0; i < t->d.n_indexes; i++)
         all = all && t->indexes[i].status == ACTIVE;
@@ -42,8 +43,8 @@ tc_err shell_set_active(struct catalog *system, const struct shell_view *v,
     return shell_table_write(system, &t);
 }
 
-tc_err shell_give_up(struct catalog *system, const struct shell_view *v,
-                     const struct plan_action *a) {
+tc_err shell_abandon_table(struct catalog *system, const struct shell_view *v,
+                           const struct plan_action *a) {
     struct shell_table t;
     TC_TRY(shell_table_copy(v, a->table_index, &t));
     t.d.status = TERCET__PB__TABLE_STATUS__TABLE_DELETING;
@@ -65,11 +66,11 @@ tc_err shell_index_active(struct catalog *system, const struct shell_view *v,
     TC_TRY(shell_table_copy(v, a->table_index, &t));
     t.indexes[a->index_index].status = ACTIVE;
     t.indexes[a->index_index].backfilling = false;
-    settle(&t);
+    activate_if_indexes_active(&t);
     return shell_table_write(system, &t);
 }
 
-/* Above every version that a group of the table has. */
+/* Raise the schema version above that of every group of the table. */
 tc_err shell_raise_schema(struct catalog *system, const struct shell_view *v,
                           const struct plan_action *a) {
     struct shell_table t;
@@ -92,9 +93,9 @@ tc_err shell_set_schema(struct catalog *system, const struct shell_view *v,
     return shell_control(system, a->leader_node, "/tercet.Storage/SetSchema", &request.base);
 }
 
-/* ---- what goes */
+/* ---- deletion */
 
-/* Repeated after a crash the record is there already. */
+/* The record already exists if this is a retry after a crash. */
 static tc_err remember_dropped(struct catalog *system, uint64_t table_id) {
     char name[24];
     tc_err err = shell_write_record(system, SYSTEM_KIND_DROPPED,
@@ -108,8 +109,8 @@ tc_err shell_forget_dropped(struct catalog *system, const struct shell_view *v,
     return catalog_delete(system, SYSTEM_KIND_DROPPED, r->name, r->version);
 }
 
-/* The placement records of a table or an index; its id is kept if a node may return with replicas.
- */
+/* Delete the placement records of a table or index. If a node is unreachable, record the id as
+ * dropped, because the node may return with replicas. */
 static tc_err forget_partitions(struct catalog *system, const struct shell_view *v,
                                 uint64_t table_id, bool node_silent) {
     if (table_id == 0)
@@ -120,7 +121,7 @@ static tc_err forget_partitions(struct catalog *system, const struct shell_view 
         if (v->partitions[i]->table_id == table_id) {
             const struct system_record *p = &v->partition_records.at[i];
             tc_err err = catalog_delete(system, SYSTEM_KIND_PARTITION, p->name, p->version);
-            if (err != TC_OK && err != TC_ESTALE) /* stale: deleted by a round before */
+            if (err != TC_OK && err != TC_ESTALE) /* TC_ESTALE: an earlier round deleted it */
                 return err;
         }
     return TC_OK;
@@ -143,13 +144,13 @@ tc_err shell_drop_index(struct catalog *system, const struct shell_view *v,
     size_t at = a->index_index;
     TC_TRY(forget_partitions(system, v, t.indexes[at].table_id, a->node_silent));
     for (size_t i = at + 1; i < t.d.n_indexes; i++)
-        t.indexes[i - 1] = t.indexes[i]; /* the list goes on pointing at each in turn */
+        t.indexes[i - 1] = t.indexes[i]; /* t.list still points to the entries in order */
     t.d.n_indexes--;
-    settle(&t);
+    activate_if_indexes_active(&t);
     return shell_table_write(system, &t);
 }
 
-/* ---- what is placed again */
+/* ---- undoing a placement */
 
 static void unplace_index(Tercet__Pb__IndexDescriptor *x) {
     x->table_id = 0;

@@ -1,12 +1,12 @@
-/* One round's view: nodes are asked, records are read, and all is put together. */
+/* Builds one round's view by polling the nodes and reading the catalog. */
 #include "base/assert.h"
 #include "proto/recovery.pb-c.h"
 #include "shell_fan.h"
 #include "shell_groups.h"
 #include "shell_observe_private.h"
 
-static void ask_all(struct shell_view *v, const struct catalog *c) {
-    struct shell_fan_answer answers[CATALOG_ADDRS_MAX] = {0};
+static void poll_nodes(struct shell_view *v, const struct catalog *c) {
+    struct shell_fan_response answers[CATALOG_ADDRS_MAX] = {0};
     shell_fan(c, /* to= */ NULL, "/tercet.Storage/NodeInfo", TC_SLICE_EMPTY,
               SHELL_REPORT_DEADLINE_MS, answers);
     for (size_t i = 0; i < c->addr_count; i++) {
@@ -19,7 +19,7 @@ static void ask_all(struct shell_view *v, const struct catalog *c) {
 
 void *shell_view_alloc(struct shell_view *v, size_t count, size_t size) {
     void *memory = tc_arena_calloc(&v->arena, count ? count : 1, size);
-    TC_ASSERT(memory != NULL); /* the arena's bound is far above any legal cluster */
+    TC_ASSERT(memory != NULL); /* the arena's limit is far above what any valid cluster needs */
     return memory;
 }
 
@@ -86,8 +86,8 @@ static bool read_placement(struct shell_view *v, struct catalog *c) {
     return shell_view_unpack_partitions(v);
 }
 
-/* A directory that cannot be read is replaced by a newer one: its version is known. */
-static bool read_steering(struct shell_view *v, struct catalog *c) {
+/* A directory that cannot be unpacked is replaced by a newer one, which needs only its version. */
+static bool read_control_records(struct shell_view *v, struct catalog *c) {
     struct catalog_records levels = {0};
     if (!read_kind(v, c, SYSTEM_KIND_NODE, &v->mark_records) ||
         !read_kind(v, c, SYSTEM_KIND_MOVE, &v->order_records) ||
@@ -104,7 +104,7 @@ static bool read_steering(struct shell_view *v, struct catalog *c) {
     return true;
 }
 
-static bool somebody_has_system(const struct shell_view *v) {
+static bool is_system_group_reported(const struct shell_view *v) {
     for (size_t i = 0; i < CATALOG_ADDRS_MAX; i++)
         for (size_t k = 0; v->reports[i] && k < v->reports[i]->n_replicas; k++)
             if (v->reports[i]->replicas[k]->partition &&
@@ -118,11 +118,12 @@ void shell_view_init(struct shell_view *v, struct catalog *system,
     *v = (struct shell_view){0};
     tc_arena_init(&v->arena, SHELL_ARENA_BYTES_MAX);
     if (whole)
-        ask_all(v, system);
-    /* A cluster without group 1 is not asked for its tables: nobody could answer. */
-    bool read = (!whole || somebody_has_system(v)) && read_tables(v, system);
+        poll_nodes(v, system);
+    /* If no node reports the system group, there is no catalog to read. */
+    bool read = (!whole || is_system_group_reported(v)) && read_tables(v, system);
     if (read && whole)
-        read = read_placement(v, system) && read_steering(v, system) && read_backups(v, system);
+        read =
+            read_placement(v, system) && read_control_records(v, system) && read_backups(v, system);
     v->snapshot.tables_read = read;
     shell_view_add_nodes(v, system, limits);
     shell_view_add_system(v, system);

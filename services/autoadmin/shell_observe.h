@@ -1,5 +1,4 @@
-/* shell_observe: takes the snapshot that plan_step reads: what the nodes hold, what is on record.
- */
+/* Builds the snapshot that plan_step reads, from the nodes' reports and the catalog. */
 #ifndef TC_SERVICES_AUTOADMIN_SHELL_OBSERVE_H
 #define TC_SERVICES_AUTOADMIN_SHELL_OBSERVE_H
 
@@ -17,18 +16,19 @@ enum {
 
 struct shell_limits {
     struct plan_pace pace;
-    uint64_t full_bytes;      /* a node with less free space takes no replica */
-    uint64_t partition_bytes; /* a group with more is split; 0: never */
-    uint64_t merge_after_ms;  /* neighbours that have been cold for so long are merged; 0: never */
+    uint64_t full_bytes;      /* a node with less free space gets no new replicas */
+    uint64_t partition_bytes; /* a larger group is split; 0 disables this */
+    /* Adjacent groups that are cold for this long are merged; 0 disables this. */
+    uint64_t merge_after_ms;
 };
 
-/* Everything of one round; freed together. Parallel arrays: descriptors[i] is tables[i], leaders[i]
- * reported groups[i], order_records.at[i] is orders[i], dropped_records.at[i] is
- * dropped_ids[i]. */
+/* All data of one round, which is freed together. These arrays are parallel to those of the
+ * snapshot: descriptors to tables, leaders to groups, order_records to orders, and dropped_records
+ * to dropped_ids. */
 struct shell_view {
     struct tc_arena arena;
     struct plan_snapshot snapshot;
-    Tercet__Pb__NodeInfoReply *reports[CATALOG_ADDRS_MAX]; /* NULL: silent */
+    Tercet__Pb__NodeInfoReply *reports[CATALOG_ADDRS_MAX]; /* NULL if the node is unreachable */
     struct plan_replica *replicas;                         /* snapshot.replicas */
     struct catalog_records table_records;
     struct catalog_records partition_records;
@@ -40,32 +40,36 @@ struct shell_view {
     Tercet__Pb__TableDescriptor **descriptors;
     Tercet__Pb__Partition **partitions;
     const Tercet__Pb__ReplicaInfo **leaders;
-    Tercet__Pb__Directory *directory; /* as last recorded; NULL: none yet */
-    uint64_t directory_version;       /* of its record; 0: none */
-    uint32_t format_level;            /* that the operator lets be written; 0: never asked */
+    Tercet__Pb__Directory *directory; /* from the catalog; NULL if there is none yet */
+    uint64_t directory_version;       /* version of its record; 0 if there is none */
+    uint32_t format_level; /* format level that the operator has enabled; 0 if never set */
 };
 
-/* Ask the tables' records, and with `whole` every node and every record too: only a whole view may
- * be planned over. Never fails: what does not answer is missing from the snapshot, and plan_step
- * knows what that means. */
+/* Read the table records. If `whole` is set, build a full view: also poll every node and read all
+ * other records. Only a full view may be used for planning. This never fails: anything that is
+ * unavailable is missing from the snapshot, and plan_step accounts for that. */
 void shell_view_init(struct shell_view *v, struct catalog *system,
                      const struct shell_limits *limits, bool whole);
 void shell_view_deinit(struct shell_view *v);
-/* Nodes are asked before the records are read, so their reports may lack the last writes of a table
- * that has just become DELETING. Mark the replicas of such a table as unarchived.
- *   known    the ids (uint64_t) of the tables that the previous view showed as DELETING; updated */
+/* Nodes are polled before the records are read, so their reports may lack the last writes of a
+ * table that has just become DELETING. Mark the replicas of such a table as unarchived.
+ * `known` holds the ids (uint64_t) of the tables that were DELETING in the previous view, and is
+ * updated. */
 void shell_view_note_deleting(struct shell_view *v, struct tc_buf *known);
-/* Whose groups have this table id: the table at ret_table (of descriptors), and its index, or NULL.
- * false: nobody on record. */
+/* Find the owner of the groups with this table id. *ret_table is an index into descriptors, and
+ * *ret_index is the global index, or NULL for the table itself. Returns false if the catalog has no
+ * owner. */
 bool shell_view_owner(const struct shell_view *v, uint64_t table_id, size_t *ret_table,
                       const Tercet__Pb__IndexDescriptor **ret_index);
-/* What the directory's record says of the silent node i: by its store where that is known, else by
- * its address. NULL: nothing, or its name is another node's now, whose disk is new. */
+/* Return the directory entry of the unreachable node i, matched by store id if that is known and
+ * otherwise by address. Returns NULL if there is none, or if a reachable node with a new disk now
+ * has that name. */
 const Tercet__Pb__DirectoryNode *shell_view_recorded(const struct shell_view *v,
                                                      const struct catalog *system, size_t i);
-/* The node of that name; PLAN_NODE_NONE: there is none, or it was never heard. */
+/* Return the index of the node with this name, or PLAN_NODE_NONE if there is none or it has never
+ * responded. */
 uint32_t shell_view_node(const struct shell_view *v, const char *name);
-/* Zeroed memory that lives as long as the view. */
+/* Allocate zeroed memory that lives as long as the view. */
 void *shell_view_alloc(struct shell_view *v, size_t count, size_t size);
 
 #endif

@@ -1,4 +1,4 @@
-/* Nodes as they report themselves, and group 1 as they report it. */
+/* Adds the nodes and the system group to the snapshot, from the nodes' reports. */
 #include "catalog/stores.h"
 #include "core/heal/heal.h"
 #include "core/heat/heat.h"
@@ -8,7 +8,8 @@
 #include <stdlib.h>
 
 enum {
-    MERGE_BYTES_MAX = 32 << 20, /* of one of two: a merge copies them while its keys wait */
+    /* Per group, because their keys are unavailable while a merge copies them. */
+    MERGE_BYTES_MAX = 32 << 20,
 };
 
 static bool marked_draining(const struct shell_view *v, const char *node) {
@@ -25,7 +26,7 @@ static bool marked_draining(const struct shell_view *v, const char *node) {
     return false;
 }
 
-static bool answers(const struct shell_view *v, const char *node) {
+static bool is_reachable(const struct shell_view *v, const char *node) {
     for (size_t i = 0; i < CATALOG_ADDRS_MAX; i++)
         if (v->reports[i] && strcmp(v->reports[i]->node, node) == 0)
             return true;
@@ -46,12 +47,12 @@ const Tercet__Pb__DirectoryNode *shell_view_recorded(const struct shell_view *v,
                                                      const struct catalog *system, size_t i) {
     for (size_t k = 0; v->directory && k < v->directory->n_nodes; k++)
         if (is_recorded(v->directory->nodes[k], system, i))
-            return answers(v, v->directory->nodes[k]->node) ? NULL : v->directory->nodes[k];
+            return is_reachable(v, v->directory->nodes[k]->node) ? NULL : v->directory->nodes[k];
     return NULL;
 }
 
-static void name_silent(const struct shell_view *v, const struct catalog *system, size_t i,
-                        struct plan_node *n) {
+static void fill_unreachable_node(const struct shell_view *v, const struct catalog *system,
+                                  size_t i, struct plan_node *n) {
     const Tercet__Pb__DirectoryNode *d = shell_view_recorded(v, system, i);
     if (d == NULL)
         return;
@@ -89,8 +90,8 @@ static int by_group_id(const void *a, const void *b) {
     return (x->group_id > y->group_id) - (x->group_id < y->group_id);
 }
 
-static struct plan_replica held_by(size_t node, const Tercet__Pb__ReplicaInfo *r,
-                                   const struct shell_limits *limits) {
+static struct plan_replica replica_of(size_t node, const Tercet__Pb__ReplicaInfo *r,
+                                      const struct shell_limits *limits) {
     const Tercet__Pb__Partition *p = r->partition;
     bool splits = r->split_kind == (uint32_t)HEAT_SPLITS + 1;
     bool unsplit =
@@ -122,7 +123,7 @@ static void add_replicas(struct shell_view *v, size_t nodes, const struct shell_
     struct plan_replica *held = shell_view_alloc(v, count, sizeof *held);
     for (size_t i = 0; i < nodes; i++)
         for (size_t k = 0; v->reports[i] && k < v->reports[i]->n_replicas; k++)
-            held[v->snapshot.replica_count++] = held_by(i, v->reports[i]->replicas[k], limits);
+            held[v->snapshot.replica_count++] = replica_of(i, v->reports[i]->replicas[k], limits);
     if (count)
         qsort(held, count, sizeof *held, by_group_id);
     v->snapshot.replicas = v->replicas = held;
@@ -159,7 +160,7 @@ void shell_view_add_nodes(struct shell_view *v, const struct catalog *system,
         if (v->reports[i])
             nodes[i] = node_of(v, v->reports[i], limits);
         else
-            name_silent(v, system, i, &nodes[i]);
+            fill_unreachable_node(v, system, i, &nodes[i]);
         nodes[i].process = heal_process(nodes[i].name, tc_slice_str(system->addrs[i]));
     }
     for (size_t i = 0; system->stores && i < count; i++)
@@ -181,7 +182,8 @@ static bool same_store(const struct shell_view *v, const struct catalog *system,
     return false;
 }
 
-/* Group 1 as the newest report of it has it; members whose store was replaced lose their name. */
+/* Take the system group from its newest report. A member whose store was replaced gets an empty
+ * node name. */
 void shell_view_add_system(struct shell_view *v, const struct catalog *system) {
     for (size_t i = 0; i < system->addr_count; i++)
         for (size_t k = 0; v->reports[i] && k < v->reports[i]->n_replicas; k++) {

@@ -1,11 +1,11 @@
-/* Records of the system tables as the plan reads them. */
+/* Converts catalog records into the planner's structures. */
 #include "proto/bytes.h"
 #include "schema/schema.h"
 #include "shell_observe_private.h"
 
 #include <stdlib.h>
 
-static uint64_t most(uint64_t a, uint64_t b) {
+static uint64_t max_u64(uint64_t a, uint64_t b) {
     return a > b ? a : b;
 }
 
@@ -15,14 +15,15 @@ static struct plan_index index_of(const Tercet__Pb__IndexDescriptor *x) {
                                .table_id = x->table_id,
                                .status = (enum plan_status)x->status,
                                .backfilling = x->backfilling,
-                               .rcu = most(x->rcu, x->warm_read_units),
-                               .wcu = most(x->wcu, x->warm_write_units),
+                               .rcu = max_u64(x->rcu, x->warm_read_units),
+                               .wcu = max_u64(x->wcu, x->warm_write_units),
                                .partitions_wanted = x->partitions_wanted,
                                .group_ids = x->group_ids,
                                .group_id_count = (uint32_t)x->n_group_ids};
 }
 
-/* A state of a newer version is not for us to end. */
+/* An unknown state comes from a newer version. Treat it as still filling, so that this version does
+ * not end it. */
 static enum plan_source source_of(const Tercet__Pb__TableDescriptor *d) {
     if (d->source == NULL)
         return PLAN_SOURCE_NONE;
@@ -31,7 +32,8 @@ static enum plan_source source_of(const Tercet__Pb__TableDescriptor *d) {
                                                                          : PLAN_SOURCE_FILLING;
 }
 
-/* A record that is beyond what a schema can say asks for none: its groups stay as they are. */
+/* If the record cannot be expressed as a schema, return an empty one, which leaves the table's
+ * groups unchanged. */
 static struct tc_slice schema_of(struct shell_view *v, const Tercet__Pb__TableDescriptor *d) {
     struct tc_buf bytes = {0};
     if (schema_append_table(d, &bytes) != TC_OK)
@@ -90,7 +92,8 @@ bool shell_view_unpack_tables(struct shell_view *v) {
 static void add_range(const Tercet__Pb__Partition *p, struct plan_partition *out) {
     out->first_hash = shell_view_hash(p->start);
     out->last_hash = p->end.len == 0 ? UINT64_MAX : shell_view_hash(p->end);
-    /* A key of eight bytes is where its hash begins. */
+    /* An end key of up to eight bytes is the first key of its hash, so that hash is not in the
+     * range. */
     if (p->end.len > 0 && p->end.len <= 8 && out->last_hash > 0)
         out->last_hash--;
 }
@@ -119,7 +122,7 @@ bool shell_view_unpack_partitions(struct shell_view *v) {
     return true;
 }
 
-/* An order that cannot be read is one between no nodes: it is dropped. */
+/* A move request that cannot be unpacked gets no nodes, so the plan drops it. */
 void shell_view_add_orders(struct shell_view *v) {
     struct plan_order *orders = shell_view_alloc(v, v->order_records.count, sizeof *orders);
     for (size_t i = 0; i < v->order_records.count; i++) {
@@ -136,7 +139,7 @@ void shell_view_add_orders(struct shell_view *v) {
     v->snapshot.order_count = (uint32_t)v->order_records.count;
 }
 
-/* The name is the id in digits; a name that is none is id 0, which no table has. */
+/* The record's name is the table id in decimal. An invalid name gives id 0, which no table has. */
 void shell_view_add_dropped(struct shell_view *v) {
     uint64_t *ids = shell_view_alloc(v, v->dropped_records.count, sizeof *ids);
     for (size_t i = 0; i < v->dropped_records.count; i++) {

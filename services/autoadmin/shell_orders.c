@@ -5,12 +5,13 @@
 
 enum {
     ACTIONS_PER_ROUND_MAX = 16,
-    NOTE_AFTER_MS = 2000, /* what an order waits for becomes worth a write */
+    NOTE_AFTER_MS = 2000, /* a shorter wait is not worth recording in the catalog */
 };
 
 /* ---- the records */
 
-/* False: what nobody can read nobody carries out. It stays for a person, and `tercet orders`. */
+/* Returns false if the record is not understood. It is then not executed, and stays in the catalog
+ * for the operator (`tercet orders`). */
 static bool unpack_order(struct shell_order *o, const struct system_record *r) {
     Tercet__Pb__ReshapeOrder *m =
         tercet__pb__reshape_order__unpack(NULL, r->data.len, r->data.data);
@@ -38,7 +39,7 @@ void shell_orders_read(struct shell_orders *o, struct catalog *c) {
     if (catalog_read(c, SYSTEM_KIND_RESHAPE, &o->arena, &records) != TC_OK)
         return;
     o->at = tc_arena_calloc(&o->arena, records.count + 1, sizeof *o->at);
-    TC_ASSERT(o->at != NULL); /* the arena's bound is far above any legal cluster */
+    TC_ASSERT(o->at != NULL); /* the arena's limit is far above what any valid cluster needs */
     for (size_t i = 0; i < records.count; i++) {
         struct shell_order *order = &o->at[o->count];
         if (!unpack_order(order, &records.at[i]))
@@ -75,18 +76,20 @@ void shell_orders_note(const struct shell_orders *o, struct shell_view *v) {
     v->snapshot.refused_count = refused_count;
 }
 
-/* ---- one order */
+/* ---- one operation */
 
-/* Why it waits is written down when it has waited for a while, and only when that is news. */
-static void note(struct shell_order *o, struct catalog *c, uint64_t age_ms, const char *text) {
+/* Record why the operation is waiting, once it has waited for a while and only if the reason has
+ * changed. */
+static void record_wait_reason(struct shell_order *o, struct catalog *c, uint64_t age_ms,
+                               const char *text) {
     if (age_ms < NOTE_AFTER_MS || strcmp(o->message.waits, text) == 0)
         return;
     o->message.waits = (char *)(uintptr_t)text;
-    /* Lost: the next round writes it. */
+    /* If the write fails, the next round retries it. */
     TC_IGNORE(shell_order_write(o, c));
 }
 
-static bool looks_again(enum reshape_action_type type) {
+static bool needs_new_view(enum reshape_action_type type) {
     return type == RESHAPE_ASK || type == RESHAPE_SEAL || type == RESHAPE_MOVE ||
            type == RESHAPE_TRANSFER || type == RESHAPE_DELETE_COPIES;
 }
@@ -113,25 +116,25 @@ static const char *action_name(enum reshape_action_type type) {
 static void log_action(const struct shell_order *o, struct daemon_log *log,
                        const struct reshape_action *a, tc_err err) {
     if (err == TC_OK)
-        DAEMON_INFO(log, "order goes on: gid=%llu action=%s step=%s",
+        DAEMON_INFO(log, "split or merge step completed: gid=%llu action=%s step=%s",
                     (unsigned long long)o->message.parents[0], action_name(a->type),
                     reshape_step_name((enum reshape_step)o->message.step));
     else
-        DAEMON_DEBUG(log, "order's action comes again: gid=%llu action=%s err=%s",
+        DAEMON_DEBUG(log, "split or merge step will be retried: gid=%llu action=%s err=%s",
                      (unsigned long long)o->message.parents[0], action_name(a->type),
                      tc_err_name(err));
 }
 
-/* The leader's answer ended the order: nothing was made, and nothing ever will be. */
+/* The leader refused the operation permanently, before anything was created. */
 static void end_refused(struct shell_order *o, struct catalog *c, const struct shell_view *v,
                         const char *why) {
     struct reshape_action a = {.type = RESHAPE_ENTER, .step = RESHAPE_REFUSED, .waits = why};
-    TC_IGNORE(shell_order_act(o, c, v, &a)); /* a later round asks again and is refused again */
+    TC_IGNORE(shell_order_act(o, c, v, &a)); /* on failure, a later round is refused again */
 }
 
 static void advance_order(struct shell_order *o, struct catalog *c, const struct shell_view *v,
                           struct daemon_log *log, uint32_t *done, uint32_t *failed) {
-    struct reshape_view seen = shell_order_look(o, v);
+    struct reshape_view seen = shell_order_observe(o, v);
     for (int i = 0; i < ACTIONS_PER_ROUND_MAX; i++) {
         struct reshape_action a = reshape_next(&seen);
         tc_err err = a.type == RESHAPE_WAIT ? TC_OK : shell_order_act(o, c, v, &a);
@@ -141,12 +144,13 @@ static void advance_order(struct shell_order *o, struct catalog *c, const struct
             log_action(o, log, &a, err);
         if (refusal)
             end_refused(o, c, v, refusal);
-        else if (a.type == RESHAPE_WAIT || looks_again(a.type) || err != TC_OK)
-            note(o, c, seen.step_age_ms,
-                 err != TC_OK && a.type != RESHAPE_DELETE_COPIES ? tc_err_text(err) : a.waits);
+        else if (a.type == RESHAPE_WAIT || needs_new_view(a.type) || err != TC_OK)
+            record_wait_reason(o, c, seen.step_age_ms,
+                               err != TC_OK && a.type != RESHAPE_DELETE_COPIES ? tc_err_text(err)
+                                                                               : a.waits);
         *done += a.type != RESHAPE_WAIT && err == TC_OK;
         *failed += err != TC_OK;
-        if (a.type == RESHAPE_WAIT || a.type == RESHAPE_FORGET || looks_again(a.type) ||
+        if (a.type == RESHAPE_WAIT || a.type == RESHAPE_FORGET || needs_new_view(a.type) ||
             err != TC_OK)
             return;
         reshape_did(&seen, &a);

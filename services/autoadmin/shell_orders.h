@@ -1,5 +1,5 @@
-/* shell_orders: carries out the orders to split and merge groups, as core/reshape says, over what
- * the round has seen. Blocks; one thread. */
+/* Executes split and merge operations ("orders"). core/reshape decides each step from the round's
+ * view. Blocking and single-threaded. */
 #ifndef TC_SERVICES_AUTOADMIN_SHELL_ORDERS_H
 #define TC_SERVICES_AUTOADMIN_SHELL_ORDERS_H
 
@@ -7,8 +7,8 @@
 #include "daemon/log.h"
 #include "shell_observe.h"
 
-/* One order and the version of its record. The message is a copy whose pointers may be set to
- * memory that outlives the order; the record's own is freed with the list. */
+/* One operation and the version of its record. `message` is a shallow copy whose pointers may be
+ * set to any memory that outlives the operation. `unpacked` is freed with the list. */
 struct shell_order {
     Tercet__Pb__ReshapeOrder message;
     Tercet__Pb__ReshapeOrder *unpacked;
@@ -22,17 +22,17 @@ struct shell_orders {
     struct shell_order *at;
     size_t count;
     size_t open_count;
-    bool urgent; /* one of them can go on within milliseconds */
+    bool urgent; /* one of them can make progress within milliseconds */
 };
 
-/* Read them; none if they cannot be read now. */
+/* Read the operations from the catalog. The list is empty if the read fails. */
 void shell_orders_read(struct shell_orders *o, struct catalog *c);
 void shell_orders_free(struct shell_orders *o);
-/* Note in the view's snapshot which groups have an order that is under way or was refused; borrows
- * from the view. */
+/* Record in the view's snapshot which groups have an operation that is in progress or was refused.
+ * The memory is allocated from the view. */
 void shell_orders_note(const struct shell_orders *o, struct shell_view *v);
-/* Let every order take the steps that it can. The view is whole, and its tables were read.
- * ret_done, ret_failed: actions carried out, and such that are tried again. */
+/* Advance every operation as far as possible. The view must be full, and its tables must have been
+ * read. *ret_done counts the actions that succeeded, and *ret_failed those that will be retried. */
 void shell_orders_step(struct shell_orders *o, struct catalog *c, const struct shell_view *v,
                        struct daemon_log *log, uint32_t *ret_done, uint32_t *ret_failed);
 

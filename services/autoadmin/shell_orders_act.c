@@ -1,4 +1,5 @@
-/* The actions of an order; each may be repeated, each write is conditional on what was read. */
+/* The actions of a split or merge. Each is idempotent, and each write is conditional on the version
+ * that was read. */
 #include "base/assert.h"
 #include "catalog/order.h"
 #include "env/posix/posix.h"
@@ -13,7 +14,7 @@ tc_err shell_order_write(struct shell_order *o, struct catalog *c) {
     return err;
 }
 
-static tc_err enter(struct shell_order *o, struct catalog *c, const struct reshape_action *a) {
+static tc_err enter_step(struct shell_order *o, struct catalog *c, const struct reshape_action *a) {
     Tercet__Pb__ReshapeOrder before = o->message;
     o->message.step = (Tercet__Pb__ReshapeStep)a->step;
     o->message.step_ms = posix_wall_ms();
@@ -24,8 +25,9 @@ static tc_err enter(struct shell_order *o, struct catalog *c, const struct resha
     return err;
 }
 
-/* The counter moves on before the ids are used; should we die between, they are lost. */
-static tc_err reserve(struct shell_order *o, struct catalog *c, const struct shell_view *v) {
+/* The counter is advanced before the ids are used. A crash in between only wastes the ids. */
+static tc_err reserve_child_ids(struct shell_order *o, struct catalog *c,
+                                const struct shell_view *v) {
     size_t count = o->message.kind == TERCET__PB__RESHAPE_KIND__RESHAPE_SPLIT ? 2 : 1;
     uint64_t next = v->snapshot.next_id, version = 0;
     if (v->counters.count)
@@ -42,8 +44,8 @@ static tc_err reserve(struct shell_order *o, struct catalog *c, const struct she
     return err;
 }
 
-static tc_err ask_split(const struct shell_order *o, struct catalog *c,
-                        const struct plan_group *g) {
+static tc_err request_split(const struct shell_order *o, struct catalog *c,
+                            const struct plan_group *g) {
     Tercet__Pb__SplitRequest request = TERCET__PB__SPLIT_REQUEST__INIT;
     request.group_id = g->group_id;
     request.key = o->message.key;
@@ -52,8 +54,8 @@ static tc_err ask_split(const struct shell_order *o, struct catalog *c,
     return shell_control(c, g->leader_node, "/tercet.Storage/Split", &request.base);
 }
 
-static tc_err ask_merge(const struct shell_order *o, struct catalog *c,
-                        const struct plan_group *g) {
+static tc_err request_merge(const struct shell_order *o, struct catalog *c,
+                            const struct plan_group *g) {
     Tercet__Pb__MergeRequest request = TERCET__PB__MERGE_REQUEST__INIT;
     request.group_id = g->group_id;
     request.right_group_id = o->message.parents[1];
@@ -61,14 +63,16 @@ static tc_err ask_merge(const struct shell_order *o, struct catalog *c,
     return shell_control(c, g->leader_node, "/tercet.Storage/Merge", &request.base);
 }
 
-static tc_err ask_leader(const struct shell_order *o, struct catalog *c,
-                         const struct shell_view *v) {
+static tc_err request_reshape(const struct shell_order *o, struct catalog *c,
+                              const struct shell_view *v) {
     const struct plan_group *g = shell_groups_find(v, o->message.parents[0]);
-    TC_ASSERT(g != NULL && o->message.n_children > 0); /* it is led, and ids are reserved */
-    return o->message.n_children == 2 ? ask_split(o, c, g) : ask_merge(o, c, g);
+    /* The group has a leader, and the ids are reserved. */
+    TC_ASSERT(g != NULL && o->message.n_children > 0);
+    return o->message.n_children == 2 ? request_split(o, c, g) : request_merge(o, c, g);
 }
 
-static tc_err seal(const struct shell_order *o, struct catalog *c, const struct shell_view *v) {
+static tc_err request_seal(const struct shell_order *o, struct catalog *c,
+                           const struct shell_view *v) {
     const struct plan_group *g = shell_groups_find(v, o->message.parents[1]);
     TC_ASSERT(g != NULL && o->message.n_children == 1);
     Tercet__Pb__SealRequest request = TERCET__PB__SEAL_REQUEST__INIT;
@@ -78,7 +82,8 @@ static tc_err seal(const struct shell_order *o, struct catalog *c, const struct 
     return shell_control(c, g->leader_node, "/tercet.Storage/Seal", &request.base);
 }
 
-/* There already: a round before wrote it, or healing has brought it up to date since. */
+/* The record may already exist, because an earlier round wrote it. Healing may have updated it
+ * since. */
 static tc_err record_child(const struct shell_order *o, struct catalog *c,
                            const struct shell_view *v, uint32_t index) {
     const Tercet__Pb__ReplicaInfo *leader = shell_groups_leader(v, o->children[index]);
@@ -99,9 +104,10 @@ static bool is_parent(const struct shell_order *o, uint64_t group_id) {
     return false;
 }
 
-/* The groups with the children in the parents' place; false: there is no parent among them. */
-static bool replace(const struct shell_order *o, const uint64_t *group_ids, size_t count,
-                    uint64_t *ret_group_ids, size_t *ret_count) {
+/* Copy group_ids, replacing the parents with the children. Returns false if it contains no parent.
+ */
+static bool replace_parents(const struct shell_order *o, const uint64_t *group_ids, size_t count,
+                            uint64_t *ret_group_ids, size_t *ret_count) {
     bool placed = false;
     *ret_count = 0;
     for (size_t i = 0; i < count; i++) {
@@ -115,8 +121,7 @@ static bool replace(const struct shell_order *o, const uint64_t *group_ids, size
     return placed;
 }
 
-/* All in one conditional write: the parents leave, the children stand in their place, be they the
- * table's or one of its indexes'. */
+/* Replace the parents with the children in the table or index, in one conditional write. */
 static tc_err record_table(const struct shell_order *o, struct catalog *c,
                            const struct shell_view *v) {
     size_t table;
@@ -135,13 +140,14 @@ static tc_err record_table(const struct shell_order *o, struct catalog *c,
     struct tc_arena arena = {0};
     uint64_t *fresh = tc_arena_calloc(&arena, *count + RESHAPE_CHILDREN_MAX, sizeof *fresh);
     TC_ASSERT(fresh != NULL);
-    bool placed = replace(o, *group_ids, *count, fresh, count);
+    bool placed = replace_parents(o, *group_ids, *count, fresh, count);
     *group_ids = fresh;
-    /* Whoever orders a merge wants fewer: what the table was promised is not made again. */
+    /* A merge asks for fewer partitions, so lower partitions_wanted, or the planner would split the
+     * table again. */
     if (o->message.kind == TERCET__PB__RESHAPE_KIND__RESHAPE_MERGE && !index &&
         t.d.partitions_wanted > t.d.n_group_ids)
         t.d.partitions_wanted = (uint32_t)t.d.n_group_ids;
-    /* Not placed: a table that names neither parents nor children. */
+    /* If nothing was replaced, the table lists neither the parents nor the children. */
     tc_err err = placed ? shell_table_write(c, &t) : TC_EINTERNAL;
     tc_arena_deinit(&arena);
     return err;
@@ -179,13 +185,13 @@ tc_err shell_order_act(struct shell_order *o, struct catalog *c, const struct sh
     case RESHAPE_WAIT:
         return TC_OK;
     case RESHAPE_RESERVE:
-        return reserve(o, c, v);
+        return reserve_child_ids(o, c, v);
     case RESHAPE_ENTER:
-        return enter(o, c, a);
+        return enter_step(o, c, a);
     case RESHAPE_ASK:
-        return ask_leader(o, c, v);
+        return request_reshape(o, c, v);
     case RESHAPE_SEAL:
-        return seal(o, c, v);
+        return request_seal(o, c, v);
     case RESHAPE_MOVE:
         return shell_order_move(o, c, v, a->index);
     case RESHAPE_TRANSFER:

@@ -1,5 +1,5 @@
-/* A merge needs the replicas of both groups on the same nodes: what differs, and what brings them
- * together, one replica at a time, by the orders to move that healing carries out. */
+/* A merge needs the replicas of both groups on the same nodes. This file finds the differences and
+ * removes them one replica at a time, by writing move requests that healing executes. */
 #include "base/assert.h"
 #include "catalog/order.h"
 #include "env/posix/posix.h"
@@ -7,14 +7,14 @@
 #include "shell_groups.h"
 #include "shell_orders_private.h"
 
-static bool stands_on(const struct plan_group *g, uint32_t node) {
+static bool has_member_on(const struct plan_group *g, uint32_t node) {
     for (uint32_t i = 0; i < g->member_count; i++)
         if (g->members[i].node_index == node)
             return true;
     return false;
 }
 
-static bool holds(const struct shell_view *v, uint32_t node, uint64_t group_id) {
+static bool holds_replica(const struct shell_view *v, uint32_t node, uint64_t group_id) {
     for (uint32_t i = 0; i < v->snapshot.replica_count; i++)
         if (v->snapshot.replicas[i].node_index == node &&
             v->snapshot.replicas[i].group_id == group_id)
@@ -30,8 +30,8 @@ static bool is_moving(const struct shell_view *v, uint64_t group_id) {
     return g && g->changing;
 }
 
-void shell_order_look_aligned(const struct shell_order *o, const struct shell_view *v,
-                              struct reshape_view *seen) {
+void shell_order_observe_alignment(const struct shell_order *o, const struct shell_view *v,
+                                   struct reshape_view *seen) {
     const uint64_t *group_ids = o->message.parents;
     const struct plan_group *left = shell_groups_find(v, group_ids[0]),
                             *right = shell_groups_find(v, group_ids[1]);
@@ -39,22 +39,24 @@ void shell_order_look_aligned(const struct shell_order *o, const struct shell_vi
     seen->moving = is_moving(v, group_ids[0]) || is_moving(v, group_ids[1]);
     for (uint32_t i = 0; left && i < left->member_count; i++) {
         uint32_t node = left->members[i].node_index;
-        shared += right && node != PLAN_NODE_NONE && stands_on(right, node);
-        covered += node != PLAN_NODE_NONE && holds(v, node, group_ids[1]);
+        shared += right && node != PLAN_NODE_NONE && has_member_on(right, node);
+        covered += node != PLAN_NODE_NONE && holds_replica(v, node, group_ids[1]);
     }
     seen->aligned = left && right && !seen->moving && left->member_count == right->member_count &&
                     shared == left->member_count;
-    seen->leader_covered = left && holds(v, left->leader_node, group_ids[1]);
+    seen->leader_covered = left && holds_replica(v, left->leader_node, group_ids[1]);
     seen->quorum_covered = left && 2 * covered > left->member_count;
 }
 
-/* The member of g that may go for one on `to`: no other of g shares that node's zone. */
+/* Return a member of g that can move to node `to` without sharing a zone with another member of g.
+ */
 static const struct plan_member *pick_member(const struct shell_view *v, const struct plan_group *g,
                                              uint64_t other_group_id, uint32_t to) {
     struct tc_slice zone = v->snapshot.nodes[to].zone;
     for (uint32_t i = 0; i < g->member_count; i++) {
         const struct plan_member *m = &g->members[i];
-        bool apart = m->node_index != PLAN_NODE_NONE && !holds(v, m->node_index, other_group_id);
+        bool apart =
+            m->node_index != PLAN_NODE_NONE && !holds_replica(v, m->node_index, other_group_id);
         for (uint32_t k = 0; k < g->member_count; k++)
             apart = apart && (k == i || !tc_slice_eq(g->members[k].zone, zone));
         if (apart)
@@ -63,8 +65,8 @@ static const struct plan_member *pick_member(const struct shell_view *v, const s
     return NULL;
 }
 
-static tc_err order_move(struct catalog *c, const struct shell_view *v, uint64_t group_id,
-                         const struct plan_member *m, uint32_t to) {
+static tc_err request_move(struct catalog *c, const struct shell_view *v, uint64_t group_id,
+                           const struct plan_member *m, uint32_t to) {
     Tercet__Pb__MoveOrder order = TERCET__PB__MOVE_ORDER__INIT;
     char name[24];
     order.group_id = group_id;
@@ -82,11 +84,12 @@ tc_err shell_order_move(const struct shell_order *o, struct catalog *c, const st
     if (g == NULL)
         return TC_EUNAVAILABLE;
     for (uint32_t to = 0; to < v->snapshot.node_count; to++) {
-        if (!v->snapshot.nodes[to].alive || !holds(v, to, other_group_id) || holds(v, to, group_id))
+        if (!v->snapshot.nodes[to].alive || !holds_replica(v, to, other_group_id) ||
+            holds_replica(v, to, group_id))
             continue;
         const struct plan_member *m = pick_member(v, g, other_group_id, to);
         if (m && v->reports[m->node_index])
-            return order_move(c, v, group_id, m, to);
+            return request_move(c, v, group_id, m, to);
     }
     return TC_ELIMIT;
 }
@@ -97,7 +100,7 @@ tc_err shell_order_transfer(const struct shell_order *o, struct catalog *c,
     for (uint32_t i = 0; g && i < g->member_count; i++) {
         const struct plan_member *m = &g->members[i];
         if (m->log || m->node_index == PLAN_NODE_NONE ||
-            !holds(v, m->node_index, o->message.parents[1]))
+            !holds_replica(v, m->node_index, o->message.parents[1]))
             continue;
         Tercet__Pb__TransferRequest request = TERCET__PB__TRANSFER_REQUEST__INIT;
         request.group_id = g->group_id;

@@ -1,4 +1,5 @@
-/* What an order's groups, table and nodes are like, by the round's reports and records. */
+/* Derives the state of an operation's groups, table and nodes from the round's reports and records.
+ */
 #include "env/posix/posix.h"
 #include "shell_groups.h"
 #include "shell_orders_private.h"
@@ -15,7 +16,7 @@ static const Tercet__Pb__ReplicaInfo *replica_on(const struct shell_view *v, uin
     return NULL;
 }
 
-static bool begins(const char *text, const char *with) {
+static bool starts_with(const char *text, const char *with) {
     return strncmp(text, with, strlen(with)) == 0;
 }
 
@@ -28,12 +29,12 @@ static void count_members(const struct shell_view *v, const Tercet__Pb__ReplicaI
         const Tercet__Pb__Member *m = p->members[i];
         const Tercet__Pb__ReplicaInfo *r =
             replica_on(v, shell_view_node(v, m->node), p->group_id, m->replica_id);
-        g->present += r && !begins(r->state, "building");
-        g->durable += r && (begins(r->state, "ok") || begins(r->state, "stalled"));
+        g->present += r && !starts_with(r->state, "building");
+        g->durable += r && (starts_with(r->state, "ok") || starts_with(r->state, "stalled"));
     }
 }
 
-/* Applied somewhere: so it was chosen. */
+/* If any replica has applied the seal, the seal is committed. */
 static bool is_sealed(const struct shell_view *v, uint64_t group_id) {
     bool sealed = false;
     for (size_t i = 0; i < CATALOG_ADDRS_MAX; i++)
@@ -48,9 +49,9 @@ static bool is_sealed(const struct shell_view *v, uint64_t group_id) {
     return sealed;
 }
 
-/* The table that the groups are of, or the table and its index. */
+/* The table that owns the groups, and its index if they belong to one. */
 struct owner {
-    const Tercet__Pb__TableDescriptor *table; /* NULL: gone */
+    const Tercet__Pb__TableDescriptor *table; /* NULL if the table no longer exists */
     const Tercet__Pb__IndexDescriptor *index;
 };
 
@@ -78,8 +79,8 @@ static bool is_listed(const struct owner *owner, uint64_t group_id) {
     return false;
 }
 
-static struct reshape_group look_at(const struct shell_view *v, uint64_t group_id,
-                                    const struct owner *owner) {
+static struct reshape_group observe_group(const struct shell_view *v, uint64_t group_id,
+                                          const struct owner *owner) {
     struct reshape_group g = {0};
     const Tercet__Pb__ReplicaInfo *leader = shell_groups_leader(v, group_id);
     if (leader)
@@ -93,7 +94,7 @@ static struct reshape_group look_at(const struct shell_view *v, uint64_t group_i
     return g;
 }
 
-struct reshape_view shell_order_look(const struct shell_order *o, const struct shell_view *v) {
+struct reshape_view shell_order_observe(const struct shell_order *o, const struct shell_view *v) {
     const Tercet__Pb__ReshapeOrder *m = &o->message;
     const struct owner owner = find_owner(v, m->table_id);
     bool goes = owner_has(&owner, TERCET__PB__TABLE_STATUS__TABLE_DELETING);
@@ -112,10 +113,10 @@ struct reshape_view shell_order_look(const struct shell_order *o, const struct s
     for (uint32_t i = 0; i < v->snapshot.node_count; i++)
         seen.nodes_answer = seen.nodes_answer && v->snapshot.nodes[i].alive;
     for (size_t i = 0; i < m->n_parents; i++)
-        seen.parents[i] = look_at(v, m->parents[i], &owner);
+        seen.parents[i] = observe_group(v, m->parents[i], &owner);
     for (uint32_t i = 0; i < m->n_children; i++)
-        seen.children[i] = look_at(v, o->children[i], &owner);
+        seen.children[i] = observe_group(v, o->children[i], &owner);
     if (seen.kind == RESHAPE_MERGE)
-        shell_order_look_aligned(o, v, &seen);
+        shell_order_observe_alignment(o, v, &seen);
     return seen;
 }

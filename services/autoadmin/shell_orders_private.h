@@ -1,23 +1,25 @@
-/* shell_orders, private: what an order looks at, and its actions. */
+/* Observing and executing split and merge operations; private to the shell_orders files. */
 #ifndef TC_SERVICES_AUTOADMIN_SHELL_ORDERS_PRIVATE_H
 #define TC_SERVICES_AUTOADMIN_SHELL_ORDERS_PRIVATE_H
 
 #include "shell_orders.h"
 
-struct reshape_view shell_order_look(const struct shell_order *o, const struct shell_view *v);
-/* Write the record as the message has it. */
+struct reshape_view shell_order_observe(const struct shell_order *o, const struct shell_view *v);
+/* Write o->message to the operation's record. */
 TC_MUST_USE tc_err shell_order_write(struct shell_order *o, struct catalog *c);
-/* Two groups that are to stand on the same nodes. */
-void shell_order_look_aligned(const struct shell_order *o, const struct shell_view *v,
-                              struct reshape_view *seen);
-/* Order the move of one replica of parent index to a node of the other, zones kept apart.
- *   Errors   TC_EUNAVAILABLE (a leader is missing), TC_ELIMIT (no such move keeps them apart) */
+/* Fill in whether the two groups of a merge have their replicas on the same nodes. */
+void shell_order_observe_alignment(const struct shell_order *o, const struct shell_view *v,
+                                   struct reshape_view *seen);
+/* Request that one replica of parent `index` moves to a node of the other parent, keeping its
+ * members in different zones.
+ * Errors: TC_EUNAVAILABLE (the group has no leader), TC_ELIMIT (no move keeps the zones distinct).
+ */
 TC_MUST_USE tc_err shell_order_move(const struct shell_order *o, struct catalog *c,
                                     const struct shell_view *v, uint32_t index);
 TC_MUST_USE tc_err shell_order_transfer(const struct shell_order *o, struct catalog *c,
                                         const struct shell_view *v);
 /* Perform one action.
- *   Errors   those of the storage node or of the records; all are tried again by a later round */
+ * Errors: those of the storage node or the catalog. A later round retries all of them. */
 TC_MUST_USE tc_err shell_order_act(struct shell_order *o, struct catalog *c,
                                    const struct shell_view *v, const struct reshape_action *a);
 

@@ -1,4 +1,5 @@
-/* New groups: their ids, ranges and members on record, before any replica is made. */
+/* Places new groups: their ids, key ranges and members are written to the catalog before any
+ * replica is created. */
 #include "base/assert.h"
 #include "proto/bytes.h"
 #include "rpc/unary.h"
@@ -19,13 +20,13 @@ static tc_err create_replica(struct catalog *system, uint32_t node, const Tercet
     return err;
 }
 
-/* Members of a group: nodes[] rotated by `turn`, with the stores they have right now. */
+/* Fill in a group's members from a->nodes, rotated by `turn`, with each node's current store id. */
 static void fill_members(const struct catalog *system, const struct shell_view *v,
                          const struct plan_action *a, uint32_t turn, Tercet__Pb__Member *members) {
     for (uint32_t i = 0; i < PLAN_REPLICAS_PER_GROUP; i++) {
         uint32_t node = a->nodes[(i + turn) % PLAN_REPLICAS_PER_GROUP];
         const Tercet__Pb__NodeInfoReply *r = v->reports[node];
-        TC_ASSERT(r != NULL); /* the plan places on answering nodes only */
+        TC_ASSERT(r != NULL); /* the plan uses only reachable nodes */
         tercet__pb__member__init(&members[i]);
         members[i].replica_id = i + 1;
         members[i].node = r->node;
@@ -56,7 +57,8 @@ tc_err shell_bootstrap(struct catalog *system, const struct shell_view *v,
     for (uint32_t i = 0; i < PLAN_REPLICAS_PER_GROUP; i++) {
         tc_err err = create_replica(system, a->nodes[i], &p, i + 1, "system");
         if (err == TC_EEXISTS && i == 0)
-            return TC_EBUSY; /* somebody else founds it: the next round goes on with his */
+            /* Another autoadmin is bootstrapping; the next round continues with its group. */
+            return TC_EBUSY;
         if (err != TC_EEXISTS)
             TC_TRY(err);
     }
@@ -73,14 +75,14 @@ static void put_u64be(uint8_t bytes[8], uint64_t v) {
         bytes[i] = (uint8_t)(v >> (56 - 8 * i));
 }
 
-/* Partitions of a table or an index: how many, under which ids, with what schema. */
+/* The partitions of a table or index: their number, ids and schema. */
 struct run {
-    uint64_t table_id; /* group_ids follow it */
+    uint64_t table_id; /* the group ids follow this id consecutively */
     uint32_t count;
     const struct tc_buf *schema;
 };
 
-/* The record of partition i: hash range, members, epoch 1. */
+/* Write the record of partition i, with its hash range and members, at epoch 1. */
 static tc_err place_partition(struct catalog *system, const struct shell_view *v,
                               const struct plan_action *a, const struct run *run, uint32_t i) {
     Tercet__Pb__Member members[PLAN_REPLICAS_PER_GROUP], *list[PLAN_REPLICAS_PER_GROUP];
@@ -104,7 +106,7 @@ static tc_err place_partition(struct catalog *system, const struct shell_view *v
                               1, 0, &p.base);
 }
 
-/* group_ids: room for as many as there are partitions. */
+/* group_ids must have room for run->count ids. */
 static tc_err place_run(struct catalog *system, const struct shell_view *v,
                         const struct plan_action *a, const struct run *run, uint64_t *group_ids) {
     TC_ASSERT(run->count <= PLAN_PARTITIONS_PER_TABLE_MAX);
@@ -115,16 +117,16 @@ static tc_err place_run(struct catalog *system, const struct shell_view *v,
     return TC_OK;
 }
 
-/* The counter's version is the next free id: after the first placement of a round it stands where
- * the second one begins. */
+/* The counter record's version is the next free id. After a round's first placement, it therefore
+ * equals the first id of the next one. */
 static uint64_t counter_version(const struct shell_view *v, const struct plan_action *a) {
     if (a->table_id != v->snapshot.next_id)
         return a->table_id;
     return v->counters.count ? v->counters.at[0].version : 0;
 }
 
-static tc_err take_ids(struct catalog *system, const struct shell_view *v,
-                       const struct plan_action *a, uint64_t count) {
+static tc_err reserve_ids(struct catalog *system, const struct shell_view *v,
+                          const struct plan_action *a, uint64_t count) {
     return shell_write_record(system, SYSTEM_KIND_COUNTER, TC_SLICE_LIT("id"), a->table_id + count,
                               counter_version(v, a), NULL);
 }
@@ -132,19 +134,21 @@ static tc_err take_ids(struct catalog *system, const struct shell_view *v,
 struct placement {
     struct shell_table copy;
     uint64_t group_ids[1 + INDEX_DEFS_MAX]
-                      [PLAN_PARTITIONS_PER_TABLE_MAX]; /* the table's, the indexes' */
-    uint64_t count;                                    /* ids taken */
+                      [PLAN_PARTITIONS_PER_TABLE_MAX]; /* the table's, then each index's */
+    uint64_t count;                                    /* number of ids used */
 };
 
-/* Ids of the table and of each global index: one after the other, as the plan counted them. */
-static void number(const struct shell_view *v, const struct plan_action *a, struct placement *p) {
+/* Assign consecutive ids to the table and each global index, in the order in which the plan counted
+ * them. */
+static void assign_ids(const struct shell_view *v, const struct plan_action *a,
+                       struct placement *p) {
     const struct plan_table *t = &v->snapshot.tables[a->table_index];
     Tercet__Pb__TableDescriptor *d = &p->copy.d;
     d->table_id = a->table_id;
     d->group_ids = p->group_ids[0];
     d->n_group_ids = a->partition_count;
     if (d->partitions_wanted > a->partition_count)
-        d->partitions_wanted = a->partition_count; /* the others come when they are needed */
+        d->partitions_wanted = a->partition_count; /* further partitions are created on demand */
     p->count = 1 + a->partition_count;
     for (size_t i = 0; i < d->n_indexes; i++) {
         Tercet__Pb__IndexDescriptor *x = d->indexes[i];
@@ -164,7 +168,7 @@ static tc_err place_all(struct catalog *system, const struct shell_view *v,
                         const struct tc_buf *table_schema, const struct tc_buf *index_schema) {
     Tercet__Pb__TableDescriptor *d = &p->copy.d;
     struct run run = {d->table_id, (uint32_t)d->n_group_ids, table_schema};
-    TC_TRY(take_ids(system, v, a, p->count));
+    TC_TRY(reserve_ids(system, v, a, p->count));
     TC_TRY(place_run(system, v, a, &run, p->group_ids[0]));
     for (size_t i = 0; i < d->n_indexes; i++) {
         const Tercet__Pb__IndexDescriptor *x = d->indexes[i];
@@ -175,14 +179,15 @@ static tc_err place_all(struct catalog *system, const struct shell_view *v,
     return shell_table_write(system, &p->copy);
 }
 
-/* Ids first, then partitions, then the table that names them: whatever a crash leaves behind is
- * unreferenced, never half-referenced. The groups have their schema from the start. */
+/* Write the id counter first, then the partitions, then the table that refers to them. A crash can
+ * then leave only unreferenced records, never a dangling reference. The groups have their schema
+ * from the start. */
 tc_err shell_place(struct catalog *system, const struct shell_view *v,
                    const struct plan_action *a) {
     struct placement p;
     struct tc_buf table_schema = {0}, index_schema = {0};
     TC_TRY(shell_table_copy(v, a->table_index, &p.copy));
-    number(v, a, &p);
+    assign_ids(v, a, &p);
     tc_err err = schema_append_table(&p.copy.d, &table_schema);
     if (err == TC_OK)
         err = schema_append_index(&p.copy.d, &index_schema);
@@ -206,7 +211,7 @@ tc_err shell_place_index(struct catalog *system, const struct shell_view *v,
     x->n_group_ids = a->partition_count;
     tc_err err = schema_append_index(&copy.d, &schema);
     if (err == TC_OK)
-        err = take_ids(system, v, a, 1 + (uint64_t)a->partition_count);
+        err = reserve_ids(system, v, a, 1 + (uint64_t)a->partition_count);
     if (err == TC_OK)
         err = place_run(system, v, a, &run, group_ids);
     if (err == TC_OK)

@@ -1,4 +1,5 @@
-/* One round: hold the lease, look, plan, act, and tell what was seen. */
+/* One round: renew the lease, observe the cluster, plan, execute the plan and publish the results.
+ */
 #include "shell_round.h"
 
 #include "shell_create.h"
@@ -7,10 +8,11 @@
 
 enum {
     FIND_MS = 1000,
-    NEXT_STEP_MS = 10,   /* between rounds ... */
-    STEPS_MS = 500,      /* ... for so long after something was done, while work waits */
-    LATELY_LOOK_MS = 30, /* likewise while none does */
-    LATELY_MS = 10000,
+    NEXT_STEP_MS = 10, /* pause between rounds shortly after an action, while work is pending */
+    STEPS_MS = 500,    /* how long after an action NEXT_STEP_MS applies */
+    /* Pause between rounds for RECENT_MS after an action, if none is pending. */
+    RECENT_PAUSE_MS = 30,
+    RECENT_MS = 10000,
 };
 
 static bool holds_lease(struct autoadmin *a) {
@@ -43,16 +45,16 @@ static void report_result(struct autoadmin *a, const struct plan_action *action,
     if (err == TC_OK)
         DAEMON_INFO(a->daemon.log, "action done: action=%s gid=%llu table_id=%llu", name,
                     (unsigned long long)action->group_id, (unsigned long long)action->table_id);
-    else if (err == TC_EBUSY) /* the group is about something else, or about this */
-        DAEMON_DEBUG(a->daemon.log, "action comes again: action=%s gid=%llu", name,
+    else if (err == TC_EBUSY) /* the group is busy with this or another change */
+        DAEMON_DEBUG(a->daemon.log, "action will be retried: action=%s gid=%llu", name,
                      (unsigned long long)action->group_id);
     else
-        DAEMON_WARN(a->daemon.log, "action failed, planned again: action=%s err=%s", name,
+        DAEMON_WARN(a->daemon.log, "action failed and will be retried: action=%s err=%s", name,
                     tc_err_name(err));
 }
 
-/* One after the other, but for creations that follow each other: those go together. */
-static void execute(struct autoadmin *a, const struct shell_view *v) {
+/* Actions run in order, except that consecutive replica creations run concurrently. */
+static void execute_plan(struct autoadmin *a, const struct shell_view *v) {
     const struct plan_action *actions = a->plan.actions;
     for (uint32_t i = 0, end = 0; i < a->plan.count; i = end) {
         tc_err errs[PLAN_ACTIONS_MAX];
@@ -79,7 +81,7 @@ static void set_heal_metrics(struct autoadmin *a) {
     daemon_metric_set(a->metrics.directory_refused, a->directory.refused_count);
 }
 
-static void publish(struct autoadmin *a, const struct shell_view *v, bool asked) {
+static void publish_status(struct autoadmin *a, const struct shell_view *v, bool asked) {
     int64_t silent = 0;
     for (uint32_t i = 0; asked && i < v->snapshot.node_count; i++)
         silent += !v->snapshot.nodes[i].alive;
@@ -101,11 +103,12 @@ static void publish(struct autoadmin *a, const struct shell_view *v, bool asked)
     pthread_mutex_unlock(&a->lock);
 }
 
-/* Nodes are asked at every round only when the records show something to do with them: an idle
- * round costs two small reads of group 1. */
+/* The nodes are polled in every round only if the records show pending work. An idle round costs
+ * just two small reads of the system group. */
 static bool needs_nodes(const struct autoadmin *a, const struct shell_view *v) {
-    if (shell_seen_tables(v) != a->tables_seen)
-        return true; /* an expiry time was set, say: its groups are to know */
+    if (shell_seen_hash_tables(v) != a->tables_seen)
+        /* A table changed (its TTL setting, for example), and its groups must learn of it. */
+        return true;
     for (uint32_t i = 0; i < v->snapshot.table_count; i++) {
         const struct plan_table *t = &v->snapshot.tables[i];
         bool filling = t->source == PLAN_SOURCE_FILLING && t->table_id != 0;
@@ -120,24 +123,25 @@ static void plan_and_act(struct autoadmin *a, const struct shell_view *v,
     if (a->founded) {
         tc_err err = shell_directory_publish(&a->directory, &a->system, v, limits, now_ns);
         if (err != TC_OK)
-            DAEMON_WARN(a->daemon.log, "directory not published, tried again: err=%s",
+            DAEMON_WARN(a->daemon.log, "cannot publish the node directory, will retry: err=%s",
                         tc_err_name(err));
     }
     plan_step(&v->snapshot, &a->plan);
-    execute(a, v);
+    execute_plan(a, v);
 }
 
-/* What the tables hold, on record. */
+/* Write the tables' item counts and sizes to the catalog. */
 static void count_tables(struct autoadmin *a, const struct shell_view *v, uint64_t now_ns) {
     if (!a->holder || !v->snapshot.tables_read)
         return;
     tc_err err =
         shell_counts_publish(&a->counts, &a->system, v, a->options.count_interval_ms, now_ns);
     if (err != TC_OK)
-        DAEMON_WARN(a->daemon.log, "counts not published, tried again: err=%s", tc_err_name(err));
+        DAEMON_WARN(a->daemon.log, "cannot record the tables' item counts, will retry: err=%s",
+                    tc_err_name(err));
 }
 
-/* Orders to split and merge groups; over a view that shows everything. */
+/* Advance the splits and merges. Requires a full view. */
 static void step_orders(struct autoadmin *a, const struct shell_view *v) {
     uint32_t done = 0, failed = 0;
     if (!a->holder || !v->snapshot.tables_read)
@@ -147,23 +151,24 @@ static void step_orders(struct autoadmin *a, const struct shell_view *v) {
     daemon_metric_add(daemon_metric_with(a->metrics.failures_total, "reshape", NULL), failed);
 }
 
-/* Nothing was planned, nothing waits, nobody is missing. */
+/* Return true if nothing is planned, pending or unhealthy. */
 static bool is_idle(const struct autoadmin *a) {
     return a->founded && !a->busy && !a->healing && a->orders.open_count == 0 &&
            a->plan.count == 0 && !a->plan.halted && !a->plan.heal_halted && !a->plan.blocked;
 }
 
-/* A round looks at everything when there is something to do, and now and then. */
-static bool is_whole(struct autoadmin *a, const struct shell_limits *limits, uint64_t now_ns) {
+/* A round takes a full view when there is work to do, and otherwise at intervals. */
+static bool needs_full_view(struct autoadmin *a, const struct shell_limits *limits,
+                            uint64_t now_ns) {
     if (!a->founded || a->busy || a->healing || a->orders.urgent)
         return true;
-    if (now_ns - a->nodes_asked_ns <= a->options.node_interval_ms * 1000000u)
+    if (now_ns - a->nodes_polled_ns <= a->options.node_interval_ms * 1000000u)
         return false;
-    a->nodes_asked_ns = now_ns;
-    return a->orders.open_count > 0 || !shell_seen_same(&a->idle, &a->system, limits, now_ns);
+    a->nodes_polled_ns = now_ns;
+    return a->orders.open_count > 0 || !shell_seen_unchanged(&a->idle, &a->system, limits, now_ns);
 }
 
-/* Storage nodes that came, went or moved since the last look. */
+/* Discover storage nodes that were added, removed or moved since the last check. */
 static void find_nodes(struct autoadmin *a, uint64_t now_ns) {
     if (a->stores_ns != 0 && now_ns < a->stores_ns + FIND_MS * UINT64_C(1000000))
         return;
@@ -171,18 +176,18 @@ static void find_nodes(struct autoadmin *a, uint64_t now_ns) {
     if (!catalog_stores_find(&a->stores))
         return;
     tc_err err = catalog_move(&a->system, a->stores.addrs, a->stores.count);
-    if (err != TC_OK) { /* the seeds once more */
+    if (err != TC_OK) { /* start again from the seeds */
         catalog_stores_init(&a->stores, a->rpc.rpc, a->options.storage.items,
                             a->options.storage.count);
         err = catalog_move(&a->system, a->stores.addrs, a->stores.count);
     }
     a->idle.valid = false;
-    a->nodes_asked_ns = 0;
-    DAEMON_INFO(a->daemon.log, "storage nodes: count=%zu err=%s", a->stores.count,
-                tc_err_name(err));
+    a->nodes_polled_ns = 0;
+    DAEMON_INFO(a->daemon.log, "the list of storage nodes changed: count=%zu err=%s",
+                a->stores.count, tc_err_name(err));
 }
 
-static void round_once(struct autoadmin *a, uint64_t now_ns) {
+static void run_round(struct autoadmin *a, uint64_t now_ns) {
     find_nodes(a, now_ns);
     const struct shell_limits limits = {
         .pace = {.changes_max = (uint32_t)a->options.membership_changes_max,
@@ -193,13 +198,13 @@ static void round_once(struct autoadmin *a, uint64_t now_ns) {
         .merge_after_ms = a->options.merge_after_ms};
     if (a->holder)
         shell_orders_read(&a->orders, &a->system);
-    bool whole = is_whole(a, &limits, now_ns), held = a->holder;
+    bool whole = needs_full_view(a, &limits, now_ns), held = a->holder;
     struct shell_view v;
     shell_view_init(&v, &a->system, &limits, whole);
     shell_orders_note(&a->orders, &v);
     shell_view_note_deleting(&v, &a->deleting);
     if (whole) {
-        a->nodes_asked_ns = now_ns;
+        a->nodes_polled_ns = now_ns;
         a->plan = (struct plan_out){0};
     }
     a->founded = v.snapshot.tables_read;
@@ -214,27 +219,28 @@ static void round_once(struct autoadmin *a, uint64_t now_ns) {
     if (held && !a->holder)
         shell_gauges_set(&a->metrics, NULL);
     if (whole && a->plan.count == 0)
-        a->tables_seen = shell_seen_tables(&v);
+        a->tables_seen = shell_seen_hash_tables(&v);
     a->busy = needs_nodes(a, &v) || a->orders.urgent;
     if (whole && is_idle(a))
-        shell_seen_note(&a->idle, &v, &a->system, &limits, now_ns);
+        shell_seen_remember(&a->idle, &v, &a->system, &limits, now_ns);
     else if (whole || a->holder != held)
         a->idle.valid = false;
-    publish(a, &v, whole);
+    publish_status(a, &v, whole);
     daemon_metric_add(a->metrics.rounds_total, 1);
     shell_view_deinit(&v);
     shell_orders_free(&a->orders);
 }
 
-/* One step leads to the next, as soon as its groups have leaders, and a change seldom comes alone:
- * who has just made a table makes another, or waits for this one. */
+/* Rounds are more frequent shortly after an action. The next step can run as soon as the groups
+ * have leaders, and changes tend to come in bursts: a client that has created a table often waits
+ * for it or creates another. */
 static uint64_t pause_ms(const struct autoadmin *a, uint64_t now_ns) {
     uint64_t busy_ms = a->options.busy_interval_ms;
     uint64_t since_ms = a->acted_ns ? (now_ns - a->acted_ns) / 1000000u : UINT64_MAX;
-    if (since_ms < (a->busy ? STEPS_MS : LATELY_MS))
-        return a->busy && busy_ms > NEXT_STEP_MS      ? NEXT_STEP_MS
-               : !a->busy && busy_ms > LATELY_LOOK_MS ? LATELY_LOOK_MS
-                                                      : busy_ms;
+    if (since_ms < (a->busy ? STEPS_MS : RECENT_MS))
+        return a->busy && busy_ms > NEXT_STEP_MS       ? NEXT_STEP_MS
+               : !a->busy && busy_ms > RECENT_PAUSE_MS ? RECENT_PAUSE_MS
+                                                       : busy_ms;
     return a->busy ? busy_ms : a->options.idle_interval_ms;
 }
 
@@ -243,7 +249,7 @@ uint64_t shell_round_run(void *user, void **entries, size_t count, uint64_t now_
     (void)entries;
     (void)count;
     a->done_count = 0;
-    round_once(a, now_ns);
+    run_round(a, now_ns);
     if (a->done_count > 0)
         a->acted_ns = now_ns;
     return daemon_now_ns() + pause_ms(a, now_ns) * 1000000u;

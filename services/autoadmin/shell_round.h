@@ -1,8 +1,9 @@
-/* shell_round: the whole daemon's state, and the rounds that its one worker goes through.
+/* The daemon's state, and the rounds that its single worker runs.
  *
- * Two small reads of group 1 make an idle round; nodes are asked when the records show that
- * something is to be done, and now and then.
- * Threads: the worker's, but for what lock guards, which the status page reads.
+ * An idle round costs two small reads of the system group. The nodes are polled when the records
+ * show pending work, and otherwise at intervals.
+ *
+ * Threads: all fields belong to the worker, except those that `lock` guards, which /status reads.
  */
 #ifndef TC_SERVICES_AUTOADMIN_SHELL_ROUND_H
 #define TC_SERVICES_AUTOADMIN_SHELL_ROUND_H
@@ -27,36 +28,36 @@ struct autoadmin {
     struct autoadmin_metrics metrics;
     struct daemon_rpc rpc;
     struct catalog system;
-    struct catalog_stores stores; /* the nodes of system */
-    uint64_t stores_ns;           /* when they were looked for last */
+    struct catalog_stores stores; /* the storage nodes that `system` uses */
+    uint64_t stores_ns;           /* time of the last node discovery */
     struct plan_lease lease;
     struct plan_out plan;
     struct shell_directory directory;
-    struct shell_orders orders; /* of this round */
+    struct shell_orders orders; /* this round's splits and merges */
     struct shell_counts counts;
-    uint64_t nodes_asked_ns;
-    struct shell_seen idle; /* when nothing was to be done */
-    uint64_t tables_seen;   /* records over which nothing was to be done */
+    uint64_t nodes_polled_ns;
+    struct shell_seen idle; /* cluster state at the last idle round */
+    uint64_t tables_seen;   /* hash of the table records when no action was last needed */
     struct tc_buf deleting; /* ids of the tables that the previous round saw DELETING */
-    bool healing;           /* a group changes, or waits to */
-    bool busy;              /* the last round had something to do */
-    uint64_t acted_ns;      /* the newest round that did something; 0: none has */
-    uint32_t done_count;    /* actions that the last round carried out */
-    bool founded;           /* the system group has answered once */
-    pthread_mutex_t lock;   /* what /status reads from the admin thread: */
+    bool healing;           /* a group is changing its members or waiting to */
+    bool busy;              /* the last round had pending work */
+    uint64_t acted_ns;      /* time of the last round that executed an action; 0 if none */
+    uint32_t done_count;    /* actions that succeeded in the last round */
+    bool founded;           /* the system group responded in the last round */
+    pthread_mutex_t lock;   /* guards `seen`, which /status reads on the admin thread */
     struct autoadmin_seen {
-        struct plan_out plan; /* its texts and counts */
+        struct plan_out plan; /* only its texts and counts are used */
         uint64_t directory_version;
         uint32_t tables;
-        uint32_t orders; /* open ones */
+        uint32_t orders; /* splits and merges in progress */
         bool holder;
     } seen;
     bool holder;
 };
 
-/* daemon_worker_config.run; user: struct autoadmin. */
+/* The worker's run function; user is the struct autoadmin. */
 uint64_t shell_round_run(void *user, void **entries, size_t count, uint64_t now_ns);
-/* daemon_spec.status, on the admin thread. */
+/* The daemon's status callback, which runs on the admin thread. */
 void shell_round_status(void *user, struct tc_buf *ret_json);
 
 #endif

@@ -19,12 +19,13 @@ static uint64_t steering_of(const struct shell_view *v) {
     return mix_records(hash, &v->directory_records);
 }
 
-uint64_t shell_seen_tables(const struct shell_view *v) {
+uint64_t shell_seen_hash_tables(const struct shell_view *v) {
     return mix_records(0, &v->table_records);
 }
 
-void shell_seen_note(struct shell_seen *seen, const struct shell_view *v, const struct catalog *c,
-                     const struct shell_limits *limits, uint64_t now_ns) {
+void shell_seen_remember(struct shell_seen *seen, const struct shell_view *v,
+                         const struct catalog *c, const struct shell_limits *limits,
+                         uint64_t now_ns) {
     *seen = (struct shell_seen){.valid = true, .at_ns = now_ns, .steering = steering_of(v)};
     for (size_t i = 0; i < c->addr_count; i++) {
         const Tercet__Pb__NodeInfoReply *r = v->reports[i];
@@ -67,8 +68,8 @@ static bool same_node(const struct shell_seen *seen, const struct catalog *c,
     return same;
 }
 
-bool shell_seen_same(const struct shell_seen *seen, struct catalog *c,
-                     const struct shell_limits *limits, uint64_t now_ns) {
+bool shell_seen_unchanged(const struct shell_seen *seen, struct catalog *c,
+                          const struct shell_limits *limits, uint64_t now_ns) {
     if (!seen->valid || now_ns - seen->at_ns > SHELL_SEEN_MS * UINT64_C(1000000))
         return false;
     for (size_t i = 0; i < c->addr_count; i++)

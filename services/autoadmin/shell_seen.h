@@ -1,13 +1,13 @@
-/* shell_seen: whether everything is as it was when a whole view left nothing to do. Asking that
- * costs a number per node and four small reads, however many groups there are; a whole view of
- * thousands of groups does not. Blocks; one thread. */
+/* Detects whether the cluster has changed since the last full view that needed no action. The check
+ * costs one digest per node and four small reads, regardless of the number of groups, whereas a
+ * full view grows with them. Blocking and single-threaded. */
 #ifndef TC_SERVICES_AUTOADMIN_SHELL_SEEN_H
 #define TC_SERVICES_AUTOADMIN_SHELL_SEEN_H
 
 #include "shell_observe.h"
 
 enum {
-    SHELL_SEEN_MS = 60000, /* then a whole view is taken in any case */
+    SHELL_SEEN_MS = 60000, /* maximum time between full views */
 };
 
 struct shell_seen {
@@ -15,16 +15,18 @@ struct shell_seen {
     uint64_t at_ns;
     uint64_t digests[CATALOG_ADDRS_MAX]; /* NodeInfoReply.digest */
     bool full[CATALOG_ADDRS_MAX];
-    uint64_t steering; /* marks, orders, dropped tables, the directory */
+    uint64_t steering; /* hash of node marks, move requests, dropped tables and the directory */
 };
 
-/* Remember a view in which every node answered; with a silent one nothing is remembered. */
-void shell_seen_note(struct shell_seen *seen, const struct shell_view *v, const struct catalog *c,
-                     const struct shell_limits *limits, uint64_t now_ns);
-/* The tables' records by name and version: another number says that one was written since. */
-uint64_t shell_seen_tables(const struct shell_view *v);
-/* False: something differs, does not answer, or was seen too long ago. */
-bool shell_seen_same(const struct shell_seen *seen, struct catalog *c,
-                     const struct shell_limits *limits, uint64_t now_ns);
+/* Remember a view. It is valid only if every node responded. */
+void shell_seen_remember(struct shell_seen *seen, const struct shell_view *v,
+                         const struct catalog *c, const struct shell_limits *limits,
+                         uint64_t now_ns);
+/* Return a hash of the names and versions of the table records, which changes when one is written.
+ */
+uint64_t shell_seen_hash_tables(const struct shell_view *v);
+/* Returns false if anything has changed or is unreachable, or if the remembered view is too old. */
+bool shell_seen_unchanged(const struct shell_seen *seen, struct catalog *c,
+                          const struct shell_limits *limits, uint64_t now_ns);
 
 #endif

@@ -14,7 +14,7 @@ struct canary {
     struct daemon_rpc rpc; /* only for `tercet status` and the reporter */
     struct availability_reporter *availability;
     struct probe probes[CANARY_ROUTERS_MAX];
-    size_t probe_count; /* started */
+    size_t probe_count; /* number of probes started */
 };
 
 static void append_probe(struct probe *p, struct tc_buf *json) {
@@ -27,7 +27,7 @@ static void append_probe(struct probe *p, struct tc_buf *json) {
         p->config.router, s.ok_count, s.failed_count, s.inconsistent_count, ago_ms, s.last_error);
 }
 
-static void status(void *user, struct tc_buf *ret_json) {
+static void append_status(void *user, struct tc_buf *ret_json) {
     struct canary *c = user;
     tc_buf_printf(ret_json, "{\"node\":\"%s\",\"zone\":\"%s\",\"routers\":[", c->daemon.node,
                   c->daemon.common.zone);
@@ -38,11 +38,11 @@ static void status(void *user, struct tc_buf *ret_json) {
     tc_buf_append_str(ret_json, "]}");
 }
 
-static tc_err check(void *user, struct tc_buf *ret_problem) {
+static tc_err check_options(void *user, struct tc_buf *ret_problem) {
     struct canary *c = user;
     if (c->options.https || c->options.https_ca[0] == '\0')
         return TC_OK;
-    tc_buf_append_str(ret_problem, "--https-ca has a meaning only with --https");
+    tc_buf_append_str(ret_problem, "--https-ca requires --https");
     return TC_EINVAL;
 }
 
@@ -81,7 +81,7 @@ static tc_err start_rpc(struct canary *c) {
     return availability_reporter_start(&reporter, &c->availability);
 }
 
-static tc_err serve(struct canary *c) {
+static tc_err run_canary(struct canary *c) {
     curl_global_init(CURL_GLOBAL_DEFAULT);
     tc_err err = start_rpc(c);
     if (err == TC_OK)
@@ -100,7 +100,8 @@ int main(int argc, char **argv) {
     static struct canary c;
     struct daemon_spec spec = {
         .name = "canary",
-        .summary = "Uses Tercet through every router as a customer would, and tells how that went.",
+        .summary =
+            "Probes every router as a client would, and reports availability and consistency.",
         .example = "--zone a --routers 10.0.0.1:8000,10.0.0.2:8000",
         .options = canary_options_table(),
         .options_values = &c.options,
@@ -108,15 +109,15 @@ int main(int argc, char **argv) {
         .metrics_values = &c.metrics,
         .shared_metrics = daemon_rpc_metrics_table(),
         .shared_metrics_values = &c.rpc.metrics,
-        .check = check,
-        .status = status,
+        .check = check_options,
+        .status = append_status,
         .user = &c,
     };
     int code = 0;
     if (!daemon_setup(&c.daemon, &spec, argc, argv, &code))
         return code;
-    tc_err err = serve(&c);
-    /* The admin thread reads the probes: it ends first, with the daemon. */
+    tc_err err = run_canary(&c);
+    /* The admin thread reads the probes, so it must stop first. */
     daemon_admin_stop(c.daemon.admin);
     c.daemon.admin = NULL;
     stop_probes(&c);

@@ -11,12 +11,12 @@
 
 enum {
     TABLE_GRACE_MS = 30000,
-    SETTLE_MS = 15000, /* a router carries a request on for 10 s */
+    SETTLE_MS = 15000, /* a router keeps retrying a request for 10 s */
     ARENA_BYTES_MAX = 1 << 20,
 };
 
-/* Count one request and say whether it went well. */
-static bool record(struct probe *p, const struct request_result *r) {
+/* Record the result of a request, and return true if it succeeded. */
+static bool record_result(struct probe *p, const struct request_result *r) {
     bool ok = r->outcome[0] == '\0';
     const struct probe_config *c = &p->config;
     daemon_metric_add(
@@ -43,30 +43,31 @@ static bool record(struct probe *p, const struct request_result *r) {
     return ok;
 }
 
-static void contradict(struct probe *p, const char *what, uint64_t value) {
+static void report_inconsistency(struct probe *p, const char *what, uint64_t value) {
     const struct probe_config *c = &p->config;
-    p->known = false; /* begin again from what is there */
+    p->known = false; /* start again from the stored value */
     daemon_metric_add(daemon_metric_with(c->metrics->inconsistent_total, c->router, NULL), 1);
-    DAEMON_ERROR(c->log,
-                 "answer contradicts an acknowledged write: router=%s what=\"%s\" value=%" PRIu64
-                 " acked=%" PRIu64 " tried=%" PRIu64,
-                 c->router, what, value, p->acked, p->tried);
+    DAEMON_ERROR(
+        c->log,
+        "a response contradicts an acknowledged write: router=%s what=\"%s\" value=%" PRIu64
+        " acked=%" PRIu64 " tried=%" PRIu64,
+        c->router, what, value, p->acked, p->tried);
     pthread_mutex_lock(&p->lock);
     p->state.inconsistent_count++;
     snprintf(p->state.last_error, sizeof p->state.last_error, "%s: %" PRIu64, what, value);
     pthread_mutex_unlock(&p->lock);
 }
 
-/* The counter is higher than this process ever tried: nobody may have written that, but for the
- * process before this one, whose last write may still arrive for a while. */
-static void exceed(struct probe *p, const char *what, uint64_t value) {
+/* The counter is higher than any value that this process has sent. That is an inconsistency unless
+ * the last write of the previous canary process may still be arriving. */
+static void handle_counter_too_high(struct probe *p, const char *what, uint64_t value) {
     if (daemon_now_ns() < p->settled_ns)
         p->known = false;
     else
-        contradict(p, what, value);
+        report_inconsistency(p, what, value);
 }
 
-/* The first request of a zone's life finds no table: make it, and expect failures for a while. */
+/* The zone's table does not exist at first. Create it, and tolerate failures for a while. */
 static void create_table(struct probe *p) {
     tc_buf_clear(&p->body);
     tc_buf_printf(&p->body,
@@ -81,9 +82,9 @@ static void create_table(struct probe *p) {
     p->table_grace_ns = daemon_now_ns() + TABLE_GRACE_MS * UINT64_C(1000000);
 }
 
-/* True: the failure is the table's youth, not the router's. A table that was there and is gone is
- * made again, but its loss counts. */
-static bool excuse(struct probe *p, const struct request_result *r) {
+/* Return true if the request failed only because the table is new. If the table existed and has
+ * disappeared, it is created again, but the failure counts. */
+static bool is_table_new(struct probe *p, const struct request_result *r) {
     if (strcmp(r->outcome, "ResourceNotFoundException") != 0)
         return false;
     p->known = false;
@@ -94,18 +95,18 @@ static bool excuse(struct probe *p, const struct request_result *r) {
     return first;
 }
 
-/* Consistent read; false if there is no answer. An absent item reads as 0. */
+/* Read the counter consistently. Returns false if the request failed. A missing item reads as 0. */
 static bool read_counter(struct probe *p, uint64_t *ret_value) {
     tc_buf_clear(&p->body);
     tc_buf_printf(&p->body,
                   "{\"TableName\":\"%s\",\"Key\":{\"pk\":{\"S\":\"%s\"}},\"ConsistentRead\":true}",
                   p->table, p->key);
     struct request_result r = request_send(p, "GetItem");
-    if (excuse(p, &r))
+    if (is_table_new(p, &r))
         return false;
     if (r.outcome[0] == '\0' && request_counter(p, ret_value) != TC_OK)
         snprintf(r.outcome, sizeof r.outcome, "malformed");
-    return record(p, &r);
+    return record_result(p, &r);
 }
 
 static void write_counter(struct probe *p) {
@@ -118,10 +119,10 @@ static void write_counter(struct probe *p) {
                   p->table, p->key, next, next);
     struct request_result r = request_send(p, "PutItem");
     if (strcmp(r.outcome, "ConditionalCheckFailedException") == 0) {
-        exceed(p, "the counter is not below what was never written", next);
+        handle_counter_too_high(p, "the counter has a value that was never written", next);
         return;
     }
-    if (excuse(p, &r) || !record(p, &r))
+    if (is_table_new(p, &r) || !record_result(p, &r))
         return;
     p->acked = next;
     if (p->settled_ns == UINT64_MAX)
@@ -134,22 +135,22 @@ static void probe_once(struct probe *p) {
         if (!read_counter(p, &value))
             return;
         p->acked = value;
-        p->tried = value > p->tried ? value : p->tried; /* what was tried may still arrive */
+        p->tried = value > p->tried ? value : p->tried; /* an earlier write may still arrive */
         p->known = true;
     }
     write_counter(p);
     if (!p->known || !read_counter(p, &value))
         return;
     if (value < p->acked)
-        contradict(p, "the counter is out of bounds", value);
+        report_inconsistency(p, "the counter is out of bounds", value);
     else if (value > p->tried)
-        exceed(p, "the counter is out of bounds", value);
+        handle_counter_too_high(p, "the counter is out of bounds", value);
     else
-        p->acked = value; /* an unknown outcome is known now */
+        p->acked = value; /* this resolves any unknown outcome */
 }
 
 /* Publish the success ratio when a window ends. */
-static void turn_window(struct probe *p, uint64_t now_ns) {
+static void roll_window(struct probe *p, uint64_t now_ns) {
     pthread_mutex_lock(&p->lock);
     struct probe_state *s = &p->state;
     if (s->window_end_ns == 0)
@@ -167,20 +168,20 @@ static void turn_window(struct probe *p, uint64_t now_ns) {
             (int64_t)ppm);
 }
 
-/* The worker's run: its mailbox stays empty, its timer is the interval. */
+/* The worker's run function. Its mailbox is unused, and its timer is the probe interval. */
 static uint64_t run_probe(void *user, void **entries, size_t count, uint64_t now_ns) {
     struct probe *p = user;
     (void)entries;
     TC_ASSERT(count == 0);
-    turn_window(p, now_ns);
+    roll_window(p, now_ns);
     probe_once(p);
     tc_arena_reset(&p->arena);
     return now_ns + p->config.options->interval_ms * 1000000U;
 }
 
-/* Rates see a counter's steps only between two exports: each must stand there before its first one.
- */
-static void make_series(const struct probe_config *c) {
+/* Prometheus computes rates between two exports, so each counter must be exported as 0 before its
+ * first increment. */
+static void create_series(const struct probe_config *c) {
     static const char *const outcomes[] = {"ok", "timeout", "unreachable"};
     for (size_t i = 0; i < sizeof outcomes / sizeof outcomes[0]; i++)
         (void)daemon_metric_with(c->metrics->requests_total, c->router, outcomes[i]);
@@ -189,7 +190,7 @@ static void make_series(const struct probe_config *c) {
 
 tc_err probe_start(struct probe *p, const struct probe_config *config) {
     *p = (struct probe){.config = *config};
-    make_series(config);
+    create_series(config);
     snprintf(p->table, sizeof p->table, SYSTEM_TABLE_PREFIX "%s", config->zone);
     snprintf(p->key, sizeof p->key, "%s/%s", config->node, config->router);
     p->signer = sigv4_new();

@@ -1,14 +1,17 @@
-/* shell_probe: probes one router for ever, as a customer would see it, on a thread of its own.
+/* Probes one router continuously, as a client would, on its own thread.
  *
- * A probe is a PutItem of a counter's next value on condition that the counter is lower, then a
- * consistent GetItem. What the counter may be is known exactly:
+ * A probe writes the next value of a counter with a PutItem that is conditional on the counter
+ * being lower, and then reads it with a consistent GetItem. The read must satisfy:
  *
  *   acked <= value read <= tried
  *
- * acked is the last value whose write was acknowledged, tried the last that was sent; they differ
- * after a request whose outcome is unknown. Anything else read is a lost or stale write.
- * No request is ever repeated: what fails once has failed for a customer. The one exception is what
- * SDKs do unseen: a signature refused for its time is made again by the router's clock.
+ * `acked` is the last value whose write was acknowledged, and `tried` is the last that was sent.
+ * They differ after a request with an unknown outcome. Any other value means a lost write or a
+ * stale read.
+ *
+ * Requests are never retried, because a single failure is visible to a client. The only exception
+ * is one that the SDKs also hide: a request rejected for clock skew is signed again with the
+ * router's time.
  */
 #ifndef TC_SERVICES_CANARY_SHELL_PROBE_H
 #define TC_SERVICES_CANARY_SHELL_PROBE_H
@@ -31,7 +34,7 @@ struct probe_config {
     struct availability_reporter *availability; /* may be NULL */
     struct daemon_log *log;
     const char *router; /* HOST:PORT */
-    const char *node;   /* this canary's name: part of the counter's key */
+    const char *node;   /* this canary's name, which is part of the counter's key */
     const char *zone;   /* part of the table's name */
 };
 
@@ -48,22 +51,23 @@ struct probe {
     struct daemon_worker *worker;
     struct sigv4 *signer;
     void *curl;
-    int64_t ahead_s; /* the router's clock before ours, once it refused what ours had signed */
+    int64_t ahead_s; /* how far the router's clock is ahead; learned from a rejected signature */
     char table[64], key[PROBE_TEXT_BYTES_MAX];
-    bool known; /* acked and tried are, after the first read */
+    bool known; /* acked and tried are valid; set by the first read */
     uint64_t acked, tried;
-    uint64_t settled_ns; /* before, a write of an earlier process may still arrive: it may stand in
-                            the log of a group that had no leader. Counted from the first own one */
-    uint64_t table_grace_ns; /* a table just asked for need not answer before */
+    /* Until this time, a write by an earlier canary process may still commit from the log of a
+     * group that had no leader; counted from this process's first write. */
+    uint64_t settled_ns;
+    uint64_t table_grace_ns; /* until this time, a new table may still be unavailable */
     struct tc_buf body, answer;
     struct tc_arena arena;
-    pthread_mutex_t lock; /* state */
+    pthread_mutex_t lock; /* guards state */
     struct probe_state state;
 };
 
-/* Start probing. curl_global_init was called. Errors: TC_ENOMEM */
+/* Start probing. curl_global_init must have been called. Errors: TC_ENOMEM. */
 TC_MUST_USE tc_err probe_start(struct probe *p, const struct probe_config *config);
-/* Ends within timeout_ms of the request in flight. */
+/* Stop probing. Waits up to timeout_ms for the request in flight. */
 void probe_stop(struct probe *p);
 struct probe_state probe_state(struct probe *p);
 

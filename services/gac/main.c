@@ -11,12 +11,12 @@ struct gac {
     struct daemon_rpc rpc;
 };
 
-static void status(void *user, struct tc_buf *ret_json) {
+static void append_status(void *user, struct tc_buf *ret_json) {
     struct gac *g = user;
     topup_status(&g->topup, ret_json);
 }
 
-static int serve(struct gac *g) {
+static int run_gac(struct gac *g) {
     struct daemon *d = &g->daemon;
     struct rpc_server *server = NULL;
     const struct rpc_method health = daemon_health_method(&g->rpc.health);
@@ -54,13 +54,13 @@ int main(int argc, char **argv) {
         .metrics_values = &g.metrics,
         .shared_metrics = daemon_rpc_metrics_table(),
         .shared_metrics_values = &g.rpc.metrics,
-        .status = status,
+        .status = append_status,
         .user = &g,
     };
     int code = 0;
     if (!daemon_setup(&g.daemon, &spec, argc, argv, &code))
         return code;
-    code = serve(&g);
+    code = run_gac(&g);
     int left = daemon_teardown(&g.daemon);
     return code != 0 ? code : left;
 }

@@ -10,7 +10,7 @@
 
 enum {
     TABLES_PER_REPORT_MAX = 4096,
-    SAVED_EARLY_MS = 1000, /* routers of 0.1.0 save up by themselves */
+    SAVED_EARLY_MS = 1000, /* routers of version 0.1.0 accumulate burst capacity themselves */
 };
 
 struct topup_table {
@@ -40,8 +40,8 @@ void topup_deinit(struct topup *t) {
     pthread_mutex_destroy(&t->lock);
 }
 
-/* Tables that nobody reports any more. */
-static void sweep(struct topup *t, uint64_t now_ns) {
+/* Forget the tables that no router reports any more. */
+static void forget_idle_tables(struct topup *t, uint64_t now_ns) {
     if (now_ns - t->swept_ns < TOPUP_FORGET_NS / 4)
         return;
     t->swept_ns = now_ns;
@@ -71,42 +71,43 @@ static struct topup_table *find_table(struct topup *t, uint64_t table_id) {
 
 /* ---- one report */
 
-static uint64_t bounded(uint64_t mu) {
+static uint64_t clamp_mu(uint64_t mu) {
     const uint64_t most = UINT64_C(1) << 50; /* far above any limit; keeps sums in range */
     return mu < most ? mu : most;
 }
 
-static struct quota_grant divide(const struct topup *t, struct quota *q, const char *router,
-                                 uint64_t limit_mu, const Tercet__Pb__KindReport *k,
-                                 uint64_t now_ns) {
+static struct quota_grant compute_grant(const struct topup *t, struct quota *q, const char *router,
+                                        uint64_t limit_mu, const Tercet__Pb__KindReport *k,
+                                        uint64_t now_ns) {
     struct quota_limit limit = {limit_mu < UINT32_MAX ? limit_mu : UINT32_MAX, k->saved_ms};
     struct quota_report report = {
         .router = tc_slice_str(router),
-        .used_mu = bounded(k->used_mu),
-        .refused_mu = bounded(k->refused_mu),
-        .recent_mu = bounded(k->recent_mu),
+        .used_mu = clamp_mu(k->used_mu),
+        .refused_mu = clamp_mu(k->refused_mu),
+        .recent_mu = clamp_mu(k->recent_mu),
         .since_first_ns = k->since_first_ns,
-        .hold_mu = bounded(k->hold_mu),
+        .hold_mu = clamp_mu(k->hold_mu),
         .knows_credit = k->knows_credit,
         .credit_mu = k->credit_mu,
     };
     return quota_take_report(q, &limit, &report, t->routers, now_ns);
 }
 
-/* A router of 0.1.0 and earlier reports each second what passed since the last report. */
-static uint64_t divide_early(const struct topup *t, struct quota *q, const char *router,
-                             uint64_t limit_mu, uint64_t used_mu, uint64_t refused_mu,
-                             uint64_t now_ns) {
+/* Routers up to version 0.1.0 report once a second, and only their usage since the previous report.
+ */
+static uint64_t compute_legacy_share(const struct topup *t, struct quota *q, const char *router,
+                                     uint64_t limit_mu, uint64_t used_mu, uint64_t refused_mu,
+                                     uint64_t now_ns) {
     Tercet__Pb__KindReport k = TERCET__PB__KIND_REPORT__INIT;
     k.used_mu = quota_last_used(q, tc_slice_str(router)) + used_mu + refused_mu;
-    k.recent_mu = used_mu + refused_mu; /* both are demand */
+    k.recent_mu = used_mu + refused_mu; /* both count as demand */
     k.since_first_ns = 1000000000;
     k.saved_ms = SAVED_EARLY_MS;
-    uint64_t rate_mu = divide(t, q, router, limit_mu, &k, now_ns).rate_mu;
+    uint64_t rate_mu = compute_grant(t, q, router, limit_mu, &k, now_ns).rate_mu;
     return rate_mu < limit_mu ? rate_mu : limit_mu;
 }
 
-static void fill(Tercet__Pb__KindGrant *pb, struct quota_grant g) {
+static void fill_grant(Tercet__Pb__KindGrant *pb, struct quota_grant g) {
     tercet__pb__kind_grant__init(pb);
     pb->rate_mu = g.rate_mu;
     pb->hold_mu = g.hold_mu;
@@ -119,8 +120,8 @@ struct share {
     Tercet__Pb__KindGrant reads, writes;
 };
 
-static void take_demand(struct topup *t, const char *router, const Tercet__Pb__TableDemand *d,
-                        struct share *ret, uint64_t now_ns) {
+static void handle_demand(struct topup *t, const char *router, const Tercet__Pb__TableDemand *d,
+                          struct share *ret, uint64_t now_ns) {
     tercet__pb__table_share__init(&ret->pb);
     ret->pb.table_id = d->table_id;
     struct topup_table *table = find_table(t, d->table_id);
@@ -131,33 +132,34 @@ static void take_demand(struct topup *t, const char *router, const Tercet__Pb__T
     table->seen_ns = now_ns;
     struct quota *reads = &table->quotas[0], *writes = &table->quotas[1];
     if (d->reads) {
-        fill(&ret->reads, divide(t, reads, router, d->rcu_limit_mu, d->reads, now_ns));
+        fill_grant(&ret->reads, compute_grant(t, reads, router, d->rcu_limit_mu, d->reads, now_ns));
         ret->pb.reads = &ret->reads;
     }
     if (d->writes) {
-        fill(&ret->writes, divide(t, writes, router, d->wcu_limit_mu, d->writes, now_ns));
+        fill_grant(&ret->writes,
+                   compute_grant(t, writes, router, d->wcu_limit_mu, d->writes, now_ns));
         ret->pb.writes = &ret->writes;
     }
     if (d->reads == NULL && d->writes == NULL) {
-        ret->pb.rcu_mu = divide_early(t, reads, router, d->rcu_limit_mu, d->rcu_consumed_mu,
-                                      d->rcu_refused_mu, now_ns);
-        ret->pb.wcu_mu = divide_early(t, writes, router, d->wcu_limit_mu, d->wcu_consumed_mu,
-                                      d->wcu_refused_mu, now_ns);
+        ret->pb.rcu_mu = compute_legacy_share(t, reads, router, d->rcu_limit_mu, d->rcu_consumed_mu,
+                                              d->rcu_refused_mu, now_ns);
+        ret->pb.wcu_mu = compute_legacy_share(t, writes, router, d->wcu_limit_mu,
+                                              d->wcu_consumed_mu, d->wcu_refused_mu, now_ns);
     }
     ret->pb.routers = t->routers;
     ret->pb.valid_ms = QUOTA_LEASE_MS;
 }
 
-static void answer(struct topup *t, struct rpc_conn *conn, uint64_t id,
-                   const Tercet__Pb__TopUpRequest *request) {
+static void serve_report(struct topup *t, struct rpc_conn *conn, uint64_t id,
+                         const Tercet__Pb__TopUpRequest *request) {
     struct share *shares = calloc(request->n_tables + 1, sizeof *shares);
     Tercet__Pb__TableShare **list = calloc(request->n_tables + 1, sizeof(void *));
     TC_ASSERT(shares != NULL && list != NULL);
     uint64_t now_ns = daemon_now_ns();
     pthread_mutex_lock(&t->lock);
-    sweep(t, now_ns);
+    forget_idle_tables(t, now_ns);
     for (size_t i = 0; i < request->n_tables; i++) {
-        take_demand(t, request->router, request->tables[i], &shares[i], now_ns);
+        handle_demand(t, request->router, request->tables[i], &shares[i], now_ns);
         list[i] = &shares[i].pb;
     }
     daemon_metric_set(t->metrics->tables, (int64_t)t->tables.count);
@@ -173,13 +175,13 @@ static void answer(struct topup *t, struct rpc_conn *conn, uint64_t id,
     free(list);
 }
 
-static void one_frame(struct topup *t, struct rpc_conn *conn, const struct rpc_frame *f) {
+static void serve_frame(struct topup *t, struct rpc_conn *conn, const struct rpc_frame *f) {
     Tercet__Pb__TopUpRequest *request =
         f->kind == TERCET__PB__FRAME_KIND__FRAME_TOPUP
             ? tercet__pb__top_up_request__unpack(NULL, f->payload.len, f->payload.data)
             : NULL;
     if (request && request->n_tables <= TABLES_PER_REPORT_MAX) {
-        answer(t, conn, f->id, request);
+        serve_report(t, conn, f->id, request);
     } else {
         daemon_metric_add(t->metrics->refused_total, 1);
         rpc_conn_reply(conn, f->id, f->kind, TC_EINVAL, TC_SLICE_EMPTY);
@@ -208,11 +210,12 @@ void topup_close(void *user, struct rpc_conn *conn) {
 
 void topup_frames(void *user, struct rpc_conn *conn, struct rpc_frames *frames) {
     for (size_t i = 0; i < frames->count; i++)
-        one_frame(user, conn, &frames->frames[i]);
+        serve_frame(user, conn, &frames->frames[i]);
     rpc_frames_unref(frames);
 }
 
-/* Milli-units: what may be used per second, what is given out now, and what is saved up or owed. */
+/* Print the limit per second, the budget currently granted, and the credit saved or owed, in
+ * milli-units. */
 static void print_kind(struct tc_buf *out, const char *name, const struct quota *q,
                        uint64_t now_ns) {
     tc_buf_printf(

@@ -1,7 +1,11 @@
-/* shell_topup: decodes routers' reports, steps core/quota for each table, answers with shares.
+/* Decodes the routers' usage reports, updates each table's quota (core/quota) and responds with
+ * each router's share.
  *
- * Threads: runs on rpc threads under one lock; a report costs microseconds and nothing blocks.
- * Memory: two quotas for each table seen in the last TOPUP_FORGET_NS, bounded by tables_max.
+ * Threads: this runs on RPC threads under one lock. A report takes microseconds, and nothing
+ * blocks.
+ *
+ * Memory: two quotas for each table that was reported within TOPUP_FORGET_NS, for at most
+ * tables_max tables.
  */
 #ifndef TC_SERVICES_GAC_SHELL_TOPUP_H
 #define TC_SERVICES_GAC_SHELL_TOPUP_H
@@ -17,7 +21,7 @@
 
 struct topup {
     pthread_mutex_t lock;
-    uint32_t routers;     /* connected */
+    uint32_t routers;     /* number of connected routers */
     struct tc_map tables; /* table id -> struct topup_table */
     size_t tables_max;
     uint64_t swept_ns;
@@ -30,7 +34,7 @@ void topup_deinit(struct topup *t);
 void topup_open(void *user, struct rpc_conn *conn);
 void topup_frames(void *user, struct rpc_conn *conn, struct rpc_frames *frames);
 void topup_close(void *user, struct rpc_conn *conn);
-/* JSON for /status: every table with its limit and routers. */
+/* Append the JSON for /status: every table with its limits and routers. */
 void topup_status(struct topup *t, struct tc_buf *ret_json);
 
 #endif

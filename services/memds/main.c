@@ -12,16 +12,17 @@ struct memds {
     struct shell *shell;
 };
 
-static bool ready(void *user, struct tc_buf *ret_why) {
+static bool is_ready(void *user, struct tc_buf *ret_why) {
     struct memds *m = user;
     struct shell_view view;
     shell_view(m->shell, &view);
     if (!view.warm)
-        tc_buf_append_str(ret_why, "map not warm: no warm peer heard, nothing pushed by storage");
+        tc_buf_append_str(
+            ret_why, "map not warm: waiting for routes from a warm memds peer or a storage node");
     return view.warm;
 }
 
-static void status(void *user, struct tc_buf *ret_json) {
+static void append_status(void *user, struct tc_buf *ret_json) {
     struct memds *m = user;
     struct shell_view view;
     shell_view(m->shell, &view);
@@ -64,7 +65,7 @@ static tc_err run_memds(struct memds *m) {
     return err;
 }
 
-/* The admin endpoint ends before what its callbacks look at. */
+/* The admin endpoint must stop before the data that its callbacks read is freed. */
 static int teardown(struct memds *m) {
     daemon_admin_stop(m->daemon.admin);
     m->daemon.admin = NULL;
@@ -78,7 +79,8 @@ int main(int argc, char **argv) {
     static struct memds m;
     const struct daemon_spec spec = {
         .name = "memds",
-        .summary = "Routing metadata in memory: tables and partitions, told by storage nodes.",
+        .summary =
+            "Serves table and partition routes from memory, as reported by the storage nodes.",
         .example = "--rpc-listen 10.0.0.1:7200 --peers 10.0.1.1:7200",
         .options = memds_options_table(),
         .options_values = &m.options,
@@ -86,8 +88,8 @@ int main(int argc, char **argv) {
         .metrics_values = &m.metrics,
         .shared_metrics = daemon_rpc_metrics_table(),
         .shared_metrics_values = &m.rpc.metrics,
-        .ready = ready,
-        .status = status,
+        .ready = is_ready,
+        .status = append_status,
         .user = &m,
     };
     int code = 0;

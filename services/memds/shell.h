@@ -1,6 +1,6 @@
-/* The shell of a memds node: frames in, answers out, rounds with peers. One worker thread owns the
- * map and waits for rpc's events; callbacks only post to its mailbox. All decisions are in
- * memds/map and core/perkle. */
+/* The shell of a memds node: it serves requests and runs synchronization rounds with peers. One
+ * worker thread owns the map and polls for RPC events; callbacks only post to its mailbox. All
+ * decisions are made in memds/map and core/perkle. */
 #ifndef TC_SERVICES_MEMDS_SHELL_H
 #define TC_SERVICES_MEMDS_SHELL_H
 
@@ -12,9 +12,9 @@
 struct shell;
 
 struct shell_config {
-    struct rpc *rpc; /* borrowed; stop the shell before it */
+    struct rpc *rpc; /* borrowed; stop the shell before stopping it */
     const char *listen;
-    struct rpc_method health; /* served too, unless it has no name */
+    struct rpc_method health; /* also served, unless its name is NULL */
     const struct daemon_addrs *peers;
     const struct memds_metrics *metrics;
     struct daemon_log *log;
@@ -31,9 +31,9 @@ struct shell_view {
     uint64_t root_hi;
 };
 
-/* Errors: as of rpc_server_start and rpc_peer_open; nothing is left running. */
+/* Errors: those of rpc_server_start and rpc_peer_open. Nothing is left running after an error. */
 TC_MUST_USE tc_err shell_start(const struct shell_config *config, struct shell **ret_shell);
-/* Any thread. */
+/* Thread-safe. */
 void shell_view(struct shell *s, struct shell_view *ret_view);
 uint16_t shell_port(const struct shell *s);
 /* Blocks. NULL is a no-op. */

@@ -1,4 +1,5 @@
-/* Where stores answer: storage nodes that moved, all at once perhaps, find each other here. */
+/* The address book of stores. Storage nodes whose addresses have changed, possibly all at once, use
+ * it to find each other. */
 #include "memds/shell_private.h"
 
 #include "engine/addrbook/exchange.h"
@@ -6,7 +7,7 @@
 
 #define SECOND_NS UINT64_C(1000000000)
 
-/* On an rpc thread; the book has a lock of its own. */
+/* Runs on an RPC thread; s->lock guards the address book. */
 void shell__addresses(void *user, struct rpc_call *call, struct tc_slice payload) {
     struct shell *s = user;
     struct tc_buf out = {0};
@@ -22,27 +23,27 @@ void shell__addresses(void *user, struct rpc_call *call, struct tc_slice payload
     tc_buf_deinit(&out);
 }
 
-static void merge(struct shell *s, const Tercet__Pb__AddressBook *book) {
+static void merge_address_book(struct shell *s, const Tercet__Pb__AddressBook *book) {
     const uint64_t now_ns = daemon_now_ns();
     struct addrbook_place place;
     for (size_t i = 0; i < book->n_stores; i++) {
-        /* Ages are sent rounded down to seconds. Round up here, or peers would keep a store that
-         * has stopped young by repeating each other. */
+        /* Ages are sent rounded down to seconds. Round up here, or peers could keep a stopped
+         * store's entry fresh by exchanging it. */
         const uint64_t spoke_ns = addrbook_spoke_ns(book->stores[i], now_ns - SECOND_NS);
         if (addrbook_place_of(book->stores[i], &place))
             (void)addrbook_reported(&s->addresses, &place, spoke_ns, now_ns);
     }
 }
 
-/* On an rpc thread. */
-static void pulled(void *user, const struct rpc_reply *reply) {
+/* Runs on an RPC thread. */
+static void on_pull_response(void *user, const struct rpc_reply *reply) {
     struct shell *s = user;
     Tercet__Pb__AddressBook *book = NULL;
     if (reply->err == TC_OK)
         book = tercet__pb__address_book__unpack(NULL, reply->payload.len, reply->payload.data);
     (void)pthread_mutex_lock(&s->lock);
     if (book)
-        merge(s, book);
+        merge_address_book(s, book);
     s->pull_count--;
     (void)pthread_cond_broadcast(&s->quiet);
     (void)pthread_mutex_unlock(&s->lock);
@@ -57,7 +58,7 @@ void shell__addresses_pull(struct shell *s, const char *target) {
     s->pull_count++;
     (void)pthread_mutex_unlock(&s->lock);
     const tc_err err = rpc_unary(s->config.rpc, target, ADDRBOOK_METHOD, TC_SLICE_EMPTY,
-                                 SHELL_SYNC_DEADLINE_MS, pulled, s);
+                                 SHELL_SYNC_DEADLINE_MS, on_pull_response, s);
     if (err != TC_OK)
-        pulled(s, &(struct rpc_reply){.err = err}); /* the next round tries again */
+        on_pull_response(s, &(struct rpc_reply){.err = err}); /* the next round tries again */
 }

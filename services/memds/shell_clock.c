@@ -1,5 +1,5 @@
-/* What time it is: as storage nodes say, for they compare their clocks and this node's may be
- * wrong. */
+/* Wall time as reported by the storage nodes. They check their clocks against each other, whereas
+ * this node's clock may be wrong. */
 #include "memds/shell_private.h"
 
 uint64_t shell__wall_ms(const struct shell *s) {

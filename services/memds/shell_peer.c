@@ -1,4 +1,4 @@
-/* Rounds with peers: every interval each peer is asked for what differs. */
+/* Synchronization rounds: at each interval, the records that differ are fetched from each peer. */
 #include "memds/shell_private.h"
 
 #include "base/assert.h"
@@ -8,25 +8,25 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static void ask_free(struct shell_ask *ask) {
+static void free_request(struct shell_sync_request *ask) {
     rpc_frames_unref(ask->frames);
     free(ask);
 }
 
-/* On an rpc thread. The mailbox has room in reserve for every question that may be open. */
-static void on_answer(void *user, const struct rpc_reply *reply) {
-    struct shell_ask *ask = user;
+/* Runs in an RPC callback. The mailbox's reserve covers every request that can be in flight. */
+static void on_sync_response(void *user, const struct rpc_reply *reply) {
+    struct shell_sync_request *ask = user;
     ask->err = reply->err;
     if (reply->frames) {
         ask->frames = rpc_frames_ref(reply->frames);
         ask->payload = reply->payload;
     }
     if (daemon_worker_post_reserved(ask->peer->shell->worker, &ask->event) != TC_OK)
-        ask_free(ask); /* the worker has stopped */
+        free_request(ask); /* the worker has stopped */
 }
 
-static struct shell_ask *ask_new(struct shell_peer *peer, struct tc_slice prefix) {
-    struct shell_ask *ask = calloc(1, sizeof *ask + prefix.len);
+static struct shell_sync_request *new_request(struct shell_peer *peer, struct tc_slice prefix) {
+    struct shell_sync_request *ask = calloc(1, sizeof *ask + prefix.len);
     TC_ASSERT(ask != NULL);
     ask->event.ask = ask;
     ask->peer = peer;
@@ -36,8 +36,8 @@ static struct shell_ask *ask_new(struct shell_peer *peer, struct tc_slice prefix
     return ask;
 }
 
-static tc_err send_prevote(struct shell_peer *peer, struct tc_slice prefix) {
-    struct shell_ask *ask = ask_new(peer, prefix);
+static tc_err send_sync_request(struct shell_peer *peer, struct tc_slice prefix) {
+    struct shell_sync_request *ask = new_request(peer, prefix);
     Tercet__Pb__SyncRequest request = TERCET__PB__SYNC_REQUEST__INIT;
     request.prefix = (ProtobufCBinaryData){.len = ask->prefix_len, .data = ask->prefix};
     struct daemon_peers *streams = peer->shell->streams;
@@ -45,10 +45,10 @@ static tc_err send_prevote(struct shell_peer *peer, struct tc_slice prefix) {
     tc_err err = TC_EUNAVAILABLE;
     if (to)
         err = rpc_peer_request_message(to, TERCET__PB__FRAME_KIND__FRAME_SYNC, &request.base,
-                                       SHELL_SYNC_DEADLINE_MS, on_answer, ask);
+                                       SHELL_SYNC_DEADLINE_MS, on_sync_response, ask);
     daemon_peers_release(streams);
     if (err != TC_OK)
-        ask_free(ask);
+        free_request(ask);
     return err;
 }
 
@@ -61,13 +61,13 @@ static void end_round(struct shell *s, struct shell_peer *peer) {
     }
     daemon_metric_add(peer->rounds, 1);
     if (peer->all_warm && !peer->round.incomplete)
-        map_peer_heard(&s->map, peer->began, peer->told_ms_ago);
+        map_peer_synced(&s->map, peer->began, peer->told_ms_ago);
 }
 
-/* Ask as much as the round allows; end it when nothing is left. */
+/* Send as many requests as the round allows, and end the round when none is left. */
 static void continue_round(struct shell *s, struct shell_peer *peer) {
     while (!peer->broken && perkle_sync_next(&peer->round, &s->prefix)) {
-        if (send_prevote(peer, tc_buf_slice(&s->prefix)) != TC_OK) {
+        if (send_sync_request(peer, tc_buf_slice(&s->prefix)) != TC_OK) {
             perkle_sync_lost(&peer->round);
             peer->broken = true;
         }
@@ -77,27 +77,27 @@ static void continue_round(struct shell *s, struct shell_peer *peer) {
         end_round(s, peer);
 }
 
-void shell__peer_answer(struct shell *s, struct shell_ask *ask) {
+void shell__peer_response(struct shell *s, struct shell_sync_request *ask) {
     struct shell_peer *peer = ask->peer;
     const struct tc_slice prefix = tc_slice(ask->prefix, ask->prefix_len);
     Tercet__Pb__SyncReply *reply = NULL;
-    struct map_word word = {.warm = false};
+    struct map_peer_state word = {.warm = false};
     if (ask->err == TC_OK)
         reply = tercet__pb__sync_reply__unpack(NULL, ask->payload.len, ask->payload.data);
     if (reply == NULL) {
         perkle_sync_lost(&peer->round);
         peer->broken = true;
     } else {
-        const tc_err err = map_take_sync(&peer->round, prefix, reply, shell__wall_ms(s), &word);
+        const tc_err err = map_merge_sync(&peer->round, prefix, reply, shell__wall_ms(s), &word);
         if (err != TC_OK)
-            DAEMON_WARN(s->config.log, "peer's records refused: peer=%s err=%s", peer->target,
+            DAEMON_WARN(s->config.log, "rejected records from a peer: peer=%s err=%s", peer->target,
                         tc_err_name(err));
         tercet__pb__sync_reply__free_unpacked(reply, NULL);
     }
     peer->all_warm = peer->all_warm && word.warm;
     if (word.told_ms_ago > peer->told_ms_ago)
         peer->told_ms_ago = word.told_ms_ago;
-    ask_free(ask);
+    free_request(ask);
     continue_round(s, peer);
 }
 
@@ -155,12 +155,12 @@ uint64_t shell__peers_step(struct shell *s, struct map_time now) {
     return next_ns;
 }
 
-void shell__peers_quiet(struct shell *s) {
+void shell__peers_stop_rounds(struct shell *s) {
     s->rounds_on = false;
-    shell__peers_break(s);
+    shell__peers_abandon_rounds(s);
 }
 
-void shell__peers_break(struct shell *s) {
+void shell__peers_abandon_rounds(struct shell *s) {
     for (size_t i = 0; i < DAEMON_ADDRS_MAX; i++)
         s->peers[i].broken = true;
 }

@@ -1,4 +1,4 @@
-/* Requests of routers, pushes of storage nodes, questions of peers. */
+/* Serves lookups from routers, pushes from storage nodes and sync requests from peers. */
 #include "memds/shell_private.h"
 
 #include "proto/bytes.h"
@@ -19,7 +19,7 @@ static tc_err serve_lookup(struct shell *s, struct tc_slice payload, uint64_t no
     Tercet__Pb__LookupReply time = TERCET__PB__LOOKUP_REPLY__INIT;
     if (s->clock_at_ns != 0)
         time.wall_ms = shell__wall_ms(s);
-    proto_append(&s->out, &time.base); /* two parts of a message, one behind the other, are one */
+    proto_append(&s->out, &time.base); /* concatenated protobuf messages parse as one */
     daemon_metric_add(s->config.metrics->lookups_total, request->n_lookups);
     daemon_metric_add(s->config.metrics->lookup_batches_total, 1);
     tercet__pb__lookup_request__free_unpacked(request, NULL);
@@ -45,7 +45,7 @@ static tc_err serve_push(struct shell *s, struct tc_slice payload, struct map_ti
     tercet__pb__push_request__free_unpacked(push, NULL);
     count_push(s, &counts);
     if (counts.refused > 0)
-        DAEMON_WARN(s->config.log, "records refused: count=%llu err=%s",
+        DAEMON_WARN(s->config.log, "rejected records from a storage node: count=%llu err=%s",
                     (unsigned long long)counts.refused, tc_err_name(err));
     struct perkle_part root;
     perkle_part(&s->map.tree, TC_SLICE_EMPTY, &root);
@@ -67,8 +67,8 @@ static tc_err serve_sync(struct shell *s, struct tc_slice payload, struct map_ti
     return err;
 }
 
-static tc_err serve(struct shell *s, const struct rpc_frames *frames, const struct rpc_frame *f,
-                    struct map_time now) {
+static tc_err serve_frame(struct shell *s, const struct rpc_frames *frames,
+                          const struct rpc_frame *f, struct map_time now) {
     switch (f->kind) {
     case TERCET__PB__FRAME_KIND__FRAME_LOOKUP:
         return serve_lookup(s, f->payload, now.ns);
@@ -85,7 +85,7 @@ void shell__serve(struct shell *s, struct rpc_frames *frames, struct map_time no
     for (size_t i = 0; i < frames->count; i++) {
         const struct rpc_frame *f = &frames->frames[i];
         tc_buf_clear(&s->out);
-        const tc_err err = serve(s, frames, f, now);
+        const tc_err err = serve_frame(s, frames, f, now);
         if (err == TC_EAUTH || err == TC_EUNSUPPORTED || err == TC_EINVAL)
             daemon_metric_add(s->config.metrics->refused_total, 1);
         if (f->id != 0)

@@ -7,11 +7,11 @@
 
 struct gauge {
     const struct gauges *gauges;
-    size_t offset; /* in struct storage_metrics */
+    size_t offset; /* offset in struct storage_metrics */
     bool sums;
 };
 
-static const char *const single[] = {
+static const char *const not_summed[] = {
     "leaderless_seconds",
     "outbox_age_ms",
     "archive_late_seconds",
@@ -29,23 +29,23 @@ static const char *const single[] = {
     "promises_refused_permille",
 };
 
-static bool sums(const char *name) {
-    for (size_t i = 0; i < sizeof single / sizeof single[0]; i++)
-        if (strcmp(name, single[i]) == 0)
+static bool is_summed(const char *name) {
+    for (size_t i = 0; i < sizeof not_summed / sizeof not_summed[0]; i++)
+        if (strcmp(name, not_summed[i]) == 0)
             return false;
     return true;
 }
 
-static struct daemon_metric **field(struct storage_metrics *m, size_t offset) {
+static struct daemon_metric **metric_field(struct storage_metrics *m, size_t offset) {
     return (struct daemon_metric **)(void *)((char *)m + offset);
 }
 
-static int64_t read_together(void *user) {
+static int64_t read_combined(void *user) {
     const struct gauge *g = user;
     int64_t sum = 0, furthest = 0;
     for (uint32_t i = 0; i < g->gauges->count; i++) {
         struct storage_metrics of = g->gauges->of[i];
-        int64_t value = (int64_t)daemon_metric_value(*field(&of, g->offset));
+        int64_t value = (int64_t)daemon_metric_value(*metric_field(&of, g->offset));
         sum += value;
         if (llabs(value) > llabs(furthest))
             furthest = value;
@@ -64,13 +64,13 @@ void gauges_init(struct gauges *g, struct storage_metrics *all, uint32_t count) 
     }
     for (size_t r = 0; r < table.count; r++) {
         const struct daemon_metric_row *row = &table.rows[r];
-        struct daemon_metric *exported = *field(all, row->offset);
-        g->together[r] = (struct gauge){g, row->offset, sums(row->name)};
+        struct daemon_metric *exported = *metric_field(all, row->offset);
+        g->together[r] = (struct gauge){g, row->offset, is_summed(row->name)};
         if (row->kind == DAEMON_METRIC_GAUGE)
-            daemon_metric_set_read(exported, read_together, &g->together[r]);
+            daemon_metric_set_read(exported, read_combined, &g->together[r]);
         else
             for (uint32_t i = 0; i < count; i++)
-                *field(&g->of[i], row->offset) = exported;
+                *metric_field(&g->of[i], row->offset) = exported;
     }
 }
 

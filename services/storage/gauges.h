@@ -1,7 +1,7 @@
-/* gauges: the metrics of several stores in one process, exported as those of one node.
+/* Exports the metrics of several stores in one process as those of one node.
  *
- * Counters and histograms are shared. Each store sets gauges of its own; what is exported is their
- * sum, or the value that is furthest from zero where a sum would mean nothing.
+ * Counters and histograms are shared. Each store has its own gauges. The exported value is their
+ * sum or, where a sum would be meaningless, the value that is furthest from zero.
  */
 #ifndef TC_SERVICES_STORAGE_GAUGES_H
 #define TC_SERVICES_STORAGE_GAUGES_H
@@ -10,13 +10,13 @@
 #include "place.h"
 
 struct gauges {
-    struct storage_metrics of[PLACE_COUNT_MAX]; /* a store's; counters are those of the daemon */
+    struct storage_metrics of[PLACE_COUNT_MAX]; /* per store; counters point to the daemon's */
     struct daemon_metrics *own[PLACE_COUNT_MAX];
     struct gauge *together;
     uint32_t count;
 };
 
-/* all: the daemon's metrics, exported. Free it when nothing is exported any more. */
+/* `all` holds the daemon's exported metrics. Call gauges_deinit only after the last export. */
 void gauges_init(struct gauges *g, struct storage_metrics *all, uint32_t count);
 void gauges_deinit(struct gauges *g);
 

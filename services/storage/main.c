@@ -9,32 +9,33 @@ struct storage {
     struct daemon daemon;
     struct storage_options options;
     struct storage_metrics metrics;
-    struct gauges gauges;                 /* of several stores */
-    struct shell shells[PLACE_COUNT_MAX]; /* one for each store */
+    struct gauges gauges;                 /* used only with more than one store */
+    struct shell shells[PLACE_COUNT_MAX]; /* one per store */
     uint32_t count;
-    uint32_t begun; /* so many were given their first work */
+    uint32_t begun; /* number of shells for which shell_begin was called */
     struct daemon_rpc rpc;
-    uint64_t ready_at_ns; /* set before anybody asks, then fixed */
+    uint64_t ready_at_ns; /* set before the admin endpoint starts, and constant afterwards */
 };
 
-/* Beats and memberships carry this node's address. One that means every interface leads each other
- * node to itself. */
-static bool tells_where(const struct storage *st) {
+/* Heartbeats and group memberships carry this node's address. A wildcard address would make every
+ * other node connect to itself. */
+static bool has_routable_address(const struct storage *st) {
     const struct daemon_addrs *named = &st->options.rpc_advertise;
     const char *addr = named->count ? named->items[0] : st->daemon.common.rpc_listen.items[0];
     return strncmp(addr, "0.0.0.0:", 8) != 0 && strncmp(addr, "[::]:", 5) != 0;
 }
 
-static tc_err check(void *user, struct tc_buf *ret_problem) {
+static tc_err check_options(void *user, struct tc_buf *ret_problem) {
     const struct storage *st = user;
     if (st->daemon.common.data[0] == 0) {
-        tc_buf_append_str(ret_problem, "--data: name the folder that holds this node's store");
+        tc_buf_append_str(ret_problem,
+                          "--data is required: set it to the directory for this node's data");
         return TC_EINVAL;
     }
-    if (!tells_where(st)) {
+    if (!has_routable_address(st)) {
         tc_buf_append_str(ret_problem,
-                          "--rpc-advertise: name the HOST:PORT at which other nodes reach this "
-                          "one; --rpc-listen stands for every interface");
+                          "--rpc-advertise must be set to the HOST:PORT at which other nodes reach "
+                          "this node, because they cannot connect to a wildcard address");
         return TC_EINVAL;
     }
     if (st->options.wal_max_bytes / st->options.wal_segment_bytes < 8) {
@@ -44,9 +45,8 @@ static tc_err check(void *user, struct tc_buf *ret_problem) {
     }
     if (st->options.disk_no_replicas_permille > st->options.disk_no_leaders_permille ||
         st->options.disk_no_leaders_permille > st->options.disk_no_writes_permille) {
-        tc_buf_append_str(ret_problem,
-                          "--disk-no-replicas-permille, --disk-no-leaders-permille and "
-                          "--disk-no-writes-permille must rise in this order");
+        tc_buf_append_str(ret_problem, "--disk-no-replicas-permille, --disk-no-leaders-permille "
+                                       "and --disk-no-writes-permille must be in ascending order");
         return TC_EINVAL;
     }
     if (st->options.disk_slow_window_ms <= st->options.disk_slow_write_ms) {
@@ -74,18 +74,20 @@ static bool is_rolled_back(const struct storage *st, struct tc_buf *ret_why) {
     return true;
 }
 
-/* Ready: its groups are served, and whoever restarts nodes one after another may go on. For one
- * lease after a start the replicas promise nothing, since they do not know what they had granted:
- * without another node, their groups could elect nobody. A node that has heard no other one since
- * its start is let pass, or a cluster whose nodes are started one after the other would never come
- * up (docs/internals/decisions/0010). */
-static bool ready(void *user, struct tc_buf *ret_why) {
+/* The node is ready when its groups have leaders, so that a rolling restart may continue with the
+ * next node. For one lease period after a start, replicas make no Paxos promises, because they do
+ * not know which leases they had granted. If another node stopped then, their groups could not
+ * elect a leader. A node that has heard from no other node since its start counts as ready;
+ * otherwise a cluster whose nodes are started one by one would never come up
+ * (docs/internals/decisions/0010). */
+static bool is_ready(void *user, struct tc_buf *ret_why) {
     const struct storage *st = user;
     uint64_t leaderless = 0, replicas = 0;
     if (is_rolled_back(st, ret_why))
         return false;
     if (daemon_now_ns() < st->ready_at_ns) {
-        tc_buf_append_str(ret_why, "just started: one lease without promises");
+        tc_buf_append_str(ret_why,
+                          "just started: waiting one lease period before voting in elections");
         return false;
     }
     for (uint32_t i = 0; i < st->count; i++) {
@@ -94,9 +96,9 @@ static bool ready(void *user, struct tc_buf *ret_why) {
     }
     bool alone = daemon_metric_value(st->metrics.beats_in_total) == 0;
     if (leaderless > 0)
-        tc_buf_printf(ret_why, "%" PRIu64 " of %" PRIu64 " groups here have no leader%s",
+        tc_buf_printf(ret_why, "%" PRIu64 " of %" PRIu64 " groups on this node have no leader%s",
                       leaderless, replicas,
-                      alone ? ": no other storage node was heard since the start" : "");
+                      alone ? ": no other storage node has been in contact since the start" : "");
     return leaderless == 0 || alone;
 }
 
@@ -109,7 +111,7 @@ static uint64_t ready_at_ns(const struct storage *st) {
     return all == 0 ? 0 : daemon_now_ns() + st->options.lease_ms * 1000000;
 }
 
-static void status(void *user, struct tc_buf *ret_json) {
+static void append_status(void *user, struct tc_buf *ret_json) {
     struct storage *st = user;
     if (st->count > 1)
         tc_buf_append_str(ret_json, "{\"stores\":[");
@@ -150,8 +152,8 @@ static tc_err place_shells(struct storage *st) {
         s->share_count = count;
         if (place_of(&st->options, &st->daemon, i, &s->place) != TC_OK) {
             DAEMON_ERROR(st->daemon.log,
-                         "cannot place a store: store=%u why=\"its name or directory is too "
-                         "long, or there is no port so far above --rpc-listen\"",
+                         "cannot configure a store: store=%u why=\"its name or directory is too "
+                         "long, or its port would exceed 65535\"",
                          i + 1);
             return TC_EINVAL;
         }
@@ -169,7 +171,7 @@ static tc_err start_shell(struct storage *st, struct shell *s) {
     return listen_on(st, s);
 }
 
-static tc_err start(struct storage *st) {
+static tc_err start_storage(struct storage *st) {
     TC_TRY(place_shells(st));
     for (uint32_t i = 0; i < st->count; i++) {
         st->shells[i].clock_id = i > 0 ? store_clock_id(st->shells[0].store) : 0;
@@ -183,14 +185,15 @@ static tc_err start(struct storage *st) {
     return daemon_serve(&st->daemon);
 }
 
-/* Mirrors start: leaderships and disk work first, then the wire, then the threads. */
-static void stop(struct storage *st) {
+/* Stop in the reverse order of the start: leaderships and disk work, then the network, then the
+ * threads. */
+static void stop_storage(struct storage *st) {
     daemon_drain(&st->daemon);
     for (uint32_t i = 0; i < st->count; i++)
         if (i < st->begun)
-            shell_rest(&st->shells[i]);
+            shell_quiesce(&st->shells[i]);
     for (uint32_t i = 0; i < st->count; i++)
-        shell_wait_for_rest(&st->shells[i]);
+        shell_wait_until_quiesced(&st->shells[i]);
     for (uint32_t i = 0; i < st->count; i++) {
         struct shell *s = &st->shells[i];
         if (s->rpc)
@@ -215,20 +218,20 @@ int main(int argc, char **argv) {
         .metrics_values = &st.metrics,
         .shared_metrics = daemon_rpc_metrics_table(),
         .shared_metrics_values = &st.rpc.metrics,
-        .check = check,
+        .check = check_options,
         .keeps_files = true,
-        .ready = ready,
-        .status = status,
+        .ready = is_ready,
+        .status = append_status,
         .serves_requests = true,
         .user = &st,
     };
     int code = 0;
     if (!daemon_setup(&st.daemon, &spec, argc, argv, &code))
         return code;
-    tc_err err = start(&st);
+    tc_err err = start_storage(&st);
     if (err == TC_OK)
         daemon_wait(&st.daemon);
-    stop(&st);
+    stop_storage(&st);
     code = daemon_teardown(&st.daemon);
     gauges_deinit(&st.gauges);
     return err != TC_OK ? 1 : code;

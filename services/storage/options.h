@@ -79,7 +79,7 @@
       "other nodes")                                                                               \
     X(DURATION, disk_slow_drain_ms, "10m", 1000, 86400000, "ms",                                   \
       "if the disk stays slow for this long, the store asks autoadmin to drain it")                \
-    X(STRING, disk_failure_dir, "", 0, 400, "folder",                                              \
+    X(STRING, disk_failure_dir, "", 0, 400, "directory",                                           \
       "directory on another disk in which failures of the data disk are also recorded, so that "   \
       "the next start knows of them")                                                              \
     X(ALIAS, suspect_dir, "disk_failure_dir", 0, 0, "", "")                                        \

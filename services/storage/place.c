@@ -10,12 +10,12 @@
 #include <string.h>
 
 enum {
-    CORES_PER_STORE = 4, /* its log, rpc and disk threads want some, too */
+    CORES_PER_STORE = 4, /* its log, RPC and disk threads also need CPU */
     PORT_MAX = 65535,
 };
 
-/* So many stores have had a place in the folder. */
-static void visit(void *user, const char *name) {
+/* Raise *count to the highest store number that has a directory. */
+static void count_store_directory(void *user, const char *name) {
     uint32_t *count = user, number = 0;
     int used = 0;
     if (sscanf(name, "store-%2" SCNu32 "%n", &number, &used) == 1 && name[used] == 0 &&
@@ -23,21 +23,23 @@ static void visit(void *user, const char *name) {
         *count = number;
 }
 
-static uint32_t by_cores(void) {
+static uint32_t stores_for_cpus(void) {
     uint32_t stores = daemon_cpu_count() / CORES_PER_STORE;
     return stores < 1 ? 1 : stores > PLACE_COUNT_MAX ? PLACE_COUNT_MAX : stores;
 }
 
 uint32_t place_count(const struct storage_options *o, const char *data) {
-    uint32_t count = o->store_threads ? (uint32_t)o->store_threads : by_cores();
+    uint32_t count = o->store_threads ? (uint32_t)o->store_threads : stores_for_cpus();
     struct posix_fs fs;
     posix_fs_init(&fs);
-    TC_IGNORE(tc_fs_list(&fs.fs, data, visit, &count)); /* the folder may not be there yet */
+    TC_IGNORE(tc_fs_list(&fs.fs, data, count_store_directory,
+                         &count)); /* the directory may not exist yet */
     return count;
 }
 
-/* HOST:PORT, so many ports further; any free port stays that. False: there is none. */
-static bool further(const char *addr, uint32_t number, char *to, size_t to_bytes) {
+/* Add number to the port of HOST:PORT; port 0 stays 0. Returns false if the result is out of range.
+ */
+static bool offset_port(const char *addr, uint32_t number, char *to, size_t to_bytes) {
     const char *colon = strrchr(addr, ':');
     unsigned long port = strtoul(colon + 1, NULL, 10);
     port += port ? number : 0;
@@ -45,8 +47,9 @@ static bool further(const char *addr, uint32_t number, char *to, size_t to_bytes
     return port <= PORT_MAX && len > 0 && (size_t)len < to_bytes;
 }
 
-/* False: it does not fit. */
-static bool name(const char *stem, const char *link, uint32_t number, char *to, size_t to_bytes) {
+/* Returns false if the name does not fit. */
+static bool format_name(const char *stem, const char *link, uint32_t number, char *to,
+                        size_t to_bytes) {
     int len = number == 0 ? snprintf(to, to_bytes, "%s", stem)
                           : snprintf(to, to_bytes, "%s%s%u", stem, link, number + 1);
     return len > 0 && (size_t)len < to_bytes;
@@ -56,9 +59,9 @@ tc_err place_of(const struct storage_options *o, const struct daemon *d, uint32_
                 struct place *ret) {
     const char *listen = d->common.rpc_listen.items[0];
     const char *addr = o->rpc_advertise.count > 0 ? o->rpc_advertise.items[0] : listen;
-    bool fits = name(d->node, ".", number, ret->node, sizeof ret->node) &&
-                name(d->common.data, "/store-", number, ret->dir, sizeof ret->dir) &&
-                further(listen, number, ret->listen, sizeof ret->listen) &&
-                further(addr, number, ret->addr, sizeof ret->addr);
+    bool fits = format_name(d->node, ".", number, ret->node, sizeof ret->node) &&
+                format_name(d->common.data, "/store-", number, ret->dir, sizeof ret->dir) &&
+                offset_port(listen, number, ret->listen, sizeof ret->listen) &&
+                offset_port(addr, number, ret->addr, sizeof ret->addr);
     return fits ? TC_OK : TC_EINVAL;
 }

@@ -1,7 +1,8 @@
-/* place: what tells the stores of one process apart.
+/* The name, directory and address of each store in a process.
  *
- * The first one has the node's name, folder and port. The second is NODE.2, keeps its files in
- * FOLDER/store-2 and listens on PORT + 1, and so on. To the rest of the cluster each is a node.
+ * The first store uses the node's name, directory and port. The second is called NODE.2, keeps its
+ * files in DIRECTORY/store-2 and listens on PORT + 1, and so on. The rest of the cluster sees each
+ * store as a node.
  */
 #ifndef TC_SERVICES_STORAGE_PLACE_H
 #define TC_SERVICES_STORAGE_PLACE_H
@@ -19,13 +20,14 @@ struct place {
     char node[STORE_NAME_BYTES_MAX];
     char dir[TC_FS_PATH_MAX];
     char listen[STORE_ADDR_BYTES_MAX];
-    char addr[STORE_ADDR_BYTES_MAX]; /* what it tells the others of itself */
+    char addr[STORE_ADDR_BYTES_MAX]; /* address advertised to other nodes */
 };
 
-/* How many stores this process has: as --store-threads says, or more if more have a folder, since
- * their replicas count. */
+/* Return the number of stores: --store-threads, or more if more store directories exist, because
+ * their replicas are still members of their groups. */
 uint32_t place_count(const struct storage_options *o, const char *data);
-/* number: from 0. TC_EINVAL: a name does not fit, or the ports end. */
+/* Compute the place of a store; number starts at 0. Returns TC_EINVAL if a name is too long or the
+ * port exceeds 65535. */
 TC_MUST_USE tc_err place_of(const struct storage_options *o, const struct daemon *d,
                             uint32_t number, struct place *ret);
 

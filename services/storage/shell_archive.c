@@ -40,11 +40,12 @@ static void post_response(void *user, const struct rpc_reply *reply) {
     free(offer);
 }
 
-void shell_take_archive(struct shell *s, struct shell_post *post) {
+void shell_handle_archive_response(struct shell *s, struct shell_post *post) {
     TC_ASSERT(s->offers_out > 0);
     s->offers_out--;
     s->short_out -= post->is_short;
-    /* A healthy archiver also asks for an offer to be repeated, or rejects one group's offer. */
+    /* These responses come from a healthy archiver: it asks for a retry, or rejects one group's
+     * offer. */
     if (post->reply)
         failover_succeeded(&s->archiver_failover, post->archiver_id);
     else if (post->err != TC_ESTALE && post->err != TC_EINVAL)
@@ -107,7 +108,7 @@ static void send_offer(struct shell *s, uint64_t group_id, struct tc_slice paylo
 }
 
 void shell_archive(struct shell *s) {
-    while (!s->resting && s->offers_out - s->short_out < SHELL_OFFERS_MAX &&
+    while (!s->quiescing && s->offers_out - s->short_out < SHELL_OFFERS_MAX &&
            s->short_out < SHELL_SHORT_MAX && is_any_connected(s)) {
         struct tc_buf payload = {0};
         uint64_t group_id = 0;

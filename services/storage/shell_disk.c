@@ -1,4 +1,4 @@
-/* Writes to the log, and the thread that waits for all other work of the disk. */
+/* Log writes, and the disk thread, which runs all other disk jobs. */
 #include "base/assert.h"
 #include "daemon/turns.h"
 #include "shell.h"
@@ -8,17 +8,18 @@
 #include <unistd.h>
 
 enum {
-    QUICK_NS = 200000, /* on average; then a write holds others up less than a hand-over costs */
+    QUICK_NS = 200000, /* below this average, writing inline costs less than a handoff */
     QUICK_AGAIN_NS = 150000,
-    LONG_NS = 4000000, /* no write counts for more: one in a hundred may wait for the device */
-    WEIGHT = 8,        /* the last write makes up so much of the average */
+    LONG_NS = 4000000, /* cap per sample, as one write in a hundred may wait for the device */
+    WEIGHT = 8,        /* the last write has a weight of 1/WEIGHT in the average */
 };
 
 static void post_back(struct shell *s, struct shell_post *post) {
     if (daemon_worker_post_reserved(s->worker, post) == TC_OK)
         return;
-    /* The reserve covers everything that can be at these threads at once. */
-    DAEMON_ERROR(s->daemon->log, "a completion found no room: posts_max=%d", SHELL_RESERVE);
+    /* This cannot happen: the reserve covers all work that can be in flight on these threads. */
+    DAEMON_ERROR(s->daemon->log, "the mailbox has no room for a completion, aborting: posts_max=%d",
+                 SHELL_RESERVE);
     abort();
 }
 

@@ -1,16 +1,18 @@
-/* How many B-tree files this process may hold open. They are opened when needed, so that the number
- * of replicas does not hang on it. */
+/* The limit on open B-tree files. They are opened on demand, so it does not limit the number of
+ * replicas. */
 #include "shell.h"
 
 #include <sys/resource.h>
 
 enum {
     FILES_MAX = 1024,
-    FILES_SHARE = 4, /* one in so many; the rest is for connections, log segments, copies */
+    /* A quarter of all files; the rest are for connections, log segments and snapshots. */
+    FILES_SHARE = 4,
     FILES_MIN = 16,
 };
 
-/* The soft limit is for programs that use select(); the hard one is what the operator grants. */
+/* The soft limit exists for programs that use select(). The hard limit is what the operator grants.
+ */
 uint32_t shell_files_max(void) {
     struct rlimit files;
     if (getrlimit(RLIMIT_NOFILE, &files) != 0)

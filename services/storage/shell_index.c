@@ -1,8 +1,10 @@
-/* Rows of global indexes on their way to the groups that hold them.
+/* Sends global index rows to the groups that store them.
  *
- * The store thread hands over the rows of one effect; they are divided by the partitions that route
- * knows, and each part is one call. Answers come on rpc's threads; the last one posts them to the
- * store thread. A part that turns out to stand in several partitions is divided again. */
+ * The store thread passes the rows of one effect, called a shipment. They are divided by the cached
+ * partition boundaries, and each part is sent as one call. Responses arrive on RPC threads, and the
+ * last one posts the results to the store thread. A part that turns out to span several partitions
+ * is divided again.
+ */
 #include "base/assert.h"
 #include "proto/bytes.h"
 #include "route/route.h"
@@ -12,7 +14,7 @@
 
 enum {
     INDEX_DEADLINE_MS = 5000,
-    DIVISIONS_MAX = 4, /* of the same rows, while partitions change */
+    DIVISIONS_MAX = 4, /* times that rows are divided again while partitions change */
 };
 
 /* The rows of one effect. */
@@ -22,9 +24,9 @@ struct shell_shipment {
     uint64_t table_id;
     uint64_t deadline_ns;
     Tercet__Pb__IndexRequest *rows;
-    tc_err *errs;    /* one a row; each is written by the thread that has its part */
-    uint64_t hlc_ns; /* the latest at which a part was there; atomic */
-    uint64_t left;   /* rows without an answer, and 1 while they are divided first; atomic */
+    tc_err *errs;    /* one per row, written by the thread that completes the row's part */
+    uint64_t hlc_ns; /* atomic; latest timestamp at which a part was applied */
+    uint64_t left;   /* atomic; rows without a result, plus 1 during the first division */
 };
 
 struct part {
@@ -35,7 +37,7 @@ struct part {
     int divisions;
 };
 
-static void divide(struct shell_shipment *h, size_t first, size_t end, int divisions);
+static void send_by_partition(struct shell_shipment *h, size_t first, size_t end, int divisions);
 
 void shell_shipment_free(struct shell_shipment *h) {
     if (h == NULL)
@@ -45,8 +47,8 @@ void shell_shipment_free(struct shell_shipment *h) {
     free(h);
 }
 
-/* count rows more are answered. */
-static void answered(struct shell_shipment *h, size_t count) {
+/* Record that count more rows have a result, and post the shipment after the last. */
+static void complete_rows(struct shell_shipment *h, size_t count) {
     if (__atomic_sub_fetch(&h->left, count, __ATOMIC_ACQ_REL) > 0)
         return;
     struct shell_post *post = shell_post_new(SHELL_INDEX);
@@ -73,12 +75,12 @@ static void part_done(struct route_call *call, tc_err err, const ProtobufCMessag
     if (err == TC_OK && reply)
         note_time(h, ((const Tercet__Pb__IndexReply *)(const void *)reply)->hlc_ns);
     if (err == TC_EMOVED && divisions < DIVISIONS_MAX) {
-        divide(h, first, end, divisions + 1);
+        send_by_partition(h, first, end, divisions + 1);
         return;
     }
     for (size_t i = first; i < end; i++)
         h->errs[i] = err;
-    answered(h, end - first);
+    complete_rows(h, end - first);
 }
 
 static void send_part(struct shell_shipment *h, size_t first, size_t count, int divisions) {
@@ -97,8 +99,8 @@ static void send_part(struct shell_shipment *h, size_t first, size_t count, int 
     route_call(h->shell->route, &p->call);
 }
 
-/* Rows from first on that stand in one partition as far as it is cached. What is not cached goes as
- * a whole: route then learns the partition of its first row. */
+/* Return how many rows from `first` on are in the same cached partition. If the partition is not
+ * cached, return all rows; the call then looks up the partition of the first row. */
 static size_t run_length(const struct shell_shipment *h, size_t first, size_t end) {
     struct tc_buf bound = {0};
     size_t at = end;
@@ -112,15 +114,15 @@ static size_t run_length(const struct shell_shipment *h, size_t first, size_t en
     return at - first;
 }
 
-static void divide(struct shell_shipment *h, size_t first, size_t end, int divisions) {
+static void send_by_partition(struct shell_shipment *h, size_t first, size_t end, int divisions) {
     while (first < end) {
         size_t count = run_length(h, first, end);
-        send_part(h, first, count, divisions); /* after the last part h may be gone */
+        send_part(h, first, count, divisions); /* h may be freed after the last part */
         first += count;
     }
 }
 
-bool shell_have_route(struct shell *s) {
+bool shell_ensure_route(struct shell *s) {
     struct route_config config = {
         .rpc = s->rpc, .memds = &s->options->memds, .zone = s->daemon->common.zone};
     if (s->route)
@@ -144,7 +146,7 @@ void shell_index_send(struct shell *s, const struct store_effect *e) {
     Tercet__Pb__IndexRequest *rows =
         tercet__pb__index_request__unpack(NULL, e->payload.len, e->payload.data);
     TC_ASSERT(rows != NULL && rows->n_rows > 0 && rows->n_rows <= STORE_INDEX_ROWS_MAX);
-    if (s->resting || !shell_have_route(s)) {
+    if (s->quiescing || !shell_ensure_route(s)) {
         refuse_rows(s, e->token, rows->n_rows);
         tercet__pb__index_request__free_unpacked(rows, NULL);
         return;
@@ -160,11 +162,11 @@ void shell_index_send(struct shell *s, const struct store_effect *e) {
     h->errs = calloc(rows->n_rows, sizeof *h->errs);
     TC_ASSERT(h->errs != NULL);
     s->shipments_out++;
-    divide(h, 0, rows->n_rows, 0);
-    answered(h, 1);
+    send_by_partition(h, 0, rows->n_rows, 0);
+    complete_rows(h, 1);
 }
 
-void shell_take_index(struct shell *s, struct shell_post *post) {
+void shell_handle_index_response(struct shell *s, struct shell_post *post) {
     struct shell_shipment *h = post->shipment;
     TC_ASSERT(s->shipments_out > 0);
     s->shipments_out--;

@@ -1,8 +1,8 @@
-/* Control calls: each method unpacks on an rpc thread, becomes a post, and runs on the store
- * thread.
+/* Control calls. Each request is unpacked on an RPC thread, posted, and run on the store thread.
  *
- * A method is one function over its own request, and one row of the table below. It answers at once
- * with what it appended to out, or later, through the token. */
+ * A method consists of a function and a row in the table below. It either responds immediately with
+ * what it appended to `out`, or later through the token.
+ */
 #include "base/assert.h"
 #include "engine/addrbook/exchange.h"
 #include "proto/bytes.h"
@@ -10,17 +10,17 @@
 
 #include <stdlib.h>
 
-/* Where a method puts what it answers with. */
-struct answer {
+/* The response of a method. */
+struct response {
     uint64_t token;
     struct tc_buf out;
-    bool later; /* through the token, not with out at once */
+    bool later; /* the store responds later through the token, and `out` is unused */
 };
 
 struct shell_method {
     const char *name;
     const ProtobufCMessageDescriptor *descriptor;
-    tc_err (*run)(struct shell *s, const void *request, struct answer *a);
+    tc_err (*run)(struct shell *s, const void *request, struct response *a);
 };
 
 struct shell_binding {
@@ -28,14 +28,14 @@ struct shell_binding {
     const struct shell_method *method;
 };
 
-/* The body has the shell s, the request req as its own type, and the answer a. */
+/* Define a method. Its body gets the shell s, the typed request req and the response a. */
 #define METHOD(fn, Request)                                                                        \
-    static tc_err fn##_of(struct shell *s, const Tercet__Pb__##Request *req, struct answer *a);    \
-    static tc_err fn(struct shell *s, const void *request, struct answer *a) {                     \
+    static tc_err fn##_of(struct shell *s, const Tercet__Pb__##Request *req, struct response *a);  \
+    static tc_err fn(struct shell *s, const void *request, struct response *a) {                   \
         return fn##_of(s, request, a);                                                             \
     }                                                                                              \
     static tc_err fn##_of(struct shell *s, const Tercet__Pb__##Request *req,                       \
-                          __attribute__((unused)) struct answer *a)
+                          __attribute__((unused)) struct response *a)
 
 METHOD(create_replica, CreateReplicaRequest) {
     tc_err err = store_create_replica(s->store, req);
@@ -96,7 +96,7 @@ METHOD(scrub_index, ScrubIndexRequest) {
 }
 
 METHOD(reinstall, ReinstallRequest) {
-    DAEMON_WARN(s->daemon->log, "replica is taken anew from another: gid=%llu",
+    DAEMON_WARN(s->daemon->log, "reinstalling a replica from another member: gid=%llu",
                 (unsigned long long)req->group_id);
     return store_reinstall(s->store, req->group_id);
 }
@@ -104,14 +104,14 @@ METHOD(reinstall, ReinstallRequest) {
 METHOD(set_directory, Directory) {
     tc_err err = store_set_directory(s->store, req);
     if (err != TC_OK)
-        DAEMON_WARN(s->daemon->log, "directory refused: version=%llu err=%s",
+        DAEMON_WARN(s->daemon->log, "node directory rejected: version=%llu err=%s",
                     (unsigned long long)req->version, tc_err_name(err));
     return err;
 }
 
 METHOD(change_replica, ChangeReplicaRequest) {
     tc_err err = store_change_replica(s->store, req, &a->out);
-    DAEMON_INFO(s->daemon->log, "change of members: gid=%llu remove=%u add=%s err=%s",
+    DAEMON_INFO(s->daemon->log, "membership change requested: gid=%llu remove=%u add=%s err=%s",
                 (unsigned long long)req->group_id, req->remove_replica_id,
                 req->add ? req->add->node : "", tc_err_name(err));
     return err;
@@ -123,14 +123,14 @@ METHOD(heal_replica, HealReplicaRequest) {
 
 METHOD(transfer, TransferRequest) {
     tc_err err = store_transfer(s->store, req, &a->out);
-    DAEMON_INFO(s->daemon->log, "transfer of leadership: gid=%llu to=%u err=%s",
+    DAEMON_INFO(s->daemon->log, "leadership transfer requested: gid=%llu to=%u err=%s",
                 (unsigned long long)req->group_id, req->replica_id, tc_err_name(err));
     return err;
 }
 
 METHOD(split, SplitRequest) {
     tc_err err = store_split(s->store, req, &a->out);
-    DAEMON_INFO(s->daemon->log, "split: gid=%llu left=%llu right=%llu err=%s",
+    DAEMON_INFO(s->daemon->log, "split requested: gid=%llu left=%llu right=%llu err=%s",
                 (unsigned long long)req->group_id, (unsigned long long)req->left_group_id,
                 (unsigned long long)req->right_group_id, tc_err_name(err));
     return err;
@@ -138,14 +138,14 @@ METHOD(split, SplitRequest) {
 
 METHOD(set_schema, SetSchemaRequest) {
     tc_err err = store_set_schema(s->store, req, &a->out);
-    DAEMON_INFO(s->daemon->log, "schema: gid=%llu err=%s", (unsigned long long)req->group_id,
-                tc_err_name(err));
+    DAEMON_INFO(s->daemon->log, "schema change requested: gid=%llu err=%s",
+                (unsigned long long)req->group_id, tc_err_name(err));
     return err;
 }
 
 METHOD(seal, SealRequest) {
     tc_err err = store_seal(s->store, req, &a->out);
-    DAEMON_INFO(s->daemon->log, "seal: gid=%llu left=%llu merged=%llu err=%s",
+    DAEMON_INFO(s->daemon->log, "seal requested: gid=%llu left=%llu merged=%llu err=%s",
                 (unsigned long long)req->group_id, (unsigned long long)req->left_group_id,
                 (unsigned long long)req->merged_group_id, tc_err_name(err));
     return err;
@@ -153,7 +153,7 @@ METHOD(seal, SealRequest) {
 
 METHOD(merge, MergeRequest) {
     tc_err err = store_merge(s->store, req, &a->out);
-    DAEMON_INFO(s->daemon->log, "merge: gid=%llu right=%llu merged=%llu err=%s",
+    DAEMON_INFO(s->daemon->log, "merge requested: gid=%llu right=%llu merged=%llu err=%s",
                 (unsigned long long)req->group_id, (unsigned long long)req->right_group_id,
                 (unsigned long long)req->merged_group_id, tc_err_name(err));
     return err;
@@ -168,7 +168,8 @@ METHOD(replica_alive, ReplicaAliveRequest) {
 METHOD(recover, RecoverRequest) {
     tc_err err = store_recover(s->store, req, &a->out);
     if (req->n_lost > 0)
-        DAEMON_WARN(s->daemon->log, "members are given up by order: gid=%llu lost=%zu err=%s",
+        DAEMON_WARN(s->daemon->log,
+                    "removing lost members at the operator's request: gid=%llu lost=%zu err=%s",
                     (unsigned long long)req->group_id, req->n_lost, tc_err_name(err));
     return err;
 }
@@ -246,11 +247,11 @@ size_t shell_methods(struct shell *s, struct rpc_method *out, size_t max) {
     return METHOD_COUNT;
 }
 
-void shell_take_call(struct shell *s, struct shell_post *post) {
-    struct answer a = {.token = shell_pending_new(s, NULL, NULL, post->call)};
+void shell_handle_call(struct shell *s, struct shell_post *post) {
+    struct response a = {.token = shell_pending_new(s, NULL, NULL, post->call)};
     tc_err err = post->method->run(s, post->request, &a);
     if (!a.later)
-        shell_pending_answer(s, a.token, err, tc_buf_slice(&a.out));
+        shell_pending_respond(s, a.token, err, tc_buf_slice(&a.out));
     post->call = NULL;
     tc_buf_deinit(&a.out);
 }

@@ -1,11 +1,11 @@
 #include "shell.h"
 
 enum {
-    CENSUS_NS_PER_REPLICA = 500000, /* ten thousand: every five seconds */
+    CENSUS_NS_PER_REPLICA = 500000, /* every five seconds with 10,000 replicas */
 };
 
-/* Walks over all replicas: rarer where there are many. */
-static void census(struct shell *s, uint64_t now_ns) {
+/* This visits every replica, so it runs less often on a node with many replicas. */
+static void count_replicas(struct shell *s, uint64_t now_ns) {
     struct storage_metrics *m = s->metrics;
     size_t led = 0, all = 0, quiet = 0, active = 0;
     store_replica_counts(s->store, &led, &all);
@@ -32,7 +32,7 @@ static void census(struct shell *s, uint64_t now_ns) {
     s->census_ns = now_ns + (uint64_t)all * CENSUS_NS_PER_REPLICA;
 }
 
-/* The store counts plainly; what came since the last export is added here. */
+/* The store uses plain counters. Add their increase since the last call to the metrics. */
 void shell_metrics(struct shell *s, uint64_t now_ns) {
     const struct store_counters *now = store_counters(s->store);
     struct storage_metrics *m = s->metrics;
@@ -42,7 +42,7 @@ void shell_metrics(struct shell *s, uint64_t now_ns) {
     STORE_COUNTERS(EXPORT)
 #undef EXPORT
     if (now_ns >= s->census_ns)
-        census(s, now_ns);
+        count_replicas(s, now_ns);
     struct store_disk disk = store_disk(s->store);
     daemon_metric_set(m->disk_used_permille, (int64_t)disk.used_permille);
     daemon_metric_set(m->disk_fill, (int64_t)disk.fill);

@@ -1,4 +1,4 @@
-/* The store as this daemon's options and machine want it: opened before any thread runs. */
+/* Opens the store with this daemon's options, before any thread runs. */
 #include "base/assert.h"
 #include "daemon/discovery.h"
 #include "daemon/folder.h"
@@ -12,7 +12,8 @@
 
 enum {
     ROOM_PAUSE_S = 5,
-    CACHE_BYTES_MIN = 64 << 20, /* values given when it was meant for each replica are too small */
+    /* Older configurations sized the cache per replica, which is too small. */
+    CACHE_BYTES_MIN = 64 << 20,
 };
 
 static uint64_t random_bits(void *user) {
@@ -28,11 +29,11 @@ static void trace_line(void *user, const char *text) {
     DAEMON_DEBUG(s->daemon->log, "trace: text=\"%s\"", text);
 }
 
-static void notice(void *user, const char *text) {
+static void log_notice(void *user, const char *text) {
     const struct shell *s = user;
-    bool replica = strncmp(text, "gid=", 4) == 0; /* one that is damaged */
-    daemon_log_text(s->daemon->log, DAEMON_LOG_ERROR, replica ? "damage found" : "act on this",
-                    text);
+    bool replica = strncmp(text, "gid=", 4) == 0; /* the notice is about a damaged replica */
+    daemon_log_text(s->daemon->log, DAEMON_LOG_ERROR,
+                    replica ? "damage found" : "operator action needed", text);
 }
 
 static struct store_options store_options_of(struct shell *s) {
@@ -82,15 +83,16 @@ static struct store_options store_options_of(struct shell *s) {
     return to;
 }
 
-/* A disk without a byte to spare is no reason to end and to be started again for ever: wait for
- * room, or for the signal to stop, which is blocked for this process already. */
-static bool wait_for_room(const struct shell *s) {
+/* If the disk is full, exiting would only cause a restart loop. Wait for free space instead.
+ * Returns false if a stop signal arrives; those signals are already blocked in this process. */
+static bool wait_for_disk_space(const struct shell *s) {
     sigset_t stop;
     struct timespec pause = {.tv_sec = ROOM_PAUSE_S};
     sigemptyset(&stop);
     sigaddset(&stop, SIGTERM);
     sigaddset(&stop, SIGINT);
-    DAEMON_ERROR(s->daemon->log, "no space to open the store, looking again: data=%s pause_s=%d",
+    DAEMON_ERROR(s->daemon->log,
+                 "not enough disk space to open the store, retrying: data=%s pause_s=%d",
                  s->place.dir, ROOM_PAUSE_S);
     return sigtimedwait(&stop, NULL, &pause) < 0;
 }
@@ -100,14 +102,15 @@ static void ignore_name(void *user, const char *name) {
     (void)name;
 }
 
-/* Half of the groups would be missed by the others. */
+/* Return true if a restore into the directory is unfinished. The store would lack some of the
+ * groups that other nodes expect. */
 static bool is_being_restored(struct shell *s) {
     char path[TC_FS_PATH_MAX];
     int len = snprintf(path, sizeof path, "%s/" STORE_IMPORT_FOLDER, s->place.dir);
     if (len >= (int)sizeof path || tc_fs_list(&s->fs.fs, path, ignore_name, NULL) != TC_OK)
         return false;
     DAEMON_ERROR(s->daemon->log,
-                 "a restore into this folder has not ended, run `tercet restore` again: data=%s",
+                 "a restore into this directory is unfinished, run `tercet restore` again: data=%s",
                  s->place.dir);
     return true;
 }
@@ -117,14 +120,14 @@ tc_err shell_open_store(struct shell *s) {
     posix_fs_init(&s->fs);
     posix_clock_init(&s->clock);
     tc_list_init(&s->pendings);
-    pthread_mutex_init(&s->rest_lock, NULL);
-    pthread_cond_init(&s->rest_changed, NULL);
+    pthread_mutex_init(&s->stop_lock, NULL);
+    pthread_cond_init(&s->stop_changed, NULL);
     struct store_env env = {.fs = &s->fs.fs,
                             .clock = &s->clock.clock,
                             .random = random_bits,
                             .user = s,
                             .trace = {.line = trace_line, .user = s},
-                            .notice = notice,
+                            .notice = log_notice,
                             .starved_ns = shell_starved_ns,
                             .since_batch_written_ns = shell_since_batch_written_ns};
     struct store_options options = store_options_of(s);
@@ -132,16 +135,16 @@ tc_err shell_open_store(struct shell *s) {
     tc_err err;
     do
         err = daemon_folder_own(s->daemon->log, dir);
-    while (err == TC_EFULL && wait_for_room(s));
+    while (err == TC_EFULL && wait_for_disk_space(s));
     TC_TRY(err);
     if (is_being_restored(s))
         return TC_EBUSY;
     do {
         tc_buf_clear(&diag);
         err = store_open(&env, dir, &options, &diag, &s->store);
-    } while (err == TC_EFULL && wait_for_room(s));
+    } while (err == TC_EFULL && wait_for_disk_space(s));
     if (err != TC_OK)
-        DAEMON_ERROR(s->daemon->log, "the store cannot be opened: data=%s err=%s why=\"%.*s\"", dir,
+        DAEMON_ERROR(s->daemon->log, "cannot open the store: data=%s err=%s why=\"%.*s\"", dir,
                      tc_err_name(err), (int)diag.len, (const char *)diag.data);
     tc_buf_deinit(&diag);
     return err;

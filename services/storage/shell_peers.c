@@ -1,4 +1,4 @@
-/* Streams to other nodes: storage peers (made when first needed), memds, archivers. */
+/* Streams to other nodes: storage peers (opened on first use), memds and archivers. */
 #include "base/assert.h"
 #include "route/route.h"
 #include "shell.h"
@@ -11,7 +11,7 @@ enum {
     UNUSED_MS = 60000,
 };
 
-/* Replication and whole copies travel apart, so that a copy never delays an ACCEPT. */
+/* Replication and snapshots use separate streams, so that a snapshot never delays an ACCEPT. */
 struct shell_peer {
     struct rpc_peer *data;
     struct rpc_peer *bulk;
@@ -23,7 +23,7 @@ static struct rpc_peer *open_peer(struct shell *s, const char *target, uint64_t 
     struct rpc_peer *peer = NULL;
     tc_err err = rpc_peer_open(s->rpc, &config, &peer);
     if (err != TC_OK)
-        DAEMON_WARN(s->daemon->log, "a peer's address cannot be used: target=%s err=%s", target,
+        DAEMON_WARN(s->daemon->log, "invalid peer address: target=%s err=%s", target,
                     tc_err_name(err));
     return peer;
 }
@@ -32,8 +32,8 @@ static bool is_down(const struct rpc_peer *peer) {
     return peer == NULL || rpc_peer_state(peer) == RPC_PEER_BACKOFF;
 }
 
-/* Where a node was before it moved nobody answers, or somebody else does. Only what has no
- * connection is closed here: that does not block. */
+/* Close unused streams, such as those to the old address of a node that has moved. Only streams
+ * without a connection are closed, because that does not block. */
 static void drop_unused(struct shell *s, uint64_t now_ns) {
     size_t at = 0;
     struct tc_slice key;
@@ -73,7 +73,7 @@ static uint32_t kind_of(enum store_effect_type type) {
     return TERCET__PB__FRAME_KIND__FRAME_PAXOS;
 }
 
-/* Losing a message is what the protocol expects; it sends again. */
+/* A message may be lost, because the protocol retransmits. */
 void shell_peer_send(struct shell *s, const struct store_effect *e) {
     uint64_t now_ns = daemon_now_ns();
     struct shell_peer *p = peer_of(s, e->addr);
@@ -89,16 +89,17 @@ void shell_peer_send(struct shell *s, const struct store_effect *e) {
 
 /* ---- memds */
 
-static void pushed(void *user, const struct rpc_reply *reply) {
+static void on_push_response(void *user, const struct rpc_reply *reply) {
     (void)user;
-    (void)reply; /* the next full push repeats it */
+    (void)reply; /* the next full push repairs a loss */
 }
 
 void shell_memds_send(struct shell *s, const struct store_effect *e) {
     const struct daemon_peer_list *memds = daemon_peers_acquire(s->memds);
     for (size_t i = 0; i < memds->count; i++)
         if (rpc_peer_request(memds->at[i], TERCET__PB__FRAME_KIND__FRAME_PUSH,
-                             tc_buf_slice(&e->payload), PUSH_DEADLINE_MS, pushed, NULL) != TC_OK)
+                             tc_buf_slice(&e->payload), PUSH_DEADLINE_MS, on_push_response,
+                             NULL) != TC_OK)
             DAEMON_DEBUG(s->daemon->log, "push not sent: target=%s", memds->targets[i]);
     daemon_peers_release(s->memds);
 }
@@ -110,7 +111,7 @@ static void memds_changed(void *user, struct rpc_peer *peer, enum rpc_peer_state
         return;
     struct shell_post *post = shell_post_new(SHELL_MEMDS);
     if (daemon_worker_post(s->worker, post) != TC_OK)
-        shell_post_free(post); /* the periodic push comes anyway */
+        shell_post_free(post); /* the periodic push covers it */
 }
 
 /* ---- calls to other storage nodes */
@@ -120,7 +121,7 @@ struct call {
     uint64_t token;
 };
 
-static void called(void *user, const struct rpc_reply *reply) {
+static void on_call_response(void *user, const struct rpc_reply *reply) {
     struct call *call = user;
     struct shell_post *post = shell_post_new(SHELL_CALLED);
     post->token = call->token;
@@ -135,9 +136,9 @@ void shell_call(struct shell *s, const struct store_effect *e) {
     struct call *call = calloc(1, sizeof *call);
     TC_ASSERT(call != NULL);
     *call = (struct call){.shell = s, .token = e->token};
-    tc_err err = s->resting ? TC_ECLOSED
-                            : rpc_unary(s->rpc, e->addr, e->method, tc_buf_slice(&e->payload),
-                                        e->deadline_ms, called, call);
+    tc_err err = s->quiescing ? TC_ECLOSED
+                              : rpc_unary(s->rpc, e->addr, e->method, tc_buf_slice(&e->payload),
+                                          e->deadline_ms, on_call_response, call);
     if (err == TC_OK) {
         s->calls_out++;
         return;
@@ -146,13 +147,13 @@ void shell_call(struct shell *s, const struct store_effect *e) {
     store_call_done(s->store, e->token, err, TC_SLICE_EMPTY);
 }
 
-void shell_take_called(struct shell *s, struct shell_post *post) {
+void shell_handle_call_response(struct shell *s, struct shell_post *post) {
     TC_ASSERT(s->calls_out > 0);
     s->calls_out--;
     store_call_done(s->store, post->token, post->err, tc_buf_slice(&post->answer));
 }
 
-/* ---- life */
+/* ---- life cycle */
 
 tc_err shell_peers_open(struct shell *s) {
     struct daemon_peers_config config = {.rpc = s->rpc,

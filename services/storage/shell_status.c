@@ -1,5 +1,5 @@
-/* The status page: its thread asks the store thread, which alone may look at the store, and waits.
- */
+/* The /status page. Only the store thread may read the store, so the admin thread posts a request
+ * to it and waits. */
 #include "shell.h"
 
 struct shell_status {
@@ -9,7 +9,7 @@ struct shell_status {
     struct tc_buf *out;
 };
 
-void shell_take_status(struct shell *s, struct shell_status *status) {
+void shell_handle_status(struct shell *s, struct shell_status *status) {
     pthread_mutex_lock(&status->lock);
     store_status_json(s->store, status->out);
     status->done = true;
@@ -24,9 +24,9 @@ void shell_status(void *user, struct tc_buf *ret_json) {
     pthread_mutex_init(&status.lock, NULL);
     pthread_cond_init(&status.changed, NULL);
     post->status = &status;
-    pthread_mutex_lock(&s->rest_lock);
+    pthread_mutex_lock(&s->stop_lock);
     bool posted = !s->closed && daemon_worker_post(s->worker, post) == TC_OK;
-    pthread_mutex_unlock(&s->rest_lock);
+    pthread_mutex_unlock(&s->stop_lock);
     if (posted) {
         pthread_mutex_lock(&status.lock);
         while (!status.done)

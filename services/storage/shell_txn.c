@@ -1,5 +1,5 @@
-/* Questions of one group's leader to another's, about transactions: what became of one, whose locks
- * are resolved. The answer comes on one of rpc's threads and is posted to the store thread. */
+/* Transaction requests from one group's leader to another's: querying a transaction's outcome, and
+ * resolving its locks. The response arrives on an RPC thread and is posted to the store thread. */
 #include "base/assert.h"
 #include "proto/bytes.h"
 #include "route/route.h"
@@ -29,8 +29,8 @@ void shell_txn_free(struct shell_txn *t) {
     free(t);
 }
 
-static void done(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
-                 const Tercet__Pb__Partition *partition) {
+static void on_txn_response(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                            const Tercet__Pb__Partition *partition) {
     struct shell_txn *t = call->user;
     (void)partition;
     t->err = err;
@@ -43,14 +43,15 @@ static void done(struct route_call *call, tc_err err, const ProtobufCMessage *re
         shell_post_free(post);
 }
 
-/* The step's own item, or the home. */
+/* Return the routing key: the step's own item, or the key of the transaction's primary partition.
+ */
 static struct tc_slice key_of(const Tercet__Pb__TxnRequest *req) {
     return proto_slice(req->step == TERCET__PB__TXN_STEP__TXN_FINISH ? req->parts[0]->key
                                                                      : req->home_key);
 }
 
 void shell_txn_send(struct shell *s, const struct store_effect *e) {
-    if (s->resting || !shell_have_route(s)) {
+    if (s->quiescing || !shell_ensure_route(s)) {
         store_txn_done(s->store, e->token, TC_EUNAVAILABLE, NULL);
         return;
     }
@@ -65,13 +66,13 @@ void shell_txn_send(struct shell *s, const struct store_effect *e) {
     t->call.table_id = e->table_id;
     t->call.key = key_of(t->request);
     t->call.deadline_ns = daemon_now_ns() + TXN_DEADLINE_MS * UINT64_C(1000000);
-    t->call.done = done;
+    t->call.done = on_txn_response;
     t->call.user = t;
     s->txns_out++;
     route_call(s->route, &t->call);
 }
 
-void shell_take_txn(struct shell *s, struct shell_post *post) {
+void shell_handle_txn_response(struct shell *s, struct shell_post *post) {
     const struct shell_txn *t = post->txn;
     Tercet__Pb__TxnReply *reply = NULL;
     const tc_err err = t->err;

@@ -209,7 +209,7 @@ def test_a_folder_has_one_process(hand):
     wait_for("the first one has it", 10, lambda: (hand.folder / "storage-a/addresses").exists())
     hand.start("storage", "storage-x", "--data", hand.folder / "storage-a", "--memds", hand.rpc["memds-a"])
     assert hand.running.pop("storage-x").wait(10) == 1
-    assert "another process uses this folder" in hand.log("storage-x") and f"pid={hand.running['storage-a'].pid}" in hand.log("storage-x")
+    assert "another process is using this directory" in hand.log("storage-x") and f"pid={hand.running['storage-a'].pid}" in hand.log("storage-x")
 
 
 def test_a_copied_folder_is_refused(hand):

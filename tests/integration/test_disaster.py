@@ -119,7 +119,7 @@ def stop_restores(cluster):
             return said
         if not opened and unfinished:
             cluster.one("start", "storage-a")
-            wait_for("the node refuses", 10, lambda: "has not ended" in (cluster.data / "log" / "storage-a.log").read_text())
+            wait_for("the node refuses", 10, lambda: "is unfinished" in (cluster.data / "log" / "storage-a.log").read_text())
             wait_for("its end", 10, lambda: not any(d["running"] for d in cluster.ps()))
             opened = True
     raise AssertionError("no run was ever done")

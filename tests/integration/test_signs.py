@@ -41,7 +41,7 @@ def test_an_outage_is_told(own_cluster):
     own_cluster.kill("storage-c")
     wait_for("the routers say so", 20, lambda: not health(own_cluster, "router-a")[0] and not health(own_cluster, "router-b")[0])
     assert "no storage leader has answered for" in health(own_cluster, "router-a")[1]
-    wait_for("storage-a says so", 20, lambda: "groups here have no leader" in health(own_cluster, "storage-a")[1])
+    wait_for("storage-a says so", 20, lambda: "groups on this node have no leader" in health(own_cluster, "storage-a")[1])
     wait_for("its log says so", 20, lambda: 'msg="groups have no leader"' in log_of(own_cluster, "storage-a"))
     assert own_cluster.metrics("storage-a")["tercet_storage_replicas_leaderless"] > 0
     assert own_cluster.metrics("router-a")["tercet_router_serving"] == 0
@@ -86,7 +86,7 @@ def test_a_command_for_another_cluster_changes_nothing(cluster):
     ("--rpc-listen=no-such-host.invalid:7000", "--rpc-listen: 'no-such-host.invalid:7000': "),
     ("--admin-listen=no-such-host.invalid:7001", "--admin-listen: 'no-such-host.invalid:7001': "),
     ("--data=/no/such/folder", "'/no/such/folder' does not exist"),
-    ("--tls-cert=/no/cert", "give all three or none"),
+    ("--tls-cert=/no/cert", "set all three or none"),
 ])
 def test_check_config_finds_what_a_start_would(option, says):
     command = [BIN / "tercet-storage", "--check-config", "--data=/tmp/tercet-made-at-the-start", "--rpc-listen=127.0.0.1:0", option]
@@ -100,4 +100,4 @@ def test_the_last_line_says_why(tmp_path):
     command = [BIN / "tercet-storage", f"--data={tmp_path}", "--rpc-listen=127.0.0.1:0", "--admin-listen=127.0.0.1:0"]
     done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=60)
     last = done.stderr.strip().splitlines()[-1]
-    assert done.returncode != 0 and 'msg="ended: the store cannot be opened"' in last and "why=" in last, done.stderr
+    assert done.returncode != 0 and 'msg="ended: cannot open the store"' in last and "why=" in last, done.stderr

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-/* One call: freed by whichever side, the waiter or the callback, comes last. */
+/* One call. The waiter or the callback frees it, whichever finishes last. */
 struct call {
     struct bell *bell;
     bool done;
@@ -55,14 +55,14 @@ void bell_stop(struct bell *b) {
     pthread_mutex_unlock(&b->lock);
 }
 
-static struct timespec after(uint64_t ms) {
+static struct timespec deadline_after(uint64_t ms) {
     uint64_t at_ns = daemon_now_ns() + ms * 1000000;
     return (struct timespec){.tv_sec = (time_t)(at_ns / 1000000000),
                              .tv_nsec = (long)(at_ns % 1000000000)};
 }
 
 bool bell_pause(struct bell *b, uint64_t ms) {
-    struct timespec end = after(ms);
+    struct timespec end = deadline_after(ms);
     int rc = 0;
     pthread_mutex_lock(&b->lock);
     while (!b->stopping && rc == 0)
@@ -79,7 +79,7 @@ static void call_free(struct call *c) {
     bell_unref(b);
 }
 
-static void answered(void *user, const struct rpc_reply *reply) {
+static void on_call_response(void *user, const struct rpc_reply *reply) {
     struct call *c = user;
     pthread_mutex_lock(&c->bell->lock);
     bool abandoned = c->abandoned;
@@ -105,7 +105,7 @@ static struct call *call_new(struct bell *b) {
 tc_err bell_call_begin(struct bell *b, struct rpc *rpc, const char *addr, const char *method,
                        struct tc_slice request, uint32_t deadline_ms, struct call **ret_call) {
     struct call *c = call_new(b);
-    tc_err err = rpc_unary(rpc, addr, method, request, deadline_ms, answered, c);
+    tc_err err = rpc_unary(rpc, addr, method, request, deadline_ms, on_call_response, c);
     if (err != TC_OK)
         call_free(c);
     else

@@ -1,8 +1,8 @@
-/* bell: blocking waits and RPC calls for a background thread, interrupted by shutdown.
+/* Blocking waits and RPC calls for a background thread, which shutdown can interrupt.
  *
- * Threads: bell_ring from any thread; the waits belong to one thread. A wait ends at once
- * when the bell is stopped, also in the middle of a call, whose answer is then dropped when it
- * comes.
+ * Threads: only one thread waits, and any thread may call bell_ring. After bell_stop every wait
+ * returns immediately. A call in flight is then abandoned, and its response is dropped when it
+ * arrives.
  */
 #ifndef TC_DAEMON_RPC_BELL_H
 #define TC_DAEMON_RPC_BELL_H
@@ -16,26 +16,28 @@ struct bell {
     pthread_mutex_t lock;
     pthread_cond_t cond;
     bool stopping;
-    uint32_t refs; /* the owner and every call under way */
+    uint32_t refs; /* one for the owner and one per call in flight */
 };
 
 struct bell *bell_new(void);
 void bell_unref(struct bell *b);
 void bell_ring(struct bell *b);
 void bell_stop(struct bell *b);
-/* Wait ms or until the stop; false: stopping. */
+/* Sleep for ms milliseconds. Returns false, possibly earlier, once bell_stop has been called. */
 bool bell_pause(struct bell *b, uint64_t ms);
 
-/* A unary call; the reply is appended. TC_ECLOSED: stopping. Other errors as rpc/unary.h. */
+/* Make a unary call and append its response to ret_reply. Returns TC_ECLOSED after bell_stop; for
+ * other errors see rpc/unary.h. */
 tc_err bell_call(struct bell *b, struct rpc *rpc, const char *addr, const char *method,
                  struct tc_slice request, uint32_t deadline_ms, struct tc_buf *ret_reply);
 
-/* The same in two halves, for who has something to do meanwhile. Whatever began must be ended. */
+/* bell_call in two steps, for callers that have other work to do meanwhile. Every call that was
+ * begun must be ended. */
 struct call;
 TC_MUST_USE tc_err bell_call_begin(struct bell *b, struct rpc *rpc, const char *addr,
                                    const char *method, struct tc_slice request,
                                    uint32_t deadline_ms, struct call **ret_call);
-/* Wait for the answer; frees the call. */
+/* Wait for the response and free the call. */
 tc_err bell_call_end(struct call *c, struct tc_buf *ret_reply);
 
 #endif

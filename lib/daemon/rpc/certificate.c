@@ -8,7 +8,7 @@
 
 #define S_NS INT64_C(1000000000)
 
-static int64_t end_of(const X509 *cert) {
+static int64_t expiry_of(const X509 *cert) {
     struct tm tm = {0};
     if (ASN1_TIME_to_tm(X509_get0_notAfter(cert), &tm) != 1)
         return 0;
@@ -21,11 +21,11 @@ int64_t daemon_certificate_end_ns(const char *path) {
     int64_t first_ns = 0;
     X509 *cert;
     while (f && (cert = PEM_read_X509(f, NULL, NULL, NULL)) != NULL) {
-        int64_t end_ns = end_of(cert);
+        int64_t end_ns = expiry_of(cert);
         first_ns = first_ns == 0 || end_ns < first_ns ? end_ns : first_ns;
         X509_free(cert);
     }
-    ERR_clear_error(); /* the end of the file is one */
+    ERR_clear_error(); /* OpenSSL reports the end of the file as an error */
     if (f)
         (void)fclose(f);
     return first_ns;

@@ -1,11 +1,11 @@
-/* certificate: until when a PEM file's certificates are good, for metrics. */
+/* Reads the expiry time of the certificates in a PEM file, for metrics. */
 #ifndef TC_DAEMON_RPC_CERTIFICATE_H
 #define TC_DAEMON_RPC_CERTIFICATE_H
 
 #include <stdint.h>
 
-/* Unix time in ns at which the first certificate of the file ends; 0: path is "" or NULL, or there
- * is none in it. The file is read at each call. */
+/* Return the earliest expiry of the file's certificates, as Unix time in ns. Returns 0 if path is
+ * NULL or "", or if the file has no certificate. The file is read on every call. */
 int64_t daemon_certificate_end_ns(const char *path);
 
 #endif

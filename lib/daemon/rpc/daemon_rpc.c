@@ -4,7 +4,7 @@
 #include "daemon/rpc/certificate.h"
 #include "rpc/poll.h"
 
-/* One total; the others are not worth a cache, an export reads a dozen. */
+/* Sum one counter over all instances. An export reads only a dozen, so they are not cached. */
 static int64_t read_total(void *user) {
     const struct daemon_rpc_gauge *g = user;
     struct daemon_rpc *r = g->owner;
@@ -28,7 +28,7 @@ static int64_t read_certificate_end(void *user) {
     return own_ns < ca_ns ? own_ns : ca_ns;
 }
 
-static void bind(struct daemon_rpc *r) {
+static void bind_metrics(struct daemon_rpc *r) {
     const struct {
         struct daemon_metric *metric;
         size_t offset;
@@ -85,11 +85,11 @@ tc_err daemon_rpc_start(struct daemon_rpc *r, struct daemon *d) {
     pthread_mutex_init(&r->lock, NULL);
     r->tls = &d->tls;
     daemon_health_init(&r->health, d);
-    bind(r);
+    bind_metrics(r);
     return TC_OK;
 }
 
-/* Exports go on while it stops, which may take as long as its servers' grace. */
+/* Metrics can still be exported during the stop, which may last for the servers' grace period. */
 void daemon_rpc_stop(struct daemon_rpc *r) {
     if (r->rpc == NULL)
         return;

@@ -1,11 +1,13 @@
-/* daemon_rpc: a daemon's struct rpc, from its common and TLS options, with its log and metrics.
+/* Starts a daemon's struct rpc from its common and TLS options, and connects it to the daemon's log
+ * and metrics.
  *
- *   static struct daemon_rpc r;                          in spec, so that --list-metrics shows
- * them: .shared_metrics = daemon_rpc_metrics_table(), .shared_metrics_values = &r.metrics
- *   TC_TRY(daemon_rpc_start(&r, &daemon));               then r.rpc
- *   daemon_rpc_stop(&r);                                 before daemon_teardown
+ *   static struct daemon_rpc r;
+ *   spec.shared_metrics = daemon_rpc_metrics_table();   so that --list-metrics shows them
+ *   spec.shared_metrics_values = &r.metrics;
+ *   TC_TRY(daemon_rpc_start(&r, &daemon));              then use r.rpc
+ *   daemon_rpc_stop(&r);                                before daemon_teardown
  *
- * Threads: start and stop on the main thread; exports read it from the admin thread meanwhile.
+ * Threads: start and stop it on the main thread. The admin thread may export metrics concurrently.
  */
 #ifndef TC_DAEMON_RPC_H
 #define TC_DAEMON_RPC_H
@@ -20,24 +22,29 @@
 #define DAEMON_RPC_METRICS(X)                                                                      \
     X(COUNTER, messages_sent_total, "", "", "stream messages sent")                                \
     X(COUNTER, messages_received_total, "", "", "stream messages received")                        \
-    X(COUNTER, frames_sent_total, "", "", "frames sent; per message: how well sends are batched")  \
+    X(COUNTER, frames_sent_total, "", "",                                                          \
+      "frames sent; the ratio of frames to messages shows how well sends are batched")             \
     X(COUNTER, frames_received_total, "", "", "frames received")                                   \
     X(COUNTER, sent_bytes_total, "bytes", "", "stream bytes sent, before TLS")                     \
     X(COUNTER, received_bytes_total, "bytes", "", "stream bytes received, before TLS")             \
-    X(COUNTER, timeouts_total, "", "", "requests to other nodes that met their deadline")          \
-    X(COUNTER, refused_busy_total, "", "", "frames refused since a peer's window was full")        \
-    X(COUNTER, reconnects_total, "", "", "streams opened again after a loss")                      \
-    X(COUNTER, hello_refused_total, "", "", "handshakes refused: other cluster, node or protocol") \
-    X(GAUGE, peers_up, "", "", "streams to other nodes that work now")                             \
-    X(GAUGE, conns_open, "", "", "streams from other nodes open now")                              \
+    X(COUNTER, timeouts_total, "", "", "requests to other nodes that timed out")                   \
+    X(COUNTER, refused_busy_total, "", "",                                                         \
+      "frames rejected because a peer's send window was full")                                     \
+    X(COUNTER, reconnects_total, "", "", "streams reopened after they were lost")                  \
+    X(COUNTER, hello_refused_total, "", "",                                                        \
+      "handshakes rejected because of a wrong cluster name, node name, protocol version or "       \
+      "certificate role")                                                                          \
+    X(GAUGE, peers_up, "", "", "connected streams to other nodes")                                 \
+    X(GAUGE, conns_open, "", "", "open streams from other nodes")                                  \
     X(GAUGE, certificate_end_seconds, "seconds", "",                                               \
-      "Unix time at which this node's TLS certificate ends, or its authority's; 0: no TLS")
+      "Unix time at which this node's TLS certificate or its CA certificate expires, whichever "   \
+      "is earlier; 0 without TLS")
 
 DAEMON_METRICS(daemon_rpc_metrics, "rpc", DAEMON_RPC_METRICS)
 
 struct daemon_rpc_gauge {
     struct daemon_rpc *owner;
-    size_t offset; /* in struct rpc_stats */
+    size_t offset; /* offset in struct rpc_stats */
 };
 
 enum {
@@ -45,23 +52,23 @@ enum {
 };
 
 struct daemon_rpc {
-    struct rpc *rpc;       /* the first one; NULL when stopped */
-    uint32_t thread_count; /* as in rpc_config; set before the start */
-    uint32_t count;        /* of struct rpc that share nothing but their metrics, likewise; 0: 1 */
+    struct rpc *rpc;       /* all[0], or NULL when stopped */
+    uint32_t thread_count; /* see rpc_config; set it before the start */
+    uint32_t count;        /* instances to start, which share only their metrics; 0 means 1 */
     struct rpc *all[DAEMON_RPC_COUNT_MAX];
     pthread_mutex_t lock;
     const struct daemon_tls_options *tls;
-    struct daemon_health health; /* the daemon must serve its method */
+    struct daemon_health health; /* the daemon's server must register its method */
     struct daemon_rpc_metrics metrics;
     struct daemon_rpc_gauge gauges[sizeof(struct rpc_stats) / sizeof(uint64_t)];
 };
 
-/* Errors: those of rpc_start, told in the log. */
+/* Errors: those of rpc_start, which logs the reason. */
 TC_MUST_USE tc_err daemon_rpc_start(struct daemon_rpc *r, struct daemon *d);
-/* rpc_stop; exports show zeros from then on. Of a zeroed struct a no-op. */
+/* Stop every instance. The metrics are zero from then on. A no-op on a zeroed struct. */
 void daemon_rpc_stop(struct daemon_rpc *r);
-/* For the one worker that rpc's callbacks post to: its thread then runs them (rpc/poll.h). Stop it
- * before rpc. */
+/* Return a poller with which a worker runs the RPC callbacks on its own thread (rpc/poll.h). Use it
+ * for the one worker that those callbacks post to, and stop that worker before rpc. */
 struct daemon_poller daemon_rpc_poller(struct rpc *rpc);
 
 #endif

@@ -43,7 +43,7 @@ static struct rpc_call *take_call(struct daemon_health *h) {
     return call;
 }
 
-static void answer_calls(void *user) {
+static void respond_to_calls(void *user) {
     struct daemon_health *h = user;
     struct tc_buf packed = {0};
     for (struct rpc_call *call; (call = take_call(h)) != NULL; tc_buf_clear(&packed)) {
@@ -72,7 +72,7 @@ static void queue_call(void *user, struct rpc_call *call, struct tc_slice reques
 void daemon_health_init(struct daemon_health *h, struct daemon *d) {
     *h = (struct daemon_health){.daemon = d};
     pthread_mutex_init(&h->lock, NULL);
-    d->on_wake = answer_calls;
+    d->on_wake = respond_to_calls;
     d->on_wake_user = h;
 }
 

@@ -15,19 +15,19 @@
 #define DAEMON_HEALTH_METHOD "/tercet.Daemon/Health"
 
 enum {
-    DAEMON_HEALTH_CALLS_MAX = 64, /* that wait for an answer; more get TC_EBUSY */
+    DAEMON_HEALTH_CALLS_MAX = 64, /* queued calls; further ones get TC_EBUSY */
 };
 
 struct daemon_health {
     struct daemon *daemon;
-    pthread_mutex_t lock; /* of the fields below */
+    pthread_mutex_t lock; /* guards the fields below */
     struct rpc_call *calls[DAEMON_HEALTH_CALLS_MAX];
     size_t call_count;
     bool closed;
 };
 
 void daemon_health_init(struct daemon_health *h, struct daemon *d);
-/* The row for the method table of the daemon's server. */
+/* Return the entry for the method table of the daemon's server. */
 struct rpc_method daemon_health_method(struct daemon_health *h);
 /* For a daemon that has no other server: serve the method at --rpc-listen until rpc stops, unless
  * the port is 0. A failure is only logged, because the daemon can do its job without this. */

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 struct lookup {
-    struct daemon_discovered found; /* by the last lookup that succeeded */
+    struct daemon_discovered found; /* result of the last successful lookup */
     bool is_failing;
 };
 
@@ -29,8 +29,8 @@ struct rpc_peer *daemon_peer_list_find(const struct daemon_peer_list *list, cons
     return NULL;
 }
 
-/* Append the stream that exists already, or a new one. */
-static tc_err add(struct daemon_peers *p, struct daemon_peer_list *to, const char *target) {
+/* Append the existing stream to the target, or open a new one. */
+static tc_err add_peer(struct daemon_peers *p, struct daemon_peer_list *to, const char *target) {
     if (to->count == DAEMON_ADDRS_MAX || daemon_peer_list_find(to, target))
         return TC_OK;
     struct rpc_peer *peer = daemon_peer_list_find(&p->list, target);
@@ -64,9 +64,9 @@ static void update_list(struct daemon_peers *p) {
         const struct daemon_discovered *found = &p->lookups[i].found;
         tc_err err = TC_OK;
         if (daemon_discovery_name(p->entries.items[i]) == NULL)
-            err = add(p, &next, p->entries.items[i]);
+            err = add_peer(p, &next, p->entries.items[i]);
         for (size_t k = 0; k < found->count && err == TC_OK; k++)
-            err = add(p, &next, found->addresses[k]);
+            err = add_peer(p, &next, found->addresses[k]);
         TC_ASSERT(err == TC_OK); /* plain entries were opened before, and the others are IP:PORT */
     }
     pthread_mutex_lock(&p->lock);
@@ -77,7 +77,7 @@ static void update_list(struct daemon_peers *p) {
             rpc_peer_close(old.at[i]); /* unlocked, because its callbacks may acquire the list */
 }
 
-static uint64_t refresh(void *user, void **entries, size_t count, uint64_t now_ns) {
+static uint64_t refresh_addresses(void *user, void **entries, size_t count, uint64_t now_ns) {
     struct daemon_peers *p = user;
     (void)entries, (void)count, (void)now_ns;
     for (size_t i = 0; i < p->entries.count; i++) {
@@ -85,14 +85,14 @@ static uint64_t refresh(void *user, void **entries, size_t count, uint64_t now_n
         if (name == NULL || __atomic_load_n(&p->is_closing, __ATOMIC_RELAXED))
             continue;
         look_up(p, name, &p->lookups[i]);
-        update_list(p); /* now, because the next name may take seconds to fail */
+        update_list(p); /* immediately, as the next name may take seconds to fail */
     }
     return daemon_now_ns() + p->config.interval_ms * UINT64_C(1000000);
 }
 
 static tc_err start_lookups(struct daemon_peers *p) {
     const struct daemon_worker_config work = {
-        .name = "discovery", .count_max = 1, .run = refresh, .user = p};
+        .name = "discovery", .count_max = 1, .run = refresh_addresses, .user = p};
     p->lookups = calloc(p->entries.count, sizeof p->lookups[0]);
     TC_ASSERT(p->lookups != NULL);
     pthread_mutex_init(&p->lock, NULL);
@@ -112,7 +112,7 @@ tc_err daemon_peers_open(const struct daemon_peers_config *config,
         if (daemon_discovery_name(p->entries.items[i]))
             may_change = true;
         else
-            err = add(p, &p->list, p->entries.items[i]);
+            err = add_peer(p, &p->list, p->entries.items[i]);
     }
     if (err == TC_OK && may_change)
         err = start_lookups(p);

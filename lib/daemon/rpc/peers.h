@@ -21,10 +21,11 @@ struct daemon_peers_config {
     const struct daemon_addrs *entries; /* its strings must outlive the peers */
     struct rpc_peer_config peer;        /* for every stream; target is ignored */
     struct daemon_log *log;             /* may be NULL */
-    uint32_t interval_ms;               /* between lookups; 0: 1000 */
+    uint32_t interval_ms;               /* interval between DNS lookups; 0 means 1000 */
 };
 
-/* In the order of the entries. It is empty until a "dns+" entry has been resolved. */
+/* The current streams, in the order of the entries. A "dns+" entry adds none until it has been
+ * resolved. */
 struct daemon_peer_list {
     size_t count;
     struct rpc_peer *at[DAEMON_ADDRS_MAX];
@@ -43,7 +44,7 @@ void daemon_peers_release(struct daemon_peers *p);
 size_t daemon_peers_count(struct daemon_peers *p);
 /* Return true if the list has a "dns+" entry. */
 bool daemon_peers_may_change(const struct daemon_peers *p);
-/* NULL: the list has no stream to that target. */
+/* Return the stream to the target, or NULL if the list has none. */
 struct rpc_peer *daemon_peer_list_find(const struct daemon_peer_list *list, const char *target);
 
 #endif

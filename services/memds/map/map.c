@@ -31,17 +31,17 @@ void map_reported(struct map *m, struct map_time now) {
     m->told = now;
 }
 
-void map_peer_heard(struct map *m, struct map_time began, uint64_t told_ms_ago) {
+void map_peer_synced(struct map *m, struct map_time began, uint64_t told_ms_ago) {
     m->peer_heard = true;
-    if (told_ms_ago >= map_reported_ms_ago(m, began)) /* older news than its own */
+    if (told_ms_ago >= map_reported_ms_ago(m, began)) /* this node has a more recent update */
         return;
-    uint64_t ago_ns = told_ms_ago * MS_NS; /* less than what has passed here */
+    uint64_t ago_ns = told_ms_ago * MS_NS; /* less than the age of this node's own last update */
     m->told.ns = began.ns > ago_ns ? began.ns - ago_ns : 0;
     m->told.ms = began.ms > told_ms_ago ? began.ms - told_ms_ago : 0;
 }
 
-bool map_begin_anew(struct map *m, struct map_time now) {
-    if (map_reported_ms_ago(m, now) < MAP_ALONE_MS)
+bool map_reset_if_isolated(struct map *m, struct map_time now) {
+    if (map_reported_ms_ago(m, now) < MAP_ISOLATION_MS)
         return false;
     const uint64_t count_max = m->tree.record_count_max;
     const bool any = perkle_count(&m->tree) > 0;

@@ -1,22 +1,24 @@
-/* The routing map of a memds node: which records exist, which of two wins, what a lookup answers.
+/* The routing map of a memds node. It stores records, resolves conflicts between their versions and
+ * serves lookups.
  *
- * Records in one Perkle tree (proto/memds.proto): "t/" name -> TableRecord, "p/" table_id(8, BE)
- * start -> Partition. Order of versions: TableRecord.version; Partition (epoch, leader_round,
- * moves), a removal after every round of its epoch.
+ * All records are in one Perkle tree (proto/memds.proto): "t/" name -> TableRecord, and "p/"
+ * table_id(8, BE) start -> Partition. Tables are ordered by TableRecord.version and partitions by
+ * (epoch, leader_round, moves). A removal sorts after every round of its epoch.
  *
- * No I/O and no clock: times are arguments (now_ns monotonic, now_ms wall time since 1970; struct
- * map_time is both at one moment).
- * Single-threaded. Memory: heap, bounded by record_count_max.
+ * The map does no I/O and reads no clock. Times are arguments: now_ns is monotonic, now_ms is Unix
+ * time, and struct map_time holds both. It is single-threaded, and its heap memory is bounded by
+ * record_count_max.
  *
- * Warm: the map may be taken for complete, so that absence can be told. It becomes so when a round
- * with a warm peer is complete, or when MAP_WARM_NS have passed and storage has pushed something.
- * Until then, and for any hole in a table that has partitions, a miss is TC_EUNAVAILABLE.
+ * The map is warm when it can be assumed complete, so that a missing record means "not found". It
+ * becomes warm after a complete round with a warm peer, or once MAP_WARM_NS have passed and a
+ * storage node has pushed a record. Until then, and for any gap in a table that has partitions, a
+ * miss returns TC_EUNAVAILABLE.
  *
- * Alone: a removal is remembered for MAP_TOMBSTONE_MS. A node to which storage has not spoken for
- * nearly so long, neither itself nor through peers, may have missed one that nobody remembers any
- * more, and would bring back what was removed: it drops its map and begins anew (map_begin_anew).
- * A peer's word counts only as far as storage spoke to that peer: two nodes that are cut off
- * together do not keep each other in the belief that all is well.
+ * Tombstones are kept for MAP_TOMBSTONE_MS. A node that has had no update from storage for nearly
+ * that long, directly or through peers, may have missed a removal whose tombstone has expired, and
+ * would resurrect the record. It therefore discards its map (map_reset_if_isolated). A sync counts
+ * only as recent as the peer's own last update from storage, so two nodes that are cut off together
+ * cannot keep each other's maps alive.
  */
 #ifndef TC_SERVICES_MEMDS_MAP_H
 #define TC_SERVICES_MEMDS_MAP_H
@@ -27,44 +29,44 @@
 
 enum {
     MAP_TOMBSTONE_MS = 10 * 60 * 1000,
-    MAP_ALONE_MS = 9 * 60 * 1000, /* the rest is for what the nodes' clocks differ by */
-    MAP_PURGED_COUNT_MAX = 1000,  /* at a time */
-    MAP_LOOKUPS_MAX = 4096,       /* in one request */
+    MAP_ISOLATION_MS = 9 * 60 * 1000, /* one minute less, to allow for clock skew */
+    MAP_PURGED_COUNT_MAX = 1000,      /* per purge */
+    MAP_LOOKUPS_MAX = 4096,           /* per request */
 };
 
 #define MAP_WARM_NS UINT64_C(2000000000)
 
-_Static_assert(MAP_ALONE_MS < MAP_TOMBSTONE_MS, "alone for longer than removals are remembered");
+_Static_assert(MAP_ISOLATION_MS < MAP_TOMBSTONE_MS,
+               "alone for longer than removals are remembered");
 
 struct map_time {
-    uint64_t ns; /* monotonic; may stand still while a machine sleeps */
-    uint64_t ms; /* wall, since 1970; may jump */
+    uint64_t ns; /* monotonic; may stop while the machine is suspended */
+    uint64_t ms; /* Unix time; may jump */
 };
 
 struct map {
     struct perkle tree;
     struct tc_buf scratch;
     uint64_t started_ns;
-    struct map_time
-        told;        /* when storage last spoke, as far as this node heard; at first its start */
-    bool pushed;     /* storage has told something */
-    bool peer_heard; /* a whole round with a warm peer */
+    struct map_time told; /* last known update from storage; initially the start time */
+    bool pushed;          /* a storage node has pushed a record */
+    bool peer_heard;      /* a round with a warm peer has completed */
 };
 
 struct map_found {
     tc_err err;
-    struct tc_slice table;     /* packed TableRecord; empty: not asked for */
+    struct tc_slice table;     /* packed TableRecord; empty if not requested */
     struct tc_slice partition; /* packed Partition */
 };
 
 struct map_counts {
-    uint64_t taken; /* records that were news */
-    uint64_t stale; /* older or known */
+    uint64_t taken; /* records that were new */
+    uint64_t stale; /* records that were older or already known */
     uint64_t refused;
 };
 
-/* What a peer says of itself. */
-struct map_word {
+/* The state that a peer reports with each sync response. */
+struct map_peer_state {
     bool warm;
     uint64_t told_ms_ago;
 };
@@ -73,44 +75,43 @@ void map_init(struct map *m, uint64_t record_count_max, struct map_time now);
 void map_deinit(struct map *m);
 bool map_warm(const struct map *m, uint64_t now_ns);
 
-/* Storage spoke to this node now. */
+/* Record that a storage node has just sent an update. */
 void map_reported(struct map *m, struct map_time now);
-/* By whichever clock says more. */
+/* Return the time since the last update from storage, by whichever clock gives the larger value. */
 uint64_t map_reported_ms_ago(const struct map *m, struct map_time now);
-/* Before anything is answered or asked: if storage has not been heard for MAP_ALONE_MS, drop every
- * record and be cold. True: there were some; rounds that are under way must not count as whole. */
-bool map_begin_anew(struct map *m, struct map_time now);
+/* If there has been no update from storage for MAP_ISOLATION_MS, discard all records and become
+ * cold. Call this before serving or syncing. Returns true if records were discarded; rounds in
+ * progress must then not count as complete. */
+bool map_reset_if_isolated(struct map *m, struct map_time now);
 
-/* Merge what a storage node pushed. Every record stands alone: bad ones are counted as refused.
- *   Errors  TC_ENOMEM  record_count_max; other records were taken
- */
+/* Merge the records that a storage node pushed. Each is handled independently, and invalid ones are
+ * counted as refused.
+ * Errors: TC_ENOMEM if record_count_max was reached; the other records are still merged. */
 TC_MUST_USE tc_err map_push(struct map *m, const Tercet__Pb__PushRequest *push, uint64_t now_ms,
                             struct map_counts *counts);
 
-/* Answer one lookup; views are valid until the map changes.
- *   found.err  TC_EINVAL       neither a table name nor an id
- *              TC_ENOTFOUND    no such table (the map is warm, or a tombstone says so)
- *              TC_EUNAVAILABLE this node does not know: ask another, or later
- */
+/* Serve one lookup. The views in the result are valid until the map changes. found.err is one of:
+ *   TC_EINVAL         the lookup has neither a table name nor an id
+ *   TC_ENOTFOUND      the table does not exist (the map is warm, or has a tombstone)
+ *   TC_EUNAVAILABLE   this node does not know; try another node, or retry later */
 struct map_found map_lookup(struct map *m, const Tercet__Pb__Lookup *lookup, uint64_t now_ns);
-/* Append the answers to a whole request as a packed LookupReply.
- *   Errors  TC_EINVAL  more than MAP_LOOKUPS_MAX; nothing appended
- */
+/* Append the results of all lookups in a request as a packed LookupReply.
+ * Errors: TC_EINVAL for more than MAP_LOOKUPS_MAX lookups; nothing is appended. */
 TC_MUST_USE tc_err map_append_reply(struct map *m, const Tercet__Pb__LookupRequest *request,
                                     uint64_t now_ns, struct tc_buf *out);
 
-/* A peer asks for a prefix: append the packed SyncReply. Errors: TC_ELIMIT (prefix too long) */
+/* Append the packed SyncReply for the prefix that a peer requested. Errors: TC_ELIMIT (prefix too
+ * long). */
 TC_MUST_USE tc_err map_append_sync(struct map *m, struct tc_slice prefix, struct map_time now,
                                    struct tc_buf *out);
-/* A peer's answer to a prefix that this round asked for.
- *   Errors  TC_ECORRUPT  a record contradicts its key or version, or as perkle_sync_take; the
- *                        round goes on
- */
-TC_MUST_USE tc_err map_take_sync(struct perkle_sync *round, struct tc_slice prefix,
-                                 const Tercet__Pb__SyncReply *reply, uint64_t now_ms,
-                                 struct map_word *ret_word);
-/* A round that began then came to its end without loss; the peer was warm throughout, and storage
- * had spoken to it not longer than told_ms_ago before. */
-void map_peer_heard(struct map *m, struct map_time began, uint64_t told_ms_ago);
+/* Merge a peer's response for a prefix that this round requested.
+ * Errors: TC_ECORRUPT if a record contradicts its key or version, or an error of perkle_sync_take.
+ * The round continues. */
+TC_MUST_USE tc_err map_merge_sync(struct perkle_sync *round, struct tc_slice prefix,
+                                  const Tercet__Pb__SyncReply *reply, uint64_t now_ms,
+                                  struct map_peer_state *ret_state);
+/* Record that a round that started at `began` has completed without loss. The peer was warm
+ * throughout, and its last update from storage was at most told_ms_ago old. */
+void map_peer_synced(struct map *m, struct map_time began, uint64_t told_ms_ago);
 
 #endif

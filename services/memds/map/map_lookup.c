@@ -2,7 +2,7 @@
 #include "base/assert.h"
 #include "memds/map/map_private.h"
 
-static tc_err absent(const struct map *m, uint64_t now_ns) {
+static tc_err miss_error(const struct map *m, uint64_t now_ns) {
     return map_warm(m, now_ns) ? TC_ENOTFOUND : TC_EUNAVAILABLE;
 }
 
@@ -11,14 +11,14 @@ static tc_err find_table(struct map *m, const char *name, uint64_t now_ns,
     struct perkle_record r;
     map__table_key(&m->scratch, name);
     if (!perkle_get(&m->tree, tc_buf_slice(&m->scratch), &r))
-        return absent(m, now_ns);
+        return miss_error(m, now_ns);
     if (r.dead_until_ms != 0)
         return TC_ENOTFOUND;
     found->table = r.value;
     return TC_OK;
 }
 
-static bool contains(struct tc_slice partition, struct tc_slice key, bool before) {
+static bool partition_contains(struct tc_slice partition, struct tc_slice key, bool before) {
     const struct tc_slice end = map__bytes_field(partition, MAP__PARTITION_END);
     if (end.len == 0)
         return true;
@@ -27,8 +27,8 @@ static bool contains(struct tc_slice partition, struct tc_slice key, bool before
     return tc_slice_cmp(key, end) < 0;
 }
 
-/* The last partition that starts at (before: strictly below) key. An empty key with before means
- * the end of the table: everything below the next table's first key. */
+/* Find the last partition that starts at or below key, or strictly below it if `before` is set. An
+ * empty key with `before` means the end of the table. */
 static bool find_start(struct map *m, uint64_t table_id, struct tc_slice key, bool before,
                        struct perkle_record *ret_record) {
     const bool last = before && key.len == 0 && table_id < UINT64_MAX;
@@ -44,17 +44,19 @@ static tc_err find_partition(struct map *m, uint64_t table_id, const Tercet__Pb_
     const bool has = find_start(m, table_id, key, lookup->before, &r);
     map__partition_key(&m->scratch, table_id, TC_SLICE_EMPTY);
     const struct tc_slice table = tc_buf_slice(&m->scratch);
-    if (has && tc_slice_has_prefix(r.key, table) && contains(r.value, key, lookup->before)) {
+    if (has && tc_slice_has_prefix(r.key, table) &&
+        partition_contains(r.value, key, lookup->before)) {
         found->partition = r.value;
         return TC_OK;
     }
-    /* Partitions tile the keys of their table: a hole is this node's ignorance. */
+    /* A table's partitions cover all its keys, so a gap means that this node's map is incomplete.
+     */
     if (perkle_ceiling(&m->tree, table, /* strict= */ false, PERKLE_LIVE, &r) &&
         tc_slice_has_prefix(r.key, table))
         return TC_EUNAVAILABLE;
     struct perkle_part part;
     perkle_part(&m->tree, table, &part);
-    return part.count > 0 ? TC_ENOTFOUND : absent(m, now_ns);
+    return part.count > 0 ? TC_ENOTFOUND : miss_error(m, now_ns);
 }
 
 struct map_found map_lookup(struct map *m, const Tercet__Pb__Lookup *lookup, uint64_t now_ns) {

@@ -1,15 +1,15 @@
-/* Keys and the few fields that are read without unpacking; shared by the files of memds/map. */
+/* Record keys, and access to the few fields that are read without unpacking a record. */
 #ifndef TC_SERVICES_MEMDS_MAP_PRIVATE_H
 #define TC_SERVICES_MEMDS_MAP_PRIVATE_H
 
 #include "memds/map/map.h"
 
-/* Replace key by the storage key of a table record, or of a partition. */
+/* Set key to the tree key of a table record or a partition record. */
 void map__table_key(struct tc_buf *key, const char *name);
 void map__partition_key(struct tc_buf *key, uint64_t table_id, struct tc_slice start);
 
-/* Fields of a packed message, found by walking it once (values were checked when they came in):
- * the last varint field, or bytes field, of that number; zero or empty if absent. */
+/* Return the last varint or bytes field with this number in a packed message, or zero or an empty
+ * slice if it is absent. The message was validated when it entered the map. */
 uint64_t map__varint_field(struct tc_slice packed, uint32_t number);
 struct tc_slice map__bytes_field(struct tc_slice packed, uint32_t number);
 

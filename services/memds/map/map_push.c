@@ -1,10 +1,11 @@
-/* What storage nodes tell: they are the authority, this node only keeps the newest of it. */
+/* Merges updates from storage nodes. They are authoritative, and this node keeps the newest version
+ * of each record. */
 #include "base/assert.h"
 #include "memds/map/map_private.h"
 #include "proto/bytes.h"
 
-static tc_err put(struct map *m, const struct perkle_record *record, uint64_t now_ms,
-                  struct map_counts *counts) {
+static tc_err put_record(struct map *m, const struct perkle_record *record, uint64_t now_ms,
+                         struct map_counts *counts) {
     bool changed = false;
     const tc_err err = perkle_put(&m->tree, record, now_ms, &changed);
     if (err != TC_OK)
@@ -16,7 +17,7 @@ static tc_err put(struct map *m, const struct perkle_record *record, uint64_t no
     return err == TC_ENOMEM ? err : TC_OK;
 }
 
-static struct tc_slice pack(struct tc_buf *out, const ProtobufCMessage *message) {
+static struct tc_slice pack_message(struct tc_buf *out, const ProtobufCMessage *message) {
     tc_buf_clear(out);
     proto_append(out, message);
     return tc_buf_slice(out);
@@ -30,14 +31,14 @@ static tc_err put_table(struct map *m, const Tercet__Pb__TableRecord *t, uint64_
     if (t->deleted)
         r.dead_until_ms = now_ms + MAP_TOMBSTONE_MS;
     else
-        r.value = pack(&m->scratch, &t->base);
-    const tc_err err = put(m, &r, now_ms, counts);
+        r.value = pack_message(&m->scratch, &t->base);
+    const tc_err err = put_record(m, &r, now_ms, counts);
     tc_buf_deinit(&key);
     return err;
 }
 
-/* Of two records with equal versions the one with greater bytes wins, here and at every peer. So
- * the number of moves stands first: a record may have its fields in any order. */
+/* Between records with equal versions, every memds node picks the one with the greater bytes. The
+ * `moves` field is therefore packed first, which protobuf allows. */
 static struct tc_slice pack_partition(struct tc_buf *out, const Tercet__Pb__Partition *p) {
     Tercet__Pb__Partition first = TERCET__PB__PARTITION__INIT, rest = *p;
     first.moves = p->moves;
@@ -57,7 +58,7 @@ static tc_err put_partition(struct map *m, const Tercet__Pb__Partition *p, uint6
         .value = pack_partition(&m->scratch, p),
         .version = {p->epoch, p->leader_round},
     };
-    const tc_err err = put(m, &r, now_ms, counts);
+    const tc_err err = put_record(m, &r, now_ms, counts);
     tc_buf_deinit(&key);
     return err;
 }
@@ -70,8 +71,8 @@ static bool is_removed(const Tercet__Pb__PushRequest *push, uint64_t group_id) {
     return false;
 }
 
-/* A removal names groups only. It is rare, so the partitions are searched for it; the tombstone
- * comes after every leader round of the epoch that this node knows. */
+/* A removal names only group ids. Removals are rare, so all partitions are scanned for them. The
+ * tombstone sorts after every leader round of the epoch that this node knows. */
 static tc_err remove_groups(struct map *m, const Tercet__Pb__PushRequest *push, uint64_t now_ms,
                             struct map_counts *counts) {
     struct tc_buf at = {0};
@@ -89,7 +90,7 @@ static tc_err remove_groups(struct map *m, const Tercet__Pb__PushRequest *push, 
             .version = {r.version.major, UINT64_MAX},
             .dead_until_ms = now_ms + MAP_TOMBSTONE_MS,
         };
-        const tc_err one = put(m, &tombstone, now_ms, counts);
+        const tc_err one = put_record(m, &tombstone, now_ms, counts);
         err = err == TC_OK ? one : err;
     }
     tc_buf_deinit(&at);

@@ -1,5 +1,5 @@
-/* The answer to a whole request. Packed by hand: records are stored packed, unpacking them for
- * every lookup would cost more than the lookup. */
+/* Builds the response to a lookup request. It is packed by hand, because records are stored packed
+ * and unpacking them would cost more than the lookup. */
 #include "base/assert.h"
 #include "memds/map/map_private.h"
 
@@ -14,11 +14,11 @@ enum {
     WRITTEN_BITS = 10,
 };
 
-/* Records that the reply holds already. Two that share a slot drive each other out: then one is
- * written again. */
+/* A cache of the records that the reply already contains. If two records share a slot, one is
+ * evicted and written again. */
 struct written {
     const uint8_t *record;
-    size_t at; /* the result that holds it, counted from 1 */
+    size_t at; /* 1-based index of the result that contains it */
 };
 
 static void append_tag(struct tc_buf *out, unsigned field, unsigned wire) {
@@ -38,7 +38,7 @@ static uint64_t zigzag(tc_err err) {
     return v < 0 ? ((uint64_t)-v << 1) - 1 : (uint64_t)v << 1;
 }
 
-/* body is scratch. */
+/* body is a scratch buffer. */
 static void append_result(struct tc_buf *out, const struct map_found *f, size_t same,
                           struct tc_buf *body) {
     tc_buf_clear(body);
@@ -56,7 +56,8 @@ static void append_result(struct tc_buf *out, const struct map_found *f, size_t 
     append_bytes(out, REPLY_RESULTS, tc_buf_slice(body));
 }
 
-/* Which result holds the one record that was found; 0: none yet, it goes into result at. */
+/* Return the index of an earlier result with the same single record. If there is none, remember
+ * `at` for it and return 0. */
 static size_t written_at(struct written *written, const struct map_found *f, size_t at) {
     if (f->err != TC_OK || (f->table.len > 0) == (f->partition.len > 0))
         return 0;

@@ -1,9 +1,9 @@
-/* Exchange with peers: Perkle answers as protobuf, both ways. */
+/* Synchronization with peers: converts between Perkle responses and protobuf. */
 #include "base/assert.h"
 #include "memds/map/map_private.h"
 #include "proto/bytes.h"
 
-/* Rows of a SyncReply live here while it is packed or read. */
+/* Storage for the rows of a SyncReply while it is packed or read. */
 struct rows {
     struct perkle_answer answer;
     Tercet__Pb__SyncChild children[PERKLE_CHILDREN_MAX];
@@ -83,7 +83,7 @@ static bool partition_fits(const struct perkle_record *r, struct tc_buf *key) {
     return fits;
 }
 
-/* Lookups trust what the tree holds, so a record is checked against its key before it enters. */
+/* Lookups trust the tree, so each record is validated against its key before it is inserted. */
 static bool record_fits(const struct perkle_record *r, struct tc_buf *key) {
     if (r->dead_until_ms != 0)
         return r->value.len == 0;
@@ -121,9 +121,9 @@ static void read_children(const Tercet__Pb__SyncReply *reply, struct perkle_answ
     }
 }
 
-tc_err map_take_sync(struct perkle_sync *round, struct tc_slice prefix,
-                     const Tercet__Pb__SyncReply *reply, uint64_t now_ms,
-                     struct map_word *ret_word) {
+tc_err map_merge_sync(struct perkle_sync *round, struct tc_slice prefix,
+                      const Tercet__Pb__SyncReply *reply, uint64_t now_ms,
+                      struct map_peer_state *ret_state) {
     struct perkle_answer a = {.prefix = prefix, .hash = {reply->hash_lo, reply->hash_hi}};
     if (reply->n_children > PERKLE_CHILDREN_MAX || reply->n_records > PERKLE_ANSWER_RECORDS_MAX ||
         read_records(reply, &a) != TC_OK) {
@@ -132,6 +132,6 @@ tc_err map_take_sync(struct perkle_sync *round, struct tc_slice prefix,
     }
     read_children(reply, &a);
     TC_TRY(perkle_sync_take(round, &a, now_ms));
-    *ret_word = (struct map_word){reply->warm, reply->told_ms_ago};
+    *ret_state = (struct map_peer_state){reply->warm, reply->told_ms_ago};
     return TC_OK;
 }

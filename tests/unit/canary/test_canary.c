@@ -1,5 +1,5 @@
-/* The canary against a router of a few lines: a table that must be made first, answers that are
- * right, refused, late, or lie. */
+/* Runs the canary against a minimal fake router. The table must be created first, and responses are
+ * correct, throttled, late or inconsistent. */
 #include "shell_probe.h"
 
 #include <setjmp.h>
@@ -51,7 +51,8 @@ static const char throttled[] =
 static const char no_table[] =
     "{\"__type\":\"com.amazonaws.dynamodb.v20120810#ResourceNotFoundException\"}";
 
-/* Lock held. The answer's text, or NULL to stay silent until the client has gone. */
+/* Return the response body, or NULL to withhold it until the client disconnects. The caller holds
+ * the lock. */
 static const char *serve(struct fake *f, const char *target, const char *body, unsigned *status,
                          char *text, size_t text_bytes) {
     *status = 200;
@@ -107,7 +108,7 @@ static enum MHD_Result handle(void *user, struct MHD_Connection *c, const char *
     pthread_cond_broadcast(&f->changed);
     pthread_mutex_unlock(&f->lock);
     if (answer == NULL) {
-        struct timespec late = {.tv_nsec = 150000000}; /* three times the client's patience */
+        struct timespec late = {.tv_nsec = 150000000}; /* three times the client's timeout */
         nanosleep(&late, NULL);
         answer = "{}";
     }
@@ -223,7 +224,8 @@ static void test_lost_writes(void **state) {
     daemon_metrics_free(x.metrics);
 }
 
-/* A write of unknown outcome may or may not be there: both are fine, and it counts as failed. */
+/* A write with an unknown outcome may or may not be visible. Both are consistent, and the write
+ * counts as failed. */
 static void test_unknown_outcome(void **state) {
     (void)state;
     struct fixture x;

@@ -1,4 +1,5 @@
-/* Configuration files as people, Windows and web pages save them mean what they say. */
+/* Configuration files are parsed correctly, whether typed by hand, saved on Windows or copied from
+ * a web page. */
 #include "tests.h"
 
 #include "daemon/options.h"
@@ -10,7 +11,7 @@
 
 #define CONFIG_OPTIONS(X)                                                                          \
     X(STRING, config, "", 0, 4096, "file", "further options")                                      \
-    X(STRING, data, "", 0, 64, "folder", "files")                                                  \
+    X(STRING, data, "", 0, 64, "directory", "files")                                               \
     X(BOOL, fast, "false", 0, 0, "", "skip nothing")                                               \
     X(ADDRS, memds, "", 1, 3, "host:port,...", "whom to ask")
 
@@ -49,7 +50,7 @@ static void reads(const char *text, const char *data, const char *second) {
     daemon_options_deinit(&o);
 }
 
-void test_config_spellings(void **state) {
+void test_config_syntax_variants(void **state) {
     (void)state;
     reads("data = /srv/a b\nfast = true\nmemds = a:1,b:2\n", "/srv/a b", "b:2");
     reads("\xef\xbb\xbf"
@@ -65,7 +66,7 @@ void test_config_spellings(void **state) {
     reads("data = 'a' and 'b'\nfast = 1\nmemds = a:1,b:2\n", "'a' and 'b'", "b:2");
 }
 
-void test_config_of_all_daemons(void **state) {
+void test_config_shared_by_daemons(void **state) {
     (void)state;
     const char text[] = "memds = a:1,b:2\nhttp-listen = 0.0.0.0:8000 # the router's\n"
                         "[ router ] # by itself\ndata = /srv/r\nfast = nonsense\n"
@@ -80,15 +81,15 @@ void test_config_of_all_daemons(void **state) {
     daemon_options_deinit(&o);
     daemon_of_file = NULL;
     assert_int_equal(parse("[storag]\n", 9, &o, &v), TC_EINVAL);
-    assert_non_null(strstr(problem(&o), ":1: 'storag' is no section"));
+    assert_non_null(strstr(problem(&o), ":1: 'storag' is not a valid section"));
     daemon_options_deinit(&o);
     assert_int_equal(parse("[storage]\nhtpt-listen = x\n", 26, &o, &v), TC_EINVAL);
-    assert_non_null(strstr(problem(&o), ":2: 'htpt-listen' is no option"));
+    assert_non_null(strstr(problem(&o), ":2: 'htpt-listen' is not a known option"));
     daemon_options_deinit(&o);
 }
 
-/* expected NULL: there is no warning. */
-static void warns(const char *daemon, const char *text, const char *expected) {
+/* Expect this warning, or none if expected is NULL. */
+static void expect_warning(const char *daemon, const char *text, const char *expected) {
     struct daemon_options o;
     struct config_options v;
     daemon_of_file = daemon;
@@ -103,12 +104,13 @@ static void warns(const char *daemon, const char *text, const char *expected) {
 
 void test_config_misplaced_option(void **state) {
     (void)state;
-    warns("storage", "[storage]\nauth = strict\n",
-          ":2: 'auth' has no effect in [storage], because tercet-storage has no such option; move "
-          "it below [router] or above the first section\n");
-    warns("router", "[gac]\nmemds = a:1\n", ":2: 'memds' has no effect in [gac]");
-    warns("router", "auth = strict\n[storage]\nmemds = a:1\ndata = /srv\n", NULL);
-    warns("canary", "[storage]\nauth = strict\n", NULL);
+    expect_warning(
+        "storage", "[storage]\nauth = strict\n",
+        ":2: 'auth' has no effect in [storage], because tercet-storage has no such option; move "
+        "it below [router] or above the first section\n");
+    expect_warning("router", "[gac]\nmemds = a:1\n", ":2: 'memds' has no effect in [gac]");
+    expect_warning("router", "auth = strict\n[storage]\nmemds = a:1\ndata = /srv\n", NULL);
+    expect_warning("canary", "[storage]\nauth = strict\n", NULL);
 }
 
 static void says(const char *text, size_t len, const char *problem) {
@@ -123,12 +125,12 @@ static void says(const char *text, size_t len, const char *problem) {
 
 #define SAYS(text, problem) says(text, sizeof(text) - 1, problem)
 
-void test_config_refusals(void **state) {
+void test_config_rejects_invalid_files(void **state) {
     (void)state;
     static const char utf16[] = "\xff\xfe"
                                 "d\0a\0t\0a\0=\0x\0";
     SAYS(utf16, "save it as UTF-8");
-    SAYS("data = /a\r\n\r\nnonsense = 1\r\n", ":3: 'nonsense' is no option");
+    SAYS("data = /a\r\n\r\nnonsense = 1\r\n", ":3: 'nonsense' is not a known option");
     SAYS("memds = a:1 b:2\n", "HOST:PORT");
     SAYS("memds = \"\"\n", "HOST:PORT");
 }

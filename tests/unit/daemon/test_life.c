@@ -24,8 +24,8 @@ static void status(void *user, struct tc_buf *ret_json) {
     tc_buf_append_str(ret_json, "{\"answer\":42}");
 }
 
-/* One HTTP exchange; the whole answer. */
-static const char *ask(uint16_t port, const char *request_line) {
+/* Send one HTTP request and return the complete response. */
+static const char *http_request(uint16_t port, const char *request_line) {
     static char text[65536];
     struct sockaddr_in addr = {.sin_family = AF_INET, .sin_port = htons(port)};
     addr.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -44,7 +44,7 @@ static const char *ask(uint16_t port, const char *request_line) {
 }
 
 static void answers(uint16_t port, const char *request, const char *code, const char *says) {
-    const char *text = ask(port, request);
+    const char *text = http_request(port, request);
     if (strncmp(text, "HTTP/1.1 ", 9) != 0 || strncmp(text + 9, code, 3) != 0 ||
         strstr(text, says) == NULL)
         fail_msg("%s: expected %s with '%s', got:\n%s", request, code, says, text);
@@ -106,7 +106,7 @@ static bool setup(struct daemon *d, const struct daemon_spec *spec, const char *
     return daemon_setup(d, spec, arg ? 2 : 1, argv, code);
 }
 
-void test_life(void **state) {
+void test_daemon_life_cycle(void **state) {
     (void)state;
     struct life_metrics metrics;
     struct daemon_spec spec = {.name = "life",
@@ -132,7 +132,7 @@ void test_life(void **state) {
     uint16_t port = daemon_admin_port(d.admin);
     answers(port, "GET /readyz", "200", "ready");
     answers(port, "GET /status", "200", "{}");
-    kill(getpid(), SIGHUP); /* the reload then asks for the end */
+    kill(getpid(), SIGHUP); /* the reload callback then requests the stop */
     daemon_wait(&d);
     assert_int_equal(reloads, 1);
     daemon_drain(&d);
@@ -149,7 +149,7 @@ void test_notify(void **state) {
     snprintf(addr.sun_path, sizeof addr.sun_path, "/tmp/tercet-notify-%d", getpid());
     int fd = socket(AF_UNIX, SOCK_DGRAM, 0);
     assert_int_equal(bind(fd, (struct sockaddr *)&addr, sizeof addr), 0);
-    daemon_notify("READY=1"); /* without the variable: nothing */
+    daemon_notify("READY=1"); /* does nothing without NOTIFY_SOCKET */
     setenv("NOTIFY_SOCKET", addr.sun_path, 1);
     daemon_notify("STOPPING=1");
     unsetenv("NOTIFY_SOCKET");

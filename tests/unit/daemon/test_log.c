@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Everything written so far. */
+/* Return everything that was written so far. */
 static const char *drain(int fd) {
     static char text[65536];
     ssize_t len = read(fd, text, sizeof text - 1);
@@ -56,7 +56,7 @@ void test_log_lines(void **state) {
     close(fds[1]);
 }
 
-/* Lines that runbooks quote reach the log word for word. */
+/* Messages that runbooks quote must appear in the log verbatim. */
 void test_log_texts(void **state) {
     (void)state;
     int fds[2];

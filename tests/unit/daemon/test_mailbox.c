@@ -68,7 +68,8 @@ struct counter {
     size_t seen, out_of_order, batches;
 };
 
-/* Entries are numbers: poster in the high part, sequence from 1 in the low. */
+/* Each entry is a number: the producer in the high bits, and a sequence number from 1 in the low
+ * bits. */
 static uint64_t count(void *user, void **got, size_t n, uint64_t now_ns) {
     struct counter *c = user;
     (void)now_ns;
@@ -114,8 +115,8 @@ void test_worker_order(void **state) {
     assert_true(c.batches <= c.seen);
 }
 
-/* Jobs for aside: quick ones are the worker's own, one that hangs leaves run to the other thread.
- */
+/* Quick jobs run on the worker's own thread. If one blocks, the helper thread takes over as the
+ * worker. */
 struct asides {
     struct daemon_worker *worker;
     pthread_mutex_t lock;
@@ -152,7 +153,8 @@ static uint64_t run_aside(void *user, void **got, size_t n, uint64_t now_ns) {
     return UINT64_MAX;
 }
 
-/* What hangs does so until the worker has run again, which it can only on the other thread. */
+/* A blocking job waits until the worker has run again, which is possible only on the helper thread.
+ */
 static void do_aside(void *user, void *job) {
     struct asides *a = user;
     pthread_mutex_lock(&a->lock);
@@ -190,7 +192,7 @@ static void hang_once(struct asides *a) {
     pthread_mutex_unlock(&a->lock);
 }
 
-void test_worker_aside(void **state) {
+void test_worker_helper_takes_over(void **state) {
     (void)state;
     struct asides a = {.lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
     struct daemon_worker_config wc = {.name = "aside",
@@ -201,7 +203,7 @@ void test_worker_aside(void **state) {
                                       .aside_name = "other"};
     assert_int_equal(daemon_worker_start(&wc, &a.worker), TC_OK);
     int done = 0;
-    for (int round = 0; round < 10; round++) { /* the threads change places in each */
+    for (int round = 0; round < 10; round++) { /* the threads swap roles in each round */
         hang_once(&a);
         wait_done(&a, ++done);
         int here = a.here;

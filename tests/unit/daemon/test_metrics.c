@@ -82,7 +82,7 @@ void test_metrics_buckets(void **state) {
     daemon_metrics_free(m);
 }
 
-void test_metrics_bound(void **state) {
+void test_metrics_series_limit(void **state) {
     (void)state;
     struct daemon_metrics *m = daemon_metrics_new();
     struct test_metrics t;
@@ -107,7 +107,7 @@ static void export_often(struct daemon_metrics *m, int times) {
     tc_buf_deinit(&text);
 }
 
-void test_metrics_of_dropped_tables_make_room(void **state) {
+void test_metrics_idle_series_are_evicted(void **state) {
     (void)state;
     struct daemon_metrics *m = daemon_metrics_new();
     struct test_metrics t;
@@ -121,7 +121,8 @@ void test_metrics_of_dropped_tables_make_room(void **state) {
     export_often(m, DAEMON_SERIES_IDLE_EXPORTS);
     daemon_metric_add_in(t.errors_total, "t7", "Put", 1);
     export_often(m, 1);
-    for (int i = 0; i < DAEMON_SERIES_MAX - 4; i++) { /* all but held, other, t7 give way */
+    /* All series except held, other and t7 are evicted. */
+    for (int i = 0; i < DAEMON_SERIES_MAX - 4; i++) {
         snprintf(table, sizeof table, "new%d", i);
         daemon_metric_add_in(t.errors_total, table, "Put", 3);
         assert_int_equal(daemon_metric_value(daemon_metric_with(t.errors_total, table, "Put")), 3);
@@ -131,7 +132,7 @@ void test_metrics_of_dropped_tables_make_room(void **state) {
     daemon_metrics_free(m);
 }
 
-void test_metrics_gauges_of_dropped_tables_go(void **state) {
+void test_metrics_gauges_of_dropped_tables_are_removed(void **state) {
     (void)state;
     struct daemon_metrics *m = daemon_metrics_new();
     struct test_metrics t;

@@ -44,7 +44,7 @@ void test_options_defaults(void **state) {
     daemon_options_deinit(&o);
 }
 
-void test_options_order(void **state) {
+void test_options_precedence(void **state) {
     (void)state;
     char path[] = "/tmp/tercet-options-XXXXXX";
     int fd = mkstemp(path);
@@ -57,7 +57,7 @@ void test_options_order(void **state) {
     char *env[] = {env_name, env_cache, env_other, NULL};
     struct daemon_options o;
     struct test_options v;
-    /* The file's "a:1," is refused: a comma wants another address. */
+    /* The file's "a:1," is rejected, because a comma must be followed by another address. */
     assert_int_equal(parse(&o, &v, ARGS("--config", path), env), TC_EINVAL);
     assert_non_null(strstr((const char *)o.problem.data, "HOST:PORT"));
     daemon_options_deinit(&o);
@@ -78,7 +78,7 @@ void test_options_order(void **state) {
     unlink(path);
 }
 
-static void refused(const char *const *args, const char *says) {
+static void expect_rejected(const char *const *args, const char *says) {
     struct daemon_options o;
     struct test_options v;
     assert_int_equal(parse(&o, &v, args, NULL), TC_EINVAL);
@@ -88,29 +88,29 @@ static void refused(const char *const *args, const char *says) {
     daemon_options_deinit(&o);
 }
 
-void test_options_refusals(void **state) {
+void test_options_rejects_invalid_values(void **state) {
     (void)state;
-    refused(ARGS("--nonsense"), "no option '--nonsense'");
-    refused(ARGS("stray"), "no option 'stray'");
-    refused(ARGS("--name"), "wants a value");
-    refused(ARGS("--name", "123456789"), "1 to 8 bytes");
-    refused(ARGS("--name="), "1 to 8 bytes");
-    refused(ARGS("--cache-bytes", "1"), "1024 to 1073741824");
-    refused(ARGS("--cache-bytes", "2G"), "1024 to 1073741824");
-    refused(ARGS("--cache-bytes", "99999999999999999999"), "must be a number");
-    refused(ARGS("--cache-bytes", "-5"), "must be a number");
-    refused(ARGS("--interval-ms", "5 s"), "duration");
-    refused(ARGS("--interval-ms", "2h"), "10 to 3600000 ms");
-    refused(ARGS("--fast=maybe"), "true or false");
-    refused(ARGS("--routers", "a"), "HOST:PORT");
-    refused(ARGS("--routers", "a:1,b:2,c:3,d:4"), "HOST:PORT");
-    refused(ARGS("--routers", "a:65536"), "HOST:PORT");
-    refused(ARGS("--routers", ":1"), "HOST:PORT");
-    refused(ARGS("--routers", ""), "HOST:PORT");
-    refused(ARGS("--config", "/nonexistent/x"), "cannot read");
+    expect_rejected(ARGS("--nonsense"), "unknown option '--nonsense'");
+    expect_rejected(ARGS("stray"), "unknown option 'stray'");
+    expect_rejected(ARGS("--name"), "needs a value");
+    expect_rejected(ARGS("--name", "123456789"), "1 to 8 bytes");
+    expect_rejected(ARGS("--name="), "1 to 8 bytes");
+    expect_rejected(ARGS("--cache-bytes", "1"), "1024 to 1073741824");
+    expect_rejected(ARGS("--cache-bytes", "2G"), "1024 to 1073741824");
+    expect_rejected(ARGS("--cache-bytes", "99999999999999999999"), "must be a number");
+    expect_rejected(ARGS("--cache-bytes", "-5"), "must be a number");
+    expect_rejected(ARGS("--interval-ms", "5 s"), "duration");
+    expect_rejected(ARGS("--interval-ms", "2h"), "10 to 3600000 ms");
+    expect_rejected(ARGS("--fast=maybe"), "true or false");
+    expect_rejected(ARGS("--routers", "a"), "HOST:PORT");
+    expect_rejected(ARGS("--routers", "a:1,b:2,c:3,d:4"), "HOST:PORT");
+    expect_rejected(ARGS("--routers", "a:65536"), "HOST:PORT");
+    expect_rejected(ARGS("--routers", ":1"), "HOST:PORT");
+    expect_rejected(ARGS("--routers", ""), "HOST:PORT");
+    expect_rejected(ARGS("--config", "/nonexistent/x"), "cannot read");
 }
 
-void test_options_texts(void **state) {
+void test_options_help_and_list(void **state) {
     (void)state;
     struct daemon_options o;
     struct test_options v;
@@ -153,7 +153,7 @@ void test_options_alias_sets_its_target(void **state) {
     expect_interval(ARGS("--pause-ms", "5s"), new_env, 5000);
     expect_interval(ARGS("--interval-ms=6s"), old_env, 6000);
     unlink(path);
-    refused(ARGS("--pause-ms", "2h"), "10 to 3600000 ms");
+    expect_rejected(ARGS("--pause-ms", "2h"), "10 to 3600000 ms");
 
     struct daemon_options o;
     struct test_options v;

@@ -1,4 +1,4 @@
-/* Options parsed anew while a daemon runs, and what --check-config finds out about the machine. */
+/* Tests of reloading options at run time, and of the machine checks of --check-config. */
 #include "tests.h"
 
 #include "daemon/check.h"
@@ -16,7 +16,7 @@
     X(ADDRS, friends, "", 0, 4, "host:port,...", "live")                                           \
     X(U64, size, "1", 0, 100, "n", "takes a restart")                                              \
     X(STRING, config, "", 0, 400, "file", "more options")                                          \
-    X(STRING, data, "", 0, 400, "folder", "files")                                                 \
+    X(STRING, data, "", 0, 400, "directory", "files")                                              \
     X(ADDRS, test_listen, "", 0, 1, "host:port", "served here")
 
 DAEMON_OPTIONS(reload_options, "Reload", RELOAD_OPTIONS)
@@ -58,7 +58,7 @@ void test_reload(void **state) {
     says(&r.changed, "--keys,--friends");
     says(&r.waiting, "--size");
     assert_string_equal(o.keys, "two");
-    assert_string_equal(old, "one"); /* whoever still reads it may */
+    assert_string_equal(old, "one"); /* the old string must stay valid */
     assert_int_equal(o.friends.count, 2);
     assert_string_equal(o.friends.items[1], "i:2");
     assert_int_equal(o.size, 7);
@@ -74,8 +74,8 @@ void test_reload(void **state) {
     unlink(path);
 }
 
-/* True: it would start; *ret_problem holds what else is told. */
-static bool starts(const char *arg, bool keeps_files, struct tc_buf *ret_problem) {
+/* Return true if the daemon would start. *ret_problem receives the findings. */
+static bool would_start(const char *arg, bool keeps_files, struct tc_buf *ret_problem) {
     struct reload_options o;
     struct daemon_options parse = {0};
     struct tc_buf warning = {0};
@@ -94,21 +94,21 @@ static bool starts(const char *arg, bool keeps_files, struct tc_buf *ret_problem
 void test_check_machine(void **state) {
     (void)state;
     struct tc_buf why = {0};
-    assert_true(starts("--test-listen=127.0.0.1:0", true, &why));
-    assert_true(starts("--test-listen=localhost:1", true, &why));
-    assert_true(starts("--test-listen=0.0.0.0:65535", true, &why));
+    assert_true(would_start("--test-listen=127.0.0.1:0", true, &why));
+    assert_true(would_start("--test-listen=localhost:1", true, &why));
+    assert_true(would_start("--test-listen=0.0.0.0:65535", true, &why));
     assert_string_equal((char *)why.data, "");
-    assert_false(starts("--test-listen=no-such-host.invalid:7000", true, &why));
+    assert_false(would_start("--test-listen=no-such-host.invalid:7000", true, &why));
     assert_non_null(strstr((char *)why.data, "--test-listen: 'no-such-host.invalid:7000': "));
-    assert_true(starts("--test-listen=192.0.2.1:7000", true, &why));
+    assert_true(would_start("--test-listen=192.0.2.1:7000", true, &why));
     assert_non_null(strstr((char *)why.data, "this machine has no such address"));
-    assert_true(starts("--friends=no-such-host.invalid:7000", true, &why));
+    assert_true(would_start("--friends=no-such-host.invalid:7000", true, &why));
     assert_non_null(strstr((char *)why.data, "--friends: "));
-    assert_true(starts("--data=/tmp/tercet-made-at-the-start", true, &why));
-    assert_false(starts("--data=/no/such/folder", true, &why));
-    assert_non_null(strstr((char *)why.data, "cannot be made in '/no/such'"));
-    assert_true(starts("--data=/no/such/folder", false, &why));
-    assert_false(starts("--data=/dev/null", true, &why));
+    assert_true(would_start("--data=/tmp/tercet-made-at-the-start", true, &why));
+    assert_false(would_start("--data=/no/such/folder", true, &why));
+    assert_non_null(strstr((char *)why.data, "cannot be created in '/no/such'"));
+    assert_true(would_start("--data=/no/such/folder", false, &why));
+    assert_false(would_start("--data=/dev/null", true, &why));
     tc_buf_deinit(&why);
 }
 

@@ -6,9 +6,9 @@ enum {
     MS = 1000000
 };
 
-/* Looks of a second each, in which threads run 200 ms and wait so long; how many found the class
- * taken. */
-static int look(struct daemon_turns *t, uint64_t waited_ms, int *ret_next_ms) {
+/* Simulate one-second checks in which threads run for 200 ms and wait for waited_ms. Returns how
+ * many of them kept SCHED_BATCH. */
+static int simulate_checks(struct daemon_turns *t, uint64_t waited_ms, int *ret_next_ms) {
     int taken = 0;
     for (int i = 0; i < 10; i++) {
         *ret_next_ms = daemon_turns_decide(t, t->run_ns + 200 * MS, t->wait_ns + waited_ms * MS);
@@ -17,32 +17,32 @@ static int look(struct daemon_turns *t, uint64_t waited_ms, int *ret_next_ms) {
     return taken;
 }
 
-void test_turns(void **state) {
+void test_scheduling_backs_off_under_contention(void **state) {
     (void)state;
     struct daemon_turns t = {.taken = true};
     int next_ms, first_ms;
-    assert_int_equal(look(&t, 500, &next_ms), 10); /* threads of one busy cluster */
+    assert_int_equal(simulate_checks(&t, 500, &next_ms), 10); /* typical of one busy cluster */
     assert_int_equal(next_ms, 1000);
 
-    /* a moment of it says nothing */
+    /* A short spike changes nothing. */
     for (int i = 0; i < 2; i++)
         (void)daemon_turns_decide(&t, t.run_ns + 200 * MS, t.wait_ns + 2000 * MS);
     assert_true(t.taken);
-    look(&t, 100, &next_ms);
+    simulate_checks(&t, 100, &next_ms);
 
-    /* beside others that never rest: given up, then tried again, ever less often */
+    /* Next to busy loops, SCHED_BATCH is dropped and retried at growing intervals. */
     for (int i = 0; i < 3; i++)
         first_ms = daemon_turns_decide(&t, t.run_ns + 200 * MS, t.wait_ns + 2000 * MS);
     assert_false(t.taken);
     assert_true(daemon_turns_decide(&t, t.run_ns, t.wait_ns) < 1000);
     assert_true(t.taken);
-    look(&t, 2000, &next_ms);
+    simulate_checks(&t, 2000, &next_ms);
     (void)daemon_turns_decide(&t, t.run_ns, t.wait_ns);
     next_ms = daemon_turns_decide(&t, t.run_ns + 200 * MS, t.wait_ns + 2000 * MS);
     assert_true(next_ms > 4 * first_ms);
 
-    /* they have gone */
-    assert_int_equal(look(&t, 100, &next_ms), 10);
+    /* the busy loops have ended */
+    assert_int_equal(simulate_checks(&t, 100, &next_ms), 10);
     assert_int_equal(next_ms, 1000);
     assert_int_equal(t.rest_ms, 0);
 }

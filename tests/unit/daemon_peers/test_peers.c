@@ -12,7 +12,7 @@
 #include <sched.h>
 #include <stdlib.h>
 
-/* ---- a name server: every name has the address 127.0.0.N for each bit N of `hosts` */
+/* ---- a fake DNS server: every name resolves to 127.0.0.N for each bit N of `hosts` */
 
 static unsigned hosts;        /* atomic */
 static unsigned lookup_count; /* atomic */

@@ -31,7 +31,7 @@ static bool exported(struct daemon *d, const char *line) {
     return found;
 }
 
-/* A node that connects to itself: the totals move and are exported, also after the stop. */
+/* A node connects to itself. Its totals increase, and can still be exported after the stop. */
 static void test_totals(void **state) {
     (void)state;
     static struct daemon_rpc r;
@@ -64,10 +64,10 @@ static void test_totals(void **state) {
 
 enum {
     POSTERS = 3,
-    POSTS = 3000, /* of each, and requests of the worker to itself */
+    POSTS = 3000, /* posts per thread, and requests from the worker to itself */
 };
 
-/* A worker that polls: entries come from other threads and from callbacks on its own. */
+/* A polling worker, whose entries come from other threads and from callbacks on its own thread. */
 struct polled {
     struct rpc *rpc;
     struct rpc_peer *self;
@@ -163,7 +163,7 @@ static void append_certificate(const char *path, EVP_PKEY *key, int64_t end_s) {
     X509_free(cert);
 }
 
-/* Of a chain the one that ends first counts. */
+/* The expiry of a chain is that of the certificate that expires first. */
 static void test_certificate_end(void **state) {
     (void)state;
     char path[64];

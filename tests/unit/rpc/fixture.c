@@ -75,7 +75,7 @@ static void hold(struct node *n, struct rpc_conn *conn) {
     gate_add(&n->gate, &n->held_count, 1);
 }
 
-/* Fill the connection's outbox with notes that the client does not read, then answer. */
+/* Fill the connection's outbox with one-way frames that the client does not read, then respond. */
 static void flood(struct node *n, struct rpc_conn *conn, const struct rpc_frame *f) {
     static uint8_t note[1 << 20];
     int sent = 0;
@@ -95,7 +95,8 @@ static void serve_frame(struct node *n, struct rpc_conn *conn, const struct rpc_
     else if (f->kind == KIND_HOLD)
         hold(n, conn);
     else if (f->kind == KIND_NOTE) {
-        TC_IGNORE(rpc_conn_send(conn, KIND_NOTE, f->payload)); /* the client may be gone */
+        /* The client may have disconnected. */
+        TC_IGNORE(rpc_conn_send(conn, KIND_NOTE, f->payload));
         gate_add(&n->gate, &n->notes, 1);
     }
 }

@@ -1,4 +1,4 @@
-/* Loopback nodes for the tests of rpc: an echo server and a client that counts its answers. */
+/* Loopback nodes for the RPC tests: an echo server, and a client that counts its responses. */
 #ifndef TC_TESTS_RPC_FIXTURE_H
 #define TC_TESTS_RPC_FIXTURE_H
 
@@ -14,11 +14,11 @@
 #include <pthread.h>
 
 enum {
-    FIXTURE_WAIT_MS = 20000, /* far beyond any expected time: only a hang meets it */
-    KIND_ECHO = 10,          /* answered at once with the same payload */
-    KIND_HOLD = 11,          /* never answered */
-    KIND_FAIL = 12,          /* answered with TC_ECONDITION and the payload */
-    KIND_FLOOD = 13,         /* answered with 1 MiB after notes until the outbox is full */
+    FIXTURE_WAIT_MS = 20000, /* so long that only a hang reaches it */
+    KIND_ECHO = 10,          /* the server responds immediately with the same payload */
+    KIND_HOLD = 11,          /* the server never responds */
+    KIND_FAIL = 12,          /* the server responds with TC_ECONDITION and the payload */
+    KIND_FLOOD = 13,         /* the server fills its outbox, then responds with 1 MiB */
     KIND_NOTE = 20,          /* one-way; the server sends it back one-way */
 };
 
@@ -30,8 +30,8 @@ struct gate {
 struct node {
     struct rpc *rpc;
     struct rpc_server *server;
-    struct rpc_conn *kept; /* of KIND_HOLD, a reference */
-    struct rpc_call *held; /* of the method Hold */
+    struct rpc_conn *kept; /* a reference to the connection that sent KIND_HOLD */
+    struct rpc_call *held; /* the pending call of the Hold method */
     char target[64];
     int opened, closed, notes, held_count;
     char peer_node[RPC_NAME_BYTES_MAX];
@@ -42,7 +42,7 @@ struct node {
 struct tally {
     struct gate gate;
     int done, ok, failed, notes;
-    bool blocked; /* tally_frames waits */
+    bool blocked; /* makes tally_frames block */
     tc_err last_err;
     bool last_from_peer;
     uint64_t last_len;
@@ -55,17 +55,17 @@ struct node_options {
     const char *cluster;
     const char *node;
     struct rpc_tls tls;
-    const char *listen; /* NULL: any free port */
+    const char *listen; /* NULL picks a free port */
     bool any_cluster;
     uint32_t threads;
     uint32_t idle_ms;
 };
 
 struct node *node_start(const struct node_options *o);
-/* idle_ms 0: FIXTURE_WAIT_MS, so that a busy machine cuts no stream. */
+/* An idle_ms of 0 means FIXTURE_WAIT_MS, so that streams do not time out on a busy machine. */
 void node_serve(struct node *n, const char *listen, uint32_t idle_ms);
 void node_stop(struct node *n);
-/* Whether the node's last log line says text. */
+/* Return true if the node's last log line contains text. */
 bool node_logged(struct node *n, const char *text);
 
 void tally_init(struct tally *t);

@@ -77,7 +77,7 @@ void test_slow_handshake_of_a_call(void **state) {
     node_serve(s, NULL, 0);
     relay_start(&relay, s);
     const char *echo = "/tercet.Test/Echo";
-    /* The first call gives up long before its deadline, and a later one uses its connection. */
+    /* The first call fails long before its deadline, and a later call uses its connection. */
     tc_err err = rpc_unary_wait(c->rpc, relay.target, echo, TC_SLICE_EMPTY, 60000, NULL);
     assert_int_equal(err, TC_EUNAVAILABLE);
     sem_post(&relay.released);

@@ -29,7 +29,7 @@ void test_unary(void **state) {
         rpc_unary_wait(c->rpc, s->target, "/tercet.Test/Hold", TC_SLICE_EMPTY, 30, &out),
         TC_ETIMEOUT);
     assert_int_equal(rpc_unary_wait(c->rpc, "nohost", "/a", TC_SLICE_EMPTY, 30, &out), TC_EINVAL);
-    /* Over and over: the connection is kept. */
+    /* Repeated calls reuse the connection. */
     for (int i = 0; i < 50; i++)
         assert_int_equal(
             rpc_unary_wait(c->rpc, s->target, "/tercet.Test/Echo", TC_SLICE_LIT("y"), 10000, &out),
@@ -38,7 +38,7 @@ void test_unary(void **state) {
     char listen[64];
     snprintf(listen, sizeof listen, "%s", s->target);
     rpc_server_stop(s->server);
-    /* A call that still meets the closing connection may have been sent; the ones after it not. */
+    /* A call that races with the closing connection may have been sent. Later calls have not. */
     tc_err err = TC_ECLOSED;
     for (int i = 0; i < 1000 && err == TC_ECLOSED; i++)
         err = rpc_unary_wait(c->rpc, listen, "/tercet.Test/Echo", TC_SLICE_EMPTY, 10000, &out);
@@ -117,7 +117,7 @@ void test_mutual_tls(void **state) {
     assert_int_equal(rpc_start(&bad, &none), TC_EINVAL);
     bad.tls.key_path = "/nonexistent";
     assert_int_equal(rpc_start(&bad, &none), TC_EINVAL);
-    bad.tls.key_path = cert; /* a PEM file, but no key */
+    bad.tls.key_path = cert; /* a valid PEM file that contains no key */
     assert_int_equal(rpc_start(&bad, &none), TC_EINVAL);
     tc_buf_deinit(&out);
     node_stop(alien);
@@ -127,14 +127,14 @@ void test_mutual_tls(void **state) {
     assert_int_equal(shell(folder, "rm -f *.pem *.key *.csr *.srl ext && rmdir \"$PWD\""), 0);
 }
 
-/* ---- files that change under nodes that run */
+/* ---- TLS files that change while the nodes run */
 
 struct pki {
     char folder[40], cert[64], key[64], ca[64];
     struct rpc_tls tls;
 };
 
-/* In a folder of its own; another authority each time. */
+/* Create the files in their own directory, with a new CA each time. */
 static void pki_new(struct pki *k) {
     snprintf(k->folder, sizeof k->folder, "/tmp/tercet-rpc-XXXXXX");
     assert_non_null(mkdtemp(k->folder));
@@ -235,7 +235,7 @@ void test_tls_files_change(void **state) {
     pki_new(&later);
     struct node *s = tls_node(&ours.tls), *c = tls_node(&ours.tls), *old = tls_node(&ours.tls);
     struct node *young = tls_node(&later.tls), *young_s = tls_node(&later.tls);
-    struct rpc_tls kept = ours.tls; /* nobody changes these two: the same files under other names */
+    struct rpc_tls kept = ours.tls; /* copies of the same files, which the test does not change */
     char kept_cert[64], kept_key[64], kept_ca[64], script[512];
     snprintf(kept_cert, sizeof kept_cert, "%s/kept.pem", ours.folder);
     snprintf(kept_key, sizeof kept_key, "%s/kept.key", ours.folder);
@@ -255,12 +255,13 @@ void test_tls_files_change(void **state) {
     echo_once(stale, s);
     echo_refused(young, s);
     echo_refused(c, young_s);
-    /* A key alone fits nothing: what was in force stays, for new connections too. */
+    /* A new key alone does not match, so the old files stay in effect, even for new connections. */
     snprintf(script, sizeof script, "cp %s node.key.new && mv node.key.new node.key", later.key);
     assert_int_equal(shell(ours.folder, script), 0);
     echo_once(old, s);
-    assert_true(node_logged(s, "do not fit together"));
-    /* All three: new connections are of the new authority, on both sides; the open one stays. */
+    assert_true(node_logged(s, "do not match each other"));
+    /* With all three files replaced, new connections use the new CA on both sides. The open
+     * connection is unaffected. */
     snprintf(script, sizeof script,
              "cp %s a.new && mv a.new node.pem && cp %s b.new && mv b.new ca.pem", later.cert,
              later.ca);
@@ -270,7 +271,7 @@ void test_tls_files_change(void **state) {
     echo_on(q, &u, 1);
     echo_once(c, young_s);
     echo_on(p, &t, 2);
-    struct node *late = tls_node(&kept); /* the old files were copied: they are refused by now */
+    struct node *late = tls_node(&kept); /* the copies of the old files are now rejected */
     echo_refused(late, s);
     node_stop(late);
     node_stop(stale);

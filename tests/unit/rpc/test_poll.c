@@ -1,4 +1,4 @@
-/* A thread of the caller's runs rpc's callbacks. */
+/* Tests of running the RPC callbacks on one of the caller's threads. */
 #include "fixture.h"
 #include "rpc/poll.h"
 
@@ -8,14 +8,14 @@
 
 enum {
     ROUNDS = 50,
-    ASKS = 20, /* a round */
+    ASKS = 20, /* requests per round */
     WAKES = 2000,
 };
 
 struct polled {
     struct node *server, *client;
     struct tally tally;
-    pthread_t thread; /* that polls */
+    pthread_t thread; /* the polling thread */
     int done, elsewhere;
 };
 
@@ -40,7 +40,7 @@ static void stop(struct polled *w) {
     node_stop(w->server);
 }
 
-/* Callbacks run here and nowhere else, and a wake from inside ends the poll. */
+/* Callbacks run only on this thread, and a wake from a callback ends the poll. */
 static void echo_polled(uint32_t threads) {
     struct polled w;
     start(&w, threads);
@@ -66,7 +66,7 @@ void test_poll_echo(void **state) {
     echo_polled(3);
 }
 
-/* The thread that polls may call what waits for events; then the queue threads have them. */
+/* The polling thread may call blocking functions. The queue threads handle events meanwhile. */
 void test_poll_blocking_calls(void **state) {
     (void)state;
     struct polled w;
@@ -110,14 +110,14 @@ static void *wake_and_wait(void *arg) {
     return NULL;
 }
 
-/* No wake of another thread is lost: each waits for the last one's effect. */
+/* No wake from another thread is lost. Each wake is sent after the previous one took effect. */
 void test_poll_wake(void **state) {
     (void)state;
     struct node *n = node_start(&(struct node_options){.node = "client-a"});
     struct waker k = {.rpc = n->rpc, .gate = {PTHREAD_MUTEX_INITIALIZER, PTHREAD_COND_INITIALIZER}};
     pthread_t thread;
     rpc_poll_begin(n->rpc);
-    rpc_poll(n->rpc, 1); /* a time long past */
+    rpc_poll(n->rpc, 1); /* a deadline in the past */
     assert_int_equal(pthread_create(&thread, NULL, wake_and_wait, &k), 0);
     while (k.seen < WAKES) {
         rpc_poll(n->rpc, UINT64_MAX);

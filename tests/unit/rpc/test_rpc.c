@@ -13,7 +13,7 @@
 static const struct node_options server_a = {.node = "server-a"};
 static const struct node_options client_a = {.node = "client-a"};
 
-/* A server, and a client whose answers are counted. */
+/* A server, and a client whose responses are counted. */
 struct pair {
     struct node *server, *client;
     struct tally tally;
@@ -97,7 +97,7 @@ static void test_envelope(void **state) {
 struct echo_client {
     struct tally t;
     struct rpc_peer *peer;
-    int left; /* to be sent; under the tally's lock */
+    int left; /* requests left to send; guarded by the tally's lock */
 };
 
 static void echo_again(void *user, const struct rpc_reply *reply) {
@@ -129,7 +129,7 @@ static void echo_64(uint32_t threads) {
     struct rpc_stats stats;
     rpc_stats(c->rpc, &stats);
     assert_true(stats.frames_received >= 5000);
-    assert_true(stats.messages_received < stats.frames_received); /* batching happens */
+    assert_true(stats.messages_received < stats.frames_received); /* frames were batched */
     assert_int_equal(stats.peers_up, 1);
     struct rpc_peer_stats ps;
     rpc_peer_stats(e.peer, &ps);
@@ -191,12 +191,12 @@ static void test_window_and_deadline(void **state) {
         pair_ask(w, p, KIND_HOLD, TC_SLICE_EMPTY, 30);
     tc_err err = rpc_peer_request(p, KIND_HOLD, TC_SLICE_EMPTY, 30, tally_done, &w->tally);
     if (gate_read(&w->tally.gate, &w->tally.done) ==
-        0) /* none has met its deadline on a slow machine */
+        0) /* no deadline, so that none expires on a slow machine */
         assert_int_equal(err, TC_EBUSY);
     gate_wait(&w->tally.gate, &w->tally.done, 4);
     assert_int_equal(w->tally.last_err, TC_ETIMEOUT);
     assert_false(w->tally.last_from_peer);
-    /* Room again, and the stream still works. */
+    /* The window has room again, and the stream still works. */
     pair_ask(w, p, KIND_ECHO, TC_SLICE_LIT("x"), 0);
     gate_wait(&w->tally.gate, &w->tally.ok, 1);
     struct rpc_stats stats;
@@ -211,7 +211,7 @@ static void test_bytes_window(void **state) {
     struct rpc_peer *p = NULL;
     assert_int_equal(rpc_peer_open(w->client->rpc, &pc, &p), TC_OK);
     uint8_t kilo[2000] = {0};
-    /* One frame always fits; then the window is full until it is answered. */
+    /* One frame always fits. The window is then full until its response arrives. */
     pair_ask(w, p, KIND_HOLD, tc_slice(kilo, 2000), 0);
     assert_int_equal(rpc_peer_request(p, KIND_ECHO, TC_SLICE_EMPTY, 0, tally_done, &w->tally),
                      TC_EBUSY);
@@ -220,7 +220,8 @@ static void test_bytes_window(void **state) {
     assert_int_equal(w->tally.done, 1);
 }
 
-/* Kill the server: sent requests end as ECLOSED, the peer comes back when it does. */
+/* When the server stops, sent requests fail with TC_ECLOSED. The peer reconnects when it returns.
+ */
 static void test_reconnect(void **state) {
     struct pair *w = *state;
     char listen[64];
@@ -245,7 +246,7 @@ static void test_reconnect(void **state) {
 
 static void test_never_sent(void **state) {
     struct pair *w = *state;
-    rpc_server_stop(w->server->server); /* a port where nobody listens */
+    rpc_server_stop(w->server->server); /* leaves a port without a listener */
     struct rpc_peer *p = pair_peer(w, 0);
     tc_err err = rpc_peer_request(p, KIND_ECHO, TC_SLICE_EMPTY, 0, tally_done, &w->tally);
     if (err == TC_OK) { /* queued while connecting */
@@ -256,9 +257,10 @@ static void test_never_sent(void **state) {
     }
 }
 
-/* Somebody accepts the connection and says nothing: given up, and nothing was sent. What was queued
- * no longer counts in the window, or every lost stream would leave less of it until nothing is. */
-static void test_mute_server(void **state) {
+/* The server accepts the connection but never responds, so the peer abandons it without having sent
+ * anything. The queued frames must be released from the window, or each lost stream would shrink
+ * it. */
+static void test_unresponsive_server(void **state) {
     (void)state;
     struct node *c = node_start(&client_a);
     struct sockaddr_in addr = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
@@ -290,7 +292,7 @@ static void test_mute_server(void **state) {
     close(fd);
 }
 
-/* A unary call says its cluster too, unless its tool was told none. */
+/* A unary call names its cluster, unless any_cluster is set. */
 static void test_unary_of_another_cluster(void **state) {
     (void)state;
     struct node *s = node_start(&server_a);
@@ -326,12 +328,12 @@ static void test_hello_mismatch(void **state) {
     rpc_peer_close(p);
     assert_int_equal(s->opened, 0);
     node_stop(c);
-    rpc_server_stop(s->server); /* orders its log before this line */
+    rpc_server_stop(s->server); /* ensures that its log line has been written */
     assert_non_null(strstr(s->log, "cluster 'other'"));
     node_stop(s);
 }
 
-/* A peer that is told which node it should find refuses another. */
+/* A peer that expects a particular node rejects any other. */
 static void test_wrong_node(void **state) {
     struct pair *w = *state;
     struct rpc_peer_config pc = {.target = w->server->target, .node = "server-b"};
@@ -343,8 +345,8 @@ static void test_wrong_node(void **state) {
     assert_string_equal(stats.problem, "refused: node 'server-a', expected 'server-b'");
 }
 
-/* The client's heartbeat stands for life: without it the server ends the stream. */
-static void test_silence(void **state) {
+/* The server closes a stream whose client sends no heartbeats. */
+static void test_idle_stream_is_closed(void **state) {
     (void)state;
     struct node *s = node_start(&server_a), *c = node_start(&client_a);
     node_serve(s, NULL, 60);
@@ -364,7 +366,7 @@ static void test_silence(void **state) {
     pc.heartbeat_ms = 60000;
     int changes = gate_read(&t.gate, &t.state_changes);
     assert_int_equal(rpc_peer_open(c->rpc, &pc, &p), TC_OK);
-    gate_wait(&t.gate, &t.state_changes, changes + 2); /* up, then cut */
+    gate_wait(&t.gate, &t.state_changes, changes + 2); /* up, then closed */
     node_stop(c);
     node_stop(s);
 }
@@ -382,11 +384,11 @@ static void test_hold(void **state) {
     rpc_release(w->client->rpc);
     gate_wait(&w->tally.gate, &w->tally.ok, 10);
     rpc_stats(w->client->rpc, &after);
-    assert_true(during.frames_sent - before.frames_sent <= 1); /* a heartbeat at most */
+    assert_true(during.frames_sent - before.frames_sent <= 1); /* at most one heartbeat */
     assert_true(after.messages_sent - before.messages_sent <= 2);
 }
 
-/* A client that does not read fills the server's outbox to its bound, and loses payloads only. */
+/* A client that does not read fills the server's outbox to its limit, and loses only payloads. */
 static void test_outbox_bound(void **state) {
     struct pair *w = *state;
     w->tally.blocked = true;
@@ -420,7 +422,7 @@ static void test_close_with_requests(void **state) {
     node_stop(c);
 }
 
-/* Stop with everything in flight: each request and call ends once, nothing leaks. */
+/* Stopping with requests and calls in flight completes each exactly once and leaks nothing. */
 static void test_stop_in_flight(void **state) {
     (void)state;
     struct node *s = node_start(&server_a), *c = node_start(&client_a);
@@ -459,11 +461,11 @@ int main(void) {
         PAIR_TEST(test_bytes_window),
         PAIR_TEST(test_reconnect),
         PAIR_TEST(test_never_sent),
-        cmocka_unit_test(test_mute_server),
+        cmocka_unit_test(test_unresponsive_server),
         cmocka_unit_test(test_unary_of_another_cluster),
         cmocka_unit_test(test_hello_mismatch),
         PAIR_TEST(test_wrong_node),
-        cmocka_unit_test(test_silence),
+        cmocka_unit_test(test_idle_stream_is_closed),
         PAIR_TEST(test_hold),
         PAIR_TEST(test_outbox_bound),
         cmocka_unit_test(test_close_with_requests),

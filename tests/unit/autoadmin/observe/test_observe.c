@@ -1,5 +1,5 @@
-/* What storage nodes say of their disks, and what is planned because of it: their reports go the
- * whole way through the snapshot. Six nodes, two per zone; one group on a1 (leads), b1 and c1. */
+/* Tests how the disk states that storage nodes report pass through the snapshot into the plan.
+ * There are six nodes, two per zone, and one group on a1 (the leader), b1 and c1. */
 #include "core/plan/heal.h"
 #include "shell_observe_private.h"
 
@@ -79,7 +79,7 @@ static int teardown(void **state) {
     return 0;
 }
 
-/* The plan over the reports as they are now. */
+/* Plan from the current reports. */
 static void plan(uint32_t group_count) {
     const struct catalog system = {.addrs = addrs, .addr_count = NODES};
     const struct shell_limits limits = {.pace = {.changes_max = 8, .changes_per_node_max = 2},
@@ -107,41 +107,42 @@ static void a_healthy_disk_is_left_alone(void **state) {
                  view.snapshot.nodes[B1].leads_not);
 }
 
-/* Its store had better be emptied: as if the operator had marked it. */
-static void a_disk_that_drains_itself_is_emptied(void **state) {
+/* A store that asks to be drained is treated as if the operator had drained it. */
+static void a_store_that_asks_for_it_is_drained(void **state) {
     (void)state;
     reports[B1].disk_drain = text("the disk failed writes more than once within a day");
     const struct plan_action *a = only(PLAN_CHANGE_REPLICA);
     assert_int_equal(a->replica_id, 2);
     assert_int_equal(a->node_index, B2);
     reports[B1].disk_drain = text("");
-    reports[A1].disk_drain = text("the disk has been slow for too long"); /* it leads */
+    reports[A1].disk_drain = text("the disk has been slow for too long"); /* a1 is the leader */
     assert_int_equal(only(PLAN_TRANSFER)->leader_node, A1);
 }
 
-/* Whatever the reason why a store refuses replicas, none is sent there. */
-static void a_disk_without_room_takes_nothing(void **state) {
+/* A store that accepts no replicas is never chosen, whatever the reason. */
+static void a_full_disk_gets_no_replicas(void **state) {
     (void)state;
     reports[C1].disk_drain = text("it fails");
     assert_int_equal(only(PLAN_CHANGE_REPLICA)->node_index, C2);
     for (int why = 0; why < 3; why++) {
         reports[C2].disk_free_bytes = FULL_BYTES - (why == 0);
-        reports[C2].disk_fill = why == 1; /* the first step: no replicas */
+        reports[C2].disk_fill = why == 1; /* level 1: no new replicas */
         reports[C2].disk_slow = why == 2;
         plan(1);
         assert_int_equal(out.count, 0);
         assert_non_null(out.blocked);
     }
     reports[C2].disk_slow = false;
-    reports[C2].disk_drain = text("it fails too"); /* no zone c is left: zones may be shared */
+    /* With no node left in zone c, replicas may share a zone. */
+    reports[C2].disk_drain = text("it fails too");
     assert_true(only(PLAN_CHANGE_REPLICA)->node_index < B2 + 1);
     reports[C2].disk_drain = text("");
     assert_int_equal(only(PLAN_CHANGE_REPLICA)->node_index, C2); /* it has room again */
     assert_null(out.blocked);
 }
 
-/* A full disk only takes nothing more; what it holds stays. */
-static void a_full_disk_is_not_emptied(void **state) {
+/* A full disk gets no new replicas, but keeps those that it has. */
+static void a_full_disk_is_not_drained(void **state) {
     (void)state;
     reports[B1].disk_fill = 3; /* no writes */
     reports[B1].disk_slow = true;
@@ -149,19 +150,20 @@ static void a_full_disk_is_not_emptied(void **state) {
     assert_int_equal(out.count, 0);
 }
 
-/* b1 leads nothing and a1 all: leaders are spread, but to no disk that had better not lead. */
-static void leaders_stay_off_such_disks(void **state) {
+/* a1 leads all groups and b1 none. Leaderships are balanced, but not onto a node whose disk is too
+ * full or too slow. */
+static void leaders_avoid_full_and_slow_disks(void **state) {
     (void)state;
     for (uint32_t i = 0; i < GROUPS; i++)
         set_group(i, A1, B1, C1);
-    reports[B1].disk_fill = 1; /* takes no replicas; may lead */
+    reports[B1].disk_fill = 1; /* accepts no replicas, but may lead */
     plan(GROUPS);
     uint32_t to_b1 = 0;
     for (uint32_t i = 0; i < out.count; i++)
         to_b1 += out.actions[i].type == PLAN_TRANSFER && out.actions[i].replica_id == 2;
     assert_true(to_b1 > 0);
     for (int why = 0; why < 2; why++) {
-        reports[B1].disk_fill = why == 0 ? 2 : 0; /* the second step: no leaders */
+        reports[B1].disk_fill = why == 0 ? 2 : 0; /* level 2: no leaders */
         reports[B1].disk_slow = why == 1;
         plan(GROUPS);
         assert_true(out.count > 0);
@@ -207,10 +209,10 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(reports_from_before_a_deletion_do_not_count_as_archived),
         TEST(a_healthy_disk_is_left_alone),
-        TEST(a_disk_that_drains_itself_is_emptied),
-        TEST(a_disk_without_room_takes_nothing),
-        TEST(a_full_disk_is_not_emptied),
-        TEST(leaders_stay_off_such_disks),
+        TEST(a_store_that_asks_for_it_is_drained),
+        TEST(a_full_disk_gets_no_replicas),
+        TEST(a_full_disk_is_not_drained),
+        TEST(leaders_avoid_full_and_slow_disks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

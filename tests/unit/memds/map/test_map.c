@@ -1,4 +1,4 @@
-/* What a memds node believes and answers. */
+/* Tests of the memds routing map: pushes, lookups and synchronization. */
 #include "base/prng.h"
 #include "memds/map/map.h"
 
@@ -15,7 +15,7 @@ enum {
     RECORDS_MAX = 10000
 };
 
-/* Both clocks, so many nanoseconds after the test began. */
+/* Return both clocks at ns nanoseconds after the start of the test. */
 static struct map_time at(uint64_t ns) {
     return (struct map_time){.ns = ns, .ms = NOW_MS + ns / 1000000};
 }
@@ -67,11 +67,10 @@ static void push_removed(struct map *m, uint64_t group_id) {
     assert_int_equal(map_push(m, &push, NOW_MS, &counts), TC_OK);
 }
 
-/* The whole path: the packed reply is what the router unpacks. group_id 0: no partition in the
- * answer.
- */
-static tc_err ask(struct map *m, const char *name, uint64_t id, const char *key, bool before,
-                  uint64_t now_ns, uint64_t *ret_group_id) {
+/* Look up through the packed reply, as a router does. A group_id of 0 means that the reply has no
+ * partition. */
+static tc_err look_up(struct map *m, const char *name, uint64_t id, const char *key, bool before,
+                      uint64_t now_ns, uint64_t *ret_group_id) {
     Tercet__Pb__Lookup l = TERCET__PB__LOOKUP__INIT;
     l.table = (char *)(uintptr_t)(name ? name : "");
     l.table_id = id;
@@ -105,8 +104,8 @@ static tc_err ask(struct map *m, const char *name, uint64_t id, const char *key,
     return err;
 }
 
-/* Five lookups, four of them of one table: with once its record is written for the first of those.
- */
+/* Four of five lookups are for the same table. With `once`, its record is included only for the
+ * first. */
 static void a_record_is_written_once(void **state) {
     (void)state;
     char *const names[] = {(char[]){"t"}, (char[]){"t"}, (char[]){"none"}, (char[]){"t"},
@@ -144,25 +143,25 @@ static void a_record_is_written_once(void **state) {
     map_deinit(&m);
 }
 
-static void an_empty_map_is_never_the_truth(void **state) {
+static void an_empty_map_never_reports_not_found(void **state) {
     (void)state;
     struct map m;
     uint64_t group_id;
     map_init(&m, RECORDS_MAX, at(10 * SECOND));
-    assert_int_equal(ask(&m, "t", 0, NULL, false, 1000 * SECOND, &group_id), TC_EUNAVAILABLE);
-    assert_int_equal(ask(&m, NULL, 7, "k", false, 1000 * SECOND, &group_id), TC_EUNAVAILABLE);
-    push_removed(&m, 5); /* says nothing about what there is */
-    assert_int_equal(ask(&m, "t", 0, NULL, false, 1000 * SECOND, &group_id), TC_EUNAVAILABLE);
+    assert_int_equal(look_up(&m, "t", 0, NULL, false, 1000 * SECOND, &group_id), TC_EUNAVAILABLE);
+    assert_int_equal(look_up(&m, NULL, 7, "k", false, 1000 * SECOND, &group_id), TC_EUNAVAILABLE);
+    push_removed(&m, 5); /* a removal alone does not warm the map */
+    assert_int_equal(look_up(&m, "t", 0, NULL, false, 1000 * SECOND, &group_id), TC_EUNAVAILABLE);
     (void)push_table(&m, "other", 9, 1, false);
-    assert_int_equal(ask(&m, "t", 0, NULL, false, 11 * SECOND, &group_id), TC_EUNAVAILABLE);
-    assert_int_equal(ask(&m, "other", 0, NULL, false, 11 * SECOND, &group_id), TC_OK);
-    assert_int_equal(ask(&m, "t", 0, NULL, false, 12 * SECOND, &group_id), TC_ENOTFOUND);
-    assert_int_equal(ask(&m, NULL, 7, "k", false, 12 * SECOND, &group_id), TC_ENOTFOUND);
+    assert_int_equal(look_up(&m, "t", 0, NULL, false, 11 * SECOND, &group_id), TC_EUNAVAILABLE);
+    assert_int_equal(look_up(&m, "other", 0, NULL, false, 11 * SECOND, &group_id), TC_OK);
+    assert_int_equal(look_up(&m, "t", 0, NULL, false, 12 * SECOND, &group_id), TC_ENOTFOUND);
+    assert_int_equal(look_up(&m, NULL, 7, "k", false, 12 * SECOND, &group_id), TC_ENOTFOUND);
     map_deinit(&m);
     map_init(&m, RECORDS_MAX, at(10 * SECOND));
-    map_peer_heard(&m, at(0), 0);
-    assert_int_equal(ask(&m, "t", 0, NULL, false, 10 * SECOND, &group_id), TC_ENOTFOUND);
-    assert_int_equal(ask(&m, NULL, 0, "k", false, 10 * SECOND, &group_id), TC_EINVAL);
+    map_peer_synced(&m, at(0), 0);
+    assert_int_equal(look_up(&m, "t", 0, NULL, false, 10 * SECOND, &group_id), TC_ENOTFOUND);
+    assert_int_equal(look_up(&m, NULL, 0, "k", false, 10 * SECOND, &group_id), TC_EINVAL);
     map_deinit(&m);
 }
 
@@ -171,7 +170,7 @@ static void partitions_are_found_by_floor(void **state) {
     struct map m;
     uint64_t group_id;
     map_init(&m, RECORDS_MAX, at(0));
-    map_peer_heard(&m, at(0), 0);
+    map_peer_synced(&m, at(0), 0);
     (void)push_table(&m, "orders", 7, 1, false);
     (void)push_partition(&m, 1, 7, "", "g", 1, 1);
     (void)push_partition(&m, 2, 7, "g", "p", 1, 1);
@@ -185,14 +184,14 @@ static void partitions_are_found_by_floor(void **state) {
                  {"z", false, 3}, {"g", true, 1},  {"ga", true, 2}, {"p", true, 2},
                  {"z", true, 3},  {"", true, 3}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        assert_int_equal(ask(&m, NULL, 7, cases[i].key, cases[i].before, 0, &group_id), TC_OK);
+        assert_int_equal(look_up(&m, NULL, 7, cases[i].key, cases[i].before, 0, &group_id), TC_OK);
         assert_int_equal(group_id, cases[i].group_id);
     }
-    assert_int_equal(ask(&m, "orders", 0, "h", false, 0, &group_id), TC_OK);
+    assert_int_equal(look_up(&m, "orders", 0, "h", false, 0, &group_id), TC_OK);
     assert_int_equal(group_id, 2);
-    assert_int_equal(ask(&m, NULL, 8, "h", true, 0, &group_id), TC_OK);
+    assert_int_equal(look_up(&m, NULL, 8, "h", true, 0, &group_id), TC_OK);
     assert_int_equal(group_id, 9);
-    assert_int_equal(ask(&m, NULL, 6, "h", false, 0, &group_id), TC_ENOTFOUND);
+    assert_int_equal(look_up(&m, NULL, 6, "h", false, 0, &group_id), TC_ENOTFOUND);
     map_deinit(&m);
 }
 
@@ -201,22 +200,23 @@ static void the_newer_push_wins(void **state) {
     struct map m;
     uint64_t group_id;
     map_init(&m, RECORDS_MAX, at(0));
-    map_peer_heard(&m, at(0), 0);
+    map_peer_synced(&m, at(0), 0);
     assert_int_equal(push_partition(&m, 1, 7, "", "", 2, 5).taken, 1);
     assert_int_equal(push_partition(&m, 1, 7, "", "", 2, 5).stale, 1);
     assert_int_equal(push_partition(&m, 1, 7, "", "", 2, 4).stale, 1);
     assert_int_equal(push_partition(&m, 1, 7, "", "", 1, 9).stale, 1);
     assert_int_equal(push_partition(&m, 1, 7, "", "", 2, 6).taken, 1);
-    /* A split: until the right half is known there is a hole, and a hole is not an answer. */
+    /* During a split, the map has a gap until the right half is known. Lookups in the gap are
+     * unavailable. */
     assert_int_equal(push_partition(&m, 2, 7, "", "m", 3, 1).taken, 1);
-    assert_int_equal(ask(&m, NULL, 7, "a", false, 0, &group_id), TC_OK);
+    assert_int_equal(look_up(&m, NULL, 7, "a", false, 0, &group_id), TC_OK);
     assert_int_equal(group_id, 2);
-    assert_int_equal(ask(&m, NULL, 7, "x", false, 0, &group_id), TC_EUNAVAILABLE);
+    assert_int_equal(look_up(&m, NULL, 7, "x", false, 0, &group_id), TC_EUNAVAILABLE);
     assert_int_equal(push_partition(&m, 3, 7, "m", "", 3, 1).taken, 1);
-    assert_int_equal(ask(&m, NULL, 7, "x", false, 0, &group_id), TC_OK);
+    assert_int_equal(look_up(&m, NULL, 7, "x", false, 0, &group_id), TC_OK);
     assert_int_equal(group_id, 3);
-    push_removed(&m, 1); /* the parent has no record any more */
-    assert_int_equal(ask(&m, NULL, 7, "a", false, 0, &group_id), TC_OK);
+    push_removed(&m, 1); /* the parent's record has already been replaced */
+    assert_int_equal(look_up(&m, NULL, 7, "a", false, 0, &group_id), TC_OK);
     map_deinit(&m);
 }
 
@@ -231,19 +231,19 @@ static void removals_win_and_expire(void **state) {
     assert_int_equal(push_table(&m, "orders", 7, 4, true).taken, 1);
     assert_int_equal(push_table(&m, "orders", 7, 3, false).stale, 1);
     assert_int_equal(push_partition(&m, 1, 7, "", "", 2, 900).stale, 1);
-    /* Told by tombstones, even though the map is not warm. */
-    assert_int_equal(ask(&m, "orders", 0, NULL, false, 0, &group_id), TC_ENOTFOUND);
-    assert_int_equal(ask(&m, NULL, 7, "k", false, 0, &group_id), TC_ENOTFOUND);
-    assert_int_equal(ask(&m, "never", 0, NULL, false, 0, &group_id), TC_EUNAVAILABLE);
+    /* Tombstones give TC_ENOTFOUND even though the map is not warm. */
+    assert_int_equal(look_up(&m, "orders", 0, NULL, false, 0, &group_id), TC_ENOTFOUND);
+    assert_int_equal(look_up(&m, NULL, 7, "k", false, 0, &group_id), TC_ENOTFOUND);
+    assert_int_equal(look_up(&m, "never", 0, NULL, false, 0, &group_id), TC_EUNAVAILABLE);
     assert_true(perkle_count(&m.tree) == 2 && perkle_live_count(&m.tree) == 0);
     assert_int_equal(perkle_purge(&m.tree, NOW_MS + MAP_TOMBSTONE_MS - 1, 10), 0);
     assert_int_equal(perkle_purge(&m.tree, NOW_MS + MAP_TOMBSTONE_MS, 10), 2);
     (void)push_table(&m, "orders", 12, 5, false);
-    assert_int_equal(ask(&m, "orders", 0, NULL, false, 0, &group_id), TC_OK);
+    assert_int_equal(look_up(&m, "orders", 0, NULL, false, 0, &group_id), TC_OK);
     map_deinit(&m);
 }
 
-/* One round of a against b over packed messages. */
+/* Run one round in which a syncs from b, using packed messages. */
 static tc_err run_round(struct map *a, struct map *b, uint64_t now_ns) {
     struct perkle_sync round = {0};
     struct tc_buf prefix = {0};
@@ -258,14 +258,14 @@ static tc_err run_round(struct map *a, struct map *b, uint64_t now_ns) {
         Tercet__Pb__SyncReply *reply =
             tercet__pb__sync_reply__unpack(NULL, packed.len, packed.data);
         assert_non_null(reply);
-        struct map_word word = {.warm = false};
-        err = map_take_sync(&round, tc_buf_slice(&prefix), reply, at(now_ns).ms, &word);
+        struct map_peer_state word = {.warm = false};
+        err = map_merge_sync(&round, tc_buf_slice(&prefix), reply, at(now_ns).ms, &word);
         all_warm = all_warm && word.warm;
         told_ms_ago = word.told_ms_ago > told_ms_ago ? word.told_ms_ago : told_ms_ago;
         tercet__pb__sync_reply__free_unpacked(reply, NULL);
     }
     if (err == TC_OK && all_warm && !round.incomplete)
-        map_peer_heard(a, at(now_ns), told_ms_ago);
+        map_peer_synced(a, at(now_ns), told_ms_ago);
     perkle_sync_deinit(&round);
     tc_buf_deinit(&prefix);
     tc_buf_deinit(&packed);
@@ -291,10 +291,10 @@ static void a_fresh_node_fills_itself_from_a_warm_peer(void **state) {
     }
     (void)push_table(&a, "orders", 7, 1, false);
     (void)push_table(&a, "gone", 70, 1, true);
-    /* A cold peer fills the map, but does not vouch for it. */
+    /* A cold peer fills the map but does not make it warm. */
     assert_int_equal(run_round(&b, &a, 1 * SECOND), TC_OK);
     assert_false(map_warm(&b, 1 * SECOND));
-    assert_int_equal(ask(&b, "orders", 0, NULL, false, 1 * SECOND, &group_id), TC_OK);
+    assert_int_equal(look_up(&b, "orders", 0, NULL, false, 1 * SECOND, &group_id), TC_OK);
     assert_int_equal(run_round(&b, &a, 2 * SECOND), TC_OK);
     assert_true(map_warm(&b, 2 * SECOND));
     struct perkle_part x;
@@ -303,7 +303,7 @@ static void a_fresh_node_fills_itself_from_a_warm_peer(void **state) {
     perkle_part(&b.tree, TC_SLICE_EMPTY, &y);
     assert_true(x.count == 2002 && y.count == 2002);
     assert_true(x.hash.lo == y.hash.lo && x.hash.hi == y.hash.hi);
-    /* The cold, empty node does not take anything away from a warm one. */
+    /* Syncing from a cold, empty node removes nothing from a warm one. */
     assert_int_equal(run_round(&a, &c, 9 * SECOND), TC_OK);
     assert_true(perkle_count(&a.tree) == 2002);
     map_deinit(&a);
@@ -311,12 +311,12 @@ static void a_fresh_node_fills_itself_from_a_warm_peer(void **state) {
     map_deinit(&c);
 }
 
-/* ---- alone */
+/* ---- nodes without updates from storage */
 
-#define ALONE (MAP_ALONE_MS * UINT64_C(1000000))
-#define LOST  ((MAP_TOMBSTONE_MS + 60 * 1000) * UINT64_C(1000000)) /* nobody remembers a removal */
+#define ALONE (MAP_ISOLATION_MS * UINT64_C(1000000))
+#define LOST  ((MAP_TOMBSTONE_MS + 60 * 1000) * UINT64_C(1000000)) /* tombstones have expired */
 
-/* Two nodes that know one partition, equal and warm since second 3. */
+/* Create two identical nodes with one partition, both warm from second 3. */
 static void two_nodes(struct map *a, struct map *b) {
     map_init(a, RECORDS_MAX, at(0));
     map_init(b, RECORDS_MAX, at(0));
@@ -327,8 +327,8 @@ static void two_nodes(struct map *a, struct map *b) {
     assert_true(map_warm(a, 3 * SECOND) && map_warm(b, 3 * SECOND));
 }
 
-/* One node was away while the partition was removed and the removal forgotten. */
-static void what_was_removed_meanwhile_stays_away(void **state) {
+/* One node was disconnected while the partition was removed and its tombstone expired. */
+static void an_isolated_node_does_not_resurrect_records(void **state) {
     (void)state;
     struct map a, b;
     uint64_t group_id;
@@ -337,32 +337,32 @@ static void what_was_removed_meanwhile_stays_away(void **state) {
     (void)push_partition(&a, 2, 8, "", "", 1, 1);
     assert_int_equal(perkle_purge(&a.tree, at(LOST).ms, 10), 1);
     map_reported(&a, at(LOST));
-    /* The one that was away: still there a moment before its time is over, not beyond. */
-    assert_false(map_begin_anew(&b, at(ALONE - 1)));
-    assert_int_equal(ask(&b, NULL, 7, "k", false, ALONE - 1, &group_id), TC_OK);
-    assert_true(map_begin_anew(&b, at(ALONE)));
-    assert_int_equal(ask(&b, NULL, 7, "k", false, ALONE, &group_id), TC_EUNAVAILABLE);
-    assert_false(map_begin_anew(&b, at(ALONE + SECOND)));
-    /* They meet again. */
-    assert_false(map_begin_anew(&a, at(LOST)));
+    /* The disconnected node keeps its map until MAP_ISOLATION_MS, and no longer. */
+    assert_false(map_reset_if_isolated(&b, at(ALONE - 1)));
+    assert_int_equal(look_up(&b, NULL, 7, "k", false, ALONE - 1, &group_id), TC_OK);
+    assert_true(map_reset_if_isolated(&b, at(ALONE)));
+    assert_int_equal(look_up(&b, NULL, 7, "k", false, ALONE, &group_id), TC_EUNAVAILABLE);
+    assert_false(map_reset_if_isolated(&b, at(ALONE + SECOND)));
+    /* The nodes reconnect. */
+    assert_false(map_reset_if_isolated(&a, at(LOST)));
     assert_int_equal(run_round(&a, &b, LOST), TC_OK);
     assert_int_equal(run_round(&b, &a, LOST), TC_OK);
-    assert_int_equal(ask(&a, NULL, 7, "k", false, LOST, &group_id), TC_ENOTFOUND);
-    assert_int_equal(ask(&b, NULL, 7, "k", false, LOST, &group_id), TC_ENOTFOUND);
-    assert_int_equal(ask(&b, NULL, 8, "k", false, LOST, &group_id), TC_OK);
+    assert_int_equal(look_up(&a, NULL, 7, "k", false, LOST, &group_id), TC_ENOTFOUND);
+    assert_int_equal(look_up(&b, NULL, 7, "k", false, LOST, &group_id), TC_ENOTFOUND);
+    assert_int_equal(look_up(&b, NULL, 8, "k", false, LOST, &group_id), TC_OK);
     map_deinit(&a);
     map_deinit(&b);
 }
 
-/* Each hears the other all the time, and nobody hears storage. */
-static void two_that_are_cut_off_together_notice(void **state) {
+/* The nodes keep syncing with each other, but neither gets updates from storage. */
+static void nodes_cut_off_together_drop_their_maps(void **state) {
     (void)state;
     struct map a, b;
     bool dropped[2] = {false, false};
     two_nodes(&a, &b);
     for (uint64_t now = 4 * SECOND; now < LOST; now += SECOND) {
-        dropped[0] |= map_begin_anew(&a, at(now));
-        dropped[1] |= map_begin_anew(&b, at(now));
+        dropped[0] |= map_reset_if_isolated(&a, at(now));
+        dropped[1] |= map_reset_if_isolated(&b, at(now));
         assert_int_equal(run_round(&a, &b, now), TC_OK);
         assert_int_equal(run_round(&b, &a, now), TC_OK);
         assert_true(now >= ALONE || (!dropped[0] && !dropped[1]));
@@ -373,16 +373,16 @@ static void two_that_are_cut_off_together_notice(void **state) {
     map_deinit(&b);
 }
 
-/* Storage speaks to one of them: through it the other one is told as well. */
-static void one_that_storage_speaks_to_is_enough(void **state) {
+/* Storage updates only one node, which keeps the other one current. */
+static void updates_to_one_node_keep_both_maps(void **state) {
     (void)state;
     struct map a, b;
     two_nodes(&a, &b);
     for (uint64_t now = 4 * SECOND; now < 2 * LOST; now += 3 * SECOND) {
         map_reported(&a, at(now));
         assert_int_equal(run_round(&b, &a, now + SECOND), TC_OK);
-        assert_false(map_begin_anew(&a, at(now + SECOND)));
-        assert_false(map_begin_anew(&b, at(now + SECOND)));
+        assert_false(map_reset_if_isolated(&a, at(now + SECOND)));
+        assert_false(map_reset_if_isolated(&b, at(now + SECOND)));
         assert_int_equal(map_reported_ms_ago(&b, at(now + SECOND)), 1000);
     }
     assert_int_equal(perkle_count(&b.tree), 1);
@@ -390,16 +390,16 @@ static void one_that_storage_speaks_to_is_enough(void **state) {
     map_deinit(&b);
 }
 
-/* A machine that slept: its monotonic clock stood still. */
-static void sleep_counts(void **state) {
+/* The machine was suspended, so its monotonic clock stopped. */
+static void suspended_time_counts_as_isolation(void **state) {
     (void)state;
     struct map a, b;
     two_nodes(&a, &b);
-    struct map_time woken = {.ns = 5 * SECOND, .ms = NOW_MS + MAP_ALONE_MS};
-    assert_true(map_begin_anew(&a, woken));
-    /* The wall clock alone went back: what the other one counted is true. */
+    struct map_time woken = {.ns = 5 * SECOND, .ms = NOW_MS + MAP_ISOLATION_MS};
+    assert_true(map_reset_if_isolated(&a, woken));
+    /* If only the wall clock goes back, the monotonic clock decides. */
     struct map_time back = {.ns = ALONE, .ms = 1};
-    assert_true(map_begin_anew(&b, back));
+    assert_true(map_reset_if_isolated(&b, back));
     map_deinit(&a);
     map_deinit(&b);
 }
@@ -434,10 +434,10 @@ static void records_that_contradict_their_key_are_refused(void **state) {
         reply.records = list;
         struct perkle_sync round = {0};
         struct tc_buf prefix = {0};
-        struct map_word word;
+        struct map_peer_state word;
         perkle_sync_start(&round, &m.tree);
         assert_true(perkle_sync_next(&round, &prefix));
-        assert_int_equal(map_take_sync(&round, tc_buf_slice(&prefix), &reply, NOW_MS, &word),
+        assert_int_equal(map_merge_sync(&round, tc_buf_slice(&prefix), &reply, NOW_MS, &word),
                          cases[i].err);
         assert_true(perkle_sync_done(&round));
         perkle_sync_deinit(&round);
@@ -449,16 +449,16 @@ static void records_that_contradict_their_key_are_refused(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_empty_map_is_never_the_truth),
+        cmocka_unit_test(an_empty_map_never_reports_not_found),
         cmocka_unit_test(partitions_are_found_by_floor),
         cmocka_unit_test(a_record_is_written_once),
         cmocka_unit_test(the_newer_push_wins),
         cmocka_unit_test(removals_win_and_expire),
         cmocka_unit_test(a_fresh_node_fills_itself_from_a_warm_peer),
-        cmocka_unit_test(what_was_removed_meanwhile_stays_away),
-        cmocka_unit_test(two_that_are_cut_off_together_notice),
-        cmocka_unit_test(one_that_storage_speaks_to_is_enough),
-        cmocka_unit_test(sleep_counts),
+        cmocka_unit_test(an_isolated_node_does_not_resurrect_records),
+        cmocka_unit_test(nodes_cut_off_together_drop_their_maps),
+        cmocka_unit_test(updates_to_one_node_keep_both_maps),
+        cmocka_unit_test(suspended_time_counts_as_isolation),
         cmocka_unit_test(records_that_contradict_their_key_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* Whole memds nodes on loopback: what storage pushes to one, routers find at the other. */
+/* Complete memds nodes on loopback: routers find at one node what storage pushed to another. */
 #include "daemon/worker.h"
 #include "memds/shell.h"
 #include "proto/common.pb-c.h"
@@ -58,7 +58,7 @@ static void node_stop(struct node *n) {
     daemon_metrics_free(n->registry);
 }
 
-/* A client of some daemon name, with calls that wait. */
+/* A client that identifies as a given daemon and makes blocking calls. */
 struct client {
     struct rpc *rpc;
     struct rpc_peer *peer;
@@ -109,7 +109,7 @@ static tc_err call(struct client *c, uint32_t kind, const ProtobufCMessage *mess
     return c->err;
 }
 
-/* Every condition below comes true by itself; only a defect meets the end of patience. */
+/* Every condition below eventually holds, so the deadline is reached only because of a bug. */
 static bool keep_trying(uint64_t *deadline_ns) {
     if (*deadline_ns == 0)
         *deadline_ns = daemon_now_ns() + PATIENCE_S * UINT64_C(1000000000);
@@ -189,14 +189,14 @@ static void wait_equal(struct node *a, struct node *b, uint64_t records, uint64_
     assert_true(x.tombstones == tombstones && y.tombstones == tombstones);
 }
 
-static void what_one_is_told_all_know(void **state) {
+static void a_push_to_one_node_reaches_its_peers(void **state) {
     (void)state;
     struct node a;
     struct node b;
     struct client storage;
     struct client router;
     char port[TARGET_BYTES];
-    /* Both need the other's address: the first start of a only finds a free port. */
+    /* Each node needs the other's address, so a is started once just to find a free port. */
     node_start(&a, "127.0.0.1:0", NULL);
     memcpy(port, a.target, sizeof port);
     node_stop(&a);
@@ -214,7 +214,7 @@ static void what_one_is_told_all_know(void **state) {
     wait_for(&router, "00101", TC_OK, 101);
     wait_for(&router, "00050x", TC_OK, 49);
     wait_equal(&a, &b, 100, 1);
-    /* A node that lost everything is filled by its peer, which is warm by now. */
+    /* A node that has lost its map refills it from its peer, which is warm by now. */
     client_stop(&router);
     char again[TARGET_BYTES];
     memcpy(again, b.target, sizeof again);
@@ -231,7 +231,7 @@ static void what_one_is_told_all_know(void **state) {
     node_stop(&b);
 }
 
-static void strangers_are_refused(void **state) {
+static void requests_from_the_wrong_daemon_are_rejected(void **state) {
     (void)state;
     struct node a;
     struct client router;
@@ -251,7 +251,7 @@ static void strangers_are_refused(void **state) {
     node_stop(&a);
 }
 
-/* Stopping in the middle of rounds must neither hang nor touch what is gone. */
+/* Stopping during a round must not hang or use freed memory. */
 static void stops_at_any_time(void **state) {
     (void)state;
     for (int i = 0; i < 3; i++) {
@@ -275,8 +275,8 @@ static void stops_at_any_time(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_one_is_told_all_know),
-        cmocka_unit_test(strangers_are_refused),
+        cmocka_unit_test(a_push_to_one_node_reaches_its_peers),
+        cmocka_unit_test(requests_from_the_wrong_daemon_are_rejected),
         cmocka_unit_test(stops_at_any_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,6 @@
-/* Rows of indexes on their way, with the real threads of rpc, route and a store thread: divided
- * while partitions change under them, refused, answered late. Each shipment must come back to the
- * store thread once, with every row's own answer. The store itself is played here. */
+/* Sends index rows with the real RPC, route and store threads and a mock store. Rows are divided
+ * while partitions change, and some are rejected or delayed. Each shipment must return to the store
+ * thread exactly once, with the right result for every row. */
 #include "base/assert.h"
 #include "base/reader.h"
 #include "proto/bytes.h"
@@ -20,7 +20,7 @@ enum {
     SHIPMENTS = 120,
     ROWS = STORE_INDEX_ROWS_MAX,
     TABLE = 7,
-    REFUSED = 13, /* the version of a row that the index cannot take now */
+    REFUSED = 13, /* row version that the index rejects */
     BUSY_EVERY = 7,
 };
 
@@ -32,19 +32,19 @@ struct node {
     struct rpc_server *server;
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    /* under the lock */
+    /* guarded by the lock */
     size_t requests;
-    bool split;            /* the group of "" to "m" is two by now */
-    uint32_t arrived[256]; /* rows, by the first byte of their keys */
+    bool split;            /* the group for "" to "m" has been split */
+    uint32_t arrived[256]; /* row counts, by the first byte of the key */
     size_t done;
     size_t answers[SHIPMENTS];
-    size_t unavailable;     /* rows */
-    size_t sent[SHIPMENTS]; /* the store thread's */
+    size_t unavailable;     /* number of rows */
+    size_t sent[SHIPMENTS]; /* owned by the store thread */
 };
 
 static struct node node;
 
-/* ---- the store and what else the shell has */
+/* ---- mocks of the store and the rest of the shell */
 
 struct shell_post *shell_post_new(enum shell_post_kind kind) {
     struct shell_post *post = calloc(1, sizeof *post);
@@ -75,7 +75,7 @@ void store_index_time(struct store *s, uint64_t token, uint64_t hlc_ns) {
     (void)hlc_ns;
 }
 
-/* A row that was refused takes those of its part with it, and no others: keys of one letter. */
+/* A rejected row fails only the rows of its own part, whose keys start with the same letter. */
 void store_index_done(struct store *s, uint64_t token, const tc_err *errs, size_t count) {
     (void)s;
     size_t unavailable = 0;
@@ -89,15 +89,15 @@ void store_index_done(struct store *s, uint64_t token, const tc_err *errs, size_
     pthread_mutex_lock(&node.lock);
     node.unavailable += unavailable;
     node.answers[token]++;
-    if (unavailable > 0 && !node.shell.resting)
-        post(SHELL_CALL, token); /* the machine is slow: as the outbox does */
+    if (unavailable > 0 && !node.shell.quiescing)
+        post(SHELL_CALL, token); /* retry on a slow machine, as the outbox does */
     else
         node.done++;
     pthread_cond_broadcast(&node.changed);
     pthread_mutex_unlock(&node.lock);
 }
 
-/* ---- the groups of the index: all on one node, whose rpc threads answer */
+/* ---- the index's groups, all served by the RPC threads of one node */
 
 static Tercet__Pb__Partition *partition(uint64_t group_id, uint64_t epoch, const char *start,
                                         const char *end) {
@@ -136,7 +136,7 @@ static tc_err take(const Tercet__Pb__IndexRequest *m) {
     return err;
 }
 
-/* The first request for the group that was split brings its children to light. */
+/* The first request for the group that was split reveals its children. */
 static void answer(struct rpc_conn *conn, const struct rpc_frame *f,
                    const Tercet__Pb__IndexRequest *m) {
     Tercet__Pb__IndexReply reply = TERCET__PB__INDEX_REPLY__INIT;
@@ -172,7 +172,7 @@ static void on_frames(void *user, struct rpc_conn *conn, struct rpc_frames *fram
 
 /* ---- the store thread */
 
-/* Half of the rows stand below "m", the other half above. */
+/* Half of the rows have keys below "m", and half above. */
 static void send(struct shell *s, uint64_t token) {
     Tercet__Pb__IndexRow rows[ROWS], *list[ROWS];
     Tercet__Pb__IndexRequest m = TERCET__PB__INDEX_REQUEST__INIT;
@@ -194,7 +194,7 @@ static void send(struct shell *s, uint64_t token) {
     tc_buf_deinit(&e.payload);
 }
 
-/* The first shipment made a route that knows nothing: what is asked for is not there until now. */
+/* The first shipment created an empty route cache. Add the partitions to it. */
 static void know_partitions(const struct shell *s) {
     if (s->route == NULL)
         return;
@@ -205,14 +205,14 @@ static void know_partitions(const struct shell *s) {
 static void take_post(struct shell *s, struct shell_post *post) {
     bool first = s->route == NULL;
     switch ((int)post->kind) {
-    case SHELL_CALL: /* here: a shipment is to leave */
+    case SHELL_CALL: /* in this test: send a shipment */
         send(s, post->token);
         break;
     case SHELL_INDEX:
-        shell_take_index(s, post);
+        shell_handle_index_response(s, post);
         break;
     case SHELL_STOP:
-        s->resting = true;
+        s->quiescing = true;
         break;
     default:
         TC_ASSERT(false);
@@ -279,7 +279,7 @@ static void shipments_come_back_once(void **state) {
     wait_for(SHIPMENTS - 1);
     size_t before = node.unavailable;
     post(SHELL_STOP, 0);
-    post(SHELL_CALL, SHIPMENTS - 1); /* a node that rests sends nothing */
+    post(SHELL_CALL, SHIPMENTS - 1); /* a node that is shutting down sends nothing */
     wait_for(SHIPMENTS);
     end(rpc);
     assert_int_equal(node.unavailable, before + ROWS);
