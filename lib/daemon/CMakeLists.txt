@@ -1,8 +1,9 @@
-# What every daemon shares. libmicrohttpd serves the admin port: a cold path of five resources.
+# Code that all daemons share. libmicrohttpd serves the admin endpoint, which is not on the request
+# path.
 find_package(Threads REQUIRED)
 
-# One configuration file may serve all daemons of a machine, so each knows the names of the others'
-# options.
+# All daemons of a machine can share one configuration file, so each must know the names and aliases
+# of the others' options.
 file(GLOB tables CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/services/*/options.h)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${tables})
 set(daemon_names "")
@@ -25,7 +26,7 @@ endforeach()
 file(CONFIGURE OUTPUT option_names.h CONTENT
     "#define TERCET_DAEMON_NAMES @daemon_names@\n#define TERCET_OPTION_NAMES @option_names@\n" @ONLY)
 
-# The commit: of this clone, or as `git archive` wrote it into the file.
+# The commit comes from cmake/commit.txt if `git archive` filled it in, and otherwise from this clone.
 file(STRINGS ${PROJECT_SOURCE_DIR}/cmake/commit.txt commit)
 if(commit MATCHES "Format")
     execute_process(COMMAND git -C ${PROJECT_SOURCE_DIR} rev-parse --short=7 HEAD
@@ -37,7 +38,8 @@ endif()
 file(CONFIGURE OUTPUT version.h CONTENT
     "#define TERCET_VERSION \"@PROJECT_VERSION@\"\n#define TERCET_COMMIT \"@commit@\"\n" @ONLY)
 
-tc_library(daemon LINK env_posix base microhttpd Threads::Threads)
+file(GLOB parts CONFIGURE_DEPENDS config/*.c metrics/*.c process/*.c)
+tc_library(daemon LINK env_posix base microhttpd Threads::Threads SOURCES ${parts})
 target_include_directories(daemon PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 if(TARGET rpc)
     add_subdirectory(rpc)

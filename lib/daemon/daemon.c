@@ -2,10 +2,10 @@
 #include "daemon/listen.h"
 
 #include "base/assert.h"
-#include "daemon/check.h"
-#include "daemon/crashes.h"
+#include "daemon/config/check.h"
+#include "daemon/config/reload.h"
+#include "daemon/process/crashes.h"
 #include "daemon/process_metrics.h"
-#include "daemon/reload.h"
 #include "daemon/worker.h"
 
 #include <errno.h>

@@ -21,11 +21,11 @@
 #define TC_DAEMON_DAEMON_H
 
 #include "daemon/admin.h"
-#include "daemon/history.h"
+#include "daemon/config/reload.h"
 #include "daemon/log.h"
 #include "daemon/metrics.h"
+#include "daemon/metrics/history.h"
 #include "daemon/options.h"
-#include "daemon/reload.h"
 #include "daemon/turns.h"
 
 #define DAEMON_COMMON_OPTIONS(X)                                                                   \

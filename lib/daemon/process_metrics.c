@@ -1,8 +1,8 @@
 #include "daemon/process_metrics.h"
 
 #include "daemon/cgroup.h"
-#include "daemon/crashes.h"
-#include "daemon/metrics_private.h"
+#include "daemon/metrics/metrics_private.h"
+#include "daemon/process/crashes.h"
 #include "version.h"
 
 #include <dirent.h>

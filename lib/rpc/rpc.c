@@ -1,5 +1,5 @@
 #include "rpc/peer.h"
-#include "rpc/server_private.h"
+#include "rpc/server/server_private.h"
 
 #include <dlfcn.h>
 #include <grpc/slice.h>

@@ -1,1 +1,4 @@
-tc_daemon(tercet-autoadmin LINK daemon daemon_rpc catalog schema rpc engine_system core_heal core_heat core_plan core_reshape core_item proto base)
+file(GLOB parts CONFIGURE_DEPENDS */*.c)
+tc_daemon(tercet-autoadmin SOURCES ${parts}
+    LINK daemon daemon_rpc catalog schema rpc engine_system core_heal core_heat core_plan
+        core_reshape core_item proto base)

@@ -2,9 +2,9 @@
  */
 #include "shell_round.h"
 
-#include "shell_create.h"
-#include "shell_execute.h"
-#include "shell_gauges.h"
+#include "execute/shell_create.h"
+#include "execute/shell_execute.h"
+#include "publish/shell_gauges.h"
 
 enum {
     FIND_MS = 1000,

@@ -14,11 +14,11 @@
 #include "daemon/rpc/daemon_rpc.h"
 #include "daemon/worker.h"
 #include "metrics.h"
+#include "observe/shell_seen.h"
 #include "options.h"
-#include "shell_counts.h"
-#include "shell_directory.h"
-#include "shell_orders.h"
-#include "shell_seen.h"
+#include "publish/shell_counts.h"
+#include "publish/shell_directory.h"
+#include "reshape/shell_orders.h"
 
 #include <pthread.h>
 

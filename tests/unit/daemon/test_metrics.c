@@ -1,7 +1,7 @@
 #include "tests.h"
 
 #include "base/prng.h"
-#include "daemon/metrics_private.h"
+#include "daemon/metrics/metrics_private.h"
 
 #include <stdio.h>
 

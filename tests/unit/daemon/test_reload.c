@@ -1,9 +1,9 @@
 /* Tests of reloading options at run time, and of the machine checks of --check-config. */
 #include "tests.h"
 
-#include "daemon/check.h"
+#include "daemon/config/check.h"
+#include "daemon/config/reload.h"
 #include "daemon/listen.h"
-#include "daemon/reload.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,0 +1,204 @@
+#include "shell_directory.h"
+
+#include "../shell_fan.h"
+#include "env/posix/posix.h"
+#include "proto/bytes.h"
+
+#include <sys/random.h>
+
+/* A directory under construction. All its strings point into the view. */
+struct draft {
+    Tercet__Pb__Directory directory;
+    Tercet__Pb__DirectoryNode nodes[CATALOG_ADDRS_MAX];
+    Tercet__Pb__DirectoryNode *list[CATALOG_ADDRS_MAX];
+};
+
+static Tercet__Pb__DirectoryState state_of(const struct plan_node *n) {
+    return !n->alive     ? TERCET__PB__DIRECTORY_STATE__DIRECTORY_DOWN
+           : n->draining ? TERCET__PB__DIRECTORY_STATE__DIRECTORY_DRAINING
+           : n->full     ? TERCET__PB__DIRECTORY_STATE__DIRECTORY_FULL
+                         : TERCET__PB__DIRECTORY_STATE__DIRECTORY_UP;
+}
+
+static bool has_member(const Tercet__Pb__Partition *p, struct tc_slice store) {
+    for (size_t i = 0; p && i < p->n_members; i++)
+        if (tc_slice_eq(proto_slice(p->members[i]->store_uuid), store))
+            return true;
+    return false;
+}
+
+/* An unreachable node that was completely drained is considered removed. */
+static bool is_gone(const struct shell_view *v, size_t i, struct tc_slice store) {
+    const struct plan_node *n = &v->snapshot.nodes[i];
+    if (!n->draining)
+        return false;
+    for (size_t k = 0; k < v->partition_records.count; k++)
+        if (has_member(v->partitions[k], store))
+            return false;
+    for (size_t k = 0; k < PLAN_REPLICAS_PER_GROUP; k++)
+        if (tc_slice_eq(v->snapshot.system.nodes[k], n->name))
+            return false;
+    return true;
+}
+
+static void draft_node(struct draft *d, const struct catalog *c, const struct shell_view *v,
+                       size_t i) {
+    const Tercet__Pb__NodeInfoReply *r = v->reports[i];
+    const Tercet__Pb__DirectoryNode *before = r ? NULL : shell_view_recorded(v, c, i);
+    if (r == NULL && (before == NULL || is_gone(v, i, proto_slice(before->store_uuid))))
+        return; /* the node is unknown or has been removed */
+    Tercet__Pb__DirectoryNode *n = &d->nodes[d->directory.n_nodes];
+    tercet__pb__directory_node__init(n);
+    if (r == NULL)
+        *n = *before;
+    n->addr = (char *)(uintptr_t)c->addrs[i];
+    n->state = state_of(&v->snapshot.nodes[i]);
+    if (r) {
+        n->node = r->node;
+        n->zone = r->zone;
+        n->store_uuid = r->store_uuid;
+        n->replicas = (uint32_t)r->n_replicas;
+        n->disk_free_bytes = r->disk_free_bytes;
+    }
+    d->list[d->directory.n_nodes++] = n;
+}
+
+static void draft_fill(struct draft *d, const struct catalog *c, const struct shell_view *v,
+                       const struct shell_limits *limits) {
+    tercet__pb__directory__init(&d->directory);
+    d->directory.nodes = d->list;
+    d->directory.heals_per_node = limits->pace.changes_per_node_max;
+    for (size_t i = 0; i < c->addr_count; i++)
+        draft_node(d, c, v, i);
+}
+
+static bool same_node(const Tercet__Pb__DirectoryNode *a, const Tercet__Pb__DirectoryNode *b) {
+    return strcmp(a->node, b->node) == 0 && strcmp(a->zone, b->zone) == 0 &&
+           strcmp(a->addr, b->addr) == 0 && a->state == b->state &&
+           tc_slice_eq(proto_slice(a->store_uuid), proto_slice(b->store_uuid));
+}
+
+static bool same_nodes(const Tercet__Pb__Directory *a, const Tercet__Pb__Directory *b) {
+    bool same = a->n_nodes == b->n_nodes && a->heals_per_node == b->heals_per_node &&
+                a->format_level == b->format_level && a->cluster_id == b->cluster_id;
+    for (size_t i = 0; same && i < a->n_nodes; i++)
+        same = same_node(a->nodes[i], b->nodes[i]);
+    return same;
+}
+
+/* Free space counts as changed only if it differs by more than an eighth. */
+static bool same_counters(const Tercet__Pb__Directory *a, const Tercet__Pb__Directory *b) {
+    for (size_t i = 0; i < a->n_nodes; i++) {
+        uint64_t x = a->nodes[i]->disk_free_bytes, y = b->nodes[i]->disk_free_bytes;
+        if (a->nodes[i]->replicas != b->nodes[i]->replicas || (x > y ? x - y : y - x) > y / 8)
+            return false;
+    }
+    return true;
+}
+
+static bool has_elapsed(uint64_t since_ns, uint64_t now_ns, uint64_t ms) {
+    return since_ns == 0 || now_ns - since_ns >= ms * 1000000u;
+}
+
+/* Stores reject a version below the one they hold. Theirs can be newer than the record if a clock
+ * was far ahead and the system group was then restored from an older copy. */
+static uint64_t newest_version(const struct catalog *c, const struct shell_view *v) {
+    uint64_t newest = v->directory_version;
+    for (size_t i = 0; i < c->addr_count; i++)
+        if (v->reports[i] && v->reports[i]->directory_version > newest)
+            newest = v->reports[i]->directory_version;
+    return newest;
+}
+
+/* Returns TC_OK without writing if the record is up to date. */
+static tc_err record_directory(struct shell_directory *d, struct catalog *c,
+                               const struct shell_view *v, struct draft *draft, uint64_t now_ns) {
+    const Tercet__Pb__Directory *old = v->directory;
+    uint64_t newest = newest_version(c, v);
+    bool same = old && same_nodes(&draft->directory, old) && newest == v->directory_version;
+    draft->directory.version = v->directory_version;
+    if (same && (same_counters(&draft->directory, old) ||
+                 !has_elapsed(d->recorded_ns, now_ns, SHELL_DIRECTORY_COUNTERS_MS)))
+        return TC_OK;
+    uint64_t version = posix_wall_ms();
+    if (version <= newest)
+        version = newest + 1;
+    draft->directory.version = version;
+    struct tc_buf data = {0};
+    proto_append(&data, &draft->directory.base);
+    struct system_record r = {TC_SLICE_LIT(SYSTEM_KIND_DIRECTORY), TC_SLICE_LIT("nodes"), version,
+                              tc_buf_slice(&data)};
+    tc_err err = catalog_write(c, &r, v->directory_version);
+    tc_buf_deinit(&data);
+    if (err == TC_OK)
+        d->recorded_ns = now_ns;
+    return err;
+}
+
+static void push_directory(struct shell_directory *d, const struct catalog *c,
+                           const struct shell_view *v, const struct draft *draft, uint64_t now_ns) {
+    struct shell_fan_response answers[CATALOG_ADDRS_MAX] = {0};
+    bool to[CATALOG_ADDRS_MAX] = {false};
+    struct tc_buf payload = {0};
+    proto_append(&payload, &draft->directory.base);
+    for (size_t i = 0; i < c->addr_count; i++)
+        to[i] = v->reports[i] != NULL;
+    shell_fan(c, to, "/tercet.Storage/SetDirectory", tc_buf_slice(&payload),
+              SHELL_DIRECTORY_DEADLINE_MS, answers);
+    d->refused_count = 0;
+    for (size_t i = 0; i < c->addr_count; i++) {
+        d->refused_count += answers[i].err != TC_OK;
+        tc_buf_deinit(&answers[i].payload);
+    }
+    tc_buf_deinit(&payload);
+    d->pushed_version = draft->directory.version;
+    d->pushed_ns = now_ns;
+}
+
+/* A new cluster starts at the highest format level that all its nodes support. After that, only the
+ * operator raises the level. */
+static tc_err first_level(struct catalog *c, const struct shell_view *v, uint32_t *ret_level) {
+    uint32_t all = SYSTEM_FORMAT_LEVEL;
+    *ret_level = v->format_level;
+    if (v->format_level > 0 || !v->snapshot.tables_read || newest_version(c, v) > 0)
+        return TC_OK;
+    for (size_t i = 0; i < c->addr_count; i++)
+        if (v->reports[i] && v->reports[i]->format_level < all)
+            all = v->reports[i]->format_level;
+    if (all <= 1)
+        return TC_OK;
+    struct system_record r = {TC_SLICE_LIT(SYSTEM_KIND_LEVEL), TC_SLICE_LIT("formats"), all,
+                              TC_SLICE_EMPTY};
+    TC_TRY(catalog_write(c, &r, 0));
+    *ret_level = all;
+    return TC_OK;
+}
+
+/* An older autoadmin drops the cluster id when it rewrites the record, but the nodes keep theirs.
+ */
+static tc_err cluster_id(const struct catalog *c, const struct shell_view *v, uint64_t *ret_id) {
+    *ret_id = v->directory ? v->directory->cluster_id : 0;
+    for (size_t i = 0; i < c->addr_count && *ret_id == 0; i++)
+        *ret_id = v->reports[i] ? v->reports[i]->cluster_id : 0;
+    if (*ret_id == 0 && getrandom(ret_id, sizeof *ret_id, 0) != (ssize_t)sizeof *ret_id)
+        return TC_EUNAVAILABLE;
+    return TC_OK;
+}
+
+tc_err shell_directory_publish(struct shell_directory *d, struct catalog *c,
+                               const struct shell_view *v, const struct shell_limits *limits,
+                               uint64_t now_ns) {
+    struct draft draft = {0};
+    uint32_t level = 0;
+    TC_TRY(first_level(c, v, &level));
+    draft_fill(&draft, c, v, limits);
+    draft.directory.format_level = level;
+    TC_TRY(cluster_id(c, v, &draft.directory.cluster_id));
+    if (draft.directory.n_nodes == 0)
+        return TC_OK;
+    TC_TRY(record_directory(d, c, v, &draft, now_ns));
+    if (draft.directory.version != d->pushed_version ||
+        has_elapsed(d->pushed_ns, now_ns, SHELL_DIRECTORY_PUSH_MS))
+        push_directory(d, c, v, &draft, now_ns);
+    return TC_OK;
+}

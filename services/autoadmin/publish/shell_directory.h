@@ -1,0 +1,36 @@
+/* Publishes the node directory, the list of storage nodes, to every storage node. With it, a
+ * group's leader can replace a lost member immediately and without the control plane.
+ *
+ * The newest directory is a system record with the directory's version: the wall time in ms, or the
+ * previous version plus one if the clock went back. A directory is published only after its record
+ * was written, conditional on the previous version. Only one of two competing autoadmins can
+ * therefore publish, and one that was paused publishes nothing stale. An empty directory is never
+ * published. An unreachable node stays in the directory as DOWN, unless it had been drained.
+ */
+#ifndef TC_SERVICES_AUTOADMIN_SHELL_DIRECTORY_H
+#define TC_SERVICES_AUTOADMIN_SHELL_DIRECTORY_H
+
+#include "../observe/shell_observe.h"
+
+enum {
+    SHELL_DIRECTORY_PUSH_MS = 3000, /* interval of repeated pushes, for nodes that missed one */
+    /* Minimum time between versions that differ only in counters. */
+    SHELL_DIRECTORY_COUNTERS_MS = 5000,
+    SHELL_DIRECTORY_DEADLINE_MS = 800,
+};
+
+struct shell_directory {
+    uint64_t pushed_version;
+    uint64_t pushed_ns;
+    uint64_t recorded_ns;
+    uint32_t refused_count; /* nodes for which the last push failed */
+};
+
+/* Record and push the directory of a full view, if an update is due.
+ * Errors: TC_ESTALE if another autoadmin wrote the record first, or the error of the write. The
+ * next round retries. */
+TC_MUST_USE tc_err shell_directory_publish(struct shell_directory *d, struct catalog *c,
+                                           const struct shell_view *v,
+                                           const struct shell_limits *limits, uint64_t now_ns);
+
+#endif

@@ -1,0 +1,144 @@
+#include "shell_gauges.h"
+
+#include "../observe/shell_groups.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* ---- by table */
+
+static void set_limits(const struct autoadmin_metrics *m, const char *table, const char *index,
+                       uint64_t read, uint64_t write) {
+    if (read)
+        daemon_metric_set_in(m->read_units_limit, table, index, (int64_t)read);
+    if (write)
+        daemon_metric_set_in(m->write_units_limit, table, index, (int64_t)write);
+}
+
+/* Set the percentage of the table's items that its leaders have backfilled into a new index. */
+static void set_built(const struct autoadmin_metrics *m, const struct shell_view *v,
+                      const Tercet__Pb__TableDescriptor *d, const Tercet__Pb__IndexDescriptor *x) {
+    uint64_t items = 0, built = 0;
+    for (size_t i = 0; i < d->n_group_ids; i++) {
+        const Tercet__Pb__ReplicaInfo *r = shell_groups_leader(v, d->group_ids[i]);
+        if (r == NULL)
+            return;
+        items += r->item_count;
+        for (size_t k = 0; k < r->n_backfills; k++)
+            if (r->backfills[k]->id == x->id)
+                built += r->backfills[k]->done || r->backfills[k]->items > r->item_count
+                             ? r->item_count
+                             : r->backfills[k]->items;
+    }
+    daemon_metric_set_in(m->index_built_percent, d->name, x->name,
+                         items ? (int64_t)(built * 100 / items) : 100);
+}
+
+static void set_table(const struct autoadmin_metrics *m, const struct shell_view *v,
+                      const Tercet__Pb__TableDescriptor *d) {
+    bool provisioned = d->billing == TERCET__PB__BILLING_MODE__BILLING_PROVISIONED;
+    struct shell_counts_sum sum;
+    if (shell_counts_sum(v, d->group_ids, d->n_group_ids, &sum)) {
+        daemon_metric_set_in(m->table_items, d->name, NULL, (int64_t)sum.items);
+        daemon_metric_set_in(m->table_bytes, d->name, NULL, (int64_t)sum.bytes);
+    }
+    daemon_metric_set_in(m->table_groups, d->name, NULL, (int64_t)d->n_group_ids);
+    set_limits(m, d->name, "", provisioned ? d->rcu : d->max_read_units,
+               provisioned ? d->wcu : d->max_write_units);
+    for (size_t i = 0; i < d->n_indexes; i++) {
+        const Tercet__Pb__IndexDescriptor *x = d->indexes[i];
+        if (x->backfilling)
+            set_built(m, v, d, x);
+        if (x->global)
+            set_limits(m, d->name, x->name, provisioned ? x->rcu : x->max_read_units,
+                       provisioned ? x->wcu : x->max_write_units);
+    }
+}
+
+/* ---- by group */
+
+typedef uint64_t group_value(const Tercet__Pb__ReplicaInfo *leader);
+
+static uint64_t replica_lag(const Tercet__Pb__ReplicaInfo *r) {
+    uint64_t lag = 0;
+    for (size_t i = 0; i < r->n_peers; i++)
+        if (r->last > r->peers[i]->match && r->last - r->peers[i]->match > lag)
+            lag = r->last - r->peers[i]->match;
+    return lag;
+}
+
+static uint64_t archive_lag(const Tercet__Pb__ReplicaInfo *r) {
+    return r->commit > r->archived ? r->commit - r->archived : 0;
+}
+
+static uint64_t log_bytes(const Tercet__Pb__ReplicaInfo *r) {
+    return r->log_bytes;
+}
+
+static const char *table_of(const struct shell_view *v, uint64_t table_id) {
+    const Tercet__Pb__IndexDescriptor *index;
+    size_t table;
+    return shell_view_owner(v, table_id, &table, &index) ? v->descriptors[table]->name : "";
+}
+
+/* Export the groups with the largest values, found by insertion sort into a short list. */
+static void set_largest(struct daemon_metric *family, const struct shell_view *v,
+                        group_value *value_of) {
+    struct {
+        const struct plan_group *group;
+        uint64_t value;
+    } top[SHELL_GAUGE_GROUPS + 1];
+    size_t count = 0;
+    for (uint32_t i = 0; i < v->snapshot.group_count; i++) {
+        uint64_t value = value_of(v->leaders[i]);
+        size_t at = count;
+        if (value == 0 || (count == SHELL_GAUGE_GROUPS && value <= top[count - 1].value))
+            continue;
+        for (; at > 0 && top[at - 1].value < value; at--)
+            top[at] = top[at - 1];
+        top[at].group = &v->snapshot.groups[i];
+        top[at].value = value;
+        count += count < SHELL_GAUGE_GROUPS;
+    }
+    for (size_t i = 0; i < count; i++) {
+        char gid[24];
+        snprintf(gid, sizeof gid, "%" PRIu64, top[i].group->group_id);
+        daemon_metric_set_in(family, table_of(v, top[i].group->table_id), gid,
+                             (int64_t)top[i].value);
+    }
+}
+
+/* ---- by node */
+
+static void set_draining(struct daemon_metric *family, const struct shell_view *v) {
+    for (uint32_t i = 0; i < v->snapshot.node_count; i++)
+        if (v->reports[i] && v->snapshot.nodes[i].draining)
+            daemon_metric_set_in(family, v->reports[i]->node, NULL, 1);
+}
+
+void shell_gauges_set(const struct autoadmin_metrics *m, const struct shell_view *v) {
+    for (size_t i = 0; v && i < v->table_records.count; i++)
+        if (v->descriptors[i]->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING)
+            set_table(m, v, v->descriptors[i]);
+    if (v) {
+        set_largest(m->group_replica_lag_entries, v, replica_lag);
+        set_largest(m->group_archive_lag_entries, v, archive_lag);
+        set_largest(m->group_log_bytes, v, log_bytes);
+        set_draining(m->node_draining, v);
+    }
+    struct daemon_metric *const families[] = {
+        m->table_items,
+        m->table_bytes,
+        m->table_groups,
+        m->read_units_limit,
+        m->write_units_limit,
+        m->index_built_percent,
+        m->group_replica_lag_entries,
+        m->group_archive_lag_entries,
+        m->group_log_bytes,
+        m->node_draining,
+    };
+    for (size_t i = 0; i < sizeof families / sizeof families[0]; i++)
+        daemon_metric_sweep(families[i]);
+}
