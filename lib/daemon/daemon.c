@@ -207,7 +207,7 @@ bool daemon_setup(struct daemon *d, const struct daemon_spec *spec, int argc, ch
         return false;
     }
     if (!spec->serves_requests)
-        daemon_turns_behind(&d->turns);
+        daemon_turns_behind(&d->sched);
     daemon_crashes_begin();
     set_up_parts(d);
     report_ignored_options(d);
@@ -333,7 +333,7 @@ static bool handle_signal(struct daemon *d, int fd) {
 /* When each periodic task of daemon_wait is next due, in milliseconds of the monotonic clock. */
 struct timers {
     uint64_t history_ms;
-    uint64_t turns_ms;
+    uint64_t sched_ms;
 };
 
 /* Returns the milliseconds until the next task is due. */
@@ -345,11 +345,11 @@ static int run_timers(struct daemon *d, struct timers *t) {
         pthread_mutex_unlock(&d->metrics_lock);
         t->history_ms = now_ms + DAEMON_HISTORY_TICK_MS;
     }
-    if (now_ms >= t->turns_ms) {
-        int wait_ms = daemon_turns_look(&d->turns);
-        t->turns_ms = wait_ms < 0 ? UINT64_MAX : now_ms + (uint64_t)wait_ms;
+    if (now_ms >= t->sched_ms) {
+        int wait_ms = daemon_turns_look(&d->sched);
+        t->sched_ms = wait_ms < 0 ? UINT64_MAX : now_ms + (uint64_t)wait_ms;
     }
-    return (int)((t->turns_ms < t->history_ms ? t->turns_ms : t->history_ms) - now_ms);
+    return (int)((t->sched_ms < t->history_ms ? t->sched_ms : t->history_ms) - now_ms);
 }
 
 void daemon_wait(struct daemon *d) {

@@ -79,7 +79,8 @@ struct daemon_spec {
      * values and rereads changed files. */
     const char *const *live;
     void (*reload)(void *user);
-    bool serves_requests; /* on the request path; other daemons run at lower priority (turns.h) */
+    bool serves_requests; /* on the request path; other daemons run at lower priority
+                             (daemon_turns_behind) */
     bool keeps_files;     /* the daemon uses --data */
     void *user;
 };
@@ -103,7 +104,7 @@ struct daemon {
     void *on_wake_user;
     pthread_mutex_t metrics_lock;  /* held while metrics are exported */
     struct daemon_history history; /* accessed only by the main thread */
-    struct daemon_turns turns;
+    struct daemon_turns sched;
 };
 
 /* Parse the options and set up the log, signals and metrics. Returns false if the process should

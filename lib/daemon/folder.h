@@ -1,6 +1,6 @@
 /* Exclusive lock on a data directory. */
-#ifndef TC_DAEMON_FOLDER_H
-#define TC_DAEMON_FOLDER_H
+#ifndef TC_DAEMON_PROCESS_DIRECTORY_LOCK_H
+#define TC_DAEMON_PROCESS_DIRECTORY_LOCK_H
 
 #include "daemon/log.h"
 

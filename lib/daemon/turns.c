@@ -34,8 +34,8 @@ int daemon_turns_decide(struct daemon_turns *t, uint64_t run_ns, uint64_t wait_n
     uint64_t waited = wait_ns > t->wait_ns ? wait_ns - t->wait_ns : 0;
     t->run_ns = run_ns;
     t->wait_ns = wait_ns;
-    if (!t->taken) {
-        t->taken = true;
+    if (!t->uses_batch) {
+        t->uses_batch = true;
         t->recent_run_ns = t->recent_wait_ns = 0;
         return TRY_MS;
     }
@@ -44,18 +44,18 @@ int daemon_turns_decide(struct daemon_turns *t, uint64_t run_ns, uint64_t wait_n
     if (t->recent_wait_ns < WAIT_NS_MIN)
         return CHECK_INTERVAL_MS;
     if (t->recent_wait_ns <= t->recent_run_ns * WAIT_PER_RUN_MAX) {
-        t->rest_ms = 0;
-        t->waits = 0;
+        t->backoff_ms = 0;
+        t->starved_checks = 0;
         return CHECK_INTERVAL_MS;
     }
-    if (++t->waits < (t->rest_ms ? 1 : CHECKS_MIN))
+    if (++t->starved_checks < (t->backoff_ms ? 1 : CHECKS_MIN))
         return CHECK_INTERVAL_MS;
-    t->waits = 0;
-    t->taken = false;
-    t->rest_ms = t->rest_ms * 2 < BACKOFF_MS_MIN   ? BACKOFF_MS_MIN
-                 : t->rest_ms * 2 > BACKOFF_MS_MAX ? BACKOFF_MS_MAX
-                                                   : t->rest_ms * 2;
-    return (int)t->rest_ms;
+    t->starved_checks = 0;
+    t->uses_batch = false;
+    t->backoff_ms = t->backoff_ms * 2 < BACKOFF_MS_MIN   ? BACKOFF_MS_MIN
+                    : t->backoff_ms * 2 > BACKOFF_MS_MAX ? BACKOFF_MS_MAX
+                                                         : t->backoff_ms * 2;
+    return (int)t->backoff_ms;
 }
 
 /* ---- applying the decision to this process */
@@ -127,7 +127,7 @@ void daemon_turns_urgent(void) {
 }
 
 void daemon_turns_behind(struct daemon_turns *t) {
-    t->behind = true;
+    t->is_background = true;
     if (sched_getscheduler(0) == SCHED_BATCH && getpriority(PRIO_PROCESS, 0) == 0)
         (void)setpriority(PRIO_PROCESS, 0, BACKGROUND_NICE);
 }
@@ -161,15 +161,15 @@ static uint64_t ran_ns(void) {
 
 int daemon_turns_look(struct daemon_turns *t) {
     uint64_t run_ns = ran_ns();
-    if (t->behind || (t->run_ns == 0 && sched_getscheduler(0) != SCHED_BATCH))
+    if (t->is_background || (t->run_ns == 0 && sched_getscheduler(0) != SCHED_BATCH))
         return -1;
     if (t->run_ns == 0)
-        t->taken = true;
-    else if (t->taken && run_ns < t->run_ns + RUN_NS_MIN)
+        t->uses_batch = true;
+    else if (t->uses_batch && run_ns < t->run_ns + RUN_NS_MIN)
         return CHECK_INTERVAL_MS;
-    bool before = t->taken;
+    bool before = t->uses_batch;
     int next_ms = daemon_turns_decide(t, run_ns, all_waited_ns());
-    if (before != t->taken)
-        set_policy(t->taken ? SCHED_BATCH : SCHED_OTHER);
+    if (before != t->uses_batch)
+        set_policy(t->uses_batch ? SCHED_BATCH : SCHED_OTHER);
     return next_ms;
 }

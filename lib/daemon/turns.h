@@ -7,23 +7,23 @@
  * switches to SCHED_OTHER and tries SCHED_BATCH again later. A daemon that was started with another
  * policy keeps it.
  */
-#ifndef TC_DAEMON_TURNS_H
-#define TC_DAEMON_TURNS_H
+#ifndef TC_DAEMON_PROCESS_SCHEDULING_H
+#define TC_DAEMON_PROCESS_SCHEDULING_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 struct daemon_turns {
-    bool taken;       /* SCHED_BATCH is in use; false until the first check */
-    bool behind;      /* stay with SCHED_BATCH, however long the threads wait */
-    unsigned waits;   /* consecutive checks that found excessive waiting */
-    uint64_t rest_ms; /* length of the last period without SCHED_BATCH */
-    uint64_t run_ns;  /* CPU time of all threads at the last check */
-    uint64_t wait_ns; /* time that all threads had spent runnable but not running */
+    bool uses_batch;         /* SCHED_BATCH is in use; false until the first check */
+    bool is_background;      /* stay with SCHED_BATCH, however long the threads wait */
+    unsigned starved_checks; /* consecutive checks that found excessive waiting */
+    uint64_t backoff_ms;     /* length of the last period without SCHED_BATCH */
+    uint64_t run_ns;         /* CPU time of all threads at the last check */
+    uint64_t wait_ns;        /* time that all threads had spent runnable but not running */
     uint64_t recent_run_ns, recent_wait_ns; /* recent totals, halved at each check */
 };
 
-/* Decide whether to use SCHED_BATCH (t->taken), given the threads' total run and wait times.
+/* Decide whether to use SCHED_BATCH (t->uses_batch), given the threads' total run and wait times.
  * Returns the milliseconds until the next check. Pure. */
 int daemon_turns_decide(struct daemon_turns *t, uint64_t run_ns, uint64_t wait_ns);
 

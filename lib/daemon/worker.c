@@ -15,15 +15,15 @@ struct daemon_worker {
     struct daemon_mailbox *box;
     bool ran; /* this and the next three fields belong to the current worker thread */
     uint64_t due_ns;
-    void *job;        /* job to run after run returns */
-    uint64_t numbers; /* last job number assigned */
-    uint64_t doing;   /* atomic; number of the job that the worker thread is running, or 0 */
-    bool asleep;      /* atomic; the helper thread is not watching `doing` */
+    void *job;                /* job to run after run returns */
+    uint64_t last_job_number; /* last job number assigned */
+    uint64_t running_job; /* atomic; number of the job that the worker thread is running, or 0 */
+    bool helper_asleep;   /* atomic; the helper thread is not watching running_job */
 
     pthread_mutex_t lock; /* guards the fields below */
     pthread_cond_t changed;
-    void *handed; /* job for the helper thread */
-    bool over;
+    void *helper_job; /* job for the helper thread */
+    bool stopped;
     pthread_t threads[2];
 };
 
@@ -31,11 +31,11 @@ uint64_t daemon_now_ns(void) {
     return posix_mono_ns();
 }
 
-static void signal_helper(struct daemon_worker *w, void *handed, bool over) {
+static void signal_helper(struct daemon_worker *w, void *helper_job, bool stopped) {
     pthread_mutex_lock(&w->lock);
-    TC_ASSERT(handed == NULL || w->handed == NULL);
-    w->handed = handed ? handed : w->handed;
-    w->over = w->over || over;
+    TC_ASSERT(helper_job == NULL || w->helper_job == NULL);
+    w->helper_job = helper_job ? helper_job : w->helper_job;
+    w->stopped = w->stopped || stopped;
     pthread_cond_signal(&w->changed);
     pthread_mutex_unlock(&w->lock);
 }
@@ -45,13 +45,13 @@ static void signal_helper(struct daemon_worker *w, void *handed, bool over) {
 /* Returns false if the job took so long that the helper thread has become the worker. */
 static bool do_job(struct daemon_worker *w) {
     void *job = w->job;
-    uint64_t number = ++w->numbers;
+    uint64_t number = ++w->last_job_number;
     w->job = NULL;
-    __atomic_store_n(&w->doing, number, __ATOMIC_SEQ_CST);
-    if (__atomic_load_n(&w->asleep, __ATOMIC_SEQ_CST))
+    __atomic_store_n(&w->running_job, number, __ATOMIC_SEQ_CST);
+    if (__atomic_load_n(&w->helper_asleep, __ATOMIC_SEQ_CST))
         signal_helper(w, NULL, false);
     w->config.aside(w->config.user, job);
-    return __atomic_compare_exchange_n(&w->doing, &number, 0, false, __ATOMIC_SEQ_CST,
+    return __atomic_compare_exchange_n(&w->running_job, &number, 0, false, __ATOMIC_SEQ_CST,
                                        __ATOMIC_SEQ_CST);
 }
 
@@ -87,33 +87,34 @@ static bool run_worker_loop(struct daemon_worker *w) {
 /* Return true if the worker thread's current job has taken too long, in which case this thread
  * becomes the worker. The caller holds the lock. */
 static bool take_over(struct daemon_worker *w) {
-    uint64_t number = __atomic_load_n(&w->doing, __ATOMIC_SEQ_CST);
+    uint64_t number = __atomic_load_n(&w->running_job, __ATOMIC_SEQ_CST);
     uint64_t late_ns = daemon_now_ns() + TAKEOVER_NS;
     struct timespec at = {.tv_sec = (time_t)(late_ns / 1000000000U),
                           .tv_nsec = (long)(late_ns % 1000000000U)};
     int late = 0;
-    while (!late && !w->over && w->handed == NULL)
+    while (!late && !w->stopped && w->helper_job == NULL)
         late = pthread_cond_timedwait(&w->changed, &w->lock, &at);
     return late && number != 0 &&
-           __atomic_compare_exchange_n(&w->doing, &number, 0, false, __ATOMIC_SEQ_CST,
+           __atomic_compare_exchange_n(&w->running_job, &number, 0, false, __ATOMIC_SEQ_CST,
                                        __ATOMIC_SEQ_CST);
 }
 
 /* The caller holds the lock. */
 static void sleep_until_needed(struct daemon_worker *w) {
-    __atomic_store_n(&w->asleep, true, __ATOMIC_SEQ_CST);
-    while (!w->over && w->handed == NULL && __atomic_load_n(&w->doing, __ATOMIC_SEQ_CST) == 0)
+    __atomic_store_n(&w->helper_asleep, true, __ATOMIC_SEQ_CST);
+    while (!w->stopped && w->helper_job == NULL &&
+           __atomic_load_n(&w->running_job, __ATOMIC_SEQ_CST) == 0)
         pthread_cond_wait(&w->changed, &w->lock);
-    __atomic_store_n(&w->asleep, false, __ATOMIC_SEQ_CST);
+    __atomic_store_n(&w->helper_asleep, false, __ATOMIC_SEQ_CST);
 }
 
 /* Returns true if this thread must take over as the worker, or false if the worker has stopped. */
 static bool run_helper_loop(struct daemon_worker *w) {
-    bool takes = false;
+    bool takes_over = false;
     pthread_mutex_lock(&w->lock);
-    while (!takes && (!w->over || w->handed)) {
-        void *job = w->handed;
-        w->handed = NULL;
+    while (!takes_over && (!w->stopped || w->helper_job)) {
+        void *job = w->helper_job;
+        w->helper_job = NULL;
         if (job) {
             pthread_mutex_unlock(&w->lock);
             w->config.aside(w->config.user, job);
@@ -121,11 +122,11 @@ static bool run_helper_loop(struct daemon_worker *w) {
             continue;
         }
         sleep_until_needed(w);
-        if (!w->over && w->handed == NULL)
-            takes = take_over(w);
+        if (!w->stopped && w->helper_job == NULL)
+            takes_over = take_over(w);
     }
     pthread_mutex_unlock(&w->lock);
-    return takes;
+    return takes_over;
 }
 
 /* ---- life cycle */
@@ -143,7 +144,7 @@ static bool act_as_worker(struct daemon_worker *w) {
         return true;
     if (p->end)
         p->end(p->user);
-    signal_helper(w, NULL, /* over= */ true);
+    signal_helper(w, NULL, /* stopped= */ true);
     return false;
 }
 
@@ -212,7 +213,7 @@ tc_err daemon_worker_start(const struct daemon_worker_config *config,
     *ret_worker = w; /* run may post to itself */
     if (pthread_create(&w->threads[0], NULL, worker_main, w) == 0)
         return TC_OK;
-    signal_helper(w, NULL, /* over= */ true);
+    signal_helper(w, NULL, /* stopped= */ true);
     if (config->aside)
         pthread_join(w->threads[1], NULL);
     destroy_worker(w);

@@ -78,7 +78,7 @@ struct rpc__tls {
 
 /* poll.c: whether the queue threads poll, or are parked while one of the caller's threads polls. */
 struct rpc__polling {
-    pthread_mutex_t lock; /* guards `resting` and writes to `lent` */
+    pthread_mutex_t lock; /* guards parked_count and writes to caller_polls */
     pthread_cond_t changed;
     uint32_t parked_count; /* number of parked queue threads */
     bool caller_polls;     /* atomic; `thread` is polling */

@@ -120,7 +120,7 @@ static bool needs_nodes(const struct autoadmin *a, const struct shell_view *v) {
 
 static void plan_and_act(struct autoadmin *a, const struct shell_view *v,
                          const struct shell_limits *limits, uint64_t now_ns) {
-    if (a->founded) {
+    if (a->catalog_available) {
         tc_err err = shell_directory_publish(&a->directory, &a->system, v, limits, now_ns);
         if (err != TC_OK)
             DAEMON_WARN(a->daemon.log, "cannot publish the node directory, will retry: err=%s",
@@ -153,14 +153,14 @@ static void step_orders(struct autoadmin *a, const struct shell_view *v) {
 
 /* Return true if nothing is planned, pending or unhealthy. */
 static bool is_idle(const struct autoadmin *a) {
-    return a->founded && !a->busy && !a->healing && a->orders.open_count == 0 &&
+    return a->catalog_available && !a->busy && !a->healing && a->orders.open_count == 0 &&
            a->plan.count == 0 && !a->plan.halted && !a->plan.heal_halted && !a->plan.blocked;
 }
 
 /* A round takes a full view when there is work to do, and otherwise at intervals. */
 static bool needs_full_view(struct autoadmin *a, const struct shell_limits *limits,
                             uint64_t now_ns) {
-    if (!a->founded || a->busy || a->healing || a->orders.urgent)
+    if (!a->catalog_available || a->busy || a->healing || a->orders.urgent)
         return true;
     if (now_ns - a->nodes_polled_ns <= a->options.node_interval_ms * 1000000u)
         return false;
@@ -207,9 +207,9 @@ static void run_round(struct autoadmin *a, uint64_t now_ns) {
         a->nodes_polled_ns = now_ns;
         a->plan = (struct plan_out){0};
     }
-    a->founded = v.snapshot.tables_read;
-    a->holder = a->founded && holds_lease(a);
-    if (whole && (!a->founded || a->holder)) {
+    a->catalog_available = v.snapshot.tables_read;
+    a->holder = a->catalog_available && holds_lease(a);
+    if (whole && (!a->catalog_available || a->holder)) {
         plan_and_act(a, &v, &limits, now_ns);
         step_orders(a, &v);
         count_tables(a, &v, now_ns);

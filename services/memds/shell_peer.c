@@ -81,22 +81,23 @@ void shell__peer_response(struct shell *s, struct shell_sync_request *ask) {
     struct shell_peer *peer = ask->peer;
     const struct tc_slice prefix = tc_slice(ask->prefix, ask->prefix_len);
     Tercet__Pb__SyncReply *reply = NULL;
-    struct map_peer_state word = {.warm = false};
+    struct map_peer_state peer_state = {.warm = false};
     if (ask->err == TC_OK)
         reply = tercet__pb__sync_reply__unpack(NULL, ask->payload.len, ask->payload.data);
     if (reply == NULL) {
         perkle_sync_lost(&peer->round);
         peer->broken = true;
     } else {
-        const tc_err err = map_merge_sync(&peer->round, prefix, reply, shell__wall_ms(s), &word);
+        const tc_err err =
+            map_merge_sync(&peer->round, prefix, reply, shell__wall_ms(s), &peer_state);
         if (err != TC_OK)
             DAEMON_WARN(s->config.log, "rejected records from a peer: peer=%s err=%s", peer->target,
                         tc_err_name(err));
         tercet__pb__sync_reply__free_unpacked(reply, NULL);
     }
-    peer->all_warm = peer->all_warm && word.warm;
-    if (word.told_ms_ago > peer->told_ms_ago)
-        peer->told_ms_ago = word.told_ms_ago;
+    peer->all_warm = peer->all_warm && peer_state.warm;
+    if (peer_state.told_ms_ago > peer->told_ms_ago)
+        peer->told_ms_ago = peer_state.told_ms_ago;
     free_request(ask);
     continue_round(s, peer);
 }

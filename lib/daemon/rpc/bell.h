@@ -4,8 +4,8 @@
  * returns immediately. A call in flight is then abandoned, and its response is dropped when it
  * arrives.
  */
-#ifndef TC_DAEMON_RPC_BELL_H
-#define TC_DAEMON_RPC_BELL_H
+#ifndef TC_DAEMON_RPC_STOP_TOKEN_H
+#define TC_DAEMON_RPC_STOP_TOKEN_H
 
 #include "base/buf.h"
 #include "rpc/rpc.h"

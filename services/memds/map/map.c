@@ -7,7 +7,7 @@
 #define MS_NS UINT64_C(1000000)
 
 void map_init(struct map *m, uint64_t record_count_max, struct map_time now) {
-    *m = (struct map){.started_ns = now.ns, .told = now};
+    *m = (struct map){.started_ns = now.ns, .last_update = now};
     perkle_init(&m->tree, record_count_max);
 }
 
@@ -18,26 +18,26 @@ void map_deinit(struct map *m) {
 }
 
 bool map_warm(const struct map *m, uint64_t now_ns) {
-    return m->peer_heard || (m->pushed && now_ns - m->started_ns >= MAP_WARM_NS);
+    return m->peer_synced || (m->pushed && now_ns - m->started_ns >= MAP_WARM_NS);
 }
 
 uint64_t map_reported_ms_ago(const struct map *m, struct map_time now) {
-    uint64_t by_ns = now.ns > m->told.ns ? (now.ns - m->told.ns) / MS_NS : 0;
-    uint64_t by_ms = now.ms > m->told.ms ? now.ms - m->told.ms : 0;
+    uint64_t by_ns = now.ns > m->last_update.ns ? (now.ns - m->last_update.ns) / MS_NS : 0;
+    uint64_t by_ms = now.ms > m->last_update.ms ? now.ms - m->last_update.ms : 0;
     return by_ns > by_ms ? by_ns : by_ms;
 }
 
 void map_reported(struct map *m, struct map_time now) {
-    m->told = now;
+    m->last_update = now;
 }
 
 void map_peer_synced(struct map *m, struct map_time began, uint64_t told_ms_ago) {
-    m->peer_heard = true;
+    m->peer_synced = true;
     if (told_ms_ago >= map_reported_ms_ago(m, began)) /* this node has a more recent update */
         return;
     uint64_t ago_ns = told_ms_ago * MS_NS; /* less than the age of this node's own last update */
-    m->told.ns = began.ns > ago_ns ? began.ns - ago_ns : 0;
-    m->told.ms = began.ms > told_ms_ago ? began.ms - told_ms_ago : 0;
+    m->last_update.ns = began.ns > ago_ns ? began.ns - ago_ns : 0;
+    m->last_update.ms = began.ms > told_ms_ago ? began.ms - told_ms_ago : 0;
 }
 
 bool map_reset_if_isolated(struct map *m, struct map_time now) {

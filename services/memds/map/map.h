@@ -48,9 +48,9 @@ struct map {
     struct perkle tree;
     struct tc_buf scratch;
     uint64_t started_ns;
-    struct map_time told; /* last known update from storage; initially the start time */
-    bool pushed;          /* a storage node has pushed a record */
-    bool peer_heard;      /* a round with a warm peer has completed */
+    struct map_time last_update; /* last known update from storage; initially the start time */
+    bool pushed;                 /* a storage node has pushed a record */
+    bool peer_synced;            /* a round with a warm peer has completed */
 };
 
 struct map_found {

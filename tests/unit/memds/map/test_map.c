@@ -258,10 +258,10 @@ static tc_err run_round(struct map *a, struct map *b, uint64_t now_ns) {
         Tercet__Pb__SyncReply *reply =
             tercet__pb__sync_reply__unpack(NULL, packed.len, packed.data);
         assert_non_null(reply);
-        struct map_peer_state word = {.warm = false};
-        err = map_merge_sync(&round, tc_buf_slice(&prefix), reply, at(now_ns).ms, &word);
-        all_warm = all_warm && word.warm;
-        told_ms_ago = word.told_ms_ago > told_ms_ago ? word.told_ms_ago : told_ms_ago;
+        struct map_peer_state peer_state = {.warm = false};
+        err = map_merge_sync(&round, tc_buf_slice(&prefix), reply, at(now_ns).ms, &peer_state);
+        all_warm = all_warm && peer_state.warm;
+        told_ms_ago = peer_state.told_ms_ago > told_ms_ago ? peer_state.told_ms_ago : told_ms_ago;
         tercet__pb__sync_reply__free_unpacked(reply, NULL);
     }
     if (err == TC_OK && all_warm && !round.incomplete)
@@ -434,10 +434,10 @@ static void records_that_contradict_their_key_are_refused(void **state) {
         reply.records = list;
         struct perkle_sync round = {0};
         struct tc_buf prefix = {0};
-        struct map_peer_state word;
+        struct map_peer_state peer_state;
         perkle_sync_start(&round, &m.tree);
         assert_true(perkle_sync_next(&round, &prefix));
-        assert_int_equal(map_merge_sync(&round, tc_buf_slice(&prefix), &reply, NOW_MS, &word),
+        assert_int_equal(map_merge_sync(&round, tc_buf_slice(&prefix), &reply, NOW_MS, &peer_state),
                          cases[i].err);
         assert_true(perkle_sync_done(&round));
         perkle_sync_deinit(&round);
