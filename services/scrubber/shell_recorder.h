@@ -1,5 +1,5 @@
-/* Records the latest restore point. Every --moment-interval-ms, it asks each storage node up to
- * what time its logs are archived, and stores the time up to which the archive has every write
+/* Records the latest restore point. Every --restore-point-interval-ms, it asks each storage node up
+ * to what time its logs are archived, and stores the time up to which the archive has every write
  * (services/scrubber/moments/moments.h).
  *
  * Threads: one of its own. Memory: this struct.
