@@ -1,7 +1,7 @@
-# Scrapes a cluster of Tercet and loads its alarms. Each daemon serves /metrics on its --admin-listen; jobs are named after the daemons,
-# which the rules rely on. Addresses: those of your machines (`tercet local ps` shows the ports of a local cluster).
+# Scrapes a Tercet cluster and loads its alert rules. Keep the job names, because the rules depend on them.
+# Replace the targets with each daemon's --admin-listen address (`tercet local ps` shows the ports of a local cluster).
 global:
-  scrape_interval: 15s # the default, 1m, works as well: alarms come later
+  scrape_interval: 15s # the default of 1m also works, but alerts fire later
   evaluation_interval: 15s
 rule_files: [tercet.rules.yml]
 scrape_configs:

@@ -1,7 +1,7 @@
-# Alarms on Tercet's own metrics, as Prometheus rules. Load with rule_files; every daemon serves /metrics on its --admin-listen.
-# Jobs are expected to be named tercet-DAEMON, as in prometheus.yml beside this file. docs/alerts/README.md: which fault brings which alarm, and when.
-# severity: page (somebody acts now), ticket (within a day). tools/lint/alerts.py checks that each metric and each runbook exists, that ranges
-# cover four scrapes at Prometheus' default interval, and that each alarm has its test in tercet.test.yml.
+# Prometheus alert rules for Tercet. Load them with rule_files. The rules expect jobs named tercet-DAEMON, as in prometheus.yml.
+# The severity "page" needs action now, and "ticket" within a day. See docs/alerts/README.md.
+# tools/lint/alerts.py checks that every metric and runbook exists and that every range covers four scrapes at the default
+# interval. It also runs the rules' tests in tests/alerts.
 groups:
   - name: tercet-service
     rules:
@@ -9,51 +9,51 @@ groups:
         expr: max(tercet_router_serving) == 0 or absent(tercet_router_serving)
         labels: {severity: page}
         annotations:
-          summary: "no router reaches a storage leader: no request can be served"
+          summary: "No router can reach a storage leader, so no requests can be served"
           runbook: docs/runbooks/failing-requests.md
       - alert: TercetGroupsLeaderless
         expr: max(tercet_storage_leaderless_seconds) > 15
         labels: {severity: page}
         annotations:
-          summary: "groups have no leader for {{ $value }} s: their tables serve nothing"
+          summary: "Some groups have had no leader for {{ $value }} s and cannot serve writes or consistent reads"
           runbook: docs/runbooks/lost-quorum.md
       - alert: TercetCanaryFails
         expr: 1 - sum by (router) (rate(tercet_canary_requests_total{outcome="ok"}[5m])) / sum by (router) (rate(tercet_canary_requests_total[5m])) > 0.05
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.router }}: {{ $value | humanizePercentage }} of the canaries' requests fail"
+          summary: "{{ $value | humanizePercentage }} of the canaries' requests to {{ $labels.router }} are failing"
           runbook: docs/runbooks/failing-requests.md
       - alert: TercetCanaryInconsistent
         expr: increase(tercet_canary_inconsistent_total[1h]) > 0
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.router }}: a read contradicts an acknowledged write: data was lost or is stale"
+          summary: "A read through {{ $labels.router }} contradicted an acknowledged write; data is stale or was lost"
           runbook: docs/runbooks/damaged-page.md
       - alert: TercetRouterErrors
         expr: sum by (instance) (rate(tercet_router_failed_total[5m])) / sum by (instance) (rate(tercet_router_request_seconds_count[5m])) > 0.01
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value | humanizePercentage }} of the requests fail for the service's own fault (5xx)"
+          summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.instance }} are failing with a server error (5xx)"
           runbook: docs/runbooks/failing-requests.md
       - alert: TercetTableUnavailable
         expr: sum by (table) (rate(tercet_router_table_failed_total[5m])) / sum by (table) (rate(tercet_router_table_requests_total[5m])) > 0.0001
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.table }} misses the objective of 99.99 %: {{ $value | humanizePercentage }} of its requests failed in five minutes"
+          summary: "Table {{ $labels.table }} is missing the 99.99 % availability objective: {{ $value | humanizePercentage }} of its requests failed in the last five minutes"
           runbook: docs/runbooks/failing-requests.md
       - alert: TercetRouterSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(tercet_router_request_seconds_bucket{op=~"GetItem|PutItem|UpdateItem|DeleteItem"}[5m]))) > 0.5
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: one of a hundred item requests takes longer than {{ $value | humanizeDuration }}"
+          summary: "The p99 latency of item requests on {{ $labels.instance }} is {{ $value | humanizeDuration }}"
           runbook: docs/runbooks/failing-requests.md
       - alert: TercetNodeOverloaded
         expr: max by (instance) (tercet_storage_extra_refused_permille) > 0
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} is asked for more than it can do: it throttles tables beyond their provisioned throughput"
+          summary: "{{ $labels.instance }} is overloaded and is throttling traffic that exceeds the tables' provisioned throughput"
           runbook: docs/runbooks/overloaded-node.md
   - name: tercet-daemons
     rules:
@@ -62,60 +62,60 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.job }}: none of them answers"
+          summary: "All instances of {{ $labels.job }} are unreachable"
           runbook: docs/runbooks/daemon-down.md
       - alert: TercetDaemonDown
         expr: up{job=~"tercet.*"} == 0
         for: 2m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} ({{ $labels.job }}) does not answer"
+          summary: "{{ $labels.instance }} ({{ $labels.job }}) is unreachable"
           runbook: docs/runbooks/daemon-down.md
       - alert: TercetDaemonNotReady
         expr: process_ready == 0
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: runs, but /readyz says no, and why"
+          summary: "{{ $labels.instance }} is running but not ready; its /readyz page gives the reason"
           runbook: docs/runbooks/daemon-down.md
       - alert: TercetDaemonRestarts
         expr: changes(process_start_time_seconds{job=~"tercet.*"}[30m]) > 3
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: started {{ $value }} times within half an hour"
+          summary: "{{ $labels.instance }} has restarted {{ $value }} times in the last 30 minutes"
           runbook: docs/runbooks/daemon-down.md
       - alert: TercetNoAutoadmin
         expr: max(tercet_autoadmin_holder) == 0 or absent(tercet_autoadmin_holder)
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "no autoadmin acts: tables are neither made nor dropped, lost replicas are not placed anew"
+          summary: "No autoadmin is active, so tables cannot be created or deleted and healing is limited"
           runbook: docs/runbooks/daemon-down.md
       - alert: TercetMemoryShort
         expr: process_resident_memory_bytes{job=~"tercet.*"} / process_memory_limit_bytes > 0.9
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: uses {{ $value | humanizePercentage }} of the memory that it may have"
+          summary: "{{ $labels.instance }} is using {{ $value | humanizePercentage }} of its memory limit"
           runbook: docs/runbooks/daemon-down.md
       - alert: TercetFilesShort
         expr: process_open_fds{job=~"tercet.*"} / process_max_fds > 0.9
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: has {{ $value | humanizePercentage }} of the files open that it may (LimitNOFILE)"
+          summary: "{{ $labels.instance }} is using {{ $value | humanizePercentage }} of its open file limit (LimitNOFILE)"
           runbook: docs/runbooks/daemon-down.md
       - alert: TercetCertificateEnds
         expr: (tercet_rpc_certificate_end_seconds > 0) - time() < 14 * 86400 or (tercet_router_https_certificate_end_seconds > 0) - time() < 14 * 86400
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: a certificate ends in {{ $value | humanizeDuration }}"
+          summary: "A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           runbook: docs/runbooks/certificates.md
       - alert: TercetCertificateEnded
         expr: (tercet_rpc_certificate_end_seconds > 0) - time() < 86400 or (tercet_router_https_certificate_end_seconds > 0) - time() < 86400
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: a certificate ends within a day, or has ended: new connections fail then"
+          summary: "A certificate of {{ $labels.instance }} has expired or expires within a day; new connections fail after it expires"
           runbook: docs/runbooks/certificates.md
   - name: tercet-disk
     rules:
@@ -124,51 +124,51 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: disk above --disk-no-replicas-permille, takes no new replica"
+          summary: "Disk usage on {{ $labels.instance }} is above --disk-no-replicas-permille, so the node accepts no new replicas"
           runbook: docs/runbooks/full-disk.md
       - alert: TercetDiskNoLeaders
         expr: tercet_storage_disk_fill >= 2
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: disk above --disk-no-leaders-permille, gives its leaderships away"
+          summary: "Disk usage on {{ $labels.instance }} is above --disk-no-leaders-permille, so the node is transferring its leaderships"
           runbook: docs/runbooks/full-disk.md
       - alert: TercetDiskNoWrites
         expr: tercet_storage_disk_fill >= 3 or rate(tercet_storage_refused_disk_total[5m]) > 0
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: disk above --disk-no-writes-permille, user writes are refused, deletes go on"
+          summary: "Disk usage on {{ $labels.instance }} is above --disk-no-writes-permille, so the node rejects all client writes except deletes"
           runbook: docs/runbooks/full-disk.md
       - alert: TercetLogFull
         expr: rate(tercet_storage_refused_full_total[5m]) > 0
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: writes refused for lack of log space"
+          summary: "{{ $labels.instance }} is rejecting writes because its log is full"
           runbook: docs/runbooks/full-disk.md
       - alert: TercetDiskSlow
         expr: tercet_storage_disk_slow == 1
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: log writes take too long, leaderships are given away"
+          summary: "Log writes on {{ $labels.instance }} are slow, so the node is transferring its leaderships"
           runbook: docs/runbooks/slow-disk.md
       - alert: TercetDiskHangs
         expr: tercet_storage_disk_write_outstanding_ms > 5000
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: one log write is out for more than 5 s"
+          summary: "A log write on {{ $labels.instance }} has been pending for more than 5 s"
           runbook: docs/runbooks/slow-disk.md
       - alert: TercetDiskFailed
         expr: tercet_storage_disk_errors_day >= 1
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: the disk failed a write or sync within a day"
+          summary: "A disk write or sync failed on {{ $labels.instance }} in the last 24 hours"
           runbook: docs/runbooks/failed-sync.md
       - alert: TercetStoreDrains
         expr: tercet_storage_disk_draining == 1
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: the store asks to be emptied because of its disk"
+          summary: "{{ $labels.instance }} is draining its replicas because its disk is failing or slow"
           runbook: docs/runbooks/failed-sync.md
   - name: tercet-damage
     rules:
@@ -176,37 +176,37 @@ groups:
         expr: increase(tercet_storage_log_rot_total[1h]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: log entries were unreadable and are fetched from the other replicas"
+          summary: "{{ $labels.instance }} found unreadable log entries and is fetching them from other replicas"
           runbook: docs/runbooks/corrupt-log.md
       - alert: TercetStoreRolledBack
         expr: tercet_storage_replicas_rolled_back > 0
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: the node runs on an old copy of its data, and its replicas do not vote"
+          summary: "{{ $labels.instance }} is running on an old copy of its data, so its replicas do not vote"
           runbook: docs/runbooks/rolled-back.md
       - alert: TercetGroupsDiverged
         expr: tercet_storage_replicas_diverged > 0
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: groups have diverged after a rollback and serve nothing until an operator chooses a side"
+          summary: "Groups on {{ $labels.instance }} have diverged after a rollback and serve no requests until an operator chooses which data to keep"
           runbook: docs/runbooks/rolled-back.md
       - alert: TercetGroupsBehindArchive
         expr: tercet_storage_replicas_behind_archive > 0
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: groups lack log entries that the archive has"
+          summary: "Groups on {{ $labels.instance }} are missing log entries that the archive has"
           runbook: docs/runbooks/rolled-back.md
       - alert: TercetReplicaDamaged
         expr: increase(tercet_storage_damage_found_total[1h]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: a replica was found damaged and asks for a copy"
+          summary: "{{ $labels.instance }} found a damaged replica and has requested a new copy from the leader"
           runbook: docs/runbooks/damaged-page.md
       - alert: TercetScrubFoundDamage
         expr: tercet_scrubber_groups_damaged > 0
         labels: {severity: page}
         annotations:
-          summary: "{{ $value }} groups differ between copies or from the archive"
+          summary: "The scrubber found {{ $value }} groups whose replicas differ from each other or from the archive"
           runbook: docs/runbooks/damaged-page.md
       - alert: TercetBackupDamaged
         expr: max by (table, backup) (tercet_scrubber_backup_damaged) > 0
@@ -232,7 +232,7 @@ groups:
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $value }} groups could not be scrubbed: silence is not success"
+          summary: "{{ $value }} groups could not be scrubbed, so damage to them may go undetected"
           runbook: docs/runbooks/damaged-page.md
   - name: tercet-cluster
     rules:
@@ -241,86 +241,86 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "groups with fewer than three durable logs, or without a leader that could count them"
+          summary: "Some groups have fewer than three durable replicas, or have no leader"
           runbook: docs/runbooks/lost-node.md
       - alert: TercetGroupBlocked
         expr: max(tercet_autoadmin_groups_blocked) > 0
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "a group cannot heal by itself; autoadmin's /status says which and why"
+          summary: "A group cannot heal automatically; autoadmin's /status page shows the group and the reason"
           runbook: docs/runbooks/lost-node.md
       - alert: TercetHealingHalted
         expr: tercet_autoadmin_heal_halted == 1 or tercet_autoadmin_halted == 1
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "autoadmin's own safety checks stopped it"
+          summary: "A safety check has halted autoadmin; its /status page gives the reason"
           runbook: docs/runbooks/lost-node.md
       - alert: TercetTransactionStuck
         expr: max(tercet_storage_transaction_age_seconds) > 60
         for: 2m
         labels: {severity: ticket}
         annotations:
-          summary: "an item has been locked by a transaction for {{ $value | humanizeDuration }} and refuses writes"
+          summary: "A transaction has locked an item for {{ $value | humanizeDuration }}, which blocks writes to it"
           runbook: docs/runbooks/stuck-transaction.md
       - alert: TercetClockWrong
         expr: tercet_storage_clock_wrong == 1
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: its clock is more than 2 s from the other nodes', whose time counts"
+          summary: "The clock of {{ $labels.instance }} differs from the cluster's time by more than 2 s"
           runbook: docs/runbooks/wrong-clock.md
       - alert: TercetArchiveLate
         expr: max(tercet_storage_archive_late_seconds) > 600
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "log entries wait for the archive for {{ $value | humanizeDuration }}; logs grow until it takes them"
+          summary: "Log entries have been waiting for {{ $value | humanizeDuration }} to be archived; the logs grow until the archive catches up"
           runbook: docs/runbooks/archive-down.md
       - alert: TercetJobStalled
         expr: max(tercet_backup_job_stalled_seconds) > 900 or max(tercet_scrubber_job_stalled_seconds) > 900
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "a backup, restore, export or import has made no progress for {{ $value | humanizeDuration }}"
+          summary: "A backup, restore, export or import has made no progress for {{ $value | humanizeDuration }}"
           runbook: docs/runbooks/job-stalled.md
       - alert: TercetRestoreFailed
         expr: increase(tercet_backup_restores_failed_total[1h]) > 0 or increase(tercet_scrubber_restores_failed_total[1h]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: a restore failed permanently, and its new table was deleted"
+          summary: "A restore on {{ $labels.instance }} failed permanently, and its new table was deleted"
           runbook: docs/runbooks/job-stalled.md
       - alert: TercetNoJobRunner
         expr: max(tercet_scrubber_jobs_enabled) == 0 unless max(process_ready{job="tercet-backup"}) == 1
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "no tercet-backup is ready, so backups, restores, exports and imports are waiting"
+          summary: "No tercet-backup daemon is ready, so backups, restores, exports and imports are waiting"
           runbook: docs/runbooks/job-stalled.md
       - alert: TercetMomentOld
         expr: max(tercet_scrubber_moment_seconds) > 900
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "if all disks were lost now, the writes of the last {{ $value | humanizeDuration }} would be lost"
+          summary: "The latest restore point is {{ $value | humanizeDuration }} old; newer writes would be lost if all disks failed"
           runbook: docs/runbooks/lost-everything.md
       - alert: TercetArchiveFails
         expr: tercet_archiver_late_seconds > 300
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: the object store fails or refuses; /readyz says what it answers and what to do"
+          summary: "{{ $labels.instance }} cannot write to the archive; its /readyz page shows the object store's error"
           runbook: docs/runbooks/archive-down.md
       - alert: TercetArchiveDoubted
         expr: increase(tercet_archiver_listings_refused_total[10m]) > 0
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: the store lists less than storage nodes know to be archived: a wrong bucket, or lost objects"
+          summary: "{{ $labels.instance }} cannot find objects that were already archived; the bucket is wrong or objects were deleted"
           runbook: docs/runbooks/archive-down.md
       - alert: TercetArchiveDiffers
         expr: increase(tercet_archiver_replicas_differ_total[1h]) > 0 or increase(tercet_archiver_archive_damaged_total[1h]) > 0
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: two copies of one log differ, or an archived object is damaged"
+          summary: "{{ $labels.instance }} found that two copies of a log differ, or that an archived object is damaged"
           runbook: docs/runbooks/corrupt-log.md
