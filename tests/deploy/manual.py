@@ -14,6 +14,7 @@ from datacenter import wait_for
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 GUIDE, CERTIFICATES = ROOT / "docs/operating/deployment.md", ROOT / "docs/runbooks/certificates.md"
+SCALING, UPGRADING = ROOT / "docs/operating/scaling.md", ROOT / "docs/operating/upgrading.md"
 A, B, C, B2, SUCCESSOR = (f"10.0.0.{n}" for n in range(1, 6))
 
 

@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from datacenter import wait_for
-from manual import B2, CERTIFICATES, GUIDE, SUCCESSOR, A, B, C, assert_healthy, follow, status
+from manual import B2, CERTIFICATES, GUIDE, SCALING, SUCCESSOR, A, B, C, assert_healthy, follow, status
 
 FAILOVER_S = 30
 
@@ -43,7 +43,7 @@ def test_change_settings(datacenter, ledger):
 
 def test_add_a_machine(datacenter, ledger):
     datacenter.boot(B2)
-    follow(datacenter, GUIDE, "Add a machine")
+    follow(datacenter, SCALING, "Add a machine")
     assert "storage-b2" in [d["node"] for d in assert_healthy(datacenter)["daemons"]]
     ledger.check(B2)
 
@@ -87,7 +87,7 @@ def test_the_first_machine_is_lost(datacenter, ledger):
 
 def test_replace_the_first_machine(datacenter, ledger):
     datacenter.boot(SUCCESSOR)
-    follow(datacenter, GUIDE, "Replace a lost machine")
+    follow(datacenter, SCALING, "Replace a lost machine")
     roles = [d["role"] for d in assert_healthy(datacenter)["daemons"]]
     assert len(set(roles)) == 9 and all(roles.count(role) >= 2 for role in roles)
     ledger.check_backup(SUCCESSOR)
@@ -95,7 +95,7 @@ def test_replace_the_first_machine(datacenter, ledger):
 
 
 def test_remove_a_machine(datacenter, ledger):
-    follow(datacenter, GUIDE, "Remove a machine")
+    follow(datacenter, SCALING, "Remove a machine")
     assert "storage-b2" not in [d["node"] for d in assert_healthy(datacenter)["daemons"]]
     ledger.check()
 

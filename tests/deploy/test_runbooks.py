@@ -5,7 +5,7 @@ import sys
 import time
 
 from datacenter import S3_IP, run, wait_for
-from manual import B2, GUIDE, ROOT, A, B, C, assert_healthy, expect_alerts, follow, status
+from manual import B2, ROOT, SCALING, A, B, C, assert_healthy, expect_alerts, follow, status
 
 sys.path.append(str(ROOT / "tests/integration"))
 import damage  # noqa: E402
@@ -199,7 +199,7 @@ def test_damaged_page(datacenter, ledger):
 def test_drain(datacenter, ledger):
     datacenter.boot(B2)
     on(datacenter, [B], "systemctl restart tercet@storage")  # the status remembers its damage for an hour
-    follow(datacenter, GUIDE, "Add a machine")
+    follow(datacenter, SCALING, "Add a machine")
     book = Runbook(datacenter, "drain")
     book.run(A, "tercet nodes", "storage-b2")
     book.run(A, "tercet drain storage-b --watch", "storage-b holds 0 replicas")

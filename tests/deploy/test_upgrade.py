@@ -6,9 +6,9 @@ import shutil
 import pytest
 
 from datacenter import S3_HOST, S3_KEY_ID, S3_SECRET, wait_for
-from manual import CERTIFICATES, GUIDE, A, B, C, Ledger, assert_healthy, blocks, execute, execute_with_printed, follow
+from manual import CERTIFICATES, GUIDE, UPGRADING, A, B, C, Ledger, assert_healthy, blocks, execute, execute_with_printed, follow
 
-UPGRADE, ROLL_BACK, FINALIZE = blocks(GUIDE, "Upgrade")
+[UPGRADE], [ROLL_BACK], [FINALIZE] = (blocks(UPGRADING, heading) for heading in ("Install the new release", "Roll back", "Finalize the upgrade"))
 # That release's own commands leave its files unreadable, and give the daemons no S3 credentials.
 REPAIR = ("chmod 750 /etc/tercet && chown tercet /etc/tercet/credentials && chmod 600 /etc/tercet/credentials && "
           "mkdir /etc/systemd/system/tercet@.service.d && "

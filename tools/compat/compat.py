@@ -35,19 +35,19 @@ INT_MAX = {"INTEGER": 2**31 - 1, "LONG": 2**63 - 1}
 IGNORED = {}
 # (pattern of OPERATION.PATH, what) -> why the row differs from the model.
 DIFFERENT = {
-    ("CreateTable.AttributeDefinitions", "required"): "the model asks for it only where GlobalTableSourceArn does not give it; that is refused",
-    ("CreateTable.KeySchema", "required"): "the model asks for it only where GlobalTableSourceArn does not give it; that is refused",
-    ("CreateTable.AttributeDefinitions", "max"): "a bound of our own on what is kept",
-    ("UpdateTable.AttributeDefinitions", "max"): "a bound of our own on what is kept",
-    ("CreateTable.TableName", "min"): "a new name has three characters at least; the model's shape serves ARNs too",
-    ("*.ResourceArn", "required"): "a missing ARN has a text of its own (api_check_tags.c)",
-    ("*.Tags.Key", "required"): "rules of tags have texts of their own",
-    ("*.Tags.Key", "min"): "rules of tags have texts of their own",
-    ("*.Tags.Key", "max"): "rules of tags have texts of their own",
-    ("*.Tags.Value", "required"): "rules of tags have texts of their own",
-    ("*.Tags.Value", "max"): "rules of tags have texts of their own",
-    ("CreateTable.KeySchema", "max"): "a table has at most two key attributes; the model's list serves indexes of four and four too",
-    ("ImportTable.TableCreationParameters.KeySchema", "max"): "a table has at most two key attributes; the model's list serves indexes of four and four too",
+    ("CreateTable.AttributeDefinitions", "required"): "the model makes it optional with GlobalTableSourceArn, which Tercet does not support",
+    ("CreateTable.KeySchema", "required"): "the model makes it optional with GlobalTableSourceArn, which Tercet does not support",
+    ("CreateTable.AttributeDefinitions", "max"): "Tercet limits how many definitions it stores",
+    ("UpdateTable.AttributeDefinitions", "max"): "Tercet limits how many definitions it stores",
+    ("CreateTable.TableName", "min"): "a new table's name needs three characters; the model's constraint also covers ARNs",
+    ("*.ResourceArn", "required"): "checked separately, to return a specific message",
+    ("*.Tags.Key", "required"): "checked separately, to return a specific message",
+    ("*.Tags.Key", "min"): "checked separately, to return a specific message",
+    ("*.Tags.Key", "max"): "checked separately, to return a specific message",
+    ("*.Tags.Value", "required"): "checked separately, to return a specific message",
+    ("*.Tags.Value", "max"): "checked separately, to return a specific message",
+    ("CreateTable.KeySchema", "max"): "a table has at most two key attributes; the model's constraint also covers indexes with up to eight",
+    ("ImportTable.TableCreationParameters.KeySchema", "max"): "a table has at most two key attributes; the model's constraint also covers indexes with up to eight",
 }
 
 
@@ -171,24 +171,24 @@ class Check:
 
 def state(op, ops):
     if ops[op]["built"]:
-        return "built"
-    return "answers that there is none" if ops[op]["answer"] == "empty" else f"`{ops[op]['answer']}`"
+        return "supported"
+    return "empty result" if ops[op]["answer"] == "empty" else f"`{ops[op]['answer']}`"
 
 
 def page(model, ops, fields):
     built = [o for o in ops if ops[o]["built"]]
     streams = [o for o in ops if model.ops[o]["service"] == "streams"]
-    text = [f"{len(built)} of {len(ops)} operations are built ({len(ops) - len(streams)} of the tables' service, {len(streams)} of the streams'). The others check",
-            "their parameters as the service's model says, look whether their table exists, and then answer what is true today: an empty list,",
-            "that there is no such thing, or `UnknownOperationException` (400) with the operation's name in the message.", "",
-            "| operation | | parameters | refused |", "|---|---|---|---|"]
+    text = [f"Tercet supports {len(built)} of the {len(ops)} operations ({len(ops) - len(streams)} in DynamoDB and {len(streams)} in DynamoDB Streams). The others validate",
+            "their parameters and check that the table exists. They then return an empty result or the error in the second column.",
+            "`UnknownOperationException` has status 400 and names the operation in its message.", "",
+            "| Operation | Status | Accepted parameters | Rejected parameters |", "|---|---|---|---|"]
     for op in ops:
         top = {p: r for p, r in fields[op].items() if "." not in p and "[" not in p}
         refused = sorted(p for p, r in fields[op].items() if r["kind"] == "REFUSED") if ops[op]["built"] else []
         taken = [p for p in top if p not in refused] if ops[op]["built"] else []
         name = f"{op} (streams)" if op in streams else op
         text.append(f"| {name} | {state(op, ops)} | {', '.join(sorted(taken))} | {', '.join(refused)} |")
-    text += ["", "Rows that differ from the public model on purpose:", "", "| parameter | what | why |", "|---|---|---|"]
+    text += ["", "These constraints intentionally differ from the public API model:", "", "| Parameter | Constraint | Reason |", "|---|---|---|"]
     text += [f"| {name.replace('*', chr(92) + '*')} | {what} | {why} |" for (name, what), why in DIFFERENT.items()]
     text += [f"| {name} | no row | {why} |" for name, why in IGNORED.items()]
     return "\n".join(text) + "\n"
@@ -199,11 +199,11 @@ def recorded_page():
     facts = sum(len(some) for some in recorded_answers.FACTS.values())
     all_rows = [(group, r) for group, some in recorded.ROWS.items() for r in some]
     differ = [(group, r) for group, r in all_rows if r.differs]
-    text = [f"{len(all_rows) + facts} answers that were recorded from the service in 2026 are rows of tests: texts of errors in",
-            f"[recorded.py](../tests/integration/recorded.py), of which Tercet gives {len(all_rows) - len(differ)} of {len(all_rows)} word for word, and what",
-            f"requests that succeed answer in [recorded_answers.py](../tests/integration/recorded_answers.py), of which all {facts} hold.", ""]
+    text = [f"{len(all_rows) + facts} responses that were recorded from DynamoDB in 2026 serve as test cases. Of the error messages in",
+            f"[recorded.py](../../tests/integration/recorded.py), Tercet matches {len(all_rows) - len(differ)} of {len(all_rows)} exactly. It also matches",
+            f"all {facts} successful responses in [recorded_answers.py](../../tests/integration/recorded_answers.py).", ""]
     if differ:
-        text += ["| request | DynamoDB | why Tercet differs |", "|---|---|---|"]
+        text += ["| Request | DynamoDB | Why Tercet differs |", "|---|---|---|"]
         text += [f"| {r.operation}: {r.what} | {r.error or 'succeeds'}{': ' * bool(r.text)}{r.text.replace('|', chr(92) + '|')} | {r.differs} |" for _, r in differ]
         text += [""]
     return "\n".join(text)
