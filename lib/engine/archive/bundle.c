@@ -12,12 +12,13 @@ enum {
     VERSION = 1,
 };
 
+static const struct archive__frame BUNDLE_FRAME = {BUNDLE_MAGIC, VERSION, FOOTER_MAGIC};
+
 void archive_piece_encode(const struct archive_segment *s, struct tc_buf *pieces) {
     const uint64_t words[] = {s->group_id,    s->first,    s->last,    s->chain_before,
                               s->chain_after, s->first_ms, s->last_ms, s->entries.len};
     _Static_assert(sizeof words == ARCHIVE_PIECE_HEADER_BYTES, "header of a piece");
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        tc_buf_append_u64(pieces, words[i]);
+    archive__append_words(pieces, words, sizeof words / sizeof *words);
     tc_buf_append_slice(pieces, s->entries);
 }
 
@@ -63,30 +64,26 @@ tc_err archive_bundle_encode(const struct archive_bundle *b, bool compress, stru
     if (!is_numbered(b))
         return TC_ECORRUPT;
     TC_TRY(check_pieces(b));
-    size_t from = out->len;
-    tc_buf_append_u64(out, BUNDLE_MAGIC);
-    tc_buf_append_u32(out, VERSION);
+    size_t from = archive__begin_frame(out, &BUNDLE_FRAME);
     tc_buf_append_u32(out, b->piece_count);
     tc_buf_append_u64(out, b->number);
     tc_buf_append_u64(out, b->floor);
     tc_buf_append_u64(out, b->wall_ms);
     archive__append_packed(out, b->pieces, compress);
-    archive__append_footer(out, from, FOOTER_MAGIC);
+    archive__end_frame(out, &BUNDLE_FRAME, from);
     return TC_OK;
 }
 
 tc_err archive_bundle_decode(struct tc_slice object, struct tc_buf *scratch,
                              struct archive_bundle *ret_bundle) {
-    struct tc_slice content;
+    struct tc_reader r;
     struct archive_bundle b = {0};
-    TC_TRY(archive__check_footer(object, FOOTER_MAGIC, &content));
-    struct tc_reader r = tc_reader(content);
-    bool known = tc_reader_u64(&r) == BUNDLE_MAGIC && tc_reader_u32(&r) == VERSION;
+    TC_TRY(archive__open_frame(object, &BUNDLE_FRAME, &r));
     b.piece_count = tc_reader_u32(&r);
     b.number = tc_reader_u64(&r);
     b.floor = tc_reader_u64(&r);
     b.wall_ms = tc_reader_u64(&r);
-    if (!tc_reader_ok(&r) || !known || !is_numbered(&b))
+    if (!tc_reader_ok(&r) || !is_numbered(&b))
         return TC_ECORRUPT;
     TC_TRY(archive__read_packed(&r, ARCHIVE_BUNDLE_BYTES_MAX, scratch, &b.pieces));
     TC_TRY(check_pieces(&b));

@@ -31,8 +31,7 @@ static void encode_header(const struct archive_manifest *m, uint32_t format, str
     tc_buf_append_u32(out, 0);
     const uint64_t words[] = {m->version,         m->group_id,   m->table_id,
                               m->parent_group_id, m->base_index, m->base_chain};
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        tc_buf_append_u64(out, words[i]);
+    archive__append_words(out, words, sizeof words / sizeof *words);
     if (format != VERSION) {
         tc_buf_append_u64(out, m->parent_index);
         tc_buf_append_u64(out, m->right_group_id);

@@ -95,3 +95,30 @@ tc_err archive__check_footer(struct tc_slice object, uint32_t magic, struct tc_s
     *ret_content = content;
     return TC_OK;
 }
+
+size_t archive__begin_frame(struct tc_buf *out, const struct archive__frame *frame) {
+    size_t from = out->len;
+    tc_buf_append_u64(out, frame->magic);
+    tc_buf_append_u32(out, frame->version);
+    return from;
+}
+
+void archive__end_frame(struct tc_buf *out, const struct archive__frame *frame, size_t from) {
+    archive__append_footer(out, from, frame->footer_magic);
+}
+
+tc_err archive__open_frame(struct tc_slice object, const struct archive__frame *frame,
+                           struct tc_reader *ret_reader) {
+    struct tc_slice content;
+    TC_TRY(archive__check_footer(object, frame->footer_magic, &content));
+    struct tc_reader r = tc_reader(content);
+    if (tc_reader_u64(&r) != frame->magic || tc_reader_u32(&r) != frame->version)
+        return TC_ECORRUPT;
+    *ret_reader = r;
+    return TC_OK;
+}
+
+void archive__append_words(struct tc_buf *out, const uint64_t *words, size_t count) {
+    for (size_t i = 0; i < count; i++)
+        tc_buf_append_u64(out, words[i]);
+}

@@ -12,6 +12,23 @@ enum {
     ARCHIVE__FOOTER_BYTES = 16,
 };
 
+/* The framing of one kind of object: u64 magic, u32 version, the content, and the footer. */
+struct archive__frame {
+    uint64_t magic;
+    uint32_t version;
+    uint32_t footer_magic;
+};
+
+/* Append the magic and the version. Return the offset to pass to archive__end_frame. */
+size_t archive__begin_frame(struct tc_buf *out, const struct archive__frame *frame);
+/* Append the footer of the object that begins at offset `from`. */
+void archive__end_frame(struct tc_buf *out, const struct archive__frame *frame, size_t from);
+/* Verify an object's footer, magic and version, and return a reader of its content.
+ *   Errors   TC_ECORRUPT */
+TC_MUST_USE tc_err archive__open_frame(struct tc_slice object, const struct archive__frame *frame,
+                                       struct tc_reader *ret_reader);
+void archive__append_words(struct tc_buf *out, const uint64_t *words, size_t count);
+
 /* Compress into out (emptied); ARCHIVE__PLAIN when that does not help: out is then not used. */
 uint32_t archive__pack(struct tc_slice plain, struct tc_buf *out);
 /* Views of stored when it is plain, else of scratch (emptied). plain_bytes is bounded by the

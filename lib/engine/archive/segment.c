@@ -105,8 +105,7 @@ tc_err archive_segment_encode(const struct archive_segment *s, bool compress, st
     tc_buf_append_u32(out, 0);
     const uint64_t words[] = {s->group_id,     s->table_id,    s->first,    s->last,
                               s->chain_before, s->chain_after, s->first_ms, s->last_ms};
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        tc_buf_append_u64(out, words[i]);
+    archive__append_words(out, words, sizeof words / sizeof *words);
     tc_buf_append_u32(out, codec);
     tc_buf_append_u32(out, 0);
     tc_buf_append_u64(out, s->entries.len);

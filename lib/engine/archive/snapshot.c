@@ -14,6 +14,9 @@ enum {
     VERSION = 1,
 };
 
+static const struct archive__frame PART_FRAME = {PART_MAGIC, VERSION, PART_FOOTER};
+static const struct archive__frame INDEX_FRAME = {INDEX_MAGIC, VERSION, INDEX_FOOTER};
+
 void archive_item_encode(struct tc_slice key, struct tc_slice item, struct tc_buf *items) {
     archive__append_lenbytes(items, key);
     archive__append_lenbytes(items, item);
@@ -52,30 +55,26 @@ tc_err archive_part_encode(const struct archive_part *p, bool compress, struct t
         return TC_ELIMIT;
     if (!items_ok(p->items, p->item_count))
         return TC_EINVAL;
-    size_t from = out->len;
-    tc_buf_append_u64(out, PART_MAGIC);
-    tc_buf_append_u32(out, VERSION);
+    size_t from = archive__begin_frame(out, &PART_FRAME);
     tc_buf_append_u32(out, p->part);
     tc_buf_append_u64(out, p->group_id);
     tc_buf_append_u64(out, p->index);
     tc_buf_append_u64(out, p->item_count);
     archive__append_packed(out, p->items, compress);
-    archive__append_footer(out, from, PART_FOOTER);
+    archive__end_frame(out, &PART_FRAME, from);
     return TC_OK;
 }
 
 tc_err archive_part_decode(struct tc_slice object, struct tc_buf *scratch,
                            struct archive_part *ret_part) {
-    struct tc_slice content;
-    TC_TRY(archive__check_footer(object, PART_FOOTER, &content));
-    struct tc_reader r = tc_reader(content);
+    struct tc_reader r;
+    TC_TRY(archive__open_frame(object, &PART_FRAME, &r));
     struct archive_part p = {0};
-    bool known = tc_reader_u64(&r) == PART_MAGIC && tc_reader_u32(&r) == VERSION;
     p.part = tc_reader_u32(&r);
     p.group_id = tc_reader_u64(&r);
     p.index = tc_reader_u64(&r);
     p.item_count = tc_reader_u64(&r);
-    if (!tc_reader_ok(&r) || !known || p.part >= ARCHIVE_PARTS_MAX)
+    if (!tc_reader_ok(&r) || p.part >= ARCHIVE_PARTS_MAX)
         return TC_ECORRUPT;
     TC_TRY(archive__read_packed(&r, ARCHIVE_PART_BYTES_MAX, scratch, &p.items));
     if (!items_ok(p.items, p.item_count))
@@ -131,27 +130,22 @@ tc_err archive_snapshot_encode(const struct archive_snapshot *s, struct tc_buf *
         return TC_ELIMIT;
     if (!parts_ok(s))
         return TC_EINVAL;
-    size_t from = out->len;
-    tc_buf_append_u64(out, INDEX_MAGIC);
-    tc_buf_append_u32(out, VERSION);
+    size_t from = archive__begin_frame(out, &INDEX_FRAME);
     tc_buf_append_u32(out, s->part_count);
     const uint64_t words[] = {s->group_id, s->table_id, s->index,     s->ballot,
                               s->chain,    s->wall_ms,  s->item_count};
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        tc_buf_append_u64(out, words[i]);
+    archive__append_words(out, words, sizeof words / sizeof *words);
     archive__append_lenbytes(out, s->config);
     archive__append_lenbytes(out, s->sums);
     tc_buf_append_slice(out, s->parts);
-    archive__append_footer(out, from, INDEX_FOOTER);
+    archive__end_frame(out, &INDEX_FRAME, from);
     return TC_OK;
 }
 
 tc_err archive_snapshot_decode(struct tc_slice object, struct archive_snapshot *ret_snapshot) {
-    struct tc_slice content;
-    TC_TRY(archive__check_footer(object, INDEX_FOOTER, &content));
-    struct tc_reader r = tc_reader(content);
+    struct tc_reader r;
+    TC_TRY(archive__open_frame(object, &INDEX_FRAME, &r));
     struct archive_snapshot s = {0};
-    bool known = tc_reader_u64(&r) == INDEX_MAGIC && tc_reader_u32(&r) == VERSION;
     s.part_count = tc_reader_u32(&r);
     s.group_id = tc_reader_u64(&r);
     s.table_id = tc_reader_u64(&r);
@@ -163,7 +157,7 @@ tc_err archive_snapshot_decode(struct tc_slice object, struct archive_snapshot *
     s.config = tc_reader_lenbytes(&r);
     s.sums = tc_reader_lenbytes(&r);
     s.parts = r.rest;
-    if (!tc_reader_ok(&r) || !known)
+    if (!tc_reader_ok(&r))
         return TC_ECORRUPT;
     if (!sizes_ok(&s))
         return TC_ELIMIT;
