@@ -122,6 +122,7 @@ static void one_frame(struct offers *o, struct rpc_conn *conn, const struct rpc_
         one_read(o, conn, f, m);
     else
         one_offer(o, conn, f, m);
+    offers__check_invariants(o);
     tercet__pb__segment_offer__free_unpacked(m, NULL);
 }
 

@@ -58,6 +58,7 @@ static void flush(struct offers *o) {
     __atomic_store_n(&o->taking_ns, 0, __ATOMIC_RELAXED);
     for (size_t i = 0; i < count; i++)
         answer(o, &all[i], err);
+    offers__check_invariants(o);
     free(all);
 }
 
@@ -78,6 +79,7 @@ uint64_t offers__tend(struct offers *o, uint64_t now_ns) {
     bool more = now_ns >= o->tend_ns;
     while (more && daemon_now_ns() < until_ns) {
         more = intake_tend(o->intake, posix_wall_ms());
+        offers__check_invariants(o);
         o->tend_ns = daemon_now_ns() + (more ? 0 : TEND_EVERY_NS);
     }
     return o->later_count > 0 && o->flush_ns < o->tend_ns ? o->flush_ns : o->tend_ns;

@@ -6,6 +6,15 @@
 #include "proto/archive.pb-c.h"
 #include "proto/common.pb-c.h"
 
+/* Check the intake's invariants after a step. Only TC_VERIFY builds and the simulator do so. */
+static inline void offers__check_invariants(const struct offers *o) {
+#if defined(TC_VERIFY) && TC_VERIFY
+    ARCHIVE_ASSERT_VALID(intake_violation(o->intake));
+#else
+    (void)o;
+#endif
+}
+
 /* ---- shell_offers_wire.c */
 
 /* Give an offer to the intake.

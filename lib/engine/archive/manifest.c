@@ -102,53 +102,80 @@ tc_err archive_manifest_add_snapshot(struct archive_manifest *m,
     return TC_OK;
 }
 
-static tc_err hole(struct tc_buf *diag, const char *what, uint64_t at) {
-    if (diag)
-        tc_buf_printf(diag, "%s at index %llu", what, (unsigned long long)at);
-    return TC_ECORRUPT;
+/* ---- invariants */
+
+/* The progress of a walk along the log. */
+struct log_walk {
+    struct archive_cut previous; /* the last range that was accepted */
+    const char *violation;       /* NULL if none has been found */
+    uint64_t violation_index;
+};
+
+static bool report_violation(struct log_walk *w, const char *violation, uint64_t index) {
+    w->violation = violation;
+    w->violation_index = index;
+    return false;
 }
 
-/* A run of log, whether it is still there or not. */
-static tc_err check_run(const struct archive_cut *run, struct archive_cut *at,
-                        struct tc_buf *diag) {
-    uint64_t next = at->last + 1;
-    if (run->first != next)
-        return hole(diag, run->first > next ? "segment missing" : "segments overlap", next);
-    if (run->last < run->first || run->last == UINT64_MAX)
-        return hole(diag, "segment without a range", run->first);
-    if (run->chain_before != at->chain_after)
-        return hole(diag, "chain does not continue", run->first);
-    *at = *run;
-    return TC_OK;
+/* The range is that of a segment or of a cut. */
+static bool check_range(struct log_walk *w, const struct archive_cut *range) {
+    uint64_t next = w->previous.last + 1;
+    if (range->first != next)
+        return report_violation(w, range->first > next ? "segment missing" : "segments overlap",
+                                next);
+    if (range->last < range->first || range->last == UINT64_MAX)
+        return report_violation(w, "segment without a range", range->first);
+    if (range->chain_before != w->previous.chain_after)
+        return report_violation(w, "chain does not continue", range->first);
+    w->previous = *range;
+    return true;
 }
 
-static struct archive_cut run_of(const struct archive_segment_ref *s) {
-    return (struct archive_cut){s->first, s->last, s->chain_before, s->chain_after};
-}
-
-static tc_err check_log(const struct archive_manifest *m, struct tc_buf *diag) {
-    struct archive_cut at = {.last = m->base_index, .chain_after = m->base_chain};
+static bool check_log(struct log_walk *w, const struct archive_manifest *m) {
     size_t k = 0;
     for (size_t i = 0; i < m->segment_count; i++) {
-        for (; k < m->cut_count && m->cuts[k].first == at.last + 1; k++)
-            TC_TRY(check_run(&m->cuts[k], &at, diag));
-        const struct archive_cut run = run_of(&m->segments[i]);
-        TC_TRY(check_run(&run, &at, diag));
+        const struct archive_segment_ref *s = &m->segments[i];
+        for (; k < m->cut_count && m->cuts[k].first == w->previous.last + 1; k++)
+            if (!check_range(w, &m->cuts[k]))
+                return false;
+        const struct archive_cut range = {s->first, s->last, s->chain_before, s->chain_after};
+        if (!check_range(w, &range))
+            return false;
     }
     for (; k < m->cut_count; k++)
-        TC_TRY(check_run(&m->cuts[k], &at, diag));
-    return TC_OK;
+        if (!check_range(w, &m->cuts[k]))
+            return false;
+    return true;
+}
+
+static bool check_snapshots(struct log_walk *w, const struct archive_manifest *m) {
+    for (size_t i = 0; i < m->snapshot_count; i++) {
+        if (i > 0 && m->snapshots[i].index <= m->snapshots[i - 1].index)
+            return report_violation(w, "snapshots out of order", m->snapshots[i].index);
+        if (!snapshot_fits(m, &m->snapshots[i]))
+            return report_violation(w, "snapshot outside the log", m->snapshots[i].index);
+    }
+    return true;
+}
+
+static struct log_walk walk_manifest(const struct archive_manifest *m) {
+    struct log_walk w = {.previous = {.last = m->base_index, .chain_after = m->base_chain}};
+    if (check_log(&w, m))
+        (void)check_snapshots(&w, m);
+    return w;
+}
+
+const char *archive_manifest_violation(const struct archive_manifest *m) {
+    return walk_manifest(m).violation;
 }
 
 tc_err archive_manifest_check(const struct archive_manifest *m, struct tc_buf *diag) {
-    TC_TRY(check_log(m, diag));
-    for (size_t i = 0; i < m->snapshot_count; i++) {
-        if (i > 0 && m->snapshots[i].index <= m->snapshots[i - 1].index)
-            return hole(diag, "snapshots out of order", m->snapshots[i].index);
-        if (!snapshot_fits(m, &m->snapshots[i]))
-            return hole(diag, "snapshot outside the log", m->snapshots[i].index);
-    }
-    return TC_OK;
+    const struct log_walk w = walk_manifest(m);
+    if (w.violation == NULL)
+        return TC_OK;
+    if (diag)
+        tc_buf_printf(diag, "%s at index %llu", w.violation, (unsigned long long)w.violation_index);
+    return TC_ECORRUPT;
 }
 
 void archive_manifest_key(uint64_t group_id, uint64_t version,

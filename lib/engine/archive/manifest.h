@@ -153,7 +153,10 @@ TC_MUST_USE tc_err archive_manifest_add_segment(struct archive_manifest *m,
  *            TC_ELIMIT */
 TC_MUST_USE tc_err archive_manifest_add_snapshot(struct archive_manifest *m,
                                                  const struct archive_snapshot_ref *s);
-/* Search for holes. diag: one line that names the first one; may be NULL.
+/* Return the first invariant (see above) that m violates, or NULL. Linear in the size of m. */
+const char *archive_manifest_violation(const struct archive_manifest *m);
+/* The same check for a manifest that was read from the object store. If diag is not NULL, the
+ * violation and its log index are appended to it.
  *   Errors   TC_ECORRUPT */
 TC_MUST_USE tc_err archive_manifest_check(const struct archive_manifest *m, struct tc_buf *diag);
 

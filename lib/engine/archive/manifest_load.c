@@ -203,7 +203,8 @@ static tc_err put_version(struct objstore *o, struct archive_manifest *m, bool a
 
 static tc_err store(struct objstore *o, struct archive_manifest *m, bool appended) {
     char key[ARCHIVE_OBJECT_KEY_BYTES];
-    TC_ASSERT(appended || archive_manifest_check(m, NULL) == TC_OK);
+    if (!appended) /* an append was checked when it was made, and must stay cheap */
+        ARCHIVE_ASSERT_VALID(archive_manifest_violation(m));
     if (!fits(m))
         return TC_ELIMIT;
     m->version++;

@@ -29,6 +29,7 @@
 #ifndef TC_ENGINE_ARCHIVE_SEGMENT_H
 #define TC_ENGINE_ARCHIVE_SEGMENT_H
 
+#include "base/assert.h"
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/reader.h"
@@ -40,6 +41,15 @@ enum {
     ARCHIVE_ENTRY_HEADER_BYTES = 40,
     ARCHIVE_OBJECT_KEY_BYTES = 160, /* room for any object key of the archive */
 };
+
+/* Abort, naming the invariant, if a *_violation function returns one. Use it only on state that
+ * this process has built or has already validated. */
+#define ARCHIVE_ASSERT_VALID(check)                                                                \
+    do {                                                                                           \
+        const char *violation_ = (check);                                                          \
+        if (violation_ != NULL)                                                                    \
+            tc_assert_fail(violation_, __FILE__, __LINE__, __func__);                              \
+    } while (0)
 
 struct archive_segment {
     uint64_t group_id;

@@ -53,6 +53,41 @@ void archive_tails_forget(struct archive_tails *t, uint64_t group_id) {
     free_tail(tail);
 }
 
+/* ---- invariants */
+
+static const char *tail_violation(const struct archive_tails *t, const struct archive_tail *tail) {
+    const struct archive_segment *run = &tail->run;
+    if (archive_tails_find(t, run->group_id) != tail)
+        return "a tail is filed under another group's id";
+    if (run->first == 0 || run->last < run->first || tail->entries.len == 0)
+        return "a tail is empty";
+    if (run->entries.data != tail->entries.data || run->entries.len != tail->entries.len)
+        return "a tail's range does not refer to its entries";
+    if (tail->since == 0 || tail->since > t->number)
+        return "a tail begins in a bundle that has not been applied";
+    return NULL;
+}
+
+const char *archive_tails_violation(const struct archive_tails *t) {
+    uint64_t bytes = 0;
+    struct tc_slice key;
+    void *value;
+    for (size_t at = 0; tc_map_next(&t->groups, &at, &key, &value);) {
+        const struct archive_tail *tail = value;
+        const char *violation = tail_violation(t, tail);
+        if (violation != NULL)
+            return violation;
+        bytes += tail->entries.len;
+    }
+    if (bytes != t->bytes)
+        return "the byte count differs from the total size of the tails";
+    if (t->floor > t->number)
+        return "the floor is above the newest bundle";
+    if (t->damaged > t->number)
+        return "the damaged bundle is above the newest bundle";
+    return NULL;
+}
+
 /* ---- one tail */
 
 /* What of its entries stands behind index. */

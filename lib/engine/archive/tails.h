@@ -53,6 +53,9 @@ TC_MUST_USE tc_err archive_tails_renew(struct archive_tails *t);
 /* Take in the next bundle, which the caller has stored or read. */
 void archive_tails_take(struct archive_tails *t, const struct archive_bundle *b);
 
+/* Return the first invariant that t violates, or NULL. Linear in the number of tails. */
+const char *archive_tails_violation(const struct archive_tails *t);
+
 /* NULL: bundles have nothing of the group. */
 struct archive_tail *archive_tails_find(const struct archive_tails *t, uint64_t group_id);
 void archive_tails_forget(struct archive_tails *t, uint64_t group_id);

@@ -160,6 +160,10 @@ TC_MUST_USE tc_err intake_read(struct intake *in, uint64_t group_id, uint64_t fi
 const char *intake_why(struct intake *in, tc_err err);
 const struct intake_counters *intake_counters(const struct intake *in);
 
+/* Return the first invariant that the intake violates, or NULL. This walks every cached manifest,
+ * so only simulators, tests and TC_VERIFY builds call it. */
+const char *intake_violation(const struct intake *in);
+
 struct intake_group_status {
     uint64_t group_id;
     uint64_t archived;

@@ -66,6 +66,7 @@ bool intake__may_keep(struct intake *in, const struct intake_group *g,
 }
 
 void intake__keep(struct intake *in, struct intake_group *g, const struct intake_offer *o) {
+    TC_ASSERT(g->loaded && g->kept.last == 0);
     tc_buf_clear(&g->kept_entries);
     tc_buf_append_slice(&g->kept_entries, o->segment.entries);
     g->kept = o->segment;
@@ -79,6 +80,7 @@ void intake__keep(struct intake *in, struct intake_group *g, const struct intake
 void intake__forget_kept(struct intake *in, struct intake_group *g) {
     if (g->kept.last == 0)
         return;
+    TC_ASSERT(in->kept_count > 0 && in->kept_bytes >= g->kept.entries.len);
     in->kept_count--;
     in->kept_bytes -= g->kept.entries.len;
     g->kept = (struct archive_segment){0};
@@ -247,8 +249,11 @@ static tc_err try_bundle(struct intake *in, uint64_t now_ms) {
     b.piece_count = encode_pieces(&d, &pieces);
     b.pieces = tc_buf_slice(&pieces);
     tc_err err = put_bundle(in, &b);
-    if (err == TC_OK)
+    if (err == TC_OK) {
+        TC_ASSERT(b.number == in->tails->number + 1 && b.floor >= in->tails->floor);
         archive_tails_take(in->tails, &b);
+        ARCHIVE_ASSERT_VALID(archive_tails_violation(in->tails));
+    }
     free(d.pieces);
     tc_buf_deinit(&pieces);
     return err;
@@ -284,6 +289,7 @@ static void end_kept(struct intake *in, bool stored) {
         }
         intake__forget_kept(in, g);
     }
+    TC_ASSERT(in->kept_count == 0 && in->kept_bytes == 0);
     in->awaited = false;
 }
 

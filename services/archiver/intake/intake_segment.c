@@ -115,6 +115,7 @@ static tc_err settle(struct intake *in, struct intake_group *g) {
 /* The tail goes only when a manifest names all of it. */
 static tc_err store_manifest(struct intake *in, struct intake_group *g) {
     g->manifest.sealed |= in->format_level >= ARCHIVE_SEALED_LEVEL;
+    TC_ASSERT(g->loaded && g->manifest.group_id == g->group_id);
     TC_TRY(archive_manifest_store_appended(in->store, &g->manifest));
     archive_tails_forget(in->tails, g->group_id);
     return TC_OK;
@@ -168,6 +169,8 @@ tc_err intake__archive(struct intake *in, struct intake_group *g, const struct i
         err = name_segment(in, g, o, &ref);
     if (err != TC_OK)
         return give_up(in, g, err);
+    uint64_t chain = 0, last = intake__end(in, g, &chain);
+    TC_ASSERT(last == s->last && chain == s->chain_after);
     in->counters.segments++;
     in->counters.entries += s->last - s->first + 1;
     g->problem[0] = 0;

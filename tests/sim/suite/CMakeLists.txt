@@ -71,6 +71,8 @@ while(rest)
         suite_image(${kind} ${slot})
     endforeach()
 endwhile()
+# The simulated archiver checks its invariants after every step, in every preset.
+target_compile_definitions(suite_archiver_shell PRIVATE TC_VERIFY=1)
 
 # The tercet command, for the lifetime scenario. The two files that use the real file system are
 # replaced by lifetime/tool_restore.c.

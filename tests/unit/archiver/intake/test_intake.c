@@ -96,9 +96,11 @@ static tc_err offer(struct rig *r, const struct log *l, uint32_t replica_id, uin
     };
     memset(ret, 0, sizeof *ret);
     tc_err err = intake_take(r->in, &o, ret);
+    ARCHIVE_ASSERT_VALID(intake_violation(r->in));
     if (err == TC_OK && ret->waits) {
         OK(intake_flush(r->in, 1));
         err = intake_answer(r->in, GID, replica_id, last, ret);
+        ARCHIVE_ASSERT_VALID(intake_violation(r->in));
     }
     tc_buf_deinit(&encoded);
     return err;

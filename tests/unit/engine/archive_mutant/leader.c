@@ -121,6 +121,7 @@ tc_err leader_offer(struct leader *l, struct intake *in, uint64_t first,
     struct tc_buf entries = {0};
     const struct intake_offer o = entries_from(l, first, &entries);
     tc_err err = intake_take(in, &o, ret_reply);
+    ARCHIVE_ASSERT_VALID(intake_violation(in));
     tc_buf_deinit(&entries);
     return err;
 }

@@ -129,7 +129,7 @@ static void test_slow_archiver(void **state) {
         OK(world_offer(w, 0, 1, 1, &waits));
         OK(world_flush(w, 0));
         w->now_ms += 60000;
-        while (intake_tend(w->in[0], w->now_ms)) {
+        while (world_maintain(w, 0)) {
         }
     }
     char key[ARCHIVE_OBJECT_KEY_BYTES];
@@ -172,7 +172,7 @@ static void test_floor_never_falls(void **state) {
         OK(world_flush(w, i));
     }
     intake_hold_bytes(w->in[0], 1);
-    while (intake_tend(w->in[0], w->now_ms)) {
+    while (world_maintain(w, 0)) {
     }
     for (size_t i = 0; i < 2; i++) {
         OK(world_offer(w, i, 3 - i, 2, &waits));
@@ -208,7 +208,7 @@ static void test_damaged_bundle(void **state) {
         OK(world_offer(w, 0, 2, 1, &waits));
         OK(world_flush(w, 0));
         w->now_ms += 60000;
-        while (intake_tend(w->in[0], w->now_ms)) {
+        while (world_maintain(w, 0)) {
         }
     }
     OK(sim_fs_flip(w->disk, path, 100, 1));
@@ -238,7 +238,7 @@ static void run_random(uint64_t seed) {
         if (tc_prng_chance(p, 1, 2))
             TC_IGNORE(world_flush(w, i));
         if (tc_prng_chance(p, 1, 4))
-            (void)intake_tend(w->in[i], w->now_ms);
+            (void)world_maintain(w, i);
         if (g->left < 12 && tc_prng_chance(p, 1, 3))
             world_restart(w, i);
         w->now_ms += tc_prng_below(p, tc_prng_chance(p, 1, 200) ? 7200000 : 20000);

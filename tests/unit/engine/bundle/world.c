@@ -179,7 +179,9 @@ tc_err world_offer(struct world *w, size_t archiver, uint64_t group_id, uint64_t
                              .known_archived = knows ? l->acked : 0,
                              .format_level = 2};
     *ret_waits = false;
-    TC_TRY(intake_take(w->in[archiver], &o, &reply));
+    tc_err queried = intake_take(w->in[archiver], &o, &reply);
+    ARCHIVE_ASSERT_VALID(intake_violation(w->in[archiver]));
+    TC_TRY(queried);
     assert_true(reply.archived >= l->acked || !knows);
     note_answer(w, group_id, &reply);
     uint64_t first = reply.archived + 1, last = reply.archived + count;
@@ -194,6 +196,7 @@ tc_err world_offer(struct world *w, size_t archiver, uint64_t group_id, uint64_t
     o.segment.first_ms = o.segment.last_ms = w->now_ms;
     o.segment.entries = tc_buf_slice(&entries);
     tc_err err = intake_take(w->in[archiver], &o, &reply);
+    ARCHIVE_ASSERT_VALID(intake_violation(w->in[archiver]));
     if (err == TC_OK && !reply.waits)
         note_answer(w, group_id, &reply);
     *ret_waits = err == TC_OK && reply.waits;
@@ -201,8 +204,15 @@ tc_err world_offer(struct world *w, size_t archiver, uint64_t group_id, uint64_t
     return err;
 }
 
+bool world_maintain(struct world *w, size_t archiver) {
+    bool more = intake_tend(w->in[archiver], w->now_ms);
+    ARCHIVE_ASSERT_VALID(intake_violation(w->in[archiver]));
+    return more;
+}
+
 tc_err world_flush(struct world *w, size_t archiver) {
     tc_err err = intake_flush(w->in[archiver], w->now_ms);
+    ARCHIVE_ASSERT_VALID(intake_violation(w->in[archiver]));
     for (uint64_t id = 1; id <= WORLD_GROUPS && err == TC_OK; id++) {
         struct intake_reply reply = {0};
         if (intake_answer(w->in[archiver], id, 1, 0, &reply) == TC_OK)

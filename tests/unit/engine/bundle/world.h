@@ -64,6 +64,8 @@ tc_err world_offer(struct world *w, size_t archiver, uint64_t group_id, uint64_t
                    bool *ret_waits);
 /* And takes the answers of those that wait. */
 tc_err world_flush(struct world *w, size_t archiver);
+/* Run one step of intake_tend. Like the calls above, this checks the invariants afterwards. */
+bool world_maintain(struct world *w, size_t archiver);
 /* Whoever reads the archive finds all that was called archived, and it is what was written. */
 void world_check(struct world *w, uint64_t group_id);
 
