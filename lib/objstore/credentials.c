@@ -6,7 +6,7 @@
 
 #define AGAIN_NS UINT64_C(1000000000)
 
-/* ---- the file's text */
+/* ---- parsing */
 
 static struct tc_slice trim(struct tc_slice s) {
     while (s.len > 0 && (s.data[0] == ' ' || s.data[0] == '\t'))
@@ -17,7 +17,7 @@ static struct tc_slice trim(struct tc_slice s) {
     return s;
 }
 
-/* "[profile NAME]" is how the file beside it, ~/.aws/config, has it. */
+/* Also accept "[profile NAME]", the form that ~/.aws/config uses. */
 static bool names(struct tc_slice line, const char *profile) {
     struct tc_slice name = trim(tc_slice_cut(&line, ']'));
     if (tc_slice_has_prefix(name, TC_SLICE_LIT("profile ")))
@@ -87,7 +87,7 @@ static tc_err read_file(const struct archive_credentials *c, struct archive_key 
     return err;
 }
 
-/* A file that is being written, or gone for a moment, leaves what was known. */
+/* If the file is partly written or briefly missing, the previous key is kept. */
 bool archive_credentials_reload(struct archive_credentials *c) {
     struct archive_key k = {0};
     if (!c->file[0])
@@ -112,13 +112,13 @@ void archive_credentials_wipe(struct archive_credentials *c) {
     explicit_bzero(&c->key, sizeof c->key);
 }
 
-/* ---- where it is written */
+/* ---- choosing the source */
 
 static bool given(const char *text) {
     return text != NULL && text[0] != 0;
 }
 
-static const char *variable(const struct archive_credentials_config *config, const char *name) {
+static const char *get_variable(const struct archive_credentials_config *config, const char *name) {
     return config->variable ? config->variable(name) : NULL;
 }
 
@@ -143,17 +143,17 @@ static tc_err from_file(struct archive_credentials *c, const char *file, const c
 tc_err archive_credentials_find(const struct archive_credentials_config *config,
                                 struct archive_credentials *ret) {
     *ret = (struct archive_credentials){.fs = config->fs, .clock = config->clock};
-    const char *id = variable(config, "AWS_ACCESS_KEY_ID");
-    const char *secret = variable(config, "AWS_SECRET_ACCESS_KEY");
-    const char *file = variable(config, "AWS_SHARED_CREDENTIALS_FILE");
+    const char *id = get_variable(config, "AWS_ACCESS_KEY_ID");
+    const char *secret = get_variable(config, "AWS_SECRET_ACCESS_KEY");
+    const char *file = get_variable(config, "AWS_SHARED_CREDENTIALS_FILE");
     if (given(config->file))
         return from_file(ret, config->file, config->profile);
     if (given(config->key_id) && given(config->secret))
         return fixed(&ret->key, config->key_id, config->secret,
-                     variable(config, "TERCET_S3_SESSION_TOKEN"));
+                     get_variable(config, "TERCET_S3_SESSION_TOKEN"));
     if (given(id) && given(secret))
-        return fixed(&ret->key, id, secret, variable(config, "AWS_SESSION_TOKEN"));
+        return fixed(&ret->key, id, secret, get_variable(config, "AWS_SESSION_TOKEN"));
     if (given(file))
-        return from_file(ret, file, variable(config, "AWS_PROFILE"));
+        return from_file(ret, file, get_variable(config, "AWS_PROFILE"));
     return TC_EINVAL;
 }

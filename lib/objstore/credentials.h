@@ -1,15 +1,15 @@
-/* archive credentials: who signs requests to S3, and where that is written.
+/* S3 credentials: finds the key that signs requests.
  *
- * The first of these that is given:
+ * The first of these sources that is set is used:
  *   1. credentials=FILE in the archive's URL, with profile=NAME
  *   2. TERCET_S3_KEY_ID, TERCET_S3_SECRET and, for a session, TERCET_S3_SESSION_TOKEN
  *   3. AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN
  *   4. the file AWS_SHARED_CREDENTIALS_FILE, profile AWS_PROFILE
- * A file has the form of ~/.aws/credentials: [profile] and below it aws_access_key_id,
- * aws_secret_access_key, aws_session_token. It is read again every second that it is used, so that
- * credentials of a role can be renewed by whatever fetches them; nothing is fetched here.
+ * A file has the format of ~/.aws/credentials: a [profile] line, then aws_access_key_id,
+ * aws_secret_access_key, aws_session_token. While in use it is reloaded once a second, so that
+ * an external tool can renew a role's credentials. This module never fetches credentials.
  *
- * Memory: holds secrets; archive_credentials_wipe overwrites them. Threads: its owner's.
+ * Memory: holds secrets, which archive_credentials_wipe overwrites. Not thread-safe.
  */
 #ifndef TC_OBJSTORE_CREDENTIALS_H
 #define TC_OBJSTORE_CREDENTIALS_H
@@ -27,14 +27,14 @@ enum {
 struct archive_key {
     char id[SIGV4_KEY_ID_BYTES_MAX + 1];
     char secret[SIGV4_SECRET_BYTES_MAX + 1];
-    char token[ARCHIVE_TOKEN_BYTES_MAX + 1]; /* "": no session */
+    char token[ARCHIVE_TOKEN_BYTES_MAX + 1]; /* session token; may be empty */
 };
 
 struct archive_credentials {
     struct archive_key key;
     struct tc_fs *fs;
     struct tc_clock *clock;
-    char file[TC_FS_PATH_MAX]; /* "": fixed */
+    char file[TC_FS_PATH_MAX]; /* empty if the key is not from a file */
     char profile[ARCHIVE_PROFILE_BYTES_MAX];
     uint64_t read_ns;
 };
@@ -42,25 +42,26 @@ struct archive_credentials {
 struct archive_credentials_config {
     struct tc_fs *fs;
     struct tc_clock *clock;
-    const char *key_id; /* as 2.; NULL or "": not given */
+    const char *key_id; /* source 2 above; NULL or "" if not set */
     const char *secret;
-    const char *file; /* as 1.; NULL: not given */
+    const char *file; /* source 1 above; NULL if not set */
     const char *profile;
-    const char *(*variable)(const char *name); /* the environment; NULL: none */
+    const char *(*variable)(const char *name); /* reads the environment; may be NULL */
 };
 
 /* Find the credentials.
- *   Errors   TC_EINVAL  there are none, or one is too long
+ *   Errors   TC_EINVAL  no source is set, or a value is too long
  *            TC_ENOTFOUND, TC_EIO  the file cannot be read, or lacks the profile */
 TC_MUST_USE tc_err archive_credentials_find(const struct archive_credentials_config *config,
                                             struct archive_credentials *ret);
-/* The key as it is now. */
+/* Return the current key, after reloading the file if that is due. */
 const struct archive_key *archive_credentials_now(struct archive_credentials *c);
-/* Read the file at once. True: it has another key than before. */
+/* Reload the file immediately. Return true if the key has changed. */
 bool archive_credentials_reload(struct archive_credentials *c);
 void archive_credentials_wipe(struct archive_credentials *c);
 
-/* The key of a profile in a file's text. False: it is not there whole, or too long. */
+/* Parse a profile's key from a file's text. Return false if it is missing, incomplete or too
+ * long. */
 bool archive_credentials_parse(struct tc_slice text, const char *profile, struct archive_key *ret);
 
 #endif

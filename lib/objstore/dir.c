@@ -55,8 +55,8 @@ static tc_err sync_parents(struct objstore_dir *d, const char *path, bool create
     return TC_OK;
 }
 
-/* An existing file is another writer's, or a second name of a stored object that a killed process
- * has left (tc_fs_rename_new). It is never opened or replaced. */
+/* An existing file belongs to another writer, or is a second link to a stored object that a killed
+ * process left behind (tc_fs_rename_new). It is therefore never opened or replaced. */
 static tc_err create_temporary(struct objstore_dir *d, char *ret_path, struct tc_file **ret_file) {
     tc_err err = TC_EEXISTS;
     while (err == TC_EEXISTS) {
@@ -79,7 +79,8 @@ static void note_temporary(void *user, const char *name) {
  * have outlasted several more. A writer that was only slow finds its file gone and writes again. */
 static void remove_abandoned(struct objstore_dir *d) {
     if (d->put_count++ == 0)
-        TC_IGNORE(tc_fs_list(d->fs, d->root, note_temporary, &d->abandoned)); /* the next start */
+        /* Or retry at the next start. */
+        TC_IGNORE(tc_fs_list(d->fs, d->root, note_temporary, &d->abandoned));
     if (d->put_count != ABANDONED_AFTER_PUTS)
         return;
     for (size_t at = 0; at < d->abandoned.len;) {
@@ -115,14 +116,15 @@ static bool exists(struct objstore_dir *d, const char *path) {
     return true;
 }
 
-/* Make the object's name durable: a process that died may have renamed it and no more. */
+/* Sync the object's directory, because a process may have died right after renaming the file. */
 static tc_err settle(struct objstore_dir *d, char *path) {
     *strrchr(path, '/') = 0;
     return tc_fs_sync_dir(d->fs, path);
 }
 
-/* Of several processes that write the same key, one is the first. A file system that cannot tell
- * which (FAT on an old kernel) is for one writer: the caller has just looked. */
+/* Rename without replacing, so that only one of several writers of a key succeeds. A file system
+ * that cannot do this (FAT on an old kernel) supports a single writer only. A plain rename is then
+ * enough, because the caller has just checked that the key does not exist. */
 static tc_err publish(struct objstore_dir *d, const char *temporary, const char *path) {
     tc_err err = tc_fs_rename_new(d->fs, temporary, path);
     return err == TC_EUNSUPPORTED ? tc_fs_rename(d->fs, temporary, path) : err;
@@ -141,7 +143,7 @@ static tc_err put_new(struct objstore_dir *d, const char *path, struct tc_slice 
     return err;
 }
 
-static tc_err put(struct objstore *o, const char *key, struct tc_slice bytes) {
+static tc_err dir_put(struct objstore *o, const char *key, struct tc_slice bytes) {
     struct objstore_dir *d = dir__self(o);
     char path[TC_FS_PATH_MAX];
     if (!objstore_key_ok(key))
@@ -187,7 +189,7 @@ static bool footer_ok(const uint8_t *footer, struct tc_slice content) {
            tc_reader_u64(&r) == content.len;
 }
 
-static tc_err get(struct objstore *o, const char *key, struct tc_buf *out) {
+static tc_err dir_get(struct objstore *o, const char *key, struct tc_buf *out) {
     struct tc_file *f = NULL;
     uint64_t len = 0;
     TC_TRY(open_object(dir__self(o), key, &f, &len));
@@ -216,14 +218,15 @@ static tc_err get_range(struct objstore *o, const char *key, uint64_t offset, si
     return err;
 }
 
-static tc_err head(struct objstore *o, const char *key, uint64_t *ret_size_bytes) {
+static tc_err dir_head(struct objstore *o, const char *key, uint64_t *ret_size_bytes) {
     struct tc_file *f = NULL;
     TC_TRY(open_object(dir__self(o), key, &f, ret_size_bytes));
     tc_file_close(f);
     return TC_OK;
 }
 
-/* Folders are no objects: nobody else would remove one. */
+/* Remove the parent directories that have become empty. Callers cannot, since they are not
+ * objects. */
 static void remove_empty(struct objstore_dir *d, char *path) {
     char *slash = strrchr(path, '/');
     while (slash > path + strlen(d->root)) {
@@ -269,10 +272,10 @@ static void free_store(struct objstore *o) {
 }
 
 static const struct objstore_ops DIR_OPS = {
-    .put = put,
-    .get = get,
+    .put = dir_put,
+    .get = dir_get,
     .get_range = get_range,
-    .head = head,
+    .head = dir_head,
     .list = dir__list,
     .remove = remove_object,
     .free = free_store,

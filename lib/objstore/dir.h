@@ -1,4 +1,4 @@
-/* dir: an object store in a directory, as its own files see it. */
+/* Internals of the object store that is backed by a directory. */
 #ifndef TC_OBJSTORE_DIR_H
 #define TC_OBJSTORE_DIR_H
 
@@ -6,7 +6,7 @@
 #include "base/map.h"
 #include "objstore/objstore.h"
 
-/* How the name of an object begins that is being written: no key. */
+/* The name prefix of files that are still being written. Such files are not objects. */
 #define DIR_TEMPORARY ".tmp"
 
 struct objstore_dir {
@@ -23,7 +23,7 @@ static inline struct objstore_dir *dir__self(struct objstore *o) {
     return TC_CONTAINER(o, struct objstore_dir, store);
 }
 
-/* The file of a key; to has TC_FS_PATH_MAX bytes. */
+/* Write the path of a key's file into `to`, which has TC_FS_PATH_MAX bytes. */
 void dir__path(const struct objstore_dir *d, const char *key, char *to);
 /* objstore_ops.list */
 TC_MUST_USE tc_err dir__list(struct objstore *o, const char *prefix, const char *after,

@@ -1,6 +1,6 @@
-/* Keys of an object store in a directory: those below the prefix's directory are collected and
- * sorted. A folder's names sort almost as keys do ("a-b" stands before "a/b"), so the smallest keys
- * are found early, and folders beyond them are not looked into. */
+/* Lists a directory store by collecting and sorting the keys below the prefix's directory. File
+ * names sort almost like keys (although "a-b" comes before "a/b"), so the smallest keys are found
+ * early and later directories can be skipped. */
 #include "objstore/dir.h"
 
 #include <stdio.h>
@@ -11,7 +11,7 @@ enum {
 };
 
 struct names {
-    struct tc_buf text; /* zero-ended names */
+    struct tc_buf text; /* NUL-terminated names */
 };
 
 struct listing {
@@ -21,7 +21,7 @@ struct listing {
     char **keys;
     size_t count;
     size_t cap;
-    const char *bound; /* larger keys are not wanted; one of keys. NULL: all are */
+    const char *bound; /* an element of `keys` above which keys are skipped, or NULL */
 };
 
 static void add_name(void *user, const char *name) {
@@ -33,7 +33,7 @@ static int by_bytes(const void *a, const void *b) {
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-/* One more than a page holds stay: they tell that there are more. */
+/* Keep one key more than a page holds, to know whether another page follows. */
 static void keep_smallest(struct listing *l) {
     qsort(l->keys, l->count, sizeof *l->keys, by_bytes);
     while (l->count > OBJSTORE_LIST_COUNT_MAX + 1)
@@ -59,7 +59,7 @@ static void add_key(struct listing *l, const char *key) {
 
 static tc_err walk(struct listing *l, const char *below, int depth);
 
-/* Whether any key that begins so is wanted. */
+/* Return true if a key with this beginning could belong on the page. */
 static bool is_between(const struct listing *l, const char *beginning) {
     size_t len = strlen(beginning);
     return (l->after == NULL || strncmp(beginning, l->after, len) >= 0) &&
@@ -71,7 +71,7 @@ static tc_err walk_child(struct listing *l, const char *below, const char *name,
     int n = snprintf(key, sizeof key, "%s%s%s", below, *below ? "/" : "", name);
     if (n < 0 || n > OBJSTORE_KEY_BYTES_MAX || !objstore_key_ok(key) ||
         !strncmp(name, DIR_TEMPORARY, strlen(DIR_TEMPORARY)))
-        return TC_OK; /* not ours */
+        return TC_OK; /* not an object */
     if (!is_between(l, key))
         return TC_OK;
     tc_err err = walk(l, key, depth + 1);
@@ -80,7 +80,7 @@ static tc_err walk_child(struct listing *l, const char *below, const char *name,
     return err == TC_ENOTFOUND ? TC_OK : err;
 }
 
-/* TC_ENOTFOUND: below is no directory. */
+/* Fails with TC_ENOTFOUND if `below` is not a directory. */
 static tc_err walk(struct listing *l, const char *below, int depth) {
     if (depth > DEPTH_MAX)
         return TC_ELIMIT;
@@ -103,7 +103,7 @@ static tc_err walk(struct listing *l, const char *below, int depth) {
     return err;
 }
 
-/* Only the directory that the prefix names is looked into: there may be thousands beside it. */
+/* Walk only the directory that the prefix names, because it may have thousands of siblings. */
 static tc_err collect(struct listing *l) {
     char below[OBJSTORE_KEY_BYTES_MAX + 1] = "";
     const char *end = strrchr(l->prefix, '/');
@@ -114,7 +114,7 @@ static tc_err collect(struct listing *l) {
     tc_err err = walk(l, below, 0);
     if (err != TC_ENOTFOUND || len == 0)
         return err;
-    struct tc_fs_space space; /* nothing there yet; but the archive itself must be */
+    struct tc_fs_space space; /* the prefix has no objects yet, but the root must exist */
     return tc_fs_space(l->d->fs, l->d->root, &space);
 }
 

@@ -31,7 +31,7 @@ tc_err objstore__taken(struct objstore *o, const char *key, struct tc_slice byte
     struct tc_buf there = {0};
     tc_err err = objstore_get(o, key, &there);
     if (err == TC_ENOTFOUND)
-        err = TC_EUNAVAILABLE; /* it was there a moment ago */
+        err = TC_EUNAVAILABLE; /* it has just been deleted */
     else if (err == TC_ECORRUPT || (err == TC_OK && !tc_slice_eq(tc_buf_slice(&there), bytes)))
         err = TC_EEXISTS;
     tc_buf_deinit(&there);

@@ -1,19 +1,20 @@
 /* objstore: named immutable blobs, in a local directory or in an S3 bucket.
  *
- * What Tercet keeps in an object store is never overwritten: every key is written once, and
- * "if absent" decides between two writers. So the interface has no update and needs no locks.
+ * Tercet never overwrites an object. Every key is written once, and put-if-absent decides between
+ * two writers. The interface therefore has no update operation and needs no locks.
  *
- * Threads: one object of this interface belongs to one thread at a time; calls block (S3: up to its
- * deadline). Memory: results are appended to the caller's buffers.
- * Limits: keys are 1..OBJSTORE_KEY_BYTES_MAX bytes of [A-Za-z0-9._/-], no empty, "." or ".." part;
- * objects at most OBJSTORE_OBJECT_BYTES_MAX.
+ * Threads: a store may be used by one thread at a time. Calls block (for S3, up to the deadline).
+ * Memory: results are appended to the caller's buffers.
+ * Limits: a key has 1 to OBJSTORE_KEY_BYTES_MAX bytes of [A-Za-z0-9._/-], and no component that is
+ * empty, "." or "..". An object has at most OBJSTORE_OBJECT_BYTES_MAX bytes.
  *
- * Errors of every call besides those named: TC_EINVAL (key), TC_EIO, TC_EFULL (directory); for S3
- * TC_EAUTH (credentials, permissions, clock), TC_ETIMEOUT and TC_EUNAVAILABLE (after retries, or
- * until an operator acts). objstore_why says what it is and what to do.
+ * Every call can also fail with TC_EINVAL (invalid key), and for a directory with TC_EIO or
+ * TC_EFULL. S3 calls can fail with TC_EAUTH (credentials, permissions or clock), and with
+ * TC_ETIMEOUT or TC_EUNAVAILABLE (retries are exhausted, or an operator must act). objstore_why
+ * describes the failure and what to do.
  */
-#ifndef TC_ENGINE_OBJSTORE_H
-#define TC_ENGINE_OBJSTORE_H
+#ifndef TC_OBJSTORE_OBJSTORE_H
+#define TC_OBJSTORE_OBJSTORE_H
 
 #include "base/buf.h"
 #include "base/err.h"
@@ -48,45 +49,48 @@ struct objstore_ops {
     bool (*transient)(struct objstore *o);               /* may be NULL */
 };
 
-/* Store an object, durable and verified by checksum when TC_OK.
- * TC_OK also when the key has these very bytes already.
- *   Errors   TC_EEXISTS  the key is taken by other content
- *            TC_ELIMIT   too large */
+/* Store an object. On TC_OK it is durable and verified by checksum. The call also succeeds if the
+ * key already has exactly these bytes.
+ *   Errors   TC_EEXISTS  the key exists with other content
+ *            TC_ELIMIT  the object is too large */
 TC_MUST_USE static inline tc_err objstore_put(struct objstore *o, const char *key,
                                               struct tc_slice bytes) {
     return o->ops->put(o, key, bytes);
 }
 
-/* Append a whole object, verified against the checksum it was stored with.
- *   Errors   TC_ENOTFOUND; TC_ECORRUPT (out is as before) */
+/* Append an entire object to `out`, after verifying the checksum that it was stored with.
+ *   Errors   TC_ENOTFOUND, TC_ECORRUPT; `out` is unchanged */
 TC_MUST_USE static inline tc_err objstore_get(struct objstore *o, const char *key,
                                               struct tc_buf *out) {
     return o->ops->get(o, key, out);
 }
 
-/* Append exactly len bytes from offset on. Not verified: the formats carry their own checksums.
- *   Errors   TC_ENOTFOUND; TC_EEND (out is as before) */
+/* Append exactly `len` bytes from `offset` on. They are not verified, because the formats have
+ * their own checksums.
+ *   Errors   TC_ENOTFOUND; TC_EEND  the object is too short; `out` is unchanged */
 TC_MUST_USE static inline tc_err objstore_get_range(struct objstore *o, const char *key,
                                                     uint64_t offset, size_t len,
                                                     struct tc_buf *out) {
     return o->ops->get_range(o, key, offset, len, out);
 }
 
-/*   Errors   TC_ENOTFOUND */
+/* Get the size of an object.
+ *   Errors   TC_ENOTFOUND */
 TC_MUST_USE static inline tc_err objstore_head(struct objstore *o, const char *key,
                                                uint64_t *ret_size_bytes) {
     return o->ops->head(o, key, ret_size_bytes);
 }
 
-/* Visit keys that begin with prefix, in byte order, after the given one (NULL: from the first), at
- * most OBJSTORE_LIST_COUNT_MAX. ret_more: go on after the last key visited. */
+/* Visit up to OBJSTORE_LIST_COUNT_MAX keys that begin with `prefix`, in byte order, starting after
+ * the key `after` (NULL: from the first). If ret_more is set, continue after the last visited
+ * key. */
 TC_MUST_USE static inline tc_err objstore_list(struct objstore *o, const char *prefix,
                                                const char *after, objstore_visit *visit, void *user,
                                                bool *ret_more) {
     return o->ops->list(o, prefix, after, visit, user, ret_more);
 }
 
-/* Remove an object; TC_OK when it is not there. */
+/* Remove an object. Succeeds if it does not exist. */
 TC_MUST_USE static inline tc_err objstore_remove(struct objstore *o, const char *key) {
     return o->ops->remove(o, key);
 }
@@ -99,8 +103,7 @@ TC_MUST_USE static inline tc_err objstore_sync(struct objstore *o, const char *k
     return o->ops->sync ? o->ops->sync(o, key) : TC_OK;
 }
 
-/* What the store answered when a call last failed with err, for people; valid until the next call.
- */
+/* Describe, for an operator, why the last call failed with err. Valid until the next call. */
 static inline const char *objstore_why(struct objstore *o, tc_err err) {
     const char *why = o->ops->why ? o->ops->why(o) : "";
     return why[0] ? why : tc_err_text(err);
@@ -120,27 +123,29 @@ static inline void objstore_free(struct objstore *o) {
         o->ops->free(o);
 }
 
-/* Is key within the limits above? */
+/* Return true if the key is within the limits above. */
 bool objstore_key_ok(const char *key);
 
-/* Try whether "if absent" holds: a server that ignores the condition of a put is for one writer
- * alone. Leaves an object of one byte, "probe/if-absent".
- *   Errors   TC_EUNSUPPORTED  it does not hold; those of objstore_put */
+/* Test whether the store supports put-if-absent. A server that ignores the condition is safe for
+ * only one writer. This leaves the one-byte object "probe/if-absent".
+ *   Errors   TC_EUNSUPPORTED  the condition is ignored; those of objstore_put */
 TC_MUST_USE tc_err objstore_try_if_absent(struct objstore *o);
 
-/* For stores: what a put to a taken key answers. Somebody was first, and that may have been this
- * very put: an attempt whose answer was lost, or one that was sent twice.
- *   Errors   TC_EEXISTS  other or damaged content is there; those of objstore_get */
+/* For implementations: decide the result of a put to an existing key. The content is compared,
+ * because this same put may have created the object in an attempt whose response was lost, or that
+ * was sent twice.
+ *   Errors   TC_EEXISTS  the existing content differs or is damaged; those of objstore_get */
 TC_MUST_USE tc_err objstore__taken(struct objstore *o, const char *key, struct tc_slice bytes);
 
-/* A directory as object store. Each object is a file of its key's name with 16 bytes appended:
- * u32 magic "TOBJ", u32 CRC32C of the content, u64 content length. Written under a temporary name,
- * synced, renamed, directory synced. "If absent" holds among all processes that use the directory,
- * where its file system can rename without replacing, or make links.
- *   dir      must exist; copied
- *   seed     a time or a random number. Temporary names are claimed by exclusive creation, so
- *            writers never share one; the seed keeps the name of a removed file from being reused
- *   Errors   TC_EINVAL (path too long), TC_ENOMEM */
+/* Open a directory as an object store. Each object is a file named after its key, with a 16-byte
+ * footer: u32 magic "TOBJ", u32 CRC32C of the content, u64 content length. The file is written
+ * under a temporary name, synced and renamed, and then the directory is synced. Put-if-absent works
+ * across processes if the file system supports hard links or renaming without replacing.
+ *
+ * `dir` must exist, and the string is copied. `seed` is a time or a random number, which keeps the
+ * name of a removed temporary file from being reused. Writers never share a temporary file, because
+ * it is created exclusively.
+ *   Errors   TC_EINVAL (the path is too long), TC_ENOMEM */
 TC_MUST_USE tc_err objstore_dir_open(struct tc_fs *fs, const char *dir, uint64_t seed,
                                      struct objstore **ret_store);
 /* The same with seed 0. */
@@ -154,25 +159,27 @@ struct archive_credentials;
 struct objstore_s3_config {
     const char *endpoint; /* http://host:port or https://host[:port], no path */
     const char *bucket;
-    const char *region; /* "us-east-1" where the server has none */
-    const char *prefix; /* put before every key, e.g. "tercet/"; NULL: none */
+    const char *region; /* "us-east-1" if the server has no regions */
+    const char *prefix; /* prepended to every key, e.g. "tercet/"; may be NULL */
     const struct archive_credentials *credentials;
-    const char *ca_file; /* PEM; NULL: the system's authorities */
+    const char *ca_file; /* PEM; NULL: the system's certificate authorities */
     bool virtual_host;   /* bucket.host instead of host/bucket */
-    /* The bucket is others' too, for files that go in and out of Tercet: keys are any UTF-8 of up
-     * to OBJSTORE_SHARED_KEY_BYTES_MAX bytes, ranges reach as far as objects do, a put replaces. */
+    /* The bucket is shared with other applications, for import and export. Keys may be any UTF-8 of
+     * up to OBJSTORE_SHARED_KEY_BYTES_MAX bytes, range reads work on objects of any size, and a put
+     * replaces an existing object. */
     bool shared;
-    uint32_t deadline_ms;  /* of one call with all its retries; 0: 30000 */
+    uint32_t deadline_ms;  /* for one call, including its retries; 0: 30000 */
     uint32_t attempts_max; /* 0: 6 */
-    uint64_t seed;         /* of the jitter between attempts */
+    uint64_t seed;         /* seeds the jitter between attempts */
     struct tc_clock *clock;
 };
 
-/* An S3 bucket over HTTP(S), requests signed with Signature Version 4. Bodies are sent with their
- * SHA-256 (signed) and CRC32C; whole reads are verified where the server returns the checksum.
- * A status alone is not believed: docs/internals/decisions/0005-object-store.md. Strings are
- * copied. curl_global_init must have run (it does at the first curl_easy_init of a single thread).
- * Errors TC_EINVAL (endpoint, bucket, prefix), TC_ENOMEM */
+/* Open an S3 bucket over HTTP(S), with requests signed by Signature Version 4. Uploads carry a
+ * signed SHA-256 and a CRC32C. Reads of entire objects are verified if the server returns the
+ * checksum. The HTTP status alone is never trusted (docs/internals/decisions/0005-object-store.md).
+ * Strings are copied. curl_global_init must have run; in a single-threaded program the first
+ * curl_easy_init does that.
+ *   Errors   TC_EINVAL (endpoint, bucket or prefix), TC_ENOMEM */
 TC_MUST_USE tc_err objstore_s3_new(const struct objstore_s3_config *config,
                                    struct objstore **ret_store);
 

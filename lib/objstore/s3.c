@@ -11,7 +11,7 @@ enum {
     ERROR_BYTES_MAX = 64 * 1024,
 };
 
-static tc_err put(struct objstore *o, const char *key, struct tc_slice bytes) {
+static tc_err s3_put(struct objstore *o, const char *key, struct tc_slice bytes) {
     struct objstore_s3 *s = s3__self(o);
     if (!s3__key_ok(s, key))
         return TC_EINVAL;
@@ -35,7 +35,7 @@ static tc_err fetch(struct objstore_s3 *s, const struct s3_request *req, struct 
     return s3__request(s, req, answer);
 }
 
-static tc_err get(struct objstore *o, const char *key, struct tc_buf *out) {
+static tc_err s3_get(struct objstore *o, const char *key, struct tc_buf *out) {
     struct s3_request req = {
         .method = "GET", .key = key, .query = "", .answer_bytes_max = OBJSTORE_OBJECT_BYTES_MAX};
     struct s3_answer answer = {0};
@@ -74,7 +74,7 @@ static tc_err get_range(struct objstore *o, const char *key, uint64_t offset, si
     return err;
 }
 
-static tc_err head(struct objstore *o, const char *key, uint64_t *ret_size_bytes) {
+static tc_err s3_head(struct objstore *o, const char *key, uint64_t *ret_size_bytes) {
     struct s3_request req = {
         .method = "HEAD", .key = key, .query = "", .answer_bytes_max = ERROR_BYTES_MAX};
     struct s3_answer answer = {0};
@@ -87,7 +87,7 @@ static tc_err head(struct objstore *o, const char *key, uint64_t *ret_size_bytes
     struct tc_buf first = {0};
     err = get_range(o, key, 0, 1, &first);
     tc_buf_deinit(&first);
-    return err == TC_OK || err == TC_EEND ? TC_ENOTFOUND : err; /* it came just now */
+    return err == TC_OK || err == TC_EEND ? TC_ENOTFOUND : err; /* it was created after the HEAD */
 }
 
 static tc_err remove_object(struct objstore *o, const char *key) {
@@ -113,7 +113,7 @@ bool s3__key_ok(const struct objstore_s3 *s, const char *key) {
     return s->shared ? *key && s3__text_ok(s, key) : objstore_key_ok(key);
 }
 
-/* ---- life ------------------------------------------------------------------------------------ */
+/* ---- opening and closing */
 
 static void free_store(struct objstore *o) {
     struct objstore_s3 *s = s3__self(o);
@@ -123,24 +123,24 @@ static void free_store(struct objstore *o) {
     free(s);
 }
 
-static const char *why(struct objstore *o) {
+static const char *s3_why(struct objstore *o) {
     return s3__self(o)->why;
 }
 
-static bool transient(struct objstore *o) {
+static bool s3_is_transient(struct objstore *o) {
     return s3__self(o)->failing;
 }
 
 static const struct objstore_ops S3_OPS = {
-    .put = put,
-    .get = get,
+    .put = s3_put,
+    .get = s3_get,
     .get_range = get_range,
-    .head = head,
+    .head = s3_head,
     .list = s3__list,
     .remove = remove_object,
     .free = free_store,
-    .why = why,
-    .transient = transient,
+    .why = s3_why,
+    .transient = s3_is_transient,
 };
 
 static bool copy(char *to, size_t cap, const char *from) {

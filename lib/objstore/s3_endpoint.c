@@ -1,4 +1,4 @@
-/* Where requests go, and where they may be sent on to. */
+/* Builds the URLs of requests, and decides which redirects may be followed. */
 #include "objstore/s3.h"
 
 #include <stdio.h>
@@ -14,7 +14,7 @@ bool s3__target_host(bool tls, const char *host, size_t len, char ret_scheme_hos
     (void)snprintf(ret_host, S3_NAME_BYTES_MAX * 2, "%.*s", (int)len, host);
     (void)snprintf(ret_scheme_host, S3_NAME_BYTES_MAX * 2, "%s%.*s", tls ? "https://" : "http://",
                    (int)len, host);
-    /* HTTP clients leave a default port out of Host; so must what is signed. */
+    /* HTTP clients omit a default port from the Host header, so the signature must omit it too. */
     const char *port = tls ? ":443" : ":80";
     size_t n = strlen(port);
     if (len > n && strcmp(ret_host + len - n, port) == 0)
@@ -22,7 +22,8 @@ bool s3__target_host(bool tls, const char *host, size_t len, char ret_scheme_hos
     return true;
 }
 
-/* As it is signed, too. Keys of our own need no escapes. Room: see S3_PATH_BYTES_MAX. */
+/* Percent-encode text as it is both sent and signed. Tercet's own keys need no escapes. `to` has
+ * S3_PATH_BYTES_MAX bytes. */
 static size_t append_path(char *to, size_t at, const char *text) {
     for (; *text && at + 4 < S3_PATH_BYTES_MAX; text++) {
         const char c = *text;
@@ -60,7 +61,7 @@ static bool ends_with(const char *text, const char *end) {
     return n >= m && strcasecmp(text + n - m, end) == 0;
 }
 
-/* The part of host before Amazon's domain, or 0. */
+/* Return the length of the host before Amazon's domain, or 0 if it is not in that domain. */
 static size_t amazon_part(const char *host) {
     static const char *const DOMAINS[] = {".amazonaws.com", ".amazonaws.com.cn"};
     for (size_t i = 0; i < sizeof DOMAINS / sizeof *DOMAINS; i++)
@@ -69,7 +70,7 @@ static size_t amazon_part(const char *host) {
     return 0;
 }
 
-/* The last label before end, which moves before it. */
+/* Return the last label before *end, and move *end before that label. */
 static struct tc_slice last_label(const char *host, size_t *end) {
     size_t from = *end;
     while (from > 0 && host[from - 1] != '.')
@@ -83,8 +84,8 @@ static bool is(struct tc_slice label, const char *text) {
     return label.len == strlen(text) && strncasecmp((const char *)label.data, text, label.len) == 0;
 }
 
-/* [bucket.]s3, s3-REGION, s3.REGION or s3.dualstack.REGION before Amazon's domain; the last labels
- * decide, for the first ones are names that customers choose. */
+/* Match [bucket.]s3, s3-REGION, s3.REGION or s3.dualstack.REGION before Amazon's domain. Only the
+ * last labels are checked, because customers choose the first ones. */
 static bool amazon_s3(const char *host) {
     size_t end = amazon_part(host);
     if (end == 0)
@@ -116,13 +117,13 @@ size_t s3__host_length(const char *host, size_t len) {
     return colon ? (size_t)(colon - host) : len;
 }
 
-/* Scheme and host of the location; *rest: what stands behind them. */
+/* Apply the location's scheme and host. *rest receives the remainder of the location. */
 static bool follow_host(const struct objstore_s3 *s, const char *location, struct s3_target *to,
                         const char **rest) {
     bool tls = strncasecmp(location, "https://", 8) == 0;
     bool was_tls = strncmp(s->scheme_host, "https://", 8) == 0;
     if (!tls && (was_tls || strncasecmp(location, "http://", 7) != 0))
-        return false; /* never from a protected connection to an open one */
+        return false; /* never redirect from HTTPS to HTTP */
     const char *host = location + (tls ? 8 : 7);
     size_t len = strcspn(host, "/?#");
     char name[S3_NAME_BYTES_MAX];
@@ -136,7 +137,7 @@ static bool follow_host(const struct objstore_s3 *s, const char *location, struc
            s3__target_host(tls, host, len, to->scheme_host, to->host);
 }
 
-static bool plain(const char *text, size_t len) {
+static bool is_printable(const char *text, size_t len) {
     for (size_t i = 0; i < len; i++)
         if (text[i] <= ' ' || text[i] > '~')
             return false;
@@ -151,7 +152,7 @@ bool s3__target_follow(const struct objstore_s3 *s, const struct s3_answer *a,
         return false;
     size_t path = strcspn(rest, "?#");
     size_t query = rest[path] == '?' ? strcspn(rest + path + 1, "#") : 0;
-    if (path >= sizeof next.path || query >= sizeof next.query || !plain(rest, path + query))
+    if (path >= sizeof next.path || query >= sizeof next.query || !is_printable(rest, path + query))
         return false;
     (void)snprintf(next.path, sizeof next.path, "%.*s", path ? (int)path : 1, path ? rest : "/");
     if (query > 0)

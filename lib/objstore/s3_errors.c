@@ -1,69 +1,75 @@
-/* What an answer of S3 means, and what people must do about it.
+/* Classifies S3 responses, and builds error messages with advice for operators.
  *
- * S3's codes decide, for one status stands for many things: a 400 can be an expired session, a
- * damaged upload or a wrong region, and a 200 can have an error in its body. */
+ * S3's error code takes precedence, because one HTTP status can mean many things. A 400 can be an
+ * expired session, a damaged upload or a wrong region, and a 200 can have an error in its body. */
 #include "objstore/s3.h"
 
 #include <stdio.h>
 
 enum fault {
-    FAULT_AGAIN,    /* the server's trouble, or the network's: soon it may be over */
-    FAULT_IDENTITY, /* an operator must mend key, permissions or clock */
-    FAULT_SETUP,    /* ... the archive's URL or the bucket */
+    FAULT_AGAIN,    /* a transient failure of the server or the network */
+    FAULT_IDENTITY, /* an operator must fix the key, its permissions or the clock */
+    FAULT_SETUP,    /* an operator must fix the archive's URL or the bucket */
 };
 
-/* "Error responses", Amazon S3 API Reference, and what servers beside Amazon's say. */
+/* From "Error responses" in the Amazon S3 API Reference, plus codes of other S3 servers. */
 static const struct code {
     const char *code;
     enum fault fault;
     const char *advice;
 } CODES[] = {
     {"AccessDenied", FAULT_IDENTITY,
-     "let the key do s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject there"},
-    {"AccountProblem", FAULT_IDENTITY, "the account needs its provider's help"},
-    {"AllAccessDisabled", FAULT_IDENTITY, "the account needs its provider's help"},
+     "grant the access key s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject on the "
+     "bucket"},
+    {"AccountProblem", FAULT_IDENTITY, "contact the provider about the account"},
+    {"AllAccessDisabled", FAULT_IDENTITY, "contact the provider about the account"},
     {"AuthorizationHeaderMalformed", FAULT_SETUP, "set the bucket's region in the archive's URL"},
-    {"BadDigest", FAULT_AGAIN, "what is sent arrives damaged: the network or this memory"},
+    {"BadDigest", FAULT_AGAIN,
+     "the upload was corrupted; check the network and this machine's memory"},
     {"BandwidthLimitExceeded", FAULT_AGAIN, ""},
     {"Busy", FAULT_AGAIN, ""},
     {"ConditionalRequestConflict", FAULT_AGAIN, ""},
     {"ExpiredToken", FAULT_IDENTITY,
-     "the session has ended: give new credentials (a credentials file is read again by itself)"},
+     "the session has expired; provide new credentials (a credentials file is reloaded "
+     "automatically)"},
     {"IllegalLocationConstraintException", FAULT_SETUP,
      "set the bucket's region and its endpoint in the archive's URL"},
     {"IncompleteBody", FAULT_AGAIN, ""},
     {"InternalError", FAULT_AGAIN, ""},
-    {"InvalidAccessKeyId", FAULT_IDENTITY, "the server does not know this key"},
-    {"InvalidToken", FAULT_IDENTITY, "the session token does not belong to this key"},
-    {"NoSuchBucket", FAULT_SETUP, "make the bucket, or name the right one in the archive's URL"},
+    {"InvalidAccessKeyId", FAULT_IDENTITY, "the server does not know the access key; check its ID"},
+    {"InvalidToken", FAULT_IDENTITY,
+     "the session token does not match the access key; check the credentials"},
+    {"NoSuchBucket", FAULT_SETUP, "create the bucket, or correct its name in the archive's URL"},
     {"OperationAborted", FAULT_AGAIN, ""},
     {"PermanentRedirect", FAULT_SETUP, "set the bucket's own endpoint and region in the URL"},
-    {"QuotaExceeded", FAULT_SETUP, "make room in the bucket"},
-    {"RequestTimeTooSkewed", FAULT_IDENTITY, "set this machine's clock"},
+    {"QuotaExceeded", FAULT_SETUP, "free space in the bucket or raise its quota"},
+    {"RequestTimeTooSkewed", FAULT_IDENTITY, "correct this machine's clock"},
     {"RequestTimeout", FAULT_AGAIN, ""},
     {"RequestLimitExceeded", FAULT_AGAIN, ""},
     {"ServiceUnavailable", FAULT_AGAIN, ""},
-    {"SignatureDoesNotMatch", FAULT_IDENTITY, "the secret does not belong to this key"},
+    {"SignatureDoesNotMatch", FAULT_IDENTITY,
+     "the secret does not match the access key; check the credentials"},
     {"SlowDown", FAULT_AGAIN, ""},
     {"Throttling", FAULT_AGAIN, ""},
     {"ThrottlingException", FAULT_AGAIN, ""},
-    {"TokenRefreshRequired", FAULT_IDENTITY, "give new credentials"},
-    {"XAmzContentChecksumMismatch", FAULT_AGAIN, "what is sent arrives damaged"},
-    {"XAmzContentSHA256Mismatch", FAULT_AGAIN, "what is sent arrives damaged"},
-    {"XMinioStorageFull", FAULT_SETUP, "make room on the server"},
+    {"TokenRefreshRequired", FAULT_IDENTITY, "provide new credentials"},
+    {"XAmzContentChecksumMismatch", FAULT_AGAIN, "the upload was corrupted in transit"},
+    {"XAmzContentSHA256Mismatch", FAULT_AGAIN, "the upload was corrupted in transit"},
+    {"XMinioStorageFull", FAULT_SETUP, "free disk space on the server"},
 };
 
-/* Of an answer without a code that is known. */
+/* Classify a response that has no known error code. */
 static struct code by_status(long status) {
     switch (status) {
     case 301:
     case 302:
     case 307:
     case 308:
-        return (struct code){"", FAULT_SETUP, "set the endpoint that it names in the URL"};
+        return (struct code){"", FAULT_SETUP,
+                             "set the redirect's target as the endpoint in the archive's URL"};
     case 401:
     case 403:
-        return (struct code){"", FAULT_IDENTITY, "see what the key may do"};
+        return (struct code){"", FAULT_IDENTITY, "check the access key's permissions"};
     case 408:
     case 409:
     case 425:
@@ -71,11 +77,12 @@ static struct code by_status(long status) {
         return (struct code){"", FAULT_AGAIN, ""};
     case 404:
         return (struct code){"", FAULT_SETUP,
-                             "is the endpoint an S3 server, and the bucket there?"};
+                             "check that the endpoint is an S3 server and that the bucket exists"};
     default:
-        /* An error inside a 200 that we do not know is the server's. */
-        return status >= 500 || status < 300 ? (struct code){"", FAULT_AGAIN, ""}
-                                             : (struct code){"", FAULT_SETUP, "see its message"};
+        /* An unknown error with status 200 is treated as a server failure. */
+        return status >= 500 || status < 300
+                   ? (struct code){"", FAULT_AGAIN, ""}
+                   : (struct code){"", FAULT_SETUP, "see the server's message"};
     }
 }
 
@@ -86,14 +93,14 @@ static struct code meaning(long status, const char *code) {
     return by_status(status);
 }
 
-/* ---- texts */
+/* ---- messages */
 
 static void say(struct objstore_s3 *s, const struct s3_request *req, const struct s3_answer *a,
                 const struct s3_error *e, const char *advice) {
     const char *region = e->region[0] ? e->region : a->bucket_region;
     const char *endpoint = e->endpoint[0] ? e->endpoint : a->location;
     struct tc_buf b = {0};
-    tc_buf_printf(&b, "%s answers %ld", req->method, a->status);
+    tc_buf_printf(&b, "%s returned %ld", req->method, a->status);
     if (e->code[0])
         tc_buf_printf(&b, " %s", e->code);
     if (e->message[0])
@@ -101,7 +108,7 @@ static void say(struct objstore_s3 *s, const struct s3_request *req, const struc
     if (region[0])
         tc_buf_printf(&b, "; the bucket's region is %s", region);
     if (endpoint[0])
-        tc_buf_printf(&b, "; it names %s", endpoint);
+        tc_buf_printf(&b, "; the server redirects to %s", endpoint);
     if (advice[0])
         tc_buf_printf(&b, ": %s", advice);
     (void)snprintf(s->why, sizeof s->why, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&b)));
@@ -116,10 +123,10 @@ static tc_err fail(struct objstore_s3 *s, const struct s3_request *req, const st
     return c.fault == FAULT_IDENTITY ? TC_EAUTH : TC_EUNAVAILABLE;
 }
 
-/* ---- verdicts */
+/* ---- classification */
 
-/* Is there an error in an answer that says 200? Of an object only where its checksum does not vouch
- * for what arrived. */
+/* Return true if the body is an S3 error document. The caller skips this for an object that came
+ * with a checksum, since an object may itself contain such a document. */
 static bool error_inside(const struct s3_answer *a, struct s3_error *e) {
     struct tc_slice body = tc_buf_slice(&a->body);
     return body.len > 0 && body.data[0] == '<' && s3_xml_error(body, e);
@@ -132,14 +139,15 @@ static tc_err judge_page(struct objstore_s3 *s, const struct s3_request *req,
     tc_err err = s3_xml_page(tc_buf_slice(&a->body), req->page_prefix, req->page, why);
     if (err == TC_OK)
         return TC_OK;
-    (void)snprintf(s->why, sizeof s->why,
-                   "the store's listing is not believed: %s: is the endpoint an S3 server?", why);
+    (void)snprintf(
+        s->why, sizeof s->why,
+        "invalid listing from the object store: %s: check that the endpoint is an S3 server", why);
     *ret_next = S3_AGAIN;
     return TC_EUNAVAILABLE;
 }
 
-/* Proxies, and networks that want a password first, answer 200 to anything. Taken for S3's, that
- * would call an object stored that is nowhere, or an intact one damaged. */
+/* Proxies and captive portals return 200 for any request. Trusting such a response would report an
+ * object as stored when it is not, or an intact object as damaged. */
 static bool of_s3(const struct s3_request *req, const struct s3_answer *a) {
     bool writes = strcmp(req->method, "PUT") == 0 || strcmp(req->method, "DELETE") == 0;
     return (a->has_etag || strcmp(req->method, "DELETE") == 0) && !(writes && a->body.len > 0);
@@ -156,13 +164,14 @@ static tc_err judge_success(struct objstore_s3 *s, const struct s3_request *req,
     if (of_s3(req, a))
         return TC_OK;
     *ret_next = S3_AGAIN;
-    say(s, req, a, &e, "that is no answer of an S3 server: does something else answer there?");
+    say(s, req, a, &e,
+        "the response is not from an S3 server; check the endpoint and any proxy in front of it");
     return TC_EUNAVAILABLE;
 }
 
-/* "Not found" must mean the object: taken for that, a missing bucket, an unknown user or a server
- * that is none of S3 would look like an empty archive. A HEAD has no body; its caller asks again.
- */
+/* Return true only if the 404 is about the object. Otherwise a missing bucket, an unknown user or a
+ * server that is not S3 would look like an empty archive. A response to HEAD has no body, so its
+ * caller confirms with a GET. */
 static bool absent(const struct s3_request *req, const struct s3_error *e) {
     return req->key[0] && (strcmp(e->code, "NoSuchKey") == 0 || strcmp(req->method, "HEAD") == 0);
 }

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <strings.h>
 
-#define SILENCE_S 20L /* a server that says and takes nothing for so long is given up */
+#define SILENCE_S 20L /* abort a transfer that is idle for this long */
 
 void s3__crc32c(struct tc_slice bytes, char ret_text[9]) {
     static const char DIGITS[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
@@ -48,7 +48,7 @@ static bool header_is(const char *data, size_t len, const char *name, struct tc_
 }
 
 static void keep(struct tc_slice v, char *to, size_t cap) {
-    size_t len = v.len < cap ? v.len : 0; /* cut, it would be another value */
+    size_t len = v.len < cap ? v.len : 0; /* a truncated value would be wrong */
     memcpy(to, v.data, len);
     to[len] = 0;
 }
@@ -61,8 +61,8 @@ static uint64_t number(struct tc_slice v) {
     return n;
 }
 
-/* The checksum of an object that was uploaded in parts is one of the parts' checksums, and says so:
- * by its type, or by the number of parts behind it ("dGVzdA==-3"). */
+/* The checksum of a multipart upload is computed over the parts' checksums. The server marks this
+ * by the checksum type, or by appending the number of parts ("dGVzdA==-3"). */
 static size_t take_header(char *data, size_t size, size_t count, void *user) {
     struct s3_answer *a = user;
     size_t len = size * count;
@@ -203,9 +203,9 @@ static void set_method(CURL *c, const struct s3_request *req) {
     }
 }
 
-/* libcurl sends a request again by itself when a kept connection turns out dead before the first
- * byte of an answer, and no option of Debian 12's forbids that: whoever puts an object must not
- * take "exists" for somebody else's. */
+/* libcurl automatically resends a request if a reused connection fails before the first byte of the
+ * response, and Debian 12's version has no option to prevent that. A put must therefore not assume
+ * that an existing object is another writer's. */
 static void prepare(struct objstore_s3 *s, const struct s3_request *req, uint64_t timeout_ms,
                     struct s3_answer *answer, const char *url) {
     CURL *c = s->curl;
@@ -242,8 +242,8 @@ static tc_err perform(struct objstore_s3 *s, const struct s3_target *to, struct 
     curl_easy_getinfo(s->curl, CURLINFO_RESPONSE_CODE, &answer->status);
     tc_err err = answer->too_long ? TC_ELIMIT : curl_error(code);
     if (err != TC_OK)
-        (void)snprintf(s->why, sizeof s->why, "no whole answer of %.300s: %s", to->scheme_host,
-                       text[0] ? text : curl_easy_strerror(code));
+        (void)snprintf(s->why, sizeof s->why, "no complete response from %.300s: %s",
+                       to->scheme_host, text[0] ? text : curl_easy_strerror(code));
     if (answer->composite)
         answer->crc32c[0] = 0;
     return err;

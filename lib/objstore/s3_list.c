@@ -1,11 +1,11 @@
-/* ListObjectsV2: keys, of which only those in our alphabet are ours. */
+/* Lists keys with ListObjectsV2. Keys that are not valid for this store are skipped. */
 #include "objstore/s3.h"
 
 #include <stdio.h>
 
 enum {
     LIST_BYTES_MAX = 4 * 1024 * 1024,
-    /* Pages without a key of ours, one behind the other, before the store is taken to be lost. */
+    /* Limit on consecutive pages without a valid key, after which the listing fails. */
     EMPTY_PAGES_MAX = 10000,
 };
 
@@ -21,7 +21,7 @@ static void append_encoded(struct tc_buf *b, const char *text) {
     }
 }
 
-/* Parameters in the order of their names, as they are signed. */
+/* The parameters are sorted by name, as they are in the signature. */
 static void make_query(const struct objstore_s3 *s, const char *prefix, const char *after,
                        const char *token, struct tc_buf *query) {
     tc_buf_clear(query);
@@ -41,7 +41,7 @@ static void make_query(const struct objstore_s3 *s, const char *prefix, const ch
     tc_buf_append_u8(query, 0);
 }
 
-/* The key as ours, or NULL: outside our alphabet it is somebody else's, and passed over. */
+/* Return the key without the store's prefix, or NULL if it is invalid and so not Tercet's. */
 static const char *own_key(const struct objstore_s3 *s, const char *key) {
     const char *name = key + strlen(s->prefix); /* every key of a page begins with it */
     return s3__key_ok(s, name) ? name : NULL;
@@ -71,12 +71,12 @@ static tc_err one_page(struct objstore_s3 *s, const char *query, const char *pre
 }
 
 static tc_err lost(struct objstore_s3 *s, const char *why) {
-    (void)snprintf(s->why, sizeof s->why, "the store's listing is not believed: %s", why);
+    (void)snprintf(s->why, sizeof s->why, "invalid listing from the object store: %s", why);
     return TC_EUNAVAILABLE;
 }
 
-/* Does the page begin behind the key after which it was to begin? A store that ignores that would
- * give the same page for ever. */
+/* Return true if the page starts after the key `after`. A server that ignores start-after would
+ * return the same page forever. */
 static bool goes_on(const struct objstore_s3 *s, const struct s3_page *page, const char *after) {
     size_t at = 0;
     const char *key;
@@ -85,12 +85,12 @@ static bool goes_on(const struct objstore_s3 *s, const struct s3_page *page, con
            strcmp(key + strlen(s->prefix), after) > 0;
 }
 
-/* Both zero-ended, or empty. */
+/* Each buffer is NUL-terminated or empty. */
 static bool same_text(const struct tc_buf *a, const struct tc_buf *b) {
     return a->len > 0 && b->len > 0 && strcmp((const char *)a->data, (const char *)b->data) == 0;
 }
 
-/* A page may be empty and not the last. */
+/* Fetch pages until one has a valid key, because an empty page is not necessarily the last. */
 static tc_err first_keys(struct objstore_s3 *s, const char *prefix, const char *after,
                          struct s3_page *page) {
     struct tc_buf query = {0}, whole_prefix = {0}, token = {0};
@@ -101,13 +101,13 @@ static tc_err first_keys(struct objstore_s3 *s, const char *prefix, const char *
         make_query(s, prefix, after, empty ? (const char *)token.data : NULL, &query);
         err = one_page(s, (const char *)query.data, (const char *)whole_prefix.data, page);
         if (err == TC_OK && !goes_on(s, page, after))
-            err = lost(s, "it begins before the key that was asked for");
+            err = lost(s, "it begins before the requested start key");
         if (err != TC_OK || !page->truncated || count_own(s, page) > 0)
             break;
         if (page->token.len <= 1 || same_text(&page->token, &token))
-            err = lost(s, "it says that there is more, and not where");
+            err = lost(s, "it is truncated but has no new continuation token");
         if (empty == EMPTY_PAGES_MAX)
-            err = lost(s, "it does not end");
+            err = lost(s, "it has too many consecutive pages without a usable key");
         tc_buf_clear(&token);
         tc_buf_append_slice(&token, tc_buf_slice(&page->token));
     }

@@ -1,4 +1,4 @@
-/* When the same is asked again, and where. */
+/* Retries S3 requests with backoff, and follows redirects. */
 #include "objstore/s3.h"
 
 #include <stdio.h>
@@ -8,10 +8,10 @@
 #define BACKOFF_FIRST_MS 50u
 #define BACKOFF_MAX_MS   5000u
 #define REDIRECTS_MAX    3
-/* Large bodies have more time: a second for each of these. */
+/* The deadline grows by one second for each of this many bytes in the body. */
 #define BYTES_PER_SECOND 1000000u
 
-/* Full jitter: anywhere between nothing and the doubled step, so that many clients spread out. */
+/* Exponential backoff with full jitter, so that many clients do not retry in step. */
 static uint64_t backoff_ms(struct objstore_s3 *s, uint32_t attempt) {
     uint64_t step = attempt < 10 ? (uint64_t)BACKOFF_FIRST_MS << attempt : BACKOFF_MAX_MS;
     return tc_prng_below(&s->prng, (step < BACKOFF_MAX_MS ? step : BACKOFF_MAX_MS) + 1);
@@ -24,14 +24,15 @@ static void pause_ms(uint64_t ms) {
 
 static void refuse_redirect(struct objstore_s3 *s, const struct s3_answer *a) {
     (void)snprintf(s->why, sizeof s->why,
-                   "the store sends requests to %.300s, where this endpoint may not send them: if "
-                   "that is right, set it as the endpoint in the archive's URL",
+                   "the object store redirects to %.300s, which is not allowed for this endpoint: "
+                   "if that location is correct, set it as the endpoint in the archive's URL",
                    a->location);
 }
 
-/* One attempt, with the redirects that the store answers; each is for this once. */
-static tc_err attempt(struct objstore_s3 *s, const struct s3_request *req, uint64_t timeout_ms,
-                      struct s3_answer *answer, enum s3_next *ret_next) {
+/* Make one attempt and follow its redirects. A redirect applies only to this attempt. */
+static tc_err attempt_request(struct objstore_s3 *s, const struct s3_request *req,
+                              uint64_t timeout_ms, struct s3_answer *answer,
+                              enum s3_next *ret_next) {
     struct s3_target to;
     s3__target_of(s, req, &to);
     for (int hops = 0;; hops++) {
@@ -54,13 +55,13 @@ static tc_err attempt(struct objstore_s3 *s, const struct s3_request *req, uint6
     }
 }
 
-/* The credentials may have been renewed since: then they have not been refused yet. */
+/* Return true if the credentials file has a new key, which is worth another attempt. */
 static bool renewed(struct objstore_s3 *s, tc_err err, uint32_t tried) {
     return err == TC_EAUTH && tried == 0 && archive_credentials_reload(&s->credentials);
 }
 
-/* S3 refuses signatures that are a quarter of an hour off, and answers with its own time: sign by
- * that, so that an archive does not hang on this machine's clock. */
+/* S3 rejects signatures whose time is 15 minutes off, and its response has the server's time. Sign
+ * with that time, so that archiving does not depend on this machine's clock. */
 static bool follow_clock(struct objstore_s3 *s, tc_err err, const struct s3_answer *a) {
     int64_t ahead_s = a->date_s - s3__wall_s(s);
     if (err != TC_EAUTH || a->date_s < 0 || llabs(ahead_s - s->ahead_s) < SIGV4_SKEW_S_MAX)
@@ -79,9 +80,9 @@ tc_err s3__request(struct objstore_s3 *s, const struct s3_request *req, struct s
         uint64_t spent_ms = (tc_clock_mono_ns(s->clock) - start_ns) / 1000000;
         if (spent_ms >= deadline_ms)
             break;
-        err = attempt(s, req, deadline_ms - spent_ms, answer, &next);
+        err = attempt_request(s, req, deadline_ms - spent_ms, answer, &next);
         if (follow_clock(s, err, answer) || renewed(s, err, tried))
-            err = attempt(s, req, deadline_ms - spent_ms, answer, &next);
+            err = attempt_request(s, req, deadline_ms - spent_ms, answer, &next);
         uint64_t wait_ms = backoff_ms(s, tried);
         if (next == S3_DONE || tried + 1 == attempts_max || spent_ms + wait_ms >= deadline_ms)
             break;

@@ -6,19 +6,19 @@
 #include <stdio.h>
 #include <string.h>
 
-/* One document being read: the text of the element that is open, and how deep it stands. */
+/* Parser state for one document, including the text and depth of the open element. */
 struct document {
     XML_Parser parser;
     int depth;
     bool in_contents;
-    bool stopped; /* said what is wrong, or why is NULL */
+    bool stopped; /* parsing failed; *why is set unless why is NULL */
     char *why;
     char text[S3_TOKEN_BYTES_MAX + 1];
     size_t len;
-    struct s3_error *error; /* one of both is wanted */
+    struct s3_error *error; /* exactly one of error and page is set */
     struct s3_page *page;
     const char *prefix;
-    /* Of a page: */
+    /* For a page only: */
     bool knows_truncated;
     bool has_key;
     bool has_size;
@@ -52,7 +52,7 @@ static void on_begin(void *user, const char *name, const char **attributes) {
     const char *root = d->page ? "ListBucketResult" : "Error";
     d->len = 0;
     if (++d->depth == 1 && strcmp(name, root) != 0)
-        stop(d, "the answer is no listing of a bucket");
+        stop(d, "the response is not a bucket listing");
     if (d->depth == 2 && strcmp(name, "Contents") == 0) {
         d->in_contents = true;
         d->has_key = d->has_size = false;
@@ -62,7 +62,7 @@ static void on_begin(void *user, const char *name, const char **attributes) {
 static void on_text(void *user, const char *text, int len) {
     struct document *d = user;
     if ((size_t)len > sizeof d->text - 1 - d->len) {
-        stop(d, "the answer has an endless text");
+        stop(d, "the response has an overlong text element");
         return;
     }
     memcpy(d->text + d->len, text, (size_t)len);
@@ -72,12 +72,12 @@ static void on_text(void *user, const char *text, int len) {
 static void on_doctype(void *user, const char *name, const char *system, const char *public,
                        int internal) {
     (void)name, (void)system, (void)public, (void)internal;
-    stop(user, "the answer has a document type");
+    stop(user, "the response has a DOCTYPE");
 }
 
 /* ---- an error */
 
-/* On one line, and cut between characters. */
+/* Copy the text as a single line, and truncate it at a UTF-8 character boundary. */
 static void keep(char *to, size_t cap, const char *text) {
     size_t len = strlen(text) < cap ? strlen(text) : cap - 1;
     while (len > 0 && ((unsigned char)text[len] & 0xc0) == 0x80)
@@ -105,9 +105,9 @@ static void take_object(struct document *d) {
     if (!d->has_key || !d->has_size)
         stop(d, "the listing has an object without key or size");
     else if (strncmp(d->key, d->prefix, strlen(d->prefix)) != 0)
-        stop(d, "the listing has keys that were not asked for");
+        stop(d, "the listing has keys outside the requested prefix");
     else if (d->page->count > 0 && strcmp(d->last, d->key) >= 0)
-        stop(d, "the listing is not in the order of keys, as that of a directory bucket");
+        stop(d, "the listing is not sorted by key (directory buckets are not supported)");
     if (d->stopped)
         return;
     size_t bytes = strlen(d->key) + 1;
@@ -135,9 +135,9 @@ static void take_of_page(struct document *d, const char *name) {
         tc_buf_append(&d->page->token, d->text, d->len + 1);
     } else if (strcmp(name, "KeyCount") == 0) {
         if (!number(d->text, &d->said_count))
-            stop(d, "the listing's count of keys is no number");
+            stop(d, "the listing's KeyCount is not a number");
     } else if (strcmp(name, "EncodingType") == 0 && d->len > 0) {
-        stop(d, "the listing has encoded keys, which was not asked for");
+        stop(d, "the listing has encoded keys, which were not requested");
     }
 }
 
@@ -158,7 +158,7 @@ static void on_end(void *user, const char *name) {
     d->len = 0;
 }
 
-/* ---- */
+/* ---- documents */
 
 static bool parse(struct document *d, struct tc_slice body) {
     if (body.len == 0 || body.len > INT32_MAX)
@@ -187,9 +187,9 @@ bool s3_xml_error(struct tc_slice body, struct s3_error *ret_error) {
 
 static const char *contradiction(const struct document *d) {
     if (!d->knows_truncated)
-        return "the listing does not say whether it is whole";
+        return "the listing has no valid IsTruncated element";
     if (d->said_count != UINT64_MAX && d->said_count != d->page->count)
-        return "the listing has another number of keys than it says";
+        return "the listing's KeyCount differs from its number of keys";
     return NULL;
 }
 
@@ -198,7 +198,7 @@ tc_err s3_xml_page(struct tc_slice body, const char *prefix, struct s3_page *ret
     struct s3_page page = {0};
     struct document d = {.page = &page, .prefix = prefix, .why = why, .said_count = UINT64_MAX};
     bool whole = parse(&d, body);
-    const char *wrong = whole ? contradiction(&d) : "the answer is cut off, or no XML";
+    const char *wrong = whole ? contradiction(&d) : "the response is truncated or is not XML";
     if (wrong == NULL) {
         *ret_page = page;
         return TC_OK;

@@ -1,8 +1,8 @@
-/* s3_xml: what S3 says in XML: an error, or one page of a listing.
+/* s3_xml: parses S3's XML responses, which are an error or one page of a listing.
  *
- * Pure; parsed by expat. A document counts only when it is whole: what was cut off, has another
- * root, a document type or too long a text is none. Nothing is given of a page that is not whole.
- * Memory: a zeroed struct is valid; s3_page_deinit frees.
+ * Pure; uses expat. A document is rejected if it is truncated, has another root element, has a
+ * DOCTYPE or has an overlong text. No part of a rejected page is returned.
+ * Memory: a zeroed struct is valid, and s3_page_deinit frees it.
  */
 #ifndef TC_OBJSTORE_S3_XML_H
 #define TC_OBJSTORE_S3_XML_H
@@ -13,35 +13,34 @@
 enum {
     S3_CODE_BYTES = 64,
     S3_TEXT_BYTES = 256,
-    S3_TOKEN_BYTES_MAX = 4096, /* of any one text of a page; keys are at most 1024 by S3's rules */
+    S3_TOKEN_BYTES_MAX = 4096, /* for any text in a page; S3 keys have at most 1024 bytes */
 };
 
-/* <Error>: texts are "" where it does not say, and cut to their room. */
+/* An <Error> document. Missing fields are empty, and long ones are truncated. */
 struct s3_error {
     char code[S3_CODE_BYTES];
     char message[S3_TEXT_BYTES];
     char region[S3_CODE_BYTES];
-    char endpoint[S3_TEXT_BYTES]; /* where the bucket is, of a redirect */
+    char endpoint[S3_TEXT_BYTES]; /* in a redirect, the bucket's endpoint */
 };
 
-/* Is body a whole <Error>? */
+/* Parse the body, and return true if it is a complete <Error> document. */
 bool s3_xml_error(struct tc_slice body, struct s3_error *ret_error);
 
 /* <ListBucketResult> of ListObjectsV2. */
 struct s3_page {
-    struct tc_buf keys; /* each: u64 size, its bytes, a zero; s3_page_next walks them */
+    struct tc_buf keys; /* per key: u64 object size, key, NUL; see s3_page_next */
     size_t count;
-    bool truncated;      /* there is more, however many keys this page has: none, too */
-    struct tc_buf token; /* where to go on, zero-ended; empty: not said */
+    bool truncated;      /* more pages follow, even if this one is empty */
+    struct tc_buf token; /* NUL-terminated continuation token; may be empty */
 };
 
-/* prefix: what was asked for; every key must begin with it, and keys rise.
- *   ret_page  filled on TC_OK only; deinit it
- *   why       what is wrong, for people; S3_TEXT_BYTES
- *   Errors    TC_ECORRUPT  it is not such a page, not whole, or contradicts itself */
+/* Parse a page. Its keys must ascend and begin with `prefix`. ret_page is set only on TC_OK, and
+ * the caller must deinit it. On failure `why` describes the problem.
+ *   Errors   TC_ECORRUPT  the body is not a listing, or is incomplete or inconsistent */
 TC_MUST_USE tc_err s3_xml_page(struct tc_slice body, const char *prefix, struct s3_page *ret_page,
                                char why[S3_TEXT_BYTES]);
-/* The next key from *at on, which moves behind it; false at the end. */
+/* Return the key at *at and advance. Return false at the end. */
 bool s3_page_next(const struct s3_page *p, size_t *at, const char **ret_key, uint64_t *ret_size);
 void s3_page_deinit(struct s3_page *p);
 

@@ -23,7 +23,7 @@ struct s3_url {
     struct archive_credentials_config credentials;
 };
 
-/* One name=value of the query, both ended by zeros. */
+/* Apply one query parameter. Return false if its name is unknown. */
 static bool set(struct s3_url *u, const char *name, const char *value) {
     struct objstore_s3_config *c = &u->store;
     if (strcmp(name, "endpoint") == 0)
@@ -59,8 +59,8 @@ static bool parse_query(char *text, struct s3_url *u) {
     return true;
 }
 
-/* The names are those of environment variables; the callers of getenv run while they start. */
-static const char *variable(const char *name) {
+/* getenv is safe here, because programs open their stores while they start. */
+static const char *read_environment(const char *name) {
     return getenv(name);
 }
 
@@ -75,7 +75,7 @@ static tc_err open_store(struct s3_url *u, struct objstore **ret_store) {
     return err;
 }
 
-/* text: what follows "s3://", cut up in place. prefix: room for the prefix and its final slash. */
+/* `text` is the URL after "s3://", and is modified in place. */
 static tc_err open_s3(char *text, const struct archive_url_env *env, struct objstore **ret_store) {
     char prefix[URL_BYTES_MAX + 2] = "";
     struct s3_url u = {.store = {.region = "us-east-1",
@@ -87,7 +87,7 @@ static tc_err open_s3(char *text, const struct archive_url_env *env, struct objs
                                        .clock = env->clock,
                                        .key_id = env->key_id,
                                        .secret = env->secret,
-                                       .variable = variable}};
+                                       .variable = read_environment}};
     char *query = strchr(text, '?');
     if (!query)
         return TC_EINVAL;

@@ -1,12 +1,11 @@
-/* archive URL: the archive's object store as operators name it (--archive of every daemon and
- * tool).
+/* Opens an object store by its URL, as given in the --archive option of daemons and tools.
  *
- *   dir:PATH                                    a directory, made if it is missing
+ *   dir:PATH                                    a directory, created if it is missing
  *   s3://BUCKET[/PREFIX]?endpoint=URL[&region=NAME][&ca=FILE][&virtual=1]
  *                       [&credentials=FILE[&profile=NAME]]
  *
- * Credentials are not part of it, so that command lines and process lists hold no secret: they
- * stand in the environment or in a file, see credentials.h.
+ * The URL contains no credentials, so that command lines and process lists show no secret. They
+ * come from the environment or from a file (credentials.h).
  */
 #ifndef TC_OBJSTORE_URL_H
 #define TC_OBJSTORE_URL_H
@@ -18,14 +17,14 @@ struct archive_url_env {
     struct tc_clock *clock; /* outlives the store */
     const char *key_id;     /* TERCET_S3_KEY_ID; NULL: not given */
     const char *secret;     /* TERCET_S3_SECRET */
-    uint64_t seed;          /* of retry jitter and of temporary names */
+    uint64_t seed;          /* seeds retry jitter and temporary file names */
     bool shared;            /* S3: as in objstore_s3_config */
 };
 
-/* Open the store; free it with objstore_free.
- *   Errors   TC_EINVAL  not such a URL, or an S3 one without credentials
- *            TC_ENOTFOUND, TC_EIO  the directory cannot be made, or the credentials file has not
- * the profile */
+/* Open the store. Free it with objstore_free.
+ *   Errors   TC_EINVAL  the URL is invalid, or S3 credentials are missing
+ *            TC_ENOTFOUND, TC_EIO  the directory cannot be created, or the credentials file is
+ *              unreadable or lacks the profile */
 TC_MUST_USE tc_err archive_url_open(const char *url, const struct archive_url_env *env,
                                     struct objstore **ret_store);
 

@@ -11,7 +11,7 @@ from s3.mock_s3 import MockS3
 from test_archive import CATCH_UP_S, QUICK, all_clean, lag
 from workload import Load
 
-TOLD = {"400 ExpiredToken": "the session has ended", "200 of a hotel": "an S3 server"}
+TOLD = {"400 ExpiredToken": "the session has expired", "200 of a hotel": "an S3 server"}
 
 
 def ready(cluster):
@@ -77,7 +77,7 @@ def test_answers_that_s3_allows(s3_cluster, mock, role):
         _, renew, write = role
         renew("second")
         _, text = wait_for("not ready with the old credentials", 30, lambda: (r := ready(cluster))[0] > 200 and r)
-        assert "the server does not know this key" in text, text
+        assert "the server does not know the access key" in text, text
         write()
         wait_for("the archiver to take the new ones by itself", 30, lambda: ready(cluster)[0] == 200)
     assert not load.errors, load.errors

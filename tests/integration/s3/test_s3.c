@@ -1,4 +1,4 @@
-/* The S3 store against a server of somebody else's making that verifies signatures.
+/* Tests of the S3 store against a third-party server that verifies signatures.
  *
  * Environment: TERCET_S3_ENDPOINT, _BUCKET, _KEY_ID, _SECRET; optional _REGION, _VIRTUAL_ENDPOINT
  * (bucket as host name), _TLS_ENDPOINT with _CA, _FLAKY_ENDPOINT. run.sh sets them. */
@@ -105,7 +105,7 @@ static void add(void *user, const char *key, uint64_t size_bytes) {
     snprintf(s->last, sizeof s->last, "%s", key);
 }
 
-/* Pages may be shorter than they could be. */
+/* The server may return short pages. */
 static uint64_t bytes_below(struct objstore *o, const char *prefix) {
     struct sum s = {0};
     for (bool more = true; more;)
@@ -113,7 +113,7 @@ static uint64_t bytes_below(struct objstore *o, const char *prefix) {
     return s.bytes;
 }
 
-/* Half of all attempts fail, some after they took effect: every call still ends well. */
+/* Half of all attempts fail, some after they took effect. Every call must still succeed. */
 static void test_flaky_server(void **state) {
     (void)state;
     struct objstore_s3_config c = config();
@@ -145,7 +145,7 @@ static void test_flaky_server(void **state) {
     objstore_free(o);
 }
 
-/* Files of others: names of any characters, and what is put replaces what is there. */
+/* In a shared bucket, keys may have any characters, and a put replaces an existing object. */
 static void test_shared_bucket(void **state) {
     (void)state;
     static const char *const KEYS[] = {"a b/+&=%20?#.csv", "a b/K\xc3\xb6ln (1).json.gz",

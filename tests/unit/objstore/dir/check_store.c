@@ -90,7 +90,7 @@ void check_store(struct objstore *o) {
     OK(objstore_remove(o, "probe/if-absent"));
     OK(objstore_put(o, "g/1/b", TC_SLICE_LIT("banana")));
     assert_int_equal(objstore_put(o, "g/1/b", TC_SLICE_LIT("berry")), TC_EEXISTS);
-    OK(objstore_put(o, "g/1/b", TC_SLICE_LIT("banana"))); /* it is there: done */
+    OK(objstore_put(o, "g/1/b", TC_SLICE_LIT("banana"))); /* an identical put succeeds */
     expect_content(o, "g/1/b", TC_SLICE_LIT("banana"));
     OK(objstore_put(o, "g/1/a", TC_SLICE_EMPTY));
     expect_content(o, "g/1/a", TC_SLICE_EMPTY);
@@ -117,7 +117,7 @@ static void count(void *user, const char *key, uint64_t size_bytes) {
     tc_buf_append(last, key, strlen(key) + 1);
 }
 
-/* Several pages over folders, whose names do not sort as the keys in them do. */
+/* List several pages across directories whose names sort differently from their keys. */
 static void check_pages(struct objstore *o) {
     enum {
         FOLDERS = 60,

@@ -1,6 +1,6 @@
-/* What every object store must do, whatever it is made of; used with a directory and with S3. */
-#ifndef TEST_ARCHIVE_CHECK_STORE_H
-#define TEST_ARCHIVE_CHECK_STORE_H
+/* Conformance checks for every object store, run against a directory and against S3. */
+#ifndef TEST_OBJSTORE_CHECK_STORE_H
+#define TEST_OBJSTORE_CHECK_STORE_H
 
 #include "objstore/objstore.h"
 
@@ -16,7 +16,7 @@
 
 /* The store must be empty; it is empty again afterwards. */
 void check_store(struct objstore *o);
-/* More keys than one listing returns. */
+/* Check a listing of more keys than fit on one page. */
 void check_long_list(struct objstore *o);
 
 #endif

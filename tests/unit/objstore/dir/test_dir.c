@@ -30,10 +30,10 @@ static void test_dir_store_on_disk(void **state) {
     OK(objstore_dir_new(&p.fs, dir, &o));
     check_store(o);
     objstore_free(o);
-    assert_int_equal(rmdir(dir), 0); /* empty folders went with their last object */
+    assert_int_equal(rmdir(dir), 0); /* empty directories were removed */
 }
 
-/* What put answered TC_OK for is there after a crash; what it did not is absent or whole. */
+/* After a crash, an acknowledged object exists, and any other is either absent or complete. */
 static void test_dir_store_crashes(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 60; seed++) {
@@ -71,7 +71,7 @@ enum {
     RACES = 50,
 };
 
-/* Processes that write the same keys into one directory: each key goes to one of them, whole. */
+/* Several processes write the same keys into one directory. Exactly one of them wins each key. */
 static int race(const char *dir, int me) {
     struct posix_fs p;
     struct objstore *o = NULL;

@@ -15,7 +15,7 @@ static size_t body_length(const struct tc_buf *head) {
     return at ? strtoul(at + 17, NULL, 10) : 0;
 }
 
-/* One request with its body, zero-ended; false: the connection is over. */
+/* Read one request with its body, NUL-terminated. Return false if the connection has closed. */
 static bool read_request(int fd, struct tc_buf *to) {
     char bytes[4096];
     size_t whole = SIZE_MAX;

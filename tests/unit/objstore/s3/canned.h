@@ -1,7 +1,7 @@
-/* A server on loopback that gives answers which the test wrote before, in their order, and keeps
- * what it was asked. Each answer is for one request. */
-#ifndef TEST_ARCHIVE_S3_CANNED_H
-#define TEST_ARCHIVE_S3_CANNED_H
+/* A loopback HTTP server that sends prepared responses in order, one per request, and records the
+ * requests. */
+#ifndef TEST_OBJSTORE_S3_CANNED_H
+#define TEST_OBJSTORE_S3_CANNED_H
 
 #include "base/buf.h"
 
@@ -12,14 +12,14 @@ enum {
 };
 
 enum canned_way {
-    CANNED_WHOLE,  /* the answer; the connection stays open */
-    CANNED_CLOSE,  /* the answer, and the connection ends */
-    CANNED_SILENT, /* no byte, and the connection ends: nobody knows what became of the request */
+    CANNED_WHOLE,  /* respond and keep the connection open */
+    CANNED_CLOSE,  /* respond and close the connection */
+    CANNED_SILENT, /* close without responding, so the outcome is unknown */
 };
 
 struct canned_answer {
     enum canned_way way;
-    const char *text; /* whole, with its head; see canned_reply */
+    const char *text; /* the entire response; see canned_reply */
 };
 
 struct canned {
@@ -28,17 +28,17 @@ struct canned {
     pthread_t thread;
     struct canned_answer answers[CANNED_MAX];
     size_t answer_count;
-    struct tc_buf requests[CANNED_MAX]; /* zero-ended; for after canned_stop */
+    struct tc_buf requests[CANNED_MAX]; /* NUL-terminated; read them after canned_stop */
     size_t request_count;
     size_t connection_count;
     char texts[CANNED_MAX][4096];
     size_t text_count;
 };
 
-/* Take a port. Then the answers, then canned_start; what was asked is read after canned_stop, which
+/* Bind a port. Then add responses and call canned_start. Read the requests after canned_stop, which
  * waits until the client has closed its connections. */
 void canned_open(struct canned *c);
-/* An answer with status ("200 OK"), further head lines (each ended by \r\n) and body. */
+/* Add a response with a status ("200 OK"), extra header lines (each ending in CRLF) and a body. */
 void canned_reply(struct canned *c, enum canned_way way, const char *status, const char *head,
                   const char *body);
 void canned_start(struct canned *c);

@@ -99,11 +99,12 @@ void test_credentials_file_is_read_again(void **state) {
     struct archive_credentials_config config = {
         .fs = sim_fs_fs(disk), .clock = &clock.clock, .file = "keys"};
     OK(archive_credentials_find(&config, &c));
-    write_file(sim_fs_fs(disk), "[default]\naws_access_key_id=new\naws_secret"); /* half */
+    /* Partly written. */
+    write_file(sim_fs_fs(disk), "[default]\naws_access_key_id=new\naws_secret");
     clock.now_ns += 2000000000;
     assert_string_equal(archive_credentials_now(&c)->id, "a");
     write_file(sim_fs_fs(disk), "[default]\naws_access_key_id=new\naws_secret_access_key=b\n");
-    assert_string_equal(archive_credentials_now(&c)->id, "a"); /* not yet */
+    assert_string_equal(archive_credentials_now(&c)->id, "a"); /* not reloaded yet */
     clock.now_ns += 2000000000;
     assert_string_equal(archive_credentials_now(&c)->id, "new");
     assert_false(archive_credentials_reload(&c));

@@ -1,4 +1,4 @@
-/* What the store makes of answers that S3's documents allow. */
+/* How the S3 store handles the responses that S3's documentation allows. */
 #include "test_s3.h"
 
 #include "canned.h"
@@ -15,7 +15,7 @@
 
 struct rig {
     struct canned server;
-    struct canned other; /* of a redirect */
+    struct canned other; /* the target of a redirect */
     struct posix_clock clock;
     struct archive_credentials credentials;
     struct objstore *store;
@@ -37,7 +37,7 @@ static void reply(struct rig *r, const char *status, const char *body) {
     canned_reply(&r->server, CANNED_WHOLE, status, ETAG, body);
 }
 
-/* After the answers are set. */
+/* Call this after adding the responses. */
 static void start(struct rig *r) {
     char endpoint[64];
     (void)snprintf(endpoint, sizeof endpoint, "http://127.0.0.1:%u", r->server.port);
@@ -98,14 +98,14 @@ static void test_error_inside_a_200(void **state) {
     struct rig *r = rig_new();
     bool more = false;
     reply(r, "200 OK", ERROR("InternalError"));
-    reply(r, "200 OK", "<ListBucketResult>" WHOLE); /* cut off */
+    reply(r, "200 OK", "<ListBucketResult>" WHOLE); /* truncated */
     reply(r, "200 OK", LISTING(KEY("g/a") WHOLE));
     reply(r, "200 OK", ERROR("AccessDenied"));
     start(r);
     expect_list(r, "g/a=1,", false);
     assert_int_equal(objstore_list(r->store, "g/", NULL, join, NULL, &more), TC_EAUTH);
     has(objstore_why(r->store, TC_EAUTH),
-        "GET answers 200 AccessDenied (told): let the key do s3:");
+        "GET returned 200 AccessDenied (told): grant the access key s3:");
     stop(r);
     rig_free(r);
 }
@@ -117,7 +117,7 @@ static void test_empty_pages_go_on(void **state) {
         r, "200 OK",
         LISTING(
             "<IsTruncated>true</IsTruncated><NextContinuationToken>a/+b</NextContinuationToken>"));
-    reply(r, "200 OK", /* somebody else's keys alone */
+    reply(r, "200 OK", /* only keys that are not Tercet's */
           LISTING(KEY("g/x y") "<IsTruncated>true</IsTruncated>"
                                "<NextContinuationToken>c</NextContinuationToken>"));
     reply(r, "200 OK",
@@ -141,9 +141,9 @@ static void test_listings_that_lead_nowhere(void **state) {
     reply(r, "200 OK", LISTING(KEY("g/a") WHOLE));
     start(r);
     assert_int_equal(objstore_list(r->store, "g/", NULL, join, &got, &more), TC_EUNAVAILABLE);
-    has(objstore_why(r->store, TC_EUNAVAILABLE), "there is more, and not where");
+    has(objstore_why(r->store, TC_EUNAVAILABLE), "has no new continuation token");
     assert_int_equal(objstore_list(r->store, "g/", "g/a", join, &got, &more), TC_EUNAVAILABLE);
-    has(objstore_why(r->store, TC_EUNAVAILABLE), "begins before the key that was asked for");
+    has(objstore_why(r->store, TC_EUNAVAILABLE), "begins before the requested start key");
     assert_int_equal(got.len, 0);
     stop(r);
     rig_free(r);
@@ -151,8 +151,8 @@ static void test_listings_that_lead_nowhere(void **state) {
 
 /* ---- puts */
 
-/* The connection is kept from the first call; the server takes the object and dies without a word;
- * libcurl sends it again by itself. */
+/* The put reuses the first call's connection. The server stores the object and closes the
+ * connection without responding, so libcurl resends the request. */
 static void test_own_put_exists(void **state) {
     (void)state;
     struct rig *r = rig_new();
@@ -173,7 +173,7 @@ static void test_own_put_exists(void **state) {
     rig_free(r);
 }
 
-/* One request, its answer, and what a put makes of it. */
+/* Run one put against one response, and check the result. */
 static void put_once(const char *status, const char *head, const char *body, tc_err want,
                      const char *why) {
     struct rig *r = rig_new();
@@ -185,29 +185,34 @@ static void put_once(const char *status, const char *head, const char *body, tc_
     rig_free(r);
 }
 
-/* What only an operator can mend is not tried again and again, and says what to do. */
+/* An error that only an operator can fix is not retried, and its message says what to do. */
 static void test_refusals(void **state) {
     (void)state;
-    put_once("400 Bad Request", "", ERROR("ExpiredToken"), TC_EAUTH,
-             "PUT answers 400 ExpiredToken (told): the session has ended: give new credentials");
+    put_once(
+        "400 Bad Request", "", ERROR("ExpiredToken"), TC_EAUTH,
+        "PUT returned 400 ExpiredToken (told): the session has expired; provide new credentials");
     put_once("403 Forbidden", "", ERROR("RequestTimeTooSkewed"), TC_EAUTH,
-             "set this machine's clock");
-    put_once("403 Forbidden", "", "", TC_EAUTH, "PUT answers 403: see what the key may do");
-    put_once("404 Not Found", "", ERROR("NoSuchBucket"), TC_EUNAVAILABLE, "make the bucket");
-    put_once("404 Not Found", "", "<html>nothing</html>", TC_EUNAVAILABLE, "is the endpoint an S3");
+             "correct this machine's clock");
+    put_once("403 Forbidden", "", "", TC_EAUTH,
+             "PUT returned 403: check the access key's permissions");
+    put_once("404 Not Found", "", ERROR("NoSuchBucket"), TC_EUNAVAILABLE, "create the bucket");
+    put_once("404 Not Found", "", "<html>nothing</html>", TC_EUNAVAILABLE,
+             "the endpoint is an S3 server");
     put_once(
         "301 Moved Permanently", "x-amz-bucket-region: eu-west-1\r\n",
         "<Error><Code>PermanentRedirect</Code><Endpoint>b.s3.eu-west-1.amazonaws.com</Endpoint>"
         "</Error>",
         TC_EUNAVAILABLE,
-        "the bucket's region is eu-west-1; it names b.s3.eu-west-1.amazonaws.com: set the bucket's "
+        "the bucket's region is eu-west-1; the server redirects to b.s3.eu-west-1.amazonaws.com: "
+        "set the bucket's "
         "own endpoint and region in the URL");
     put_once("400 Bad Request", "",
              "<Error><Code>AuthorizationHeaderMalformed</Code><Region>eu-west-1</Region></Error>",
              TC_EUNAVAILABLE, "region is eu-west-1: set the bucket's region in the archive's URL");
 }
 
-/* The server's time is in every answer; one that refuses ours is asked again by its own. */
+/* Every response has the server's time. If the server rejects the client's time, the request is
+ * signed again with the server's. */
 static void test_signed_by_the_servers_clock(void **state) {
     (void)state;
     struct rig *r = rig_new();
@@ -256,8 +261,7 @@ static void test_absent_is_said(void **state) {
     rig_free(r);
 }
 
-/* A network that wants a password first: what it says is neither an object nor that one is stored.
- */
+/* A captive portal's response is neither taken for an object nor for a successful put. */
 static void test_something_else_answers(void **state) {
     (void)state;
     struct rig *r = rig_new();
@@ -269,8 +273,9 @@ static void test_something_else_answers(void **state) {
     start(r);
     assert_int_equal(objstore_put(r->store, "a", TC_SLICE_LIT("x")), TC_EUNAVAILABLE);
     has(objstore_why(r->store, TC_EUNAVAILABLE),
-        "PUT answers 200: that is no answer of an S3 server");
-    /* In vain six times, so now once; with an ETag it is an object. */
+        "PUT returned 200: the response is not from an S3 server");
+    /* After six failed attempts the next call makes only one. A response with an ETag is an
+     * object. */
     assert_int_equal(objstore_get(r->store, "a", &out), TC_EUNAVAILABLE);
     OK(objstore_get(r->store, "a", &out));
     OK(objstore_get(r->store, "a", &out));
@@ -296,7 +301,7 @@ static void test_checksums(void **state) {
     start(r);
     OK(objstore_get(r->store, "a", &out));
     assert_int_equal(objstore_get(r->store, "a", &out), TC_ECORRUPT);
-    OK(objstore_get(r->store, "a", &out)); /* of the parts' checksums: says nothing of the whole */
+    OK(objstore_get(r->store, "a", &out)); /* a multipart checksum is ignored */
     OK(objstore_get(r->store, "a", &out));
     assert_int_equal(out.len, 9);
     tc_buf_deinit(&out);
@@ -324,7 +329,7 @@ static void test_redirect_is_followed_once(void **state) {
     (void)snprintf(host, sizeof host, "Host: 127.0.0.1:%u\r\n", r->other.port);
     has(request(&r->other, 0), "PUT /b/t/a?rk=1 ");
     has(request(&r->other, 0), host);
-    has(request(&r->other, 0), "/eu-west-1/s3/aws4_request"); /* signed again, for there */
+    has(request(&r->other, 0), "/eu-west-1/s3/aws4_request"); /* signed for the new region */
     has(request(&r->other, 0), "\r\n\r\ncontent");
     has(request(&r->server, 1), "PUT /b/t/b ");
     rig_free(r);
@@ -339,7 +344,7 @@ static void test_redirect_elsewhere_is_refused(void **state) {
                  ERROR("TemporaryRedirect"));
     start(r);
     assert_int_equal(objstore_put(r->store, "a", TC_SLICE_LIT("x")), TC_EUNAVAILABLE);
-    has(objstore_why(r->store, TC_EUNAVAILABLE), "where this endpoint may not send them");
+    has(objstore_why(r->store, TC_EUNAVAILABLE), "not allowed for this endpoint");
     stop(r);
     assert_int_equal(r->other.connection_count, 0);
     rig_free(r);

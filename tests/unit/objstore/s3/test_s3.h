@@ -1,6 +1,6 @@
-/* Tests of the S3 store without a server of S3, by file. */
-#ifndef TEST_ARCHIVE_S3_H
-#define TEST_ARCHIVE_S3_H
+/* Tests of the S3 store that need no real S3 server. */
+#ifndef TEST_OBJSTORE_S3_H
+#define TEST_OBJSTORE_S3_H
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -39,30 +39,31 @@ void test_pages(void **state) {
     s3_page_deinit(&page);
 }
 
-/* Taken for a page, each of these would make an archive look empty or shorter than it is. */
+/* If it were accepted, each of these would make an archive look empty or shorter than it is. */
 void test_pages_that_are_none(void **state) {
     (void)state;
     static const struct {
         const char *text, *why;
     } BAD[] = {
-        {"", "the answer is cut off, or no XML"},
-        {"<html><body>Welcome to this hotel</body></html>", "the answer is no listing of a bucket"},
-        {"<Error><Code>InternalError</Code></Error>", "the answer is no listing of a bucket"},
-        {"<ListBucketResult>" END OBJECT("p/a", "1"), "the answer is cut off, or no XML"},
-        {PAGE(""), "the listing does not say whether it is whole"},
-        {PAGE("<IsTruncated>maybe</IsTruncated>"), "the listing does not say whether it is whole"},
-        {PAGE(END "<KeyCount>1</KeyCount>"), "the listing has another number of keys than it says"},
-        {PAGE(END "<KeyCount>x</KeyCount>"), "the listing's count of keys is no number"},
-        {PAGE(END OBJECT("q/a", "1")), "the listing has keys that were not asked for"},
+        {"", "the response is truncated or is not XML"},
+        {"<html><body>Welcome to this hotel</body></html>", "the response is not a bucket listing"},
+        {"<Error><Code>InternalError</Code></Error>", "the response is not a bucket listing"},
+        {"<ListBucketResult>" END OBJECT("p/a", "1"), "the response is truncated or is not XML"},
+        {PAGE(""), "the listing has no valid IsTruncated element"},
+        {PAGE("<IsTruncated>maybe</IsTruncated>"), "the listing has no valid IsTruncated element"},
+        {PAGE(END "<KeyCount>1</KeyCount>"),
+         "the listing's KeyCount differs from its number of keys"},
+        {PAGE(END "<KeyCount>x</KeyCount>"), "the listing's KeyCount is not a number"},
+        {PAGE(END OBJECT("q/a", "1")), "the listing has keys outside the requested prefix"},
         {PAGE(END OBJECT("p/a", "")), "the listing has an object without key or size"},
         {PAGE(END "<Contents><Size>1</Size></Contents>"),
          "the listing has an object without key or size"},
         {PAGE(END OBJECT("p/b", "1") OBJECT("p/a", "1")),
-         "the listing is not in the order of keys, as that of a directory bucket"},
+         "the listing is not sorted by key (directory buckets are not supported)"},
         {PAGE(END "<EncodingType>url</EncodingType>"),
-         "the listing has encoded keys, which was not asked for"},
+         "the listing has encoded keys, which were not requested"},
         {"<!DOCTYPE x [<!ENTITY a \"b\">]><ListBucketResult>" END "</ListBucketResult>",
-         "the answer has a document type"},
+         "the response has a DOCTYPE"},
     };
     for (size_t i = 0; i < sizeof BAD / sizeof *BAD; i++) {
         struct s3_page page = {.count = 99};
