@@ -1,10 +1,11 @@
-/* AWS Signature Version 4: verifies and signs HTTP requests (header form; query form for verify).
+/* AWS Signature Version 4: signs and verifies HTTP requests. Signatures in the Authorization header
+ * can be created and verified; signatures in the query string can only be verified.
  *
- * Threads: a struct sigv4 belongs to one thread; it owns OpenSSL objects that are fetched once and
- * a bounded cache of keyed HMAC contexts per (key id, date, region, service, secret), which is what
- * brings one verification to about 2 us. Use one instance per thread.
+ * Threads: use one struct sigv4 per thread. It owns OpenSSL objects that are fetched once, and a
+ * bounded cache of keyed HMAC contexts by (key id, date, region, service, secret). The cache brings
+ * one verification down to about 2 us.
  * Memory: heap, freed by sigv4_free. Requests, headers and credentials are borrowed for the call.
- * Time is an argument (Unix seconds), so that tests and simulations decide it.
+ * The time (Unix seconds) is an argument, so that tests and simulators control it.
  *
  * Source: "AWS Signature Version 4 for API requests", AWS General Reference.
  */
@@ -24,7 +25,7 @@ enum {
     SIGV4_SKEW_S_MAX = 300,
     SIGV4_QUERY_PARAM_COUNT_MAX = 64,
     SIGV4_CANDIDATE_COUNT_MAX = 4, /* secrets tried for one key id */
-    SIGV4_PRESIGN_S_MAX = 604800,  /* longest life of a query-form signature */
+    SIGV4_PRESIGN_S_MAX = 604800,  /* longest validity of a presigned URL */
     SIGV4_CACHE_COUNT = 256,       /* keyed contexts kept */
 };
 
@@ -35,8 +36,8 @@ struct sigv4_header {
     struct tc_slice value;
 };
 
-/* How the path enters the canonical request: S3 takes the encoded path as it is sent, every other
- * service normalises it and encodes it once more. */
+/* How the path appears in the canonical request. S3 uses the encoded path as it is sent. Every
+ * other service normalizes the path and encodes it a second time. */
 enum sigv4_path {
     SIGV4_PATH_NORMALIZED,
     SIGV4_PATH_AS_SENT,
@@ -60,24 +61,24 @@ enum sigv4_verdict {
     SIGV4_MISMATCH,    /* wrong signature or scope, or the body is not what was signed */
     SIGV4_EXPIRED,     /* signed longer ago than the skew (or X-Amz-Expires) allows */
     SIGV4_NOT_YET,     /* signed in the future beyond the skew */
-    SIGV4_UNSIGNED,    /* UNSIGNED-PAYLOAD or a streaming payload where it is refused */
+    SIGV4_UNSIGNED,    /* an unsigned or streaming payload that is not allowed */
 };
 
-/* The index-th secret that may have signed for key_id, or false when there is no such one. The
- * slice must stay valid during the call only. */
+/* Return the secret number `index` that is valid for key_id, or false if there is none. The slice
+ * needs to stay valid only during the verification. */
 typedef bool (*sigv4_secret_fn)(void *user, struct tc_slice key_id, size_t index,
                                 struct tc_slice *ret_secret);
 
 struct sigv4_verify_params {
     const struct sigv4_request *request;
     uint64_t now_s;
-    struct tc_slice service; /* the scope must name it */
+    struct tc_slice service; /* the service that the credential scope must name */
     bool allow_unsigned_payload;
     sigv4_secret_fn secret;
     void *user;
 };
 
-/* Filled as far as parsing came; slices borrow the request. */
+/* The fields that could be parsed. The slices borrow from the request. */
 struct sigv4_identity {
     struct tc_slice key_id;
     struct tc_slice region;
@@ -89,7 +90,7 @@ struct sigv4_credentials {
 };
 
 struct sigv4_sign_params {
-    const struct sigv4_request *request; /* every header given is signed; give Host */
+    const struct sigv4_request *request; /* all its headers are signed; include Host */
     struct sigv4_credentials credentials;
     struct tc_slice region;
     struct tc_slice service;
@@ -114,18 +115,18 @@ void sigv4_free(struct sigv4 *s);
 enum sigv4_verdict sigv4_verify(struct sigv4 *s, const struct sigv4_verify_params *params,
                                 struct sigv4_identity *ret_identity);
 
-/* Append why the last verification, of the same params, was refused: a text for the client. Only
- * before its request goes away. */
+/* Append a message for the client that explains why the last verification failed. Pass the same
+ * params, while their request is still valid. */
 void sigv4_explain(struct sigv4 *s, const struct sigv4_verify_params *params,
                    enum sigv4_verdict verdict, struct tc_buf *out);
 
 /* Sign one request.
- *   Errors  TC_ELIMIT  key id, secret, scope or header list beyond the limits above
- *           TC_EINVAL  a header the signature adds is already among the request's headers */
+ *   Errors   TC_ELIMIT  the key id, secret, scope or header list exceeds the limits above
+ *            TC_EINVAL  the request already has a header that the signature adds */
 TC_MUST_USE tc_err sigv4_sign(struct sigv4 *s, const struct sigv4_sign_params *params,
                               struct sigv4_signature *ret_signature);
 
-/* Lower-case hex SHA-256 with a terminating zero. */
+/* Compute the SHA-256 as a NUL-terminated lowercase hex string. */
 void sigv4_sha256_hex(struct sigv4 *s, struct tc_slice bytes, char ret_hex[65]);
 
 #endif

@@ -74,8 +74,8 @@ static int param_order(const void *a, const void *b) {
     return order ? order : tc_slice_cmp(x->value, y->value);
 }
 
-/* Decode, then encode in the one canonical way, into normal; the view is returned. The caller
- * reserved enough room that normal does not move. */
+/* Decode the text, append its canonical encoding to `normal`, and return a view of the result. The
+ * caller has reserved enough space that `normal` is not reallocated. */
 static tc_err normalize(struct tc_slice text, struct tc_buf *plain, struct tc_buf *normal,
                         struct tc_slice *ret_text) {
     size_t start = normal->len;
@@ -137,7 +137,7 @@ static tc_err append_query(struct tc_slice query, struct tc_buf *out) {
     return err;
 }
 
-/* Outer blanks go, inner runs of blanks become one space. */
+/* Remove leading and trailing blanks, and collapse each inner run of blanks into one space. */
 static void append_trimmed(struct tc_buf *out, struct tc_slice value) {
     bool pending = false, any = false;
     for (size_t i = 0; i < value.len; i++) {

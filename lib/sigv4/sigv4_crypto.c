@@ -63,8 +63,8 @@ void sigv4_sha256_hex(struct sigv4 *s, struct tc_slice bytes, char ret_hex[65]) 
 }
 
 /* ret_mac may be key: the context copies the key before anything is written. */
-static void hmac(struct sigv4 *s, struct tc_slice key, struct tc_slice message,
-                 uint8_t ret_mac[SIGV4__HASH_BYTES]) {
+static void compute_hmac(struct sigv4 *s, struct tc_slice key, struct tc_slice message,
+                         uint8_t ret_mac[SIGV4__HASH_BYTES]) {
     OSSL_PARAM params[] = {
         OSSL_PARAM_construct_utf8_string(OSSL_MAC_PARAM_DIGEST, (char[]){"SHA256"}, 0),
         OSSL_PARAM_construct_end(),
@@ -76,13 +76,13 @@ static void hmac(struct sigv4 *s, struct tc_slice key, struct tc_slice message,
     TC_ASSERT(ok && len == SIGV4__HASH_BYTES);
 }
 
-static EVP_MAC_CTX *derive(struct sigv4 *s, const struct sigv4__scope *scope) {
+static EVP_MAC_CTX *derive_context(struct sigv4 *s, const struct sigv4__scope *scope) {
     uint8_t key[4 + SIGV4_SECRET_BYTES_MAX] = "AWS4";
     memcpy(key + 4, scope->secret.data, scope->secret.len);
-    hmac(s, tc_slice(key, 4 + scope->secret.len), scope->date, key);
-    hmac(s, tc_slice(key, SIGV4__HASH_BYTES), scope->region, key);
-    hmac(s, tc_slice(key, SIGV4__HASH_BYTES), scope->service, key);
-    hmac(s, tc_slice(key, SIGV4__HASH_BYTES), TC_SLICE_LIT("aws4_request"), key);
+    compute_hmac(s, tc_slice(key, 4 + scope->secret.len), scope->date, key);
+    compute_hmac(s, tc_slice(key, SIGV4__HASH_BYTES), scope->region, key);
+    compute_hmac(s, tc_slice(key, SIGV4__HASH_BYTES), scope->service, key);
+    compute_hmac(s, tc_slice(key, SIGV4__HASH_BYTES), TC_SLICE_LIT("aws4_request"), key);
     OSSL_PARAM params[] = {
         OSSL_PARAM_construct_utf8_string(OSSL_MAC_PARAM_DIGEST, (char[]){"SHA256"}, 0),
         OSSL_PARAM_construct_end(),
@@ -106,8 +106,8 @@ static uint16_t field_set(char *field, size_t cap, struct tc_slice s) {
     return (uint16_t)s.len;
 }
 
-/* The keyed context of a scope, from the cache or derived into it. The secret is part of the
- * identity of an entry, so a rotated secret never meets its predecessor's key. */
+/* Return the scope's keyed HMAC context from the cache, or derive and cache it. The secret is part
+ * of the cache key, so a rotated secret never uses the previous secret's context. */
 static EVP_MAC_CTX *keyed(struct sigv4 *s, const struct sigv4__scope *scope) {
     char text[sizeof s->cache[0].scope];
     size_t len = 0;
@@ -128,7 +128,7 @@ static EVP_MAC_CTX *keyed(struct sigv4 *s, const struct sigv4__scope *scope) {
     e->key_id_len = field_set(e->key_id, sizeof e->key_id, scope->key_id);
     e->scope_len = field_set(e->scope, sizeof e->scope, joined);
     e->secret_len = field_set(e->secret, sizeof e->secret, scope->secret);
-    e->mac = derive(s, scope);
+    e->mac = derive_context(s, scope);
     return e->mac;
 }
 

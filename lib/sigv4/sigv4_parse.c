@@ -41,7 +41,8 @@ static bool is_separator(uint8_t c) {
     return c == ' ' || c == '\t' || c == ',';
 }
 
-/* The next part of the header: clients put commas, blanks or both between them. Empty: the end. */
+/* Return the next part of the header, or an empty slice at the end. Clients separate parts by
+ * commas, blanks or both. */
 static struct tc_slice next_part(struct tc_slice *rest) {
     while (rest->len && is_separator(rest->data[0]))
         *rest = tc_slice_from(*rest, 1);
@@ -60,8 +61,8 @@ static bool all_digits(struct tc_slice s) {
     return s.len > 0;
 }
 
-/* KEY/yyyymmdd/region/service/aws4_request. A key id may itself hold slashes, so the scope is cut
- * from the end. */
+/* Parse KEY/yyyymmdd/region/service/aws4_request from the end, because a key id may contain
+ * slashes. */
 static tc_err parse_credential(struct tc_slice text, struct sigv4_auth *auth) {
     struct tc_slice parts[4]; /* terminator, service, region, date */
     for (size_t i = 0; i < 4; i++) {
@@ -85,7 +86,7 @@ static tc_err parse_credential(struct tc_slice text, struct sigv4_auth *auth) {
     return TC_OK;
 }
 
-/* One "Name=value" of the header; each may stand once. */
+/* Parse one "Name=value" of the header. Each name may appear only once. */
 static tc_err parse_part(struct tc_slice part, struct sigv4_auth *auth) {
     struct tc_slice value = part;
     struct tc_slice name = tc_slice_cut(&value, '=');
@@ -136,7 +137,7 @@ static tc_err parse_expires(struct tc_slice text, uint64_t *ret_s) {
     return TC_OK;
 }
 
-/* One query parameter that belongs to the signature; foreign ones are passed over. */
+/* Parse one query parameter of the signature. Other parameters are ignored. */
 static tc_err take_param(struct tc_slice name, struct tc_slice value, struct sigv4_auth *auth,
                          bool *found) {
     if (tc_slice_eq(name, TC_SLICE_LIT("X-Amz-Algorithm"))) {

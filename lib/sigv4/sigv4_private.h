@@ -1,4 +1,4 @@
-/* Parts of the sigv4 library that its files share. */
+/* Internals shared by the files of the sigv4 library. */
 #ifndef TC_SIGV4_PRIVATE_H
 #define TC_SIGV4_PRIVATE_H
 
@@ -12,7 +12,7 @@ enum {
     SIGV4__TIMESTAMP_CHARS = 16, /* yyyymmddThhmmssZ */
 };
 
-/* The claims of a signature, each a view into the request. */
+/* The parsed fields of a signature. Each is a view into the request. */
 struct sigv4_auth {
     struct tc_slice key_id;
     struct tc_slice date;
@@ -25,7 +25,7 @@ struct sigv4_auth {
     bool in_query;
 };
 
-/* Why the last verification failed, where the verdict has several reasons. */
+/* The detailed reason for the last failure, for verdicts that can have several. */
 enum sigv4__fault {
     SIGV4__NO_FAULT,
     SIGV4__BOTH_FORMS, /* signed in the header and in the query */
@@ -68,7 +68,7 @@ struct sigv4__scope {
     struct tc_slice key_id, secret, date, region, service;
 };
 
-/* sigv4_parse.c: pure. TC_EINVAL on anything that is not exactly the documented form. */
+/* sigv4_parse.c: pure. Fails with TC_EINVAL unless the input has exactly the documented form. */
 TC_MUST_USE tc_err sigv4__parse_header(struct tc_slice authorization, struct sigv4_auth *ret_auth);
 /* TC_ENOTFOUND when the query carries no signature. Values are decoded into scratch. */
 TC_MUST_USE tc_err sigv4__parse_query(struct tc_slice query, struct tc_buf *scratch,
@@ -77,7 +77,7 @@ TC_MUST_USE tc_err sigv4__parse_query(struct tc_slice query, struct tc_buf *scra
 TC_MUST_USE tc_err sigv4__time_parse(struct tc_slice text, uint64_t *ret_s);
 void sigv4__time_format(uint64_t unix_s, char ret_text[SIGV4__TIMESTAMP_CHARS + 1]);
 bool sigv4__has_header(const struct sigv4_request *r, struct tc_slice name);
-/* The only header of that name; false when absent or repeated. */
+/* Find the header with this name. Return false if it is missing or repeated. */
 bool sigv4__one_header(const struct sigv4_request *r, struct tc_slice name,
                        struct tc_slice *ret_value);
 bool sigv4__name_eq(struct tc_slice a, struct tc_slice b); /* ASCII case is ignored */
@@ -93,7 +93,8 @@ TC_MUST_USE tc_err sigv4__percent_decode(struct tc_slice text, struct tc_buf *ou
 /* sigv4_crypto.c */
 void sigv4__sha256(struct sigv4 *s, struct tc_slice bytes, uint8_t ret_hash[SIGV4__HASH_BYTES]);
 void sigv4__hex(const uint8_t *bytes, size_t len, char *ret_hex); /* no terminating zero */
-/* Hex signature over the string to sign that names timestamp, scope and canonical request. */
+/* Compute the hex signature of the string to sign, which is built from the timestamp, the scope and
+ * the canonical request. */
 TC_MUST_USE tc_err sigv4__signature(struct sigv4 *s, const struct sigv4__scope *scope,
                                     struct tc_slice timestamp, struct tc_slice canonical,
                                     char ret_hex[2 * SIGV4__HASH_BYTES]);

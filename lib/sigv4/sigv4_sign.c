@@ -9,7 +9,8 @@ static int header_order(const void *a, const void *b) {
     return tc_slice_cmp(x->name, y->name);
 }
 
-/* The request's headers with lower-case names (kept in names), plus those a signature adds. */
+/* Collect the request's headers, with lowercase names stored in `names`, and the headers that a
+ * signature adds. */
 static tc_err gather(const struct sigv4_sign_params *p, const struct sigv4_signature *sig,
                      struct tc_buf *names, struct sigv4_header *headers, size_t *ret_count) {
     const struct sigv4_request *r = p->request;

@@ -1,10 +1,10 @@
-/* What a refused client is told, in the words that AWS services use for Signature Version 4. */
+/* Error messages for rejected signatures, in the wording that AWS services use. */
 #include "base/assert.h"
 #include "sigv4/sigv4_private.h"
 
 enum {
     SHOWN_BYTES_MAX = 1024,      /* of a header or a credential */
-    CANONICAL_BYTES_MAX = 24000, /* heads are bounded, so this cuts hardly any */
+    CANONICAL_BYTES_MAX = 24000, /* rarely reached, because request headers are bounded */
 };
 
 static void show(struct tc_buf *out, struct tc_slice s, size_t bytes_max) {

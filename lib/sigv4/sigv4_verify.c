@@ -20,7 +20,7 @@ static bool query_is_signed(struct tc_slice query) {
     return false;
 }
 
-/* Find the signature's claims in the header or, failing that, in the query. */
+/* Parse the signature from the header or, if there is none, from the query. */
 static enum sigv4_verdict find_auth(struct sigv4 *s, const struct sigv4_request *r,
                                     struct sigv4_auth *auth) {
     struct tc_slice value;
@@ -70,8 +70,8 @@ static bool list_has(struct tc_slice list, struct tc_slice name) {
     return false;
 }
 
-/* Host and every x-amz- header present must be signed: what is not could be swapped on the way,
- * the operation's name before all. */
+/* Host and every x-amz- header must be signed. An unsigned header could be replaced in transit,
+ * including the one that names the operation. */
 static enum sigv4_verdict signs_enough(struct sigv4 *s, const struct sigv4_request *r,
                                        struct tc_slice list) {
     const struct tc_slice prefix = TC_SLICE_LIT("x-amz-");
@@ -86,7 +86,7 @@ static enum sigv4_verdict signs_enough(struct sigv4 *s, const struct sigv4_reque
     return SIGV4_OK;
 }
 
-/* The words that stand for the body in the canonical request, checked against the body. */
+/* Find the payload hash for the canonical request, and check it against the body. */
 static enum sigv4_verdict payload(struct sigv4 *s, const struct sigv4_verify_params *p,
                                   bool in_query, char hex[65], struct tc_slice *ret_hash) {
     const struct tc_slice name = TC_SLICE_LIT("x-amz-content-sha256");
@@ -141,7 +141,7 @@ static enum sigv4_verdict match_request(struct sigv4 *s, const struct sigv4_veri
     return match(s, p, &s->last.auth);
 }
 
-/* HOST of HOST:PORT; false: there is no port. */
+/* Remove the port from HOST:PORT. Return false if there is no port. */
 static bool cut_port(struct tc_slice *host) {
     size_t at = host->len;
     while (at > 0 && host->data[at - 1] >= '0' && host->data[at - 1] <= '9')
@@ -152,7 +152,8 @@ static bool cut_port(struct tc_slice *host) {
     return true;
 }
 
-/* The request as clients sign it that leave the port out of the host and send it all the same. */
+/* Build the request without the port in its Host header. Some clients send the port but do not sign
+ * it. */
 static bool without_port(const struct sigv4_request *r, struct sigv4_header *headers,
                          struct sigv4_request *ret_request) {
     bool cut = false;
@@ -195,5 +196,6 @@ enum sigv4_verdict sigv4_verify(struct sigv4 *s, const struct sigv4_verify_param
         return verdict;
     if (match_request(s, params, &bare, hash) == SIGV4_OK)
         return SIGV4_OK;
-    return match_request(s, params, params->request, hash); /* what the client is told about */
+    /* So that the error describes the original request. */
+    return match_request(s, params, params->request, hash);
 }

@@ -106,8 +106,8 @@ static tc_err sum_reports(struct objstore *store, uint32_t day, const struct tc_
 
 /* ---- days */
 
-/* The totals are looked for after the listing. If they do not exist yet, then no report had been
- * deleted in their favor when the list was made. */
+/* List the reports first and read the totals second. If the totals do not exist yet, then none of
+ * the day's reports had been replaced by them at the time of the listing. */
 static tc_err read_day(struct objstore *store, uint32_t day, struct tc_buf *ret_keys,
                        struct tc_buf *out) {
     char key[KEY_BYTES];

@@ -1,11 +1,11 @@
 /* availability archive: reports and daily totals in the object store.
  *
- *   availability/reports/<day>/<hour>-<reporter>-<sequence>   the highest sequence number counts
- *   availability/days/<day>                                   the totals, kept for ever
+ *   availability/reports/<day>/<hour>-<reporter>-<sequence>   the highest sequence number wins
+ *   availability/days/<day>                                   the totals, kept forever
  *
  * Days count from 1970. Both objects are an AvailabilityDay (proto/availability.proto). The totals
- * are written an hour after the last report may have arrived, and the day's reports are then
- * deleted. Several scrubbers may do all of this at the same time.
+ * are written an hour after the deadline for the day's reports, which are then deleted. Several
+ * scrubbers may do all of this concurrently.
  *
  * Errors of every function include those of the object store.
  */
@@ -20,7 +20,7 @@
 TC_MUST_USE tc_err availability_archive_store(struct objstore *store,
                                               const Tercet__Pb__AvailabilityReport *report,
                                               uint64_t now_hour);
-/* Append the totals of a day, which may be unfinished or have no rows. */
+/* Append the totals of a day to `out`. The day may be in progress or have no rows. */
 TC_MUST_USE tc_err availability_archive_read(struct objstore *store, uint32_t day,
                                              struct tc_buf *out);
 /* Write the totals of every day that is due at now_hour. */

@@ -14,7 +14,7 @@
 #define MS_NS UINT64_C(1000000)
 
 enum {
-    HOURS = 24 + AVAILABILITY_LATE_HOURS, /* that can wait for a scrubber */
+    HOURS = 24 + AVAILABILITY_LATE_HOURS, /* hours of counts that are buffered */
     TICK_MS = 10000,
     SEND_MS = 10000,
     LAST_SEND_MS = 1000,
@@ -32,12 +32,12 @@ struct availability_reporter {
     struct availability_reporter_config config;
     struct bell *bell;
     pthread_t thread;
-    pthread_mutex_t lock; /* hours, next_id and newest */
+    pthread_mutex_t lock; /* protects hours, next_id and newest */
     struct hour hours[HOURS];
     uint64_t next_id;
     uint32_t newest; /* the hour of the latest request */
     uint32_t sequence;
-    size_t scrubber; /* the one to try first */
+    size_t scrubber; /* index of the scrubber to try first */
     uint64_t warn_ns;
 };
 
@@ -65,7 +65,8 @@ void availability_reporter_count(struct availability_reporter *r, struct tc_slic
     }
 }
 
-/* Append the hour's report, if it has news, and return a copy of the hour without its tally. */
+/* Append the hour's report if it has unacknowledged counts, and return a copy of the hour without
+ * its tally. */
 static struct hour take_report(struct availability_reporter *r, struct hour *h,
                                struct tc_buf *out) {
     Tercet__Pb__AvailabilityReport report = TERCET__PB__AVAILABILITY_REPORT__INIT;
@@ -105,11 +106,10 @@ static tc_err send_hour(struct availability_reporter *r, struct hour *h, bool is
     tc_buf_deinit(&request);
     tc_buf_deinit(&reply);
     if (err == TC_ESTALE || err == TC_EINVAL)
-        DAEMON_WARN(
-            r->config.log,
-            "an hour of availability is not recorded, because the scrubber finds it too old "
-            "or invalid: scrubber=%s err=%s help=\"compare the clocks\"",
-            target, tc_err_name(err));
+        DAEMON_WARN(r->config.log,
+                    "dropped an hour of availability statistics that the scrubber rejected as too "
+                    "old or invalid: scrubber=%s err=%s help=\"check the clocks of both machines\"",
+                    target, tc_err_name(err));
     else
         TC_TRY(err);
     pthread_mutex_lock(&r->lock);

@@ -2,8 +2,8 @@
  * to a scrubber, which stores them in the archive.
  *
  * Counts are kept in memory until a scrubber has acknowledged them, or their day's deadline has
- * passed. A process that is killed loses what it has not sent yet.
- * Threads: one of its own sends; any thread may count.
+ * passed. A process that is killed loses the counts that it has not sent yet.
+ * Threads: the reporter sends from its own thread. Any thread may count requests.
  */
 #ifndef TC_AVAILABILITY_REPORTER_H
 #define TC_AVAILABILITY_REPORTER_H
@@ -16,9 +16,9 @@
 /* The daemon's options that struct availability_reporter_config refers to. */
 #define AVAILABILITY_OPTIONS(X)                                                                    \
     X(ADDRS, scrubber, "", 0, 16, "[dns+]host:port,...",                                           \
-      "scrubbers that store availability in the archive; none: it is not recorded")                \
+      "scrubbers that store availability statistics; if empty, none are recorded")                 \
     X(DURATION, availability_interval_ms, "1m", 100, 300000, "ms",                                 \
-      "time between two reports to a scrubber")
+      "interval between availability reports to a scrubber")
 
 struct availability_reporter_config {
     const char *source; /* "router" or "canary" */
@@ -26,20 +26,21 @@ struct availability_reporter_config {
     struct daemon_log *log;
     const struct daemon_addrs *scrubbers;
     uint64_t interval_ms;
-    /* A gauge by table, or NULL. It has the failed share of the current window for each table that
-     * had a failure in the last 10 to 20 seconds. */
+    /* A gauge by table, or NULL. For each table that had a failure in the last 10 to 20 seconds, it
+     * holds the share of failed requests in the current window. */
     struct daemon_metric *failing_ppm;
 };
 
 struct availability_reporter;
 
-/* *ret_reporter is NULL if there is no scrubber. Errors: TC_EUNAVAILABLE (no thread) */
+/* Start the reporter. *ret_reporter is NULL if no scrubber is configured.
+ *   Errors   TC_EUNAVAILABLE  the thread could not be created */
 TC_MUST_USE tc_err availability_reporter_start(const struct availability_reporter_config *config,
                                                struct availability_reporter **ret_reporter);
 /* Count one request at the Unix time now_s. NULL is a no-op. */
 void availability_reporter_count(struct availability_reporter *r, struct tc_slice table,
                                  uint64_t now_s, bool failed);
-/* Try for a second to send the rest, and free the reporter. NULL is a no-op. */
+/* Try for one second to send the remaining counts, then free the reporter. NULL is a no-op. */
 void availability_reporter_stop(struct availability_reporter *r);
 
 #endif

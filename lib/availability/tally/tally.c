@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #define NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-()"
-#define COUNT_MAX    (UINT64_C(1) << 43) /* a million times as much fits into 64 bits */
+#define COUNT_MAX    (UINT64_C(1) << 43) /* can be multiplied by a million in 64 bits */
 
 enum {
     NAME_BYTES_MAX = 255,

@@ -19,7 +19,7 @@ enum {
     AVAILABILITY_HOUR_WINDOWS = 12,
     AVAILABILITY_DAY_WINDOWS = 288,
     AVAILABILITY_FAILED_PPM_MAX = 100, /* the objective of 99.99 % */
-    /* Reports are accepted for so many hours after their day has ended. */
+    /* Reports are accepted for this many hours after their day has ended. */
     AVAILABILITY_LATE_HOURS = 12,
     /* Further tables are counted together, under the name "(other)". */
     AVAILABILITY_ROWS_MAX = 20000,
@@ -32,7 +32,7 @@ struct availability_count {
 struct availability_tally {
     uint32_t day; /* since 1970 */
     uint32_t damaged_reports;
-    struct tc_map rows; /* by source, a zero byte and table */
+    struct tc_map rows; /* keyed by source, NUL and table */
 };
 
 void availability_tally_deinit(struct availability_tally *t);
@@ -40,16 +40,19 @@ void availability_tally_deinit(struct availability_tally *t);
 struct availability_count availability_tally_add(struct availability_tally *t, const char *source,
                                                  struct tc_slice table, uint32_t window,
                                                  struct availability_count count);
-/* Add a report's counts. Errors: TC_ECORRUPT  they are invalid or of another day; nothing changed
- */
+/* Add a report's counts.
+ *   Errors   TC_ECORRUPT  they are invalid or for another day; the tally is unchanged */
 TC_MUST_USE tc_err availability_tally_merge(struct availability_tally *t, struct tc_slice packed);
-/* Append an AvailabilityDay, sorted by table. as_totals: sum up the windows without failures. */
+/* Append an AvailabilityDay, sorted by table. If as_totals is set, the windows without failures are
+ * summed instead of listed. */
 void availability_tally_pack(const struct availability_tally *t, bool as_totals,
                              struct tc_buf *out);
 
-/* NULL if the bytes are not a valid AvailabilityDay of that day. The caller frees the result. */
+/* Return NULL if the bytes are not a valid AvailabilityDay for `day`. The caller frees the
+ * result. */
 Tercet__Pb__AvailabilityDay *availability_unpack(struct tc_slice packed, uint32_t day);
-/* The share of failed requests, rounded up, so that one failure is never zero. */
+/* Return the share of failed requests in parts per million, rounded up so that a single failure
+ * never gives zero. */
 uint32_t availability_failed_ppm(struct availability_count count);
 /* The first hour, since 1970, in which the reports of that day are rejected. */
 static inline uint64_t availability_deadline_hour(uint32_t day) {

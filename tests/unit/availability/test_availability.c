@@ -1,4 +1,4 @@
-/* Reports become daily totals, whatever is repeated, reordered or interrupted on the way. */
+/* Reports add up to the same daily totals even if they are retried, reordered or interrupted. */
 #include "availability/archive/archive.h"
 #include "base/prng.h"
 #include "env/sim/sim.h"

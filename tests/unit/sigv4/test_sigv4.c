@@ -204,7 +204,7 @@ static void sign_again(struct sigv4 *s, struct signed_request *t,
     t->request.header_count = 4;
 }
 
-/* A signed PutItem; its headers stand at fixed places: host, target, date, authorization. */
+/* Build a signed PutItem whose headers are, in this order: host, target, date, authorization. */
 static void make_signed(struct sigv4 *s, struct signed_request *t) {
     *t = (struct signed_request){
         .headers = {H("Host", "127.0.0.1:8000"), H("X-Amz-Target", "DynamoDB_20120810.PutItem")}};
@@ -280,7 +280,7 @@ static void refuses_every_change(void **state) {
     sigv4_free(s);
 }
 
-/* Whatever single byte of the Authorization header changes, the request is refused. */
+/* Changing any single byte of the Authorization header makes verification fail. */
 static void refuses_every_flipped_byte(void **state) {
     (void)state;
     struct sigv4 *s = sigv4_new();
@@ -321,7 +321,7 @@ static void unknown_key_and_unsigned_payload(void **state) {
     sigv4_free(s);
 }
 
-/* One change to a signed request, and what the client is told. */
+/* One change to a signed request, and the expected error message. */
 struct refusal {
     const char *authorization; /* instead of the signed one; "": none */
     const char *date;          /* instead of the signed one; "": none */
