@@ -15,7 +15,7 @@ struct archiver {
     struct posix_fs fs;
     struct posix_clock clock;
     struct objstore *store;
-    tc_err first_look; /* at it */
+    tc_err first_look; /* result of the access check at startup */
     struct offers offers;
     struct daemon_rpc rpc;
     struct rpc_server *server;
@@ -44,19 +44,21 @@ static void ignore(void *user, const char *key, uint64_t size_bytes) {
 }
 
 static tc_err refuse_url(struct archiver *a, tc_err err) {
-    const char *help = err == TC_EINVAL
-                           ? "dir:PATH, or s3://BUCKET?endpoint=URL with credentials: "
-                             "TERCET_S3_KEY_ID and TERCET_S3_SECRET, AWS_ACCESS_KEY_ID "
-                             "and AWS_SECRET_ACCESS_KEY, or a credentials file"
-                           : "the directory or the credentials file cannot be used";
+    const char *help =
+        err == TC_EINVAL
+            ? "set --archive to dir:PATH, or to s3://BUCKET?endpoint=URL with credentials in "
+              "TERCET_S3_KEY_ID and TERCET_S3_SECRET, AWS_ACCESS_KEY_ID "
+              "and AWS_SECRET_ACCESS_KEY, or a credentials file"
+            : "check that the archive directory can be created, or that the credentials file is "
+              "readable and has the profile";
     DAEMON_ERROR(a->daemon.log, "cannot use the archive: url=%s err=%s help=\"%s\"",
                  a->options.archive, tc_err_name(err), help);
     return err;
 }
 
-/* One look at the store now tells a wrong secret at the start and not at the first segment. It is
- * no reason to end: credentials are renewed and buckets made while the archiver runs, and what
- * waits is offered again. */
+/* Access the store once, so that wrong credentials are reported at startup and not at the first
+ * upload. A failure is not fatal: an operator can renew credentials or create the bucket while the
+ * archiver runs, and storage nodes retry their uploads. */
 static tc_err open_store(struct archiver *a) {
     if (a->options.lock_archive && strncmp(a->options.archive, "dir:", 4) == 0)
         TC_TRY(daemon_folder_own(a->daemon.log, a->options.archive + 4));
@@ -116,8 +118,8 @@ static tc_err run_archiver(struct archiver *a) {
     return TC_OK;
 }
 
-/* The admin endpoint ends before what its callbacks look at, the server before the worker that its
- * last callbacks post to. */
+/* Stop the admin endpoint before the state that its callbacks read, and the RPC server before the
+ * worker to which its last callbacks post. */
 static int teardown(struct archiver *a) {
     daemon_admin_stop(a->daemon.admin);
     a->daemon.admin = NULL;
@@ -132,7 +134,8 @@ int main(int argc, char **argv) {
     static struct archiver a;
     struct daemon_spec spec = {
         .name = "archiver",
-        .summary = "Keeps every table's log in an object store and compares the replicas' logs.",
+        .summary = "Archives every table's log to an object store and verifies the replicas' logs "
+                   "against it.",
         .example = "--rpc-listen 10.0.0.6:7300 --archive dir:/srv/tercet-archive",
         .options = archiver_options_table(),
         .options_values = &a.options,

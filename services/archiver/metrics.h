@@ -1,45 +1,53 @@
-/* Metrics of tercet-archiver (see daemon/metrics.h for the columns). */
+/* Metrics of tercet-archiver (see daemon/metrics.h for the columns). An offer is a request from a
+ * storage replica: it uploads log entries, submits hashes to verify, or queries the archive's
+ * end. */
 #ifndef TC_SERVICES_ARCHIVER_METRICS_H
 #define TC_SERVICES_ARCHIVER_METRICS_H
 
 #include "daemon/metrics.h"
 
 #define ARCHIVER_METRICS(X)                                                                        \
-    X(COUNTER, offers_total, "", "", "offers of replicas taken")                                   \
+    X(COUNTER, offers_total, "", "", "offers (log uploads, hash checks and queries) processed")    \
     X(COUNTER, segments_total, "", "", "segments archived")                                        \
-    X(COUNTER, segment_bytes_total, "bytes", "", "segment objects written")                        \
-    X(COUNTER, bundles_total, "", "", "bundles of many groups' short runs of log written")         \
-    X(COUNTER, bundle_bytes_total, "bytes", "", "bundles written")                                 \
-    X(COUNTER, bundled_runs_total, "", "", "runs of log archived in bundles")                      \
+    X(COUNTER, segment_bytes_total, "bytes", "", "bytes written in segment objects")               \
+    X(COUNTER, bundles_total, "", "",                                                              \
+      "bundles written; a bundle holds small batches of log entries from many groups")             \
+    X(COUNTER, bundle_bytes_total, "bytes", "", "bytes written in bundles")                        \
+    X(COUNTER, bundled_runs_total, "", "", "batches of log entries archived in bundles")           \
     X(COUNTER, bundles_damaged_total, "", "",                                                      \
-      "bundles found missing or unreadable at a start: never normal")                              \
+      "times that a bundle was missing or unreadable at startup; should be zero")                  \
     X(COUNTER, entries_total, "", "", "log entries archived")                                      \
     X(COUNTER, entries_read_total, "", "",                                                         \
-      "archived entries given back to replicas that nobody else could help")                       \
+      "archived log entries sent to replicas that could not get them from a peer")                 \
     X(COUNTER, ranges_verified_total, "", "",                                                      \
-      "ranges in which a replica's log equals the archive")                                        \
+      "log ranges in which a replica was verified to match the archive")                           \
     X(COUNTER, replicas_differ_total, "", "",                                                      \
-      "ranges in which a replica's log differs from an intact archive: never normal")              \
-    X(COUNTER, archive_damaged_total, "", "", "archived objects found damaged: never normal")      \
-    X(COUNTER, entries_refused_total, "", "", "offers with an entry that failed its check")        \
-    X(COUNTER, holes_refused_total, "", "", "offers that did not continue the archive's end")      \
+      "log ranges in which a replica differs from an intact archive; should be zero")              \
+    X(COUNTER, archive_damaged_total, "", "", "archived objects found damaged; should be zero")    \
+    X(COUNTER, entries_refused_total, "", "",                                                      \
+      "uploads rejected because a log entry failed validation")                                    \
+    X(COUNTER, holes_refused_total, "", "",                                                        \
+      "uploads that did not start directly after the last archived entry")                         \
     X(COUNTER, listings_refused_total, "", "",                                                     \
-      "listings of the store that were not believed: storage nodes know of a longer archive")      \
-    X(COUNTER, lines_given_up_total, "", "", "archived ends left: members were given up")          \
+      "object store listings rejected because storage nodes know of a longer archive")             \
+    X(COUNTER, lines_given_up_total, "", "",                                                       \
+      "times that a restore or forced recovery discarded the end of a group's archived log")       \
     X(COUNTER, restores_seen_total, "", "",                                                        \
       "restores after which the archiver reloaded the archive")                                    \
     X(COUNTER, rejected_total, "", "",                                                             \
-      "offers that showed a log which cannot continue its archive")                                \
+      "offers rejected because the group's log does not continue its archive")                     \
     X(COUNTER, foreign_offers_total, "", "",                                                       \
       "offers rejected because the archive belongs to another cluster")                            \
-    X(COUNTER, races_lost_total, "", "", "manifests and bundles that another one stored first")    \
-    X(COUNTER, refused_total, "", "", "offers refused: malformed, or the queue was full")          \
+    X(COUNTER, races_lost_total, "", "",                                                           \
+      "manifest and bundle writes that lost a race with another process")                          \
+    X(COUNTER, refused_total, "", "",                                                              \
+      "offers rejected because they were malformed or the queue was full")                         \
     X(COUNTER, failed_total, "", "", "offers not archived because the object store failed")        \
-    X(GAUGE, late_groups, "", "", "groups whose newest offer could not be archived")               \
+    X(GAUGE, late_groups, "", "", "groups whose latest upload could not be archived")              \
     X(GAUGE, late_seconds, "seconds", "",                                                          \
-      "the group that has not been archived for longest has not for so long")                      \
-    X(GAUGE, queued_bytes, "bytes", "", "offers waiting")                                          \
-    X(HISTOGRAM, offer_seconds, "seconds", "", "time to answer one offer")
+      "longest time for which archiving has been failing for any group")                           \
+    X(GAUGE, queued_bytes, "bytes", "", "size of the offers in the queue")                         \
+    X(HISTOGRAM, offer_seconds, "seconds", "", "time to respond to one offer")
 
 DAEMON_METRICS(archiver_metrics, "archiver", ARCHIVER_METRICS)
 

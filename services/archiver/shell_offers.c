@@ -5,7 +5,7 @@
 
 #include <inttypes.h>
 
-#define NO_GROUP UINT64_C(0) /* what fails before any group is offered */
+#define NO_GROUP UINT64_C(0) /* for failures before the first offer */
 
 static uint64_t batch_bytes(const struct rpc_frames *frames) {
     uint64_t bytes = 0;
@@ -14,13 +14,13 @@ static uint64_t batch_bytes(const struct rpc_frames *frames) {
     return bytes;
 }
 
-/* On an rpc thread. */
+/* Runs on an RPC thread. */
 void offers_frames(void *user, struct rpc_conn *conn, struct rpc_frames *frames) {
     (void)conn;
     struct offers *o = user;
     uint64_t bytes = batch_bytes(frames);
     uint64_t queued = __atomic_add_fetch(&o->queued_bytes, bytes, __ATOMIC_RELAXED);
-    /* One batch always fits, however large, so that nothing can be refused for ever. */
+    /* An empty queue accepts a batch of any size. Otherwise a large one would never be accepted. */
     bool fits = queued <= o->queue_max_bytes || queued == bytes;
     if (fits && daemon_worker_post(o->worker, frames) == TC_OK)
         return;
@@ -29,11 +29,10 @@ void offers_frames(void *user, struct rpc_conn *conn, struct rpc_frames *frames)
     rpc_frames_refuse(frames, TC_EBUSY);
 }
 
-/* Only what is malformed is the offer's own fault; whatever else keeps it from the archive must be
- * heard of. */
+/* Only a malformed offer is the sender's fault. Any other failure must be visible to operators. */
 static void note_failure(struct offers *o, uint64_t group_id, uint64_t last, tc_err err) {
     if (err == TC_ESTALE)
-        return; /* another archiver was first: it comes again at once */
+        return; /* another archiver won the race, and the node retries immediately */
     if (err == TC_EINVAL) {
         daemon_metric_add(o->metrics->refused_total, 1);
         DAEMON_WARN(o->log, "offer is malformed: gid=%" PRIu64, group_id);
@@ -98,7 +97,9 @@ static void one_read(struct offers *o, struct rpc_conn *conn, const struct rpc_f
     else
         rpc_conn_reply(conn, f->id, f->kind, err, TC_SLICE_EMPTY);
     if (err != TC_OK)
-        DAEMON_WARN(o->log, "entries not given back: gid=%" PRIu64 " first=%" PRIu64 " err=%s",
+        DAEMON_WARN(o->log,
+                    "cannot read archived entries for a replica: gid=%" PRIu64 " first=%" PRIu64
+                    " err=%s",
                     m->group_id, m->read_first, tc_err_name(err));
     tc_buf_deinit(&entries);
 }

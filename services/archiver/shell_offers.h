@@ -1,9 +1,10 @@
-/* Offers of storage nodes: queue, unpack, hand to the intake, answer.
+/* The archiver's RPC shell: queues offers from storage nodes, decodes them, passes them to the
+ * intake (intake/intake.h) and sends the responses.
  *
- * rpc threads post to one worker's mailbox; the worker owns the intake and blocks on the object
- * store. The queue is bounded in entries and in bytes; beyond, offers are answered TC_EBUSY and
- * come again. An offer of few entries is answered with others, when the bundle that has them all is
- * stored.
+ * RPC threads post to the mailbox of a single worker, which owns the intake and blocks on the
+ * object store. The queue is bounded in entries and in bytes. When it is full, offers fail with
+ * TC_EBUSY and storage nodes retry. The response to a small upload is deferred until the bundle
+ * that contains its entries is stored.
  */
 #ifndef TC_SERVICES_ARCHIVER_SHELL_OFFERS_H
 #define TC_SERVICES_ARCHIVER_SHELL_OFFERS_H
@@ -21,16 +22,18 @@
 enum {
     OFFERS_COUNT_MAX = 1024,
     OFFERS_STATUS_GROUPS_MAX = 1000,
-    OFFERS_PATIENCE_S = 10, /* a store that takes longer for one offer is called silent */
+    /* The archiver is not ready while a single offer has been blocked on the store for longer than
+     * this. */
+    OFFERS_PATIENCE_S = 10,
 };
 
-/* Groups whose offers could not be archived, until one is. */
+/* The late groups: those whose uploads could not be archived. A success removes the group. */
 struct offers_late {
     struct tc_map groups;            /* group_id -> struct late, see shell_offers_late.c */
-    char why[INTAKE_WHY_BYTES_MAX];  /* of the newest failure */
-    char told[INTAKE_WHY_BYTES_MAX]; /* in the log, and when */
+    char why[INTAKE_WHY_BYTES_MAX];  /* reason for the latest failure */
+    char told[INTAKE_WHY_BYTES_MAX]; /* the reason that was last logged, at reported_ns */
     uint64_t reported_ns;
-    uint64_t restores_seen; /* of the intake's counters, at the last sum */
+    uint64_t restores_seen; /* the intake's counter at the last offers__sum_late */
 };
 
 struct offers {
@@ -40,18 +43,18 @@ struct offers {
     struct daemon_worker *worker;
     uint64_t queue_max_bytes;
     uint64_t queued_bytes; /* atomic */
-    uint64_t taking_ns;    /* atomic: an offer is with the store since then; 0: none */
+    uint64_t taking_ns;    /* atomic: start of the current intake call; 0 if idle */
     struct intake_counters told;
     struct offers_late late;
-    struct later *later; /* offers whose answer waits for a bundle, see shell_offers_later.c */
+    struct later *later; /* deferred responses, see shell_offers_deferred.c */
     size_t later_count;
     size_t later_cap;
     uint64_t bundle_wait_ns;
-    uint64_t flush_ns; /* when the first of them has waited long enough */
-    uint64_t tend_ns;  /* next look at what has time */
+    uint64_t flush_ns; /* deadline of the oldest deferred response */
+    uint64_t tend_ns;  /* time of the next maintenance step */
     pthread_mutex_t lock;
-    struct tc_buf status; /* under lock: JSON, renewed each second */
-    struct tc_buf why;    /* under lock: why something is not archived; empty: all is */
+    struct tc_buf status; /* under lock: JSON, refreshed every second */
+    struct tc_buf why;    /* under lock: why archiving is failing; empty if it is not */
     uint64_t status_ns;
 };
 
@@ -59,23 +62,23 @@ struct offers_config {
     struct objstore *store; /* borrowed */
     bool compress;
     bool begin_anew; /* intake_begin_anew */
-    tc_err
-        first_look; /* how the store answered just now; an error counts until an offer succeeds */
+    /* Result of the access check at startup. An error is reported until an offer succeeds. */
+    tc_err first_look;
     uint64_t queue_max_bytes;
-    uint64_t bundle_wait_ms;    /* how long short runs are collected */
-    uint64_t bundle_hold_bytes; /* intake_hold_bytes; 0: as it is */
+    uint64_t bundle_wait_ms;    /* how long small uploads are collected */
+    uint64_t bundle_hold_bytes; /* see intake_hold_bytes; 0 keeps the default */
     struct daemon_log *log;
     struct archiver_metrics *metrics;
 };
 
 TC_MUST_USE tc_err offers_start(struct offers *o, const struct offers_config *config);
-/* Works off what is queued. A zeroed struct is a no-op. */
+/* Process the queued offers, then stop. Does nothing for a zeroed struct. */
 void offers_stop(struct offers *o);
-/* rpc_server_config.on_frames; user: struct offers. */
+/* The rpc_server_config.on_frames callback. `user` is the struct offers. */
 void offers_frames(void *user, struct rpc_conn *conn, struct rpc_frames *frames);
 void offers_status(struct offers *o, struct tc_buf *ret_json);
-/* Is all archived that is offered? If not: how much is late, for how long, what the store answers
- * and what to do. */
+/* Return true if archiving works. Otherwise append how many groups are late, for how long, the
+ * object store's error, and what to do about it. */
 bool offers_ready(struct offers *o, struct tc_buf *ret_why);
 
 #endif

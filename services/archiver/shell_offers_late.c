@@ -1,9 +1,10 @@
-/* Which groups are not archived, for how long and why: what /readyz, metrics and alarms tell.
+/* Tracks which groups are not being archived, for how long and why. /readyz, metrics and alerts
+ * report this.
  *
- * A group is late from the first offer that failed until the archive has what was offered; that
- * another replica's question was answered meanwhile archives nothing. Storage nodes offer again
- * within seconds. A group whose log was rejected is late until the archive's end changes. A group
- * that they do not offer any more is gone, or is offered elsewhere.
+ * A group is late from its first failed offer until the archive contains the offered entries. A
+ * successful query by another replica does not end that, because it archives nothing. A group whose
+ * log was rejected is late until the end of its archive changes. Storage nodes retry within
+ * seconds, so a group that stops sending offers has been deleted or uses another archiver.
  */
 #include "archiver/shell_offers_private.h"
 #include "base/assert.h"
@@ -18,10 +19,10 @@
 #define NS_PER_S    UINT64_C(1000000000)
 
 struct late {
-    uint64_t last; /* highest index offered in vain; 0: only questions */
+    uint64_t last; /* highest index of a failed upload; 0 if only queries failed */
     uint64_t since_ns;
     uint64_t seen_ns;
-    bool rejected; /* its log does not continue the archive's end, which has this chain hash: */
+    bool rejected; /* the log does not continue the archive, which ends in end_chain */
     uint64_t end_chain;
 };
 
@@ -67,12 +68,12 @@ void offers__forget_late(struct offers *o) {
     o->late.groups = (struct tc_map){0};
 }
 
-/* One line when it begins, changes and ends, and one a minute: not one for each offer. */
+/* Log when the failure begins, changes and ends, and once a minute, rather than for every offer. */
 static void log_late(struct offers *o, const struct offers_late_sum *sum, uint64_t now_ns) {
     struct offers_late *l = &o->late;
     if (sum->groups == 0) {
         if (l->told[0])
-            DAEMON_INFO(o->log, "all that is offered is archived again: groups=%u", 0U);
+            DAEMON_INFO(o->log, "archiving has recovered for all groups: groups=%u", 0U);
         l->told[0] = 0;
         return;
     }
@@ -86,7 +87,7 @@ static void log_late(struct offers *o, const struct offers_late_sum *sum, uint64
                  sum->groups, sum->ns / NS_PER_S, l->why);
 }
 
-/* Indexes that were offered in vain before a restore may never exist on the new timeline. */
+/* Indexes whose upload failed before a restore may never exist on the new timeline. */
 static void follow_restore(struct offers *o) {
     uint64_t restores = intake_counters(o->intake)->restores_seen;
     if (restores != o->late.restores_seen)

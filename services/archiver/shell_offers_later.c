@@ -1,4 +1,5 @@
-/* Offers whose answer waits until the bundle that has their entries is stored. */
+/* Responses that are deferred until the bundle with the offered entries is stored, and the intake's
+ * background maintenance. */
 #include "archiver/shell_offers_private.h"
 
 #include "base/assert.h"
@@ -7,10 +8,10 @@
 #include <stdlib.h>
 
 #define TEND_EVERY_NS UINT64_C(1000000000)
-#define TEND_FOR_NS   UINT64_C(500000000) /* then whoever offers has his turn */
+#define TEND_FOR_NS   UINT64_C(500000000) /* then queued offers are served again */
 
 struct later {
-    struct rpc_conn *conn; /* a reference */
+    struct rpc_conn *conn; /* holds a reference */
     uint64_t id;
     uint32_t replica_id;
     uint64_t group_id;

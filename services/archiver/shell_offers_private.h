@@ -1,4 +1,4 @@
-/* Shared by the files of shell_offers. On the worker's thread. */
+/* Functions shared by the shell_offers*.c files. All of them run on the worker thread. */
 #ifndef TC_SERVICES_ARCHIVER_SHELL_OFFERS_PRIVATE_H
 #define TC_SERVICES_ARCHIVER_SHELL_OFFERS_PRIVATE_H
 
@@ -17,14 +17,14 @@ static inline void offers__check_invariants(const struct offers *o) {
 
 /* ---- shell_offers_wire.c */
 
-/* Give an offer to the intake.
- *   Errors   those of intake_take; TC_EINVAL  an entry cannot be one */
+/* Convert an offer and pass it to the intake.
+ *   Errors   those of intake_take; TC_EINVAL  an entry has an invalid type or flags */
 TC_MUST_USE tc_err offers__take(struct offers *o, const Tercet__Pb__SegmentOffer *m,
                                 struct intake_reply *ret_reply);
 void offers__answer(struct rpc_conn *conn, uint64_t id, const struct intake_reply *r);
-/* Encoded entries, as many as go into one page. */
+/* Respond with as many of the encoded entries as fit into one page. */
 void offers__answer_page(struct rpc_conn *conn, uint64_t id, struct tc_slice entries);
-/* What the archive cannot give is an answer in words, for the node's status to tell. */
+/* Respond to a read that cannot be served. The node shows the reason in its status. */
 void offers__answer_nothing(struct rpc_conn *conn, uint64_t id, const Tercet__Pb__SegmentOffer *m,
                             const char *why);
 
@@ -32,41 +32,42 @@ void offers__answer_nothing(struct rpc_conn *conn, uint64_t id, const Tercet__Pb
 
 void offers__answer_ok(struct offers *o, struct rpc_conn *conn, uint64_t id, uint64_t group_id,
                        const struct intake_reply *r);
-/* last: of the entries that were offered; 0: it was a question. */
+/* `last` is the index of the last uploaded entry, or 0 if the offer had no entries. */
 void offers__answer_failed(struct offers *o, struct rpc_conn *conn, uint64_t id, uint64_t group_id,
                            uint64_t last, tc_err err);
 
-/* ---- shell_offers_later.c */
+/* ---- shell_offers_deferred.c */
 
 void offers__later(struct offers *o, struct rpc_conn *conn, uint64_t id,
                    const Tercet__Pb__SegmentOffer *m);
-/* Store what was collected and answer, if it is time. */
+/* If the next bundle is due, store it and send the deferred responses. */
 void offers__flush_due(struct offers *o);
-/* ... in any case. */
+/* Store the next bundle and send the deferred responses, even if they are not due yet. */
 void offers__flush_all(struct offers *o);
-/* Some of what has time, now and then. Returns when to be called again. */
+/* Run maintenance steps if they are due. Return the time at which to call again. */
 uint64_t offers__tend(struct offers *o, uint64_t now_ns);
 
 /* ---- shell_offers_late.c */
 
-/* An offer of the group, up to last (0: a question), failed, and not by its own fault. */
+/* Mark the group as late because a valid offer failed. `last` is as in offers__answer_failed. */
 void offers__late(struct offers *o, uint64_t group_id, uint64_t last, tc_err err);
-/* The reply has a rejection: the group is late until its archive's end changes. */
+/* Mark the group as late because the reply has a rejection. It stays late until the end of its
+ * archive changes. */
 void offers__rejected(struct offers *o, uint64_t group_id, const struct intake_reply *r);
-/* An offer of the group succeeded with this reply. */
+/* Record a successful offer. The group is no longer late if the reply shows that it caught up. */
 void offers__in_time(struct offers *o, uint64_t group_id, const struct intake_reply *r);
 struct offers_late_sum {
     size_t groups;
-    uint64_t ns; /* the longest has been late for so long */
+    uint64_t ns; /* the longest time for which a group has been late */
 };
-/* Forgets groups that are not heard of any more; logs what is new. */
+/* Summarize the late groups, forget those that no longer send offers, and log any change. */
 struct offers_late_sum offers__sum_late(struct offers *o);
 void offers__forget_late(struct offers *o);
 
 /* ---- shell_offers_status.c */
 
 void offers__report_metrics(struct offers *o);
-/* Once a second; at once: the next one who asks must see it. */
+/* Rebuild the status page, at most once a second unless `at_once` is set. */
 void offers__renew_status(struct offers *o, uint64_t now_ns, bool at_once);
 
 #endif

@@ -1,6 +1,6 @@
-/* What the archiver tells of itself: metrics, the status page, whether it is ready.
+/* The archiver's metrics, status page and readiness.
  *
- * The worker alone may look at the intake, so it leaves the page under the lock for those who ask.
+ * Only the worker may access the intake, so it publishes the page under a lock for other threads.
  */
 #include "archiver/shell_offers_private.h"
 
@@ -16,7 +16,7 @@ void offers__report_metrics(struct offers *o) {
                       (int64_t)__atomic_load_n(&o->queued_bytes, __ATOMIC_RELAXED));
 }
 
-/* Some of it is what an object store said. */
+/* Escape text for JSON. It may contain error messages from the object store. */
 static void append_text(struct tc_buf *json, const char *text) {
     for (const char *c = text; *c; c++) {
         if ((unsigned char)*c < ' ')
@@ -48,8 +48,8 @@ static void list_group(void *user, const struct intake_group_status *g) {
 static void append_why(struct tc_buf *why, const struct offers *o,
                        const struct offers_late_sum *late) {
     if (late->groups > 0)
-        tc_buf_printf(why, "%zu groups are not archived, for %" PRIu64 " s: %s", late->groups,
-                      late->ns / UINT64_C(1000000000), o->late.why);
+        tc_buf_printf(why, "%zu groups are not archived, for the last %" PRIu64 " s: %s",
+                      late->groups, late->ns / UINT64_C(1000000000), o->late.why);
 }
 
 void offers__renew_status(struct offers *o, uint64_t now_ns, bool at_once) {
@@ -94,6 +94,6 @@ bool offers_ready(struct offers *o, struct tc_buf *ret_why) {
     uint64_t taking_ns = __atomic_load_n(&o->taking_ns, __ATOMIC_RELAXED);
     uint64_t silent_s = taking_ns ? (daemon_now_ns() - taking_ns) / UINT64_C(1000000000) : 0;
     if (ready && silent_s > OFFERS_PATIENCE_S)
-        tc_buf_printf(ret_why, "the object store has not answered for %" PRIu64 " s", silent_s);
+        tc_buf_printf(ret_why, "the object store has not responded for %" PRIu64 " s", silent_s);
     return ready && silent_s <= OFFERS_PATIENCE_S;
 }

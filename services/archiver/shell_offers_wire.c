@@ -1,4 +1,4 @@
-/* Between the messages of archive.proto and what the intake takes and gives. */
+/* Converts between the messages of archive.proto and the intake's structs. */
 #include "archiver/shell_offers_private.h"
 #include "base/assert.h"
 #include "proto/bytes.h"
@@ -82,7 +82,8 @@ void offers__answer(struct rpc_conn *conn, uint64_t id, const struct intake_repl
     reply.problem = (char *)(uintptr_t)(r->problem[0] ? r->problem : r->rejection);
     char unproven[] = "the archive has no identity and may belong to another cluster";
     if (r->unproven && reply.problem[0] == 0)
-        reply.problem = unproven; /* a replica takes no evidence from a reply with a problem */
+        /* A replica does not treat a reply with a problem as evidence of a rollback. */
+        reply.problem = unproven;
     rpc_conn_reply_message(conn, id, TERCET__PB__FRAME_KIND__FRAME_SEGMENT, TC_OK, &reply.base);
 }
 

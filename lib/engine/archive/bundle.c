@@ -53,7 +53,7 @@ static tc_err check_pieces(const struct archive_bundle *b) {
     return rest.len == 0 && b->piece_count > 0 ? TC_OK : TC_ECORRUPT;
 }
 
-/* Nobody is told to forget a bundle by itself, or by an older one. */
+/* A bundle can make only earlier bundles obsolete. */
 static bool is_numbered(const struct archive_bundle *b) {
     return b->number != 0 && b->floor != 0 && b->floor <= b->number;
 }

@@ -1,13 +1,14 @@
-/* archive bundle: short runs of many groups' logs as one object.
+/* archive bundle: one object with short log ranges, called pieces, from many groups.
  *
- * Objects bundles/<number>, written once each, one number after the other. "If absent" decides who
- * stores the next one, so whoever has stored a number has taken in all before it (tails.h).
+ * Bundles are write-once objects bundles/<number> with consecutive numbers. Put-if-absent decides
+ * which archiver stores the next one, so the writer of a bundle has read all earlier ones
+ * (tails.h).
  *
  *   offset  0  u64  magic "TERCBND1"
  *           8  u32  version 1
  *          12  u32  pieces
  *          16  u64  number
- *          24  u64  floor: once this bundle is there, nobody needs those below that number
+ *          24  u64  floor: this bundle makes all bundles below that number obsolete
  *          32  u64  wall time (ms)
  *          40  u32  codec of the pieces: 0 none, 1 zstd
  *          44  u32  zero
@@ -15,12 +16,12 @@
  *          56  u64  bytes of the pieces as stored
  *          64  per piece: u64 group_id, first, last, chain before, chain after, first ms, last ms,
  *                         bytes of its entries; its entries as in a segment
- *   footer as of a segment, magic "DNBC"
+ *   footer as in a segment, magic "DNBC"
  *
- * Pure. A decoded bundle has been checked whole: pieces ascend by group_id, one of each group, and
- * every entry of every piece is held against its checksums and chain hashes as in a segment.
- * Memory: views into the caller's bytes, or into scratch when the pieces were compressed.
- * Limit: ARCHIVE_BUNDLE_BYTES_MAX of pieces as encoded.
+ * Pure. Decoding verifies the entire bundle: pieces ascend by group_id, each group has at most one,
+ * and the checksums and chain hashes of all entries are checked as in a segment.
+ * Memory: views into the caller's bytes, or into scratch if the pieces were compressed.
+ * Limit: ARCHIVE_BUNDLE_BYTES_MAX of encoded pieces.
  */
 #ifndef TC_ENGINE_ARCHIVE_BUNDLE_H
 #define TC_ENGINE_ARCHIVE_BUNDLE_H
@@ -42,23 +43,23 @@ struct archive_bundle {
     struct tc_slice pieces; /* encoded; archive_piece_next walks them */
 };
 
-/* Append one piece to the pieces of a bundle being built. Of s the table and the key range do not
- * count: the group's manifest has them. */
+/* Append one piece to a bundle that is being built. The table and key range of s are not encoded,
+ * because the group's manifest has them. */
 void archive_piece_encode(const struct archive_segment *s, struct tc_buf *pieces);
-/* The next piece, which moves on; false at the end. Its table and key range are empty. */
+/* Decode the next piece and advance. Return false at the end. Its table and key range are empty. */
 bool archive_piece_next(struct tc_slice *pieces, struct archive_segment *ret_piece);
 
-/* Append the object. The pieces are checked first.
- *   Errors   TC_ECORRUPT  they are no pieces in ascending order, or not piece_count; TC_ELIMIT;
- *                         out is as before */
+/* Validate the pieces and append the encoded bundle. After an error `out` is unchanged.
+ *   Errors   TC_ECORRUPT  the pieces are invalid, out of order, or not piece_count many; TC_ELIMIT
+ */
 TC_MUST_USE tc_err archive_bundle_encode(const struct archive_bundle *b, bool compress,
                                          struct tc_buf *out);
-/*   scratch  emptied; holds the pieces when they were compressed
+/* Verify and decode a bundle. scratch is overwritten, and holds the pieces if they were compressed.
  *   Errors   TC_ECORRUPT, TC_ELIMIT */
 TC_MUST_USE tc_err archive_bundle_decode(struct tc_slice object, struct tc_buf *scratch,
                                          struct archive_bundle *ret_bundle);
 
-/* bundles/<number> */
+/* Format the key bundles/<number>. */
 void archive_bundle_key(uint64_t number, char ret_key[ARCHIVE_OBJECT_KEY_BYTES]);
 
 #endif

@@ -8,9 +8,9 @@
  *
  * A cluster gets a later identity if it loses the first, for example by a restore to a time before
  * it had one. The archiver records it after the system group's log has proved that the cluster is
- * the same (intake_admit.c). The content is compared, never parsed.
+ * the same (services/archiver/intake/intake_admit.c). The content is compared, never parsed.
  *
- * Threads: the store's. Calls block.
+ * Threads: as for the object store. Calls block.
  */
 #ifndef TC_ENGINE_ARCHIVE_IDENTITY_H
 #define TC_ENGINE_ARCHIVE_IDENTITY_H
@@ -29,7 +29,8 @@ enum archive_standing {
     "own bucket, prefix or directory in --archive, or bring the other cluster back with tercet "   \
     "restore"
 
-/* cluster_id 0 (not known) is never ARCHIVE_OURS. One request for the owner, otherwise two.
+/* Find out whether the archive belongs to the cluster. An unknown cluster_id (0) is never
+ * ARCHIVE_OURS. Takes one request for the first owner, and otherwise two.
  *   Errors   those of objstore_get, except TC_ENOTFOUND and TC_ECORRUPT */
 TC_MUST_USE tc_err archive_identity_find(struct objstore *o, uint64_t cluster_id,
                                          enum archive_standing *ret_standing);

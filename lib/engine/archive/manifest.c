@@ -80,7 +80,8 @@ static bool snapshot_fits(const struct archive_manifest *m, const struct archive
     if (s->index < m->base_index || s->index > last || s->part_count == 0)
         return false;
     const struct archive_segment_ref *at = archive_manifest_find(m, s->index);
-    /* At a segment's end the chain is known here; elsewhere the restore checks it. */
+    /* The manifest has the chain hash only at the end of a segment. Elsewhere the restore checks
+     * it. */
     if (at && at->last == s->index && at->chain_after != s->chain)
         return false;
     return s->index != m->base_index || s->chain == m->base_chain;

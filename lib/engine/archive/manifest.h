@@ -1,10 +1,14 @@
-/* archive manifest: what the archive holds of one group, and how it is found and replaced.
+/* archive manifest: the list of a group's archived segments and snapshots.
  *
- * Objects groups/<group_id>/manifest/<version>, written once each; the highest version counts. A
- * writer that lost the race for a version gets TC_EEXISTS and starts over from what is there now.
+ * Each version is a write-once object groups/<group_id>/manifest/<version>, and the highest version
+ * is current. A writer that loses the race for a version gets TC_EEXISTS, reloads and retries.
+ *
+ * A manifest has four lists: segments, snapshots, cuts (log ranges that were trimmed) and wastes
+ * (garbage: objects pending deletion). From format version 4 on it is "sealed": most list entries
+ * are stored in separate immutable objects called runs, so that an append writes few bytes.
  *
  *   offset  0  u64  magic "TERCMAN1"
- *           8  u32  format version: 1, 2 for a merged group, 3 when something was taken away,
+ *           8  u32  format version: 1, 2 for a merged group, 3 after a trim,
  *                   4 from format level 3 on
  *          12  u32  zero
  *          16  u64  manifest version | u64 group_id | u64 table id | u64 parent group_id (0: none)
@@ -21,7 +25,7 @@
  *                                last_ballot, first_ms, last_ms, bytes; u32 CRC32C of the object
  *                   per snapshot: u64 index, ballot, chain, wall ms, keys, bytes; u32 parts,
  *                                 u32 CRC32C of its index object
- *              footer as of a segment, magic "NAMC"
+ *              footer as in a segment, magic "NAMC"
  *
  * In version 4 each of the four lists is the entries of its sealed runs, followed by those in the
  * manifest itself. A run is the object groups/<group_id>/manifest-runs/<version>-<hash>:
@@ -31,15 +35,16 @@
  *          12  u32  list: 0 cuts, 1 wastes, 2 segments, 3 snapshots
  *          16  u64  group_id
  *          24       entries as above; the hash is XXH3 of these bytes, with the list as its seed
- *              footer as of a segment, magic "NURC"
+ *              footer as in a segment, magic "NURC"
  *
  * Loading and storing hide the runs: callers see flat arrays and may change them freely.
  *
- * Invariant (archive_manifest_check): segments and cuts together are gap-free from the base on, by
- * index and by chain; snapshots rise by index and lie within.
- * Memory: heap; a zeroed struct is valid, deinit frees. Limits: ARCHIVE_SEGMENTS_MAX,
- * ARCHIVE_SNAPSHOTS_MAX, ARCHIVE_CUTS_MAX, ARCHIVE_WASTES_MAX. A manifest that is not sealed is
- * stored only within the lower limits of older releases.
+ * Invariant (archive_manifest_violation): segments and cuts are ordered, and together cover the log
+ * from the base on without gaps or overlaps. Each continues the chain hash of the one before, so
+ * all belong to one timeline. Snapshots are ordered by index and lie within the log.
+ * Memory: heap. A zeroed struct is valid, and deinit frees it.
+ * Limits: ARCHIVE_SEGMENTS_MAX, ARCHIVE_SNAPSHOTS_MAX, ARCHIVE_CUTS_MAX, ARCHIVE_WASTES_MAX. A
+ * manifest that is not sealed must stay within the lower limits of older releases.
  */
 #ifndef TC_ENGINE_ARCHIVE_MANIFEST_H
 #define TC_ENGINE_ARCHIVE_MANIFEST_H
@@ -66,7 +71,7 @@ struct archive_segment_ref {
     uint64_t last_ballot;
     uint64_t first_ms;
     uint64_t last_ms;
-    uint64_t bytes; /* of the object */
+    uint64_t bytes; /* size of the object */
     uint32_t crc;   /* CRC32C of the object */
 };
 
@@ -76,12 +81,12 @@ struct archive_snapshot_ref {
     uint64_t chain;
     uint64_t wall_ms;
     uint64_t key_count;
-    uint64_t bytes; /* of all parts */
+    uint64_t bytes; /* total size of the parts */
     uint32_t part_count;
     uint32_t crc; /* CRC32C of the index object */
 };
 
-/* Log that no segment has any more, because nobody needs it (trim.h). */
+/* A log range whose segments were trimmed because no restore point needs them (trim.h). */
 struct archive_cut {
     uint64_t first;
     uint64_t last;
@@ -89,20 +94,20 @@ struct archive_cut {
     uint64_t chain_after;
 };
 
-/* Objects that are not named any more and will be deleted. */
+/* Garbage: a segment or snapshot that is no longer listed and whose objects will be deleted. */
 struct archive_waste {
     uint64_t since_ms;
-    uint64_t first; /* of a segment; of a snapshot: its index, as last is */
+    uint64_t first; /* for a snapshot, first and last are both its index */
     uint64_t last;
-    uint64_t chain; /* after it */
-    uint32_t parts; /* of a snapshot; 0: it is a segment */
+    uint64_t chain; /* chain hash at `last` */
+    uint32_t parts; /* number of parts of a snapshot; 0 for a segment */
 };
 
 /* The sealed runs of one list, as last loaded or stored. Private to loading and storing. */
 struct archive_runs {
     struct archive_run *at;
     size_t count;
-    size_t entries; /* in all of them */
+    size_t entries; /* total over all runs */
 };
 
 struct archive_manifest {
@@ -112,10 +117,11 @@ struct archive_manifest {
     uint64_t parent_group_id;
     uint64_t base_index;
     uint64_t base_chain;
-    /* A merged group: parent_group_id is the left one, and its log begins above both ends. */
-    uint64_t parent_index;   /* where the MERGE stands */
+    /* For a merged group, parent_group_id is the left parent, and the log begins after the ends of
+     * both parents' logs. */
+    uint64_t parent_index;   /* index of the left parent's MERGE entry */
     uint64_t right_group_id; /* 0: not merged */
-    uint64_t right_index;    /* where its SEAL stands */
+    uint64_t right_index;    /* index of the right parent's SEAL entry */
     struct tc_buf table;
     struct tc_buf start;
     struct tc_buf end;
@@ -125,32 +131,33 @@ struct archive_manifest {
     struct archive_snapshot_ref *snapshots;
     size_t snapshot_count;
     size_t snapshot_cap;
-    struct archive_cut *cuts; /* exactly as many as there is room for; wastes too */
+    struct archive_cut *cuts; /* cuts and wastes have no separate capacity */
     size_t cut_count;
     struct archive_waste *wastes;
     size_t waste_count;
-    /* Entries of the last segment, if that is no object but stands in bundles (tails.h). Such a
-     * manifest is for reading: it cannot be encoded. */
+    /* The entries of the last segment, if they are stored in bundles (tails.h) rather than in a
+     * segment object. Such a manifest is read-only and cannot be encoded. */
     struct tc_buf tail;
-    /* It is stored as version 4. Set it only at ARCHIVE_SEALED_LEVEL; later versions inherit it. */
+    /* Store as format version 4. Set this only at ARCHIVE_SEALED_LEVEL. Later manifests inherit
+     * it. */
     bool sealed;
     struct archive_runs runs[ARCHIVE_LISTS];
 };
 
 void archive_manifest_deinit(struct archive_manifest *m);
-/* The end of what is archived: index and chain. */
+/* Return the last archived index, and the chain hash at that index. */
 uint64_t archive_manifest_last(const struct archive_manifest *m, uint64_t *ret_chain);
-/* Every entry behind from, up to last, stands in a segment. */
+/* Return true if segments contain every entry after `from`, up to and including `last`. */
 bool archive_manifest_leads(const struct archive_manifest *m, uint64_t from, uint64_t last);
-/* The segment that holds index, or NULL. */
+/* Return the segment that contains `index`, or NULL. */
 const struct archive_segment_ref *archive_manifest_find(const struct archive_manifest *m,
                                                         uint64_t index);
-/*   Errors   TC_ESTALE    does not continue the end (index or chain)
- *            TC_ELIMIT */
+/* Append a segment.
+ *   Errors   TC_ESTALE  its first index or chain hash does not continue the log; TC_ELIMIT */
 TC_MUST_USE tc_err archive_manifest_add_segment(struct archive_manifest *m,
                                                 const struct archive_segment_ref *s);
-/*   Errors   TC_ESTALE    not above the last snapshot, or beyond the end
- *            TC_ELIMIT */
+/* Append a snapshot.
+ *   Errors   TC_ESTALE  it is not after the last snapshot, or does not match the log; TC_ELIMIT */
 TC_MUST_USE tc_err archive_manifest_add_snapshot(struct archive_manifest *m,
                                                  const struct archive_snapshot_ref *s);
 /* Return the first invariant (see above) that m violates, or NULL. Linear in the size of m. */
@@ -160,16 +167,18 @@ const char *archive_manifest_violation(const struct archive_manifest *m);
  *   Errors   TC_ECORRUPT */
 TC_MUST_USE tc_err archive_manifest_check(const struct archive_manifest *m, struct tc_buf *diag);
 
-/* As one self-contained object (version 1, 2 or 3), whether or not it is sealed. */
+/* Encode m as one self-contained object (version 1, 2 or 3), whether or not it is sealed. */
 void archive_manifest_encode(const struct archive_manifest *m, struct tc_buf *out);
-/* Strict; checked for holes too.
- *   ret_manifest  filled on TC_OK only; deinit it
- *   Errors        TC_ECORRUPT, TC_ELIMIT; TC_EUNSUPPORTED  it names runs: load it instead */
+/* Decode a manifest and check its invariants. ret_manifest is set only on TC_OK, and the caller
+ * must deinit it.
+ *   Errors   TC_ECORRUPT, TC_ELIMIT
+ *            TC_EUNSUPPORTED  it refers to sealed runs; use archive_manifest_load */
 TC_MUST_USE tc_err archive_manifest_decode(struct tc_slice object,
                                            struct archive_manifest *ret_manifest);
 
-/* The newest manifest of group_id.
- *   Errors   TC_ENOTFOUND none; TC_ECORRUPT damaged, or another group's; those of objstore */
+/* Load the group's newest manifest.
+ *   Errors   TC_ENOTFOUND  the group has none
+ *            TC_ECORRUPT  it is damaged, or belongs to another group; those of objstore */
 TC_MUST_USE tc_err archive_manifest_load(struct objstore *o, uint64_t group_id,
                                          struct archive_manifest *ret_manifest);
 /* Replace m, which may be zeroed or changed, by the newest manifest. Sealed runs that m still holds
@@ -177,13 +186,14 @@ TC_MUST_USE tc_err archive_manifest_load(struct objstore *o, uint64_t group_id,
  *   Errors   those of archive_manifest_load; m is unchanged */
 TC_MUST_USE tc_err archive_manifest_reload(struct objstore *o, uint64_t group_id,
                                            struct archive_manifest *m);
-/* Store as version + 1 (which m then has). Remove versions beyond ARCHIVE_MANIFESTS_KEPT, and the
- * runs that no kept version names.
- *   Errors   TC_EEXISTS  another writer stored that version: load again
- *            TC_ELIMIT   too long for a manifest that is not sealed; those of objstore */
+/* Store m as the next version and increment m->version. Then delete versions beyond
+ * ARCHIVE_MANIFESTS_KEPT, and the runs that no remaining version refers to.
+ *   Errors   TC_EEXISTS  another writer stored that version; reload and retry
+ *            TC_ELIMIT  the lists are too long for a manifest that is not sealed
+ *            those of objstore */
 TC_MUST_USE tc_err archive_manifest_store(struct objstore *o, struct archive_manifest *m);
-/* The same if the lists were only appended to since m was loaded or stored. For a sealed manifest
- * the work and the bytes written are bounded, however long the lists are. */
+/* Like archive_manifest_store, if the lists were only appended to since m was loaded or stored. For
+ * a sealed manifest the work and the bytes written are bounded, however long the lists are. */
 TC_MUST_USE tc_err archive_manifest_store_appended(struct objstore *o, struct archive_manifest *m);
 
 void archive_manifest_key(uint64_t group_id, uint64_t version,

@@ -1,4 +1,4 @@
-/* The manifest object of every format version. */
+/* Encodes and decodes every format version of the manifest object. */
 #include "engine/archive/manifest_private.h"
 
 #include "base/assert.h"
@@ -11,8 +11,8 @@
 
 enum {
     VERSION = 1,
-    VERSION_MERGED = 2,  /* with three words more; written for merged groups alone */
-    VERSION_TRIMMED = 3, /* from format level 2 on, and only when something was taken away */
+    VERSION_MERGED = 2,  /* three more words; only for merged groups */
+    VERSION_TRIMMED = 3, /* from format level 2 on, and only after a trim */
     VERSION_SEALED = 4,  /* from format level 3 on */
     RUN_BYTES = 20,
 };
@@ -99,7 +99,7 @@ static tc_err decode_name(struct tc_reader *r, size_t max, struct tc_buf *to) {
     return TC_OK;
 }
 
-/* False: impossible. */
+/* Return false if the parent fields are inconsistent. */
 static bool decode_merged(struct tc_reader *r, uint32_t format, struct archive_manifest *m) {
     m->parent_index = tc_reader_u64(r);
     m->right_group_id = tc_reader_u64(r);
@@ -112,7 +112,7 @@ static bool decode_merged(struct tc_reader *r, uint32_t format, struct archive_m
            m->base_index == higher;
 }
 
-/* False: the format version does not allow these counts. */
+/* Return false if the format version does not allow these counts. */
 static bool decode_counts(struct tc_reader *r, uint32_t format, struct counts *n) {
     n->inlined[MANIFEST_SEGMENTS] = tc_reader_u32(r);
     n->inlined[MANIFEST_SNAPSHOTS] = tc_reader_u32(r);

@@ -1,4 +1,4 @@
-/* The four lists of a manifest, handled alike: their entries in memory and as encoded. */
+/* Uniform access to a manifest's four lists, in memory and in encoded form. */
 #include "engine/archive/manifest_private.h"
 
 #include "base/assert.h"
@@ -163,7 +163,7 @@ static struct archive_cut decode_cut(struct tc_reader *r) {
     return c;
 }
 
-/* False: no such objects can exist. */
+/* Return false if the entry cannot describe any object. */
 static bool decode_waste(struct tc_reader *r, struct archive_waste *w) {
     w->since_ms = tc_reader_u64(r);
     w->first = tc_reader_u64(r);

@@ -1,9 +1,9 @@
-/* Which of a group's manifests counts: the newest version. How the next one is stored.
+/* Loads a group's newest manifest, and stores the next version.
  *
- * Versions follow on each other, and old ones are removed. A gap between them is the trace of a
- * second line: an archiver was shown a store without the first one and began at version 1. Both
- * lines are of one log, which the storage nodes' chain hashes prove; the one that reaches further
- * counts, and goes on above both. */
+ * Versions are consecutive, and old ones are deleted. A gap therefore means that there is a second
+ * series of versions: an archiver saw a store without the first series and started at version 1.
+ * Both series describe the same log, as the storage nodes' chain hashes prove. The one whose log is
+ * longer is used, and its next version is numbered above both. */
 #include "engine/archive/manifest_private.h"
 
 #include "base/assert.h"
@@ -13,13 +13,13 @@
 
 enum {
     LINES_MAX = 4,
-    LISTED_AGAIN = 5, /* times that a listed manifest may be gone when it is read */
+    LISTED_AGAIN = 5, /* attempts, if a listed manifest is deleted before it is read */
 };
 
 struct lines {
-    uint64_t ends[LINES_MAX]; /* the last version before each gap, and of all; the newest ones */
+    uint64_t ends[LINES_MAX]; /* last version of each of the newest series */
     size_t count;
-    char last[OBJSTORE_KEY_BYTES_MAX + 1]; /* key */
+    char last[OBJSTORE_KEY_BYTES_MAX + 1]; /* the last key listed */
 };
 
 static void remember(void *user, const char *key, uint64_t size_bytes) {
@@ -36,7 +36,7 @@ static void remember(void *user, const char *key, uint64_t size_bytes) {
     l->ends[l->count++] = version;
 }
 
-/* Keys list in byte order, which zero-padded versions make the order of versions. */
+/* Keys are listed in byte order, which is version order because versions are zero-padded. */
 static tc_err find_lines(struct objstore *o, uint64_t group_id, struct lines *l) {
     char prefix[ARCHIVE_OBJECT_KEY_BYTES];
     archive_manifest_key(group_id, 0, prefix);
@@ -48,7 +48,7 @@ static tc_err find_lines(struct objstore *o, uint64_t group_id, struct lines *l)
     return l->count ? TC_OK : TC_ENOTFOUND;
 }
 
-/* known: runs that it holds are not read. ret_lacks_run: TC_ENOTFOUND is about a run. */
+/* Runs that `known` holds are not read. ret_lacks_run is set if TC_ENOTFOUND refers to a run. */
 static tc_err read_version(struct objstore *o, uint64_t group_id, uint64_t version,
                            const struct archive_manifest *known, struct archive_manifest *ret,
                            bool *ret_lacks_run) {
@@ -86,7 +86,8 @@ static uint64_t last_of(const struct archive_manifest *m) {
     return archive_manifest_last(m, &chain);
 }
 
-/* Take over what the other one has behind the end of m, if it continues that. */
+/* Append the segments that `other` has after the end of m. Return false if they do not continue
+ * m. */
 static bool go_on_with(struct archive_manifest *m, const struct archive_manifest *other) {
     uint64_t last = last_of(m);
     for (size_t i = 0; i < other->segment_count; i++)
@@ -100,8 +101,8 @@ static uint64_t last_ballot(const struct archive_manifest *m) {
     return m->segment_count > 0 ? m->segments[m->segment_count - 1].last_ballot : 0;
 }
 
-/* An older line counts when it reaches further; one that cannot be read does not. Ballots rise
- * along a log, so a longer line that ends in a lower ballot was discarded by a restore. */
+/* Use an older series if it is readable and its log is longer. Ballots increase along a log, so a
+ * longer log that ends in a lower ballot was discarded by a restore and is ignored. */
 static void prefer_longer(struct objstore *o, uint64_t group_id, const struct lines *l,
                           struct archive_manifest *m) {
     for (size_t i = 0; i + 1 < l->count; i++) {
@@ -113,7 +114,7 @@ static void prefer_longer(struct objstore *o, uint64_t group_id, const struct li
             !go_on_with(m, &other)) {
             struct archive_manifest shorter = *m;
             *m = other;
-            m->version = shorter.version; /* the next one is stored above both */
+            m->version = shorter.version; /* the next version is numbered above both */
             /* A version may only inherit the runs of the one before it. */
             replace_runs(m, (struct archive_runs[ARCHIVE_LISTS]){0});
             other = shorter;
@@ -125,10 +126,10 @@ static void prefer_longer(struct objstore *o, uint64_t group_id, const struct li
 tc_err archive_manifest_reload(struct objstore *o, uint64_t group_id, struct archive_manifest *m) {
     struct lines l;
     struct archive_manifest newest = {0};
-    uint64_t incomplete = 0; /* the version that lacked a run at the last try */
+    uint64_t incomplete = 0; /* the version that lacked a run in the previous attempt */
     tc_err err = TC_ENOTFOUND;
-    /* A writer may remove the newest of a listing a moment later, and then its runs: in that case
-     * there are newer ones. That it is gone never means that the group has none. */
+    /* A writer may delete the newest listed version, and its runs, right after the listing. Newer
+     * versions then exist, so a missing object never means that the group has no manifest. */
     for (int i = 0; i < LISTED_AGAIN && err == TC_ENOTFOUND; i++) {
         bool lacks_run = false;
         TC_TRY(find_lines(o, group_id, &l));
@@ -156,14 +157,14 @@ tc_err archive_manifest_load(struct objstore *o, uint64_t group_id,
 
 /* ---- the next version */
 
-/* Old versions are removed, so a writer whose manifest has become old meanwhile finds the next
- * number free again; but then there is a higher one. It loses the race that it never saw, and what
- * it stored is no trace of a second line. */
+/* Old versions are deleted, so a writer with a very stale manifest can find its next version number
+ * free. A higher version then exists. The write is treated as a lost race, and the object is
+ * deleted so that it is not mistaken for a second series. */
 static tc_err check_newest(struct objstore *o, const struct archive_manifest *m, const char *key) {
     struct lines l;
     tc_err err = find_lines(o, m->group_id, &l);
     if (err == TC_ENOTFOUND || (err == TC_OK && l.ends[l.count - 1] <= m->version))
-        return TC_OK; /* a listing may be behind */
+        return TC_OK; /* the listing may be stale */
     TC_TRY(err);
     TC_TRY(objstore_remove(o, key));
     return TC_EEXISTS;
@@ -201,7 +202,7 @@ static tc_err put_version(struct objstore *o, struct archive_manifest *m, bool a
     return err;
 }
 
-static tc_err store(struct objstore *o, struct archive_manifest *m, bool appended) {
+static tc_err store_next_version(struct objstore *o, struct archive_manifest *m, bool appended) {
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     if (!appended) /* an append was checked when it was made, and must stay cheap */
         ARCHIVE_ASSERT_VALID(archive_manifest_violation(m));
@@ -215,7 +216,7 @@ static tc_err store(struct objstore *o, struct archive_manifest *m, bool appende
     }
     if (m->version > ARCHIVE_MANIFESTS_KEPT) {
         archive_manifest_key(m->group_id, m->version - ARCHIVE_MANIFESTS_KEPT, key);
-        /* An old version that stays does no harm. */
+        /* A leftover old version is harmless. */
         TC_IGNORE(objstore_remove(o, key));
     }
     if (m->sealed && !appended)
@@ -224,9 +225,9 @@ static tc_err store(struct objstore *o, struct archive_manifest *m, bool appende
 }
 
 tc_err archive_manifest_store(struct objstore *o, struct archive_manifest *m) {
-    return store(o, m, /* appended= */ false);
+    return store_next_version(o, m, /* appended= */ false);
 }
 
 tc_err archive_manifest_store_appended(struct objstore *o, struct archive_manifest *m) {
-    return store(o, m, /* appended= */ m->sealed && manifest__may_append(m));
+    return store_next_version(o, m, /* appended= */ m->sealed && manifest__may_append(m));
 }

@@ -1,4 +1,4 @@
-/* Sealed runs of a manifest's lists: their objects, and how they are found in a list and read. */
+/* Stores and reads the sealed runs of a manifest's lists, and finds them in a changed list. */
 #include "engine/archive/manifest_private.h"
 
 #include "base/assert.h"

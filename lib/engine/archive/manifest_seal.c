@@ -11,8 +11,8 @@
 #include <stdlib.h>
 
 enum {
-    SHORT_BELOW = MANIFEST_RUN_ENTRIES_MAX / 2, /* entries of a run that is still merged */
-    MERGED_FROM = 32,                           /* consecutive short runs */
+    SHORT_BELOW = MANIFEST_RUN_ENTRIES_MAX / 2, /* shorter runs may be merged */
+    MERGED_FROM = 32,                           /* consecutive short runs that trigger a merge */
     APPENDED_RUNS_MAX = 2560, /* above this an append merges too, which bounds the manifest */
 };
 
@@ -54,7 +54,8 @@ static tc_err seal_up_to(struct sealing *s, size_t end) {
     return TC_OK;
 }
 
-/* Remove long stretches of short runs from found, so that their entries are sealed again. */
+/* Remove long sequences of short runs from `found`, so that their entries are merged into new
+ * runs. */
 static size_t without_short_runs(struct manifest_match *found, size_t count) {
     size_t left = 0, stretch = 0;
     for (size_t i = 0; i < count; i++) {

@@ -1,9 +1,9 @@
-/* Deletes sealed runs that no manifest names any more.
+/* Deletes sealed runs that no manifest refers to.
  *
- * A version names only runs of the version before it and runs that carry its own number in their
- * key. Once version V is stored, a run numbered V or lower that V does not name can therefore never
- * be named again, whoever writes next. Runs with higher numbers may belong to a write in progress,
- * and stay. A reader whose version has lost a run starts again from the newest one. */
+ * A version refers only to runs of the previous version and to runs with its own number in their
+ * key. Once version V is stored, a run numbered V or lower that V does not refer to can therefore
+ * never be used again by any writer. Runs with higher numbers may belong to a write in progress and
+ * are kept. A reader that finds a run missing starts again from the newest version. */
 #include "engine/archive/manifest_private.h"
 
 #include "base/map.h"
@@ -12,7 +12,7 @@
 
 struct sweep {
     const struct archive_manifest *m;
-    struct tc_map unnamed; /* keys of runs, zero-ended; the values mean nothing */
+    struct tc_map unnamed; /* set of the runs' NUL-terminated keys */
     char last[OBJSTORE_KEY_BYTES_MAX + 1];
 };
 

@@ -27,7 +27,8 @@ tc_err archive__unpack(uint32_t codec, struct tc_slice stored, uint64_t plain_by
     }
     if (codec != ARCHIVE__ZSTD)
         return TC_ECORRUPT;
-    /* The frame's own claim first: a header that lies about it must not cost memory. */
+    /* Check the size in the zstd frame first, so that a wrong header cannot cause a large
+     * allocation. */
     if (ZSTD_getFrameContentSize(stored.data, stored.len) != plain_bytes || plain_bytes == 0)
         return TC_ECORRUPT;
     uint8_t *to = tc_buf_reserve(scratch, (size_t)plain_bytes);

@@ -1,4 +1,4 @@
-/* archive pack: compression, length-prefixed fields and the footer that every object ends with. */
+/* archive pack: the framing, compression and length-prefixed fields that archive objects share. */
 #ifndef TC_ENGINE_ARCHIVE_PACK_H
 #define TC_ENGINE_ARCHIVE_PACK_H
 
@@ -29,22 +29,25 @@ TC_MUST_USE tc_err archive__open_frame(struct tc_slice object, const struct arch
                                        struct tc_reader *ret_reader);
 void archive__append_words(struct tc_buf *out, const uint64_t *words, size_t count);
 
-/* Compress into out (emptied); ARCHIVE__PLAIN when that does not help: out is then not used. */
+/* Compress into `out`, which is overwritten, and return the codec. If compression does not save
+ * space, return ARCHIVE__PLAIN; the caller then ignores `out`. */
 uint32_t archive__pack(struct tc_slice plain, struct tc_buf *out);
-/* Views of stored when it is plain, else of scratch (emptied). plain_bytes is bounded by the
- * caller. Errors  TC_ECORRUPT */
+/* Decompress into scratch, or return a view of `stored` if it is not compressed. The caller must
+ * have bounded plain_bytes.
+ *   Errors   TC_ECORRUPT */
 TC_MUST_USE tc_err archive__unpack(uint32_t codec, struct tc_slice stored, uint64_t plain_bytes,
                                    struct tc_buf *scratch, struct tc_slice *ret_plain);
-/* The last field of a bundle and of a part of a snapshot: u32 codec, u32 0, u64 bytes when plain,
- * u64 bytes here, those. */
+/* Append the payload of a bundle, snapshot part or plan: u32 codec, u32 zero, u64 uncompressed
+ * size, u64 stored size, and the stored bytes. */
 void archive__append_packed(struct tc_buf *out, struct tc_slice plain, bool compress);
-/* To the end of r. Errors  TC_ECORRUPT, TC_ELIMIT (more than bytes_max) */
+/* Read such a payload, which must extend to the end of r.
+ *   Errors   TC_ECORRUPT; TC_ELIMIT  it is larger than bytes_max */
 TC_MUST_USE tc_err archive__read_packed(struct tc_reader *r, uint64_t bytes_max,
                                         struct tc_buf *scratch, struct tc_slice *ret_plain);
 
 void archive__append_lenbytes(struct tc_buf *out, struct tc_slice s);
 void archive__set_u32(struct tc_buf *out, size_t at, uint32_t v);
-/* u32 CRC32C of the bytes from on, u32 magic, u64 their count. */
+/* Append the footer for the bytes from offset `from` on: u32 CRC32C, u32 magic, u64 length. */
 void archive__append_footer(struct tc_buf *out, size_t from, uint32_t magic);
 TC_MUST_USE tc_err archive__check_footer(struct tc_slice object, uint32_t magic,
                                          struct tc_slice *ret_content);

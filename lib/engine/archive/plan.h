@@ -4,7 +4,7 @@
  *           8  u32  version 1
  *          12  u32  codec (0 none, 1 zstd) | u32 zero | u64 bytes as encoded | u64 bytes as stored
  *          36       a packed RestorePlan (proto/restore_plan.proto)
- *              footer as of a segment, magic "NLPC"
+ *              footer as in a segment, magic "NLPC"
  *
  * Pure. Limits: ARCHIVE_PLAN_BYTES_MAX as encoded.
  */

@@ -74,7 +74,7 @@ static tc_err check_entry(const struct archive_segment *s, const struct archive_
 
 tc_err archive_entries_check(const struct archive_segment *s, struct tc_buf *diag) {
     if (s->first == 0 || s->last < s->first)
-        return complain(diag, s->first, "no range");
+        return complain(diag, s->first, "invalid index range");
     struct tc_slice rest = s->entries;
     uint64_t chain = s->chain_before;
     struct archive_entry e;
@@ -85,9 +85,9 @@ tc_err archive_entries_check(const struct archive_segment *s, struct tc_buf *dia
         chain = e.chain;
     }
     if (rest.len != 0)
-        return complain(diag, s->last, "bytes follow");
+        return complain(diag, s->last, "unexpected bytes after the last entry");
     if (chain != s->chain_after)
-        return complain(diag, s->last, "last chain hash is not the one claimed");
+        return complain(diag, s->last, "last chain hash differs from the declared one");
     return TC_OK;
 }
 

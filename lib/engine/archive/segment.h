@@ -1,4 +1,4 @@
-/* archive segment: a run of one group's log entries as one object.
+/* archive segment: one object with a contiguous range of one group's log entries.
  *
  *   header   offset  0  u64  magic "TERCSEG1"
  *                    8  u32  version 1
@@ -21,10 +21,11 @@
  *            u32 body length | u32 CRC32C of the 36 bytes before | body
  *   footer   u32  CRC32C of everything before | u32 magic "GESC" | u64 length of everything before
  *
- * Pure. A decoded segment has been checked whole: framing, every checksum, dense indices, and that
- * each chain hash continues its predecessor's from chain_before to chain_after (core/paxos).
- * Memory: views into the caller's bytes, or into scratch when the entries were compressed.
- * Limits: ARCHIVE_SEGMENT_BYTES_MAX encoded; names and keys ARCHIVE_KEY_BYTES_MAX.
+ * Pure. Decoding verifies the entire segment: the framing, every checksum, that indexes are
+ * consecutive, and that the chain hashes lead from chain_before to chain_after. An entry's chain
+ * hash covers the entry and all entries before it (core/paxos).
+ * Memory: views into the caller's bytes, or into scratch if the entries were compressed.
+ * Limits: ARCHIVE_SEGMENT_BYTES_MAX encoded, ARCHIVE_NAME_BYTES_MAX, ARCHIVE_KEY_BYTES_MAX.
  */
 #ifndef TC_ENGINE_ARCHIVE_SEGMENT_H
 #define TC_ENGINE_ARCHIVE_SEGMENT_H
@@ -55,7 +56,7 @@ struct archive_segment {
     uint64_t group_id;
     uint64_t table_id;
     struct tc_slice table;
-    struct tc_slice start; /* key range of the group; end empty: to the end */
+    struct tc_slice start; /* the group's key range; an empty end means unbounded */
     struct tc_slice end;
     uint64_t first;
     uint64_t last;
@@ -78,26 +79,28 @@ struct archive_entry {
 
 /* Append one entry to the encoded entries of a segment being built. */
 void archive_entry_encode(const struct archive_entry *e, struct tc_buf *entries);
-/* The next entry of checked entries, which moves on; false at the end. */
+/* Decode the next entry and advance. Return false at the end, or if the entry's header is
+ * damaged. */
 bool archive_entry_next(struct tc_slice *entries, struct archive_entry *ret_entry);
 
-/* Check encoded entries against first, last and both chains of s: what a replica offered is held
- * against this before anything is stored.
- *   diag     one line about the first entry that does not fit; may be NULL
+/* Check the encoded entries against the range and both chain hashes of s. Uploads are validated
+ * with this before anything is stored. If diag is not NULL, a line about the first invalid entry is
+ * appended to it.
  *   Errors   TC_ECORRUPT */
 TC_MUST_USE tc_err archive_entries_check(const struct archive_segment *s, struct tc_buf *diag);
 
-/* Append the object. The entries are checked first.
- *   Errors   TC_ECORRUPT  they do not fit s; TC_ELIMIT; out is as before */
+/* Validate the entries and append the encoded segment. After an error `out` is unchanged.
+ *   Errors   TC_ECORRUPT  the entries do not match s; TC_ELIMIT */
 TC_MUST_USE tc_err archive_segment_encode(const struct archive_segment *s, bool compress,
                                           struct tc_buf *out);
-/* Check an object whole and give views.
- *   scratch  emptied; holds the entries when they were compressed
+/* Verify and decode a segment. scratch is overwritten, and holds the entries if they were
+ * compressed.
  *   Errors   TC_ECORRUPT, TC_ELIMIT */
 TC_MUST_USE tc_err archive_segment_decode(struct tc_slice object, struct tc_buf *scratch,
                                           struct archive_segment *ret_segment);
 
-/* groups/<group_id>/log/<first>-<last>-<chain_after>: what differs has another key. */
+/* Format the key groups/<group_id>/log/<first>-<last>-<chain_after>. The hash gives segments with
+ * different entries different keys. */
 void archive_segment_key(uint64_t group_id, uint64_t first, uint64_t last, uint64_t chain_after,
                          char ret_key[ARCHIVE_OBJECT_KEY_BYTES]);
 

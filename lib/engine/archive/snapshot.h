@@ -1,19 +1,23 @@
 /* archive snapshot: one group's items at one log index, as part objects and an index object.
  *
- *   groups/<group_id>/snapshot/<index>/<part>   parts, each a run of keys in order
- *   groups/<group_id>/snapshot/<index>/index    written last: without it the parts are leftovers
+ *   groups/<group_id>/snapshot/<index>/<part>   parts, each with a range of keys in order
+ *   groups/<group_id>/snapshot/<index>/index    written last; without it the parts are garbage
  *
- *   part     u64 magic "TERCSNP1" | u32 version 1 | u32 part number | u64 group_id | u64 index |
- *            u64 items | u32 codec (0 none, 1 zstd) | u32 zero | u64 bytes as encoded | u64 as
- * stored, then items: lenbytes storage key, lenbytes item; keys ascending footer as of a segment,
- * magic "PNSC" index    u64 magic "TERCSNX1" | u32 version 1 | u32 parts | u64 group_id | u64 table
- * id | u64 index | u64 ballot | u64 chain | u64 wall ms | u64 items | lenbytes configuration |
- * lenbytes content sums, then per part: lenbytes first key, u64 items, u64 object bytes, u32 CRC32C
- * of the object; footer magic "XNSC"
+ *   part    u64 magic "TERCSNP1" | u32 version 1 | u32 part number
+ *           u64 group_id | u64 index | u64 items
+ *           u32 codec (0 none, 1 zstd) | u32 zero | u64 bytes as encoded | u64 bytes as stored
+ *           per item, in ascending key order: lenbytes storage key, lenbytes item
+ *           footer as in a segment, magic "PNSC"
  *
- * The content sums are the replica's own (engine/btree) at that index, so a restored copy can be
- * compared with what every replica held there.
- * Pure. Decoders check everything and give views into the caller's bytes or scratch.
+ *   index   u64 magic "TERCSNX1" | u32 version 1 | u32 parts
+ *           u64 group_id | u64 table id | u64 index | u64 ballot | u64 chain | u64 wall ms
+ *           u64 items | lenbytes configuration | lenbytes content checksums
+ *           per part: lenbytes first key, u64 items, u64 object bytes, u32 CRC32C of the object
+ *           footer as in a segment, magic "XNSC"
+ *
+ * The content checksums are those of the replica's B-tree (engine/btree) at that index, so a
+ * restored copy can be compared with what every replica held.
+ * Pure. Decoders verify everything, and return views into the caller's bytes or into scratch.
  * Limits: ARCHIVE_PART_BYTES_MAX of encoded items per part, ARCHIVE_PARTS_MAX parts.
  */
 #ifndef TC_ENGINE_ARCHIVE_SNAPSHOT_H
@@ -58,7 +62,7 @@ struct archive_snapshot {
 };
 
 void archive_item_encode(struct tc_slice key, struct tc_slice item, struct tc_buf *items);
-/* The next item of checked items, which moves on; false at the end. */
+/* Decode the next of the validated items and advance. Return false at the end. */
 bool archive_item_next(struct tc_slice *items, struct tc_slice *ret_key, struct tc_slice *ret_item);
 
 /* Append a part object.
@@ -72,7 +76,7 @@ TC_MUST_USE tc_err archive_part_decode(struct tc_slice object, struct tc_buf *sc
 void archive_part_ref_encode(const struct archive_part_ref *p, struct tc_buf *parts);
 bool archive_part_ref_next(struct tc_slice *parts, struct archive_part_ref *ret_ref);
 /* Append an index object.
- *   Errors   TC_EINVAL  parts are not part_count in ascending order with item_count items in all;
+ *   Errors   TC_EINVAL  the parts are out of order, or do not match part_count and item_count
  *            TC_ELIMIT */
 TC_MUST_USE tc_err archive_snapshot_encode(const struct archive_snapshot *s, struct tc_buf *out);
 /*   Errors   TC_ECORRUPT, TC_ELIMIT */

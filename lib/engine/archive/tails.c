@@ -90,7 +90,7 @@ const char *archive_tails_violation(const struct archive_tails *t) {
 
 /* ---- one tail */
 
-/* What of its entries stands behind index. */
+/* Return the tail's entries after `index`, and the chain hash at `index`. */
 static struct tc_slice behind(const struct archive_tail *tail, uint64_t index,
                               uint64_t *ret_chain) {
     struct tc_slice rest = tail->run.entries;
@@ -180,7 +180,8 @@ static void note_ballots(struct archive_segment_ref *ref, struct tc_slice entrie
     }
 }
 
-/* Of a part of the tail: times of segments must not reach back into the one before. */
+/* Recompute the times for a suffix of the tail, so that they do not overlap the previous
+ * segment's. */
 static void note_times(struct archive_segment_ref *ref, struct tc_slice entries) {
     struct archive_entry e;
     struct entry_write w;
@@ -236,7 +237,7 @@ bool archive_tail_segment(const struct archive_manifest *m, const struct archive
     return true;
 }
 
-/* Somebody has stored the same run before: packed otherwise, perhaps. */
+/* The segment already exists. Accept it if it has the same entries; its compression may differ. */
 static tc_err take_over(struct objstore *o, const char *key, const struct archive_segment *s,
                         struct tc_buf *object) {
     struct tc_buf scratch = {0};

@@ -1,4 +1,4 @@
-/* Bundles that others have stored: which there are, and which must be read. */
+/* Finds and reads the bundles that other processes have stored. */
 #include "engine/archive/tails.h"
 
 #include "base/assert.h"
@@ -6,8 +6,8 @@
 #include <stdlib.h>
 
 enum {
-    LISTED_AGAIN = 5, /* times that a listed bundle may be gone when it is read */
-    NEWEST_TRIES = 8, /* bundles that may be damaged before it is given up to know the floor */
+    LISTED_AGAIN = 5, /* attempts, if a listed bundle is deleted before it is read */
+    NEWEST_TRIES = 8, /* how many of the newest bundles are tried to find the floor */
 };
 
 struct listing {
@@ -24,7 +24,7 @@ static void note_bundle(void *user, const char *key, uint64_t size_bytes) {
     l->first = l->first ? l->first : l->last;
 }
 
-/* Those above number. */
+/* List the bundles above `number`. */
 static tc_err list_bundles(struct archive_tails *t, uint64_t number, struct listing *l) {
     bool more = true;
     *l = (struct listing){0};
@@ -39,7 +39,7 @@ static tc_err list_bundles(struct archive_tails *t, uint64_t number, struct list
 struct reading {
     struct tc_buf object;
     struct tc_buf scratch;
-    struct archive_bundle bundle; /* views of these */
+    struct archive_bundle bundle; /* views into the two buffers */
 };
 
 static tc_err read_bundle(struct archive_tails *t, uint64_t number, struct reading *r) {
@@ -63,7 +63,7 @@ static void tell_touched(const struct archive_tails *t, const struct archive_bun
         t->touched(t->user, piece.group_id);
 }
 
-/* The next one. TC_ENOTFOUND: there is none, or none any more. */
+/* Read and apply the next bundle. Fails with TC_ENOTFOUND if it does not exist or was deleted. */
 static tc_err take_next(struct archive_tails *t, struct reading *r) {
     tc_err err = read_bundle(t, t->number + 1, r);
     if (err == TC_OK) {
@@ -77,8 +77,8 @@ static tc_err take_next(struct archive_tails *t, struct reading *r) {
     return TC_OK;
 }
 
-/* From the oldest one that is needed on, as the newest one says. The floor never falls, so that of
- * an older one will do. */
+/* Clear the tails and start again at the floor of the newest readable bundle. The floor never
+ * decreases, so an older bundle's floor is safe too. */
 static tc_err begin(struct archive_tails *t, const struct listing *l, struct reading *r) {
     uint64_t floor = l->first;
     archive_tails_clear(t);
@@ -95,8 +95,8 @@ static tc_err begin(struct archive_tails *t, const struct listing *l, struct rea
     return TC_OK;
 }
 
-/* A listing may be behind: what follows on the last one is asked for by its number first. It may
- * also be that so much time has passed that this one is deleted, and only a listing shows it. */
+/* A listing may be stale, so first request the next bundles by number. Then list, because this
+ * process may be so far behind that its next bundle has already been deleted. */
 static tc_err renew(struct archive_tails *t, struct reading *r) {
     struct listing l;
     tc_err err = t->number != 0 ? TC_OK : TC_ENOTFOUND;
@@ -110,7 +110,7 @@ static tc_err renew(struct archive_tails *t, struct reading *r) {
         while (err == TC_OK && t->number < l.last) {
             err = take_next(t, r);
             if (err == TC_ENOTFOUND && tries + 1 == LISTED_AGAIN) {
-                pass_over(t, t->number + 1); /* it is not deleted, it is missing */
+                pass_over(t, t->number + 1); /* it is lost, not obsolete */
                 err = TC_OK;
             }
         }

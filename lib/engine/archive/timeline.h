@@ -5,7 +5,7 @@
  * random content. A process that finds other content there than before must drop what it has
  * cached: manifests, bundle tails, and which objects it has verified. The content is never parsed.
  *
- * Threads: the store's. Calls block.
+ * Threads: as for the object store. Calls block.
  */
 #ifndef TC_ENGINE_ARCHIVE_TIMELINE_H
 #define TC_ENGINE_ARCHIVE_TIMELINE_H
@@ -22,7 +22,7 @@ struct archive_timeline {
  *   Errors   those of objstore_get, except TC_ENOTFOUND and TC_ECORRUPT */
 TC_MUST_USE tc_err archive_timeline_check(struct objstore *o, struct archive_timeline *t,
                                           bool *ret_changed);
-/* Start a new timeline. May be repeated. nonce: random.
+/* Start a new timeline with a random nonce. Safe to retry.
  *   Errors   those of objstore */
 TC_MUST_USE tc_err archive_timeline_begin(struct objstore *o, uint64_t nonce);
 

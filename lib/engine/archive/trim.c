@@ -8,7 +8,7 @@
 struct need {
     const struct archive_manifest *m;
     uint64_t sound_index;
-    bool *segments; /* by their places in the manifest */
+    bool *segments; /* indexed like the manifest's lists */
     bool *snapshots;
 };
 
@@ -21,7 +21,8 @@ static uint64_t snapshot_at(const struct archive_manifest *m, uint64_t at_ms, ui
     return 0;
 }
 
-/* The last entry that may have been written by then. Segments without a write have no time. */
+/* Return the last index that may have been written by at_ms. Segments without a write have no
+ * time. */
 static uint64_t end_of(const struct archive_manifest *m, uint64_t at_ms) {
     for (size_t i = m->segment_count; i-- > 0;)
         if (m->segments[i].first_ms != 0 && m->segments[i].first_ms <= at_ms)
@@ -48,7 +49,7 @@ bool archive_extents_read(const struct archive_extent *extents, size_t count,
     return false;
 }
 
-/* The place of the first segment that ends after index. */
+/* Return the position of the first segment that ends after `index`. */
 static size_t segment_after(const struct archive_manifest *m, uint64_t index) {
     size_t lo = 0, hi = m->segment_count;
     while (lo < hi) {
@@ -88,7 +89,7 @@ static void need_moments(const struct need *n, const struct archive_moments *mom
         n->segments[m->segment_count - 1] = true;
 }
 
-/* ---- taking the rest away */
+/* ---- removing the rest */
 
 static struct archive_waste segment_waste(const struct archive_segment_ref *s, uint64_t now_ms) {
     return (struct archive_waste){now_ms, s->first, s->last, s->chain_after, 0};
@@ -98,7 +99,7 @@ static struct archive_waste snapshot_waste(const struct archive_snapshot_ref *s,
     return (struct archive_waste){now_ms, s->index, s->index, s->chain, s->part_count};
 }
 
-/* One run more without log; it joins the one before it. */
+/* Append a cut, or merge it into the previous one if they are adjacent. */
 static void add_cut(struct archive_cut *cuts, size_t *count, const struct archive_cut *c) {
     if (*count > 0 && cuts[*count - 1].last + 1 == c->first) {
         cuts[*count - 1].last = c->last;
@@ -108,7 +109,7 @@ static void add_cut(struct archive_cut *cuts, size_t *count, const struct archiv
     cuts[(*count)++] = *c;
 }
 
-/* The cuts there will be, those of now included. */
+/* Return the cuts after the trim, including the existing ones. */
 static struct archive_cut *make_cuts(const struct need *n, size_t *ret_count) {
     const struct archive_manifest *m = n->m;
     struct archive_cut *cuts = calloc(m->cut_count + m->segment_count + 1, sizeof *cuts);
@@ -185,7 +186,7 @@ bool archive_trim(struct archive_manifest *m, const struct archive_moments *mome
     return changes;
 }
 
-/* ---- waste */
+/* ---- garbage */
 
 tc_err archive_trim_note(struct archive_manifest *m, const struct archive_waste *w) {
     if (m->waste_count >= ARCHIVE_WASTES_MAX)
@@ -217,7 +218,7 @@ bool archive_trim_may_delete(const struct archive_manifest *m, const struct arch
     return true;
 }
 
-/* ---- questions */
+/* ---- queries */
 
 bool archive_trim_needs_parents(const struct archive_manifest *m,
                                 const struct archive_moments *moments) {

@@ -1,12 +1,12 @@
-/* trim: what a restore point needs of a group's archive, and the removal of everything else.
+/* trim: finds the parts of a group's archive that restore points need, and removes the rest.
  *
- * A restore point needs the newest snapshot that holds no later write, and the log from there to
- * the point; without such a snapshot it needs the log from its beginning. archive_extent_at
- * computes this for restores and for trimming alike. What no restore point needs leaves the
- * manifest: log becomes a cut, and the objects are listed as waste until they may be deleted. Times
- * are those of writes, by the log's clock.
+ * A restore point needs the newest snapshot that holds no later write, and the log from that
+ * snapshot to the point. Without such a snapshot it needs the log from its beginning. Restores and
+ * trimming both use archive_extent_at to compute this. Anything that no restore point needs is
+ * removed from the manifest: its log range is recorded as a cut, and its objects are listed as
+ * garbage (struct archive_waste) until they may be deleted. All times are write times from the log.
  *
- * Pure. The newest segment always stays.
+ * Pure. The newest segment is never trimmed.
  */
 #ifndef TC_ENGINE_ARCHIVE_TRIM_H
 #define TC_ENGINE_ARCHIVE_TRIM_H
@@ -29,29 +29,31 @@ bool archive_extents_read(const struct archive_extent *extents, size_t count,
 
 /* The restore points that must be kept. */
 struct archive_moments {
-    uint64_t since_ms;     /* every moment from then on */
-    const uint64_t *at_ms; /* and these, in any order */
+    uint64_t since_ms;     /* every point in time from this one on */
+    const uint64_t *at_ms; /* individual points in time, in any order */
     size_t at_count;
-    const struct archive_extent *pins; /* and what the restore plans of backups name */
+    const struct archive_extent *pins; /* extents used by the restore plans of backups */
     size_t pin_count;
 };
 
-/* Take away what is not needed. Snapshots above sound_index stay, and count for no moment: they
- * were not read back yet. now_ms  when the objects became waste Result  something was taken away */
+/* Remove what no restore point needs, and return true if the manifest changed. Snapshots above
+ * sound_index have not been verified yet, so they are kept but no restore point relies on them.
+ * now_ms is recorded as the time at which the objects became garbage. */
 bool archive_trim(struct archive_manifest *m, const struct archive_moments *moments,
                   uint64_t sound_index, uint64_t now_ms);
-/* Add objects that a manifest never named, or does not name any more.
- *   Errors  TC_ELIMIT */
+/* Record objects that the manifest does not list as garbage.
+ *   Errors   TC_ELIMIT */
 TC_MUST_USE tc_err archive_trim_note(struct archive_manifest *m, const struct archive_waste *w);
-/* Is it waste, and not named all the same? */
+/* Return true if the manifest does not list this garbage as a live segment or snapshot. */
 bool archive_trim_may_delete(const struct archive_manifest *m, const struct archive_waste *w);
-/* Is it remembered as waste? Of a snapshot the number of parts does not matter. */
+/* Return true if w is recorded as garbage. A snapshot's number of parts is not compared. */
 bool archive_trim_is_waste(const struct archive_manifest *m, const struct archive_waste *w);
-/* Some moment is served only by the log's beginning, and so by what the group's parents hold. */
+/* Return true if a restore point has no snapshot, and so needs the log from its beginning and the
+ * archives of the group's parents. */
 bool archive_trim_needs_parents(const struct archive_manifest *m,
                                 const struct archive_moments *moments);
-/* From then on every moment can be restored; 0: since the log began. Of a group that has parents
- * only its own log counts. */
+/* Return the time from which every point can be restored, or 0 if that is the beginning of the log.
+ * For a group with parents, only its own log is considered. */
 uint64_t archive_trim_restorable_ms(const struct archive_manifest *m);
 
 #endif

@@ -1,4 +1,4 @@
-/* The groups that are archived, and one offer of a replica. */
+/* The intake's table of groups, and the processing of one offer. */
 #include "archiver/intake/intake_private.h"
 
 #include "base/assert.h"
@@ -12,8 +12,8 @@ enum {
     HOLD_BYTES = 128 << 20,
 };
 
-/* Another archiver goes on with the group: what is known of it here may be old. */
-static void touched(void *user, uint64_t group_id) {
+/* Another archiver has bundled entries of the group, so the cached state may be stale. */
+static void invalidate_group(void *user, uint64_t group_id) {
     struct intake *in = user;
     struct intake_group *g = tc_map_get(&in->groups, tc_map_u64_key(&group_id));
     if (g == NULL)
@@ -29,7 +29,7 @@ struct intake *intake_new(struct objstore *store, bool compress) {
     in->compress = compress;
     in->hold_bytes = HOLD_BYTES;
     in->tails = archive_tails_new(store);
-    in->tails->touched = touched;
+    in->tails->touched = invalidate_group;
     in->tails->user = in;
     return in;
 }
@@ -80,7 +80,7 @@ void intake__drop(struct intake_group *g) {
         g->replicas[i].chain = 0;
 }
 
-/* Replicas trim their logs up to the end that this manifest names. */
+/* Sync the manifest before it is used, because replicas will trim their logs up to its end. */
 static tc_err make_durable(struct intake *in, struct intake_group *g) {
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     archive_manifest_key(g->group_id, g->manifest.version, key);
@@ -158,7 +158,8 @@ static struct intake_replica *find_replica(struct intake_group *g, uint32_t repl
         if (r->seen_turn < oldest->seen_turn)
             oldest = r;
     }
-    /* New here: it is compared from the newest segment on; older ones it may have trimmed. */
+    /* Verify a new replica from the newest segment on, because it may have trimmed older
+     * entries. */
     size_t count = g->manifest.segment_count;
     uint64_t from = count ? g->manifest.segments[count - 1].first - 1 : g->manifest.base_index;
     *oldest =
@@ -186,7 +187,7 @@ static tc_err take_entries(struct intake *in, struct intake_group *g,
     uint64_t chain = 0;
     uint64_t last = intake__end(in, g, &chain);
     if (s->first != last + 1) {
-        /* The answer tells where to go on. */
+        /* The reply tells the leader where to continue. */
         in->counters.holes_refused++;
         return s->last <= last ? intake__compare(in, g, o) : TC_OK;
     }
@@ -202,7 +203,7 @@ static tc_err take_entries(struct intake *in, struct intake_group *g,
     return TC_OK;
 }
 
-/* A merged group's log begins above both its parents'. */
+/* A merged group's log begins after the higher of its parents' last indexes. */
 static bool malformed_merge(const struct intake_offer *o) {
     uint64_t higher = o->parent_index > o->right_index ? o->parent_index : o->right_index;
     return o->right_group_id != 0 &&
@@ -219,8 +220,9 @@ static bool malformed(const struct intake_offer *o) {
            (!asking && (s->last < s->first || s->last == UINT64_MAX)) || malformed_merge(o);
 }
 
-/* Ask each replica once for each segment, and for what bundles have as it is; whoever archived it
- * has shown it already. What was asked for when it stood in a bundle is not again in a segment. */
+/* Choose the next range for the replica to verify: the next segment, or else the current tail. Each
+ * entry is requested once, even if it moves from a bundle to a segment. The replica that uploaded
+ * the entries is not asked. */
 static void choose_range(struct intake_group *g, uint32_t replica_id, uint64_t uploaded,
                          struct intake_reply *reply) {
     struct intake_replica *r = find_replica(g, replica_id);
@@ -229,7 +231,7 @@ static void choose_range(struct intake_group *g, uint32_t replica_id, uint64_t u
         *r = (struct intake_replica){replica_id, last, reply->archived_chain, r->seen_turn};
     const struct archive_segment_ref *next = archive_manifest_find(&g->manifest, r->asked + 1);
     uint64_t chain = 0, named = archive_manifest_last(&g->manifest, &chain);
-    if (next == NULL && r->asked < named) { /* nobody needs that any more */
+    if (next == NULL && r->asked < named) { /* the range has been trimmed */
         r->asked = named;
         r->chain = chain;
     }
@@ -242,7 +244,7 @@ static void choose_range(struct intake_group *g, uint32_t replica_id, uint64_t u
     r->chain = next ? next->chain_after : reply->archived_chain;
 }
 
-/* Segments without a write have no time. */
+/* A segment that contains no write has no timestamp. */
 uint64_t intake__newest_ms(const struct intake *in, const struct intake_group *g) {
     const struct archive_manifest *m = &g->manifest;
     const struct archive_tail *tail = intake__tail(in, g);
@@ -256,7 +258,7 @@ uint64_t intake__newest_ms(const struct intake *in, const struct intake_group *g
     return m->snapshot_count > 0 ? m->snapshots[m->snapshot_count - 1].wall_ms : 0;
 }
 
-/* uploaded: what the replica has shown just now, up to there; 0: nothing. */
+/* `uploaded` is the last index that the replica has just uploaded, or 0. */
 static void fill_reply(struct intake *in, struct intake_group *g, uint32_t replica_id,
                        uint64_t uploaded, struct intake_reply *reply) {
     reply->archived = intake__end(in, g, &reply->archived_chain);
@@ -276,7 +278,7 @@ tc_err intake_answer(struct intake *in, uint64_t group_id, uint32_t replica_id, 
     return TC_OK;
 }
 
-/* What it shows or offers; a question has neither. */
+/* Verify the offer's hashes or archive its entries. A query has neither. */
 static tc_err take_segment(struct intake *in, struct intake_group *g,
                            const struct intake_offer *o) {
     if (o->segment.first == 0)
@@ -284,7 +286,7 @@ static tc_err take_segment(struct intake *in, struct intake_group *g,
     if (o->segment.entries.len == 0)
         return g->manifest.version != 0 ? intake__compare(in, g, o) : TC_OK;
     if (g->kept.last != 0)
-        return TC_ESTALE; /* somebody has offered some a moment ago */
+        return TC_ESTALE; /* an earlier upload is still waiting for its bundle */
     return take_entries(in, g, o);
 }
 
@@ -306,10 +308,10 @@ static tc_err take_admitted(struct intake *in, const struct intake_offer *o,
     if (g->manifest.version != 0 && !reply.waits) {
         fill_reply(in, g, o->replica_id, offers ? o->segment.last : 0, &reply);
     } else if (o->parent_group_id != 0 && !reply.waits) {
-        reply.archived = o->base_index; /* what is below is its parent's */
+        reply.archived = o->base_index; /* earlier entries are in the parent's archive */
         reply.archived_chain = o->base_chain;
     }
-    /* Told to the replica whose offer showed it; the status keeps it for people. */
+    /* Report a problem only to the replica whose offer revealed it. The status page keeps it. */
     if (strcmp(before, g->problem) != 0)
         memcpy(reply.problem, g->problem, sizeof reply.problem);
     intake__note_rejection(g, o, in->counters.replicas_differ != differed, &reply);

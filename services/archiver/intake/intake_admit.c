@@ -33,7 +33,7 @@ static bool has_write_up_to(const struct intake *in, const struct intake_group *
     return m->snapshot_count > 0 && m->snapshots[0].index <= index && m->snapshots[0].wall_ms != 0;
 }
 
-/* Does the offer show a chain hash that the archive has behind a write? */
+/* Report whether the offer has a chain hash that matches the archive at an index after a write. */
 static tc_err proves(struct intake *in, const struct intake_group *g, const struct intake_offer *o,
                      bool *ret_proves) {
     const struct archive_segment *s = &o->segment;
@@ -63,7 +63,8 @@ static void accept(struct intake *in, uint64_t cluster_id) {
         in->owner.cluster_id = cluster_id;
 }
 
-/* Questions reuse the last result for up to a second: a rejected cluster keeps sending them. */
+/* Queries reuse the last result for up to a second, because a rejected cluster keeps sending
+ * them. */
 static tc_err look_up(struct intake *in, const struct intake_offer *o) {
     struct intake_owner *owner = &in->owner;
     if (owner->looked_up && owner->looked_up_id == o->cluster_id && o->segment.entries.len == 0)
@@ -81,8 +82,8 @@ static tc_err adopt(struct intake *in, uint64_t cluster_id) {
     return TC_OK;
 }
 
-/* The archive has no owner and no system tables. A cluster that has an archive elsewhere was given
- * the wrong bucket (intake_believe.c) and must not claim this one. */
+/* Claim an archive that has no owner and no system tables. A cluster that has an archive elsewhere
+ * was given the wrong bucket (intake_listing.c) and must not claim this one. */
 static tc_err claim(struct intake *in, const struct intake_offer *o) {
     if (o->segment.entries.len == 0 ||
         ((o->known_archived != 0 || in->doubted) && !in->begins_anew))
@@ -127,7 +128,7 @@ static tc_err admit_unnamed(struct intake *in, const struct intake_offer *o) {
     return proven || o->segment.entries.len == 0 ? TC_OK : postpone(in, o);
 }
 
-/* A claim must not rest on an old listing. */
+/* Reload the system group if necessary, because a claim must not be based on an old listing. */
 static tc_err load_system(struct intake *in, const struct intake_offer *o,
                           struct intake_group **ret_system) {
     TC_TRY(intake__group(in, SYSTEM_GID, ret_system));

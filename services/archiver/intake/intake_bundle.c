@@ -1,9 +1,8 @@
-/* Short runs of many groups' logs, kept for a moment and stored as one bundle.
+/* Buffers small uploads from many groups and stores them as one bundle.
  *
- * What old bundles have of a group's tail is written again with newer ones, so that the old ones
- * can go: no group needs a bundle that is more than INTAKE_LIVE_MAX below the newest one. So
- * whoever begins anew reads no more than these, however many groups there are and however seldom
- * they are written. */
+ * Tails that begin in old bundles are rewritten into newer ones, so that the old bundles can be
+ * deleted. No group needs a bundle that is more than INTAKE_LIVE_MAX below the newest. That bounds
+ * what a new process must read, however many groups exist and however rarely they are written. */
 #include "archiver/intake/intake_private.h"
 
 #include "base/assert.h"
@@ -12,9 +11,9 @@
 #include <stdlib.h>
 
 enum {
-    AGAIN_BYTES = 1 << 20, /* written again with one bundle, at least */
-    AGAIN_SHARE = 8,       /* ... and so many times the share that is due with each */
-    PUTS_MAX = 1000,       /* numbers that others may take before it is given up */
+    AGAIN_BYTES = 1 << 20, /* minimum budget for rewritten tails per bundle */
+    AGAIN_SHARE = 8,       /* the budget as a multiple of the average need */
+    PUTS_MAX = 1000,       /* lost races for a bundle number before giving up */
 };
 
 tc_err intake__read_bundles(struct intake *in) {
@@ -22,7 +21,7 @@ tc_err intake__read_bundles(struct intake *in) {
     tc_err err = archive_tails_renew(in->tails);
     archive_bundle_key(in->tails->number, key);
     if (err == TC_OK && in->tails->number != 0 &&
-        !TC_MUTANT("archiver-acks-unsynced-name")) /* its writer synced all before it */
+        !TC_MUTANT("archiver-acks-unsynced-name")) /* its writer has synced all earlier bundles */
         err = objstore_sync(in->store, key);
     in->counters.bundles_damaged += err == TC_OK && !in->tails_known && in->tails->damaged != 0;
     in->tails_known = err == TC_OK;
@@ -35,7 +34,7 @@ tc_err intake__look_at_bundles(struct intake *in) {
     return in->tails_known ? TC_OK : intake__read_bundles(in);
 }
 
-/* ---- what is kept */
+/* ---- pending entries */
 
 static bool is_shared(struct intake *in) {
     if (in->if_absent == INTAKE_UNTRIED) {
@@ -46,9 +45,9 @@ static bool is_shared(struct intake *in) {
     return in->if_absent == INTAKE_SHARED;
 }
 
-/* The manifest ends where bundles go on, or behind that. Where something seems to be missing
- * between them, the listing that led to the manifest was behind, perhaps: then the next version of
- * that must be stored, which only works if it was not. */
+/* Return true if there is no gap between the manifest and the tail. A gap may mean that the
+ * manifest came from a stale listing. The caller then stores a segment instead, because writing the
+ * next manifest version succeeds only if the cached version was the newest. */
 static bool is_joined(const struct intake *in, const struct intake_group *g) {
     uint64_t chain = 0;
     const struct archive_tail *tail = archive_tails_find(in->tails, g->group_id);
@@ -95,9 +94,9 @@ bool intake_is_full(const struct intake *in) {
 
 struct piece {
     uint64_t group_id;
-    const struct archive_segment *kept; /* NULL: nothing new */
-    const struct archive_tail *again;   /* its tail is written again; NULL: it stays where it is */
-    uint64_t since;                     /* of the tail, once this is stored */
+    const struct archive_segment *kept; /* the pending entries, or NULL */
+    const struct archive_tail *again;   /* the tail to rewrite, or NULL */
+    uint64_t since;                     /* the tail's first bundle once this one is stored */
 };
 
 struct draft {
@@ -116,7 +115,7 @@ static int by_group_id(const void *a, const void *b) {
     return (x->group_id > y->group_id) - (x->group_id < y->group_id);
 }
 
-/* Every tail, with what is new of its group. */
+/* Add a piece for every tail, with the pending entries of its group. */
 static void add_tails(const struct intake *in, struct draft *d) {
     size_t at = 0;
     struct tc_slice key;
@@ -143,7 +142,7 @@ static void add_new(const struct intake *in, struct draft *d) {
     }
 }
 
-/* The oldest ones are written again, a few with each bundle, so that it never gets large. */
+/* Choose the tails to rewrite: the oldest first, and few enough to keep the bundle small. */
 static void choose_again(const struct intake *in, struct draft *d) {
     uint64_t bytes = 0, most = in->tails->bytes / INTAKE_LIVE_MAX * AGAIN_SHARE;
     most = most > AGAIN_BYTES ? most : AGAIN_BYTES;
@@ -157,9 +156,10 @@ static void choose_again(const struct intake *in, struct draft *d) {
     }
 }
 
-/* Nobody needs bundles below this, once the draft is stored: every tail begins above. What could
- * not be read stays, so that it can be repaired. A tail may also begin below the current floor, if
- * another archiver has stored that part as a segment; those bundles may be deleted already. */
+/* Return the lowest bundle number that is still needed once the draft is stored. A damaged bundle
+ * is kept so that it can be repaired. The floor never decreases: a tail may begin below the current
+ * floor if another archiver has stored that part as a segment, and those bundles may already be
+ * deleted. */
 static uint64_t floor_of(const struct intake *in, const struct draft *d) {
     uint64_t floor = d->number;
     for (size_t i = 0; i < d->count; i++)
@@ -182,13 +182,13 @@ static void encode_piece(const struct piece *p, struct tc_buf *pieces) {
         s.first_ms = s.first_ms ? s.first_ms : kept->first_ms;
         s.last_ms = kept->last_ms ? kept->last_ms : s.last_ms;
     } else if (kept) {
-        s = *kept; /* the manifest has got beyond the tail */
+        s = *kept; /* the manifest has advanced beyond the tail */
     }
     archive_piece_encode(&s, pieces);
     tc_buf_deinit(&entries);
 }
 
-/* Of the draft only what is stored. */
+/* Encode the pieces that have pending or rewritten entries, and return their number. */
 static uint32_t encode_pieces(struct draft *d, struct tc_buf *pieces) {
     uint32_t count = 0;
     qsort(d->pieces, d->count, sizeof *d->pieces, by_group_id);
@@ -205,8 +205,8 @@ static void note_any(void *user, const char *key, uint64_t size_bytes) {
     *(bool *)user = true;
 }
 
-/* Old bundles are deleted, so one that has slept finds the next number free again; but then there
- * is a higher one. It loses the race that it never saw. */
+/* Old bundles are deleted, so an archiver that was stalled for long can find its next number free.
+ * A higher number then exists, and the write is treated as a lost race. */
 static tc_err check_newest(struct intake *in, const char *key) {
     bool later = false, more = false;
     TC_TRY(objstore_list(in->store, ARCHIVE_BUNDLE_PREFIX, key, note_any, &later, &more));
@@ -235,7 +235,7 @@ static tc_err put_bundle(struct intake *in, const struct archive_bundle *b) {
     return err;
 }
 
-/* TC_EEXISTS: somebody else has stored the next one. */
+/* Fails with TC_EEXISTS if another archiver has stored the next bundle. */
 static tc_err try_bundle(struct intake *in, uint64_t now_ms) {
     struct tc_buf pieces = {0};
     struct draft d = {.number = in->tails->number + 1,
@@ -259,8 +259,9 @@ static tc_err try_bundle(struct intake *in, uint64_t now_ms) {
     return err;
 }
 
-/* What another one has stored of the same groups is not stored again: it is offered again, and
- * looked at (touched, in intake.c). */
+/* Retry until the bundle is stored. If another archiver has bundled entries of a group, that
+ * group's pending entries are dropped (invalidate_group in intake.c) and its leader offers them
+ * again. */
 static tc_err store_kept(struct intake *in, uint64_t now_ms) {
     tc_err err = TC_EEXISTS;
     for (int tries = 0; err == TC_EEXISTS && in->kept_count > 0; tries++) {
@@ -273,7 +274,7 @@ static tc_err store_kept(struct intake *in, uint64_t now_ms) {
         if (in->tails->number == number || tries == PUTS_MAX)
             return TC_EUNAVAILABLE;
     }
-    return err == TC_EEXISTS ? TC_OK : err; /* that was all of it */
+    return err == TC_EEXISTS ? TC_OK : err; /* no pending entries are left */
 }
 
 static void end_kept(struct intake *in, bool stored) {
@@ -298,7 +299,7 @@ tc_err intake_flush(struct intake *in, uint64_t now_ms) {
     if (in->kept_count == 0)
         return TC_OK;
     tc_err err = intake__check_timeline(in);
-    if (err == TC_OK) /* a restore empties what was kept: it belongs to the old timeline */
+    if (err == TC_OK) /* a restore discards the pending entries of the old timeline */
         err = in->kept_count > 0 ? store_kept(in, now_ms) : TC_ESTALE;
     end_kept(in, err == TC_OK);
     return err;

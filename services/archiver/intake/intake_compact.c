@@ -1,31 +1,33 @@
-/* What has time between two bundles: long tails become segments, bundles that nobody needs go. */
+/* Background maintenance: compacts large tails into segments and deletes obsolete bundles. */
 #include "archiver/intake/intake_private.h"
 
 #include <stdlib.h>
 
 enum {
-    DELETED_MAX = 32, /* bundles, in one step */
+    DELETED_MAX = 32, /* bundles deleted per step */
 };
 
-#define QUIET_MS                                                                                   \
-    (UINT64_C(24) * 60 * 60 * 1000)       /* without a write: the tail will not grow soon          \
-                                           */
-#define OLD_MS (UINT64_C(60) * 60 * 1000) /* a bundle stays so long when nobody needs it */
+/* A tail that has had no write for this long is unlikely to grow soon. */
+#define QUIET_MS (UINT64_C(24) * 60 * 60 * 1000)
+/* How long an obsolete bundle is kept. */
+#define OLD_MS (UINT64_C(60) * 60 * 1000)
 
-/* False if a restore has invalidated the cached tails, or that cannot be ruled out. */
-static bool is_current(struct intake *in) {
+/* Return false if a restore has invalidated the cached tails, or if the check for one failed.
+     */
+    static bool is_current(struct intake *in) {
     return intake__check_timeline(in) == TC_OK && in->tails_known;
 }
 
 /* ---- segments */
 
-/* It is a segment's worth; or it has not grown for long, and would be written again for nothing. */
+/* A tail is due if it is large enough for a segment, or if it has been idle for so long that
+ * rewriting it into newer bundles would be wasted work. */
 static bool is_due(const struct intake *in, const struct archive_tail *tail, uint64_t now_ms) {
     bool old = tail->since + INTAKE_LIVE_MAX / 4 <= in->tails->number;
     return tail->entries.len >= INTAKE_FOLD_BYTES || (old && tail->run.last_ms + QUIET_MS < now_ms);
 }
 
-/* The longest one of those that are due; of all, if they take too much memory. */
+/* Return the largest tail that is due. If the tails use too much memory, all of them are due. */
 static struct archive_tail *choose(const struct intake *in, uint64_t now_ms) {
     size_t at = 0;
     struct tc_slice key;
@@ -41,8 +43,8 @@ static struct archive_tail *choose(const struct intake *in, uint64_t now_ms) {
     return best;
 }
 
-/* A group that was not written for long may have been deleted from the archive meanwhile: it must
- * not come back. */
+/* Compact one tail. A group that has been idle for long may have been deleted from the archive, so
+ * its manifest is reloaded first to avoid recreating it. */
 static tc_err fold(struct intake *in, struct archive_tail *tail, uint64_t now_ms) {
     struct intake_group *g = NULL;
     uint64_t chain = 0, group_id = tail->run.group_id;
@@ -56,7 +58,7 @@ static tc_err fold(struct intake *in, struct archive_tail *tail, uint64_t now_ms
     else if (intake__tail(in, g) != NULL)
         return intake__fold(in, g);
     else
-        tail->apart = true; /* what was between them is missing */
+        tail->apart = true; /* entries are missing between the manifest and the tail */
     return TC_OK;
 }
 
@@ -85,7 +87,8 @@ static tc_err delete_some(struct intake *in) {
     return TC_OK;
 }
 
-/* Whoever reads them while they cease to be needed has time to finish. False: there are none. */
+/* Delete obsolete bundles after a delay that lets their readers finish. Return false if none were
+ * due. */
 static bool delete_old(struct intake *in, uint64_t now_ms) {
     struct intake_old_bundles *o = &in->old;
     bool done = o->lowest >= o->floor;

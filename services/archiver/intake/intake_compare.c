@@ -1,4 +1,4 @@
-/* What replicas offer held against what the archive has. */
+/* Compares the chain hashes of replicas with the archive. */
 #include "archiver/intake/intake_private.h"
 
 #include "base/crc32c.h"
@@ -40,7 +40,7 @@ static tc_err chain_inside(struct intake *in, const struct intake_group *g,
     return err;
 }
 
-/* Where log was taken away, the chain is known at the end of that. */
+/* The manifest records the chain hash at the end of each trimmed range. */
 static bool cut_end(const struct archive_manifest *m, uint64_t index, uint64_t *ret_chain) {
     for (size_t i = 0; i < m->cut_count; i++)
         if (m->cuts[i].last == index) {
@@ -50,7 +50,8 @@ static bool cut_end(const struct archive_manifest *m, uint64_t index, uint64_t *
     return false;
 }
 
-/* In what bundles have, or where a replica was asked to go on from. */
+/* Find the hash in memory: in the tail, or at an index up to which a replica was asked to
+ * verify. */
 static bool chain_known(const struct intake *in, const struct intake_group *g, uint64_t index,
                         uint64_t *ret_chain) {
     uint64_t chain = 0;
@@ -88,7 +89,7 @@ tc_err intake__chain_at(struct intake *in, const struct intake_group *g, uint64_
 
 tc_err intake__look_again(struct intake *in, struct intake_group *g,
                           const struct archive_segment_ref *ref, bool *ret_named) {
-    const struct archive_segment_ref was = *ref; /* it goes with the manifest */
+    const struct archive_segment_ref was = *ref; /* the reload frees ref */
     struct intake_group *same = NULL;
     intake__drop(g);
     TC_TRY(intake__group(in, g->group_id, &same));
@@ -97,7 +98,8 @@ tc_err intake__look_again(struct intake *in, struct intake_group *g,
     return TC_OK;
 }
 
-/* Two histories differ: is the archive's own copy whole? Then it is the replica that differs. */
+/* The hashes differ. If the archived segment is intact the replica is wrong; otherwise the archive
+ * is damaged. */
 static tc_err attribute(struct intake *in, struct intake_group *g, const struct intake_offer *o) {
     const struct archive_segment *s = &o->segment;
     const struct archive_segment_ref *ref = archive_manifest_find(&g->manifest, s->last);
@@ -112,7 +114,7 @@ static tc_err attribute(struct intake *in, struct intake_group *g, const struct 
     if (err == TC_ENOTFOUND) {
         TC_TRY(intake__look_again(in, g, ref, &named));
         if (!named)
-            return TC_OK; /* nobody needed it any more */
+            return TC_OK; /* the segment has been trimmed */
         err = TC_ECORRUPT;
     }
     if (err != TC_OK && err != TC_ECORRUPT)
@@ -131,7 +133,7 @@ static tc_err attribute(struct intake *in, struct intake_group *g, const struct 
 tc_err intake__compare(struct intake *in, struct intake_group *g, const struct intake_offer *o) {
     const struct archive_segment *s = &o->segment;
     if (s->first <= g->manifest.base_index)
-        return TC_OK; /* older than the archive knows */
+        return TC_OK; /* the range starts before the archived log */
     uint64_t before = 0;
     uint64_t after = 0;
     tc_err err = intake__chain_at(in, g, s->first - 1, &before);
@@ -164,6 +166,7 @@ tc_err intake__compare_existing(struct intake *in, struct intake_group *g,
         return err;
     in->counters.archive_damaged++;
     snprintf(g->problem, sizeof g->problem,
-             "archive: object of [%" PRIu64 ", %" PRIu64 "] exists and differs", s->first, s->last);
+             "archive: object of [%" PRIu64 ", %" PRIu64 "] already exists with different content",
+             s->first, s->last);
     return TC_ECORRUPT;
 }

@@ -1,11 +1,13 @@
-/* A group went on without members that an operator gave up (docs/internals/protocols/recover.md),
- * from a place below the archive's end: what is archived above that place is of a line that nobody
- * continues. The manifest goes back to where both lines part; the objects stay, unnamed. */
+/* Handles a forced recovery (docs/internals/protocols/recover.md), in which an operator removes
+ * lost members and the group continues from an index below the archive's end. The archived entries
+ * above that index belong to an abandoned timeline. The manifest is rewound to the point where the
+ * timelines diverge. The objects remain in the store, but are no longer listed. */
 #include "archiver/intake/intake_private.h"
 
 #include <stdlib.h>
 
-/* The archive's line is not the offer's, nor one that goes on from where members were given up. */
+/* Report whether the archive is on an abandoned timeline: one that differs from the offer's and
+ * does not pass through the position of the forced recovery. */
 static tc_err parts(struct intake *in, const struct intake_group *g, const struct intake_offer *o,
                     bool *ret_parts) {
     const struct archive_segment *s = &o->segment;
@@ -27,8 +29,8 @@ static tc_err parts(struct intake *in, const struct intake_group *g, const struc
     return TC_OK;
 }
 
-/* The part of a segment up to index, as a segment of its own. Its newest write is not looked for:
- * too old a time promises nothing. */
+/* Store the entries of a segment up to `index` as a new segment. Its last_ms is set to first_ms
+ * instead of being computed, which is safe because a time that is too early promises less. */
 static tc_err cut(struct intake *in, struct intake_group *g, struct archive_segment_ref *ref,
                   uint64_t index) {
     struct tc_buf object = {0}, scratch = {0};
@@ -53,7 +55,7 @@ static tc_err cut(struct intake *in, struct intake_group *g, struct archive_segm
 static tc_err go_back(struct intake *in, struct intake_group *g, uint64_t index) {
     struct archive_manifest *m = &g->manifest;
     if (m->cut_count > 0 && m->cuts[m->cut_count - 1].last > index)
-        return TC_ENOTFOUND; /* log was taken away behind the place where the lines part */
+        return TC_ENOTFOUND; /* entries after the point of divergence were trimmed */
     while (m->segment_count > 0 && m->segments[m->segment_count - 1].first > index)
         m->segment_count--;
     if (m->segment_count > 0 && m->segments[m->segment_count - 1].last > index)
@@ -68,12 +70,12 @@ tc_err intake__follow_fork(struct intake *in, struct intake_group *g,
     bool other = false;
     if (o->forced_index == 0 || g->manifest.version == 0)
         return TC_OK;
-    TC_TRY(intake__fold(in, g)); /* bundles cannot go back */
+    TC_TRY(intake__fold(in, g)); /* bundles cannot be rewound */
     TC_TRY(parts(in, g, o, &other));
     if (!other)
         return TC_OK;
-    memset(g->replicas, 0, sizeof g->replicas);   /* what they were asked for was of that line */
-    archive_tails_forget(in->tails, g->group_id); /* nor may it go on from where both part */
+    memset(g->replicas, 0, sizeof g->replicas);   /* they verified the old timeline */
+    archive_tails_forget(in->tails, g->group_id); /* the tail could continue the rewound log */
     tc_err err = go_back(in, g, o->segment.first - 1);
     if (err != TC_OK) {
         intake__drop(g);

@@ -1,14 +1,14 @@
-/* What the store lists of a group, held against what storage nodes know of it.
+/* Compares what the object store lists for a group with what storage nodes know is archived.
  *
- * A store that shows nothing where there is an archive - the wrong bucket, a prefix without its
- * end, a listing that is behind - looks like a new group. Begun over that, a second archive would
- * hide the first one. */
+ * If the bucket or prefix is wrong, or a listing is stale, an existing group looks like a new one.
+ * A second archive that was started in that state would hide the first. */
 #include "archiver/intake/intake_private.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-/* The end of what the store lists; of a child without an archive of its own, its parents' end. */
+/* Return the last index that the store lists. For a child that has no archive yet, that is the end
+ * of its parents' logs. */
 static uint64_t listed(const struct intake *in, const struct intake_group *g,
                        const struct intake_offer *o) {
     uint64_t chain = 0;
@@ -21,27 +21,30 @@ static void explain_distrust(struct intake *in, struct intake_group *g,
                              const struct intake_offer *o) {
     if (listed(in, g, o) >= g->known)
         (void)snprintf(in->why, sizeof in->why,
-                       "the store shows no archive at all, but storage nodes know of some: none is "
-                       "begun for group %" PRIu64 ": is it the right bucket and prefix?",
+                       "the object store is empty, but storage nodes know of archived entries, so "
+                       "no archive is started for group %" PRIu64
+                       ": check the bucket and prefix in --archive",
                        g->group_id);
     else if (g->manifest.version == 0)
-        (void)snprintf(in->why, sizeof in->why,
-                       "the store lists no archive of group %" PRIu64
-                       ", but storage nodes know one up to index %" PRIu64
-                       ": is it the right bucket and prefix, and whole?",
-                       g->group_id, g->known);
+        (void)snprintf(
+            in->why, sizeof in->why,
+            "the object store lists no archive of group %" PRIu64
+            ", but storage nodes know that it was archived up to index %" PRIu64
+            ": check the bucket and prefix in --archive, and that no objects are missing",
+            g->group_id, g->known);
     else
         (void)snprintf(in->why, sizeof in->why,
-                       "the store lists an archive of group %" PRIu64 " up to index %" PRIu64
-                       ", but storage nodes know one up to %" PRIu64 ": are objects missing?",
+                       "the object store lists an archive of group %" PRIu64 " up to index %" PRIu64
+                       ", but storage nodes know that it was archived up to index %" PRIu64
+                       ": check for missing objects",
                        g->group_id, listed(in, g, o), g->known);
     (void)snprintf(g->problem, sizeof g->problem, "%s", in->why);
     in->counters.listings_refused++;
     intake__drop(g);
 }
 
-/* In another bucket every group looks new. One that is must not begin its archive there, or it
- * would be missed in the right one. */
+/* In the wrong bucket every group looks new. A group that really is new must not start its archive
+ * there, because its entries would then be missing from the right bucket. */
 static bool elsewhere(const struct intake *in, const struct intake_group *g) {
     return g->manifest.version == 0 && in->doubted && !in->shown && !in->begins_anew;
 }
@@ -52,7 +55,7 @@ tc_err intake__believe(struct intake *in, struct intake_group *g, const struct i
     g->anew |= in->begins_anew && g->manifest.version == 0;
     if (g->anew || (listed(in, g, o) >= g->known && !elsewhere(in, g)))
         return TC_OK;
-    /* Another archiver may have gone on, or the listing be whole by now. */
+    /* Another archiver may have extended the log, or the listing may have caught up. */
     TC_TRY(intake__reload(in, g));
     if (o->known_archived > g->known) /* the reload may have reset it */
         g->known = o->known_archived;

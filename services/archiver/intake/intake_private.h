@@ -1,4 +1,4 @@
-/* Parts of intake: comparing, archiving, reading. Callers are intake's own, on its one thread. */
+/* State and functions shared by the intake's files. See intake.h for the terms and threading. */
 #ifndef TC_ARCHIVER_INTAKE_PRIVATE_H
 #define TC_ARCHIVER_INTAKE_PRIVATE_H
 
@@ -9,28 +9,30 @@
 #include "engine/archive/timeline.h"
 
 enum {
-    INTAKE_LIVE_MAX = 512,       /* bundles that are needed, at most, one way or the other */
-    INTAKE_FOLD_BYTES = 2 << 20, /* of one group in bundles: a segment's worth */
+    INTAKE_LIVE_MAX = 512,       /* approximate limit on bundles that are still needed */
+    INTAKE_FOLD_BYTES = 2 << 20, /* a tail of this size becomes a segment */
 };
 
 struct intake_replica {
     uint32_t replica_id; /* 0: unused */
-    uint64_t asked;      /* ranges up to here were asked for, once each */
-    uint64_t chain;      /* hash there; 0: not known */
-    uint64_t seen_turn;  /* who was heard of longest ago makes room */
+    uint64_t asked;      /* hashes have been requested up to this index */
+    uint64_t chain;      /* chain hash at that index; 0 if unknown */
+    uint64_t seen_turn;  /* the least recently seen replica is evicted first */
 };
 
 struct intake_group {
     uint64_t group_id;
-    bool loaded; /* manifest is what the store holds; version 0: nothing there */
+    bool loaded; /* the manifest is cached; its version is 0 if the store has none */
     struct archive_manifest manifest;
-    struct archive_manifest dropped; /* while not loaded: its sealed runs need not be read again */
+    /* The previous manifest, kept so that a reload can reuse its sealed runs. */
+    struct archive_manifest dropped;
     struct intake_replica replicas[INTAKE_REPLICAS_MAX];
     uint64_t turn;
-    uint64_t known;              /* highest index that a replica has called archived */
-    uint64_t generation;         /* of the last ballot in the manifest when it was last loaded */
-    bool anew;                   /* its old archive is lost, as an operator says */
-    struct archive_segment kept; /* for the next bundle; last 0: nothing */
+    uint64_t known;      /* highest index that a replica reported as archived */
+    uint64_t generation; /* of the last ballot in the manifest when it was last loaded */
+    bool anew;           /* an operator has declared the old archive lost */
+    /* Entries pending for the next bundle; last is 0 if there are none. */
+    struct archive_segment kept;
     struct tc_buf kept_entries;
     char problem[INTAKE_PROBLEM_BYTES_MAX];
 };
@@ -40,7 +42,7 @@ struct intake_owner {
     uint64_t cluster_id; /* an identity that the archive records; 0: none has been seen */
     bool proven;         /* by an identity or a chain hash */
     bool disproven;      /* the system group's leader has another log than the archive */
-    bool looked_up;      /* standing is the recent result for looked_up_id */
+    bool looked_up;      /* `standing` is a recent result for looked_up_id */
     uint64_t looked_up_id;
     enum archive_standing standing;
 };
@@ -52,68 +54,72 @@ struct intake {
     uint32_t format_level; /* the highest that an admitted offer has reported */
     bool requires_owner;
     struct intake_owner owner;
-    bool shown;                         /* the store has shown an archive of some group */
-    bool doubted;                       /* it has not shown one that there ought to be */
-    char why[INTAKE_PROBLEM_BYTES_MAX]; /* of a listing that is not believed; "": ask the store */
-    struct tc_map groups;               /* group_id -> intake_group */
+    bool shown;   /* the store has an archive of at least one group */
+    bool doubted; /* the store lacks an archive that should exist */
+    /* Why an offer failed; if empty, objstore_why has the reason. */
+    char why[INTAKE_PROBLEM_BYTES_MAX];
+    struct tc_map groups; /* group_id -> intake_group */
     struct intake_counters counters;
     struct archive_timeline timeline;
     bool timeline_is_fresh; /* it was checked since the last intake_tend */
 
-    struct archive_tails *tails; /* every bundle there was when the newest one was stored */
-    bool tails_known;            /* they were looked for */
+    struct archive_tails *tails; /* the contents of all bundles up to the newest known one */
+    bool tails_known;            /* the bundles have been read */
     enum {
         INTAKE_UNTRIED,
         INTAKE_SHARED,
         INTAKE_ALONE
-    } if_absent; /* INTAKE_SHARED: it holds */
+    } if_absent; /* whether the store supports put-if-absent, which bundles require */
     uint64_t hold_bytes;
     size_t kept_count;
     uint64_t kept_bytes;
-    bool awaited; /* some of that */
+    bool awaited; /* a caller is waiting for some of the pending entries */
     struct intake_old_bundles {
-        uint64_t lowest; /* that may be there still; 0: not looked for */
-        uint64_t floor;  /* those below have not been needed since then */
+        uint64_t lowest; /* lowest bundle that may still exist; 0: not listed yet */
+        uint64_t floor;  /* bundles below this have been obsolete since since_ms */
         uint64_t since_ms;
     } old;
 };
 
 /* ---- intake.c */
-/* The group, made if it is new, with its manifest loaded.
- *   Errors   TC_ELIMIT (INTAKE_GROUPS_MAX), those of archive_manifest_load but TC_ENOTFOUND */
+/* Find or create the group, and load its manifest.
+ *   Errors   TC_ELIMIT (INTAKE_GROUPS_MAX); those of archive_manifest_load except TC_ENOTFOUND */
 TC_MUST_USE tc_err intake__group(struct intake *in, uint64_t group_id,
                                  struct intake_group **ret_group);
-/* Where the archive of the group ends, and the chain hash there. */
+/* Return the group's last archived index, and the chain hash at that index. */
 uint64_t intake__end(const struct intake *in, const struct intake_group *g, uint64_t *ret_chain);
-/* What bundles have beyond its manifest's end; NULL: nothing. */
+/* Return the group's tail if it continues the manifest, or else NULL. */
 const struct archive_tail *intake__tail(const struct intake *in, const struct intake_group *g);
-/* The time of its newest archived write; 0: none. */
+/* Return the time of the group's newest archived write, or 0 if there is none. */
 uint64_t intake__newest_ms(const struct intake *in, const struct intake_group *g);
-/* Its manifest is not what the store holds: it is loaded again when it is needed. */
+/* Drop the cached manifest because it may differ from the store. It is reloaded on demand. */
 void intake__drop(struct intake_group *g);
-/* Read new bundles and load its manifest again.
+/* Read new bundles and reload the group's manifest.
  *   Errors   those of archive_tails_renew and intake__group */
 TC_MUST_USE tc_err intake__reload(struct intake *in, struct intake_group *g);
-/* The group's problem, for people. */
+/* Record a problem with the offering replica's log range, for the reply and the status page. */
 void intake__say(struct intake_group *g, const struct intake_offer *o, const char *what,
                  uint64_t first, uint64_t last);
 
 /* ---- intake_admit.c */
-/* TC_OK without reply->rejection: the offer is admitted. With it, reply is complete.
- *   Errors   TC_EAUTH  another cluster's archive; TC_EUNAVAILABLE  ownership is not proved yet
- *            TC_ESTALE another cluster has just claimed it; those of intake__group */
+/* Decide whether the offer comes from the archive's owner. On TC_OK the offer is admitted, unless
+ * reply->rejection is set; in that case the reply is complete.
+ *   Errors   TC_EAUTH  the archive belongs to another cluster
+ *            TC_EUNAVAILABLE  ownership is not proven yet
+ *            TC_ESTALE  another cluster has just claimed the archive
+ *            those of intake__group */
 TC_MUST_USE tc_err intake__admit(struct intake *in, const struct intake_offer *o,
                                  struct intake_reply *reply);
-/* Return true for an admitted question to an archive without an identity, from a replica whose
- * cluster has one and that has never seen its log archived. */
+/* Return true if the offer is a query, the archive has no identity, the replica's cluster has one,
+ * and the replica has never seen its log archived. */
 bool intake__may_be_foreign(const struct intake *in, const struct intake_offer *o);
 
 /* ---- intake_refresh.c */
 /* Drop everything cached if a restore has started a new timeline. Groups stay allocated.
  *   Errors   those of archive_timeline_check */
 TC_MUST_USE tc_err intake__check_timeline(struct intake *in);
-/* Call after loading a manifest. A higher generation means that another process may have rewound
- * the group's log, so what replicas reported earlier no longer counts. */
+/* Call this after loading a manifest. A higher ballot generation means that another process may
+ * have rewound the group's log, so earlier reports from replicas are discarded. */
 void intake__note_generation(struct intake_group *g);
 /* Reload the group if the offer contradicts its cached end.
  *   Errors   those of intake__check_timeline and intake__reload */
@@ -121,80 +127,85 @@ TC_MUST_USE tc_err intake__refresh(struct intake *in, struct intake_group *g,
                                    const struct intake_offer *o);
 
 /* ---- intake_reject.c */
-/* The chain hash of the offered entry at index; 0: the offer has no such entry. */
+/* Return the chain hash of the offered entry at `index`, or 0 if the offer has no such entry. */
 uint64_t intake__offered_at(const struct intake_offer *o, uint64_t index);
-/* Fill reply->rejection from the rest of the reply. differs: comparing the offer with the archive
- * found a difference. */
+/* Set reply->rejection if the rest of the reply shows that the log is not being archived. Set
+ * `differs` if comparing the offer with the archive found a difference. */
 void intake__note_rejection(const struct intake_group *g, const struct intake_offer *o,
                             bool differs, struct intake_reply *reply);
 
-/* ---- intake_believe.c */
-/* Does the store list what storage nodes know to be archived? Looks again before it says no.
- *   Errors   TC_EUNAVAILABLE  it does not; those of archive_manifest_load */
+/* ---- intake_listing.c */
+/* Verify that the store lists everything that storage nodes know is archived. The group is reloaded
+ * once before the check fails.
+ *   Errors   TC_EUNAVAILABLE  the store lists less; those of archive_manifest_load */
 TC_MUST_USE tc_err intake__believe(struct intake *in, struct intake_group *g,
                                    const struct intake_offer *o);
 
 /* ---- intake_compare.c */
-/* Read one archived segment back whole and checked; ret_segment borrows from object and scratch.
+/* Read and verify one archived segment. ret_segment borrows from object and scratch.
  *   Errors   TC_ECORRUPT, those of objstore_get */
 TC_MUST_USE tc_err intake__read_segment(struct intake *in, const struct intake_group *g,
                                         const struct archive_segment_ref *ref,
                                         struct tc_buf *object, struct tc_buf *scratch,
                                         struct archive_segment *ret_segment);
-/* The chain hash that the archive holds at index.
- *   Errors  TC_ENOTFOUND  outside; TC_ECORRUPT  the object is damaged or gone */
+/* Find the archive's chain hash at `index`.
+ *   Errors   TC_ENOTFOUND  the index is not archived
+ *            TC_ECORRUPT  the segment is damaged or missing */
 TC_MUST_USE tc_err intake__chain_at(struct intake *in, const struct intake_group *g, uint64_t index,
                                     uint64_t *ret_chain);
-/* The object of a segment is missing. The manifest may be older than the scrubber's, which takes
- * away what nobody needs: does the newest one, loaded now, still name it? ref is gone then.
+/* Call this when a segment's object is missing. The scrubber may have trimmed the segment, so
+ * reload the manifest and report whether it still lists the segment. This invalidates `ref`.
  *   Errors   those of intake__group */
 TC_MUST_USE tc_err intake__look_again(struct intake *in, struct intake_group *g,
                                       const struct archive_segment_ref *ref, bool *ret_named);
-/* A range that the archive has: both its ends must have the same chain hash there. What differs is
- * counted and said, and is no error. */
+/* Compare the chain hashes at both ends of the offered range with the archive. A difference is
+ * counted and recorded as the group's problem, and is not an error. */
 TC_MUST_USE tc_err intake__compare(struct intake *in, struct intake_group *g,
                                    const struct intake_offer *o);
-/* An object of this name exists already: from a run that was not named by a manifest in the end, or
- * it rotted since. TC_OK: it is as good; ref says how large it is. */
+/* Call this when the segment's object already exists. An earlier upload may have failed before it
+ * updated the manifest, and the object may have been damaged since. On TC_OK the object has the
+ * same entries, and `ref` has its size and checksum. */
 TC_MUST_USE tc_err intake__compare_existing(struct intake *in, struct intake_group *g,
                                             const struct archive_segment *s,
                                             struct archive_segment_ref *ref);
 
-/* ---- intake_archive.c */
-/* The first segment of a child joins its parent's log where it says that it was split off. */
+/* ---- intake_segment.c */
+/* Return false if this is a child's first upload and it does not start where the parent's log
+ * ends. */
 bool intake__joins_parent(struct intake_group *g, const struct intake_offer *o);
-/* An object of these entries, which were checked. */
+/* Store validated entries as a segment object. */
 TC_MUST_USE tc_err intake__put_segment(struct intake *in, struct intake_group *g,
                                        const struct archive_segment *s,
                                        struct archive_segment_ref *ret_ref);
-/* Entries that follow on the last. Entries that are none are counted and said, and are no error.
- *   Errors   TC_ESTALE  another archiver was first: the manifest is loaded again */
+/* Archive entries that continue the log as a new segment. Invalid entries are counted and recorded
+ * as the group's problem, and are not an error.
+ *   Errors   TC_ESTALE  another archiver won the race; the manifest will be reloaded */
 TC_MUST_USE tc_err intake__archive(struct intake *in, struct intake_group *g,
                                    const struct intake_offer *o);
 
-/* The entries are what they should be; else it is counted and said. */
+/* Return true if the offered entries are valid. Otherwise count and record the problem. */
 bool intake__entries_ok(struct intake *in, struct intake_group *g, const struct intake_offer *o);
-/* What bundles have of the group becomes a segment. A no-op if that is nothing.
- *   Errors   TC_ESTALE  another archiver was first; those of objstore */
+/* Compact the group's tail, if it has one, into a segment.
+ *   Errors   TC_ESTALE  another archiver won the race; those of objstore */
 TC_MUST_USE tc_err intake__fold(struct intake *in, struct intake_group *g);
 
-/* ---- intake_keep.c */
+/* ---- intake_bundle.c */
 /* Check the timeline if that is due, and read the bundles unless they are cached. */
 TC_MUST_USE tc_err intake__look_at_bundles(struct intake *in);
 /* Read the bundles that are not cached yet.
  *   Errors   those of archive_tails_renew */
 TC_MUST_USE tc_err intake__read_bundles(struct intake *in);
-/* The offer is for a bundle. */
+/* Return true if the offered entries should go into a bundle rather than a segment. */
 bool intake__may_keep(struct intake *in, const struct intake_group *g,
                       const struct intake_offer *o);
-/* Keep entries that follow on the last, and were checked, for the next bundle. */
+/* Buffer validated entries that continue the log, for the next bundle. */
 void intake__keep(struct intake *in, struct intake_group *g, const struct intake_offer *o);
 void intake__forget_kept(struct intake *in, struct intake_group *g);
 
 /* ---- intake_fork.c */
-/* If the archive has gone on with a line that was given up, leave that, so that the offer continues
- * its end.
- *   Errors   TC_ESTALE; those of reading and storing */
+/* If the archive ends in a timeline that a forced recovery abandoned, discard that part so that the
+ * offered entries continue the archived log.
+ *   Errors   TC_ESTALE; those of objstore */
 TC_MUST_USE tc_err intake__follow_fork(struct intake *in, struct intake_group *g,
                                        const struct intake_offer *o);
 

@@ -1,4 +1,4 @@
-/* Archived entries read back, a page at a time. */
+/* Reads archived entries for a replica, one page at a time. */
 #include "archiver/intake/intake_private.h"
 
 static uint64_t copy_page(struct tc_slice entries, uint64_t first, uint64_t last,

@@ -29,9 +29,9 @@ void intake__note_rejection(const struct intake_group *g, const struct intake_of
     if (is_discarded(o, reply, differs))
         (void)snprintf(reply->rejection, sizeof reply->rejection,
                        "entries %" PRIu64 " to %" PRIu64 " of group %" PRIu64
-                       " were rejected, its archive ends at index %" PRIu64 ": %s",
+                       " were rejected; its archive ends at index %" PRIu64 ": %s",
                        o->segment.first, o->segment.last, g->group_id, reply->archived,
-                       g->problem[0] ? g->problem : "they do not continue that end");
+                       g->problem[0] ? g->problem : "the entries do not continue the archived log");
     else if (o->rejected_index != 0 && o->rejected_index == reply->archived &&
              o->rejected_chain == reply->archived_chain)
         (void)snprintf(reply->rejection, sizeof reply->rejection,

@@ -1,4 +1,4 @@
-/* Entries that are new: an object, then the manifest that names it. */
+/* Archives new entries: first the segment object, then the manifest that lists it. */
 #include "archiver/intake/intake_private.h"
 
 #include "base/crc32c.h"
@@ -7,7 +7,7 @@
 #include <stdio.h>
 
 enum {
-    RACES_MAX = 4, /* for one segment's place in the manifest */
+    RACES_MAX = 4, /* retries of one manifest update */
 };
 
 static tc_err put_object(struct intake *in, struct intake_group *g, const struct archive_segment *s,
@@ -84,7 +84,7 @@ bool intake__joins_parent(struct intake_group *g, const struct intake_offer *o) 
         return true;
     bool joins = s->first == o->base_index + 1 && s->chain_before == o->base_chain;
     if (!joins)
-        intake__say(g, o, "does not begin where its parents end", s->first, s->last);
+        intake__say(g, o, "log does not begin where its parents' logs end", s->first, s->last);
     return joins;
 }
 
@@ -100,8 +100,8 @@ bool intake__entries_ok(struct intake *in, struct intake_group *g, const struct 
     return ok;
 }
 
-/* What bundles have of the group is an object of its own, and the manifest names it, once stored.
- */
+/* Store the group's tail as a segment and add it to the cached manifest. The caller stores the
+ * manifest. */
 static tc_err settle(struct intake *in, struct intake_group *g) {
     const struct archive_tail *tail = intake__tail(in, g);
     if (tail == NULL || !archive_tail_join(tail, &g->manifest))
@@ -112,7 +112,7 @@ static tc_err settle(struct intake *in, struct intake_group *g) {
     return TC_OK;
 }
 
-/* The tail goes only when a manifest names all of it. */
+/* The tail is dropped only after a stored manifest covers all of it. */
 static tc_err store_manifest(struct intake *in, struct intake_group *g) {
     g->manifest.sealed |= in->format_level >= ARCHIVE_SEALED_LEVEL;
     TC_ASSERT(g->loaded && g->manifest.group_id == g->group_id);
@@ -145,8 +145,8 @@ static tc_err name_segment(struct intake *in, struct intake_group *g, const stru
     return store_manifest(in, g);
 }
 
-/* The scrubber was first, which adds snapshots and takes away what is old: the end is the same, and
- * the object can be named there. */
+/* Reload after a lost race, and return true if the segment still continues the log. That is the
+ * case if the winner was the scrubber, which only adds snapshots and trims old entries. */
 static bool goes_on(struct intake *in, struct intake_group *g, const struct archive_segment *s) {
     uint64_t chain = 0;
     in->counters.races_lost++;

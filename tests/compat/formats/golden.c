@@ -47,7 +47,7 @@ void golden_same(const char *name, struct tc_slice bytes) {
     (void)golden_make(name, bytes);
     golden_read(name, &file);
     if (file.len != bytes.len || memcmp(file.data, bytes.data, bytes.len) != 0)
-        fail_msg("%s: %zu bytes are written now, %zu stand in the file, and they differ", name,
+        fail_msg("%s: the encoded bytes (%zu) differ from the golden file (%zu bytes)", name,
                  bytes.len, file.len);
     tc_buf_deinit(&file);
 }

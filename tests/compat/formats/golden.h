@@ -1,6 +1,6 @@
-/* Golden files: bytes that an earlier version wrote and that this one must read, and where writing
- * is a function of the input alone, write bit for bit. TERCET_GOLDEN=write makes them anew; do that
- * only together with a new format version (docs/internals/formats/README.md). */
+/* Golden files: bytes that an earlier version wrote and that this version must read. Where encoding
+ * is deterministic, this version must also write the same bytes. TERCET_GOLDEN=write regenerates
+ * the files; do that only for a new format version (docs/internals/formats/README.md). */
 #ifndef TEST_COMPAT_GOLDEN_H
 #define TEST_COMPAT_GOLDEN_H
 
@@ -14,11 +14,11 @@
 
 #define OK(expr) assert_int_equal((expr), TC_OK)
 
-/* Append the file tests/compat/formats/<name>. */
+/* Append the contents of tests/compat/formats/<name> to `out`. */
 void golden_read(const char *name, struct tc_buf *out);
-/* The bytes must be those of the file. */
+/* Assert that the bytes equal the file's contents. */
 void golden_same(const char *name, struct tc_slice bytes);
-/* A file that is written by hand only; true when it had to be made now. */
+/* Write the file if TERCET_GOLDEN=write is set, and return true in that case. */
 bool golden_make(const char *name, struct tc_slice bytes);
 bool golden_writing(void);
 

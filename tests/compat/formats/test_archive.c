@@ -1,4 +1,4 @@
-/* The archive's objects, and the directory that stands in for an object store. */
+/* The archive's objects, and the file format of the directory object store. */
 #include "golden.h"
 
 #include "base/crc32c.h"
@@ -17,7 +17,7 @@ enum {
     ENTRIES = 4,
 };
 
-/* Entries 11..14 and the segment around them. */
+/* Build a segment with entries 11 to 14. */
 static struct archive_segment make_segment(struct tc_buf *entries) {
     struct archive_segment s = {.group_id = GID, .table_id = 3, .first = 11, .last = 10 + ENTRIES};
     s.chain_before = s.chain_after = 0x1111222233334444u;
@@ -66,7 +66,7 @@ static void test_segment(void **state) {
     OK(archive_segment_encode(&s, /* compress= */ false, &object));
     golden_same("archive/archive-segment-v1", tc_buf_slice(&object));
     check_segment("archive/archive-segment-v1");
-    /* What zstd makes of the same entries is its own business: it is read, not compared. */
+    /* The output of zstd may change between its versions, so the compressed file is only read. */
     tc_buf_clear(&object);
     OK(archive_segment_encode(&s, /* compress= */ true, &object));
     (void)golden_make("archive/archive-segment-zstd-v1", tc_buf_slice(&object));
@@ -137,7 +137,7 @@ static void test_manifest(void **state) {
     tc_buf_deinit(&file);
 }
 
-/* A merged group's manifest names both that it comes from. */
+/* A merged group's manifest records both parents. */
 static void test_manifest_merged(void **state) {
     (void)state;
     struct archive_manifest m = {.version = 5,
@@ -164,7 +164,7 @@ static void test_manifest_merged(void **state) {
     tc_buf_deinit(&file);
 }
 
-/* Of a log that was trimmed: what is missing on purpose, and what is still to be deleted. */
+/* The manifest of a trimmed log records the trimmed ranges and the objects pending deletion. */
 static void test_manifest_trimmed(void **state) {
     (void)state;
     struct archive_cut cut = {.first = 11, .last = 20, .chain_before = 77, .chain_after = 78};
@@ -194,7 +194,7 @@ static void test_manifest_trimmed(void **state) {
     assert_true(again.cut_count == 1 && again.cuts[0].last == 20 && again.waste_count == 2);
     assert_true(again.wastes[1].parts == 3 && again.wastes[1].first == 15);
     archive_manifest_deinit(&again);
-    m.cuts = NULL; /* of this function */
+    m.cuts = NULL; /* not on the heap */
     m.wastes = NULL;
     archive_manifest_deinit(&m);
     tc_buf_deinit(&object);
@@ -208,7 +208,7 @@ static void same_object(struct objstore *o, const char *key, const char *name) {
     tc_buf_deinit(&object);
 }
 
-/* 128 wastes in a sealed run, and a segment in the manifest itself. */
+/* 128 garbage entries in a sealed run, and one segment in the manifest itself. */
 static void test_manifest_sealed(void **state) {
     (void)state;
     char key[ARCHIVE_OBJECT_KEY_BYTES];

@@ -1,5 +1,5 @@
 /* Formats of lib/core: items, numbers, storage keys, expression programs, bodies of log entries,
- * configurations, the mark of a suspect disk. */
+ * configurations, and the record that marks a disk as suspect. */
 #include "golden.h"
 
 #include "core/disk/disk.h"
@@ -19,7 +19,7 @@ static void add(struct item_builder *b, struct tc_buf *value, const char *name) 
     item_builder_add(b, S(name), tc_buf_slice(value));
 }
 
-/* One attribute of every type, with the numbers at the edges. */
+/* Build an item with one attribute of every type, and numbers at the limits of their range. */
 static void make_item(struct tc_buf *out) {
     struct tc_buf v[12] = {0}, inner = {0};
     struct item_builder b = {0};
@@ -138,7 +138,7 @@ static void test_program(void **state) {
     }
 }
 
-/* A program that was compiled by an earlier version still says what it said. */
+/* A program that an earlier version compiled still evaluates to the same result. */
 static void test_program_means_the_same(void **state) {
     (void)state;
     struct tc_buf program = {0}, item = {0}, five = {0};
@@ -290,7 +290,7 @@ static void test_entry_conf(void **state) {
     tc_buf_deinit(&file);
 }
 
-/* The chain hash is in every record, segment and manifest: it may never change. */
+/* The chain hash is stored in every record, segment and manifest, so it must never change. */
 static void test_chain_hash(void **state) {
     (void)state;
     struct paxos_entry e = {

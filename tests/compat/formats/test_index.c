@@ -1,5 +1,5 @@
-/* Formats of what follows from items: schemas, keys and values of auxiliary rows, rows of indexes,
- * entries whose answer says more, the stamp of a B-tree that holds such rows. */
+/* Formats of data that is derived from items: index schemas, auxiliary rows, index rows, log
+ * entries with an extended response, and the stamp of a B-tree that holds such rows. */
 #include "golden.h"
 
 #include "core/entry/entry.h"
@@ -13,7 +13,8 @@
 
 #define S(text) TC_SLICE_LIT(text)
 
-/* A table with a local index of each projection but one, a global one with two hash attributes. */
+/* A table with local indexes of all but one projection type, and a global index with two hash
+ * attributes. */
 static struct index_schema schema(void) {
     struct index_schema s = {.version = 300,
                              .kind = INDEX_TABLE,
@@ -90,7 +91,7 @@ static void make_item(struct tc_buf *out) {
         tc_buf_deinit(&v[i]);
 }
 
-/* Everything that one item derives, as it stands in its entry. */
+/* All rows that are derived from one item, as they are stored in its log entry. */
 static void test_rows(void **state) {
     (void)state;
     struct index_schema s = schema();

@@ -1,5 +1,6 @@
-/* A whole store as an earlier version left it: identity, descriptor, directory, log with states and
- * a configuration entry, B-tree with its stamp. It must open and serve. */
+/* A complete store as an earlier version left it: identity, descriptor, directory, a log with
+ * states and a configuration entry, and a B-tree with its stamp. It must open and serve
+ * requests. */
 #include "golden.h"
 
 #include "core/item/item.h"
@@ -119,7 +120,7 @@ static void make_key(struct tc_buf *out, int i) {
     tc_buf_deinit(&v);
 }
 
-/* Every tenth value is long enough for a run of pages. */
+/* Every tenth value is long enough to span several pages. */
 static void make_item(struct tc_buf *out, int i) {
     struct tc_buf v = {0}, text = {0};
     size_t len = i % 10 == 9 ? 30000 : 100;
@@ -176,7 +177,7 @@ static void check_item(struct rig *r, int i) {
     tc_buf_deinit(&item);
 }
 
-/* A group of one: it elects itself and needs nobody. */
+/* Create a group with a single member, which elects itself. */
 static void create_group(struct rig *r) {
     struct tc_buf info = {0};
     char table[] = "things", node[] = "storage-a", zone[] = "a", addr[] = "node:0";
@@ -203,7 +204,7 @@ static void create_group(struct rig *r) {
     tc_buf_deinit(&info);
 }
 
-/* ---- files between the disk of the simulation and the source tree */
+/* ---- copying files between the simulated disk and the source tree */
 
 static void read_file(struct tc_fs *fs, const char *name, struct tc_buf *out) {
     char path[128];
@@ -258,7 +259,7 @@ static void load_golden(struct rig *r) {
     }
 }
 
-/* Half of the items are in the B-tree's checkpoint, the rest in the log alone. */
+/* Half of the items are in the B-tree's checkpoint, and the rest only in the log. */
 static void test_write_store(void **state) {
     (void)state;
     static struct rig r;
@@ -321,7 +322,7 @@ static void test_read_btree(void **state) {
     sim_fs_free(r.disk);
 }
 
-/* What a fresh store writes for the same identity: equal bytes. */
+/* A new store with the same identity writes the same bytes. */
 static void test_identity_and_descriptor_bit_for_bit(void **state) {
     (void)state;
     static struct rig r;
@@ -373,7 +374,7 @@ static void test_directory(void **state) {
     rig_deinit(&r);
 }
 
-/* It holds the own address, and that of a store which a directory named. */
+/* The file holds the store's own address, and that of a store which a directory listed. */
 static void test_addresses(void **state) {
     (void)state;
     static struct rig r;

@@ -1,4 +1,6 @@
+/* Tests of archiving, verifying and reading one group's log through the intake. */
 #include "test_intake.h"
+
 #include "archiver/intake/intake.h"
 #include "base/crc32c.h"
 #include "core/paxos/paxos.h"
@@ -11,7 +13,7 @@ enum {
     LOG = 60,
 };
 
-/* A log and its chain hashes; entry i says "entry i" and, in a changed log, something else. */
+/* A log and its chain hashes. The body of entry i is "entry i", except for the changed entry. */
 struct log {
     uint64_t chain[LOG + 1];
     int changed; /* 0: none */
@@ -51,9 +53,9 @@ struct rig {
     struct sim_fs *disk;
     struct objstore *store;
     struct intake *in;
-    uint64_t known;  /* what replicas say that they know to be archived */
-    uint64_t forced; /* where they say that members were given up */
-    uint32_t level;  /* of formats: 2 has bundles */
+    uint64_t known;  /* the index that replicas report as archived */
+    uint64_t forced; /* the index of a forced recovery that replicas report */
+    uint32_t level;  /* format level; bundles need 2 */
 };
 
 static struct rig rig_make(void) {
@@ -121,7 +123,7 @@ void test_intake_archives_in_order(void **state) {
     OK(offer(&r, &l, 1, 1, 10, true, &reply));
     assert_true(reply.archived == 10 && reply.archived_chain == l.chain[10]);
     assert_int_equal(reply.verify_first, 0);
-    /* A hole, a repeat and an overlap are answered with where to go on. */
+    /* After a gap, a retry or an overlap, the reply says where to continue. */
     OK(offer(&r, &l, 1, 12, 20, true, &reply));
     assert_int_equal(reply.archived, 10);
     OK(offer(&r, &l, 1, 1, 10, true, &reply));
@@ -129,7 +131,7 @@ void test_intake_archives_in_order(void **state) {
     assert_true(reply.archived == 10 && reply.problem[0] == 0);
     OK(offer(&r, &l, 1, 11, 30, true, &reply));
     assert_int_equal(reply.archived, 30);
-    /* A new archiver goes on from what is stored. */
+    /* A new archiver continues from the stored state. */
     intake_free(r.in);
     r.in = intake_new(r.store, false);
     OK(offer(&r, &l, 1, 0, 0, false, &reply));
@@ -165,12 +167,12 @@ void test_intake_compares_replicas(void **state) {
     OK(offer(&r, &other, 2, 21, 30, false, &reply));
     assert_string_equal(reply.problem, "storage-2 rid 2: chain differs at [21, 30]");
     assert_int_equal(intake_counters(r.in)->replicas_differ, 1);
-    /* Ends inside segments are compared too. */
+    /* Ranges that begin or end inside a segment are compared too. */
     OK(offer(&r, &l, 3, 15, 24, false, &reply));
     assert_int_equal(intake_counters(r.in)->ranges_verified, 3);
     OK(offer(&r, &other, 3, 25, 28, false, &reply));
     assert_string_equal(reply.problem, "storage-3 rid 3: chain differs at [25, 28]");
-    /* A leader whose log is another one cannot add to the archive. */
+    /* A leader with a different log cannot add to the archive. */
     OK(offer(&r, &other, 2, 31, 40, true, &reply));
     assert_int_equal(reply.archived, 30);
     assert_string_equal(reply.problem, "storage-2 rid 2: chain differs at [30, 30]");
@@ -227,7 +229,7 @@ static void expect_page(struct rig *r, const struct log *l, uint64_t first, uint
     tc_buf_deinit(&page);
 }
 
-/* Page by page, each from one segment; what the archive has not, and what it has lost, it says. */
+/* Entries are read in pages, each from one segment. Missing and damaged entries are reported. */
 void test_intake_gives_back(void **state) {
     (void)state;
     struct rig r = rig_make();
@@ -256,11 +258,11 @@ void test_intake_gives_back(void **state) {
     rig_free(&r);
 }
 
-/* The archiver starts over a store that shows another prefix, or nothing. */
+/* Restart the archiver on a store with another prefix, which may be empty. */
 static void other_store(struct rig *r, const char *dir) {
     intake_free(r->in);
     objstore_free(r->store);
-    TC_IGNORE(tc_fs_mkdir(sim_fs_fs(r->disk), dir)); /* there already, the second time */
+    TC_IGNORE(tc_fs_mkdir(sim_fs_fs(r->disk), dir)); /* it may exist already */
     OK(objstore_dir_new(sim_fs_fs(r->disk), dir, &r->store));
     r->in = intake_new(r->store, true);
 }
@@ -276,12 +278,13 @@ void test_intake_doubts_an_empty_store(void **state) {
     other_store(&r, "empty");
     assert_int_equal(offer(&r, &l, 1, 0, 0, false, &reply), TC_EUNAVAILABLE);
     assert_string_equal(intake_why(r.in, TC_EUNAVAILABLE),
-                        "the store lists no archive of group 3, but storage nodes know one up to "
-                        "index 20: is it the right bucket and prefix, and whole?");
-    r.known = 0; /* one that has just started knows nothing; the other's word still counts */
+                        "the object store lists no archive of group 3, but storage nodes know that "
+                        "it was archived up to index 20: check the bucket and prefix in --archive, "
+                        "and that no objects are missing");
+    r.known = 0; /* a new replica knows nothing, but the earlier report still applies */
     assert_int_equal(offer(&r, &l, 2, 1, 10, true, &reply), TC_EUNAVAILABLE);
     assert_int_equal(intake_counters(r.in)->listings_refused, 2);
-    /* Nor does a group begin there of which nobody knows an archive. */
+    /* A group that has no known archive does not start one in this store either. */
     struct intake_offer fresh = {
         .segment = {.group_id = 9}, .node = TC_SLICE_LIT("storage-1"), .replica_id = 1};
     assert_int_equal(intake_take(r.in, &fresh, &reply), TC_EUNAVAILABLE);
@@ -291,9 +294,9 @@ void test_intake_doubts_an_empty_store(void **state) {
     r.known = 20;
     OK(offer(&r, &l, 1, 21, 30, true, &reply));
     assert_int_equal(reply.archived, 30);
-    r.known = 31; /* more than there is */
+    r.known = 31; /* more than is archived */
     assert_int_equal(offer(&r, &l, 1, 31, 40, true, &reply), TC_EUNAVAILABLE);
-    OK(intake_take(r.in, &fresh, &reply)); /* one group is doubted, not the store */
+    OK(intake_take(r.in, &fresh, &reply)); /* only one group is rejected, not the store */
     r.known = 30;
     rig_free(&r);
 }
@@ -312,7 +315,7 @@ void test_intake_begins_anew(void **state) {
     rig_free(&r);
 }
 
-/* A failing disk at every step: what was answered is archived, and a later offer succeeds. */
+/* The disk fails at each step in turn. Acknowledged entries are archived, and a retry succeeds. */
 void test_intake_fault_sweep(void **state) {
     (void)state;
     bool hit = true;
@@ -338,7 +341,7 @@ void test_intake_fault_sweep(void **state) {
     }
 }
 
-/* The manifest of a merged group names both that it comes from and where they end. */
+/* The manifest of a merged group records both parents and their last indexes. */
 void test_intake_notes_both_parents(void **state) {
     (void)state;
     struct rig r = rig_make();
@@ -375,7 +378,7 @@ void test_intake_notes_both_parents(void **state) {
     rig_free(&r);
 }
 
-/* Members were given up at 24, and the log has gone on without what the archive has from 22 on. */
+/* After a forced recovery at index 24, the log differs from the archive from index 22 on. */
 static void follow_fork(uint32_t level) {
     struct rig r = rig_make();
     r.level = level;
@@ -384,11 +387,11 @@ static void follow_fork(uint32_t level) {
     OK(offer(&r, &lost, 1, 1, 10, true, &reply));
     OK(offer(&r, &lost, 1, 11, 30, true, &reply));
     OK(offer(&r, &lost, 1, 31, 40, true, &reply));
-    OK(offer(&r, &l, 2, 16, 35, true, &reply)); /* nobody was given up: it stays */
+    OK(offer(&r, &l, 2, 16, 35, true, &reply)); /* no forced recovery, so no rewind */
     assert_true(reply.archived == 40 && reply.archived_chain == lost.chain[40]);
     r.forced = 24;
     r.known = 15;
-    OK(offer(&r, &l, 2, 23, 35, true, &reply)); /* does not begin at a place that both share */
+    OK(offer(&r, &l, 2, 23, 35, true, &reply)); /* does not start in the common prefix */
     assert_int_equal(reply.archived, 40);
     OK(offer(&r, &l, 2, 16, 35, true, &reply));
     assert_true(reply.archived == 35 && reply.archived_chain == l.chain[35]);
@@ -396,7 +399,7 @@ static void follow_fork(uint32_t level) {
     r.forced = 0;
     OK(offer(&r, &l, 2, 36, 50, true, &reply));
     assert_int_equal(reply.archived, 50);
-    /* The same offer, late: the archive has that line by now. */
+    /* A delayed copy of the same offer arrives when the archive is already on the new timeline. */
     r.forced = 24;
     OK(offer(&r, &l, 2, 16, 35, true, &reply));
     assert_int_equal(reply.archived, 50);
@@ -408,7 +411,8 @@ static void follow_fork(uint32_t level) {
     struct tc_buf entries = {0};
     OK(intake_read(r.in, GID, 14, 20, &entries));
     tc_buf_deinit(&entries);
-    /* Whoever begins anew finds the new line too, whatever bundles have of the old one. */
+    /* A new archiver finds the new timeline too, even if bundles still hold entries of the old
+     * one. */
     intake_free(r.in);
     r.in = intake_new(r.store, true);
     OK(offer(&r, &l, 2, 0, 0, false, &reply));
@@ -422,7 +426,7 @@ void test_intake_follows_a_fork(void **state) {
     follow_fork(2);
 }
 
-/* What bundles have is compared with the other replicas' logs like segments, and once only. */
+/* Bundled entries are verified against the other replicas like segments, and only once. */
 void test_intake_compares_bundled_runs(void **state) {
     (void)state;
     struct rig r = rig_make();
@@ -439,7 +443,7 @@ void test_intake_compares_bundled_runs(void **state) {
     OK(offer(&r, &l, 2, 11, 20, false, &reply));
     assert_int_equal(reply.verify_first, 0);
     OK(offer(&r, &l, 1, 21, 30, true, &reply));
-    r.level = 1; /* a longer run would do the same: all of it becomes segments */
+    r.level = 1; /* as with a large upload, the tail becomes a segment */
     OK(offer(&r, &l, 1, 31, 40, true, &reply));
     OK(offer(&r, &other, 2, 0, 0, false, &reply));
     assert_true(reply.verify_first == 21 && reply.verify_last == 30);
@@ -449,8 +453,8 @@ void test_intake_compares_bundled_runs(void **state) {
     rig_free(&r);
 }
 
-/* The scrubber stores manifests too, any number between two offers: nothing of either is lost, and
- * what was not archived is not called so. */
+/* The scrubber stores any number of manifests between two offers. Neither writer's changes are
+ * lost, and only archived entries are acknowledged. */
 void test_intake_shares_the_manifest(void **state) {
     (void)state;
     for (int others = 0; others < 7; others++) {

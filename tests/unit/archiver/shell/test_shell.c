@@ -1,4 +1,4 @@
-/* Offers over a real stream: what a storage node sends and what it is told. */
+/* Tests of the archiver's shell over a real RPC stream, from a storage node's point of view. */
 #include "archiver/shell_offers.h"
 #include "base/assert.h"
 #include "base/crc32c.h"
@@ -23,7 +23,8 @@ enum {
     LOG = 20,
 };
 
-/* A store that fails while told to: only the flag crosses threads, the disk is the worker's. */
+/* A store that fails while `broken` is set. Only that flag is shared between threads; the worker
+ * owns the disk. */
 struct gate {
     struct objstore store;
     struct objstore *inner;
@@ -219,7 +220,7 @@ static void test_offers_are_archived(void **state) {
     assert_true(r->err == TC_OK && r->reply->archived == 10);
     assert_true(r->reply->archived_chain == chain[10] && r->reply->problem[0] == 0);
     reply_free(r);
-    /* Another replica is asked for its chain hashes, and shows different ones. */
+    /* Another replica is asked for its chain hashes, and sends different ones. */
     o = offer_of(chain, 0, 0);
     o.replica_id = 3;
     send(r, &o);
@@ -251,7 +252,7 @@ static bool is_ready(struct rig *r, const char *why_not) {
     return ready;
 }
 
-/* A follower's successful question must not hide that the leader cannot continue the archive. */
+/* A follower's successful query must not hide that the leader cannot continue the archive. */
 static void test_rejected_log_is_not_ready(void **state) {
     (void)state;
     Tercet__Pb__LogEntry entries[LOG];
@@ -283,7 +284,7 @@ static void test_rejected_log_is_not_ready(void **state) {
     rig_free(r);
 }
 
-/* Short runs wait for the bundle that has them all, but not if somebody waits for them. */
+/* Small uploads wait for a common bundle, unless a caller is waiting for one of them. */
 static void test_short_runs_are_answered_together(void **state) {
     (void)state;
     Tercet__Pb__LogEntry entries[LOG];
@@ -326,7 +327,7 @@ static void test_short_runs_are_answered_together(void **state) {
     rig_free(r);
 }
 
-/* What is archived is given back page by page; what is not, in words. */
+/* Archived entries are returned in pages. For missing entries the reply has an explanation. */
 static void test_archived_entries_are_given_back(void **state) {
     (void)state;
     Tercet__Pb__LogEntry entries[LOG];
@@ -357,7 +358,7 @@ static void test_archived_entries_are_given_back(void **state) {
     assert_true(r->err == TC_OK && r->reply->n_entries == 0);
     assert_string_equal(r->reply->problem, "nothing is archived at 11");
     reply_free(r);
-    o.read_last = 1; /* no range */
+    o.read_last = 1; /* an invalid range */
     send(r, &o);
     assert_int_equal(r->err, TC_EINVAL);
     o.read_first = 1;

@@ -72,7 +72,7 @@ static void expect_hole(struct archive_manifest *m, const char *why) {
     tc_buf_append_u8(&diag, 0);
     assert_string_equal((const char *)diag.data, why);
     tc_buf_deinit(&diag);
-    /* What does not check cannot be decoded either. */
+    /* A manifest that fails the check cannot be decoded either. */
     struct tc_buf object = {0};
     struct archive_manifest none = {0};
     m->version = 1;
@@ -129,7 +129,7 @@ void test_manifest_store(void **state) {
         OK(archive_manifest_add_segment(&m, &s));
         OK(archive_manifest_store(o, &m));
     }
-    /* The other writer loses, and sees why when it looks again. */
+    /* The other writer loses the race, and sees the new version when it reloads. */
     struct archive_segment_ref s = run(61, 70);
     OK(archive_manifest_add_segment(&other, &s));
     other.version = 12;
@@ -151,7 +151,7 @@ void test_manifest_store(void **state) {
     sim_fs_free(disk);
 }
 
-/* As an archiver does that is not shown what others stored. */
+/* Store like an archiver whose listings do not show what others have stored. */
 static void store_blindly(struct objstore *o, struct archive_manifest *m) {
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     struct tc_buf object = {0};
@@ -184,8 +184,8 @@ static void expect_newest(struct objstore *o, uint64_t version, uint64_t last) {
     archive_manifest_deinit(&m);
 }
 
-/* An archiver that was shown an empty store began at version 1 again: what reaches further counts,
- * and the next version is above both. */
+/* An archiver that saw an empty store started again at version 1. The series with the longer log is
+ * used, and the next version is numbered above both. */
 void test_manifest_two_lines(void **state) {
     (void)state;
     struct sim_fs *disk = sim_fs_new(1);
@@ -210,8 +210,8 @@ void test_manifest_two_lines(void **state) {
     sim_fs_free(disk);
 }
 
-/* The number that a slow writer takes for the next one is free again, since old versions are
- * removed: it must not believe that its manifest counts, nor leave it there. */
+/* A slow writer's next version number is free again, because old versions are deleted. Its write
+ * must fail, and must leave no object behind. */
 void test_manifest_slow_writer(void **state) {
     (void)state;
     struct sim_fs *disk = sim_fs_new(1);
@@ -242,8 +242,8 @@ void test_manifest_slow_writer(void **state) {
     sim_fs_free(disk);
 }
 
-/* What a second line has behind the newest manifest's end is taken over; the rest stays as the
- * newest one says. */
+/* Segments that a second series has after the newest manifest's end are adopted. Everything else
+ * comes from the newest manifest. */
 void test_manifest_takes_over_an_end(void **state) {
     (void)state;
     struct sim_fs *disk = sim_fs_new(1);

@@ -10,7 +10,7 @@ enum {
     FIRST = 101,
 };
 
-/* Entries FIRST.. with a right chain from chain_before on; returns the chain after them. */
+/* Build `count` entries from index FIRST that continue `chain`. Return the last chain hash. */
 static uint64_t build(uint64_t chain, int count, struct tc_buf *entries) {
     struct tc_prng p = tc_prng(5);
     for (int i = 0; i < count; i++) {
@@ -76,7 +76,7 @@ void test_segment_round_trip(void **state) {
     }
 }
 
-/* Every bit counts, and so does every byte's presence. */
+/* Every flipped bit and every truncation is detected. */
 void test_segment_damage(void **state) {
     (void)state;
     for (int compress = 0; compress < 2; compress++) {
@@ -125,19 +125,19 @@ void test_segment_refuses_wrong(void **state) {
     expect_wrong(w, "entry 106: unreadable or missing");
     w = s;
     w.last--;
-    expect_wrong(w, "entry 104: bytes follow");
+    expect_wrong(w, "entry 104: unexpected bytes after the last entry");
     w = s;
     w.chain_before++;
     expect_wrong(w, "entry 101: chain does not continue");
     w = s;
     w.chain_after++;
-    expect_wrong(w, "entry 105: last chain hash is not the one claimed");
+    expect_wrong(w, "entry 105: last chain hash differs from the declared one");
     w = s;
     w.group_id++;
     expect_wrong(w, "entry 101: chain does not continue");
     w = s;
     w.last = w.first - 1;
-    expect_wrong(w, "entry 101: no range");
+    expect_wrong(w, "entry 101: invalid index range");
     entries.data[ARCHIVE_ENTRY_HEADER_BYTES] ^= 1;
     expect_wrong(s, "entry 101: body does not match its checksum");
     tc_buf_deinit(&entries);

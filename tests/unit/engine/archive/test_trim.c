@@ -1,4 +1,4 @@
-/* What of an archive moments need: by examples, and by random archives against a simpler rule. */
+/* Tests of trimming: examples, and random archives checked against a simpler rule. */
 #include "test_archive.h"
 
 #include "base/prng.h"
@@ -28,7 +28,7 @@ static void add_snapshot(struct archive_manifest *m, uint64_t index) {
     OK(archive_manifest_add_snapshot(m, &s));
 }
 
-/* "1-20 31-40 | 15 33": runs of log, then snapshots. */
+/* `want` lists the log ranges and then the snapshots, as in "1-20 31-40 | 15 33". */
 static void expect(const struct archive_manifest *m, const char *want) {
     struct tc_buf got = {0};
     for (size_t i = 0; i < m->segment_count; i++) {
@@ -64,14 +64,15 @@ void test_trim_examples(void **state) {
     (void)state;
     struct archive_manifest m = archive_of(8);
     struct archive_moments now = {.since_ms = 75};
-    assert_false(archive_trim(&m, &now, UINT64_MAX, 1000)); /* without a snapshot all is needed */
+    /* Without a snapshot the entire log is needed. */
+    assert_false(archive_trim(&m, &now, UINT64_MAX, 1000));
     assert_true(archive_trim_needs_parents(&m, &now));
     assert_int_equal(archive_trim_restorable_ms(&m), 0);
     add_snapshot(&m, 25);
     add_snapshot(&m, 50);
     add_snapshot(&m, 74);
     assert_false(archive_trim_needs_parents(&m, &now));
-    /* One moment, at 31; of the snapshots the last one was not read back. */
+    /* One restore point, at 31. The last snapshot has not been verified. */
     const uint64_t backup = 31;
     struct archive_moments both = {.since_ms = 75, .at_ms = &backup, .at_count = 1};
     assert_true(archive_trim(&m, &both, 50, 1000));
@@ -98,14 +99,14 @@ void test_trim_examples(void **state) {
     assert_false(archive_trim_may_delete(&m, &named[0]));
     assert_false(archive_trim_may_delete(&m, &named[1]));
     assert_true(archive_manifest_leads(&m, 70, 80) && !archive_manifest_leads(&m, 69, 80));
-    /* The log goes on behind it. */
+    /* The log can still be extended. */
     struct archive_segment_ref next = {.first = 81, .last = 90, .chain_before = 800};
     OK(archive_manifest_add_segment(&m, &next));
     expect(&m, "71-90 | 74");
     archive_manifest_deinit(&m);
 }
 
-/* A hole that nobody made is found as before. */
+/* A gap that trimming did not create is still detected. */
 void test_trim_holes(void **state) {
     (void)state;
     struct archive_manifest m = archive_of(8), d = {0};
@@ -129,7 +130,7 @@ void test_trim_holes(void **state) {
     tc_buf_deinit(&diag);
 }
 
-/* Can the state at a moment be had? Entry i was written at i. */
+/* Return true if the state at time `at` can be restored. Entry i was written at time i. */
 static bool can_restore(const struct archive_manifest *m, uint64_t at, uint64_t sound_index) {
     if (archive_manifest_leads(m, 0, at))
         return true;
@@ -154,7 +155,8 @@ void test_trim_random(void **state) {
         for (; w.at_count < tc_prng_below(&prng, 4); w.at_count++)
             at_ms[w.at_count] = 1 + tc_prng_below(&prng, last);
         uint64_t sound = 0;
-        for (int round = 0; round < 4; round++) { /* time goes on, backups go, snapshots are read */
+        /* Time passes, backups are deleted and snapshots are verified. */
+        for (int round = 0; round < 4; round++) {
             w.since_ms = 1 + tc_prng_below(&prng, last);
             if (round > 0 && w.since_ms < last / 2)
                 w.since_ms = last;

@@ -14,7 +14,8 @@ static void reopen(struct archive *a) {
     OK(objstore_dir_new(sim_fs_fs(a->disk), "s", &a->store));
 }
 
-/* earlier: writes that were archived before; with none, the directories are new as well. */
+/* `earlier` is the number of writes that are archived first. With 0, the directories are new
+ * too. */
 static bool keeps_acknowledged(uint64_t seed, uint32_t format_level, int earlier, uint64_t calls) {
     struct archive a = archive_new(seed);
     struct intake *in = archiver_new(&a);

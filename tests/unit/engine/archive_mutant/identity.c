@@ -58,7 +58,7 @@ static struct cluster start_first(const struct archive *a, uint64_t id) {
     return c;
 }
 
-/* Its tables offer before its system group does, and again afterwards. */
+/* The second cluster's tables send offers both before and after its system group does. */
 static bool second_is_kept_out(uint64_t first_id, uint64_t second_id, const char *mutant) {
     struct archive a = archive_new(1);
     struct cluster first = start_first(&a, first_id), second = cluster_new(&a, second_id);
@@ -180,7 +180,8 @@ static void test_wrong_empty_bucket_is_not_claimed(void **state) {
     archive_free(&wrong);
 }
 
-/* What the scrubber and backup jobs conclude from one node, which has this system group. */
+/* Run the ownership check of the scrubber and backup jobs against one node with this system
+ * group. */
 static tc_err owns(const struct archive *a, const struct leader *system, uint64_t archived,
                    uint32_t node_level) {
     Tercet__Pb__NodeInfoReply info = TERCET__PB__NODE_INFO_REPLY__INIT;

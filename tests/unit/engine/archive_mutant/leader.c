@@ -126,7 +126,7 @@ tc_err leader_offer(struct leader *l, struct intake *in, uint64_t first,
     return err;
 }
 
-/* False: the log does not have the end that the reply names. */
+/* Return false if the log does not have the entry at which the reply says the archive ends. */
 static bool take_reply(struct leader *l, const struct intake_reply *r) {
     bool same = r->archived <= l->last && l->log[r->archived].chain == r->archived_chain;
     memcpy(l->rejection, r->rejection, sizeof l->rejection);

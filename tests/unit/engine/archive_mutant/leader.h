@@ -41,21 +41,21 @@ struct archive {
 
 struct archive archive_new(uint64_t seed);
 void archive_free(struct archive *a);
-/* An intake as the daemon makes it. */
+/* Create an intake that is configured as in the daemon. */
 struct intake *archiver_new(const struct archive *a);
 /* Return true if a new reader finds the leader's log in the archive, up to index exactly. */
 bool archive_ends_at(const struct archive *a, const struct leader *l, uint64_t index);
 /* A hash of all keys in the archive. */
 uint64_t archive_keys(const struct archive *a);
 
-/* Its log has one LEAD entry. */
+/* Create a leader whose log has one LEAD entry. */
 struct leader leader_new(uint64_t group_id, uint64_t cluster_id);
 /* Append a write that no other log has. */
 void leader_write(struct leader *l);
-/* Ask for the archive's end, and report it if the log does not have it. Otherwise offer the rest.
- * TC_ESTALE: the end was not in the log. */
+/* Query the archive's end and upload the entries after it. If the log does not have the archive's
+ * last entry, report that to the intake and return TC_ESTALE. */
 tc_err leader_archive(struct leader *l, struct intake *in);
-/* Offer entries from first on without asking. ret_reply may say that it waits. */
+/* Upload the entries from `first` on, without a query. The reply may be deferred. */
 tc_err leader_offer(struct leader *l, struct intake *in, uint64_t first,
                     struct intake_reply *ret_reply);
 /* Rewind the log and the archive to index, as `tercet restore` does in a process of its own. */

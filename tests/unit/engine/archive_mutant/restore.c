@@ -18,7 +18,8 @@ static tc_err write_some(struct leader *l, struct intake *in, int count) {
     return TC_OK;
 }
 
-/* marks: the restore starts a new timeline, which the tool of older releases does not. */
+/* If `marks` is set, each restore starts a new timeline. The CLI of older releases does not do
+ * that. */
 static bool survives_three_restores(uint32_t format_level, bool marks) {
     struct archive a = archive_new(1);
     struct intake *in = archiver_new(&a);

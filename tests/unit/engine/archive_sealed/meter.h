@@ -1,4 +1,5 @@
-/* An object store in memory that measures what manifests cost, and lists to fill them with. */
+/* An in-memory object store that measures the cost of manifests, and helpers that fill their
+ * lists. */
 #ifndef TEST_ARCHIVE_SEALED_METER_H
 #define TEST_ARCHIVE_SEALED_METER_H
 
@@ -24,8 +25,8 @@ struct meter {
     struct count_store inner;
     uint64_t manifest_bytes; /* written: versions and runs */
     uint64_t run_reads;
-    /* Called before each request, but not for the requests that it makes itself. False: the request
-     * fails. May be NULL. */
+    /* Called before each request, except those that the hook makes itself. If it returns false, the
+     * request fails. May be NULL. */
     bool (*before)(void *user);
     void *user;
 };

@@ -8,8 +8,8 @@
 
 enum {
     WINDOW_SEGMENTS = 1250000, /* 36 days with a segment every 2.5 s */
-    PASS_SEGMENTS = 240,       /* between two passes of the scrubber, which each add a snapshot */
-    RUN_SEGMENTS = 512,        /* the archiver seals so many at a time */
+    PASS_SEGMENTS = 240,       /* per scrub run, each of which adds a snapshot */
+    RUN_SEGMENTS = 512,        /* segments that the archiver seals into one run */
     BACKUPS = 5000,            /* older than the window, each with a segment between two cuts */
     BYTES_MAX = 128000,
 };

@@ -1,4 +1,5 @@
-/* Writers and readers that overtake each other between any two requests, and requests that fail. */
+/* Concurrent writers and readers that are interleaved between any two requests, some of which
+ * fail. */
 #include "meter.h"
 
 #include "base/prng.h"
@@ -37,7 +38,7 @@ static void change(struct world *w, struct archive_manifest *m) {
     }
 }
 
-/* Load, which must give something that was written, and store the next version. */
+/* Load the manifest, check that some writer wrote it, and store the next version. */
 static tc_err step(struct world *w, struct archive_manifest *m) {
     tc_err err = archive_manifest_reload(&w->meter.store, GROUP, m);
     assert_true(err == TC_OK || err == TC_EIO || err == TC_EUNAVAILABLE);

@@ -32,7 +32,7 @@ static struct count_folder *folder_of(struct count_store *c, const char *key) {
     return f;
 }
 
-/* The first that is not below key. */
+/* Return the position of the first object whose key is not below `key`. */
 static size_t find(const struct count_folder *f, const char *key) {
     size_t lo = 0, hi = f->count;
     while (lo < hi) {

@@ -1,4 +1,4 @@
-/* An object store in memory that counts requests, as S3's price list has them. */
+/* An in-memory object store that counts requests by the categories of S3's price list. */
 #ifndef TEST_BUNDLE_COUNT_H
 #define TEST_BUNDLE_COUNT_H
 
@@ -12,7 +12,7 @@ struct count_store {
     uint64_t lists;
     uint64_t gets;
     uint64_t removes; /* free of charge */
-    uint64_t objects; /* that there are */
+    uint64_t objects; /* currently stored */
 };
 
 void count_store_init(struct count_store *c);

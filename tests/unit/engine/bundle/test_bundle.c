@@ -1,4 +1,4 @@
-/* Bundles: their bytes, and archivers that share them. */
+/* Tests of the bundle format, and of archivers that share one sequence of bundles. */
 #include "world.h"
 
 #include <stdio.h>
@@ -65,7 +65,7 @@ static void test_refuses_wrong(void **state) {
     struct archive_bundle b = {
         .number = 9, .floor = 9, .piece_count = 1, .pieces = tc_buf_slice(&pieces)};
     OK(archive_bundle_encode(&b, false, &object));
-    b.floor = 10; /* above itself */
+    b.floor = 10; /* above the bundle's own number */
     assert_int_equal(archive_bundle_encode(&b, false, &object), TC_ECORRUPT);
     b.floor = 9;
     b.piece_count = 2;
@@ -85,8 +85,9 @@ static void test_refuses_wrong(void **state) {
     world_free(w);
 }
 
-/* The first run of a group is a segment, for it needs a manifest; what follows is bundled, answered
- * when that is stored, and found by readers, by a new archiver and by a replica that lags. */
+/* A group's first upload becomes a segment, because the group needs a manifest. Later uploads are
+ * bundled and acknowledged once the bundle is stored. Readers, a new archiver and a lagging replica
+ * all find them. */
 static void test_answers_after_the_bundle(void **state) {
     (void)state;
     struct world *w = world_new(2);
@@ -115,8 +116,8 @@ static void test_answers_after_the_bundle(void **state) {
     world_free(w);
 }
 
-/* One archiver of two slept while the other went on for hours, so that the number that it takes for
- * the next one is free again. */
+/* One of two archivers stalls while the other runs for hours, so its next bundle number is free
+ * again. */
 static void test_slow_archiver(void **state) {
     (void)state;
     struct world *w = world_new(3);
@@ -124,7 +125,7 @@ static void test_slow_archiver(void **state) {
     OK(world_offer(w, 0, 1, 2, &waits));
     OK(world_offer(w, 0, 2, 2, &waits));
     OK(world_offer(w, 1, 2, 2, &waits));
-    assert_true(waits); /* and asleep */
+    assert_true(waits); /* it stalls here */
     for (int i = 0; i < 400; i++) {
         OK(world_offer(w, 0, 1, 1, &waits));
         OK(world_flush(w, 0));
@@ -185,8 +186,8 @@ static void test_floor_never_falls(void **state) {
     world_free(w);
 }
 
-/* A bundle rots that only the archiver's memory and the store had. Its groups wait, nobody else
- * does; it stays for whoever can mend it, and then all goes on. */
+/* A bundle is damaged, and the only other copy was in the archiver's memory. Only its groups are
+ * blocked. The bundle is kept so that it can be repaired, after which archiving continues. */
 static void test_damaged_bundle(void **state) {
     (void)state;
     struct world *w = world_new(4);
@@ -221,7 +222,8 @@ static void test_damaged_bundle(void **state) {
     world_free(w);
 }
 
-/* Two archivers, killed between any two calls, over a store that lists late, for hours. */
+/* Two archivers run for hours on a store with stale listings, and are killed between any two
+ * calls. */
 static void run_random(uint64_t seed) {
     struct world *w = world_new(seed);
     struct tc_prng *p = &w->prng;

@@ -1,5 +1,5 @@
-/* A restore ends a group's archive at a moment: the log goes on otherwise from there, however often
- * the restore was killed on its way. */
+/* A restore cuts a group's archive at a restore point, and the log continues on a new timeline.
+ * This must work however often the restore is killed. */
 #include "world.h"
 
 #include "base/crc32c.h"
@@ -10,7 +10,7 @@ enum {
     KILLS = 40, /* more calls than it takes */
 };
 
-/* One entry of a new line behind the at-th. */
+/* Offer one entry of a new timeline after index `at`. */
 static tc_err fork_at(struct world *w, uint64_t at, struct intake_reply *ret) {
     struct paxos_entry e = {.index = at + 1, .ballot = UINT64_C(1) << 40, .type = 1};
     struct tc_buf entries = {0};

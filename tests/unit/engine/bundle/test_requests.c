@@ -1,9 +1,9 @@
-/* What the archive of many slow groups costs in requests to the object store.
+/* Measures the object store requests that archiving many rarely written groups needs.
  *
- * Groups write one entry now and then; their leaders offer what is old enough, as storage nodes do,
- * and the archiver stores bundles as the daemon does. Time is counted, not waited for.
+ * Groups write one entry occasionally. Their leaders upload entries that are old enough, as storage
+ * nodes do, and the archiver stores bundles as the daemon does. Time is simulated.
  *   TERCET_BUNDLE_GROUPS=10000 TERCET_BUNDLE_EVERY_S=60 TERCET_BUNDLE_MINUTES=10 test_engine_bundle
- * TERCET_BUNDLE_ALONE=1 leaves out what it would cost without bundles.
+ * TERCET_BUNDLE_ALONE=1 skips the comparison run without bundles.
  */
 #include "count.h"
 #include "world.h"
@@ -24,11 +24,11 @@ enum {
 struct slow {
     uint64_t chain; /* at archived */
     uint64_t archived;
-    uint64_t waiting;  /* entries behind that */
-    uint64_t since_ms; /* the first of them */
-    bool out;          /* an offer waits for its answer */
-    uint64_t offered;  /* entries in that */
-    uint64_t after;    /* chain hash behind them */
+    uint64_t waiting;  /* entries that are not archived yet */
+    uint64_t since_ms; /* write time of the first of them */
+    bool out;          /* an upload is waiting for its reply */
+    uint64_t offered;  /* entries in that upload */
+    uint64_t after;    /* chain hash of its last entry */
 };
 
 struct crowd {
@@ -37,7 +37,7 @@ struct crowd {
     struct slow *groups;
     uint64_t count;
     uint64_t every_ms;
-    uint64_t age_ms; /* at which entries are offered */
+    uint64_t age_ms; /* age at which entries are uploaded */
     uint32_t level;
     uint64_t now_ms;
     uint64_t flush_ms;
@@ -73,7 +73,7 @@ static void answered(struct crowd *c, struct slow *g, const struct intake_reply 
     g->archived += g->offered;
     g->chain = g->after;
     g->waiting -= g->offered;
-    g->since_ms = c->now_ms; /* what came since is not older */
+    g->since_ms = c->now_ms; /* approximates the age of newer entries */
     g->out = false;
 }
 
@@ -140,7 +140,7 @@ static uint64_t number(const char *name, uint64_t otherwise) {
     return text ? strtoull(text, NULL, 10) : otherwise;
 }
 
-/* Requests a minute that cost: PUT and LIST. */
+/* Return the billed requests (PUT and LIST) per minute. */
 static uint64_t measure(uint32_t level, uint64_t age_ms, uint64_t *ret_lag_ms) {
     struct crowd c = {.count = number("TERCET_BUNDLE_GROUPS", 200),
                       .every_ms = number("TERCET_BUNDLE_EVERY_S", 5) * 1000,

@@ -12,7 +12,7 @@ static struct gate *self(struct objstore *o) {
     return TC_CONTAINER(o, struct gate, store);
 }
 
-/* False: the answer is an error. It may be carried out all the same. */
+/* Return false if the call must fail. It may take effect anyway, which ret_done reports. */
 static bool lives(struct gate *g, bool *ret_done) {
     *ret_done = g->left > 0 || tc_prng_chance(g->prng, 1, 2);
     if (g->left == 0)
@@ -40,7 +40,7 @@ static tc_err gate_get(struct objstore *o, const char *key, struct tc_buf *out) 
 struct late {
     objstore_visit *visit;
     void *user;
-    char key[OBJSTORE_KEY_BYTES_MAX + 1]; /* the last one, not shown yet */
+    char key[OBJSTORE_KEY_BYTES_MAX + 1]; /* the last key, held back */
     uint64_t size_bytes;
 };
 
@@ -112,7 +112,7 @@ void world_entries(const struct world *w, uint64_t group_id, uint64_t first, uin
     }
 }
 
-/* ---- life */
+/* ---- setup and teardown */
 
 static void begin(struct world *w, size_t archiver) {
     struct gate *g = &w->gates[archiver];
@@ -171,7 +171,7 @@ tc_err world_offer(struct world *w, size_t archiver, uint64_t group_id, uint64_t
     struct world_log *l = &w->logs[group_id];
     struct intake_reply reply = {0};
     struct tc_buf entries = {0};
-    /* One that has just begun to lead may not know yet what the last one was told. */
+    /* A new leader may not know yet what the archiver acknowledged to the previous one. */
     bool knows = !w->gates[archiver].lists_late || tc_prng_chance(&w->prng, 3, 4);
     struct intake_offer o = {.segment = {.group_id = group_id, .table_id = 8},
                              .node = TC_SLICE_LIT("storage-a"),

@@ -1,5 +1,5 @@
-/* Groups with logs of known content, and archivers that share one store; each may be killed between
- * any two of its calls to it. */
+/* Groups with logs of known content, and archivers that share one store. Each archiver may be
+ * killed between any two of its calls to the store. */
 #ifndef TEST_BUNDLE_WORLD_H
 #define TEST_BUNDLE_WORLD_H
 
@@ -24,21 +24,21 @@ enum {
     WORLD_ARCHIVERS = 2,
 };
 
-/* What an archiver sees of the store. */
+/* One archiver's view of the store, with fault injection. */
 struct gate {
     struct objstore store;
     struct objstore *inner;
     struct tc_prng *prng;
-    uint64_t calls; /* of all kinds but get and remove: what S3's price list calls PUT and LIST */
+    uint64_t calls; /* all calls except get and remove, which S3 bills as PUT or LIST */
     uint64_t gets;
-    uint64_t left;   /* calls before it is killed; UINT64_MAX: it is not */
-    bool lists_late; /* now and then */
+    uint64_t left;   /* calls until it is killed; UINT64_MAX: never */
+    bool lists_late; /* listings are sometimes stale */
 };
 
 struct world_log {
     uint64_t chain[WORLD_LOG + 1];
     uint64_t committed;
-    uint64_t acked; /* archived, as an answer said */
+    uint64_t acked; /* highest acknowledged index */
 };
 
 struct world {
@@ -54,19 +54,19 @@ struct world {
 
 struct world *world_new(uint64_t seed);
 void world_free(struct world *w);
-/* The archiver ends as it is, and a new one begins. */
+/* Kill the archiver and start a new one. */
 void world_restart(struct world *w, size_t archiver);
 void world_entries(const struct world *w, uint64_t group_id, uint64_t first, uint64_t last,
                    struct tc_buf *out);
-/* A leader asks where the archive ends and offers what is behind, at most count entries. The answer
- * may wait for world_flush. */
+/* Act as a leader: query the archive's end and upload up to `count` entries after it. The reply may
+ * be deferred until world_flush. */
 tc_err world_offer(struct world *w, size_t archiver, uint64_t group_id, uint64_t count,
                    bool *ret_waits);
-/* And takes the answers of those that wait. */
+/* Store the next bundle and apply the deferred replies. */
 tc_err world_flush(struct world *w, size_t archiver);
 /* Run one step of intake_tend. Like the calls above, this checks the invariants afterwards. */
 bool world_maintain(struct world *w, size_t archiver);
-/* Whoever reads the archive finds all that was called archived, and it is what was written. */
+/* Check that a reader finds every acknowledged entry, with the content that was written. */
 void world_check(struct world *w, uint64_t group_id);
 
 void test_requests(void **state); /* test_requests.c */
