@@ -4,11 +4,11 @@
 
 #include <stdio.h>
 
-#define AGAIN_NS UINT64_C(1000000000)
+#define RELOAD_INTERVAL_NS UINT64_C(1000000000)
 
 /* ---- parsing */
 
-static struct tc_slice trim(struct tc_slice s) {
+static struct tc_slice trim_blanks(struct tc_slice s) {
     while (s.len > 0 && (s.data[0] == ' ' || s.data[0] == '\t'))
         s = tc_slice_from(s, 1);
     while (s.len > 0 &&
@@ -18,14 +18,14 @@ static struct tc_slice trim(struct tc_slice s) {
 }
 
 /* Also accept "[profile NAME]", the form that ~/.aws/config uses. */
-static bool names(struct tc_slice line, const char *profile) {
-    struct tc_slice name = trim(tc_slice_cut(&line, ']'));
+static bool is_profile_header(struct tc_slice line, const char *profile) {
+    struct tc_slice name = trim_blanks(tc_slice_cut(&line, ']'));
     if (tc_slice_has_prefix(name, TC_SLICE_LIT("profile ")))
-        name = trim(tc_slice_from(name, 8));
+        name = trim_blanks(tc_slice_from(name, 8));
     return tc_slice_eq(name, tc_slice_str(profile));
 }
 
-static bool keep(struct tc_slice value, char *to, size_t cap) {
+static bool copy_value(struct tc_slice value, char *to, size_t cap) {
     if (value.len >= cap)
         return false;
     memcpy(to, value.data, value.len);
@@ -33,13 +33,13 @@ static bool keep(struct tc_slice value, char *to, size_t cap) {
     return true;
 }
 
-static bool set(struct archive_key *k, struct tc_slice name, struct tc_slice value) {
+static bool set_key_field(struct archive_key *k, struct tc_slice name, struct tc_slice value) {
     if (tc_slice_eq(name, TC_SLICE_LIT("aws_access_key_id")))
-        return keep(value, k->id, sizeof k->id);
+        return copy_value(value, k->id, sizeof k->id);
     if (tc_slice_eq(name, TC_SLICE_LIT("aws_secret_access_key")))
-        return keep(value, k->secret, sizeof k->secret);
+        return copy_value(value, k->secret, sizeof k->secret);
     if (tc_slice_eq(name, TC_SLICE_LIT("aws_session_token")))
-        return keep(value, k->token, sizeof k->token);
+        return copy_value(value, k->token, sizeof k->token);
     return true;
 }
 
@@ -49,21 +49,21 @@ bool archive_credentials_parse(struct tc_slice text, const char *profile, struct
     if (tc_slice_has_prefix(text, TC_SLICE_LIT("\xef\xbb\xbf")))
         text = tc_slice_from(text, 3);
     while (text.len > 0 && fits) {
-        struct tc_slice line = trim(tc_slice_cut(&text, '\n'));
+        struct tc_slice line = trim_blanks(tc_slice_cut(&text, '\n'));
         if (line.len == 0 || line.data[0] == '#' || line.data[0] == ';')
             continue;
         if (line.data[0] == '[') {
-            ours = names(tc_slice_from(line, 1), profile);
+            ours = is_profile_header(tc_slice_from(line, 1), profile);
         } else if (ours) {
-            struct tc_slice name = trim(tc_slice_cut(&line, '='));
-            fits = set(&k, name, trim(line));
+            struct tc_slice name = trim_blanks(tc_slice_cut(&line, '='));
+            fits = set_key_field(&k, name, trim_blanks(line));
         }
     }
-    bool whole = fits && k.id[0] && k.secret[0];
-    if (whole)
+    bool complete = fits && k.id[0] && k.secret[0];
+    if (complete)
         *ret = k;
     explicit_bzero(&k, sizeof k);
-    return whole;
+    return complete;
 }
 
 /* ---- the file */
@@ -93,17 +93,17 @@ bool archive_credentials_reload(struct archive_credentials *c) {
     if (!c->file[0])
         return false;
     c->read_ns = tc_clock_mono_ns(c->clock);
-    bool other = read_file(c, &k) == TC_OK &&
-                 (strcmp(k.id, c->key.id) != 0 || strcmp(k.secret, c->key.secret) != 0 ||
-                  strcmp(k.token, c->key.token) != 0);
-    if (other)
+    bool changed = read_file(c, &k) == TC_OK &&
+                   (strcmp(k.id, c->key.id) != 0 || strcmp(k.secret, c->key.secret) != 0 ||
+                    strcmp(k.token, c->key.token) != 0);
+    if (changed)
         c->key = k;
     explicit_bzero(&k, sizeof k);
-    return other;
+    return changed;
 }
 
 const struct archive_key *archive_credentials_now(struct archive_credentials *c) {
-    if (c->file[0] && tc_clock_mono_ns(c->clock) - c->read_ns >= AGAIN_NS)
+    if (c->file[0] && tc_clock_mono_ns(c->clock) - c->read_ns >= RELOAD_INTERVAL_NS)
         (void)archive_credentials_reload(c);
     return &c->key;
 }
@@ -114,7 +114,7 @@ void archive_credentials_wipe(struct archive_credentials *c) {
 
 /* ---- choosing the source */
 
-static bool given(const char *text) {
+static bool is_set(const char *text) {
     return text != NULL && text[0] != 0;
 }
 
@@ -122,19 +122,21 @@ static const char *get_variable(const struct archive_credentials_config *config,
     return config->variable ? config->variable(name) : NULL;
 }
 
-static bool copy(const char *from, char *to, size_t cap) {
-    return keep(tc_slice_str(given(from) ? from : ""), to, cap);
+static bool copy_string(const char *from, char *to, size_t cap) {
+    return copy_value(tc_slice_str(is_set(from) ? from : ""), to, cap);
 }
 
-static tc_err fixed(struct archive_key *k, const char *id, const char *secret, const char *token) {
-    bool fits = copy(id, k->id, sizeof k->id) && copy(secret, k->secret, sizeof k->secret) &&
-                copy(token, k->token, sizeof k->token);
+static tc_err set_fixed_key(struct archive_key *k, const char *id, const char *secret,
+                            const char *token) {
+    bool fits = copy_string(id, k->id, sizeof k->id) &&
+                copy_string(secret, k->secret, sizeof k->secret) &&
+                copy_string(token, k->token, sizeof k->token);
     return fits ? TC_OK : TC_EINVAL;
 }
 
 static tc_err from_file(struct archive_credentials *c, const char *file, const char *profile) {
-    if (!copy(file, c->file, sizeof c->file) ||
-        !copy(given(profile) ? profile : "default", c->profile, sizeof c->profile))
+    if (!copy_string(file, c->file, sizeof c->file) ||
+        !copy_string(is_set(profile) ? profile : "default", c->profile, sizeof c->profile))
         return TC_EINVAL;
     c->read_ns = tc_clock_mono_ns(c->clock);
     return read_file(c, &c->key);
@@ -146,14 +148,14 @@ tc_err archive_credentials_find(const struct archive_credentials_config *config,
     const char *id = get_variable(config, "AWS_ACCESS_KEY_ID");
     const char *secret = get_variable(config, "AWS_SECRET_ACCESS_KEY");
     const char *file = get_variable(config, "AWS_SHARED_CREDENTIALS_FILE");
-    if (given(config->file))
+    if (is_set(config->file))
         return from_file(ret, config->file, config->profile);
-    if (given(config->key_id) && given(config->secret))
-        return fixed(&ret->key, config->key_id, config->secret,
-                     get_variable(config, "TERCET_S3_SESSION_TOKEN"));
-    if (given(id) && given(secret))
-        return fixed(&ret->key, id, secret, get_variable(config, "AWS_SESSION_TOKEN"));
-    if (given(file))
+    if (is_set(config->key_id) && is_set(config->secret))
+        return set_fixed_key(&ret->key, config->key_id, config->secret,
+                             get_variable(config, "TERCET_S3_SESSION_TOKEN"));
+    if (is_set(id) && is_set(secret))
+        return set_fixed_key(&ret->key, id, secret, get_variable(config, "AWS_SESSION_TOKEN"));
+    if (is_set(file))
         return from_file(ret, file, get_variable(config, "AWS_PROFILE"));
     return TC_EINVAL;
 }

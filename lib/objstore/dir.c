@@ -108,7 +108,7 @@ static tc_err write_file(struct tc_file *f, struct tc_slice bytes) {
     return err;
 }
 
-static bool exists(struct objstore_dir *d, const char *path) {
+static bool file_exists(struct objstore_dir *d, const char *path) {
     struct tc_file *f = NULL;
     if (tc_fs_open(d->fs, path, TC_FS_READ_ONLY, &f) != TC_OK)
         return false;
@@ -117,7 +117,7 @@ static bool exists(struct objstore_dir *d, const char *path) {
 }
 
 /* Sync the object's directory, because a process may have died right after renaming the file. */
-static tc_err settle(struct objstore_dir *d, char *path) {
+static tc_err sync_object_dir(struct objstore_dir *d, char *path) {
     *strrchr(path, '/') = 0;
     return tc_fs_sync_dir(d->fs, path);
 }
@@ -125,7 +125,7 @@ static tc_err settle(struct objstore_dir *d, char *path) {
 /* Rename without replacing, so that only one of several writers of a key succeeds. A file system
  * that cannot do this (FAT on an old kernel) supports a single writer only. A plain rename is then
  * enough, because the caller has just checked that the key does not exist. */
-static tc_err publish(struct objstore_dir *d, const char *temporary, const char *path) {
+static tc_err publish_file(struct objstore_dir *d, const char *temporary, const char *path) {
     tc_err err = tc_fs_rename_new(d->fs, temporary, path);
     return err == TC_EUNSUPPORTED ? tc_fs_rename(d->fs, temporary, path) : err;
 }
@@ -137,7 +137,7 @@ static tc_err put_new(struct objstore_dir *d, const char *path, struct tc_slice 
     TC_TRY(create_temporary(d, temporary, &f));
     tc_err err = write_file(f, bytes);
     if (err == TC_OK)
-        err = publish(d, temporary, path);
+        err = publish_file(d, temporary, path);
     if (err != TC_OK)
         TC_IGNORE(tc_fs_unlink(d->fs, temporary)); /* else remove_abandoned does it */
     return err;
@@ -152,13 +152,13 @@ static tc_err dir_put(struct objstore *o, const char *key, struct tc_slice bytes
         return TC_ELIMIT;
     remove_abandoned(d);
     dir__path(d, key, path);
-    tc_err err = exists(d, path) ? TC_EEXISTS : TC_ENOTFOUND;
+    tc_err err = file_exists(d, path) ? TC_EEXISTS : TC_ENOTFOUND;
     for (int i = 0; i < PUTS_MAX && err == TC_ENOTFOUND; i++)
         err = put_new(d, path, bytes); /* not found: its directory or file was removed */
     if (err != TC_OK && err != TC_EEXISTS)
         return err;
-    TC_TRY(settle(d, path));
-    return err == TC_EEXISTS ? objstore__taken(o, key, bytes) : TC_OK;
+    TC_TRY(sync_object_dir(d, path));
+    return err == TC_EEXISTS ? objstore__compare_existing(o, key, bytes) : TC_OK;
 }
 
 static tc_err open_object(struct objstore_dir *d, const char *key, struct tc_file **ret_file,
@@ -227,7 +227,7 @@ static tc_err dir_head(struct objstore *o, const char *key, uint64_t *ret_size_b
 
 /* Remove the parent directories that have become empty. Callers cannot, since they are not
  * objects. */
-static void remove_empty(struct objstore_dir *d, char *path) {
+static void remove_empty_parents(struct objstore_dir *d, char *path) {
     char *slash = strrchr(path, '/');
     while (slash > path + strlen(d->root)) {
         *slash = 0;
@@ -247,9 +247,9 @@ static tc_err remove_object(struct objstore *o, const char *key) {
     if (err == TC_ENOTFOUND)
         return TC_OK;
     TC_TRY(err);
-    TC_TRY(settle(d, path));
+    TC_TRY(sync_object_dir(d, path));
     dir__path(d, key, path);
-    remove_empty(d, path);
+    remove_empty_parents(d, path);
     return TC_OK;
 }
 
@@ -261,7 +261,7 @@ static tc_err sync_object(struct objstore *o, const char *key) {
     dir__path(d, key, path);
     tc_err err = sync_parents(d, path, /* create= */ false);
     if (err == TC_OK)
-        err = settle(d, path);
+        err = sync_object_dir(d, path);
     return err == TC_ENOTFOUND ? TC_OK : err;
 }
 

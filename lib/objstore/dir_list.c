@@ -57,10 +57,10 @@ static void add_key(struct listing *l, const char *key) {
     l->count++;
 }
 
-static tc_err walk(struct listing *l, const char *below, int depth);
+static tc_err walk_directory(struct listing *l, const char *below, int depth);
 
 /* Return true if a key with this beginning could belong on the page. */
-static bool is_between(const struct listing *l, const char *beginning) {
+static bool may_be_on_page(const struct listing *l, const char *beginning) {
     size_t len = strlen(beginning);
     return (l->after == NULL || strncmp(beginning, l->after, len) >= 0) &&
            (l->bound == NULL || strncmp(beginning, l->bound, len) <= 0);
@@ -72,16 +72,16 @@ static tc_err walk_child(struct listing *l, const char *below, const char *name,
     if (n < 0 || n > OBJSTORE_KEY_BYTES_MAX || !objstore_key_ok(key) ||
         !strncmp(name, DIR_TEMPORARY, strlen(DIR_TEMPORARY)))
         return TC_OK; /* not an object */
-    if (!is_between(l, key))
+    if (!may_be_on_page(l, key))
         return TC_OK;
-    tc_err err = walk(l, key, depth + 1);
+    tc_err err = walk_directory(l, key, depth + 1);
     if (err == TC_ENOTFOUND)
         add_key(l, key);
     return err == TC_ENOTFOUND ? TC_OK : err;
 }
 
 /* Fails with TC_ENOTFOUND if `below` is not a directory. */
-static tc_err walk(struct listing *l, const char *below, int depth) {
+static tc_err walk_directory(struct listing *l, const char *below, int depth) {
     if (depth > DEPTH_MAX)
         return TC_ELIMIT;
     size_t shared = strlen(below) < strlen(l->prefix) ? strlen(below) : strlen(l->prefix);
@@ -104,14 +104,14 @@ static tc_err walk(struct listing *l, const char *below, int depth) {
 }
 
 /* Walk only the directory that the prefix names, because it may have thousands of siblings. */
-static tc_err collect(struct listing *l) {
+static tc_err collect_keys(struct listing *l) {
     char below[OBJSTORE_KEY_BYTES_MAX + 1] = "";
     const char *end = strrchr(l->prefix, '/');
     size_t len = end ? (size_t)(end - l->prefix) : 0;
     if (len >= sizeof below)
         return TC_OK; /* longer than any key */
     memcpy(below, l->prefix, len);
-    tc_err err = walk(l, below, 0);
+    tc_err err = walk_directory(l, below, 0);
     if (err != TC_ENOTFOUND || len == 0)
         return err;
     struct tc_fs_space space; /* the prefix has no objects yet, but the root must exist */
@@ -121,7 +121,7 @@ static tc_err collect(struct listing *l) {
 tc_err dir__list(struct objstore *o, const char *prefix, const char *after, objstore_visit *visit,
                  void *user, bool *ret_more) {
     struct listing l = {.d = dir__self(o), .prefix = prefix, .after = after};
-    tc_err err = collect(&l);
+    tc_err err = collect_keys(&l);
     if (err == TC_OK && l.count > 0)
         qsort(l.keys, l.count, sizeof *l.keys, by_bytes);
     for (size_t i = 0; err == TC_OK && i < l.count && i < OBJSTORE_LIST_COUNT_MAX; i++) {

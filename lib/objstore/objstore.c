@@ -1,6 +1,6 @@
 #include "objstore/objstore.h"
 
-static bool plain(char c) {
+static bool is_key_char(char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
            c == '_' || c == '-';
 }
@@ -9,7 +9,7 @@ static bool part_ok(const char *part, size_t len) {
     if (len == 0 || (len == 1 && part[0] == '.') || (len == 2 && memcmp(part, "..", 2) == 0))
         return false;
     for (size_t i = 0; i < len; i++)
-        if (!plain(part[i]))
+        if (!is_key_char(part[i]))
             return false;
     return true;
 }
@@ -27,14 +27,14 @@ bool objstore_key_ok(const char *key) {
     }
 }
 
-tc_err objstore__taken(struct objstore *o, const char *key, struct tc_slice bytes) {
-    struct tc_buf there = {0};
-    tc_err err = objstore_get(o, key, &there);
+tc_err objstore__compare_existing(struct objstore *o, const char *key, struct tc_slice bytes) {
+    struct tc_buf existing = {0};
+    tc_err err = objstore_get(o, key, &existing);
     if (err == TC_ENOTFOUND)
         err = TC_EUNAVAILABLE; /* it has just been deleted */
-    else if (err == TC_ECORRUPT || (err == TC_OK && !tc_slice_eq(tc_buf_slice(&there), bytes)))
+    else if (err == TC_ECORRUPT || (err == TC_OK && !tc_slice_eq(tc_buf_slice(&existing), bytes)))
         err = TC_EEXISTS;
-    tc_buf_deinit(&there);
+    tc_buf_deinit(&existing);
     return err;
 }
 

@@ -135,7 +135,8 @@ TC_MUST_USE tc_err objstore_try_if_absent(struct objstore *o);
  * because this same put may have created the object in an attempt whose response was lost, or that
  * was sent twice.
  *   Errors   TC_EEXISTS  the existing content differs or is damaged; those of objstore_get */
-TC_MUST_USE tc_err objstore__taken(struct objstore *o, const char *key, struct tc_slice bytes);
+TC_MUST_USE tc_err objstore__compare_existing(struct objstore *o, const char *key,
+                                              struct tc_slice bytes);
 
 /* Open a directory as an object store. Each object is a file named after its key, with a 16-byte
  * footer: u32 magic "TOBJ", u32 CRC32C of the content, u64 content length. The file is written

@@ -22,31 +22,32 @@ static tc_err s3_put(struct objstore *o, const char *key, struct tc_slice bytes)
                              .query = "",
                              .body = bytes,
                              .if_absent = !s->shared,
-                             .answer_bytes_max = ERROR_BYTES_MAX};
-    struct s3_answer answer = {0};
-    tc_err err = s3__request(s, &req, &answer);
-    tc_buf_deinit(&answer.body);
-    return err == TC_EEXISTS ? objstore__taken(o, key, bytes) : err;
+                             .response_bytes_max = ERROR_BYTES_MAX};
+    struct s3_response response = {0};
+    tc_err err = s3__request(s, &req, &response);
+    tc_buf_deinit(&response.body);
+    return err == TC_EEXISTS ? objstore__compare_existing(o, key, bytes) : err;
 }
 
-static tc_err fetch(struct objstore_s3 *s, const struct s3_request *req, struct s3_answer *answer) {
+static tc_err request_object(struct objstore_s3 *s, const struct s3_request *req,
+                             struct s3_response *response) {
     if (!s3__key_ok(s, req->key))
         return TC_EINVAL;
-    return s3__request(s, req, answer);
+    return s3__request(s, req, response);
 }
 
 static tc_err s3_get(struct objstore *o, const char *key, struct tc_buf *out) {
     struct s3_request req = {
-        .method = "GET", .key = key, .query = "", .answer_bytes_max = OBJSTORE_OBJECT_BYTES_MAX};
-    struct s3_answer answer = {0};
-    tc_err err = fetch(s3__self(o), &req, &answer);
+        .method = "GET", .key = key, .query = "", .response_bytes_max = OBJSTORE_OBJECT_BYTES_MAX};
+    struct s3_response response = {0};
+    tc_err err = request_object(s3__self(o), &req, &response);
     char crc[9];
-    s3__crc32c(tc_buf_slice(&answer.body), crc);
-    if (err == TC_OK && answer.crc32c[0] && strcmp(answer.crc32c, crc) != 0)
+    s3__crc32c(tc_buf_slice(&response.body), crc);
+    if (err == TC_OK && response.crc32c[0] && strcmp(response.crc32c, crc) != 0)
         err = TC_ECORRUPT;
     if (err == TC_OK)
-        tc_buf_append_slice(out, tc_buf_slice(&answer.body));
-    tc_buf_deinit(&answer.body);
+        tc_buf_append_slice(out, tc_buf_slice(&response.body));
+    tc_buf_deinit(&response.body);
     return err;
 }
 
@@ -63,25 +64,25 @@ static tc_err get_range(struct objstore *o, const char *key, uint64_t offset, si
                              .has_range = true,
                              .range_first = offset,
                              .range_last = offset + len - 1,
-                             .answer_bytes_max = OBJSTORE_OBJECT_BYTES_MAX};
-    struct s3_answer answer = {0};
-    tc_err err = fetch(s3__self(o), &req, &answer);
-    if (err == TC_OK && (answer.status != 206 || answer.body.len != len))
-        err = answer.status == 206 ? TC_EEND : TC_EINTERNAL;
+                             .response_bytes_max = OBJSTORE_OBJECT_BYTES_MAX};
+    struct s3_response response = {0};
+    tc_err err = request_object(s3__self(o), &req, &response);
+    if (err == TC_OK && (response.status != 206 || response.body.len != len))
+        err = response.status == 206 ? TC_EEND : TC_EINTERNAL;
     if (err == TC_OK)
-        tc_buf_append_slice(out, tc_buf_slice(&answer.body));
-    tc_buf_deinit(&answer.body);
+        tc_buf_append_slice(out, tc_buf_slice(&response.body));
+    tc_buf_deinit(&response.body);
     return err;
 }
 
 static tc_err s3_head(struct objstore *o, const char *key, uint64_t *ret_size_bytes) {
     struct s3_request req = {
-        .method = "HEAD", .key = key, .query = "", .answer_bytes_max = ERROR_BYTES_MAX};
-    struct s3_answer answer = {0};
-    tc_err err = fetch(s3__self(o), &req, &answer);
+        .method = "HEAD", .key = key, .query = "", .response_bytes_max = ERROR_BYTES_MAX};
+    struct s3_response response = {0};
+    tc_err err = request_object(s3__self(o), &req, &response);
     if (err == TC_OK)
-        *ret_size_bytes = answer.content_length;
-    tc_buf_deinit(&answer.body);
+        *ret_size_bytes = response.content_length;
+    tc_buf_deinit(&response.body);
     if (err != TC_ENOTFOUND)
         return err;
     struct tc_buf first = {0};
@@ -92,10 +93,10 @@ static tc_err s3_head(struct objstore *o, const char *key, uint64_t *ret_size_by
 
 static tc_err remove_object(struct objstore *o, const char *key) {
     struct s3_request req = {
-        .method = "DELETE", .key = key, .query = "", .answer_bytes_max = ERROR_BYTES_MAX};
-    struct s3_answer answer = {0};
-    tc_err err = fetch(s3__self(o), &req, &answer);
-    tc_buf_deinit(&answer.body);
+        .method = "DELETE", .key = key, .query = "", .response_bytes_max = ERROR_BYTES_MAX};
+    struct s3_response response = {0};
+    tc_err err = request_object(s3__self(o), &req, &response);
+    tc_buf_deinit(&response.body);
     return err == TC_ENOTFOUND ? TC_OK : err;
 }
 
@@ -143,7 +144,7 @@ static const struct objstore_ops S3_OPS = {
     .transient = s3_is_transient,
 };
 
-static bool copy(char *to, size_t cap, const char *from) {
+static bool copy_string(char *to, size_t cap, const char *from) {
     const char *text = from ? from : "";
     if (strlen(text) >= cap)
         return false;
@@ -160,18 +161,19 @@ static bool set_host(struct objstore_s3 *s, const struct objstore_s3_config *c) 
     size_t len = strcspn(host, "/");
     if (len == 0 || len >= S3_NAME_BYTES_MAX || (host[len] == '/' && host[len + 1]))
         return false;
-    char whole[S3_NAME_BYTES_MAX * 2];
-    (void)snprintf(whole, sizeof whole, "%s%s%.*s", c->virtual_host ? s->bucket : "",
+    char full_host[S3_NAME_BYTES_MAX * 2];
+    (void)snprintf(full_host, sizeof full_host, "%s%s%.*s", c->virtual_host ? s->bucket : "",
                    c->virtual_host ? "." : "", (int)len, host);
     (void)snprintf(s->endpoint_host, sizeof s->endpoint_host, "%.*s",
                    (int)s3__host_length(host, len), host);
-    return s3__target_host(tls, whole, strlen(whole), s->scheme_host, s->host);
+    return s3__target_host(tls, full_host, strlen(full_host), s->scheme_host, s->host);
 }
 
-static bool set_all(struct objstore_s3 *s, const struct objstore_s3_config *c) {
-    bool fits = copy(s->bucket, 64, c->bucket) && copy(s->prefix, sizeof s->prefix, c->prefix) &&
-                copy(s->region, sizeof s->region, c->region) &&
-                copy(s->ca_file, sizeof s->ca_file, c->ca_file);
+static bool apply_config(struct objstore_s3 *s, const struct objstore_s3_config *c) {
+    bool fits = copy_string(s->bucket, 64, c->bucket) &&
+                copy_string(s->prefix, sizeof s->prefix, c->prefix) &&
+                copy_string(s->region, sizeof s->region, c->region) &&
+                copy_string(s->ca_file, sizeof s->ca_file, c->ca_file);
     s->shared = c->shared;
     if (!fits || !s3__text_ok(s, s->prefix) || !objstore_key_ok(s->bucket) ||
         strchr(s->bucket, '/') || !*s->region || !*c->credentials->key.id)
@@ -190,7 +192,7 @@ tc_err objstore_s3_new(const struct objstore_s3_config *config, struct objstore 
     if (s == NULL)
         return TC_ENOMEM;
     s->store.ops = &S3_OPS;
-    if (!set_all(s, config)) {
+    if (!apply_config(s, config)) {
         free(s);
         return TC_EINVAL;
     }

@@ -36,13 +36,13 @@ struct s3_request {
     bool has_range;
     uint64_t range_first;
     uint64_t range_last; /* inclusive */
-    size_t answer_bytes_max;
+    size_t response_bytes_max;
     /* For a listing: receives the parsed page. The request is retried if the page is invalid. */
     struct s3_page *page;
     const char *page_prefix;
 };
 
-struct s3_answer {
+struct s3_response {
     long status;
     uint64_t content_length;
     char crc32c[16]; /* the object's checksum in base64, from the server; may be empty */
@@ -96,14 +96,14 @@ TC_MUST_USE tc_err s3__list(struct objstore *o, const char *prefix, const char *
 
 /* ---- s3_http.c */
 
-/* Make one attempt, of at most timeout_ms. Clears answer->body first, and sets s->why on failure.
+/* Make one attempt, of at most timeout_ms. Clears response->body first, and sets s->why on failure.
  *   Errors   TC_EUNAVAILABLE  no connection, so the request had no effect
  *            TC_ECLOSED, TC_ETIMEOUT  the outcome is unknown
  *            TC_EAUTH  the server's certificate is not trusted
  *            TC_ELIMIT  the response is too long */
 TC_MUST_USE tc_err s3__exchange(struct objstore_s3 *s, const struct s3_request *req,
                                 const struct s3_target *to, uint64_t timeout_ms,
-                                struct s3_answer *answer);
+                                struct s3_response *response);
 /* Return the local wall clock in Unix seconds. */
 int64_t s3__wall_s(const struct objstore_s3 *s);
 /* Format the CRC32C of the bytes as S3 does: base64 of four big-endian bytes. */
@@ -122,15 +122,15 @@ void s3__target_of(const struct objstore_s3 *s, const struct s3_request *req,
  * from one Amazon S3 endpoint to another. Both hosts are given without a port. */
 bool s3__may_redirect(const char *endpoint_host, const char *to_host);
 /* Update the target from a redirect. Return false if the location is invalid or not allowed. */
-bool s3__target_follow(const struct objstore_s3 *s, const struct s3_answer *a,
+bool s3__target_follow(const struct objstore_s3 *s, const struct s3_response *a,
                        struct s3_target *to);
 
 /* ---- s3_errors.c */
 
 enum s3_next {
     S3_DONE,
-    S3_AGAIN,     /* retry the same request */
-    S3_ELSEWHERE, /* repeat this request at the response's location */
+    S3_RETRY,    /* retry the same request */
+    S3_REDIRECT, /* repeat this request at the response's location */
 };
 
 /* Classify a response by its status and its body, because S3 can report an error with status 200.
@@ -139,14 +139,15 @@ enum s3_next {
  *            TC_EEXISTS  status 412; TC_EEND  status 416
  *            TC_EAUTH  wrong credentials, permissions or clock
  *            TC_EUNAVAILABLE  any other failure, transient or not */
-TC_MUST_USE tc_err s3__judge(struct objstore_s3 *s, const struct s3_request *req,
-                             const struct s3_answer *a, enum s3_next *ret_next);
+TC_MUST_USE tc_err s3__classify_response(struct objstore_s3 *s, const struct s3_request *req,
+                                         const struct s3_response *a, enum s3_next *ret_next);
 
 /* ---- s3_retry.c */
 
 /* Send a request, and retry until the deadline.
- *   Errors   those of s3__exchange (TC_ECLOSED becomes TC_EUNAVAILABLE) and of s3__judge */
+ *   Errors   those of s3__exchange (TC_ECLOSED becomes TC_EUNAVAILABLE) and of
+ * s3__classify_response */
 TC_MUST_USE tc_err s3__request(struct objstore_s3 *s, const struct s3_request *req,
-                               struct s3_answer *answer);
+                               struct s3_response *response);
 
 #endif

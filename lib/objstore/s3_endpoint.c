@@ -62,7 +62,7 @@ static bool ends_with(const char *text, const char *end) {
 }
 
 /* Return the length of the host before Amazon's domain, or 0 if it is not in that domain. */
-static size_t amazon_part(const char *host) {
+static size_t amazon_prefix_length(const char *host) {
     static const char *const DOMAINS[] = {".amazonaws.com", ".amazonaws.com.cn"};
     for (size_t i = 0; i < sizeof DOMAINS / sizeof *DOMAINS; i++)
         if (ends_with(host, DOMAINS[i]))
@@ -80,24 +80,26 @@ static struct tc_slice last_label(const char *host, size_t *end) {
     return label;
 }
 
-static bool is(struct tc_slice label, const char *text) {
+static bool label_is(struct tc_slice label, const char *text) {
     return label.len == strlen(text) && strncasecmp((const char *)label.data, text, label.len) == 0;
 }
 
 /* Match [bucket.]s3, s3-REGION, s3.REGION or s3.dualstack.REGION before Amazon's domain. Only the
  * last labels are checked, because customers choose the first ones. */
-static bool amazon_s3(const char *host) {
-    size_t end = amazon_part(host);
+static bool is_amazon_s3(const char *host) {
+    size_t end = amazon_prefix_length(host);
     if (end == 0)
         return false;
     struct tc_slice last = last_label(host, &end);
-    if (is(last, "s3") || (last.len > 3 && strncasecmp((const char *)last.data, "s3-", 3) == 0))
+    if (label_is(last, "s3") ||
+        (last.len > 3 && strncasecmp((const char *)last.data, "s3-", 3) == 0))
         return true;
     struct tc_slice before = last_label(host, &end);
-    return is(before, "s3") || (is(before, "dualstack") && is(last_label(host, &end), "s3"));
+    return label_is(before, "s3") ||
+           (label_is(before, "dualstack") && label_is(last_label(host, &end), "s3"));
 }
 
-static bool numeric(const char *host) {
+static bool is_ip_address(const char *host) {
     return host[strspn(host, "0123456789.")] == 0 || strchr(host, ':') || host[0] == '[';
 }
 
@@ -106,7 +108,8 @@ bool s3__may_redirect(const char *endpoint_host, const char *to_host) {
     if (strcasecmp(endpoint_host, to_host) == 0)
         return true;
     bool below = m > n && to_host[m - n - 1] == '.' && ends_with(to_host, endpoint_host);
-    return (below && !numeric(endpoint_host)) || (amazon_s3(endpoint_host) && amazon_s3(to_host));
+    return (below && !is_ip_address(endpoint_host)) ||
+           (is_amazon_s3(endpoint_host) && is_amazon_s3(to_host));
 }
 
 size_t s3__host_length(const char *host, size_t len) {
@@ -144,7 +147,7 @@ static bool is_printable(const char *text, size_t len) {
     return true;
 }
 
-bool s3__target_follow(const struct objstore_s3 *s, const struct s3_answer *a,
+bool s3__target_follow(const struct objstore_s3 *s, const struct s3_response *a,
                        struct s3_target *to) {
     struct s3_target next = *to;
     const char *rest = a->location;

@@ -6,97 +6,98 @@
 
 #include <stdio.h>
 
-enum fault {
-    FAULT_AGAIN,    /* a transient failure of the server or the network */
-    FAULT_IDENTITY, /* an operator must fix the key, its permissions or the clock */
-    FAULT_SETUP,    /* an operator must fix the archive's URL or the bucket */
+enum cause {
+    CAUSE_TRANSIENT, /* a transient failure of the server or the network */
+    CAUSE_AUTH,      /* an operator must fix the key, its permissions or the clock */
+    CAUSE_CONFIG,    /* an operator must fix the archive's URL or the bucket */
 };
 
 /* From "Error responses" in the Amazon S3 API Reference, plus codes of other S3 servers. */
 static const struct code {
     const char *code;
-    enum fault fault;
+    enum cause cause;
     const char *advice;
 } CODES[] = {
-    {"AccessDenied", FAULT_IDENTITY,
+    {"AccessDenied", CAUSE_AUTH,
      "grant the access key s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject on the "
      "bucket"},
-    {"AccountProblem", FAULT_IDENTITY, "contact the provider about the account"},
-    {"AllAccessDisabled", FAULT_IDENTITY, "contact the provider about the account"},
-    {"AuthorizationHeaderMalformed", FAULT_SETUP, "set the bucket's region in the archive's URL"},
-    {"BadDigest", FAULT_AGAIN,
+    {"AccountProblem", CAUSE_AUTH, "contact the provider about the account"},
+    {"AllAccessDisabled", CAUSE_AUTH, "contact the provider about the account"},
+    {"AuthorizationHeaderMalformed", CAUSE_CONFIG, "set the bucket's region in the archive's URL"},
+    {"BadDigest", CAUSE_TRANSIENT,
      "the upload was corrupted; check the network and this machine's memory"},
-    {"BandwidthLimitExceeded", FAULT_AGAIN, ""},
-    {"Busy", FAULT_AGAIN, ""},
-    {"ConditionalRequestConflict", FAULT_AGAIN, ""},
-    {"ExpiredToken", FAULT_IDENTITY,
+    {"BandwidthLimitExceeded", CAUSE_TRANSIENT, ""},
+    {"Busy", CAUSE_TRANSIENT, ""},
+    {"ConditionalRequestConflict", CAUSE_TRANSIENT, ""},
+    {"ExpiredToken", CAUSE_AUTH,
      "the session has expired; provide new credentials (a credentials file is reloaded "
      "automatically)"},
-    {"IllegalLocationConstraintException", FAULT_SETUP,
+    {"IllegalLocationConstraintException", CAUSE_CONFIG,
      "set the bucket's region and its endpoint in the archive's URL"},
-    {"IncompleteBody", FAULT_AGAIN, ""},
-    {"InternalError", FAULT_AGAIN, ""},
-    {"InvalidAccessKeyId", FAULT_IDENTITY, "the server does not know the access key; check its ID"},
-    {"InvalidToken", FAULT_IDENTITY,
+    {"IncompleteBody", CAUSE_TRANSIENT, ""},
+    {"InternalError", CAUSE_TRANSIENT, ""},
+    {"InvalidAccessKeyId", CAUSE_AUTH, "the server does not know the access key; check its ID"},
+    {"InvalidToken", CAUSE_AUTH,
      "the session token does not match the access key; check the credentials"},
-    {"NoSuchBucket", FAULT_SETUP, "create the bucket, or correct its name in the archive's URL"},
-    {"OperationAborted", FAULT_AGAIN, ""},
-    {"PermanentRedirect", FAULT_SETUP, "set the bucket's own endpoint and region in the URL"},
-    {"QuotaExceeded", FAULT_SETUP, "free space in the bucket or raise its quota"},
-    {"RequestTimeTooSkewed", FAULT_IDENTITY, "correct this machine's clock"},
-    {"RequestTimeout", FAULT_AGAIN, ""},
-    {"RequestLimitExceeded", FAULT_AGAIN, ""},
-    {"ServiceUnavailable", FAULT_AGAIN, ""},
-    {"SignatureDoesNotMatch", FAULT_IDENTITY,
+    {"NoSuchBucket", CAUSE_CONFIG, "create the bucket, or correct its name in the archive's URL"},
+    {"OperationAborted", CAUSE_TRANSIENT, ""},
+    {"PermanentRedirect", CAUSE_CONFIG, "set the bucket's own endpoint and region in the URL"},
+    {"QuotaExceeded", CAUSE_CONFIG, "free space in the bucket or raise its quota"},
+    {"RequestTimeTooSkewed", CAUSE_AUTH, "correct this machine's clock"},
+    {"RequestTimeout", CAUSE_TRANSIENT, ""},
+    {"RequestLimitExceeded", CAUSE_TRANSIENT, ""},
+    {"ServiceUnavailable", CAUSE_TRANSIENT, ""},
+    {"SignatureDoesNotMatch", CAUSE_AUTH,
      "the secret does not match the access key; check the credentials"},
-    {"SlowDown", FAULT_AGAIN, ""},
-    {"Throttling", FAULT_AGAIN, ""},
-    {"ThrottlingException", FAULT_AGAIN, ""},
-    {"TokenRefreshRequired", FAULT_IDENTITY, "provide new credentials"},
-    {"XAmzContentChecksumMismatch", FAULT_AGAIN, "the upload was corrupted in transit"},
-    {"XAmzContentSHA256Mismatch", FAULT_AGAIN, "the upload was corrupted in transit"},
-    {"XMinioStorageFull", FAULT_SETUP, "free disk space on the server"},
+    {"SlowDown", CAUSE_TRANSIENT, ""},
+    {"Throttling", CAUSE_TRANSIENT, ""},
+    {"ThrottlingException", CAUSE_TRANSIENT, ""},
+    {"TokenRefreshRequired", CAUSE_AUTH, "provide new credentials"},
+    {"XAmzContentChecksumMismatch", CAUSE_TRANSIENT, "the upload was corrupted in transit"},
+    {"XAmzContentSHA256Mismatch", CAUSE_TRANSIENT, "the upload was corrupted in transit"},
+    {"XMinioStorageFull", CAUSE_CONFIG, "free disk space on the server"},
 };
 
 /* Classify a response that has no known error code. */
-static struct code by_status(long status) {
+static struct code classify_status(long status) {
     switch (status) {
     case 301:
     case 302:
     case 307:
     case 308:
-        return (struct code){"", FAULT_SETUP,
+        return (struct code){"", CAUSE_CONFIG,
                              "set the redirect's target as the endpoint in the archive's URL"};
     case 401:
     case 403:
-        return (struct code){"", FAULT_IDENTITY, "check the access key's permissions"};
+        return (struct code){"", CAUSE_AUTH, "check the access key's permissions"};
     case 408:
     case 409:
     case 425:
     case 429:
-        return (struct code){"", FAULT_AGAIN, ""};
+        return (struct code){"", CAUSE_TRANSIENT, ""};
     case 404:
-        return (struct code){"", FAULT_SETUP,
+        return (struct code){"", CAUSE_CONFIG,
                              "check that the endpoint is an S3 server and that the bucket exists"};
     default:
         /* An unknown error with status 200 is treated as a server failure. */
         return status >= 500 || status < 300
-                   ? (struct code){"", FAULT_AGAIN, ""}
-                   : (struct code){"", FAULT_SETUP, "see the server's message"};
+                   ? (struct code){"", CAUSE_TRANSIENT, ""}
+                   : (struct code){"", CAUSE_CONFIG, "see the server's message"};
     }
 }
 
-static struct code meaning(long status, const char *code) {
+static struct code classify_error(long status, const char *code) {
     for (size_t i = 0; i < sizeof CODES / sizeof *CODES; i++)
         if (strcmp(CODES[i].code, code) == 0)
             return CODES[i];
-    return by_status(status);
+    return classify_status(status);
 }
 
 /* ---- messages */
 
-static void say(struct objstore_s3 *s, const struct s3_request *req, const struct s3_answer *a,
-                const struct s3_error *e, const char *advice) {
+static void format_error(struct objstore_s3 *s, const struct s3_request *req,
+                         const struct s3_response *a, const struct s3_error *e,
+                         const char *advice) {
     const char *region = e->region[0] ? e->region : a->bucket_region;
     const char *endpoint = e->endpoint[0] ? e->endpoint : a->location;
     struct tc_buf b = {0};
@@ -115,25 +116,26 @@ static void say(struct objstore_s3 *s, const struct s3_request *req, const struc
     tc_buf_deinit(&b);
 }
 
-static tc_err fail(struct objstore_s3 *s, const struct s3_request *req, const struct s3_answer *a,
-                   const struct s3_error *e, enum s3_next *ret_next) {
-    struct code c = meaning(a->status, e->code);
-    say(s, req, a, e, c.advice);
-    *ret_next = c.fault == FAULT_AGAIN ? S3_AGAIN : S3_DONE;
-    return c.fault == FAULT_IDENTITY ? TC_EAUTH : TC_EUNAVAILABLE;
+static tc_err report_error(struct objstore_s3 *s, const struct s3_request *req,
+                           const struct s3_response *a, const struct s3_error *e,
+                           enum s3_next *ret_next) {
+    struct code c = classify_error(a->status, e->code);
+    format_error(s, req, a, e, c.advice);
+    *ret_next = c.cause == CAUSE_TRANSIENT ? S3_RETRY : S3_DONE;
+    return c.cause == CAUSE_AUTH ? TC_EAUTH : TC_EUNAVAILABLE;
 }
 
 /* ---- classification */
 
 /* Return true if the body is an S3 error document. The caller skips this for an object that came
  * with a checksum, since an object may itself contain such a document. */
-static bool error_inside(const struct s3_answer *a, struct s3_error *e) {
+static bool has_error_body(const struct s3_response *a, struct s3_error *e) {
     struct tc_slice body = tc_buf_slice(&a->body);
     return body.len > 0 && body.data[0] == '<' && s3_xml_error(body, e);
 }
 
-static tc_err judge_page(struct objstore_s3 *s, const struct s3_request *req,
-                         const struct s3_answer *a, enum s3_next *ret_next) {
+static tc_err check_page(struct objstore_s3 *s, const struct s3_request *req,
+                         const struct s3_response *a, enum s3_next *ret_next) {
     char why[S3_TEXT_BYTES];
     s3_page_deinit(req->page);
     tc_err err = s3_xml_page(tc_buf_slice(&a->body), req->page_prefix, req->page, why);
@@ -142,29 +144,30 @@ static tc_err judge_page(struct objstore_s3 *s, const struct s3_request *req,
     (void)snprintf(
         s->why, sizeof s->why,
         "invalid listing from the object store: %s: check that the endpoint is an S3 server", why);
-    *ret_next = S3_AGAIN;
+    *ret_next = S3_RETRY;
     return TC_EUNAVAILABLE;
 }
 
 /* Proxies and captive portals return 200 for any request. Trusting such a response would report an
  * object as stored when it is not, or an intact object as damaged. */
-static bool of_s3(const struct s3_request *req, const struct s3_answer *a) {
+static bool looks_like_s3(const struct s3_request *req, const struct s3_response *a) {
     bool writes = strcmp(req->method, "PUT") == 0 || strcmp(req->method, "DELETE") == 0;
     return (a->has_etag || strcmp(req->method, "DELETE") == 0) && !(writes && a->body.len > 0);
 }
 
-static tc_err judge_success(struct objstore_s3 *s, const struct s3_request *req,
-                            const struct s3_answer *a, enum s3_next *ret_next) {
+static tc_err check_success(struct objstore_s3 *s, const struct s3_request *req,
+                            const struct s3_response *a, enum s3_next *ret_next) {
     struct s3_error e = {0};
-    bool vouched = a->crc32c[0] != 0 && strcmp(req->method, "GET") == 0;
-    if (!vouched && a->status != 206 && error_inside(a, &e))
-        return fail(s, req, a, &e, ret_next);
+    bool has_checksum = a->crc32c[0] != 0 && strcmp(req->method, "GET") == 0;
+    if (!has_checksum && a->status != 206 && has_error_body(a, &e))
+        return report_error(s, req, a, &e, ret_next);
     if (req->page)
-        return judge_page(s, req, a, ret_next);
-    if (of_s3(req, a))
+        return check_page(s, req, a, ret_next);
+    if (looks_like_s3(req, a))
         return TC_OK;
-    *ret_next = S3_AGAIN;
-    say(s, req, a, &e,
+    *ret_next = S3_RETRY;
+    format_error(
+        s, req, a, &e,
         "the response is not from an S3 server; check the endpoint and any proxy in front of it");
     return TC_EUNAVAILABLE;
 }
@@ -172,25 +175,25 @@ static tc_err judge_success(struct objstore_s3 *s, const struct s3_request *req,
 /* Return true only if the 404 is about the object. Otherwise a missing bucket, an unknown user or a
  * server that is not S3 would look like an empty archive. A response to HEAD has no body, so its
  * caller confirms with a GET. */
-static bool absent(const struct s3_request *req, const struct s3_error *e) {
+static bool is_missing_object(const struct s3_request *req, const struct s3_error *e) {
     return req->key[0] && (strcmp(e->code, "NoSuchKey") == 0 || strcmp(req->method, "HEAD") == 0);
 }
 
-tc_err s3__judge(struct objstore_s3 *s, const struct s3_request *req, const struct s3_answer *a,
-                 enum s3_next *ret_next) {
+tc_err s3__classify_response(struct objstore_s3 *s, const struct s3_request *req,
+                             const struct s3_response *a, enum s3_next *ret_next) {
     struct s3_error e = {0};
     *ret_next = S3_DONE;
     if (a->status >= 200 && a->status < 300)
-        return judge_success(s, req, a, ret_next);
+        return check_success(s, req, a, ret_next);
     (void)s3_xml_error(tc_buf_slice(&a->body), &e);
-    if (a->status == 404 && absent(req, &e))
+    if (a->status == 404 && is_missing_object(req, &e))
         return TC_ENOTFOUND;
     if (a->status == 412 && req->if_absent)
         return TC_EEXISTS;
     if (a->status == 416 && req->has_range)
         return TC_EEND;
-    tc_err err = fail(s, req, a, &e, ret_next);
+    tc_err err = report_error(s, req, a, &e, ret_next);
     if ((a->status == 307 || a->status == 302) && a->location[0])
-        *ret_next = S3_ELSEWHERE;
+        *ret_next = S3_REDIRECT;
     return err;
 }

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <strings.h>
 
-#define SILENCE_S 20L /* abort a transfer that is idle for this long */
+#define IDLE_TIMEOUT_S 20L /* abort a transfer that is idle for this long */
 
 void s3__crc32c(struct tc_slice bytes, char ret_text[9]) {
     static const char DIGITS[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
@@ -23,8 +23,8 @@ int64_t s3__wall_s(const struct objstore_s3 *s) {
     return (int64_t)(tc_clock_wall(s->clock).unix_ns / 1000000000u);
 }
 
-static size_t take_body(char *data, size_t size, size_t count, void *user) {
-    struct s3_answer *a = user;
+static size_t receive_body(char *data, size_t size, size_t count, void *user) {
+    struct s3_response *a = user;
     size_t len = size * count;
     if (len > a->body_bytes_max - a->body.len) {
         a->too_long = true;
@@ -47,13 +47,13 @@ static bool header_is(const char *data, size_t len, const char *name, struct tc_
     return true;
 }
 
-static void keep(struct tc_slice v, char *to, size_t cap) {
+static void copy_header_value(struct tc_slice v, char *to, size_t cap) {
     size_t len = v.len < cap ? v.len : 0; /* a truncated value would be wrong */
     memcpy(to, v.data, len);
     to[len] = 0;
 }
 
-static uint64_t number(struct tc_slice v) {
+static uint64_t parse_number(struct tc_slice v) {
     uint64_t n = 0;
     for (size_t i = 0; i < v.len && v.data[i] >= '0' && v.data[i] <= '9' && n < UINT64_MAX / 20;
          i++)
@@ -63,29 +63,29 @@ static uint64_t number(struct tc_slice v) {
 
 /* The checksum of a multipart upload is computed over the parts' checksums. The server marks this
  * by the checksum type, or by appending the number of parts ("dGVzdA==-3"). */
-static size_t take_header(char *data, size_t size, size_t count, void *user) {
-    struct s3_answer *a = user;
+static size_t receive_header(char *data, size_t size, size_t count, void *user) {
+    struct s3_response *a = user;
     size_t len = size * count;
     struct tc_slice v;
     if (header_is(data, len, "x-amz-checksum-crc32c", &v)) {
-        keep(v, a->crc32c, sizeof a->crc32c);
+        copy_header_value(v, a->crc32c, sizeof a->crc32c);
         a->composite |= v.len > 0 && memchr(v.data, '-', v.len) != NULL;
     }
     if (header_is(data, len, "x-amz-checksum-type", &v))
         a->composite |= tc_slice_eq(v, TC_SLICE_LIT("COMPOSITE"));
     if (header_is(data, len, "x-amz-bucket-region", &v))
-        keep(v, a->bucket_region, sizeof a->bucket_region);
+        copy_header_value(v, a->bucket_region, sizeof a->bucket_region);
     if (header_is(data, len, "location", &v))
-        keep(v, a->location, sizeof a->location);
+        copy_header_value(v, a->location, sizeof a->location);
     if (header_is(data, len, "etag", &v))
         a->has_etag = v.len > 0;
     if (header_is(data, len, "date", &v)) {
         char text[64];
-        keep(v, text, sizeof text);
+        copy_header_value(v, text, sizeof text);
         a->date_s = (int64_t)curl_getdate(text, NULL);
     }
     if (header_is(data, len, "content-length", &v))
-        a->content_length = number(v);
+        a->content_length = parse_number(v);
     return len;
 }
 
@@ -96,7 +96,7 @@ struct headers {
     char crc[9];
 };
 
-static void add(struct headers *h, const char *name, const char *value) {
+static void add_header(struct headers *h, const char *name, const char *value) {
     TC_ASSERT(h->count < S3_HEADERS_MAX);
     h->list[h->count++] =
         (struct sigv4_header){.name = tc_slice_str(name), .value = tc_slice_str(value)};
@@ -104,25 +104,25 @@ static void add(struct headers *h, const char *name, const char *value) {
 
 static void signed_headers(const struct s3_target *to, const struct archive_key *key,
                            const struct s3_request *req, struct headers *h) {
-    add(h, "host", to->host);
+    add_header(h, "host", to->host);
     if (key->token[0])
-        add(h, "x-amz-security-token", key->token);
+        add_header(h, "x-amz-security-token", key->token);
     if (strcmp(req->method, "PUT") == 0) {
         s3__crc32c(req->body, h->crc);
-        add(h, "x-amz-checksum-crc32c", h->crc);
+        add_header(h, "x-amz-checksum-crc32c", h->crc);
     }
     if (strcmp(req->method, "GET") == 0 && *req->key)
-        add(h, "x-amz-checksum-mode", "ENABLED");
+        add_header(h, "x-amz-checksum-mode", "ENABLED");
     if (req->if_absent)
-        add(h, "if-none-match", "*");
+        add_header(h, "if-none-match", "*");
     if (req->has_range) {
         snprintf(h->range, sizeof h->range, "bytes=%llu-%llu", (unsigned long long)req->range_first,
                  (unsigned long long)req->range_last);
-        add(h, "range", h->range);
+        add_header(h, "range", h->range);
     }
 }
 
-static bool append(struct curl_slist **list, const char *name, struct tc_slice value) {
+static bool append_curl_header(struct curl_slist **list, const char *name, struct tc_slice value) {
     struct tc_buf line = {0};
     tc_buf_printf(&line, "%s: %.*s", name, TC_SLICE_ARGS(value));
     tc_buf_append_u8(&line, 0);
@@ -135,8 +135,8 @@ static bool append(struct curl_slist **list, const char *name, struct tc_slice v
     return true;
 }
 
-static tc_err sign(struct objstore_s3 *s, const struct s3_request *req, const struct s3_target *to,
-                   struct curl_slist **list) {
+static tc_err sign_request(struct objstore_s3 *s, const struct s3_request *req,
+                           const struct s3_target *to, struct curl_slist **list) {
     const struct archive_key *key = archive_credentials_now(&s->credentials);
     struct headers h = {0};
     signed_headers(to, key, req, &h);
@@ -159,16 +159,17 @@ static tc_err sign(struct objstore_s3 *s, const struct s3_request *req, const st
     };
     struct sigv4_signature sig;
     TC_TRY(sigv4_sign(s->sigv4, &p, &sig));
-    bool ok = append(list, "x-amz-date", tc_slice_str(sig.amz_date)) &&
-              append(list, "x-amz-content-sha256", tc_slice_str(sig.payload_hash)) &&
-              append(list, "Authorization", tc_slice_str(sig.authorization)) &&
-              append(list, "Expect", TC_SLICE_EMPTY) &&
-              append(list, "Content-Type",
-                     req->body.len ? TC_SLICE_LIT("application/octet-stream") : TC_SLICE_EMPTY);
+    bool ok = append_curl_header(list, "x-amz-date", tc_slice_str(sig.amz_date)) &&
+              append_curl_header(list, "x-amz-content-sha256", tc_slice_str(sig.payload_hash)) &&
+              append_curl_header(list, "Authorization", tc_slice_str(sig.authorization)) &&
+              append_curl_header(list, "Expect", TC_SLICE_EMPTY) &&
+              append_curl_header(list, "Content-Type",
+                                 req->body.len ? TC_SLICE_LIT("application/octet-stream")
+                                               : TC_SLICE_EMPTY);
     for (size_t i = 0; ok && i < h.count; i++) {
         char name[64];
         snprintf(name, sizeof name, "%.*s", TC_SLICE_ARGS(h.list[i].name));
-        ok = append(list, name, h.list[i].value);
+        ok = append_curl_header(list, name, h.list[i].value);
     }
     return ok ? TC_OK : TC_ENOMEM;
 }
@@ -206,8 +207,8 @@ static void set_method(CURL *c, const struct s3_request *req) {
 /* libcurl automatically resends a request if a reused connection fails before the first byte of the
  * response, and Debian 12's version has no option to prevent that. A put must therefore not assume
  * that an existing object is another writer's. */
-static void prepare(struct objstore_s3 *s, const struct s3_request *req, uint64_t timeout_ms,
-                    struct s3_answer *answer, const char *url) {
+static void prepare_request(struct objstore_s3 *s, const struct s3_request *req,
+                            uint64_t timeout_ms, struct s3_response *response, const char *url) {
     CURL *c = s->curl;
     curl_easy_reset(c); /* keeps connections */
     curl_easy_setopt(c, CURLOPT_URL, url);
@@ -218,49 +219,50 @@ static void prepare(struct objstore_s3 *s, const struct s3_request *req, uint64_
     curl_easy_setopt(c, CURLOPT_TIMEOUT_MS, (long)timeout_ms);
     curl_easy_setopt(c, CURLOPT_CONNECTTIMEOUT_MS, (long)(timeout_ms < 3000 ? timeout_ms : 3000));
     curl_easy_setopt(c, CURLOPT_LOW_SPEED_LIMIT, 1L);
-    curl_easy_setopt(c, CURLOPT_LOW_SPEED_TIME, SILENCE_S);
-    curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, take_body);
-    curl_easy_setopt(c, CURLOPT_WRITEDATA, answer);
-    curl_easy_setopt(c, CURLOPT_HEADERFUNCTION, take_header);
-    curl_easy_setopt(c, CURLOPT_HEADERDATA, answer);
+    curl_easy_setopt(c, CURLOPT_LOW_SPEED_TIME, IDLE_TIMEOUT_S);
+    curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, receive_body);
+    curl_easy_setopt(c, CURLOPT_WRITEDATA, response);
+    curl_easy_setopt(c, CURLOPT_HEADERFUNCTION, receive_header);
+    curl_easy_setopt(c, CURLOPT_HEADERDATA, response);
     if (s->ca_file[0])
         curl_easy_setopt(c, CURLOPT_CAINFO, s->ca_file);
     set_method(c, req);
 }
 
-static void reset(struct s3_answer *a, size_t body_bytes_max) {
+static void reset_response(struct s3_response *a, size_t body_bytes_max) {
     tc_buf_clear(&a->body);
     struct tc_buf body = a->body;
-    *a = (struct s3_answer){.body = body, .body_bytes_max = body_bytes_max, .date_s = -1};
+    *a = (struct s3_response){.body = body, .body_bytes_max = body_bytes_max, .date_s = -1};
 }
 
-static tc_err perform(struct objstore_s3 *s, const struct s3_target *to, struct s3_answer *answer) {
+static tc_err perform_request(struct objstore_s3 *s, const struct s3_target *to,
+                              struct s3_response *response) {
     char text[CURL_ERROR_SIZE] = "";
     curl_easy_setopt(s->curl, CURLOPT_ERRORBUFFER, text);
     CURLcode code = curl_easy_perform(s->curl);
     curl_easy_setopt(s->curl, CURLOPT_ERRORBUFFER, NULL);
-    curl_easy_getinfo(s->curl, CURLINFO_RESPONSE_CODE, &answer->status);
-    tc_err err = answer->too_long ? TC_ELIMIT : curl_error(code);
+    curl_easy_getinfo(s->curl, CURLINFO_RESPONSE_CODE, &response->status);
+    tc_err err = response->too_long ? TC_ELIMIT : curl_error(code);
     if (err != TC_OK)
         (void)snprintf(s->why, sizeof s->why, "no complete response from %.300s: %s",
                        to->scheme_host, text[0] ? text : curl_easy_strerror(code));
-    if (answer->composite)
-        answer->crc32c[0] = 0;
+    if (response->composite)
+        response->crc32c[0] = 0;
     return err;
 }
 
 tc_err s3__exchange(struct objstore_s3 *s, const struct s3_request *req, const struct s3_target *to,
-                    uint64_t timeout_ms, struct s3_answer *answer) {
+                    uint64_t timeout_ms, struct s3_response *response) {
     struct tc_buf url = {0};
     tc_buf_printf(&url, "%s%s%s%s", to->scheme_host, to->path, to->query[0] ? "?" : "", to->query);
     tc_buf_append_u8(&url, 0);
-    reset(answer, req->answer_bytes_max);
-    prepare(s, req, timeout_ms, answer, (const char *)url.data);
+    reset_response(response, req->response_bytes_max);
+    prepare_request(s, req, timeout_ms, response, (const char *)url.data);
     struct curl_slist *headers = NULL;
-    tc_err err = sign(s, req, to, &headers);
+    tc_err err = sign_request(s, req, to, &headers);
     if (err == TC_OK) {
         curl_easy_setopt(s->curl, CURLOPT_HTTPHEADER, headers);
-        err = perform(s, to, answer);
+        err = perform_request(s, to, response);
     }
     curl_slist_free_all(headers);
     tc_buf_deinit(&url);

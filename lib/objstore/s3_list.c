@@ -56,28 +56,29 @@ static size_t count_own(const struct objstore_s3 *s, const struct s3_page *page)
     return count;
 }
 
-static tc_err one_page(struct objstore_s3 *s, const char *query, const char *prefix,
-                       struct s3_page *page) {
+static tc_err fetch_page(struct objstore_s3 *s, const char *query, const char *prefix,
+                         struct s3_page *page) {
     struct s3_request req = {.method = "GET",
                              .key = "",
                              .query = query,
-                             .answer_bytes_max = LIST_BYTES_MAX,
+                             .response_bytes_max = LIST_BYTES_MAX,
                              .page = page,
                              .page_prefix = prefix};
-    struct s3_answer answer = {0};
-    tc_err err = strlen(query) < S3_QUERY_BYTES_MAX ? s3__request(s, &req, &answer) : TC_EINVAL;
-    tc_buf_deinit(&answer.body);
+    struct s3_response response = {0};
+    tc_err err = strlen(query) < S3_QUERY_BYTES_MAX ? s3__request(s, &req, &response) : TC_EINVAL;
+    tc_buf_deinit(&response.body);
     return err;
 }
 
-static tc_err lost(struct objstore_s3 *s, const char *why) {
+static tc_err reject_listing(struct objstore_s3 *s, const char *why) {
     (void)snprintf(s->why, sizeof s->why, "invalid listing from the object store: %s", why);
     return TC_EUNAVAILABLE;
 }
 
 /* Return true if the page starts after the key `after`. A server that ignores start-after would
  * return the same page forever. */
-static bool goes_on(const struct objstore_s3 *s, const struct s3_page *page, const char *after) {
+static bool starts_after(const struct objstore_s3 *s, const struct s3_page *page,
+                         const char *after) {
     size_t at = 0;
     const char *key;
     uint64_t size;
@@ -91,28 +92,28 @@ static bool same_text(const struct tc_buf *a, const struct tc_buf *b) {
 }
 
 /* Fetch pages until one has a valid key, because an empty page is not necessarily the last. */
-static tc_err first_keys(struct objstore_s3 *s, const char *prefix, const char *after,
-                         struct s3_page *page) {
-    struct tc_buf query = {0}, whole_prefix = {0}, token = {0};
-    tc_buf_printf(&whole_prefix, "%s%s", s->prefix, prefix);
-    tc_buf_append_u8(&whole_prefix, 0);
+static tc_err fetch_nonempty_page(struct objstore_s3 *s, const char *prefix, const char *after,
+                                  struct s3_page *page) {
+    struct tc_buf query = {0}, full_prefix = {0}, token = {0};
+    tc_buf_printf(&full_prefix, "%s%s", s->prefix, prefix);
+    tc_buf_append_u8(&full_prefix, 0);
     tc_err err = TC_OK;
     for (int empty = 0; err == TC_OK; empty++) {
         make_query(s, prefix, after, empty ? (const char *)token.data : NULL, &query);
-        err = one_page(s, (const char *)query.data, (const char *)whole_prefix.data, page);
-        if (err == TC_OK && !goes_on(s, page, after))
-            err = lost(s, "it begins before the requested start key");
+        err = fetch_page(s, (const char *)query.data, (const char *)full_prefix.data, page);
+        if (err == TC_OK && !starts_after(s, page, after))
+            err = reject_listing(s, "it begins before the requested start key");
         if (err != TC_OK || !page->truncated || count_own(s, page) > 0)
             break;
         if (page->token.len <= 1 || same_text(&page->token, &token))
-            err = lost(s, "it is truncated but has no new continuation token");
+            err = reject_listing(s, "it is truncated but has no new continuation token");
         if (empty == EMPTY_PAGES_MAX)
-            err = lost(s, "it has too many consecutive pages without a usable key");
+            err = reject_listing(s, "it has too many consecutive pages without a usable key");
         tc_buf_clear(&token);
         tc_buf_append_slice(&token, tc_buf_slice(&page->token));
     }
     tc_buf_deinit(&query);
-    tc_buf_deinit(&whole_prefix);
+    tc_buf_deinit(&full_prefix);
     tc_buf_deinit(&token);
     return err;
 }
@@ -123,7 +124,7 @@ tc_err s3__list(struct objstore *o, const char *prefix, const char *after, objst
     if (!s3__text_ok(s, prefix) || (after && !s3__text_ok(s, after)))
         return TC_EINVAL;
     struct s3_page page = {0};
-    tc_err err = first_keys(s, prefix, after, &page);
+    tc_err err = fetch_nonempty_page(s, prefix, after, &page);
     size_t at = 0;
     const char *key;
     uint64_t size;

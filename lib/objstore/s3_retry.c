@@ -22,7 +22,7 @@ static void pause_ms(uint64_t ms) {
     nanosleep(&t, NULL);
 }
 
-static void refuse_redirect(struct objstore_s3 *s, const struct s3_answer *a) {
+static void reject_redirect(struct objstore_s3 *s, const struct s3_response *a) {
     (void)snprintf(s->why, sizeof s->why,
                    "the object store redirects to %.300s, which is not allowed for this endpoint: "
                    "if that location is correct, set it as the endpoint in the archive's URL",
@@ -31,38 +31,38 @@ static void refuse_redirect(struct objstore_s3 *s, const struct s3_answer *a) {
 
 /* Make one attempt and follow its redirects. A redirect applies only to this attempt. */
 static tc_err attempt_request(struct objstore_s3 *s, const struct s3_request *req,
-                              uint64_t timeout_ms, struct s3_answer *answer,
+                              uint64_t timeout_ms, struct s3_response *response,
                               enum s3_next *ret_next) {
     struct s3_target to;
     s3__target_of(s, req, &to);
     for (int hops = 0;; hops++) {
-        *ret_next = S3_AGAIN;
-        tc_err err = s3__exchange(s, req, &to, timeout_ms, answer);
+        *ret_next = S3_RETRY;
+        tc_err err = s3__exchange(s, req, &to, timeout_ms, response);
         if (err == TC_EAUTH || err == TC_ELIMIT)
             *ret_next = S3_DONE;
         if (err != TC_OK)
             return err;
-        err = s3__judge(s, req, answer, ret_next);
-        if (*ret_next != S3_ELSEWHERE)
+        err = s3__classify_response(s, req, response, ret_next);
+        if (*ret_next != S3_REDIRECT)
             return err;
         *ret_next = S3_DONE;
         if (hops == REDIRECTS_MAX)
             return err;
-        if (!s3__target_follow(s, answer, &to)) {
-            refuse_redirect(s, answer);
+        if (!s3__target_follow(s, response, &to)) {
+            reject_redirect(s, response);
             return err;
         }
     }
 }
 
 /* Return true if the credentials file has a new key, which is worth another attempt. */
-static bool renewed(struct objstore_s3 *s, tc_err err, uint32_t tried) {
+static bool credentials_renewed(struct objstore_s3 *s, tc_err err, uint32_t tried) {
     return err == TC_EAUTH && tried == 0 && archive_credentials_reload(&s->credentials);
 }
 
 /* S3 rejects signatures whose time is 15 minutes off, and its response has the server's time. Sign
  * with that time, so that archiving does not depend on this machine's clock. */
-static bool follow_clock(struct objstore_s3 *s, tc_err err, const struct s3_answer *a) {
+static bool adopt_server_clock(struct objstore_s3 *s, tc_err err, const struct s3_response *a) {
     int64_t ahead_s = a->date_s - s3__wall_s(s);
     if (err != TC_EAUTH || a->date_s < 0 || llabs(ahead_s - s->ahead_s) < SIGV4_SKEW_S_MAX)
         return false;
@@ -70,27 +70,28 @@ static bool follow_clock(struct objstore_s3 *s, tc_err err, const struct s3_answ
     return true;
 }
 
-tc_err s3__request(struct objstore_s3 *s, const struct s3_request *req, struct s3_answer *answer) {
+tc_err s3__request(struct objstore_s3 *s, const struct s3_request *req,
+                   struct s3_response *response) {
     uint64_t start_ns = tc_clock_mono_ns(s->clock);
     uint64_t deadline_ms = s->deadline_ms + req->body.len / BYTES_PER_SECOND * 1000;
     uint32_t attempts_max = s->failing ? 1 : s->attempts_max;
     tc_err err = TC_ETIMEOUT;
-    enum s3_next next = S3_AGAIN;
+    enum s3_next next = S3_RETRY;
     for (uint32_t tried = 0; tried < attempts_max; tried++) {
         uint64_t spent_ms = (tc_clock_mono_ns(s->clock) - start_ns) / 1000000;
         if (spent_ms >= deadline_ms)
             break;
-        err = attempt_request(s, req, deadline_ms - spent_ms, answer, &next);
-        if (follow_clock(s, err, answer) || renewed(s, err, tried))
-            err = attempt_request(s, req, deadline_ms - spent_ms, answer, &next);
+        err = attempt_request(s, req, deadline_ms - spent_ms, response, &next);
+        if (adopt_server_clock(s, err, response) || credentials_renewed(s, err, tried))
+            err = attempt_request(s, req, deadline_ms - spent_ms, response, &next);
         uint64_t wait_ms = backoff_ms(s, tried);
         if (next == S3_DONE || tried + 1 == attempts_max || spent_ms + wait_ms >= deadline_ms)
             break;
         pause_ms(wait_ms);
     }
-    bool answered = err == TC_OK || err == TC_ENOTFOUND || err == TC_EEXISTS || err == TC_EEND;
-    if (answered)
+    bool definitive = err == TC_OK || err == TC_ENOTFOUND || err == TC_EEXISTS || err == TC_EEND;
+    if (definitive)
         s->why[0] = 0;
-    s->failing = next == S3_AGAIN && !answered;
+    s->failing = next == S3_RETRY && !definitive;
     return err == TC_ECLOSED ? TC_EUNAVAILABLE : err;
 }

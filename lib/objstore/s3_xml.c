@@ -23,19 +23,19 @@ struct document {
     bool has_key;
     bool has_size;
     uint64_t size;
-    uint64_t said_count;
+    uint64_t declared_count;
     char key[S3_TOKEN_BYTES_MAX + 1];
     char last[S3_TOKEN_BYTES_MAX + 1];
 };
 
-static void stop(struct document *d, const char *why) {
+static void stop_parsing(struct document *d, const char *why) {
     if (d->why && !d->stopped)
         (void)snprintf(d->why, S3_TEXT_BYTES, "%s", why);
     d->stopped = true;
     (void)XML_StopParser(d->parser, XML_FALSE);
 }
 
-static bool number(const char *text, uint64_t *ret) {
+static bool parse_number(const char *text, uint64_t *ret) {
     uint64_t n = 0;
     for (const char *c = text; *c; c++) {
         if (*c < '0' || *c > '9' || n > UINT64_MAX / 10 - 10)
@@ -52,7 +52,7 @@ static void on_begin(void *user, const char *name, const char **attributes) {
     const char *root = d->page ? "ListBucketResult" : "Error";
     d->len = 0;
     if (++d->depth == 1 && strcmp(name, root) != 0)
-        stop(d, "the response is not a bucket listing");
+        stop_parsing(d, "the response is not a bucket listing");
     if (d->depth == 2 && strcmp(name, "Contents") == 0) {
         d->in_contents = true;
         d->has_key = d->has_size = false;
@@ -62,7 +62,7 @@ static void on_begin(void *user, const char *name, const char **attributes) {
 static void on_text(void *user, const char *text, int len) {
     struct document *d = user;
     if ((size_t)len > sizeof d->text - 1 - d->len) {
-        stop(d, "the response has an overlong text element");
+        stop_parsing(d, "the response has an overlong text element");
         return;
     }
     memcpy(d->text + d->len, text, (size_t)len);
@@ -72,13 +72,13 @@ static void on_text(void *user, const char *text, int len) {
 static void on_doctype(void *user, const char *name, const char *system, const char *public,
                        int internal) {
     (void)name, (void)system, (void)public, (void)internal;
-    stop(user, "the response has a DOCTYPE");
+    stop_parsing(user, "the response has a DOCTYPE");
 }
 
 /* ---- an error */
 
 /* Copy the text as a single line, and truncate it at a UTF-8 character boundary. */
-static void keep(char *to, size_t cap, const char *text) {
+static void copy_one_line(char *to, size_t cap, const char *text) {
     size_t len = strlen(text) < cap ? strlen(text) : cap - 1;
     while (len > 0 && ((unsigned char)text[len] & 0xc0) == 0x80)
         len--;
@@ -87,27 +87,27 @@ static void keep(char *to, size_t cap, const char *text) {
     to[len] = 0;
 }
 
-static void take_error(struct s3_error *e, const char *name, const char *text) {
+static void set_error_field(struct s3_error *e, const char *name, const char *text) {
     if (strcmp(name, "Code") == 0)
-        keep(e->code, sizeof e->code, text);
+        copy_one_line(e->code, sizeof e->code, text);
     else if (strcmp(name, "Message") == 0)
-        keep(e->message, sizeof e->message, text);
+        copy_one_line(e->message, sizeof e->message, text);
     else if (strcmp(name, "Region") == 0)
-        keep(e->region, sizeof e->region, text);
+        copy_one_line(e->region, sizeof e->region, text);
     else if (strcmp(name, "Endpoint") == 0)
-        keep(e->endpoint, sizeof e->endpoint, text);
+        copy_one_line(e->endpoint, sizeof e->endpoint, text);
 }
 
 /* ---- a page */
 
-static void take_object(struct document *d) {
+static void finish_object(struct document *d) {
     d->in_contents = false;
     if (!d->has_key || !d->has_size)
-        stop(d, "the listing has an object without key or size");
+        stop_parsing(d, "the listing has an object without key or size");
     else if (strncmp(d->key, d->prefix, strlen(d->prefix)) != 0)
-        stop(d, "the listing has keys outside the requested prefix");
+        stop_parsing(d, "the listing has keys outside the requested prefix");
     else if (d->page->count > 0 && strcmp(d->last, d->key) >= 0)
-        stop(d, "the listing is not sorted by key (directory buckets are not supported)");
+        stop_parsing(d, "the listing is not sorted by key (directory buckets are not supported)");
     if (d->stopped)
         return;
     size_t bytes = strlen(d->key) + 1;
@@ -117,16 +117,16 @@ static void take_object(struct document *d) {
     d->page->count++;
 }
 
-static void take_of_object(struct document *d, const char *name) {
+static void set_object_field(struct document *d, const char *name) {
     if (strcmp(name, "Key") == 0) {
         memcpy(d->key, d->text, d->len + 1);
         d->has_key = true;
     } else if (strcmp(name, "Size") == 0) {
-        d->has_size = number(d->text, &d->size);
+        d->has_size = parse_number(d->text, &d->size);
     }
 }
 
-static void take_of_page(struct document *d, const char *name) {
+static void set_page_field(struct document *d, const char *name) {
     if (strcmp(name, "IsTruncated") == 0) {
         d->page->truncated = strcmp(d->text, "true") == 0;
         d->knows_truncated = d->page->truncated || strcmp(d->text, "false") == 0;
@@ -134,10 +134,10 @@ static void take_of_page(struct document *d, const char *name) {
         tc_buf_clear(&d->page->token);
         tc_buf_append(&d->page->token, d->text, d->len + 1);
     } else if (strcmp(name, "KeyCount") == 0) {
-        if (!number(d->text, &d->said_count))
-            stop(d, "the listing's KeyCount is not a number");
+        if (!parse_number(d->text, &d->declared_count))
+            stop_parsing(d, "the listing's KeyCount is not a number");
     } else if (strcmp(name, "EncodingType") == 0 && d->len > 0) {
-        stop(d, "the listing has encoded keys, which were not requested");
+        stop_parsing(d, "the listing has encoded keys, which were not requested");
     }
 }
 
@@ -147,20 +147,20 @@ static void on_end(void *user, const char *name) {
         return;
     d->text[d->len] = 0;
     if (d->error && d->depth == 2)
-        take_error(d->error, name, d->text);
+        set_error_field(d->error, name, d->text);
     else if (d->page && d->depth == 3 && d->in_contents)
-        take_of_object(d, name);
+        set_object_field(d, name);
     else if (d->page && d->depth == 2 && d->in_contents)
-        take_object(d);
+        finish_object(d);
     else if (d->page && d->depth == 2)
-        take_of_page(d, name);
+        set_page_field(d, name);
     d->depth--;
     d->len = 0;
 }
 
 /* ---- documents */
 
-static bool parse(struct document *d, struct tc_slice body) {
+static bool parse_document(struct document *d, struct tc_slice body) {
     if (body.len == 0 || body.len > INT32_MAX)
         return false;
     d->parser = XML_ParserCreate(NULL);
@@ -170,25 +170,25 @@ static bool parse(struct document *d, struct tc_slice body) {
     XML_SetElementHandler(d->parser, on_begin, on_end);
     XML_SetCharacterDataHandler(d->parser, on_text);
     XML_SetStartDoctypeDeclHandler(d->parser, on_doctype);
-    bool whole =
+    bool complete =
         XML_Parse(d->parser, (const char *)body.data, (int)body.len, XML_TRUE) == XML_STATUS_OK;
     XML_ParserFree(d->parser);
-    return whole && !d->stopped;
+    return complete && !d->stopped;
 }
 
 bool s3_xml_error(struct tc_slice body, struct s3_error *ret_error) {
     struct s3_error e = {0};
     struct document d = {.error = &e};
-    if (!parse(&d, body))
+    if (!parse_document(&d, body))
         return false;
     *ret_error = e;
     return true;
 }
 
-static const char *contradiction(const struct document *d) {
+static const char *find_inconsistency(const struct document *d) {
     if (!d->knows_truncated)
         return "the listing has no valid IsTruncated element";
-    if (d->said_count != UINT64_MAX && d->said_count != d->page->count)
+    if (d->declared_count != UINT64_MAX && d->declared_count != d->page->count)
         return "the listing's KeyCount differs from its number of keys";
     return NULL;
 }
@@ -196,9 +196,10 @@ static const char *contradiction(const struct document *d) {
 tc_err s3_xml_page(struct tc_slice body, const char *prefix, struct s3_page *ret_page,
                    char why[S3_TEXT_BYTES]) {
     struct s3_page page = {0};
-    struct document d = {.page = &page, .prefix = prefix, .why = why, .said_count = UINT64_MAX};
-    bool whole = parse(&d, body);
-    const char *wrong = whole ? contradiction(&d) : "the response is truncated or is not XML";
+    struct document d = {.page = &page, .prefix = prefix, .why = why, .declared_count = UINT64_MAX};
+    bool complete = parse_document(&d, body);
+    const char *wrong =
+        complete ? find_inconsistency(&d) : "the response is truncated or is not XML";
     if (wrong == NULL) {
         *ret_page = page;
         return TC_OK;

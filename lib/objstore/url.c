@@ -24,7 +24,7 @@ struct s3_url {
 };
 
 /* Apply one query parameter. Return false if its name is unknown. */
-static bool set(struct s3_url *u, const char *name, const char *value) {
+static bool set_parameter(struct s3_url *u, const char *name, const char *value) {
     struct objstore_s3_config *c = &u->store;
     if (strcmp(name, "endpoint") == 0)
         c->endpoint = value;
@@ -52,7 +52,7 @@ static bool parse_query(char *text, struct s3_url *u) {
             return false;
         *end = 0;
         *equals = 0;
-        if (!set(u, text, equals + 1))
+        if (!set_parameter(u, text, equals + 1))
             return false;
         text = next;
     }

@@ -76,8 +76,8 @@ static int param_order(const void *a, const void *b) {
 
 /* Decode the text, append its canonical encoding to `normal`, and return a view of the result. The
  * caller has reserved enough space that `normal` is not reallocated. */
-static tc_err normalize(struct tc_slice text, struct tc_buf *plain, struct tc_buf *normal,
-                        struct tc_slice *ret_text) {
+static tc_err normalize_param(struct tc_slice text, struct tc_buf *plain, struct tc_buf *normal,
+                              struct tc_slice *ret_text) {
     size_t start = normal->len;
     tc_buf_clear(plain);
     TC_TRY(sigv4__percent_decode(text, plain));
@@ -108,9 +108,9 @@ static tc_err collect_params(struct tc_slice query, struct tc_buf *normal, struc
         if (count == SIGV4_QUERY_PARAM_COUNT_MAX)
             err = TC_ELIMIT;
         if (err == TC_OK)
-            err = normalize(name, &plain, normal, &params[count].name);
+            err = normalize_param(name, &plain, normal, &params[count].name);
         if (err == TC_OK)
-            err = normalize(value, &plain, normal, &params[count].value);
+            err = normalize_param(value, &plain, normal, &params[count].value);
         count++;
     }
     tc_buf_deinit(&plain);

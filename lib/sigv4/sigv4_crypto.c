@@ -108,7 +108,7 @@ static uint16_t field_set(char *field, size_t cap, struct tc_slice s) {
 
 /* Return the scope's keyed HMAC context from the cache, or derive and cache it. The secret is part
  * of the cache key, so a rotated secret never uses the previous secret's context. */
-static EVP_MAC_CTX *keyed(struct sigv4 *s, const struct sigv4__scope *scope) {
+static EVP_MAC_CTX *get_keyed_context(struct sigv4 *s, const struct sigv4__scope *scope) {
     char text[sizeof s->cache[0].scope];
     size_t len = 0;
     const struct tc_slice parts[] = {scope->date, scope->region, scope->service};
@@ -161,7 +161,7 @@ tc_err sigv4__signature(struct sigv4 *s, const struct sigv4__scope *scope,
         TC_SLICE_LIT("/aws4_request\n"),
         tc_slice(hex, sizeof hex),
     };
-    EVP_MAC_CTX *mac = keyed(s, scope);
+    EVP_MAC_CTX *mac = get_keyed_context(s, scope);
     size_t len = 0;
     int ok = EVP_MAC_init(mac, NULL, 0, NULL);
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++)

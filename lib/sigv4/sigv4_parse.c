@@ -2,7 +2,7 @@
 
 #define ALGORITHM "AWS4-HMAC-SHA256"
 
-static uint8_t lower(uint8_t c) {
+static uint8_t to_lower(uint8_t c) {
     return c >= 'A' && c <= 'Z' ? (uint8_t)(c + 32) : c;
 }
 
@@ -10,7 +10,7 @@ bool sigv4__name_eq(struct tc_slice a, struct tc_slice b) {
     if (a.len != b.len)
         return false;
     for (size_t i = 0; i < a.len; i++)
-        if (lower(a.data[i]) != lower(b.data[i]))
+        if (to_lower(a.data[i]) != to_lower(b.data[i]))
             return false;
     return true;
 }
@@ -138,8 +138,8 @@ static tc_err parse_expires(struct tc_slice text, uint64_t *ret_s) {
 }
 
 /* Parse one query parameter of the signature. Other parameters are ignored. */
-static tc_err take_param(struct tc_slice name, struct tc_slice value, struct sigv4_auth *auth,
-                         bool *found) {
+static tc_err parse_param(struct tc_slice name, struct tc_slice value, struct sigv4_auth *auth,
+                          bool *found) {
     if (tc_slice_eq(name, TC_SLICE_LIT("X-Amz-Algorithm"))) {
         *found = true;
         return tc_slice_eq(value, TC_SLICE_LIT(ALGORITHM)) ? TC_OK : TC_EINVAL;
@@ -175,8 +175,8 @@ tc_err sigv4__parse_query(struct tc_slice query, struct tc_buf *scratch,
         struct tc_slice name = tc_slice_cut(&value, '=');
         size_t start = scratch->len;
         TC_TRY(sigv4__percent_decode(value, scratch));
-        TC_TRY(
-            take_param(name, tc_slice(scratch->data + start, scratch->len - start), &auth, &found));
+        TC_TRY(parse_param(name, tc_slice(scratch->data + start, scratch->len - start), &auth,
+                           &found));
     }
     if (!found)
         return TC_ENOTFOUND;

@@ -11,8 +11,9 @@ static int header_order(const void *a, const void *b) {
 
 /* Collect the request's headers, with lowercase names stored in `names`, and the headers that a
  * signature adds. */
-static tc_err gather(const struct sigv4_sign_params *p, const struct sigv4_signature *sig,
-                     struct tc_buf *names, struct sigv4_header *headers, size_t *ret_count) {
+static tc_err collect_headers(const struct sigv4_sign_params *p, const struct sigv4_signature *sig,
+                              struct tc_buf *names, struct sigv4_header *headers,
+                              size_t *ret_count) {
     const struct sigv4_request *r = p->request;
     size_t total = 0, count = 0;
     if (r->header_count + 2 > SIGV4_SIGNED_HEADER_COUNT_MAX)
@@ -55,9 +56,9 @@ static void name_list(const struct sigv4_header *headers, size_t count, struct t
     }
 }
 
-static tc_err finish(struct sigv4 *s, const struct sigv4_sign_params *p,
-                     struct sigv4_request *request, struct tc_slice list,
-                     struct sigv4_signature *sig) {
+static tc_err finish_signature(struct sigv4 *s, const struct sigv4_sign_params *p,
+                               struct sigv4_request *request, struct tc_slice list,
+                               struct sigv4_signature *sig) {
     struct tc_slice timestamp = tc_slice_str(sig->amz_date);
     struct sigv4__scope scope = {
         .key_id = p->credentials.key_id,
@@ -91,12 +92,12 @@ tc_err sigv4_sign(struct sigv4 *s, const struct sigv4_sign_params *params,
         memcpy(sig.payload_hash, "UNSIGNED-PAYLOAD", sizeof "UNSIGNED-PAYLOAD");
     else
         sigv4_sha256_hex(s, request.body, sig.payload_hash);
-    tc_err err = gather(params, &sig, &names, headers, &request.header_count);
+    tc_err err = collect_headers(params, &sig, &names, headers, &request.header_count);
     if (err == TC_OK) {
         qsort(headers, request.header_count, sizeof headers[0], header_order);
         request.headers = headers;
         name_list(headers, request.header_count, &s->scratch);
-        err = finish(s, params, &request, tc_buf_slice(&s->scratch), &sig);
+        err = finish_signature(s, params, &request, tc_buf_slice(&s->scratch), &sig);
     }
     tc_buf_deinit(&names);
     if (err == TC_OK)

@@ -7,7 +7,7 @@ enum {
     CANONICAL_BYTES_MAX = 24000, /* rarely reached, because request headers are bounded */
 };
 
-static void show(struct tc_buf *out, struct tc_slice s, size_t bytes_max) {
+static void append_bounded(struct tc_buf *out, struct tc_slice s, size_t bytes_max) {
     s.len = s.len < bytes_max ? s.len : bytes_max;
     tc_buf_append_slice(out, s);
 }
@@ -46,7 +46,7 @@ static void explain_header(const struct sigv4_request *r, struct tc_buf *out) {
                                "exactly 5 slash-delimited elements, e.g. "
                                "keyid/date/region/service/term, its Signature 64 hex digits. ");
     tc_buf_append_str(out, "Authorization=");
-    show(out, value, SHOWN_BYTES_MAX);
+    append_bounded(out, value, SHOWN_BYTES_MAX);
 }
 
 static void explain_query(const struct sigv4_request *r, struct tc_buf *out) {
@@ -69,7 +69,7 @@ static void explain_time(const struct sigv4_auth *auth, uint64_t now_s, bool exp
     sigv4__time_format(now_s, now);
     sigv4__time_format(expired ? now_s - life_s : now_s + life_s, bound);
     tc_buf_append_str(out, expired ? "Signature expired: " : "Signature not yet current: ");
-    show(out, auth->timestamp, SIGV4__TIMESTAMP_CHARS);
+    append_bounded(out, auth->timestamp, SIGV4__TIMESTAMP_CHARS);
     tc_buf_printf(out, " is %s %s (%s %c %llu %s.)",
                   expired ? "now earlier than" : "still later than", bound, now,
                   expired ? '-' : '+', (unsigned long long)(minutes ? life_s / 60 : life_s),
@@ -84,7 +84,7 @@ static void explain_signature(struct sigv4 *s, struct tc_buf *out) {
                            "provided. Check your AWS Secret Access Key and signing method. Consult "
                            "the service documentation for details.\n\nThe Canonical String for "
                            "this request should have been\n'");
-    show(out, tc_buf_slice(&s->canonical), CANONICAL_BYTES_MAX);
+    append_bounded(out, tc_buf_slice(&s->canonical), CANONICAL_BYTES_MAX);
     tc_buf_printf(out,
                   "'\n\nThe String-to-Sign should have been\n'AWS4-HMAC-SHA256\n%.*s\n"
                   "%.*s/%.*s/%.*s/aws4_request\n%s'",
@@ -136,12 +136,12 @@ static void explain_incomplete(struct sigv4 *s, const struct sigv4_verify_params
                                struct tc_buf *out) {
     if (s->last.fault == SIGV4__DATE_FORM) {
         tc_buf_append_str(out, "Date must be in ISO-8601 'basic format'. Got '");
-        show(out, s->last.auth.timestamp, SHOWN_BYTES_MAX);
+        append_bounded(out, s->last.auth.timestamp, SHOWN_BYTES_MAX);
         tc_buf_append_str(out, "'.");
     } else if (s->last.fault == SIGV4__SIGNED_HEADERS) {
         tc_buf_append_str(out, "SignedHeaders must name headers of the request, in lower case, "
                                "sorted and separated by ';'. Got '");
-        show(out, s->last.auth.signed_headers, SHOWN_BYTES_MAX);
+        append_bounded(out, s->last.auth.signed_headers, SHOWN_BYTES_MAX);
         tc_buf_append_str(out, "'.");
     } else if (sigv4__has_header(p->request, TC_SLICE_LIT("authorization"))) {
         explain_header(p->request, out);

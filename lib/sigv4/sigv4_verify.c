@@ -72,8 +72,8 @@ static bool list_has(struct tc_slice list, struct tc_slice name) {
 
 /* Host and every x-amz- header must be signed. An unsigned header could be replaced in transit,
  * including the one that names the operation. */
-static enum sigv4_verdict signs_enough(struct sigv4 *s, const struct sigv4_request *r,
-                                       struct tc_slice list) {
+static enum sigv4_verdict check_signed_headers(struct sigv4 *s, const struct sigv4_request *r,
+                                               struct tc_slice list) {
     const struct tc_slice prefix = TC_SLICE_LIT("x-amz-");
     if (!list_has(list, TC_SLICE_LIT("host")))
         return verdict_of(s, SIGV4__HOST_UNSIGNED, SIGV4_MISMATCH);
@@ -87,8 +87,8 @@ static enum sigv4_verdict signs_enough(struct sigv4 *s, const struct sigv4_reque
 }
 
 /* Find the payload hash for the canonical request, and check it against the body. */
-static enum sigv4_verdict payload(struct sigv4 *s, const struct sigv4_verify_params *p,
-                                  bool in_query, char hex[65], struct tc_slice *ret_hash) {
+static enum sigv4_verdict check_payload(struct sigv4 *s, const struct sigv4_verify_params *p,
+                                        bool in_query, char hex[65], struct tc_slice *ret_hash) {
     const struct tc_slice name = TC_SLICE_LIT("x-amz-content-sha256");
     struct tc_slice claim = TC_SLICE_EMPTY;
     bool has = sigv4__one_header(p->request, name, &claim);
@@ -111,8 +111,8 @@ static enum sigv4_verdict payload(struct sigv4 *s, const struct sigv4_verify_par
 }
 
 /* Try the secrets the callback offers for this key id. */
-static enum sigv4_verdict match(struct sigv4 *s, const struct sigv4_verify_params *p,
-                                const struct sigv4_auth *auth) {
+static enum sigv4_verdict match_secrets(struct sigv4 *s, const struct sigv4_verify_params *p,
+                                        const struct sigv4_auth *auth) {
     struct sigv4__scope scope = {
         .key_id = auth->key_id,
         .date = auth->date,
@@ -138,7 +138,7 @@ static enum sigv4_verdict match_request(struct sigv4 *s, const struct sigv4_veri
     tc_buf_clear(&s->canonical);
     if (sigv4__canonical(r, s->last.auth.signed_headers, hash, &s->canonical) != TC_OK)
         return verdict_of(s, SIGV4__SIGNED_HEADERS, SIGV4_INCOMPLETE);
-    return match(s, p, &s->last.auth);
+    return match_secrets(s, p, &s->last.auth);
 }
 
 /* Remove the port from HOST:PORT. Return false if there is no port. */
@@ -184,9 +184,9 @@ enum sigv4_verdict sigv4_verify(struct sigv4 *s, const struct sigv4_verify_param
     if (verdict == SIGV4_OK && !tc_slice_eq(auth->service, params->service))
         verdict = verdict_of(s, SIGV4__SCOPE_SERVICE, SIGV4_MISMATCH);
     if (verdict == SIGV4_OK)
-        verdict = signs_enough(s, params->request, auth->signed_headers);
+        verdict = check_signed_headers(s, params->request, auth->signed_headers);
     if (verdict == SIGV4_OK)
-        verdict = payload(s, params, auth->in_query, hex, &hash);
+        verdict = check_payload(s, params, auth->in_query, hex, &hash);
     if (verdict != SIGV4_OK)
         return verdict;
     struct sigv4_header headers[SIGV4_HEADER_COUNT_MAX];

@@ -15,23 +15,23 @@ struct archiver {
     struct posix_fs fs;
     struct posix_clock clock;
     struct objstore *store;
-    tc_err first_look; /* result of the access check at startup */
+    tc_err startup_err; /* result of the access check at startup */
     struct offers offers;
     struct daemon_rpc rpc;
     struct rpc_server *server;
 };
 
-static void status(void *user, struct tc_buf *ret_json) {
+static void write_status(void *user, struct tc_buf *ret_json) {
     struct archiver *a = user;
     offers_status(&a->offers, ret_json);
 }
 
-static bool ready(void *user, struct tc_buf *ret_why) {
+static bool is_ready(void *user, struct tc_buf *ret_why) {
     struct archiver *a = user;
     return offers_ready(&a->offers, ret_why);
 }
 
-static tc_err check(void *user, struct tc_buf *ret_problem) {
+static tc_err check_options(void *user, struct tc_buf *ret_problem) {
     struct archiver *a = user;
     if (a->options.archive[0])
         return TC_OK;
@@ -39,11 +39,11 @@ static tc_err check(void *user, struct tc_buf *ret_problem) {
     return TC_EINVAL;
 }
 
-static void ignore(void *user, const char *key, uint64_t size_bytes) {
+static void ignore_key(void *user, const char *key, uint64_t size_bytes) {
     (void)user, (void)key, (void)size_bytes;
 }
 
-static tc_err refuse_url(struct archiver *a, tc_err err) {
+static tc_err report_bad_url(struct archiver *a, tc_err err) {
     const char *help =
         err == TC_EINVAL
             ? "set --archive to dir:PATH, or to s3://BUCKET?endpoint=URL with credentials in "
@@ -72,20 +72,20 @@ static tc_err open_store(struct archiver *a) {
     bool more = false;
     tc_err err = archive_url_open(a->options.archive, &env, &a->store);
     if (err != TC_OK)
-        return refuse_url(a, err);
-    a->first_look = err = objstore_list(a->store, "groups/", NULL, ignore, NULL, &more);
+        return report_bad_url(a, err);
+    a->startup_err = err = objstore_list(a->store, "groups/", NULL, ignore_key, NULL, &more);
     if (err != TC_OK)
         DAEMON_ERROR(a->daemon.log, "the archive cannot be used yet: url=%s why=\"%s\"",
                      a->options.archive, objstore_why(a->store, err));
     return TC_OK;
 }
 
-static tc_err start(struct archiver *a) {
+static tc_err start_serving(struct archiver *a) {
     struct daemon *d = &a->daemon;
     struct offers_config offers = {.store = a->store,
                                    .compress = a->options.compress,
                                    .begin_anew = a->options.reset_lost_archive,
-                                   .first_look = a->first_look,
+                                   .startup_err = a->startup_err,
                                    .queue_max_bytes = a->options.queue_bytes,
                                    .bundle_wait_ms = a->options.bundle_wait_ms,
                                    .bundle_hold_bytes = a->options.bundle_hold_bytes,
@@ -109,7 +109,7 @@ static tc_err start(struct archiver *a) {
 
 static tc_err run_archiver(struct archiver *a) {
     TC_TRY(open_store(a));
-    TC_TRY(start(a));
+    TC_TRY(start_serving(a));
     DAEMON_INFO(a->daemon.log, "serving: port=%u archive=%s", rpc_server_port(a->server),
                 a->options.archive);
     TC_TRY(daemon_serve(&a->daemon));
@@ -143,9 +143,9 @@ int main(int argc, char **argv) {
         .metrics_values = &a.metrics,
         .shared_metrics = daemon_rpc_metrics_table(),
         .shared_metrics_values = &a.rpc.metrics,
-        .check = check,
-        .ready = ready,
-        .status = status,
+        .check = check_options,
+        .ready = is_ready,
+        .status = write_status,
         .user = &a,
     };
     int code = 0;

@@ -39,61 +39,61 @@ static void note_failure(struct offers *o, uint64_t group_id, uint64_t last, tc_
         return;
     }
     daemon_metric_add(o->metrics->failed_total, 1);
-    offers__late(o, group_id, last, err);
-    offers__renew_status(o, daemon_now_ns(), /* at_once= */ o->late.groups.count == 1);
+    offers__mark_late(o, group_id, last, err);
+    offers__refresh_status(o, daemon_now_ns(), /* immediately= */ o->late.groups.count == 1);
 }
 
-void offers__answer_failed(struct offers *o, struct rpc_conn *conn, uint64_t id, uint64_t group_id,
-                           uint64_t last, tc_err err) {
+void offers__respond_failed(struct offers *o, struct rpc_conn *conn, uint64_t id, uint64_t group_id,
+                            uint64_t last, tc_err err) {
     note_failure(o, group_id, last, err);
     rpc_conn_reply(conn, id, TERCET__PB__FRAME_KIND__FRAME_SEGMENT, err, TC_SLICE_EMPTY);
 }
 
-void offers__answer_ok(struct offers *o, struct rpc_conn *conn, uint64_t id, uint64_t group_id,
-                       const struct intake_reply *r) {
+void offers__respond_ok(struct offers *o, struct rpc_conn *conn, uint64_t id, uint64_t group_id,
+                        const struct intake_reply *r) {
     if (r->rejection[0]) {
         daemon_metric_add(o->metrics->rejected_total, 1);
-        offers__rejected(o, group_id, r);
-        offers__renew_status(o, daemon_now_ns(), /* at_once= */ o->late.groups.count == 1);
+        offers__mark_rejected(o, group_id, r);
+        offers__refresh_status(o, daemon_now_ns(), /* immediately= */ o->late.groups.count == 1);
     } else if (o->late.groups.count > 0) {
-        offers__in_time(o, group_id, r);
-        offers__in_time(o, NO_GROUP, r);
-        offers__renew_status(o, daemon_now_ns(), /* at_once= */ o->late.groups.count == 0);
+        offers__note_success(o, group_id, r);
+        offers__note_success(o, NO_GROUP, r);
+        offers__refresh_status(o, daemon_now_ns(), /* immediately= */ o->late.groups.count == 0);
     }
     if (r->problem[0])
         DAEMON_ERROR(o->log, "log and archive differ: gid=%" PRIu64 " problem=\"%s\"", group_id,
                      r->problem);
-    offers__answer(conn, id, r);
+    offers__respond(conn, id, r);
 }
 
-static void one_offer(struct offers *o, struct rpc_conn *conn, const struct rpc_frame *f,
-                      const Tercet__Pb__SegmentOffer *m) {
+static void handle_offer(struct offers *o, struct rpc_conn *conn, const struct rpc_frame *f,
+                         const Tercet__Pb__SegmentOffer *m) {
     struct intake_reply reply;
     uint64_t start_ns = daemon_now_ns();
-    __atomic_store_n(&o->taking_ns, start_ns, __ATOMIC_RELAXED);
-    tc_err err = offers__take(o, m, &reply);
-    __atomic_store_n(&o->taking_ns, 0, __ATOMIC_RELAXED);
+    __atomic_store_n(&o->busy_since_ns, start_ns, __ATOMIC_RELAXED);
+    tc_err err = offers__submit(o, m, &reply);
+    __atomic_store_n(&o->busy_since_ns, 0, __ATOMIC_RELAXED);
     if (err == TC_OK && reply.waits) {
-        offers__later(o, conn, f->id, m);
+        offers__defer(o, conn, f->id, m);
         return;
     }
     daemon_metric_observe(o->metrics->offer_seconds, daemon_now_ns() - start_ns);
     if (err == TC_OK)
-        offers__answer_ok(o, conn, f->id, m->group_id, &reply);
+        offers__respond_ok(o, conn, f->id, m->group_id, &reply);
     else
-        offers__answer_failed(o, conn, f->id, m->group_id, m->n_entries ? m->last : 0, err);
+        offers__respond_failed(o, conn, f->id, m->group_id, m->n_entries ? m->last : 0, err);
 }
 
-static void one_read(struct offers *o, struct rpc_conn *conn, const struct rpc_frame *f,
-                     const Tercet__Pb__SegmentOffer *m) {
+static void handle_read(struct offers *o, struct rpc_conn *conn, const struct rpc_frame *f,
+                        const Tercet__Pb__SegmentOffer *m) {
     struct tc_buf entries = {0};
     tc_err err = intake_read(o->intake, m->group_id, m->read_first, m->read_last, &entries);
     if (err == TC_OK)
-        offers__answer_page(conn, f->id, tc_buf_slice(&entries));
+        offers__respond_page(conn, f->id, tc_buf_slice(&entries));
     else if (err == TC_ENOTFOUND)
-        offers__answer_nothing(conn, f->id, m, "nothing is archived");
+        offers__respond_no_entries(conn, f->id, m, "nothing is archived");
     else if (err == TC_ECORRUPT)
-        offers__answer_nothing(conn, f->id, m, "the archive is damaged");
+        offers__respond_no_entries(conn, f->id, m, "the archive is damaged");
     else
         rpc_conn_reply(conn, f->id, f->kind, err, TC_SLICE_EMPTY);
     if (err != TC_OK)
@@ -104,7 +104,7 @@ static void one_read(struct offers *o, struct rpc_conn *conn, const struct rpc_f
     tc_buf_deinit(&entries);
 }
 
-static void one_frame(struct offers *o, struct rpc_conn *conn, const struct rpc_frame *f) {
+static void handle_frame(struct offers *o, struct rpc_conn *conn, const struct rpc_frame *f) {
     const struct rpc_identity *who = rpc_conn_identity(conn);
     if (f->kind != TERCET__PB__FRAME_KIND__FRAME_SEGMENT) {
         rpc_conn_reply(conn, f->id, f->kind, TC_EUNSUPPORTED, TC_SLICE_EMPTY);
@@ -120,9 +120,9 @@ static void one_frame(struct offers *o, struct rpc_conn *conn, const struct rpc_
         return;
     }
     if (m->read_first != 0)
-        one_read(o, conn, f, m);
+        handle_read(o, conn, f, m);
     else
-        one_offer(o, conn, f, m);
+        handle_offer(o, conn, f, m);
     offers__check_invariants(o);
     tercet__pb__segment_offer__free_unpacked(m, NULL);
 }
@@ -133,7 +133,7 @@ static uint64_t run_offers(void *user, void **entries, size_t count, uint64_t no
         struct rpc_frames *frames = entries[i];
         uint64_t bytes = batch_bytes(frames);
         for (size_t k = 0; k < frames->count; k++)
-            one_frame(o, frames->conn, &frames->frames[k]);
+            handle_frame(o, frames->conn, &frames->frames[k]);
         rpc_frames_unref(frames);
         (void)__atomic_sub_fetch(&o->queued_bytes, bytes, __ATOMIC_RELAXED);
         offers__flush_due(o);
@@ -141,8 +141,8 @@ static uint64_t run_offers(void *user, void **entries, size_t count, uint64_t no
     }
     offers__flush_due(o);
     offers__report_metrics(o);
-    offers__renew_status(o, now_ns, /* at_once= */ false);
-    return offers__tend(o, daemon_now_ns());
+    offers__refresh_status(o, now_ns, /* immediately= */ false);
+    return offers__maintain(o, daemon_now_ns());
 }
 
 tc_err offers_start(struct offers *o, const struct offers_config *config) {
@@ -158,8 +158,8 @@ tc_err offers_start(struct offers *o, const struct offers_config *config) {
         intake_hold_bytes(o->intake, config->bundle_hold_bytes);
     if (config->begin_anew)
         intake_begin_anew(o->intake);
-    if (config->first_look != TC_OK)
-        offers__late(o, NO_GROUP, 0, config->first_look);
+    if (config->startup_err != TC_OK)
+        offers__mark_late(o, NO_GROUP, 0, config->startup_err);
     (void)pthread_mutex_init(&o->lock, NULL);
     struct daemon_worker_config worker = {
         .name = "archiver", .count_max = OFFERS_COUNT_MAX, .run = run_offers, .user = o};

@@ -24,14 +24,14 @@ enum {
     OFFERS_STATUS_GROUPS_MAX = 1000,
     /* The archiver is not ready while a single offer has been blocked on the store for longer than
      * this. */
-    OFFERS_PATIENCE_S = 10,
+    OFFERS_BLOCKED_S_MAX = 10,
 };
 
 /* The late groups: those whose uploads could not be archived. A success removes the group. */
 struct offers_late {
-    struct tc_map groups;            /* group_id -> struct late, see shell_offers_late.c */
-    char why[INTAKE_WHY_BYTES_MAX];  /* reason for the latest failure */
-    char told[INTAKE_WHY_BYTES_MAX]; /* the reason that was last logged, at reported_ns */
+    struct tc_map groups;                /* group_id -> struct late, see shell_offers_late.c */
+    char why[INTAKE_WHY_BYTES_MAX];      /* reason for the latest failure */
+    char reported[INTAKE_WHY_BYTES_MAX]; /* the reason that was last logged, at reported_ns */
     uint64_t reported_ns;
     uint64_t restores_seen; /* the intake's counter at the last offers__sum_late */
 };
@@ -42,16 +42,16 @@ struct offers {
     struct archiver_metrics *metrics;
     struct daemon_worker *worker;
     uint64_t queue_max_bytes;
-    uint64_t queued_bytes; /* atomic */
-    uint64_t taking_ns;    /* atomic: start of the current intake call; 0 if idle */
-    struct intake_counters told;
+    uint64_t queued_bytes;  /* atomic */
+    uint64_t busy_since_ns; /* atomic: start of the current intake call; 0 if idle */
+    struct intake_counters reported;
     struct offers_late late;
-    struct later *later; /* deferred responses, see shell_offers_deferred.c */
-    size_t later_count;
-    size_t later_cap;
+    struct deferred *deferred; /* deferred responses, see shell_offers_deferred.c */
+    size_t deferred_count;
+    size_t deferred_cap;
     uint64_t bundle_wait_ns;
-    uint64_t flush_ns; /* deadline of the oldest deferred response */
-    uint64_t tend_ns;  /* time of the next maintenance step */
+    uint64_t flush_ns;    /* deadline of the oldest deferred response */
+    uint64_t maintain_ns; /* time of the next maintenance step */
     pthread_mutex_t lock;
     struct tc_buf status; /* under lock: JSON, refreshed every second */
     struct tc_buf why;    /* under lock: why archiving is failing; empty if it is not */
@@ -63,7 +63,7 @@ struct offers_config {
     bool compress;
     bool begin_anew; /* intake_begin_anew */
     /* Result of the access check at startup. An error is reported until an offer succeeds. */
-    tc_err first_look;
+    tc_err startup_err;
     uint64_t queue_max_bytes;
     uint64_t bundle_wait_ms;    /* how long small uploads are collected */
     uint64_t bundle_hold_bytes; /* see intake_hold_bytes; 0 keeps the default */

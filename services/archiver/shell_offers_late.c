@@ -14,9 +14,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define FORGET_NS   (UINT64_C(120) * 1000000000)
-#define TOLD_FOR_NS (UINT64_C(60) * 1000000000)
-#define NS_PER_S    UINT64_C(1000000000)
+#define FORGET_AFTER_NS (UINT64_C(120) * 1000000000)
+#define LOG_INTERVAL_NS (UINT64_C(60) * 1000000000)
+#define NS_PER_S        UINT64_C(1000000000)
 
 struct late {
     uint64_t last; /* highest index of a failed upload; 0 if only queries failed */
@@ -40,19 +40,19 @@ static struct late *mark_late(struct offers *o, uint64_t group_id, const char *w
     return l;
 }
 
-void offers__late(struct offers *o, uint64_t group_id, uint64_t last, tc_err err) {
+void offers__mark_late(struct offers *o, uint64_t group_id, uint64_t last, tc_err err) {
     struct late *l = mark_late(o, group_id, intake_why(o->intake, err));
     if (last > l->last)
         l->last = last;
 }
 
-void offers__rejected(struct offers *o, uint64_t group_id, const struct intake_reply *r) {
+void offers__mark_rejected(struct offers *o, uint64_t group_id, const struct intake_reply *r) {
     struct late *l = mark_late(o, group_id, r->rejection);
     l->rejected = true;
     l->end_chain = r->archived_chain;
 }
 
-void offers__in_time(struct offers *o, uint64_t group_id, const struct intake_reply *r) {
+void offers__note_success(struct offers *o, uint64_t group_id, const struct intake_reply *r) {
     const struct late *l = tc_map_get(&o->late.groups, tc_map_u64_key(&group_id));
     if (l != NULL && r->archived >= l->last && (!l->rejected || r->archived_chain != l->end_chain))
         free(tc_map_del(&o->late.groups, tc_map_u64_key(&group_id)));
@@ -72,14 +72,14 @@ void offers__forget_late(struct offers *o) {
 static void log_late(struct offers *o, const struct offers_late_sum *sum, uint64_t now_ns) {
     struct offers_late *l = &o->late;
     if (sum->groups == 0) {
-        if (l->told[0])
+        if (l->reported[0])
             DAEMON_INFO(o->log, "archiving has recovered for all groups: groups=%u", 0U);
-        l->told[0] = 0;
+        l->reported[0] = 0;
         return;
     }
-    if (strcmp(l->told, l->why) == 0 && now_ns - l->reported_ns < TOLD_FOR_NS)
+    if (strcmp(l->reported, l->why) == 0 && now_ns - l->reported_ns < LOG_INTERVAL_NS)
         return;
-    memcpy(l->told, l->why, sizeof l->told);
+    memcpy(l->reported, l->why, sizeof l->reported);
     l->reported_ns = now_ns;
     DAEMON_ERROR(o->log,
                  "not archived: groups=%zu seconds=%" PRIu64
@@ -104,7 +104,7 @@ struct offers_late_sum offers__sum_late(struct offers *o) {
     void *value;
     while (tc_map_next(&o->late.groups, &at, &key, &value)) {
         const struct late *l = value;
-        if (now_ns - l->seen_ns > FORGET_NS) {
+        if (now_ns - l->seen_ns > FORGET_AFTER_NS) {
             free(tc_map_del(&o->late.groups, key));
             continue;
         }

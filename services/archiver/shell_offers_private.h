@@ -19,43 +19,43 @@ static inline void offers__check_invariants(const struct offers *o) {
 
 /* Convert an offer and pass it to the intake.
  *   Errors   those of intake_take; TC_EINVAL  an entry has an invalid type or flags */
-TC_MUST_USE tc_err offers__take(struct offers *o, const Tercet__Pb__SegmentOffer *m,
-                                struct intake_reply *ret_reply);
-void offers__answer(struct rpc_conn *conn, uint64_t id, const struct intake_reply *r);
+TC_MUST_USE tc_err offers__submit(struct offers *o, const Tercet__Pb__SegmentOffer *m,
+                                  struct intake_reply *ret_reply);
+void offers__respond(struct rpc_conn *conn, uint64_t id, const struct intake_reply *r);
 /* Respond with as many of the encoded entries as fit into one page. */
-void offers__answer_page(struct rpc_conn *conn, uint64_t id, struct tc_slice entries);
+void offers__respond_page(struct rpc_conn *conn, uint64_t id, struct tc_slice entries);
 /* Respond to a read that cannot be served. The node shows the reason in its status. */
-void offers__answer_nothing(struct rpc_conn *conn, uint64_t id, const Tercet__Pb__SegmentOffer *m,
-                            const char *why);
+void offers__respond_no_entries(struct rpc_conn *conn, uint64_t id,
+                                const Tercet__Pb__SegmentOffer *m, const char *why);
 
 /* ---- shell_offers.c */
 
-void offers__answer_ok(struct offers *o, struct rpc_conn *conn, uint64_t id, uint64_t group_id,
-                       const struct intake_reply *r);
+void offers__respond_ok(struct offers *o, struct rpc_conn *conn, uint64_t id, uint64_t group_id,
+                        const struct intake_reply *r);
 /* `last` is the index of the last uploaded entry, or 0 if the offer had no entries. */
-void offers__answer_failed(struct offers *o, struct rpc_conn *conn, uint64_t id, uint64_t group_id,
-                           uint64_t last, tc_err err);
+void offers__respond_failed(struct offers *o, struct rpc_conn *conn, uint64_t id, uint64_t group_id,
+                            uint64_t last, tc_err err);
 
 /* ---- shell_offers_deferred.c */
 
-void offers__later(struct offers *o, struct rpc_conn *conn, uint64_t id,
+void offers__defer(struct offers *o, struct rpc_conn *conn, uint64_t id,
                    const Tercet__Pb__SegmentOffer *m);
 /* If the next bundle is due, store it and send the deferred responses. */
 void offers__flush_due(struct offers *o);
 /* Store the next bundle and send the deferred responses, even if they are not due yet. */
 void offers__flush_all(struct offers *o);
 /* Run maintenance steps if they are due. Return the time at which to call again. */
-uint64_t offers__tend(struct offers *o, uint64_t now_ns);
+uint64_t offers__maintain(struct offers *o, uint64_t now_ns);
 
 /* ---- shell_offers_late.c */
 
-/* Mark the group as late because a valid offer failed. `last` is as in offers__answer_failed. */
-void offers__late(struct offers *o, uint64_t group_id, uint64_t last, tc_err err);
+/* Mark the group as late because a valid offer failed. `last` is as in offers__respond_failed. */
+void offers__mark_late(struct offers *o, uint64_t group_id, uint64_t last, tc_err err);
 /* Mark the group as late because the reply has a rejection. It stays late until the end of its
  * archive changes. */
-void offers__rejected(struct offers *o, uint64_t group_id, const struct intake_reply *r);
+void offers__mark_rejected(struct offers *o, uint64_t group_id, const struct intake_reply *r);
 /* Record a successful offer. The group is no longer late if the reply shows that it caught up. */
-void offers__in_time(struct offers *o, uint64_t group_id, const struct intake_reply *r);
+void offers__note_success(struct offers *o, uint64_t group_id, const struct intake_reply *r);
 struct offers_late_sum {
     size_t groups;
     uint64_t ns; /* the longest time for which a group has been late */
@@ -67,7 +67,7 @@ void offers__forget_late(struct offers *o);
 /* ---- shell_offers_status.c */
 
 void offers__report_metrics(struct offers *o);
-/* Rebuild the status page, at most once a second unless `at_once` is set. */
-void offers__renew_status(struct offers *o, uint64_t now_ns, bool at_once);
+/* Rebuild the status page, at most once a second unless `immediately` is set. */
+void offers__refresh_status(struct offers *o, uint64_t now_ns, bool immediately);
 
 #endif

@@ -8,10 +8,10 @@
 
 void offers__report_metrics(struct offers *o) {
     const struct intake_counters *now = intake_counters(o->intake);
-#define X(name, text) daemon_metric_add(o->metrics->name##_total, now->name - o->told.name);
+#define X(name, text) daemon_metric_add(o->metrics->name##_total, now->name - o->reported.name);
     INTAKE_COUNTERS(X)
 #undef X
-    o->told = *now;
+    o->reported = *now;
     daemon_metric_set(o->metrics->queued_bytes,
                       (int64_t)__atomic_load_n(&o->queued_bytes, __ATOMIC_RELAXED));
 }
@@ -52,8 +52,8 @@ static void append_why(struct tc_buf *why, const struct offers *o,
                       late->groups, late->ns / UINT64_C(1000000000), o->late.why);
 }
 
-void offers__renew_status(struct offers *o, uint64_t now_ns, bool at_once) {
-    if (!at_once && o->status_ns != 0 && now_ns - o->status_ns < UINT64_C(1000000000))
+void offers__refresh_status(struct offers *o, uint64_t now_ns, bool immediately) {
+    if (!immediately && o->status_ns != 0 && now_ns - o->status_ns < UINT64_C(1000000000))
         return;
     o->status_ns = now_ns;
     struct offers_late_sum late = offers__sum_late(o);
@@ -91,9 +91,10 @@ bool offers_ready(struct offers *o, struct tc_buf *ret_why) {
     bool ready = o->why.len == 0;
     tc_buf_append_slice(ret_why, tc_buf_slice(&o->why));
     (void)pthread_mutex_unlock(&o->lock);
-    uint64_t taking_ns = __atomic_load_n(&o->taking_ns, __ATOMIC_RELAXED);
-    uint64_t silent_s = taking_ns ? (daemon_now_ns() - taking_ns) / UINT64_C(1000000000) : 0;
-    if (ready && silent_s > OFFERS_PATIENCE_S)
-        tc_buf_printf(ret_why, "the object store has not responded for %" PRIu64 " s", silent_s);
-    return ready && silent_s <= OFFERS_PATIENCE_S;
+    uint64_t busy_since_ns = __atomic_load_n(&o->busy_since_ns, __ATOMIC_RELAXED);
+    uint64_t blocked_s =
+        busy_since_ns ? (daemon_now_ns() - busy_since_ns) / UINT64_C(1000000000) : 0;
+    if (ready && blocked_s > OFFERS_BLOCKED_S_MAX)
+        tc_buf_printf(ret_why, "the object store has not responded for %" PRIu64 " s", blocked_s);
+    return ready && blocked_s <= OFFERS_BLOCKED_S_MAX;
 }

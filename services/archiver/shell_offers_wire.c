@@ -27,7 +27,8 @@ static bool encode_entries(const Tercet__Pb__SegmentOffer *m, struct tc_buf *ent
     return true;
 }
 
-tc_err offers__take(struct offers *o, const Tercet__Pb__SegmentOffer *m, struct intake_reply *ret) {
+tc_err offers__submit(struct offers *o, const Tercet__Pb__SegmentOffer *m,
+                      struct intake_reply *ret) {
     struct tc_buf entries = {0};
     if (!encode_entries(m, &entries)) {
         tc_buf_deinit(&entries);
@@ -68,7 +69,7 @@ tc_err offers__take(struct offers *o, const Tercet__Pb__SegmentOffer *m, struct 
     return err;
 }
 
-void offers__answer(struct rpc_conn *conn, uint64_t id, const struct intake_reply *r) {
+void offers__respond(struct rpc_conn *conn, uint64_t id, const struct intake_reply *r) {
     Tercet__Pb__SegmentRange range = TERCET__PB__SEGMENT_RANGE__INIT;
     Tercet__Pb__SegmentRange *ranges[1] = {&range};
     Tercet__Pb__SegmentReply reply = TERCET__PB__SEGMENT_REPLY__INIT;
@@ -91,7 +92,7 @@ enum {
     PAGE_ENTRIES_MAX = INTAKE_READ_ENTRIES_MAX,
 };
 
-void offers__answer_page(struct rpc_conn *conn, uint64_t id, struct tc_slice entries) {
+void offers__respond_page(struct rpc_conn *conn, uint64_t id, struct tc_slice entries) {
     Tercet__Pb__SegmentReply reply = TERCET__PB__SEGMENT_REPLY__INIT;
     Tercet__Pb__LogEntry *all = calloc(PAGE_ENTRIES_MAX, sizeof *all);
     Tercet__Pb__LogEntry **pointers = calloc(PAGE_ENTRIES_MAX, sizeof(Tercet__Pb__LogEntry *));
@@ -116,8 +117,8 @@ void offers__answer_page(struct rpc_conn *conn, uint64_t id, struct tc_slice ent
     free(all);
 }
 
-void offers__answer_nothing(struct rpc_conn *conn, uint64_t id, const Tercet__Pb__SegmentOffer *m,
-                            const char *why) {
+void offers__respond_no_entries(struct rpc_conn *conn, uint64_t id,
+                                const Tercet__Pb__SegmentOffer *m, const char *why) {
     Tercet__Pb__SegmentReply reply = TERCET__PB__SEGMENT_REPLY__INIT;
     char text[96];
     (void)snprintf(text, sizeof text, "%s at %" PRIu64, why, m->read_first);

@@ -135,7 +135,7 @@ static tc_err send_all(struct availability_reporter *r, bool is_last) {
     return err;
 }
 
-static void *work(void *user) {
+static void *run_reporter(void *user) {
     struct availability_reporter *r = user;
     uint64_t interval_ms = r->config.interval_ms, send_ns = daemon_now_ns() + interval_ms * MS_NS;
     uint64_t sweep_ns = 0;
@@ -173,7 +173,7 @@ tc_err availability_reporter_start(const struct availability_reporter_config *co
     r->config = *config;
     r->bell = bell_new();
     pthread_mutex_init(&r->lock, NULL);
-    if (pthread_create(&r->thread, NULL, work, r) != 0) {
+    if (pthread_create(&r->thread, NULL, run_reporter, r) != 0) {
         reporter_free(r);
         return TC_EUNAVAILABLE;
     }

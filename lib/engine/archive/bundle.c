@@ -54,14 +54,14 @@ static tc_err check_pieces(const struct archive_bundle *b) {
 }
 
 /* A bundle can make only earlier bundles obsolete. */
-static bool is_numbered(const struct archive_bundle *b) {
+static bool has_valid_numbers(const struct archive_bundle *b) {
     return b->number != 0 && b->floor != 0 && b->floor <= b->number;
 }
 
 tc_err archive_bundle_encode(const struct archive_bundle *b, bool compress, struct tc_buf *out) {
     if (b->pieces.len > ARCHIVE_BUNDLE_BYTES_MAX)
         return TC_ELIMIT;
-    if (!is_numbered(b))
+    if (!has_valid_numbers(b))
         return TC_ECORRUPT;
     TC_TRY(check_pieces(b));
     size_t from = archive__begin_frame(out, &BUNDLE_FRAME);
@@ -83,7 +83,7 @@ tc_err archive_bundle_decode(struct tc_slice object, struct tc_buf *scratch,
     b.number = tc_reader_u64(&r);
     b.floor = tc_reader_u64(&r);
     b.wall_ms = tc_reader_u64(&r);
-    if (!tc_reader_ok(&r) || !is_numbered(&b))
+    if (!tc_reader_ok(&r) || !has_valid_numbers(&b))
         return TC_ECORRUPT;
     TC_TRY(archive__read_packed(&r, ARCHIVE_BUNDLE_BYTES_MAX, scratch, &b.pieces));
     TC_TRY(check_pieces(&b));

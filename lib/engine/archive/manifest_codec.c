@@ -47,8 +47,8 @@ static void encode_runs(const struct archive_runs *runs, struct tc_buf *out) {
     }
 }
 
-static void encode(const struct archive_manifest *m, uint32_t format,
-                   const struct archive_runs runs[ARCHIVE_LISTS], struct tc_buf *out) {
+static void encode_manifest(const struct archive_manifest *m, uint32_t format,
+                            const struct archive_runs runs[ARCHIVE_LISTS], struct tc_buf *out) {
     size_t from = out->len, inlined[ARCHIVE_LISTS];
     TC_ASSERT(m->tail.len == 0);
     for (unsigned list = 0; list < ARCHIVE_LISTS; list++) {
@@ -76,12 +76,12 @@ static void encode(const struct archive_manifest *m, uint32_t format,
 
 void archive_manifest_encode(const struct archive_manifest *m, struct tc_buf *out) {
     const struct archive_runs none[ARCHIVE_LISTS] = {0};
-    encode(m, version_of(m), none, out);
+    encode_manifest(m, version_of(m), none, out);
 }
 
 void manifest__encode_root(const struct archive_manifest *m,
                            const struct archive_runs runs[ARCHIVE_LISTS], struct tc_buf *out) {
-    encode(m, VERSION_SEALED, runs, out);
+    encode_manifest(m, VERSION_SEALED, runs, out);
 }
 
 /* ---- decoding */
@@ -148,7 +148,7 @@ static tc_err decode_runs(struct tc_reader *r, enum manifest_list_id list, const
     return runs->entries + n->inlined[list] > manifest__kind(list)->count_max ? TC_ELIMIT : TC_OK;
 }
 
-static tc_err decode(struct tc_slice content, struct archive_manifest *m) {
+static tc_err decode_manifest(struct tc_slice content, struct archive_manifest *m) {
     struct tc_reader r = tc_reader(content);
     struct counts n = {0};
     bool known = tc_reader_u64(&r) == MANIFEST_MAGIC;
@@ -180,7 +180,7 @@ tc_err manifest__decode_root(struct tc_slice object, struct archive_manifest *re
     struct tc_slice content;
     struct archive_manifest m = {0};
     TC_TRY(archive__check_footer(object, FOOTER_MAGIC, &content));
-    tc_err err = decode(content, &m);
+    tc_err err = decode_manifest(content, &m);
     if (err != TC_OK) {
         archive_manifest_deinit(&m);
         return err;

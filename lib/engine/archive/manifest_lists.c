@@ -32,17 +32,17 @@ const void *manifest__entry(const struct archive_manifest *m, enum manifest_list
     return (const uint8_t *)arrays[list] + at * KINDS[list].struct_bytes;
 }
 
-static void *resized(void *array, size_t count, enum manifest_list_id list) {
+static void *resize_list(void *array, size_t count, enum manifest_list_id list) {
     void *more = realloc(array, count * KINDS[list].struct_bytes);
     TC_ASSERT(more != NULL);
     return more;
 }
 
-static void *with_room(void *array, size_t *cap, size_t count, enum manifest_list_id list) {
+static void *reserve_list(void *array, size_t *cap, size_t count, enum manifest_list_id list) {
     if (count <= *cap)
         return array;
     *cap = count > *cap * 2 ? count : *cap * 2;
-    return resized(array, *cap, list);
+    return resize_list(array, *cap, list);
 }
 
 void *manifest__extend(struct archive_manifest *m, enum manifest_list_id list, size_t count) {
@@ -50,21 +50,21 @@ void *manifest__extend(struct archive_manifest *m, enum manifest_list_id list, s
     TC_ASSERT(count > 0);
     switch (list) {
     case MANIFEST_CUTS:
-        m->cuts = resized(m->cuts, total, list);
+        m->cuts = resize_list(m->cuts, total, list);
         m->cut_count = total;
         return m->cuts + from;
     case MANIFEST_WASTES:
-        m->wastes = resized(m->wastes, total, list);
+        m->wastes = resize_list(m->wastes, total, list);
         m->waste_count = total;
         return m->wastes + from;
     case MANIFEST_SEGMENTS:
-        m->segments = with_room(m->segments, &m->segment_cap, total, list);
+        m->segments = reserve_list(m->segments, &m->segment_cap, total, list);
         m->segment_count = total;
         return m->segments + from;
     case MANIFEST_SNAPSHOTS:
         break;
     }
-    m->snapshots = with_room(m->snapshots, &m->snapshot_cap, total, list);
+    m->snapshots = reserve_list(m->snapshots, &m->snapshot_cap, total, list);
     m->snapshot_count = total;
     return m->snapshots + from;
 }

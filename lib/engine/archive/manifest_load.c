@@ -12,39 +12,39 @@
 #include <stdlib.h>
 
 enum {
-    LINES_MAX = 4,
-    LISTED_AGAIN = 5, /* attempts, if a listed manifest is deleted before it is read */
+    SERIES_MAX = 4,
+    LIST_ATTEMPTS = 5, /* attempts, if a listed manifest is deleted before it is read */
 };
 
-struct lines {
-    uint64_t ends[LINES_MAX]; /* last version of each of the newest series */
+struct version_series {
+    uint64_t ends[SERIES_MAX]; /* last version of each of the newest series */
     size_t count;
     char last[OBJSTORE_KEY_BYTES_MAX + 1]; /* the last key listed */
 };
 
-static void remember(void *user, const char *key, uint64_t size_bytes) {
+static void note_version(void *user, const char *key, uint64_t size_bytes) {
     (void)size_bytes;
-    struct lines *l = user;
+    struct version_series *l = user;
     memcpy(l->last, key, strlen(key) + 1);
     uint64_t version = strtoull(strrchr(key, '/') + 1, NULL, 10);
     if (l->count > 0 && version == l->ends[l->count - 1] + 1) {
         l->ends[l->count - 1] = version;
         return;
     }
-    if (l->count == LINES_MAX)
+    if (l->count == SERIES_MAX)
         memmove(l->ends, l->ends + 1, --l->count * sizeof *l->ends);
     l->ends[l->count++] = version;
 }
 
 /* Keys are listed in byte order, which is version order because versions are zero-padded. */
-static tc_err find_lines(struct objstore *o, uint64_t group_id, struct lines *l) {
+static tc_err list_versions(struct objstore *o, uint64_t group_id, struct version_series *l) {
     char prefix[ARCHIVE_OBJECT_KEY_BYTES];
     archive_manifest_key(group_id, 0, prefix);
     *(strrchr(prefix, '/') + 1) = 0;
     bool more = true;
-    *l = (struct lines){0};
+    *l = (struct version_series){0};
     while (more)
-        TC_TRY(objstore_list(o, prefix, l->count ? l->last : NULL, remember, l, &more));
+        TC_TRY(objstore_list(o, prefix, l->count ? l->last : NULL, note_version, l, &more));
     return l->count ? TC_OK : TC_ENOTFOUND;
 }
 
@@ -88,7 +88,7 @@ static uint64_t last_of(const struct archive_manifest *m) {
 
 /* Append the segments that `other` has after the end of m. Return false if they do not continue
  * m. */
-static bool go_on_with(struct archive_manifest *m, const struct archive_manifest *other) {
+static bool extend_from(struct archive_manifest *m, const struct archive_manifest *other) {
     uint64_t last = last_of(m);
     for (size_t i = 0; i < other->segment_count; i++)
         if (other->segments[i].first > last &&
@@ -103,7 +103,7 @@ static uint64_t last_ballot(const struct archive_manifest *m) {
 
 /* Use an older series if it is readable and its log is longer. Ballots increase along a log, so a
  * longer log that ends in a lower ballot was discarded by a restore and is ignored. */
-static void prefer_longer(struct objstore *o, uint64_t group_id, const struct lines *l,
+static void prefer_longer(struct objstore *o, uint64_t group_id, const struct version_series *l,
                           struct archive_manifest *m) {
     for (size_t i = 0; i + 1 < l->count; i++) {
         struct archive_manifest other = {0};
@@ -111,7 +111,7 @@ static void prefer_longer(struct objstore *o, uint64_t group_id, const struct li
         if (read_version(o, group_id, l->ends[i], m, &other, &lacks_run) != TC_OK)
             continue;
         if (last_of(&other) > last_of(m) && last_ballot(&other) >= last_ballot(m) &&
-            !go_on_with(m, &other)) {
+            !extend_from(m, &other)) {
             struct archive_manifest shorter = *m;
             *m = other;
             m->version = shorter.version; /* the next version is numbered above both */
@@ -124,15 +124,15 @@ static void prefer_longer(struct objstore *o, uint64_t group_id, const struct li
 }
 
 tc_err archive_manifest_reload(struct objstore *o, uint64_t group_id, struct archive_manifest *m) {
-    struct lines l;
+    struct version_series l;
     struct archive_manifest newest = {0};
     uint64_t incomplete = 0; /* the version that lacked a run in the previous attempt */
     tc_err err = TC_ENOTFOUND;
     /* A writer may delete the newest listed version, and its runs, right after the listing. Newer
      * versions then exist, so a missing object never means that the group has no manifest. */
-    for (int i = 0; i < LISTED_AGAIN && err == TC_ENOTFOUND; i++) {
+    for (int i = 0; i < LIST_ATTEMPTS && err == TC_ENOTFOUND; i++) {
         bool lacks_run = false;
-        TC_TRY(find_lines(o, group_id, &l));
+        TC_TRY(list_versions(o, group_id, &l));
         uint64_t version = l.ends[l.count - 1];
         err = read_version(o, group_id, version, m, &newest, &lacks_run);
         if (lacks_run && version == incomplete)
@@ -161,8 +161,8 @@ tc_err archive_manifest_load(struct objstore *o, uint64_t group_id,
  * free. A higher version then exists. The write is treated as a lost race, and the object is
  * deleted so that it is not mistaken for a second series. */
 static tc_err check_newest(struct objstore *o, const struct archive_manifest *m, const char *key) {
-    struct lines l;
-    tc_err err = find_lines(o, m->group_id, &l);
+    struct version_series l;
+    tc_err err = list_versions(o, m->group_id, &l);
     if (err == TC_ENOTFOUND || (err == TC_OK && l.ends[l.count - 1] <= m->version))
         return TC_OK; /* the listing may be stale */
     TC_TRY(err);
@@ -170,7 +170,7 @@ static tc_err check_newest(struct objstore *o, const struct archive_manifest *m,
     return TC_EEXISTS;
 }
 
-static bool fits(const struct archive_manifest *m) {
+static bool within_limits(const struct archive_manifest *m) {
     for (unsigned list = 0; list < ARCHIVE_LISTS; list++) {
         const struct manifest_list_kind *kind = manifest__kind(list);
         if (manifest__count(m, list) > (m->sealed ? kind->count_max : kind->unsealed_max))
@@ -206,7 +206,7 @@ static tc_err store_next_version(struct objstore *o, struct archive_manifest *m,
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     if (!appended) /* an append was checked when it was made, and must stay cheap */
         ARCHIVE_ASSERT_VALID(archive_manifest_violation(m));
-    if (!fits(m))
+    if (!within_limits(m))
         return TC_ELIMIT;
     m->version++;
     tc_err err = put_version(o, m, appended);

@@ -95,7 +95,7 @@ struct reading {
     const struct archive_manifest *known;
     struct tc_map held; /* hash -> manifest_match in known */
     struct tc_buf scratch;
-    struct archive_manifest *whole;
+    struct archive_manifest *result;
 };
 
 static void copy_entries(const struct archive_manifest *from, enum manifest_list_id list, size_t at,
@@ -108,21 +108,21 @@ static void copy_entries(const struct archive_manifest *from, enum manifest_list
 static tc_err read_run(struct reading *r, enum manifest_list_id list, struct archive_run *run) {
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     const struct manifest_match *held = tc_map_get(&r->held, tc_map_u64_key(&run->hash));
-    size_t at = manifest__count(r->whole, list);
+    size_t at = manifest__count(r->result, list);
     if (held != NULL && held->run.count == run->count) {
-        copy_entries(r->known, list, held->at, run->count, r->whole);
+        copy_entries(r->known, list, held->at, run->count, r->result);
     } else {
-        manifest__run_key(r->whole->group_id, run, key);
+        manifest__run_key(r->result->group_id, run, key);
         tc_buf_clear(&r->scratch);
         TC_TRY(objstore_get(r->store, key, &r->scratch));
-        TC_TRY(manifest__decode_run(tc_buf_slice(&r->scratch), list, run, r->whole));
+        TC_TRY(manifest__decode_run(tc_buf_slice(&r->scratch), list, run, r->result));
     }
-    run->first_hash = manifest__hash(r->whole, list, at, 1, &r->scratch);
+    run->first_hash = manifest__hash(r->result, list, at, 1, &r->scratch);
     return TC_OK;
 }
 
 static tc_err read_list(struct reading *r, enum manifest_list_id list) {
-    const struct archive_runs *runs = &r->whole->runs[list];
+    const struct archive_runs *runs = &r->result->runs[list];
     size_t count = 0;
     tc_err err = TC_OK;
     if (runs->count == 0)
@@ -162,7 +162,7 @@ tc_err manifest__read_runs(struct objstore *o, const struct archive_manifest *kn
     if (!m->sealed)
         return archive_manifest_check(m, NULL);
     struct archive_manifest inlined = take_lists(m);
-    struct reading r = {.store = o, .known = known, .whole = m};
+    struct reading r = {.store = o, .known = known, .result = m};
     tc_err err = TC_OK;
     for (unsigned list = 0; list < ARCHIVE_LISTS && err == TC_OK; list++) {
         err = read_list(&r, list);

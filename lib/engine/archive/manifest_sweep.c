@@ -12,11 +12,11 @@
 
 struct sweep {
     const struct archive_manifest *m;
-    struct tc_map unnamed; /* set of the runs' NUL-terminated keys */
+    struct tc_map unreferenced; /* set of the runs' NUL-terminated keys */
     char last[OBJSTORE_KEY_BYTES_MAX + 1];
 };
 
-static struct tc_slice zero_ended(const char *key) {
+static struct tc_slice key_with_nul(const char *key) {
     return tc_slice(key, strlen(key) + 1);
 }
 
@@ -25,7 +25,7 @@ static void note_run(void *user, const char *key, uint64_t size_bytes) {
     (void)size_bytes;
     memcpy(s->last, key, strlen(key) + 1);
     if (strtoull(strrchr(key, '/') + 1, NULL, 10) <= s->m->version)
-        (void)tc_map_put(&s->unnamed, zero_ended(key), s);
+        (void)tc_map_put(&s->unreferenced, key_with_nul(key), s);
 }
 
 static tc_err list_runs(struct objstore *o, struct sweep *s) {
@@ -37,12 +37,12 @@ static tc_err list_runs(struct objstore *o, struct sweep *s) {
     return TC_OK;
 }
 
-static void keep_named(struct sweep *s, const struct archive_manifest *root) {
+static void keep_referenced(struct sweep *s, const struct archive_manifest *root) {
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     for (unsigned list = 0; list < ARCHIVE_LISTS; list++)
         for (size_t i = 0; i < root->runs[list].count; i++) {
             manifest__run_key(s->m->group_id, &root->runs[list].at[i], key);
-            (void)tc_map_del(&s->unnamed, zero_ended(key));
+            (void)tc_map_del(&s->unreferenced, key_with_nul(key));
         }
 }
 
@@ -54,7 +54,7 @@ static tc_err keep_version(struct objstore *o, struct sweep *s, uint64_t version
     tc_err err = objstore_get(o, key, &object);
     if (err == TC_OK)
         err = manifest__decode_root(tc_buf_slice(&object), &root);
-    keep_named(s, &root);
+    keep_referenced(s, &root);
     archive_manifest_deinit(&root);
     tc_buf_deinit(&object);
     /* Without its predecessor, this version may be a slow writer's that reused a free number. */
@@ -67,12 +67,12 @@ tc_err manifest__sweep(struct objstore *o, const struct archive_manifest *m) {
     void *value;
     size_t at = 0;
     tc_err err = list_runs(o, &s);
-    keep_named(&s, m);
+    keep_referenced(&s, m);
     for (uint64_t back = 1; back < ARCHIVE_MANIFESTS_KEPT && back < m->version; back++)
-        if (err == TC_OK && s.unnamed.count > 0)
+        if (err == TC_OK && s.unreferenced.count > 0)
             err = keep_version(o, &s, m->version - back);
-    while (err == TC_OK && tc_map_next(&s.unnamed, &at, &key, &value))
+    while (err == TC_OK && tc_map_next(&s.unreferenced, &at, &key, &value))
         err = objstore_remove(o, (const char *)key.data);
-    tc_map_deinit(&s.unnamed);
+    tc_map_deinit(&s.unreferenced);
     return err;
 }

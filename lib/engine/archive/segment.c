@@ -50,7 +50,7 @@ bool archive_entry_next(struct tc_slice *entries, struct archive_entry *ret_entr
     return true;
 }
 
-static tc_err complain(struct tc_buf *diag, uint64_t index, const char *what) {
+static tc_err report_bad_entry(struct tc_buf *diag, uint64_t index, const char *what) {
     if (diag)
         tc_buf_printf(diag, "entry %llu: %s", (unsigned long long)index, what);
     return TC_ECORRUPT;
@@ -59,35 +59,35 @@ static tc_err complain(struct tc_buf *diag, uint64_t index, const char *what) {
 static tc_err check_entry(const struct archive_segment *s, const struct archive_entry *e,
                           uint64_t index, uint64_t chain, struct tc_buf *diag) {
     if (e->index != index)
-        return complain(diag, index, "missing or out of order");
+        return report_bad_entry(diag, index, "missing or out of order");
     if (tc_crc32c(0, e->body.data, e->body.len) != e->body_crc)
-        return complain(diag, index, "body does not match its checksum");
+        return report_bad_entry(diag, index, "body does not match its checksum");
     struct paxos_entry p = {.index = e->index,
                             .ballot = e->ballot,
                             .type = e->type,
                             .body_crc = e->body_crc,
                             .body_len = (uint32_t)e->body.len};
     if (paxos_chain(s->group_id, chain, &p) != e->chain)
-        return complain(diag, index, "chain does not continue");
+        return report_bad_entry(diag, index, "chain does not continue");
     return TC_OK;
 }
 
 tc_err archive_entries_check(const struct archive_segment *s, struct tc_buf *diag) {
     if (s->first == 0 || s->last < s->first)
-        return complain(diag, s->first, "invalid index range");
+        return report_bad_entry(diag, s->first, "invalid index range");
     struct tc_slice rest = s->entries;
     uint64_t chain = s->chain_before;
     struct archive_entry e;
     for (uint64_t index = s->first; index <= s->last; index++) {
         if (!archive_entry_next(&rest, &e))
-            return complain(diag, index, "unreadable or missing");
+            return report_bad_entry(diag, index, "unreadable or missing");
         TC_TRY(check_entry(s, &e, index, chain, diag));
         chain = e.chain;
     }
     if (rest.len != 0)
-        return complain(diag, s->last, "unexpected bytes after the last entry");
+        return report_bad_entry(diag, s->last, "unexpected bytes after the last entry");
     if (chain != s->chain_after)
-        return complain(diag, s->last, "last chain hash differs from the declared one");
+        return report_bad_entry(diag, s->last, "last chain hash differs from the declared one");
     return TC_OK;
 }
 

@@ -91,8 +91,8 @@ const char *archive_tails_violation(const struct archive_tails *t) {
 /* ---- one tail */
 
 /* Return the tail's entries after `index`, and the chain hash at `index`. */
-static struct tc_slice behind(const struct archive_tail *tail, uint64_t index,
-                              uint64_t *ret_chain) {
+static struct tc_slice entries_after(const struct archive_tail *tail, uint64_t index,
+                                     uint64_t *ret_chain) {
     struct tc_slice rest = tail->run.entries;
     struct archive_entry e = {.index = tail->run.first - 1, .chain = tail->run.chain_before};
     while (e.index < index && archive_entry_next(&rest, &e)) {
@@ -107,7 +107,7 @@ bool archive_tail_chain_at(const struct archive_tail *tail, uint64_t index, uint
     if (index == tail->run.last)
         *ret_chain = tail->run.chain_after;
     else
-        (void)behind(tail, index, ret_chain);
+        (void)entries_after(tail, index, ret_chain);
     return true;
 }
 
@@ -136,7 +136,7 @@ static void begin_tail(struct archive_tail *tail, const struct archive_segment *
     append_piece(tail, p);
 }
 
-static void take_piece(struct archive_tails *t, const struct archive_segment *p, uint64_t number) {
+static void apply_piece(struct archive_tails *t, const struct archive_segment *p, uint64_t number) {
     struct archive_tail *tail = archive_tails_find(t, p->group_id);
     uint64_t chain = 0;
     if (tail == NULL) {
@@ -153,7 +153,7 @@ static void take_piece(struct archive_tails *t, const struct archive_segment *p,
     if (!continues) {
         begin_tail(tail, p, number);
     } else if (!archive_tail_chain_at(tail, p->last, &chain) || chain != p->chain_after) {
-        tail->entries.len -= behind(tail, p->first - 1, &chain).len;
+        tail->entries.len -= entries_after(tail, p->first - 1, &chain).len;
         append_piece(tail, p);
     }
     t->bytes += tail->entries.len;
@@ -163,7 +163,7 @@ void archive_tails_take(struct archive_tails *t, const struct archive_bundle *b)
     struct tc_slice rest = b->pieces;
     struct archive_segment piece;
     while (archive_piece_next(&rest, &piece))
-        take_piece(t, &piece, b->number);
+        apply_piece(t, &piece, b->number);
     t->number = b->number;
     t->floor = b->floor;
     if (t->damaged < t->floor)
@@ -199,7 +199,7 @@ bool archive_tail_join(const struct archive_tail *tail, struct archive_manifest 
     TC_ASSERT(m->tail.len == 0);
     if (!archive_tail_continues(tail, last, chain))
         return false;
-    struct tc_slice entries = behind(tail, last, &chain);
+    struct tc_slice entries = entries_after(tail, last, &chain);
     struct archive_segment_ref ref = {.first = last + 1,
                                       .last = tail->run.last,
                                       .chain_before = chain,
@@ -238,8 +238,8 @@ bool archive_tail_segment(const struct archive_manifest *m, const struct archive
 }
 
 /* The segment already exists. Accept it if it has the same entries; its compression may differ. */
-static tc_err take_over(struct objstore *o, const char *key, const struct archive_segment *s,
-                        struct tc_buf *object) {
+static tc_err adopt_existing_segment(struct objstore *o, const char *key,
+                                     const struct archive_segment *s, struct tc_buf *object) {
     struct tc_buf scratch = {0};
     struct archive_segment there;
     tc_buf_clear(object);
@@ -264,7 +264,7 @@ tc_err archive_tail_settle(struct objstore *o, struct archive_manifest *m, bool 
     if (err == TC_OK)
         err = objstore_put(o, key, tc_buf_slice(&object));
     if (err == TC_EEXISTS)
-        err = take_over(o, key, &s, &object);
+        err = adopt_existing_segment(o, key, &s, &object);
     if (err == TC_OK) {
         ref->bytes = object.len;
         ref->crc = tc_crc32c(0, object.data, object.len);

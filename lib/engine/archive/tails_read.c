@@ -6,8 +6,8 @@
 #include <stdlib.h>
 
 enum {
-    LISTED_AGAIN = 5, /* attempts, if a listed bundle is deleted before it is read */
-    NEWEST_TRIES = 8, /* how many of the newest bundles are tried to find the floor */
+    LIST_ATTEMPTS = 5, /* attempts, if a listed bundle is deleted before it is read */
+    NEWEST_TRIES = 8,  /* how many of the newest bundles are tried to find the floor */
 };
 
 struct listing {
@@ -51,12 +51,12 @@ static tc_err read_bundle(struct archive_tails *t, uint64_t number, struct readi
     return err == TC_OK && r->bundle.number != number ? TC_ECORRUPT : err;
 }
 
-static void pass_over(struct archive_tails *t, uint64_t number) {
+static void skip_damaged_bundle(struct archive_tails *t, uint64_t number) {
     t->damaged = t->damaged ? t->damaged : number;
     t->number = number;
 }
 
-static void tell_touched(const struct archive_tails *t, const struct archive_bundle *b) {
+static void notify_touched(const struct archive_tails *t, const struct archive_bundle *b) {
     struct tc_slice rest = b->pieces;
     struct archive_segment piece;
     while (t->touched && archive_piece_next(&rest, &piece))
@@ -64,13 +64,13 @@ static void tell_touched(const struct archive_tails *t, const struct archive_bun
 }
 
 /* Read and apply the next bundle. Fails with TC_ENOTFOUND if it does not exist or was deleted. */
-static tc_err take_next(struct archive_tails *t, struct reading *r) {
+static tc_err apply_next_bundle(struct archive_tails *t, struct reading *r) {
     tc_err err = read_bundle(t, t->number + 1, r);
     if (err == TC_OK) {
         archive_tails_take(t, &r->bundle);
-        tell_touched(t, &r->bundle);
+        notify_touched(t, &r->bundle);
     } else if (err == TC_ECORRUPT || err == TC_ELIMIT) {
-        pass_over(t, t->number + 1);
+        skip_damaged_bundle(t, t->number + 1);
     } else {
         return err;
     }
@@ -79,7 +79,8 @@ static tc_err take_next(struct archive_tails *t, struct reading *r) {
 
 /* Clear the tails and start again at the floor of the newest readable bundle. The floor never
  * decreases, so an older bundle's floor is safe too. */
-static tc_err begin(struct archive_tails *t, const struct listing *l, struct reading *r) {
+static tc_err restart_at_floor(struct archive_tails *t, const struct listing *l,
+                               struct reading *r) {
     uint64_t floor = l->first;
     archive_tails_clear(t);
     for (uint64_t i = 0; i < NEWEST_TRIES && l->last - i >= l->first; i++) {
@@ -97,20 +98,20 @@ static tc_err begin(struct archive_tails *t, const struct listing *l, struct rea
 
 /* A listing may be stale, so first request the next bundles by number. Then list, because this
  * process may be so far behind that its next bundle has already been deleted. */
-static tc_err renew(struct archive_tails *t, struct reading *r) {
+static tc_err read_new_bundles(struct archive_tails *t, struct reading *r) {
     struct listing l;
     tc_err err = t->number != 0 ? TC_OK : TC_ENOTFOUND;
     while (err == TC_OK)
-        err = take_next(t, r);
-    for (int tries = 0; err == TC_ENOTFOUND && tries < LISTED_AGAIN; tries++) {
+        err = apply_next_bundle(t, r);
+    for (int tries = 0; err == TC_ENOTFOUND && tries < LIST_ATTEMPTS; tries++) {
         TC_TRY(list_bundles(t, t->number, &l));
         if (l.last == 0)
             return TC_OK;
-        err = t->number == 0 || l.first != t->number + 1 ? begin(t, &l, r) : TC_OK;
+        err = t->number == 0 || l.first != t->number + 1 ? restart_at_floor(t, &l, r) : TC_OK;
         while (err == TC_OK && t->number < l.last) {
-            err = take_next(t, r);
-            if (err == TC_ENOTFOUND && tries + 1 == LISTED_AGAIN) {
-                pass_over(t, t->number + 1); /* it is lost, not obsolete */
+            err = apply_next_bundle(t, r);
+            if (err == TC_ENOTFOUND && tries + 1 == LIST_ATTEMPTS) {
+                skip_damaged_bundle(t, t->number + 1); /* it is lost, not obsolete */
                 err = TC_OK;
             }
         }
@@ -120,7 +121,7 @@ static tc_err renew(struct archive_tails *t, struct reading *r) {
 
 tc_err archive_tails_renew(struct archive_tails *t) {
     struct reading r = {0};
-    tc_err err = renew(t, &r);
+    tc_err err = read_new_bundles(t, &r);
     tc_buf_deinit(&r.object);
     tc_buf_deinit(&r.scratch);
     return err;

@@ -23,7 +23,7 @@ static uint64_t snapshot_at(const struct archive_manifest *m, uint64_t at_ms, ui
 
 /* Return the last index that may have been written by at_ms. Segments without a write have no
  * time. */
-static uint64_t end_of(const struct archive_manifest *m, uint64_t at_ms) {
+static uint64_t last_index_at(const struct archive_manifest *m, uint64_t at_ms) {
     for (size_t i = m->segment_count; i-- > 0;)
         if (m->segments[i].first_ms != 0 && m->segments[i].first_ms <= at_ms)
             return m->segments[i].last;
@@ -32,7 +32,7 @@ static uint64_t end_of(const struct archive_manifest *m, uint64_t at_ms) {
 
 struct archive_extent archive_extent_at(const struct archive_manifest *m, uint64_t at_ms,
                                         uint64_t index_max) {
-    uint64_t snapshot = snapshot_at(m, at_ms, index_max), last = end_of(m, at_ms);
+    uint64_t snapshot = snapshot_at(m, at_ms, index_max), last = last_index_at(m, at_ms);
     return (struct archive_extent){.snapshot = snapshot, .last = last > snapshot ? last : snapshot};
 }
 
@@ -62,7 +62,7 @@ static size_t segment_after(const struct archive_manifest *m, uint64_t index) {
     return lo;
 }
 
-static void need_extent(const struct need *n, struct archive_extent e) {
+static void mark_extent(const struct need *n, struct archive_extent e) {
     const struct archive_manifest *m = n->m;
     for (size_t i = segment_after(m, e.snapshot);
          i < m->segment_count && reads_log(&e, m->segments[i].first, m->segments[i].last); i++)
@@ -72,17 +72,17 @@ static void need_extent(const struct need *n, struct archive_extent e) {
         n->snapshots[i] |= m->snapshots[i].index == e.snapshot;
 }
 
-static void need_moments(const struct need *n, const struct archive_moments *moments) {
+static void mark_restore_points(const struct need *n, const struct archive_moments *points) {
     const struct archive_manifest *m = n->m;
-    uint64_t since_ms = TC_MUTANT("trim-picks-newer-snapshot") ? UINT64_MAX : moments->since_ms;
+    uint64_t since_ms = TC_MUTANT("trim-picks-newer-snapshot") ? UINT64_MAX : points->since_ms;
     uint64_t oldest = archive_extent_at(m, since_ms, n->sound_index).snapshot;
-    need_extent(n, (struct archive_extent){.snapshot = oldest, .last = UINT64_MAX});
+    mark_extent(n, (struct archive_extent){.snapshot = oldest, .last = UINT64_MAX});
     for (size_t i = 0; i < m->snapshot_count; i++)
         n->snapshots[i] = m->snapshots[i].index >= oldest;
-    for (size_t i = 0; i < moments->at_count; i++)
-        need_extent(n, archive_extent_at(m, moments->at_ms[i], n->sound_index));
-    for (size_t i = 0; i < moments->pin_count; i++)
-        need_extent(n, moments->pins[i]);
+    for (size_t i = 0; i < points->at_count; i++)
+        mark_extent(n, archive_extent_at(m, points->at_ms[i], n->sound_index));
+    for (size_t i = 0; i < points->pin_count; i++)
+        mark_extent(n, points->pins[i]);
     for (size_t i = 0; i < m->snapshot_count; i++)
         n->snapshots[i] |= m->snapshots[i].index > n->sound_index;
     if (m->segment_count > 0)
@@ -91,11 +91,12 @@ static void need_moments(const struct need *n, const struct archive_moments *mom
 
 /* ---- removing the rest */
 
-static struct archive_waste segment_waste(const struct archive_segment_ref *s, uint64_t now_ms) {
+static struct archive_waste segment_garbage(const struct archive_segment_ref *s, uint64_t now_ms) {
     return (struct archive_waste){now_ms, s->first, s->last, s->chain_after, 0};
 }
 
-static struct archive_waste snapshot_waste(const struct archive_snapshot_ref *s, uint64_t now_ms) {
+static struct archive_waste snapshot_garbage(const struct archive_snapshot_ref *s,
+                                             uint64_t now_ms) {
     return (struct archive_waste){now_ms, s->index, s->index, s->chain, s->part_count};
 }
 
@@ -138,43 +139,43 @@ static size_t count_unneeded(const struct need *n) {
     return count;
 }
 
-static void grow_wastes(struct archive_manifest *m, size_t more) {
+static void grow_garbage_list(struct archive_manifest *m, size_t more) {
     m->wastes = realloc(m->wastes, (m->waste_count + more) * sizeof *m->wastes);
     TC_ASSERT(m->wastes != NULL);
 }
 
-static void take_away(struct archive_manifest *m, const struct need *n, uint64_t now_ms) {
+static void remove_unneeded(struct archive_manifest *m, const struct need *n, uint64_t now_ms) {
     size_t left = 0;
     for (size_t i = 0; i < m->segment_count; i++)
         if (n->segments[i])
             m->segments[left++] = m->segments[i];
         else
-            m->wastes[m->waste_count++] = segment_waste(&m->segments[i], now_ms);
+            m->wastes[m->waste_count++] = segment_garbage(&m->segments[i], now_ms);
     m->segment_count = left;
     left = 0;
     for (size_t i = 0; i < m->snapshot_count; i++)
         if (n->snapshots[i])
             m->snapshots[left++] = m->snapshots[i];
         else
-            m->wastes[m->waste_count++] = snapshot_waste(&m->snapshots[i], now_ms);
+            m->wastes[m->waste_count++] = snapshot_garbage(&m->snapshots[i], now_ms);
     m->snapshot_count = left;
 }
 
-bool archive_trim(struct archive_manifest *m, const struct archive_moments *moments,
+bool archive_trim(struct archive_manifest *m, const struct archive_moments *points,
                   uint64_t sound_index, uint64_t now_ms) {
     struct need n = {.m = m,
                      .sound_index = sound_index,
                      .segments = calloc(m->segment_count + 1, sizeof *n.segments),
                      .snapshots = calloc(m->snapshot_count + 1, sizeof *n.snapshots)};
     TC_ASSERT(n.segments != NULL && n.snapshots != NULL);
-    need_moments(&n, moments);
+    mark_restore_points(&n, points);
     size_t unneeded = count_unneeded(&n), cut_count = 0;
     struct archive_cut *cuts = make_cuts(&n, &cut_count);
     bool changes = unneeded > 0 && cut_count <= ARCHIVE_CUTS_MAX &&
                    m->waste_count + unneeded <= ARCHIVE_WASTES_MAX;
     if (changes) {
-        grow_wastes(m, unneeded);
-        take_away(m, &n, now_ms);
+        grow_garbage_list(m, unneeded);
+        remove_unneeded(m, &n, now_ms);
         free(m->cuts);
         m->cuts = cuts;
         m->cut_count = cut_count;
@@ -191,7 +192,7 @@ bool archive_trim(struct archive_manifest *m, const struct archive_moments *mome
 tc_err archive_trim_note(struct archive_manifest *m, const struct archive_waste *w) {
     if (m->waste_count >= ARCHIVE_WASTES_MAX)
         return TC_ELIMIT;
-    grow_wastes(m, 1);
+    grow_garbage_list(m, 1);
     m->wastes[m->waste_count++] = *w;
     return TC_OK;
 }
@@ -221,10 +222,10 @@ bool archive_trim_may_delete(const struct archive_manifest *m, const struct arch
 /* ---- queries */
 
 bool archive_trim_needs_parents(const struct archive_manifest *m,
-                                const struct archive_moments *moments) {
-    bool needs = snapshot_at(m, moments->since_ms, UINT64_MAX) == 0;
-    for (size_t i = 0; i < moments->at_count; i++)
-        needs |= snapshot_at(m, moments->at_ms[i], UINT64_MAX) == 0;
+                                const struct archive_moments *points) {
+    bool needs = snapshot_at(m, points->since_ms, UINT64_MAX) == 0;
+    for (size_t i = 0; i < points->at_count; i++)
+        needs |= snapshot_at(m, points->at_ms[i], UINT64_MAX) == 0;
     return needs;
 }
 

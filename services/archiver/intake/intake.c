@@ -18,8 +18,8 @@ static void invalidate_group(void *user, uint64_t group_id) {
     struct intake_group *g = tc_map_get(&in->groups, tc_map_u64_key(&group_id));
     if (g == NULL)
         return;
-    intake__drop(g);
-    intake__forget_kept(in, g);
+    intake__drop_manifest(g);
+    intake__drop_pending(in, g);
 }
 
 struct intake *intake_new(struct objstore *store, bool compress) {
@@ -48,7 +48,7 @@ void intake_free(struct intake *in) {
         struct intake_group *g = value;
         archive_manifest_deinit(&g->manifest);
         archive_manifest_deinit(&g->dropped);
-        tc_buf_deinit(&g->kept_entries);
+        tc_buf_deinit(&g->pending_entries);
         free(g);
     }
     tc_map_deinit(&in->groups);
@@ -68,7 +68,7 @@ const struct intake_counters *intake_counters(const struct intake *in) {
     return &in->counters;
 }
 
-void intake__drop(struct intake_group *g) {
+void intake__drop_manifest(struct intake_group *g) {
     if (g->manifest.sealed) {
         archive_manifest_deinit(&g->dropped);
         g->dropped = g->manifest;
@@ -86,11 +86,11 @@ static tc_err make_durable(struct intake *in, struct intake_group *g) {
     archive_manifest_key(g->group_id, g->manifest.version, key);
     tc_err err = TC_MUTANT("archiver-acks-unsynced-name") ? TC_OK : objstore_sync(in->store, key);
     if (err != TC_OK)
-        intake__drop(g);
+        intake__drop_manifest(g);
     return err;
 }
 
-static tc_err load(struct intake *in, struct intake_group *g) {
+static tc_err load_manifest(struct intake *in, struct intake_group *g) {
     if (g->loaded)
         return TC_OK;
     tc_err err = archive_manifest_reload(in->store, g->group_id, &g->dropped);
@@ -104,13 +104,13 @@ static tc_err load(struct intake *in, struct intake_group *g) {
         return err;
     if (err == TC_OK)
         TC_TRY(make_durable(in, g));
-    in->shown |= err == TC_OK;
+    in->found_archive |= err == TC_OK;
     g->loaded = true;
     intake__note_generation(g);
     return TC_OK;
 }
 
-tc_err intake__group(struct intake *in, uint64_t group_id, struct intake_group **ret_group) {
+tc_err intake__load_group(struct intake *in, uint64_t group_id, struct intake_group **ret_group) {
     struct intake_group *g = tc_map_get(&in->groups, tc_map_u64_key(&group_id));
     if (g == NULL) {
         if (in->groups.count >= INTAKE_GROUPS_MAX)
@@ -120,26 +120,27 @@ tc_err intake__group(struct intake *in, uint64_t group_id, struct intake_group *
         g->group_id = group_id;
         tc_map_put(&in->groups, tc_map_u64_key(&group_id), g);
     }
-    TC_TRY(load(in, g));
+    TC_TRY(load_manifest(in, g));
     *ret_group = g;
     return TC_OK;
 }
 
 tc_err intake__reload(struct intake *in, struct intake_group *g) {
-    intake__drop(g);
+    intake__drop_manifest(g);
     TC_TRY(intake__read_bundles(in));
-    return load(in, g);
+    return load_manifest(in, g);
 }
 
 const struct archive_tail *intake__tail(const struct intake *in, const struct intake_group *g) {
     uint64_t chain = 0, last = archive_manifest_last(&g->manifest, &chain);
     const struct archive_tail *tail = archive_tails_find(in->tails, g->group_id);
-    bool goes_on =
+    bool continues =
         g->manifest.version != 0 && tail != NULL && archive_tail_continues(tail, last, chain);
-    return goes_on ? tail : NULL;
+    return continues ? tail : NULL;
 }
 
-uint64_t intake__end(const struct intake *in, const struct intake_group *g, uint64_t *ret_chain) {
+uint64_t intake__archived_end(const struct intake *in, const struct intake_group *g,
+                              uint64_t *ret_chain) {
     const struct archive_tail *tail = intake__tail(in, g);
     if (tail == NULL)
         return archive_manifest_last(&g->manifest, ret_chain);
@@ -152,40 +153,40 @@ static struct intake_replica *find_replica(struct intake_group *g, uint32_t repl
     for (size_t i = 0; i < INTAKE_REPLICAS_MAX; i++) {
         struct intake_replica *r = &g->replicas[i];
         if (r->replica_id == replica_id) {
-            r->seen_turn = ++g->turn;
+            r->last_seen = ++g->offer_count;
             return r;
         }
-        if (r->seen_turn < oldest->seen_turn)
+        if (r->last_seen < oldest->last_seen)
             oldest = r;
     }
     /* Verify a new replica from the newest segment on, because it may have trimmed older
      * entries. */
     size_t count = g->manifest.segment_count;
     uint64_t from = count ? g->manifest.segments[count - 1].first - 1 : g->manifest.base_index;
-    *oldest =
-        (struct intake_replica){.replica_id = replica_id, .asked = from, .seen_turn = ++g->turn};
+    *oldest = (struct intake_replica){
+        .replica_id = replica_id, .requested_index = from, .last_seen = ++g->offer_count};
     return oldest;
 }
 
-void intake__say(struct intake_group *g, const struct intake_offer *o, const char *what,
-                 uint64_t first, uint64_t last) {
+void intake__record_problem(struct intake_group *g, const struct intake_offer *o, const char *what,
+                            uint64_t first, uint64_t last) {
     snprintf(g->problem, sizeof g->problem,
              "%.*s rid %" PRIu32 ": %s at [%" PRIu64 ", %" PRIu64 "]", TC_SLICE_ARGS(o->node),
              o->replica_id, what, first, last);
 }
 
-static tc_err take_entries(struct intake *in, struct intake_group *g,
-                           const struct intake_offer *o) {
+static tc_err process_entries(struct intake *in, struct intake_group *g,
+                              const struct intake_offer *o) {
     const struct archive_segment *s = &o->segment;
     if (!intake__joins_parent(g, o)) {
         in->counters.holes_refused++;
         return TC_OK;
     }
     if (g->manifest.version == 0)
-        return intake__archive(in, g, o);
+        return intake__archive_segment(in, g, o);
     TC_TRY(intake__follow_fork(in, g, o));
     uint64_t chain = 0;
-    uint64_t last = intake__end(in, g, &chain);
+    uint64_t last = intake__archived_end(in, g, &chain);
     if (s->first != last + 1) {
         /* The reply tells the leader where to continue. */
         in->counters.holes_refused++;
@@ -193,31 +194,31 @@ static tc_err take_entries(struct intake *in, struct intake_group *g,
     }
     if (s->chain_before != chain) {
         in->counters.replicas_differ++;
-        intake__say(g, o, "chain differs", last, last);
+        intake__record_problem(g, o, "chain differs", last, last);
         return TC_OK;
     }
-    if (!intake__may_keep(in, g, o))
-        return intake__archive(in, g, o);
+    if (!intake__should_bundle(in, g, o))
+        return intake__archive_segment(in, g, o);
     if (intake__entries_ok(in, g, o))
-        intake__keep(in, g, o);
+        intake__add_pending(in, g, o);
     return TC_OK;
 }
 
 /* A merged group's log begins after the higher of its parents' last indexes. */
-static bool malformed_merge(const struct intake_offer *o) {
+static bool is_malformed_merge(const struct intake_offer *o) {
     uint64_t higher = o->parent_index > o->right_index ? o->parent_index : o->right_index;
     return o->right_group_id != 0 &&
            (o->parent_group_id == 0 || o->parent_group_id == o->right_group_id ||
             o->parent_index == 0 || o->right_index == 0 || o->base_index != higher);
 }
 
-static bool malformed(const struct intake_offer *o) {
+static bool is_malformed(const struct intake_offer *o) {
     const struct archive_segment *s = &o->segment;
     bool asking = s->first == 0;
     return o->replica_id == 0 || s->group_id == 0 || o->node.len > INTAKE_NODE_BYTES_MAX ||
            s->table.len > ARCHIVE_NAME_BYTES_MAX || s->start.len > ARCHIVE_KEY_BYTES_MAX ||
            s->end.len > ARCHIVE_KEY_BYTES_MAX ||
-           (!asking && (s->last < s->first || s->last == UINT64_MAX)) || malformed_merge(o);
+           (!asking && (s->last < s->first || s->last == UINT64_MAX)) || is_malformed_merge(o);
 }
 
 /* Choose the next range for the replica to verify: the next segment, or else the current tail. Each
@@ -228,19 +229,20 @@ static void choose_range(struct intake_group *g, uint32_t replica_id, uint64_t u
     struct intake_replica *r = find_replica(g, replica_id);
     uint64_t last = reply->archived;
     if (uploaded == last)
-        *r = (struct intake_replica){replica_id, last, reply->archived_chain, r->seen_turn};
-    const struct archive_segment_ref *next = archive_manifest_find(&g->manifest, r->asked + 1);
+        *r = (struct intake_replica){replica_id, last, reply->archived_chain, r->last_seen};
+    const struct archive_segment_ref *next =
+        archive_manifest_find(&g->manifest, r->requested_index + 1);
     uint64_t chain = 0, named = archive_manifest_last(&g->manifest, &chain);
-    if (next == NULL && r->asked < named) { /* the range has been trimmed */
-        r->asked = named;
+    if (next == NULL && r->requested_index < named) { /* the range has been trimmed */
+        r->requested_index = named;
         r->chain = chain;
     }
-    if (r->asked >= last)
+    if (r->requested_index >= last)
         return;
-    bool begun = next == NULL || (next->first <= r->asked && r->chain != 0);
-    reply->verify_first = begun ? r->asked + 1 : next->first;
+    bool begun = next == NULL || (next->first <= r->requested_index && r->chain != 0);
+    reply->verify_first = begun ? r->requested_index + 1 : next->first;
     reply->verify_last = next ? next->last : last;
-    r->asked = reply->verify_last;
+    r->requested_index = reply->verify_last;
     r->chain = next ? next->chain_after : reply->archived_chain;
 }
 
@@ -261,7 +263,7 @@ uint64_t intake__newest_ms(const struct intake *in, const struct intake_group *g
 /* `uploaded` is the last index that the replica has just uploaded, or 0. */
 static void fill_reply(struct intake *in, struct intake_group *g, uint32_t replica_id,
                        uint64_t uploaded, struct intake_reply *reply) {
-    reply->archived = intake__end(in, g, &reply->archived_chain);
+    reply->archived = intake__archived_end(in, g, &reply->archived_chain);
     reply->archived_ms = intake__newest_ms(in, g);
     choose_range(g, replica_id, uploaded, reply);
 }
@@ -270,8 +272,8 @@ tc_err intake_answer(struct intake *in, uint64_t group_id, uint32_t replica_id, 
                      struct intake_reply *ret_reply) {
     struct intake_group *g = NULL;
     struct intake_reply reply = {0};
-    TC_TRY(intake__group(in, group_id, &g));
-    if (g->manifest.version == 0 || intake__end(in, g, &reply.archived_chain) < last)
+    TC_TRY(intake__load_group(in, group_id, &g));
+    if (g->manifest.version == 0 || intake__archived_end(in, g, &reply.archived_chain) < last)
         return TC_ESTALE;
     fill_reply(in, g, replica_id, last, &reply);
     *ret_reply = reply;
@@ -279,32 +281,32 @@ tc_err intake_answer(struct intake *in, uint64_t group_id, uint32_t replica_id, 
 }
 
 /* Verify the offer's hashes or archive its entries. A query has neither. */
-static tc_err take_segment(struct intake *in, struct intake_group *g,
-                           const struct intake_offer *o) {
+static tc_err process_range(struct intake *in, struct intake_group *g,
+                            const struct intake_offer *o) {
     if (o->segment.first == 0)
         return TC_OK;
     if (o->segment.entries.len == 0)
         return g->manifest.version != 0 ? intake__compare(in, g, o) : TC_OK;
-    if (g->kept.last != 0)
+    if (g->pending.last != 0)
         return TC_ESTALE; /* an earlier upload is still waiting for its bundle */
-    return take_entries(in, g, o);
+    return process_entries(in, g, o);
 }
 
-static tc_err take_admitted(struct intake *in, const struct intake_offer *o,
-                            struct intake_reply *ret_reply) {
+static tc_err process_admitted(struct intake *in, const struct intake_offer *o,
+                               struct intake_reply *ret_reply) {
     struct intake_group *g = NULL;
-    TC_TRY(intake__group(in, o->segment.group_id, &g));
+    TC_TRY(intake__load_group(in, o->segment.group_id, &g));
     TC_TRY(intake__refresh(in, g, o));
-    TC_TRY(intake__believe(in, g, o));
+    TC_TRY(intake__check_listing(in, g, o));
     in->counters.offers++;
     if (o->format_level > in->format_level)
         in->format_level = o->format_level;
     const uint64_t differed = in->counters.replicas_differ;
     char before[INTAKE_PROBLEM_BYTES_MAX];
     memcpy(before, g->problem, sizeof before);
-    TC_TRY(take_segment(in, g, o));
+    TC_TRY(process_range(in, g, o));
     bool offers = o->segment.first != 0 && o->segment.entries.len > 0;
-    struct intake_reply reply = {.waits = offers && g->kept.last != 0};
+    struct intake_reply reply = {.waits = offers && g->pending.last != 0};
     if (g->manifest.version != 0 && !reply.waits) {
         fill_reply(in, g, o->replica_id, offers ? o->segment.last : 0, &reply);
     } else if (o->parent_group_id != 0 && !reply.waits) {
@@ -322,19 +324,19 @@ static tc_err take_admitted(struct intake *in, const struct intake_offer *o,
 tc_err intake_take(struct intake *in, const struct intake_offer *o,
                    struct intake_reply *ret_reply) {
     struct intake_reply reply = {0};
-    if (malformed(o))
+    if (is_malformed(o))
         return TC_EINVAL;
     in->why[0] = 0;
-    TC_TRY(intake__look_at_bundles(in));
+    TC_TRY(intake__ensure_bundles(in));
     TC_TRY(intake__admit(in, o, &reply));
     if (reply.rejection[0] == 0)
-        TC_TRY(take_admitted(in, o, &reply));
+        TC_TRY(process_admitted(in, o, &reply));
     reply.unproven = reply.archived > o->base_index && intake__may_be_foreign(in, o);
     *ret_reply = reply;
     return TC_OK;
 }
 
-static int ascending(const void *a, const void *b) {
+static int by_group_id(const void *a, const void *b) {
     uint64_t left = (*(struct intake_group *const *)a)->group_id;
     uint64_t right = (*(struct intake_group *const *)b)->group_id;
     return (left > right) - (left < right);
@@ -350,13 +352,13 @@ void intake_each_group(struct intake *in,
     void *value;
     while (tc_map_next(&in->groups, &at, &key, &value))
         all[count++] = value;
-    qsort((void *)all, count, sizeof *all, ascending);
+    qsort((void *)all, count, sizeof *all, by_group_id);
     for (size_t i = 0; i < count; i++) {
         const struct archive_manifest *m = &all[i]->manifest;
         uint64_t chain = 0;
         struct intake_group_status st = {
             .group_id = all[i]->group_id,
-            .archived = m->version ? intake__end(in, all[i], &chain) : 0,
+            .archived = m->version ? intake__archived_end(in, all[i], &chain) : 0,
             .segment_count = m->segment_count,
             .last_ms = intake__newest_ms(in, all[i]),
             .problem = all[i]->problem,

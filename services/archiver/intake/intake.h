@@ -8,8 +8,8 @@
  *
  * Small uploads from many groups are instead buffered briefly and stored together as one bundle
  * (engine/archive/tails.h). Their responses wait for intake_flush. A group's bundled entries, its
- * tail, are also kept in memory. intake_tend compacts large tails into segments and deletes bundles
- * that are no longer needed.
+ * tail, are also kept in memory. intake_maintain compacts large tails into segments and deletes
+ * bundles that are no longer needed.
  *
  * The other replicas are asked for their chain hashes, one range at a time. Equal hashes mean equal
  * logs. If the hashes differ, the intake reads the archived object: if it is intact the replica is
@@ -154,7 +154,7 @@ TC_MUST_USE tc_err intake_answer(struct intake *in, uint64_t group_id, uint32_t 
 /* Run one step of background maintenance: compact one group's tail into a segment, or delete a few
  * old bundles. Return false if there is nothing to do or the step failed. Call this about once a
  * second, because each call also makes the next offer check for a restore. */
-bool intake_tend(struct intake *in, uint64_t now_ms);
+bool intake_maintain(struct intake *in, uint64_t now_ms);
 
 /* Append one page of a group's archived entries, from `first` up to at most `last`, in the format
  * of archive_entry_encode. A page comes from a single segment, which is read and verified in full.

@@ -11,9 +11,9 @@
 #include <stdlib.h>
 
 enum {
-    AGAIN_BYTES = 1 << 20, /* minimum budget for rewritten tails per bundle */
-    AGAIN_SHARE = 8,       /* the budget as a multiple of the average need */
-    PUTS_MAX = 1000,       /* lost races for a bundle number before giving up */
+    REWRITE_BYTES = 1 << 20, /* minimum budget for rewritten tails per bundle */
+    REWRITE_FACTOR = 8,      /* the budget as a multiple of the average need */
+    PUTS_MAX = 1000,         /* lost races for a bundle number before giving up */
 };
 
 tc_err intake__read_bundles(struct intake *in) {
@@ -28,7 +28,7 @@ tc_err intake__read_bundles(struct intake *in) {
     return err;
 }
 
-tc_err intake__look_at_bundles(struct intake *in) {
+tc_err intake__ensure_bundles(struct intake *in) {
     if (!in->timeline_is_fresh)
         TC_TRY(intake__check_timeline(in));
     return in->tails_known ? TC_OK : intake__read_bundles(in);
@@ -36,67 +36,67 @@ tc_err intake__look_at_bundles(struct intake *in) {
 
 /* ---- pending entries */
 
-static bool is_shared(struct intake *in) {
-    if (in->if_absent == INTAKE_UNTRIED) {
+static bool supports_if_absent(struct intake *in) {
+    if (in->if_absent == INTAKE_IF_ABSENT_UNKNOWN) {
         tc_err err = objstore_try_if_absent(in->store);
         if (err == TC_OK || err == TC_EUNSUPPORTED)
-            in->if_absent = err == TC_OK ? INTAKE_SHARED : INTAKE_ALONE;
+            in->if_absent = err == TC_OK ? INTAKE_IF_ABSENT_WORKS : INTAKE_IF_ABSENT_IGNORED;
     }
-    return in->if_absent == INTAKE_SHARED;
+    return in->if_absent == INTAKE_IF_ABSENT_WORKS;
 }
 
 /* Return true if there is no gap between the manifest and the tail. A gap may mean that the
  * manifest came from a stale listing. The caller then stores a segment instead, because writing the
  * next manifest version succeeds only if the cached version was the newest. */
-static bool is_joined(const struct intake *in, const struct intake_group *g) {
+static bool has_no_gap(const struct intake *in, const struct intake_group *g) {
     uint64_t chain = 0;
     const struct archive_tail *tail = archive_tails_find(in->tails, g->group_id);
     return tail == NULL || tail->run.last <= archive_manifest_last(&g->manifest, &chain) ||
            intake__tail(in, g) != NULL;
 }
 
-bool intake__may_keep(struct intake *in, const struct intake_group *g,
-                      const struct intake_offer *o) {
+bool intake__should_bundle(struct intake *in, const struct intake_group *g,
+                           const struct intake_offer *o) {
     const struct archive_tail *tail = archive_tails_find(in->tails, g->group_id);
     return o->format_level >= INTAKE_BUNDLES_LEVEL && o->forced_index == 0 &&
            o->segment.entries.len <= INTAKE_RUN_BYTES_MAX &&
-           (tail == NULL || tail->entries.len < INTAKE_FOLD_BYTES) && is_joined(in, g) &&
-           is_shared(in);
+           (tail == NULL || tail->entries.len < INTAKE_COMPACT_BYTES) && has_no_gap(in, g) &&
+           supports_if_absent(in);
 }
 
-void intake__keep(struct intake *in, struct intake_group *g, const struct intake_offer *o) {
-    TC_ASSERT(g->loaded && g->kept.last == 0);
-    tc_buf_clear(&g->kept_entries);
-    tc_buf_append_slice(&g->kept_entries, o->segment.entries);
-    g->kept = o->segment;
-    g->kept.table = g->kept.start = g->kept.end = TC_SLICE_EMPTY;
-    g->kept.entries = tc_buf_slice(&g->kept_entries);
-    in->kept_count++;
-    in->kept_bytes += g->kept.entries.len;
+void intake__add_pending(struct intake *in, struct intake_group *g, const struct intake_offer *o) {
+    TC_ASSERT(g->loaded && g->pending.last == 0);
+    tc_buf_clear(&g->pending_entries);
+    tc_buf_append_slice(&g->pending_entries, o->segment.entries);
+    g->pending = o->segment;
+    g->pending.table = g->pending.start = g->pending.end = TC_SLICE_EMPTY;
+    g->pending.entries = tc_buf_slice(&g->pending_entries);
+    in->pending_count++;
+    in->pending_bytes += g->pending.entries.len;
     in->awaited |= o->awaited;
 }
 
-void intake__forget_kept(struct intake *in, struct intake_group *g) {
-    if (g->kept.last == 0)
+void intake__drop_pending(struct intake *in, struct intake_group *g) {
+    if (g->pending.last == 0)
         return;
-    TC_ASSERT(in->kept_count > 0 && in->kept_bytes >= g->kept.entries.len);
-    in->kept_count--;
-    in->kept_bytes -= g->kept.entries.len;
-    g->kept = (struct archive_segment){0};
-    tc_buf_deinit(&g->kept_entries);
+    TC_ASSERT(in->pending_count > 0 && in->pending_bytes >= g->pending.entries.len);
+    in->pending_count--;
+    in->pending_bytes -= g->pending.entries.len;
+    g->pending = (struct archive_segment){0};
+    tc_buf_deinit(&g->pending_entries);
 }
 
 bool intake_is_full(const struct intake *in) {
-    return in->kept_count > 0 && (in->awaited || in->kept_bytes >= INTAKE_BUNDLE_BYTES);
+    return in->pending_count > 0 && (in->awaited || in->pending_bytes >= INTAKE_BUNDLE_BYTES);
 }
 
 /* ---- one bundle */
 
 struct piece {
     uint64_t group_id;
-    const struct archive_segment *kept; /* the pending entries, or NULL */
-    const struct archive_tail *again;   /* the tail to rewrite, or NULL */
-    uint64_t since;                     /* the tail's first bundle once this one is stored */
+    const struct archive_segment *pending; /* the pending entries, or NULL */
+    const struct archive_tail *rewrite;    /* the tail to rewrite, or NULL */
+    uint64_t since;                        /* the tail's first bundle once this one is stored */
 };
 
 struct draft {
@@ -124,34 +124,34 @@ static void add_tails(const struct intake *in, struct draft *d) {
         const struct archive_tail *tail = value;
         const struct intake_group *g = tc_map_get(&in->groups, key);
         d->pieces[d->count++] = (struct piece){.group_id = tail->run.group_id,
-                                               .kept = g && g->kept.last ? &g->kept : NULL,
-                                               .again = tail,
+                                               .pending = g && g->pending.last ? &g->pending : NULL,
+                                               .rewrite = tail,
                                                .since = tail->since};
     }
 }
 
-static void add_new(const struct intake *in, struct draft *d) {
+static void add_new_tails(const struct intake *in, struct draft *d) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
     while (tc_map_next(&in->groups, &at, &key, &value)) {
         const struct intake_group *g = value;
-        if (g->kept.last != 0 && archive_tails_find(in->tails, g->group_id) == NULL)
+        if (g->pending.last != 0 && archive_tails_find(in->tails, g->group_id) == NULL)
             d->pieces[d->count++] =
-                (struct piece){.group_id = g->group_id, .kept = &g->kept, .since = d->number};
+                (struct piece){.group_id = g->group_id, .pending = &g->pending, .since = d->number};
     }
 }
 
 /* Choose the tails to rewrite: the oldest first, and few enough to keep the bundle small. */
-static void choose_again(const struct intake *in, struct draft *d) {
-    uint64_t bytes = 0, most = in->tails->bytes / INTAKE_LIVE_MAX * AGAIN_SHARE;
-    most = most > AGAIN_BYTES ? most : AGAIN_BYTES;
+static void choose_rewrites(const struct intake *in, struct draft *d) {
+    uint64_t bytes = 0, budget = in->tails->bytes / INTAKE_LIVE_MAX * REWRITE_FACTOR;
+    budget = budget > REWRITE_BYTES ? budget : REWRITE_BYTES;
     qsort(d->pieces, d->count, sizeof *d->pieces, by_since);
     for (size_t i = 0; i < d->count; i++) {
         struct piece *p = &d->pieces[i];
-        bool due = p->again && p->since + INTAKE_LIVE_MAX / 2 <= d->number && bytes < most;
-        bytes += due ? p->again->entries.len : 0;
-        p->again = due ? p->again : NULL;
+        bool due = p->rewrite && p->since + INTAKE_LIVE_MAX / 2 <= d->number && bytes < budget;
+        bytes += due ? p->rewrite->entries.len : 0;
+        p->rewrite = due ? p->rewrite : NULL;
         p->since = due ? d->number : p->since;
     }
 }
@@ -160,7 +160,7 @@ static void choose_again(const struct intake *in, struct draft *d) {
  * is kept so that it can be repaired. The floor never decreases: a tail may begin below the current
  * floor if another archiver has stored that part as a segment, and those bundles may already be
  * deleted. */
-static uint64_t floor_of(const struct intake *in, const struct draft *d) {
+static uint64_t compute_floor(const struct intake *in, const struct draft *d) {
     uint64_t floor = d->number;
     for (size_t i = 0; i < d->count; i++)
         floor = d->pieces[i].since < floor ? d->pieces[i].since : floor;
@@ -170,19 +170,20 @@ static uint64_t floor_of(const struct intake *in, const struct draft *d) {
 }
 
 static void encode_piece(const struct piece *p, struct tc_buf *pieces) {
-    const struct archive_segment *kept = p->kept;
+    const struct archive_segment *pending = p->pending;
     struct tc_buf entries = {0};
-    struct archive_segment s = p->again ? p->again->run : *kept;
-    if (p->again && kept && kept->first == s.last + 1 && kept->chain_before == s.chain_after) {
+    struct archive_segment s = p->rewrite ? p->rewrite->run : *pending;
+    if (p->rewrite && pending && pending->first == s.last + 1 &&
+        pending->chain_before == s.chain_after) {
         tc_buf_append_slice(&entries, s.entries);
-        tc_buf_append_slice(&entries, kept->entries);
+        tc_buf_append_slice(&entries, pending->entries);
         s.entries = tc_buf_slice(&entries);
-        s.last = kept->last;
-        s.chain_after = kept->chain_after;
-        s.first_ms = s.first_ms ? s.first_ms : kept->first_ms;
-        s.last_ms = kept->last_ms ? kept->last_ms : s.last_ms;
-    } else if (kept) {
-        s = *kept; /* the manifest has advanced beyond the tail */
+        s.last = pending->last;
+        s.chain_after = pending->chain_after;
+        s.first_ms = s.first_ms ? s.first_ms : pending->first_ms;
+        s.last_ms = pending->last_ms ? pending->last_ms : s.last_ms;
+    } else if (pending) {
+        s = *pending; /* the manifest has advanced beyond the tail */
     }
     archive_piece_encode(&s, pieces);
     tc_buf_deinit(&entries);
@@ -193,7 +194,7 @@ static uint32_t encode_pieces(struct draft *d, struct tc_buf *pieces) {
     uint32_t count = 0;
     qsort(d->pieces, d->count, sizeof *d->pieces, by_group_id);
     for (size_t i = 0; i < d->count; i++)
-        if (d->pieces[i].kept || d->pieces[i].again) {
+        if (d->pieces[i].pending || d->pieces[i].rewrite) {
             encode_piece(&d->pieces[i], pieces);
             count++;
         }
@@ -208,9 +209,9 @@ static void note_any(void *user, const char *key, uint64_t size_bytes) {
 /* Old bundles are deleted, so an archiver that was stalled for long can find its next number free.
  * A higher number then exists, and the write is treated as a lost race. */
 static tc_err check_newest(struct intake *in, const char *key) {
-    bool later = false, more = false;
-    TC_TRY(objstore_list(in->store, ARCHIVE_BUNDLE_PREFIX, key, note_any, &later, &more));
-    if (!later)
+    bool deferred = false, more = false;
+    TC_TRY(objstore_list(in->store, ARCHIVE_BUNDLE_PREFIX, key, note_any, &deferred, &more));
+    if (!deferred)
         return TC_OK;
     archive_tails_clear(in->tails);
     in->tails_known = false;
@@ -238,14 +239,15 @@ static tc_err put_bundle(struct intake *in, const struct archive_bundle *b) {
 /* Fails with TC_EEXISTS if another archiver has stored the next bundle. */
 static tc_err try_bundle(struct intake *in, uint64_t now_ms) {
     struct tc_buf pieces = {0};
-    struct draft d = {.number = in->tails->number + 1,
-                      .pieces =
-                          calloc(in->tails->groups.count + in->kept_count + 1, sizeof *d.pieces)};
+    struct draft d = {
+        .number = in->tails->number + 1,
+        .pieces = calloc(in->tails->groups.count + in->pending_count + 1, sizeof *d.pieces)};
     TC_ASSERT(d.pieces != NULL);
     add_tails(in, &d);
-    add_new(in, &d);
-    choose_again(in, &d);
-    struct archive_bundle b = {.number = d.number, .floor = floor_of(in, &d), .wall_ms = now_ms};
+    add_new_tails(in, &d);
+    choose_rewrites(in, &d);
+    struct archive_bundle b = {
+        .number = d.number, .floor = compute_floor(in, &d), .wall_ms = now_ms};
     b.piece_count = encode_pieces(&d, &pieces);
     b.pieces = tc_buf_slice(&pieces);
     tc_err err = put_bundle(in, &b);
@@ -262,9 +264,9 @@ static tc_err try_bundle(struct intake *in, uint64_t now_ms) {
 /* Retry until the bundle is stored. If another archiver has bundled entries of a group, that
  * group's pending entries are dropped (invalidate_group in intake.c) and its leader offers them
  * again. */
-static tc_err store_kept(struct intake *in, uint64_t now_ms) {
+static tc_err store_pending(struct intake *in, uint64_t now_ms) {
     tc_err err = TC_EEXISTS;
-    for (int tries = 0; err == TC_EEXISTS && in->kept_count > 0; tries++) {
+    for (int tries = 0; err == TC_EEXISTS && in->pending_count > 0; tries++) {
         uint64_t number = in->tails->number;
         err = try_bundle(in, now_ms);
         if (err != TC_EEXISTS)
@@ -277,30 +279,30 @@ static tc_err store_kept(struct intake *in, uint64_t now_ms) {
     return err == TC_EEXISTS ? TC_OK : err; /* no pending entries are left */
 }
 
-static void end_kept(struct intake *in, bool stored) {
+static void clear_pending(struct intake *in, bool stored) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
-    while (in->kept_count > 0 && tc_map_next(&in->groups, &at, &key, &value)) {
+    while (in->pending_count > 0 && tc_map_next(&in->groups, &at, &key, &value)) {
         struct intake_group *g = value;
-        if (stored && g->kept.last != 0) {
+        if (stored && g->pending.last != 0) {
             in->counters.bundled_runs++;
-            in->counters.entries += g->kept.last - g->kept.first + 1;
+            in->counters.entries += g->pending.last - g->pending.first + 1;
             g->problem[0] = 0;
         }
-        intake__forget_kept(in, g);
+        intake__drop_pending(in, g);
     }
-    TC_ASSERT(in->kept_count == 0 && in->kept_bytes == 0);
+    TC_ASSERT(in->pending_count == 0 && in->pending_bytes == 0);
     in->awaited = false;
 }
 
 tc_err intake_flush(struct intake *in, uint64_t now_ms) {
     in->why[0] = 0;
-    if (in->kept_count == 0)
+    if (in->pending_count == 0)
         return TC_OK;
     tc_err err = intake__check_timeline(in);
     if (err == TC_OK) /* a restore discards the pending entries of the old timeline */
-        err = in->kept_count > 0 ? store_kept(in, now_ms) : TC_ESTALE;
-    end_kept(in, err == TC_OK);
+        err = in->pending_count > 0 ? store_pending(in, now_ms) : TC_ESTALE;
+    clear_pending(in, err == TC_OK);
     return err;
 }

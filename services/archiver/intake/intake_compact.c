@@ -8,13 +8,13 @@ enum {
 };
 
 /* A tail that has had no write for this long is unlikely to grow soon. */
-#define QUIET_MS (UINT64_C(24) * 60 * 60 * 1000)
+#define IDLE_MS (UINT64_C(24) * 60 * 60 * 1000)
 /* How long an obsolete bundle is kept. */
-#define OLD_MS (UINT64_C(60) * 60 * 1000)
+#define DELETE_DELAY_MS (UINT64_C(60) * 60 * 1000)
 
 /* Return false if a restore has invalidated the cached tails, or if the check for one failed.
-     */
-    static bool is_current(struct intake *in) {
+ */
+static bool is_current(struct intake *in) {
     return intake__check_timeline(in) == TC_OK && in->tails_known;
 }
 
@@ -24,11 +24,12 @@ enum {
  * rewriting it into newer bundles would be wasted work. */
 static bool is_due(const struct intake *in, const struct archive_tail *tail, uint64_t now_ms) {
     bool old = tail->since + INTAKE_LIVE_MAX / 4 <= in->tails->number;
-    return tail->entries.len >= INTAKE_FOLD_BYTES || (old && tail->run.last_ms + QUIET_MS < now_ms);
+    return tail->entries.len >= INTAKE_COMPACT_BYTES ||
+           (old && tail->run.last_ms + IDLE_MS < now_ms);
 }
 
 /* Return the largest tail that is due. If the tails use too much memory, all of them are due. */
-static struct archive_tail *choose(const struct intake *in, uint64_t now_ms) {
+static struct archive_tail *choose_tail(const struct intake *in, uint64_t now_ms) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
@@ -45,18 +46,18 @@ static struct archive_tail *choose(const struct intake *in, uint64_t now_ms) {
 
 /* Compact one tail. A group that has been idle for long may have been deleted from the archive, so
  * its manifest is reloaded first to avoid recreating it. */
-static tc_err fold(struct intake *in, struct archive_tail *tail, uint64_t now_ms) {
+static tc_err compact_tail(struct intake *in, struct archive_tail *tail, uint64_t now_ms) {
     struct intake_group *g = NULL;
     uint64_t chain = 0, group_id = tail->run.group_id;
-    TC_TRY(intake__group(in, group_id, &g));
-    if (tail->run.last_ms + QUIET_MS < now_ms) {
-        intake__drop(g);
-        TC_TRY(intake__group(in, group_id, &g));
+    TC_TRY(intake__load_group(in, group_id, &g));
+    if (tail->run.last_ms + IDLE_MS < now_ms) {
+        intake__drop_manifest(g);
+        TC_TRY(intake__load_group(in, group_id, &g));
     }
     if (g->manifest.version == 0 || tail->run.last <= archive_manifest_last(&g->manifest, &chain))
         archive_tails_forget(in->tails, group_id);
     else if (intake__tail(in, g) != NULL)
-        return intake__fold(in, g);
+        return intake__compact_tail(in, g);
     else
         tail->apart = true; /* entries are missing between the manifest and the tail */
     return TC_OK;
@@ -71,7 +72,7 @@ static void note_lowest(void *user, const char *key, uint64_t size_bytes) {
         *lowest = strtoull(key + strlen(ARCHIVE_BUNDLE_PREFIX), NULL, 10);
 }
 
-static tc_err delete_some(struct intake *in) {
+static tc_err delete_bundle_batch(struct intake *in) {
     struct intake_old_bundles *o = &in->old;
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     bool more = false;
@@ -89,7 +90,7 @@ static tc_err delete_some(struct intake *in) {
 
 /* Delete obsolete bundles after a delay that lets their readers finish. Return false if none were
  * due. */
-static bool delete_old(struct intake *in, uint64_t now_ms) {
+static bool delete_obsolete_bundles(struct intake *in, uint64_t now_ms) {
     struct intake_old_bundles *o = &in->old;
     bool done = o->lowest >= o->floor;
     if (o->floor == 0 || (done && o->floor < in->tails->floor) || now_ms < o->since_ms) {
@@ -97,18 +98,19 @@ static bool delete_old(struct intake *in, uint64_t now_ms) {
         o->since_ms = now_ms;
         return false;
     }
-    return !done && now_ms - o->since_ms >= OLD_MS && is_current(in) && delete_some(in) == TC_OK;
+    return !done && now_ms - o->since_ms >= DELETE_DELAY_MS && is_current(in) &&
+           delete_bundle_batch(in) == TC_OK;
 }
 
-bool intake_tend(struct intake *in, uint64_t now_ms) {
+bool intake_maintain(struct intake *in, uint64_t now_ms) {
     in->timeline_is_fresh = in->owner.looked_up = false;
     if (!in->tails_known || (in->requires_owner && !in->owner.proven))
         return false;
-    struct archive_tail *tail = choose(in, now_ms);
+    struct archive_tail *tail = choose_tail(in, now_ms);
     if (tail == NULL)
-        return delete_old(in, now_ms);
+        return delete_obsolete_bundles(in, now_ms);
     if (!is_current(in))
         return false;
-    tc_err err = fold(in, tail, now_ms);
+    tc_err err = compact_tail(in, tail, now_ms);
     return err == TC_OK || err == TC_ESTALE;
 }

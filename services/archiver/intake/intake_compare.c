@@ -22,9 +22,9 @@ tc_err intake__read_segment(struct intake *in, const struct intake_group *g,
     return TC_OK;
 }
 
-static tc_err chain_inside(struct intake *in, const struct intake_group *g,
-                           const struct archive_segment_ref *ref, uint64_t index,
-                           uint64_t *ret_chain) {
+static tc_err chain_inside_segment(struct intake *in, const struct intake_group *g,
+                                   const struct archive_segment_ref *ref, uint64_t index,
+                                   uint64_t *ret_chain) {
     struct tc_buf object = {0};
     struct tc_buf scratch = {0};
     struct archive_segment s;
@@ -41,7 +41,8 @@ static tc_err chain_inside(struct intake *in, const struct intake_group *g,
 }
 
 /* The manifest records the chain hash at the end of each trimmed range. */
-static bool cut_end(const struct archive_manifest *m, uint64_t index, uint64_t *ret_chain) {
+static bool chain_at_cut_end(const struct archive_manifest *m, uint64_t index,
+                             uint64_t *ret_chain) {
     for (size_t i = 0; i < m->cut_count; i++)
         if (m->cuts[i].last == index) {
             *ret_chain = m->cuts[i].chain_after;
@@ -52,15 +53,15 @@ static bool cut_end(const struct archive_manifest *m, uint64_t index, uint64_t *
 
 /* Find the hash in memory: in the tail, or at an index up to which a replica was asked to
  * verify. */
-static bool chain_known(const struct intake *in, const struct intake_group *g, uint64_t index,
-                        uint64_t *ret_chain) {
+static bool chain_in_memory(const struct intake *in, const struct intake_group *g, uint64_t index,
+                            uint64_t *ret_chain) {
     uint64_t chain = 0;
     const struct archive_tail *tail = intake__tail(in, g);
     if (tail && index >= archive_manifest_last(&g->manifest, &chain) &&
         archive_tail_chain_at(tail, index, ret_chain))
         return true;
     for (size_t i = 0; i < INTAKE_REPLICAS_MAX; i++)
-        if (g->replicas[i].asked == index && g->replicas[i].chain != 0) {
+        if (g->replicas[i].requested_index == index && g->replicas[i].chain != 0) {
             *ret_chain = g->replicas[i].chain;
             return true;
         }
@@ -70,7 +71,7 @@ static bool chain_known(const struct intake *in, const struct intake_group *g, u
 tc_err intake__chain_at(struct intake *in, const struct intake_group *g, uint64_t index,
                         uint64_t *ret_chain) {
     const struct archive_manifest *m = &g->manifest;
-    if (chain_known(in, g, index, ret_chain))
+    if (chain_in_memory(in, g, index, ret_chain))
         return TC_OK;
     if (index == m->base_index) {
         *ret_chain = m->base_chain;
@@ -78,21 +79,21 @@ tc_err intake__chain_at(struct intake *in, const struct intake_group *g, uint64_
     }
     const struct archive_segment_ref *ref = archive_manifest_find(m, index);
     if (ref == NULL)
-        return cut_end(m, index, ret_chain) ? TC_OK : TC_ENOTFOUND;
+        return chain_at_cut_end(m, index, ret_chain) ? TC_OK : TC_ENOTFOUND;
     if (ref->last == index) {
         *ret_chain = ref->chain_after;
         return TC_OK;
     }
-    tc_err err = chain_inside(in, g, ref, index, ret_chain);
+    tc_err err = chain_inside_segment(in, g, ref, index, ret_chain);
     return err == TC_ENOTFOUND ? TC_ECORRUPT : err;
 }
 
-tc_err intake__look_again(struct intake *in, struct intake_group *g,
-                          const struct archive_segment_ref *ref, bool *ret_named) {
+tc_err intake__recheck_segment(struct intake *in, struct intake_group *g,
+                               const struct archive_segment_ref *ref, bool *ret_named) {
     const struct archive_segment_ref was = *ref; /* the reload frees ref */
     struct intake_group *same = NULL;
-    intake__drop(g);
-    TC_TRY(intake__group(in, g->group_id, &same));
+    intake__drop_manifest(g);
+    TC_TRY(intake__load_group(in, g->group_id, &same));
     const struct archive_segment_ref *now = archive_manifest_find(&g->manifest, was.last);
     *ret_named = now && now->first == was.first && now->chain_after == was.chain_after;
     return TC_OK;
@@ -100,7 +101,8 @@ tc_err intake__look_again(struct intake *in, struct intake_group *g,
 
 /* The hashes differ. If the archived segment is intact the replica is wrong; otherwise the archive
  * is damaged. */
-static tc_err attribute(struct intake *in, struct intake_group *g, const struct intake_offer *o) {
+static tc_err diagnose_mismatch(struct intake *in, struct intake_group *g,
+                                const struct intake_offer *o) {
     const struct archive_segment *s = &o->segment;
     const struct archive_segment_ref *ref = archive_manifest_find(&g->manifest, s->last);
     uint64_t first = ref ? ref->first : 0, last = ref ? ref->last : 0;
@@ -112,7 +114,7 @@ static tc_err attribute(struct intake *in, struct intake_group *g, const struct 
     tc_buf_deinit(&object);
     tc_buf_deinit(&scratch);
     if (err == TC_ENOTFOUND) {
-        TC_TRY(intake__look_again(in, g, ref, &named));
+        TC_TRY(intake__recheck_segment(in, g, ref, &named));
         if (!named)
             return TC_OK; /* the segment has been trimmed */
         err = TC_ECORRUPT;
@@ -121,7 +123,7 @@ static tc_err attribute(struct intake *in, struct intake_group *g, const struct 
         return err;
     if (err == TC_OK) {
         in->counters.replicas_differ++;
-        intake__say(g, o, "chain differs", s->first, s->last);
+        intake__record_problem(g, o, "chain differs", s->first, s->last);
     } else {
         in->counters.archive_damaged++;
         snprintf(g->problem, sizeof g->problem,
@@ -145,7 +147,7 @@ tc_err intake__compare(struct intake *in, struct intake_group *g, const struct i
         in->counters.ranges_verified++;
         return TC_OK;
     }
-    return err == TC_OK || err == TC_ECORRUPT ? attribute(in, g, o) : err;
+    return err == TC_OK || err == TC_ECORRUPT ? diagnose_mismatch(in, g, o) : err;
 }
 
 tc_err intake__compare_existing(struct intake *in, struct intake_group *g,

@@ -8,11 +8,11 @@
 
 /* Report whether the archive is on an abandoned timeline: one that differs from the offer's and
  * does not pass through the position of the forced recovery. */
-static tc_err parts(struct intake *in, const struct intake_group *g, const struct intake_offer *o,
-                    bool *ret_parts) {
+static tc_err check_diverged(struct intake *in, const struct intake_group *g,
+                             const struct intake_offer *o, bool *ret_diverged) {
     const struct archive_segment *s = &o->segment;
     uint64_t chain = 0, last = archive_manifest_last(&g->manifest, &chain);
-    *ret_parts = false;
+    *ret_diverged = false;
     if (s->first > last || o->forced_index < s->first)
         return TC_OK;
     TC_TRY(intake__chain_at(in, g, s->first - 1, &chain));
@@ -25,14 +25,14 @@ static tc_err parts(struct intake *in, const struct intake_group *g, const struc
     }
     uint64_t common = last < s->last ? last : s->last;
     TC_TRY(intake__chain_at(in, g, common, &chain));
-    *ret_parts = chain != intake__offered_at(o, common);
+    *ret_diverged = chain != intake__offered_at(o, common);
     return TC_OK;
 }
 
 /* Store the entries of a segment up to `index` as a new segment. Its last_ms is set to first_ms
  * instead of being computed, which is safe because a time that is too early promises less. */
-static tc_err cut(struct intake *in, struct intake_group *g, struct archive_segment_ref *ref,
-                  uint64_t index) {
+static tc_err truncate_segment(struct intake *in, struct intake_group *g,
+                               struct archive_segment_ref *ref, uint64_t index) {
     struct tc_buf object = {0}, scratch = {0};
     struct archive_segment s;
     struct archive_entry e = {0};
@@ -52,14 +52,14 @@ static tc_err cut(struct intake *in, struct intake_group *g, struct archive_segm
     return err == TC_ENOTFOUND ? TC_ECORRUPT : err;
 }
 
-static tc_err go_back(struct intake *in, struct intake_group *g, uint64_t index) {
+static tc_err rewind_manifest(struct intake *in, struct intake_group *g, uint64_t index) {
     struct archive_manifest *m = &g->manifest;
     if (m->cut_count > 0 && m->cuts[m->cut_count - 1].last > index)
         return TC_ENOTFOUND; /* entries after the point of divergence were trimmed */
     while (m->segment_count > 0 && m->segments[m->segment_count - 1].first > index)
         m->segment_count--;
     if (m->segment_count > 0 && m->segments[m->segment_count - 1].last > index)
-        TC_TRY(cut(in, g, &m->segments[m->segment_count - 1], index));
+        TC_TRY(truncate_segment(in, g, &m->segments[m->segment_count - 1], index));
     while (m->snapshot_count > 0 && m->snapshots[m->snapshot_count - 1].index > index)
         m->snapshot_count--;
     return archive_manifest_store(in->store, m);
@@ -67,18 +67,18 @@ static tc_err go_back(struct intake *in, struct intake_group *g, uint64_t index)
 
 tc_err intake__follow_fork(struct intake *in, struct intake_group *g,
                            const struct intake_offer *o) {
-    bool other = false;
+    bool diverged = false;
     if (o->forced_index == 0 || g->manifest.version == 0)
         return TC_OK;
-    TC_TRY(intake__fold(in, g)); /* bundles cannot be rewound */
-    TC_TRY(parts(in, g, o, &other));
-    if (!other)
+    TC_TRY(intake__compact_tail(in, g)); /* bundles cannot be rewound */
+    TC_TRY(check_diverged(in, g, o, &diverged));
+    if (!diverged)
         return TC_OK;
     memset(g->replicas, 0, sizeof g->replicas);   /* they verified the old timeline */
     archive_tails_forget(in->tails, g->group_id); /* the tail could continue the rewound log */
-    tc_err err = go_back(in, g, o->segment.first - 1);
+    tc_err err = rewind_manifest(in, g, o->segment.first - 1);
     if (err != TC_OK) {
-        intake__drop(g);
+        intake__drop_manifest(g);
         return err == TC_EEXISTS ? TC_ESTALE : err;
     }
     g->known = o->segment.first - 1;

@@ -15,14 +15,14 @@ static const char *manifest_violation(const struct intake_group *g) {
 }
 
 static const char *pending_violation(const struct intake_group *g) {
-    const struct archive_segment *run = &g->kept;
+    const struct archive_segment *run = &g->pending;
     if (run->last == 0)
-        return g->kept_entries.len == 0 ? NULL : "a group has pending entries but no range";
+        return g->pending_entries.len == 0 ? NULL : "a group has pending entries but no range";
     if (run->group_id != g->group_id)
         return "a group holds another group's pending entries";
     if (run->first == 0 || run->last < run->first || run->entries.len == 0)
         return "a pending range is empty";
-    if (run->entries.data != g->kept_entries.data || run->entries.len != g->kept_entries.len)
+    if (run->entries.data != g->pending_entries.data || run->entries.len != g->pending_entries.len)
         return "a pending range does not refer to the group's copy of its entries";
     return NULL;
 }
@@ -30,7 +30,7 @@ static const char *pending_violation(const struct intake_group *g) {
 static const char *replicas_violation(const struct intake_group *g) {
     for (size_t i = 0; i < INTAKE_REPLICAS_MAX; i++) {
         const struct intake_replica *r = &g->replicas[i];
-        if (r->seen_turn > g->turn)
+        if (r->last_seen > g->offer_count)
             return "a replica was last seen in the future";
         for (size_t k = 0; k < i && r->replica_id != 0; k++)
             if (g->replicas[k].replica_id == r->replica_id)
@@ -51,7 +51,7 @@ static const char *group_violation(const struct intake_group *g) {
 static const char *timeline_violation(const struct intake *in) {
     if (in->timeline.seen)
         return NULL;
-    if (in->tails_known || in->kept_count > 0)
+    if (in->tails_known || in->pending_count > 0)
         return "log entries are cached although the timeline was never read";
     return in->timeline_is_fresh ? "the timeline counts as checked but was never read" : NULL;
 }
@@ -66,10 +66,10 @@ const char *intake_violation(const struct intake *in) {
         const char *violation = group_violation(g);
         if (violation != NULL)
             return violation;
-        count += g->kept.last != 0;
-        bytes += g->kept.entries.len;
+        count += g->pending.last != 0;
+        bytes += g->pending.entries.len;
     }
-    if (count != in->kept_count || bytes != in->kept_bytes)
+    if (count != in->pending_count || bytes != in->pending_bytes)
         return "the pending totals differ from the sum over all groups";
     if (in->owner.cluster_id != 0 && !in->owner.proven)
         return "an owner's identity is cached but not proven";

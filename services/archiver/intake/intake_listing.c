@@ -9,17 +9,17 @@
 
 /* Return the last index that the store lists. For a child that has no archive yet, that is the end
  * of its parents' logs. */
-static uint64_t listed(const struct intake *in, const struct intake_group *g,
-                       const struct intake_offer *o) {
+static uint64_t listed_end(const struct intake *in, const struct intake_group *g,
+                           const struct intake_offer *o) {
     uint64_t chain = 0;
     if (g->manifest.version != 0)
-        return intake__end(in, g, &chain);
+        return intake__archived_end(in, g, &chain);
     return o->parent_group_id ? o->base_index : 0;
 }
 
-static void explain_distrust(struct intake *in, struct intake_group *g,
-                             const struct intake_offer *o) {
-    if (listed(in, g, o) >= g->known)
+static void report_short_listing(struct intake *in, struct intake_group *g,
+                                 const struct intake_offer *o) {
+    if (listed_end(in, g, o) >= g->known)
         (void)snprintf(in->why, sizeof in->why,
                        "the object store is empty, but storage nodes know of archived entries, so "
                        "no archive is started for group %" PRIu64
@@ -37,31 +37,32 @@ static void explain_distrust(struct intake *in, struct intake_group *g,
                        "the object store lists an archive of group %" PRIu64 " up to index %" PRIu64
                        ", but storage nodes know that it was archived up to index %" PRIu64
                        ": check for missing objects",
-                       g->group_id, listed(in, g, o), g->known);
+                       g->group_id, listed_end(in, g, o), g->known);
     (void)snprintf(g->problem, sizeof g->problem, "%s", in->why);
     in->counters.listings_refused++;
-    intake__drop(g);
+    intake__drop_manifest(g);
 }
 
 /* In the wrong bucket every group looks new. A group that really is new must not start its archive
  * there, because its entries would then be missing from the right bucket. */
-static bool elsewhere(const struct intake *in, const struct intake_group *g) {
-    return g->manifest.version == 0 && in->doubted && !in->shown && !in->begins_anew;
+static bool may_be_wrong_bucket(const struct intake *in, const struct intake_group *g) {
+    return g->manifest.version == 0 && in->missed_archive && !in->found_archive && !in->begins_anew;
 }
 
-tc_err intake__believe(struct intake *in, struct intake_group *g, const struct intake_offer *o) {
+tc_err intake__check_listing(struct intake *in, struct intake_group *g,
+                             const struct intake_offer *o) {
     if (o->known_archived > g->known)
         g->known = o->known_archived;
-    g->anew |= in->begins_anew && g->manifest.version == 0;
-    if (g->anew || (listed(in, g, o) >= g->known && !elsewhere(in, g)))
+    g->archive_is_lost |= in->begins_anew && g->manifest.version == 0;
+    if (g->archive_is_lost || (listed_end(in, g, o) >= g->known && !may_be_wrong_bucket(in, g)))
         return TC_OK;
     /* Another archiver may have extended the log, or the listing may have caught up. */
     TC_TRY(intake__reload(in, g));
     if (o->known_archived > g->known) /* the reload may have reset it */
         g->known = o->known_archived;
-    if (listed(in, g, o) >= g->known && !elsewhere(in, g))
+    if (listed_end(in, g, o) >= g->known && !may_be_wrong_bucket(in, g))
         return TC_OK;
-    in->doubted |= listed(in, g, o) < g->known;
-    explain_distrust(in, g, o);
+    in->missed_archive |= listed_end(in, g, o) < g->known;
+    report_short_listing(in, g, o);
     return TC_EUNAVAILABLE;
 }

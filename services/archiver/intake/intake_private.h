@@ -9,15 +9,15 @@
 #include "engine/archive/timeline.h"
 
 enum {
-    INTAKE_LIVE_MAX = 512,       /* approximate limit on bundles that are still needed */
-    INTAKE_FOLD_BYTES = 2 << 20, /* a tail of this size becomes a segment */
+    INTAKE_LIVE_MAX = 512,          /* approximate limit on bundles that are still needed */
+    INTAKE_COMPACT_BYTES = 2 << 20, /* a tail of this size becomes a segment */
 };
 
 struct intake_replica {
-    uint32_t replica_id; /* 0: unused */
-    uint64_t asked;      /* hashes have been requested up to this index */
-    uint64_t chain;      /* chain hash at that index; 0 if unknown */
-    uint64_t seen_turn;  /* the least recently seen replica is evicted first */
+    uint32_t replica_id;      /* 0: unused */
+    uint64_t requested_index; /* hashes have been requested up to this index */
+    uint64_t chain;           /* chain hash at that index; 0 if unknown */
+    uint64_t last_seen;       /* the least recently seen replica is evicted first */
 };
 
 struct intake_group {
@@ -27,13 +27,13 @@ struct intake_group {
     /* The previous manifest, kept so that a reload can reuse its sealed runs. */
     struct archive_manifest dropped;
     struct intake_replica replicas[INTAKE_REPLICAS_MAX];
-    uint64_t turn;
-    uint64_t known;      /* highest index that a replica reported as archived */
-    uint64_t generation; /* of the last ballot in the manifest when it was last loaded */
-    bool anew;           /* an operator has declared the old archive lost */
+    uint64_t offer_count;
+    uint64_t known;       /* highest index that a replica reported as archived */
+    uint64_t generation;  /* of the last ballot in the manifest when it was last loaded */
+    bool archive_is_lost; /* an operator has declared the old archive lost */
     /* Entries pending for the next bundle; last is 0 if there are none. */
-    struct archive_segment kept;
-    struct tc_buf kept_entries;
+    struct archive_segment pending;
+    struct tc_buf pending_entries;
     char problem[INTAKE_PROBLEM_BYTES_MAX];
 };
 
@@ -54,25 +54,25 @@ struct intake {
     uint32_t format_level; /* the highest that an admitted offer has reported */
     bool requires_owner;
     struct intake_owner owner;
-    bool shown;   /* the store has an archive of at least one group */
-    bool doubted; /* the store lacks an archive that should exist */
+    bool found_archive;  /* the store has an archive of at least one group */
+    bool missed_archive; /* the store lacks an archive that should exist */
     /* Why an offer failed; if empty, objstore_why has the reason. */
     char why[INTAKE_PROBLEM_BYTES_MAX];
     struct tc_map groups; /* group_id -> intake_group */
     struct intake_counters counters;
     struct archive_timeline timeline;
-    bool timeline_is_fresh; /* it was checked since the last intake_tend */
+    bool timeline_is_fresh; /* it was checked since the last intake_maintain */
 
     struct archive_tails *tails; /* the contents of all bundles up to the newest known one */
     bool tails_known;            /* the bundles have been read */
     enum {
-        INTAKE_UNTRIED,
-        INTAKE_SHARED,
-        INTAKE_ALONE
+        INTAKE_IF_ABSENT_UNKNOWN,
+        INTAKE_IF_ABSENT_WORKS,
+        INTAKE_IF_ABSENT_IGNORED
     } if_absent; /* whether the store supports put-if-absent, which bundles require */
     uint64_t hold_bytes;
-    size_t kept_count;
-    uint64_t kept_bytes;
+    size_t pending_count;
+    uint64_t pending_bytes;
     bool awaited; /* a caller is waiting for some of the pending entries */
     struct intake_old_bundles {
         uint64_t lowest; /* lowest bundle that may still exist; 0: not listed yet */
@@ -84,22 +84,23 @@ struct intake {
 /* ---- intake.c */
 /* Find or create the group, and load its manifest.
  *   Errors   TC_ELIMIT (INTAKE_GROUPS_MAX); those of archive_manifest_load except TC_ENOTFOUND */
-TC_MUST_USE tc_err intake__group(struct intake *in, uint64_t group_id,
-                                 struct intake_group **ret_group);
+TC_MUST_USE tc_err intake__load_group(struct intake *in, uint64_t group_id,
+                                      struct intake_group **ret_group);
 /* Return the group's last archived index, and the chain hash at that index. */
-uint64_t intake__end(const struct intake *in, const struct intake_group *g, uint64_t *ret_chain);
+uint64_t intake__archived_end(const struct intake *in, const struct intake_group *g,
+                              uint64_t *ret_chain);
 /* Return the group's tail if it continues the manifest, or else NULL. */
 const struct archive_tail *intake__tail(const struct intake *in, const struct intake_group *g);
 /* Return the time of the group's newest archived write, or 0 if there is none. */
 uint64_t intake__newest_ms(const struct intake *in, const struct intake_group *g);
 /* Drop the cached manifest because it may differ from the store. It is reloaded on demand. */
-void intake__drop(struct intake_group *g);
+void intake__drop_manifest(struct intake_group *g);
 /* Read new bundles and reload the group's manifest.
- *   Errors   those of archive_tails_renew and intake__group */
+ *   Errors   those of archive_tails_renew and intake__load_group */
 TC_MUST_USE tc_err intake__reload(struct intake *in, struct intake_group *g);
 /* Record a problem with the offering replica's log range, for the reply and the status page. */
-void intake__say(struct intake_group *g, const struct intake_offer *o, const char *what,
-                 uint64_t first, uint64_t last);
+void intake__record_problem(struct intake_group *g, const struct intake_offer *o, const char *what,
+                            uint64_t first, uint64_t last);
 
 /* ---- intake_admit.c */
 /* Decide whether the offer comes from the archive's owner. On TC_OK the offer is admitted, unless
@@ -107,7 +108,7 @@ void intake__say(struct intake_group *g, const struct intake_offer *o, const cha
  *   Errors   TC_EAUTH  the archive belongs to another cluster
  *            TC_EUNAVAILABLE  ownership is not proven yet
  *            TC_ESTALE  another cluster has just claimed the archive
- *            those of intake__group */
+ *            those of intake__load_group */
 TC_MUST_USE tc_err intake__admit(struct intake *in, const struct intake_offer *o,
                                  struct intake_reply *reply);
 /* Return true if the offer is a query, the archive has no identity, the replica's cluster has one,
@@ -138,8 +139,8 @@ void intake__note_rejection(const struct intake_group *g, const struct intake_of
 /* Verify that the store lists everything that storage nodes know is archived. The group is reloaded
  * once before the check fails.
  *   Errors   TC_EUNAVAILABLE  the store lists less; those of archive_manifest_load */
-TC_MUST_USE tc_err intake__believe(struct intake *in, struct intake_group *g,
-                                   const struct intake_offer *o);
+TC_MUST_USE tc_err intake__check_listing(struct intake *in, struct intake_group *g,
+                                         const struct intake_offer *o);
 
 /* ---- intake_compare.c */
 /* Read and verify one archived segment. ret_segment borrows from object and scratch.
@@ -155,9 +156,9 @@ TC_MUST_USE tc_err intake__chain_at(struct intake *in, const struct intake_group
                                     uint64_t *ret_chain);
 /* Call this when a segment's object is missing. The scrubber may have trimmed the segment, so
  * reload the manifest and report whether it still lists the segment. This invalidates `ref`.
- *   Errors   those of intake__group */
-TC_MUST_USE tc_err intake__look_again(struct intake *in, struct intake_group *g,
-                                      const struct archive_segment_ref *ref, bool *ret_named);
+ *   Errors   those of intake__load_group */
+TC_MUST_USE tc_err intake__recheck_segment(struct intake *in, struct intake_group *g,
+                                           const struct archive_segment_ref *ref, bool *ret_named);
 /* Compare the chain hashes at both ends of the offered range with the archive. A difference is
  * counted and recorded as the group's problem, and is not an error. */
 TC_MUST_USE tc_err intake__compare(struct intake *in, struct intake_group *g,
@@ -180,27 +181,27 @@ TC_MUST_USE tc_err intake__put_segment(struct intake *in, struct intake_group *g
 /* Archive entries that continue the log as a new segment. Invalid entries are counted and recorded
  * as the group's problem, and are not an error.
  *   Errors   TC_ESTALE  another archiver won the race; the manifest will be reloaded */
-TC_MUST_USE tc_err intake__archive(struct intake *in, struct intake_group *g,
-                                   const struct intake_offer *o);
+TC_MUST_USE tc_err intake__archive_segment(struct intake *in, struct intake_group *g,
+                                           const struct intake_offer *o);
 
 /* Return true if the offered entries are valid. Otherwise count and record the problem. */
 bool intake__entries_ok(struct intake *in, struct intake_group *g, const struct intake_offer *o);
 /* Compact the group's tail, if it has one, into a segment.
  *   Errors   TC_ESTALE  another archiver won the race; those of objstore */
-TC_MUST_USE tc_err intake__fold(struct intake *in, struct intake_group *g);
+TC_MUST_USE tc_err intake__compact_tail(struct intake *in, struct intake_group *g);
 
 /* ---- intake_bundle.c */
 /* Check the timeline if that is due, and read the bundles unless they are cached. */
-TC_MUST_USE tc_err intake__look_at_bundles(struct intake *in);
+TC_MUST_USE tc_err intake__ensure_bundles(struct intake *in);
 /* Read the bundles that are not cached yet.
  *   Errors   those of archive_tails_renew */
 TC_MUST_USE tc_err intake__read_bundles(struct intake *in);
 /* Return true if the offered entries should go into a bundle rather than a segment. */
-bool intake__may_keep(struct intake *in, const struct intake_group *g,
-                      const struct intake_offer *o);
+bool intake__should_bundle(struct intake *in, const struct intake_group *g,
+                           const struct intake_offer *o);
 /* Buffer validated entries that continue the log, for the next bundle. */
-void intake__keep(struct intake *in, struct intake_group *g, const struct intake_offer *o);
-void intake__forget_kept(struct intake *in, struct intake_group *g);
+void intake__add_pending(struct intake *in, struct intake_group *g, const struct intake_offer *o);
+void intake__drop_pending(struct intake *in, struct intake_group *g);
 
 /* ---- intake_fork.c */
 /* If the archive ends in a timeline that a forced recovery abandoned, discard that part so that the

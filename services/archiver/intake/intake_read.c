@@ -22,8 +22,8 @@ tc_err intake_read(struct intake *in, uint64_t group_id, uint64_t first, uint64_
     struct intake_group *g = NULL;
     if (group_id == 0 || first == 0 || last < first)
         return TC_EINVAL;
-    TC_TRY(intake__look_at_bundles(in));
-    TC_TRY(intake__group(in, group_id, &g));
+    TC_TRY(intake__ensure_bundles(in));
+    TC_TRY(intake__load_group(in, group_id, &g));
     const struct archive_segment_ref *ref = archive_manifest_find(&g->manifest, first);
     const struct archive_tail *tail = ref ? NULL : intake__tail(in, g);
     if (tail && first >= tail->run.first && first <= tail->run.last) {
@@ -40,7 +40,7 @@ tc_err intake_read(struct intake *in, uint64_t group_id, uint64_t first, uint64_
         in->counters.entries_read += copy_page(s.entries, first, last, ret_entries);
     bool named = true;
     if (err == TC_ENOTFOUND) {
-        err = intake__look_again(in, g, ref, &named);
+        err = intake__recheck_segment(in, g, ref, &named);
         err = err == TC_OK && named ? TC_ECORRUPT : err == TC_OK ? TC_ENOTFOUND : err;
     }
     in->counters.archive_damaged += err == TC_ECORRUPT;

@@ -21,13 +21,13 @@ static void forget_archive(struct intake *in) {
     struct tc_slice key;
     void *value;
     while (tc_map_next(&in->groups, &at, &key, &value)) {
-        intake__drop(value);
+        intake__drop_manifest(value);
         archive_manifest_deinit(&((struct intake_group *)value)->dropped);
-        intake__forget_kept(in, value);
+        intake__drop_pending(in, value);
         forget_replicas(value);
     }
     archive_tails_clear(in->tails);
-    in->tails_known = in->shown = in->doubted = false;
+    in->tails_known = in->found_archive = in->missed_archive = false;
     in->old = (struct intake_old_bundles){0};
     in->owner = (struct intake_owner){0};
     in->format_level = 0;
@@ -54,10 +54,10 @@ void intake__note_generation(struct intake_group *g) {
     g->generation = generation;
 }
 
-static bool contradicts(const struct intake *in, const struct intake_group *g,
-                        const struct intake_offer *o) {
+static bool contradicts_cached_end(const struct intake *in, const struct intake_group *g,
+                                   const struct intake_offer *o) {
     const struct archive_segment *s = &o->segment;
-    uint64_t chain = 0, last = intake__end(in, g, &chain);
+    uint64_t chain = 0, last = intake__archived_end(in, g, &chain);
     if (o->rejected_index != 0)
         return true;
     return s->entries.len > 0 && g->manifest.version != 0 &&
@@ -65,7 +65,7 @@ static bool contradicts(const struct intake *in, const struct intake_group *g,
 }
 
 tc_err intake__refresh(struct intake *in, struct intake_group *g, const struct intake_offer *o) {
-    if (!contradicts(in, g, o) || TC_MUTANT("archiver-keeps-stale-cache"))
+    if (!contradicts_cached_end(in, g, o) || TC_MUTANT("archiver-keeps-stale-cache"))
         return TC_OK;
     TC_TRY(intake__check_timeline(in));
     return intake__reload(in, g);

@@ -27,7 +27,7 @@ static tc_err put_object(struct intake *in, struct intake_group *g, const struct
     return err == TC_EEXISTS ? intake__compare_existing(in, g, s, ref) : err;
 }
 
-static struct archive_segment_ref ref_of(const struct archive_segment *s) {
+static struct archive_segment_ref make_segment_ref(const struct archive_segment *s) {
     struct archive_segment_ref ref = {
         .first = s->first,
         .last = s->last,
@@ -48,13 +48,13 @@ static struct archive_segment_ref ref_of(const struct archive_segment *s) {
 
 tc_err intake__put_segment(struct intake *in, struct intake_group *g,
                            const struct archive_segment *s, struct archive_segment_ref *ret_ref) {
-    struct archive_segment_ref ref = ref_of(s);
+    struct archive_segment_ref ref = make_segment_ref(s);
     TC_TRY(put_object(in, g, s, &ref));
     *ret_ref = ref;
     return TC_OK;
 }
 
-static void describe(struct archive_manifest *m, const struct archive_segment *s) {
+static void set_table_info(struct archive_manifest *m, const struct archive_segment *s) {
     if (m->version == 0) {
         m->group_id = s->group_id;
         m->base_index = s->first - 1;
@@ -84,7 +84,8 @@ bool intake__joins_parent(struct intake_group *g, const struct intake_offer *o) 
         return true;
     bool joins = s->first == o->base_index + 1 && s->chain_before == o->base_chain;
     if (!joins)
-        intake__say(g, o, "log does not begin where its parents' logs end", s->first, s->last);
+        intake__record_problem(g, o, "log does not begin where its parents' logs end", s->first,
+                               s->last);
     return joins;
 }
 
@@ -102,7 +103,7 @@ bool intake__entries_ok(struct intake *in, struct intake_group *g, const struct 
 
 /* Store the group's tail as a segment and add it to the cached manifest. The caller stores the
  * manifest. */
-static tc_err settle(struct intake *in, struct intake_group *g) {
+static tc_err store_tail(struct intake *in, struct intake_group *g) {
     const struct archive_tail *tail = intake__tail(in, g);
     if (tail == NULL || !archive_tail_join(tail, &g->manifest))
         return TC_OK;
@@ -121,55 +122,58 @@ static tc_err store_manifest(struct intake *in, struct intake_group *g) {
     return TC_OK;
 }
 
-static tc_err give_up(struct intake *in, struct intake_group *g, tc_err err) {
-    intake__drop(g);
+static tc_err drop_after_error(struct intake *in, struct intake_group *g, tc_err err) {
+    intake__drop_manifest(g);
     in->counters.races_lost += err == TC_EEXISTS;
     return err == TC_EEXISTS ? TC_ESTALE : err;
 }
 
-tc_err intake__fold(struct intake *in, struct intake_group *g) {
+tc_err intake__compact_tail(struct intake *in, struct intake_group *g) {
     if (intake__tail(in, g) == NULL)
         return TC_OK;
-    tc_err err = settle(in, g);
+    tc_err err = store_tail(in, g);
     if (err == TC_OK)
         err = store_manifest(in, g);
-    return err == TC_OK ? TC_OK : give_up(in, g, err);
+    return err == TC_OK ? TC_OK : drop_after_error(in, g, err);
 }
 
-static tc_err name_segment(struct intake *in, struct intake_group *g, const struct intake_offer *o,
-                           const struct archive_segment_ref *ref) {
+static tc_err publish_segment(struct intake *in, struct intake_group *g,
+                              const struct intake_offer *o, const struct archive_segment_ref *ref) {
     if (g->manifest.version == 0)
         note_parents(&g->manifest, o);
-    describe(&g->manifest, &o->segment);
+    set_table_info(&g->manifest, &o->segment);
     TC_TRY(archive_manifest_add_segment(&g->manifest, ref));
     return store_manifest(in, g);
 }
 
 /* Reload after a lost race, and return true if the segment still continues the log. That is the
  * case if the winner was the scrubber, which only adds snapshots and trims old entries. */
-static bool goes_on(struct intake *in, struct intake_group *g, const struct archive_segment *s) {
+static bool reload_and_continues(struct intake *in, struct intake_group *g,
+                                 const struct archive_segment *s) {
     uint64_t chain = 0;
     in->counters.races_lost++;
-    intake__drop(g);
-    return intake__group(in, g->group_id, &g) == TC_OK && g->manifest.version != 0 &&
+    intake__drop_manifest(g);
+    return intake__load_group(in, g->group_id, &g) == TC_OK && g->manifest.version != 0 &&
            archive_manifest_last(&g->manifest, &chain) == s->first - 1 && chain == s->chain_before;
 }
 
-tc_err intake__archive(struct intake *in, struct intake_group *g, const struct intake_offer *o) {
+tc_err intake__archive_segment(struct intake *in, struct intake_group *g,
+                               const struct intake_offer *o) {
     const struct archive_segment *s = &o->segment;
     struct archive_segment_ref ref;
     if (!intake__entries_ok(in, g, o))
         return TC_OK;
-    tc_err err = settle(in, g);
+    tc_err err = store_tail(in, g);
     if (err == TC_OK)
         err = intake__put_segment(in, g, s, &ref);
     if (err == TC_OK)
-        err = name_segment(in, g, o, &ref);
-    for (int tries = 0; err == TC_EEXISTS && tries < RACES_MAX && goes_on(in, g, s); tries++)
-        err = name_segment(in, g, o, &ref);
+        err = publish_segment(in, g, o, &ref);
+    for (int tries = 0; err == TC_EEXISTS && tries < RACES_MAX && reload_and_continues(in, g, s);
+         tries++)
+        err = publish_segment(in, g, o, &ref);
     if (err != TC_OK)
-        return give_up(in, g, err);
-    uint64_t chain = 0, last = intake__end(in, g, &chain);
+        return drop_after_error(in, g, err);
+    uint64_t chain = 0, last = intake__archived_end(in, g, &chain);
     TC_ASSERT(last == s->last && chain == s->chain_after);
     in->counters.segments++;
     in->counters.entries += s->last - s->first + 1;

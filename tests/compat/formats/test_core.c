@@ -15,7 +15,7 @@
 
 /* ---- items */
 
-static void add(struct item_builder *b, struct tc_buf *value, const char *name) {
+static void add_attribute(struct item_builder *b, struct tc_buf *value, const char *name) {
     item_builder_add(b, S(name), tc_buf_slice(value));
 }
 
@@ -24,35 +24,35 @@ static void make_item(struct tc_buf *out) {
     struct tc_buf v[12] = {0}, inner = {0};
     struct item_builder b = {0};
     item_put_string(&v[0], S("text"));
-    add(&b, &v[0], "s");
+    add_attribute(&b, &v[0], "s");
     item_put_binary(&v[1], tc_slice("\0\1\xff", 3));
-    add(&b, &v[1], "b");
+    add_attribute(&b, &v[1], "b");
     item_put_bool(&v[2], /* value= */ true);
-    add(&b, &v[2], "bool");
+    add_attribute(&b, &v[2], "bool");
     item_put_null(&v[3]);
-    add(&b, &v[3], "null");
+    add_attribute(&b, &v[3], "null");
     OK(item_put_number(&v[4], S("-123.4500")));
-    add(&b, &v[4], "n-negative");
+    add_attribute(&b, &v[4], "n-negative");
     OK(item_put_number(&v[5], S("0")));
-    add(&b, &v[5], "n-zero");
+    add_attribute(&b, &v[5], "n-zero");
     OK(item_put_number(&v[6], S("9.9999999999999999999999999999999999999e125")));
-    add(&b, &v[6], "n-large");
+    add_attribute(&b, &v[6], "n-large");
     OK(item_put_number(&v[7], S("1e-130")));
-    add(&b, &v[7], "n-small");
+    add_attribute(&b, &v[7], "n-small");
     item_put_string(&inner, S("in the list"));
     OK(item_put_number(&inner, S("7")));
     item_put_container(&v[8], ITEM_L, 2, tc_buf_slice(&inner));
-    add(&b, &v[8], "list");
+    add_attribute(&b, &v[8], "list");
     tc_buf_clear(&inner);
     item_put_element(&inner, ITEM_SS, S("a"));
     item_put_element(&inner, ITEM_SS, S("bc"));
     item_put_container(&v[9], ITEM_SS, 2, tc_buf_slice(&inner));
-    add(&b, &v[9], "strings");
+    add_attribute(&b, &v[9], "strings");
     struct item_builder map = {0};
     item_builder_add(&map, S("list"), tc_buf_slice(&v[8]));
     item_builder_add(&map, S("empty"), tc_buf_slice(&v[3]));
     OK(item_builder_finish_map(&map, &v[10]));
-    add(&b, &v[10], "map");
+    add_attribute(&b, &v[10], "map");
     OK(item_builder_finish(&b, out));
     item_builder_deinit(&b);
     item_builder_deinit(&map);
@@ -97,7 +97,7 @@ static void test_storage_key(void **state) {
 
 /* ---- expression programs */
 
-static void compile(enum expr_kind kind, const char *text, struct tc_buf *out) {
+static void compile_program(enum expr_kind kind, const char *text, struct tc_buf *out) {
     static struct tc_arena scratch;
     struct tc_buf five = {0}, diag = {0};
     OK(item_put_number(&five, S("5")));
@@ -129,7 +129,7 @@ static void test_program(void **state) {
     };
     for (size_t i = 0; i < sizeof programs / sizeof programs[0]; i++) {
         struct tc_buf program = {0}, file = {0};
-        compile(programs[i].kind, programs[i].text, &program);
+        compile_program(programs[i].kind, programs[i].text, &program);
         golden_same(programs[i].file, tc_buf_slice(&program));
         golden_read(programs[i].file, &file);
         OK(expr_check(tc_buf_slice(&file), programs[i].kind));

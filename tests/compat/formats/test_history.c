@@ -18,7 +18,7 @@ static uint64_t random_bits(void *user) {
     return tc_prng_u64(user);
 }
 
-static void install(struct tc_fs *fs, const char *path, const char *golden) {
+static void install_golden_file(struct tc_fs *fs, const char *path, const char *golden) {
     struct tc_buf bytes = {0};
     struct tc_file *f = NULL;
     golden_read(golden, &bytes);
@@ -28,7 +28,7 @@ static void install(struct tc_fs *fs, const char *path, const char *golden) {
     tc_buf_deinit(&bytes);
 }
 
-static void save(struct tc_fs *fs, const char *name, const char *golden) {
+static void check_saved_file(struct tc_fs *fs, const char *name, const char *golden) {
     struct tc_buf content = {0};
     golden_read(golden, &content);
     OK(store__file_save(fs, "d", name, tc_buf_slice(&content)));
@@ -67,10 +67,10 @@ static void test_history_and_peers(void **state) {
     o.segment_bytes = WAL_SEGMENT;
     OK(tc_fs_mkdir(env.fs, "d"));
     OK(tc_fs_mkdir(env.fs, "d/wal"));
-    install(env.fs, "d/store", "store/store-identity-v1");
-    install(env.fs, "d/replica-0000000000000007.desc", "store/replica-descriptor-v1");
-    save(env.fs, "history", "store/store-history-v1");
-    save(env.fs, "peers", "store/store-peers-v1");
+    install_golden_file(env.fs, "d/store", "store/store-identity-v1");
+    install_golden_file(env.fs, "d/replica-0000000000000007.desc", "store/replica-descriptor-v1");
+    check_saved_file(env.fs, "history", "store/store-history-v1");
+    check_saved_file(env.fs, "peers", "store/store-peers-v1");
     OK(store_open(&env, "d", &o, /* diag= */ NULL, &s));
     check_store(s);
     store_close(s);

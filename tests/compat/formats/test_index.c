@@ -15,7 +15,7 @@
 
 /* A table with local indexes of all but one projection type, and a global index with two hash
  * attributes. */
-static struct index_schema schema(void) {
+static struct index_schema make_schema(void) {
     struct index_schema s = {.version = 300,
                              .kind = INDEX_TABLE,
                              .hash = {S("pk"), ITEM_B},
@@ -48,7 +48,7 @@ static struct index_schema schema(void) {
 
 static void test_schema(void **state) {
     (void)state;
-    struct index_schema s = schema(), again;
+    struct index_schema s = make_schema(), again;
     struct tc_buf bytes = {0}, file = {0};
     OK(index_schema_encode(&s, &bytes));
     golden_same("index/index-schema-v1", tc_buf_slice(&bytes));
@@ -62,7 +62,7 @@ static void test_schema(void **state) {
     tc_buf_deinit(&file);
 }
 
-static void add(struct item_builder *b, struct tc_buf *value, struct tc_slice name) {
+static void add_attribute(struct item_builder *b, struct tc_buf *value, struct tc_slice name) {
     item_builder_add(b, name, tc_buf_slice(value));
 }
 
@@ -70,21 +70,21 @@ static void make_item(struct tc_buf *out) {
     struct tc_buf v[8] = {0};
     struct item_builder b = {0};
     item_put_binary(&v[0], S("p\0q"));
-    add(&b, &v[0], S("pk"));
+    add_attribute(&b, &v[0], S("pk"));
     OK(item_put_number(&v[1], S("-42")));
-    add(&b, &v[1], S("sk"));
+    add_attribute(&b, &v[1], S("sk"));
     OK(item_put_number(&v[2], S("5")));
-    add(&b, &v[2], S("l"));
+    add_attribute(&b, &v[2], S("l"));
     item_put_string(&v[3], S("gee"));
-    add(&b, &v[3], S("g"));
+    add_attribute(&b, &v[3], S("g"));
     OK(item_put_number(&v[4], S("1.5")));
-    add(&b, &v[4], S("h"));
+    add_attribute(&b, &v[4], S("h"));
     item_put_binary(&v[5], S("\0\1"));
-    add(&b, &v[5], S("r"));
+    add_attribute(&b, &v[5], S("r"));
     item_put_bool(&v[6], /* value= */ true);
-    add(&b, &v[6], S("x"));
+    add_attribute(&b, &v[6], S("x"));
     OK(item_put_number(&v[7], S("2000000000")));
-    add(&b, &v[7], S("expires"));
+    add_attribute(&b, &v[7], S("expires"));
     OK(item_builder_finish(&b, out));
     item_builder_deinit(&b);
     for (size_t i = 0; i < 8; i++)
@@ -94,7 +94,7 @@ static void make_item(struct tc_buf *out) {
 /* All rows that are derived from one item, as they are stored in its log entry. */
 static void test_rows(void **state) {
     (void)state;
-    struct index_schema s = schema();
+    struct index_schema s = make_schema();
     struct tc_buf item = {0}, key = {0}, body = {0}, answer = {0}, file = {0};
     struct tc_arena scratch = {0};
     struct index_derived d;
@@ -132,7 +132,7 @@ static void test_rows(void **state) {
 
 static void test_global_row(void **state) {
     (void)state;
-    struct index_schema s = schema();
+    struct index_schema s = make_schema();
     struct tc_buf item = {0}, base = {0}, key = {0}, row = {0}, versioned = {0}, file = {0};
     make_item(&item);
     assert_true(index_base_key(&s, tc_buf_slice(&item), &base));

@@ -41,7 +41,7 @@ static uint64_t random_bits(void *user) {
     return tc_prng_u64(&((struct rig *)user)->prng);
 }
 
-static struct store_options options(void) {
+static struct store_options make_options(void) {
     struct store_options o = store_options_default();
     o.node = "storage-a";
     o.zone = "a";
@@ -61,7 +61,7 @@ static void rig_init(struct rig *r) {
 }
 
 static void rig_open(struct rig *r) {
-    struct store_options o = options();
+    struct store_options o = make_options();
     struct tc_buf diag = {0};
     tc_err err = store_open(&r->env, "d", &o, &diag, &r->store);
     if (err != TC_OK)
@@ -102,7 +102,7 @@ static void rig_run(struct rig *r, uint64_t ms) {
         rig_step(r);
 }
 
-static tc_err request(struct rig *r, const Tercet__Pb__ItemRequest *req) {
+static tc_err run_request(struct rig *r, const Tercet__Pb__ItemRequest *req) {
     r->replied = false;
     store_item_request(r->store, 1, req);
     for (int i = 0; i < 1000 && !r->replied; i++)
@@ -135,7 +135,7 @@ static void make_item(struct tc_buf *out, int i) {
     tc_buf_deinit(&text);
 }
 
-static void put(struct rig *r, int i) {
+static void put_item(struct rig *r, int i) {
     struct tc_buf key = {0}, item = {0};
     uint8_t id[16] = {(uint8_t)i, 1};
     make_key(&key, i);
@@ -146,10 +146,10 @@ static void put(struct rig *r, int i) {
     req.key = (ProtobufCBinaryData){.len = key.len, .data = key.data};
     req.item = (ProtobufCBinaryData){.len = item.len, .data = item.data};
     req.request_id = (ProtobufCBinaryData){.len = sizeof id, .data = id};
-    tc_err err = request(r, &req);
+    tc_err err = run_request(r, &req);
     for (int tries = 0; tries < 50 && err != TC_OK; tries++) {
         rig_run(r, 100);
-        err = request(r, &req);
+        err = run_request(r, &req);
     }
     OK(err);
     tc_buf_deinit(&key);
@@ -165,7 +165,7 @@ static void check_item(struct rig *r, int i) {
     req.op = TERCET__PB__ITEM_OP__ITEM_GET;
     req.consistent = true;
     req.key = (ProtobufCBinaryData){.len = key.len, .data = key.data};
-    OK(request(r, &req));
+    OK(run_request(r, &req));
     Tercet__Pb__ItemReply *reply =
         tercet__pb__item_reply__unpack(NULL, r->reply.len, r->reply.data);
     assert_non_null(reply);
@@ -270,10 +270,10 @@ static void test_write_store(void **state) {
     create_group(&r);
     rig_run(&r, 4000);
     for (int i = 0; i < ITEMS / 2; i++)
-        put(&r, i);
+        put_item(&r, i);
     rig_run(&r, 70000);
     for (int i = ITEMS / 2; i < ITEMS; i++)
-        put(&r, i);
+        put_item(&r, i);
     save_golden(&r);
     rig_deinit(&r);
 }
@@ -292,7 +292,7 @@ static void test_read_store(void **state) {
     assert_non_null(strstr((const char *)json.data, "\"state\":\"ok\""));
     for (int i = 0; i < ITEMS; i++)
         check_item(&r, i);
-    put(&r, ITEMS);
+    put_item(&r, ITEMS);
     check_item(&r, ITEMS);
     tc_buf_deinit(&json);
     rig_deinit(&r);

@@ -17,7 +17,7 @@ static void use_key(const char *id, const char *secret) {
     (void)snprintf(credentials.key.secret, sizeof credentials.key.secret, "%s", secret);
 }
 
-static struct objstore_s3_config config(void) {
+static struct objstore_s3_config make_config(void) {
     posix_clock_init(&system_clock);
     use_key(getenv("TERCET_S3_KEY_ID"), getenv("TERCET_S3_SECRET"));
     return (struct objstore_s3_config){
@@ -33,7 +33,7 @@ static struct objstore_s3_config config(void) {
 
 static void test_conformance(void **state) {
     (void)state;
-    struct objstore_s3_config c = config();
+    struct objstore_s3_config c = make_config();
     struct objstore *o = NULL;
     OK(objstore_s3_new(&c, &o));
     check_store(o);
@@ -43,7 +43,7 @@ static void test_conformance(void **state) {
 
 static void test_virtual_host(void **state) {
     (void)state;
-    struct objstore_s3_config c = config();
+    struct objstore_s3_config c = make_config();
     c.endpoint = getenv("TERCET_S3_VIRTUAL_ENDPOINT");
     c.virtual_host = true;
     if (c.endpoint == NULL)
@@ -56,7 +56,7 @@ static void test_virtual_host(void **state) {
 
 static void test_tls(void **state) {
     (void)state;
-    struct objstore_s3_config c = config();
+    struct objstore_s3_config c = make_config();
     c.endpoint = getenv("TERCET_S3_TLS_ENDPOINT");
     if (c.endpoint == NULL)
         skip();
@@ -71,7 +71,7 @@ static void test_tls(void **state) {
     objstore_free(o);
 }
 
-static void refused(const struct objstore_s3_config *c) {
+static void expect_rejected(const struct objstore_s3_config *c) {
     struct objstore *o = NULL;
     struct tc_buf out = {0};
     uint64_t size = 0;
@@ -85,13 +85,13 @@ static void refused(const struct objstore_s3_config *c) {
     objstore_free(o);
 }
 
-static void test_wrong_secret_is_refused(void **state) {
+static void test_wrong_secret_is_rejected(void **state) {
     (void)state;
-    struct objstore_s3_config c = config();
+    struct objstore_s3_config c = make_config();
     use_key(getenv("TERCET_S3_KEY_ID"), "not-the-secret");
-    refused(&c);
+    expect_rejected(&c);
     use_key("nobody", getenv("TERCET_S3_SECRET"));
-    refused(&c);
+    expect_rejected(&c);
 }
 
 struct sum {
@@ -99,7 +99,7 @@ struct sum {
     char last[64];
 };
 
-static void add(void *user, const char *key, uint64_t size_bytes) {
+static void add_size(void *user, const char *key, uint64_t size_bytes) {
     struct sum *s = user;
     s->bytes += size_bytes;
     snprintf(s->last, sizeof s->last, "%s", key);
@@ -109,14 +109,14 @@ static void add(void *user, const char *key, uint64_t size_bytes) {
 static uint64_t bytes_below(struct objstore *o, const char *prefix) {
     struct sum s = {0};
     for (bool more = true; more;)
-        OK(objstore_list(o, prefix, s.last[0] ? s.last : NULL, add, &s, &more));
+        OK(objstore_list(o, prefix, s.last[0] ? s.last : NULL, add_size, &s, &more));
     return s.bytes;
 }
 
 /* Half of all attempts fail, some after they took effect. Every call must still succeed. */
 static void test_flaky_server(void **state) {
     (void)state;
-    struct objstore_s3_config c = config();
+    struct objstore_s3_config c = make_config();
     c.endpoint = getenv("TERCET_S3_FLAKY_ENDPOINT");
     c.attempts_max = 20;
     c.deadline_ms = 60000;
@@ -150,7 +150,7 @@ static void test_shared_bucket(void **state) {
     (void)state;
     static const char *const KEYS[] = {"a b/+&=%20?#.csv", "a b/K\xc3\xb6ln (1).json.gz",
                                        "a b/~!$'*,;:@"};
-    struct objstore_s3_config c = config();
+    struct objstore_s3_config c = make_config();
     struct objstore *o = NULL;
     OK(objstore_s3_new(&c, &o));
     assert_int_equal(objstore_put(o, KEYS[0], TC_SLICE_EMPTY), TC_EINVAL);
@@ -177,9 +177,9 @@ static void test_shared_bucket(void **state) {
     objstore_free(o);
 }
 
-static void test_nobody_listens(void **state) {
+static void test_connection_refused(void **state) {
     (void)state;
-    struct objstore_s3_config c = config();
+    struct objstore_s3_config c = make_config();
     struct objstore *o = NULL;
     struct tc_buf out = {0};
     c.endpoint = "http://127.0.0.1:1";
@@ -198,10 +198,10 @@ int main(void) {
         cmocka_unit_test(test_conformance),
         cmocka_unit_test(test_virtual_host),
         cmocka_unit_test(test_tls),
-        cmocka_unit_test(test_wrong_secret_is_refused),
+        cmocka_unit_test(test_wrong_secret_is_rejected),
         cmocka_unit_test(test_flaky_server),
         cmocka_unit_test(test_shared_bucket),
-        cmocka_unit_test(test_nobody_listens),
+        cmocka_unit_test(test_connection_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

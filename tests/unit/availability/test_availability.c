@@ -38,7 +38,7 @@ static int teardown(void **state) {
 
 /* The report with sequence number n has 100 n requests and n failures in its hour's first window,
  * and n requests in the second. */
-static tc_err report(uint64_t reporter, uint32_t hour, uint32_t n, uint64_t now_hour) {
+static tc_err store_report(uint64_t reporter, uint32_t hour, uint32_t n, uint64_t now_hour) {
     Tercet__Pb__AvailabilityReport r = TERCET__PB__AVAILABILITY_REPORT__INIT;
     struct availability_tally t = {.day = hour / 24};
     struct tc_buf counts = {0};
@@ -58,7 +58,7 @@ static tc_err report(uint64_t reporter, uint32_t hour, uint32_t n, uint64_t now_
     return err;
 }
 
-static void expect(uint64_t sum_of_n, uint32_t damaged_reports) {
+static void expect_totals(uint64_t sum_of_n, uint32_t damaged_reports) {
     struct tc_buf totals = {0};
     uint64_t requests = 0, failed = 0;
     OK(availability_archive_read(store, DAY, &totals));
@@ -98,38 +98,38 @@ static void the_latest_report_of_each_hour_counts(void **state) {
         uint64_t reporter = tc_prng_below(&prng, 3);
         uint32_t hour = (uint32_t)tc_prng_below(&prng, 24),
                  n = 1 + (uint32_t)tc_prng_below(&prng, 12);
-        OK(report(reporter, HOUR + hour, n, HOUR + 24));
+        OK(store_report(reporter, HOUR + hour, n, HOUR + 24));
         sum += n > highest[reporter][hour] ? n - highest[reporter][hour] : 0;
         highest[reporter][hour] = n > highest[reporter][hour] ? n : highest[reporter][hour];
     }
-    expect(sum, 0);
+    expect_totals(sum, 0);
     assert_true(count_objects("availability/") <= 72);
 }
 
 static void a_day_is_closed_after_its_deadline(void **state) {
     (void)state;
-    OK(report(1, HOUR + 23, 5, DEADLINE - 1));
-    OK(report(1, HOUR + 24, 9, DEADLINE));
-    assert_int_equal(report(2, HOUR + 23, 1, DEADLINE), TC_ESTALE);
+    OK(store_report(1, HOUR + 23, 5, DEADLINE - 1));
+    OK(store_report(1, HOUR + 24, 9, DEADLINE));
+    assert_int_equal(store_report(2, HOUR + 23, 1, DEADLINE), TC_ESTALE);
     OK(availability_archive_close_days(store, DEADLINE));
     assert_int_equal(count_objects("availability/days/"), 0);
     OK(availability_archive_close_days(store, DEADLINE + 1));
     assert_int_equal(count_objects("availability/days/"), 1);
     assert_int_equal(count_objects("availability/reports/"), 1);
-    expect(5, 0);
+    expect_totals(5, 0);
 }
 
 static void closing_survives_a_crash_at_any_write(void **state) {
     tc_err err = TC_EIO;
     for (uint64_t writes = 0; err != TC_OK; writes++) {
         for (uint32_t hour = 0; hour < 3; hour++)
-            OK(report(1, HOUR + hour, 2, HOUR + 3));
+            OK(store_report(1, HOUR + hour, 2, HOUR + 3));
         sim_fs_crash_after(fs, writes);
         err = availability_archive_close_days(store, DEADLINE + 1);
         sim_fs_crash(fs);
-        expect(6, 0);
+        expect_totals(6, 0);
         OK(availability_archive_close_days(store, DEADLINE + 1));
-        expect(6, 0);
+        expect_totals(6, 0);
         assert_int_equal(count_objects("availability/"), 1);
         teardown(state);
         setup(state);
@@ -138,12 +138,12 @@ static void closing_survives_a_crash_at_any_write(void **state) {
 
 static void a_damaged_report_is_counted_as_such(void **state) {
     (void)state;
-    OK(report(1, HOUR, 4, HOUR));
+    OK(store_report(1, HOUR, 4, HOUR));
     OK(objstore_put(store, "availability/reports/020000/05-0000000000000002-0000000001",
                     TC_SLICE_LIT("junk")));
-    expect(4, 1);
+    expect_totals(4, 1);
     OK(availability_archive_close_days(store, DEADLINE + 1));
-    expect(4, 1);
+    expect_totals(4, 1);
 }
 
 static void one_failure_is_never_rounded_away(void **state) {

@@ -178,7 +178,8 @@ static void signs_the_iam_and_s3_examples(void **state) {
 }
 
 /* Two secrets are offered for the key id, the second being the right one. */
-static bool secrets(void *user, struct tc_slice key_id, size_t index, struct tc_slice *ret_secret) {
+static bool find_secret(void *user, struct tc_slice key_id, size_t index,
+                        struct tc_slice *ret_secret) {
     const char *right = user;
     if (!tc_slice_eq(key_id, TC_SLICE_LIT(KEY_ID)) || index > 1)
         return false;
@@ -219,7 +220,7 @@ static void make_signed(struct sigv4 *s, struct signed_request *t) {
     t->verify = (struct sigv4_verify_params){.request = &t->request,
                                              .now_s = NOW_S,
                                              .service = TC_SLICE_LIT("dynamodb"),
-                                             .secret = secrets,
+                                             .secret = find_secret,
                                              .user = secret_text};
 }
 
@@ -281,7 +282,7 @@ static void refuses_every_change(void **state) {
 }
 
 /* Changing any single byte of the Authorization header makes verification fail. */
-static void refuses_every_flipped_byte(void **state) {
+static void rejects_every_flipped_byte(void **state) {
     (void)state;
     struct sigv4 *s = sigv4_new();
     struct signed_request t;
@@ -322,7 +323,7 @@ static void unknown_key_and_unsigned_payload(void **state) {
 }
 
 /* One change to a signed request, and the expected error message. */
-struct refusal {
+struct rejection {
     const char *authorization; /* instead of the signed one; "": none */
     const char *date;          /* instead of the signed one; "": none */
     const char *query;
@@ -335,7 +336,7 @@ struct refusal {
 #define HEADERS    "SignedHeaders=host;x-amz-date;x-amz-target"
 #define SIGNATURE  "Signature=0000000000000000000000000000000000000000000000000000000000000000"
 
-static const struct refusal refusals[] = {
+static const struct rejection refusals[] = {
     {.authorization = "", .text = "Request is missing Authentication Token"},
     {.authorization = "Basic dDp0", .text = "Request is missing Authentication Token"},
     {.authorization = "AWS4-HMAC-SHA256 Nothing=x",
@@ -388,7 +389,7 @@ static void tells_why_it_refuses(void **state) {
     struct sigv4 *s = sigv4_new();
     struct tc_buf text = {0};
     for (size_t i = 0; i < sizeof refusals / sizeof refusals[0]; i++) {
-        const struct refusal *c = &refusals[i];
+        const struct rejection *c = &refusals[i];
         struct signed_request t;
         make_signed(s, &t);
         t.verify.now_s = (uint64_t)((int64_t)NOW_S + c->skew_s);
@@ -478,7 +479,7 @@ int main(void) {
         cmocka_unit_test(signs_the_iam_and_s3_examples),
         cmocka_unit_test(accepts_what_it_signed),
         cmocka_unit_test(refuses_every_change),
-        cmocka_unit_test(refuses_every_flipped_byte),
+        cmocka_unit_test(rejects_every_flipped_byte),
         cmocka_unit_test(unknown_key_and_unsigned_payload),
         cmocka_unit_test(tells_why_it_refuses),
         cmocka_unit_test(verifies_the_query_form),

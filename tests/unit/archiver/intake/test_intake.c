@@ -72,8 +72,8 @@ static void rig_free(struct rig *r) {
     sim_fs_free(r->disk);
 }
 
-static tc_err offer(struct rig *r, const struct log *l, uint32_t replica_id, uint64_t first,
-                    uint64_t last, bool entries, struct intake_reply *ret) {
+static tc_err send_offer(struct rig *r, const struct log *l, uint32_t replica_id, uint64_t first,
+                         uint64_t last, bool entries, struct intake_reply *ret) {
     struct tc_buf encoded = {0};
     char node[16];
     snprintf(node, sizeof node, "storage-%u", replica_id);
@@ -118,25 +118,25 @@ void test_intake_archives_in_order(void **state) {
     struct rig r = rig_make();
     struct log l = log_make(0);
     struct intake_reply reply;
-    OK(offer(&r, &l, 1, 0, 0, false, &reply));
+    OK(send_offer(&r, &l, 1, 0, 0, false, &reply));
     assert_true(reply.archived == 0 && reply.verify_first == 0 && reply.problem[0] == 0);
-    OK(offer(&r, &l, 1, 1, 10, true, &reply));
+    OK(send_offer(&r, &l, 1, 1, 10, true, &reply));
     assert_true(reply.archived == 10 && reply.archived_chain == l.chain[10]);
     assert_int_equal(reply.verify_first, 0);
     /* After a gap, a retry or an overlap, the reply says where to continue. */
-    OK(offer(&r, &l, 1, 12, 20, true, &reply));
+    OK(send_offer(&r, &l, 1, 12, 20, true, &reply));
     assert_int_equal(reply.archived, 10);
-    OK(offer(&r, &l, 1, 1, 10, true, &reply));
-    OK(offer(&r, &l, 1, 5, 15, true, &reply));
+    OK(send_offer(&r, &l, 1, 1, 10, true, &reply));
+    OK(send_offer(&r, &l, 1, 5, 15, true, &reply));
     assert_true(reply.archived == 10 && reply.problem[0] == 0);
-    OK(offer(&r, &l, 1, 11, 30, true, &reply));
+    OK(send_offer(&r, &l, 1, 11, 30, true, &reply));
     assert_int_equal(reply.archived, 30);
     /* A new archiver continues from the stored state. */
     intake_free(r.in);
     r.in = intake_new(r.store, false);
-    OK(offer(&r, &l, 1, 0, 0, false, &reply));
+    OK(send_offer(&r, &l, 1, 0, 0, false, &reply));
     assert_true(reply.archived == 30 && reply.archived_chain == l.chain[30]);
-    OK(offer(&r, &l, 1, 31, 40, true, &reply));
+    OK(send_offer(&r, &l, 1, 31, 40, true, &reply));
     assert_int_equal(reply.archived, 40);
     struct archive_manifest m = {0};
     OK(archive_manifest_load(r.store, GID, &m));
@@ -152,65 +152,65 @@ void test_intake_compares_replicas(void **state) {
     struct log l = log_make(0);
     struct log other = log_make(25);
     struct intake_reply reply;
-    OK(offer(&r, &l, 1, 1, 10, true, &reply));
-    OK(offer(&r, &l, 2, 0, 0, false, &reply));
+    OK(send_offer(&r, &l, 1, 1, 10, true, &reply));
+    OK(send_offer(&r, &l, 2, 0, 0, false, &reply));
     assert_true(reply.verify_first == 1 && reply.verify_last == 10);
-    OK(offer(&r, &l, 2, 1, 10, false, &reply));
+    OK(send_offer(&r, &l, 2, 1, 10, false, &reply));
     assert_true(reply.verify_first == 0 && reply.problem[0] == 0);
     assert_int_equal(intake_counters(r.in)->ranges_verified, 1);
-    OK(offer(&r, &l, 1, 11, 20, true, &reply));
-    OK(offer(&r, &l, 1, 21, 30, true, &reply));
-    OK(offer(&r, &other, 2, 0, 0, false, &reply));
+    OK(send_offer(&r, &l, 1, 11, 20, true, &reply));
+    OK(send_offer(&r, &l, 1, 21, 30, true, &reply));
+    OK(send_offer(&r, &other, 2, 0, 0, false, &reply));
     assert_true(reply.verify_first == 11 && reply.verify_last == 20);
-    OK(offer(&r, &other, 2, 11, 20, false, &reply));
+    OK(send_offer(&r, &other, 2, 11, 20, false, &reply));
     assert_true(reply.verify_first == 21 && reply.problem[0] == 0);
-    OK(offer(&r, &other, 2, 21, 30, false, &reply));
+    OK(send_offer(&r, &other, 2, 21, 30, false, &reply));
     assert_string_equal(reply.problem, "storage-2 rid 2: chain differs at [21, 30]");
     assert_int_equal(intake_counters(r.in)->replicas_differ, 1);
     /* Ranges that begin or end inside a segment are compared too. */
-    OK(offer(&r, &l, 3, 15, 24, false, &reply));
+    OK(send_offer(&r, &l, 3, 15, 24, false, &reply));
     assert_int_equal(intake_counters(r.in)->ranges_verified, 3);
-    OK(offer(&r, &other, 3, 25, 28, false, &reply));
+    OK(send_offer(&r, &other, 3, 25, 28, false, &reply));
     assert_string_equal(reply.problem, "storage-3 rid 3: chain differs at [25, 28]");
     /* A leader with a different log cannot add to the archive. */
-    OK(offer(&r, &other, 2, 31, 40, true, &reply));
+    OK(send_offer(&r, &other, 2, 31, 40, true, &reply));
     assert_int_equal(reply.archived, 30);
     assert_string_equal(reply.problem, "storage-2 rid 2: chain differs at [30, 30]");
     intake_each_group(r.in, expect_status, reply.problem);
     rig_free(&r);
 }
 
-void test_intake_blames_the_archive(void **state) {
+void test_intake_detects_a_damaged_archive(void **state) {
     (void)state;
     struct rig r = rig_make();
     struct log l = log_make(0);
     struct intake_reply reply;
-    OK(offer(&r, &l, 1, 1, 10, true, &reply));
+    OK(send_offer(&r, &l, 1, 1, 10, true, &reply));
     char key[ARCHIVE_OBJECT_KEY_BYTES];
     char path[ARCHIVE_OBJECT_KEY_BYTES + 2];
     archive_segment_key(GID, 1, 10, l.chain[10], key);
     snprintf(path, sizeof path, "s/%s", key);
     OK(sim_fs_flip(r.disk, path, 150, 1));
-    OK(offer(&r, &l, 2, 3, 8, false, &reply));
+    OK(send_offer(&r, &l, 2, 3, 8, false, &reply));
     assert_string_equal(reply.problem, "archive: segment [1, 10] is damaged");
     assert_int_equal(intake_counters(r.in)->archive_damaged, 1);
     assert_int_equal(intake_counters(r.in)->replicas_differ, 0);
     rig_free(&r);
 }
 
-void test_intake_refuses(void **state) {
+void test_intake_rejects_invalid_offers(void **state) {
     (void)state;
     struct rig r = rig_make();
     struct log l = log_make(0);
     struct intake_reply reply;
     struct log wrong = l;
     wrong.chain[7]++;
-    OK(offer(&r, &wrong, 1, 1, 10, true, &reply));
+    OK(send_offer(&r, &wrong, 1, 1, 10, true, &reply));
     assert_int_equal(reply.archived, 0);
     assert_string_equal(reply.problem, "storage-1 rid 1: entry 7: chain does not continue");
-    assert_int_equal(offer(&r, &l, 0, 1, 10, true, &reply), TC_EINVAL);
-    assert_int_equal(offer(&r, &l, 1, 10, 9, false, &reply), TC_EINVAL);
-    OK(offer(&r, &l, 1, 1, 10, true, &reply));
+    assert_int_equal(send_offer(&r, &l, 0, 1, 10, true, &reply), TC_EINVAL);
+    assert_int_equal(send_offer(&r, &l, 1, 10, 9, false, &reply), TC_EINVAL);
+    OK(send_offer(&r, &l, 1, 1, 10, true, &reply));
     assert_int_equal(reply.archived, 10);
     rig_free(&r);
 }
@@ -230,15 +230,15 @@ static void expect_page(struct rig *r, const struct log *l, uint64_t first, uint
 }
 
 /* Entries are read in pages, each from one segment. Missing and damaged entries are reported. */
-void test_intake_gives_back(void **state) {
+void test_intake_reads_entries_back(void **state) {
     (void)state;
     struct rig r = rig_make();
     struct log l = log_make(0);
     struct intake_reply reply;
     struct tc_buf page = {0};
     assert_int_equal(intake_read(r.in, GID, 1, 9, &page), TC_ENOTFOUND);
-    OK(offer(&r, &l, 1, 1, 10, true, &reply));
-    OK(offer(&r, &l, 1, 11, 30, true, &reply));
+    OK(send_offer(&r, &l, 1, 1, 10, true, &reply));
+    OK(send_offer(&r, &l, 1, 11, 30, true, &reply));
     expect_page(&r, &l, 3, 25, 8);
     expect_page(&r, &l, 11, 25, 15);
     expect_page(&r, &l, 30, 99, 1);
@@ -267,22 +267,22 @@ static void other_store(struct rig *r, const char *dir) {
     r->in = intake_new(r->store, true);
 }
 
-void test_intake_doubts_an_empty_store(void **state) {
+void test_intake_rejects_an_empty_store(void **state) {
     (void)state;
     struct rig r = rig_make();
     struct log l = log_make(0);
     struct intake_reply reply;
-    OK(offer(&r, &l, 1, 1, 10, true, &reply));
-    OK(offer(&r, &l, 1, 11, 20, true, &reply));
+    OK(send_offer(&r, &l, 1, 1, 10, true, &reply));
+    OK(send_offer(&r, &l, 1, 11, 20, true, &reply));
     r.known = 20;
     other_store(&r, "empty");
-    assert_int_equal(offer(&r, &l, 1, 0, 0, false, &reply), TC_EUNAVAILABLE);
+    assert_int_equal(send_offer(&r, &l, 1, 0, 0, false, &reply), TC_EUNAVAILABLE);
     assert_string_equal(intake_why(r.in, TC_EUNAVAILABLE),
                         "the object store lists no archive of group 3, but storage nodes know that "
                         "it was archived up to index 20: check the bucket and prefix in --archive, "
                         "and that no objects are missing");
     r.known = 0; /* a new replica knows nothing, but the earlier report still applies */
-    assert_int_equal(offer(&r, &l, 2, 1, 10, true, &reply), TC_EUNAVAILABLE);
+    assert_int_equal(send_offer(&r, &l, 2, 1, 10, true, &reply), TC_EUNAVAILABLE);
     assert_int_equal(intake_counters(r.in)->listings_refused, 2);
     /* A group that has no known archive does not start one in this store either. */
     struct intake_offer fresh = {
@@ -292,25 +292,25 @@ void test_intake_doubts_an_empty_store(void **state) {
     assert_int_equal(archive_manifest_load(r.store, GID, &m), TC_ENOTFOUND);
     other_store(&r, "s");
     r.known = 20;
-    OK(offer(&r, &l, 1, 21, 30, true, &reply));
+    OK(send_offer(&r, &l, 1, 21, 30, true, &reply));
     assert_int_equal(reply.archived, 30);
     r.known = 31; /* more than is archived */
-    assert_int_equal(offer(&r, &l, 1, 31, 40, true, &reply), TC_EUNAVAILABLE);
+    assert_int_equal(send_offer(&r, &l, 1, 31, 40, true, &reply), TC_EUNAVAILABLE);
     OK(intake_take(r.in, &fresh, &reply)); /* only one group is rejected, not the store */
     r.known = 30;
     rig_free(&r);
 }
 
-void test_intake_begins_anew(void **state) {
+void test_intake_replaces_a_lost_archive(void **state) {
     (void)state;
     struct rig r = rig_make();
     struct log l = log_make(0);
     struct intake_reply reply;
     r.known = 20;
-    assert_int_equal(offer(&r, &l, 1, 1, 10, true, &reply), TC_EUNAVAILABLE);
+    assert_int_equal(send_offer(&r, &l, 1, 1, 10, true, &reply), TC_EUNAVAILABLE);
     intake_begin_anew(r.in);
-    OK(offer(&r, &l, 1, 1, 10, true, &reply));
-    OK(offer(&r, &l, 1, 11, 15, true, &reply));
+    OK(send_offer(&r, &l, 1, 1, 10, true, &reply));
+    OK(send_offer(&r, &l, 1, 11, 15, true, &reply));
     assert_int_equal(reply.archived, 15);
     rig_free(&r);
 }
@@ -323,19 +323,19 @@ void test_intake_fault_sweep(void **state) {
         struct rig r = rig_make();
         struct log l = log_make(0);
         struct intake_reply reply;
-        OK(offer(&r, &l, 1, 1, 10, true, &reply));
+        OK(send_offer(&r, &l, 1, 1, 10, true, &reply));
         sim_fs_crash_after(r.disk, n);
-        tc_err err = offer(&r, &l, 1, 11, 20, true, &reply);
+        tc_err err = send_offer(&r, &l, 1, 11, 20, true, &reply);
         hit = sim_fs_is_down(r.disk);
         assert_int_equal(err == TC_OK, !hit || reply.archived == 20);
         sim_fs_crash(r.disk);
         intake_free(r.in);
         r.in = intake_new(r.store, true);
         struct intake_reply again;
-        OK(offer(&r, &l, 1, 0, 0, false, &again));
+        OK(send_offer(&r, &l, 1, 0, 0, false, &again));
         assert_int_equal(again.archived, err == TC_OK || again.archived == 20 ? 20 : 10);
         if (again.archived == 10)
-            OK(offer(&r, &l, 1, 11, 20, true, &again));
+            OK(send_offer(&r, &l, 1, 11, 20, true, &again));
         assert_int_equal(again.archived, 20);
         rig_free(&r);
     }
@@ -384,24 +384,24 @@ static void follow_fork(uint32_t level) {
     r.level = level;
     struct log lost = log_make(0), l = log_make(22);
     struct intake_reply reply;
-    OK(offer(&r, &lost, 1, 1, 10, true, &reply));
-    OK(offer(&r, &lost, 1, 11, 30, true, &reply));
-    OK(offer(&r, &lost, 1, 31, 40, true, &reply));
-    OK(offer(&r, &l, 2, 16, 35, true, &reply)); /* no forced recovery, so no rewind */
+    OK(send_offer(&r, &lost, 1, 1, 10, true, &reply));
+    OK(send_offer(&r, &lost, 1, 11, 30, true, &reply));
+    OK(send_offer(&r, &lost, 1, 31, 40, true, &reply));
+    OK(send_offer(&r, &l, 2, 16, 35, true, &reply)); /* no forced recovery, so no rewind */
     assert_true(reply.archived == 40 && reply.archived_chain == lost.chain[40]);
     r.forced = 24;
     r.known = 15;
-    OK(offer(&r, &l, 2, 23, 35, true, &reply)); /* does not start in the common prefix */
+    OK(send_offer(&r, &l, 2, 23, 35, true, &reply)); /* does not start in the common prefix */
     assert_int_equal(reply.archived, 40);
-    OK(offer(&r, &l, 2, 16, 35, true, &reply));
+    OK(send_offer(&r, &l, 2, 16, 35, true, &reply));
     assert_true(reply.archived == 35 && reply.archived_chain == l.chain[35]);
     assert_int_equal(intake_counters(r.in)->lines_given_up, 1);
     r.forced = 0;
-    OK(offer(&r, &l, 2, 36, 50, true, &reply));
+    OK(send_offer(&r, &l, 2, 36, 50, true, &reply));
     assert_int_equal(reply.archived, 50);
     /* A delayed copy of the same offer arrives when the archive is already on the new timeline. */
     r.forced = 24;
-    OK(offer(&r, &l, 2, 16, 35, true, &reply));
+    OK(send_offer(&r, &l, 2, 16, 35, true, &reply));
     assert_int_equal(reply.archived, 50);
     struct archive_manifest m = {0};
     OK(archive_manifest_load(r.store, GID, &m));
@@ -415,7 +415,7 @@ static void follow_fork(uint32_t level) {
      * one. */
     intake_free(r.in);
     r.in = intake_new(r.store, true);
-    OK(offer(&r, &l, 2, 0, 0, false, &reply));
+    OK(send_offer(&r, &l, 2, 0, 0, false, &reply));
     assert_true(reply.archived == 50 && reply.archived_chain == l.chain[50]);
     rig_free(&r);
 }
@@ -433,21 +433,21 @@ void test_intake_compares_bundled_runs(void **state) {
     struct log l = log_make(0), other = log_make(25);
     struct intake_reply reply;
     r.level = 2;
-    OK(offer(&r, &l, 1, 1, 10, true, &reply));
-    OK(offer(&r, &l, 1, 11, 20, true, &reply));
+    OK(send_offer(&r, &l, 1, 1, 10, true, &reply));
+    OK(send_offer(&r, &l, 1, 11, 20, true, &reply));
     assert_int_equal(reply.archived, 20);
-    OK(offer(&r, &l, 2, 0, 0, false, &reply));
+    OK(send_offer(&r, &l, 2, 0, 0, false, &reply));
     assert_true(reply.verify_first == 1 && reply.verify_last == 10);
-    OK(offer(&r, &l, 2, 1, 10, false, &reply));
+    OK(send_offer(&r, &l, 2, 1, 10, false, &reply));
     assert_true(reply.verify_first == 11 && reply.verify_last == 20);
-    OK(offer(&r, &l, 2, 11, 20, false, &reply));
+    OK(send_offer(&r, &l, 2, 11, 20, false, &reply));
     assert_int_equal(reply.verify_first, 0);
-    OK(offer(&r, &l, 1, 21, 30, true, &reply));
+    OK(send_offer(&r, &l, 1, 21, 30, true, &reply));
     r.level = 1; /* as with a large upload, the tail becomes a segment */
-    OK(offer(&r, &l, 1, 31, 40, true, &reply));
-    OK(offer(&r, &other, 2, 0, 0, false, &reply));
+    OK(send_offer(&r, &l, 1, 31, 40, true, &reply));
+    OK(send_offer(&r, &other, 2, 0, 0, false, &reply));
     assert_true(reply.verify_first == 21 && reply.verify_last == 30);
-    OK(offer(&r, &other, 2, 21, 30, false, &reply));
+    OK(send_offer(&r, &other, 2, 21, 30, false, &reply));
     assert_string_equal(reply.problem, "storage-2 rid 2: chain differs at [21, 30]");
     assert_int_equal(intake_counters(r.in)->ranges_verified, 2);
     rig_free(&r);
@@ -462,7 +462,7 @@ void test_intake_shares_the_manifest(void **state) {
         struct log l = log_make(0);
         struct intake_reply reply;
         struct archive_manifest m = {0};
-        OK(offer(&r, &l, 1, 1, 30, true, &reply));
+        OK(send_offer(&r, &l, 1, 1, 30, true, &reply));
         OK(archive_manifest_load(r.store, GID, &m));
         for (int i = 0; i < others; i++) {
             struct archive_snapshot_ref s = {
@@ -471,7 +471,7 @@ void test_intake_shares_the_manifest(void **state) {
             OK(archive_manifest_store(r.store, &m));
         }
         archive_manifest_deinit(&m);
-        OK(offer(&r, &l, 1, 31, 40, true, &reply));
+        OK(send_offer(&r, &l, 1, 31, 40, true, &reply));
         assert_int_equal(reply.archived, 40);
         assert_int_equal(intake_counters(r.in)->races_lost, others > 0);
         OK(archive_manifest_load(r.store, GID, &m));

@@ -14,12 +14,12 @@
 
 void test_intake_archives_in_order(void **state);
 void test_intake_compares_replicas(void **state);
-void test_intake_blames_the_archive(void **state);
-void test_intake_refuses(void **state);
+void test_intake_detects_a_damaged_archive(void **state);
+void test_intake_rejects_invalid_offers(void **state);
 void test_intake_notes_both_parents(void **state);
-void test_intake_gives_back(void **state);
-void test_intake_doubts_an_empty_store(void **state);
-void test_intake_begins_anew(void **state);
+void test_intake_reads_entries_back(void **state);
+void test_intake_rejects_an_empty_store(void **state);
+void test_intake_replaces_a_lost_archive(void **state);
 void test_intake_follows_a_fork(void **state);
 void test_intake_compares_bundled_runs(void **state);
 void test_intake_shares_the_manifest(void **state);

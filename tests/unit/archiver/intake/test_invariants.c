@@ -22,8 +22,8 @@ static struct intake_group *load_group_with_two_segments(struct intake *in) {
     OK(archive_manifest_add_segment(&m, &(struct archive_segment_ref){.first = 11, .last = 20}));
     OK(archive_manifest_store(in->store, &m));
     archive_manifest_deinit(&m);
-    OK(intake__look_at_bundles(in));
-    OK(intake__group(in, 3, &g));
+    OK(intake__ensure_bundles(in));
+    OK(intake__load_group(in, 3, &g));
     return g;
 }
 
@@ -40,7 +40,7 @@ void test_intake_reports_violations(void **state) {
     EXPECT_VIOLATION(in, g->manifest.segments[1].chain_before, 1, "chain does not continue");
     EXPECT_VIOLATION(in, g->manifest.group_id, 4, "another group's manifest");
     EXPECT_VIOLATION(in, g->loaded, false, "not loaded");
-    EXPECT_VIOLATION(in, in->kept_count, 1, "pending totals");
+    EXPECT_VIOLATION(in, in->pending_count, 1, "pending totals");
     EXPECT_VIOLATION(in, in->owner.cluster_id, 7, "not proven");
     EXPECT_VIOLATION(in, in->timeline.seen, false, "timeline was never read");
     EXPECT_VIOLATION(in, in->tails->bytes, 1, "byte count");

@@ -157,7 +157,7 @@ static void rig_free(struct rig *r) {
     free(r);
 }
 
-static void send(struct rig *r, const Tercet__Pb__SegmentOffer *offer) {
+static void send_offer(struct rig *r, const Tercet__Pb__SegmentOffer *offer) {
     r->answered = false;
     OK(rpc_peer_request_message(r->peer, TERCET__PB__FRAME_KIND__FRAME_SEGMENT, &offer->base, 10000,
                                 on_reply, r));
@@ -210,27 +210,27 @@ static void test_offers_are_archived(void **state) {
     make_log(entries, list, chain);
     struct rig *r = rig_new("storage");
     Tercet__Pb__SegmentOffer o = offer_of(chain, 0, 0);
-    send(r, &o);
+    send_offer(r, &o);
     assert_true(r->err == TC_OK && r->reply->archived == 0);
     reply_free(r);
     o = offer_of(chain, 1, 10);
     o.entries = list;
     o.n_entries = 10;
-    send(r, &o);
+    send_offer(r, &o);
     assert_true(r->err == TC_OK && r->reply->archived == 10);
     assert_true(r->reply->archived_chain == chain[10] && r->reply->problem[0] == 0);
     reply_free(r);
     /* Another replica is asked for its chain hashes, and sends different ones. */
     o = offer_of(chain, 0, 0);
     o.replica_id = 3;
-    send(r, &o);
+    send_offer(r, &o);
     assert_true(r->reply->n_verify == 1 && r->reply->verify[0]->first == 1 &&
                 r->reply->verify[0]->last == 10);
     reply_free(r);
     o = offer_of(chain, 1, 10);
     o.replica_id = 3;
     o.chain_after++;
-    send(r, &o);
+    send_offer(r, &o);
     assert_string_equal(r->reply->problem, "node-b rid 3: chain differs at [1, 10]");
     reply_free(r);
     rpc_stop(r->client);
@@ -263,29 +263,29 @@ static void test_rejected_log_is_not_ready(void **state) {
     Tercet__Pb__SegmentOffer o = offer_of(chain, 1, 10), question = offer_of(chain, 0, 0);
     o.entries = list;
     o.n_entries = 10;
-    send(r, &o);
+    send_offer(r, &o);
     reply_free(r);
     question.rejected_index = 10;
     question.rejected_chain = chain[10];
-    send(r, &question);
+    send_offer(r, &question);
     assert_non_null(strstr(r->reply->problem, "is not in the log of its leader node-b"));
     reply_free(r);
     assert_false(is_ready(r, "is not in the log of its leader"));
     question = offer_of(chain, 0, 0);
-    send(r, &question);
+    send_offer(r, &question);
     reply_free(r);
     assert_false(is_ready(r, "is not in the log of its leader"));
     o = offer_of(chain, 11, LOG);
     o.entries = list + 10;
     o.n_entries = LOG - 10;
-    send(r, &o);
+    send_offer(r, &o);
     reply_free(r);
     assert_true(is_ready(r, ""));
     rig_free(r);
 }
 
 /* Small uploads wait for a common bundle, unless a caller is waiting for one of them. */
-static void test_short_runs_are_answered_together(void **state) {
+static void test_small_uploads_share_a_bundle(void **state) {
     (void)state;
     Tercet__Pb__LogEntry entries[LOG];
     Tercet__Pb__LogEntry *list[LOG];
@@ -299,7 +299,7 @@ static void test_short_runs_are_answered_together(void **state) {
         o.n_entries = 2;
         o.format_level = 2;
         o.awaited = first == 5;
-        send(r, &o);
+        send_offer(r, &o);
         assert_true(r->err == TC_OK && r->reply->archived == first + 1);
         assert_true(r->reply->archived_chain == chain[first + 1]);
         if (first == 3)
@@ -311,10 +311,10 @@ static void test_short_runs_are_answered_together(void **state) {
     o.entries = list + 6;
     o.n_entries = 2;
     o.format_level = 2;
-    send(r, &o);
+    send_offer(r, &o);
     assert_int_equal(r->err, TC_EIO);
     __atomic_store_n(&r->gate.broken, false, __ATOMIC_RELEASE);
-    send(r, &o);
+    send_offer(r, &o);
     assert_true(r->err == TC_OK && r->reply->archived == 8);
     reply_free(r);
     rpc_stop(r->client);
@@ -328,7 +328,7 @@ static void test_short_runs_are_answered_together(void **state) {
 }
 
 /* Archived entries are returned in pages. For missing entries the reply has an explanation. */
-static void test_archived_entries_are_given_back(void **state) {
+static void test_archived_entries_are_read_back(void **state) {
     (void)state;
     Tercet__Pb__LogEntry entries[LOG];
     Tercet__Pb__LogEntry *list[LOG];
@@ -338,12 +338,12 @@ static void test_archived_entries_are_given_back(void **state) {
     Tercet__Pb__SegmentOffer o = offer_of(chain, 1, 10);
     o.entries = list;
     o.n_entries = 10;
-    send(r, &o);
+    send_offer(r, &o);
     reply_free(r);
     o = offer_of(chain, 0, 0);
     o.read_first = 4;
     o.read_last = 9;
-    send(r, &o);
+    send_offer(r, &o);
     assert_true(r->err == TC_OK && r->reply->n_entries == 6);
     for (uint64_t i = 4; i <= 9; i++) {
         const Tercet__Pb__LogEntry *e = r->reply->entries[i - 4];
@@ -354,22 +354,22 @@ static void test_archived_entries_are_given_back(void **state) {
     reply_free(r);
     o.read_first = 11;
     o.read_last = 20;
-    send(r, &o);
+    send_offer(r, &o);
     assert_true(r->err == TC_OK && r->reply->n_entries == 0);
     assert_string_equal(r->reply->problem, "nothing is archived at 11");
     reply_free(r);
     o.read_last = 1; /* an invalid range */
-    send(r, &o);
+    send_offer(r, &o);
     assert_int_equal(r->err, TC_EINVAL);
     o.read_first = 1;
     o.read_last = 10;
     __atomic_store_n(&r->gate.broken, true, __ATOMIC_RELEASE);
-    send(r, &o);
+    send_offer(r, &o);
     assert_int_equal(r->err, TC_EIO);
     rig_free(r);
 }
 
-static void test_failing_store_is_told(void **state) {
+static void test_failing_store_is_reported(void **state) {
     (void)state;
     Tercet__Pb__LogEntry entries[LOG];
     Tercet__Pb__LogEntry *list[LOG];
@@ -380,13 +380,13 @@ static void test_failing_store_is_told(void **state) {
     Tercet__Pb__SegmentOffer o = offer_of(chain, 1, 10);
     o.entries = list;
     o.n_entries = 10;
-    send(r, &o);
+    send_offer(r, &o);
     assert_int_equal(r->err, TC_EIO);
     struct tc_buf why = {0};
     assert_false(offers_ready(&r->offers, &why));
     tc_buf_deinit(&why);
     __atomic_store_n(&r->gate.broken, false, __ATOMIC_RELEASE);
-    send(r, &o);
+    send_offer(r, &o);
     assert_true(r->err == TC_OK && r->reply->archived == 10);
     reply_free(r);
     o.n_entries = 3; /* fewer than first..last says */
@@ -395,12 +395,12 @@ static void test_failing_store_is_told(void **state) {
     o.chain_before = chain[10];
     o.chain_after = chain[20];
     o.entries = list + 10;
-    send(r, &o);
+    send_offer(r, &o);
     assert_true(r->err == TC_OK && r->reply->archived == 10);
     assert_string_equal(r->reply->problem, "node-b rid 2: entry 14: unreadable or missing");
     reply_free(r);
     o.replica_id = 0;
-    send(r, &o);
+    send_offer(r, &o);
     assert_int_equal(r->err, TC_EINVAL);
     rig_free(r);
 }
@@ -410,7 +410,7 @@ static void test_only_storage_may_offer(void **state) {
     uint64_t chain[LOG + 1] = {0};
     struct rig *r = rig_new("router");
     Tercet__Pb__SegmentOffer o = offer_of(chain, 0, 0);
-    send(r, &o);
+    send_offer(r, &o);
     assert_int_equal(r->err, TC_EAUTH);
     rig_free(r);
 }
@@ -418,10 +418,10 @@ static void test_only_storage_may_offer(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_offers_are_archived),
-        cmocka_unit_test(test_short_runs_are_answered_together),
-        cmocka_unit_test(test_archived_entries_are_given_back),
+        cmocka_unit_test(test_small_uploads_share_a_bundle),
+        cmocka_unit_test(test_archived_entries_are_read_back),
         cmocka_unit_test(test_rejected_log_is_not_ready),
-        cmocka_unit_test(test_failing_store_is_told),
+        cmocka_unit_test(test_failing_store_is_reported),
         cmocka_unit_test(test_only_storage_may_offer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

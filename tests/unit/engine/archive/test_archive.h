@@ -16,13 +16,13 @@
 
 void test_segment_round_trip(void **state);
 void test_segment_damage(void **state);
-void test_segment_refuses_wrong(void **state);
+void test_segment_rejects_invalid_entries(void **state);
 void test_manifest_round_trip(void **state);
 void test_manifest_holes(void **state);
 void test_manifest_store(void **state);
-void test_manifest_two_lines(void **state);
+void test_manifest_prefers_longer_series(void **state);
 void test_manifest_slow_writer(void **state);
-void test_manifest_takes_over_an_end(void **state);
+void test_manifest_adopts_newer_segments(void **state);
 void test_trim_examples(void **state);
 void test_trim_holes(void **state);
 void test_trim_random(void **state);

@@ -3,7 +3,7 @@
 #include "engine/archive/manifest.h"
 #include "env/sim/sim.h"
 
-static struct archive_segment_ref run(uint64_t first, uint64_t last) {
+static struct archive_segment_ref make_segment_ref(uint64_t first, uint64_t last) {
     return (struct archive_segment_ref){
         .first = first,
         .last = last,
@@ -18,13 +18,13 @@ static struct archive_segment_ref run(uint64_t first, uint64_t last) {
     };
 }
 
-static struct archive_manifest sample(void) {
+static struct archive_manifest make_manifest(void) {
     struct archive_manifest m = {
         .group_id = 5, .table_id = 6, .parent_group_id = 4, .base_index = 10, .base_chain = 10000};
     tc_buf_append_str(&m.table, "orders");
     tc_buf_append_str(&m.start, "a");
     for (uint64_t i = 0; i < 5; i++) {
-        struct archive_segment_ref s = run(11 + i * 10, 20 + i * 10);
+        struct archive_segment_ref s = make_segment_ref(11 + i * 10, 20 + i * 10);
         OK(archive_manifest_add_segment(&m, &s));
     }
     struct archive_snapshot_ref snap = {
@@ -37,7 +37,7 @@ static struct archive_manifest sample(void) {
 
 void test_manifest_round_trip(void **state) {
     (void)state;
-    struct archive_manifest m = sample();
+    struct archive_manifest m = make_manifest();
     struct archive_manifest d = {0};
     struct tc_buf object = {0};
     struct tc_buf again = {0};
@@ -83,13 +83,13 @@ static void expect_hole(struct archive_manifest *m, const char *why) {
 
 void test_manifest_holes(void **state) {
     (void)state;
-    struct archive_manifest m = sample();
+    struct archive_manifest m = make_manifest();
     OK(archive_manifest_check(&m, NULL));
-    struct archive_segment_ref s = run(62, 70);
+    struct archive_segment_ref s = make_segment_ref(62, 70);
     assert_int_equal(archive_manifest_add_segment(&m, &s), TC_ESTALE);
-    s = run(51, 60);
+    s = make_segment_ref(51, 60);
     assert_int_equal(archive_manifest_add_segment(&m, &s), TC_ESTALE);
-    s = run(61, 70);
+    s = make_segment_ref(61, 70);
     s.chain_before++;
     assert_int_equal(archive_manifest_add_segment(&m, &s), TC_ESTALE);
     struct archive_snapshot_ref snap = {.index = 61, .chain = 1, .part_count = 1};
@@ -118,19 +118,19 @@ void test_manifest_store(void **state) {
     struct objstore *o = NULL;
     OK(tc_fs_mkdir(sim_fs_fs(disk), "s"));
     OK(objstore_dir_new(sim_fs_fs(disk), "s", &o));
-    struct archive_manifest m = sample();
+    struct archive_manifest m = make_manifest();
     struct archive_manifest other = {0};
     assert_int_equal(archive_manifest_load(o, 5, &other), TC_ENOTFOUND);
     OK(archive_manifest_store(o, &m));
     OK(archive_manifest_load(o, 5, &other));
     assert_int_equal(other.version, 1);
     for (uint64_t i = 0; i < 12; i++) {
-        struct archive_segment_ref s = run(61 + i, 61 + i);
+        struct archive_segment_ref s = make_segment_ref(61 + i, 61 + i);
         OK(archive_manifest_add_segment(&m, &s));
         OK(archive_manifest_store(o, &m));
     }
     /* The other writer loses the race, and sees the new version when it reloads. */
-    struct archive_segment_ref s = run(61, 70);
+    struct archive_segment_ref s = make_segment_ref(61, 70);
     OK(archive_manifest_add_segment(&other, &s));
     other.version = 12;
     assert_int_equal(archive_manifest_store(o, &other), TC_EEXISTS);
@@ -169,7 +169,7 @@ static void store_blindly(struct objstore *o, struct archive_manifest *m) {
 static void store_until(struct objstore *o, struct archive_manifest *m, uint64_t last) {
     uint64_t chain = 0;
     for (uint64_t at = archive_manifest_last(m, &chain); at < last; at++) {
-        struct archive_segment_ref s = run(at + 1, at + 1);
+        struct archive_segment_ref s = make_segment_ref(at + 1, at + 1);
         OK(archive_manifest_add_segment(m, &s));
         store_blindly(o, m);
     }
@@ -186,13 +186,13 @@ static void expect_newest(struct objstore *o, uint64_t version, uint64_t last) {
 
 /* An archiver that saw an empty store started again at version 1. The series with the longer log is
  * used, and the next version is numbered above both. */
-void test_manifest_two_lines(void **state) {
+void test_manifest_prefers_longer_series(void **state) {
     (void)state;
     struct sim_fs *disk = sim_fs_new(1);
     struct objstore *o = NULL;
     OK(tc_fs_mkdir(sim_fs_fs(disk), "s"));
     OK(objstore_dir_new(sim_fs_fs(disk), "s", &o));
-    struct archive_manifest first = sample(), second = sample();
+    struct archive_manifest first = make_manifest(), second = make_manifest();
     first.version = 20;
     store_until(o, &first, 64);
     store_until(o, &second, 62);
@@ -219,16 +219,16 @@ void test_manifest_slow_writer(void **state) {
     OK(tc_fs_mkdir(sim_fs_fs(disk), "s"));
     OK(objstore_dir_new(sim_fs_fs(disk), "s", &o));
     for (uint64_t others = 0; others < 8; others++) {
-        struct archive_manifest quick = sample(), slow = {0};
+        struct archive_manifest quick = make_manifest(), slow = {0};
         quick.group_id = 5 + others;
         OK(archive_manifest_store(o, &quick));
         OK(archive_manifest_load(o, quick.group_id, &slow));
         for (uint64_t i = 0; i < others; i++) {
-            struct archive_segment_ref s = run(61 + i, 61 + i);
+            struct archive_segment_ref s = make_segment_ref(61 + i, 61 + i);
             OK(archive_manifest_add_segment(&quick, &s));
             OK(archive_manifest_store(o, &quick));
         }
-        struct archive_segment_ref s = run(61, 70);
+        struct archive_segment_ref s = make_segment_ref(61, 70);
         OK(archive_manifest_add_segment(&slow, &s));
         assert_int_equal(archive_manifest_store(o, &slow), others ? TC_EEXISTS : TC_OK);
         archive_manifest_deinit(&slow);
@@ -244,13 +244,13 @@ void test_manifest_slow_writer(void **state) {
 
 /* Segments that a second series has after the newest manifest's end are adopted. Everything else
  * comes from the newest manifest. */
-void test_manifest_takes_over_an_end(void **state) {
+void test_manifest_adopts_newer_segments(void **state) {
     (void)state;
     struct sim_fs *disk = sim_fs_new(1);
     struct objstore *o = NULL;
     OK(tc_fs_mkdir(sim_fs_fs(disk), "s"));
     OK(objstore_dir_new(sim_fs_fs(disk), "s", &o));
-    struct archive_manifest first = sample(), second = sample();
+    struct archive_manifest first = make_manifest(), second = make_manifest();
     second.snapshot_count = 0;
     store_until(o, &second, 64);
     first.version = 20;

@@ -11,7 +11,7 @@ enum {
 };
 
 /* Build `count` entries from index FIRST that continue `chain`. Return the last chain hash. */
-static uint64_t build(uint64_t chain, int count, struct tc_buf *entries) {
+static uint64_t build_entries(uint64_t chain, int count, struct tc_buf *entries) {
     struct tc_prng p = tc_prng(5);
     for (int i = 0; i < count; i++) {
         uint8_t body[64];
@@ -34,7 +34,7 @@ static uint64_t build(uint64_t chain, int count, struct tc_buf *entries) {
     return chain;
 }
 
-static struct archive_segment segment(struct tc_buf *entries, int count) {
+static struct archive_segment make_segment(struct tc_buf *entries, int count) {
     struct archive_segment s = {
         .group_id = GID,
         .table_id = 3,
@@ -47,7 +47,7 @@ static struct archive_segment segment(struct tc_buf *entries, int count) {
         .first_ms = 1000,
         .last_ms = 2000,
     };
-    s.chain_after = build(s.chain_before, count, entries);
+    s.chain_after = build_entries(s.chain_before, count, entries);
     s.entries = tc_buf_slice(entries);
     return s;
 }
@@ -59,7 +59,7 @@ void test_segment_round_trip(void **state) {
             struct tc_buf entries = {0};
             struct tc_buf object = {0};
             struct tc_buf scratch = {0};
-            struct archive_segment s = segment(&entries, count);
+            struct archive_segment s = make_segment(&entries, count);
             OK(archive_segment_encode(&s, compress, &object));
             struct archive_segment d = {0};
             OK(archive_segment_decode(tc_buf_slice(&object), &scratch, &d));
@@ -84,7 +84,7 @@ void test_segment_damage(void **state) {
         struct tc_buf object = {0};
         struct tc_buf scratch = {0};
         struct archive_segment d = {0};
-        struct archive_segment s = segment(&entries, 5);
+        struct archive_segment s = make_segment(&entries, 5);
         OK(archive_segment_encode(&s, compress, &object));
         for (size_t i = 0; i < object.len; i++) {
             object.data[i] ^= (uint8_t)(1u << i % 8);
@@ -112,10 +112,10 @@ static void expect_wrong(struct archive_segment s, const char *why) {
     tc_buf_deinit(&diag);
 }
 
-void test_segment_refuses_wrong(void **state) {
+void test_segment_rejects_invalid_entries(void **state) {
     (void)state;
     struct tc_buf entries = {0};
-    struct archive_segment s = segment(&entries, 5);
+    struct archive_segment s = make_segment(&entries, 5);
     OK(archive_entries_check(&s, NULL));
     struct archive_segment w = s;
     w.first++;

@@ -29,7 +29,7 @@ static void add_snapshot(struct archive_manifest *m, uint64_t index) {
 }
 
 /* `want` lists the log ranges and then the snapshots, as in "1-20 31-40 | 15 33". */
-static void expect(const struct archive_manifest *m, const char *want) {
+static void expect_contents(const struct archive_manifest *m, const char *want) {
     struct tc_buf got = {0};
     for (size_t i = 0; i < m->segment_count; i++) {
         bool joins = i > 0 && m->segments[i - 1].last + 1 == m->segments[i].first;
@@ -76,20 +76,20 @@ void test_trim_examples(void **state) {
     const uint64_t backup = 31;
     struct archive_moments both = {.since_ms = 75, .at_ms = &backup, .at_count = 1};
     assert_true(archive_trim(&m, &both, 50, 1000));
-    expect(&m, "21-40 51-80 | 25 50 74");
+    expect_contents(&m, "21-40 51-80 | 25 50 74");
     assert_true(m.cut_count == 2 && m.waste_count == 3);
     assert_int_equal(archive_trim_restorable_ms(&m), 50);
     expect_round_trip(&m);
     assert_false(archive_trim(&m, &both, 50, 1001));
     assert_true(archive_trim(&m, &both, UINT64_MAX, 2000));
-    expect(&m, "21-40 71-80 | 25 74");
+    expect_contents(&m, "21-40 71-80 | 25 74");
     assert_int_equal(archive_trim_restorable_ms(&m), 74);
     assert_int_equal(m.waste_count, 6);
     assert_true(m.wastes[5].parts == 2 && m.wastes[5].first == 50 && m.wastes[5].since_ms == 2000);
     expect_round_trip(&m);
     /* The backup is deleted. */
     assert_true(archive_trim(&m, &now, UINT64_MAX, 3000));
-    expect(&m, "71-80 | 74");
+    expect_contents(&m, "71-80 | 74");
     assert_true(m.cut_count == 1 && m.cuts[0].first == 1 && m.cuts[0].last == 70);
     assert_true(m.cuts[0].chain_before == 0 && m.cuts[0].chain_after == 700);
     expect_round_trip(&m);
@@ -102,7 +102,7 @@ void test_trim_examples(void **state) {
     /* The log can still be extended. */
     struct archive_segment_ref next = {.first = 81, .last = 90, .chain_before = 800};
     OK(archive_manifest_add_segment(&m, &next));
-    expect(&m, "71-90 | 74");
+    expect_contents(&m, "71-90 | 74");
     archive_manifest_deinit(&m);
 }
 

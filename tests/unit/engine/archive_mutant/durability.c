@@ -9,7 +9,7 @@ enum {
     CALLS = 40, /* more than the write takes */
 };
 
-static void reopen(struct archive *a) {
+static void reopen_store(struct archive *a) {
     objstore_free(a->store);
     OK(objstore_dir_new(sim_fs_fs(a->disk), "s", &a->store));
 }
@@ -30,13 +30,13 @@ static bool keeps_acknowledged(uint64_t seed, uint32_t format_level, int earlier
     TC_IGNORE(leader_archive(&l, in)); /* it fails unless the kill comes after it */
     intake_free(in);
     sim_fs_restart(a.disk);
-    reopen(&a);
+    reopen_store(&a);
     in = archiver_new(&a);
     OK(leader_archive(&l, in));
     assert_int_equal(l.archived, l.last);
     intake_free(in);
     sim_fs_crash(a.disk);
-    reopen(&a);
+    reopen_store(&a);
     bool kept = archive_ends_at(&a, &l, l.last);
     archive_free(&a);
     return kept;

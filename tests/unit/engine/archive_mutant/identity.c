@@ -43,7 +43,7 @@ static tc_err write_one(struct cluster *c, struct leader *l) {
     return leader_archive(l, c->archiver);
 }
 
-static enum archive_standing standing(const struct archive *a, uint64_t id) {
+static enum archive_standing find_standing(const struct archive *a, uint64_t id) {
     enum archive_standing s = ARCHIVE_UNCLAIMED;
     OK(archive_identity_find(a->store, id, &s));
     return s;
@@ -54,7 +54,7 @@ static struct cluster start_first(const struct archive *a, uint64_t id) {
     OK(leader_archive(&c.idle, c.archiver));
     OK(leader_archive(&c.system, c.archiver));
     OK(write_one(&c, &c.system));
-    assert_int_equal(standing(a, FIRST), id ? ARCHIVE_OURS : ARCHIVE_UNCLAIMED);
+    assert_int_equal(find_standing(a, FIRST), id ? ARCHIVE_OURS : ARCHIVE_UNCLAIMED);
     return c;
 }
 
@@ -71,7 +71,7 @@ static bool second_is_kept_out(uint64_t first_id, uint64_t second_id, const char
           leader_archive(&second.fresh, second.archiver) == TC_EAUTH &&
           strcmp(intake_why(second.archiver, TC_EAUTH), ARCHIVE_FOREIGN_TEXT) == 0;
     intake_hold_bytes(second.archiver, 0); /* it would turn every tail into a segment */
-    out = out && !intake_tend(second.archiver, 0) && archive_keys(&a) == keys;
+    out = out && !intake_maintain(second.archiver, 0) && archive_keys(&a) == keys;
     tc_mutant = NULL;
     if (out) {
         OK(write_one(&first, &first.fresh));
@@ -114,10 +114,10 @@ static void test_upgrade_adopts_and_rollback_continues(void **state) {
     restart_archiver(&c, &a);
     set_id(&c, FIRST);
     assert_int_equal(write_one(&c, &c.fresh), TC_EUNAVAILABLE);
-    assert_int_equal(standing(&a, FIRST), ARCHIVE_UNCLAIMED);
+    assert_int_equal(find_standing(&a, FIRST), ARCHIVE_UNCLAIMED);
     OK(write_one(&c, &c.system));
-    assert_int_equal(standing(&a, FIRST), ARCHIVE_OURS);
-    assert_int_equal(standing(&a, SECOND), ARCHIVE_FOREIGN);
+    assert_int_equal(find_standing(&a, FIRST), ARCHIVE_OURS);
+    assert_int_equal(find_standing(&a, SECOND), ARCHIVE_FOREIGN);
     OK(write_one(&c, &c.fresh));
 
     restart_archiver(&c, &a);
@@ -141,7 +141,7 @@ static void test_foreign_group_does_not_adopt(void **state) {
     OK(write_one(&second, &second.fresh));
     assert_int_equal(leader_archive(&second.system, second.archiver), TC_ESTALE);
     assert_int_equal(write_one(&second, &second.fresh), TC_EAUTH);
-    assert_int_equal(standing(&a, SECOND), ARCHIVE_UNCLAIMED);
+    assert_int_equal(find_standing(&a, SECOND), ARCHIVE_UNCLAIMED);
     intake_free(first.archiver);
     intake_free(second.archiver);
     archive_free(&a);
@@ -162,7 +162,7 @@ static void test_restore_to_before_the_identity(void **state) {
     OK(write_one(&c, &c.system));
     restart_archiver(&c, &a);
     OK(write_one(&c, &c.idle));
-    assert_int_equal(standing(&a, SECOND), ARCHIVE_OURS);
+    assert_int_equal(find_standing(&a, SECOND), ARCHIVE_OURS);
     intake_free(c.archiver);
     archive_free(&a);
 }
@@ -182,8 +182,8 @@ static void test_wrong_empty_bucket_is_not_claimed(void **state) {
 
 /* Run the ownership check of the scrubber and backup jobs against one node with this system
  * group. */
-static tc_err owns(const struct archive *a, const struct leader *system, uint64_t archived,
-                   uint32_t node_level) {
+static tc_err check_owner(const struct archive *a, const struct leader *system, uint64_t archived,
+                          uint32_t node_level) {
     Tercet__Pb__NodeInfoReply info = TERCET__PB__NODE_INFO_REPLY__INIT;
     struct pass_nodes nodes = {.count = 2, .node[1].info = &info};
     const struct pass_env env = {.store = a->store, .tails = archive_tails_new(a->store)};
@@ -204,18 +204,18 @@ static void test_other_writers_check_the_owner(void **state) {
     struct archive a = archive_new(1);
     struct cluster first = start_first(&a, 0), second = cluster_new(&a, SECOND);
     leader_write(&second.system);
-    assert_int_equal(owns(&a, &first.system, 0, /* node_level= */ 2), TC_OK);
+    assert_int_equal(check_owner(&a, &first.system, 0, /* node_level= */ 2), TC_OK);
     set_id(&first, FIRST);
     for (uint64_t index = 2; index <= 3; index++) { /* in a segment, and in a bundle */
-        assert_int_equal(owns(&a, &first.system, index, 3), TC_OK);
-        assert_int_equal(owns(&a, &second.system, index, 3), TC_EAUTH);
+        assert_int_equal(check_owner(&a, &first.system, index, 3), TC_OK);
+        assert_int_equal(check_owner(&a, &second.system, index, 3), TC_EAUTH);
     }
-    assert_int_equal(owns(&a, &second.system, 0, 3), TC_EUNAVAILABLE);
+    assert_int_equal(check_owner(&a, &second.system, 0, 3), TC_EUNAVAILABLE);
     OK(write_one(&first, &first.system)); /* the archiver records the identity */
-    assert_int_equal(owns(&a, &first.system, 0, 3), TC_OK);
-    assert_int_equal(owns(&a, &second.system, 0, 3), TC_EAUTH);
+    assert_int_equal(check_owner(&a, &first.system, 0, 3), TC_OK);
+    assert_int_equal(check_owner(&a, &second.system, 0, 3), TC_EAUTH);
     set_id(&second, 0);
-    assert_int_equal(owns(&a, &second.system, 0, 3), TC_EUNAVAILABLE);
+    assert_int_equal(check_owner(&a, &second.system, 0, 3), TC_EUNAVAILABLE);
     intake_free(first.archiver);
     intake_free(second.archiver);
     archive_free(&a);

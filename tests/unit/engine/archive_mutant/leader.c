@@ -64,7 +64,7 @@ static struct archive_entry entry_at(const struct leader *l, uint64_t index) {
     return e;
 }
 
-static void append(struct leader *l, uint64_t body) {
+static void append_entry(struct leader *l, uint64_t body) {
     uint64_t index = ++l->last;
     assert_true(index < LEADER_LOG_MAX);
     l->log[index].ballot = paxos_ballot(l->generation << PAXOS_GENERATION_ROUND_BITS | 1, 1);
@@ -80,18 +80,18 @@ static void append(struct leader *l, uint64_t body) {
 
 struct leader leader_new(uint64_t group_id, uint64_t cluster_id) {
     struct leader l = {.group_id = group_id, .cluster_id = cluster_id, .format_level = 3};
-    append(&l, 0);
+    append_entry(&l, 0);
     return l;
 }
 
 void leader_write(struct leader *l) {
     static uint64_t writes;
-    append(l, ++writes);
+    append_entry(l, ++writes);
 }
 
 /* ---- offers */
 
-static struct intake_offer question(const struct leader *l) {
+static struct intake_offer make_query(const struct leader *l) {
     return (struct intake_offer){.segment = {.group_id = l->group_id, .table_id = l->group_id},
                                  .node = TC_SLICE_LIT("storage-a"),
                                  .replica_id = 1,
@@ -101,7 +101,7 @@ static struct intake_offer question(const struct leader *l) {
 }
 
 static struct intake_offer entries_from(const struct leader *l, uint64_t first, struct tc_buf *to) {
-    struct intake_offer o = question(l);
+    struct intake_offer o = make_query(l);
     for (uint64_t i = first; i <= l->last; i++) {
         const struct archive_entry e = entry_at(l, i);
         archive_entry_encode(&e, to);
@@ -127,7 +127,7 @@ tc_err leader_offer(struct leader *l, struct intake *in, uint64_t first,
 }
 
 /* Return false if the log does not have the entry at which the reply says the archive ends. */
-static bool take_reply(struct leader *l, const struct intake_reply *r) {
+static bool apply_reply(struct leader *l, const struct intake_reply *r) {
     bool same = r->archived <= l->last && l->log[r->archived].chain == r->archived_chain;
     memcpy(l->rejection, r->rejection, sizeof l->rejection);
     if (same && r->archived > l->archived)
@@ -136,14 +136,14 @@ static bool take_reply(struct leader *l, const struct intake_reply *r) {
 }
 
 tc_err leader_archive(struct leader *l, struct intake *in) {
-    struct intake_offer o = question(l);
+    struct intake_offer o = make_query(l);
     struct intake_reply reply;
     TC_TRY(intake_take(in, &o, &reply));
-    if (!take_reply(l, &reply)) {
+    if (!apply_reply(l, &reply)) {
         o.rejected_index = reply.archived;
         o.rejected_chain = reply.archived_chain;
         TC_TRY(intake_take(in, &o, &reply));
-        if (!take_reply(l, &reply))
+        if (!apply_reply(l, &reply))
             return TC_ESTALE;
     }
     if (reply.archived == l->last)
@@ -153,7 +153,7 @@ tc_err leader_archive(struct leader *l, struct intake *in) {
         TC_TRY(intake_flush(in, NOW_MS));
         TC_TRY(intake_answer(in, l->group_id, 1, l->last, &reply));
     }
-    return take_reply(l, &reply) ? TC_OK : TC_ESTALE;
+    return apply_reply(l, &reply) ? TC_OK : TC_ESTALE;
 }
 
 void leader_restore(struct leader *l, const struct archive *a, uint64_t index) {
@@ -162,7 +162,7 @@ void leader_restore(struct leader *l, const struct archive *a, uint64_t index) {
     struct intake_reply reply;
     l->last = index;
     l->generation++;
-    append(l, 0);
+    append_entry(l, 0);
     l->archived = l->imported = l->last;
     struct intake_offer o = entries_from(l, l->last, &entries);
     o.cluster_id = o.format_level = 0;

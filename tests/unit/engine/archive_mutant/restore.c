@@ -31,7 +31,7 @@ static bool survives_three_restores(uint32_t format_level, bool marks) {
         leader_restore(&l, &a, l.last - 5);
         if (marks)
             OK(archive_timeline_begin(a.store, round));
-        (void)intake_tend(in, 0);
+        (void)intake_maintain(in, 0);
         archived = write_some(&l, in, 8) == TC_OK && archive_ends_at(&a, &l, l.last);
     }
     intake_free(in);

@@ -7,11 +7,11 @@
 
 /* ---- the store */
 
-static struct meter *self(struct objstore *o) {
+static struct meter *as_meter(struct objstore *o) {
     return TC_CONTAINER(o, struct meter, store);
 }
 
-static bool proceeds(struct meter *m) {
+static bool run_hook(struct meter *m) {
     bool (*before)(void *user) = m->before;
     m->before = NULL;
     bool ok = before == NULL || before(m->user);
@@ -19,33 +19,33 @@ static bool proceeds(struct meter *m) {
     return ok;
 }
 
-static tc_err put(struct objstore *o, const char *key, struct tc_slice bytes) {
-    struct meter *m = self(o);
+static tc_err meter_put(struct objstore *o, const char *key, struct tc_slice bytes) {
+    struct meter *m = as_meter(o);
     m->manifest_bytes += strstr(key, "/manifest") ? bytes.len : 0;
-    return proceeds(m) ? objstore_put(&m->inner.store, key, bytes) : TC_EIO;
+    return run_hook(m) ? objstore_put(&m->inner.store, key, bytes) : TC_EIO;
 }
 
-static tc_err get(struct objstore *o, const char *key, struct tc_buf *out) {
-    struct meter *m = self(o);
+static tc_err meter_get(struct objstore *o, const char *key, struct tc_buf *out) {
+    struct meter *m = as_meter(o);
     m->run_reads += strstr(key, RUNS_PREFIX) != NULL;
-    return proceeds(m) ? objstore_get(&m->inner.store, key, out) : TC_EIO;
+    return run_hook(m) ? objstore_get(&m->inner.store, key, out) : TC_EIO;
 }
 
-static tc_err list(struct objstore *o, const char *prefix, const char *after, objstore_visit *visit,
-                   void *user, bool *ret_more) {
-    struct meter *m = self(o);
-    return proceeds(m) ? objstore_list(&m->inner.store, prefix, after, visit, user, ret_more)
+static tc_err meter_list(struct objstore *o, const char *prefix, const char *after,
+                         objstore_visit *visit, void *user, bool *ret_more) {
+    struct meter *m = as_meter(o);
+    return run_hook(m) ? objstore_list(&m->inner.store, prefix, after, visit, user, ret_more)
                        : TC_EIO;
 }
 
 static tc_err remove_object(struct objstore *o, const char *key) {
-    struct meter *m = self(o);
-    return proceeds(m) ? objstore_remove(&m->inner.store, key) : TC_EIO;
+    struct meter *m = as_meter(o);
+    return run_hook(m) ? objstore_remove(&m->inner.store, key) : TC_EIO;
 }
 
 void meter_init(struct meter *m) {
     static const struct objstore_ops OPS = {
-        .put = put, .get = get, .list = list, .remove = remove_object};
+        .put = meter_put, .get = meter_get, .list = meter_list, .remove = remove_object};
     *m = (struct meter){.store.ops = &OPS};
     count_store_init(&m->inner);
 }

@@ -20,7 +20,7 @@ struct world {
     size_t written_count;
 };
 
-static void change(struct world *w, struct archive_manifest *m) {
+static void change_manifest(struct world *w, struct archive_manifest *m) {
     size_t at = tc_prng_chance(&w->prng, 1, 2) ? 0 : tc_prng_below(&w->prng, m->segment_count);
     size_t most = m->segment_count - at < 300 ? m->segment_count - at : 300;
     if (tc_prng_chance(&w->prng, 1, 8)) { /* a restore discards the end */
@@ -39,7 +39,7 @@ static void change(struct world *w, struct archive_manifest *m) {
 }
 
 /* Load the manifest, check that some writer wrote it, and store the next version. */
-static tc_err step(struct world *w, struct archive_manifest *m) {
+static tc_err load_and_store(struct world *w, struct archive_manifest *m) {
     tc_err err = archive_manifest_reload(&w->meter.store, GROUP, m);
     assert_true(err == TC_OK || err == TC_EIO || err == TC_EUNAVAILABLE);
     TC_TRY(err);
@@ -50,7 +50,7 @@ static tc_err step(struct world *w, struct archive_manifest *m) {
     assert_true(at > 0 && w->written_count < KNOWN_MAX);
     bool appends = tc_prng_chance(&w->prng, 1, 2);
     if (!appends)
-        change(w, m);
+        change_manifest(w, m);
     add_segments(m, 1 + tc_prng_below(&w->prng, 300));
     m->segments[m->segment_count - 1].last_ballot = 1 + m->version; /* ballots rise */
     add_snapshot(m);
@@ -59,12 +59,12 @@ static tc_err step(struct world *w, struct archive_manifest *m) {
                    : archive_manifest_store(&w->meter.store, m);
 }
 
-static bool interfere(void *user) {
+static bool run_other_writer(void *user) {
     struct world *w = user;
     struct archive_manifest m = {0};
     uint64_t steps = tc_prng_chance(&w->prng, 1, 16) ? 1 + tc_prng_below(&w->prng, 5) : 0;
     while (steps-- > 0)
-        OK(step(w, &m));
+        OK(load_and_store(w, &m));
     archive_manifest_deinit(&m);
     return !tc_prng_chance(&w->prng, 1, 60);
 }
@@ -98,15 +98,15 @@ static void run_seed(uint64_t seed) {
     w->written[w->written_count++] = content_hash(&m);
     OK(archive_manifest_store(&w->meter.store, &m));
     w->meter.user = w;
-    w->meter.before = interfere;
+    w->meter.before = run_other_writer;
     for (int i = 0; i < STEPS; i++) {
         if (tc_prng_chance(&w->prng, 1, 4))
             archive_manifest_deinit(&m); /* it reads every run again */
-        tc_err err = step(w, &m);
+        tc_err err = load_and_store(w, &m);
         assert_true(err == TC_OK || err == TC_EEXISTS || err == TC_EIO || err == TC_EUNAVAILABLE);
     }
     w->meter.before = NULL;
-    OK(step(w, &m));
+    OK(load_and_store(w, &m));
     for (int i = 0; i <= ARCHIVE_MANIFESTS_KEPT; i++)
         OK(archive_manifest_store(&w->meter.store, &m));
     assert_true(named_runs(&m) > 0);

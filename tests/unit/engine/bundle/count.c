@@ -11,29 +11,29 @@ struct object {
     struct tc_buf bytes;
 };
 
-struct count_folder {
+struct count_directory {
     struct object *objects; /* ascending */
     size_t count;
     size_t cap;
 };
 
-static struct count_store *self(struct objstore *o) {
+static struct count_store *as_count_store(struct objstore *o) {
     return TC_CONTAINER(o, struct count_store, store);
 }
 
-static struct count_folder *folder_of(struct count_store *c, const char *key) {
+static struct count_directory *folder_of(struct count_store *c, const char *key) {
     const struct tc_slice name = tc_slice(key, (size_t)(strrchr(key, '/') - key));
-    struct count_folder *f = tc_map_get(&c->folders, name);
+    struct count_directory *f = tc_map_get(&c->directories, name);
     if (f == NULL) {
         f = calloc(1, sizeof *f);
         TC_ASSERT(f != NULL);
-        (void)tc_map_put(&c->folders, name, f);
+        (void)tc_map_put(&c->directories, name, f);
     }
     return f;
 }
 
 /* Return the position of the first object whose key is not below `key`. */
-static size_t find(const struct count_folder *f, const char *key) {
+static size_t lower_bound(const struct count_directory *f, const char *key) {
     size_t lo = 0, hi = f->count;
     while (lo < hi) {
         size_t mid = lo + (hi - lo) / 2;
@@ -45,14 +45,14 @@ static size_t find(const struct count_folder *f, const char *key) {
     return lo;
 }
 
-static bool is_at(const struct count_folder *f, size_t at, const char *key) {
+static bool is_at(const struct count_directory *f, size_t at, const char *key) {
     return at < f->count && strcmp(f->objects[at].key, key) == 0;
 }
 
-static tc_err put(struct objstore *o, const char *key, struct tc_slice bytes) {
-    struct count_store *c = self(o);
-    struct count_folder *f = folder_of(c, key);
-    size_t at = find(f, key);
+static tc_err count_put(struct objstore *o, const char *key, struct tc_slice bytes) {
+    struct count_store *c = as_count_store(o);
+    struct count_directory *f = folder_of(c, key);
+    size_t at = lower_bound(f, key);
     c->puts++;
     if (is_at(f, at, key))
         return tc_slice_eq(tc_buf_slice(&f->objects[at].bytes), bytes) ? TC_OK : TC_EEXISTS;
@@ -69,10 +69,10 @@ static tc_err put(struct objstore *o, const char *key, struct tc_slice bytes) {
     return TC_OK;
 }
 
-static tc_err get(struct objstore *o, const char *key, struct tc_buf *out) {
-    struct count_store *c = self(o);
-    const struct count_folder *f = folder_of(c, key);
-    size_t at = find(f, key);
+static tc_err count_get(struct objstore *o, const char *key, struct tc_buf *out) {
+    struct count_store *c = as_count_store(o);
+    const struct count_directory *f = folder_of(c, key);
+    size_t at = lower_bound(f, key);
     c->gets++;
     if (!is_at(f, at, key))
         return TC_ENOTFOUND;
@@ -80,11 +80,11 @@ static tc_err get(struct objstore *o, const char *key, struct tc_buf *out) {
     return TC_OK;
 }
 
-static tc_err list(struct objstore *o, const char *prefix, const char *after, objstore_visit *visit,
-                   void *user, bool *ret_more) {
-    struct count_store *c = self(o);
-    const struct count_folder *f = folder_of(c, prefix);
-    size_t at = after ? find(f, after) : 0, end;
+static tc_err count_list(struct objstore *o, const char *prefix, const char *after,
+                         objstore_visit *visit, void *user, bool *ret_more) {
+    struct count_store *c = as_count_store(o);
+    const struct count_directory *f = folder_of(c, prefix);
+    size_t at = after ? lower_bound(f, after) : 0, end;
     at += after && is_at(f, at, after);
     end = f->count - at > OBJSTORE_LIST_COUNT_MAX ? at + OBJSTORE_LIST_COUNT_MAX : f->count;
     c->lists++;
@@ -100,9 +100,9 @@ static void free_object(struct object *x) {
 }
 
 static tc_err remove_object(struct objstore *o, const char *key) {
-    struct count_store *c = self(o);
-    struct count_folder *f = folder_of(c, key);
-    size_t at = find(f, key);
+    struct count_store *c = as_count_store(o);
+    struct count_directory *f = folder_of(c, key);
+    size_t at = lower_bound(f, key);
     c->removes++;
     if (!is_at(f, at, key))
         return TC_OK;
@@ -114,7 +114,7 @@ static tc_err remove_object(struct objstore *o, const char *key) {
 }
 
 static const struct objstore_ops OPS = {
-    .put = put, .get = get, .list = list, .remove = remove_object};
+    .put = count_put, .get = count_get, .list = count_list, .remove = remove_object};
 
 void count_store_init(struct count_store *c) {
     *c = (struct count_store){.store.ops = &OPS};
@@ -124,12 +124,12 @@ void count_store_deinit(struct count_store *c) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
-    while (tc_map_next(&c->folders, &at, &key, &value)) {
-        struct count_folder *f = value;
+    while (tc_map_next(&c->directories, &at, &key, &value)) {
+        struct count_directory *f = value;
         for (size_t i = 0; i < f->count; i++)
             free_object(&f->objects[i]);
         free(f->objects);
         free(f);
     }
-    tc_map_deinit(&c->folders);
+    tc_map_deinit(&c->directories);
 }

@@ -7,7 +7,7 @@
 
 struct count_store {
     struct objstore store;
-    struct tc_map folders; /* "bundles" -> struct count_folder */
+    struct tc_map directories; /* "bundles" -> struct count_directory */
     uint64_t puts;
     uint64_t lists;
     uint64_t gets;

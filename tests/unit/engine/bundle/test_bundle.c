@@ -3,8 +3,8 @@
 
 #include <stdio.h>
 
-static struct archive_segment piece(const struct world *w, uint64_t group_id, uint64_t first,
-                                    uint64_t last, struct tc_buf *entries) {
+static struct archive_segment make_piece(const struct world *w, uint64_t group_id, uint64_t first,
+                                         uint64_t last, struct tc_buf *entries) {
     tc_buf_clear(entries);
     world_entries(w, group_id, first, last, entries);
     return (struct archive_segment){.group_id = group_id,
@@ -23,7 +23,7 @@ static void test_round_trip(void **state) {
     struct tc_buf entries = {0}, pieces = {0}, object = {0}, scratch = {0};
     struct archive_segment s;
     for (uint64_t id = 2; id <= 6; id += 2) {
-        s = piece(w, id, id, 3 * id, &entries);
+        s = make_piece(w, id, id, 3 * id, &entries);
         archive_piece_encode(&s, &pieces);
     }
     struct archive_bundle b = {
@@ -56,11 +56,11 @@ static void test_round_trip(void **state) {
     world_free(w);
 }
 
-static void test_refuses_wrong(void **state) {
+static void test_rejects_invalid_bundles(void **state) {
     (void)state;
     struct world *w = world_new(1);
     struct tc_buf entries = {0}, pieces = {0}, object = {0};
-    struct archive_segment s = piece(w, 5, 1, 3, &entries);
+    struct archive_segment s = make_piece(w, 5, 1, 3, &entries);
     archive_piece_encode(&s, &pieces);
     struct archive_bundle b = {
         .number = 9, .floor = 9, .piece_count = 1, .pieces = tc_buf_slice(&pieces)};
@@ -88,7 +88,7 @@ static void test_refuses_wrong(void **state) {
 /* A group's first upload becomes a segment, because the group needs a manifest. Later uploads are
  * bundled and acknowledged once the bundle is stored. Readers, a new archiver and a lagging replica
  * all find them. */
-static void test_answers_after_the_bundle(void **state) {
+static void test_responds_after_the_bundle(void **state) {
     (void)state;
     struct world *w = world_new(2);
     bool waits;
@@ -265,8 +265,8 @@ static void test_random(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_round_trip),
-        cmocka_unit_test(test_refuses_wrong),
-        cmocka_unit_test(test_answers_after_the_bundle),
+        cmocka_unit_test(test_rejects_invalid_bundles),
+        cmocka_unit_test(test_responds_after_the_bundle),
         cmocka_unit_test(test_slow_archiver),
         cmocka_unit_test(test_floor_never_falls),
         cmocka_unit_test(test_damaged_bundle),

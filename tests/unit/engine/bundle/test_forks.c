@@ -43,7 +43,7 @@ static tc_err fork_at(struct world *w, uint64_t at, struct intake_reply *ret) {
     return err;
 }
 
-static void restore(uint64_t seed, uint64_t kill_after) {
+static void run_restore(uint64_t seed, uint64_t kill_after) {
     struct world *w = world_new(seed);
     struct intake_reply reply;
     bool waits;
@@ -67,5 +67,5 @@ void test_forks(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 5; seed++)
         for (uint64_t kill_after = 0; kill_after < KILLS; kill_after++)
-            restore(seed, kill_after);
+            run_restore(seed, kill_after);
 }

@@ -67,7 +67,7 @@ static uint64_t make_entries(struct crowd *c, uint64_t id, struct tc_buf *out) {
     return chain;
 }
 
-static void answered(struct crowd *c, struct slow *g, const struct intake_reply *r) {
+static void apply_reply(struct crowd *c, struct slow *g, const struct intake_reply *r) {
     assert_true(r->archived == g->archived + g->offered && r->archived_chain == g->after);
     c->lag_ms = c->now_ms - g->since_ms > c->lag_ms ? c->now_ms - g->since_ms : c->lag_ms;
     g->archived += g->offered;
@@ -77,7 +77,7 @@ static void answered(struct crowd *c, struct slow *g, const struct intake_reply 
     g->out = false;
 }
 
-static void offer(struct crowd *c, uint64_t id) {
+static void send_offer(struct crowd *c, uint64_t id) {
     struct slow *g = &c->groups[id - 1];
     struct tc_buf entries = {0};
     struct intake_reply reply;
@@ -99,13 +99,13 @@ static void offer(struct crowd *c, uint64_t id) {
     OK(intake_take(c->in, &o, &reply));
     g->out = reply.waits;
     if (!reply.waits)
-        answered(c, g, &reply);
+        apply_reply(c, g, &reply);
     else if (c->flush_ms == 0)
         c->flush_ms = c->now_ms + BUNDLE_WAIT_MS;
     tc_buf_deinit(&entries);
 }
 
-static void flush(struct crowd *c) {
+static void flush_bundle(struct crowd *c) {
     c->flush_ms = 0;
     OK(intake_flush(c->in, c->now_ms));
     for (uint64_t id = 1; id <= c->count; id++) {
@@ -114,7 +114,7 @@ static void flush(struct crowd *c) {
         if (!g->out)
             continue;
         OK(intake_answer(c->in, id, 1, g->archived + g->offered, &reply));
-        answered(c, g, &reply);
+        apply_reply(c, g, &reply);
     }
 }
 
@@ -125,30 +125,30 @@ static void run_minutes(struct crowd *c, uint64_t minutes) {
             if (tc_prng_below(&c->prng, c->every_ms) < STEP_MS && g->waiting++ == 0)
                 g->since_ms = c->now_ms;
             if (!g->out && g->waiting > 0 && c->now_ms - g->since_ms >= c->age_ms)
-                offer(c, id);
+                send_offer(c, id);
         }
         if (c->flush_ms != 0 && (c->now_ms >= c->flush_ms || intake_is_full(c->in)))
-            flush(c);
-        while (c->now_ms % 1000 == 0 && intake_tend(c->in, c->now_ms)) {
+            flush_bundle(c);
+        while (c->now_ms % 1000 == 0 && intake_maintain(c->in, c->now_ms)) {
         }
         c->now_ms += STEP_MS;
     }
 }
 
-static uint64_t number(const char *name, uint64_t otherwise) {
+static uint64_t number_from_env(const char *name, uint64_t otherwise) {
     const char *text = getenv(name);
     return text ? strtoull(text, NULL, 10) : otherwise;
 }
 
 /* Return the billed requests (PUT and LIST) per minute. */
-static uint64_t measure(uint32_t level, uint64_t age_ms, uint64_t *ret_lag_ms) {
-    struct crowd c = {.count = number("TERCET_BUNDLE_GROUPS", 200),
-                      .every_ms = number("TERCET_BUNDLE_EVERY_S", 5) * 1000,
+static uint64_t measure_requests(uint32_t level, uint64_t age_ms, uint64_t *ret_lag_ms) {
+    struct crowd c = {.count = number_from_env("TERCET_BUNDLE_GROUPS", 200),
+                      .every_ms = number_from_env("TERCET_BUNDLE_EVERY_S", 5) * 1000,
                       .age_ms = age_ms,
                       .level = level,
                       .now_ms = UINT64_C(1700000000000),
                       .prng = tc_prng(1)};
-    uint64_t minutes = number("TERCET_BUNDLE_MINUTES", 4);
+    uint64_t minutes = number_from_env("TERCET_BUNDLE_MINUTES", 4);
     count_store_init(&c.store);
     c.in = intake_new(&c.store.store, true);
     c.groups = calloc(c.count, sizeof *c.groups);
@@ -176,8 +176,10 @@ static uint64_t measure(uint32_t level, uint64_t age_ms, uint64_t *ret_lag_ms) {
 void test_requests(void **state) {
     (void)state;
     uint64_t lag_ms = 0;
-    uint64_t segments = number("TERCET_BUNDLE_ALONE", 0) ? UINT64_MAX : measure(1, 30000, &lag_ms);
-    uint64_t bundles = measure(2, 3000, &lag_ms);
+    uint64_t segments = number_from_env("TERCET_BUNDLE_ALONE", 0)
+                            ? UINT64_MAX
+                            : measure_requests(1, 30000, &lag_ms);
+    uint64_t bundles = measure_requests(2, 3000, &lag_ms);
     assert_true(lag_ms < 7000);
     assert_true(bundles < segments / 10);
     if (getenv("TERCET_BUNDLE_GROUPS") == NULL)

@@ -8,12 +8,12 @@
 
 /* ---- the store, as an archiver sees it */
 
-static struct gate *self(struct objstore *o) {
+static struct gate *as_gate(struct objstore *o) {
     return TC_CONTAINER(o, struct gate, store);
 }
 
 /* Return false if the call must fail. It may take effect anyway, which ret_done reports. */
-static bool lives(struct gate *g, bool *ret_done) {
+static bool survives_call(struct gate *g, bool *ret_done) {
     *ret_done = g->left > 0 || tc_prng_chance(g->prng, 1, 2);
     if (g->left == 0)
         return false;
@@ -22,19 +22,19 @@ static bool lives(struct gate *g, bool *ret_done) {
 }
 
 static tc_err gate_put(struct objstore *o, const char *key, struct tc_slice bytes) {
-    struct gate *g = self(o);
+    struct gate *g = as_gate(o);
     bool done;
     g->calls++;
-    bool alive = lives(g, &done);
+    bool alive = survives_call(g, &done);
     tc_err err = done ? objstore_put(g->inner, key, bytes) : TC_EIO;
     return alive ? err : TC_EIO;
 }
 
 static tc_err gate_get(struct objstore *o, const char *key, struct tc_buf *out) {
-    struct gate *g = self(o);
+    struct gate *g = as_gate(o);
     bool done;
     g->gets++;
-    return lives(g, &done) ? objstore_get(g->inner, key, out) : TC_EIO;
+    return survives_call(g, &done) ? objstore_get(g->inner, key, out) : TC_EIO;
 }
 
 struct late {
@@ -54,11 +54,11 @@ static void hold_back(void *user, const char *key, uint64_t size_bytes) {
 
 static tc_err gate_list(struct objstore *o, const char *prefix, const char *after,
                         objstore_visit *visit, void *user, bool *ret_more) {
-    struct gate *g = self(o);
+    struct gate *g = as_gate(o);
     struct late l = {.visit = visit, .user = user};
     bool done;
     g->calls++;
-    if (!lives(g, &done))
+    if (!survives_call(g, &done))
         return TC_EIO;
     TC_TRY(objstore_list(g->inner, prefix, after, hold_back, &l, ret_more));
     if (l.key[0] && !(g->lists_late && tc_prng_chance(g->prng, 1, 8)))
@@ -67,9 +67,9 @@ static tc_err gate_list(struct objstore *o, const char *prefix, const char *afte
 }
 
 static tc_err gate_remove(struct objstore *o, const char *key) {
-    struct gate *g = self(o);
+    struct gate *g = as_gate(o);
     bool done;
-    bool alive = lives(g, &done);
+    bool alive = survives_call(g, &done);
     tc_err err = done ? objstore_remove(g->inner, key) : TC_EIO;
     return alive ? err : TC_EIO;
 }
@@ -114,7 +114,7 @@ void world_entries(const struct world *w, uint64_t group_id, uint64_t first, uin
 
 /* ---- setup and teardown */
 
-static void begin(struct world *w, size_t archiver) {
+static void start_archiver(struct world *w, size_t archiver) {
     struct gate *g = &w->gates[archiver];
     g->left = UINT64_MAX;
     w->in[archiver] = intake_new(&g->store, true);
@@ -136,7 +136,7 @@ struct world *world_new(uint64_t seed) {
     for (size_t i = 0; i < WORLD_ARCHIVERS; i++) {
         w->gates[i] = (struct gate){.store.ops = &GATE_OPS, .prng = &w->prng};
         OK(objstore_dir_new(sim_fs_fs(w->disk), "s", &w->gates[i].inner));
-        begin(w, i);
+        start_archiver(w, i);
     }
     return w;
 }
@@ -153,12 +153,12 @@ void world_free(struct world *w) {
 
 void world_restart(struct world *w, size_t archiver) {
     intake_free(w->in[archiver]);
-    begin(w, archiver);
+    start_archiver(w, archiver);
 }
 
 /* ---- what storage nodes do */
 
-static void note_answer(struct world *w, uint64_t group_id, const struct intake_reply *r) {
+static void note_reply(struct world *w, uint64_t group_id, const struct intake_reply *r) {
     struct world_log *l = &w->logs[group_id];
     assert_string_equal(r->problem, "");
     assert_true(r->archived <= l->committed);
@@ -183,7 +183,7 @@ tc_err world_offer(struct world *w, size_t archiver, uint64_t group_id, uint64_t
     ARCHIVE_ASSERT_VALID(intake_violation(w->in[archiver]));
     TC_TRY(queried);
     assert_true(reply.archived >= l->acked || !knows);
-    note_answer(w, group_id, &reply);
+    note_reply(w, group_id, &reply);
     uint64_t first = reply.archived + 1, last = reply.archived + count;
     if (count == 0)
         return TC_OK;
@@ -198,14 +198,14 @@ tc_err world_offer(struct world *w, size_t archiver, uint64_t group_id, uint64_t
     tc_err err = intake_take(w->in[archiver], &o, &reply);
     ARCHIVE_ASSERT_VALID(intake_violation(w->in[archiver]));
     if (err == TC_OK && !reply.waits)
-        note_answer(w, group_id, &reply);
+        note_reply(w, group_id, &reply);
     *ret_waits = err == TC_OK && reply.waits;
     tc_buf_deinit(&entries);
     return err;
 }
 
 bool world_maintain(struct world *w, size_t archiver) {
-    bool more = intake_tend(w->in[archiver], w->now_ms);
+    bool more = intake_maintain(w->in[archiver], w->now_ms);
     ARCHIVE_ASSERT_VALID(intake_violation(w->in[archiver]));
     return more;
 }
@@ -216,7 +216,7 @@ tc_err world_flush(struct world *w, size_t archiver) {
     for (uint64_t id = 1; id <= WORLD_GROUPS && err == TC_OK; id++) {
         struct intake_reply reply = {0};
         if (intake_answer(w->in[archiver], id, 1, 0, &reply) == TC_OK)
-            note_answer(w, id, &reply);
+            note_reply(w, id, &reply);
     }
     return err;
 }

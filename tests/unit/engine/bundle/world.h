@@ -64,7 +64,7 @@ tc_err world_offer(struct world *w, size_t archiver, uint64_t group_id, uint64_t
                    bool *ret_waits);
 /* Store the next bundle and apply the deferred replies. */
 tc_err world_flush(struct world *w, size_t archiver);
-/* Run one step of intake_tend. Like the calls above, this checks the invariants afterwards. */
+/* Run one step of intake_maintain. Like the calls above, this checks the invariants afterwards. */
 bool world_maintain(struct world *w, size_t archiver);
 /* Check that a reader finds every acknowledged entry, with the content that was written. */
 void world_check(struct world *w, uint64_t group_id);

@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-static void join(void *user, const char *key, uint64_t size_bytes) {
+static void join_keys(void *user, const char *key, uint64_t size_bytes) {
     tc_buf_printf(user, "%s=%llu,", key, (unsigned long long)size_bytes);
 }
 
@@ -10,7 +10,7 @@ static void expect_list(struct objstore *o, const char *prefix, const char *afte
                         const char *want) {
     struct tc_buf got = {0};
     bool more = true;
-    OK(objstore_list(o, prefix, after, join, &got, &more));
+    OK(objstore_list(o, prefix, after, join_keys, &got, &more));
     assert_false(more);
     tc_buf_append_u8(&got, 0);
     assert_string_equal((const char *)got.data, want);

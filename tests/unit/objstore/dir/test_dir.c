@@ -72,7 +72,7 @@ enum {
 };
 
 /* Several processes write the same keys into one directory. Exactly one of them wins each key. */
-static int race(const char *dir, int me) {
+static int run_racing_writer(const char *dir, int me) {
     struct posix_fs p;
     struct objstore *o = NULL;
     char key[32], content[4096];
@@ -105,7 +105,7 @@ static void test_dir_store_of_many_processes(void **state) {
     pid_t pids[RACERS];
     for (int i = 0; i < RACERS; i++)
         if ((pids[i] = fork()) == 0)
-            _exit(race(dir, i));
+            _exit(run_racing_writer(dir, i));
     int won = 0;
     for (int i = 0; i < RACERS; i++) {
         int status = 0;
@@ -159,7 +159,7 @@ static void test_dir_store_removes_abandoned_files(void **state) {
     sim_fs_free(s);
 }
 
-static void test_dir_store_notices_rot(void **state) {
+static void test_dir_store_detects_corruption(void **state) {
     (void)state;
     struct sim_fs *s = sim_fs_new(1);
     struct objstore *o = NULL;
@@ -186,7 +186,7 @@ int main(void) {
         cmocka_unit_test(test_dir_store_crashes),
         cmocka_unit_test(test_dir_store_of_many_processes),
         cmocka_unit_test(test_dir_store_removes_abandoned_files),
-        cmocka_unit_test(test_dir_store_notices_rot),
+        cmocka_unit_test(test_dir_store_detects_corruption),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -35,7 +35,7 @@ static bool read_request(int fd, struct tc_buf *to) {
     return true;
 }
 
-static void serve(struct canned *c, int fd) {
+static void serve_connection(struct canned *c, int fd) {
     while (c->request_count < c->answer_count) {
         struct tc_buf request = {0};
         if (!read_request(fd, &request)) {
@@ -44,21 +44,21 @@ static void serve(struct canned *c, int fd) {
         }
         const struct canned_answer *a = &c->answers[c->request_count];
         c->requests[c->request_count++] = request;
-        if (a->way != CANNED_SILENT)
+        if (a->way != CANNED_NO_RESPONSE)
             TC_ASSERT(send(fd, a->text, strlen(a->text), MSG_NOSIGNAL) > 0);
-        if (a->way != CANNED_WHOLE)
+        if (a->way != CANNED_KEEP_OPEN)
             return;
     }
 }
 
-static void *run(void *user) {
+static void *run_server(void *user) {
     struct canned *c = user;
     for (;;) {
         int fd = accept(c->listener, NULL, NULL);
         if (fd < 0)
             return NULL; /* canned_stop */
         c->connection_count++;
-        serve(c, fd);
+        serve_connection(c, fd);
         (void)close(fd);
     }
 }
@@ -74,7 +74,7 @@ void canned_open(struct canned *c) {
 }
 
 void canned_start(struct canned *c) {
-    TC_ASSERT(pthread_create(&c->thread, NULL, run, c) == 0);
+    TC_ASSERT(pthread_create(&c->thread, NULL, run_server, c) == 0);
 }
 
 void canned_reply(struct canned *c, enum canned_way way, const char *status, const char *head,

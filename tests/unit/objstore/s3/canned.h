@@ -12,9 +12,9 @@ enum {
 };
 
 enum canned_way {
-    CANNED_WHOLE,  /* respond and keep the connection open */
-    CANNED_CLOSE,  /* respond and close the connection */
-    CANNED_SILENT, /* close without responding, so the outcome is unknown */
+    CANNED_KEEP_OPEN,   /* respond and keep the connection open */
+    CANNED_CLOSE,       /* respond and close the connection */
+    CANNED_NO_RESPONSE, /* close without responding, so the outcome is unknown */
 };
 
 struct canned_answer {

@@ -33,12 +33,12 @@ static struct rig *rig_new(void) {
 
 #define ETAG "ETag: \"1\"\r\n"
 
-static void reply(struct rig *r, const char *status, const char *body) {
-    canned_reply(&r->server, CANNED_WHOLE, status, ETAG, body);
+static void add_response(struct rig *r, const char *status, const char *body) {
+    canned_reply(&r->server, CANNED_KEEP_OPEN, status, ETAG, body);
 }
 
 /* Call this after adding the responses. */
-static void start(struct rig *r) {
+static void start_servers(struct rig *r) {
     char endpoint[64];
     (void)snprintf(endpoint, sizeof endpoint, "http://127.0.0.1:%u", r->server.port);
     struct objstore_s3_config config = {.endpoint = endpoint,
@@ -53,13 +53,13 @@ static void start(struct rig *r) {
     canned_start(&r->other);
 }
 
-static void stop(struct rig *r) {
+static void stop_servers(struct rig *r) {
     objstore_free(r->store);
     canned_stop(&r->server);
     canned_stop(&r->other);
 }
 
-static const char *request(const struct canned *c, size_t i) {
+static const char *recorded_request(const struct canned *c, size_t i) {
     assert_true(i < c->request_count);
     return (const char *)c->requests[i].data;
 }
@@ -72,19 +72,19 @@ static void rig_free(struct rig *r) {
     free(r);
 }
 
-static void has(const char *text, const char *part) {
+static void expect_substring(const char *text, const char *part) {
     if (strstr(text, part) == NULL)
         fail_msg("\"%s\" is not in \"%s\"", part, text);
 }
 
-static void join(void *user, const char *key, uint64_t size_bytes) {
+static void join_keys(void *user, const char *key, uint64_t size_bytes) {
     tc_buf_printf(user, "%s=%llu,", key, (unsigned long long)size_bytes);
 }
 
 static void expect_list(struct rig *r, const char *want, bool want_more) {
     struct tc_buf got = {0};
     bool more = !want_more;
-    OK(objstore_list(r->store, "g/", NULL, join, &got, &more));
+    OK(objstore_list(r->store, "g/", NULL, join_keys, &got, &more));
     tc_buf_append_u8(&got, 0);
     assert_string_equal((const char *)got.data, want);
     assert_int_equal(more, want_more);
@@ -97,55 +97,57 @@ static void test_error_inside_a_200(void **state) {
     (void)state;
     struct rig *r = rig_new();
     bool more = false;
-    reply(r, "200 OK", ERROR("InternalError"));
-    reply(r, "200 OK", "<ListBucketResult>" WHOLE); /* truncated */
-    reply(r, "200 OK", LISTING(KEY("g/a") WHOLE));
-    reply(r, "200 OK", ERROR("AccessDenied"));
-    start(r);
+    add_response(r, "200 OK", ERROR("InternalError"));
+    add_response(r, "200 OK", "<ListBucketResult>" WHOLE); /* truncated */
+    add_response(r, "200 OK", LISTING(KEY("g/a") WHOLE));
+    add_response(r, "200 OK", ERROR("AccessDenied"));
+    start_servers(r);
     expect_list(r, "g/a=1,", false);
-    assert_int_equal(objstore_list(r->store, "g/", NULL, join, NULL, &more), TC_EAUTH);
-    has(objstore_why(r->store, TC_EAUTH),
-        "GET returned 200 AccessDenied (told): grant the access key s3:");
-    stop(r);
+    assert_int_equal(objstore_list(r->store, "g/", NULL, join_keys, NULL, &more), TC_EAUTH);
+    expect_substring(objstore_why(r->store, TC_EAUTH),
+                     "GET returned 200 AccessDenied (told): grant the access key s3:");
+    stop_servers(r);
     rig_free(r);
 }
 
-static void test_empty_pages_go_on(void **state) {
+static void test_listing_continues_after_empty_pages(void **state) {
     (void)state;
     struct rig *r = rig_new();
-    reply(
+    add_response(
         r, "200 OK",
         LISTING(
             "<IsTruncated>true</IsTruncated><NextContinuationToken>a/+b</NextContinuationToken>"));
-    reply(r, "200 OK", /* only keys that are not Tercet's */
-          LISTING(KEY("g/x y") "<IsTruncated>true</IsTruncated>"
-                               "<NextContinuationToken>c</NextContinuationToken>"));
-    reply(r, "200 OK",
-          LISTING(KEY("g/z") "<IsTruncated>true</IsTruncated>"
-                             "<NextContinuationToken>d</NextContinuationToken>"));
-    start(r);
+    add_response(r, "200 OK", /* only keys that are not Tercet's */
+                 LISTING(KEY("g/x y") "<IsTruncated>true</IsTruncated>"
+                                      "<NextContinuationToken>c</NextContinuationToken>"));
+    add_response(r, "200 OK",
+                 LISTING(KEY("g/z") "<IsTruncated>true</IsTruncated>"
+                                    "<NextContinuationToken>d</NextContinuationToken>"));
+    start_servers(r);
     expect_list(r, "g/z=1,", true);
-    stop(r);
-    has(request(&r->server, 1),
+    stop_servers(r);
+    expect_substring(
+        recorded_request(&r->server, 1),
         "GET /b?continuation-token=a%2F%2Bb&list-type=2&max-keys=1000&prefix=t%2Fg%2F ");
-    has(request(&r->server, 2), "?continuation-token=c&");
+    expect_substring(recorded_request(&r->server, 2), "?continuation-token=c&");
     rig_free(r);
 }
 
-static void test_listings_that_lead_nowhere(void **state) {
+static void test_listings_without_progress(void **state) {
     (void)state;
     struct rig *r = rig_new();
     bool more = false;
     struct tc_buf got = {0};
-    reply(r, "200 OK", LISTING("<IsTruncated>true</IsTruncated>"));
-    reply(r, "200 OK", LISTING(KEY("g/a") WHOLE));
-    start(r);
-    assert_int_equal(objstore_list(r->store, "g/", NULL, join, &got, &more), TC_EUNAVAILABLE);
-    has(objstore_why(r->store, TC_EUNAVAILABLE), "has no new continuation token");
-    assert_int_equal(objstore_list(r->store, "g/", "g/a", join, &got, &more), TC_EUNAVAILABLE);
-    has(objstore_why(r->store, TC_EUNAVAILABLE), "begins before the requested start key");
+    add_response(r, "200 OK", LISTING("<IsTruncated>true</IsTruncated>"));
+    add_response(r, "200 OK", LISTING(KEY("g/a") WHOLE));
+    start_servers(r);
+    assert_int_equal(objstore_list(r->store, "g/", NULL, join_keys, &got, &more), TC_EUNAVAILABLE);
+    expect_substring(objstore_why(r->store, TC_EUNAVAILABLE), "has no new continuation token");
+    assert_int_equal(objstore_list(r->store, "g/", "g/a", join_keys, &got, &more), TC_EUNAVAILABLE);
+    expect_substring(objstore_why(r->store, TC_EUNAVAILABLE),
+                     "begins before the requested start key");
     assert_int_equal(got.len, 0);
-    stop(r);
+    stop_servers(r);
     rig_free(r);
 }
 
@@ -156,20 +158,20 @@ static void test_listings_that_lead_nowhere(void **state) {
 static void test_own_put_exists(void **state) {
     (void)state;
     struct rig *r = rig_new();
-    reply(r, "200 OK", LISTING(WHOLE));
-    canned_reply(&r->server, CANNED_SILENT, "", "", "");
-    reply(r, "412 Precondition Failed", ERROR("PreconditionFailed"));
-    reply(r, "200 OK", "mine");
-    reply(r, "412 Precondition Failed", ERROR("PreconditionFailed"));
-    reply(r, "200 OK", "theirs");
-    start(r);
+    add_response(r, "200 OK", LISTING(WHOLE));
+    canned_reply(&r->server, CANNED_NO_RESPONSE, "", "", "");
+    add_response(r, "412 Precondition Failed", ERROR("PreconditionFailed"));
+    add_response(r, "200 OK", "mine");
+    add_response(r, "412 Precondition Failed", ERROR("PreconditionFailed"));
+    add_response(r, "200 OK", "theirs");
+    start_servers(r);
     expect_list(r, "", false);
     OK(objstore_put(r->store, "g/a", TC_SLICE_LIT("mine")));
     assert_int_equal(objstore_put(r->store, "g/a", TC_SLICE_LIT("mine")), TC_EEXISTS);
-    stop(r);
-    has(request(&r->server, 1), "PUT /b/t/g/a ");
-    has(request(&r->server, 2), "PUT /b/t/g/a ");
-    has(request(&r->server, 2), "if-none-match: *");
+    stop_servers(r);
+    expect_substring(recorded_request(&r->server, 1), "PUT /b/t/g/a ");
+    expect_substring(recorded_request(&r->server, 2), "PUT /b/t/g/a ");
+    expect_substring(recorded_request(&r->server, 2), "if-none-match: *");
     rig_free(r);
 }
 
@@ -177,16 +179,16 @@ static void test_own_put_exists(void **state) {
 static void put_once(const char *status, const char *head, const char *body, tc_err want,
                      const char *why) {
     struct rig *r = rig_new();
-    canned_reply(&r->server, CANNED_WHOLE, status, head, body);
-    start(r);
+    canned_reply(&r->server, CANNED_KEEP_OPEN, status, head, body);
+    start_servers(r);
     assert_int_equal(objstore_put(r->store, "a", TC_SLICE_LIT("x")), want);
-    has(objstore_why(r->store, want), why);
-    stop(r);
+    expect_substring(objstore_why(r->store, want), why);
+    stop_servers(r);
     rig_free(r);
 }
 
 /* An error that only an operator can fix is not retried, and its message says what to do. */
-static void test_refusals(void **state) {
+static void test_permanent_errors(void **state) {
     (void)state;
     put_once(
         "400 Bad Request", "", ERROR("ExpiredToken"), TC_EAUTH,
@@ -216,71 +218,71 @@ static void test_refusals(void **state) {
 static void test_signed_by_the_servers_clock(void **state) {
     (void)state;
     struct rig *r = rig_new();
-    canned_reply(&r->server, CANNED_WHOLE, "403 Forbidden",
+    canned_reply(&r->server, CANNED_KEEP_OPEN, "403 Forbidden",
                  "Date: Tue, 02 Jan 2035 03:04:05 GMT\r\n", ERROR("RequestTimeTooSkewed"));
-    reply(r, "200 OK", "");
-    reply(r, "200 OK", "");
-    start(r);
+    add_response(r, "200 OK", "");
+    add_response(r, "200 OK", "");
+    start_servers(r);
     OK(objstore_put(r->store, "a", TC_SLICE_LIT("x")));
     OK(objstore_put(r->store, "b", TC_SLICE_LIT("x")));
-    stop(r);
-    has(request(&r->server, 1), "x-amz-date: 20350102T0304");
-    has(request(&r->server, 2), "x-amz-date: 20350102T0304");
+    stop_servers(r);
+    expect_substring(recorded_request(&r->server, 1), "x-amz-date: 20350102T0304");
+    expect_substring(recorded_request(&r->server, 2), "x-amz-date: 20350102T0304");
     rig_free(r);
 }
 
-static void test_passing_faults(void **state) {
+static void test_transient_errors(void **state) {
     (void)state;
     struct rig *r = rig_new();
     canned_reply(&r->server, CANNED_CLOSE, "400 Bad Request", "", ERROR("RequestTimeout"));
-    reply(r, "400 Bad Request", ERROR("BadDigest"));
-    reply(r, "409 Conflict", ERROR("ConditionalRequestConflict"));
-    reply(r, "503 Slow Down", ERROR("SlowDown"));
-    reply(r, "200 OK", ERROR("InternalError"));
-    reply(r, "200 OK", "");
-    start(r);
+    add_response(r, "400 Bad Request", ERROR("BadDigest"));
+    add_response(r, "409 Conflict", ERROR("ConditionalRequestConflict"));
+    add_response(r, "503 Slow Down", ERROR("SlowDown"));
+    add_response(r, "200 OK", ERROR("InternalError"));
+    add_response(r, "200 OK", "");
+    start_servers(r);
     OK(objstore_put(r->store, "a", TC_SLICE_LIT("x")));
-    stop(r);
+    stop_servers(r);
     rig_free(r);
 }
 
 /* ---- reads */
 
-static void test_absent_is_said(void **state) {
+static void test_not_found_must_name_the_object(void **state) {
     (void)state;
     struct rig *r = rig_new();
     struct tc_buf out = {0};
-    reply(r, "404 Not Found", ERROR("NoSuchKey"));
-    reply(r, "404 Not Found", "");
-    reply(r, "404 Not Found", ERROR("NoSuchBucket"));
-    start(r);
+    add_response(r, "404 Not Found", ERROR("NoSuchKey"));
+    add_response(r, "404 Not Found", "");
+    add_response(r, "404 Not Found", ERROR("NoSuchBucket"));
+    start_servers(r);
     assert_int_equal(objstore_get(r->store, "a", &out), TC_ENOTFOUND);
     assert_int_equal(objstore_get(r->store, "a", &out), TC_EUNAVAILABLE);
     assert_int_equal(objstore_get(r->store, "a", &out), TC_EUNAVAILABLE);
-    stop(r);
+    stop_servers(r);
     rig_free(r);
 }
 
 /* A captive portal's response is neither taken for an object nor for a successful put. */
-static void test_something_else_answers(void **state) {
+static void test_response_from_a_captive_portal(void **state) {
     (void)state;
     struct rig *r = rig_new();
     struct tc_buf out = {0};
     for (int i = 0; i < 6 + 1 + 1; i++)
-        canned_reply(&r->server, CANNED_WHOLE, "200 OK", i == 7 ? ETAG : "",
+        canned_reply(&r->server, CANNED_KEEP_OPEN, "200 OK", i == 7 ? ETAG : "",
                      "<html>Welcome</html>");
-    reply(r, "200 OK", "content");
-    start(r);
+    add_response(r, "200 OK", "content");
+    start_servers(r);
     assert_int_equal(objstore_put(r->store, "a", TC_SLICE_LIT("x")), TC_EUNAVAILABLE);
-    has(objstore_why(r->store, TC_EUNAVAILABLE),
-        "PUT returned 200: the response is not from an S3 server");
+    expect_substring(objstore_why(r->store, TC_EUNAVAILABLE),
+                     "PUT returned 200: the response is not from an S3 server");
     /* After six failed attempts the next call makes only one. A response with an ETag is an
      * object. */
     assert_int_equal(objstore_get(r->store, "a", &out), TC_EUNAVAILABLE);
     OK(objstore_get(r->store, "a", &out));
     OK(objstore_get(r->store, "a", &out));
     tc_buf_deinit(&out);
-    stop(r);
+    stop_servers(r);
     rig_free(r);
 }
 
@@ -291,21 +293,21 @@ static void test_checksums(void **state) {
     char right[9], head[96];
     s3__crc32c(TC_SLICE_LIT("abc"), right);
     (void)snprintf(head, sizeof head, ETAG "x-amz-checksum-crc32c: %s\r\n", right);
-    canned_reply(&r->server, CANNED_WHOLE, "200 OK", head, "abc");
-    canned_reply(&r->server, CANNED_WHOLE, "200 OK", head, "abd");
-    canned_reply(&r->server, CANNED_WHOLE, "200 OK", ETAG "x-amz-checksum-crc32c: AAAAAA==-3\r\n",
-                 "abc");
-    canned_reply(&r->server, CANNED_WHOLE, "200 OK",
+    canned_reply(&r->server, CANNED_KEEP_OPEN, "200 OK", head, "abc");
+    canned_reply(&r->server, CANNED_KEEP_OPEN, "200 OK", head, "abd");
+    canned_reply(&r->server, CANNED_KEEP_OPEN, "200 OK",
+                 ETAG "x-amz-checksum-crc32c: AAAAAA==-3\r\n", "abc");
+    canned_reply(&r->server, CANNED_KEEP_OPEN, "200 OK",
                  ETAG "x-amz-checksum-crc32c: AAAAAA==\r\nx-amz-checksum-type: COMPOSITE\r\n",
                  "abc");
-    start(r);
+    start_servers(r);
     OK(objstore_get(r->store, "a", &out));
     assert_int_equal(objstore_get(r->store, "a", &out), TC_ECORRUPT);
     OK(objstore_get(r->store, "a", &out)); /* a multipart checksum is ignored */
     OK(objstore_get(r->store, "a", &out));
     assert_int_equal(out.len, 9);
     tc_buf_deinit(&out);
-    stop(r);
+    stop_servers(r);
     rig_free(r);
 }
 
@@ -318,34 +320,35 @@ static void test_redirect_is_followed_once(void **state) {
     (void)snprintf(head, sizeof head,
                    "Location: http://127.0.0.1:%u/b/t/a?rk=1\r\nx-amz-bucket-region: eu-west-1\r\n",
                    r->other.port);
-    canned_reply(&r->server, CANNED_WHOLE, "307 Temporary Redirect", head,
+    canned_reply(&r->server, CANNED_KEEP_OPEN, "307 Temporary Redirect", head,
                  ERROR("TemporaryRedirect"));
-    canned_reply(&r->other, CANNED_WHOLE, "200 OK", ETAG, "");
-    reply(r, "200 OK", "");
-    start(r);
+    canned_reply(&r->other, CANNED_KEEP_OPEN, "200 OK", ETAG, "");
+    add_response(r, "200 OK", "");
+    start_servers(r);
     OK(objstore_put(r->store, "a", TC_SLICE_LIT("content")));
     OK(objstore_put(r->store, "b", TC_SLICE_LIT("content")));
-    stop(r);
+    stop_servers(r);
     (void)snprintf(host, sizeof host, "Host: 127.0.0.1:%u\r\n", r->other.port);
-    has(request(&r->other, 0), "PUT /b/t/a?rk=1 ");
-    has(request(&r->other, 0), host);
-    has(request(&r->other, 0), "/eu-west-1/s3/aws4_request"); /* signed for the new region */
-    has(request(&r->other, 0), "\r\n\r\ncontent");
-    has(request(&r->server, 1), "PUT /b/t/b ");
+    expect_substring(recorded_request(&r->other, 0), "PUT /b/t/a?rk=1 ");
+    expect_substring(recorded_request(&r->other, 0), host);
+    expect_substring(recorded_request(&r->other, 0),
+                     "/eu-west-1/s3/aws4_request"); /* signed for the new region */
+    expect_substring(recorded_request(&r->other, 0), "\r\n\r\ncontent");
+    expect_substring(recorded_request(&r->server, 1), "PUT /b/t/b ");
     rig_free(r);
 }
 
-static void test_redirect_elsewhere_is_refused(void **state) {
+static void test_redirect_to_another_host_is_rejected(void **state) {
     (void)state;
     struct rig *r = rig_new();
     char head[128];
     (void)snprintf(head, sizeof head, "Location: http://localhost:%u/b/t/a\r\n", r->other.port);
-    canned_reply(&r->server, CANNED_WHOLE, "307 Temporary Redirect", head,
+    canned_reply(&r->server, CANNED_KEEP_OPEN, "307 Temporary Redirect", head,
                  ERROR("TemporaryRedirect"));
-    start(r);
+    start_servers(r);
     assert_int_equal(objstore_put(r->store, "a", TC_SLICE_LIT("x")), TC_EUNAVAILABLE);
-    has(objstore_why(r->store, TC_EUNAVAILABLE), "not allowed for this endpoint");
-    stop(r);
+    expect_substring(objstore_why(r->store, TC_EUNAVAILABLE), "not allowed for this endpoint");
+    stop_servers(r);
     assert_int_equal(r->other.connection_count, 0);
     rig_free(r);
 }
@@ -379,37 +382,38 @@ void test_redirect_hosts(void **state) {
 static void test_session(void **state) {
     (void)state;
     struct rig *r = rig_new();
-    reply(r, "200 OK", "");
+    add_response(r, "200 OK", "");
     (void)snprintf(r->credentials.key.token, sizeof r->credentials.key.token, "session/+=");
-    start(r);
+    start_servers(r);
     OK(objstore_put(r->store, "a", TC_SLICE_LIT("x")));
-    stop(r);
-    has(request(&r->server, 0), "x-amz-security-token: session/+=\r\n");
-    has(request(&r->server, 0), "x-amz-date;x-amz-security-token,"); /* signed */
+    stop_servers(r);
+    expect_substring(recorded_request(&r->server, 0), "x-amz-security-token: session/+=\r\n");
+    expect_substring(recorded_request(&r->server, 0),
+                     "x-amz-date;x-amz-security-token,"); /* signed */
     rig_free(r);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_pages),
-        cmocka_unit_test(test_pages_that_are_none),
+        cmocka_unit_test(test_invalid_pages),
         cmocka_unit_test(test_errors),
         cmocka_unit_test(test_credentials_text),
         cmocka_unit_test(test_credentials_order),
         cmocka_unit_test(test_credentials_file_is_read_again),
         cmocka_unit_test(test_redirect_hosts),
         cmocka_unit_test(test_error_inside_a_200),
-        cmocka_unit_test(test_empty_pages_go_on),
-        cmocka_unit_test(test_listings_that_lead_nowhere),
+        cmocka_unit_test(test_listing_continues_after_empty_pages),
+        cmocka_unit_test(test_listings_without_progress),
         cmocka_unit_test(test_own_put_exists),
-        cmocka_unit_test(test_refusals),
+        cmocka_unit_test(test_permanent_errors),
         cmocka_unit_test(test_signed_by_the_servers_clock),
-        cmocka_unit_test(test_passing_faults),
-        cmocka_unit_test(test_absent_is_said),
-        cmocka_unit_test(test_something_else_answers),
+        cmocka_unit_test(test_transient_errors),
+        cmocka_unit_test(test_not_found_must_name_the_object),
+        cmocka_unit_test(test_response_from_a_captive_portal),
         cmocka_unit_test(test_checksums),
         cmocka_unit_test(test_redirect_is_followed_once),
-        cmocka_unit_test(test_redirect_elsewhere_is_refused),
+        cmocka_unit_test(test_redirect_to_another_host_is_rejected),
         cmocka_unit_test(test_session),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

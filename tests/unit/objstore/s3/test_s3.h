@@ -12,7 +12,7 @@
 #define OK(expr) assert_int_equal((expr), TC_OK)
 
 void test_pages(void **state);
-void test_pages_that_are_none(void **state);
+void test_invalid_pages(void **state);
 void test_errors(void **state);
 void test_credentials_text(void **state);
 void test_credentials_order(void **state);

@@ -10,7 +10,7 @@
     "</Size><Owner><ID>Key</ID></Owner></Contents>"
 #define END "<IsTruncated>false</IsTruncated>"
 
-static tc_err parse(const char *text, struct s3_page *page, char *why) {
+static tc_err parse_page(const char *text, struct s3_page *page, char *why) {
     return s3_xml_page(tc_slice_str(text), "p/", page, why);
 }
 
@@ -21,7 +21,7 @@ void test_pages(void **state) {
     size_t at = 0;
     const char *key;
     uint64_t size;
-    OK(parse(
+    OK(parse_page(
         PAGE("<Name>b</Name><Prefix>p/</Prefix><KeyCount>2</KeyCount>" OBJECT("p/a", "7") OBJECT(
             "p/b&amp;c", "18446744073") "<IsTruncated>true</IsTruncated>"
                                         "<NextContinuationToken>1/+=&lt;</NextContinuationToken>"),
@@ -34,13 +34,13 @@ void test_pages(void **state) {
     assert_string_equal(key, "p/b&c");
     assert_false(s3_page_next(&page, &at, &key, &size));
     s3_page_deinit(&page);
-    OK(parse(PAGE(END), &page, why));
+    OK(parse_page(PAGE(END), &page, why));
     assert_true(!page.truncated && page.count == 0);
     s3_page_deinit(&page);
 }
 
 /* If it were accepted, each of these would make an archive look empty or shorter than it is. */
-void test_pages_that_are_none(void **state) {
+void test_invalid_pages(void **state) {
     (void)state;
     static const struct {
         const char *text, *why;
@@ -68,7 +68,7 @@ void test_pages_that_are_none(void **state) {
     for (size_t i = 0; i < sizeof BAD / sizeof *BAD; i++) {
         struct s3_page page = {.count = 99};
         char why[S3_TEXT_BYTES] = "";
-        assert_int_equal(parse(BAD[i].text, &page, why), TC_ECORRUPT);
+        assert_int_equal(parse_page(BAD[i].text, &page, why), TC_ECORRUPT);
         assert_string_equal(why, BAD[i].why);
         assert_int_equal(page.count, 99);
     }

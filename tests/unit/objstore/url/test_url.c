@@ -23,7 +23,7 @@ static tc_err try_open(const char *url, const char *secret) {
     return err;
 }
 
-static void directories(void **state) {
+static void test_directory_urls(void **state) {
     (void)state;
     assert_int_equal(try_open("dir:a", NULL), TC_OK);
     assert_int_equal(try_open("dir:a", NULL), TC_OK);
@@ -33,7 +33,7 @@ static void directories(void **state) {
     assert_int_equal(try_open("/a", NULL), TC_EINVAL);
 }
 
-static void buckets(void **state) {
+static void test_bucket_urls(void **state) {
     (void)state;
     const char *good = "s3://b/some/prefix?endpoint=http://127.0.0.1:9000&region=eu&virtual=1";
     assert_int_equal(try_open(good, "secret"), TC_OK);
@@ -50,8 +50,8 @@ static void buckets(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(directories),
-        cmocka_unit_test(buckets),
+        cmocka_unit_test(test_directory_urls),
+        cmocka_unit_test(test_bucket_urls),
     };
     fs = sim_fs_new(1);
     sim_clock_init(&sim_clock, 1, 1);
