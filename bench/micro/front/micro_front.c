@@ -4,7 +4,7 @@
  *
  * Usage: micro_front [ROUNDS]. Thread CPU time, so other load disturbs it little. */
 #include "base/assert.h"
-#include "router/api/api_decode.h"
+#include "router/api/decode/api_decode.h"
 #include "router/http/http_parser.h"
 #include "sigv4/sigv4.h"
 

@@ -5,7 +5,7 @@
 #include "router/api/api.h"
 
 #include "base/prng.h"
-#include "router/api/api_decode.h"
+#include "router/api/decode/api_decode.h"
 #include "sigv4/sigv4.h"
 
 enum {

@@ -1,4 +1,4 @@
-#include "exec_record.h"
+#include "router/exec/records/exec_record.h"
 
 #include "core/index/index_derive.h"
 #include "daemon/worker.h"

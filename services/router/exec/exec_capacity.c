@@ -1,6 +1,6 @@
 /* Capacity units: what a request costs by the API's arithmetic, whom it is charged to, and what is
  * answered when there are none left. In milli-units. */
-#include "exec_private.h"
+#include "router/exec/exec_private.h"
 
 #include <stdio.h>
 

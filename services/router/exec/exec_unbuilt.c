@@ -1,5 +1,5 @@
 /* Operations that are not built: all that is asked of the system is whether their table exists. */
-#include "exec_private.h"
+#include "router/exec/exec_private.h"
 
 #include "router/api/api_unbuilt.h"
 

@@ -2,9 +2,9 @@
  * bounds hold; what does not must say why. A body that is gzip is decoded as what it holds. */
 #include "base/assert.h"
 #include "router/api/api_arn.h"
-#include "router/api/api_decode.h"
-#include "router/api/api_types_transfer.h"
 #include "router/api/api_unbuilt.h"
+#include "router/api/decode/api_decode.h"
+#include "router/api/transfer/api_types_transfer.h"
 #include "router/http/http_gzip.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);

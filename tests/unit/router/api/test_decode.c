@@ -2,7 +2,7 @@
 #include "test_api.h"
 
 #include "base/assert.h"
-#include "router/api/api_decode.h"
+#include "router/api/decode/api_decode.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,8 +2,8 @@
  * limit from inside. */
 #include "test_api.h"
 
-#include "router/api/api_decode.h"
 #include "router/api/api_write.h"
+#include "router/api/decode/api_decode.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Requests on items with several faults: which one is told. */
 #include "test_api.h"
 
-#include "router/api/api_decode.h"
+#include "router/api/decode/api_decode.h"
 
 #include <stdio.h>
 #include <string.h>

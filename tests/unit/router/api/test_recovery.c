@@ -3,8 +3,8 @@
 #include "test_api.h"
 
 #include "router/api/api_arn.h"
-#include "router/api/api_decode.h"
-#include "router/api/api_write_transfer.h"
+#include "router/api/decode/api_decode.h"
+#include "router/api/transfer/api_write_transfer.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #include "test_api.h"
 
 #include "router/api/api_arn.h"
-#include "router/api/api_decode.h"
+#include "router/api/decode/api_decode.h"
 
 #include <stdio.h>
 #include <string.h>

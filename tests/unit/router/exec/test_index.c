@@ -1,8 +1,8 @@
 /* Indexes in a table's record, and as queries meet them. */
 #include "tests.h"
 
-#include "router/exec/exec_index.h"
-#include "router/exec/exec_table_index.h"
+#include "router/exec/indexes/exec_index.h"
+#include "router/exec/indexes/exec_table_index.h"
 
 static const struct exec_limits limits = {40000, 80000, 2500, 900000};
 

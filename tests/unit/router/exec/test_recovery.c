@@ -1,7 +1,7 @@
 /* Point-in-time recovery in a table's record, and records of restored tables. */
 #include "tests.h"
 
-#include "router/exec/exec_recovery.h"
+#include "router/exec/backups/exec_recovery.h"
 #include "schema/recovery.h"
 
 static const struct exec_limits limits = {40000, 80000, 2500, 900000};

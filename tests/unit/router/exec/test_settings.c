@@ -1,6 +1,6 @@
 #include "tests.h"
 
-#include "router/exec/exec_table.h"
+#include "router/exec/tables/exec_table.h"
 
 enum {
     NOON_MS = 12 * 3600 * 1000,

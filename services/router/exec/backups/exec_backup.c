@@ -1,0 +1,220 @@
+/* CreateBackup, DescribeBackup, ListBackups, DeleteBackup: records that keep a moment in the
+ * archive. */
+#include "router/exec/backups/exec_recovery.h"
+
+#include "router/api/backups/api_write_recovery.h"
+#include "schema/recovery.h"
+
+/* What an answer says of a backup; memory: the request's, and r's. */
+static struct api_backup show(struct exec_op *op, const Tercet__Pb__BackupRecord *r,
+                              struct tc_slice id) {
+    struct api_table_description *t = tc_arena_calloc(op->req->arena, 1, sizeof *t);
+    TC_ASSERT(t != NULL);
+    *t = exec__description(op, r->table, NULL);
+    return (struct api_backup){
+        .table = t,
+        .id = id,
+        .name = tc_slice_str(r->name),
+        .available = r->state == TERCET__PB__BACKUP_STATE__BACKUP_AVAILABLE,
+        .damage = tc_slice_str(r->damage),
+        .verified_ms = r->verified_ms,
+        .system = r->system,
+        .created_ms = exec__record_created_ms(id),
+        .expires_ms = r->expires_ms,
+        .bytes = r->bytes,
+        .items = r->items,
+        .ttl_attribute = tc_slice_str(r->table->ttl_enabled ? r->table->ttl_attribute : ""),
+    };
+}
+
+/* NULL: it cannot be read, is no backup of a table, or has expired. */
+static Tercet__Pb__BackupRecord *unpack(const struct exec_op *op, struct tc_slice data) {
+    Tercet__Pb__BackupRecord *r = tercet__pb__backup_record__unpack(NULL, data.len, data.data);
+    if (r && r->table && r->table->n_keys > 0 &&
+        (r->expires_ms == 0 || exec_wall_ms(op->exec) < r->expires_ms))
+        return r;
+    if (r)
+        tercet__pb__backup_record__free_unpacked(r, NULL);
+    return NULL;
+}
+
+/* ---- CreateBackup */
+
+static void free_table(void *state) {
+    tercet__pb__table_descriptor__free_unpacked(state, NULL);
+}
+
+static void taken(struct exec_op *op, const Tercet__Pb__BackupRecord *r, struct tc_slice id) {
+    struct api_backup b = show(op, r, id);
+    api_write_backup_details(op->req->out, &b);
+    exec__complete(op);
+}
+
+static void source_read(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
+    const struct api_create_backup *in = op->req->input;
+    op->state = d;
+    op->free_state = free_table;
+    exec__backup_take(op, d, &(struct exec_backup){.name = in->name, .then = taken});
+}
+
+void exec__create_backup(struct exec_op *op) {
+    const struct api_create_backup *in = op->req->input;
+    exec__source_read(op, in->table_name, in->table_name, source_read);
+}
+
+/* ---- one backup by its ARN */
+
+static struct tc_slice arn_asked(const struct exec_op *op) {
+    const struct api_arn_only *only = op->req->input;
+    const struct api_restore *restore = op->req->input;
+    return op->req->op->op == API_OP_RESTORE_BACKUP ? restore->backup_arn : only->arn;
+}
+
+Tercet__Pb__BackupRecord *exec__backup_found(struct exec_op *op, const struct api_arn *arn,
+                                             const struct system_record *found) {
+    Tercet__Pb__BackupRecord *r = found ? unpack(op, found->data) : NULL;
+    if (r && tc_slice_eq(arn->table, tc_slice_str(r->table->name)))
+        return r;
+    if (r)
+        tercet__pb__backup_record__free_unpacked(r, NULL);
+    exec__fail(op, API_BACKUP_NOT_FOUND, "Backup not found: %.*s", TC_SLICE_ARGS(arn_asked(op)));
+    return NULL;
+}
+
+static void described(struct exec_op *op, const struct api_arn *arn,
+                      const struct system_record *found) {
+    Tercet__Pb__BackupRecord *r = exec__backup_found(op, arn, found);
+    if (r == NULL)
+        return;
+    struct api_backup b = show(op, r, found->name);
+    api_write_backup(op->req->out, &b);
+    tercet__pb__backup_record__free_unpacked(r, NULL);
+    exec__complete(op);
+}
+
+void exec__describe_backup(struct exec_op *op) {
+    exec__record_by_arn(op, SYSTEM_KIND_BACKUP, arn_asked(op), described);
+}
+
+/* ---- a backup that no table is being restored from */
+
+static bool is_restored_from(struct exec_op *op, const struct system_record *table) {
+    struct api_arn arn;
+    return api_arn_read(arn_asked(op), "backup", &arn) &&
+           schema_is_restoring_from(table->data, arn.id);
+}
+
+static void go_on(struct exec_op *op, const struct system_record *table) {
+    if (table)
+        exec__fail(op, API_BACKUP_IN_USE, "Backup is being restored to table %.*s: %.*s",
+                   TC_SLICE_ARGS(table->name), TC_SLICE_ARGS(arn_asked(op)));
+    else
+        exec__record_by_arn(op, SYSTEM_KIND_BACKUP, arn_asked(op),
+                            op->req->op->op == API_OP_RESTORE_BACKUP ? exec__restore_found
+                                                                     : exec__delete_found);
+}
+
+/* RestoreTableFromBackup, DeleteBackup */
+void exec__use_backup(struct exec_op *op) {
+    exec__record_search(
+        op,
+        &(struct exec_search){.kind = SYSTEM_KIND_TABLE, .match = is_restored_from, .then = go_on});
+}
+
+/* ---- DeleteBackup */
+
+static void deleted(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                    const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    (void)reply;
+    (void)partition;
+    if (err == TC_OK) {
+        exec__complete(op);
+        return;
+    }
+    tc_buf_clear(op->req->out);
+    if (err == TC_ECONDITION) /* its plan or the result of a verification was recorded meanwhile */
+        exec__use_backup(op);
+    else
+        exec__storage_error(op, err, NULL);
+}
+
+void exec__delete_found(struct exec_op *op, const struct api_arn *arn,
+                        const struct system_record *found) {
+    Tercet__Pb__BackupRecord *r = exec__backup_found(op, arn, found);
+    if (r == NULL)
+        return;
+    struct api_backup b = show(op, r, found->name);
+    b.deleted = true;
+    if (r->system) {
+        exec__fail(op, API_VALIDATION, "A system backup cannot be deleted: it expires");
+    } else {
+        api_write_backup(op->req->out, &b);
+        exec__record_delete(op, SYSTEM_KIND_BACKUP, found->name, found->version, deleted);
+    }
+    tercet__pb__backup_record__free_unpacked(r, NULL);
+}
+
+/* ---- ListBackups */
+
+/* Tables of the last backup that was listed, and of the one before: the page may end with either.
+ */
+struct listed {
+    struct tc_slice last, before;
+};
+
+static bool is_listed(const struct api_list_backups *in, const Tercet__Pb__BackupRecord *r,
+                      uint64_t created_ms) {
+    unsigned type = in->type ? in->type : API_BACKUP_USER;
+    bool wanted =
+        type == API_BACKUP_ALL || type == (r->system ? API_BACKUP_SYSTEM : API_BACKUP_USER);
+    if (in->table_name.data && !tc_slice_eq(in->table_name, tc_slice_str(r->table->name)))
+        return false;
+    return wanted && (in->from.data == NULL || created_ms >= exec__time_ms(in->from)) &&
+           (in->to.data == NULL || created_ms < exec__time_ms(in->to));
+}
+
+static bool list_one(struct exec_op *op, const struct system_record *record) {
+    Tercet__Pb__BackupRecord *r = unpack(op, record->data);
+    if (r == NULL)
+        return false;
+    bool listed = is_listed(op->req->input, r, exec__record_created_ms(record->name));
+    if (listed) {
+        struct listed *l = op->errand;
+        struct api_backup b = show(op, r, record->name);
+        l->before = l->last;
+        l->last = tc_arena_dup(op->req->arena, tc_slice_str(r->table->name));
+        api_write_backups_each(op->req->out, &b);
+    }
+    tercet__pb__backup_record__free_unpacked(r, NULL);
+    return listed;
+}
+
+/* One too many was listed if there are more. */
+static void list_ended(struct exec_op *op, struct tc_slice last) {
+    const struct listed *l = op->errand;
+    struct api_arn arn = {op->req->region, l->before, "backup", last};
+    api_write_backups_end(op->req->out, last.len ? &arn : NULL);
+    exec__complete(op);
+}
+
+void exec__list_backups(struct exec_op *op) {
+    const struct api_list_backups *in = op->req->input;
+    struct api_arn start = {0};
+    if (in->start_arn.data && !api_arn_read(in->start_arn, "backup", &start)) {
+        exec__fail(op, API_VALIDATION, "Invalid ExclusiveStartBackupArn: %.*s",
+                   TC_SLICE_ARGS(in->start_arn));
+        return;
+    }
+    op->errand = tc_arena_calloc(op->req->arena, 1, sizeof(struct listed));
+    TC_ASSERT(op->errand != NULL);
+    api_write_backups_begin(op->req->out);
+    exec__records_list(op,
+                       &(struct exec_records){
+                           .kind = SYSTEM_KIND_BACKUP,
+                           .after = start.id,
+                           .wanted = in->limit.set ? (size_t)in->limit.value : API_LIST_BACKUPS_MAX,
+                           .show = list_one,
+                           .end = list_ended,
+                       });
+}

@@ -1,0 +1,140 @@
+/* A backup is a record: the archive has what the table held. */
+#include "router/exec/backups/exec_recovery.h"
+
+#define DAY_MS UINT64_C(86400000)
+
+struct taking {
+    struct exec_backup backup;
+    Tercet__Pb__TableDescriptor table; /* what it points to is the caller's */
+    Tercet__Pb__BackupRecord record;
+    uint64_t created_ms;
+    struct tc_slice id;
+    tc_err failure; /* of the second read of the table */
+};
+
+static void write_record(struct exec_op *op);
+
+/* ---- a concurrent DeleteTable
+ *
+ * Autoadmin keeps a deleted table's unarchived log only for backups that were recorded before the
+ * table became DELETING. The table is therefore read again after the backup has been recorded. */
+
+static void withdraw(struct exec_op *op);
+
+static void withdrawn(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                      const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    const struct taking *t = op->errand;
+    (void)reply;
+    (void)partition;
+    if (err == TC_ECONDITION) /* the backup daemon has changed the record */
+        withdraw(op);
+    else if (err != TC_OK || t->failure != TC_OK)
+        exec__storage_error(op, err != TC_OK ? err : t->failure, NULL);
+    else
+        exec__fail(op, API_TABLE_NOT_FOUND, "Table not found: %s", t->table.name);
+}
+
+static void backup_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                        const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    const struct taking *t = op->errand;
+    struct system_record record;
+    bool found;
+    err = exec__record_take(err, reply, &record, &found);
+    if (found)
+        exec__record_delete(op, SYSTEM_KIND_BACKUP, t->id, record.version, withdrawn);
+    else
+        withdrawn(call, err, NULL, partition);
+}
+
+static void withdraw(struct exec_op *op) {
+    const struct taking *t = op->errand;
+    exec__record_read(op, SYSTEM_KIND_BACKUP, t->id, backup_read, 0);
+}
+
+static void table_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                       const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    struct taking *t = op->errand;
+    struct system_record record;
+    bool found;
+    (void)partition;
+    t->failure = exec__record_take(err, reply, &record, &found);
+    Tercet__Pb__TableDescriptor *d = found ? route_table_unpack(record.data) : NULL;
+    bool exists = d && d->table_id == t->table.table_id &&
+                  d->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING;
+    if (d)
+        tercet__pb__table_descriptor__free_unpacked(d, NULL);
+    else if (found)
+        t->failure = TC_ECORRUPT;
+    if (exists)
+        t->backup.then(op, &t->record, t->id);
+    else
+        withdraw(op);
+}
+
+/* ---- the record */
+
+/* Another backup has the name: the next millisecond or other digits are free. */
+static void written(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                    const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    struct taking *t = op->errand;
+    (void)reply;
+    (void)partition;
+    if (err == TC_ECONDITION) {
+        t->created_ms++;
+        write_record(op);
+    } else if (err != TC_OK) {
+        exec__storage_error(op, err, NULL);
+    } else if (t->backup.system) { /* DeleteTable changes the table's record only now */
+        t->backup.then(op, &t->record, t->id);
+    } else {
+        exec__table_read(op, tc_slice_str(t->table.name), table_read);
+    }
+}
+
+static void write_record(struct exec_op *op) {
+    struct taking *t = op->errand;
+    t->id = exec__record_id(op, t->created_ms, t->backup.system ? 0 : exec__any_digits());
+    exec__record_write(op, SYSTEM_KIND_BACKUP, t->id, 1, 0, &t->record.base, written,
+                       t->backup.system ? 0 : exec__after_ns(op->exec, t->record.at_ms));
+}
+
+static void counted(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                    const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    struct taking *t = op->errand;
+    Tercet__Pb__TableCount *count;
+    (void)partition;
+    err = exec__count_take(err, reply, &count);
+    if (err != TC_OK) {
+        exec__storage_error(op, err, NULL);
+        return;
+    }
+    t->record.items = count ? count->items : 0;
+    t->record.bytes = count ? count->bytes : 0;
+    exec__count_free(count);
+    write_record(op);
+}
+
+void exec__backup_take(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
+                       const struct exec_backup *backup) {
+    struct taking *t = tc_arena_calloc(op->req->arena, 1, sizeof *t);
+    TC_ASSERT(t != NULL);
+    t->backup = *backup;
+    t->table = *d;
+    t->table.status = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;
+    t->created_ms = exec_wall_ms(op->exec);
+    tercet__pb__backup_record__init(&t->record);
+    t->record.name = tc_arena_calloc(op->req->arena, backup->name.len + 1, 1);
+    TC_ASSERT(t->record.name != NULL);
+    memcpy(t->record.name, backup->name.data, backup->name.len);
+    t->record.system = backup->system;
+    t->record.at_ms = t->created_ms + EXEC_CLOCKS_APART_MS;
+    t->record.expires_ms = backup->system ? t->created_ms + EXEC_SYSTEM_BACKUP_DAYS * DAY_MS : 0;
+    t->record.table = &t->table;
+    op->errand = t;
+    exec__count_read(op, d->table_id, counted);
+}

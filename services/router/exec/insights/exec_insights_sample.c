@@ -1,0 +1,83 @@
+/* What goes with requests to tables and global indexes whose Contributor Insights are on, so that
+ * storage can tell their keys. Requests that are refused here never get there: the next one that
+ * does takes along the key of one of them. */
+#include "router/exec/exec_private.h"
+
+#include "daemon/worker.h"
+
+static bool is_global(const Tercet__Pb__IndexDescriptor *x) {
+    return x && x->global;
+}
+
+static Tercet__Pb__InsightsMode mode_of(const Tercet__Pb__TableDescriptor *d,
+                                        const Tercet__Pb__IndexDescriptor *x) {
+    return is_global(x) ? x->insights : d->insights;
+}
+
+bool exec__is_watched(const Tercet__Pb__TableDescriptor *d, const Tercet__Pb__IndexDescriptor *x) {
+    return mode_of(d, x) != TERCET__PB__INSIGHTS_MODE__INSIGHTS_OFF;
+}
+
+/* The slot of a table or index, taken; NULL: somebody else has it at this moment, and one sample
+ * more or less is nothing to wait for. */
+static struct exec_refused *take_slot(struct exec *e, uint64_t table_id) {
+    struct exec_refused *s = &e->refused[table_id % EXEC_REFUSED_MAX];
+    return __atomic_exchange_n(&s->taken, true, __ATOMIC_ACQUIRE) ? NULL : s;
+}
+
+static void leave_slot(struct exec_refused *s) {
+    __atomic_store_n(&s->taken, false, __ATOMIC_RELEASE);
+}
+
+/* Each refusal since the last one that was told is as likely as any other to be the next. */
+static void keep(struct exec_refused *s, uint64_t table_id, struct tc_slice key) {
+    if (s->requests == 0) {
+        s->table_id = table_id;
+        s->prng = tc_prng(daemon_now_ns());
+    }
+    if (s->table_id != table_id || s->requests == UINT32_MAX)
+        return;
+    uint32_t requests = s->requests + 1;
+    if (tc_prng_below(&s->prng, requests) == 0) {
+        s->key_bytes = key.len < EXEC_REFUSED_KEY_BYTES_MAX ? key.len : EXEC_REFUSED_KEY_BYTES_MAX;
+        memcpy(s->key, key.data, s->key_bytes);
+    }
+    __atomic_store_n(&s->requests, requests, __ATOMIC_RELAXED);
+}
+
+void exec__watch_refused(struct exec *e, const Tercet__Pb__TableDescriptor *d,
+                         const Tercet__Pb__IndexDescriptor *x, struct tc_slice key) {
+    uint64_t table_id = is_global(x) ? x->table_id : d->table_id;
+    if (!exec__is_watched(d, x) || key.len == 0)
+        return;
+    struct exec_refused *s = take_slot(e, table_id);
+    if (s == NULL)
+        return;
+    keep(s, table_id, key);
+    leave_slot(s);
+}
+
+static Tercet__Pb__RefusedKey *tell(const struct exec_refused *s, struct tc_arena *arena) {
+    Tercet__Pb__RefusedKey *told = tc_arena_alloc(arena, sizeof *told);
+    TC_ASSERT(told != NULL);
+    tercet__pb__refused_key__init(told);
+    told->key = proto_bytes(tc_arena_dup(arena, tc_slice(s->key, s->key_bytes)));
+    told->requests = s->requests;
+    return told;
+}
+
+uint32_t exec__watch(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
+                     const Tercet__Pb__IndexDescriptor *x, Tercet__Pb__RefusedKey **ret_refused) {
+    uint64_t table_id = is_global(x) ? x->table_id : d->table_id;
+    struct exec_refused *s = &op->exec->refused[table_id % EXEC_REFUSED_MAX];
+    if (!exec__is_watched(d, x))
+        return 0;
+    if (__atomic_load_n(&s->requests, __ATOMIC_RELAXED) > 0 && take_slot(op->exec, table_id)) {
+        if (s->requests > 0 && s->table_id == table_id) {
+            *ret_refused = tell(s, op->req->arena);
+            __atomic_store_n(&s->requests, 0, __ATOMIC_RELAXED);
+        }
+        leave_slot(s);
+    }
+    return (uint32_t)mode_of(d, x);
+}

@@ -1,0 +1,92 @@
+/* Records of one kind: pages of them, and looking through all. */
+#include "router/exec/records/exec_record.h"
+
+enum {
+    SEARCHED_AT_ONCE = 1000, /* records in one request */
+};
+
+struct listing {
+    struct exec_records asked;
+    struct tc_slice last; /* name of the last one shown */
+    size_t shown;
+    bool more; /* there is one beyond those that were wanted */
+};
+
+/* Ask for one more than is wanted still: only then the end of a full page is known. */
+static uint32_t left(const struct listing *l) {
+    return (uint32_t)(l->asked.wanted - l->shown + 1);
+}
+
+/* The one that is too many is taken back. */
+static tc_err show(struct exec_walk *w, const struct system_record *r) {
+    struct exec_op *op = w->op;
+    struct listing *l = w->user;
+    size_t before = op->req->out->len;
+    if (!l->asked.show(op, r))
+        return TC_OK;
+    l->more = w->enough = l->shown == l->asked.wanted;
+    if (l->more) {
+        op->req->out->len = before;
+        return TC_OK;
+    }
+    l->last = tc_arena_dup(op->req->arena, r->name);
+    l->shown++;
+    w->limit = left(l);
+    return TC_OK;
+}
+
+static void shown(struct exec_walk *w) {
+    const struct listing *l = w->user;
+    l->asked.end(w->op, l->more ? l->last : TC_SLICE_EMPTY);
+}
+
+void exec__records_list(struct exec_op *op, const struct exec_records *records) {
+    struct {
+        struct listing l;
+        struct exec_walk w;
+    } *both = tc_arena_calloc(op->req->arena, 1, sizeof *both);
+    TC_ASSERT(both != NULL);
+    both->l.asked = *records;
+    both->w = (struct exec_walk){.op = op,
+                                 .kind = records->kind,
+                                 .newest_first = records->newest_first,
+                                 .after = records->after,
+                                 .limit = left(&both->l),
+                                 .user = &both->l,
+                                 .visit = show,
+                                 .end = shown};
+    exec__records_walk(&both->w);
+}
+
+/* ---- looking through all */
+
+struct searching {
+    struct exec_search asked;
+    struct system_record found; /* kind NULL: none yet */
+};
+
+static bool look(struct exec_op *op, const struct system_record *r) {
+    struct searching *s = op->errand;
+    if (!s->asked.match(op, r))
+        return false;
+    s->found =
+        (struct system_record){tc_slice_str(s->asked.kind), tc_arena_dup(op->req->arena, r->name),
+                               r->version, tc_arena_dup(op->req->arena, r->data)};
+    return false;
+}
+
+static void looked(struct exec_op *op, struct tc_slice last) {
+    const struct searching *s = op->errand;
+    (void)last;
+    s->asked.then(op, s->found.kind.data ? &s->found : NULL);
+}
+
+void exec__record_search(struct exec_op *op, const struct exec_search *search) {
+    struct searching *s = tc_arena_calloc(op->req->arena, 1, sizeof *s);
+    TC_ASSERT(s != NULL);
+    s->asked = *search;
+    op->errand = s;
+    exec__records_list(
+        op, &(struct exec_records){
+                .kind = search->kind, .wanted = SEARCHED_AT_ONCE, .show = look, .end = looked});
+}

@@ -1,0 +1,70 @@
+/* DeleteTable: the record says DELETING; autoadmin drops the partitions, then the record. A table
+ * with point-in-time recovery leaves a backup. */
+#include "router/exec/backups/exec_recovery.h"
+
+/* While the table itself is there; one that is being made has only such. */
+static bool has_open_index(const Tercet__Pb__TableDescriptor *d) {
+    for (size_t i = 0; i < d->n_indexes; i++)
+        if (d->indexes[i]->status != TERCET__PB__TABLE_STATUS__TABLE_ACTIVE)
+            return d->status == TERCET__PB__TABLE_STATUS__TABLE_ACTIVE ||
+                   d->status == TERCET__PB__TABLE_STATUS__TABLE_UPDATING;
+    return false;
+}
+
+static enum api_error change(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
+    if (has_open_index(d))
+        return exec__refuse(&op->diag, API_RESOURCE_IN_USE,
+                            "Attempt to change a resource which is still in use: Cannot delete "
+                            "table while indexes are being created, updated, or deleted.");
+    if (d->status == TERCET__PB__TABLE_STATUS__TABLE_UPDATING)
+        return exec__refuse(&op->diag, API_RESOURCE_IN_USE,
+                            "Attempt to change a resource which is still in use: Table: %s is in "
+                            "the process of being updated.",
+                            d->name);
+    enum api_error refused = exec__refuse_in_use(op, d);
+    if (refused)
+        return refused;
+    if (d->deletion_protection)
+        return exec__refuse(
+            &op->diag, API_VALIDATION,
+            "Resource cannot be deleted as it is currently protected against deletion. "
+            "Disable deletion protection first.");
+    d->status = TERCET__PB__TABLE_STATUS__TABLE_DELETING;
+    return API_OK;
+}
+
+/* ---- the backup that it leaves */
+
+static void backed_up(struct exec_op *op, const Tercet__Pb__BackupRecord *r, struct tc_slice id) {
+    (void)r;
+    (void)id;
+    exec__change_write(op);
+}
+
+/* Once, however often the record has to be read again. */
+static void back_up(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
+    struct tc_buf name = {0};
+    if (!d->recovery || op->errand != NULL) {
+        exec__change_write(op);
+        return;
+    }
+    tc_buf_printf(&name, "%s$DeletedTableBackup", d->name);
+    exec__backup_take(
+        op, d,
+        &(struct exec_backup){.name = tc_buf_slice(&name), .system = true, .then = backed_up});
+    tc_buf_deinit(&name);
+}
+
+static void answer(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
+    struct api_table_description t = exec__description(op, d, NULL);
+    t.deleting = true;
+    api_write_table(op->req->out, "TableDescription", &t);
+}
+
+void exec__delete_table(struct exec_op *op) {
+    const struct api_table_only *in = op->req->input;
+    exec__table_change(op, &(struct exec_change){.table_name = in->table_name,
+                                                 .apply = change,
+                                                 .before = back_up,
+                                                 .answer = answer});
+}

@@ -1,0 +1,103 @@
+/* Quotas over all tables: how many there are, and what they have provisioned. Their records are
+ * read, which only creations and raises do. Two of them at the same moment may pass a quota by one
+ * of them, as nobody counts for both. */
+#include "router/exec/backups/exec_recovery.h"
+#include "router/exec/records/exec_record.h"
+
+#include "engine/system/system.h"
+#include "schema/recovery.h"
+
+#include <inttypes.h>
+
+enum {
+    FILLING_MAX = 50, /* tables that wait for their first items */
+};
+
+struct quota {
+    struct exec_op *op;
+    const Tercet__Pb__TableDescriptor *wanted;
+    bool creating;
+    void (*then)(struct exec_op *op);
+    uint64_t tables, read_units, write_units; /* of all others */
+    uint64_t filling;
+    struct exec_walk walk;
+};
+
+static void add_units(const Tercet__Pb__TableDescriptor *d, uint64_t *reads, uint64_t *writes) {
+    if (d->billing != TERCET__PB__BILLING_MODE__BILLING_PROVISIONED)
+        return;
+    *reads += d->rcu;
+    *writes += d->wcu;
+    for (size_t i = 0; i < d->n_indexes; i++) {
+        *reads += d->indexes[i]->rcu;
+        *writes += d->indexes[i]->wcu;
+    }
+}
+
+static tc_err add_record(struct exec_walk *w, const struct system_record *r) {
+    struct quota *q = w->user;
+    if (tc_slice_eq(r->name, tc_slice_str(q->wanted->name)))
+        return TC_OK;
+    Tercet__Pb__TableDescriptor *d =
+        tercet__pb__table_descriptor__unpack(NULL, r->data.len, r->data.data);
+    if (d == NULL)
+        return TC_ECORRUPT;
+    q->tables++;
+    q->filling += schema_is_filling(d);
+    add_units(d, &q->read_units, &q->write_units);
+    tercet__pb__table_descriptor__free_unpacked(d, NULL);
+    return TC_OK;
+}
+
+static enum api_error check_units(const struct quota *q, uint64_t others, uint64_t wanted,
+                                  const char *name) {
+    struct exec_op *op = q->op;
+    uint64_t most = op->exec->limits.account_units_max;
+    if (wanted == 0 || others + wanted <= most)
+        return API_OK;
+    return exec__refuse(&op->diag, API_LIMIT_EXCEEDED,
+                        "This request would have caused the %s limit to be exceeded for the "
+                        "account in %.*s. Current %s reserved by the account: %" PRIu64
+                        ". Limit: %" PRIu64 ". Requested: %" PRIu64 ". " EXEC_MORE_LIMITS,
+                        name, TC_SLICE_ARGS(op->req->region), name, others, most, wanted);
+}
+
+static enum api_error check(const struct quota *q) {
+    uint64_t most = q->op->exec->limits.tables_max, reads = 0, writes = 0;
+    if (q->creating && q->tables >= most)
+        return exec__refuse(&q->op->diag, API_LIMIT_EXCEEDED,
+                            "Subscriber limit exceeded: There is a limit of %" PRIu64
+                            " tables per subscriber",
+                            most);
+    if (q->creating && schema_is_filling(q->wanted) && q->filling >= FILLING_MAX)
+        return exec__refuse(&q->op->diag, API_LIMIT_EXCEEDED,
+                            "Subscriber limit exceeded: There is a limit of %d tables that are "
+                            "being restored or imported",
+                            FILLING_MAX);
+    add_units(q->wanted, &reads, &writes);
+    enum api_error refused = check_units(q, q->read_units, reads, "ReadCapacityUnits");
+    return refused ? refused : check_units(q, q->write_units, writes, "WriteCapacityUnits");
+}
+
+static void added(struct exec_walk *w) {
+    const struct quota *q = w->user;
+    enum api_error refused = check(q);
+    if (refused)
+        exec__fail(w->op, refused, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&w->op->diag)));
+    else
+        q->then(w->op);
+}
+
+void exec__check_quota(struct exec_op *op, const Tercet__Pb__TableDescriptor *d, bool creating,
+                       void (*then)(struct exec_op *op)) {
+    struct quota *q = tc_arena_calloc(op->req->arena, 1, sizeof *q);
+    TC_ASSERT(q != NULL);
+    *q = (struct quota){
+        .op = op,
+        .wanted = d,
+        .creating = creating,
+        .then = then,
+        .walk = {
+            .op = op, .kind = SYSTEM_KIND_TABLE, .user = q, .visit = add_record, .end = added}};
+    exec__records_walk(&q->walk);
+}

@@ -1,0 +1,180 @@
+/* Records of tables, read, described and written. */
+#include "router/exec/tables/exec_table.h"
+
+#include "engine/system/system.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    LOOK_AGAIN_NS = 20000000,
+    PATIENCE_NS = 50 * LOOK_AGAIN_NS, /* a second: a new table takes a few tenths of it */
+};
+
+void exec__table_read(struct exec_op *op, struct tc_slice name, exec_call_done done) {
+    exec__record_read(op, SYSTEM_KIND_TABLE, name, done, 0);
+}
+
+void exec__table_write(struct exec_op *op, const Tercet__Pb__TableDescriptor *d, uint64_t expected,
+                       exec_call_done done) {
+    exec__record_write(op, SYSTEM_KIND_TABLE, tc_slice_str(d->name), d->version, expected, &d->base,
+                       done, 0);
+}
+
+static void refuse_missing(struct exec_op *op, enum exec_missing how, struct tc_slice name) {
+    if (how == EXEC_MISSING_SOURCE)
+        exec__fail(op, API_TABLE_NOT_FOUND, "Table not found: %.*s", TC_SLICE_ARGS(name));
+    else
+        exec__fail(op, API_RESOURCE_NOT_FOUND, "Requested resource not found: %s: %.*s not found",
+                   how == EXEC_MISSING_ARN ? "ResourceArn" : "Table", TC_SLICE_ARGS(name));
+}
+
+Tercet__Pb__TableDescriptor *exec__table_take(struct exec_op *op, enum exec_missing how,
+                                              struct tc_slice name, tc_err err,
+                                              const ProtobufCMessage *message) {
+    struct system_record r;
+    bool found;
+    err = exec__record_take(err, message, &r, &found);
+    if (err == TC_OK && !found) {
+        refuse_missing(op, how, name);
+        return NULL;
+    }
+    Tercet__Pb__TableDescriptor *d = err == TC_OK ? route_table_unpack(r.data) : NULL;
+    if (d == NULL)
+        exec__storage_error(op, err == TC_OK ? TC_ECORRUPT : err, NULL);
+    return d;
+}
+
+/* ---- what was counted of a table */
+
+void exec__count_read(struct exec_op *op, uint64_t table_id, exec_call_done done) {
+    char *name = tc_arena_alloc(op->req->arena, 24);
+    TC_ASSERT(name != NULL);
+    (void)snprintf(name, 24, "%020" PRIu64, table_id);
+    exec__record_read(op, SYSTEM_KIND_COUNT, tc_slice_str(name), done, 0);
+}
+
+tc_err exec__count_take(tc_err err, const ProtobufCMessage *message,
+                        Tercet__Pb__TableCount **ret_count) {
+    struct system_record r;
+    bool found;
+    *ret_count = NULL;
+    TC_TRY(exec__record_take(err, message, &r, &found));
+    if (!found)
+        return TC_OK;
+    *ret_count = tercet__pb__table_count__unpack(NULL, r.data.len, r.data.data);
+    return *ret_count ? TC_OK : TC_ECORRUPT;
+}
+
+void exec__count_free(Tercet__Pb__TableCount *count) {
+    if (count)
+        tercet__pb__table_count__free_unpacked(count, NULL);
+}
+
+/* ---- a description: the record, then the count */
+
+struct describing {
+    struct tc_slice table_name;
+    exec_described described;
+    Tercet__Pb__TableDescriptor *descriptor;
+    uint64_t patience_ns; /* how long to wait for a table on its way in or out */
+};
+
+static void drop_described(void *state) {
+    struct describing *s = state;
+    if (s->descriptor)
+        tercet__pb__table_descriptor__free_unpacked(s->descriptor, NULL);
+    s->descriptor = NULL;
+}
+
+static void count_read(struct route_call *call, tc_err err, const ProtobufCMessage *message,
+                       const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    struct describing *s = op->state;
+    Tercet__Pb__TableCount *count;
+    (void)partition;
+    err = exec__count_take(err, message, &count);
+    if (err == TC_OK)
+        s->described(op, s->descriptor, count); /* the op is gone; count is ours */
+    else
+        exec__storage_error(op, err, NULL);
+    exec__count_free(count);
+}
+
+/* One that waits for its first items may take hours. */
+static bool is_on_its_way(const Tercet__Pb__TableDescriptor *d) {
+    return (d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING && d->source == NULL) ||
+           d->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING;
+}
+
+static void table_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                       const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    struct describing *s = op->state;
+    (void)partition;
+    s->descriptor = exec__table_take(op, EXEC_MISSING_TABLE, s->table_name, err, reply);
+    if (s->descriptor == NULL)
+        return;
+    if (s->patience_ns > 0 && is_on_its_way(s->descriptor)) {
+        drop_described(s);
+        s->patience_ns -= LOOK_AGAIN_NS;
+        exec__record_read(op, SYSTEM_KIND_TABLE, s->table_name, table_read, LOOK_AGAIN_NS);
+        return;
+    }
+    route_learn_table(op->exec->route, s->descriptor);
+    exec__count_read(op, s->descriptor->table_id, count_read);
+}
+
+void exec__table_describe(struct exec_op *op, struct tc_slice name, exec_described described,
+                          bool waits) {
+    struct describing *s = tc_arena_calloc(op->req->arena, 1, sizeof *s);
+    TC_ASSERT(s != NULL);
+    s->table_name = name;
+    s->described = described;
+    s->patience_ns = waits ? PATIENCE_NS : 0;
+    op->state = s;
+    op->free_state = drop_described;
+    exec__table_read(op, name, table_read);
+}
+
+/* ---- for changes of a record ---- */
+
+enum api_error exec__refuse(struct tc_buf *diag, enum api_error error, const char *fmt, ...) {
+    char text[1024];
+    va_list args;
+    va_start(args, fmt);
+    vsnprintf(text, sizeof text, fmt, args);
+    va_end(args);
+    tc_buf_clear(diag);
+    tc_buf_append_str(diag, text);
+    return error;
+}
+
+enum api_error exec__refuse_in_use(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
+    static const char *const words[] = {"created", "", "updated", "deleted"};
+    if (d->status == TERCET__PB__TABLE_STATUS__TABLE_ACTIVE)
+        return API_OK;
+    return exec__refuse(&op->diag, API_RESOURCE_IN_USE,
+                        "Attempt to change a resource which is still in use: Table is being %s: %s",
+                        words[d->status & 3], d->name);
+}
+
+struct exec_settings exec__settings(struct exec_op *op) {
+    return (struct exec_settings){.diag = &op->diag,
+                                  .now_ms = exec_wall_ms(op->exec),
+                                  .region = op->req->region,
+                                  .limits = &op->exec->limits};
+}
+
+void exec__set_text(char **field, struct tc_slice text) {
+    char *copy = malloc(text.len + 1);
+    TC_ASSERT(copy != NULL);
+    if (text.len)
+        memcpy(copy, text.data, text.len);
+    copy[text.len] = '\0';
+    if (*field != protobuf_c_empty_string)
+        free(*field);
+    *field = copy;
+}

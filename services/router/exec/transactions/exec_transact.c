@@ -1,0 +1,324 @@
+/* TransactGetItems and TransactWriteItems: everything that can be said against a transaction
+ * without running it, and how its actions are divided among partitions. */
+#include "router/exec/transactions/exec_transact.h"
+
+#include "base/hash.h"
+#include "daemon/worker.h"
+
+#include <stdlib.h>
+
+enum {
+    CONFLICT_MS = 2000, /* other transactions are waited for */
+    WAIT_MIN_US = 1000,
+    WAIT_MAX_US = 50000,
+};
+
+static void programs_deinit(struct exec_programs *p) {
+    tc_buf_deinit(&p->condition);
+    tc_buf_deinit(&p->update);
+    tc_buf_deinit(&p->projection);
+}
+
+static void free_transact(void *state) {
+    struct transact *t = state;
+    tc_buf_deinit(&t->claim.key);
+    for (size_t i = 0; i < t->count; i++) {
+        struct transact_action *a = &t->actions[i];
+        tc_buf_deinit(&a->key);
+        tc_buf_deinit(&a->message);
+        tc_buf_deinit(&a->item);
+        tc_buf_deinit(&a->reply);
+        programs_deinit(&a->programs);
+        route_table_unref(a->table);
+    }
+}
+
+/* ---- checks */
+
+/* Bindings are prepared in place: they belong to this request alone. */
+static struct expr_bindings *list_of(const struct api_bindings *b) {
+    return b->set ? (struct expr_bindings *)(uintptr_t)&b->list : NULL;
+}
+
+static bool compile(struct exec_op *op, struct transact_action *a) {
+    struct exec_expressions x = {0};
+    if (a->get) {
+        x.projection = a->get->projection_expression;
+        x.names = list_of(&a->get->names);
+    } else {
+        x.condition = a->write->condition_expression;
+        x.update = a->write->update_expression;
+        x.names = list_of(&a->write->names);
+        x.values = list_of(&a->write->values);
+    }
+    bool fine = exec__compile(op, &x);
+    a->programs = op->programs;
+    op->programs = (struct exec_programs){0};
+    return fine;
+}
+
+/* What is wrong with one action cancels the transaction, and is told in its place. */
+static bool find_key(struct exec_op *op, struct transact_action *a) {
+    const Tercet__Pb__TableDescriptor *d = a->table->descriptor;
+    bool whole = a->op == TERCET__PB__ITEM_OP__ITEM_PUT;
+    struct tc_slice from = a->get ? a->get->key : a->write->key;
+    tc_err err = whole ? exec__key_of_item(d, a->write->item, &a->key, &op->diag)
+                       : exec__key_of_key(d, from, &a->key, &op->diag);
+    if (err == TC_OK && !exec__touches_key(d, tc_buf_slice(&a->programs.update), &op->diag) &&
+        exec__check_scalar_keys(d, tc_buf_slice(&a->programs.projection), &op->diag))
+        return true;
+    a->err = TC_EINVAL;
+    a->message = op->diag;
+    op->diag = (struct tc_buf){0};
+    return false;
+}
+
+static int by_key(const void *a, const void *b) {
+    const struct transact_action *x = *(const struct transact_action *const *)a;
+    const struct transact_action *y = *(const struct transact_action *const *)b;
+    uint64_t left = x->table->descriptor->table_id, right = y->table->descriptor->table_id;
+    if (left != right)
+        return left < right ? -1 : 1;
+    return tc_slice_cmp(tc_buf_slice(&x->key), tc_buf_slice(&y->key));
+}
+
+static bool has_duplicates(struct transact *t) {
+    for (size_t i = 0; i < t->count; i++)
+        t->sorted[i] = &t->actions[i];
+    qsort(t->sorted, t->count, sizeof(void *), by_key);
+    for (size_t i = 1; i < t->count; i++)
+        if (by_key(&t->sorted[i - 1], &t->sorted[i]) == 0)
+            return true;
+    return false;
+}
+
+static void fill_request(struct transact *t, struct transact_action *a) {
+    Tercet__Pb__ItemRequest *r = &a->request;
+    tercet__pb__item_request__init(r);
+    r->op = a->op;
+    r->request_id = (ProtobufCBinaryData){sizeof t->txid, t->txid};
+    r->key = exec__pb(&a->key);
+    r->condition = exec__pb(&a->programs.condition);
+    r->update = exec__pb(&a->programs.update);
+    r->projection = exec__pb(&a->programs.projection);
+    if (a->op == TERCET__PB__ITEM_OP__ITEM_PUT)
+        r->item = proto_bytes(a->write->item);
+    else if (a->op == TERCET__PB__ITEM_OP__ITEM_UPDATE)
+        r->item = proto_bytes(a->write->key);
+    if (a->write && a->write->return_on_condition_fail == API_RETURN_ALL_OLD)
+        r->want = TERCET__PB__ITEM_WANT__WANT_OLD_ON_FAILURE;
+}
+
+static bool is_throttled(struct transact *t) {
+    bool any = false;
+    for (size_t i = 0; i < t->count; i++) {
+        struct transact_action *a = &t->actions[i];
+        const Tercet__Pb__TableDescriptor *d = a->table->descriptor;
+        struct exec_throttle why = {.write = a->write != NULL};
+        if (exec__open(t->op->exec, d, NULL, why.write) &&
+            (!a->write || !d->n_indexes ||
+             (why.index = exec__index_in_debt(t->op->exec, d)) == NULL))
+            continue;
+        exec__watch_refused(t->op->exec, d, NULL, tc_buf_slice(&a->key));
+        exec__count_throttle(t->op->exec, d, &why);
+        a->err = TC_ETHROTTLED;
+        a->throttle = why;
+        any = true;
+    }
+    return any;
+}
+
+static void all_found(struct transact *t) {
+    struct exec_op *op = t->op;
+    size_t bad = 0;
+    for (size_t i = 0; i < t->count; i++)
+        bad += !find_key(op, &t->actions[i]);
+    if (bad == 0 && has_duplicates(t)) {
+        exec__fail(op, API_VALIDATION,
+                   "Transaction request cannot include multiple operations on one item");
+        return;
+    }
+    if (bad > 0) { /* so it was at every attempt */
+        exec__transact_cancel(t);
+        return;
+    }
+    for (size_t i = 0; i < t->count; i++) {
+        fill_request(t, t->sorted[i]);
+        t->requests[i] = &t->sorted[i]->request;
+    }
+    if (is_throttled(t)) {
+        (t->actions[0].get ? exec__transact_cancel : exec__transact_refuse)(t);
+        return;
+    }
+    for (size_t i = 0; i < t->count; i++) {
+        Tercet__Pb__ItemRequest *r = t->requests[i];
+        const Tercet__Pb__TableDescriptor *d = t->sorted[i]->table->descriptor;
+        r->promised = exec__promised(d, NULL, /* write= */ t->actions[0].get == NULL);
+        r->insight = exec__watch(op, d, NULL, &r->refused);
+    }
+    if (t->actions[0].get)
+        exec__transact_read(t);
+    else
+        exec__transact_write(t);
+}
+
+static void one_found(struct exec_op *op) {
+    struct transact *t = op->state;
+    t->actions[t->at++].table = op->table;
+    op->table = NULL;
+    if (t->at < t->count)
+        exec__find(op, t->actions[t->at].table_name, one_found);
+    else
+        all_found(t);
+}
+
+static struct transact_action action_of(const struct api_transact_action *in) {
+    if (in->get)
+        return (struct transact_action){
+            .table_name = in->get->table_name, .get = in->get, .op = TERCET__PB__ITEM_OP__ITEM_GET};
+    struct transact_action a = {.write = in->check, .op = TERCET__PB__ITEM_OP__ITEM_GET};
+    if (in->put)
+        a = (struct transact_action){.write = in->put, .op = TERCET__PB__ITEM_OP__ITEM_PUT};
+    else if (in->update)
+        a = (struct transact_action){.write = in->update, .op = TERCET__PB__ITEM_OP__ITEM_UPDATE};
+    else if (in->del)
+        a = (struct transact_action){.write = in->del, .op = TERCET__PB__ITEM_OP__ITEM_DELETE};
+    a.table_name = a.write->table_name;
+    return a;
+}
+
+static void *room(struct exec_op *op, size_t count, size_t size) {
+    void *p = tc_arena_calloc(op->req->arena, count, size);
+    TC_ASSERT(p != NULL);
+    return p;
+}
+
+void exec__transact_in_progress(struct exec_op *op) {
+    exec__fail(op, API_TRANSACTION_IN_PROGRESS,
+               "The transaction with the given request token is already in progress.");
+}
+
+/* The request waited here, and the client has not: another router may have answered it "cancelled"
+ * meanwhile, and no fence of the home holds back an attempt that begins now. */
+static bool is_given_up(const struct exec_op *op) {
+    const struct api_transact *in = op->req->input;
+    return in->token.len > 0 && http_request_hung_up(op->req->http);
+}
+
+void exec__transact(struct exec_op *op) {
+    const struct api_transact *in = op->req->input;
+    if (is_given_up(op)) {
+        exec__transact_in_progress(op);
+        return;
+    }
+    const struct api_transact_action *actions = in->actions.items;
+    size_t n = in->actions.count;
+    TC_ASSERT(n > 0);
+    struct transact *t = room(op, 1, sizeof *t);
+    t->op = op;
+    t->actions = room(op, n, sizeof *t->actions);
+    t->sorted = room(op, n, sizeof *t->sorted);
+    t->requests = room(op, n, sizeof *t->requests);
+    t->parts = room(op, n, sizeof *t->parts);
+    t->locks = room(op, n, sizeof *t->locks);
+    t->lock_list = room(op, n, sizeof *t->lock_list);
+    t->count = n;
+    op->state = t;
+    op->free_state = free_transact;
+    for (size_t i = 0; i < n; i++) {
+        t->actions[i] = action_of(&actions[i]);
+        if (!compile(op, &t->actions[i])) {
+            exec__invalid(op);
+            return;
+        }
+    }
+    exec__find(op, t->actions[0].table_name, one_found);
+}
+
+/* ---- parts */
+
+static uint64_t table_of(const struct transact *t, size_t i) {
+    return t->sorted[i]->table->descriptor->table_id;
+}
+
+/* How many actions from first on stand in its partition. */
+static size_t run_length(const struct transact *t, size_t first) {
+    struct tc_buf end = {0};
+    size_t at = first + 1;
+    if (!t->apart && route_partition_end(t->op->exec->route, table_of(t, first),
+                                         tc_buf_slice(&t->sorted[first]->key), &end))
+        while (at < t->count && table_of(t, at) == table_of(t, first) &&
+               (end.len == 0 ||
+                tc_slice_cmp(tc_buf_slice(&t->sorted[at]->key), tc_buf_slice(&end)) < 0))
+            at++;
+    tc_buf_deinit(&end);
+    return at - first;
+}
+
+void exec__transact_divide(struct transact *t) {
+    t->part_count = 0;
+    for (size_t first = 0; first < t->count;) {
+        struct transact_part *p = &t->parts[t->part_count];
+        *p = (struct transact_part){.transact = t, .first = first, .count = run_length(t, first)};
+        for (size_t i = first; i < first + p->count; i++)
+            if (t->sorted[i] == &t->actions[0])
+                t->home = t->part_count;
+        first += p->count;
+        t->part_count++;
+    }
+}
+
+Tercet__Pb__TxnRequest *exec__transact_call(struct transact_part *p, Tercet__Pb__TxnStep step,
+                                            uint64_t deadline_ns) {
+    struct transact *t = p->transact;
+    const struct transact_action *home = &t->actions[0];
+    Tercet__Pb__TxnRequest *req = &p->call.request.txn;
+    p->call = (struct route_call){.kind = ROUTE_TXN,
+                                  .table_id = table_of(t, p->first),
+                                  .key = tc_buf_slice(&t->sorted[p->first]->key),
+                                  .deadline_ns = deadline_ns,
+                                  .user = p};
+    tercet__pb__txn_request__init(req);
+    req->step = step;
+    req->txid = (ProtobufCBinaryData){sizeof t->txid, t->txid};
+    req->token = (ProtobufCBinaryData){sizeof t->token, t->token};
+    req->home_table_id = home->table->descriptor->table_id;
+    req->home_key = exec__pb(&home->key);
+    req->actions = t->requests + p->first;
+    req->n_actions = p->count;
+    return req;
+}
+
+uint64_t exec__transact_patience(struct transact *t) {
+    uint64_t now_ns = daemon_now_ns(), wait_us = WAIT_MAX_US;
+    if (t->conflict_until_ns == 0)
+        t->conflict_until_ns = now_ns + CONFLICT_MS * UINT64_C(1000000);
+    if (now_ns >= t->conflict_until_ns)
+        return 0;
+    if (t->tries <= 10 && (uint64_t)WAIT_MIN_US << t->tries < wait_us)
+        wait_us = (uint64_t)WAIT_MIN_US << t->tries;
+    /* Two that met do not meet again. */
+    uint64_t draw = tc_hash64(tc_slice(t->txid, sizeof t->txid), now_ns);
+    return (wait_us / 2 + draw % wait_us) * 1000;
+}
+
+void exec__transact_ask_home(struct transact *t, Tercet__Pb__TxnStep step, uint64_t deadline_ns,
+                             uint64_t delay_ns, exec_transact_done *done) {
+    struct transact_part home = {.transact = t};
+    for (size_t i = 0; i < t->count; i++)
+        if (t->sorted[i] == &t->actions[0])
+            home.first = i;
+    exec__transact_call(&home, step, deadline_ns)->n_actions = 0;
+    t->ask = home.call;
+    t->ask.user = t;
+    t->ask.done = done;
+    if (delay_ns > 0)
+        route_call_later(t->op->exec->route, &t->ask, delay_ns);
+    else
+        route_call(t->op->exec->route, &t->ask);
+}
+
+void exec__transact_ended(struct transact *t) {
+    if (__atomic_sub_fetch(&t->pending, 1, __ATOMIC_ACQ_REL) == 0)
+        t->answered(t);
+}

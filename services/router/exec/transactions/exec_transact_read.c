@@ -1,0 +1,156 @@
+/* TransactGetItems: all items are read at once. Where they stand in several partitions, each is
+ * then asked whether its items are still the same: if so, all of them stood so at one moment. */
+#include "router/exec/transactions/exec_transact.h"
+
+#include "base/mutant.h"
+#include "daemon/worker.h"
+
+enum {
+    MOVED_NS = 5000000,
+};
+
+static void begin(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
+                  const Tercet__Pb__Partition *partition);
+
+static void take_items(struct transact_part *p, const Tercet__Pb__TxnReply *reply) {
+    for (size_t i = 0; i < p->count && i < reply->n_items; i++) {
+        struct transact_action *a = p->transact->sorted[p->first + i];
+        Tercet__Pb__ItemReply sizes = *reply->items[i];
+        if (sizes.found && item_check(proto_slice(sizes.new_item)) != TC_OK)
+            p->err = TC_ECORRUPT;
+        else if (sizes.new_item.len > a->item.cap &&
+                 !http_response_reserve(p->transact->op->req->http, sizes.new_item.len))
+            p->err = TC_EBUSY;
+        else if (sizes.found)
+            tc_buf_append_slice(&a->item, proto_slice(sizes.new_item));
+        sizes.new_item = (ProtobufCBinaryData){0};
+        proto_append(&a->reply, &sizes.base);
+    }
+}
+
+static void done(struct route_call *c, tc_err err, const ProtobufCMessage *message,
+                 const Tercet__Pb__Partition *partition) {
+    struct transact_part *p = c->user;
+    const Tercet__Pb__TxnReply *reply = (const Tercet__Pb__TxnReply *)message;
+    (void)partition;
+    p->err = err == TC_EINVAL ? TC_EUNSUPPORTED : err; /* a node of an older version */
+    p->refused = err == TC_OK && reply->outcome == TERCET__PB__TXN_OUTCOME__TXN_REFUSED;
+    if (err == TC_OK && c->request.txn.step == TERCET__PB__TXN_STEP__TXN_READ) {
+        p->index = reply->index;
+        tercet__pb__txn_pass__init(&p->pass);
+        if (reply->pass) {
+            p->pass.group_id = reply->pass->group_id;
+            p->pass.term = reply->pass->term;
+        }
+        take_items(p, reply);
+    }
+    exec__transact_ended(p->transact);
+}
+
+static void ask_all(struct transact *t, Tercet__Pb__TxnStep step,
+                    void (*answered)(struct transact *t)) {
+    t->answered = answered;
+    t->pending = t->part_count + 1; /* t outlives this loop */
+    for (size_t i = 0; i < t->part_count; i++) {
+        struct transact_part *p = &t->parts[i];
+        Tercet__Pb__TxnRequest *req = exec__transact_call(p, step, t->op->deadline_ns);
+        if (step == TERCET__PB__TXN_STEP__TXN_SAME) {
+            req->since = p->index;
+            req->pass = &p->pass;
+        }
+        p->call.done = done;
+        route_call(t->op->exec->route, &p->call);
+    }
+    exec__transact_ended(t);
+}
+
+/* ---- the end */
+
+static void answer_error(struct transact *t, struct transact_part *p) {
+    struct exec_op *op = t->op;
+    if (p->err == TC_EUNSUPPORTED) {
+        exec__fail(op, API_UNKNOWN_OPERATION,
+                   "Transactions can be used once all storage nodes run this version and the "
+                   "upgrade is final: tercet upgrade finalize");
+        return;
+    }
+    if (p->err == TC_ELIMIT) {
+        exec__fail(op, API_VALIDATION, "Payload in response is too large.");
+        return;
+    }
+    if (p->err == TC_ETHROTTLED) {
+        for (size_t i = p->first; i < p->first + p->count; i++) {
+            t->sorted[i]->err = TC_ETHROTTLED;
+            t->sorted[i]->throttle = (struct exec_throttle){.partition = true};
+            exec__count_throttle(op->exec, t->sorted[i]->table->descriptor,
+                                 &t->sorted[i]->throttle);
+        }
+        exec__transact_cancel(t);
+        return;
+    }
+    op->table = t->sorted[p->first]->table;
+    t->sorted[p->first]->table = NULL;
+    exec__storage_error(op, p->err == TC_ENOTFOUND ? TC_EUNAVAILABLE : p->err, NULL);
+}
+
+/* Something was written in between, or is about to be. moved: partitions changed, nothing else. */
+static void read_again(struct transact *t, bool moved) {
+    uint64_t wait_ns = moved ? MOVED_NS : exec__transact_patience(t);
+    if (wait_ns == 0) {
+        for (size_t i = 0; i < t->part_count; i++)
+            for (size_t k = 0; t->parts[i].refused && k < t->parts[i].count; k++)
+                t->sorted[t->parts[i].first + k]->err = TC_ECONFLICT;
+        exec__transact_cancel(t);
+        return;
+    }
+    exec__transact_ask_home(t, TERCET__PB__TXN_STEP__TXN_BEGIN, t->op->deadline_ns, wait_ns, begin);
+}
+
+/* true: all parts are as asked. */
+static bool check_parts(struct transact *t) {
+    bool changed = false, moved = false;
+    for (size_t i = 0; i < t->part_count; i++) {
+        struct transact_part *p = &t->parts[i];
+        changed = changed || p->refused;
+        moved = moved || p->err == TC_EMOVED;
+        if (p->err != TC_OK && p->err != TC_EMOVED) {
+            answer_error(t, p);
+            return false;
+        }
+    }
+    if (changed || moved)
+        read_again(t, moved);
+    return !changed && !moved;
+}
+
+static void all_same(struct transact *t) {
+    if (check_parts(t))
+        exec__transact_answer_read(t);
+}
+
+static void all_read(struct transact *t) {
+    if (!check_parts(t))
+        return;
+    if (t->part_count > 1 && !TC_MUTANT("multi-get-skips-validation"))
+        ask_all(t, TERCET__PB__TXN_STEP__TXN_SAME, all_same);
+    else
+        exec__transact_answer_read(t);
+}
+
+static void begin(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
+                  const Tercet__Pb__Partition *partition) {
+    (void)err; /* the reads will tell */
+    (void)reply;
+    (void)partition;
+    exec__transact_read(c->user);
+}
+
+void exec__transact_read(struct transact *t) {
+    t->tries++;
+    for (size_t i = 0; i < t->count; i++) {
+        tc_buf_clear(&t->actions[i].item);
+        tc_buf_clear(&t->actions[i].reply);
+    }
+    exec__transact_divide(t);
+    ask_all(t, TERCET__PB__TXN_STEP__TXN_READ, all_read);
+}

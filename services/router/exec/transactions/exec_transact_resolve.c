@@ -1,0 +1,144 @@
+/* The locks of a transaction are resolved: its items take their place, or stay as they were. What
+ * does not get through is found out by the locked groups themselves. */
+#include "router/exec/transactions/exec_transact.h"
+
+#include "daemon/worker.h"
+
+#include <stdlib.h>
+
+enum {
+    COMMIT_MS = 5000,
+    CANCEL_MS = 1000, /* a client waits */
+};
+
+struct lock {
+    uint64_t table_id;
+    struct tc_buf key;
+    uint64_t lock;
+    Tercet__Pb__TxnPart pb;
+};
+
+/* On its own: the request may have been answered. */
+struct finish {
+    struct route *route;
+    bool commit;
+    uint8_t txid[TXN_ID_BYTES];
+    struct tc_buf home_key;
+    uint64_t hlc_ns;
+    uint64_t deadline_ns;
+    struct lock *locks;
+    Tercet__Pb__TxnPart **list;
+    size_t count;
+    size_t pending; /* locks without an answer, and 1 while the first calls leave; atomic */
+    void (*then)(struct transact *t);
+    struct transact *transact;
+};
+
+struct finish_call {
+    struct finish *finish;
+    size_t first;
+    size_t count;
+    struct route_call call;
+};
+
+static void resolved(struct finish *f, size_t count) {
+    if (__atomic_sub_fetch(&f->pending, count, __ATOMIC_ACQ_REL) > 0)
+        return;
+    void (*then)(struct transact * t) = f->then;
+    struct transact *t = f->transact;
+    for (size_t i = 0; i < f->count; i++)
+        tc_buf_deinit(&f->locks[i].key);
+    tc_buf_deinit(&f->home_key);
+    free(f->locks);
+    free(f->list);
+    free(f);
+    if (then)
+        then(t);
+}
+
+static void send(struct finish *f, size_t first, size_t count);
+
+static void answered(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
+                     const Tercet__Pb__Partition *partition) {
+    struct finish_call *call = c->user;
+    struct finish *f = call->finish;
+    size_t first = call->first, count = call->count;
+    (void)reply;
+    (void)partition;
+    free(call);
+    if (err == TC_EMOVED && count > 1) { /* the partition was split in between */
+        send(f, first, count / 2);
+        send(f, first + count / 2, count - count / 2);
+        return;
+    }
+    resolved(f, count);
+}
+
+static void send(struct finish *f, size_t first, size_t count) {
+    struct finish_call *call = calloc(1, sizeof *call);
+    TC_ASSERT(call != NULL);
+    *call = (struct finish_call){.finish = f, .first = first, .count = count};
+    call->call = (struct route_call){.kind = ROUTE_TXN,
+                                     .table_id = f->locks[first].table_id,
+                                     .key = tc_buf_slice(&f->locks[first].key),
+                                     .deadline_ns = f->deadline_ns,
+                                     .done = answered,
+                                     .user = call};
+    Tercet__Pb__TxnRequest *req = &call->call.request.txn;
+    tercet__pb__txn_request__init(req);
+    req->step = TERCET__PB__TXN_STEP__TXN_FINISH;
+    req->commit = f->commit;
+    req->hlc_ns = f->hlc_ns;
+    req->txid = req->token = (ProtobufCBinaryData){sizeof f->txid, f->txid};
+    req->home_key = exec__pb(&f->home_key);
+    req->parts = f->list + first;
+    req->n_parts = count;
+    route_call(f->route, &call->call);
+}
+
+static void add_lock(struct finish *f, const struct transact_action *a) {
+    struct lock *l = &f->locks[f->count];
+    l->table_id = a->table->descriptor->table_id;
+    tc_buf_append_slice(&l->key, tc_buf_slice(&a->key));
+    tercet__pb__txn_part__init(&l->pb);
+    l->pb.table_id = l->table_id;
+    l->pb.key = exec__pb(&l->key);
+    l->pb.lock = a->lock;
+    f->list[f->count++] = &l->pb;
+}
+
+uint64_t exec__transact_newest(const struct transact *t) {
+    uint64_t newest_ns = t->claim.hlc_ns;
+    for (size_t i = 0; i < t->part_count; i++)
+        if (t->parts[i].hlc_ns > newest_ns)
+            newest_ns = t->parts[i].hlc_ns;
+    return newest_ns;
+}
+
+void exec__transact_finish(struct transact *t, bool commit, void (*then)(struct transact *t)) {
+    struct finish *f = calloc(1, sizeof *f);
+    TC_ASSERT(f != NULL);
+    *f =
+        (struct finish){.route = t->op->exec->route, .commit = commit, .then = then, .transact = t};
+    f->locks = calloc(t->count, sizeof *f->locks);
+    f->list = calloc(t->count, sizeof(void *));
+    TC_ASSERT(f->locks != NULL && f->list != NULL);
+    memcpy(f->txid, t->txid, sizeof f->txid);
+    tc_buf_append_slice(&f->home_key, tc_buf_slice(&t->actions[0].key));
+    f->hlc_ns = exec__transact_newest(t);
+    f->deadline_ns = daemon_now_ns() + (commit ? COMMIT_MS : CANCEL_MS) * UINT64_C(1000000);
+    size_t ends[TXN_PARTS_MAX], calls = 0;
+    for (size_t i = 0; i < t->part_count; i++) {
+        const struct transact_part *p = &t->parts[i];
+        if (!p->may_lock)
+            continue;
+        for (size_t k = 0; k < p->count; k++)
+            add_lock(f, t->sorted[p->first + k]);
+        ends[calls++] = f->count;
+    }
+    size_t count = f->count;
+    f->pending = count + 1;
+    for (size_t i = 0, first = 0; i < calls; first = ends[i++])
+        send(f, first, ends[i] - first); /* f outlives this: 1 is pending still */
+    resolved(f, 1);
+}

@@ -1,0 +1,235 @@
+/* ExportTableToPointInTime, DescribeExport, ListExports: what is asked for, on record. */
+#include "router/exec/transfer/exec_export.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+enum {
+    MINUTE_MS = 60 * 1000,
+    INCREMENT_MAX_MS = 24 * 60 * MINUTE_MS,
+};
+
+#define PERIOD "Difference between export period from time and export period to time is "
+
+static struct tc_slice text(const char *s) {
+    return tc_slice_str(s);
+}
+
+/* r's memory. */
+static struct api_export_description show(struct exec_op *op, const Tercet__Pb__ExportRecord *r,
+                                          struct tc_slice id) {
+    return (struct api_export_description){
+        .job = {.arn = {op->req->region, text(r->table->name), "export", id},
+                .status = exec__job_status(r->state),
+                .started_ms = r->asked_ms,
+                .ended_ms = r->ended_ms,
+                .token = text(r->client_token),
+                .bucket = text(r->bucket),
+                .bucket_owner = text(r->bucket_owner),
+                .prefix = text(r->prefix),
+                .failure_code = text(r->failure_code),
+                .failure_text = text(r->failure_text)},
+        .table_uuid = text(r->table->uuid),
+        .at_ms = r->at_ms,
+        .from_ms = r->from_ms,
+        .old_images = r->old_images,
+        .manifest = text(r->manifest),
+        .sse_algorithm = text(r->sse_algorithm),
+        .sse_key = text(r->sse_kms_key),
+        .bytes = r->bytes,
+        .items = r->items,
+    };
+}
+
+/* NULL: it cannot be read. */
+static Tercet__Pb__ExportRecord *unpack(const struct system_record *record) {
+    Tercet__Pb__ExportRecord *r =
+        tercet__pb__export_record__unpack(NULL, record->data.len, record->data.data);
+    if (r && r->table)
+        return r;
+    if (r)
+        tercet__pb__export_record__free_unpacked(r, NULL);
+    return NULL;
+}
+
+static void answer(struct exec_op *op, const Tercet__Pb__ExportRecord *r, struct tc_slice id) {
+    struct api_export_description e = show(op, r, id);
+    api_write_export(op->req->out, &e);
+    exec__complete(op);
+}
+
+/* ---- what is asked for */
+
+static void drop(void *state) {
+    tercet__pb__export_record__free_unpacked(state, NULL);
+}
+
+static enum api_error check_period(struct exec_op *op, uint64_t from_ms, uint64_t to_ms) {
+    uint64_t min_ms = op->exec->limits.increment_min_ms;
+    bool minutes = min_ms % MINUTE_MS == 0;
+    if (to_ms < from_ms + min_ms)
+        return exec__refuse(&op->diag, API_VALIDATION, PERIOD "less than %" PRIu64 " %s",
+                            min_ms / (minutes ? MINUTE_MS : 1), minutes ? "minutes" : "ms");
+    if (to_ms > from_ms + INCREMENT_MAX_MS)
+        return exec__refuse(&op->diag, API_VALIDATION, PERIOD "greater than 24 hours");
+    return API_OK;
+}
+
+static enum api_error set_times(struct exec_op *op, Tercet__Pb__ExportRecord *r) {
+    const struct api_export *in = op->req->input;
+    uint64_t now_ms = exec_wall_ms(op->exec);
+    struct exec_window w = exec__window(r->table, now_ms);
+    struct tc_slice at = in->increment ? in->increment->to : in->at;
+    r->asked_ms = now_ms;
+    exec__set_text(&r->region, op->req->region);
+    r->at_ms = at.data ? exec__time_ms(at) : now_ms + EXEC_CLOCKS_APART_MS;
+    r->from_ms = in->increment ? exec__time_ms(in->increment->from) : 0;
+    r->old_images = in->increment && in->increment->view != API_VIEW_NEW;
+    if ((at.data && (r->at_ms < w.earliest_ms || r->at_ms > now_ms)) ||
+        (in->increment && r->from_ms < w.earliest_ms))
+        return exec__refuse(&op->diag, API_INVALID_EXPORT_TIME,
+                            "The specified ExportTime is outside of the point in time recovery "
+                            "window.");
+    return in->increment ? check_period(op, r->from_ms, r->at_ms) : API_OK;
+}
+
+static void set_target(const struct api_export *in, Tercet__Pb__ExportRecord *r) {
+    static const char *const algorithms[] = {"", "AES256", "KMS"};
+    exec__set_text(&r->bucket, in->bucket);
+    exec__set_text(&r->prefix, in->prefix);
+    exec__set_text(&r->bucket_owner, in->bucket_owner);
+    exec__set_text(&r->client_token, in->token);
+    exec__set_text(&r->sse_algorithm, text(algorithms[in->sse_algorithm]));
+    exec__set_text(&r->sse_kms_key, in->sse_key);
+}
+
+/* ---- the new record */
+
+static void write_record(struct exec_op *op);
+
+static void written(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                    const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    const struct tc_slice *id = op->errand;
+    (void)reply;
+    (void)partition;
+    if (err == TC_ECONDITION) /* another one has these digits */
+        write_record(op);
+    else if (err != TC_OK)
+        exec__storage_error(op, err, NULL);
+    else
+        answer(op, op->state, *id);
+}
+
+static void write_record(struct exec_op *op) {
+    const Tercet__Pb__ExportRecord *r = op->state;
+    struct tc_slice *id = tc_arena_calloc(op->req->arena, 1, sizeof *id);
+    TC_ASSERT(id != NULL);
+    *id = exec__record_id(op, r->asked_ms, exec__any_digits());
+    op->errand = id;
+    exec__record_write(op, SYSTEM_KIND_EXPORT, *id, 1, 0, &r->base, written,
+                       exec__after_ns(op->exec, r->at_ms));
+}
+
+/* ---- one that was asked for under the same token */
+
+static bool has_token(struct exec_op *op, const struct system_record *record) {
+    const struct api_export *in = op->req->input;
+    Tercet__Pb__ExportRecord *r = unpack(record);
+    bool same = r && tc_slice_eq(text(r->client_token), in->token);
+    if (r)
+        tercet__pb__export_record__free_unpacked(r, NULL);
+    return same;
+}
+
+/* A time that is not given is another one at every request. */
+static bool is_same(const struct api_export *in, const Tercet__Pb__ExportRecord *now,
+                    const Tercet__Pb__ExportRecord *r) {
+    bool timed = in->increment ? in->increment->to.data != NULL : in->at.data != NULL;
+    return strcmp(r->table->uuid, now->table->uuid) == 0 && strcmp(r->bucket, now->bucket) == 0 &&
+           strcmp(r->prefix, now->prefix) == 0 && strcmp(r->bucket_owner, now->bucket_owner) == 0 &&
+           strcmp(r->sse_algorithm, now->sse_algorithm) == 0 &&
+           strcmp(r->sse_kms_key, now->sse_kms_key) == 0 && r->from_ms == now->from_ms &&
+           r->old_images == now->old_images && (!timed || r->at_ms == now->at_ms);
+}
+
+static void token_looked(struct exec_op *op, const struct system_record *found) {
+    Tercet__Pb__ExportRecord *r = found ? unpack(found) : NULL;
+    if (r == NULL) {
+        write_record(op);
+        return;
+    }
+    if (is_same(op->req->input, op->state, r))
+        answer(op, r, found->name);
+    else
+        exec__fail(op, API_EXPORT_CONFLICT,
+                   "Export conflict: Duplicate request detected with conflicting parameters");
+    drop(r);
+}
+
+/* ---- ExportTableToPointInTime */
+
+static void source_read(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
+    const struct api_export *in = op->req->input;
+    Tercet__Pb__ExportRecord *r = malloc(sizeof *r);
+    TC_ASSERT(r != NULL);
+    tercet__pb__export_record__init(r);
+    r->table = d;
+    op->state = r;
+    op->free_state = drop;
+    set_target(in, r);
+    enum api_error refused = exec__refuse_without_recovery(op, d);
+    if (refused == API_OK)
+        refused = set_times(op, r);
+    if (refused)
+        exec__fail(op, refused, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&op->diag)));
+    else if (in->token.len)
+        exec__record_search(op, &(struct exec_search){.kind = SYSTEM_KIND_EXPORT,
+                                                      .match = has_token,
+                                                      .then = token_looked});
+    else
+        write_record(op);
+}
+
+void exec__export(struct exec_op *op) {
+    const struct api_export *in = op->req->input;
+    exec__source_read(op, api_arn_name(in->table_arn), in->table_arn, source_read);
+}
+
+/* ---- DescribeExport, ListExports */
+
+static void described(struct exec_op *op, const struct api_arn *arn,
+                      const struct system_record *found) {
+    const struct api_arn_only *in = op->req->input;
+    Tercet__Pb__ExportRecord *r = found ? unpack(found) : NULL;
+    if (r && tc_slice_eq(arn->table, text(r->table->name)))
+        answer(op, r, found->name);
+    else
+        exec__fail(op, API_EXPORT_NOT_FOUND, "Export not found: Export not found: %.*s",
+                   TC_SLICE_ARGS(in->arn));
+    if (r)
+        drop(r);
+}
+
+void exec__describe_export(struct exec_op *op) {
+    const struct api_arn_only *in = op->req->input;
+    exec__record_by_arn(op, SYSTEM_KIND_EXPORT, in->arn, described);
+}
+
+static bool list_one(struct exec_op *op, const struct system_record *record) {
+    const struct api_list_jobs *in = op->req->input;
+    Tercet__Pb__ExportRecord *r = unpack(record);
+    bool listed = r && (in->table_arn.data == NULL ||
+                        tc_slice_eq(api_arn_name(in->table_arn), text(r->table->name)));
+    if (listed) {
+        struct api_export_description e = show(op, r, record->name);
+        api_write_exports_each(op->req->out, &e);
+    }
+    if (r)
+        drop(r);
+    return listed;
+}
+
+void exec__list_exports(struct exec_op *op) {
+    exec__list_jobs(op, &(struct exec_job_list){SYSTEM_KIND_EXPORT, "ExportSummaries", list_one});
+}

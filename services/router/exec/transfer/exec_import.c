@@ -1,0 +1,299 @@
+/* ImportTable, DescribeImport, ListImports: a record of what is asked for, then the table that is
+ * to be filled with it. Whoever asks again with the same token makes up for what was cut short. */
+#include "router/exec/transfer/exec_export.h"
+
+#include <stdlib.h>
+
+static struct tc_slice text(const char *s) {
+    return tc_slice_str(s);
+}
+
+static void drop(void *state) {
+    tercet__pb__import_record__free_unpacked(state, NULL);
+}
+
+/* NULL: it cannot be read. */
+static Tercet__Pb__ImportRecord *unpack(const struct system_record *record) {
+    Tercet__Pb__ImportRecord *r =
+        tercet__pb__import_record__unpack(NULL, record->data.len, record->data.data);
+    if (r && r->table && r->table->source && r->table->n_keys > 0)
+        return r;
+    if (r)
+        drop(r);
+    return NULL;
+}
+
+/* ---- answers */
+
+static unsigned compression_of(const Tercet__Pb__ImportRecord *r) {
+    return r->compression == TERCET__PB__DATA_COMPRESSION__DATA_GZIP   ? API_COMPRESSION_GZIP
+           : r->compression == TERCET__PB__DATA_COMPRESSION__DATA_ZSTD ? API_COMPRESSION_ZSTD
+                                                                       : API_COMPRESSION_NONE;
+}
+
+/* Memory: r's and the request's. */
+static struct api_import_description show(struct exec_op *op, const Tercet__Pb__ImportRecord *r,
+                                          struct tc_slice id) {
+    struct api_table_description *t = tc_arena_calloc(op->req->arena, 1, sizeof *t);
+    struct tc_slice *header = tc_arena_calloc(op->req->arena, r->n_header + 1, sizeof *header);
+    TC_ASSERT(t != NULL && header != NULL);
+    *t = exec__description(op, r->table, NULL);
+    for (size_t i = 0; i < r->n_header; i++)
+        header[i] = text(r->header[i]);
+    const bool ended =
+        r->state >= TERCET__PB__JOB_STATE__JOB_DONE; /* the table serves, or is gone */
+    return (struct api_import_description){
+        .job = {.arn = {op->req->region, text(r->table->name), "import", id},
+                .status = exec__job_status(r->state),
+                .started_ms = r->asked_ms,
+                .ended_ms = ended ? r->ended_ms : 0,
+                .token = text(r->client_token),
+                .bucket = text(r->bucket),
+                .bucket_owner = text(r->bucket_owner),
+                .prefix = text(r->prefix),
+                .failure_code = text(ended ? r->failure_code : ""),
+                .failure_text = text(ended ? r->failure_text : "")},
+        .table = t,
+        .format = r->format == TERCET__PB__DATA_FORMAT__DATA_CSV ? API_FORMAT_CSV
+                                                                 : API_FORMAT_DYNAMODB_JSON,
+        .compression = compression_of(r),
+        .delimiter = text(r->delimiter),
+        .header = header,
+        .header_count = r->n_header,
+        .read_bytes = r->read_bytes,
+        .read_items = r->read_items,
+        .taken_items = r->taken_items,
+        .errors = r->errors,
+    };
+}
+
+static void answer(struct exec_op *op, const Tercet__Pb__ImportRecord *r, struct tc_slice id) {
+    struct api_import_description i = show(op, r, id);
+    api_write_import(op->req->out, &i);
+    exec__complete(op);
+}
+
+/* The import's name; its table has it too. */
+static struct tc_slice id_of(const Tercet__Pb__ImportRecord *r) {
+    return text(r->table->source->record);
+}
+
+/* ---- the table, once the import is on record */
+
+static void taken_back(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                       const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    const struct api_import *in = op->req->input;
+    (void)reply;
+    (void)partition;
+    if (err == TC_OK || err == TC_ECONDITION)
+        exec__fail(op, API_RESOURCE_IN_USE, "Table already exists: %.*s",
+                   TC_SLICE_ARGS(in->table->table_name));
+    else
+        exec__storage_error(op, err, NULL);
+}
+
+/* The name is taken: by a request like this one, or by another table. */
+static void table_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                       const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    const Tercet__Pb__ImportRecord *r = op->state;
+    struct system_record record;
+    bool found;
+    (void)partition;
+    err = exec__record_take(err, reply, &record, &found);
+    if (err != TC_OK) {
+        exec__storage_error(op, err, NULL);
+        return;
+    }
+    Tercet__Pb__TableDescriptor *d = found ? route_table_unpack(record.data) : NULL;
+    bool ours = d && d->source && tc_slice_eq(text(d->source->record), id_of(r));
+    if (d)
+        tercet__pb__table_descriptor__free_unpacked(d, NULL);
+    if (ours)
+        answer(op, r, id_of(r));
+    else
+        exec__record_delete(op, SYSTEM_KIND_IMPORT, id_of(r), 1, taken_back);
+}
+
+static void table_written(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                          const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    const Tercet__Pb__ImportRecord *r = op->state;
+    (void)reply;
+    (void)partition;
+    if (err == TC_ECONDITION)
+        exec__table_read(op, text(r->table->name), table_read);
+    else if (err != TC_OK)
+        exec__storage_error(op, err, NULL);
+    else
+        answer(op, r, id_of(r));
+}
+
+static void write_table(struct exec_op *op) {
+    const Tercet__Pb__ImportRecord *r = op->state;
+    exec__table_write(op, r->table, 0, table_written);
+}
+
+/* ---- the import's own record */
+
+static void write_record(struct exec_op *op);
+
+static void written(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                    const Tercet__Pb__Partition *partition) {
+    struct exec_op *op = call->user;
+    (void)reply;
+    (void)partition;
+    if (err == TC_ECONDITION) /* another one has these digits */
+        write_record(op);
+    else if (err != TC_OK)
+        exec__storage_error(op, err, NULL);
+    else
+        write_table(op);
+}
+
+static void write_record(struct exec_op *op) {
+    const Tercet__Pb__ImportRecord *r = op->state;
+    struct tc_slice id = exec__record_id(op, r->asked_ms, exec__any_digits());
+    exec__set_text(&r->table->source->record, id);
+    exec__record_write(op, SYSTEM_KIND_IMPORT, id, 1, 0, &r->base, written, 0);
+}
+
+/* ---- one under way that was asked for under the same token */
+
+static bool has_token(struct exec_op *op, const struct system_record *record) {
+    const struct api_import *in = op->req->input;
+    Tercet__Pb__ImportRecord *r = unpack(record);
+    bool same = r && r->state != TERCET__PB__JOB_STATE__JOB_DONE &&
+                r->state != TERCET__PB__JOB_STATE__JOB_FAILED &&
+                tc_slice_eq(text(r->client_token), in->token);
+    if (r)
+        drop(r);
+    return same;
+}
+
+static bool is_same(const Tercet__Pb__ImportRecord *a, const Tercet__Pb__ImportRecord *b) {
+    if (a->n_header != b->n_header)
+        return false;
+    for (size_t i = 0; i < a->n_header; i++)
+        if (strcmp(a->header[i], b->header[i]) != 0)
+            return false;
+    return strcmp(a->table->name, b->table->name) == 0 && strcmp(a->bucket, b->bucket) == 0 &&
+           strcmp(a->prefix, b->prefix) == 0 && strcmp(a->bucket_owner, b->bucket_owner) == 0 &&
+           a->format == b->format && a->compression == b->compression &&
+           strcmp(a->delimiter, b->delimiter) == 0;
+}
+
+static void token_looked(struct exec_op *op, const struct system_record *found) {
+    Tercet__Pb__ImportRecord *r = found ? unpack(found) : NULL;
+    if (r == NULL) {
+        write_record(op);
+        return;
+    }
+    if (is_same(op->state, r)) {
+        drop(op->state);
+        op->state = r;
+        write_table(op);
+        return;
+    }
+    drop(r);
+    exec__fail(op, API_IMPORT_CONFLICT,
+               "Import conflict: Duplicate request detected with conflicting parameters");
+}
+
+static void begin(struct exec_op *op) {
+    const struct api_import *in = op->req->input;
+    if (in->token.len)
+        exec__record_search(op, &(struct exec_search){.kind = SYSTEM_KIND_IMPORT,
+                                                      .match = has_token,
+                                                      .then = token_looked});
+    else
+        write_record(op);
+}
+
+/* ---- ImportTable */
+
+static void set_header(const struct api_slices *names, Tercet__Pb__ImportRecord *r) {
+    r->header = calloc(names->count + 1, sizeof *r->header);
+    TC_ASSERT(r->header != NULL);
+    r->n_header = names->count;
+    for (size_t i = 0; i < names->count; i++)
+        exec__set_text(&r->header[i], names->items[i]);
+}
+
+static void set_job(const struct api_import *in, Tercet__Pb__ImportRecord *r) {
+    static const Tercet__Pb__DataCompression compressions[] = {
+        [API_COMPRESSION_GZIP] = TERCET__PB__DATA_COMPRESSION__DATA_GZIP,
+        [API_COMPRESSION_ZSTD] = TERCET__PB__DATA_COMPRESSION__DATA_ZSTD,
+        [API_COMPRESSION_NONE] = TERCET__PB__DATA_COMPRESSION__DATA_PLAIN,
+    };
+    exec__set_text(&r->bucket, in->source->bucket);
+    exec__set_text(&r->prefix, in->source->prefix);
+    exec__set_text(&r->bucket_owner, in->source->bucket_owner);
+    exec__set_text(&r->client_token, in->token);
+    r->format = in->format == API_FORMAT_CSV ? TERCET__PB__DATA_FORMAT__DATA_CSV
+                                             : TERCET__PB__DATA_FORMAT__DATA_DYNAMODB_JSON;
+    r->compression = compressions[in->compression ? in->compression : API_COMPRESSION_NONE];
+    if (in->options && in->options->csv) {
+        exec__set_text(&r->delimiter, in->options->csv->delimiter);
+        set_header(&in->options->csv->header, r);
+    }
+}
+
+void exec__import(struct exec_op *op) {
+    const struct api_import *in = op->req->input;
+    struct exec_settings c = exec__settings(op);
+    Tercet__Pb__ImportRecord *r = malloc(sizeof *r);
+    Tercet__Pb__TableDescriptor *d = malloc(sizeof *d);
+    TC_ASSERT(r != NULL && d != NULL);
+    tercet__pb__import_record__init(r);
+    r->table = d;
+    r->asked_ms = c.now_ms;
+    op->state = r;
+    op->free_state = drop;
+    set_job(in, r);
+    enum api_error refused = exec__new_table(&c, in->table, d);
+    exec__set_source(&c, TERCET__PB__SOURCE_KIND__SOURCE_IMPORT, TC_SLICE_EMPTY, /* from= */ NULL,
+                     /* at_ms= */ 0, d);
+    if (refused)
+        exec__fail(op, refused, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&op->diag)));
+    else
+        exec__check_quota(op, d, /* creating= */ true, begin);
+}
+
+/* ---- DescribeImport, ListImports */
+
+static void described(struct exec_op *op, const struct api_arn *arn,
+                      const struct system_record *found) {
+    const struct api_arn_only *in = op->req->input;
+    Tercet__Pb__ImportRecord *r = found ? unpack(found) : NULL;
+    if (r && tc_slice_eq(arn->table, text(r->table->name)))
+        answer(op, r, found->name);
+    else
+        exec__fail(op, API_IMPORT_NOT_FOUND, "Import not found: %.*s", TC_SLICE_ARGS(in->arn));
+    if (r)
+        drop(r);
+}
+
+void exec__describe_import(struct exec_op *op) {
+    const struct api_arn_only *in = op->req->input;
+    exec__record_by_arn(op, SYSTEM_KIND_IMPORT, in->arn, described);
+}
+
+static bool list_one(struct exec_op *op, const struct system_record *record) {
+    const struct api_list_jobs *in = op->req->input;
+    Tercet__Pb__ImportRecord *r = unpack(record);
+    bool listed = r && (in->table_arn.data == NULL ||
+                        tc_slice_eq(api_arn_name(in->table_arn), text(r->table->name)));
+    if (listed) {
+        struct api_import_description i = show(op, r, record->name);
+        api_write_imports_each(op->req->out, &i);
+    }
+    if (r)
+        drop(r);
+    return listed;
+}
+
+void exec__list_imports(struct exec_op *op) {
+    exec__list_jobs(op, &(struct exec_job_list){SYSTEM_KIND_IMPORT, "ImportSummaryList", list_one});
+}

@@ -1,0 +1,63 @@
+/* Pages of exports and imports. The token of the next page is the last record's name in hexadecimal
+ * digits, filled up with zeros. */
+#include "router/exec/transfer/exec_export.h"
+
+#include <stdio.h>
+
+enum {
+    ID_BYTES_MAX = API_IMPORT_TOKEN_BYTES_MIN / 2,
+};
+
+struct tc_slice exec__job_status(Tercet__Pb__JobState state) {
+    return state == TERCET__PB__JOB_STATE__JOB_DONE     ? TC_SLICE_LIT("COMPLETED")
+           : state == TERCET__PB__JOB_STATE__JOB_FAILED ? TC_SLICE_LIT("FAILED")
+                                                        : TC_SLICE_LIT("IN_PROGRESS");
+}
+
+static void ended(struct exec_op *op, struct tc_slice last) {
+    char token[API_IMPORT_TOKEN_BYTES_MIN + 1] = "";
+    for (size_t i = 0; last.len > 0 && last.len <= ID_BYTES_MAX && i < ID_BYTES_MAX; i++)
+        (void)snprintf(token + 2 * i, 3, "%02x", i < last.len ? last.data[i] : 0u);
+    api_write_jobs_end(op->req->out, tc_slice_str(token));
+    exec__complete(op);
+}
+
+static int digit(uint8_t c) {
+    return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+}
+
+/* The name that a token stands for. False: it is none of ours. */
+static bool read_token(struct exec_op *op, struct tc_slice token, struct tc_slice *ret_id) {
+    uint8_t *id = tc_arena_calloc(op->req->arena, ID_BYTES_MAX, 1);
+    TC_ASSERT(id != NULL);
+    if (token.len != API_IMPORT_TOKEN_BYTES_MIN)
+        return false;
+    for (size_t i = 0; i < ID_BYTES_MAX; i++) {
+        int high = digit(token.data[2 * i]), low = digit(token.data[2 * i + 1]);
+        if (high < 0 || low < 0)
+            return false;
+        id[i] = (uint8_t)(high * 16 + low);
+    }
+    const uint8_t *end = memchr(id, 0, ID_BYTES_MAX);
+    *ret_id = tc_slice(id, end ? (size_t)(end - id) : ID_BYTES_MAX);
+    return ret_id->len > 0;
+}
+
+void exec__list_jobs(struct exec_op *op, const struct exec_job_list *list) {
+    const struct api_list_jobs *in = op->req->input;
+    struct tc_slice after = TC_SLICE_EMPTY;
+    if (in->token.data && !read_token(op, in->token, &after)) {
+        exec__fail(op, API_VALIDATION, "Invalid NextToken");
+        return;
+    }
+    api_write_jobs_begin(op->req->out, list->member);
+    exec__records_list(op,
+                       &(struct exec_records){
+                           .kind = list->kind,
+                           .newest_first = true,
+                           .after = after,
+                           .wanted = in->limit.set ? (size_t)in->limit.value : API_LIST_JOBS_MAX,
+                           .show = list->show,
+                           .end = ended,
+                       });
+}
