@@ -119,6 +119,7 @@ list(TRANSFORM suite_wraps PREPEND "LINKER:--wrap=")
 
 # The same with deliberate faults (base/mutant.h, mutants.txt) in core, engine and router; never installed.
 file(GLOB suite_mutant_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/route/*.c
+    ${PROJECT_SOURCE_DIR}/lib/core/txn/coordinator.c
     ${PROJECT_SOURCE_DIR}/services/router/exec/*.c ${PROJECT_SOURCE_DIR}/services/router/exec/*/*.c)
 add_library(suite_router_mutants STATIC ${suite_mutant_sources})
 target_compile_options(suite_router_mutants PRIVATE ${TC_WARNINGS})

@@ -3,15 +3,8 @@
 #include "router/exec/transactions/exec_transact.h"
 
 #include "base/hash.h"
-#include "daemon/worker.h"
 
 #include <stdlib.h>
-
-enum {
-    CONFLICT_MS = 2000, /* other transactions are waited for */
-    WAIT_MIN_US = 1000,
-    WAIT_MAX_US = 50000,
-};
 
 static void programs_deinit(struct exec_programs *p) {
     tc_buf_deinit(&p->condition);
@@ -147,7 +140,10 @@ static void all_found(struct transact *t) {
         t->requests[i] = &t->sorted[i]->request;
     }
     if (is_throttled(t)) {
-        (t->actions[0].get ? exec__transact_cancel : exec__transact_refuse)(t);
+        if (t->actions[0].get)
+            exec__transact_cancel(t);
+        else
+            exec__transact_write(t, /* throttled= */ true);
         return;
     }
     for (size_t i = 0; i < t->count; i++) {
@@ -159,15 +155,15 @@ static void all_found(struct transact *t) {
     if (t->actions[0].get)
         exec__transact_read(t);
     else
-        exec__transact_write(t);
+        exec__transact_write(t, /* throttled= */ false);
 }
 
 static void one_found(struct exec_op *op) {
     struct transact *t = op->state;
-    t->actions[t->at++].table = op->table;
+    t->actions[t->tables_found++].table = op->table;
     op->table = NULL;
-    if (t->at < t->count)
-        exec__find(op, t->actions[t->at].table_name, one_found);
+    if (t->tables_found < t->count)
+        exec__find(op, t->actions[t->tables_found].table_name, one_found);
     else
         all_found(t);
 }
@@ -191,11 +187,6 @@ static void *room(struct exec_op *op, size_t count, size_t size) {
     void *p = tc_arena_calloc(op->req->arena, count, size);
     TC_ASSERT(p != NULL);
     return p;
-}
-
-void exec__transact_in_progress(struct exec_op *op) {
-    exec__fail(op, API_TRANSACTION_IN_PROGRESS,
-               "The transaction with the given request token is already in progress.");
 }
 
 /* The request waited here, and the client has not: another router may have answered it "cancelled"
@@ -245,8 +236,8 @@ static uint64_t table_of(const struct transact *t, size_t i) {
 static size_t run_length(const struct transact *t, size_t first) {
     struct tc_buf end = {0};
     size_t at = first + 1;
-    if (!t->apart && route_partition_end(t->op->exec->route, table_of(t, first),
-                                         tc_buf_slice(&t->sorted[first]->key), &end))
+    if (route_partition_end(t->op->exec->route, table_of(t, first),
+                            tc_buf_slice(&t->sorted[first]->key), &end))
         while (at < t->count && table_of(t, at) == table_of(t, first) &&
                (end.len == 0 ||
                 tc_slice_cmp(tc_buf_slice(&t->sorted[at]->key), tc_buf_slice(&end)) < 0))
@@ -255,21 +246,22 @@ static size_t run_length(const struct transact *t, size_t first) {
     return at - first;
 }
 
-void exec__transact_divide(struct transact *t) {
+void exec__transact_group_actions(struct transact *t, bool one_per_call) {
     t->part_count = 0;
     for (size_t first = 0; first < t->count;) {
         struct transact_part *p = &t->parts[t->part_count];
-        *p = (struct transact_part){.transact = t, .first = first, .count = run_length(t, first)};
+        *p = (struct transact_part){
+            .transact = t, .first = first, .count = one_per_call ? 1 : run_length(t, first)};
         for (size_t i = first; i < first + p->count; i++)
             if (t->sorted[i] == &t->actions[0])
-                t->home = t->part_count;
+                t->primary = t->part_count;
         first += p->count;
         t->part_count++;
     }
 }
 
-Tercet__Pb__TxnRequest *exec__transact_call(struct transact_part *p, Tercet__Pb__TxnStep step,
-                                            uint64_t deadline_ns) {
+Tercet__Pb__TxnRequest *exec__transact_init_call(struct transact_part *p, Tercet__Pb__TxnStep step,
+                                                 uint64_t deadline_ns) {
     struct transact *t = p->transact;
     const struct transact_action *home = &t->actions[0];
     Tercet__Pb__TxnRequest *req = &p->call.request.txn;
@@ -289,36 +281,27 @@ Tercet__Pb__TxnRequest *exec__transact_call(struct transact_part *p, Tercet__Pb_
     return req;
 }
 
-uint64_t exec__transact_patience(struct transact *t) {
-    uint64_t now_ns = daemon_now_ns(), wait_us = WAIT_MAX_US;
-    if (t->conflict_until_ns == 0)
-        t->conflict_until_ns = now_ns + CONFLICT_MS * UINT64_C(1000000);
-    if (now_ns >= t->conflict_until_ns)
-        return 0;
-    if (t->tries <= 10 && (uint64_t)WAIT_MIN_US << t->tries < wait_us)
-        wait_us = (uint64_t)WAIT_MIN_US << t->tries;
-    /* Two that met do not meet again. */
-    uint64_t draw = tc_hash64(tc_slice(t->txid, sizeof t->txid), now_ns);
-    return (wait_us / 2 + draw % wait_us) * 1000;
+uint64_t exec__transact_jitter(const struct transact *t, uint64_t now_ns) {
+    return tc_hash64(tc_slice(t->txid, sizeof t->txid), now_ns);
 }
 
-void exec__transact_ask_home(struct transact *t, Tercet__Pb__TxnStep step, uint64_t deadline_ns,
-                             uint64_t delay_ns, exec_transact_done *done) {
+void exec__transact_call_primary(struct transact *t, Tercet__Pb__TxnStep step, uint64_t deadline_ns,
+                                 uint64_t delay_ns, exec_transact_done *done) {
     struct transact_part home = {.transact = t};
     for (size_t i = 0; i < t->count; i++)
         if (t->sorted[i] == &t->actions[0])
             home.first = i;
-    exec__transact_call(&home, step, deadline_ns)->n_actions = 0;
-    t->ask = home.call;
-    t->ask.user = t;
-    t->ask.done = done;
+    exec__transact_init_call(&home, step, deadline_ns)->n_actions = 0;
+    t->primary_call = home.call;
+    t->primary_call.user = t;
+    t->primary_call.done = done;
     if (delay_ns > 0)
-        route_call_later(t->op->exec->route, &t->ask, delay_ns);
+        route_call_later(t->op->exec->route, &t->primary_call, delay_ns);
     else
-        route_call(t->op->exec->route, &t->ask);
+        route_call(t->op->exec->route, &t->primary_call);
 }
 
-void exec__transact_ended(struct transact *t) {
+void exec__transact_call_done(struct transact *t) {
     if (__atomic_sub_fetch(&t->pending, 1, __ATOMIC_ACQ_REL) == 0)
-        t->answered(t);
+        t->all_done(t);
 }

@@ -1,136 +1,134 @@
-/* TransactWriteItems and TransactGetItems: what a transaction is made of while it runs here. The
- * protocol: docs/internals/protocols/transactions.md. */
+/* The state of a TransactWriteItems or TransactGetItems request in the router.
+ *
+ * core/txn/coordinator.h makes the decisions for a write transaction. The files in this directory
+ * validate the request, make the storage calls and write the response. The protocol is described in
+ * docs/internals/protocols/transactions.md. */
 #ifndef TC_ROUTER_EXEC_TRANSACT_H
 #define TC_ROUTER_EXEC_TRANSACT_H
 
 #include "router/exec/indexes/exec_index.h"
 
-#include "core/txn/txn.h"
+#include "core/txn/coordinator.h"
 
 struct transact_action {
     struct tc_slice table_name;
-    struct route_table *table; /* a reference */
+    struct route_table *table; /* holds a reference */
     struct tc_buf key;
-    const struct api_write_item *write; /* or get */
+    const struct api_write_item *write; /* exactly one of write and get is set */
     const struct api_get_item *get;
-    Tercet__Pb__ItemOp op; /* GET with write: a condition alone */
+    Tercet__Pb__ItemOp op; /* GET with `write` set is a ConditionCheck */
     struct exec_programs programs;
     Tercet__Pb__ItemRequest request;
-    /* What became of it; each is written by the thread that has its part. */
-    tc_err err;                    /* why it cancels the transaction */
-    struct exec_throttle throttle; /* with TC_ETHROTTLED */
+    /* The results, written by the thread that handles the response for this action's part. */
+    tc_err err;                    /* why this action cancels the transaction */
+    struct exec_throttle throttle; /* set with TC_ETHROTTLED */
     struct tc_buf message;
-    struct tc_buf item;  /* as read, or as it is where its condition failed */
-    struct tc_buf reply; /* packed ItemReply: sizes and units */
-    uint64_t lock;       /* in its group; 0: none */
+    struct tc_buf item;  /* the item read, or the current item if the condition failed */
+    struct tc_buf reply; /* packed ItemReply with sizes and capacity units */
+    uint64_t lock;       /* the lock's number in its group, or 0 */
 };
 
-/* The actions sorted[first, first + count), which stand in one partition: one call. */
+/* The actions sorted[first, first + count). They are in one partition and are sent in one call. */
 struct transact_part {
     struct transact *transact;
     size_t first;
     size_t count;
     struct route_call call;
     tc_err err;
-    bool may_lock;
-    bool refused;
-    uint64_t hlc_ns; /* of its entry */
-    uint64_t index;  /* of a read, and by whom it was answered */
-    Tercet__Pb__TxnPass pass;
+    bool may_hold_locks;
+    bool rejected;
+    uint64_t hlc_ns;           /* timestamp of the part's log entry */
+    uint64_t index;            /* reads: the log index at which the items were read */
+    Tercet__Pb__TxnPass token; /* reads: the group and term of the leader that responded */
 };
 
-/* The claim of the client's token in the token table. */
+/* The claim of the client token in the token table. */
 struct transact_claim {
-    enum {
-        CLAIM_UNKNOWN,
-        CLAIM_MATCH,    /* the token is not bound to a different request */
-        CLAIM_MISMATCH, /* it is, so this request must not commit */
-    } state;
-    tc_err err;        /* TC_EUNAVAILABLE: the token table could not be reached */
-    uint64_t table_id; /* of the token table; 0: not found yet */
-    uint64_t hlc_ns;   /* of the claim's entry */
+    enum txn_claim_state state;
+    tc_err err;        /* of the latest call to the token table */
+    uint64_t table_id; /* of the token table, or 0 until it is found */
+    uint64_t hlc_ns;   /* timestamp of the claim's log entry */
     struct tc_buf key;
     struct route_call call;
-    void (*then)(struct transact *t);
 };
 
 struct transact {
     struct exec_op *op;
     struct transact_action *actions;
     struct transact_action **sorted;    /* by table and key */
-    Tercet__Pb__ItemRequest **requests; /* of sorted */
+    Tercet__Pb__ItemRequest **requests; /* parallel to sorted */
     size_t count;
-    size_t at; /* table being looked up */
+    size_t tables_found; /* number of actions whose table has been looked up */
     struct transact_part *parts;
     size_t part_count;
-    size_t home;    /* the part with the first action */
-    size_t pending; /* calls without an answer; atomic */
-    void (*answered)(struct transact *t);
-    /* Writes. */
-    uint8_t token[TXN_ID_BYTES]; /* of the client's request */
+    size_t primary;                       /* the part that contains the first action */
+    size_t pending;                       /* calls in flight; atomic */
+    void (*all_done)(struct transact *t); /* runs when pending reaches 0 */
+    struct route_call primary_call;       /* a call to the primary that carries no actions */
+    struct txn_retry read_retry;
+    /* Write transactions only. */
+    struct txn_coordinator coordinator;
+    uint8_t token[TXN_ID_BYTES]; /* derived from ClientRequestToken, or generated */
     uint8_t hash[TXN_HASH_BYTES];
-    uint8_t txid[TXN_ID_BYTES]; /* of this attempt */
+    uint8_t txid[TXN_ID_BYTES]; /* of the current attempt */
+    uint64_t find_deadline_ns;  /* for finding the token table */
     struct transact_claim claim;
-    struct route_pass pass;
-    bool has_pass;
-    bool fenced;           /* other attempts that began before this one cannot be committed */
-    struct route_call ask; /* of the home, apart from the parts */
-    Tercet__Pb__TxnPass pass_pb;
+    Tercet__Pb__TxnPass fencing_token;
     Tercet__Pb__TxnPart *locks;
     Tercet__Pb__TxnPart **lock_list;
-    bool apart;    /* too much for one entry: each action goes alone */
-    bool repeated; /* it was committed before, under the same token */
-    tc_err verdict;
-    uint32_t tries;
-    uint64_t conflict_until_ns; /* 0: none met */
+    bool replayed; /* an earlier attempt committed under the same token */
 };
 
 /* exec_transact.c */
-/* Group the actions by partition, as far as partitions are cached; others go alone. */
-void exec__transact_divide(struct transact *t);
-/* Begin the call of one part; what its step needs more is filled in by the caller. */
-Tercet__Pb__TxnRequest *exec__transact_call(struct transact_part *p, Tercet__Pb__TxnStep step,
-                                            uint64_t deadline_ns);
+/* Group the actions into parts. An action whose partition is not cached gets a part of its own, as
+ * does every action if one_per_call is set. */
+void exec__transact_group_actions(struct transact *t, bool one_per_call);
+/* Initialize the call of one part. The caller adds the fields that are specific to the step. */
+Tercet__Pb__TxnRequest *exec__transact_init_call(struct transact_part *p, Tercet__Pb__TxnStep step,
+                                                 uint64_t deadline_ns);
 typedef void exec_transact_done(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
                                 const Tercet__Pb__Partition *partition);
-/* Ask the home about the transaction, not about its items; done gets t as the call's user. */
-void exec__transact_ask_home(struct transact *t, Tercet__Pb__TxnStep step, uint64_t deadline_ns,
-                             uint64_t delay_ns, exec_transact_done *done);
-/* One of the pending calls was answered; after the last one t->answered is called. */
-void exec__transact_ended(struct transact *t);
-/* Wait before the next attempt, longer each time; 0: conflicts have lasted too long. */
-uint64_t exec__transact_patience(struct transact *t);
+/* Send a request without actions to the primary partition. In `done`, the call's user is t. */
+void exec__transact_call_primary(struct transact *t, Tercet__Pb__TxnStep step, uint64_t deadline_ns,
+                                 uint64_t delay_ns, exec_transact_done *done);
+/* Count one pending call as finished. The last one runs t->all_done, which may free t. */
+void exec__transact_call_done(struct transact *t);
+/* Return a pseudo-random number for the backoff after a conflict. */
+uint64_t exec__transact_jitter(const struct transact *t, uint64_t now_ns);
 
-/* exec_transact_write.c, exec_transact_read.c: the actions are in order. */
-void exec__transact_write(struct transact *t);
-/* Its actions have errors, although an earlier attempt of the same request may have had none. */
-void exec__transact_refuse(struct transact *t);
+/* exec_transact_read.c: run a validated read transaction. */
 void exec__transact_read(struct transact *t);
-/* The deadline of a write's attempts. It leaves time to ask the home for the outcome afterwards. */
-uint64_t exec__transact_deadline_ns(const struct transact *t);
 
-/* exec_transact_token.c: `then` finds the result in t->claim. */
-/* Return true if the client sent a token, t->pass requires a claim, and none was made yet. */
-bool exec__transact_must_claim(const struct transact *t);
-/* Find the token table. Creates it and waits for it if necessary. */
-void exec__transact_find_tokens(struct transact *t, void (*then)(struct transact *t));
-/* Bind the token to this request, or only look it up if `write` is false. The token table must have
- * been found. May run concurrently with the calls of the parts. */
-void exec__transact_claim(struct transact *t, bool write, void (*then)(struct transact *t));
+/* exec_transact_write.c */
+/* Run a validated write transaction. If the router has throttled it, only check that no earlier
+ * attempt of the request has committed, and then cancel it. */
+void exec__transact_write(struct transact *t, bool throttled);
+/* Pass an event to the coordinator and perform its effect. Sets now_ns. May free t. */
+void exec__transact_step(struct transact *t, struct txn_event event);
 
-/* exec_transact_finish.c: the latest hybrid time of its parts' entries: what follows from them is
- * to be later, so that a restore to any moment has all of it or nothing. */
-uint64_t exec__transact_newest(const struct transact *t);
-/* Resolve the locks of all parts that may have one. then: afterwards, or
- * NULL: nobody waits, and t may end at once. */
-void exec__transact_finish(struct transact *t, bool commit, void (*then)(struct transact *t));
+/* exec_transact_token.c */
+/* Find the token table, creating it if necessary. Ends with TXN_EVENT_TOKEN_TABLE_FOUND. */
+void exec__transact_find_token_table(struct transact *t, uint64_t deadline_ns);
+/* Bind the client token to this request, or only look it up if `write` is false. The token table
+ * must have been found. Counts as one pending call, and leaves its result in t->claim. */
+void exec__transact_claim(struct transact *t, bool write, uint64_t deadline_ns);
 
-/* exec_transact_answer.c */
-/* Another attempt of the request goes on, or may. */
+/* exec_transact_resolve.c */
+/* Return the latest timestamp of the attempt's log entries. The entries that follow must be later,
+ * so that a restore to any point in time contains all of the transaction or none of it. */
+uint64_t exec__transact_latest_hlc_ns(const struct transact *t);
+/* Commit or release the locks of every part that may hold some, then call `done`. If done is NULL,
+ * t may be freed as soon as this function returns. */
+void exec__transact_resolve(struct transact *t, bool commit, void (*done)(struct transact *t));
+
+/* exec_transact_response.c: each of these completes the request. */
+/* TransactionInProgressException: another attempt of the request may be running. */
 void exec__transact_in_progress(struct exec_op *op);
-/* TransactionCanceledException, a reason for each action. */
+/* TransactionCanceledException, with a reason for each action. */
 void exec__transact_cancel(struct transact *t);
-void exec__transact_answer_write(struct transact *t);
-void exec__transact_answer_read(struct transact *t);
+/* Report a failed storage call. The message describes the limits of the table of action `a`. */
+void exec__transact_fail(struct transact *t, struct transact_action *a, tc_err err);
+void exec__transact_respond_write(struct transact *t);
+void exec__transact_respond_read(struct transact *t);
 
 #endif

@@ -34,46 +34,40 @@ static void done(struct route_call *c, tc_err err, const ProtobufCMessage *messa
     const Tercet__Pb__TxnReply *reply = (const Tercet__Pb__TxnReply *)message;
     (void)partition;
     p->err = err == TC_EINVAL ? TC_EUNSUPPORTED : err; /* a node of an older version */
-    p->refused = err == TC_OK && reply->outcome == TERCET__PB__TXN_OUTCOME__TXN_REFUSED;
+    p->rejected = err == TC_OK && reply->outcome == TERCET__PB__TXN_OUTCOME__TXN_REFUSED;
     if (err == TC_OK && c->request.txn.step == TERCET__PB__TXN_STEP__TXN_READ) {
         p->index = reply->index;
-        tercet__pb__txn_pass__init(&p->pass);
+        tercet__pb__txn_pass__init(&p->token);
         if (reply->pass) {
-            p->pass.group_id = reply->pass->group_id;
-            p->pass.term = reply->pass->term;
+            p->token.group_id = reply->pass->group_id;
+            p->token.term = reply->pass->term;
         }
         take_items(p, reply);
     }
-    exec__transact_ended(p->transact);
+    exec__transact_call_done(p->transact);
 }
 
 static void ask_all(struct transact *t, Tercet__Pb__TxnStep step,
                     void (*answered)(struct transact *t)) {
-    t->answered = answered;
+    t->all_done = answered;
     t->pending = t->part_count + 1; /* t outlives this loop */
     for (size_t i = 0; i < t->part_count; i++) {
         struct transact_part *p = &t->parts[i];
-        Tercet__Pb__TxnRequest *req = exec__transact_call(p, step, t->op->deadline_ns);
+        Tercet__Pb__TxnRequest *req = exec__transact_init_call(p, step, t->op->deadline_ns);
         if (step == TERCET__PB__TXN_STEP__TXN_SAME) {
             req->since = p->index;
-            req->pass = &p->pass;
+            req->pass = &p->token;
         }
         p->call.done = done;
         route_call(t->op->exec->route, &p->call);
     }
-    exec__transact_ended(t);
+    exec__transact_call_done(t);
 }
 
 /* ---- the end */
 
 static void answer_error(struct transact *t, struct transact_part *p) {
     struct exec_op *op = t->op;
-    if (p->err == TC_EUNSUPPORTED) {
-        exec__fail(op, API_UNKNOWN_OPERATION,
-                   "Transactions can be used once all storage nodes run this version and the "
-                   "upgrade is final: tercet upgrade finalize");
-        return;
-    }
     if (p->err == TC_ELIMIT) {
         exec__fail(op, API_VALIDATION, "Payload in response is too large.");
         return;
@@ -88,22 +82,24 @@ static void answer_error(struct transact *t, struct transact_part *p) {
         exec__transact_cancel(t);
         return;
     }
-    op->table = t->sorted[p->first]->table;
-    t->sorted[p->first]->table = NULL;
-    exec__storage_error(op, p->err == TC_ENOTFOUND ? TC_EUNAVAILABLE : p->err, NULL);
+    exec__transact_fail(t, t->sorted[p->first], p->err);
 }
 
 /* Something was written in between, or is about to be. moved: partitions changed, nothing else. */
 static void read_again(struct transact *t, bool moved) {
-    uint64_t wait_ns = moved ? MOVED_NS : exec__transact_patience(t);
+    uint64_t now_ns = daemon_now_ns();
+    uint64_t wait_ns =
+        moved ? MOVED_NS
+              : txn_retry_backoff_ns(&t->read_retry, now_ns, exec__transact_jitter(t, now_ns));
     if (wait_ns == 0) {
         for (size_t i = 0; i < t->part_count; i++)
-            for (size_t k = 0; t->parts[i].refused && k < t->parts[i].count; k++)
+            for (size_t k = 0; t->parts[i].rejected && k < t->parts[i].count; k++)
                 t->sorted[t->parts[i].first + k]->err = TC_ECONFLICT;
         exec__transact_cancel(t);
         return;
     }
-    exec__transact_ask_home(t, TERCET__PB__TXN_STEP__TXN_BEGIN, t->op->deadline_ns, wait_ns, begin);
+    exec__transact_call_primary(t, TERCET__PB__TXN_STEP__TXN_BEGIN, t->op->deadline_ns, wait_ns,
+                                begin);
 }
 
 /* true: all parts are as asked. */
@@ -111,7 +107,7 @@ static bool check_parts(struct transact *t) {
     bool changed = false, moved = false;
     for (size_t i = 0; i < t->part_count; i++) {
         struct transact_part *p = &t->parts[i];
-        changed = changed || p->refused;
+        changed = changed || p->rejected;
         moved = moved || p->err == TC_EMOVED;
         if (p->err != TC_OK && p->err != TC_EMOVED) {
             answer_error(t, p);
@@ -125,7 +121,7 @@ static bool check_parts(struct transact *t) {
 
 static void all_same(struct transact *t) {
     if (check_parts(t))
-        exec__transact_answer_read(t);
+        exec__transact_respond_read(t);
 }
 
 static void all_read(struct transact *t) {
@@ -134,7 +130,7 @@ static void all_read(struct transact *t) {
     if (t->part_count > 1 && !TC_MUTANT("multi-get-skips-validation"))
         ask_all(t, TERCET__PB__TXN_STEP__TXN_SAME, all_same);
     else
-        exec__transact_answer_read(t);
+        exec__transact_respond_read(t);
 }
 
 static void begin(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
@@ -146,11 +142,11 @@ static void begin(struct route_call *c, tc_err err, const ProtobufCMessage *repl
 }
 
 void exec__transact_read(struct transact *t) {
-    t->tries++;
+    t->read_retry.attempts++;
     for (size_t i = 0; i < t->count; i++) {
         tc_buf_clear(&t->actions[i].item);
         tc_buf_clear(&t->actions[i].reply);
     }
-    exec__transact_divide(t);
+    exec__transact_group_actions(t, /* one_per_call= */ false);
     ask_all(t, TERCET__PB__TXN_STEP__TXN_READ, all_read);
 }

@@ -107,7 +107,7 @@ static void add_lock(struct finish *f, const struct transact_action *a) {
     f->list[f->count++] = &l->pb;
 }
 
-uint64_t exec__transact_newest(const struct transact *t) {
+uint64_t exec__transact_latest_hlc_ns(const struct transact *t) {
     uint64_t newest_ns = t->claim.hlc_ns;
     for (size_t i = 0; i < t->part_count; i++)
         if (t->parts[i].hlc_ns > newest_ns)
@@ -115,7 +115,7 @@ uint64_t exec__transact_newest(const struct transact *t) {
     return newest_ns;
 }
 
-void exec__transact_finish(struct transact *t, bool commit, void (*then)(struct transact *t)) {
+void exec__transact_resolve(struct transact *t, bool commit, void (*then)(struct transact *t)) {
     struct finish *f = calloc(1, sizeof *f);
     TC_ASSERT(f != NULL);
     *f =
@@ -125,12 +125,12 @@ void exec__transact_finish(struct transact *t, bool commit, void (*then)(struct 
     TC_ASSERT(f->locks != NULL && f->list != NULL);
     memcpy(f->txid, t->txid, sizeof f->txid);
     tc_buf_append_slice(&f->home_key, tc_buf_slice(&t->actions[0].key));
-    f->hlc_ns = exec__transact_newest(t);
+    f->hlc_ns = exec__transact_latest_hlc_ns(t);
     f->deadline_ns = daemon_now_ns() + (commit ? COMMIT_MS : CANCEL_MS) * UINT64_C(1000000);
     size_t ends[TXN_PARTS_MAX], calls = 0;
     for (size_t i = 0; i < t->part_count; i++) {
         const struct transact_part *p = &t->parts[i];
-        if (!p->may_lock)
+        if (!p->may_hold_locks)
             continue;
         for (size_t k = 0; k < p->count; k++)
             add_lock(f, t->sorted[p->first + k]);

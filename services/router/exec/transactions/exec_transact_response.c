@@ -4,9 +4,23 @@
 #include "core/index/index_derive.h"
 #include "core/json/json.h"
 
-enum {
-    RESPONSE_BYTES_MAX = 4 << 20, /* of items, as they are measured */
-};
+void exec__transact_in_progress(struct exec_op *op) {
+    exec__fail(op, API_TRANSACTION_IN_PROGRESS,
+               "The transaction with the given request token is already in progress.");
+}
+
+void exec__transact_fail(struct transact *t, struct transact_action *a, tc_err err) {
+    struct exec_op *op = t->op;
+    if (err == TC_EUNSUPPORTED) {
+        exec__fail(op, API_UNKNOWN_OPERATION,
+                   "Transactions can be used once all storage nodes run this version and the "
+                   "upgrade is final: tercet upgrade finalize");
+        return;
+    }
+    op->table = a->table;
+    a->table = NULL;
+    exec__storage_error(op, err == TC_ENOTFOUND ? TC_EUNAVAILABLE : err, NULL);
+}
 
 /* ---- cancelled */
 
@@ -108,14 +122,14 @@ static uint64_t cost_mu(const struct transact *t, const struct transact_action *
         return 2 * exec__read_mu(after, /* consistent= */ true);
     if (a->op == TERCET__PB__ITEM_OP__ITEM_PUT)
         after = item_size_bytes(a->write->item); /* also where the answer was lost */
-    return t->repeated ? 2 * exec__read_mu(after, /* consistent= */ true)
+    return t->replayed ? 2 * exec__read_mu(after, /* consistent= */ true)
                        : 2 * exec__write_mu(sizes->old_bytes, after);
 }
 
 /* Charge all actions of the table that the first-th is the first of. */
 static struct api_consumed consume(struct transact *t, size_t first, unsigned detail) {
     const Tercet__Pb__TableDescriptor *d = t->actions[first].table->descriptor;
-    bool write = t->actions[first].write != NULL && !t->repeated;
+    bool write = t->actions[first].write != NULL && !t->replayed;
     uint64_t index_mu[INDEX_DEFS_MAX] = {0}, total = 0;
     for (size_t i = first; i < t->count; i++) {
         if (t->actions[i].table->descriptor->table_id != d->table_id)
@@ -205,11 +219,11 @@ static bool some_local(const struct transact *t) {
     return false;
 }
 
-void exec__transact_answer_write(struct transact *t) {
+void exec__transact_respond_write(struct transact *t) {
     const struct api_transact *in = t->op->req->input;
     api_write_transact_begin(t->op->req->out);
     write_consumed(t);
-    if (in->return_collection_metrics == API_METRICS_SIZE && !t->repeated && some_local(t))
+    if (in->return_collection_metrics == API_METRICS_SIZE && !t->replayed && some_local(t))
         write_metrics(t);
     api_write_end(t->op->req->out);
     exec__complete(t->op);
@@ -217,7 +231,7 @@ void exec__transact_answer_write(struct transact *t) {
 
 /* ---- read */
 
-void exec__transact_answer_read(struct transact *t) {
+void exec__transact_respond_read(struct transact *t) {
     struct tc_buf *out = t->op->req->out;
     uint64_t bytes = 0;
     for (size_t i = 0; i < t->count; i++) {
@@ -225,7 +239,7 @@ void exec__transact_answer_read(struct transact *t) {
         bytes += sizes->new_bytes;
         tercet__pb__item_reply__free_unpacked(sizes, NULL);
     }
-    if (bytes > RESPONSE_BYTES_MAX) {
+    if (bytes > TXN_BYTES_MAX) {
         exec__fail(t->op, API_VALIDATION, "Payload in response is too large.");
         return;
     }

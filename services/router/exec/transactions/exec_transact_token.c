@@ -4,7 +4,6 @@
 #include "router/exec/tables/exec_table.h"
 #include "router/exec/transactions/exec_transact.h"
 
-#include "base/mutant.h"
 #include "core/key/key.h"
 #include "daemon/worker.h"
 
@@ -14,15 +13,8 @@ enum {
     POLL_NS = 50000000, /* while the token table is being created */
 };
 
-static void done(struct transact *t, tc_err err) {
-    t->claim.err = err == TC_OK ? TC_OK : TC_EUNAVAILABLE;
-    t->claim.then(t);
-}
-
-bool exec__transact_must_claim(const struct transact *t) {
-    const struct api_transact *in = t->op->req->input;
-    return in->token.len > 0 && t->pass.claims_tokens && t->claim.state == CLAIM_UNKNOWN &&
-           !TC_MUTANT("client-token-not-claimed");
+static void report_token_table(struct transact *t, tc_err err) {
+    exec__transact_step(t, (struct txn_event){.type = TXN_EVENT_TOKEN_TABLE_FOUND, .err = err});
 }
 
 /* ---- the token table */
@@ -31,8 +23,8 @@ static void record_read(struct route_call *c, tc_err err, const ProtobufCMessage
                         const Tercet__Pb__Partition *partition);
 
 static void read_record(struct transact *t, uint64_t delay_ns) {
-    if (daemon_now_ns() + delay_ns >= exec__transact_deadline_ns(t))
-        done(t, TC_EUNAVAILABLE);
+    if (daemon_now_ns() + delay_ns >= t->find_deadline_ns)
+        report_token_table(t, TC_EUNAVAILABLE);
     else
         exec__record_read(t->op, SYSTEM_KIND_TABLE, TC_SLICE_LIT(SYSTEM_TOKEN_TABLE), record_read,
                           delay_ns);
@@ -62,7 +54,7 @@ static void create_table(struct transact *t) {
     if (exec__new_table(&settings, &in, d) == API_OK)
         exec__table_write(t->op, d, 0, record_written);
     else
-        done(t, TC_EUNAVAILABLE);
+        report_token_table(t, TC_EUNAVAILABLE);
     tercet__pb__table_descriptor__free_unpacked(d, NULL);
 }
 
@@ -81,7 +73,7 @@ static void record_read(struct route_call *c, tc_err err, const ProtobufCMessage
     struct route_table table = {.descriptor =
                                     err == TC_OK ? route_table_unpack(record.data) : NULL};
     if (table.descriptor == NULL) {
-        done(t, TC_EUNAVAILABLE);
+        report_token_table(t, TC_EUNAVAILABLE);
         return;
     }
     bool ready = exec__has_data(&table);
@@ -91,7 +83,7 @@ static void record_read(struct route_call *c, tc_err err, const ProtobufCMessage
     }
     tercet__pb__table_descriptor__free_unpacked(table.descriptor, NULL);
     if (ready)
-        done(t, TC_OK);
+        report_token_table(t, TC_OK);
     else
         read_record(t, POLL_NS);
 }
@@ -103,15 +95,15 @@ static void table_found(struct route_find *f, tc_err err, struct route_table *ta
         t->claim.table_id = table->descriptor->table_id;
     route_table_unref(table);
     if (ready)
-        done(t, TC_OK);
+        report_token_table(t, TC_OK);
     else
         read_record(t, 0);
 }
 
-void exec__transact_find_tokens(struct transact *t, void (*then)(struct transact *t)) {
-    t->claim.then = then;
+void exec__transact_find_token_table(struct transact *t, uint64_t deadline_ns) {
+    t->find_deadline_ns = deadline_ns;
     t->op->find = (struct route_find){.name = TC_SLICE_LIT(SYSTEM_TOKEN_TABLE),
-                                      .deadline_ns = exec__transact_deadline_ns(t),
+                                      .deadline_ns = deadline_ns,
                                       .done = table_found,
                                       .user = t};
     route_find(t->op->exec->route, &t->op->find);
@@ -126,10 +118,11 @@ static void claimed(struct route_call *c, tc_err err, const ProtobufCMessage *me
     (void)partition;
     if (err == TC_OK) {
         bool mismatch = reply->outcome == TERCET__PB__TXN_OUTCOME__TXN_BEFORE;
-        t->claim.state = mismatch ? CLAIM_MISMATCH : CLAIM_MATCH;
+        t->claim.state = mismatch ? TXN_CLAIM_MISMATCH : TXN_CLAIM_MATCH;
         t->claim.hlc_ns = reply->hlc_ns;
     }
-    done(t, err);
+    t->claim.err = err;
+    exec__transact_call_done(t);
 }
 
 static void make_key(struct transact *t) {
@@ -140,15 +133,14 @@ static void make_key(struct transact *t) {
     tc_buf_deinit(&value);
 }
 
-void exec__transact_claim(struct transact *t, bool write, void (*then)(struct transact *t)) {
+void exec__transact_claim(struct transact *t, bool write, uint64_t deadline_ns) {
     struct route_call *call = &t->claim.call;
     Tercet__Pb__TxnRequest *req = &call->request.txn;
     make_key(t);
-    t->claim.then = then;
     *call = (struct route_call){.kind = ROUTE_TXN,
                                 .table_id = t->claim.table_id,
                                 .key = tc_buf_slice(&t->claim.key),
-                                .deadline_ns = exec__transact_deadline_ns(t),
+                                .deadline_ns = deadline_ns,
                                 .done = claimed,
                                 .user = t};
     tercet__pb__txn_request__init(req);
