@@ -54,7 +54,7 @@ DIFFERENT = {
 def dump():
     """The router's own tables, as the compiler sees them: (ops, rows), each by operation."""
     with tempfile.TemporaryDirectory() as tmp:
-        sources = [ROOT / "tools/compat/api_dump.c", API / "api_op.c", API / "api_unbuilt.c", API / "api_error.c"] + sorted(API.glob("api_shape*.c"))
+        sources = [ROOT / "tools/compat/api_dump.c", API / "api_op.c", API / "api_unbuilt.c", API / "api_error.c"] + sorted(API.rglob("api_shape*.c"))
         command = ["cc", "-D_GNU_SOURCE", "-std=gnu17", "-w", "-no-pie", "-Wl,--unresolved-symbols=ignore-all", f"-I{ROOT}/lib",
                    f"-I{ROOT}/services", "-o", f"{tmp}/dump"] + [str(s) for s in sources]
         subprocess.run(command, check=True)
