@@ -10,7 +10,7 @@ static struct tc_slice table_of_action(const struct api_transact_action *a) {
     return write ? write->table_name : a->get->table_name;
 }
 
-/* The table of the request's part with this index; empty beyond the last part. */
+/* Return the table of the request's part number `at`, or an empty slice after the last part. */
 static struct tc_slice table_at(const struct api_request *req, size_t at) {
     enum api_op op = req->op->op;
     if (op == API_OP_BATCH_GET_ITEM) {
@@ -61,7 +61,7 @@ void availability_observe(const struct router_metrics *metrics,
         char name[DAEMON_LABEL_BYTES_MAX] = "";
         memcpy(name, table.data, table.len);
         daemon_metric_add_in(metrics->table_requests_total, name, NULL, 1);
-        /* Also zero, because a rate misses the first step of a series that appears with it. */
+        /* Add zero too: rate() misses the first increment of a series that does not exist yet. */
         daemon_metric_add_in(metrics->table_failed_total, name, NULL, failed);
         availability_reporter_count(reporter, table, now_s, failed);
     }

@@ -1,4 +1,5 @@
-/* shell_availability: counts the requests for items, by table (docs/operating/availability.md). */
+/* shell_availability: counts item requests and failures per table
+ * (docs/operating/availability.md). */
 #ifndef TC_SERVICES_ROUTER_SHELL_AVAILABILITY_H
 #define TC_SERVICES_ROUTER_SHELL_AVAILABILITY_H
 

@@ -57,7 +57,8 @@ bool credentials_has_public(const struct credentials *c) {
     return false;
 }
 
-/* The key comes last, because --auth local lets unknown key ids use the first secret. */
+/* The canary's key is added last, because --auth local lets unknown key ids use the first
+ * secret. */
 static tc_err add_canary(struct credentials *c, const char *text, struct tc_buf *ret_why) {
     size_t at = c->keys.count;
     if (text[0] == '\0')

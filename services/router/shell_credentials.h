@@ -9,17 +9,18 @@
 struct credentials {
     struct tc_buf text, canary_text;
     struct api_credential list[API_CREDENTIALS_MAX];
-    struct api_credentials keys; /* of list */
-    struct credentials *older;   /* requests may still read what was in force before */
+    struct api_credentials keys; /* points into list */
+    struct credentials *older;   /* kept because requests in flight may still use it */
 };
 
-/* In the place of *newest, which becomes its older one.
- * Errors: TC_EINVAL, and one line of why is appended; *newest is as before. */
+/* Load the keys and make them *newest, keeping the previous set in `older`. On failure, returns
+ * TC_EINVAL, appends a one-line reason and leaves *newest unchanged. */
 TC_MUST_USE tc_err credentials_load(struct credentials **newest, const struct router_options *o,
                                     struct tc_buf *ret_why);
-/* Among them is the secret of `tercet local up`, which is the default of --credentials. */
+/* Return true if a key uses the publicly known secret that --credentials and `tercet local up`
+ * default to. */
 bool credentials_has_public(const struct credentials *c);
-/* With all older ones. */
+/* Free this set and all older ones. */
 void credentials_free(struct credentials *newest);
 
 #endif

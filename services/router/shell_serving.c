@@ -7,12 +7,13 @@
 static void answered(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
                      const Tercet__Pb__Partition *partition) {
     struct serving *s = c->user;
-    (void)err, (void)partition; /* any answer of a leader will do */
+    (void)err, (void)partition; /* any response from a leader counts */
     __atomic_store_n(&s->refused, reply == NULL, __ATOMIC_RELAXED);
     __atomic_store_n(&s->asking, 0, __ATOMIC_RELEASE);
 }
 
-/* The system group, and after a question that was in vain another table's partition. */
+/* Probe the system group. After a failed probe, rotate through the partitions of other tables
+ * too. */
 static uint64_t choose(struct serving *s) {
     uint64_t table_id = SYSTEM_TABLE_ID;
     bool refused = __atomic_load_n(&s->refused, __ATOMIC_RELAXED);
@@ -45,7 +46,7 @@ static uint64_t run_serving(void *user, void **entries, size_t count, uint64_t n
     bool quiet = route_served_ns(s->route) + SERVING_QUIET_MS * MS_NS < now_ns;
     if (quiet && !__atomic_load_n(&s->asking, __ATOMIC_ACQUIRE) && route_ready(s->route))
         ask_item(s, now_ns);
-    bool begins = route_served_ns(s->route) == 0; /* somebody waits for the start */
+    bool begins = route_served_ns(s->route) == 0; /* poll faster during startup */
     return now_ns + (begins ? SERVING_BEGIN_MS : SERVING_LOOK_MS) * MS_NS;
 }
 

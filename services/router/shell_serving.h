@@ -1,9 +1,9 @@
-/* serving: whether this router can serve requests now, for /readyz.
+/* serving: determines whether this router can serve requests, for /readyz.
  *
- * It can as long as some storage leader answered it within SERVING_WINDOW_MS. Clients' and
- * canaries' requests are the proof; while there are none, one small read a second asks: the system
- * group, and where that does not answer, partitions of other tables in turn. So one table that is
- * down takes no router out of its balancer, and an outage of everything takes all of them out.
+ * The router is ready if any storage leader has responded within SERVING_WINDOW_MS. Client and
+ * canary requests normally prove that. Without them, the router sends one small read per second to
+ * the system group or, if that fails, to partitions of other tables in rotation. One unavailable
+ * table therefore removes no router from its load balancer, while a total outage removes them all.
  */
 #ifndef TC_SERVICES_ROUTER_SERVING_H
 #define TC_SERVICES_ROUTER_SERVING_H
@@ -13,27 +13,27 @@
 
 enum {
     SERVING_WINDOW_MS = 5000,
-    SERVING_QUIET_MS = 1000, /* without an answer for so long: ask */
+    SERVING_QUIET_MS = 1000, /* probe after this long without a response */
     SERVING_LOOK_MS = 250,
-    SERVING_BEGIN_MS = 20, /* until the first answer */
-    SERVING_ASK_MS = 1000, /* deadline of a question */
+    SERVING_BEGIN_MS = 20, /* poll interval until the first response */
+    SERVING_ASK_MS = 1000, /* deadline of a probe */
 };
 
 struct serving {
     struct route *route;
     struct daemon_worker *worker;
-    /* of one question; the worker's while asking is false */
+    /* The current probe. The worker owns these fields while `probing` is false. */
     struct route_call call;
     struct tc_buf key;
     uint64_t turn;
     int asking;  /* atomic */
-    int refused; /* atomic: the last question was not answered */
+    int refused; /* the last probe got no response; atomic */
 };
 
 TC_MUST_USE tc_err serving_start(struct serving *s, struct route *route);
-/* After route_stop, before route_free. Of a zeroed struct a no-op. */
+/* Call after route_stop and before route_free. Does nothing for a zeroed struct. */
 void serving_stop(struct serving *s);
-/* Any thread. If not, append why. */
+/* Return true if the router is ready, and otherwise append the reason. Thread-safe. */
 bool serving_now(const struct serving *s, struct tc_buf *ret_why);
 
 #endif

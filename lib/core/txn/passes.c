@@ -1,4 +1,4 @@
-/* Who may still decide a transaction. */
+/* Fencing tokens: tracks which attempts may still decide a transaction. */
 #include "core/txn/txn.h"
 
 enum {
@@ -38,7 +38,7 @@ bool txn_passes_valid(const struct txn_passes *p, const struct txn_pass *pass,
 
 void txn_passes_fence(struct txn_passes *p, const uint8_t token[TXN_ID_BYTES]) {
     p->number++;
-    if (p->fences.count >= FENCES_MAX) { /* whoever is under way takes a new pass */
+    if (p->fences.count >= FENCES_MAX) { /* invalidate all tokens; running attempts get new ones */
         tc_map_deinit(&p->fences);
         p->floor = p->number;
         p->since_ns = UINT64_MAX;

@@ -1,4 +1,4 @@
-/* Rows of transactions. */
+/* Encoding of the lock and outcome rows of transactions. */
 #include "base/reader.h"
 #include "core/txn/txn.h"
 

@@ -1,11 +1,12 @@
-/* txn: what a storage group keeps of transactions, and who may still decide one.
+/* txn: the rows that a storage group keeps for transactions, and its fencing tokens.
  *
- * A transaction is decided by one group, the home of its first item. Items of other groups are
- * locked first: a row beside each says what the item will be. The decision is one entry of the
- * home's log, with the home's own items and an outcome row; then the locks are resolved. The
- * protocol: docs/internals/protocols/transactions.md.
+ * One group decides a transaction: the primary partition, which holds its first item and is called
+ * `home` in field names. Items in other groups are locked first, by a lock row that contains the
+ * new item. The decision is one entry in the primary's log, containing the primary's own writes and
+ * an outcome row. The locks are resolved afterwards. The protocol is described in
+ * docs/internals/protocols/transactions.md.
  *
- * Rows are decoded from disk: everything is checked, results borrow. Pure.
+ * Pure. The decoders validate all input, and their results point into it.
  */
 #ifndef TC_CORE_TXN_H
 #define TC_CORE_TXN_H
@@ -18,14 +19,15 @@
 enum {
     TXN_ID_BYTES = 16,
     TXN_HASH_BYTES = 16,
-    TXN_PARTS_MAX = 100,
-    TXN_BYTES_MAX = 4 << 20, /* of items that one transaction reads or writes */
+    TXN_PARTS_MAX = 100,     /* DynamoDB's limit on the actions of one transaction */
+    TXN_BYTES_MAX = 4 << 20, /* total size of the items that one transaction reads or writes */
 };
 
-#define TXN_PASS_NS UINT64_C(60000000000) /* a pass is valid for so long, at least half of it */
+/* The maximum lifetime of a fencing token. A token lasts at least half as long. */
+#define TXN_PASS_NS UINT64_C(60000000000)
 
-/* A locked item outside the home: which lock of it the decision is about. A message that comes late
- * may lock an item again; that lock has another number, and nobody expects it. */
+/* Identifies one lock on an item outside the primary. A delayed prepare message may lock the item
+ * again, but that lock gets a different number, so the outcome does not apply to it. */
 struct txn_part {
     uint64_t table_id;
     struct tc_slice key;
@@ -40,8 +42,8 @@ struct txn_lock {
     uint64_t lock;
     uint64_t home_table_id;
     struct tc_slice home_key;
-    bool writes;          /* else the item is checked, and stays */
-    struct tc_slice item; /* as it will be; empty: deleted */
+    bool writes;          /* false for a ConditionCheck, which leaves the item unchanged */
+    struct tc_slice item; /* the new item; empty for a delete */
 };
 void txn_lock_encode(const struct txn_lock *l, struct tc_buf *out);
 TC_MUST_USE tc_err txn_lock_decode(struct tc_slice value, struct txn_lock *ret_lock);
@@ -56,7 +58,7 @@ struct txn_outcome {
 };
 void txn_outcome_encode(const struct txn_outcome *o, struct tc_buf *out);
 TC_MUST_USE tc_err txn_outcome_decode(struct tc_slice value, struct txn_outcome *ret_outcome);
-/* The lock of that item is the one that the outcome speaks of. */
+/* Return true if the outcome applies to this lock on this item. */
 bool txn_outcome_names(const struct txn_outcome *o, uint64_t table_id, struct tc_slice key,
                        uint64_t lock);
 
@@ -66,12 +68,13 @@ void txn_claim_init(struct txn_outcome *ret_claim, const uint8_t hash[TXN_HASH_B
                     uint64_t hlc_ns);
 bool txn_outcome_is_claim(const struct txn_outcome *o);
 
-/* ---- passes
+/* ---- fencing tokens
  *
- * Who decides must have asked the home's leader before it locked the first item: the leader's
- * answer is a pass. A fence makes all earlier passes worthless for one token, so that nobody who is
- * told "cancelled" finds the transaction committed later, by a message that was under way. All of
- * it is one leader's memory: the next leader accepts no pass of another one.
+ * A coordinator must get a fencing token from the primary's leader before it locks any item, and
+ * must present that token with its decision. Fencing a client token invalidates all earlier fencing
+ * tokens for it. A delayed message therefore cannot commit a transaction that was already reported
+ * as canceled. This state exists only in the leader's memory, so a new leader accepts no token of
+ * an earlier one.
  */
 struct txn_pass {
     uint64_t group_id;
@@ -82,26 +85,26 @@ struct txn_pass {
 struct txn_passes {
     uint64_t group_id;
     uint64_t term;
-    uint64_t number; /* the newest one */
-    uint64_t floor;  /* older ones are worthless */
-    uint64_t mark;   /* the first one of the present half of TXN_PASS_NS */
+    uint64_t number; /* the newest token */
+    uint64_t floor;  /* tokens below this are invalid */
+    uint64_t mark;   /* the first token of the current half of TXN_PASS_NS */
     uint64_t mark_ns;
-    uint64_t since_ns;    /* all fences that were set since then are known */
-    struct tc_map fences; /* token -> the first pass that is worth something again */
+    uint64_t since_ns;    /* every fence set since this time is still known */
+    struct tc_map fences; /* client token -> lowest fencing token that is valid for it */
 };
 
-/* A new term: everything earlier is worthless. */
+/* Start a new leader term, which invalidates all earlier tokens. */
 void txn_passes_begin(struct txn_passes *p, uint64_t group_id, uint64_t term, uint64_t now_ns);
 void txn_passes_deinit(struct txn_passes *p);
 struct txn_pass txn_passes_give(const struct txn_passes *p);
-/* May an attempt with this pass decide about the token? */
+/* Return true if an attempt with this fencing token may decide for the client token. */
 bool txn_passes_valid(const struct txn_passes *p, const struct txn_pass *pass,
                       const uint8_t token[TXN_ID_BYTES]);
 void txn_passes_fence(struct txn_passes *p, const uint8_t token[TXN_ID_BYTES]);
-/* For how long nobody has fenced the token; 0: somebody has, or it is not known. */
+/* Return how long the client token is known not to have been fenced; 0 if it was, or if unknown. */
 uint64_t txn_passes_unfenced_ns(const struct txn_passes *p, const uint8_t token[TXN_ID_BYTES],
                                 uint64_t now_ns);
-/* Old passes, and the fences against them, are forgotten. */
+/* Expire old fencing tokens, and forget the fences that applied only to them. */
 void txn_passes_tick(struct txn_passes *p, uint64_t now_ns);
 
 #endif

@@ -11,7 +11,7 @@ bool admit_is_held_by_account(const struct admit *a, const Tercet__Pb__TableDesc
            table->billing != TERCET__PB__BILLING_MODE__BILLING_PROVISIONED;
 }
 
-/* What the table as a whole may use per second; 0: it is held by its partitions alone. */
+/* Return the table's limit per second, or 0 if only the limits of its partitions apply. */
 static uint64_t limit_of(const struct admit *a, const Tercet__Pb__TableDescriptor *d, bool write) {
     if (d->billing == TERCET__PB__BILLING_MODE__BILLING_PROVISIONED)
         return (write ? d->wcu : d->rcu) * QUOTA_UNIT_MU;
@@ -20,7 +20,8 @@ static uint64_t limit_of(const struct admit *a, const Tercet__Pb__TableDescripto
     return (write ? d->max_write_units : d->max_read_units) * QUOTA_UNIT_MU;
 }
 
-/* What was provisioned and not used is saved up; a maximum is one at any time. */
+/* Unused provisioned capacity accumulates for bursts. An on-demand maximum allows only a one-second
+ * burst. */
 static struct quota_limit quota_of(const struct admit *a, const Tercet__Pb__TableDescriptor *d,
                                    bool write) {
     uint64_t rate_mu = limit_of(a, d, write);
@@ -58,7 +59,8 @@ static struct admit_table *find_table(struct admit *a, const Tercet__Pb__TableDe
     return t;
 }
 
-/* True: the worker must be woken, as it would look at this share too late. */
+/* Mark the table active. Returns true if the worker must be woken, because the share is due before
+ * its next run. */
 static bool is_awaited(struct admit *a, struct admit_table *t, bool write, uint64_t now_ns) {
     if (tc_list_empty(&t->active))
         tc_list_push_back(&a->active, &t->active);
@@ -70,7 +72,7 @@ static bool is_awaited(struct admit *a, struct admit_table *t, bool write, uint6
 
 static void wake(struct admit *a) {
     tc_err err = daemon_worker_post_reserved(a->worker, a);
-    TC_ASSERT(err == TC_OK); /* woken: one post at a time */
+    TC_ASSERT(err == TC_OK); /* `woken` ensures at most one outstanding post */
 }
 
 bool admit_open(struct admit *a, const Tercet__Pb__TableDescriptor *table, bool write) {

@@ -1,13 +1,13 @@
-/* admit: the table limits as this router enforces them.
+/* admit: enforces table throughput limits in this router.
  *
- * Each provisioned table has a read and a write share of the table's throughput; an on-demand table
- * has one for each maximum that it was given, or that the account has. A table with traffic asks
- * its gac node once a second for the next rate, and at once when it has run dry (core/quota).
- * Without any gac the shares go on as core/quota/share.h says; without --gac this router divides
- * the table by itself. What has no limit is admitted here and held by the partitions' own buckets
- * at storage.
+ * The router holds a read share and a write share of each provisioned table's throughput. An
+ * on-demand table has a share only where it, or the account, has a maximum. For a table with
+ * traffic, the router requests a new rate from its gac node every second, and immediately when the
+ * share runs out (core/quota). core/quota/share.h describes what happens while no gac is reachable.
+ * Without --gac, the router computes the shares itself. Tables without a limit are always admitted
+ * here, and are throttled only by their partitions in storage.
  *
- * Threads: all functions are thread-safe, short and non-blocking, but for new and free.
+ * Threads: all functions except new and free are thread-safe, fast and non-blocking.
  */
 #ifndef TC_ROUTER_ADMIT_H
 #define TC_ROUTER_ADMIT_H
@@ -19,15 +19,15 @@
 
 enum {
     ADMIT_TABLES_MAX = 65536,
-    ADMIT_SAVED_MS = 300000,       /* of a provisioned table's limit, saved up by all routers */
-    ADMIT_MAXIMUM_SAVED_MS = 1000, /* the same, of an on-demand table's maximum */
+    ADMIT_SAVED_MS = 300000,       /* burst capacity of a provisioned table, over all routers */
+    ADMIT_MAXIMUM_SAVED_MS = 1000, /* burst capacity of an on-demand maximum */
 };
 
 struct admit;
 
 struct admit_config {
     struct rpc *rpc;
-    const struct daemon_addrs *gac; /* may be empty: every table is held to its limit here alone */
+    const struct daemon_addrs *gac; /* if empty, this router grants each table's full limit */
     const char *router;             /* this node's name */
     uint64_t on_demand_units_max;   /* the account's limit for each on-demand table; 0: none */
     struct daemon_log *log;         /* may be NULL */
@@ -37,10 +37,10 @@ TC_MUST_USE tc_err admit_new(const struct admit_config *config, struct admit **r
 /* Call before rpc_stop. NULL is a no-op. Blocks. */
 void admit_free(struct admit *a);
 
-/* May a request be sent now? The exact cost is charged when it is known. A refusal is counted as
- * demand, so that the share follows. */
+/* Return true if a request may be sent now. Its exact cost is charged later. A throttled request
+ * counts as demand, so that the router's share grows. */
 bool admit_open(struct admit *a, const Tercet__Pb__TableDescriptor *table, bool write);
-/* Is it the account's limit that holds the table, rather than its own or none? */
+/* Return true if the account's on-demand limit is the one that applies to the table. */
 bool admit_is_held_by_account(const struct admit *a, const Tercet__Pb__TableDescriptor *table,
                               bool write);
 /* Charge what a request consumed, in milli-units. */

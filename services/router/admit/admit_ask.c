@@ -1,4 +1,5 @@
-/* Shares asked of the gac nodes, each of which has its own tables, or divided here without any. */
+/* Requests throughput shares from the gac node that owns each table, or computes them locally if no
+ * gac is configured. */
 #include "base/assert.h"
 #include "proto/common.pb-c.h"
 #include "proto/gac.pb-c.h"
@@ -9,7 +10,7 @@
 enum {
     ANSWER_MS = 300,
     TABLES_PER_MESSAGE_MAX = 1024,
-    GATHER_MS = 10, /* tables that are due within so long ask together */
+    GATHER_MS = 10, /* tables that are due within this time share one request */
 };
 
 #define FORGET_NS      UINT64_C(60000000000)
@@ -17,7 +18,7 @@ enum {
 #define COUNT_NS       UINT64_C(10000000000)
 #define COUNT_AGAIN_NS UINT64_C(1000000000)
 
-/* One message to one gac. It is freed with its answer. */
+/* One request to one gac node. It is freed when the response arrives. */
 struct ask {
     struct admit *admit;
     size_t count;
@@ -34,7 +35,7 @@ void admit__free_table(struct admit_table *t) {
     free(t);
 }
 
-/* ---- answers */
+/* ---- responses */
 
 static void take_grant(struct admit_table *t, int kind, const Tercet__Pb__KindGrant *pb,
                        uint32_t routers, uint64_t now_ns) {
@@ -45,7 +46,7 @@ static void take_grant(struct admit_table *t, int kind, const Tercet__Pb__KindGr
     quota_share_answered(&t->shares[kind], &g, routers, now_ns);
 }
 
-/* A gac of 0.1.0 and earlier answers with rates alone. */
+/* A gac of version 0.1.0 or earlier responds with rates only. */
 static void take_early_rate(struct admit_table *t, int kind, uint64_t rate_mu, uint64_t now_ns) {
     struct quota_grant g = {.rate_mu = rate_mu, .hold_mu = rate_mu, .next_ms = 1000};
     quota_share_answered(&t->shares[kind], &g, 1, now_ns);
@@ -96,9 +97,9 @@ static void answered(void *user, const struct rpc_reply *reply) {
     free(ask);
 }
 
-/* ---- questions */
+/* ---- requests */
 
-/* The gac node for a table: the first of its ring order whose stream is up. */
+/* Return the table's gac node: the first one in its ring order that is connected. */
 static size_t node_of(const struct admit *a, uint64_t table_id) {
     for (size_t rank = 0; rank < a->gac->count; rank++) {
         size_t i = quota_ring_pick(table_id, a->gac->targets, a->gac->count, rank);
@@ -108,7 +109,7 @@ static size_t node_of(const struct admit *a, uint64_t table_id) {
     return a->gac->count;
 }
 
-/* The message to that node; it is begun if there is none. */
+/* Return the request for this node, creating it if necessary. */
 static struct ask *ask_of(struct admit *a, struct ask **asks, size_t node) {
     if (asks[node] == NULL) {
         asks[node] = calloc(1, sizeof *asks[node]);
@@ -131,7 +132,7 @@ static void fill(Tercet__Pb__KindReport *pb, const struct quota_share *s,
     pb->saved_ms = s->limit.saved_ms;
 }
 
-/* The fields of 0.1.0 too: a gac may be of that version while a cluster is upgraded. */
+/* Also set the fields of version 0.1.0, which a gac may still run during an upgrade. */
 static void add_to(struct ask *ask, struct admit_table *t, const bool due[2], uint64_t now_ns) {
     struct ask_table *at = &ask->tables[ask->count];
     Tercet__Pb__TableDemand *d = &at->demand;
@@ -167,7 +168,8 @@ static void no_gac_answers(const struct admit *a, struct admit_table *t, int k, 
     quota_share_unanswered(&t->shares[k], a->routers, now_ns);
 }
 
-/* Returns when the table wants to be looked at again; UINT64_MAX: when it is used again. */
+/* Refresh the table's shares if they are due. Returns the time of the next check, or UINT64_MAX if
+ * none is needed until the table is used again. */
 static uint64_t look_at(struct admit *a, struct admit_table *t, struct ask **asks,
                         uint64_t now_ns) {
     uint64_t soon_ns = now_ns + GATHER_MS * UINT64_C(1000000), next_ns = UINT64_MAX;
@@ -192,7 +194,7 @@ static uint64_t look_at(struct admit *a, struct admit_table *t, struct ask **ask
     return next_ns;
 }
 
-/* Tables without traffic; a gac keeps what they have saved. */
+/* Forget idle tables. The gac keeps their burst capacity. */
 static void sweep(struct admit *a, uint64_t now_ns) {
     size_t at = 0;
     struct tc_slice key;
@@ -210,8 +212,8 @@ static void sweep(struct admit *a, uint64_t now_ns) {
     }
 }
 
-/* A router without traffic asks, too: should every gac go, its part of a table depends on how many
- * routers there are. Returns when it will ask next. */
+/* Even an idle router polls a gac for the number of routers, because its share depends on that
+ * number if all gac nodes fail. Returns the time of the next poll. */
 static uint64_t count_routers(struct admit *a, struct ask **asks, uint64_t now_ns) {
     if (!a->has_gac)
         return UINT64_MAX;

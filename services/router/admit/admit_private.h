@@ -1,4 +1,4 @@
-/* Shared by the files of admit: what requests are held to, and who asks for it. */
+/* State shared by the files of admit: the per-table shares, and the worker that refreshes them. */
 #ifndef TC_ROUTER_ADMIT_PRIVATE_H
 #define TC_ROUTER_ADMIT_PRIVATE_H
 
@@ -16,8 +16,8 @@ struct admit_table {
     uint64_t table_id;
     uint64_t version;
     struct quota_share shares[2]; /* read, write */
-    struct quota own[2];          /* without a gac: the division, by this router alone */
-    struct tc_list active;        /* in admit.active while something is to be reported */
+    struct quota own[2];          /* computes the shares locally if no gac is configured */
+    struct tc_list active;        /* linked into admit.active while there is usage to report */
     uint64_t seen_ns;
 };
 
@@ -31,11 +31,11 @@ struct admit {
     const char *router;
     uint64_t on_demand_units_max;
     struct daemon_worker *worker;
-    bool woken;       /* the worker will look at once */
-    uint64_t next_ns; /* otherwise then */
+    bool woken;       /* the worker has been asked to run immediately */
+    uint64_t next_ns; /* otherwise, the time of its next run */
     uint64_t swept_ns;
-    uint32_t routers;  /* of the cluster, as a gac told it last; 0: none has */
-    uint64_t count_ns; /* then a gac is asked for that number */
+    uint32_t routers;  /* number of routers as last reported by a gac; 0 if unknown */
+    uint64_t count_ns; /* when to request that number again */
 };
 
 void admit__free_table(struct admit_table *t);

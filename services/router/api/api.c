@@ -44,7 +44,7 @@ void api_free(struct api *a) {
     free(a);
 }
 
-/* Base32 digits, twelve from each draw. */
+/* Each random number yields twelve base32 digits. */
 void api__request_id(struct tc_prng *ids, char ret_id[API_REQUEST_ID_CHARS + 1]) {
     static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
     uint64_t bits = 0;
@@ -96,8 +96,8 @@ static bool reads_items(const struct api_op_info *op) {
            op->op == API_OP_BATCH_GET_ITEM || op->shape == &api_shape_transact_get;
 }
 
-/* How large the response usually gets at most. It limits how many requests one connection runs at
- * once, before their responses exist. */
+/* Return the usual upper bound on the response's size. It limits how many requests one connection
+ * runs concurrently, before the actual sizes are known. */
 static size_t expected_bytes(const struct api_op_info *op) {
     if (op->op == API_OP_BATCH_GET_ITEM)
         return HTTP_BODY_BYTES_MAX;
@@ -156,8 +156,8 @@ void api_fail_request(struct api_request *req, enum api_error error, struct tc_s
     tc_buf_deinit(&whole);
 }
 
-/* The body, unpacked if the client packed it; what was signed is the packed one. False: the request
- * was answered. */
+/* Get the request body, decompressing it if necessary. The signature covers the compressed bytes.
+ * On failure, responds with an error and returns false. */
 static bool take_body(struct api_request *req, struct tc_slice *ret_body) {
     struct http_request *r = req->http;
     struct tc_slice coding;
@@ -207,7 +207,7 @@ static void execute(struct api_request *req) {
 static struct api_request *request_new(struct api *a, struct http_request *r, const char *type) {
     r->arena.max_bytes = API_ARENA_BYTES_MAX;
     struct api_request *req = tc_arena_calloc(&r->arena, 1, sizeof *req);
-    TC_ASSERT(req != NULL); /* the first allocation of an arena of megabytes */
+    TC_ASSERT(req != NULL); /* the first allocation from a large arena cannot fail */
     req->api = a;
     req->http = r;
     req->arena = &r->arena;
@@ -225,7 +225,8 @@ enum {
     STRANGER_BODY_BYTES_MAX = 64 * 1024,
 };
 
-/* Of a request that is refused before its body is read; a long or packed one is not looked at. */
+/* Return true if the body of a rejected request is not valid JSON. Long or compressed bodies are
+ * not examined. */
 static bool is_broken(const struct api_request *req) {
     const struct http_request *r = req->http;
     struct tc_slice coding;
@@ -236,7 +237,7 @@ static bool is_broken(const struct api_request *req) {
     return json_skip(&reader) != TC_OK || json_end(&reader) != TC_OK;
 }
 
-/* The service tells that a body is not JSON before it looks at operation and signature. */
+/* DynamoDB reports invalid JSON in preference to an unknown operation or a bad signature. */
 static void refuse_request(struct api_request *req, enum api_error error, struct tc_slice text) {
     if (is_broken(req))
         api_fail_with(req, API_SERIALIZATION, TC_SLICE_EMPTY, TC_SLICE_EMPTY);

@@ -1,11 +1,11 @@
-/* ARNs of tables, arn:aws:dynamodb:REGION:ACCOUNT:table/NAME, and of what belongs to them, with
- * /backup/ID, /export/ID or /import/ID behind it; names. Pure. */
+/* Parses and formats ARNs. A table's ARN is arn:aws:dynamodb:REGION:ACCOUNT:table/NAME. Backups,
+ * exports and imports append /backup/ID, /export/ID or /import/ID. Pure. */
 #ifndef TC_ROUTER_API_ARN_H
 #define TC_ROUTER_API_ARN_H
 
 #include "base/buf.h"
 
-/* Tercet has no accounts; its ARNs carry this one. */
+/* Tercet has no accounts, so all of its ARNs use this account id. */
 #define API_ACCOUNT_ID "000000000000"
 
 struct api_arn {
@@ -14,17 +14,18 @@ struct api_arn {
     struct tc_slice id;
 };
 void api_arn_write(struct tc_buf *out, struct api_arn arn);
-/* Take apart the ARN of something of that kind. False: it is none. */
+/* Parse the ARN of a resource of this kind. Returns false if the text is not such an ARN. */
 bool api_arn_read(struct tc_slice text, const char *kind, struct api_arn *ret_arn);
 
-/* May a table or an index be named so? */
+/* Return true if s is a valid table or index name. */
 bool api_is_name(struct tc_slice s);
-/* The name in a table's ARN, of any partition, region and account. False: it is not the ARN of a
- * table (of an index, a stream, a backup, or no ARN at all). */
+/* Extract the name from a table ARN of any AWS partition, region and account. Returns false for
+ * anything else, including the ARN of an index, stream or backup. */
 bool api_arn_table(struct tc_slice arn, struct tc_slice *ret_name);
-/* The table's name in the ARN of a table, or of something of it; another text: as it is. */
+/* Return the table name in the ARN of a table or one of its resources. Other text is returned
+ * unchanged. */
 struct tc_slice api_arn_name(struct tc_slice arn);
-/* Is it the ARN of another service, or of another account? */
+/* Return true if the ARN belongs to another service or account. */
 bool api_arn_foreign(struct tc_slice arn);
 
 #endif

@@ -5,7 +5,8 @@
 
 #include <time.h>
 
-/* False: it is only what this machine takes for the time. */
+/* Get the Unix time. Returns false if the cluster's time is unknown and the local clock was
+ * used. */
 static bool now_s(const struct api *a, uint64_t *ret_s) {
     struct timespec ts;
     *ret_s = a->config.now_s ? a->config.now_s(a->config.now_user) : 0;
@@ -19,7 +20,7 @@ static bool now_s(const struct api *a, uint64_t *ret_s) {
 struct lookup {
     const struct api_credentials *credentials;
     bool accept_unknown_keys;
-    bool stranger; /* secrets were asked for, of a key id that is not listed */
+    bool stranger; /* the key id is not in the list */
 };
 
 static bool find_secret(void *user, struct tc_slice key_id, size_t index,
@@ -92,7 +93,7 @@ enum api_error api__authenticate(struct api_request *req) {
     bool sure = now_s(a, &params.now_s);
     enum sigv4_verdict verdict = sigv4_verify(loop->sigv4, &params, &who);
     if (verdict == SIGV4_MISMATCH && lookup.stranger)
-        verdict = SIGV4_UNKNOWN_KEY; /* it signed with none of the secrets that strangers may use */
+        verdict = SIGV4_UNKNOWN_KEY; /* it matched no secret that unknown keys may use */
     req->key_id = who.key_id;
     req->is_canary =
         who.key_id.len > 0 && tc_slice_eq(who.key_id, lookup.credentials->canary_key_id);

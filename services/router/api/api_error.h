@@ -1,5 +1,5 @@
-/* Every exception a client can see: its name, the namespace the SDKs expect, its HTTP status. The
- * only such table in Tercet. */
+/* The table of all exceptions that a client can receive, with the namespace that SDKs expect and
+ * the HTTP status. No other file defines these. */
 #ifndef TC_ROUTER_API_ERROR_H
 #define TC_ROUTER_API_ERROR_H
 
@@ -69,13 +69,13 @@ enum api_error {
     API_ERROR_COUNT,
 };
 
-/* "ResourceNotFoundException" */
+/* Return the exception's name, such as "ResourceNotFoundException". */
 const char *api_error_name(enum api_error error);
 unsigned api_error_status(enum api_error error);
-/* The longest part of text that ends at a whole UTF-8 character: for texts cut by a buffer. */
+/* Remove an incomplete UTF-8 character from the end of a truncated message. */
 struct tc_slice api_error_clip(struct tc_slice text);
-/* Append {"__type":"namespace#name","message":text}, without the text if it is empty; further
- * members, if any, are whole JSON text that begins with a comma. */
+/* Append {"__type":"namespace#name","message":text}. An empty message is omitted. more_members is
+ * empty, or JSON text that begins with a comma. */
 void api_error_write(struct tc_buf *out, enum api_error error, struct tc_slice text,
                      struct tc_slice more_members);
 

@@ -1,5 +1,5 @@
-/* What HTTP itself asks of the API's address: which requests are calls, health, pages of browsers,
- * refusals of the server. */
+/* Dispatches HTTP requests: API calls, health checks, CORS preflights, and errors of the HTTP
+ * server. */
 #include "base/assert.h"
 #include "router/api/api_private.h"
 
@@ -33,7 +33,7 @@ static void handle_get(struct api *a, struct http_request *r) {
     answer(a, r, status, "text/plain; charset=utf-8");
 }
 
-/* The server itself refused what came in. */
+/* Respond to a request that the HTTP server has rejected. */
 static void handle_fault(struct api *a, struct http_request *r) {
     static const struct {
         unsigned status;
@@ -52,7 +52,7 @@ static void handle_fault(struct api *a, struct http_request *r) {
     answer(a, r, r->fault_status, "application/x-amz-json-1.0");
 }
 
-/* The media type of a call, as constant text; NULL: not one of ours. */
+/* Return the request's JSON media type as a static string, or NULL if it is not supported. */
 static const char *json_type(const struct http_head *head) {
     static const char *const types[] = {"application/x-amz-json-1.0", "application/x-amz-json-1.1",
                                         "application/json"};
@@ -68,7 +68,7 @@ static const char *json_type(const struct http_head *head) {
     return NULL;
 }
 
-/* A header's value back to who sent it, or what stands for it. */
+/* Copy a request header's value into a response header, or use `otherwise` if it is absent. */
 static void echo(struct http_request *r, const char *name, struct tc_slice asked,
                  const char *otherwise) {
     struct tc_slice value = tc_slice_str(otherwise);
@@ -78,8 +78,8 @@ static void echo(struct http_request *r, const char *name, struct tc_slice asked
     tc_buf_append_str(&r->headers, "\r\n");
 }
 
-/* Pages of any origin may call: what protects a table is the signature, not the page's address. The
- * checksum is not for them: it is of the packed answer, and they see the unpacked one. */
+/* Any origin may call the API, because the signature protects the data. The CRC header is not
+ * exposed to browsers: it covers the compressed body, and scripts see only the decompressed one. */
 static void allow_origin(struct http_request *r) {
     struct tc_slice origin;
     if (!http_head_get(r->head, TC_SLICE_LIT("origin"), &origin))
@@ -96,8 +96,9 @@ static void allow_origin(struct http_request *r) {
     tc_buf_append_str(&r->headers, "Access-Control-Max-Age: 172800\r\n");
 }
 
-/* The media type of a call; NULL: this is none. A call is known by its operation, wherever a proxy
- * lets it arrive, and without a body nobody asks what that is made of. */
+/* Return the media type of an API call, or NULL if the request is not one. A request with
+ * X-Amz-Target is accepted on any path, since proxies may add a prefix. It needs no Content-Type if
+ * its body is empty. */
 static const char *call_type(const struct http_request *r) {
     struct tc_slice target;
     bool named = http_head_get(r->head, TC_SLICE_LIT("x-amz-target"), &target);

@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-/* In order of name within each service, for the binary search. */
+/* Sorted by name within each API (DynamoDB, then Streams), for binary search. */
 #define BUILT(op_name, op, shape, check)                                                           \
     { op_name, op, false, &shape, NULL, check }
 #define MIXED(op_name, op, shape, mix, check)                                                      \

@@ -1,5 +1,5 @@
-/* The operations of the API and the tables that describe their parameters: a new parameter is a
- * row, a new operation a row and its fields. */
+/* The API's operations, and the tables that describe their parameters. To add a parameter, add an
+ * api_field row. To add an operation, add an api_op_info row and its shape. */
 #ifndef TC_ROUTER_API_OP_H
 #define TC_ROUTER_API_OP_H
 
@@ -9,7 +9,7 @@
 struct api_shape;
 struct api_decoder;
 
-/* What a member holds and where it goes. Comments name the field's type in the struct. */
+/* The kind of a request member. The comments give the C type of the field that receives it. */
 enum api_kind {
     API_KIND_STRING,      /* struct tc_slice */
     API_KIND_TABLE,       /* struct tc_slice: a table's name, taken out of an ARN if it is one */
@@ -20,9 +20,10 @@ enum api_kind {
     API_KIND_ENUM,        /* unsigned, 1 for the first name */
     API_KIND_STRUCT,      /* pointer to the shape's struct */
     API_KIND_STRUCT_LIST, /* struct api_list of the shape's structs */
-    API_KIND_STRUCT_MAP,  /* the same; each struct begins with the key, a struct tc_slice, or
-                             with two: a table's name, and as it was given, perhaps an ARN */
-    API_KIND_STRUCT_LIST_MAP, /* the same; the shape's only field takes the list */
+    /* Like STRUCT_LIST; each struct begins with its key as a tc_slice. If the key is a table name,
+     * a second tc_slice holds it as sent, which may be an ARN. */
+    API_KIND_STRUCT_MAP,
+    API_KIND_STRUCT_LIST_MAP, /* like STRUCT_MAP; each list goes into the shape's only field */
     API_KIND_STRING_LIST,     /* struct api_slices */
     API_KIND_VALUE,           /* struct tc_slice: one encoded value */
     API_KIND_VALUE_LIST,      /* struct api_slices of them */
@@ -30,17 +31,20 @@ enum api_kind {
     API_KIND_ITEM_LIST,       /* struct api_slices */
     API_KIND_NAME_MAP,        /* struct api_bindings */
     API_KIND_VALUE_MAP,       /* struct api_bindings */
-    API_KIND_REFUSED,         /* no field: parsed, and the request refused as not supported yet */
+    API_KIND_REFUSED,         /* no field; the request is rejected as unsupported */
 };
 
 enum {
     API_REQUIRED = 1,
     API_NAME_PATTERN = 2, /* [a-zA-Z0-9_.-]+ */
-    /* The keys of a STRUCT_MAP are names of attributes, unique ones; without: of tables. */
+    /* The keys of a STRUCT_MAP are unique attribute names. Without this flag they are table
+     * names. */
     API_ATTRIBUTE_KEYS = 4,
-    /* The service checks it in another layer, which tells neither value nor lower-case path. */
+    /* Violations use DynamoDB's other message format, which omits the value and keeps the capitals
+     * in the path. */
     API_TOLD_PLAINLY = 8,
-    API_MISSING_PLAINLY = 16, /* the same, when it is absent */
+    /* If absent, report "The parameter ... is required" instead of a violation. */
+    API_MISSING_PLAINLY = 16,
 };
 
 struct api_field {
@@ -57,7 +61,7 @@ struct api_shape {
     const struct api_field *fields;
     size_t count;
     size_t struct_bytes;
-    const char *name; /* in the model; NULL: the input of an operation */
+    const char *name; /* the name in the service model; NULL for an operation's input */
 };
 
 enum api_op {
@@ -99,7 +103,7 @@ enum api_op {
     API_OP_UPDATE_TABLE,
     API_OP_UPDATE_TTL,
     API_OP_TRANSACT, /* TransactGetItems, TransactWriteItems */
-    API_OP_UNBUILT,  /* known by name, answered with a typed error */
+    API_OP_UNBUILT,  /* recognized but not implemented; see api_unbuilt.h */
 };
 
 struct api_op_info {
@@ -107,15 +111,16 @@ struct api_op_info {
     enum api_op op;
     bool streams; /* DynamoDBStreams_20120810 */
     const struct api_shape *shape;
-    /* Rules beyond single members; NULL if none. False: an error was reported to the decoder. Which
-     * members exclude each other is told before faults of attribute values, all else after them. */
+    /* Validation rules that involve several members. Either may be NULL, and returns false after
+     * reporting an error. `mix` checks for members that exclude each other, and runs before invalid
+     * attribute values are reported. `check` runs after that. */
     bool (*mix)(struct api_decoder *d, const void *input);
     bool (*check)(struct api_decoder *d, const void *input);
 };
 
-/* By the value of X-Amz-Target. NULL: no such operation. */
+/* Find an operation by the value of X-Amz-Target. Returns NULL if it is unknown. */
 const struct api_op_info *api_op_find(struct tc_slice target);
-/* All of them, in order of name; for metrics and tests. */
+/* Return all operations, for metrics and tests. */
 const struct api_op_info *api_op_all(size_t *ret_count);
 
 extern const struct api_shape api_shape_create_table, api_shape_update_table, api_shape_table_only,

@@ -9,8 +9,8 @@
 #include "sigv4/sigv4.h"
 
 enum {
-    /* Smaller answers are sent as they are: see docs/reference/performance.md for what packing
-     * costs. */
+    /* Smaller responses are not compressed. docs/reference/performance.md gives the cost of
+     * compression. */
     API__GZIP_BYTES_MIN = 4096,
 };
 
@@ -22,21 +22,23 @@ struct api__loop {
 
 struct api {
     struct api_config config;
-    struct api_credentials first;              /* of config */
-    const struct api_credentials *credentials; /* atomic: in force now */
+    struct api_credentials first;              /* the credentials from config */
+    const struct api_credentials *credentials; /* the current ones; atomic */
     struct api__loop loops[HTTP_LOOP_COUNT_MAX];
 };
 
-/* api_auth.c: verify the signature and note who signed. Otherwise the text goes to the loop's
- * decoder. */
+/* api_auth.c: verify the signature and record the key that signed. On failure, the message is in
+ * the text buffer of the loop's decoder. */
 enum api_error api__authenticate(struct api_request *req);
-/* Check that the signer may make the decoded request. False: the request was answered. */
+/* Check that the access key may make this request. If not, respond with an error and return
+ * false. */
 bool api__authorize(struct api_request *req);
 
-/* api.c: serve a request whose head is that of a call; type: the media type of both bodies. */
+/* api.c: serve an API call. `type` is the media type of both the request and the response. */
 void api__call(struct api *a, struct http_request *r, const char *type);
 void api__request_id(struct tc_prng *ids, char ret_id[API_REQUEST_ID_CHARS + 1]);
-/* Pack the body if the client asked for it and it is large, add its headers, hand it over. */
+/* Add the standard headers and send the response. A large body is compressed if the client accepts
+ * gzip. */
 void api__respond(struct http_request *r, unsigned status, const char *type,
                   const char *request_id);
 

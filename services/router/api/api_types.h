@@ -1,8 +1,10 @@
-/* Requests of the API as structs, one per operation, in the model's own words.
+/* Decoded API requests: one struct per operation, with the member names of the service model.
  *
- * Memory: everything a request points to lives in its arena or in the HTTP body, both of which
- * live until the answer was handed over. Items and values are in the item encoding, checked.
- * An absent member is: a slice with data NULL, a pointer NULL, set false, an enum of 0, API_UNSET.
+ * An absent member is a slice whose data is NULL, a NULL pointer, a struct with `set` false, an
+ * enum value of 0, or API_UNSET. Items and values are validated and in the item encoding.
+ *
+ * Memory: all pointers refer to the request's arena or its HTTP body, which remain valid until the
+ * request is completed.
  */
 #ifndef TC_ROUTER_API_TYPES_H
 #define TC_ROUTER_API_TYPES_H
@@ -18,14 +20,14 @@ enum {
     API_LIST_TABLES_MAX = 100,
     API_LIST_INSIGHTS_MAX = 100,
     API_SEGMENTS_MAX = 1000000,
-    API_NAME_BYTES_MIN = 3,  /* of what is created or begins a list */
-    API_TABLE_BYTES_MIN = 1, /* of a table that is only named */
+    API_NAME_BYTES_MIN = 3,  /* for new names and pagination start names */
+    API_TABLE_BYTES_MIN = 1, /* for a reference to an existing table */
     API_NAME_BYTES_MAX = 255,
     API_RESPONSE_PAGE_BYTES_MAX = 1024 * 1024,
     API_TAGS_MAX = 50,
     API_TAG_KEY_CHARS_MAX = 128,
     API_TAG_VALUE_CHARS_MAX = 256,
-    API_ON_DEMAND_READ_UNITS = 12000, /* what an on-demand table takes from the start */
+    API_ON_DEMAND_READ_UNITS = 12000, /* initial warm throughput of an on-demand table */
     API_ON_DEMAND_WRITE_UNITS = 4000,
 };
 
@@ -47,7 +49,7 @@ struct api_slices {
     size_t count;
 };
 
-/* Structs of the element type the field's row names. */
+/* An array of structs, whose type is given by the shape in the field's row. */
 struct api_list {
     bool set;
     void *items;
@@ -96,7 +98,7 @@ enum api_attribute_type {
     API_ATTRIBUTE_B,
 };
 
-/* In the order of their names in the API's texts. */
+/* In the order in which DynamoDB's messages list them. */
 enum api_comparison {
     API_COMPARISON_IN = 1,
     API_COMPARISON_NULL,
@@ -176,7 +178,7 @@ struct api_projection {
     unsigned type;                /* enum api_projection_type */
     struct api_slices attributes; /* INCLUDE */
 };
-/* Of a local index: name, keys and projection only. */
+/* A local index has only a name, keys and a projection. */
 struct api_index {
     struct tc_slice name;
     struct api_list key_schema; /* api_key_element */
@@ -194,7 +196,7 @@ struct api_index_change {
 struct api_index_delete {
     struct tc_slice name;
 };
-/* Exactly one of the three. */
+/* Exactly one member is set. */
 struct api_index_update {
     struct api_index *create;
     struct api_index_change *update;
@@ -241,7 +243,7 @@ struct api_update_ttl {
 };
 
 struct api_tag_resource {
-    struct tc_slice arn; /* of a table, as the rules have made sure */
+    struct tc_slice arn; /* validated as a table ARN */
     struct api_list tags;
 };
 struct api_untag_resource {
@@ -261,7 +263,7 @@ enum api_insights_action {
     API_INSIGHTS_ENABLE = 1,
     API_INSIGHTS_DISABLE,
 };
-/* UpdateContributorInsights, DescribeContributorInsights (which has the names alone) */
+/* UpdateContributorInsights and DescribeContributorInsights. The latter uses only the names. */
 struct api_insights {
     struct tc_slice table_name;
     struct tc_slice index_name; /* data NULL: the table itself */
@@ -288,11 +290,11 @@ struct api_nothing {
     unsigned unused;
 };
 
-/* PutItem, DeleteItem, UpdateItem: item or key, and what goes with every write. */
+/* PutItem, DeleteItem, UpdateItem, and the write actions of a transaction. */
 struct api_write_item {
     struct tc_slice table_name;
     struct tc_slice item; /* PutItem */
-    struct tc_slice key;  /* the others */
+    struct tc_slice key;  /* all other operations */
     struct tc_slice condition_expression;
     struct tc_slice update_expression; /* UpdateItem */
     struct api_bindings names, values;
@@ -301,7 +303,7 @@ struct api_write_item {
     unsigned return_capacity;          /* enum api_return_capacity */
     unsigned return_collection_metrics;
     struct api_list expected;          /* api_condition; legacy, never with expressions */
-    struct api_list attribute_updates; /* api_attribute_update; UpdateItem; the same */
+    struct api_list attribute_updates; /* api_attribute_update; legacy, UpdateItem only */
     unsigned conditional_operator;     /* enum api_conditional_operator, over expected */
 };
 
@@ -337,7 +339,7 @@ struct api_read_page {
 };
 
 struct api_batch_get_table {
-    struct tc_slice table_name, given_name; /* the answer has the second */
+    struct tc_slice table_name, given_name; /* given_name may be an ARN; the response uses it */
     struct api_slices keys;
     struct api_slices attributes_to_get;
     unsigned consistent_read;
@@ -349,7 +351,7 @@ struct api_batch_get {
     unsigned return_capacity;
 };
 
-/* Exactly one of the five. */
+/* Exactly one member is set. */
 struct api_transact_action {
     struct api_write_item *put, *update, *del, *check;
     struct api_get_item *get;

@@ -65,7 +65,7 @@ static const struct api_unbuilt rows[] = {
      &model_UpdateTableReplicaAutoScalingInput},
     {"DescribeStream", API_OK, API_RESOURCE_NOT_FOUND, NO_STREAM,
      &model_Streams_DescribeStreamInput},
-    /* No iterator was ever given out. */
+    /* Tercet never issues a shard iterator. */
     {"GetRecords", API_OK, API_VALIDATION, "Invalid ShardIterator", &model_Streams_GetRecordsInput},
     {"GetShardIterator", API_OK, API_RESOURCE_NOT_FOUND, NO_STREAM,
      &model_Streams_GetShardIteratorInput},
@@ -86,7 +86,8 @@ const char *api_unbuilt_summary(const struct api_unbuilt *u) {
     return api_error_name(u->error);
 }
 
-/* NAME out of arn:aws:dynamodb:REGION:ACCOUNT:table/NAME/..., or the name itself. */
+/* Extract NAME from arn:aws:dynamodb:REGION:ACCOUNT:table/NAME/..., or return a plain name
+ * unchanged. */
 static struct tc_slice table_of(struct tc_slice resource) {
     static const char mark[] = ":table/";
     if (!tc_slice_has_prefix(resource, TC_SLICE_LIT("arn:")))
@@ -128,7 +129,8 @@ static void complete(struct api_request *req, const char *text) {
     api_complete(req);
 }
 
-/* There is no policy to delete; a revision that is expected is more than there is. */
+/* Deleting a policy that does not exist succeeds, unless the client expects a particular
+ * revision. */
 static bool is_so_already(const struct api_unbuilt *u, const struct api_unbuilt_input *in) {
     return strcmp(u->name, "DeleteResourcePolicy") == 0 && in->revision.data == NULL;
 }

@@ -1,6 +1,7 @@
-/* Operations that are known and not built: their parameters are decoded and checked as the service
- * model says, and then they answer what is true: that there is no such backup, an empty list, or
- * that the operation is not supported. Never a success that did nothing. */
+/* Operations that Tercet recognizes but does not implement. Their parameters are validated
+ * according to the service model. The response is then truthful: a not-found error, an empty list,
+ * or an error saying that the operation is unsupported. A change is never acknowledged without
+ * being made. */
 #ifndef TC_ROUTER_API_UNBUILT_H
 #define TC_ROUTER_API_UNBUILT_H
 
@@ -8,8 +9,8 @@
 
 struct api_request;
 
-/* Input of all of them: nothing is kept but the name or ARN of what the operation is about, and
- * whether it asks for more than there is. */
+/* The input of all these operations. Only the resource's name or ARN and the expected revision are
+ * kept; other members are decoded into `slot` and discarded. */
 struct api_unbuilt_input {
     struct tc_slice resource;
     struct tc_slice revision; /* ExpectedRevisionId */
@@ -26,21 +27,22 @@ struct api_unbuilt_input {
 
 struct api_unbuilt {
     const char *name;
-    enum api_error no_table; /* the resource is a table: what to answer if there is no such table;
-                                API_OK: no table is looked for */
-    enum api_error error;    /* API_OK: text is the body of the answer */
-    const char *text; /* '$' stands for the resource, or its table's name if a table is looked for;
-                         '@' for it as given; NULL: not supported */
+    /* The error if the table does not exist; API_OK if no table is looked up. */
+    enum api_error no_table;
+    enum api_error error; /* if API_OK, `text` is the response body */
+    /* The message or body, or NULL for "not supported". '@' is replaced by the resource as sent.
+     * '$' is replaced by the table name if a table is looked up, and by the resource otherwise. */
+    const char *text;
     const struct api_shape *shape;
 };
 
-/* NULL: no such row. */
+/* Returns NULL if the operation is not in the table. */
 const struct api_unbuilt *api_unbuilt_find(const char *op_name);
-/* In a word or two, for the documentation. */
+/* Return a short description of the response, for the documentation. */
 const char *api_unbuilt_summary(const struct api_unbuilt *u);
-/* The table that must exist before the operation is answered; empty: none. */
+/* Return the name of the table to look up before responding, or an empty slice. */
 struct tc_slice api_unbuilt_table(const struct api_request *req);
-/* Answer req; its table, if it needs one, exists or does not. */
+/* Complete the request, given the result of the table lookup. */
 void api_unbuilt_answer(struct api_request *req, bool table_exists);
 
 #endif

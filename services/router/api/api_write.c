@@ -56,7 +56,7 @@ static void put_units(struct tc_buf *out, enum api_split split, uint64_t units_m
     tc_buf_append_u8(out, '}');
 }
 
-/* The indexes of one sort; the member is left out when there is none. */
+/* Write the global or the local indexes. The member is omitted if there are none. */
 static void put_indexes(struct tc_buf *out, const char *member, const struct api_consumed *c,
                         bool global) {
     bool any = false;
@@ -98,7 +98,7 @@ void api__member_consumed(struct tc_buf *out, struct api_consumed c) {
     api__consumed(out, c);
 }
 
-/* The service estimates in whole gigabytes, and so does this. */
+/* Like DynamoDB, report the size as a range of whole gigabytes. */
 void api__collection(struct tc_buf *out, struct api_collection c) {
     uint64_t gb = c.bytes >> 30;
     tc_buf_append_u8(out, '{');

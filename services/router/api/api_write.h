@@ -1,7 +1,7 @@
-/* Response bodies, written straight into the answer's buffer.
+/* Writes JSON response bodies directly into the response buffer.
  *
- * Pure. Members are separated automatically; a writer called between begin and end appends one
- * member or element. Items and keys are checked item encodings. Amounts are milli capacity units.
+ * Pure. Commas are inserted automatically. Between a begin and an end function, each call appends
+ * one member or element. Items and keys must be valid item encodings. Capacity is in milli-units.
  */
 #ifndef TC_ROUTER_API_WRITE_H
 #define TC_ROUTER_API_WRITE_H
@@ -9,7 +9,8 @@
 #include "base/buf.h"
 #include "router/api/api_types.h"
 
-/* What one table's part of a request consumed. Nothing is written for API_CAPACITY_NONE or 0. */
+/* The capacity that a request consumed on one table. Nothing is written if `detail` is 0 or
+ * API_CAPACITY_NONE. */
 struct api_index_consumed {
     struct tc_slice name;
     bool global;
@@ -17,7 +18,7 @@ struct api_index_consumed {
 };
 enum api_split {
     API_SPLIT_NONE,
-    API_SPLIT_READ, /* transactions name reads and writes */
+    API_SPLIT_READ, /* transactions also report read and write units separately */
     API_SPLIT_WRITE,
 };
 struct api_consumed {
@@ -25,22 +26,23 @@ struct api_consumed {
     enum api_split split;
     struct tc_slice table_name;
     uint64_t units_mu;                        /* of the table and all its indexes */
-    const struct api_index_consumed *indexes; /* those that consumed something */
+    const struct api_index_consumed *indexes; /* only those that consumed capacity */
     size_t index_count;
 };
 
 /* An item collection of a table with local indexes, for ReturnItemCollectionMetrics. */
 struct api_collection {
-    struct tc_slice key; /* item of the partition key alone; data NULL: not asked for */
+    struct tc_slice key; /* an item with only the partition key; data is NULL if not requested */
     uint64_t bytes;
 };
 
-/* {"Item":...}, {"Attributes":...}: item.data NULL leaves the member out. */
+/* Write {"Item":...} or {"Attributes":...}. The member is omitted if the item's data is NULL. */
 void api_write_get_item(struct tc_buf *out, struct tc_slice item, struct api_consumed consumed);
 void api_write_write_item(struct tc_buf *out, struct tc_slice attributes,
                           struct api_consumed consumed, struct api_collection collection);
 
-/* Query and Scan: begin, each item, end. select API_SELECT_COUNT writes no items. */
+/* Query and Scan: call begin, item for each item, then end. API_SELECT_COUNT omits the Items
+ * array. */
 void api_write_page_begin(struct tc_buf *out, unsigned select);
 void api_write_page_item(struct tc_buf *out, struct tc_slice item);
 struct api_page_end {
@@ -52,31 +54,35 @@ struct api_page_end {
 };
 void api_write_page_end(struct tc_buf *out, const struct api_page_end *end);
 
-/* BatchGetItem: begin; for each table begin, its items, end; unprocessed_begin, for each table its
- * parts; end with one api_consumed per table, write_end. */
+/* For BatchGetItem, call these in order:
+ *   1. api_write_batch_get_begin
+ *   2. For each table: api_write_batch_table_begin, api_write_page_item, api_write_batch_table_end
+ *   3. api_write_batch_get_unprocessed_begin, then api_write_batch_get_unprocessed for each table
+ *   4. api_write_batch_end, with one api_consumed per table, and api_write_end */
 void api_write_batch_get_begin(struct tc_buf *out);
 void api_write_batch_table_begin(struct tc_buf *out, struct tc_slice table_name);
 void api_write_batch_table_end(struct tc_buf *out);
 void api_write_batch_get_unprocessed_begin(struct tc_buf *out);
-/* The table's own parameters with only those keys whose bit in done is 0. */
+/* Write the table's request parameters, with only the keys for which done[i] is false. */
 void api_write_batch_get_unprocessed(struct tc_buf *out, const struct api_batch_get_table *table,
                                      const bool *done);
-/* BatchWriteItem: begin, each table with writes left over, end, collections, write_end. */
+/* For BatchWriteItem, call begin, then unprocessed for each table that has unprocessed writes,
+ * api_write_batch_end, the optional collection metrics, and api_write_end. */
 void api_write_batch_write_begin(struct tc_buf *out);
 void api_write_batch_write_unprocessed(struct tc_buf *out,
                                        const struct api_batch_write_table *table, const bool *done);
 void api_write_batch_end(struct tc_buf *out, const struct api_consumed *consumed, size_t count);
-/* BatchWriteItem's ItemCollectionMetrics, after the consumed capacity: begin; for each table with
- * any begin, its collections, end; end. */
+/* ItemCollectionMetrics follows the consumed capacity. Between metrics_begin and metrics_end,
+ * enclose each table's collections in api_write_batch_table_begin and api_write_batch_table_end. */
 void api_write_batch_metrics_begin(struct tc_buf *out);
 void api_write_batch_collection(struct tc_buf *out, struct api_collection collection);
 void api_write_batch_metrics_end(struct tc_buf *out);
 void api_write_end(struct tc_buf *out);
-/* The member ConsumedCapacity with one for each table, if it is asked for. */
+/* Write ConsumedCapacity as a list with one entry per table, if the client requested it. */
 void api_write_consumed_list(struct tc_buf *out, const struct api_consumed *consumed, size_t count);
 
-/* Transactions: begin; for TransactGetItems responses_begin, each response (empty: there is no such
- * item), responses_end; api_write_consumed_list, collections as above; write_end. */
+/* For a transaction, call begin, then the responses (TransactGetItems only; an empty item means not
+ * found), api_write_consumed_list, the optional collection metrics, and api_write_end. */
 void api_write_transact_begin(struct tc_buf *out);
 void api_write_transact_responses_begin(struct tc_buf *out);
 void api_write_transact_response(struct tc_buf *out, struct tc_slice item);
@@ -98,7 +104,7 @@ struct api_index_description {
     bool global;
     enum api_table_status status;
     bool backfilling, shows_backfilling;
-    const struct tc_slice *keys; /* hash_count of them HASH, then RANGE */
+    const struct tc_slice *keys; /* the first hash_count are HASH keys, the rest RANGE keys */
     size_t hash_count, key_count;
     unsigned projection; /* enum api_projection_type */
     const struct tc_slice *attributes;
@@ -117,8 +123,8 @@ struct api_table_description {
     enum api_table_status status;
     struct api_table_key keys[2]; /* HASH, then RANGE if any */
     size_t key_count;
-    const struct api_table_key *definitions; /* keys of table and indexes, each once */
-    size_t definition_count;                 /* 0: those of the table */
+    const struct api_table_key *definitions; /* all table and index keys, without duplicates */
+    size_t definition_count;                 /* if 0, the table's keys are used */
     const struct api_index_description *indexes;
     size_t index_count;
     bool on_demand;
@@ -126,28 +132,29 @@ struct api_table_description {
     uint64_t created_ms;
     uint64_t read_units, write_units;
     uint64_t last_increase_ms, last_decrease_ms, decreases_today;
-    int64_t max_read_units, max_write_units; /* 0: none, -1: taken away by this request */
+    int64_t max_read_units, max_write_units; /* 0: no maximum; -1: removed by this request */
     uint64_t warm_read_units, warm_write_units;
-    bool warm_growing; /* partitions are being made for more than that */
+    bool warm_growing; /* partitions are being added to reach a higher value */
     uint64_t item_count, size_bytes;
     bool deletion_protection;
     struct tc_slice table_class; /* empty: STANDARD, not shown */
     uint64_t class_changed_ms;   /* 0: never */
-    /* CREATING from another one: which it was, out of which backup if any, and as it stood when. */
+    /* For a table that is being restored: the source table, the backup if any, and the restore
+     * point. */
     struct tc_slice restored_table, restored_backup;
     uint64_t restored_ms;
-    bool creating;   /* CreateTable's answer: what is settled later is left out */
-    bool deleting;   /* DeleteTable's answer: without the attributes and keys */
-    bool warm_asked; /* creating: with warm throughput */
+    bool creating;   /* CreateTable's response, which omits values that are not final yet */
+    bool deleting;   /* DeleteTable's response, which omits the attributes and keys */
+    bool warm_asked; /* the CreateTable request specified WarmThroughput */
 };
-/* {"Table":{...}} of DescribeTable, {"TableDescription":{...}} of the others. */
+/* Write {member:{...}}. `member` is "Table" for DescribeTable and "TableDescription" otherwise. */
 void api_write_table(struct tc_buf *out, const char *member, const struct api_table_description *t);
 /* arn:aws:dynamodb:REGION:000000000000:table/NAME, as text without quotes. */
 void api_write_table_arn(struct tc_buf *out, struct tc_slice region, struct tc_slice table_name);
 
 void api_write_list_tables_begin(struct tc_buf *out);
 void api_write_list_tables_name(struct tc_buf *out, struct tc_slice name);
-/* last: data NULL when there are no more. */
+/* last.data is NULL on the final page. */
 void api_write_list_tables_end(struct tc_buf *out, struct tc_slice last);
 
 /* ListTagsOfResource: begin, each tag, end. */
@@ -155,7 +162,7 @@ void api_write_tags_begin(struct tc_buf *out);
 void api_write_tag(struct tc_buf *out, struct tc_slice key, struct tc_slice value);
 void api_write_tags_end(struct tc_buf *out);
 
-/* UpdateTimeToLive repeats what was asked; DescribeTimeToLive: attribute empty: none. */
+/* UpdateTimeToLive echoes the request. DescribeTimeToLive omits an empty attribute name. */
 enum api_ttl_status {
     API_TTL_DISABLED,
     API_TTL_ENABLING,
@@ -178,14 +185,14 @@ struct api_insights_description {
     bool has_sort_key;
     uint64_t changed_ms; /* wall clock; 0: never */
 };
-/* {"TableName":...,"ContributorInsightsStatus":status} of UpdateContributorInsights and, between
- * begin and end, of each one that is listed. */
+/* Write {"TableName":...,"ContributorInsightsStatus":status}. This is the response to
+ * UpdateContributorInsights, and one entry of ListContributorInsights. */
 void api_write_insights(struct tc_buf *out, const struct api_insights_description *d,
                         const char *status);
-/* The same with the names of its rules: DescribeContributorInsights. */
+/* Write the response to DescribeContributorInsights, which adds the rule names. */
 void api_write_insights_description(struct tc_buf *out, const struct api_insights_description *d);
 void api_write_insights_begin(struct tc_buf *out);
-/* next_token: data NULL when there are no more. */
+/* next_token.data is NULL on the final page. */
 void api_write_insights_end(struct tc_buf *out, struct tc_slice next_token);
 
 struct api_limits {
@@ -194,8 +201,8 @@ struct api_limits {
 void api_write_limits(struct tc_buf *out, const struct api_limits *limits);
 void api_write_endpoints(struct tc_buf *out, struct tc_slice address, uint64_t cache_minutes);
 
-/* The Item member that ReturnValuesOnConditionCheckFailure=ALL_OLD adds to the error's body: JSON
- * text that begins with a comma, for api_fail_with. */
+/* Write the Item member that ReturnValuesOnConditionCheckFailure=ALL_OLD adds to an error. The text
+ * begins with a comma, as api_fail_with requires. */
 void api_write_condition_item(struct tc_buf *out, struct tc_slice item);
 
 #endif

@@ -1,4 +1,4 @@
-/* Small JSON steps shared by the response writers. */
+/* JSON helpers shared by the response writers. */
 #ifndef TC_ROUTER_API_WRITE_PRIVATE_H
 #define TC_ROUTER_API_WRITE_PRIVATE_H
 
@@ -6,14 +6,14 @@
 #include "router/api/api_arn.h"
 #include "router/api/api_write.h"
 
-/* A comma unless this is the first member or element. */
+/* Append a comma, unless this is the first member or element. */
 void api__comma(struct tc_buf *out);
 void api__member(struct tc_buf *out, const char *name);
 void api__key(struct tc_buf *out, struct tc_slice name);
 void api__member_string(struct tc_buf *out, const char *name, struct tc_slice value);
 void api__member_u64(struct tc_buf *out, const char *name, uint64_t value);
 void api__member_item(struct tc_buf *out, const char *name, struct tc_slice item);
-/* Unix seconds with three decimals, as the API renders times. */
+/* Write a time as Unix seconds with three decimals. */
 void api__member_time(struct tc_buf *out, const char *name, uint64_t unix_ms);
 void api__member_arn(struct tc_buf *out, const char *name, struct api_arn arn);
 /* The ConsumedCapacity member of a single-table operation. */
@@ -22,15 +22,16 @@ void api__consumed(struct tc_buf *out, struct api_consumed consumed);
 void api__collection(struct tc_buf *out, struct api_collection collection);
 
 void api__member_definitions(struct tc_buf *out, const struct api_table_description *t);
-/* KeySchema, and OnDemandThroughput if there is any; ProvisionedThroughput without its history. */
+/* These write KeySchema, OnDemandThroughput (if set), and ProvisionedThroughput without its
+ * history. */
 void api__member_keys(struct tc_buf *out, const struct api_table_description *t);
 void api__member_maxima(struct tc_buf *out, const struct api_table_description *t);
 void api__member_units(struct tc_buf *out, bool on_demand, uint64_t read_units,
                        uint64_t write_units);
-/* What the indexes of one sort were made with, without their state. */
+/* Write the definitions of the global or the local indexes, without their status. */
 void api__member_index_settings(struct tc_buf *out, const char *member,
                                 const struct api_table_description *t, bool global);
-/* The indexes of one sort; the member is left out when there is none. */
+/* Write the global or the local indexes. The member is omitted if there are none. */
 void api__member_indexes(struct tc_buf *out, const char *member,
                          const struct api_table_description *t, bool global);
 struct tc_slice api__table_status(enum api_table_status status);

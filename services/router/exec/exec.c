@@ -8,8 +8,9 @@
 #include <stdio.h>
 
 struct exec_op *exec__op_new(struct exec *e, struct api_request *req) {
-    /* Decoding is over: what follows is bounded by the limits of requests (legacy parameters:
-     * exec_legacy.c), and must not fail for a client that left little of what the arena admits. */
+    /* Decoding is finished, so lift the arena's limit. Later allocations are bounded by the request
+     * limits (see exec_legacy.c for the exception) and must not fail just because decoding used
+     * most of the arena. */
     req->arena->max_bytes = 0;
     struct exec_op *op = tc_arena_calloc(req->arena, 1, sizeof *op);
     TC_ASSERT(op != NULL);
@@ -44,7 +45,7 @@ void exec__fail(struct exec_op *op, enum api_error error, const char *fmt, ...) 
     api_fail(op->req, error, "%s", text);
 }
 
-/* The op ends; its text stays, to be freed. */
+/* Deinitialize the op and return its error message, which the caller frees. */
 static struct tc_buf end_with_text(struct exec_op *op) {
     struct tc_buf text = op->diag;
     op->diag = (struct tc_buf){0};
@@ -75,7 +76,8 @@ bool exec__has_data(const struct route_table *t) {
            status != TERCET__PB__TABLE_STATUS__TABLE_DELETING;
 }
 
-/* For metrics: the table's record may be gone when the request is over. */
+/* Copy the table name for the metrics, because the table record may be freed before they are
+ * updated. */
 static void name_table(struct api_request *req, const char *name) {
     struct tc_slice copy = tc_arena_dup(req->arena, tc_slice(name, strlen(name) + 1));
     req->table = (const char *)copy.data;
@@ -112,7 +114,7 @@ const char *exec__pb_text(const char *s) {
     return s && *s ? s : NULL;
 }
 
-/* The partition that op->call asked can take no more. */
+/* The partition that op->call went to is out of capacity. */
 static void throttled_by_partition(struct exec_op *op) {
     const Tercet__Pb__TableDescriptor *d = op->table->descriptor;
     const struct route_call *c = &op->call;
@@ -222,7 +224,7 @@ static bool check_used(struct exec_op *op, struct expr_bindings *names,
            (values == NULL || expr_bindings_check_used(values, ':', &op->diag) == TC_OK);
 }
 
-/* Each was prepared with the rules of its operation (router/api/api_check.c). */
+/* The decoder has already prepared both sets of bindings (api/items/api_check.c). */
 static bool check_size(struct exec_op *op, const struct expr_bindings *names,
                        const struct expr_bindings *values) {
     if (names == NULL || values == NULL || names->bytes + values->bytes <= EXPR_BINDINGS_BYTES_MAX)

@@ -1,10 +1,10 @@
-/* exec: carries out decoded API requests: finds the table, builds the storage key, compiles the
- * expressions, admits, sends to storage, charges, writes the answer.
+/* exec: executes decoded API requests. It looks up the table, builds the storage key, compiles the
+ * expressions, applies admission control, calls storage, charges capacity and writes the response.
  *
- * Threads: exec_execute is called on HTTP loop threads; a request goes on wherever its next answer
- * arrives (rpc or retry threads). A request belongs to one thread at a time, but for the parts of a
- * batch, which count down atomically. Nothing blocks.
- * Memory: per-request state lives in the request's arena; what grows is freed at its completion.
+ * Threads: exec_execute is called on an HTTP loop thread. A request continues on whichever RPC or
+ * retry thread receives its next response. One thread owns a request at a time, except that the
+ * parts of a batch or transaction finish concurrently and count down atomically. Nothing blocks.
+ * Memory: per-request state is in the request's arena. Growing buffers are freed on completion.
  */
 #ifndef TC_ROUTER_EXEC_H
 #define TC_ROUTER_EXEC_H
@@ -16,20 +16,20 @@
 #include "router/metrics.h"
 
 enum {
-    EXEC_DEADLINE_MS = 8000, /* below the 10 s for which storage recognises a repeated request */
+    EXEC_DEADLINE_MS = 8000, /* below the 10 s for which storage recognizes a retried request */
     EXEC_REFUSED_MAX = 64,
-    EXEC_REFUSED_KEY_BYTES_MAX = 128, /* as many as storage keeps */
+    EXEC_REFUSED_KEY_BYTES_MAX = 128, /* the longest key that storage keeps in its samples */
 };
 
-/* Quotas, as the service has them by default. */
+/* Account quotas. The defaults are those of DynamoDB. */
 struct exec_limits {
-    uint64_t table_units_max;   /* of reads and of writes, each */
+    uint64_t table_units_max;   /* applies to reads and writes separately */
     uint64_t account_units_max; /* over all provisioned tables and their indexes */
     uint64_t tables_max;
-    uint64_t increment_min_ms; /* period of an incremental export */
+    uint64_t increment_min_ms; /* shortest period of an incremental export */
 };
 
-/* The key of one of so many requests that were refused here; see exec_watch.c. */
+/* One key, sampled from `requests` throttled requests. See exec_insights_sample.c. */
 struct exec_refused {
     bool taken;
     uint32_t requests;
@@ -39,20 +39,21 @@ struct exec_refused {
     uint8_t key[EXEC_REFUSED_KEY_BYTES_MAX];
 };
 
-/* Zeroed but for what main sets. */
+/* main sets the configuration fields. The rest starts zeroed. */
 struct exec {
     struct route *route;
     struct admit *admit;
     const struct router_metrics *metrics;
-    const char *endpoint; /* DescribeEndpoints, when the request names no host */
+    const char *endpoint; /* for DescribeEndpoints, if the request has no Host header */
     struct exec_limits limits;
-    struct exec_refused refused[EXEC_REFUSED_MAX]; /* by table id; two tables may share one */
+    /* Indexed by table id; tables may share a slot. */
+    struct exec_refused refused[EXEC_REFUSED_MAX];
 };
 
-/* The time, ms since 1970: the storage nodes', as soon as memds has told it; until then this
- * node's. */
+/* Return the Unix time in milliseconds. This is the storage nodes' time once memds has reported it,
+ * and the local clock until then. */
 uint64_t exec_wall_ms(const struct exec *exec);
-/* api_executor.execute; user is the struct exec. */
+/* Implements api_executor.execute. `user` is the struct exec. */
 void exec_execute(void *user, struct api_request *req);
 
 #endif

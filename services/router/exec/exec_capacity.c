@@ -1,5 +1,5 @@
-/* Capacity units: what a request costs by the API's arithmetic, whom it is charged to, and what is
- * answered when there are none left. In milli-units. */
+/* Capacity accounting in milli-units: what a request costs by DynamoDB's rules, which table or
+ * index is charged, and the response when a request is throttled. */
 #include "router/exec/exec_private.h"
 
 #include <stdio.h>
@@ -28,7 +28,8 @@ struct api_consumed exec__consumed(struct exec_op *op, unsigned detail, uint64_t
 
 /* ---- admission */
 
-/* A global index as admission sees it: a table of its own, with its table's billing. */
+/* Admission control treats a global index as a separate table with its base table's billing
+ * mode. */
 static Tercet__Pb__TableDescriptor as_table(const Tercet__Pb__TableDescriptor *d,
                                             const Tercet__Pb__IndexDescriptor *x) {
     Tercet__Pb__TableDescriptor t = TERCET__PB__TABLE_DESCRIPTOR__INIT;
@@ -75,7 +76,7 @@ void exec__charge(struct exec *e, const Tercet__Pb__TableDescriptor *d,
     }
 }
 
-/* ---- refusals */
+/* ---- throttling */
 
 static bool is_provisioned(const Tercet__Pb__TableDescriptor *d) {
     return d->billing == TERCET__PB__BILLING_MODE__BILLING_PROVISIONED;
@@ -87,7 +88,7 @@ static bool is_by_account(const struct exec *e, const Tercet__Pb__TableDescripto
     return !t->partition && admit_is_held_by_account(e->admit, &held, t->write);
 }
 
-/* The API's name of what refused: resource, operation, limit. */
+/* Write DynamoDB's throttling reason, which combines the resource, the operation and the limit. */
 static void write_reason(const struct exec *e, const Tercet__Pb__TableDescriptor *d,
                          const struct exec_throttle *t, char reason[REASON_BYTES_MAX]) {
     const char *limit = t->partition             ? "KeyRangeThroughput"
@@ -132,7 +133,7 @@ void exec__answer_throttle(struct exec_op *op, const struct exec_throttle *t) {
     char reason[REASON_BYTES_MAX];
     struct tc_buf more = {0};
     write_reason(op->exec, d, t, reason);
-    /* The exceptions spell the member differently. */
+    /* ThrottlingException starts this member's name in lower case, the others in upper case. */
     tc_buf_printf(&more, ",\"%chrottlingReasons\":[{\"reason\":\"%s\",\"resource\":\"",
                   exception == API_THROTTLING ? 't' : 'T', reason);
     api_write_table_arn(&more, op->req->region, tc_slice_str(d->name));

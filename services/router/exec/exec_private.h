@@ -1,4 +1,4 @@
-/* Shared by exec's files: the state of one request. */
+/* The state of one request, and the functions shared by the files of exec. */
 #ifndef TC_ROUTER_EXEC_PRIVATE_H
 #define TC_ROUTER_EXEC_PRIVATE_H
 
@@ -8,7 +8,7 @@
 #include "core/item/capacity.h"
 #include "proto/bytes.h"
 
-/* Compiled expressions; empty when not given. */
+/* Compiled expressions. A buffer is empty if the request has no such expression. */
 struct exec_programs {
     struct tc_buf condition;
     struct tc_buf update;
@@ -23,73 +23,76 @@ struct exec_op {
     struct route_find find;
     struct route_table *table;
     struct exec_programs programs;
-    size_t program_bytes; /* compiled so far, of all actions or tables of the request */
-    const struct expr_node *key_condition; /* of a query, not yet held against its schema */
+    size_t program_bytes; /* compiled so far, over all actions or tables of the request */
+    const struct expr_node *key_condition; /* of a Query; not yet checked against the key schema */
     struct tc_buf key;                     /* storage key */
     struct tc_buf item;                    /* key attributes of an update */
     struct tc_buf diag;
     struct route_call call;
-    /* What to do once the table is there. */
+    /* Called when the table lookup has succeeded. */
     void (*found)(struct exec_op *op);
-    void *state;  /* of paging and batches */
-    void *errand; /* of a step on the way to that; in the request's memory */
+    void *state;  /* the operation's own state, released by free_state */
+    void *errand; /* state of the current sub-step, in the request's arena */
     void (*free_state)(void *state);
 };
 
 /* exec.c */
 struct exec_op *exec__op_new(struct exec *e, struct api_request *req);
-/* Free everything that the op holds; before the request is completed. */
+/* Free everything that the op holds. Call this before completing the request. */
 void exec__op_deinit(struct exec_op *op);
-/* Deinit and answer. */
+/* Deinitialize the op and respond with an error. */
 void exec__fail(struct exec_op *op, enum api_error error, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
-/* ValidationException with the text collected in op->diag. */
+/* Respond with a ValidationException whose message is op->diag. */
 void exec__invalid(struct exec_op *op);
-/* The same for what is wrong whatever the table: see api_fail_request. */
+/* Like exec__invalid, for errors that do not depend on the table. See api_fail_request. */
 void exec__invalid_request(struct exec_op *op);
 void exec__complete(struct exec_op *op);
-/* A table that is being created has no id yet, and none of its partitions may exist: requests would
- * look for them until their time is over. The API calls such a table not found. */
+/* Return false for a table that is being created or deleted, which DynamoDB reports as not found. A
+ * new table may have no id or partitions yet, so requests to it would only time out. */
 bool exec__has_data(const struct route_table *t);
-/* Look the table up and go on with op->found, or answer that there is none. */
+/* Look up the table and call `found`, or respond that it does not exist. */
 void exec__find(struct exec_op *op, struct tc_slice table_name, void (*found)(struct exec_op *op));
-/* Answer for a failed storage call; message: of the reply, or NULL. */
+/* Respond with the error of a failed storage call. `message` is the reply's text, or NULL. */
 void exec__storage_error(struct exec_op *op, tc_err err, const char *message);
-/* Refused without having been applied, worth another try by the client. */
+/* Return true if the request was rejected without being applied and the client may retry it. */
 bool exec__is_retryable(tc_err err);
-const char *exec__pb_text(const char *s); /* NULL for "" */
+const char *exec__pb_text(const char *s); /* returns NULL for an empty string */
 
 static inline ProtobufCBinaryData exec__pb(const struct tc_buf *b) {
     return proto_bytes(tc_buf_slice(b));
 }
 
-/* exec_key.c: keys by the table's schema. On failure diag has the API's text. */
-/* Append the storage key of an item that is put. */
+/* exec_key.c: keys, checked against the table's schema. On failure, diag holds DynamoDB's
+ * message. */
+/* Append the storage key of a complete item. */
 TC_MUST_USE tc_err exec__key_of_item(const Tercet__Pb__TableDescriptor *d, struct tc_slice item,
                                      struct tc_buf *ret_key, struct tc_buf *diag);
-/* The same of a Key parameter: exactly the key attributes. */
+/* Append the storage key of a Key parameter, which must have exactly the key attributes. */
 TC_MUST_USE tc_err exec__key_of_key(const Tercet__Pb__TableDescriptor *d, struct tc_slice key,
                                     struct tc_buf *ret_key, struct tc_buf *diag);
-/* Are the key attributes there, of their types? A batch tells no more of what is put. */
+/* Return true if the item has all key attributes with the right types. BatchWriteItem reports both
+ * errors with one message. */
 bool exec__item_has_key(const Tercet__Pb__TableDescriptor *d, struct tc_slice item);
-/* Append an item of only the key attributes of item. */
+/* Append an item that contains only the key attributes of `item`. */
 void exec__project_key(const Tercet__Pb__TableDescriptor *d, struct tc_slice item,
                        struct tc_buf *out);
 struct expr_key_schema exec__key_schema(const Tercet__Pb__TableDescriptor *d);
-/* Does the program reach into no key attribute of the table or of an index? */
+/* Return false if the program uses a nested path inside a key attribute of the table or an
+ * index. */
 bool exec__check_scalar_keys(const Tercet__Pb__TableDescriptor *d, struct tc_slice program,
                              struct tc_buf *diag);
 
-/* Would the update change a key, or reach into one? */
+/* Return true if the update changes a key attribute or uses a nested path inside one. */
 bool exec__touches_key(const Tercet__Pb__TableDescriptor *d, struct tc_slice update,
                        struct tc_buf *diag);
 
-/* exec_range.c: the storage keys [start, end) that a key condition selects; empty when start is not
- * below end. Both buffers are overwritten. */
+/* exec_range.c: compute the range of storage keys [start, end) that a key condition selects. The
+ * range is empty if start >= end. Both buffers are overwritten. */
 void exec__range(const struct expr_key_range *range, struct tc_buf *ret_start,
                  struct tc_buf *ret_end);
 
-/* exec.c: false, with the text in op->diag. */
+/* exec.c: compile the expressions into op->programs. On error, returns false and sets op->diag. */
 struct exec_expressions {
     struct tc_slice condition, update, projection, filter;
     struct tc_slice key_condition; /* parsed only, into op->key_condition */
@@ -98,9 +101,9 @@ struct exec_expressions {
 };
 bool exec__compile(struct exec_op *op, const struct exec_expressions *x);
 
-/* exec_legacy.c: false, with the text in op->diag. Lists are those of api_types.h, checked there.
- */
-/* Append a program; an empty list appends none. */
+/* exec_legacy.c: compile the legacy parameters, which the decoder has validated. On error, these
+ * functions return false and set op->diag. */
+/* Append the compiled conditions to `out`. An empty list appends nothing. */
 bool exec__compile_conditions(struct exec_op *op, enum expr_kind kind, const struct api_list *list,
                               unsigned conditional_operator, struct tc_buf *out);
 bool exec__compile_key_conditions(struct exec_op *op, const struct api_list *list,
@@ -109,22 +112,23 @@ bool exec__compile_key_conditions(struct exec_op *op, const struct api_list *lis
 bool exec__compile_updates(struct exec_op *op, const struct api_list *list);
 bool exec__compile_names(struct exec_op *op, const struct api_slices *names);
 
-/* exec_capacity.c: milli-units. index: NULL for the table; a local index counts as its table. */
+/* exec_capacity.c: capacity in milli-units. `index` is NULL for the table itself. A local index
+ * uses the capacity of its table. */
 uint64_t exec__write_mu(uint64_t old_bytes, uint64_t new_bytes);
 uint64_t exec__read_mu(uint64_t bytes, bool consistent);
 struct api_consumed exec__consumed(struct exec_op *op, unsigned detail, uint64_t units_mu);
-/* May a request be sent now? */
+/* Return true if admission control allows a request now. */
 bool exec__open(struct exec *e, const Tercet__Pb__TableDescriptor *d,
                 const Tercet__Pb__IndexDescriptor *index, bool write);
-/* The even part of one partition in what the table or index is provisioned for, in units per
- * second, which storage keeps free for it; 0: it is on demand. */
+/* Return one partition's equal share of the provisioned throughput, in units per second. Storage
+ * reserves this much for the partition. Returns 0 for an on-demand table. */
 uint32_t exec__promised(const Tercet__Pb__TableDescriptor *d,
                         const Tercet__Pb__IndexDescriptor *index, bool write);
 /* Charge what a request consumed. */
 void exec__charge(struct exec *e, const Tercet__Pb__TableDescriptor *d,
                   const Tercet__Pb__IndexDescriptor *index, bool write, uint64_t mu);
-/* Which limit refused a request: one partition's, or that of the whole table or global index, as it
- * is provisioned or as the maximum of one on demand, its own or the account's. */
+/* Which limit throttled a request: that of one partition, or that of the whole table or global
+ * index. The latter is its provisioned throughput, its on-demand maximum or the account's limit. */
 struct exec_throttle {
     const Tercet__Pb__IndexDescriptor *index;
     bool write;
@@ -132,21 +136,23 @@ struct exec_throttle {
 };
 void exec__count_throttle(struct exec *e, const Tercet__Pb__TableDescriptor *d,
                           const struct exec_throttle *t);
-/* What clients are told of it. */
+/* Return the error message for the client. */
 const char *exec__throttle_text(const struct exec *e, const Tercet__Pb__TableDescriptor *d,
                                 const struct exec_throttle *t);
-/* Answer with the exception of op->table's billing mode, which names the limit. */
+/* Respond with the throttling exception that matches the billing mode of op->table. */
 void exec__answer_throttle(struct exec_op *op, const struct exec_throttle *t);
-/* Both. */
+/* Count the throttled request and respond. */
 void exec__throttled(struct exec_op *op, const struct exec_throttle *t);
 
-/* exec_watch.c: for Contributor Insights. Are they on? */
+/* exec_insights_sample.c: return true if Contributor Insights is enabled. */
 bool exec__is_watched(const Tercet__Pb__TableDescriptor *d, const Tercet__Pb__IndexDescriptor *x);
-/* The field insight of each request that is sent to table d or its index x (NULL: none).
- * ret_refused, its field refused, is set if there is something to tell, in the op's arena. */
+/* Return the value of the `insight` field for a storage request to table d, or to its index x if x
+ * is not NULL. If a sample of throttled keys is waiting, *ret_refused is set to a copy in the op's
+ * arena, for the request's `refused` field. */
 uint32_t exec__watch(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
                      const Tercet__Pb__IndexDescriptor *x, Tercet__Pb__RefusedKey **ret_refused);
-/* One was refused before it was sent. key: of the item, or what its partition key gives. */
+/* Record a request that the router throttled. `key` is the item's storage key, or the prefix that
+ * its partition key determines. */
 void exec__watch_refused(struct exec *e, const Tercet__Pb__TableDescriptor *d,
                          const Tercet__Pb__IndexDescriptor *x, struct tc_slice key);
 

@@ -1,4 +1,4 @@
-/* Operations that are not built: all that is asked of the system is whether their table exists. */
+/* Unimplemented operations. The response depends only on whether the table exists. */
 #include "router/exec/exec_private.h"
 
 #include "router/api/api_unbuilt.h"

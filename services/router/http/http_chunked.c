@@ -26,15 +26,15 @@ static unsigned take_size(struct http_chunked *c, uint8_t byte) {
     return 0;
 }
 
-/* One framing byte that must be exactly wanted. */
+/* Check that a framing byte has the expected value. */
 static unsigned expect(struct http_chunked *c, uint8_t byte, uint8_t wanted,
                        enum http_chunk_state next) {
     c->state = next;
     return byte == wanted ? 0 : 400;
 }
 
-/* A line that means nothing here ends with CRLF. A lone LF would end it for others, which would
- * then see other chunks than this server does. */
+/* Skip an extension or trailer line, which must end with CRLF. A bare LF is rejected, because
+ * another parser might treat it as the end of the line and see different chunks. */
 static unsigned skip_line(struct http_chunked *c, uint8_t byte, enum http_chunk_state end) {
     if (byte == '\n')
         return 400;
@@ -43,7 +43,7 @@ static unsigned skip_line(struct http_chunked *c, uint8_t byte, enum http_chunk_
     return ++c->skipped_bytes > SKIPPED_BYTES_MAX ? 431 : 0;
 }
 
-/* Anything else would be another size to others. */
+/* Only blanks may follow the size. Another parser might read other bytes as part of it. */
 static unsigned skip_blank(struct http_chunked *c, uint8_t byte) {
     if (byte == ';')
         c->state = HTTP_CHUNK_EXTENSION;

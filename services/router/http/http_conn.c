@@ -42,7 +42,7 @@ void http__conn_open(struct http_loop *l, int fd) {
         TC_ASSERT(ok == 1);
         SSL_set_accept_state(c->ssl);
     }
-    /* Edge triggered: flags remember what the socket can do, and nothing is re-registered. */
+    /* Edge-triggered: flags track the socket's readiness, so it is never registered again. */
     struct epoll_event ev = {.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET, .data.ptr = c};
     if (epoll_ctl(l->epoll_fd, EPOLL_CTL_ADD, fd, &ev) != 0) {
         http__conn_kill(c);
@@ -58,7 +58,7 @@ static void conn_free(struct http_conn *c) {
     free(c);
 }
 
-/* Requests that nobody will answer any more, and answers that nobody will read. */
+/* Recycle the requests of a closed connection, except those that the handler still owns. */
 static void drop_requests(struct http_conn *c) {
     struct tc_list *n = c->queue.next;
     while (n != &c->queue) {
@@ -160,7 +160,7 @@ void http__conn_expire(struct http_conn *c) {
         http__conn_kill(c);
 }
 
-/* Parse what was held back while the pipeline was full. */
+/* Parse the bytes that were buffered while the pipeline was full. */
 static void feed_held(struct http_conn *c) {
     if (!c->held || !http__conn_has_room(c))
         return;
@@ -171,7 +171,8 @@ static void feed_held(struct http_conn *c) {
     tc_buf_deinit(&held);
 }
 
-/* Read until the socket is dry, the pipeline full or the turn over. False: kill. */
+/* Read until the socket is empty, the pipeline is full or the read budget is spent. Returns false
+ * if the connection must be closed. */
 static bool pump_read(struct http_conn *c) {
     size_t budget_bytes = HTTP__READ_BUDGET_BYTES;
     while (c->readable && !c->held && budget_bytes > 0) {
@@ -184,8 +185,8 @@ static bool pump_read(struct http_conn *c) {
             c->peer_closed = io == HTTP__IO_END;
             return true;
         }
-        /* A short read emptied the socket; more bytes make a new edge. An end of file that came in
-         * the same edge makes none and stands behind the bytes. */
+        /* A short read has emptied the socket, and new bytes will trigger a new edge. An end of
+         * file that arrived with the same edge will not, so keep reading after a hangup. */
         if (c->ssl == NULL && len < HTTP__SCRATCH_BYTES && !c->hung_up)
             c->readable = false;
         budget_bytes -= len < budget_bytes ? len : budget_bytes;
@@ -200,7 +201,7 @@ static bool is_over(const struct http_conn *c) {
     bool draining = atomic_load_explicit(&c->loop->server->draining, memory_order_relaxed);
     bool between = c->state == HTTP__HEAD && c->in.len == 0;
     if (c->peer_closed || (draining && between))
-        /* A request cut short will never complete; whole ones still get their answers. */
+        /* An incomplete request will never finish. Complete ones still get their responses. */
         return c->queue_count == 0 || (c->current != NULL && c->queue_count == 1);
     return c->state == HTTP__CLOSING && c->queue_count == 0;
 }
@@ -212,8 +213,8 @@ void http__conn_pump(struct http_conn *c) {
     }
     enum http__state before = c->state;
     bool ok = true;
-    /* Room in the pipeline lets held requests in, whose answers may leave at once, and so on; each
-     * round takes requests out of a bounded buffer. */
+    /* Sending responses frees pipeline slots for buffered requests, which may complete immediately
+     * and free more. The loop ends because the buffer is finite. */
     do {
         feed_held(c);
         ok = pump_read(c) && http__send(c);
@@ -226,7 +227,8 @@ void http__conn_pump(struct http_conn *c) {
         http__conn_stall(c);
     if (c->state == HTTP__LINGER && before != HTTP__LINGER)
         http__io_finish(c);
-    /* Answers given on this very thread marked the connection again; they have left already. */
+    /* Responses completed on this thread marked the connection dirty again, but were already
+     * sent. */
     tc_list_remove(&c->dirty);
     if (c->readable && !c->held)
         http__conn_mark(c);

@@ -138,7 +138,8 @@ static void body_complete(struct http_conn *c) {
     dispatch(c, r);
 }
 
-/* A whole head: copy it where the body will follow, so that no view ever moves. */
+/* Start a request from a complete head. The head is copied into a buffer with room for the body, so
+ * that slices into it stay valid. */
 static void start_request(struct http_conn *c, struct tc_slice bytes) {
     struct http_request *r = http__request_new(c);
     struct http_head *head = &r->parsed;
@@ -152,7 +153,7 @@ static void start_request(struct http_conn *c, struct tc_slice bytes) {
         status = 413;
     c->body = head->chunked || length > HTTP__INLINE_BODY_BYTES_MAX ? &r->decoded : &r->bytes;
     if (status == 0 && c->body == &r->bytes && r->bytes.cap - r->bytes.len < length) {
-        /* Growing moves the bytes: parse again, into the final place. */
+        /* Growing the buffer moves it, so parse the head again. */
         (void)tc_buf_reserve(&r->bytes, (size_t)length);
         status = http_head_parse(tc_buf_slice(&r->bytes), head);
     }
@@ -171,7 +172,7 @@ static void start_request(struct http_conn *c, struct tc_slice bytes) {
         body_complete(c);
 }
 
-/* Bytes of a head; returns how many were used. */
+/* Consume bytes of a request head, and return how many were used. */
 static size_t feed_head(struct http_conn *c, struct tc_slice bytes) {
     size_t old = c->in.len;
     if (old == 0) {

@@ -6,8 +6,9 @@
 
 enum {
     GZIP_WRAPPER = 16, /* added to the window's bits: gzip rather than zlib */
-    /* Small answers: 8 KiB of window, so that the state comes from the heap. Its 256 KiB at zlib's
-     * own sizes come from mmap, which costs 50 us more and pays from LARGE_BYTES_MIN on. */
+    /* Small responses use an 8 KiB window, so that zlib's state fits in the heap. The default state
+     * of 256 KiB is allocated with mmap, which costs 50 us more and pays off only from
+     * LARGE_BYTES_MIN. */
     SMALL_WINDOW_BITS = 13,
     SMALL_MEMORY_LEVEL = 6,
     LARGE_MEMORY_LEVEL = 8,
@@ -66,7 +67,7 @@ bool http_gzip_pack(struct tc_slice bytes, struct tc_buf *out) {
     return smaller;
 }
 
-/* One step: room for more bytes, as far as the bound allows. */
+/* Decompress one step, of at most left_bytes. */
 static tc_err unpack_step(z_stream *z, size_t left_bytes, struct tc_buf *out, bool *ret_end) {
     size_t room = left_bytes < UNPACK_STEP_BYTES ? left_bytes : UNPACK_STEP_BYTES;
     uint8_t beyond;

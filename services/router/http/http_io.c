@@ -42,7 +42,7 @@ enum http__io http__io_read(struct http_conn *c, uint8_t *at, size_t cap, size_t
     return got == 0 ? HTTP__IO_END : HTTP__IO_OK;
 }
 
-/* One record: small answers are joined, so that they do not cost a record each. */
+/* Write one TLS record. Small responses are combined to avoid the overhead of a record each. */
 static enum http__io tls_write(struct http_conn *c, const struct iovec *iov, int count,
                                size_t *ret_len) {
     uint8_t record[TLS_RECORD_BYTES];

@@ -69,7 +69,7 @@ void http__loop_wake(struct http_loop *l) {
     (void)put; /* EAGAIN: the counter is full, so the loop wakes anyway */
 }
 
-/* Asked anew: of a connection that was accepted just now no event has told it yet. */
+/* Poll the socket directly, because a newly accepted connection has had no epoll event yet. */
 bool http_request_hung_up(const struct http_request *r) {
     struct pollfd p = {.fd = r->conn->fd, .events = POLLRDHUP};
     return poll(&p, 1, 0) > 0;
@@ -127,7 +127,7 @@ static void accept_some(struct http_loop *l) {
         int fd = accept4(s->listen_fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (fd < 0) {
             if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS) {
-                /* The listener would stay ready and spin: look again a little later. */
+                /* The listener would stay ready and the loop would spin, so pause accepting. */
                 accept_enable(l, false);
                 l->accept_again_ms = l->now_ms + HTTP__ACCEPT_PAUSE_MS;
             }
@@ -173,7 +173,8 @@ static void expire(struct http_loop *l) {
     }
 }
 
-/* Every connection that is dirty now; one that asks for another turn gets it next round. */
+/* Process the connections that are dirty now. One that is marked again waits for the next
+ * iteration. */
 static void pump(struct http_loop *l) {
     const struct http_options *o = &l->server->options;
     struct tc_list *last = l->dirty.prev;
@@ -189,7 +190,7 @@ static void pump(struct http_loop *l) {
         o->turn_end(o->turn_user);
 }
 
-/* Idle connections learn of a drain by being looked at once. */
+/* When draining starts, mark every connection dirty, so that idle ones are closed. */
 static void note_drain(struct http_loop *l) {
     if (!atomic_load_explicit(&l->server->draining, memory_order_relaxed) ||
         (!l->accepting && l->accept_again_ms == 0))

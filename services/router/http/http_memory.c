@@ -4,7 +4,7 @@
 
 #include <sys/socket.h>
 
-/* The last quarter is kept for items and pages, so that batches cannot crowd them out. */
+/* The last quarter is reserved for single items and pages, so that batches cannot starve them. */
 static size_t large_limit(const struct http_server *s) {
     return s->options.response_bytes_max / 4 * 3;
 }

@@ -74,7 +74,8 @@ static bool is_target(struct tc_slice s) {
     return s.len > 0 && s.data[0] == '/';
 }
 
-/* The target as a request to a proxy has it: http://host/path. The Host header says the same. */
+/* Strip the scheme and host from an absolute-form target (http://host/path). The Host header
+ * repeats the host. */
 static struct tc_slice without_authority(struct tc_slice target) {
     struct tc_slice scheme = TC_SLICE_LIT("http://"), safe = TC_SLICE_LIT("https://");
     struct tc_slice rest;
@@ -140,7 +141,7 @@ static unsigned set_content_length(struct http_head *head, struct tc_slice value
     return 0;
 }
 
-/* The one token of interest in the Connection list. */
+/* Only "close" and "keep-alive" matter in the Connection header. */
 static void set_connection(struct http_head *head, struct tc_slice value) {
     while (value.len) {
         struct tc_slice token = trim(tc_slice_cut(&value, ','));
@@ -212,7 +213,7 @@ unsigned http_head_parse(struct tc_slice bytes, struct http_head *ret_head) {
     unsigned host_count = 0;
     memset(head, 0, offsetof(struct http_head, headers));
     memset(&head->header_count, 0, sizeof *head - offsetof(struct http_head, header_count));
-    do /* some clients end a body with a CRLF that is not of it */
+    do /* some clients send an extra CRLF after a body */
         if (!take_line(&rest, &line))
             return 400;
     while (line.len == 0 && rest.len > 0);
@@ -228,7 +229,7 @@ unsigned http_head_parse(struct tc_slice bytes, struct http_head *ret_head) {
         return status;
     if (rest.len != 0 || host_count > 1 || (host_count == 0 && !head->minor_zero))
         return 400;
-    /* RFC 9112 6.3: both together is what smuggling is made of. */
+    /* RFC 9112 6.3: accepting both would allow request smuggling. */
     if (head->chunked && head->has_content_length)
         return 400;
     TC_ASSERT(head->header_count <= HTTP_HEADER_COUNT_MAX);

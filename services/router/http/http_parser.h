@@ -1,11 +1,11 @@
-/* HTTP/1.1 request parsing: one whole head, and the decoder of chunked bodies.
+/* Parses HTTP/1.1 request heads and decodes chunked bodies (RFC 9110, RFC 9112).
  *
- * Pure: bytes in, views or an error status out; no allocation but in the caller's buffer. Strict by
- * intent, because what two parsers read differently is how requests are smuggled: CRLF only, no
- * folded lines, no space before a colon, one Host, one Content-Length of plain digits, never
- * Content-Length and Transfer-Encoding together, chunks without extensions or trailers.
+ * The parser is deliberately strict, because request smuggling exploits differences between
+ * parsers. It requires CRLF line endings, one Host, and at most one Content-Length of plain digits.
+ * It rejects folded lines, a space before a colon, and Content-Length together with
+ * Transfer-Encoding. Chunk extensions and trailers are skipped.
  *
- * Source: RFC 9110, RFC 9112.
+ * Pure: results are slices of the input or an HTTP error status. Only the caller's buffer grows.
  */
 #ifndef TC_ROUTER_HTTP_PARSER_H
 #define TC_ROUTER_HTTP_PARSER_H
@@ -21,7 +21,7 @@ enum {
 
 struct http_header {
     struct tc_slice name;  /* as sent */
-    struct tc_slice value; /* without outer blanks */
+    struct tc_slice value; /* with surrounding whitespace removed */
 };
 
 /* Views into the parsed bytes. */
@@ -34,34 +34,34 @@ struct http_head {
     uint64_t content_length_bytes;
     bool has_content_length;
     bool chunked;
-    bool keep_alive;      /* the client wants the connection kept */
+    bool keep_alive;      /* the client wants to keep the connection open */
     bool minor_zero;      /* HTTP/1.0 */
     bool expect_continue; /* waits for 100 before it sends the body */
 };
 
-/* Length of the head that starts bytes, its blank line included; 0 while incomplete. Bytes before
- * from are known to hold no end. */
+/* Return the length of the request head at the start of `bytes`, including its blank line, or 0 if
+ * it is incomplete. The first `from` bytes have already been searched. */
 size_t http_head_end(struct tc_slice bytes, size_t from);
 
-/* Parse a whole head, as http_head_end delimits it. Returns 0, or the status that refuses it: 400
- * malformed, 417 unknown expectation, 431 too many headers, 501 unknown transfer coding, 505
- * version. ret_head is valid with 0 only. */
+/* Parse a complete head, as delimited by http_head_end. Returns 0 and sets *ret_head, or returns an
+ * error status: 400 (malformed), 417 (unknown expectation), 431 (too many headers), 501 (unknown
+ * transfer coding) or 505 (unsupported version). */
 TC_MUST_USE unsigned http_head_parse(struct tc_slice head, struct http_head *ret_head);
 
-/* The first header of that name, ASCII case ignored. */
+/* Find the first header with this name, ignoring ASCII case. */
 bool http_head_get(const struct http_head *head, struct tc_slice name, struct tc_slice *ret_value);
 bool http_name_eq(struct tc_slice a, struct tc_slice b);
 
 /* Decoder of a chunked body, fed in pieces of any size. A zeroed struct starts a body. */
 enum http_chunk_state {
     HTTP_CHUNK_SIZE,
-    HTTP_CHUNK_SIZE_BLANK, /* behind the size: an extension or the end of the line follows */
-    HTTP_CHUNK_EXTENSION,  /* passed over, as trailers are */
+    HTTP_CHUNK_SIZE_BLANK, /* whitespace after the size */
+    HTTP_CHUNK_EXTENSION,  /* skipped, like trailers */
     HTTP_CHUNK_SIZE_LF,
     HTTP_CHUNK_DATA,
     HTTP_CHUNK_DATA_CR,
     HTTP_CHUNK_DATA_LF,
-    HTTP_CHUNK_LAST_CR, /* of the end, or a trailer */
+    HTTP_CHUNK_LAST_CR, /* expects the final CRLF or a trailer */
     HTTP_CHUNK_TRAILER,
     HTTP_CHUNK_TRAILER_LF,
     HTTP_CHUNK_LAST_LF,
@@ -75,9 +75,9 @@ struct http_chunked {
     unsigned skipped_bytes; /* of extensions and trailers */
 };
 
-/* Decode as much of bytes as belongs to the body, appending to out, at most body_bytes_max there in
- * all. ret_used counts the bytes consumed; the body is whole when state is HTTP_CHUNK_DONE.
- * Returns 0, 400, 413 or 431. */
+/* Decode the next bytes of a body and append them to `out`, which may grow to body_bytes_max.
+ * *ret_used is the number of bytes consumed. The body is complete when the state is
+ * HTTP_CHUNK_DONE. Returns 0, or the error status 400, 413 or 431. */
 TC_MUST_USE unsigned http_chunked_feed(struct http_chunked *c, struct tc_slice bytes,
                                        size_t body_bytes_max, struct tc_buf *out, size_t *ret_used);
 

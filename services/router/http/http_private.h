@@ -10,14 +10,14 @@
 
 enum {
     HTTP__SCRATCH_BYTES = 64 * 1024,
-    HTTP__READ_BUDGET_BYTES = 256 * 1024,    /* of one connection before others get their turn */
-    HTTP__INLINE_BODY_BYTES_MAX = 64 * 1024, /* bodies kept behind their head */
+    HTTP__READ_BUDGET_BYTES = 256 * 1024,    /* per connection and loop iteration */
+    HTTP__INLINE_BODY_BYTES_MAX = 64 * 1024, /* bodies up to this size share their head's buffer */
     HTTP__POOL_COUNT_MAX = 256,              /* idle request structs kept per loop */
     HTTP__KEEP_BYTES_MAX = 64 * 1024,        /* larger buffers are not kept in the pool */
     HTTP__IOV_COUNT_MAX = 2 * HTTP_PIPELINE_COUNT_MAX,
-    HTTP__LINGER_MS = 1000, /* reading on after a refusal, so that the client can read it */
+    HTTP__LINGER_MS = 1000, /* keep reading after an error, so that the client receives it */
     HTTP__TICK_MS = 250,
-    HTTP__SHORTAGE_MS = 1000, /* response memory counts as short for so long after a refusal */
+    HTTP__SHORTAGE_MS = 1000, /* response memory counts as scarce this long after a rejection */
     HTTP__ACCEPT_BATCH = 64,
     HTTP__ACCEPT_PAUSE_MS = 100, /* after running out of file descriptors */
 };
@@ -33,37 +33,38 @@ enum http__timer {
 };
 
 enum http__state {
-    HTTP__HEAD,    /* collecting a head in in */
+    HTTP__HEAD,    /* collecting a request head in `in` */
     HTTP__BODY,    /* current->bytes grows to its known end */
     HTTP__CHUNKED, /* current->decoded grows */
-    HTTP__CLOSING, /* no further requests; answers still leave */
-    HTTP__LINGER,  /* all sent and shut down; reading and dropping */
-    HTTP__DEAD,    /* socket closed; waits for answers of dispatched requests */
+    HTTP__CLOSING, /* accepts no more requests, but still sends responses */
+    HTTP__LINGER,  /* shut down for writing; input is discarded */
+    HTTP__DEAD,    /* socket closed; waiting for dispatched requests to complete */
 };
 
 struct http_conn {
     struct http_loop *loop;
     struct tc_list link;    /* all connections of the loop */
-    struct tc_list dirty;   /* to be pumped in this round */
+    struct tc_list dirty;   /* in loop->dirty: to be processed in this iteration */
     struct tc_list timer;   /* in loop->timers[timer_kind] */
-    struct tc_list stalled; /* in loop->stalled: the socket did not take its first response */
+    struct tc_list stalled; /* in loop->stalled: its first response is blocked */
     uint64_t stalled_ms;    /* since when */
     uint64_t deadline_ms;
     enum http__timer timer_kind;
     enum http__state state;
     int fd;
     SSL *ssl;         /* NULL: plain */
-    struct tc_buf in; /* an incomplete head, or bytes held back while the pipeline is full */
+    struct tc_buf in; /* an incomplete head, or bytes buffered while the pipeline is full */
     bool held;        /* in holds unparsed requests rather than one incomplete head */
     bool readable;    /* the socket may have more */
-    bool hung_up;     /* the peer sends no more: what is left is read up to the end of file */
+    bool hung_up;     /* the peer has stopped sending; read on until end of file */
     bool peer_closed; /* end of file was read */
-    bool blocked;     /* the socket takes no more bytes now */
-    struct http_request *current; /* whose body is being read; also in queue */
+    bool blocked;     /* the socket's send buffer is full */
+    struct http_request *current; /* the request whose body is being read; also in queue */
     struct http_chunked chunked;
     size_t body_left_bytes;
-    struct tc_buf *body;  /* of current: bytes for small bodies, decoded for large ones, which then
-                             take memory only as they arrive */
+    /* Current->bytes for a small body. A large one goes to current->decoded, which grows only as
+     * data arrives. */
+    struct tc_buf *body;
     struct tc_list queue; /* requests in order */
     unsigned queue_count;
     size_t sent_bytes; /* of the first response in queue */
@@ -77,17 +78,17 @@ struct http_loop {
     int epoll_fd;
     int event_fd;
     uint64_t now_ms;
-    uint64_t accept_again_ms; /* 0: accepting */
+    uint64_t accept_again_ms; /* when to resume accepting; 0 if not paused */
     int64_t date_s;
     char date[64];
     struct tc_list conns;
     struct tc_list dirty;
-    struct tc_list timers[HTTP__TIMER_COUNT]; /* each in order of deadline: durations are fixed */
+    struct tc_list timers[HTTP__TIMER_COUNT]; /* sorted by deadline, as each has a fixed duration */
     struct tc_list stalled;                   /* connections, in order of stalled_ms */
     struct tc_list pool;
     unsigned pool_count;
     uint8_t *scratch;
-    pthread_mutex_t lock; /* mailbox only */
+    pthread_mutex_t lock; /* protects the mailbox */
     struct tc_list mailbox;
     bool accepting;
     _Atomic uint64_t accepted_count, refused_count, request_count, fault_count, timeout_count;
@@ -97,14 +98,14 @@ struct http_loop {
 struct http_server {
     struct http_options options;
     pthread_mutex_t tls_lock;
-    SSL_CTX *tls; /* NULL: plain; each connection keeps the one that it began with */
+    SSL_CTX *tls; /* NULL without TLS; a connection keeps the context it started with */
     int listen_fd;
     uint16_t port;
-    _Atomic uint64_t open_count;   /* over all loops, held against the maximum */
-    _Atomic size_t large_bytes;    /* held against options.large_bytes_max */
-    _Atomic size_t response_bytes; /* held against options.response_bytes_max */
+    _Atomic uint64_t open_count;   /* over all loops; limited by connection_count_max */
+    _Atomic size_t large_bytes;    /* limited by options.large_bytes_max */
+    _Atomic size_t response_bytes; /* limited by options.response_bytes_max */
     _Atomic uint64_t shed_count;
-    _Atomic uint64_t short_until_ms; /* set by a refused reservation */
+    _Atomic uint64_t short_until_ms; /* set when a reservation is rejected */
     _Atomic bool draining;
     _Atomic bool stopping;
     unsigned started_count;
@@ -116,20 +117,20 @@ void http__conn_open(struct http_loop *l, int fd);
 /* Read, parse, dispatch and write as far as possible now; may free the connection. */
 void http__conn_pump(struct http_conn *c);
 void http__conn_expire(struct http_conn *c);
-/* Close the socket; the struct goes when its last dispatched request was answered. */
+/* Close the socket. The struct is freed once its last dispatched request has completed. */
 void http__conn_kill(struct http_conn *c);
 void http__conn_mark(struct http_conn *c);
-/* The connection's request r was answered. */
+/* Called when one of the connection's requests has completed. */
 void http__conn_answered(struct http_conn *c);
 
-/* http_feed.c: bytes into requests. */
+/* http_feed.c: turn received bytes into requests. */
 void http__feed(struct http_conn *c, struct tc_slice bytes);
-/* Queue a refusal and stop reading requests. */
+/* Queue an error response and stop reading requests. */
 void http__refuse(struct http_conn *c, unsigned status);
 struct http_request *http__request_new(struct http_conn *c);
 void http__request_recycle(struct http_request *r);
 void http__request_free(struct http_request *r);
-/* r was answered and must wait for the client: free everything but its response. */
+/* Free everything but the response of a completed request that has to wait for the client. */
 void http__request_shrink(struct http_request *r);
 
 /* http_memory.c: the limits on response memory. */
@@ -137,14 +138,14 @@ void http__request_shrink(struct http_request *r);
 void http__reserve_exactly(struct http_request *r, size_t len);
 /* Whether the connection may start another request now. True if it has none in progress. */
 bool http__conn_has_room(const struct http_conn *c);
-/* The socket takes no more, and responses remain. */
+/* Called when the socket is full and responses remain unsent. */
 void http__conn_stall(struct http_conn *c);
 /* Close a connection that does not read its responses. */
 void http__conn_evict(struct http_conn *c);
 /* While response memory is short, close the connections that have been stalled for too long. */
 void http__evict_stalled(struct http_loop *l);
 
-/* http_send.c: responses into the socket. False: the connection must be killed. */
+/* http_send.c: write responses to the socket. Returns false if the connection must be closed. */
 bool http__send(struct http_conn *c);
 
 /* http_io.c: the socket, plain or TLS. */
@@ -158,7 +159,7 @@ enum http__io http__io_read(struct http_conn *c, uint8_t *at, size_t cap, size_t
 struct iovec;
 enum http__io http__io_write(struct http_conn *c, const struct iovec *iov, int count,
                              size_t *ret_len);
-/* Say that nothing more is sent; reading goes on. */
+/* Shut down the sending side. Reading continues. */
 void http__io_finish(struct http_conn *c);
 TC_MUST_USE tc_err http__tls_new(const char *cert_file, const char *key_file, SSL_CTX **ret_tls);
 

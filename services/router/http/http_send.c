@@ -76,7 +76,7 @@ static int add(struct iovec *iov, int count, struct tc_buf *b, size_t *skip) {
     return count + 1;
 }
 
-/* Everything that may leave now, in order; an awaited 100 Continue ends it. */
+/* Collect the responses that can be sent now, in request order. */
 static int gather(struct http_conn *c, struct iovec iov[HTTP__IOV_COUNT_MAX]) {
     size_t skip = c->sent_bytes;
     int count = 0;
@@ -94,7 +94,7 @@ static int gather(struct http_conn *c, struct iovec iov[HTTP__IOV_COUNT_MAX]) {
     return count;
 }
 
-/* Recycle what has left completely. */
+/* Account for len sent bytes, and recycle the requests whose responses are complete. */
 static void advance(struct http_conn *c, size_t len) {
     c->sent_bytes += len;
     while (!tc_list_empty(&c->queue)) {
@@ -110,7 +110,8 @@ static void advance(struct http_conn *c, size_t len) {
     }
 }
 
-/* A few bytes into an idle socket: anything but a complete write means that it is not usable. */
+/* Send 100 Continue if it is due. The socket is idle, so a partial write means that it is
+ * broken. */
 static bool send_continue(struct http_conn *c) {
     static const char text[] = "HTTP/1.1 100 Continue\r\n\r\n";
     if (tc_list_empty(&c->queue))
@@ -138,7 +139,7 @@ bool http__send(struct http_conn *c) {
         }
         if (io != HTTP__IO_OK)
             return false;
-        /* Progress earns the reader a new write deadline. */
+        /* Progress restarts the write timeout. */
         if (c->timer_kind == HTTP__TIMER_WRITE)
             c->timer_kind = HTTP__TIMER_NONE;
         advance(c, len);

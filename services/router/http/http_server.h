@@ -1,20 +1,20 @@
-/* The front door: a strict HTTP/1.1 server on epoll for many keep-alive connections.
+/* A strict HTTP/1.1 server, built on epoll for many keep-alive connections.
  *
  * Threads: each loop thread owns its connections. The handler runs on a loop thread and must not
- * block; it answers by filling the response fields and calling http_respond, then or later, from
- * any thread. Answers leave in the order of the requests of their connection.
- * Memory: a request and its views (head, body) live from the handler's call to http_respond. When
- * the client went away meanwhile the answer is dropped, the request stays valid all the same.
+ * block. It fills in the response fields and calls http_respond, immediately or later, from any
+ * thread. Each connection's responses are sent in request order.
+ * Memory: a request, its head and its body are valid from the handler's call until http_respond. If
+ * the client disconnects in between, the request stays valid and the response is discarded.
  *
- * Limits: heads of 16 KiB (431), bodies of body_bytes_max (413) and of all connections together
- * (503), slow heads and bodies (408), 16 pipelined requests per connection (then reading waits),
- * connections (refused beyond).
+ * Limits: a head over 16 KiB gets status 431, a body over body_bytes_max 413, and a slow head or
+ * body 408. If the large bodies of all connections exceed large_bytes_max, the status is 503.
+ * Reading pauses at 16 pipelined requests. Connections beyond the maximum are closed.
  *
- * Response memory: a response counts from the moment it is produced until it was written to the
- * socket. A connection starts no further request while its responses, unsent or expected, take
+ * Response memory: a response counts from when it is produced until it is written to the socket. A
+ * connection starts no new request while its unsent and expected responses total
  * HTTP_CONN_RESPONSE_BYTES_MAX. All connections share response_bytes_max (http_response_reserve).
- * When that runs short, each connection is served one request at a time, and those that have not
- * read a response for stall_ms_max are closed.
+ * When that is nearly used up, each connection is served one request at a time, and those that have
+ * not read a response for stall_ms_max are closed.
  */
 #ifndef TC_ROUTER_HTTP_SERVER_H
 #define TC_ROUTER_HTTP_SERVER_H
@@ -30,8 +30,8 @@ enum {
     HTTP_PIPELINE_COUNT_MAX = 16,
     HTTP_BODY_BYTES_MAX = 16 * 1024 * 1024,
     HTTP_CONN_RESPONSE_BYTES_MAX = 8 * 1024 * 1024,
-    HTTP_SMALL_RESPONSE_BYTES = 16 * 1024,       /* never refused */
-    HTTP_LARGE_RESPONSE_BYTES = 2 * 1024 * 1024, /* larger ones get three quarters of the limit */
+    HTTP_SMALL_RESPONSE_BYTES = 16 * 1024,       /* responses up to this size are never rejected */
+    HTTP_LARGE_RESPONSE_BYTES = 2 * 1024 * 1024, /* larger ones may use only 3/4 of the limit */
 };
 
 struct http_server;
@@ -42,20 +42,21 @@ struct http_request {
     /* For the handler to read. */
     const struct http_head *head;
     struct tc_slice body;
-    unsigned fault_status; /* not 0: not a request but a refusal by the server with this status, of
-                              which head and body are empty; fill the texts and answer at once */
+    /* If not 0, the server has rejected the request with this status, and head and body are empty.
+     * The handler must write an error body and respond immediately. */
+    unsigned fault_status;
     unsigned loop_index;
-    struct tc_arena arena; /* for the handler; reset after the answer left */
-    void *user;            /* the handler's */
-    struct tc_buf plain;   /* the handler's: a body it has unpacked, see http_request_charge */
+    struct tc_arena arena; /* for the handler; reset after the response is sent */
+    void *user;            /* for the handler */
+    struct tc_buf plain;   /* for the handler: the decompressed body; see http_request_charge */
 
     /* For the handler to fill. */
     unsigned status;
     struct tc_buf headers; /* whole lines "Name: value\r\n"; framing headers are added */
     struct tc_buf answer;
-    size_t expected_bytes; /* how large the answer may become; set on the loop thread */
+    size_t expected_bytes; /* expected maximum size of the response; set on the loop thread */
 
-    /* The server's own. */
+    /* Private to the server. */
     struct tc_list link; /* in the connection's queue, in request order */
     struct tc_list mail; /* in the loop's mailbox */
     struct http_conn *conn;
@@ -68,13 +69,14 @@ struct http_request {
     bool dispatched;
     bool done;
     bool close_after;
-    size_t charged_bytes;          /* of decoded and plain, held against large_bytes_max */
-    _Atomic size_t reserved_bytes; /* held against response_bytes_max */
+    size_t charged_bytes;          /* size of decoded and plain, counted against large_bytes_max */
+    _Atomic size_t reserved_bytes; /* counted against response_bytes_max */
 };
 
 typedef void (*http_handler)(void *user, struct http_request *r);
 
-/* How many loops suit so many processors when each has a second thread's work behind it. */
+/* Return the number of loops for this many CPUs, assuming that each loop keeps one more thread
+ * busy. */
 unsigned http_loops_for(unsigned cpu_count);
 
 struct http_options {
@@ -83,22 +85,23 @@ struct http_options {
     unsigned loop_count;
     unsigned connection_count_max;
     size_t body_bytes_max;
-    size_t large_bytes_max; /* large and chunked bodies in memory, all connections together; 503 */
-    size_t response_bytes_max; /* responses being produced or unsent, all connections together */
+    size_t large_bytes_max;    /* total memory for large and chunked bodies; 503 beyond it */
+    size_t response_bytes_max; /* total memory for responses being produced or unsent */
     unsigned head_ms_max;
     unsigned body_ms_max;
     unsigned idle_ms_max;
-    unsigned write_ms_max; /* without any progress of a response */
-    unsigned stall_ms_max; /* for reading one response while response memory is short */
+    unsigned write_ms_max; /* longest time without progress in writing a response */
+    unsigned stall_ms_max; /* longest time to read one response while response memory is scarce */
     const char *cert_file; /* PEM; with key_file: TLS */
     const char *key_file;
     http_handler handler;
     void *user;
-    /* Around all handler calls of one turn of a loop, on its thread; both or neither. */
+    /* Called on the loop's thread before and after the handler calls of one iteration. Set both or
+     * neither. */
     void (*turn_begin)(void *turn_user);
     void (*turn_end)(void *turn_user);
     void *turn_user;
-    uint64_t (*now_s)(void *now_user); /* Unix time of answers; NULL: the system's clock */
+    uint64_t (*now_s)(void *now_user); /* Unix time for the Date header; NULL: the local clock */
     void *now_user;
 };
 
@@ -106,52 +109,53 @@ struct http_stats {
     uint64_t accepted_count;
     uint64_t refused_count; /* connections beyond the maximum */
     uint64_t request_count;
-    uint64_t fault_count;   /* requests refused by the server itself */
+    uint64_t fault_count;   /* requests rejected by the server itself */
     uint64_t timeout_count; /* slow heads, bodies and readers */
     uint64_t open_count;    /* connections now */
     uint64_t in_flight_count;
-    uint64_t response_bytes;    /* held against response_bytes_max now */
-    uint64_t shed_count;        /* reservations of response memory that were refused */
+    uint64_t response_bytes;    /* currently counted against response_bytes_max */
+    uint64_t shed_count;        /* rejected reservations of response memory */
     uint64_t slow_reader_count; /* connections closed because they did not read */
 };
 
-/* 127.0.0.1, any port, 1 loop, 4096 connections; bodies of 16 MiB, 512 MiB in all; 10 s for a head,
- * 30 s for a body, 120 s idle, 30 s without progress of a writer; responses of 512 MiB in all, 2 s
- * for a stalled one. */
+/* Return the defaults: one loop on 127.0.0.1, any port, and 4096 connections. A body may be 16 MiB.
+ * Bodies and responses may each use 512 MiB in total. The timeouts are 10 s for a head, 30 s for a
+ * body, 120 s for an idle connection, 30 s for a blocked write and 2 s for a stalled response. */
 struct http_options http_options_default(void);
 
 /* Bind, listen and start the loop threads.
- *   Errors  TC_EINVAL  the address or certificate is not usable
- *           TC_EIO     the system refused; errno says why */
+ *   Errors  TC_EINVAL  the address or certificate is invalid
+ *           TC_EIO     a system call failed; see errno */
 TC_MUST_USE tc_err http_server_start(const struct http_options *options,
                                      struct http_server **ret_server);
 uint16_t http_server_port(const struct http_server *s);
 struct http_stats http_server_stats(struct http_server *s);
-/* Of a server with TLS: read its certificate and key files anew, for connections from now on; open
- * ones keep what they began with. TC_EINVAL: not usable, the old certificate stays. */
+/* Reload the certificate and key of a TLS server. Only new connections use them. Returns TC_EINVAL,
+ * and keeps the old certificate, if the files are invalid. */
 TC_MUST_USE tc_err http_server_renew_cert(struct http_server *s, const char *cert_file,
                                           const char *key_file);
-/* Whether the two files are a certificate and its key. */
+/* Return true if the files contain a certificate and its private key. */
 bool http_cert_usable(const char *cert_file, const char *key_file);
-/* Stop accepting, close idle connections, answer what is in flight with Connection: close. */
+/* Stop accepting, close idle connections, and finish requests in flight with Connection: close. */
 void http_server_drain(struct http_server *s);
-/* Close everything and join. Every request must have been answered. NULL is a no-op. */
+/* Close all connections and join the threads. Every request must have completed. NULL is a
+ * no-op. */
 void http_server_free(struct http_server *s);
 
-/* Hold len bytes that the handler keeps for r against large_bytes_max, until r is answered. False:
- * all connections together hold too much. */
+/* Count len bytes that the handler keeps for r against large_bytes_max, until r completes. Returns
+ * false if the server's total exceeds the limit. */
 bool http_request_charge(struct http_request *r, size_t len);
 
-/* Count len more bytes, which the handler is about to keep for r's response, against
- * response_bytes_max. False: there is no room and nothing was counted. Any thread, concurrently.
- * http_respond replaces all reservations by the size of the response, whatever the limit. */
+/* Reserve len more bytes for r's response against response_bytes_max. Returns false, reserving
+ * nothing, if the limit is reached. Thread-safe, even for one request. http_respond replaces the
+ * reservations by the response's actual size, regardless of the limit. */
 bool http_response_reserve(struct http_request *r, size_t len);
 
-/* The client sends no more: it may have given r up before it was read. Only before the handler
- * returns. */
+/* Return true if the client has closed its side, so it may have abandoned r before the server read
+ * it. Call this only before the handler returns. */
 bool http_request_hung_up(const struct http_request *r);
 
-/* Hand the filled response over; r must not be touched afterwards. */
+/* Send the response. r must not be used afterwards. */
 void http_respond(struct http_request *r);
 
 #endif

@@ -41,7 +41,7 @@ static void stored(struct route_call *c, tc_err err, const ProtobufCMessage *rep
     TC_ASSERT(err == TC_OK);
 }
 
-/* d is freed: the stored record takes its place. */
+/* d is freed, because the stored record replaces it. */
 static void store_record(const Tercet__Pb__TableDescriptor *d) {
     struct tc_buf data = {0}, key = {0}, item = {0};
     proto_append(&data, &d->base);

@@ -1,8 +1,9 @@
-/* Whole requests through decoding, execution and storage. An input is the decisions of a generator
- * (generate.h) for a few requests, which run in order against a new store (node.h).
+/* Fuzzes complete requests through decoding, execution and storage. An input drives a generator
+ * (generate.h) that produces a few requests, which run in order against a new store (node.h).
  *
- * No request may fail an assertion. Each must get exactly one response that is JSON and no server
- * error, because nothing behind the router ever fails here. FUZZ_TRACE=1 prints the requests. */
+ * No request may fail an assertion. Each must get exactly one JSON response that is not a server
+ * error, because nothing behind the router ever fails here. FUZZ_TRACE=1 prints the requests.
+ */
 #include "generate.h"
 #include "node.h"
 
@@ -103,7 +104,7 @@ static bool is_sound(struct http_request *r) {
         return false;
     if (body.len == 0)
         return r->status == 200;
-    /* Storage says so about what the router should have rejected. */
+    /* Storage returns this message for requests that the router should have rejected. */
     if (r->status != 200 && contains(body, "not well formed"))
         return false;
     r->arena.max_bytes = 0;

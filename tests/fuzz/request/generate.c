@@ -36,7 +36,7 @@ static const char *table_name(struct generator *g) {
     return creates ? "created" : names[(gen_pick(g, 5) + g->serial) % COUNT_OF(names)];
 }
 
-/* That of an earlier response, if it has this member, or else a table's. */
+/* Write the ARN from an earlier response if it has this member, and a table ARN otherwise. */
 static void arn(struct generator *g, const char *member) {
     char text[256];
     size_t len = (size_t)snprintf(text, sizeof text, "\"%s\":\"", member);
@@ -170,7 +170,7 @@ static void member_value(struct generator *g, const struct api_field *f) {
         gen_item(g, /* key_only= */ !is_named(f, "Item"));
         break;
     case API_KIND_VALUE:
-    case API_KIND_NAME_MAP: /* these two only come here as members of the wrong form */
+    case API_KIND_NAME_MAP: /* these two reach here only as members of the wrong type */
     case API_KIND_VALUE_MAP:
     case API_KIND_REFUSED:
         gen_value(g);
@@ -203,7 +203,7 @@ static bool is_present(struct generator *g, const struct api_field *f, bool lega
     return gen_chance(g, 5);
 }
 
-/* Such as the actions of a transaction: exactly one member is expected. */
+/* Return true if the shape expects exactly one member, like a transaction's action. */
 static bool is_union(const struct api_shape *shape) {
     for (size_t i = 0; i < shape->count; i++)
         if (shape->fields[i].kind != API_KIND_STRUCT)

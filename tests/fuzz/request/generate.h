@@ -28,27 +28,27 @@ const struct api_op_info *generate_request(struct generator *g);
 
 /* ---- generate_value.c */
 
-/* A number below count. */
+/* Return a number below count. */
 size_t gen_pick(struct generator *g, size_t count);
-/* True for one byte in one_in, never at the end of the input. */
+/* Return true with probability 1/one_in, and always false at the end of the input. */
 bool gen_chance(struct generator *g, unsigned one_in);
-/* usual, or now and then a count at a limit. */
+/* Return `usual`, or occasionally a count near a limit. */
 size_t gen_count(struct generator *g, size_t usual);
 bool gen_has_room(const struct generator *g);
 void gen_put(struct generator *g, const char *text);
 /* Call element count times, with commas between and g->serial counting. */
 void gen_repeat(struct generator *g, size_t count,
                 void (*element)(struct generator *g, const void *arg), const void *arg);
-/* A JSON string: usual, or now and then one of a length at a limit. Later elements of a list get
- * their serial number appended if unique is set. */
+/* Write a JSON string: `usual`, or occasionally one whose length is near a limit. If `unique` is
+ * set, later elements of a list get their serial number appended. */
 void gen_string(struct generator *g, const char *usual, bool unique);
 /* The name of an attribute that the tables and items may have. */
 const char *gen_attribute(struct generator *g);
 void gen_number(struct generator *g);
-/* An attribute value of any type; one of the type of a key attribute. */
+/* Write an attribute value of any type, or one of the named key attribute's type. */
 void gen_value(struct generator *g);
 void gen_key_value(struct generator *g, const char *attribute);
-/* The key attributes, and others unless key_only. */
+/* Write an item with the key attributes, and with others unless key_only is set. */
 void gen_item(struct generator *g, bool key_only);
 
 /* ---- generate_expression.c */

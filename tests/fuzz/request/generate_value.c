@@ -7,7 +7,7 @@ enum {
     KIB = 1024,
     MIB = 1024 * KIB,
     DISTINCT_MAX = 4,  /* elements of a list that have decisions of their own */
-    RECURSION_MAX = 3, /* deeper values come from nest() */
+    RECURSION_MAX = 3, /* deeper values come from write_nested_value() */
 };
 
 static uint8_t next_byte(struct generator *g) {

@@ -25,7 +25,7 @@ struct pending {
     uint64_t due_ns;
 };
 
-/* A request of the store itself, to a group of an index or a transaction. */
+/* A request that the store itself sends to an index's group or a transaction participant. */
 struct forwarded {
     struct route_call call;
     ProtobufCMessage *request;

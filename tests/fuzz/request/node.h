@@ -1,6 +1,6 @@
-/* What stands behind the router in this fuzzer: one real store on a simulated disk, in virtual
- * time, with one single-replica group per table and global index. node.c takes the place of
- * lib/route's calls, catalog.c that of memds and autoadmin. One thread; one node at a time. */
+/* The fuzzer's back end: one real store on a simulated disk, in virtual time, with one
+ * single-replica group per table and global index. node.c replaces the calls of lib/route, and
+ * catalog.c replaces memds and autoadmin. Single-threaded; only one node exists at a time. */
 #ifndef TC_FUZZ_REQUEST_NODE_H
 #define TC_FUZZ_REQUEST_NODE_H
 
@@ -9,7 +9,7 @@
 /* Start with an empty store that has the system group. */
 void node_open(void);
 void node_close(void);
-/* Run until every call was answered. */
+/* Run until every call has completed. */
 void node_run(void);
 /* The group has the id of its table. */
 void node_create_group(uint64_t table_id, struct tc_slice schema);

@@ -1,5 +1,5 @@
-/* Rules of backups, restores, exports and imports; what depends on tables and backups as they are
- * is checked by the executor. */
+/* Validation of backup and restore requests. The executor checks everything that depends on
+ * existing tables and backups. */
 #include "router/api/api_arn.h"
 #include "router/api/backups/api_types_recovery.h"
 #include "router/api/decode/api_check_private.h"

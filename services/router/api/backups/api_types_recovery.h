@@ -1,5 +1,5 @@
-/* Requests about backups, point-in-time recovery, exports and imports; like api_types.h. Times are
- * the literals of numbers: seconds, possibly with a fraction. */
+/* Decoded backup and point-in-time recovery requests, with the conventions of api_types.h. Times
+ * are JSON number literals in seconds, possibly with a fraction. */
 #ifndef TC_ROUTER_API_TYPES_RECOVERY_H
 #define TC_ROUTER_API_TYPES_RECOVERY_H
 
@@ -21,11 +21,11 @@ struct api_update_recovery {
     struct api_recovery_specification *recovery;
 };
 
-/* RestoreTableToPointInTime, RestoreTableFromBackup: overrides that are not given leave what the
- * table had; an empty list of indexes drops them. */
+/* RestoreTableToPointInTime and RestoreTableFromBackup. An absent override keeps the source table's
+ * setting. An empty index list omits those indexes. */
 struct api_restore {
     struct tc_slice target;
-    struct tc_slice source_arn, source_name; /* to a point in time: one of the two */
+    struct tc_slice source_arn, source_name; /* point-in-time restore: exactly one is set */
     unsigned latest;
     struct tc_slice at;
     struct tc_slice backup_arn;                    /* from a backup */
@@ -49,13 +49,13 @@ struct api_arn_only {
 enum api_backup_type {
     API_BACKUP_USER = 1,
     API_BACKUP_SYSTEM,
-    API_BACKUP_AWS, /* of another service: there are none */
+    API_BACKUP_AWS, /* made by AWS Backup; Tercet has none */
     API_BACKUP_ALL,
 };
 struct api_list_backups {
     struct tc_slice table_name;
     struct api_integer limit;
-    struct tc_slice from, to; /* taken at from or later, and before to */
+    struct tc_slice from, to; /* creation time in the range [from, to) */
     struct tc_slice start_arn;
     unsigned type; /* enum api_backup_type; none: USER */
 };

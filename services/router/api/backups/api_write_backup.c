@@ -1,4 +1,4 @@
-/* Answers about backups. */
+/* Responses to the backup operations. */
 #include "router/api/api_write_private.h"
 #include "router/api/backups/api_write_recovery.h"
 
@@ -39,7 +39,7 @@ void api_write_backup_details(struct tc_buf *out, const struct api_backup *b) {
     tc_buf_append_u8(out, '}');
 }
 
-/* ---- the table that it was taken of */
+/* ---- the source table */
 
 static void member_source(struct tc_buf *out, const struct api_backup *b) {
     const struct api_table_description *t = b->table;

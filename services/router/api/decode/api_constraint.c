@@ -31,7 +31,8 @@ void api__pop(struct api_decoder *d) {
     d->path_depth--;
 }
 
-/* The model's notation: requestItems.table.member.keys.1.member; plainly: RequestItems. */
+/* Append the member's path. The usual form is requestItems.table.member.keys.1.member. If `plainly`
+ * is set, names keep their capitals, as in RequestItems. */
 static void append_path(const struct api_decoder *d, bool plainly, struct tc_buf *out) {
     for (unsigned i = 0; i < d->path_depth; i++) {
         const struct api_path_step *step = &d->path[i];
@@ -51,7 +52,7 @@ static void append_path(const struct api_decoder *d, bool plainly, struct tc_buf
     }
 }
 
-/* Cut at a character, so that the message stays valid UTF-8. */
+/* Truncate at a character boundary, so that the message stays valid UTF-8. */
 static struct tc_slice clip(struct tc_slice s) {
     if (s.len <= API_VALUE_TEXT_BYTES_MAX)
         return s;
@@ -71,7 +72,7 @@ static bool begin_violation(struct api_decoder *d, const char *text) {
     return true;
 }
 
-/* From the path on. */
+/* Append the path and the rule that was violated. */
 static void finish_violation(struct api_decoder *d, bool plainly, const char *rule) {
     append_path(d, plainly, &d->constraints);
     tc_buf_append_str(&d->constraints, "' failed to satisfy constraint: ");
@@ -103,7 +104,7 @@ void api__violate_missing(struct api_decoder *d) {
     finish_violation(d, /* plainly= */ false, "Member must not be null");
 }
 
-/* A value or a count that is below its minimum or above its maximum. */
+/* Report a value or count that is below its minimum or above its maximum. */
 static void check_bounds(struct api_decoder *d, const struct api_field *f, struct tc_slice shown,
                          const char *what, bool below, bool above) {
     char rule[128];
@@ -131,7 +132,7 @@ static bool matches_name_pattern(struct tc_slice s) {
 }
 
 void api__check_string(struct api_decoder *d, const struct api_field *f, struct tc_slice s) {
-    /* The name of a table is only looked at if there is one. */
+    /* An empty table name is not checked against the pattern. */
     bool looked_at = f->kind != API_KIND_TABLE || s.len > 0;
     if ((f->flags & API_NAME_PATTERN) && looked_at && !matches_name_pattern(s))
         api__violate(d, s, "satisfy regular expression pattern: [a-zA-Z0-9_.-]+");
@@ -170,7 +171,7 @@ void api__check_count(struct api_decoder *d, const struct api_field *f, size_t c
                  is_above(f, count));
 }
 
-/* The list inside a map is told with the map: both bounds, and the key in its value. */
+/* DynamoDB reports a list inside a map as an error of the map, quoting both bounds and the key. */
 static void violate_map_value(struct api_decoder *d, const struct api_field *f, size_t count) {
     char rule[192];
     struct tc_buf shown = {0};
@@ -220,7 +221,7 @@ void api__check_table_key(struct api_decoder *d, const struct api_list *list, si
     }
 }
 
-/* The service tells some sets in an order of its own. */
+/* DynamoDB's messages list some enums in a different order than the model. */
 static const char *order_reported(const char *names) {
     static const struct {
         const char *names, *told;

@@ -7,7 +7,7 @@ enum {
     /* The rules of each operation reject oversized items, keys and values with their own messages,
      * so the JSON layer accepts whatever fits into a request. */
     VALUE_BYTES_MAX = 32 * 1024 * 1024,
-    KEPT_BYTES_MAX = 4 * 1024 * 1024, /* of scratch memory between requests */
+    KEPT_BYTES_MAX = 4 * 1024 * 1024, /* scratch memory kept between requests */
 };
 
 void api_decoder_deinit(struct api_decoder *d) {
@@ -90,7 +90,7 @@ static tc_err read_struct(struct api_decoder *d, const struct api_field *f, void
     return TC_OK;
 }
 
-/* A parameter that would change behaviour is never ignored; an empty one changes nothing. */
+/* An unsupported parameter is rejected rather than ignored, unless it is empty. */
 static tc_err read_refused(struct api_decoder *d, const struct api_field *f) {
     struct tc_slice raw;
     tc_err err = json_raw(&d->reader, &raw);
@@ -193,7 +193,7 @@ tc_err api__read_struct(struct api_decoder *d, const struct api_shape *shape, vo
     return TC_OK;
 }
 
-/* What the passes over the body have noted, in the API's order of precedence. */
+/* Report the errors collected while reading the body, in DynamoDB's order of precedence. */
 static bool conclude(struct api_decoder *d, const struct api_op_info *op, const void *input) {
     if (d->constraint_count > 0) {
         api__fail(d, API_VALIDATION, TC_SLICE_EMPTY);

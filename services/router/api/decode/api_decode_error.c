@@ -1,7 +1,8 @@
-/* How the decoder says what is wrong with a request: the one fault that is answered, and its words.
+/* Records the error that ends a request, with DynamoDB's message.
  *
- * A fault ends the request, so there is only ever one; what is merely noted while the body is read
- * (constraints, missing members) is weighed at the end (api_decode.c). */
+ * A request has only one such error. Violated constraints and missing members are collected while
+ * the body is read, and api_decode.c chooses among them at the end.
+ */
 #include "base/assert.h"
 #include "router/api/decode/api_decode_private.h"
 
@@ -35,7 +36,7 @@ tc_err api__serialization(struct api_decoder *d, const char *text) {
     return TC_EINVAL;
 }
 
-/* Does a whole value stand here, or only something that begins like one? */
+/* Return true if the reader is at a complete JSON value. */
 static bool is_value(const struct api_decoder *d) {
     struct json_reader look = d->reader;
     return json_skip(&look) == TC_OK;
@@ -52,7 +53,7 @@ tc_err api__json_fail(struct api_decoder *d, tc_err err, const char *wanted) {
         api__fail(d, API_REQUEST_ENTITY_TOO_LARGE,
                   TC_SLICE_LIT("Request size exceeded the memory limit"));
     } else {
-        api__fail(d, API_SERIALIZATION, TC_SLICE_EMPTY); /* not JSON: told without words */
+        api__fail(d, API_SERIALIZATION, TC_SLICE_EMPTY); /* invalid JSON has no message */
     }
     return err;
 }

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-/* Put the fault that was noted into the words of the member that holds the value. */
+/* Wrap the recorded message in the text that DynamoDB uses for the enclosing member. */
 static void frame_fault(struct json_diag *fault, const char *before, const char *after,
                         struct tc_slice key) {
     struct json_diag plain = *fault;
@@ -11,7 +11,7 @@ static void frame_fault(struct json_diag *fault, const char *before, const char 
                    TC_SLICE_ARGS(key));
 }
 
-/* Numbers and repeated elements of sets are told without a frame. */
+/* Errors about numbers and duplicate set elements are not wrapped. */
 static bool is_reported_plainly(const char *text) {
     static const char *const plain[] = {"contains duplicates", "number set", "numeric value",
                                         "significant digits", "number with magnitude"};
@@ -21,8 +21,8 @@ static bool is_reported_plainly(const char *text) {
     return false;
 }
 
-/* After a failed attribute value: a SerializationException ends the request, a fault of the value
- * is noted and reading goes on, for the rest may still fail to be JSON of the right types. */
+/* Handle an invalid attribute value. A SerializationException ends the request. A validation error
+ * is only recorded, because a wrong JSON type later in the body takes precedence. */
 static tc_err item_failed(struct api_decoder *d, tc_err err) {
     if (d->diag.kind == JSON_DIAG_NONE || err == TC_ENOMEM)
         return api__map_fail(d, err, JSON_DIAG_MODEL "AttributeValue");
@@ -107,7 +107,8 @@ tc_err api__read_value_list(struct api_decoder *d, const struct api_field *f,
     return read_list(d, f, at, api__read_value);
 }
 
-/* A value at fault is told after the tokens were looked at; until then it stands for nothing. */
+/* An invalid value is reported after the placeholder names have been checked. Until then it is
+ * replaced by NULL. */
 static tc_err read_placeholder(struct api_decoder *d, struct expr_binding *binding) {
     static const uint8_t nothing[] = {ITEM_NULL};
     bool faulty = d->placeholder_fault.kind != JSON_DIAG_NONE;

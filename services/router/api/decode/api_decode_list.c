@@ -1,7 +1,8 @@
-/* Members that hold many: lists of structs and of strings, and maps from names to structs.
+/* Decodes lists of structs, lists of strings, and maps from names to structs.
  *
- * They grow in the request's arena. What goes beyond a maximum is read and counted, so that the
- * answer can tell how many there were, but not kept. */
+ * They grow in the request's arena. Elements beyond a maximum are parsed and counted for the error
+ * message, but not stored.
+ */
 #include "router/api/decode/api_decode_private.h"
 
 #include <stdio.h>
@@ -57,7 +58,7 @@ tc_err api__read_struct_list(struct api_decoder *d, const struct api_field *f,
     return TC_OK;
 }
 
-/* The key as it is kept. */
+/* Validate a map key and return the form in which it is stored. */
 static struct tc_slice check_map_key(struct api_decoder *d, const struct api_list *list,
                                      size_t bytes, struct tc_slice key, bool attribute) {
     if (attribute) {
@@ -69,8 +70,8 @@ static struct tc_slice check_map_key(struct api_decoder *d, const struct api_lis
     return key;
 }
 
-/* A map from names of tables or attributes to structs, or (LIST_MAP) to lists that the shape's only
- * field takes. */
+/* Read one entry of a map whose keys are table or attribute names. Its value is a struct or, for
+ * API_KIND_STRUCT_LIST_MAP, a list that goes into the shape's only field. */
 static tc_err read_map_element(struct api_decoder *d, const struct api_field *f,
                                struct tc_slice key, struct tc_slice given, uint8_t *element) {
     struct tc_slice *names = (struct tc_slice *)(void *)element;

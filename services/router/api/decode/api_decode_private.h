@@ -4,7 +4,7 @@
 
 #include "router/api/decode/api_decode.h"
 
-/* Reading functions return TC_OK, or a failure that ends the request with d->error set. */
+/* The read functions return TC_OK, or set d->error and return an error that ends the request. */
 TC_MUST_USE tc_err api__read_struct(struct api_decoder *d, const struct api_shape *shape, void *at);
 TC_MUST_USE tc_err api__read_field(struct api_decoder *d, const struct api_field *f, void *at);
 /* api_decode_item.c: members that hold attribute values and placeholders. */
@@ -23,27 +23,29 @@ TC_MUST_USE tc_err api__read_struct_list(struct api_decoder *d, const struct api
                                          struct api_list *at);
 TC_MUST_USE tc_err api__read_string_list(struct api_decoder *d, const struct api_field *f,
                                          struct api_slices *at);
-/* From names of tables or attributes to structs, or to lists of structs. */
+/* Read a map from table or attribute names to structs, or to lists of structs. */
 TC_MUST_USE tc_err api__read_map(struct api_decoder *d, const struct api_field *f,
                                  struct api_list *at);
-/* Room for one more element of bytes each; *cap counts elements. NULL: d->error is set. */
+/* Make room for one more element of size `bytes`. *cap counts elements. On failure, sets d->error
+ * and returns NULL. */
 void *api__grow(struct api_decoder *d, void *items, size_t count, size_t *cap, size_t bytes);
 
 /* api_decode.c */
-/* arn:aws:dynamodb:region:account:table/NAME -> NAME; any other text as it is. */
+/* Extract NAME from arn:aws:dynamodb:region:account:table/NAME. Other text is returned
+ * unchanged. */
 struct tc_slice api__table_name(struct tc_slice s);
-/* The first fault of a value in ExpressionAttributeValues; true: there is none. */
+/* Report the first invalid value in ExpressionAttributeValues. Returns true if there is none. */
 bool api__check_placeholder_fault(struct api_decoder *d);
 
-/* api_decode_fault.c: faults that end the request. */
+/* api_decode_error.c: errors that end the request. */
 void api__fail(struct api_decoder *d, enum api_error error, struct tc_slice text);
 tc_err api__serialization(struct api_decoder *d, const char *text);
-/* Turn a failure of the JSON layer into d->error and return it. wanted: the Java type of the
- * member, "" if it cannot be of a wrong type here. */
+/* Set d->error from an error of the JSON layer, and return err. `wanted` is the Java type that
+ * DynamoDB names in the message, or "" if a type error is impossible here. */
 tc_err api__json_fail(struct api_decoder *d, tc_err err, const char *wanted);
-/* The same where a map is wanted; element: the Java type of what it maps to. */
+/* Like api__json_fail, where a map is expected. `element` is the Java type of its values. */
 tc_err api__map_fail(struct api_decoder *d, tc_err err, const char *element);
-/* The same where a struct of this shape is wanted. */
+/* Like api__json_fail, where a struct of this shape is expected. */
 tc_err api__struct_fail(struct api_decoder *d, tc_err err, const struct api_shape *shape);
 
 /* api_constraint.c */
@@ -51,27 +53,30 @@ void api__push_name(struct api_decoder *d, const char *name);
 void api__push_key(struct api_decoder *d, struct tc_slice key);
 void api__push_index(struct api_decoder *d, size_t index);
 void api__pop(struct api_decoder *d);
-/* A violated constraint of the member at the path; value is rendered as given. */
+/* Record a violated constraint of the member at the current path. The message quotes `value`. */
 void api__violate(struct api_decoder *d, struct tc_slice value, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 void api__violate_missing(struct api_decoder *d);
 void api__check_string(struct api_decoder *d, const struct api_field *f, struct tc_slice s);
 void api__check_integer(struct api_decoder *d, const struct api_field *f, int64_t value);
 void api__check_count(struct api_decoder *d, const struct api_field *f, size_t count);
-/* A key of a map of attributes: its length. Whether keys differ is told by api__check_unique. */
+/* Check the length of an attribute name that is used as a map key. */
 void api__check_attribute(struct api_decoder *d, struct tc_slice name);
-/* Structs of this size that begin with their key. */
+/* Check that the map keys are unique. Each element is a struct that begins with its key. */
 TC_MUST_USE tc_err api__check_unique(struct api_decoder *d, const struct api_list *list,
                                      size_t struct_bytes);
-/* The same of a list of structs, which before can read again, to show it. */
+/* Check the length of a list of structs. `before` is a reader positioned at the list, for quoting
+ * it in the message. */
 void api__check_list(struct api_decoder *d, const struct api_field *f, size_t count,
                      struct json_reader before);
-/* api_show.c: append a list as the service shows it in messages; false: not a kind it shows. */
+/* api_show.c: append a list as DynamoDB quotes it in messages. Returns false if this list cannot be
+ * quoted. */
 bool api__show_list(const struct api_field *f, struct json_reader reader, struct tc_buf *out);
-/* A key of RequestItems: a table's name, as none of those in the list. */
+/* Check that a key of RequestItems is a valid table name and is not already in the list. */
 void api__check_table_key(struct api_decoder *d, const struct api_list *list, size_t struct_bytes,
                           struct tc_slice key);
-/* 0 and a violation when s is none of the names. */
+/* Return the position of s among the enum's names, counted from 1. If s is not one of them, record
+ * a violation and return 0. */
 unsigned api__check_enum(struct api_decoder *d, const struct api_field *f, struct tc_slice s);
 
 #endif

@@ -1,4 +1,4 @@
-/* Rows that many operations share, for the files that list their parameters. */
+/* Macros for the tables that describe each operation's parameters. */
 #ifndef TC_ROUTER_API_SHAPES_PRIVATE_H
 #define TC_ROUTER_API_SHAPES_PRIVATE_H
 
@@ -8,11 +8,11 @@
 #define AT(type, member) offsetof(struct type, member)
 #define SHAPE(shape, rows, type)                                                                   \
     const struct api_shape shape = {rows, COUNT(rows), sizeof(struct type), NULL}
-/* Inside others; name: as the model has it. */
+/* A nested shape. `name` is its name in the service model. */
 #define LOCAL_SHAPE(shape, rows, type, name)                                                       \
     static const struct api_shape shape = {rows, COUNT(rows), sizeof(struct type), name}
 
-/* The same for several files. */
+/* A nested shape that several files use. */
 #define SHARED_SHAPE(shape, rows, type, name)                                                      \
     const struct api_shape shape = {rows, COUNT(rows), sizeof(struct type), name}
 

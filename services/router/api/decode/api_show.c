@@ -1,12 +1,11 @@
-/* Values in messages as the service shows them: KeySchemaElement(attributeName=pk, keyType=HASH).
- */
+/* Formats values as DynamoDB does in messages: KeySchemaElement(attributeName=pk, keyType=HASH). */
 #include "router/api/decode/api_decode_private.h"
 
 enum {
     SHOWN_MEMBERS_MAX = 8,
 };
 
-/* Lists whose elements are shown member by member, and what an element is called. */
+/* The lists that are quoted in full, with the type name of their elements. */
 static const struct {
     const char *member, *element;
 } shown_lists[] = {
@@ -28,7 +27,7 @@ static void append_member(struct tc_buf *out, const char *name, struct tc_slice 
     tc_buf_append_slice(out, value);
 }
 
-/* The members that are texts, in the order of the shape. */
+/* Append the element's string members, in the order of the shape. */
 static tc_err show_element(struct json_reader *r, const struct api_shape *shape, const char *name,
                            struct tc_buf *out) {
     struct tc_slice values[SHOWN_MEMBERS_MAX] = {0}, key;

@@ -33,7 +33,7 @@ static const struct api_field list_rows[] = {
 };
 SHAPE(api_shape_list_insights, list_rows, api_list_insights);
 
-/* A token names what was listed last: it still means a place when that is gone. */
+/* A token is the name of the last entry listed, so it remains valid if that entry is deleted. */
 bool api_check_list_insights(struct api_decoder *d, const void *input) {
     const struct api_list_insights *in = input;
     if (in->next_token.data == NULL)

@@ -1,4 +1,4 @@
-/* Answers about Contributor Insights. */
+/* Responses to the Contributor Insights operations. */
 #include "base/assert.h"
 #include "router/api/api_write_private.h"
 
@@ -6,7 +6,7 @@
 
 enum {
     TIME_BYTES = 21,        /* a dash and the largest uint64_t */
-    INDEX_BYTES_LEAST = 40, /* of an index's name, which the table's leaves to it */
+    INDEX_BYTES_LEAST = 40, /* space reserved for the index name if the table name is long */
 };
 
 static void begin(struct tc_buf *out, const struct api_insights_description *d) {
@@ -37,8 +37,8 @@ static size_t least(size_t a, size_t b) {
     return a < b ? a : b;
 }
 
-/* DynamoDBContributorInsights-KIND-TABLE[-INDEX]-MS: names are cut where the whole would be longer
- * than a rule's name may be. */
+/* Write DynamoDBContributorInsights-KIND-TABLE[-INDEX]-MS. The table and index names are truncated
+ * to fit the length limit of a rule name. */
 static void write_rule(struct tc_buf *out, const struct api_insights_description *d,
                        const char *kind) {
     struct tc_buf name = {0};
@@ -62,7 +62,7 @@ static void write_rules(struct tc_buf *out, const struct api_insights_descriptio
     api__member(out, "ContributorInsightsRuleList");
     tc_buf_append_u8(out, '[');
     if (d->mode == API_INSIGHTS_ALL)
-        write_rule(out, d, "PKC"); /* partition keys, by what they consume */
+        write_rule(out, d, "PKC"); /* partition keys by consumed capacity */
     if (d->mode == API_INSIGHTS_ALL && d->has_sort_key)
         write_rule(out, d, "SKC"); /* partition and sort keys */
     write_rule(out, d, "PKT");     /* throttled */

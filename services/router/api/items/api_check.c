@@ -1,11 +1,11 @@
-/* Rules that span several parameters of one operation, with the API's texts. What depends on the
- * table's schema is checked by the executor. */
+/* Validation rules that involve several parameters of an item, query or batch operation, with
+ * DynamoDB's messages. The executor checks everything that depends on the table's schema. */
 #include "router/api/decode/api_check_private.h"
 #include "router/api/decode/api_decode_private.h"
 
 #include <inttypes.h>
 
-/* Placeholders need an expression that could use them. */
+/* Placeholders are allowed only together with an expression. */
 static bool check_expressed(struct api_decoder *d, const struct api_bindings *names,
                             bool names_wanted, const struct api_bindings *values,
                             bool values_wanted, const char *absent) {
@@ -19,7 +19,7 @@ static bool check_expressed(struct api_decoder *d, const struct api_bindings *na
     return true;
 }
 
-/* In order for look-ups, and their tokens checked. Compiling takes them from here. */
+/* Validate the placeholders and sort them for lookup. The compiler relies on this. */
 static bool prepare(struct api_decoder *d, const struct api_bindings *given, char sigil) {
     struct expr_bindings *list = (struct expr_bindings *)(uintptr_t)&given->list;
     struct tc_buf text = {0};
@@ -91,7 +91,8 @@ bool api_check_write_item(struct api_decoder *d, const void *input) {
     return check_item_size(d, in->item) && api_check_update_item(d, input);
 }
 
-/* AttributesToGet beside a ProjectionExpression. Duplicates are told when they are compiled. */
+/* AttributesToGet and ProjectionExpression exclude each other. The compiler reports duplicate
+ * names. */
 static bool check_names_mix(struct api_decoder *d, const struct api_slices *names,
                             struct tc_slice projection) {
     const struct api_given parameters[] = {{"AttributesToGet", names->set}};
@@ -110,7 +111,7 @@ bool api_check_get_item(struct api_decoder *d, const void *input) {
     return check_placeholders(d, &in->names, NULL);
 }
 
-/* The service tells a query's faults as a violated constraint, a scan's plainly. */
+/* DynamoDB prefixes these errors with a validation error count for Query, but not for Scan. */
 static bool select_invalid(struct api_decoder *d, bool query, const char *before, const char *given,
                            const char *after) {
     return api_invalid(d, "%s%s%s%s", query ? "1 validation error detected: " : "", before, given,
@@ -144,7 +145,7 @@ static bool check_select(struct api_decoder *d, const struct api_read_page *in, 
     return true;
 }
 
-/* Key conditions go with expressions: only a KeyConditionExpression stands for the same. */
+/* KeyConditions may be combined with any expression except KeyConditionExpression. */
 static bool check_page_mix(struct api_decoder *d, const struct api_read_page *in, bool query) {
     bool key_expression = in->key_condition_expression.data != NULL;
     const struct api_given parameters[] = {
@@ -208,7 +209,7 @@ static bool has_duplicates(const struct api_slices *items) {
     return false;
 }
 
-/* One request is of one kind, even over several tables. */
+/* Legacy parameters and expressions cannot be mixed, even for different tables of one request. */
 static bool check_batch_mix(struct api_decoder *d, const struct api_batch_get_table *table,
                             size_t count) {
     struct api_slices names = {0};

@@ -1,5 +1,5 @@
-/* Rules of the legacy parameters: Expected, AttributeUpdates, filters and key conditions that are
- * maps of conditions. */
+/* Validation of the legacy parameters Expected, AttributeUpdates, QueryFilter, ScanFilter and
+ * KeyConditions. */
 #include "base/assert.h"
 #include "router/api/decode/api_check_private.h"
 
@@ -54,7 +54,7 @@ static const struct {
     const char *name;
     unsigned count;
     unsigned types; /* bits 1 << enum item_type */
-    bool indexable; /* may stand in KeyConditions */
+    bool indexable; /* allowed in KeyConditions */
 } operators[] = {
     [API_COMPARISON_IN] = {"IN", ANY_COUNT, SIMPLE, false},
     [API_COMPARISON_NULL] = {"NULL", 0, ALL, false},
@@ -146,7 +146,7 @@ static bool expected_invalid(struct api_decoder *d, const char *text, struct tc_
     return api_invalid(d, INVALID "%s for Attribute: %.*s", text, TC_SLICE_ARGS(name));
 }
 
-/* Value, or that there is none. */
+/* Check an Expected entry that uses Value and Exists instead of a ComparisonOperator. */
 static bool check_existence(struct api_decoder *d, const struct api_condition *c) {
     if (c->exists == API_FALSE && c->value.data != NULL)
         return expected_invalid(d, "Value cannot be used when Exists is false", c->name);

@@ -1,4 +1,4 @@
-/* The parameters of every built operation, row by row, as in the public service model. */
+/* The parameters of the item, query and batch operations, as in the public service model. */
 #include "router/api/decode/api_shapes_private.h"
 
 const struct api_shape api_shape_nothing = {NULL, 0, sizeof(struct api_nothing), NULL};
@@ -159,7 +159,7 @@ static const struct api_field batch_write_table_rows[] = {
     {"", API_KIND_STRUCT_LIST, 0, AT(api_batch_write_table, writes), &write_request_shape, NULL, 1,
      API_BATCH_WRITE_MAX},
 };
-/* A list, not a structure: without a name. */
+/* This shape has no name, because the model defines it as a list. */
 LOCAL_SHAPE(batch_write_table_shape, batch_write_table_rows, api_batch_write_table, NULL);
 
 static const struct api_field batch_write_rows[] = {

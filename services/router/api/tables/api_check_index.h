@@ -1,15 +1,15 @@
-/* Rules of secondary indexes in CreateTable and UpdateTable; what depends on the table as it is now
- * is checked by the executor. */
+/* Validation of secondary indexes in CreateTable and UpdateTable. The executor checks everything
+ * that depends on the table's current state. */
 #ifndef TC_ROUTER_API_CHECK_INDEX_H
 #define TC_ROUTER_API_CHECK_INDEX_H
 
 #include "router/api/decode/api_decode.h"
 
-/* Each is false when an error was reported. */
-/* Indexes of a new table: their keys, projections, names, number and billing, and that every
- * attribute that is defined is a key of something. */
+/* Both functions report an error to the decoder and return false if a check fails. */
+/* Check the keys, projections, names, number and billing of a new table's indexes, and that every
+ * defined attribute is used as a key. */
 bool api_check_indexes(struct api_decoder *d, const struct api_create_table *in);
-/* GlobalSecondaryIndexUpdates: at most one index is created or deleted. */
+/* Check GlobalSecondaryIndexUpdates. At most one index may be created or deleted. */
 bool api_check_index_updates(struct api_decoder *d, const struct api_update_table *in);
 
 #endif

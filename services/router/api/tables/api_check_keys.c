@@ -1,4 +1,5 @@
-/* Keys of tables and indexes: that each is a defined attribute, and an index's order and number. */
+/* Validation of key schemas: every key must be defined, and an index's keys must be in order and
+ * within the limits. */
 #include "core/index/index.h"
 #include "router/api/decode/api_check_private.h"
 #include "router/api/tables/api_check_units.h"
@@ -62,7 +63,7 @@ static bool check_distinct(struct api_decoder *d, const struct api_list *keys) {
     return true;
 }
 
-/* HASH attributes, then RANGE attributes, as many of each as an index can have. */
+/* The HASH attributes must precede the RANGE attributes, with at most each_max of each. */
 static bool check_order(struct api_decoder *d, const struct api_list *keys, size_t each_max) {
     const struct api_key_element *k = keys->items;
     size_t hash = 0;

@@ -1,5 +1,5 @@
-/* Rules of the operations on tables, over several parameters; what depends on the table as it is
- * now is checked by the executor. */
+/* Validation rules that involve several parameters of a table operation. The executor checks
+ * everything that depends on the table's current state. */
 #include "router/api/decode/api_check_private.h"
 #include "router/api/tables/api_check_index.h"
 #include "router/api/tables/api_check_units.h"
@@ -46,8 +46,7 @@ static bool refuse_unsupported(struct api_decoder *d, const char *name) {
     return api_invalid(d, INVALID_VALUES "%s is not supported by this version of Tercet", name);
 }
 
-/* Tercet does not encrypt what it stores: asking for that is refused, asking for none is granted.
- */
+/* Tercet has no encryption at rest, so a request that enables it is rejected. */
 bool api__check_encryption(struct api_decoder *d, const struct api_sse_specification *sse,
                            bool creating) {
     if (sse == NULL)
@@ -80,7 +79,7 @@ static bool check_stream(struct api_decoder *d, const struct api_stream_specific
     return true;
 }
 
-/* ---- maxima of on-demand tables, warm throughput: at creation */
+/* ---- CreateTable: on-demand maximums and warm throughput */
 
 static bool check_maximum(struct api_decoder *d, const struct api_integer *value, const char *name,
                           bool on_demand) {

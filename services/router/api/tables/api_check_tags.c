@@ -1,4 +1,4 @@
-/* Rules of tags. All of them are looked at before anything is changed. */
+/* Validation of tags. All tags are checked before any is changed. */
 #include "base/utf8.h"
 #include "router/api/api_arn.h"
 #include "router/api/decode/api_decode.h"
@@ -14,7 +14,7 @@ static void open_unicode(void) {
     unicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
 }
 
-/* Spaces of Unicode that the C library does not count among them, since no line breaks there. */
+/* The three extra characters are no-break spaces, which iswspace does not accept. */
 static bool is_space(uint32_t c) {
     return c == 0xa0 || c == 0x2007 || c == 0x202f || iswspace_l((wint_t)c, unicode);
 }
@@ -97,7 +97,7 @@ bool api_check_tags(struct api_decoder *d, const struct api_list *tags) {
     return true;
 }
 
-/* What is not Tercet's nobody may ask for here; whether it exists is not told. */
+/* ARNs of other accounts or services are denied, without revealing whether the resource exists. */
 static bool deny(struct api_decoder *d, const char *op, struct tc_slice arn) {
     char text[512];
     (void)snprintf(text, sizeof text,
@@ -139,7 +139,7 @@ bool api_check_untag_resource(struct api_decoder *d, const void *input) {
     return check_number(d, in->keys.count);
 }
 
-/* All tags of a table fit into one answer: no token was ever given out. */
+/* All tags of a table fit in one response, so no NextToken is ever valid. */
 bool api_check_list_tags(struct api_decoder *d, const void *input) {
     const struct api_list_tags *in = input;
     if (in->next_token.data != NULL)

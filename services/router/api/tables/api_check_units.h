@@ -1,14 +1,15 @@
-/* Rules of billing modes and provisioned throughput; each is false when an error was reported. */
+/* Validation of billing modes and provisioned throughput. A failed check reports its error to the
+ * decoder and returns false. */
 #ifndef TC_ROUTER_API_CHECK_UNITS_H
 #define TC_ROUTER_API_CHECK_UNITS_H
 
 #include "router/api/decode/api_decode.h"
 
-/* What texts about values begin with. */
+/* The prefix of DynamoDB's messages about invalid values. */
 #define INVALID_VALUES "One or more parameter values were invalid: "
 
-/* Units that no limit of an account reaches are told before anything else of a request is looked
- * at. throughput NULL: none was given; index NULL: they are a table's. */
+/* Reject values far above any account limit, which DynamoDB reports before other errors.
+ * `throughput` is NULL if absent. `index` is NULL for a table's throughput. */
 bool api_check_units(struct api_decoder *d, const struct api_throughput *throughput,
                      const struct tc_slice *index);
 bool api_check_billing(struct api_decoder *d, unsigned mode,

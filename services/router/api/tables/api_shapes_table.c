@@ -64,7 +64,7 @@ LOCAL_SHAPE(projection_shape, projection_rows, api_projection, "Projection");
         "IndexName", API_KIND_STRING, API_REQUIRED | API_NAME_PATTERN, AT(type, name), NULL, NULL, \
             API_NAME_BYTES_MIN, API_NAME_BYTES_MAX                                                 \
     }
-/* The rules of keys say how many there may be (api_check_keys.c). */
+/* api_check_keys.c limits the number of keys. */
 #define INDEX_ROWS                                                                                 \
     INDEX_NAME_ROW(api_index),                                                                     \
         {"KeySchema",                                                                              \
@@ -107,7 +107,7 @@ static const struct api_field index_update_rows[] = {
 };
 LOCAL_SHAPE(index_update_shape, index_update_rows, api_index_update, "GlobalSecondaryIndexUpdate");
 
-/* Their rules have texts of their own (api_check_tags.c). */
+/* api_check_tags.c validates these, because their errors have special messages. */
 static const struct api_field tag_rows[] = {
     STRING_ROW("Key", api_tag, key),
     STRING_ROW("Value", api_tag, value),

@@ -1,4 +1,4 @@
-/* The indexes of a table's description. */
+/* Writes the indexes in a table description. */
 #include "router/api/api_write_private.h"
 
 static void put_keys(struct tc_buf *out, const struct api_index_description *x) {
@@ -77,7 +77,7 @@ static void put_arn(struct tc_buf *out, const struct api_table_description *t,
     tc_buf_append_u8(out, '"');
     api_write_table_arn(out, t->region, t->name);
     tc_buf_append_str(out, "/index/");
-    tc_buf_append_slice(out, x->name); /* of letters, digits and _ . - only */
+    tc_buf_append_slice(out, x->name); /* a valid name needs no escaping */
     tc_buf_append_u8(out, '"');
 }
 

@@ -1,4 +1,4 @@
-/* Answers about tags and expiry. */
+/* Responses to the tag and TTL operations. */
 #include "router/api/api_write_private.h"
 
 void api_write_tags_begin(struct tc_buf *out) {

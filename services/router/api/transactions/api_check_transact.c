@@ -1,4 +1,5 @@
-/* Rules of transactions: one action each, placeholders beside expressions, 4 MB in all. */
+/* Validation of transactions: one operation per action, placeholders only with expressions, and 4
+ * MB in total. */
 #include "router/api/decode/api_check_private.h"
 
 static bool check_action(struct api_decoder *d, const struct api_transact_action *a,

@@ -1,4 +1,4 @@
-/* Rules of exports and imports. */
+/* Validation of export and import requests. */
 #include "router/api/decode/api_check_private.h"
 #include "router/api/tables/api_check_units.h"
 #include "router/api/transfer/api_types_transfer.h"

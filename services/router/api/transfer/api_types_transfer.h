@@ -1,4 +1,4 @@
-/* Requests about exports and imports; like api_types_recovery.h. */
+/* Decoded export and import requests, with the conventions of api_types_recovery.h. */
 #ifndef TC_ROUTER_API_TYPES_TRANSFER_H
 #define TC_ROUTER_API_TYPES_TRANSFER_H
 
@@ -6,7 +6,7 @@
 
 enum {
     API_LIST_JOBS_MAX = 25,
-    API_IMPORT_TOKEN_BYTES_MIN = 112, /* of ListImports: hexadecimal digits, by sixteens */
+    API_IMPORT_TOKEN_BYTES_MIN = 112, /* NextToken of ListImports: a multiple of 16 hex digits */
 };
 
 enum api_data_format {

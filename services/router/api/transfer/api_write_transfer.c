@@ -25,7 +25,7 @@ static void member_failure(struct tc_buf *out, const struct api_job *j) {
 
 /* ---- exports */
 
-/* Of a full one the service does not say the type. */
+/* DynamoDB omits ExportType for a full export. */
 static void member_increment(struct tc_buf *out, const struct api_export_description *e) {
     if (e->from_ms == 0)
         return;

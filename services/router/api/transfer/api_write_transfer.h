@@ -1,4 +1,4 @@
-/* Answers about exports and imports; like api_write.h. */
+/* Responses to the export and import operations, with the conventions of api_write.h. */
 #ifndef TC_ROUTER_API_WRITE_TRANSFER_H
 #define TC_ROUTER_API_WRITE_TRANSFER_H
 
@@ -6,11 +6,11 @@
 #include "router/api/api_write.h"
 #include "router/api/transfer/api_types_transfer.h"
 
-/* What both have; texts that are empty are left out. */
+/* The fields common to exports and imports. Empty strings are omitted from the response. */
 struct api_job {
     struct api_arn arn;
     struct tc_slice status;
-    uint64_t started_ms, ended_ms; /* 0: it goes on */
+    uint64_t started_ms, ended_ms; /* ended_ms is 0 while the job is running */
     struct tc_slice token;
     struct tc_slice bucket, bucket_owner, prefix;
     struct tc_slice failure_code, failure_text;
@@ -20,10 +20,10 @@ struct api_export_description {
     struct api_job job;
     struct tc_slice table_uuid;
     uint64_t at_ms;
-    uint64_t from_ms; /* incremental; 0: all of it */
+    uint64_t from_ms; /* start of an incremental export; 0 for a full one */
     bool old_images;
     struct tc_slice manifest, sse_algorithm, sse_key;
-    uint64_t bytes, items; /* once it has ended */
+    uint64_t bytes, items; /* valid once the job has ended */
 };
 void api_write_export(struct tc_buf *out, const struct api_export_description *e);
 void api_write_exports_each(struct tc_buf *out, const struct api_export_description *e);
@@ -41,7 +41,8 @@ struct api_import_description {
 void api_write_import(struct tc_buf *out, const struct api_import_description *i);
 void api_write_imports_each(struct tc_buf *out, const struct api_import_description *i);
 
-/* ListExports, ListImports: begin with the list's member, each, end; next: empty: no more. */
+/* ListExports and ListImports: call begin with the name of the list, *_each for every job, then
+ * end. `next` is empty on the final page. */
 void api_write_jobs_begin(struct tc_buf *out, const char *member);
 void api_write_jobs_end(struct tc_buf *out, struct tc_slice next);
 

@@ -1,11 +1,11 @@
-/* CreateBackup, DescribeBackup, ListBackups, DeleteBackup: records that keep a moment in the
- * archive. */
+/* CreateBackup, DescribeBackup, ListBackups and DeleteBackup. A backup is a record that retains one
+ * point in time in the archive. */
 #include "router/exec/backups/exec_recovery.h"
 
 #include "router/api/backups/api_write_recovery.h"
 #include "schema/recovery.h"
 
-/* What an answer says of a backup; memory: the request's, and r's. */
+/* Build the description of a backup. It points into the request's arena and into r. */
 static struct api_backup show(struct exec_op *op, const Tercet__Pb__BackupRecord *r,
                               struct tc_slice id) {
     struct api_table_description *t = tc_arena_calloc(op->req->arena, 1, sizeof *t);
@@ -27,7 +27,7 @@ static struct api_backup show(struct exec_op *op, const Tercet__Pb__BackupRecord
     };
 }
 
-/* NULL: it cannot be read, is no backup of a table, or has expired. */
+/* Returns NULL if the record is corrupt, has no valid table, or has expired. */
 static Tercet__Pb__BackupRecord *unpack(const struct exec_op *op, struct tc_slice data) {
     Tercet__Pb__BackupRecord *r = tercet__pb__backup_record__unpack(NULL, data.len, data.data);
     if (r && r->table && r->table->n_keys > 0 &&
@@ -96,7 +96,7 @@ void exec__describe_backup(struct exec_op *op) {
     exec__record_by_arn(op, SYSTEM_KIND_BACKUP, arn_asked(op), described);
 }
 
-/* ---- a backup that no table is being restored from */
+/* ---- operations that require that no restore from the backup is running */
 
 static bool is_restored_from(struct exec_op *op, const struct system_record *table) {
     struct api_arn arn;
@@ -157,8 +157,8 @@ void exec__delete_found(struct exec_op *op, const struct api_arn *arn,
 
 /* ---- ListBackups */
 
-/* Tables of the last backup that was listed, and of the one before: the page may end with either.
- */
+/* The tables of the last two backups listed. The listing reads one entry ahead, so the page may end
+ * with either. */
 struct listed {
     struct tc_slice last, before;
 };
@@ -190,7 +190,7 @@ static bool list_one(struct exec_op *op, const struct system_record *record) {
     return listed;
 }
 
-/* One too many was listed if there are more. */
+/* If more backups exist, one extra was listed and removed, so the page ends with l->before. */
 static void list_ended(struct exec_op *op, struct tc_slice last) {
     const struct listed *l = op->errand;
     struct api_arn arn = {op->req->region, l->before, "backup", last};

@@ -1,11 +1,12 @@
-/* A backup is a record: the archive has what the table held. */
+/* Creates a backup. Only a record is written, because the table's data is already in the
+ * archive. */
 #include "router/exec/backups/exec_recovery.h"
 
 #define DAY_MS UINT64_C(86400000)
 
 struct taking {
     struct exec_backup backup;
-    Tercet__Pb__TableDescriptor table; /* what it points to is the caller's */
+    Tercet__Pb__TableDescriptor table; /* a shallow copy of the caller's descriptor */
     Tercet__Pb__BackupRecord record;
     uint64_t created_ms;
     struct tc_slice id;
@@ -76,7 +77,7 @@ static void table_read(struct route_call *call, tc_err err, const ProtobufCMessa
 
 /* ---- the record */
 
-/* Another backup has the name: the next millisecond or other digits are free. */
+/* If the id is already in use, retry with the next millisecond. */
 static void written(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
                     const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;
@@ -88,7 +89,7 @@ static void written(struct route_call *call, tc_err err, const ProtobufCMessage 
         write_record(op);
     } else if (err != TC_OK) {
         exec__storage_error(op, err, NULL);
-    } else if (t->backup.system) { /* DeleteTable changes the table's record only now */
+    } else if (t->backup.system) { /* DeleteTable marks the table DELETING only after this */
         t->backup.then(op, &t->record, t->id);
     } else {
         exec__table_read(op, tc_slice_str(t->table.name), table_read);

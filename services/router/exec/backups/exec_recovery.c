@@ -1,5 +1,5 @@
-/* DescribeContinuousBackups, UpdateContinuousBackups: what the record says. Every table is archived
- * whatever it says; recovery decides how long the archive is kept. */
+/* DescribeContinuousBackups and UpdateContinuousBackups. Every table is archived regardless of this
+ * setting; point-in-time recovery only determines how long the archive is kept. */
 #include "router/exec/backups/exec_recovery.h"
 
 #include "router/api/backups/api_write_recovery.h"
@@ -36,7 +36,7 @@ struct exec_window exec__window(const Tercet__Pb__TableDescriptor *d, uint64_t n
     return w;
 }
 
-/* A longer period does not bring back what the shorter one has let go. */
+/* Extending the period does not bring back history that has already expired. */
 void exec__set_recovery(const struct exec_settings *c,
                         const struct api_recovery_specification *asked,
                         Tercet__Pb__TableDescriptor *d) {
@@ -50,7 +50,7 @@ void exec__set_recovery(const struct exec_settings *c,
     d->recovery_days = asked->days.set ? (uint32_t)asked->days.value : API_RECOVERY_DAYS_MAX;
 }
 
-/* ---- tables that are there */
+/* ---- source tables */
 
 static bool is_there(const Tercet__Pb__TableDescriptor *d) {
     return d->status != TERCET__PB__TABLE_STATUS__TABLE_CREATING &&

@@ -1,7 +1,7 @@
-/* Point-in-time recovery, backups and what tables are restored from: what requests make of their
- * records. The backup daemon (services/backup) does the work that a record asks for.
+/* Point-in-time recovery, backups and restores. The router only reads and writes their records, and
+ * the backup daemon (services/backup) does the work.
  *
- * Pure, like exec_settings.h, where no op is an argument.
+ * Functions without an op argument are pure, like those in exec_settings.h.
  */
 #ifndef TC_ROUTER_EXEC_RECOVERY_H
 #define TC_ROUTER_EXEC_RECOVERY_H
@@ -12,71 +12,70 @@
 #include "router/api/backups/api_types_recovery.h"
 
 enum {
-    EXEC_ARCHIVE_BEHIND_MS = 5000, /* at most; what was written later may not be there yet */
-    EXEC_CLOCKS_APART_MS = 100, /* what is answered by now may bear a time that is so far ahead */
+    EXEC_ARCHIVE_BEHIND_MS = 5000, /* the most by which the archive lags behind writes */
+    EXEC_CLOCKS_APART_MS = 100,    /* how far ahead the timestamp of an acknowledged write may be */
     EXEC_SYSTEM_BACKUP_DAYS = 35,
 };
 
-/* The moments that a table can be restored to, from a whole second on: clients cut fractions off.
- */
+/* The range of times to which a table can be restored. earliest_ms is rounded up to a whole second,
+ * because clients truncate fractions. */
 struct exec_window {
     uint64_t earliest_ms, latest_ms;
 };
 struct exec_window exec__window(const Tercet__Pb__TableDescriptor *d, uint64_t now_ms);
-/* How long until no write that begins from then on bears a time up to at_ms. Whoever asks for the
- * table as it is now gets the answer then: what he changes next must not be in it. */
+/* Return the delay after which every new write has a timestamp later than at_ms. A backup or export
+ * of the current state responds only then, so that it excludes the client's next write. */
 uint64_t exec__after_ns(const struct exec *exec, uint64_t at_ms);
-/* Milliseconds of a number of seconds; what lies before 1970 is 0, what is too far ahead the last
- * moment there is. */
+/* Convert a decimal number of seconds to milliseconds, clamped to the range from 0 to INT64_MAX. */
 uint64_t exec__time_ms(struct tc_slice seconds);
 /* Turn recovery on or off. */
 void exec__set_recovery(const struct exec_settings *c,
                         const struct api_recovery_specification *asked,
                         Tercet__Pb__TableDescriptor *d);
 
-/* exec_recovery.c: read the record of a table that is there, which `then` frees; or answer that it
- * is not found, by the words `named` of the client. One that is being created or deleted is not
- * there. */
+/* exec_recovery.c: read a table's record and pass it to `then`, which frees it. If the table does
+ * not exist, or is being created or deleted, respond with an error that quotes `named`, the name or
+ * ARN that the client sent. */
 void exec__source_read(struct exec_op *op, struct tc_slice name, struct tc_slice named,
                        void (*then)(struct exec_op *op, Tercet__Pb__TableDescriptor *d));
-/* For exec_change.apply: API_OK if it is there. */
+/* For exec_change.apply: return API_OK unless the table is being created or deleted. */
 enum api_error exec__refuse_absent(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
                                    struct tc_slice named);
 
-/* Restores and exports need recovery to be on. */
+/* Return API_OK if point-in-time recovery is enabled, which restores and exports require. */
 enum api_error exec__refuse_without_recovery(struct exec_op *op,
                                              const Tercet__Pb__TableDescriptor *d);
 
-/* exec_restore_table.c: the record of a table that is restored from `from`, as it is now or was
- * when the backup was taken; indexes and keys move out of `from`. Streams, expiry, recovery, tags,
- * class and deletion protection stay behind. d is a record that was begun (exec__begin_table). */
+/* exec_restore_table.c: fill in d, the record of a restored table, after exec__begin_table. `from`
+ * is the source table's current record or the one in the backup; its indexes and keys are moved to
+ * d. Streams, TTL, recovery, tags, table class and deletion protection are not restored. */
 enum api_error exec__restore_table(const struct exec_settings *c, const struct api_restore *in,
                                    Tercet__Pb__TableDescriptor *from,
                                    Tercet__Pb__TableDescriptor *d);
-/* exec_restore_index.c: its indexes, after its billing mode was set. */
+/* exec_restore_index.c: restore the indexes. The billing mode of d must already be set. */
 enum api_error exec__restore_indexes(const struct exec_settings *c, const struct api_restore *in,
                                      Tercet__Pb__TableDescriptor *from,
                                      Tercet__Pb__TableDescriptor *d);
-/* What its first items are to be; tercet-backup fills them in. record: name of a backup's or an
- * import's, or empty; from: the table that is restored, or NULL. */
+/* Set the source from which tercet-backup loads the table's initial data. `record` is the id of a
+ * backup or import, or empty. `from` is the table being restored, or NULL. */
 void exec__set_source(const struct exec_settings *c, Tercet__Pb__SourceKind kind,
                       struct tc_slice record, const Tercet__Pb__TableDescriptor *from,
                       uint64_t at_ms, Tercet__Pb__TableDescriptor *d);
 
-/* exec_backup_take.c: put a backup of d on record, as the table stands now, and go on with `then`;
- * or answer that it cannot be. d stays until then, and so does the record for `then`. */
+/* exec_backup_create.c: record a backup of the table's current state and call `then`, or respond
+ * with an error. d must remain valid until `then` has returned. */
 struct exec_backup {
     struct tc_slice name;
-    bool system; /* of a table that is being deleted */
+    bool system; /* a system backup, made when a table is deleted */
     void (*then)(struct exec_op *op, const Tercet__Pb__BackupRecord *r, struct tc_slice id);
 };
 void exec__backup_take(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
                        const struct exec_backup *backup);
-/* exec_backup.c: the backup that was looked for, to be freed; or NULL, answered that there is none.
- */
+/* exec_backup.c: unpack the backup that a lookup found; the caller frees it. If there is none,
+ * respond with BackupNotFoundException and return NULL. */
 Tercet__Pb__BackupRecord *exec__backup_found(struct exec_op *op, const struct api_arn *arn,
                                              const struct system_record *found);
-/* What is done with one that no table is being restored from. */
+/* Continue DeleteBackup or RestoreTableFromBackup, after checking that the backup is not in use. */
 void exec__delete_found(struct exec_op *op, const struct api_arn *arn,
                         const struct system_record *found);
 void exec__restore_found(struct exec_op *op, const struct api_arn *arn,

@@ -1,5 +1,5 @@
-/* RestoreTableToPointInTime, RestoreTableFromBackup: the record of a new table that says what it is
- * to hold. autoadmin places its partitions, tercet-backup fills them from the archive. */
+/* RestoreTableToPointInTime and RestoreTableFromBackup. The router writes a table record that names
+ * its source. Autoadmin places the partitions, and tercet-backup fills them from the archive. */
 #include "router/exec/backups/exec_recovery.h"
 
 #include "router/api/api_arn.h"
@@ -10,7 +10,7 @@ static void drop(void *state) {
     tercet__pb__table_descriptor__free_unpacked(state, NULL);
 }
 
-/* ---- the name is taken: by what? */
+/* ---- the target name exists: choose the error by that table's status */
 
 static void taken(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
                   const Tercet__Pb__Partition *partition) {
@@ -58,7 +58,7 @@ static void write_table(struct exec_op *op) {
     exec__table_write(op, op->state, 0, written);
 }
 
-/* What a table is made of; record: the name of the backup, or empty. */
+/* The source of a restore. `record` is the backup's id, or empty. */
 struct origin {
     Tercet__Pb__SourceKind kind;
     struct tc_slice record;
@@ -100,7 +100,7 @@ void exec__restore_found(struct exec_op *op, const struct api_arn *arn,
 
 /* ---- to a point in time */
 
-/* The moment that is asked for; a text in op->diag if there is none. */
+/* Determine the requested restore point. On error, sets op->diag. */
 static enum api_error find_moment(struct exec_op *op, const Tercet__Pb__TableDescriptor *from,
                                   uint64_t *ret_ms) {
     const struct api_restore *in = op->req->input;

@@ -1,4 +1,4 @@
-/* Indexes of a restored table: those that it had, or those of them that the request names. */
+/* The indexes of a restored table: all of the source's, or the subset that the request lists. */
 #include "router/exec/backups/exec_recovery.h"
 #include "router/exec/indexes/exec_table_index.h"
 
@@ -72,7 +72,7 @@ static enum api_error check_asked(const struct exec_settings *c, const struct ap
     return API_OK;
 }
 
-/* ---- throughput of a global one */
+/* ---- throughput of a global index */
 
 static enum api_error set_units(const struct exec_settings *c, const struct api_throughput *asked,
                                 bool on_demand, Tercet__Pb__IndexDescriptor *x) {
@@ -108,7 +108,7 @@ static enum api_error set_throughput(const struct exec_settings *c, const struct
 
 /* ---- the index itself */
 
-/* What it was: its place, its numbers and its past. */
+/* Reset the id, placement and history that the index had in the source table. */
 static void begin_anew(const struct exec_settings *c, uint32_t id, Tercet__Pb__IndexDescriptor *x) {
     x->id = id;
     x->status = TERCET__PB__TABLE_STATUS__TABLE_CREATING;

@@ -1,5 +1,4 @@
-/* The record of a restored table: settings of the one that it was, unless the request has others.
- */
+/* Builds the record of a restored table from the source's settings and the request's overrides. */
 #include "router/exec/backups/exec_recovery.h"
 #include "router/exec/indexes/exec_table_index.h"
 
@@ -54,7 +53,8 @@ static enum api_error set_billing(const struct exec_settings *c, const struct ap
     return in->throughput ? exec__check_units(c, in->throughput) : API_OK;
 }
 
-/* As many partitions as the table had: its items come at once. */
+/* The table starts with at least as many partitions as its source, because all data is loaded at
+ * once. */
 static enum api_error set_throughput(const struct exec_settings *c, const struct api_restore *in,
                                      const Tercet__Pb__TableDescriptor *from,
                                      Tercet__Pb__TableDescriptor *d) {

@@ -1,5 +1,6 @@
-/* BatchGetItem and BatchWriteItem: every part is a storage call of its own, all at once; the last
- * one to finish writes the answer. Parts refused for capacity come back as unprocessed. */
+/* BatchGetItem and BatchWriteItem. Each item is a separate storage call, and all calls run
+ * concurrently. The last one to finish writes the response. Throttled items are returned as
+ * unprocessed. */
 #include "router/exec/batches/exec_batch.h"
 
 #include "core/index/index_derive.h"
@@ -19,8 +20,8 @@ static void free_batch(void *state) {
     }
 }
 
-/* Unprocessed parts are for retryable refusals; anything else fails the whole request, and so does
- * a request of which nothing at all was processed. */
+/* A part with a retryable error is returned as unprocessed. Any other error fails the whole
+ * request. The request also fails if no part was processed. */
 static void finish(struct batch *b) {
     struct exec_op *op = b->op;
     tc_err worst = TC_OK;
@@ -37,7 +38,7 @@ static void finish(struct batch *b) {
         }
     }
     if (worst != TC_OK && (done == 0 || !exec__is_retryable(worst))) {
-        op->table = b->tables[last->table_index].table; /* whose limits the text is about */
+        op->table = b->tables[last->table_index].table; /* the error describes this table */
         b->tables[last->table_index].table = NULL;
         if (worst == TC_ETHROTTLED) {
             exec__answer_throttle(op, &last->throttle);
@@ -47,7 +48,7 @@ static void finish(struct batch *b) {
             exec__fail(op, API_SERVICE_UNAVAILABLE, API_NO_MEMORY_TEXT);
             return;
         }
-        /* Items were measured before: what is too large is an item collection. */
+        /* Item sizes were checked earlier, so TC_ELIMIT means that an item collection is full. */
         exec__storage_error(op, worst, worst == TC_ELIMIT ? INDEX_COLLECTION_FULL_TEXT : NULL);
         return;
     }
@@ -58,7 +59,7 @@ static void finish(struct batch *b) {
     exec__complete(op);
 }
 
-/* Parts end side by side, so that none of them may use the request's arena. */
+/* Parts finish concurrently, so this must not allocate from the request's arena. */
 static void settle_indexes(struct part *p, const Tercet__Pb__ItemReply *reply) {
     p->collection_bytes = reply->collection_bytes;
     if (reply->n_index_units == 0)
@@ -156,13 +157,13 @@ static void send(struct part *p) {
     route_call(b->op->exec->route, &p->call);
 }
 
-/* One count more than parts, so that the batch outlives this loop. */
+/* The extra pending count keeps the batch alive until the loop has ended. */
 static void send_all(struct batch *b) {
     b->pending = b->part_count + 1;
     for (size_t i = 0; i < b->part_count; i++) {
         struct part *p = &b->parts[i];
         const struct route_table *t = b->tables[p->table_index].table;
-        TC_ASSERT(t != NULL); /* every table was found before */
+        TC_ASSERT(t != NULL); /* all tables have been looked up */
         const Tercet__Pb__TableDescriptor *d = t->descriptor;
         struct exec_throttle why = {.write = b->write};
         if (exec__open(b->op->exec, d, NULL, b->write) &&
@@ -213,7 +214,7 @@ static tc_err key_of(struct part *p) {
     return TC_EINVAL;
 }
 
-/* Nothing of a batch is written if one of its items cannot stand in an index. */
+/* An item that violates an index's key schema fails the batch before anything is written. */
 static bool fits_indexes(struct part *p) {
     const Tercet__Pb__TableDescriptor *d = p->batch->tables[p->table_index].table->descriptor;
     if (!p->batch->write || !d->n_indexes || !exec__batch_write_of(p)->put)

@@ -1,4 +1,4 @@
-/* The answers of the batch operations. */
+/* Responses to BatchGetItem and BatchWriteItem. */
 #include "router/exec/batches/exec_batch.h"
 
 enum {
@@ -43,7 +43,7 @@ static struct api_consumed consumed_by(const struct batch *b, size_t table, unsi
         .detail = detail, .table_name = b->tables[table].name, .units_mu = total};
 }
 
-/* done[i] of the parts of one table, in order; NULL when nothing is left over. */
+/* Return an array that says which of the table's parts were processed, or NULL if all were. */
 static bool *left_over(struct batch *b, size_t table) {
     size_t left = 0;
     bool *done = tc_arena_calloc(b->op->req->arena, b->tables[table].item_count + 1, sizeof *done);
@@ -94,7 +94,7 @@ void exec__batch_answer_get(struct batch *b) {
     api_write_end(out);
 }
 
-/* Of the collection that the part's item is in, unless a part before it is in the same one. */
+/* Write the metrics of the part's item collection, unless an earlier part already covered it. */
 static void write_collection(struct batch *b, size_t at, bool *any) {
     const struct part *p = &b->parts[at];
     const struct batch_table *t = &b->tables[p->table_index];

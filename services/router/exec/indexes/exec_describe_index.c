@@ -6,7 +6,7 @@ static void *room(struct exec_op *op, size_t count, size_t size) {
     return p;
 }
 
-/* ---- AttributeDefinitions: the keys of table and indexes, each once, in order of name */
+/* ---- AttributeDefinitions: the table and index keys, sorted by name, without duplicates */
 
 static void define(struct api_table_description *t, struct api_table_key *list,
                    const Tercet__Pb__KeyAttribute *k) {
@@ -82,7 +82,7 @@ static void add_throughput(const Tercet__Pb__IndexDescriptor *x, bool on_demand,
     ret->warm_write_units = exec__index_warm_write(x, on_demand);
 }
 
-/* Nothing yet where autoadmin has not counted. */
+/* The counts stay 0 until autoadmin has counted the index. */
 static void add_count(const Tercet__Pb__IndexDescriptor *x, const Tercet__Pb__TableCount *count,
                       struct api_index_description *ret) {
     for (size_t i = 0; count && i < count->n_indexes; i++)
@@ -100,7 +100,7 @@ static void add_index(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
         .global = x->global,
         .status = (enum api_table_status)x->status,
         .backfilling = x->backfilling,
-        /* Told while an index is added to a table that lives. */
+        /* Backfilling is reported only for an index that is added to an existing table. */
         .shows_backfilling = x->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING &&
                              d->status != TERCET__PB__TABLE_STATUS__TABLE_CREATING,
     };

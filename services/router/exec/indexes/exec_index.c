@@ -24,11 +24,11 @@ static bool refuse_read(struct exec_op *op, const char *text, struct tc_slice na
     return false;
 }
 
-/* ---- what the index does not have */
+/* ---- attributes that the index does not project */
 
 struct missing {
     const struct exec_index *x;
-    struct tc_buf names; /* "a, b", as often as the expression has them */
+    struct tc_buf names; /* comma-separated, once for each use in the expression */
 };
 
 static bool has_attr(const struct index_attr *attrs, size_t count, struct tc_slice name) {
@@ -60,7 +60,8 @@ static bool note_missing(void *user, struct tc_slice name) {
     return false;
 }
 
-/* The attributes that a program speaks of and the index does not hold: to be freed. */
+/* List the attributes that the program uses and the index does not project. The caller frees the
+ * list. */
 static struct tc_buf missing_names(const struct exec_index *x, const struct tc_buf *program) {
     struct missing m = {.x = x};
     (void)expr_visit_names(tc_buf_slice(program), note_missing, &m);
@@ -91,14 +92,14 @@ static bool check_global(struct exec_op *op, const struct exec_index *x) {
     return fail_missing(op, "Global secondary index", name, "does not project ", &names);
 }
 
-/* A Scan may filter by what the index lacks: to it the attribute is not there. */
+/* Only Query is checked. A Scan may filter on an unprojected attribute, which counts as absent. */
 static bool check_query_filter(struct exec_op *op, const struct exec_index *x) {
     struct tc_buf names = missing_names(x, &op->programs.filter);
     return fail_missing(op, "Secondary index", x->def->name,
                         "does not project one or more filter attributes: ", &names);
 }
 
-/* Must whole items of the table be read? Only a local index can have them. */
+/* Return true if complete items must be fetched from the table, which only a local index can do. */
 static bool needs_items(const struct exec_op *op, const struct exec_index *x) {
     if (x->def->projection == INDEX_ALL)
         return false;
@@ -108,7 +109,7 @@ static bool needs_items(const struct exec_op *op, const struct exec_index *x) {
     return lacks || input(op)->select == API_SELECT_ALL_ATTRIBUTES;
 }
 
-/* Each key attribute of table and index once. */
+/* List the key attributes of the index and the table, without duplicates. */
 static size_t key_names(const struct exec_index *x,
                         struct tc_slice names[2 + 2 * INDEX_KEY_ATTRS_MAX]) {
     const struct index_def *def = x->def;
@@ -140,7 +141,7 @@ bool exec__index_find(struct exec_op *op, bool query, struct exec_index **ret_in
     if (descriptor->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING)
         return refuse_read(op, "Cannot read from backfilling global secondary index: ", name, "");
     struct exec_index *x = tc_arena_calloc(op->req->arena, 1, sizeof *x);
-    TC_ASSERT(x != NULL); /* some KiB, small beside what the arena admits */
+    TC_ASSERT(x != NULL); /* a few KiB, far below the arena's limit */
     if (schema_of_index(d, descriptor, &x->schema) != TC_OK)
         return refuse_read(op, "The index's record is damaged: ", name, "");
     x->descriptor = descriptor;
@@ -257,7 +258,7 @@ bool exec__check_indexes(const Tercet__Pb__TableDescriptor *d, struct tc_slice i
     struct index_fault fault;
     if (schema_of_table(d, &schema) != TC_OK ||
         index_item_check(&schema, item, TC_SLICE_EMPTY, base_key, &fault))
-        return true; /* a record that is none is storage's to refuse */
+        return true; /* storage rejects the write if the table record is invalid */
     index_fault_text(&fault, /* updated= */ false, diag);
     return false;
 }

@@ -1,4 +1,4 @@
-/* What reads and writes of indexes cost, and who is charged. */
+/* Capacity accounting for reads and writes of secondary indexes. */
 #include "router/exec/indexes/exec_index.h"
 
 static struct api_consumed with_index(struct exec_op *op, unsigned detail,
@@ -38,7 +38,7 @@ static size_t position_of(const Tercet__Pb__TableDescriptor *d, uint32_t id) {
     for (size_t i = 0; i < d->n_indexes && i < INDEX_DEFS_MAX; i++)
         if (d->indexes[i]->id == id)
             return i;
-    return INDEX_DEFS_MAX; /* a group knows an index that this record does not yet */
+    return INDEX_DEFS_MAX; /* storage knows an index that the cached record does not have yet */
 }
 
 uint64_t exec__indexes_charge(struct exec *e, const Tercet__Pb__TableDescriptor *d,

@@ -1,4 +1,4 @@
-/* Throughput of a global index, in a table's record. */
+/* Changes the throughput settings of a global index in a table record. */
 #include "router/exec/indexes/exec_table_index.h"
 
 static enum api_error set_maximum(const struct exec_settings *c, const struct api_integer *asked,

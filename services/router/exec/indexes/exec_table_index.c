@@ -1,4 +1,4 @@
-/* New indexes in a table's record: those of CreateTable, and the one that UpdateTable adds. */
+/* Adds indexes to a table record, for CreateTable and UpdateTable. */
 #include "router/exec/indexes/exec_table_index.h"
 
 #include <stdlib.h>
@@ -34,7 +34,7 @@ static const char *type_in_use(const Tercet__Pb__TableDescriptor *d, struct tc_s
     return NULL;
 }
 
-/* An attribute has one type, whatever it is a key of: the one that it had first. */
+/* An attribute that is already a key of the table or an index keeps its existing type. */
 static Tercet__Pb__KeyAttribute *new_key(const struct api_list *definitions, struct tc_slice name,
                                          const Tercet__Pb__TableDescriptor *d) {
     const char *now = type_in_use(d, name);
@@ -81,7 +81,8 @@ static bool is_used(const Tercet__Pb__TableDescriptor *d, uint32_t id) {
     return false;
 }
 
-/* One byte in a group's rows: numbers go round, so that one is long gone before it comes again. */
+/* Rows store the index id in one byte. Ids are assigned round-robin, so that the rows of a deleted
+ * index are long gone before its id is reused. */
 static uint32_t next_id(Tercet__Pb__TableDescriptor *d) {
     uint32_t id = d->next_index_id ? d->next_index_id : 1;
     while (id > UINT8_MAX || is_used(d, id))

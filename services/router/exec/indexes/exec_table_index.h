@@ -1,4 +1,4 @@
-/* Indexes of a table, as requests change them in its record; like exec_settings.h. */
+/* Applies index changes to a table record, with the conventions of exec_settings.h. */
 #ifndef TC_ROUTER_EXEC_TABLE_INDEX_H
 #define TC_ROUTER_EXEC_TABLE_INDEX_H
 
@@ -8,22 +8,22 @@
 
 #define EXEC_INVALID_VALUES "One or more parameter values were invalid: "
 
-/* One more index of a table that is CREATING; its name is free and its keys are defined. Refused:
- * d is as it should not be written. */
+/* Add an index in the CREATING state. The caller has checked that its name is unused and its keys
+ * are defined. On error, d must not be stored. */
 enum api_error exec__index_add(const struct exec_settings *c, const struct api_index *asked,
                                bool global, const struct api_list *definitions,
                                Tercet__Pb__TableDescriptor *d);
-/* A new table's indexes, all of them CREATING with it. */
+/* Add all indexes of a new table. */
 enum api_error exec__add_indexes(const struct exec_settings *c, const struct api_create_table *in,
                                  Tercet__Pb__TableDescriptor *d);
 
 /* ---- exec_table_index_change.c */
-/* GlobalSecondaryIndexUpdates, after the table's own billing mode was changed. */
+/* Apply GlobalSecondaryIndexUpdates. Call this after any change of the table's billing mode. */
 enum api_error exec__change_indexes(const struct exec_settings *c,
                                     const struct api_update_table *in,
                                     Tercet__Pb__TableDescriptor *d);
-/* Is it asked for no more than to give up an index that is being backfilled? That may be at any
- * time. */
+/* Return true if the request's only index update deletes an index that is still backfilling. That
+ * is allowed even while the table is UPDATING. */
 bool exec__deletes_new_index(const struct api_update_table *in,
                              const Tercet__Pb__TableDescriptor *d);
 
@@ -31,19 +31,20 @@ bool exec__deletes_new_index(const struct api_update_table *in,
 enum api_error exec__index_set_units(const struct exec_settings *c,
                                      const struct api_throughput *asked,
                                      Tercet__Pb__IndexDescriptor *x);
-/* Maxima and warm throughput; NULL: not asked for. on_demand: the table's mode. creating: the index
- * is new, and has no maximum that -1 could take away. */
+/* Set the index's on-demand maximums and warm throughput; either may be NULL. `on_demand` is the
+ * table's billing mode. If `creating` is set, -1 is invalid, because there is no maximum to
+ * remove. */
 enum api_error exec__index_set_limits(const struct exec_settings *c,
                                       const struct api_on_demand *maxima,
                                       const struct api_warm *warm, bool on_demand, bool creating,
                                       Tercet__Pb__IndexDescriptor *x);
-/* Throughput that the index can take at once. */
+/* Return the index's warm throughput. */
 uint64_t exec__index_warm_read(const Tercet__Pb__IndexDescriptor *x, bool on_demand);
 uint64_t exec__index_warm_write(const Tercet__Pb__IndexDescriptor *x, bool on_demand);
 
 /* ---- exec_describe_index.c */
-/* The indexes and attribute definitions of a description; memory is the
- * request's. count: of what they hold, or NULL. */
+/* Add the indexes and attribute definitions to a description, using the request's arena. `count`
+ * may be NULL. */
 void exec__describe_indexes(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
                             const Tercet__Pb__TableCount *count, struct api_table_description *t);
 

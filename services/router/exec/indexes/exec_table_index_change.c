@@ -1,4 +1,4 @@
-/* Global indexes in a table's record, as UpdateTable changes them. */
+/* Applies UpdateTable's changes of global indexes to a table record. */
 #include "core/index/index.h"
 #include "router/exec/indexes/exec_table_index.h"
 
@@ -66,7 +66,8 @@ static enum api_error refuse_absent(const struct exec_settings *c, struct tc_sli
                         TC_SLICE_ARGS(name), d->name);
 }
 
-/* autoadmin gives the groups of the table a schema without it, then lets its own groups go. */
+/* Autoadmin first removes the index from the schema of the table's groups, then drops the index's
+ * groups. */
 static enum api_error drop(const struct exec_settings *c, struct tc_slice name,
                            Tercet__Pb__TableDescriptor *d) {
     Tercet__Pb__IndexDescriptor *x = find_index(d, name);
@@ -130,7 +131,7 @@ static enum api_error change(const struct exec_settings *c, const struct api_ind
     return refused;
 }
 
-/* With the table's billing mode the indexes change theirs, and may need more partitions. */
+/* Indexes follow the table's billing mode, and may need more partitions when it changes. */
 static enum api_error follow_billing(const struct exec_settings *c, bool switched,
                                      Tercet__Pb__TableDescriptor *d) {
     for (size_t i = 0; i < d->n_indexes; i++) {

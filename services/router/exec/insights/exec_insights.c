@@ -1,6 +1,6 @@
-/* Contributor Insights: UpdateContributorInsights, DescribeContributorInsights,
- * ListContributorInsights. The setting stands in the table's record, of the table and of each
- * global index; what it makes leaders sample: engine/store/request/keys.h. */
+/* UpdateContributorInsights, DescribeContributorInsights and ListContributorInsights. The table
+ * record stores one setting for the table and one for each global index. Leaders do the sampling
+ * (engine/store/request/keys.h). */
 #include "router/exec/records/exec_record.h"
 #include "router/exec/tables/exec_table.h"
 
@@ -22,7 +22,7 @@ static Tercet__Pb__IndexDescriptor *find_index(const Tercet__Pb__TableDescriptor
     return NULL;
 }
 
-/* x: NULL for the table itself. */
+/* x is NULL for the table itself. */
 static struct api_insights_description describe(const Tercet__Pb__TableDescriptor *d,
                                                 const Tercet__Pb__IndexDescriptor *x) {
     struct api_insights_description i = {.table_name = tc_slice_str(d->name),
@@ -35,7 +35,7 @@ static struct api_insights_description describe(const Tercet__Pb__TableDescripto
         i.has_sort_key = x->n_range_keys > 0;
         i.changed_ms = x->insights_changed_ms;
     }
-    if (i.mode > API_INSIGHTS_THROTTLED) /* a later version's */
+    if (i.mode > API_INSIGHTS_THROTTLED) /* a mode from a newer version */
         i.mode = API_INSIGHTS_ALL;
     return i;
 }
@@ -107,15 +107,14 @@ void exec__describe_insights(struct exec_op *op) {
     exec__table_read(op, in->table_name, described);
 }
 
-/* ---- ListContributorInsights: what is on, by name of the table; the table itself, then its
- * indexes by name ---- */
+/* ---- ListContributorInsights: enabled entries by table name, each table before its indexes */
 
 struct listing {
     struct exec_walk walk;
-    struct tc_buf last;   /* TABLE or TABLE/INDEX, as the token has it */
+    struct tc_buf last;   /* the last entry listed, as TABLE or TABLE/INDEX */
     struct tc_slice from; /* the client's token */
     size_t shown, wanted;
-    bool more; /* something follows beyond those that were wanted */
+    bool more; /* more entries follow this page */
 };
 
 static void free_listing(void *state) {

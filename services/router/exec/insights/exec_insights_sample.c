@@ -1,6 +1,6 @@
-/* What goes with requests to tables and global indexes whose Contributor Insights are on, so that
- * storage can tell their keys. Requests that are refused here never get there: the next one that
- * does takes along the key of one of them. */
+/* The router's part of Contributor Insights. Storage requests carry the insights mode, so that
+ * leaders can sample their keys. Requests that the router throttles never reach storage, so the
+ * next admitted request carries one of their keys as a sample. */
 #include "router/exec/exec_private.h"
 
 #include "daemon/worker.h"
@@ -18,8 +18,8 @@ bool exec__is_watched(const Tercet__Pb__TableDescriptor *d, const Tercet__Pb__In
     return mode_of(d, x) != TERCET__PB__INSIGHTS_MODE__INSIGHTS_OFF;
 }
 
-/* The slot of a table or index, taken; NULL: somebody else has it at this moment, and one sample
- * more or less is nothing to wait for. */
+/* Lock the slot of a table or index. Returns NULL if another thread holds it, because one sample is
+ * not worth waiting for. */
 static struct exec_refused *take_slot(struct exec *e, uint64_t table_id) {
     struct exec_refused *s = &e->refused[table_id % EXEC_REFUSED_MAX];
     return __atomic_exchange_n(&s->taken, true, __ATOMIC_ACQUIRE) ? NULL : s;
@@ -29,7 +29,8 @@ static void leave_slot(struct exec_refused *s) {
     __atomic_store_n(&s->taken, false, __ATOMIC_RELEASE);
 }
 
-/* Each refusal since the last one that was told is as likely as any other to be the next. */
+/* Reservoir sampling: every request throttled since the last report is equally likely to be
+ * kept. */
 static void keep(struct exec_refused *s, uint64_t table_id, struct tc_slice key) {
     if (s->requests == 0) {
         s->table_id = table_id;

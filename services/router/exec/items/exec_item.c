@@ -1,10 +1,9 @@
-/* GetItem, PutItem, UpdateItem, DeleteItem: one storage call each.
+/* GetItem, PutItem, UpdateItem and DeleteItem, each of which is one storage call.
  *
- * A request takes three steps, in this order here. Each ends by handing the next one on as a
- * callback:
- *   exec__...  compile the expressions, look the table up
- *   send_...   check the key against the table, call the partition that holds it
- *   answer_... write the API's answer from the partition's reply
+ * A request goes through three functions, each of which passes the next as a callback:
+ *   exec__*    Compile the expressions and look up the table.
+ *   send_*     Check the key against the schema and call the partition that holds it.
+ *   respond_*  Write the response from the partition's reply.
  */
 #include "router/exec/indexes/exec_index.h"
 
@@ -225,7 +224,8 @@ static void answer_failed_condition(struct exec_op *op, const Tercet__Pb__ItemRe
     tc_buf_deinit(&more);
 }
 
-/* The Attributes of the answer, appended to out; nothing for NONE or when there are none. */
+/* Append the response's Attributes to `out`. Appends nothing for ReturnValues NONE or an empty
+ * result. */
 static bool append_attributes(struct exec_op *op, const Tercet__Pb__ItemReply *reply,
                               struct tc_buf *out) {
     const struct api_write_item *in = op->req->input;
@@ -245,7 +245,7 @@ static bool append_attributes(struct exec_op *op, const Tercet__Pb__ItemReply *r
     return true;
 }
 
-/* A table with indexes: the write cost those too, and its item collection may be asked for. */
+/* Charge the indexes for the write, and describe the item collection if the client requested it. */
 static struct api_consumed settle_indexes(struct exec_op *op, const Tercet__Pb__ItemReply *reply,
                                           uint64_t mu, struct api_collection *ret_collection) {
     const Tercet__Pb__TableDescriptor *d = op->table->descriptor;

@@ -28,7 +28,7 @@ static const char *kind_name(enum item_type type) {
     return type == ITEM_B ? "binary" : "string";
 }
 
-/* The key's own limits, as the API words them. */
+/* Check the size limits of a key value, with DynamoDB's messages. */
 static tc_err check_value(const Tercet__Pb__KeyAttribute *k, bool range, struct item_value v,
                           struct tc_buf *diag) {
     tc_err err = range ? key_range_check(v) : key_hash_check(v);

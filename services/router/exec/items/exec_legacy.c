@@ -1,10 +1,10 @@
-/* Legacy parameters to programs and ranges. */
+/* Compiles the legacy parameters into programs and key ranges. */
 #include "router/exec/exec_private.h"
 
 #include "core/expr/expr_legacy.h"
 
-/* Conditions and their values are as many as the client likes: they share the bound of what was
- * decoded. */
+/* The number of legacy conditions and values is unlimited, so the decoder's arena limit applies
+ * while they are compiled. */
 static struct tc_arena *bounded(struct exec_op *op) {
     op->req->arena->max_bytes = API_ARENA_BYTES_MAX;
     return op->req->arena;
@@ -49,7 +49,7 @@ static void read_condition(const struct api_condition *in, struct expr_legacy_co
     };
 }
 
-/* NULL: the request's memory is used up. */
+/* Returns NULL if the request's arena is exhausted. */
 static struct expr_legacy_condition *read_conditions(struct exec_op *op,
                                                      const struct api_list *list) {
     const struct api_condition *in = list->items;

@@ -1,4 +1,4 @@
-/* Query and Scan: one page, gathered from as many partitions as it takes, in key order. */
+/* Reads one page of a Query or Scan, in key order, from as many partitions as necessary. */
 #include "router/exec/queries/exec_page.h"
 
 #include "base/reader.h"
@@ -65,7 +65,7 @@ static tc_err take_items(struct exec_op *op, struct tc_slice items) {
     return TC_OK;
 }
 
-/* Is the partition the last one of the range? Else p->at is where the next one lies. */
+/* Return true if this is the last partition of the range. Otherwise move p->at to the next one. */
 static bool exhausted(struct exec_page *p, const Tercet__Pb__Partition *partition) {
     struct tc_slice start = proto_slice(partition->start), end = proto_slice(partition->end);
     if (p->reverse) {
@@ -125,8 +125,8 @@ static void part_done(struct route_call *c, tc_err err, const ProtobufCMessage *
         exec__fail(op, API_SERVICE_UNAVAILABLE, API_NO_MEMORY_TEXT);
 }
 
-/* Only what was not read yet: the partition that is found there may have been merged with the one
- * that was read before. */
+/* Restrict the request to the unread part of the range. The next partition may have been merged
+ * with the previous one in the meantime. */
 static void clip(struct exec_page *p, Tercet__Pb__RangeRequest *r) {
     struct tc_slice at = tc_buf_slice(&p->at), end = tc_buf_slice(&p->end);
     if (!p->reverse && tc_slice_cmp(at, tc_buf_slice(&p->start)) > 0)
@@ -135,8 +135,8 @@ static void clip(struct exec_page *p, Tercet__Pb__RangeRequest *r) {
         r->end = exec__pb(&p->at);
 }
 
-/* Rows of a global index follow the table's items. A client that reads them right after it wrote
- * finds them sooner at their leader. */
+/* Global indexes are updated asynchronously. A client that reads one just after a write sees its
+ * change sooner on the index's leader than on a follower. */
 static bool follows_own_write(const struct exec_op *op) {
     const struct exec_page *p = op->state;
     return p->index && p->index->def->global &&

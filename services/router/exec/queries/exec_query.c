@@ -1,4 +1,4 @@
-/* Query and Scan: what they ask for, as a range of storage keys. */
+/* Validates a Query or Scan and translates it into a range of storage keys. */
 #include "core/key/key.h"
 #include "router/exec/queries/exec_page.h"
 
@@ -6,7 +6,8 @@ static const struct api_read_page *input(const struct exec_op *op) {
     return op->req->input;
 }
 
-/* Exactly the key attributes of what is read? Types are another matter. */
+/* Return true if the key has exactly the key attributes of the table or index. Types are not
+ * checked. */
 static bool names_fit(const struct exec_op *op, const struct exec_page *p, struct tc_slice key) {
     const Tercet__Pb__TableDescriptor *d = op->table->descriptor;
     struct item_value v;
@@ -18,7 +19,7 @@ static bool names_fit(const struct exec_op *op, const struct exec_page *p, struc
     return item_iter(key).left == d->n_keys;
 }
 
-/* ExclusiveStartKey as a storage key. */
+/* Convert ExclusiveStartKey to a storage key. */
 static bool take_start_key(struct exec_op *op, struct exec_page *p) {
     const Tercet__Pb__TableDescriptor *d = op->table->descriptor;
     struct tc_slice key = input(op)->exclusive_start_key;
@@ -51,7 +52,7 @@ static bool forbid_key(struct exec_op *op, struct tc_slice name) {
     return false;
 }
 
-/* Of the table or index that is queried. */
+/* A filter must not use the key attributes of the table or index that is queried. */
 static bool forbid_keys_in_filter(struct exec_op *op, const struct expr_key_schema *schema) {
     if (op->programs.filter.len == 0)
         return true;
@@ -74,7 +75,7 @@ static bool match_key(struct exec_op *op, const struct expr_key_schema *schema,
     return ok && forbid_keys_in_filter(op, schema);
 }
 
-/* Does the page begin among the rows that are asked for? */
+/* Check that the start key is inside the range of the key condition. */
 static bool starts_inside(struct exec_op *op, const struct exec_page *p,
                           const struct expr_key_range *range) {
     struct tc_buf prefix = {0};
@@ -102,15 +103,17 @@ static bool check_scalar_keys(struct exec_op *op) {
            exec__check_scalar_keys(d, tc_buf_slice(&op->programs.filter), &op->diag);
 }
 
-/* As recorded from the service: the last row of all ends the query, and not only a page, if rows
- * come in ascending order, unfiltered, and their sort key is not bounded from below alone. */
+/* Return true if reaching the last row should omit LastEvaluatedKey. In recorded responses,
+ * DynamoDB does so for an ascending query without a filter, unless the sort key condition is > or
+ * >=. */
 static bool tells_end(const struct exec_op *op, const struct exec_page *p,
                       const struct expr_key_range *range) {
     return !p->reverse && op->programs.filter.len == 0 && range->op != EXPR_SORT_GT &&
            range->op != EXPR_SORT_GE;
 }
 
-/* For Contributor Insights. Rows of a local index count for the items that they are of. */
+/* Record the key for Contributor Insights. A read of a local index counts toward the table's
+ * key. */
 static void note_key(struct exec_page *p, const struct expr_key_range *range) {
     if (p->index && p->index->def->global)
         exec__index_prefix(p->index, range, &p->watched);
@@ -174,7 +177,7 @@ static void scan_found(struct exec_op *op) {
     exec__page_run(op);
 }
 
-/* What the text of the key condition alone can be at fault for, apart from its syntax. */
+/* Check the rules of a key condition that do not depend on the key schema. */
 static bool check_key_condition(struct exec_op *op) {
     return op->key_condition == NULL ||
            expr_check_key_condition(op->key_condition, &op->diag) == TC_OK;
@@ -187,7 +190,7 @@ static void run(struct exec_op *op) {
         scan_found(op);
 }
 
-/* If nobody could say more, what was known must do. */
+/* If the lookup failed, continue with the cached table record. */
 static void newest_found(struct route_find *f, tc_err err, struct route_table *table) {
     struct exec_op *op = f->user;
     if (err == TC_OK && exec__has_data(table)) {
@@ -199,7 +202,7 @@ static void newest_found(struct route_find *f, tc_err err, struct route_table *t
     run(op);
 }
 
-/* An index that another router made may not stand in the record that is cached here. */
+/* The cached record may lack an index that was created through another router. */
 static void table_found(struct exec_op *op) {
     const struct api_read_page *in = input(op);
     if (in->index_name.data == NULL || exec__index_is_readable(op)) {

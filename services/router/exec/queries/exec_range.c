@@ -1,4 +1,4 @@
-/* A key condition as a range of storage keys. */
+/* Translates a key condition into a range of storage keys. */
 #include "router/exec/exec_private.h"
 
 #include "core/key/key.h"
@@ -7,7 +7,7 @@ static void append_sort(struct tc_buf *out, struct tc_slice encoded) {
     key_append_range(out, item_value_at(encoded));
 }
 
-/* A key followed by 00 is the least key above it. */
+/* Appending a zero byte gives the smallest key that is greater. */
 static void append_sort_after(struct tc_buf *out, struct tc_slice encoded) {
     append_sort(out, encoded);
     tc_buf_append_u8(out, 0);

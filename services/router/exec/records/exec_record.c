@@ -57,7 +57,7 @@ static void expect(struct exec_op *op, uint64_t version) {
     op->call.request.item.condition = exec__pb(&op->programs.condition);
 }
 
-/* op->item and op->programs hold the bytes of the write. */
+/* The request points into op->item and op->programs. */
 void exec__record_write(struct exec_op *op, const char *kind, struct tc_slice name,
                         uint64_t version, uint64_t expected, const ProtobufCMessage *message,
                         exec_call_done done, uint64_t delay_ns) {

@@ -1,5 +1,5 @@
-/* Records of the system tables (engine/system/system.h): one is read, written or deleted, on the
- * condition of its version. done is called with op as the call's user. */
+/* Reads, writes and deletes records in the system table (engine/system/system.h). Writes and
+ * deletes are conditional on the record's version. In `done`, the call's user is the op. */
 #ifndef TC_ROUTER_EXEC_RECORD_H
 #define TC_ROUTER_EXEC_RECORD_H
 
@@ -11,52 +11,53 @@
 typedef void (*exec_call_done)(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
                                const Tercet__Pb__Partition *partition);
 
-/* name is copied; delay_ns: to wait before. */
+/* Read a record after delay_ns. `name` is copied. */
 void exec__record_read(struct exec_op *op, const char *kind, struct tc_slice name,
                        exec_call_done done, uint64_t delay_ns);
-/* The record that an answer to a read holds, which borrows from it, and whether there is one.
- *   Errors  TC_ECORRUPT  it is no record; those of the call
- */
+/* Decode the reply to a read. *ret_record points into the reply, and is set only if *ret_found.
+ * Returns the call's error, or TC_ECORRUPT if the item is not a valid record. */
 TC_MUST_USE tc_err exec__record_take(tc_err err, const ProtobufCMessage *message,
                                      struct system_record *ret_record, bool *ret_found);
-/* Write the packed message as that version if the stored one is `expected`, 0 for none; otherwise
- * done gets TC_ECONDITION. delay_ns: to wait before. */
+/* After delay_ns, store `message` as `version`, provided that the stored version is `expected` (0
+ * if the record must not exist). Otherwise `done` receives TC_ECONDITION. */
 void exec__record_write(struct exec_op *op, const char *kind, struct tc_slice name,
                         uint64_t version, uint64_t expected, const ProtobufCMessage *message,
                         exec_call_done done, uint64_t delay_ns);
 void exec__record_delete(struct exec_op *op, const char *kind, struct tc_slice name,
                          uint64_t expected, exec_call_done done);
 
-/* exec_record_walk.c: the records of a kind in order of name. It lives in the request's memory; an
- * error completes the op. */
+/* exec_record_walk.c: visit the records of one kind in name order. The struct must be in the
+ * request's arena. An error completes the op. */
 struct exec_walk {
     struct exec_op *op;
     const char *kind;
-    bool newest_first;     /* by falling names */
-    struct tc_slice after; /* begin behind this name; empty: with the first */
-    uint32_t limit;        /* records in one request; 0: as many as one answer takes */
+    bool newest_first;     /* descending name order */
+    struct tc_slice after; /* start after this name; empty: from the beginning */
+    uint32_t limit;        /* records per storage call; 0: as many as fit */
     void *user;
     tc_err (*visit)(struct exec_walk *w, const struct system_record *r);
-    bool enough; /* set by visit: it was the last one */
+    bool enough; /* set by visit to stop the walk */
     void (*end)(struct exec_walk *w);
 };
 void exec__records_walk(struct exec_walk *w);
 
-/* exec_record_list.c: a page of one kind in order of name, shown in an answer that has begun. */
+/* exec_record_list.c: append one page of records, in name order, to a response that has been
+ * started. */
 struct exec_records {
     const char *kind;
-    bool newest_first;     /* by falling names */
-    struct tc_slice after; /* begin behind this name; empty: with the first */
+    bool newest_first;     /* descending name order */
+    struct tc_slice after; /* start after this name; empty: from the beginning */
     size_t wanted;
-    /* Append the record to the answer; false: it does not belong there, and nothing was. */
+    /* Append the record to the response. Returns false, and appends nothing, if it is filtered
+     * out. */
     bool (*show)(struct exec_op *op, const struct system_record *r);
-    /* End the answer and complete, or go on. last: the name of the last one shown, if there are
-     * more; else empty. */
+    /* Called after the page. `last` is the name of the last record listed if more follow, and empty
+     * otherwise. */
     void (*end)(struct exec_op *op, struct tc_slice last);
 };
 void exec__records_list(struct exec_op *op, const struct exec_records *records);
-/* Look through all records of a kind for the newest that matches, and go on with it, or NULL. It is
- * in the request's memory. It uses the op's errand. */
+/* Search all records of one kind and call `then` with the newest match, or with NULL. The record is
+ * in the request's arena. Overwrites op->substep. */
 struct exec_search {
     const char *kind;
     bool (*match)(struct exec_op *op, const struct system_record *r);
@@ -64,18 +65,19 @@ struct exec_search {
 };
 void exec__record_search(struct exec_op *op, const struct exec_search *search);
 
-/* The record of a backup, export or import by its ARN, which `then` borrows; found NULL: there is
- * none. arn: taken apart, of the text. It uses the op's errand. */
+/* Read the record of a backup, export or import by its ARN. `then` receives the parsed ARN and the
+ * record, or NULL if there is none. The record is valid only during the call. Overwrites
+ * op->substep. */
 typedef void (*exec_found)(struct exec_op *op, const struct api_arn *arn,
                            const struct system_record *found);
 void exec__record_by_arn(struct exec_op *op, const char *kind, struct tc_slice text,
                          exec_found then);
 
-/* A new record's name, "<created_ms>-<8 hex digits>", in the request's memory. */
+/* Format a record id, "<created_ms>-<8 hex digits>", in the request's arena. */
 struct tc_slice exec__record_id(struct exec_op *op, uint64_t created_ms, uint32_t digits);
-/* When that was. */
+/* Return the creation time encoded in a record id. */
 uint64_t exec__record_created_ms(struct tc_slice id);
-/* Digits for such a name; never 0: those are of system backups. */
+/* Return a random suffix for a record id. It is never 0, which is reserved for system backups. */
 uint32_t exec__any_digits(void);
 
 #endif

@@ -1,23 +1,23 @@
-/* Records of one kind: pages of them, and looking through all. */
+/* Listing and searching the records of one kind. */
 #include "router/exec/records/exec_record.h"
 
 enum {
-    SEARCHED_AT_ONCE = 1000, /* records in one request */
+    SEARCHED_AT_ONCE = 1000, /* records per storage call */
 };
 
 struct listing {
     struct exec_records asked;
-    struct tc_slice last; /* name of the last one shown */
+    struct tc_slice last; /* name of the last record listed */
     size_t shown;
-    bool more; /* there is one beyond those that were wanted */
+    bool more; /* more records follow this page */
 };
 
-/* Ask for one more than is wanted still: only then the end of a full page is known. */
+/* Request one extra record, to learn whether more follow a full page. */
 static uint32_t left(const struct listing *l) {
     return (uint32_t)(l->asked.wanted - l->shown + 1);
 }
 
-/* The one that is too many is taken back. */
+/* The extra record is removed from the response again. */
 static tc_err show(struct exec_walk *w, const struct system_record *r) {
     struct exec_op *op = w->op;
     struct listing *l = w->user;
@@ -58,11 +58,11 @@ void exec__records_list(struct exec_op *op, const struct exec_records *records) 
     exec__records_walk(&both->w);
 }
 
-/* ---- looking through all */
+/* ---- searching */
 
 struct searching {
     struct exec_search asked;
-    struct system_record found; /* kind NULL: none yet */
+    struct system_record found; /* kind is NULL until a record matches */
 };
 
 static bool look(struct exec_op *op, const struct system_record *r) {

@@ -1,4 +1,4 @@
-/* All records of a kind, a request at a time. */
+/* Iterates over all records of one kind, with one storage call at a time. */
 #include "router/exec/records/exec_record.h"
 
 #include "base/reader.h"

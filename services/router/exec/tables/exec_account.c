@@ -1,4 +1,4 @@
-/* What belongs to no table: limits and endpoints. */
+/* DescribeLimits and DescribeEndpoints, the operations that concern no table. */
 #include "router/exec/exec_private.h"
 
 enum {

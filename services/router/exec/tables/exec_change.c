@@ -1,16 +1,16 @@
-/* A change of a table's record: read, apply, write if nobody wrote meanwhile. */
+/* Read-modify-write of a table record, conditional on its version. */
 #include "router/exec/tables/exec_table.h"
 
 enum {
     CHANGE_ATTEMPTS_MAX = 12
 };
 
-/* The op's state while it is under way. */
+/* The op's state during the change. */
 struct changing {
     struct exec_change change;
-    Tercet__Pb__TableDescriptor *descriptor; /* as written */
+    Tercet__Pb__TableDescriptor *descriptor; /* the new record */
     uint64_t expected;                       /* the version that it replaces */
-    Tercet__Pb__TableCount *count;           /* for the answer; NULL: not known */
+    Tercet__Pb__TableCount *count;           /* for the response; NULL if unknown */
     unsigned attempts;
 };
 
@@ -37,7 +37,7 @@ static void answer_change(struct exec_op *op) {
     exec__complete(op);
 }
 
-/* The change is made: it is answered even if the count cannot be read now. */
+/* The change has been written, so respond with success even if the count cannot be read. */
 static void counted(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
                     const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;

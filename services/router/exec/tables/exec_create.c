@@ -1,4 +1,4 @@
-/* CreateTable: the record of a new table; autoadmin places its partitions. */
+/* CreateTable. The router writes the table record, and autoadmin then places the partitions. */
 #include "router/exec/indexes/exec_table_index.h"
 
 #include <stdio.h>
@@ -37,7 +37,7 @@ static Tercet__Pb__KeyAttribute *new_key(const struct api_create_table *in, stru
     return k;
 }
 
-/* HASH first, as the rules of the request have it. */
+/* The decoder has checked that the HASH key comes first. */
 static void set_keys(const struct api_create_table *in, Tercet__Pb__TableDescriptor *d) {
     const struct api_key_element *k = in->key_schema.items;
     d->keys = calloc(in->key_schema.count, sizeof *d->keys);
@@ -59,7 +59,7 @@ static void set_billing(const struct api_create_table *in, Tercet__Pb__TableDesc
     }
 }
 
-/* What is checked against limits, or may exceed one. */
+/* Apply the settings that are subject to limits. */
 static enum api_error set_limited(const struct exec_settings *c, const struct api_create_table *in,
                                   Tercet__Pb__TableDescriptor *d) {
     enum api_error refused = in->throughput ? exec__check_units(c, in->throughput) : API_OK;
@@ -78,7 +78,7 @@ void exec__begin_table(const struct exec_settings *c, struct tc_slice name,
     exec__set_text(&d->name, name);
     set_uuid(d);
     d->created_ms = c->now_ms;
-    d->version = d->created_ms; /* above every version of a deleted table of this name */
+    d->version = d->created_ms; /* exceeds any version of a deleted table with this name */
 }
 
 enum api_error exec__new_table(const struct exec_settings *c, const struct api_create_table *in,

@@ -1,8 +1,9 @@
-/* DeleteTable: the record says DELETING; autoadmin drops the partitions, then the record. A table
- * with point-in-time recovery leaves a backup. */
+/* DeleteTable. The router marks the record DELETING. Autoadmin then drops the partitions and
+ * finally the record. A table with point-in-time recovery gets a system backup first. */
 #include "router/exec/backups/exec_recovery.h"
 
-/* While the table itself is there; one that is being made has only such. */
+/* Return true if an index of an existing table is being changed. The indexes of a table that is
+ * still being created do not count. */
 static bool has_open_index(const Tercet__Pb__TableDescriptor *d) {
     for (size_t i = 0; i < d->n_indexes; i++)
         if (d->indexes[i]->status != TERCET__PB__TABLE_STATUS__TABLE_ACTIVE)
@@ -33,7 +34,7 @@ static enum api_error change(struct exec_op *op, Tercet__Pb__TableDescriptor *d)
     return API_OK;
 }
 
-/* ---- the backup that it leaves */
+/* ---- the system backup */
 
 static void backed_up(struct exec_op *op, const Tercet__Pb__BackupRecord *r, struct tc_slice id) {
     (void)r;
@@ -41,7 +42,7 @@ static void backed_up(struct exec_op *op, const Tercet__Pb__BackupRecord *r, str
     exec__change_write(op);
 }
 
-/* Once, however often the record has to be read again. */
+/* Create the backup only once, even if the change of the table record is retried. */
 static void back_up(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
     struct tc_buf name = {0};
     if (!d->recovery || op->errand != NULL) {

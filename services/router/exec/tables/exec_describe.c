@@ -1,4 +1,4 @@
-/* DescribeTable, and the description that other operations answer with. */
+/* DescribeTable, and the table description that other operations return. */
 #include "router/exec/indexes/exec_table_index.h"
 
 static void add_keys(const Tercet__Pb__TableDescriptor *d, struct api_table_description *t) {
@@ -25,7 +25,7 @@ static void add_throughput(const Tercet__Pb__TableDescriptor *d, uint64_t now_ms
     t->warm_growing = warm.growing;
 }
 
-/* Told as long as it is being restored only. */
+/* RestoreSummary is reported only while the restore is in progress. */
 static void add_source(const Tercet__Pb__TableDescriptor *d, struct api_table_description *t) {
     const Tercet__Pb__TableSource *s = d->source;
     if (s == NULL || d->status != TERCET__PB__TABLE_STATUS__TABLE_CREATING ||

@@ -1,4 +1,4 @@
-/* ListTables, without the cluster's own tables. */
+/* ListTables. The cluster's internal tables are hidden. */
 #include "router/exec/records/exec_record.h"
 
 static bool show(struct exec_op *op, const struct system_record *r) {

@@ -1,6 +1,6 @@
-/* Quotas over all tables: how many there are, and what they have provisioned. Their records are
- * read, which only creations and raises do. Two of them at the same moment may pass a quota by one
- * of them, as nobody counts for both. */
+/* Account quotas: the number of tables and their total provisioned throughput. The check reads all
+ * table records, so it runs only for requests that create a table or may raise its throughput.
+ * Concurrent requests do not see each other and can exceed a quota together. */
 #include "router/exec/backups/exec_recovery.h"
 #include "router/exec/records/exec_record.h"
 
@@ -10,7 +10,7 @@
 #include <inttypes.h>
 
 enum {
-    FILLING_MAX = 50, /* tables that wait for their first items */
+    FILLING_MAX = 50, /* tables being restored or imported */
 };
 
 struct quota {
@@ -18,7 +18,7 @@ struct quota {
     const Tercet__Pb__TableDescriptor *wanted;
     bool creating;
     void (*then)(struct exec_op *op);
-    uint64_t tables, read_units, write_units; /* of all others */
+    uint64_t tables, read_units, write_units; /* totals of all other tables */
     uint64_t filling;
     struct exec_walk walk;
 };

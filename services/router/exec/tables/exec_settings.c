@@ -1,16 +1,16 @@
-/* Warm throughput, maxima of on-demand tables, table classes, expiry. */
+/* Warm throughput, on-demand maximums, table class and TTL. */
 #include "router/exec/tables/exec_table.h"
 
 #include "core/plan/plan.h"
 
 #define HOUR_MS UINT64_C(3600000)
-#define TTL_MS  (HOUR_MS / 2) /* between two changes; the documentation says up to an hour */
+#define TTL_MS  (HOUR_MS / 2) /* minimum time between changes; DynamoDB documents up to an hour */
 
 static uint64_t most(uint64_t a, uint64_t b) {
     return a > b ? a : b;
 }
 
-/* ---- warm throughput: what was provisioned or asked for once is kept ready ---- */
+/* ---- warm throughput: the highest throughput ever provisioned or requested */
 
 static uint64_t warm_read(const Tercet__Pb__TableDescriptor *d) {
     return most(d->warm_read_units, exec__is_on_demand(d) ? API_ON_DEMAND_READ_UNITS : d->rcu);
@@ -20,8 +20,8 @@ static uint64_t warm_write(const Tercet__Pb__TableDescriptor *d) {
     return most(d->warm_write_units, exec__is_on_demand(d) ? API_ON_DEMAND_WRITE_UNITS : d->wcu);
 }
 
-/* An on-demand table has fewer partitions until it needs more: what they hold in reserve lasts
- * until there are as many. */
+/* An on-demand table starts with fewer partitions than its warm throughput implies. Their burst
+ * capacity covers the load until they have been split. */
 struct exec_warm exec__warm_now(const Tercet__Pb__TableDescriptor *d) {
     struct exec_warm w = {warm_read(d), warm_write(d), d->n_group_ids < d->partitions_wanted};
     size_t least = exec__is_on_demand(d) ? PLAN_ON_DEMAND_PARTITIONS : 1;
@@ -40,7 +40,7 @@ void exec__raise_warm(Tercet__Pb__TableDescriptor *d, uint64_t reads, uint64_t w
     d->warm_read_units = most(warm_read(d), reads);
     d->warm_write_units = most(warm_write(d), writes);
     uint32_t wanted = plan_partitions_for(d->warm_read_units, d->warm_write_units);
-    /* What an operator merged stays merged until more is asked for. */
+    /* Partitions that an operator has merged stay merged until the throughput is raised. */
     if (d->partitions_wanted < wanted && (raised || d->n_group_ids == 0))
         d->partitions_wanted = wanted;
 }
@@ -93,7 +93,7 @@ enum api_error exec__set_warm(const struct exec_settings *c, const struct api_wa
     return refused ? refused : exec__start_warm(c, asked, d);
 }
 
-/* ---- maxima of on-demand tables ---- */
+/* ---- on-demand maximums */
 
 static enum api_error check_maxima(const struct exec_settings *c,
                                    const struct api_on_demand *asked) {
@@ -134,7 +134,7 @@ static enum api_error check_maximum(const struct exec_settings *c, const struct 
     return API_OK;
 }
 
-/* A member that is not given stays as it is; -1 takes it away. */
+/* An absent member leaves its maximum unchanged, and -1 removes it. */
 enum api_error exec__set_maxima(const struct exec_settings *c, const struct api_on_demand *asked,
                                 Tercet__Pb__TableDescriptor *d) {
     bool on_demand = exec__is_on_demand(d);
@@ -166,7 +166,7 @@ enum api_error exec__set_class(const struct exec_settings *c, unsigned table_cla
     return refused;
 }
 
-/* ---- expiry ---- */
+/* ---- TTL */
 
 static enum api_error refuse_ttl(const struct exec_settings *c,
                                  const struct api_ttl_specification *asked,

@@ -1,7 +1,7 @@
-/* Settings of a table, as requests change them in its record.
+/* Applies the settings in a request to a table record.
  *
- * Pure: the time is an argument. Each function changes d, or returns an error with the API's text
- * in c->diag and leaves d in a state that must not be written.
+ * These functions are pure: the time is an argument. On error they put DynamoDB's message in
+ * c->diag and may leave d partly changed, so the caller must not store it.
  */
 #ifndef TC_ROUTER_EXEC_SETTINGS_H
 #define TC_ROUTER_EXEC_SETTINGS_H
@@ -9,8 +9,8 @@
 #include "router/exec/exec_private.h"
 
 enum {
-    EXEC_DECREASES_AT_ONCE = 4,      /* of provisioned throughput in a UTC day; then one an hour */
-    EXEC_CLASS_CHANGES_MAX = 2,      /* in 30 days */
+    EXEC_DECREASES_AT_ONCE = 4, /* throughput decreases per UTC day; after that, one per hour */
+    EXEC_CLASS_CHANGES_MAX = 2, /* in 30 days */
     EXEC_ON_DEMAND_SWITCHES_MAX = 4, /* in 24 hours */
 };
 
@@ -29,52 +29,53 @@ static inline bool exec__is_on_demand(const Tercet__Pb__TableDescriptor *d) {
     return d->billing == TERCET__PB__BILLING_MODE__BILLING_ON_DEMAND;
 }
 
-/* Throughput that a table can take now and at once, for the API's WarmThroughput. */
+/* The throughput that a table can serve immediately, reported as WarmThroughput. */
 struct exec_warm {
     uint64_t read_units, write_units;
-    bool growing; /* more was asked for, and partitions are being made for it */
+    bool growing; /* partitions are being added to reach a higher value */
 };
 struct exec_warm exec__warm_now(const Tercet__Pb__TableDescriptor *d);
 
-/* A new table: fills in warm throughput and the partitions that it needs. */
+/* Set the warm throughput of a new table, and the number of partitions that it requires. */
 enum api_error exec__start_warm(const struct exec_settings *c, const struct api_warm *asked,
                                 Tercet__Pb__TableDescriptor *d);
 enum api_error exec__start_maxima(const struct exec_settings *c, const struct api_on_demand *asked,
                                   Tercet__Pb__TableDescriptor *d);
-/* Units of a request against what a table may have. */
+/* Check provisioned throughput against the per-table limit. */
 enum api_error exec__check_units(const struct exec_settings *c, const struct api_throughput *asked);
 
-/* BillingMode and ProvisionedThroughput of UpdateTable, either may be absent. */
+/* Apply UpdateTable's BillingMode and ProvisionedThroughput. Either may be absent. */
 enum api_error exec__set_billing(const struct exec_settings *c, const struct api_update_table *in,
                                  Tercet__Pb__TableDescriptor *d);
 enum api_error exec__set_maxima(const struct exec_settings *c, const struct api_on_demand *asked,
                                 Tercet__Pb__TableDescriptor *d);
 enum api_error exec__set_warm(const struct exec_settings *c, const struct api_warm *asked,
                               Tercet__Pb__TableDescriptor *d);
-/* table_class as in api_update_table */
+/* table_class has the values of api_update_table.table_class. */
 enum api_error exec__set_class(const struct exec_settings *c, unsigned table_class,
                                Tercet__Pb__TableDescriptor *d);
 enum api_error exec__set_ttl(const struct exec_settings *c,
                              const struct api_ttl_specification *asked,
                              Tercet__Pb__TableDescriptor *d);
 
-/* Keep at least that much ready from now on; before anything else of d is changed. */
+/* Raise the warm throughput to at least these values. Call this before changing d's billing mode or
+ * provisioned throughput. */
 void exec__raise_warm(Tercet__Pb__TableDescriptor *d, uint64_t reads, uint64_t writes);
-/* Add now to the times of changes of one kind; API_LIMIT_EXCEEDED with the text `what` when max of
- * them lie within the window. */
+/* Append the current time to a list of change times. Returns API_LIMIT_EXCEEDED, with the message
+ * `what`, if the window already contains `max` changes. */
 enum api_error exec__note_change(const struct exec_settings *c, uint64_t **at, size_t *count,
                                  uint64_t window_ms, size_t max, const char *what);
 
-/* exec_tags.c: sorted by key; at most API_TAGS_MAX afterwards. */
+/* exec_tags.c: add or replace tags, keeping them sorted by key. Fails above API_TAGS_MAX tags. */
 enum api_error exec__add_tags(const struct exec_settings *c, const struct api_list *tags,
                               Tercet__Pb__TableDescriptor *d);
 void exec__drop_tags(const struct api_slices *keys, Tercet__Pb__TableDescriptor *d);
 
-/* One more decrease of a table's throughput, or of an index's, which are counted apart: four in a
- * UTC day at any time, after them one each hour. */
+/* Count a throughput decrease, or reject it. Four are allowed at any time in a UTC day, and one per
+ * hour after that. A table and each of its indexes are counted separately. */
 enum api_error exec__count_decrease(const struct exec_settings *c, uint64_t *last_ms,
                                     uint32_t *decreases);
-/* Decreases of today, when the last one was on an earlier day: 0. */
+/* Return the number of decreases in the current UTC day. */
 uint32_t exec__decreases_today(uint64_t last_decrease_ms, uint32_t decreases, uint64_t now_ms);
 const char *exec__class_name(unsigned table_class);
 

@@ -1,4 +1,4 @@
-/* Records of tables, read, described and written. */
+/* Reads and writes table records. */
 #include "router/exec/tables/exec_table.h"
 
 #include "engine/system/system.h"
@@ -10,7 +10,7 @@
 
 enum {
     LOOK_AGAIN_NS = 20000000,
-    PATIENCE_NS = 50 * LOOK_AGAIN_NS, /* a second: a new table takes a few tenths of it */
+    PATIENCE_NS = 50 * LOOK_AGAIN_NS, /* one second; creating a table takes a few hundred ms */
 };
 
 void exec__table_read(struct exec_op *op, struct tc_slice name, exec_call_done done) {
@@ -47,7 +47,7 @@ Tercet__Pb__TableDescriptor *exec__table_take(struct exec_op *op, enum exec_miss
     return d;
 }
 
-/* ---- what was counted of a table */
+/* ---- item counts and sizes */
 
 void exec__count_read(struct exec_op *op, uint64_t table_id, exec_call_done done) {
     char *name = tc_arena_alloc(op->req->arena, 24);
@@ -73,13 +73,13 @@ void exec__count_free(Tercet__Pb__TableCount *count) {
         tercet__pb__table_count__free_unpacked(count, NULL);
 }
 
-/* ---- a description: the record, then the count */
+/* ---- describing a table: read its record, then its counts */
 
 struct describing {
     struct tc_slice table_name;
     exec_described described;
     Tercet__Pb__TableDescriptor *descriptor;
-    uint64_t patience_ns; /* how long to wait for a table on its way in or out */
+    uint64_t patience_ns; /* time left to wait for a creation or deletion */
 };
 
 static void drop_described(void *state) {
@@ -97,13 +97,13 @@ static void count_read(struct route_call *call, tc_err err, const ProtobufCMessa
     (void)partition;
     err = exec__count_take(err, message, &count);
     if (err == TC_OK)
-        s->described(op, s->descriptor, count); /* the op is gone; count is ours */
+        s->described(op, s->descriptor, count); /* frees the op, but not count */
     else
         exec__storage_error(op, err, NULL);
     exec__count_free(count);
 }
 
-/* One that waits for its first items may take hours. */
+/* Restores and imports are excluded, because they may take hours. */
 static bool is_on_its_way(const Tercet__Pb__TableDescriptor *d) {
     return (d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING && d->source == NULL) ||
            d->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING;
@@ -139,7 +139,7 @@ void exec__table_describe(struct exec_op *op, struct tc_slice name, exec_describ
     exec__table_read(op, name, table_read);
 }
 
-/* ---- for changes of a record ---- */
+/* ---- helpers for changing a record */
 
 enum api_error exec__refuse(struct tc_buf *diag, enum api_error error, const char *fmt, ...) {
     char text[1024];

@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-/* ---- pure: the tags of a record ---- */
+/* ---- the tags in a table record */
 
 static size_t find_tag(const Tercet__Pb__TableDescriptor *d, struct tc_slice key, bool *ret_found) {
     size_t at = 0;
@@ -63,14 +63,14 @@ void exec__drop_tags(const struct api_slices *keys, Tercet__Pb__TableDescriptor 
 
 /* ---- the operations ---- */
 
-/* The decoder's rules made sure that it is a table's ARN. */
+/* The decoder has checked that this is a table ARN. */
 static struct tc_slice table_of(struct tc_slice arn) {
     struct tc_slice name = TC_SLICE_EMPTY;
     TC_ASSERT(api_arn_table(arn, &name));
     return name;
 }
 
-/* Tags may be changed in every state but the first and the last. */
+/* Tags can be changed unless the table is being created or deleted. */
 static enum api_error refuse_state(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
     return d->status == TERCET__PB__TABLE_STATUS__TABLE_UPDATING ? API_OK
                                                                  : exec__refuse_in_use(op, d);

@@ -13,8 +13,8 @@ enum {
     TIME_CHARS = 96,
 };
 
-/* As the API's messages have it: Thursday, October 8, 2026 at 11:20:48 PM Coordinated Universal
- * Time */
+/* Format a time as in DynamoDB's messages, for example "Thursday, October 8, 2026 at 11:20:48 PM
+ * Coordinated Universal Time". */
 static const char *when(uint64_t ms, char text[TIME_CHARS]) {
     static const char *const days[] = {"Sunday",   "Monday", "Tuesday", "Wednesday",
                                        "Thursday", "Friday", "Saturday"};
@@ -100,8 +100,8 @@ static enum api_error set_units(const struct exec_settings *c, const struct api_
     return API_OK;
 }
 
-/* Times that still count are kept, and always the newest one. One that is further ahead was noted
- * by a clock that was wrong. */
+/* Keep the times that are within one window of now. A time further in the future came from a wrong
+ * clock. */
 enum api_error exec__note_change(const struct exec_settings *c, uint64_t **at, size_t *count,
                                  uint64_t window_ms, size_t max, const char *what) {
     size_t kept = 0;
@@ -141,7 +141,7 @@ enum api_error exec__set_billing(const struct exec_settings *c, const struct api
                             "One or more parameter values were invalid: Neither ReadCapacityUnits "
                             "nor WriteCapacityUnits can be specified when BillingMode is "
                             "PAY_PER_REQUEST");
-    exec__raise_warm(d, 0, 0); /* of the mode as it was */
+    exec__raise_warm(d, 0, 0); /* preserve the warm throughput of the old billing mode */
     if (wanted)
         return on_demand ? API_OK : to_on_demand(c, d);
     if (in->throughput == NULL)

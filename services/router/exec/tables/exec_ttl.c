@@ -1,5 +1,5 @@
-/* UpdateTimeToLive, DescribeTimeToLive: what the record says. Groups learn of a change by their
- * schema (docs/internals/protocols/index.md), and delete what is due. */
+/* UpdateTimeToLive and DescribeTimeToLive. The router changes only the table record. Groups receive
+ * the setting with their schema (docs/internals/protocols/index.md) and delete expired items. */
 #include "router/exec/tables/exec_settings.h"
 #include "router/exec/tables/exec_table.h"
 
@@ -27,7 +27,7 @@ void exec__update_ttl(struct exec_op *op) {
         op, &(struct exec_change){.table_name = in->table_name, .apply = change, .answer = answer});
 }
 
-/* A change is under way until every group of the table was seen with it. */
+/* A change is in progress until autoadmin has seen the new schema in every group of the table. */
 static enum api_ttl_status status_of(const Tercet__Pb__TableDescriptor *d,
                                      const Tercet__Pb__TableCount *count) {
     bool known = count != NULL && count->schema_version >= d->schema_version;

@@ -21,7 +21,8 @@ static const char *index_updated(const Tercet__Pb__TableDescriptor *d) {
     return NULL;
 }
 
-/* Changes of throughput wait for each other; protection and warm throughput wait for nobody. */
+/* Reject a change while another is in progress. Deletion protection and warm throughput can be
+ * changed even while the table is UPDATING. */
 static enum api_error refuse_busy(struct exec_op *op, const struct api_update_table *in,
                                   const Tercet__Pb__TableDescriptor *d) {
     bool updating = d->status == TERCET__PB__TABLE_STATUS__TABLE_UPDATING;
@@ -65,14 +66,14 @@ static enum api_error change(struct exec_op *op, Tercet__Pb__TableDescriptor *d)
     enum api_error refused = refuse_busy(op, in, d);
     if (refused == API_OK)
         refused = apply(&c, in, d);
-    /* What autoadmin has to take up; the rest holds from the moment it is written. */
+    /* These changes need work by autoadmin. All others take effect as soon as they are stored. */
     if (refused == API_OK &&
         (in->billing_mode || in->throughput || in->table_class || in->index_updates.count))
         d->status = TERCET__PB__TABLE_STATUS__TABLE_UPDATING;
     return refused;
 }
 
-/* A maximum that was taken away is told as it was asked for. */
+/* The response echoes -1 for a maximum that this request removed. */
 static void answer(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
     const struct api_update_table *in = op->req->input;
     struct api_table_description t = exec__description(op, d, exec__change_count(op));

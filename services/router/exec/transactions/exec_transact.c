@@ -1,5 +1,5 @@
-/* TransactGetItems and TransactWriteItems: everything that can be said against a transaction
- * without running it, and how its actions are divided among partitions. */
+/* Validation of TransactGetItems and TransactWriteItems, and the grouping of their actions by
+ * partition. */
 #include "router/exec/transactions/exec_transact.h"
 
 #include "base/hash.h"
@@ -26,9 +26,9 @@ static void free_transact(void *state) {
     }
 }
 
-/* ---- checks */
+/* ---- validation */
 
-/* Bindings are prepared in place: they belong to this request alone. */
+/* The cast is safe: bindings belong to this request alone, and are prepared in place. */
 static struct expr_bindings *list_of(const struct api_bindings *b) {
     return b->set ? (struct expr_bindings *)(uintptr_t)&b->list : NULL;
 }
@@ -50,7 +50,8 @@ static bool compile(struct exec_op *op, struct transact_action *a) {
     return fine;
 }
 
-/* What is wrong with one action cancels the transaction, and is told in its place. */
+/* An invalid action cancels the transaction, and its error becomes that action's cancellation
+ * reason. */
 static bool find_key(struct exec_op *op, struct transact_action *a) {
     const Tercet__Pb__TableDescriptor *d = a->table->descriptor;
     bool whole = a->op == TERCET__PB__ITEM_OP__ITEM_PUT;
@@ -131,7 +132,7 @@ static void all_found(struct transact *t) {
                    "Transaction request cannot include multiple operations on one item");
         return;
     }
-    if (bad > 0) { /* so it was at every attempt */
+    if (bad > 0) { /* no earlier attempt can have committed, so no fence is needed */
         exec__transact_cancel(t);
         return;
     }
@@ -189,8 +190,9 @@ static void *room(struct exec_op *op, size_t count, size_t size) {
     return p;
 }
 
-/* The request waited here, and the client has not: another router may have answered it "cancelled"
- * meanwhile, and no fence of the home holds back an attempt that begins now. */
+/* Return true if the client disconnected while the request was queued here. Another router may have
+ * reported the request as canceled since then, and the primary's fence would not stop an attempt
+ * that begins now. */
 static bool is_given_up(const struct exec_op *op) {
     const struct api_transact *in = op->req->input;
     return in->token.len > 0 && http_request_hung_up(op->req->http);
@@ -232,7 +234,7 @@ static uint64_t table_of(const struct transact *t, size_t i) {
     return t->sorted[i]->table->descriptor->table_id;
 }
 
-/* How many actions from first on stand in its partition. */
+/* Return how many consecutive actions, starting at `first`, are in the same partition. */
 static size_t run_length(const struct transact *t, size_t first) {
     struct tc_buf end = {0};
     size_t at = first + 1;

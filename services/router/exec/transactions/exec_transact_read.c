@@ -1,5 +1,5 @@
-/* TransactGetItems: all items are read at once. Where they stand in several partitions, each is
- * then asked whether its items are still the same: if so, all of them stood so at one moment. */
+/* TransactGetItems. All items are read concurrently. If they span several partitions, a second
+ * round checks that none has changed. In that case the items are a consistent snapshot. */
 #include "router/exec/transactions/exec_transact.h"
 
 #include "base/mutant.h"
@@ -33,7 +33,7 @@ static void done(struct route_call *c, tc_err err, const ProtobufCMessage *messa
     struct transact_part *p = c->user;
     const Tercet__Pb__TxnReply *reply = (const Tercet__Pb__TxnReply *)message;
     (void)partition;
-    p->err = err == TC_EINVAL ? TC_EUNSUPPORTED : err; /* a node of an older version */
+    p->err = err == TC_EINVAL ? TC_EUNSUPPORTED : err; /* an older node rejects the request */
     p->rejected = err == TC_OK && reply->outcome == TERCET__PB__TXN_OUTCOME__TXN_REFUSED;
     if (err == TC_OK && c->request.txn.step == TERCET__PB__TXN_STEP__TXN_READ) {
         p->index = reply->index;
@@ -50,7 +50,7 @@ static void done(struct route_call *c, tc_err err, const ProtobufCMessage *messa
 static void ask_all(struct transact *t, Tercet__Pb__TxnStep step,
                     void (*answered)(struct transact *t)) {
     t->all_done = answered;
-    t->pending = t->part_count + 1; /* t outlives this loop */
+    t->pending = t->part_count + 1; /* the extra count keeps t alive during the loop */
     for (size_t i = 0; i < t->part_count; i++) {
         struct transact_part *p = &t->parts[i];
         Tercet__Pb__TxnRequest *req = exec__transact_init_call(p, step, t->op->deadline_ns);
@@ -64,7 +64,7 @@ static void ask_all(struct transact *t, Tercet__Pb__TxnStep step,
     exec__transact_call_done(t);
 }
 
-/* ---- the end */
+/* ---- completion */
 
 static void answer_error(struct transact *t, struct transact_part *p) {
     struct exec_op *op = t->op;
@@ -85,7 +85,8 @@ static void answer_error(struct transact *t, struct transact_part *p) {
     exec__transact_fail(t, t->sorted[p->first], p->err);
 }
 
-/* Something was written in between, or is about to be. moved: partitions changed, nothing else. */
+/* Retry after a concurrent write or a lock. If `moved` is set, a partition has changed, and the
+ * retry does not back off. */
 static void read_again(struct transact *t, bool moved) {
     uint64_t now_ns = daemon_now_ns();
     uint64_t wait_ns =
@@ -102,7 +103,7 @@ static void read_again(struct transact *t, bool moved) {
                                 begin);
 }
 
-/* true: all parts are as asked. */
+/* Return true if every part succeeded. Otherwise start a retry or fail the request. */
 static bool check_parts(struct transact *t) {
     bool changed = false, moved = false;
     for (size_t i = 0; i < t->part_count; i++) {
@@ -135,7 +136,7 @@ static void all_read(struct transact *t) {
 
 static void begin(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
                   const Tercet__Pb__Partition *partition) {
-    (void)err; /* the reads will tell */
+    (void)err; /* any error will recur in the reads */
     (void)reply;
     (void)partition;
     exec__transact_read(c->user);

@@ -1,5 +1,5 @@
-/* The locks of a transaction are resolved: its items take their place, or stay as they were. What
- * does not get through is found out by the locked groups themselves. */
+/* Resolves the locks of a transaction: commits the prepared items or discards them. If a call is
+ * lost, the group that holds the locks recovers them itself. */
 #include "router/exec/transactions/exec_transact.h"
 
 #include "daemon/worker.h"
@@ -8,7 +8,7 @@
 
 enum {
     COMMIT_MS = 5000,
-    CANCEL_MS = 1000, /* a client waits */
+    CANCEL_MS = 1000, /* shorter, because the client is waiting */
 };
 
 struct lock {
@@ -18,7 +18,7 @@ struct lock {
     Tercet__Pb__TxnPart pb;
 };
 
-/* On its own: the request may have been answered. */
+/* Allocated on the heap, because it may outlive the request. */
 struct finish {
     struct route *route;
     bool commit;
@@ -29,7 +29,7 @@ struct finish {
     struct lock *locks;
     Tercet__Pb__TxnPart **list;
     size_t count;
-    size_t pending; /* locks without an answer, and 1 while the first calls leave; atomic */
+    size_t pending; /* unresolved locks, plus 1 while the first calls are being sent; atomic */
     void (*then)(struct transact *t);
     struct transact *transact;
 };
@@ -66,7 +66,7 @@ static void answered(struct route_call *c, tc_err err, const ProtobufCMessage *r
     (void)reply;
     (void)partition;
     free(call);
-    if (err == TC_EMOVED && count > 1) { /* the partition was split in between */
+    if (err == TC_EMOVED && count > 1) { /* the partition has been split since the prepare */
         send(f, first, count / 2);
         send(f, first + count / 2, count - count / 2);
         return;
@@ -139,6 +139,6 @@ void exec__transact_resolve(struct transact *t, bool commit, void (*then)(struct
     size_t count = f->count;
     f->pending = count + 1;
     for (size_t i = 0, first = 0; i < calls; first = ends[i++])
-        send(f, first, ends[i] - first); /* f outlives this: 1 is pending still */
+        send(f, first, ends[i] - first); /* the extra pending count keeps f alive */
     resolved(f, 1);
 }

@@ -1,4 +1,4 @@
-/* The answers of transactions. */
+/* Responses to TransactWriteItems and TransactGetItems. */
 #include "router/exec/transactions/exec_transact.h"
 
 #include "core/index/index_derive.h"
@@ -22,7 +22,7 @@ void exec__transact_fail(struct transact *t, struct transact_action *a, tc_err e
     exec__storage_error(op, err == TC_ENOTFOUND ? TC_EUNAVAILABLE : err, NULL);
 }
 
-/* ---- cancelled */
+/* ---- cancellation */
 
 static const char *code_of(const struct transact_action *a) {
     switch ((int)a->err) {
@@ -69,7 +69,7 @@ static void append_reason(const struct exec *e, struct tc_buf *text, struct tc_b
     tc_buf_append_str(members, "}");
 }
 
-/* An empty key, of the table or an index, is told as if there were no transaction. */
+/* DynamoDB reports an empty table or index key as a ValidationException, not as a cancellation. */
 static const struct transact_action *with_empty_key(const struct transact *t) {
     for (size_t i = 0; i < t->count; i++)
         if (tc_slice_has_prefix(tc_buf_slice(&t->actions[i].message),
@@ -110,23 +110,24 @@ void exec__transact_cancel(struct transact *t) {
 static Tercet__Pb__ItemReply *sizes_of(const struct transact_action *a) {
     Tercet__Pb__ItemReply *reply =
         tercet__pb__item_reply__unpack(NULL, a->reply.len, a->reply.data);
-    TC_ASSERT(reply != NULL); /* packed here */
+    TC_ASSERT(reply != NULL); /* the router packed it */
     return reply;
 }
 
-/* Twice what the same costs alone; a repeated token is billed as a read. */
+/* An action costs twice as much as the same operation outside a transaction. A replayed request is
+ * billed as a read. */
 static uint64_t cost_mu(const struct transact *t, const struct transact_action *a,
                         const Tercet__Pb__ItemReply *sizes) {
     uint64_t after = sizes->new_bytes;
     if (a->write == NULL)
         return 2 * exec__read_mu(after, /* consistent= */ true);
     if (a->op == TERCET__PB__ITEM_OP__ITEM_PUT)
-        after = item_size_bytes(a->write->item); /* also where the answer was lost */
+        after = item_size_bytes(a->write->item); /* known even if the response was lost */
     return t->replayed ? 2 * exec__read_mu(after, /* consistent= */ true)
                        : 2 * exec__write_mu(sizes->old_bytes, after);
 }
 
-/* Charge all actions of the table that the first-th is the first of. */
+/* Charge all actions on one table. `first` is the index of the first action on that table. */
 static struct api_consumed consume(struct transact *t, size_t first, unsigned detail) {
     const Tercet__Pb__TableDescriptor *d = t->actions[first].table->descriptor;
     bool write = t->actions[first].write != NULL && !t->replayed;
@@ -164,9 +165,10 @@ static void write_consumed(struct transact *t) {
     api_write_consumed_list(t->op->req->out, list, count);
 }
 
-/* ---- written */
+/* ---- TransactWriteItems */
 
-/* Of the collection that the action's item is in, unless one before it is in the same. */
+/* Write the metrics of the action's item collection, unless an earlier action already covered
+ * it. */
 static void write_collection(struct transact *t, size_t at, bool *any) {
     const Tercet__Pb__TableDescriptor *d = t->actions[at].table->descriptor;
     struct api_collection c = {0};
@@ -229,7 +231,7 @@ void exec__transact_respond_write(struct transact *t) {
     exec__complete(t->op);
 }
 
-/* ---- read */
+/* ---- TransactGetItems */
 
 void exec__transact_respond_read(struct transact *t) {
     struct tc_buf *out = t->op->req->out;

@@ -1,4 +1,5 @@
-/* ExportTableToPointInTime, DescribeExport, ListExports: what is asked for, on record. */
+/* ExportTableToPointInTime, DescribeExport and ListExports. The router only writes and reads job
+ * records; tercet-backup runs the export. */
 #include "router/exec/transfer/exec_export.h"
 
 #include <inttypes.h>
@@ -15,7 +16,7 @@ static struct tc_slice text(const char *s) {
     return tc_slice_str(s);
 }
 
-/* r's memory. */
+/* The result points into r. */
 static struct api_export_description show(struct exec_op *op, const Tercet__Pb__ExportRecord *r,
                                           struct tc_slice id) {
     return (struct api_export_description){
@@ -41,7 +42,7 @@ static struct api_export_description show(struct exec_op *op, const Tercet__Pb__
     };
 }
 
-/* NULL: it cannot be read. */
+/* Returns NULL if the record is corrupt. */
 static Tercet__Pb__ExportRecord *unpack(const struct system_record *record) {
     Tercet__Pb__ExportRecord *r =
         tercet__pb__export_record__unpack(NULL, record->data.len, record->data.data);
@@ -58,7 +59,7 @@ static void answer(struct exec_op *op, const Tercet__Pb__ExportRecord *r, struct
     exec__complete(op);
 }
 
-/* ---- what is asked for */
+/* ---- parameters */
 
 static void drop(void *state) {
     tercet__pb__export_record__free_unpacked(state, NULL);
@@ -113,7 +114,7 @@ static void written(struct route_call *call, tc_err err, const ProtobufCMessage 
     const struct tc_slice *id = op->errand;
     (void)reply;
     (void)partition;
-    if (err == TC_ECONDITION) /* another one has these digits */
+    if (err == TC_ECONDITION) /* the id is in use; choose another */
         write_record(op);
     else if (err != TC_OK)
         exec__storage_error(op, err, NULL);
@@ -131,7 +132,7 @@ static void write_record(struct exec_op *op) {
                        exec__after_ns(op->exec, r->at_ms));
 }
 
-/* ---- one that was asked for under the same token */
+/* ---- retries with the same ClientToken */
 
 static bool has_token(struct exec_op *op, const struct system_record *record) {
     const struct api_export *in = op->req->input;
@@ -142,7 +143,8 @@ static bool has_token(struct exec_op *op, const struct system_record *record) {
     return same;
 }
 
-/* A time that is not given is another one at every request. */
+/* The export time is compared only if the client gave one, because the default is the current
+ * time. */
 static bool is_same(const struct api_export *in, const Tercet__Pb__ExportRecord *now,
                     const Tercet__Pb__ExportRecord *r) {
     bool timed = in->increment ? in->increment->to.data != NULL : in->at.data != NULL;

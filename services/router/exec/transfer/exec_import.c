@@ -1,5 +1,6 @@
-/* ImportTable, DescribeImport, ListImports: a record of what is asked for, then the table that is
- * to be filled with it. Whoever asks again with the same token makes up for what was cut short. */
+/* ImportTable, DescribeImport and ListImports. ImportTable writes the job record and then the
+ * record of the new table. If it is interrupted in between, a retry with the same token finishes
+ * it. */
 #include "router/exec/transfer/exec_export.h"
 
 #include <stdlib.h>
@@ -12,7 +13,7 @@ static void drop(void *state) {
     tercet__pb__import_record__free_unpacked(state, NULL);
 }
 
-/* NULL: it cannot be read. */
+/* Returns NULL if the record is corrupt. */
 static Tercet__Pb__ImportRecord *unpack(const struct system_record *record) {
     Tercet__Pb__ImportRecord *r =
         tercet__pb__import_record__unpack(NULL, record->data.len, record->data.data);
@@ -23,7 +24,7 @@ static Tercet__Pb__ImportRecord *unpack(const struct system_record *record) {
     return NULL;
 }
 
-/* ---- answers */
+/* ---- responses */
 
 static unsigned compression_of(const Tercet__Pb__ImportRecord *r) {
     return r->compression == TERCET__PB__DATA_COMPRESSION__DATA_GZIP   ? API_COMPRESSION_GZIP
@@ -31,7 +32,7 @@ static unsigned compression_of(const Tercet__Pb__ImportRecord *r) {
                                                                        : API_COMPRESSION_NONE;
 }
 
-/* Memory: r's and the request's. */
+/* The result points into r and into the request's arena. */
 static struct api_import_description show(struct exec_op *op, const Tercet__Pb__ImportRecord *r,
                                           struct tc_slice id) {
     struct api_table_description *t = tc_arena_calloc(op->req->arena, 1, sizeof *t);
@@ -41,7 +42,7 @@ static struct api_import_description show(struct exec_op *op, const Tercet__Pb__
     for (size_t i = 0; i < r->n_header; i++)
         header[i] = text(r->header[i]);
     const bool ended =
-        r->state >= TERCET__PB__JOB_STATE__JOB_DONE; /* the table serves, or is gone */
+        r->state >= TERCET__PB__JOB_STATE__JOB_DONE; /* the table is active or has been deleted */
     return (struct api_import_description){
         .job = {.arn = {op->req->region, text(r->table->name), "import", id},
                 .status = exec__job_status(r->state),
@@ -73,12 +74,12 @@ static void answer(struct exec_op *op, const Tercet__Pb__ImportRecord *r, struct
     exec__complete(op);
 }
 
-/* The import's name; its table has it too. */
+/* The import's id is stored in the source field of its table. */
 static struct tc_slice id_of(const Tercet__Pb__ImportRecord *r) {
     return text(r->table->source->record);
 }
 
-/* ---- the table, once the import is on record */
+/* ---- the table record, written after the job record */
 
 static void taken_back(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
                        const Tercet__Pb__Partition *partition) {
@@ -93,7 +94,7 @@ static void taken_back(struct route_call *call, tc_err err, const ProtobufCMessa
         exec__storage_error(op, err, NULL);
 }
 
-/* The name is taken: by a request like this one, or by another table. */
+/* The table name exists. Check whether an earlier attempt of this import created it. */
 static void table_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
                        const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;
@@ -135,7 +136,7 @@ static void write_table(struct exec_op *op) {
     exec__table_write(op, r->table, 0, table_written);
 }
 
-/* ---- the import's own record */
+/* ---- the job record */
 
 static void write_record(struct exec_op *op);
 
@@ -144,7 +145,7 @@ static void written(struct route_call *call, tc_err err, const ProtobufCMessage 
     struct exec_op *op = call->user;
     (void)reply;
     (void)partition;
-    if (err == TC_ECONDITION) /* another one has these digits */
+    if (err == TC_ECONDITION) /* the id is in use; choose another */
         write_record(op);
     else if (err != TC_OK)
         exec__storage_error(op, err, NULL);
@@ -159,7 +160,7 @@ static void write_record(struct exec_op *op) {
     exec__record_write(op, SYSTEM_KIND_IMPORT, id, 1, 0, &r->base, written, 0);
 }
 
-/* ---- one under way that was asked for under the same token */
+/* ---- retries with the ClientToken of a running import */
 
 static bool has_token(struct exec_op *op, const struct system_record *record) {
     const struct api_import *in = op->req->input;

@@ -1,5 +1,5 @@
-/* Pages of exports and imports. The token of the next page is the last record's name in hexadecimal
- * digits, filled up with zeros. */
+/* Pagination of ListExports and ListImports. NextToken is the id of the last record in hexadecimal,
+ * padded with zeros. */
 #include "router/exec/transfer/exec_export.h"
 
 #include <stdio.h>
@@ -26,7 +26,7 @@ static int digit(uint8_t c) {
     return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
-/* The name that a token stands for. False: it is none of ours. */
+/* Decode the record id in a NextToken. Returns false if the token is invalid. */
 static bool read_token(struct exec_op *op, struct tc_slice token, struct tc_slice *ret_id) {
     uint8_t *id = tc_arena_calloc(op->req->arena, ID_BYTES_MAX, 1);
     TC_ASSERT(id != NULL);

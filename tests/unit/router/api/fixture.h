@@ -1,4 +1,4 @@
-/* Signed HTTP bytes in, answers out, against an executor that keeps items in memory. */
+/* Sends signed HTTP requests to the API layer, with an executor that keeps items in memory. */
 #ifndef TC_TEST_API_FIXTURE_H
 #define TC_TEST_API_FIXTURE_H
 
@@ -14,7 +14,7 @@
 #define NOW_S 1700000000u
 #define T     "DynamoDB_20120810."
 
-/* One table, keyed by attribute k; answers PutItem on a thread of its own to exercise hand-over. */
+/* One table with key attribute k. PutItem completes on another thread, to test that path. */
 struct fake {
     struct tc_map items; /* encoded key value -> struct tc_buf with the item */
     pthread_mutex_t lock;
@@ -26,7 +26,7 @@ struct fixture {
     struct api *api;
     struct http_server *server;
     struct sigv4 *signer;
-    bool time_unknown; /* nobody has told the router what time it is */
+    bool time_unknown; /* the router has not learned the cluster's time yet */
     struct tc_buf in;
     int status;
     const char *body;
@@ -44,9 +44,9 @@ int fixture_setup(void **state);
 int fixture_setup_local(void **state); /* unknown key ids are accepted */
 int fixture_teardown(void **state);
 
-/* Send bytes, read to the end, split off status and body. */
+/* Send the bytes, read until end of file, and split the response into status and body. */
 void exchange(struct fixture *f, struct tc_slice bytes);
-/* The same with a signed call. */
+/* Like exchange_bytes, for a signed API call. */
 void call(struct fixture *f, struct call c);
 void expect(struct fixture *f, int status, const char *part);
 

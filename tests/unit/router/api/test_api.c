@@ -1,4 +1,4 @@
-/* Calls: operations, signatures, bodies. */
+/* Tests of API calls: operations, signatures and bodies. */
 #include "fixture.h"
 
 #include <stdio.h>
@@ -39,7 +39,7 @@ static void answers_carry_id_and_checksum(void **state) {
     assert_non_null(strstr((char *)f->in.data, "Content-Type: application/x-amz-json-1.0\r\n"));
 }
 
-/* What is not built checks its parameters all the same, and then tells what is true. */
+/* Unimplemented operations still validate their parameters, and then respond truthfully. */
 static void operations_are_known_unbuilt_or_unknown(void **state) {
     struct fixture *f = *state;
     call(f, (struct call){T "TransactGetItems",
@@ -71,7 +71,7 @@ static void operations_are_known_unbuilt_or_unknown(void **state) {
     expect(f, 400, "com.amazon.coral.service#UnknownOperationException");
 }
 
-/* Every operation without parameters at all: never a crash, never a server's fault. */
+/* Calling any operation without parameters must not crash or return a server error. */
 static void no_operation_answers_a_server_error(void **state) {
     struct fixture *f = *state;
     size_t count;
@@ -103,7 +103,7 @@ static void signatures_are_checked(void **state) {
     expect(f, 400, "InvalidSignatureException\",\"message\":\"Signature expired");
     call(f, (struct call){T "DescribeTable", body, .skew_s = 301});
     expect(f, 400, "Signature not yet current");
-    f->time_unknown = true; /* this machine's clock alone refuses nobody for good */
+    f->time_unknown = true; /* the local clock alone never causes a permanent rejection */
     call(f, (struct call){T "DescribeTable", body, .skew_s = 0});
     expect(f, 503, "The time is not known yet");
     exchange(f, TC_SLICE_LIT("POST / HTTP/1.1\r\nHost: a\r\nX-Amz-Target: " T "ListTables\r\n"
@@ -116,7 +116,7 @@ static void signatures_are_checked(void **state) {
                              "Connection: close\r\n\r\n{}"));
     expect(f, 400, "com.amazon.coral.service#IncompleteSignatureException");
 }
-/* Keys change while the router runs; while one secret replaces another, both are good. */
+/* Keys can change while the router runs. During a rotation, both secrets are accepted. */
 static void credentials_are_replaced(void **state) {
     struct fixture *f = *state;
     static const char body[] = "{}";
@@ -160,7 +160,7 @@ static void bad_bodies_get_their_exception(void **state) {
     expect(f, 400, "com.amazon.coral.service#SerializationException");
     call(f, (struct call){T "GetItem", "{}", .key_id = NULL});
     expect(f, 400, "com.amazon.coral.validate#ValidationException\",\"message\":\"2 validation");
-    /* Told before the operation and the signature are looked at. */
+    /* Invalid JSON is reported before an unknown operation or a bad signature. */
     call(f, (struct call){T "MakeCoffee", "{", .key_id = NULL});
     expect(f, 400, "com.amazon.coral.service#SerializationException\"}");
     call(f, (struct call){T "GetItem", "{", .secret = "wrong"});

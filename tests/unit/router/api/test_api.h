@@ -1,4 +1,4 @@
-/* Tests of the API layer: decoding, writing, and the whole of it over HTTP; one binary. */
+/* Tests of the API layer, in one binary: decoding, response writing, and complete HTTP calls. */
 #ifndef TC_TEST_API_H
 #define TC_TEST_API_H
 

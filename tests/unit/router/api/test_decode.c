@@ -1,4 +1,4 @@
-/* Bodies into structs: what arrives where, and the exact error of what is refused. */
+/* Tests of request decoding: the resulting structs, and the exact errors for invalid requests. */
 #include "test_api.h"
 
 #include "base/assert.h"
@@ -139,7 +139,7 @@ static void create_table_arrives(void **state) {
 struct refusal {
     const char *op, *body;
     enum api_error error;
-    const char *text; /* must begin so */
+    const char *text; /* the expected prefix of the message */
 };
 
 #define KEY   "\"Key\":{\"k\":{\"S\":\"x\"}}"
@@ -149,7 +149,7 @@ struct refusal {
 #define CLASS "Unrecognized collection type class com.amazonaws.dynamodb.v20120810."
 #define MAP   "Unrecognized collection type java.util.Map<java.lang.String, "
 
-/* What stands where something else is wanted, in the words of the service; told whole. */
+/* Wrong JSON types, with DynamoDB's complete messages. */
 static const struct refusal wrong_types[] = {
     {"ListTables", "nonsense", API_SERIALIZATION, ""},
     {"ListTables", "[]", API_SERIALIZATION, "Start of list found where not expected"},
@@ -217,7 +217,7 @@ static const struct refusal refusals[] = {
     {"Scan", "{\"TableName\":\"tab\",\"Limit\":\"1\"}", API_SERIALIZATION, ""},
     {"Scan", "{\"TableName\":\"tab\",\"Limit\":99999999999}", API_SERIALIZATION, ""},
     {"ListTables", "{\"Limit\":1.5}", API_SERIALIZATION, "NUMBER_VALUE cannot be converted"},
-    /* A wrong type later wins over a violated constraint before it. */
+    /* A wrong type takes precedence over an earlier constraint violation. */
     {"GetItem", "{\"TableName\":\"a\",\"Key\":7}", API_SERIALIZATION, ""},
     {"GetItem", "{}", API_VALIDATION,
      "2 validation errors detected: Value null at 'tableName' failed to satisfy constraint: Member "
@@ -291,7 +291,7 @@ static const struct refusal refusals[] = {
      "The provided starting key is invalid: Supplied AttributeValue is empty"},
     {"Scan", "{\"TableName\":\"tab\",\"ExclusiveStartKey\":{\"k\":{\"N\":\"x\"}}}", API_VALIDATION,
      "The parameter cannot be converted to a numeric value: x"},
-    /* A fault of a value, then a wrong type. */
+    /* An invalid value, followed by a wrong type. */
     {"PutItem", "{\"Item\":{\"k\":{}},\"TableName\":7}", API_SERIALIZATION, ""},
     {"PutItem", "{\"TableName\":\"tab\",\"Item\":{},\"ReturnValues\":\"ALL_NEW\"}", API_VALIDATION,
      "ReturnValues can only be ALL_OLD or NONE"},
@@ -379,7 +379,7 @@ static void wrong_types_are_told_whole(void **state) {
     }
 }
 
-/* 101 keys over two tables pass each table's own bound and fail the sum's. */
+/* 101 keys over two tables are within each table's limit but exceed the total. */
 static void batch_bounds_hold_over_all_tables(void **state) {
     struct fixture *f = *state;
     struct tc_buf body = {0};
@@ -397,7 +397,7 @@ static void batch_bounds_hold_over_all_tables(void **state) {
     tc_buf_deinit(&body);
 }
 
-/* 100 keys of one table are taken, 101 refused without telling them. */
+/* 100 keys for one table are accepted. 101 are rejected, without quoting them. */
 static void keys_of_one_table_are_bounded(void **state) {
     struct fixture *f = *state;
     for (int count = 100; count <= 101; count++) {
@@ -418,7 +418,7 @@ static void keys_of_one_table_are_bounded(void **state) {
                          "Member must have length less than or equal to 100")));
 }
 
-/* Item of just over 400 KB, and elements beyond a list's bound that are only counted. */
+/* An item of just over 400 KB, and list elements beyond the limit, which are only counted. */
 static void sizes_are_bounded(void **state) {
     struct fixture *f = *state;
     struct tc_buf body = {0};

@@ -1,5 +1,5 @@
-/* Secondary indexes in CreateTable and UpdateTable: the exact texts of what is refused, and each
- * limit from inside. */
+/* Tests of secondary indexes in CreateTable and UpdateTable: exact error messages, and values at
+ * each limit. */
 #include "test_api.h"
 
 #include "router/api/api_write.h"
@@ -246,7 +246,7 @@ static void index_limits(void **state) {
         "less than or equal to 20");
 }
 
-/* Four attributes each. */
+/* At most four HASH and four RANGE attributes. */
 static void index_keys(void **state) {
     (void)state;
     static const char defs[] = "{\"TableName\":\"tab\",\"GlobalSecondaryIndexUpdates\":[{"

@@ -1,4 +1,4 @@
-/* Legacy parameters: what arrives, and the text of what is refused. */
+/* Tests of the legacy parameters: the decoded structs and the error messages. */
 #include "test_api.h"
 
 #include "base/assert.h"

@@ -1,4 +1,4 @@
-/* Requests on items with several faults: which one is told. */
+/* Tests which error is reported for an item request that has several. */
 #include "test_api.h"
 
 #include "router/api/decode/api_decode.h"
@@ -13,8 +13,8 @@
 #define VALUES   "ExpressionAttributeValues "
 #define KEY      "'Key':{'k':{'S':'x'}},"
 
-/* Members beside TableName, with ' for ". In order of precedence: violated constraints, what
- * excludes each other, values, rules of the operation, placeholders. */
+/* The members other than TableName, with ' in place of ". The order of precedence is: constraints,
+ * conflicting parameters, values, operation rules, placeholders. */
 static const struct {
     const char *op, *members, *text;
 } cases[] = {

@@ -1,5 +1,4 @@
-/* Backups, restores, exports and imports: what is refused before anything is looked up, and ARNs.
- */
+/* Tests of backup, restore, export and import requests: validation before any lookup, and ARNs. */
 #include "test_api.h"
 
 #include "router/api/api_arn.h"
@@ -26,7 +25,7 @@ static const struct {
     const char *op, *body;
     const char *text; /* NULL: it is accepted */
 } cases[] = {
-    {"RestoreTableToPointInTime", POINT "}", NULL}, /* whether there is a time is told later */
+    {"RestoreTableToPointInTime", POINT "}", NULL}, /* the executor reports the missing time */
     {"RestoreTableToPointInTime", "{\"TargetTableName\":\"new\"}",
      "One of SourceTableArn and SourceTableName must be given"},
     {"RestoreTableToPointInTime", POINT ",\"SourceTableArn\":\"" ARN "\"}",

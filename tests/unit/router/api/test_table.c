@@ -1,4 +1,4 @@
-/* Operations on tables: the exact texts of what is refused, and each limit from inside. */
+/* Tests of table operations: exact error messages, and values at each limit. */
 #include "test_api.h"
 
 #include "router/api/api_arn.h"

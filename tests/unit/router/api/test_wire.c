@@ -1,4 +1,4 @@
-/* What HTTP itself asks: paths, browsers, codings, media types. */
+/* Tests of HTTP behavior: paths, CORS, content codings and media types. */
 #include "fixture.h"
 
 #include "router/http/http_gzip.h"
@@ -77,7 +77,7 @@ static void bodies_may_come_packed(void **state) {
     tc_buf_deinit(&bomb);
 }
 
-/* Large answers are packed for who asks; the checksum is that of the bytes on the wire. */
+/* Large responses are compressed if the client accepts it. The CRC covers the compressed bytes. */
 static void answers_may_leave_packed(void **state) {
     struct fixture *f = *state;
     struct tc_buf body = {0}, plain = {0};

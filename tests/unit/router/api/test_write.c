@@ -223,7 +223,7 @@ static void settings(void **state) {
     tc_buf_deinit(&out);
 }
 
-/* Names of rules are at most 128 bytes, and still tell table and index apart. */
+/* Rule names are at most 128 bytes, and still distinguish a table from its index. */
 static void insights(void **state) {
     (void)state;
     struct tc_buf out = {0};

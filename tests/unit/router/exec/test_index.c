@@ -1,4 +1,4 @@
-/* Indexes in a table's record, and as queries meet them. */
+/* Tests of indexes in table records and in queries. */
 #include "tests.h"
 
 #include "router/exec/indexes/exec_index.h"
@@ -17,7 +17,7 @@ static struct api_key_element hash[2];
 static struct api_projection keys_only = {.type = API_PROJECTION_KEYS_ONLY};
 static struct api_throughput units = {{true, 5}, {true, 6}};
 
-/* ACTIVE, with key h (S) and no index. */
+/* Create an ACTIVE table with key h (S) and no index. */
 static void begin(struct fixture *f, bool on_demand) {
     *f = (struct fixture){0};
     definitions[0] = (struct api_attribute_definition){TC_SLICE_LIT("h"), API_ATTRIBUTE_S};
@@ -91,7 +91,7 @@ void index_is_recorded(void **state) {
     assert_string_equal(got->hash_keys[0]->type, "N");
     assert_string_equal(got->range_keys[0]->type, "B");
     assert_int_equal(got->wcu, 6);
-    assert_int_equal(f.d->schema_version, 0); /* raised when its groups are there */
+    assert_int_equal(f.d->schema_version, 0); /* incremented once the index's groups exist */
     assert_int_equal(create(&f, x), API_VALIDATION);
     says(&f, "Attempting to create an index which already exists");
     end(&f);
@@ -116,7 +116,7 @@ static enum api_error provision(struct fixture *f, int64_t reads) {
     return update(f, (struct api_index_update){.update = &change});
 }
 
-/* Its decreases are counted apart from the table's. */
+/* An index's decreases are counted separately from the table's. */
 void index_decreases(void **state) {
     (void)state;
     struct fixture f;
@@ -131,7 +131,7 @@ void index_decreases(void **state) {
     assert_int_equal(provision(&f, 9), API_OK);
     assert_int_equal(provision(&f, 8), API_LIMIT_EXCEEDED);
     says(&f, "Subscriber limit exceeded: Provisioned throughput decreases are limited");
-    f.d->indexes[0]->rcu = 9; /* what was refused is not written */
+    f.d->indexes[0]->rcu = 9; /* undo the change, as a rejected record is not stored */
     f.c.now_ms += 3600 * 1000;
     assert_int_equal(provision(&f, 8), API_OK);
     end(&f);
@@ -168,7 +168,7 @@ void index_maxima_have_bounds(void **state) {
     }
 }
 
-/* What an attribute was first stays, whatever a later request says of it. */
+/* An attribute keeps its first type, even if a later request defines it differently. */
 void index_keeps_types(void **state) {
     (void)state;
     struct fixture f;
@@ -214,14 +214,14 @@ void index_is_dropped(void **state) {
     struct api_index_delete del = {TC_SLICE_LIT("one")};
     struct api_index_update u = {.del = &del};
     struct api_update_table in = {.index_updates = {true, &u, 1}};
-    assert_false(exec__deletes_new_index(&in, f.d)); /* its groups are being made */
+    assert_false(exec__deletes_new_index(&in, f.d)); /* its groups are still being created */
     x->table_id = 200;
     x->backfilling = true;
     f.d->schema_version = 4;
     assert_true(exec__deletes_new_index(&in, f.d));
     assert_int_equal(drop(&f, "one"), API_OK);
     assert_int_equal(x->status, TERCET__PB__TABLE_STATUS__TABLE_DELETING);
-    assert_int_equal(f.d->schema_version, 5); /* the groups knew it */
+    assert_int_equal(f.d->schema_version, 5); /* the index was in the groups' schema */
     assert_false(exec__deletes_new_index(&in, f.d));
     assert_int_equal(drop(&f, "one"), API_OK); /* again: nothing changes */
     assert_int_equal(f.d->schema_version, 5);
@@ -269,7 +269,7 @@ void index_follows_the_billing_mode(void **state) {
     end(&f);
 }
 
-/* A start key has exactly the keys of table and index, and is the row's own. */
+/* A start key has exactly the table and index keys, and maps to the row's storage key. */
 void index_start_keys(void **state) {
     (void)state;
     struct fixture f;

@@ -34,7 +34,7 @@ static struct tc_buf item_of(const char *id, const char *at, const char *x) {
     return out;
 }
 
-/* diag as text, emptied. */
+/* Return diag as a string and clear it. */
 static const char *text(struct tc_buf *diag) {
     static char t[512];
     snprintf(t, sizeof t, "%.*s", (int)diag->len, (const char *)diag->data);

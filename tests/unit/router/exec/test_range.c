@@ -1,4 +1,5 @@
-/* exec__range for every operator: the keys inside are those whose sort key meets the condition. */
+/* Tests exec__range for every operator: the range must contain exactly the keys that meet the
+ * condition. */
 #include "tests.h"
 
 #include "base/prng.h"
@@ -146,8 +147,8 @@ void range_of_numbers(void **state) {
     run(ITEM_N, EXPR_SORT_BETWEEN); /* begins_with takes no numbers */
 }
 
-/* The buffers given may hold another range. A table without sort keys: the item itself is inside.
- */
+/* The buffers may already contain another range. Without a sort key, the range contains the
+ * item. */
 void range_without_sort_key(void **state) {
     (void)state;
     struct tc_buf hash = {0}, key = {0}, start = {0}, end = {0};

@@ -55,7 +55,7 @@ void recovery_window(void **state) {
     exec__set_recovery(&c, &on, &d);
     assert_int_equal(d.recovery_since_ms, NOW_MS);
     expect_window(&d, c.now_ms, NOW_MS + 9 * DAY_MS + 300, c.now_ms - 5000);
-    on.days.value = 35; /* what a day's period has let go does not come back */
+    on.days.value = 35; /* history that expired under the one-day period does not come back */
     exec__set_recovery(&c, &on, &d);
     expect_window(&d, c.now_ms, NOW_MS + 9 * DAY_MS + 300, c.now_ms - 5000);
     exec__set_recovery(&c, &off, &d);
@@ -94,7 +94,7 @@ static Tercet__Pb__IndexDescriptor *indexed(const char *name, bool global) {
     return x;
 }
 
-/* With a global index "glo", a local one "loc", and one that is on its way out. */
+/* Create a table with a global index "glo", a local index "loc", and one that is being deleted. */
 static Tercet__Pb__TableDescriptor *source(bool on_demand) {
     Tercet__Pb__TableDescriptor *d = calloc(1, sizeof *d);
     tercet__pb__table_descriptor__init(d);
@@ -194,7 +194,7 @@ void restored_billing_is_overridden(void **state) {
     refused(/* on_demand= */ true, &in,
             "One or more parameter values were invalid: ReadCapacityUnits and WriteCapacityUnits "
             "must both be specified");
-    in.throughput = &units; /* its index needs some too */
+    in.throughput = &units; /* its index needs throughput too */
     refused(/* on_demand= */ true, &in,
             "One or more parameter values were invalid: ProvisionedThroughput is not specified for "
             "index: glo");

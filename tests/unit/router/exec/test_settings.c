@@ -55,12 +55,13 @@ static void refused(struct fixture *f, enum api_error got, enum api_error wanted
         fail_msg("error %d, %.*s", (int)got, TC_SLICE_ARGS(diag));
 }
 
-/* Four at once, then one an hour, and all anew when a UTC day begins. */
+/* Four decreases at any time, then one per hour. The count restarts with each UTC day. */
 void settings_decreases(void **state) {
     (void)state;
     struct fixture f = begin(false, 20, 20);
     for (int i = 1; i <= 4; i++)
-        assert_int_equal(units(&f, 20 - i, 20 - i), API_OK); /* both count as one */
+        /* Lowering both counts as one decrease. */
+        assert_int_equal(units(&f, 20 - i, 20 - i), API_OK);
     assert_int_equal(f.d->decreases_today, 4);
     f.c.now_ms = START_MS + HOUR_MS - 1;
     refused(&f, units(&f, 15, 16), API_LIMIT_EXCEEDED,
@@ -72,7 +73,7 @@ void settings_decreases(void **state) {
             "Coordinated Universal Time.");
     assert_int_equal(f.d->decreases_today, 4);
     refused(&f, units(&f, 15, 30), API_LIMIT_EXCEEDED, "Subscriber limit exceeded");
-    assert_int_equal(units(&f, 17, 17), API_OK); /* more is always allowed */
+    assert_int_equal(units(&f, 17, 17), API_OK); /* an increase is always allowed */
     f.c.now_ms = START_MS + HOUR_MS;
     assert_int_equal(units(&f, 10, 10), API_OK);
     assert_int_equal(f.d->decreases_today, 5);
@@ -84,7 +85,7 @@ void settings_decreases(void **state) {
     end(&f);
 }
 
-/* 23 hours of one an hour: no more than 27 in a day. */
+/* Four, plus one in each of the remaining 23 hours, gives at most 27 decreases per day. */
 void settings_decreases_of_a_day(void **state) {
     (void)state;
     struct fixture f = begin(false, 100, 100);
@@ -131,7 +132,7 @@ void settings_billing_switches(void **state) {
         assert_int_equal(mode(&f, API_BILLING_PROVISIONED, 3), API_OK);
         assert_int_equal(f.d->max_read_units, 0);
     }
-    assert_int_equal(f.d->decreases_today, 0); /* switches are none */
+    assert_int_equal(f.d->decreases_today, 0); /* a switch is not a decrease */
     assert_int_equal(f.d->partitions_wanted, 4);
     assert_int_equal(f.d->warm_read_units, 12000);
     f.c.now_ms = START_MS + DAY_MS - 1;
@@ -187,11 +188,11 @@ static void check_warm(const struct fixture *f, uint64_t reads, uint64_t writes,
     assert_int_equal(w.growing, growing);
 }
 
-/* It never falls, and is told as what the partitions of today can take. */
+/* Warm throughput never falls. The reported value is what the current partitions can serve. */
 void settings_warm(void **state) {
     (void)state;
     struct fixture f = begin(true, 0, 0);
-    f.d->n_group_ids = 4; /* only counted here */
+    f.d->n_group_ids = 4; /* only the count is used here */
     check_warm(&f, 12000, 4000, false);
     assert_int_equal(warm(&f, 12000, 4000), API_OK);
     refused(&f, warm(&f, 11999, -1), API_VALIDATION,
@@ -219,7 +220,7 @@ void settings_warm(void **state) {
     end(&f);
 }
 
-/* An operator's merge is not undone by a change that asks for no more. */
+/* A change that does not raise throughput does not undo an operator's merge. */
 void settings_warm_after_merge(void **state) {
     (void)state;
     struct fixture f = begin(true, 0, 0);
@@ -237,7 +238,7 @@ void settings_class(void **state) {
     (void)state;
     struct fixture f = begin(true, 0, 0);
     assert_int_equal(exec__set_class(&f.c, 1, f.d), API_OK);
-    assert_int_equal(f.d->n_class_changes_ms, 0); /* it was that already */
+    assert_int_equal(f.d->n_class_changes_ms, 0); /* the class did not change */
     assert_int_equal(exec__set_class(&f.c, 2, f.d), API_OK);
     assert_string_equal(f.d->table_class, "STANDARD_INFREQUENT_ACCESS");
     assert_int_equal(exec__set_class(&f.c, 1, f.d), API_OK);
@@ -256,7 +257,7 @@ static enum api_error ttl(struct fixture *f, bool enabled, const char *attribute
     return exec__set_ttl(&f->c, &s, f->d);
 }
 
-/* What cannot be is told before that it comes too soon. */
+/* An invalid change is reported before one that comes too soon. */
 void settings_ttl(void **state) {
     (void)state;
     struct fixture f = begin(true, 0, 0);

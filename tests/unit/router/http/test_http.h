@@ -1,4 +1,4 @@
-/* Tests of the HTTP front door, in five files and one binary. */
+/* Tests of the HTTP server, in five files and one binary. */
 #ifndef TC_TEST_HTTP_H
 #define TC_TEST_HTTP_H
 

@@ -35,7 +35,7 @@ static void gzip_is_packed_only_when_asked_for(void **state) {
     assert_false(http_gzip_wanted(&(struct http_head){0}));
 }
 
-/* Text that packs, of any length around the step in which it is unpacked. */
+/* Compressible text, with lengths around the decompression step size. */
 static void what_is_packed_unpacks_the_same(void **state) {
     (void)state;
     static const size_t lengths[] = {200, 4096, 65535, 65536, 65537, 131072, 1000000};
@@ -69,7 +69,8 @@ static void noise_is_left_as_it_is(void **state) {
     tc_buf_deinit(&packed);
 }
 
-/* 16 KiB that would become 16 MiB stop at the bound; damage and leftovers are told. */
+/* 16 KiB that would expand to 16 MiB stop at the limit. Corruption and trailing bytes are
+ * reported. */
 static void bombs_and_damage_are_refused(void **state) {
     (void)state;
     struct tc_buf zeros = {0}, packed = {0}, plain = {0};

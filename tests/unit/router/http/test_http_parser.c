@@ -1,4 +1,5 @@
-/* What the parser accepts and refuses, and the chunk decoder against cuts at every place. */
+/* Tests what the parser accepts and rejects, and the chunk decoder with its input split at every
+ * position. */
 #include "test_http.h"
 
 #include "router/http/http_parser.h"
@@ -50,7 +51,7 @@ static const struct head_case head_cases[] = {
     {"PO ST / HTTP/1.1\r\nHost: a\r\n" DONE, 400},
     {"POST\r\nHost: a\r\n" DONE, 400},
     {" POST / HTTP/1.1\r\nHost: a\r\n" DONE, 400},
-    {"\r\n" OK DONE, 0}, /* behind a body, from some clients */
+    {"\r\n" OK DONE, 0}, /* some clients send CRLF after a body */
     {"\r\n\r\n", 400},
     {"POST http://a:8000/x?y HTTP/1.1\r\nHost: a\r\n" DONE, 0},
     {"POST https://a HTTP/1.1\r\nHost: a\r\n" DONE, 0},

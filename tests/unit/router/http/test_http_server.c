@@ -1,5 +1,5 @@
-/* The server over loopback: framing, order, limits and clients that misbehave. The handler echoes
- * the body; a path that starts with /later is answered from another thread, in reverse order. */
+/* Tests the server over loopback: framing, ordering, limits and misbehaving clients. The handler
+ * echoes the body. Requests for /later are completed by another thread, in reverse order. */
 #include "test_http.h"
 
 #include "base/assert.h"
@@ -23,7 +23,7 @@ struct fixture {
     pthread_cond_t changed;
     struct http_request *later[LATER_COUNT_MAX];
     size_t later_count;
-    bool holds; /* a handler keeps the loop's thread until this is false again */
+    bool holds; /* a handler blocks the loop thread until this is false */
 };
 
 static void answer(struct http_request *r) {
@@ -61,7 +61,7 @@ static void wait_later(struct fixture *f, size_t count) {
     pthread_mutex_unlock(&f->lock);
 }
 
-/* Answer all that wait, last first, from this (foreign) thread. */
+/* Complete all waiting requests in reverse order, from this thread instead of the loop's. */
 static void answer_later(struct fixture *f) {
     pthread_mutex_lock(&f->lock);
     while (f->later_count > 0)
@@ -156,8 +156,8 @@ static void echoes_and_keeps_the_connection(void **state) {
     teardown(f);
 }
 
-/* Answers are given last first by another thread and must leave first first. More requests than
- * the pipeline holds, so reading must pause and go on. */
+/* Another thread completes the requests in reverse order, but the responses must be sent in request
+ * order. There are more requests than the pipeline holds, so reading must pause and resume. */
 static void pipelined_answers_keep_their_order(void **state) {
     (void)state;
     struct fixture *f = setup(http_options_default());
@@ -317,7 +317,7 @@ static void large_bodies_pass_whole(void **state) {
     teardown(f);
 }
 
-/* Two bodies of 100 KiB do not fit into 150 KiB; once the first is answered the next one does. */
+/* Two bodies of 100 KiB exceed a limit of 150 KiB. After the first completes, the next one fits. */
 static void large_bodies_share_a_bound(void **state) {
     (void)state;
     struct http_options o = http_options_default();
@@ -365,7 +365,7 @@ static void a_client_may_vanish(void **state) {
         close(fd);
     }
     answer_later(f);
-    int fd = dial(f); /* and the server goes on serving */
+    int fd = dial(f); /* the server is still serving */
     put(fd, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\nok");
     read_until(fd, &in, "\r\n\r\nok");
     close(fd);
@@ -373,7 +373,7 @@ static void a_client_may_vanish(void **state) {
     teardown(f);
 }
 
-/* The loop learns of what happens meanwhile in one event. */
+/* Block the loop, so that it receives everything that happens meanwhile as one event. */
 static void hold_loop(struct fixture *f, int fd) {
     put(fd, "GET /hold HTTP/1.1\r\nHost: a\r\n\r\n");
     pthread_mutex_lock(&f->lock);
@@ -389,8 +389,8 @@ static void release_loop(struct fixture *f) {
     pthread_mutex_unlock(&f->lock);
 }
 
-/* Requests and the end of file behind them in one event, on a connection that would be kept: all
- * are answered, then the server closes, long before its idle limit. */
+/* Requests and an end of file arrive in one event on a keep-alive connection. All requests get
+ * responses, and then the server closes without waiting for the idle timeout. */
 static void half_closed_connections_end(void **state) {
     (void)state;
     static const struct {

@@ -1,4 +1,4 @@
-/* The same server behind TLS, with a certificate made here. */
+/* Tests the server with TLS, using a generated certificate. */
 #include "test_http.h"
 
 #include "base/assert.h"
@@ -59,7 +59,7 @@ static SSL *dial(struct http_server *s, SSL_CTX *ctx) {
     return ssl;
 }
 
-/* Requests of several sizes, up to many records, on one connection; then a refusal. */
+/* Requests of several sizes, up to many records, on one connection; then an invalid request. */
 static void tls_echoes_every_size(void **state) {
     (void)state;
     make_certificate("http_tls_cert.pem", "http_tls_key.pem");
@@ -137,7 +137,7 @@ static void hang_up(SSL *ssl) {
     close(fd);
 }
 
-/* One request; true: the server kept the connection. */
+/* Send one request. Returns true if the server kept the connection open. */
 static bool ask(SSL *ssl) {
     char answer[1024];
     static const char text[] = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
@@ -145,8 +145,8 @@ static bool ask(SSL *ssl) {
            SSL_read(ssl, answer, sizeof answer) > 0;
 }
 
-/* The client says that it sends no more, with its request or later: answered, then closed with a
- * proper end, not with a cut. So is a connection that the client does not want kept. */
+/* If the client shuts down its side, with its request or later, it gets the response and then a
+ * clean TLS shutdown. So does a client that does not want keep-alive. */
 static void tls_ends_with_its_client(void **state) {
     (void)state;
     struct http_server *s = start();
