@@ -5,48 +5,61 @@
 #include "daemon/metrics.h"
 
 #define ROUTER_METRICS(X)                                                                          \
-    X(HISTOGRAM, request_seconds, "seconds", "op", "time from the whole request to its answer")    \
+    X(HISTOGRAM, request_seconds, "seconds", "op",                                                 \
+      "time from receiving a complete request to producing its response")                          \
     X(COUNTER, requests_total, "", "op,outcome",                                                   \
-      "requests by operation and exception name, or ok")                                           \
-    X(HISTOGRAM, table_request_seconds, "seconds", "table,op", "the same, by table")               \
-    X(COUNTER, table_errors_total, "", "table,outcome", "requests answered with an exception")     \
-    X(COUNTER, table_requests_total, "", "table", "valid requests for items")                      \
-    X(COUNTER, table_failed_total, "", "table", "of those, the ones that failed with status 5xx")  \
+      "requests, by operation and outcome (ok, or the exception name)")                            \
+    X(HISTOGRAM, table_request_seconds, "seconds", "table,op",                                     \
+      "time from receiving a complete request to producing its response, by table")                \
+    X(COUNTER, table_errors_total, "", "table,outcome",                                            \
+      "requests that ended with an exception, by table and exception name")                        \
+    X(COUNTER, table_requests_total, "", "table",                                                  \
+      "valid requests that read or write items, by table")                                         \
+    X(COUNTER, table_failed_total, "", "table",                                                    \
+      "valid item requests that failed with a 5xx status, by table")                               \
     X(GAUGE, table_failing_ppm, "", "table",                                                       \
-      "failed requests per million in this five-minute window, while a table's requests fail")     \
+      "failed requests per million in the current five-minute window, for tables with failing "    \
+      "requests")                                                                                  \
     X(COUNTER, consumed_read_units_total, "units", "table,index",                                  \
-      "read capacity units consumed, by global index or, without one, by the table")               \
-    X(COUNTER, consumed_write_units_total, "units", "table,index", "the same of writes")           \
+      "read capacity units consumed; the index label names a global index, or is empty for the "   \
+      "table itself")                                                                              \
+    X(COUNTER, consumed_write_units_total, "units", "table,index",                                 \
+      "write capacity units consumed; the index label names a global index, or is empty for "      \
+      "the table itself")                                                                          \
     X(COUNTER, throttled_total, "", "table,reason",                                                \
-      "requests, and parts of batches, refused for want of capacity; reason as in the answer")     \
+      "throttled requests and batch items, by table and throttling reason")                        \
     X(COUNTER, transaction_conflicts_total, "", "table",                                           \
-      "items that were refused because a transaction had them for longer than is waited")          \
-    X(COUNTER, returned_items_total, "", "table,op", "items that queries and scans answered")      \
-    X(COUNTER, failed_total, "", "", "requests answered with a fault of the service, status 5xx")  \
+      "item operations rejected because a transaction kept the item locked for too long")          \
+    X(COUNTER, returned_items_total, "", "table,op", "items returned by Query and Scan")           \
+    X(COUNTER, failed_total, "", "", "requests that failed with a 5xx status")                     \
     X(GAUGE, https_certificate_end_seconds, "seconds", "",                                         \
-      "Unix time at which the certificate for clients ends; 0: no HTTPS")                          \
+      "Unix time at which the HTTPS certificate expires; 0 without HTTPS")                         \
     X(GAUGE, public_secret, "", "",                                                                \
-      "1: clients on other machines are let in with the secret that everybody knows")              \
-    X(GAUGE, serving, "", "", "1: storage leaders answer this router; /readyz says the same")      \
-    X(GAUGE, connections, "", "", "clients connected now")                                         \
-    X(GAUGE, requests_in_flight, "", "", "requests being served now")                              \
-    X(GAUGE, http_faults, "", "", "requests refused by the HTTP parser since the start")           \
+      "1 if clients on other machines can authenticate with a publicly known secret")              \
+    X(GAUGE, serving, "", "",                                                                      \
+      "1 if a storage leader has responded to this router recently; /readyz reports the same "     \
+      "state")                                                                                     \
+    X(GAUGE, connections, "", "", "open client connections")                                       \
+    X(GAUGE, requests_in_flight, "", "", "requests in progress")                                   \
+    X(GAUGE, http_faults, "", "", "requests rejected by the HTTP server since the router started") \
     X(GAUGE, response_memory_bytes, "bytes", "",                                                   \
       "memory held by responses that are being produced or that clients have not read yet")        \
     X(COUNTER, response_memory_rejections_total, "", "",                                           \
-      "responses and items of batches rejected because --response-memory-bytes was reached")       \
+      "responses and batch items rejected because --response-memory-bytes was reached")            \
     X(COUNTER, slow_clients_closed_total, "", "",                                                  \
       "connections closed because the client did not read its responses")                          \
-    X(GAUGE, route_finds, "", "", "uses of a table record")                                        \
-    X(GAUGE, route_find_misses, "", "", "of those, not in the cache")                              \
-    X(GAUGE, route_calls, "", "", "storage requests")                                              \
-    X(GAUGE, route_call_misses, "", "", "of those, partition not in the cache")                    \
-    X(GAUGE, memds_lookups, "", "", "questions to memds: one for each use, hit or miss")           \
-    X(GAUGE, memds_dropped, "", "", "refreshes dropped because memds did not keep up")             \
-    X(GAUGE, storage_retries, "", "", "storage requests tried again")                              \
-    X(GAUGE, storage_moved, "", "", "routes corrected by a storage node")                          \
+    X(GAUGE, route_finds, "", "", "table lookups since the router started")                        \
+    X(GAUGE, route_find_misses, "", "", "table lookups that missed the cache")                     \
+    X(GAUGE, route_calls, "", "", "storage requests since the router started")                     \
+    X(GAUGE, route_call_misses, "", "", "storage requests whose partition was not in the cache")   \
+    X(GAUGE, memds_lookups, "", "",                                                                \
+      "lookups sent to memds; every cache access sends one, whether it hits or misses")            \
+    X(GAUGE, memds_dropped, "", "", "cache refreshes dropped because memds did not keep up")       \
+    X(GAUGE, storage_retries, "", "", "retries of storage requests")                               \
+    X(GAUGE, storage_moved, "", "", "stale cached routes that a storage node corrected")           \
     X(GAUGE, route_tables, "", "", "table records in the cache")                                   \
-    X(GAUGE, route_partitions, "", "", "partitions in the cache; those of dropped tables leave it")
+    X(GAUGE, route_partitions, "", "",                                                             \
+      "partitions in the cache; those of deleted tables are evicted")
 
 DAEMON_METRICS(router_metrics, "router", ROUTER_METRICS)
 

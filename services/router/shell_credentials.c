@@ -69,7 +69,8 @@ static tc_err add_canary(struct credentials *c, const char *text, struct tc_buf 
         valid = !tc_slice_eq(c->list[i].key_id, c->list[at].key_id);
     if (!valid) {
         tc_buf_append_str(ret_why,
-                          "--canary-credentials: give ID:SECRET, with an ID that no other key has");
+                          "--canary-credentials: expected ID:SECRET, with an ID that no other "
+                          "key uses");
         return TC_EINVAL;
     }
     c->keys.canary_key_id = c->list[at].key_id;
@@ -87,11 +88,14 @@ tc_err credentials_load(struct credentials **newest, const struct router_options
     else
         tc_buf_append_str(&c->text, text);
     if (err == TC_EAUTH)
-        tc_buf_append_str(ret_why, "--credentials-file: others may read it; chmod 600");
+        tc_buf_append_str(ret_why,
+                          "--credentials-file: other users can access the file; run chmod 600 "
+                          "on it");
     else if (err != TC_OK)
-        tc_buf_append_str(ret_why, "--credentials-file: cannot be opened");
+        tc_buf_append_str(ret_why,
+                          "--credentials-file: cannot open the file; check its path and owner");
     else if ((err = parse(c)) != TC_OK)
-        tc_buf_printf(ret_why, "%s: each must be ID:SECRET, at least one and at most %d",
+        tc_buf_printf(ret_why, "%s: expected 1 to %d access keys of the form ID:SECRET",
                       file[0] ? "--credentials-file" : "--credentials", API_CREDENTIALS_MAX);
     else
         err = add_canary(c, o->canary_credentials, ret_why);

@@ -69,10 +69,13 @@ bool serving_now(const struct serving *s, struct tc_buf *ret_why) {
     if (served_ns != 0 && now_ns < served_ns + SERVING_WINDOW_MS * MS_NS)
         return true;
     if (served_ns != 0)
-        tc_buf_printf(ret_why, "no storage leader has answered for %llu s: nothing can be served",
+        tc_buf_printf(ret_why,
+                      "no storage leader has responded for %llu s, so requests cannot be "
+                      "served",
                       (unsigned long long)((now_ns - served_ns) / (1000 * MS_NS)));
     else if (s->route && route_ready(s->route))
-        tc_buf_append_str(ret_why, "no storage leader has answered yet: nothing can be served");
+        tc_buf_append_str(ret_why,
+                          "no storage leader has responded yet, so requests cannot be served");
     else
         tc_buf_append_str(ret_why, "no metadata node knows the system group yet");
     return false;

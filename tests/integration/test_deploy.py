@@ -40,4 +40,4 @@ def test_a_cluster_that_lets_everybody_in_is_told():
         done = subprocess.run([*SPACES, "sh", "-c", OPEN, "sh", BIN / "tercet", work], capture_output=True, text=True, timeout=120)
         assert "let in with a secret that everybody knows" in done.stdout, done
         log = (pathlib.Path(work) / "log/router-a.log").read_text()
-        assert "the access key is one that everybody knows" in log and "clients speak without TLS" in log
+        assert "the secret key is publicly known" in log and "client connections are not encrypted" in log

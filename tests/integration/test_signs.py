@@ -40,7 +40,7 @@ def test_an_outage_is_told(own_cluster):
     assert health(own_cluster, "router-a")[0], "one lost storage node took a router out"
     own_cluster.kill("storage-c")
     wait_for("the routers say so", 20, lambda: not health(own_cluster, "router-a")[0] and not health(own_cluster, "router-b")[0])
-    assert "no storage leader has answered for" in health(own_cluster, "router-a")[1]
+    assert "no storage leader has responded for" in health(own_cluster, "router-a")[1]
     wait_for("storage-a says so", 20, lambda: "groups on this node have no leader" in health(own_cluster, "storage-a")[1])
     wait_for("its log says so", 20, lambda: 'msg="groups have no leader"' in log_of(own_cluster, "storage-a"))
     assert own_cluster.metrics("storage-a")["tercet_storage_replicas_leaderless"] > 0
@@ -64,13 +64,13 @@ def test_a_reload_says_what_it_did(strict):
     keys.write("new:new-secret\n")
     keys.flush()
     os.kill(cluster.pid("router-a"), signal.SIGHUP)
-    wait_for("two keys are read", 10, lambda: 'msg="credentials read anew" keys=2' in log_of(cluster, "router-a"))
+    wait_for("two keys are read", 10, lambda: 'msg="reloaded the credentials" keys=2' in log_of(cluster, "router-a"))
     other.list_tables()
     cluster.client().list_tables()
     keys.write("nonsense\n")
     keys.flush()
     os.kill(cluster.pid("router-a"), signal.SIGHUP)
-    wait_for("the old ones stay", 10, lambda: "the old ones stay" in log_of(cluster, "router-a"))
+    wait_for("the old ones stay", 10, lambda: "keeping the previous ones" in log_of(cluster, "router-a"))
     other.list_tables()
 
 

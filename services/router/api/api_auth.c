@@ -104,7 +104,8 @@ enum api_error api__authenticate(struct api_request *req) {
     }
     if (!sure && (verdict == SIGV4_EXPIRED || verdict == SIGV4_NOT_YET)) {
         tc_buf_clear(&loop->decoder.text);
-        tc_buf_append_str(&loop->decoder.text, "The time is not known yet; try again");
+        tc_buf_append_str(&loop->decoder.text,
+                          "The router has not learned the cluster's time yet; retry the request");
         return API_SERVICE_UNAVAILABLE;
     }
     return error_of(verdict);

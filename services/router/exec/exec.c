@@ -95,7 +95,8 @@ static void table_found(struct route_find *f, tc_err err, struct route_table *ta
     if (err == TC_OK || err == TC_ENOTFOUND)
         exec__fail(op, API_RESOURCE_NOT_FOUND, "Requested resource not found");
     else
-        exec__fail(op, API_SERVICE_UNAVAILABLE, "The table's location cannot be found now");
+        exec__fail(op, API_SERVICE_UNAVAILABLE,
+                   "The table metadata is temporarily unavailable; retry the request");
 }
 
 void exec__find(struct exec_op *op, struct tc_slice table_name, void (*found)(struct exec_op *op)) {

@@ -147,7 +147,8 @@ void exec__delete_found(struct exec_op *op, const struct api_arn *arn,
     struct api_backup b = show(op, r, found->name);
     b.deleted = true;
     if (r->system) {
-        exec__fail(op, API_VALIDATION, "A system backup cannot be deleted: it expires");
+        exec__fail(op, API_VALIDATION,
+                   "A system backup cannot be deleted; it expires automatically");
     } else {
         api_write_backup(op->req->out, &b);
         exec__record_delete(op, SYSTEM_KIND_BACKUP, found->name, found->version, deleted);

@@ -14,7 +14,7 @@ static enum api_error set_maximum(const struct exec_settings *c, const struct ap
     if (asked->value > (int64_t)c->limits->table_units_max)
         return exec__refuse(c->diag, API_LIMIT_EXCEEDED,
                             "Subscriber limit exceeded: Requested %s for OnDemandThroughput for "
-                            "index %s exceeds what a table of the account can have",
+                            "index %s exceeds the per-table limit of the account",
                             name, x->name);
     *at = asked->value > 0 ? (uint64_t)asked->value : 0;
     return API_OK;
@@ -55,11 +55,12 @@ static enum api_error set_warm_unit(const struct exec_settings *c, const struct 
     if (asked->value < 0 || (uint64_t)asked->value < now)
         return exec__refuse(c->diag, API_VALIDATION,
                             EXEC_INVALID_VALUES
-                            "Requested WarmThroughput for index is lower than what it has already");
+                            "Requested WarmThroughput for index is lower than its current "
+                            "WarmThroughput");
     if ((uint64_t)asked->value > c->limits->table_units_max)
         return exec__refuse(c->diag, API_LIMIT_EXCEEDED,
-                            "Subscriber limit exceeded: Requested WarmThroughput for index exceeds "
-                            "what a table of the account can have");
+                            "Subscriber limit exceeded: Requested WarmThroughput for index "
+                            "exceeds the per-table limit of the account");
     *at = (uint64_t)asked->value;
     return API_OK;
 }

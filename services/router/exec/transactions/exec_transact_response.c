@@ -13,8 +13,8 @@ void exec__transact_fail(struct transact *t, struct transact_action *a, tc_err e
     struct exec_op *op = t->op;
     if (err == TC_EUNSUPPORTED) {
         exec__fail(op, API_UNKNOWN_OPERATION,
-                   "Transactions can be used once all storage nodes run this version and the "
-                   "upgrade is final: tercet upgrade finalize");
+                   "Transactions are not available until the upgrade is finalized. "
+                   "Upgrade all storage nodes, then run: tercet upgrade finalize");
         return;
     }
     op->table = a->table;

@@ -105,7 +105,7 @@ static void signatures_are_checked(void **state) {
     expect(f, 400, "Signature not yet current");
     f->time_unknown = true; /* the local clock alone never causes a permanent rejection */
     call(f, (struct call){T "DescribeTable", body, .skew_s = 0});
-    expect(f, 503, "The time is not known yet");
+    expect(f, 503, "has not learned the cluster's time");
     exchange(f, TC_SLICE_LIT("POST / HTTP/1.1\r\nHost: a\r\nX-Amz-Target: " T "ListTables\r\n"
                              "Content-Type: application/x-amz-json-1.0\r\nContent-Length: 2\r\n"
                              "Connection: close\r\n\r\n{}"));
