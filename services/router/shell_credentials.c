@@ -24,7 +24,7 @@ static tc_err read_file(const char *path, struct tc_buf *out) {
     return err;
 }
 
-static tc_err add(struct credentials *c, struct tc_slice entry) {
+static tc_err add_key(struct credentials *c, struct tc_slice entry) {
     const uint8_t *colon = entry.len ? memchr(entry.data, ':', entry.len) : NULL;
     if (entry.len == 0)
         return TC_OK;
@@ -38,13 +38,13 @@ static tc_err add(struct credentials *c, struct tc_slice entry) {
     return TC_OK;
 }
 
-static tc_err parse(struct credentials *c) {
+static tc_err parse_keys(struct credentials *c) {
     struct tc_slice rest = tc_buf_slice(&c->text);
     while (rest.len > 0) {
         size_t len = 0;
         while (len < rest.len && rest.data[len] != ',' && rest.data[len] != '\n')
             len++;
-        TC_TRY(add(c, tc_slice(rest.data, len)));
+        TC_TRY(add_key(c, tc_slice(rest.data, len)));
         rest = tc_slice_from(rest, len < rest.len ? len + 1 : len);
     }
     return c->keys.count > 0 ? TC_OK : TC_EINVAL;
@@ -64,7 +64,7 @@ static tc_err add_canary(struct credentials *c, const char *text, struct tc_buf 
     if (text[0] == '\0')
         return TC_OK;
     tc_buf_append_str(&c->canary_text, text);
-    bool valid = add(c, tc_buf_slice(&c->canary_text)) == TC_OK;
+    bool valid = add_key(c, tc_buf_slice(&c->canary_text)) == TC_OK;
     for (size_t i = 0; valid && i < at; i++)
         valid = !tc_slice_eq(c->list[i].key_id, c->list[at].key_id);
     if (!valid) {
@@ -94,7 +94,7 @@ tc_err credentials_load(struct credentials **newest, const struct router_options
     else if (err != TC_OK)
         tc_buf_append_str(ret_why,
                           "--credentials-file: cannot open the file; check its path and owner");
-    else if ((err = parse(c)) != TC_OK)
+    else if ((err = parse_keys(c)) != TC_OK)
         tc_buf_printf(ret_why, "%s: expected 1 to %d access keys of the form ID:SECRET",
                       file[0] ? "--credentials-file" : "--credentials", API_CREDENTIALS_MAX);
     else

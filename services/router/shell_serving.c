@@ -4,39 +4,39 @@
 
 #define MS_NS UINT64_C(1000000)
 
-static void answered(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
-                     const Tercet__Pb__Partition *partition) {
+static void on_probe_reply(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
+                           const Tercet__Pb__Partition *partition) {
     struct serving *s = c->user;
     (void)err, (void)partition; /* any response from a leader counts */
-    __atomic_store_n(&s->refused, reply == NULL, __ATOMIC_RELAXED);
-    __atomic_store_n(&s->asking, 0, __ATOMIC_RELEASE);
+    __atomic_store_n(&s->probe_failed, reply == NULL, __ATOMIC_RELAXED);
+    __atomic_store_n(&s->probing, 0, __ATOMIC_RELEASE);
 }
 
 /* Probe the system group. After a failed probe, rotate through the partitions of other tables
  * too. */
-static uint64_t choose(struct serving *s) {
+static uint64_t choose_probe_key(struct serving *s) {
     uint64_t table_id = SYSTEM_TABLE_ID;
-    bool refused = __atomic_load_n(&s->refused, __ATOMIC_RELAXED);
+    bool probe_failed = __atomic_load_n(&s->probe_failed, __ATOMIC_RELAXED);
     tc_buf_clear(&s->key);
-    if (refused && s->turn++ % 4 != 0 && route_some_key(s->route, s->turn, &table_id, &s->key))
+    if (probe_failed && s->turn++ % 4 != 0 && route_some_key(s->route, s->turn, &table_id, &s->key))
         return table_id;
     tc_buf_clear(&s->key);
     system_key(&s->key, SYSTEM_KIND_LEASE, TC_SLICE_LIT("autoadmin"));
     return SYSTEM_TABLE_ID;
 }
 
-static void ask_item(struct serving *s, uint64_t now_ns) {
+static void send_probe(struct serving *s, uint64_t now_ns) {
     s->call = (struct route_call){.kind = ROUTE_ITEM,
-                                  .deadline_ns = now_ns + SERVING_ASK_MS * MS_NS,
-                                  .done = answered,
+                                  .deadline_ns = now_ns + SERVING_PROBE_MS * MS_NS,
+                                  .done = on_probe_reply,
                                   .user = s};
-    s->call.table_id = choose(s);
+    s->call.table_id = choose_probe_key(s);
     s->call.key = tc_buf_slice(&s->key);
     tercet__pb__item_request__init(&s->call.request.item);
     s->call.request.item.op = TERCET__PB__ITEM_OP__ITEM_GET;
     s->call.request.item.key = (ProtobufCBinaryData){s->key.len, s->key.data};
     s->call.request.item.consistent = true;
-    __atomic_store_n(&s->asking, 1, __ATOMIC_RELAXED);
+    __atomic_store_n(&s->probing, 1, __ATOMIC_RELAXED);
     route_call(s->route, &s->call);
 }
 
@@ -44,10 +44,10 @@ static uint64_t run_serving(void *user, void **entries, size_t count, uint64_t n
     struct serving *s = user;
     (void)entries, (void)count;
     bool quiet = route_served_ns(s->route) + SERVING_QUIET_MS * MS_NS < now_ns;
-    if (quiet && !__atomic_load_n(&s->asking, __ATOMIC_ACQUIRE) && route_ready(s->route))
-        ask_item(s, now_ns);
+    if (quiet && !__atomic_load_n(&s->probing, __ATOMIC_ACQUIRE) && route_ready(s->route))
+        send_probe(s, now_ns);
     bool begins = route_served_ns(s->route) == 0; /* poll faster during startup */
-    return now_ns + (begins ? SERVING_BEGIN_MS : SERVING_LOOK_MS) * MS_NS;
+    return now_ns + (begins ? SERVING_STARTUP_POLL_MS : SERVING_POLL_MS) * MS_NS;
 }
 
 tc_err serving_start(struct serving *s, struct route *route) {

@@ -14,9 +14,9 @@
 enum {
     SERVING_WINDOW_MS = 5000,
     SERVING_QUIET_MS = 1000, /* probe after this long without a response */
-    SERVING_LOOK_MS = 250,
-    SERVING_BEGIN_MS = 20, /* poll interval until the first response */
-    SERVING_ASK_MS = 1000, /* deadline of a probe */
+    SERVING_POLL_MS = 250,
+    SERVING_STARTUP_POLL_MS = 20, /* poll interval until the first response */
+    SERVING_PROBE_MS = 1000,      /* deadline of a probe */
 };
 
 struct serving {
@@ -26,8 +26,8 @@ struct serving {
     struct route_call call;
     struct tc_buf key;
     uint64_t turn;
-    int asking;  /* atomic */
-    int refused; /* the last probe got no response; atomic */
+    int probing;      /* atomic */
+    int probe_failed; /* the last probe got no response; atomic */
 };
 
 TC_MUST_USE tc_err serving_start(struct serving *s, struct route *route);

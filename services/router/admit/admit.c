@@ -61,7 +61,7 @@ static struct admit_table *find_table(struct admit *a, const Tercet__Pb__TableDe
 
 /* Mark the table active. Returns true if the worker must be woken, because the share is due before
  * its next run. */
-static bool is_awaited(struct admit *a, struct admit_table *t, bool write, uint64_t now_ns) {
+static bool mark_active(struct admit *a, struct admit_table *t, bool write, uint64_t now_ns) {
     if (tc_list_empty(&t->active))
         tc_list_push_back(&a->active, &t->active);
     if (a->woken || quota_share_due(&t->shares[write], now_ns) >= a->next_ns)
@@ -70,7 +70,7 @@ static bool is_awaited(struct admit *a, struct admit_table *t, bool write, uint6
     return true;
 }
 
-static void wake(struct admit *a) {
+static void wake_worker(struct admit *a) {
     tc_err err = daemon_worker_post_reserved(a->worker, a);
     TC_ASSERT(err == TC_OK); /* `woken` ensures at most one outstanding post */
 }
@@ -82,10 +82,10 @@ bool admit_open(struct admit *a, const Tercet__Pb__TableDescriptor *table, bool 
     pthread_mutex_lock(&a->lock);
     struct admit_table *t = find_table(a, table, now_ns);
     bool open = t == NULL || quota_share_open(&t->shares[write], now_ns);
-    bool awaited = t && is_awaited(a, t, write, now_ns);
+    bool awaited = t && mark_active(a, t, write, now_ns);
     pthread_mutex_unlock(&a->lock);
     if (awaited)
-        wake(a);
+        wake_worker(a);
     return open;
 }
 
@@ -98,10 +98,10 @@ void admit_charge(struct admit *a, const Tercet__Pb__TableDescriptor *table, boo
     struct admit_table *t = find_table(a, table, now_ns);
     if (t)
         quota_share_charge(&t->shares[write], cost_mu, now_ns);
-    bool awaited = t && is_awaited(a, t, write, now_ns);
+    bool awaited = t && mark_active(a, t, write, now_ns);
     pthread_mutex_unlock(&a->lock);
     if (awaited)
-        wake(a);
+        wake_worker(a);
 }
 
 tc_err admit_new(const struct admit_config *config, struct admit **ret_admit) {
@@ -114,8 +114,11 @@ tc_err admit_new(const struct admit_config *config, struct admit **ret_admit) {
     a->swept_ns = daemon_now_ns();
     tc_list_init(&a->active);
     pthread_mutex_init(&a->lock, NULL);
-    struct daemon_worker_config work = {
-        .name = "admit", .count_max = 1, .reserve_count = 1, .run = admit__ask_run, .user = a};
+    struct daemon_worker_config work = {.name = "admit",
+                                        .count_max = 1,
+                                        .reserve_count = 1,
+                                        .run = admit__refresh_shares,
+                                        .user = a};
     const struct daemon_peers_config gac = {
         .rpc = config->rpc, .entries = config->gac, .log = config->log};
     tc_err err = daemon_peers_open(&gac, &a->gac_peers);

@@ -40,6 +40,6 @@ struct admit {
 
 void admit__free_table(struct admit_table *t);
 /* daemon_worker_config.run; user: struct admit. */
-uint64_t admit__ask_run(void *user, void **entries, size_t count, uint64_t now_ns);
+uint64_t admit__refresh_shares(void *user, void **entries, size_t count, uint64_t now_ns);
 
 #endif

@@ -57,7 +57,7 @@ void api__request_id(struct tc_prng *ids, char ret_id[API_REQUEST_ID_CHARS + 1])
     ret_id[API_REQUEST_ID_CHARS] = 0;
 }
 
-static void pack(struct http_request *r) {
+static void compress_response(struct http_request *r) {
     struct tc_buf packed = {0};
     if (http_gzip_pack(tc_buf_slice(&r->answer), &packed)) {
         struct tc_buf plain = r->answer;
@@ -71,7 +71,7 @@ static void pack(struct http_request *r) {
 void api__respond(struct http_request *r, unsigned status, const char *type,
                   const char *request_id) {
     if (r->answer.len >= API__GZIP_BYTES_MIN && http_gzip_wanted(r->head))
-        pack(r);
+        compress_response(r);
     uint32_t crc = (uint32_t)crc32_z(0, r->answer.data, r->answer.len);
     r->status = status;
     tc_buf_printf(&r->headers, "Content-Type: %s\r\nx-amzn-RequestId: %s\r\nx-amz-crc32: %u\r\n",
@@ -79,7 +79,7 @@ void api__respond(struct http_request *r, unsigned status, const char *type,
     http_respond(r);
 }
 
-static void observe(const struct api_request *req, enum api_error error) {
+static void notify_observer(const struct api_request *req, enum api_error error) {
     const struct api_observer *o = &req->api->config.observer;
     if (o->done != NULL)
         o->done(o->user, req, error);
@@ -116,7 +116,7 @@ void api_complete(struct api_request *req) {
                       TC_SLICE_EMPTY);
         return;
     }
-    observe(req, API_OK);
+    notify_observer(req, API_OK);
     api__respond(req->http, 200, req->content_type, req->request_id);
 }
 
@@ -130,7 +130,7 @@ void api_fail_with(struct api_request *req, enum api_error error, struct tc_slic
         tc_buf_deinit(req->out);
         api_error_write(req->out, error, TC_SLICE_LIT(API_NO_MEMORY_TEXT), TC_SLICE_EMPTY);
     }
-    observe(req, error);
+    notify_observer(req, error);
     api__respond(req->http, api_error_status(error), req->content_type, req->request_id);
 }
 
@@ -158,7 +158,7 @@ void api_fail_request(struct api_request *req, enum api_error error, struct tc_s
 
 /* Get the request body, decompressing it if necessary. The signature covers the compressed bytes.
  * On failure, responds with an error and returns false. */
-static bool take_body(struct api_request *req, struct tc_slice *ret_body) {
+static bool get_plain_body(struct api_request *req, struct tc_slice *ret_body) {
     struct http_request *r = req->http;
     struct tc_slice coding;
     *ret_body = r->body;
@@ -182,17 +182,17 @@ static bool take_body(struct api_request *req, struct tc_slice *ret_body) {
     return false;
 }
 
-static void execute(struct api_request *req) {
+static void decode_and_execute(struct api_request *req) {
     struct api_decoder *d = &req->api->loops[req->loop_index].decoder;
     struct api_op_info op = *req->op;
     struct tc_slice body;
-    if (!take_body(req, &body))
+    if (!get_plain_body(req, &body))
         return;
     if (op.op == API_OP_UNBUILT)
         op.shape = api_unbuilt_find(op.name)->shape;
     req->input = api_decode(d, &op, body, req->arena);
     if (req->input == NULL) {
-        if (d->is_whole)
+        if (d->is_final_text)
             api_fail_with(req, d->error, tc_buf_slice(&d->text), TC_SLICE_EMPTY);
         else
             api_fail_request(req, d->error, tc_buf_slice(&d->text));
@@ -222,15 +222,15 @@ static struct api_request *request_new(struct api *a, struct http_request *r, co
 }
 
 enum {
-    STRANGER_BODY_BYTES_MAX = 64 * 1024,
+    REJECTED_BODY_BYTES_MAX = 64 * 1024,
 };
 
 /* Return true if the body of a rejected request is not valid JSON. Long or compressed bodies are
  * not examined. */
-static bool is_broken(const struct api_request *req) {
+static bool is_invalid_json(const struct api_request *req) {
     const struct http_request *r = req->http;
     struct tc_slice coding;
-    if (r->body.len == 0 || r->body.len > STRANGER_BODY_BYTES_MAX ||
+    if (r->body.len == 0 || r->body.len > REJECTED_BODY_BYTES_MAX ||
         http_head_get(r->head, TC_SLICE_LIT("content-encoding"), &coding))
         return false;
     struct json_reader reader = json_reader(r->body, req->arena, API_JSON_DEPTH_MAX);
@@ -238,8 +238,8 @@ static bool is_broken(const struct api_request *req) {
 }
 
 /* DynamoDB reports invalid JSON in preference to an unknown operation or a bad signature. */
-static void refuse_request(struct api_request *req, enum api_error error, struct tc_slice text) {
-    if (is_broken(req))
+static void reject_request(struct api_request *req, enum api_error error, struct tc_slice text) {
+    if (is_invalid_json(req))
         api_fail_with(req, API_SERIALIZATION, TC_SLICE_EMPTY, TC_SLICE_EMPTY);
     else
         api_fail_with(req, error, text, TC_SLICE_EMPTY);
@@ -251,12 +251,12 @@ void api__call(struct api *a, struct http_request *r, const char *type) {
     if (http_head_get(r->head, TC_SLICE_LIT("x-amz-target"), &target))
         req->op = api_op_find(target);
     if (req->op == NULL) {
-        refuse_request(req, API_UNKNOWN_OPERATION, TC_SLICE_EMPTY);
+        reject_request(req, API_UNKNOWN_OPERATION, TC_SLICE_EMPTY);
         return;
     }
     enum api_error error = api__authenticate(req);
     if (error != API_OK)
-        refuse_request(req, error, tc_buf_slice(&a->loops[req->loop_index].decoder.text));
+        reject_request(req, error, tc_buf_slice(&a->loops[req->loop_index].decoder.text));
     else
-        execute(req);
+        decode_and_execute(req);
 }

@@ -27,7 +27,7 @@ struct arn {
     struct tc_slice service, region, account, resource;
 };
 
-static bool cut(struct tc_slice text, struct arn *ret_arn) {
+static bool parse_arn(struct tc_slice text, struct arn *ret_arn) {
     struct tc_slice parts[5] = {0}, rest = text;
     for (size_t i = 0; i < 5; i++)
         if (!next_part(&rest, &parts[i]))
@@ -39,7 +39,7 @@ static bool cut(struct tc_slice text, struct arn *ret_arn) {
 bool api_arn_table(struct tc_slice arn, struct tc_slice *ret_name) {
     const struct tc_slice table = TC_SLICE_LIT("table/");
     struct arn a;
-    if (!cut(arn, &a) || !tc_slice_eq(a.service, TC_SLICE_LIT("dynamodb")) ||
+    if (!parse_arn(arn, &a) || !tc_slice_eq(a.service, TC_SLICE_LIT("dynamodb")) ||
         !tc_slice_has_prefix(a.resource, table))
         return false;
     *ret_name = tc_slice_from(a.resource, table.len);
@@ -49,7 +49,7 @@ bool api_arn_table(struct tc_slice arn, struct tc_slice *ret_name) {
 struct tc_slice api_arn_name(struct tc_slice arn) {
     const struct tc_slice table = TC_SLICE_LIT("table/");
     struct arn a;
-    if (!cut(arn, &a) || !tc_slice_has_prefix(a.resource, table))
+    if (!parse_arn(arn, &a) || !tc_slice_has_prefix(a.resource, table))
         return arn;
     struct tc_slice rest = tc_slice_from(a.resource, table.len);
     return tc_slice_cut(&rest, '/');
@@ -64,7 +64,7 @@ void api_arn_write(struct tc_buf *out, struct api_arn arn) {
 
 bool api_arn_read(struct tc_slice text, const char *kind, struct api_arn *ret_arn) {
     struct arn a;
-    if (!cut(text, &a) || !tc_slice_eq(a.service, TC_SLICE_LIT("dynamodb")))
+    if (!parse_arn(text, &a) || !tc_slice_eq(a.service, TC_SLICE_LIT("dynamodb")))
         return false;
     struct tc_slice rest = a.resource, table = tc_slice_cut(&rest, '/');
     *ret_arn =
@@ -77,6 +77,6 @@ bool api_arn_read(struct tc_slice text, const char *kind, struct api_arn *ret_ar
 
 bool api_arn_foreign(struct tc_slice arn) {
     struct arn a;
-    return cut(arn, &a) && (!tc_slice_eq(a.service, TC_SLICE_LIT("dynamodb")) ||
-                            !tc_slice_eq(a.account, TC_SLICE_LIT(API_ACCOUNT_ID)));
+    return parse_arn(arn, &a) && (!tc_slice_eq(a.service, TC_SLICE_LIT("dynamodb")) ||
+                                  !tc_slice_eq(a.account, TC_SLICE_LIT(API_ACCOUNT_ID)));
 }

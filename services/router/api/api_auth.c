@@ -20,7 +20,7 @@ static bool now_s(const struct api *a, uint64_t *ret_s) {
 struct lookup {
     const struct api_credentials *credentials;
     bool accept_unknown_keys;
-    bool stranger; /* the key id is not in the list */
+    bool is_unknown_key; /* the key id is not in the list */
 };
 
 static bool find_secret(void *user, struct tc_slice key_id, size_t index,
@@ -35,7 +35,7 @@ static bool find_secret(void *user, struct tc_slice key_id, size_t index,
         }
     if (found > 0)
         return false;
-    lookup->stranger = true;
+    lookup->is_unknown_key = true;
     if (!lookup->accept_unknown_keys)
         return false;
     if (index == 0 && c->count > 0)
@@ -92,7 +92,7 @@ enum api_error api__authenticate(struct api_request *req) {
     };
     bool sure = now_s(a, &params.now_s);
     enum sigv4_verdict verdict = sigv4_verify(loop->sigv4, &params, &who);
-    if (verdict == SIGV4_MISMATCH && lookup.stranger)
+    if (verdict == SIGV4_MISMATCH && lookup.is_unknown_key)
         verdict = SIGV4_UNKNOWN_KEY; /* it matched no secret that unknown keys may use */
     req->key_id = who.key_id;
     req->is_canary =

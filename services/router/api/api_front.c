@@ -3,7 +3,8 @@
 #include "base/assert.h"
 #include "router/api/api_private.h"
 
-static void answer(struct api *a, struct http_request *r, unsigned status, const char *type) {
+static void send_response(struct api *a, struct http_request *r, unsigned status,
+                          const char *type) {
     char id[API_REQUEST_ID_CHARS + 1];
     api__request_id(&a->loops[r->loop_index].ids, id);
     api__respond(r, status, type, id);
@@ -11,7 +12,7 @@ static void answer(struct api *a, struct http_request *r, unsigned status, const
 
 static void not_found(struct api *a, struct http_request *r) {
     tc_buf_append_str(&r->answer, "<UnknownOperationException/>\n");
-    answer(a, r, 404, "application/xml");
+    send_response(a, r, 404, "application/xml");
 }
 
 static void handle_get(struct api *a, struct http_request *r) {
@@ -30,7 +31,7 @@ static void handle_get(struct api *a, struct http_request *r) {
         not_found(a, r);
         return;
     }
-    answer(a, r, status, "text/plain; charset=utf-8");
+    send_response(a, r, status, "text/plain; charset=utf-8");
 }
 
 /* Respond to a request that the HTTP server has rejected. */
@@ -49,7 +50,7 @@ static void handle_fault(struct api *a, struct http_request *r) {
     while (faults[i].status != 0 && faults[i].status != r->fault_status)
         i++;
     api_error_write(&r->answer, faults[i].error, tc_slice_str(faults[i].text), TC_SLICE_EMPTY);
-    answer(a, r, r->fault_status, "application/x-amz-json-1.0");
+    send_response(a, r, r->fault_status, "application/x-amz-json-1.0");
 }
 
 /* Return the request's JSON media type as a static string, or NULL if it is not supported. */
@@ -69,8 +70,8 @@ static const char *json_type(const struct http_head *head) {
 }
 
 /* Copy a request header's value into a response header, or use `otherwise` if it is absent. */
-static void echo(struct http_request *r, const char *name, struct tc_slice asked,
-                 const char *otherwise) {
+static void echo_header(struct http_request *r, const char *name, struct tc_slice asked,
+                        const char *otherwise) {
     struct tc_slice value = tc_slice_str(otherwise);
     (void)http_head_get(r->head, asked, &value);
     tc_buf_append_str(&r->headers, name);
@@ -88,11 +89,11 @@ static void allow_origin(struct http_request *r) {
                                    "Access-Control-Expose-Headers: x-amzn-requestid, date\r\n");
     if (!tc_slice_eq(r->head->method, TC_SLICE_LIT("OPTIONS")))
         return;
-    echo(r, "Access-Control-Allow-Methods: ", TC_SLICE_LIT("access-control-request-method"),
-         "GET, POST");
-    echo(r, "Access-Control-Allow-Headers: ", TC_SLICE_LIT("access-control-request-headers"),
-         "authorization, content-type, x-amz-target, x-amz-date, x-amz-content-sha256, "
-         "x-amz-security-token, x-amz-user-agent, amz-sdk-invocation-id, amz-sdk-request");
+    echo_header(r, "Access-Control-Allow-Methods: ", TC_SLICE_LIT("access-control-request-method"),
+                "GET, POST");
+    echo_header(r, "Access-Control-Allow-Headers: ", TC_SLICE_LIT("access-control-request-headers"),
+                "authorization, content-type, x-amz-target, x-amz-date, x-amz-content-sha256, "
+                "x-amz-security-token, x-amz-user-agent, amz-sdk-invocation-id, amz-sdk-request");
     tc_buf_append_str(&r->headers, "Access-Control-Max-Age: 172800\r\n");
 }
 
@@ -121,7 +122,7 @@ void api_handle(void *user, struct http_request *r) {
     if (type != NULL)
         api__call(a, r, type);
     else if (tc_slice_eq(r->head->method, TC_SLICE_LIT("OPTIONS")))
-        answer(a, r, 200, "text/plain; charset=utf-8");
+        send_response(a, r, 200, "text/plain; charset=utf-8");
     else if (tc_slice_eq(r->head->method, TC_SLICE_LIT("GET")) ||
              tc_slice_eq(r->head->method, TC_SLICE_LIT("HEAD")))
         handle_get(a, r); /* the server leaves the body out of answers to HEAD */

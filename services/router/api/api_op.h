@@ -42,7 +42,7 @@ enum {
     API_ATTRIBUTE_KEYS = 4,
     /* Violations use DynamoDB's other message format, which omits the value and keeps the capitals
      * in the path. */
-    API_TOLD_PLAINLY = 8,
+    API_PLAIN_MESSAGE = 8,
     /* If absent, report "The parameter ... is required" instead of a violation. */
     API_MISSING_PLAINLY = 16,
 };

@@ -106,7 +106,7 @@ struct tc_slice api_unbuilt_table(const struct api_request *req) {
     return u->no_table == API_OK ? TC_SLICE_EMPTY : table_of(in->resource);
 }
 
-static void substitute(struct tc_buf *out, const char *text, const struct api_request *req) {
+static void expand_template(struct tc_buf *out, const char *text, const struct api_request *req) {
     const struct api_unbuilt_input *in = req->input;
     bool table = api_unbuilt_find(req->op->name)->no_table != API_OK;
     for (const char *at = text; *at != '\0'; at++) {
@@ -117,46 +117,47 @@ static void substitute(struct tc_buf *out, const char *text, const struct api_re
     }
 }
 
-static void fail(struct api_request *req, enum api_error error, const char *text) {
+static void fail_with_template(struct api_request *req, enum api_error error, const char *text) {
     struct tc_buf message = {0};
-    substitute(&message, text, req);
+    expand_template(&message, text, req);
     api_fail_with(req, error, tc_buf_slice(&message), TC_SLICE_EMPTY);
     tc_buf_deinit(&message);
 }
 
-static void complete(struct api_request *req, const char *text) {
-    substitute(req->out, text, req);
+static void complete_with_template(struct api_request *req, const char *text) {
+    expand_template(req->out, text, req);
     api_complete(req);
 }
 
 /* Deleting a policy that does not exist succeeds, unless the client expects a particular
  * revision. */
-static bool is_so_already(const struct api_unbuilt *u, const struct api_unbuilt_input *in) {
+static bool is_noop_delete(const struct api_unbuilt *u, const struct api_unbuilt_input *in) {
     return strcmp(u->name, "DeleteResourcePolicy") == 0 && in->revision.data == NULL;
 }
 
-static void answer_of_table(struct api_request *req, const struct api_unbuilt *u) {
+static void respond_for_existing_table(struct api_request *req, const struct api_unbuilt *u) {
     const struct api_unbuilt_input *in = req->input;
     if (u->no_table == API_TABLE_NOT_FOUND && in->resource.len == 0)
-        fail(req, API_VALIDATION, "One of SourceTableArn and SourceTableName must be given");
-    else if (is_so_already(u, in))
-        complete(req, "{}");
+        fail_with_template(req, API_VALIDATION,
+                           "One of SourceTableArn and SourceTableName must be given");
+    else if (is_noop_delete(u, in))
+        complete_with_template(req, "{}");
     else if (u->text == NULL)
         api_fail(req, u->error, "The operation %s is not supported by this version of Tercet.",
                  u->name);
     else if (u->error != API_OK)
-        fail(req, u->error, u->text);
+        fail_with_template(req, u->error, u->text);
     else
-        complete(req, u->text);
+        complete_with_template(req, u->text);
 }
 
-void api_unbuilt_answer(struct api_request *req, bool table_exists) {
+void api_unbuilt_respond(struct api_request *req, bool table_exists) {
     const struct api_unbuilt *u = api_unbuilt_find(req->op->name);
     TC_ASSERT(u != NULL);
     if (u->no_table == API_TABLE_NOT_FOUND && !table_exists)
-        fail(req, u->no_table, "Table not found: $");
+        fail_with_template(req, u->no_table, "Table not found: $");
     else if (u->no_table != API_OK && !table_exists)
-        fail(req, u->no_table, "Requested resource not found: Table: $ not found");
+        fail_with_template(req, u->no_table, "Requested resource not found: Table: $ not found");
     else
-        answer_of_table(req, u);
+        respond_for_existing_table(req, u);
 }

@@ -43,6 +43,6 @@ const char *api_unbuilt_summary(const struct api_unbuilt *u);
 /* Return the name of the table to look up before responding, or an empty slice. */
 struct tc_slice api_unbuilt_table(const struct api_request *req);
 /* Complete the request, given the result of the table lookup. */
-void api_unbuilt_answer(struct api_request *req, bool table_exists);
+void api_unbuilt_respond(struct api_request *req, bool table_exists);
 
 #endif

@@ -46,7 +46,7 @@ void exec__fail(struct exec_op *op, enum api_error error, const char *fmt, ...) 
 }
 
 /* Deinitialize the op and return its error message, which the caller frees. */
-static struct tc_buf end_with_text(struct exec_op *op) {
+static struct tc_buf deinit_and_take_message(struct exec_op *op) {
     struct tc_buf text = op->diag;
     op->diag = (struct tc_buf){0};
     exec__op_deinit(op);
@@ -54,13 +54,13 @@ static struct tc_buf end_with_text(struct exec_op *op) {
 }
 
 void exec__invalid(struct exec_op *op) {
-    struct tc_buf text = end_with_text(op);
+    struct tc_buf text = deinit_and_take_message(op);
     api_fail_with(op->req, API_VALIDATION, tc_buf_slice(&text), TC_SLICE_EMPTY);
     tc_buf_deinit(&text);
 }
 
 void exec__invalid_request(struct exec_op *op) {
-    struct tc_buf text = end_with_text(op);
+    struct tc_buf text = deinit_and_take_message(op);
     api_fail_request(op->req, API_VALIDATION, tc_buf_slice(&text));
     tc_buf_deinit(&text);
 }
@@ -99,7 +99,8 @@ static void table_found(struct route_find *f, tc_err err, struct route_table *ta
                    "The table metadata is temporarily unavailable; retry the request");
 }
 
-void exec__find(struct exec_op *op, struct tc_slice table_name, void (*found)(struct exec_op *op)) {
+void exec__find_table(struct exec_op *op, struct tc_slice table_name,
+                      void (*found)(struct exec_op *op)) {
     op->found = found;
     op->find = (struct route_find){
         .name = table_name, .deadline_ns = op->deadline_ns, .done = table_found, .user = op};
@@ -203,8 +204,8 @@ void exec_execute(void *user, struct api_request *req) {
 
 /* ---- expressions */
 
-static bool compile(struct exec_op *op, enum expr_kind kind, struct tc_slice text,
-                    struct expr_ctx *ctx, struct tc_buf *out) {
+static bool compile_expression(struct exec_op *op, enum expr_kind kind, struct tc_slice text,
+                               struct expr_ctx *ctx, struct tc_buf *out) {
     if (text.data == NULL)
         return true;
     if (expr_compile(kind, text, ctx, out, &op->diag) == TC_OK)
@@ -249,11 +250,11 @@ bool exec__compile(struct exec_op *op, const struct exec_expressions *x) {
     struct expr_ctx ctx = {.names = x->names, .values = x->values, .scratch = op->req->arena};
     if (!check_size(op, x->names, x->values))
         return false;
-    if (!compile(op, EXPR_UPDATE, x->update, &ctx, &op->programs.update) ||
-        !compile(op, EXPR_CONDITION, x->condition, &ctx, &op->programs.condition) ||
+    if (!compile_expression(op, EXPR_UPDATE, x->update, &ctx, &op->programs.update) ||
+        !compile_expression(op, EXPR_CONDITION, x->condition, &ctx, &op->programs.condition) ||
         !parse_key(op, x->key_condition, &ctx) ||
-        !compile(op, EXPR_FILTER, x->filter, &ctx, &op->programs.filter) ||
-        !compile(op, EXPR_PROJECTION, x->projection, &ctx, &op->programs.projection))
+        !compile_expression(op, EXPR_FILTER, x->filter, &ctx, &op->programs.filter) ||
+        !compile_expression(op, EXPR_PROJECTION, x->projection, &ctx, &op->programs.projection))
         return false;
     if (x->attributes_to_get && x->attributes_to_get->set &&
         !exec__compile_names(op, x->attributes_to_get))

@@ -17,8 +17,8 @@
 
 enum {
     EXEC_DEADLINE_MS = 8000, /* below the 10 s for which storage recognizes a retried request */
-    EXEC_REFUSED_MAX = 64,
-    EXEC_REFUSED_KEY_BYTES_MAX = 128, /* the longest key that storage keeps in its samples */
+    EXEC_THROTTLE_SAMPLES_MAX = 64,
+    EXEC_SAMPLE_KEY_BYTES_MAX = 128, /* the longest key that storage keeps in its samples */
 };
 
 /* Account quotas. The defaults are those of DynamoDB. */
@@ -30,13 +30,13 @@ struct exec_limits {
 };
 
 /* One key, sampled from `requests` throttled requests. See exec_insights_sample.c. */
-struct exec_refused {
+struct exec_throttle_sample {
     bool taken;
     uint32_t requests;
     uint64_t table_id;
     struct tc_prng prng;
     size_t key_bytes;
-    uint8_t key[EXEC_REFUSED_KEY_BYTES_MAX];
+    uint8_t key[EXEC_SAMPLE_KEY_BYTES_MAX];
 };
 
 /* main sets the configuration fields. The rest starts zeroed. */
@@ -47,7 +47,7 @@ struct exec {
     const char *endpoint; /* for DescribeEndpoints, if the request has no Host header */
     struct exec_limits limits;
     /* Indexed by table id; tables may share a slot. */
-    struct exec_refused refused[EXEC_REFUSED_MAX];
+    struct exec_throttle_sample refused[EXEC_THROTTLE_SAMPLES_MAX];
 };
 
 /* Return the Unix time in milliseconds. This is the storage nodes' time once memds has reported it,

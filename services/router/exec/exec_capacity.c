@@ -43,16 +43,16 @@ static Tercet__Pb__TableDescriptor as_table(const Tercet__Pb__TableDescriptor *d
     return t;
 }
 
-bool exec__open(struct exec *e, const Tercet__Pb__TableDescriptor *d,
-                const Tercet__Pb__IndexDescriptor *index, bool write) {
+bool exec__admit(struct exec *e, const Tercet__Pb__TableDescriptor *d,
+                 const Tercet__Pb__IndexDescriptor *index, bool write) {
     if (index == NULL || !index->global)
         return admit_open(e->admit, d, write);
     Tercet__Pb__TableDescriptor own = as_table(d, index);
     return admit_open(e->admit, &own, write);
 }
 
-uint32_t exec__promised(const Tercet__Pb__TableDescriptor *d,
-                        const Tercet__Pb__IndexDescriptor *index, bool write) {
+uint32_t exec__reserved_units(const Tercet__Pb__TableDescriptor *d,
+                              const Tercet__Pb__IndexDescriptor *index, bool write) {
     bool own = index && index->global;
     uint64_t units = own ? write ? index->wcu : index->rcu : write ? d->wcu : d->rcu;
     size_t partitions = own ? index->n_group_ids : d->n_group_ids;
@@ -125,7 +125,7 @@ const char *exec__throttle_text(const struct exec *e, const Tercet__Pb__TableDes
            "increasing your provisioning level with the UpdateTable API.";
 }
 
-void exec__answer_throttle(struct exec_op *op, const struct exec_throttle *t) {
+void exec__respond_throttled(struct exec_op *op, const struct exec_throttle *t) {
     const Tercet__Pb__TableDescriptor *d = op->table->descriptor;
     enum api_error exception = is_provisioned(d)               ? API_PROVISIONED_THROUGHPUT_EXCEEDED
                                : is_by_account(op->exec, d, t) ? API_REQUEST_LIMIT_EXCEEDED
@@ -148,5 +148,5 @@ void exec__answer_throttle(struct exec_op *op, const struct exec_throttle *t) {
 
 void exec__throttled(struct exec_op *op, const struct exec_throttle *t) {
     exec__count_throttle(op->exec, op->table->descriptor, t);
-    exec__answer_throttle(op, t);
+    exec__respond_throttled(op, t);
 }

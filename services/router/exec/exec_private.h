@@ -31,8 +31,8 @@ struct exec_op {
     struct route_call call;
     /* Called when the table lookup has succeeded. */
     void (*found)(struct exec_op *op);
-    void *state;  /* the operation's own state, released by free_state */
-    void *errand; /* state of the current sub-step, in the request's arena */
+    void *state;   /* the operation's own state, released by free_state */
+    void *substep; /* state of the current sub-step, in the request's arena */
     void (*free_state)(void *state);
 };
 
@@ -52,7 +52,8 @@ void exec__complete(struct exec_op *op);
  * new table may have no id or partitions yet, so requests to it would only time out. */
 bool exec__has_data(const struct route_table *t);
 /* Look up the table and call `found`, or respond that it does not exist. */
-void exec__find(struct exec_op *op, struct tc_slice table_name, void (*found)(struct exec_op *op));
+void exec__find_table(struct exec_op *op, struct tc_slice table_name,
+                      void (*found)(struct exec_op *op));
 /* Respond with the error of a failed storage call. `message` is the reply's text, or NULL. */
 void exec__storage_error(struct exec_op *op, tc_err err, const char *message);
 /* Return true if the request was rejected without being applied and the client may retry it. */
@@ -89,8 +90,8 @@ bool exec__touches_key(const Tercet__Pb__TableDescriptor *d, struct tc_slice upd
 
 /* exec_range.c: compute the range of storage keys [start, end) that a key condition selects. The
  * range is empty if start >= end. Both buffers are overwritten. */
-void exec__range(const struct expr_key_range *range, struct tc_buf *ret_start,
-                 struct tc_buf *ret_end);
+void exec__key_range(const struct expr_key_range *range, struct tc_buf *ret_start,
+                     struct tc_buf *ret_end);
 
 /* exec.c: compile the expressions into op->programs. On error, returns false and sets op->diag. */
 struct exec_expressions {
@@ -118,12 +119,12 @@ uint64_t exec__write_mu(uint64_t old_bytes, uint64_t new_bytes);
 uint64_t exec__read_mu(uint64_t bytes, bool consistent);
 struct api_consumed exec__consumed(struct exec_op *op, unsigned detail, uint64_t units_mu);
 /* Return true if admission control allows a request now. */
-bool exec__open(struct exec *e, const Tercet__Pb__TableDescriptor *d,
-                const Tercet__Pb__IndexDescriptor *index, bool write);
+bool exec__admit(struct exec *e, const Tercet__Pb__TableDescriptor *d,
+                 const Tercet__Pb__IndexDescriptor *index, bool write);
 /* Return one partition's equal share of the provisioned throughput, in units per second. Storage
  * reserves this much for the partition. Returns 0 for an on-demand table. */
-uint32_t exec__promised(const Tercet__Pb__TableDescriptor *d,
-                        const Tercet__Pb__IndexDescriptor *index, bool write);
+uint32_t exec__reserved_units(const Tercet__Pb__TableDescriptor *d,
+                              const Tercet__Pb__IndexDescriptor *index, bool write);
 /* Charge what a request consumed. */
 void exec__charge(struct exec *e, const Tercet__Pb__TableDescriptor *d,
                   const Tercet__Pb__IndexDescriptor *index, bool write, uint64_t mu);
@@ -140,21 +141,22 @@ void exec__count_throttle(struct exec *e, const Tercet__Pb__TableDescriptor *d,
 const char *exec__throttle_text(const struct exec *e, const Tercet__Pb__TableDescriptor *d,
                                 const struct exec_throttle *t);
 /* Respond with the throttling exception that matches the billing mode of op->table. */
-void exec__answer_throttle(struct exec_op *op, const struct exec_throttle *t);
+void exec__respond_throttled(struct exec_op *op, const struct exec_throttle *t);
 /* Count the throttled request and respond. */
 void exec__throttled(struct exec_op *op, const struct exec_throttle *t);
 
 /* exec_insights_sample.c: return true if Contributor Insights is enabled. */
-bool exec__is_watched(const Tercet__Pb__TableDescriptor *d, const Tercet__Pb__IndexDescriptor *x);
+bool exec__has_insights(const Tercet__Pb__TableDescriptor *d, const Tercet__Pb__IndexDescriptor *x);
 /* Return the value of the `insight` field for a storage request to table d, or to its index x if x
  * is not NULL. If a sample of throttled keys is waiting, *ret_refused is set to a copy in the op's
  * arena, for the request's `refused` field. */
-uint32_t exec__watch(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
-                     const Tercet__Pb__IndexDescriptor *x, Tercet__Pb__RefusedKey **ret_refused);
+uint32_t exec__insights_for_request(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
+                                    const Tercet__Pb__IndexDescriptor *x,
+                                    Tercet__Pb__RefusedKey **ret_refused);
 /* Record a request that the router throttled. `key` is the item's storage key, or the prefix that
  * its partition key determines. */
-void exec__watch_refused(struct exec *e, const Tercet__Pb__TableDescriptor *d,
-                         const Tercet__Pb__IndexDescriptor *x, struct tc_slice key);
+void exec__insights_sample_throttled(struct exec *e, const Tercet__Pb__TableDescriptor *d,
+                                     const Tercet__Pb__IndexDescriptor *x, struct tc_slice key);
 
 /* The operations. */
 void exec__get_item(struct exec_op *op);

@@ -12,7 +12,7 @@ static void table_known(struct route_find *f, tc_err err, struct route_table *ta
         return;
     }
     exec__op_deinit(op);
-    api_unbuilt_answer(op->req, err == TC_OK);
+    api_unbuilt_respond(op->req, err == TC_OK);
 }
 
 static bool is_table_name(struct tc_slice name) {
@@ -23,7 +23,7 @@ void exec__unbuilt(struct exec_op *op) {
     struct tc_slice name = api_unbuilt_table(op->req);
     if (!is_table_name(name)) {
         exec__op_deinit(op);
-        api_unbuilt_answer(op->req, /* table_exists= */ name.len == 0);
+        api_unbuilt_respond(op->req, /* table_exists= */ name.len == 0);
         return;
     }
     op->find = (struct route_find){

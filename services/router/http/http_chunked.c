@@ -27,8 +27,8 @@ static unsigned take_size(struct http_chunked *c, uint8_t byte) {
 }
 
 /* Check that a framing byte has the expected value. */
-static unsigned expect(struct http_chunked *c, uint8_t byte, uint8_t wanted,
-                       enum http_chunk_state next) {
+static unsigned expect_byte(struct http_chunked *c, uint8_t byte, uint8_t wanted,
+                            enum http_chunk_state next) {
     c->state = next;
     return byte == wanted ? 0 : 400;
 }
@@ -61,23 +61,23 @@ static unsigned take_framing(struct http_chunked *c, uint8_t byte) {
     case HTTP_CHUNK_EXTENSION:
         return skip_line(c, byte, HTTP_CHUNK_SIZE_LF);
     case HTTP_CHUNK_SIZE_LF:
-        return expect(c, byte, '\n', c->left_bytes ? HTTP_CHUNK_DATA : HTTP_CHUNK_LAST_CR);
+        return expect_byte(c, byte, '\n', c->left_bytes ? HTTP_CHUNK_DATA : HTTP_CHUNK_LAST_CR);
     case HTTP_CHUNK_DATA_CR:
-        return expect(c, byte, '\r', HTTP_CHUNK_DATA_LF);
+        return expect_byte(c, byte, '\r', HTTP_CHUNK_DATA_LF);
     case HTTP_CHUNK_DATA_LF:
         c->digit_count = 0;
-        return expect(c, byte, '\n', HTTP_CHUNK_SIZE);
+        return expect_byte(c, byte, '\n', HTTP_CHUNK_SIZE);
     case HTTP_CHUNK_LAST_CR:
         if (byte == '\r')
-            return expect(c, byte, '\r', HTTP_CHUNK_LAST_LF);
+            return expect_byte(c, byte, '\r', HTTP_CHUNK_LAST_LF);
         c->state = HTTP_CHUNK_TRAILER;
         return skip_line(c, byte, HTTP_CHUNK_TRAILER_LF);
     case HTTP_CHUNK_TRAILER:
         return skip_line(c, byte, HTTP_CHUNK_TRAILER_LF);
     case HTTP_CHUNK_TRAILER_LF:
-        return expect(c, byte, '\n', HTTP_CHUNK_LAST_CR);
+        return expect_byte(c, byte, '\n', HTTP_CHUNK_LAST_CR);
     case HTTP_CHUNK_LAST_LF:
-        return expect(c, byte, '\n', HTTP_CHUNK_DONE);
+        return expect_byte(c, byte, '\n', HTTP_CHUNK_DONE);
     case HTTP_CHUNK_DATA:
     case HTTP_CHUNK_DONE:
         break;

@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-void http__conn_mark(struct http_conn *c) {
+void http__conn_mark_dirty(struct http_conn *c) {
     if (tc_list_empty(&c->dirty))
         tc_list_push_back(&c->loop->dirty, &c->dirty);
 }
@@ -48,7 +48,7 @@ void http__conn_open(struct http_loop *l, int fd) {
         http__conn_kill(c);
         return;
     }
-    http__conn_mark(c);
+    http__conn_mark_dirty(c);
 }
 
 static void conn_free(struct http_conn *c) {
@@ -88,9 +88,9 @@ void http__conn_kill(struct http_conn *c) {
         conn_free(c);
 }
 
-void http__conn_answered(struct http_conn *c) {
+void http__conn_request_done(struct http_conn *c) {
     atomic_fetch_sub_explicit(&c->loop->in_flight_count, 1, memory_order_relaxed);
-    http__conn_mark(c);
+    http__conn_mark_dirty(c);
 }
 
 static unsigned timer_ms(const struct http_conn *c, enum http__timer kind) {
@@ -131,7 +131,7 @@ static enum http__timer timer_wanted(const struct http_conn *c) {
     return c->queue_count > 0 ? HTTP__TIMER_NONE : HTTP__TIMER_IDLE;
 }
 
-static void rearm(struct http_conn *c) {
+static void rearm_timer(struct http_conn *c) {
     enum http__timer kind = timer_wanted(c);
     if (kind == c->timer_kind && kind != HTTP__TIMER_NONE && !tc_list_empty(&c->timer))
         return;
@@ -150,8 +150,8 @@ void http__conn_expire(struct http_conn *c) {
     if (kind == HTTP__TIMER_HEAD || kind == HTTP__TIMER_BODY || kind == HTTP__TIMER_WRITE)
         atomic_fetch_add_explicit(&c->loop->timeout_count, 1, memory_order_relaxed);
     if ((kind == HTTP__TIMER_HEAD || kind == HTTP__TIMER_BODY) && !is_shaking_hands(c)) {
-        http__refuse(c, 408);
-        http__conn_mark(c);
+        http__reject(c, 408);
+        http__conn_mark_dirty(c);
         return;
     }
     if (kind == HTTP__TIMER_WRITE)
@@ -231,6 +231,6 @@ void http__conn_pump(struct http_conn *c) {
      * sent. */
     tc_list_remove(&c->dirty);
     if (c->readable && !c->held)
-        http__conn_mark(c);
-    rearm(c);
+        http__conn_mark_dirty(c);
+    rearm_timer(c);
 }

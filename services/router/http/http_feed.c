@@ -30,7 +30,7 @@ static void trim_buf(struct tc_buf *b) {
         tc_buf_deinit(b);
 }
 
-static void discharge(struct http_request *r) {
+static void release_body_charge(struct http_request *r) {
     if (r->charged_bytes > 0)
         atomic_fetch_sub_explicit(&r->loop->server->large_bytes, r->charged_bytes,
                                   memory_order_relaxed);
@@ -60,7 +60,7 @@ void http__request_shrink(struct http_request *r) {
     tc_buf_deinit(&r->plain);
     tc_arena_deinit(&r->arena);
     r->body = TC_SLICE_EMPTY;
-    discharge(r);
+    release_body_charge(r);
     if (r->answer.cap <= 2 * r->answer.len + HTTP__KEEP_BYTES_MAX)
         return;
     struct tc_buf exact = {0}; /* the handler replaced a larger response by this one */
@@ -74,7 +74,7 @@ void http__request_recycle(struct http_request *r) {
     TC_ASSERT(r->conn->queue_count > 0);
     tc_list_remove(&r->link);
     r->conn->queue_count--;
-    discharge(r);
+    release_body_charge(r);
     http__reserve_exactly(r, 0);
     if (l->pool_count == HTTP__POOL_COUNT_MAX) {
         http__request_free(r);
@@ -100,7 +100,7 @@ void http__request_recycle(struct http_request *r) {
     l->pool_count++;
 }
 
-static void dispatch(struct http_conn *c, struct http_request *r) {
+static void dispatch_request(struct http_conn *c, struct http_request *r) {
     TC_ASSERT(!r->dispatched);
     r->dispatched = true;
     r->continue_due = false;
@@ -112,7 +112,7 @@ static void dispatch(struct http_conn *c, struct http_request *r) {
     c->loop->server->options.handler(c->loop->server->options.user, r);
 }
 
-void http__refuse(struct http_conn *c, unsigned status) {
+void http__reject(struct http_conn *c, unsigned status) {
     struct http_request *r = c->current != NULL ? c->current : http__request_new(c);
     r->parsed.header_count = 0;
     r->parsed.method = r->parsed.path = r->parsed.query = TC_SLICE_EMPTY;
@@ -122,7 +122,7 @@ void http__refuse(struct http_conn *c, unsigned status) {
     r->close_after = true;
     c->state = HTTP__CLOSING;
     atomic_fetch_add_explicit(&c->loop->fault_count, 1, memory_order_relaxed);
-    dispatch(c, r);
+    dispatch_request(c, r);
 }
 
 static void body_complete(struct http_conn *c) {
@@ -135,7 +135,7 @@ static void body_complete(struct http_conn *c) {
         r->body = tc_slice(r->bytes.data + r->bytes.len - len, len);
     }
     c->state = r->close_after ? HTTP__CLOSING : HTTP__HEAD;
-    dispatch(c, r);
+    dispatch_request(c, r);
 }
 
 /* Start a request from a complete head. The head is copied into a buffer with room for the body, so
@@ -158,7 +158,7 @@ static void start_request(struct http_conn *c, struct tc_slice bytes) {
         status = http_head_parse(tc_buf_slice(&r->bytes), head);
     }
     if (status != 0) {
-        http__refuse(c, status);
+        http__reject(c, status);
         return;
     }
     r->head = head;
@@ -187,7 +187,7 @@ static size_t feed_head(struct http_conn *c, struct tc_slice bytes) {
     tc_buf_append(&c->in, bytes.data, take);
     size_t end = http_head_end(tc_buf_slice(&c->in), old);
     if (end > HTTP_HEAD_BYTES_MAX || (end == 0 && c->in.len > HTTP_HEAD_BYTES_MAX)) {
-        http__refuse(c, 431);
+        http__reject(c, 431);
         return bytes.len;
     }
     if (end == 0)
@@ -202,7 +202,7 @@ static size_t feed_body(struct http_conn *c, struct tc_slice bytes) {
     size_t take = bytes.len < c->body_left_bytes ? bytes.len : c->body_left_bytes;
     TC_ASSERT(c->body == &c->current->decoded || c->body->cap - c->body->len >= take);
     if (c->body == &c->current->decoded && !http_request_charge(c->current, take)) {
-        http__refuse(c, 503);
+        http__reject(c, 503);
         return bytes.len;
     }
     tc_buf_append(c->body, bytes.data, take);
@@ -215,13 +215,13 @@ static size_t feed_body(struct http_conn *c, struct tc_slice bytes) {
 static size_t feed_chunked(struct http_conn *c, struct tc_slice bytes) {
     size_t used = 0;
     if (!http_request_charge(c->current, bytes.len)) {
-        http__refuse(c, 503);
+        http__reject(c, 503);
         return bytes.len;
     }
     unsigned status = http_chunked_feed(&c->chunked, bytes, c->loop->server->options.body_bytes_max,
                                         &c->current->decoded, &used);
     if (status != 0) {
-        http__refuse(c, status);
+        http__reject(c, status);
         return bytes.len;
     }
     if (c->chunked.state == HTTP_CHUNK_DONE)

@@ -81,7 +81,7 @@ void http_respond(struct http_request *r) {
     http__reserve_exactly(r, r->answer.len);
     if (pthread_equal(l->self, pthread_self())) {
         r->done = true;
-        http__conn_answered(r->conn);
+        http__conn_request_done(r->conn);
         return;
     }
     (void)pthread_mutex_lock(&l->lock);
@@ -109,7 +109,7 @@ static void drain_mailbox(struct http_loop *l) {
     for (struct tc_list *n = tc_list_pop_front(&batch); n != NULL; n = tc_list_pop_front(&batch)) {
         struct http_request *r = TC_CONTAINER(n, struct http_request, mail);
         r->done = true;
-        http__conn_answered(r->conn);
+        http__conn_request_done(r->conn);
     }
 }
 
@@ -156,10 +156,10 @@ static void note_event(struct http_conn *c, uint32_t events) {
         c->readable = true;
         c->blocked = false;
     }
-    http__conn_mark(c);
+    http__conn_mark_dirty(c);
 }
 
-static void expire(struct http_loop *l) {
+static void expire_timers(struct http_loop *l) {
     for (size_t kind = 0; kind < HTTP__TIMER_COUNT; kind++)
         while (!tc_list_empty(&l->timers[kind])) {
             struct http_conn *c = TC_CONTAINER(l->timers[kind].next, struct http_conn, timer);
@@ -175,7 +175,7 @@ static void expire(struct http_loop *l) {
 
 /* Process the connections that are dirty now. One that is marked again waits for the next
  * iteration. */
-static void pump(struct http_loop *l) {
+static void pump_connections(struct http_loop *l) {
     const struct http_options *o = &l->server->options;
     struct tc_list *last = l->dirty.prev;
     bool end = tc_list_empty(&l->dirty);
@@ -198,12 +198,12 @@ static void note_drain(struct http_loop *l) {
     accept_enable(l, false);
     l->accept_again_ms = 0;
     for (struct tc_list *n = l->conns.next; n != &l->conns; n = n->next)
-        http__conn_mark(TC_CONTAINER(n, struct http_conn, link));
+        http__conn_mark_dirty(TC_CONTAINER(n, struct http_conn, link));
 }
 
 static void close_all(struct http_loop *l) {
     drain_mailbox(l);
-    pump(l);
+    pump_connections(l);
     struct tc_list *n = l->conns.next;
     while (n != &l->conns) {
         struct http_conn *c = TC_CONTAINER(n, struct http_conn, link);
@@ -236,8 +236,8 @@ void *http__loop_main(void *arg) {
         if (accept_ready)
             accept_some(l);
         note_drain(l);
-        pump(l);
-        expire(l);
+        pump_connections(l);
+        expire_timers(l);
         http__evict_stalled(l);
     }
     close_all(l);

@@ -9,7 +9,7 @@ static bool is_token_char(uint8_t c) {
     return c != 0 && memchr("!#$%&'*+-.^_`|~", c, 15) != NULL;
 }
 
-static uint8_t lower(uint8_t c) {
+static uint8_t ascii_lower(uint8_t c) {
     return c >= 'A' && c <= 'Z' ? (uint8_t)(c + 32) : c;
 }
 
@@ -17,7 +17,7 @@ bool http_name_eq(struct tc_slice a, struct tc_slice b) {
     if (a.len != b.len)
         return false;
     for (size_t i = 0; i < a.len; i++)
-        if (lower(a.data[i]) != lower(b.data[i]))
+        if (ascii_lower(a.data[i]) != ascii_lower(b.data[i]))
             return false;
     return true;
 }
@@ -112,7 +112,7 @@ static unsigned parse_request_line(struct tc_slice line, struct http_head *head)
     return 0;
 }
 
-static struct tc_slice trim(struct tc_slice s) {
+static struct tc_slice trim_blanks(struct tc_slice s) {
     while (s.len && (s.data[0] == ' ' || s.data[0] == '\t'))
         s = tc_slice_from(s, 1);
     while (s.len && (s.data[s.len - 1] == ' ' || s.data[s.len - 1] == '\t'))
@@ -144,7 +144,7 @@ static unsigned set_content_length(struct http_head *head, struct tc_slice value
 /* Only "close" and "keep-alive" matter in the Connection header. */
 static void set_connection(struct http_head *head, struct tc_slice value) {
     while (value.len) {
-        struct tc_slice token = trim(tc_slice_cut(&value, ','));
+        struct tc_slice token = trim_blanks(tc_slice_cut(&value, ','));
         if (http_name_eq(token, TC_SLICE_LIT("close")))
             head->keep_alive = false;
         else if (head->minor_zero && http_name_eq(token, TC_SLICE_LIT("keep-alive")))
@@ -160,8 +160,8 @@ static unsigned set_transfer_encoding(struct http_head *head, struct tc_slice va
 }
 
 /* Headers that decide the framing of the message. */
-static unsigned interpret(struct http_head *head, const struct http_header *h,
-                          unsigned *host_count) {
+static unsigned interpret_header(struct http_head *head, const struct http_header *h,
+                                 unsigned *host_count) {
     switch (h->name.len) {
     case 4:
         if (http_name_eq(h->name, TC_SLICE_LIT("host")))
@@ -200,11 +200,11 @@ static unsigned parse_header(struct http_head *head, struct tc_slice line, unsig
     if (colon == 0 || colon == line.len || line.data[colon] != ':')
         return 400;
     h->name = tc_slice(line.data, colon);
-    h->value = trim(tc_slice_from(line, colon + 1));
+    h->value = trim_blanks(tc_slice_from(line, colon + 1));
     if (!is_field_value(h->value))
         return 400;
     head->header_count++;
-    return interpret(head, h, host_count);
+    return interpret_header(head, h, host_count);
 }
 
 unsigned http_head_parse(struct tc_slice bytes, struct http_head *ret_head) {

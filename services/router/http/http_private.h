@@ -119,14 +119,14 @@ void http__conn_pump(struct http_conn *c);
 void http__conn_expire(struct http_conn *c);
 /* Close the socket. The struct is freed once its last dispatched request has completed. */
 void http__conn_kill(struct http_conn *c);
-void http__conn_mark(struct http_conn *c);
+void http__conn_mark_dirty(struct http_conn *c);
 /* Called when one of the connection's requests has completed. */
-void http__conn_answered(struct http_conn *c);
+void http__conn_request_done(struct http_conn *c);
 
 /* http_feed.c: turn received bytes into requests. */
 void http__feed(struct http_conn *c, struct tc_slice bytes);
 /* Queue an error response and stop reading requests. */
-void http__refuse(struct http_conn *c, unsigned status);
+void http__reject(struct http_conn *c, unsigned status);
 struct http_request *http__request_new(struct http_conn *c);
 void http__request_recycle(struct http_request *r);
 void http__request_free(struct http_request *r);

@@ -4,7 +4,7 @@
 #include <sys/uio.h>
 #include <time.h>
 
-static const char *reason(unsigned status) {
+static const char *reason_phrase(unsigned status) {
     switch (status) {
     case 200:
         return "OK";
@@ -38,7 +38,7 @@ static const char *reason(unsigned status) {
 }
 
 /* Clients correct their clocks by this header; it is rendered once per second and loop. */
-static const char *date(struct http_loop *l) {
+static const char *format_date(struct http_loop *l) {
     const struct http_options *o = &l->server->options;
     struct timespec ts;
     struct tm tm;
@@ -60,14 +60,14 @@ static void render_head(struct http_request *r) {
     else if (r->parsed.minor_zero)
         connection = "Connection: keep-alive\r\n";
     tc_buf_printf(&r->out, "HTTP/1.1 %u %s\r\nDate: %s\r\nContent-Length: %zu\r\n%s", r->status,
-                  reason(r->status), date(r->loop), r->answer.len, connection);
+                  reason_phrase(r->status), format_date(r->loop), r->answer.len, connection);
     tc_buf_append_slice(&r->out, tc_buf_slice(&r->headers));
     tc_buf_append_str(&r->out, "\r\n");
     if (tc_slice_eq(r->parsed.method, TC_SLICE_LIT("HEAD")))
         tc_buf_clear(&r->answer);
 }
 
-static int add(struct iovec *iov, int count, struct tc_buf *b, size_t *skip) {
+static int add_iovec(struct iovec *iov, int count, struct tc_buf *b, size_t *skip) {
     size_t past = *skip < b->len ? *skip : b->len;
     *skip -= past;
     if (past == b->len)
@@ -77,7 +77,7 @@ static int add(struct iovec *iov, int count, struct tc_buf *b, size_t *skip) {
 }
 
 /* Collect the responses that can be sent now, in request order. */
-static int gather(struct http_conn *c, struct iovec iov[HTTP__IOV_COUNT_MAX]) {
+static int gather_responses(struct http_conn *c, struct iovec iov[HTTP__IOV_COUNT_MAX]) {
     size_t skip = c->sent_bytes;
     int count = 0;
     for (struct tc_list *n = c->queue.next; n != &c->queue; n = n->next) {
@@ -86,8 +86,8 @@ static int gather(struct http_conn *c, struct iovec iov[HTTP__IOV_COUNT_MAX]) {
             break;
         if (r->out.len == 0)
             render_head(r);
-        count = add(iov, count, &r->out, &skip);
-        count = add(iov, count, &r->answer, &skip);
+        count = add_iovec(iov, count, &r->out, &skip);
+        count = add_iovec(iov, count, &r->answer, &skip);
         if (r->close_after)
             break;
     }
@@ -95,7 +95,7 @@ static int gather(struct http_conn *c, struct iovec iov[HTTP__IOV_COUNT_MAX]) {
 }
 
 /* Account for len sent bytes, and recycle the requests whose responses are complete. */
-static void advance(struct http_conn *c, size_t len) {
+static void consume_sent_bytes(struct http_conn *c, size_t len) {
     c->sent_bytes += len;
     while (!tc_list_empty(&c->queue)) {
         struct http_request *r = TC_CONTAINER(c->queue.next, struct http_request, link);
@@ -128,7 +128,7 @@ static bool send_continue(struct http_conn *c) {
 bool http__send(struct http_conn *c) {
     while (!c->blocked) {
         struct iovec iov[HTTP__IOV_COUNT_MAX];
-        int count = gather(c, iov);
+        int count = gather_responses(c, iov);
         if (count == 0)
             return send_continue(c);
         size_t len = 0;
@@ -142,7 +142,7 @@ bool http__send(struct http_conn *c) {
         /* Progress restarts the write timeout. */
         if (c->timer_kind == HTTP__TIMER_WRITE)
             c->timer_kind = HTTP__TIMER_NONE;
-        advance(c, len);
+        consume_sent_bytes(c, len);
         if (c->state == HTTP__LINGER)
             return true;
     }

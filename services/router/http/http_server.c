@@ -74,7 +74,7 @@ static tc_err open_listener(struct http_server *s) {
     return TC_OK;
 }
 
-static tc_err start(struct http_server *s) {
+static tc_err start_loops(struct http_server *s) {
     if (s->options.cert_file != NULL)
         TC_TRY(http__tls_new(s->options.cert_file, s->options.key_file, &s->tls));
     TC_TRY(open_listener(s));
@@ -101,7 +101,7 @@ tc_err http_server_start(const struct http_options *options, struct http_server 
     s->options = *options;
     s->listen_fd = -1;
     (void)pthread_mutex_init(&s->tls_lock, NULL);
-    tc_err err = start(s);
+    tc_err err = start_loops(s);
     if (err != TC_OK) {
         int cause = errno;
         http_server_free(s);

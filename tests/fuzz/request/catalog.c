@@ -35,8 +35,8 @@ void catalog_clear(void) {
     table_count = 0;
 }
 
-static void stored(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
-                   const Tercet__Pb__Partition *partition) {
+static void on_record_stored(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
+                             const Tercet__Pb__Partition *partition) {
     (void)c, (void)reply, (void)partition;
     TC_ASSERT(err == TC_OK);
 }
@@ -49,7 +49,8 @@ static void store_record(const Tercet__Pb__TableDescriptor *d) {
                               tc_buf_slice(&data)};
     system_key(&key, SYSTEM_KIND_TABLE, r.name);
     system_item(&item, &r);
-    struct route_call c = {.kind = ROUTE_ITEM, .table_id = SYSTEM_TABLE_ID, .done = stored};
+    struct route_call c = {
+        .kind = ROUTE_ITEM, .table_id = SYSTEM_TABLE_ID, .done = on_record_stored};
     tercet__pb__item_request__init(&c.request.item);
     c.request.item.op = TERCET__PB__ITEM_OP__ITEM_PUT;
     c.request.item.key = proto_bytes(tc_buf_slice(&key));
@@ -62,7 +63,7 @@ static void store_record(const Tercet__Pb__TableDescriptor *d) {
 }
 
 /* Every table that the router has accepted must have a schema that storage accepts. */
-static uint64_t place(const Tercet__Pb__TableDescriptor *d, bool index) {
+static uint64_t create_group(const Tercet__Pb__TableDescriptor *d, bool index) {
     struct tc_buf schema = {0};
     tc_err err = index ? schema_append_index(d, &schema) : schema_append_table(d, &schema);
     TC_ASSERT(err == TC_OK);
@@ -72,13 +73,13 @@ static uint64_t place(const Tercet__Pb__TableDescriptor *d, bool index) {
     return table_id;
 }
 
-static void activate(Tercet__Pb__TableDescriptor *d) {
+static void activate_table(Tercet__Pb__TableDescriptor *d) {
     for (size_t i = 0; i < d->n_indexes; i++) {
         d->indexes[i]->status = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;
         if (d->indexes[i]->global)
-            d->indexes[i]->table_id = place(d, /* index= */ true);
+            d->indexes[i]->table_id = create_group(d, /* index= */ true);
     }
-    d->table_id = place(d, /* index= */ false);
+    d->table_id = create_group(d, /* index= */ false);
     d->status = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;
     store_record(d);
 }
@@ -90,7 +91,7 @@ void catalog_activate(void) {
         Tercet__Pb__TableDescriptor *d = ((struct route_table *)table)->descriptor;
         if (d->status != TERCET__PB__TABLE_STATUS__TABLE_CREATING)
             continue;
-        activate(d);
+        activate_table(d);
         at = 0;
     }
 }

@@ -94,7 +94,7 @@ void __wrap_admit_charge(struct admit *a, const Tercet__Pb__TableDescriptor *tab
 
 /* ---- one request */
 
-static bool contains(struct tc_slice text, const char *part) {
+static bool contains_text(struct tc_slice text, const char *part) {
     return memmem(text.data, text.len, part, strlen(part)) != NULL;
 }
 
@@ -105,14 +105,14 @@ static bool is_sound(struct http_request *r) {
     if (body.len == 0)
         return r->status == 200;
     /* Storage returns this message for requests that the router should have rejected. */
-    if (r->status != 200 && contains(body, "not well formed"))
+    if (r->status != 200 && contains_text(body, "not well formed"))
         return false;
     r->arena.max_bytes = 0;
     struct json_reader reader = json_reader(body, &r->arena, JSON_DEPTH_MAX);
     return json_skip(&reader) == TC_OK && json_end(&reader) == TC_OK;
 }
 
-static void trace(const char *op, const struct http_request *r) {
+static void trace_request(const char *op, const struct http_request *r) {
     fprintf(stderr, "%s, %zu bytes: %.*s\n  %u %.*s\n", op, r->body.len,
             (int)(r->body.len < TRACE_BYTES ? r->body.len : TRACE_BYTES),
             (const char *)r->body.data, r->status,
@@ -121,8 +121,8 @@ static void trace(const char *op, const struct http_request *r) {
 }
 
 /* Returns the status. A response that has an ARN replaces *with_arn. */
-static unsigned serve(struct api *api, const char *op, bool streams, struct tc_slice body,
-                      struct tc_buf *with_arn) {
+static unsigned serve_request(struct api *api, const char *op, bool streams, struct tc_slice body,
+                              struct tc_buf *with_arn) {
     struct http_request r = {.body = body, .head = &r.parsed};
     tc_buf_printf(&r.bytes,
                   "POST / HTTP/1.1\r\nHost: a\r\nContent-Type: application/x-amz-json-1.0\r\n"
@@ -135,9 +135,9 @@ static unsigned serve(struct api *api, const char *op, bool streams, struct tc_s
     catalog_activate();
     bool sound = is_sound(&r);
     if (!sound || getenv("FUZZ_TRACE"))
-        trace(op, &r);
+        trace_request(op, &r);
     TC_ASSERT(sound);
-    if (r.status == 200 && r.answer.len > 0 && contains(tc_buf_slice(&r.answer), "Arn\":\"")) {
+    if (r.status == 200 && r.answer.len > 0 && contains_text(tc_buf_slice(&r.answer), "Arn\":\"")) {
         tc_buf_clear(with_arn);
         tc_buf_append_slice(with_arn, tc_buf_slice(&r.answer));
         tc_buf_append_u8(with_arn, 0);
@@ -153,7 +153,8 @@ static void serve_all(struct api *api, struct tc_slice input) {
     struct generator g = {.input = input, .budget_bytes = HTTP_BODY_BYTES_MAX - CLOSING_BYTES};
     struct tc_buf with_arn = {0};
     for (size_t i = 0; i < sizeof setup / sizeof *setup; i++) {
-        unsigned status = serve(api, setup[i][0], false, tc_slice_str(setup[i][1]), &with_arn);
+        unsigned status =
+            serve_request(api, setup[i][0], false, tc_slice_str(setup[i][1]), &with_arn);
         TC_ASSERT(status == 200);
     }
     tc_buf_clear(&with_arn);
@@ -161,7 +162,7 @@ static void serve_all(struct api *api, struct tc_slice input) {
         g.reply = tc_buf_slice(&with_arn);
         const struct api_op_info *op = generate_request(&g);
         if (g.out.len <= HTTP_BODY_BYTES_MAX) /* the HTTP server rejects longer ones */
-            (void)serve(api, op->name, op->streams, tc_buf_slice(&g.out), &with_arn);
+            (void)serve_request(api, op->name, op->streams, tc_buf_slice(&g.out), &with_arn);
         if (g.out.len >= g.budget_bytes)
             break;
         g.budget_bytes -= g.out.len; /* of all requests together, so that an input stays quick */

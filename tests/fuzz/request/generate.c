@@ -8,7 +8,7 @@
 
 #define COUNT_OF(array) (sizeof(array) / sizeof *(array))
 
-static void structure(struct generator *g, const void *shape);
+static void write_structure(struct generator *g, const void *shape);
 
 void generator_deinit(struct generator *g) {
     tc_buf_deinit(&g->out);
@@ -37,7 +37,7 @@ static const char *table_name(struct generator *g) {
 }
 
 /* Write the ARN from an earlier response if it has this member, and a table ARN otherwise. */
-static void arn(struct generator *g, const char *member) {
+static void write_arn(struct generator *g, const char *member) {
     char text[256];
     size_t len = (size_t)snprintf(text, sizeof text, "\"%s\":\"", member);
     const char *at = g->reply.len ? memmem(g->reply.data, g->reply.len, text, len) : NULL;
@@ -49,13 +49,13 @@ static void arn(struct generator *g, const char *member) {
     gen_string(g, text, /* unique= */ false);
 }
 
-static void string(struct generator *g, const struct api_field *f) {
+static void write_string(struct generator *g, const struct api_field *f) {
     static const char *const indexes[] = {"local", "global", "composite", "another"};
     static const char *const keys[] = {"pk", "sk"};
     if (strstr(f->name, "Expression"))
         gen_expression(g, f->name);
     else if (strstr(f->name, "Arn"))
-        arn(g, f->name);
+        write_arn(g, f->name);
     else if (is_named(f, "TargetTableName"))
         gen_string(g, "created", /* unique= */ false);
     else if (strstr(f->name, "TableName"))
@@ -68,7 +68,7 @@ static void string(struct generator *g, const struct api_field *f) {
         gen_string(g, is_named(f, "Delimiter") ? "," : "text", /* unique= */ true);
 }
 
-static void choice(struct generator *g, const struct api_field *f) {
+static void write_enum(struct generator *g, const struct api_field *f) {
     const char *at = f->enum_names;
     if (gen_chance(g, 64)) {
         gen_string(g, "NEITHER", /* unique= */ false);
@@ -86,7 +86,7 @@ static void choice(struct generator *g, const struct api_field *f) {
     tc_buf_printf(&g->out, "\"%.*s\"", (int)strcspn(at, ","), at);
 }
 
-static void integer(struct generator *g, const struct api_field *f) {
+static void write_integer(struct generator *g, const struct api_field *f) {
     static const char *const edges[] = {"0",
                                         "-1",
                                         "2",
@@ -119,15 +119,15 @@ static void map_entry(struct generator *g, const struct api_field *f) {
         gen_string(g, table_name(g), /* unique= */ g->serial > 1);
     gen_put(g, ":");
     if (f->kind == API_KIND_STRUCT_MAP)
-        structure(g, f->shape);
+        write_structure(g, f->shape);
     else
         member_value(g, &f->shape->fields[0]);
 }
 
-static void element(struct generator *g, const void *field) {
+static void write_element(struct generator *g, const void *field) {
     const struct api_field *f = field;
     if (f->kind == API_KIND_STRUCT_LIST)
-        structure(g, f->shape);
+        write_structure(g, f->shape);
     else if (f->kind == API_KIND_STRING_LIST)
         gen_string(g, "a", /* unique= */ true);
     else if (f->kind == API_KIND_VALUE_LIST)
@@ -138,11 +138,11 @@ static void element(struct generator *g, const void *field) {
         map_entry(g, f);
 }
 
-static void collection(struct generator *g, const struct api_field *f) {
+static void write_collection(struct generator *g, const struct api_field *f) {
     bool map = f->kind == API_KIND_STRUCT_MAP || f->kind == API_KIND_STRUCT_LIST_MAP;
     bool pair = is_among(f, " KeySchema AttributeDefinitions TransactItems Keys ");
     gen_put(g, map ? "{" : "[");
-    gen_repeat(g, gen_count(g, pair ? 2 : 1), element, f);
+    gen_repeat(g, gen_count(g, pair ? 2 : 1), write_element, f);
     gen_put(g, map ? "}" : "]");
 }
 
@@ -150,7 +150,7 @@ static void member_value(struct generator *g, const struct api_field *f) {
     switch (f->kind) {
     case API_KIND_STRING:
     case API_KIND_TABLE:
-        string(g, f);
+        write_string(g, f);
         break;
     case API_KIND_BOOL:
         gen_put(g, gen_chance(g, 2) ? "false" : "true");
@@ -158,13 +158,13 @@ static void member_value(struct generator *g, const struct api_field *f) {
     case API_KIND_INTEGER:
     case API_KIND_LONG:
     case API_KIND_NUMBER:
-        integer(g, f);
+        write_integer(g, f);
         break;
     case API_KIND_ENUM:
-        choice(g, f);
+        write_enum(g, f);
         break;
     case API_KIND_STRUCT:
-        structure(g, f->shape);
+        write_structure(g, f->shape);
         break;
     case API_KIND_ITEM:
         gen_item(g, /* key_only= */ !is_named(f, "Item"));
@@ -181,7 +181,7 @@ static void member_value(struct generator *g, const struct api_field *f) {
     case API_KIND_STRING_LIST:
     case API_KIND_VALUE_LIST:
     case API_KIND_ITEM_LIST:
-        collection(g, f);
+        write_collection(g, f);
         break;
     }
 }
@@ -215,7 +215,7 @@ static void begin_member(struct generator *g, const char *name) {
     tc_buf_printf(&g->out, "%s\"%s\":", g->out.data[g->out.len - 1] == '{' ? "" : ",", name);
 }
 
-static void placeholders(struct generator *g, const char *name, struct tc_buf *members) {
+static void write_placeholders(struct generator *g, const char *name, struct tc_buf *members) {
     if (members->len == 0)
         return;
     begin_member(g, name);
@@ -225,7 +225,7 @@ static void placeholders(struct generator *g, const char *name, struct tc_buf *m
     tc_buf_clear(members);
 }
 
-static void structure(struct generator *g, const void *of) {
+static void write_structure(struct generator *g, const void *of) {
     const struct api_shape *shape = of;
     const bool one = is_union(shape) && !gen_chance(g, 64), legacy = gen_chance(g, 4);
     const size_t chosen = one ? gen_pick(g, shape->count) : 0;
@@ -240,8 +240,8 @@ static void structure(struct generator *g, const void *of) {
         member_value(g, f);
     }
     if (takes_placeholders) {
-        placeholders(g, "ExpressionAttributeNames", &g->names);
-        placeholders(g, "ExpressionAttributeValues", &g->values);
+        write_placeholders(g, "ExpressionAttributeNames", &g->names);
+        write_placeholders(g, "ExpressionAttributeValues", &g->values);
     }
     gen_put(g, "}");
 }
@@ -263,6 +263,6 @@ const struct api_op_info *generate_request(struct generator *g) {
     tc_buf_clear(&g->names);
     tc_buf_clear(&g->values);
     g->op = op->name;
-    structure(g, op->op == API_OP_UNBUILT ? api_unbuilt_find(op->name)->shape : op->shape);
+    write_structure(g, op->op == API_OP_UNBUILT ? api_unbuilt_find(op->name)->shape : op->shape);
     return op;
 }

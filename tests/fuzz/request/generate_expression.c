@@ -9,10 +9,10 @@ enum {
 
 /* In a template, P stands for a path, V for any value, K for a key value and C for a condition.
  * Keywords are in lower case. */
-static void expand(struct generator *g, const char *template, unsigned level);
+static void expand_template(struct generator *g, const char *template, unsigned level);
 
 /* Move what was written since start into a placeholder map, and write its token instead. */
-static void bind(struct generator *g, struct tc_buf *map, char sigil, size_t start) {
+static void bind_placeholder(struct generator *g, struct tc_buf *map, char sigil, size_t start) {
     const size_t id = g->placeholder_count++;
     tc_buf_printf(map, "%s\"%c%zu\":", map->len ? "," : "", sigil, id);
     tc_buf_append(map, g->out.data + start, g->out.len - start);
@@ -20,11 +20,11 @@ static void bind(struct generator *g, struct tc_buf *map, char sigil, size_t sta
     tc_buf_printf(&g->out, "%c%zu", sigil, id);
 }
 
-static void path(struct generator *g) {
+static void write_path(struct generator *g) {
     static const char *const steps[] = {".a", "[0]", ".b", "[1]", "[4294967296]"};
     const size_t start = g->out.len;
     gen_string(g, gen_attribute(g), /* unique= */ true);
-    bind(g, &g->names, '#', start);
+    bind_placeholder(g, &g->names, '#', start);
     const size_t depth = gen_chance(g, 4) ? gen_count(g, 1) : 0;
     const char *step = depth ? steps[gen_pick(g, COUNT_OF(steps))] : "";
     for (size_t i = 0; i < depth && i < TERMS_MAX; i++)
@@ -32,7 +32,7 @@ static void path(struct generator *g) {
 }
 
 /* A value that is used many times makes a program much larger than its request. */
-static void operand(struct generator *g, bool key) {
+static void write_operand(struct generator *g, bool key) {
     const size_t start = g->out.len;
     if (g->values.len > 0 && gen_chance(g, 4)) {
         const uint8_t *token = g->values.data + 1, *end = memchr(token, '"', g->values.len - 1);
@@ -43,22 +43,23 @@ static void operand(struct generator *g, bool key) {
         gen_key_value(g, "pk");
     else
         gen_value(g);
-    bind(g, &g->values, ':', start);
+    bind_placeholder(g, &g->values, ':', start);
 }
 
 /* The same term several times, joined by separator. */
-static void join(struct generator *g, const char *template, const char *separator, unsigned level) {
+static void join_terms(struct generator *g, const char *template, const char *separator,
+                       unsigned level) {
     const size_t count = gen_count(g, 1), first = g->at, outer = g->serial;
     for (size_t i = 0; i < count && i < TERMS_MAX && (i == 0 || gen_has_room(g)); i++) {
         g->at = first;
         g->serial = i;
         gen_put(g, i ? separator : "");
-        expand(g, template, level);
+        expand_template(g, template, level);
     }
     g->serial = outer;
 }
 
-static void condition(struct generator *g, unsigned level) {
+static void write_condition(struct generator *g, unsigned level) {
     static const char *const forms[] = {"attribute_not_exists(P)",
                                         "P <> V",
                                         "P = V",
@@ -73,26 +74,26 @@ static void condition(struct generator *g, unsigned level) {
                                         "not C",
                                         "(C or C)",
                                         "C and C"};
-    expand(g, forms[gen_pick(g, COUNT_OF(forms) - (level > 2 ? 3 : 0))], level + 1);
+    expand_template(g, forms[gen_pick(g, COUNT_OF(forms) - (level > 2 ? 3 : 0))], level + 1);
 }
 
 /* L stands for a list of values. */
-static void expand(struct generator *g, const char *template, unsigned level) {
+static void expand_template(struct generator *g, const char *template, unsigned level) {
     for (const char *c = template; *c; c++) {
         if (*c == 'P')
-            path(g);
+            write_path(g);
         else if (*c == 'V' || *c == 'K')
-            operand(g, *c == 'K');
+            write_operand(g, *c == 'K');
         else if (*c == 'C')
-            condition(g, level);
+            write_condition(g, level);
         else if (*c == 'L')
-            join(g, "V", ",", level);
+            join_terms(g, "V", ",", level);
         else
             tc_buf_append_u8(&g->out, (uint8_t)*c);
     }
 }
 
-static void update(struct generator *g) {
+static void write_update(struct generator *g) {
     static const char *const assignments[] = {"P=V",
                                               "P=P",
                                               "P=P+V",
@@ -106,13 +107,13 @@ static void update(struct generator *g) {
     } clauses[] = {{" remove ", "P"}, {" add ", "P V"}, {" delete ", "P V"}};
     if (!gen_chance(g, 4)) {
         gen_put(g, "set ");
-        join(g, assignments[gen_pick(g, COUNT_OF(assignments))], ",", 0);
+        join_terms(g, assignments[gen_pick(g, COUNT_OF(assignments))], ",", 0);
     }
     for (size_t i = 0; i < COUNT_OF(clauses); i++) {
         if (!gen_chance(g, 4))
             continue;
         gen_put(g, clauses[i].keyword);
-        join(g, clauses[i].action, ",", 0);
+        join_terms(g, clauses[i].action, ",", 0);
     }
 }
 
@@ -120,7 +121,7 @@ static void nested_condition(struct generator *g) {
     const size_t count = gen_count(g, 0), depth = count < TERMS_MAX ? count : TERMS_MAX;
     for (size_t i = 0; i < depth; i++)
         gen_put(g, "not(");
-    join(g, "C", " or ", 0);
+    join_terms(g, "C", " or ", 0);
     for (size_t i = 0; i < depth; i++)
         gen_put(g, ")");
 }
@@ -140,11 +141,11 @@ void gen_expression(struct generator *g, const char *parameter) {
     }
     gen_put(g, "\"");
     if (strcmp(parameter, "UpdateExpression") == 0)
-        update(g);
+        write_update(g);
     else if (strcmp(parameter, "ProjectionExpression") == 0)
-        join(g, "P", ",", 0);
+        join_terms(g, "P", ",", 0);
     else if (strcmp(parameter, "KeyConditionExpression") == 0)
-        expand(g, key_conditions[gen_pick(g, COUNT_OF(key_conditions))], 0);
+        expand_template(g, key_conditions[gen_pick(g, COUNT_OF(key_conditions))], 0);
     else
         nested_condition(g);
     gen_put(g, "\"");

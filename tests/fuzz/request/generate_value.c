@@ -64,7 +64,7 @@ static size_t edge_length(struct generator *g) {
     return len > 0 ? (size_t)len : 0;
 }
 
-static void fill(struct generator *g, const char *unit, size_t count) {
+static void fill_with(struct generator *g, const char *unit, size_t count) {
     const size_t unit_len = strlen(unit);
     const size_t used = g->out.len + g->names.len + g->values.len;
     const size_t room = gen_has_room(g) ? (g->budget_bytes - used) / unit_len : 0;
@@ -83,7 +83,7 @@ void gen_string(struct generator *g, const char *usual, bool unique) {
     if (gen_chance(g, 16)) {
         const size_t len = edge_length(g);
         gen_put(g, gen_chance(g, 4) ? usual : "");
-        fill(g, units[gen_pick(g, COUNT_OF(units))], len);
+        fill_with(g, units[gen_pick(g, COUNT_OF(units))], len);
     } else {
         gen_put(g, usual);
     }
@@ -108,28 +108,28 @@ void gen_number(struct generator *g) {
         gen_string(g, "1", /* unique= */ true);
 }
 
-static void binary(struct generator *g) {
+static void write_binary(struct generator *g) {
     static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdef";
     const size_t n = g->serial;
     tc_buf_printf(&g->out, "\"%c%c%c%c", digits[n >> 15 & 31], digits[n >> 10 & 31],
                   digits[n >> 5 & 31], digits[n & 31]);
     if (gen_chance(g, 8)) {
         const size_t len = edge_length(g);
-        fill(g, gen_chance(g, 2) ? "////" : "AAAA", len / 3);
+        fill_with(g, gen_chance(g, 2) ? "////" : "AAAA", len / 3);
     }
     gen_put(g, "\"");
 }
 
-static void scalar(struct generator *g, const void *type) {
+static void write_scalar(struct generator *g, const void *type) {
     if (*(const char *)type == 'S')
         gen_string(g, "s", /* unique= */ true);
     else if (*(const char *)type == 'N')
         gen_number(g);
     else
-        binary(g);
+        write_binary(g);
 }
 
-static void nest(struct generator *g) {
+static void write_nested_value(struct generator *g) {
     static const size_t depths[] = {2, 16, 30, 31, 32, 33, 48, 50, 200, 100000};
     const size_t depth = gen_has_room(g) ? depths[gen_pick(g, COUNT_OF(depths))] : 0;
     const bool map = gen_chance(g, 2);
@@ -140,19 +140,19 @@ static void nest(struct generator *g) {
         gen_put(g, map ? "}}" : "]}");
 }
 
-static void value(struct generator *g, const void *level);
+static void write_value(struct generator *g, const void *level);
 
-static void attribute(struct generator *g, const void *level) {
+static void write_attribute(struct generator *g, const void *level) {
     gen_string(g, g->serial % 2 ? "b" : "a", /* unique= */ g->serial > 1);
     gen_put(g, ":");
-    value(g, level);
+    write_value(g, level);
 }
 
-static void value(struct generator *g, const void *level) {
+static void write_value(struct generator *g, const void *level) {
     static const char *const types[] = {"S", "N", "B", "BOOL", "SS", "NS", "BS", "S", "L", "M"};
     const size_t inner = *(const size_t *)level + 1;
     if (gen_chance(g, 32)) {
-        nest(g);
+        write_nested_value(g);
         return;
     }
     const char *type = types[gen_pick(g, COUNT_OF(types) - (inner > RECURSION_MAX ? 2 : 0))];
@@ -161,22 +161,22 @@ static void value(struct generator *g, const void *level) {
     if (map || list || type[1] == 'S') {
         gen_put(g, map ? "{" : "[");
         gen_repeat(g, gen_count(g, 2),
-                   map    ? attribute
-                   : list ? value
-                          : scalar,
+                   map    ? write_attribute
+                   : list ? write_value
+                          : write_scalar,
                    map || list ? (const void *)&inner : type);
         gen_put(g, map ? "}" : "]");
     } else if (type[1] == 'O') {
         gen_put(g, "true");
     } else {
-        scalar(g, type);
+        write_scalar(g, type);
     }
     gen_put(g, "}");
 }
 
 void gen_value(struct generator *g) {
     const size_t level = 0;
-    value(g, &level);
+    write_value(g, &level);
 }
 
 void gen_key_value(struct generator *g, const char *name) {
@@ -185,7 +185,7 @@ void gen_key_value(struct generator *g, const char *name) {
         return;
     }
     gen_put(g, name[0] == 'n' ? "{\"N\":" : "{\"S\":");
-    scalar(g, name[0] == 'n' ? "N" : "S");
+    write_scalar(g, name[0] == 'n' ? "N" : "S");
     gen_put(g, "}");
 }
 
@@ -199,6 +199,6 @@ void gen_item(struct generator *g, bool key_only) {
     }
     const size_t count = key_only ? 0 : gen_count(g, 2);
     gen_put(g, count && key_count ? "," : "");
-    gen_repeat(g, count, attribute, &level);
+    gen_repeat(g, count, write_attribute, &level);
     gen_put(g, "}");
 }

@@ -60,7 +60,7 @@ void __wrap_route_new_id(struct route *r, uint8_t ret_id[16]) {
     memcpy(ret_id, id, sizeof id);
 }
 
-static void enqueue(struct route_call *c, uint64_t delay_ns) {
+static void enqueue_call(struct route_call *c, uint64_t delay_ns) {
     struct pending *p = malloc(sizeof *p);
     TC_ASSERT(p != NULL);
     *p = (struct pending){.call = c, .due_ns = node.clock.now_ns + delay_ns};
@@ -71,7 +71,7 @@ static void enqueue(struct route_call *c, uint64_t delay_ns) {
 void node_call(struct route_call *c, uint64_t delay_ns) {
     c->attempts = 0;
     __wrap_route_new_id(NULL, c->request_id);
-    enqueue(c, delay_ns);
+    enqueue_call(c, delay_ns);
 }
 
 void __wrap_route_call(struct route *r, struct route_call *c) {
@@ -86,7 +86,7 @@ void __wrap_route_call_later(struct route *r, struct route_call *c, uint64_t del
 
 /* ---- requests and replies */
 
-static void send(const struct pending *p) {
+static void send_to_store(const struct pending *p) {
     struct route_call *c = p->call;
     const ProtobufCBinaryData id = {sizeof c->request_id, c->request_id};
     const ProtobufCMessage *request = &c->request.item.base;
@@ -137,7 +137,7 @@ static void take_reply(const struct store_effect *e) {
     bool transient = e->err == TC_ENOTLEADER || e->err == TC_EUNAVAILABLE || e->err == TC_EBUSY ||
                      e->err == TC_ECONFLICT || e->err == TC_ESTALE;
     if (transient && c->attempts++ < RETRIES_MAX) {
-        enqueue(c, STEP_NS);
+        enqueue_call(c, STEP_NS);
         return;
     }
     TC_ASSERT(e->payload.len <= RPC_PAYLOAD_BYTES_MAX);
@@ -166,7 +166,7 @@ static void forwarded_done(struct route_call *c, tc_err err, const ProtobufCMess
     free(f);
 }
 
-static void forward(const struct store_effect *e) {
+static void forward_request(const struct store_effect *e) {
     bool txn = e->type == STORE_TXN;
     struct forwarded *f = calloc(1, sizeof *f);
     TC_ASSERT(f != NULL);
@@ -192,7 +192,7 @@ static bool send_due(void) {
         if (p->token != 0 || p->due_ns > node.clock.now_ns)
             continue;
         p->token = ++node.last_id;
-        send(p);
+        send_to_store(p);
         any = true;
     }
     return any;
@@ -220,7 +220,7 @@ static bool run_effects(void) {
         if (e->type == STORE_REPLY)
             take_reply(e);
         else if (e->type == STORE_INDEX || e->type == STORE_TXN)
-            forward(e);
+            forward_request(e);
         else if (e->type == STORE_CALL)
             store_call_done(node.store, e->token, TC_EUNAVAILABLE, TC_SLICE_EMPTY);
         store_effect_free(e);
@@ -282,7 +282,7 @@ static void set_directory(void) {
     TC_ASSERT(err == TC_OK);
 }
 
-static uint64_t draw(void *user) {
+static uint64_t next_random(void *user) {
     return tc_prng_u64(user);
 }
 
@@ -292,8 +292,10 @@ void node_open(void) {
     sim_clock_init(&node.clock, STEP_NS, WALL_NS);
     node.fs = sim_fs_new(1);
     node.prng = tc_prng(1);
-    node.env = (struct store_env){
-        .fs = sim_fs_fs(node.fs), .clock = &node.clock.clock, .random = draw, .user = &node.prng};
+    node.env = (struct store_env){.fs = sim_fs_fs(node.fs),
+                                  .clock = &node.clock.clock,
+                                  .random = next_random,
+                                  .user = &node.prng};
     struct store_options o = store_options_default();
     o.node = o.addr = address;
     o.zone = zone;

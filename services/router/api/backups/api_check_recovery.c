@@ -18,7 +18,7 @@ static bool check_overrides(struct api_decoder *d, const struct api_restore *in)
 }
 
 static bool check_arn(struct api_decoder *d, struct tc_slice arn) {
-    return !api_arn_foreign(arn) || api_refuse(d, API_ACCESS_DENIED, "Access is denied");
+    return !api_arn_foreign(arn) || api_reject(d, API_ACCESS_DENIED, "Access is denied");
 }
 
 bool api_check_arn_only(struct api_decoder *d, const void *input) {

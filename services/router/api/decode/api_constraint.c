@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static struct api_path_step *push(struct api_decoder *d) {
+static struct api_path_step *push_path_step(struct api_decoder *d) {
     TC_ASSERT(d->path_depth < API_PATH_DEPTH_MAX);
     struct api_path_step *step = &d->path[d->path_depth++];
     *step = (struct api_path_step){0};
@@ -14,16 +14,16 @@ static struct api_path_step *push(struct api_decoder *d) {
 }
 
 void api__push_name(struct api_decoder *d, const char *name) {
-    push(d)->name = name;
+    push_path_step(d)->name = name;
 }
 
 void api__push_key(struct api_decoder *d, struct tc_slice key) {
-    push(d)->key = key;
+    push_path_step(d)->key = key;
 }
 
 void api__push_index(struct api_decoder *d, size_t index) {
     TC_ASSERT(index > 0);
-    push(d)->index = index;
+    push_path_step(d)->index = index;
 }
 
 void api__pop(struct api_decoder *d) {
@@ -53,7 +53,7 @@ static void append_path(const struct api_decoder *d, bool plainly, struct tc_buf
 }
 
 /* Truncate at a character boundary, so that the message stays valid UTF-8. */
-static struct tc_slice clip(struct tc_slice s) {
+static struct tc_slice truncate_value(struct tc_slice s) {
     if (s.len <= API_VALUE_TEXT_BYTES_MAX)
         return s;
     s.len = API_VALUE_TEXT_BYTES_MAX;
@@ -79,11 +79,11 @@ static void finish_violation(struct api_decoder *d, bool plainly, const char *ru
     tc_buf_append_str(&d->constraints, rule);
 }
 
-static void violate(struct api_decoder *d, struct tc_slice value, const char *rule) {
+static void record_violation(struct api_decoder *d, struct tc_slice value, const char *rule) {
     if (!begin_violation(d, "Value "))
         return;
     tc_buf_append_u8(&d->constraints, '\'');
-    tc_buf_append_slice(&d->constraints, clip(value));
+    tc_buf_append_slice(&d->constraints, truncate_value(value));
     tc_buf_append_str(&d->constraints, "' at '");
     finish_violation(d, /* plainly= */ false, rule);
 }
@@ -94,7 +94,7 @@ void api__violate(struct api_decoder *d, struct tc_slice value, const char *fmt,
     va_start(args, fmt);
     (void)vsnprintf(rule + strlen(rule), sizeof rule - strlen(rule), fmt, args);
     va_end(args);
-    violate(d, value, rule);
+    record_violation(d, value, rule);
 }
 
 void api__violate_missing(struct api_decoder *d) {
@@ -113,8 +113,8 @@ static void check_bounds(struct api_decoder *d, const struct api_field *f, struc
     (void)snprintf(rule, sizeof rule, "Member must have %s %s than or equal to %" PRId64, what,
                    below ? "greater" : "less", below ? f->min : f->max);
     bool older = above && f->kind == API_KIND_STRUCT_LIST; /* too many actions of a transaction */
-    if (older || !(f->flags & API_TOLD_PLAINLY)) {
-        violate(d, shown, rule);
+    if (older || !(f->flags & API_PLAIN_MESSAGE)) {
+        record_violation(d, shown, rule);
     } else if (begin_violation(d, "Value ")) {
         tc_buf_append_str(&d->constraints, "at '");
         finish_violation(d, /* plainly= */ true, rule);
@@ -137,7 +137,7 @@ void api__check_string(struct api_decoder *d, const struct api_field *f, struct 
     if ((f->flags & API_NAME_PATTERN) && looked_at && !matches_name_pattern(s))
         api__violate(d, s, "satisfy regular expression pattern: [a-zA-Z0-9_.-]+");
     bool short_one = f->min > 0 && s.len < (size_t)f->min;
-    bool hides_others = short_one && f->kind == API_KIND_TABLE && (f->flags & API_TOLD_PLAINLY);
+    bool hides_others = short_one && f->kind == API_KIND_TABLE && (f->flags & API_PLAIN_MESSAGE);
     if (hides_others) {
         tc_buf_clear(&d->constraints);
         d->constraint_count = 0;
@@ -181,7 +181,7 @@ static void violate_map_value(struct api_decoder *d, const struct api_field *f, 
                    "to %" PRId64 ", Member must have length greater than or equal to %" PRId64 "]",
                    f->max, f->min);
     tc_buf_printf(&shown, "{%.*s=[%s]}", TC_SLICE_ARGS(key), count ? "..." : "");
-    violate(d, tc_buf_slice(&shown), rule);
+    record_violation(d, tc_buf_slice(&shown), rule);
     tc_buf_deinit(&shown);
     d->path_depth++;
 }
@@ -207,11 +207,12 @@ void api__check_table_key(struct api_decoder *d, const struct api_list *list, si
     if (key.len < API_TABLE_BYTES_MIN || key.len > API_NAME_BYTES_MAX ||
         !matches_name_pattern(key)) {
         struct tc_buf shown = {0};
-        tc_buf_printf(&shown, "{%.*s=...}", TC_SLICE_ARGS(clip(key)));
-        violate(d, tc_buf_slice(&shown),
-                "Map keys must satisfy constraint: [Member must have length less than or equal to "
-                "255, Member must have length greater than or equal to 1, Member must satisfy "
-                "regular expression pattern: [a-zA-Z0-9_.-]+]");
+        tc_buf_printf(&shown, "{%.*s=...}", TC_SLICE_ARGS(truncate_value(key)));
+        record_violation(
+            d, tc_buf_slice(&shown),
+            "Map keys must satisfy constraint: [Member must have length less than or equal to "
+            "255, Member must have length greater than or equal to 1, Member must satisfy "
+            "regular expression pattern: [a-zA-Z0-9_.-]+]");
         tc_buf_deinit(&shown);
     }
     for (size_t i = 0; i < list->count; i++) {
@@ -252,7 +253,7 @@ unsigned api__check_enum(struct api_decoder *d, const struct api_field *f, struc
         at += len + 2; /* ", " */
         index++;
     }
-    if (!(f->flags & API_TOLD_PLAINLY))
+    if (!(f->flags & API_PLAIN_MESSAGE))
         api__violate(d, s, "satisfy enum value set: [%s]", order_reported(f->enum_names));
     else if (begin_violation(d,
                              "Failed to satisfy constraint: Member must satisfy enum value set: "))

@@ -194,13 +194,14 @@ tc_err api__read_struct(struct api_decoder *d, const struct api_shape *shape, vo
 }
 
 /* Report the errors collected while reading the body, in DynamoDB's order of precedence. */
-static bool conclude(struct api_decoder *d, const struct api_op_info *op, const void *input) {
+static bool report_collected_errors(struct api_decoder *d, const struct api_op_info *op,
+                                    const void *input) {
     if (d->constraint_count > 0) {
         api__fail(d, API_VALIDATION, TC_SLICE_EMPTY);
         tc_buf_printf(&d->text, "%u validation error%s detected: ", d->constraint_count,
                       d->constraint_count == 1 ? "" : "s");
         tc_buf_append_slice(&d->text, tc_buf_slice(&d->constraints));
-        d->is_whole = true;
+        d->is_final_text = true;
         return false;
     }
     if (d->missing != NULL)
@@ -223,7 +224,7 @@ bool api__check_placeholder_fault(struct api_decoder *d) {
            api_invalid(d, "%s", d->placeholder_fault.text);
 }
 
-static void reset(struct api_decoder *d, struct tc_slice body, struct tc_arena *arena) {
+static void reset_decoder(struct api_decoder *d, struct tc_slice body, struct tc_arena *arena) {
     tc_buf_clear(&d->scratch);
     tc_buf_clear(&d->constraints);
     tc_buf_clear(&d->text);
@@ -233,7 +234,7 @@ static void reset(struct api_decoder *d, struct tc_slice body, struct tc_arena *
     d->item_fault.kind = d->placeholder_fault.kind = d->diag.kind = JSON_DIAG_NONE;
     d->in_placeholders = false;
     d->refused = d->missing = NULL;
-    d->is_whole = false;
+    d->is_final_text = false;
     d->error = API_OK;
     d->arena = arena;
     d->item.bytes_max = VALUE_BYTES_MAX;
@@ -249,7 +250,7 @@ static void trim_scratch(struct api_decoder *d) {
 
 void *api_decode(struct api_decoder *d, const struct api_op_info *op, struct tc_slice body,
                  struct tc_arena *arena) {
-    reset(d, body, arena);
+    reset_decoder(d, body, arena);
     d->first_only = op->op == API_OP_UPDATE_ITEM;
     d->plain_sets =
         op->op == API_OP_UPDATE_ITEM || op->op == API_OP_PUT_ITEM || op->op == API_OP_DELETE_ITEM;
@@ -265,8 +266,8 @@ void *api_decode(struct api_decoder *d, const struct api_op_info *op, struct tc_
         if (err != TC_OK)
             err = api__json_fail(d, err, "");
     }
-    if (err == TC_OK && conclude(d, op, input) && (op->check == NULL || op->check(d, input)) &&
-        api__check_placeholder_fault(d))
+    if (err == TC_OK && report_collected_errors(d, op, input) &&
+        (op->check == NULL || op->check(d, input)) && api__check_placeholder_fault(d))
         return input;
     TC_ASSERT(d->error != API_OK);
     return NULL;

@@ -50,7 +50,7 @@ struct api_decoder {
     struct tc_arena *arena;
     enum api_error error;
     struct tc_buf text; /* the error message */
-    bool is_whole;      /* text needs no prefix from api_fail_request */
+    bool is_final_text; /* text needs no prefix from api_fail_request */
 };
 
 void api_decoder_deinit(struct api_decoder *d);
@@ -61,6 +61,6 @@ void *api_decode(struct api_decoder *d, const struct api_op_info *op, struct tc_
 
 /* For validation rules: record an error and return false. */
 bool api_invalid(struct api_decoder *d, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-bool api_refuse(struct api_decoder *d, enum api_error error, const char *text);
+bool api_reject(struct api_decoder *d, enum api_error error, const char *text);
 
 #endif

@@ -26,7 +26,7 @@ bool api_invalid(struct api_decoder *d, const char *fmt, ...) {
     return false;
 }
 
-bool api_refuse(struct api_decoder *d, enum api_error error, const char *text) {
+bool api_reject(struct api_decoder *d, enum api_error error, const char *text) {
     api__fail(d, error, tc_slice_str(text));
     return false;
 }

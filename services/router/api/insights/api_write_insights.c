@@ -9,14 +9,15 @@ enum {
     INDEX_BYTES_LEAST = 40, /* space reserved for the index name if the table name is long */
 };
 
-static void begin(struct tc_buf *out, const struct api_insights_description *d) {
+static void begin_summary(struct tc_buf *out, const struct api_insights_description *d) {
     tc_buf_append_u8(out, '{');
     api__member_string(out, "TableName", d->table_name);
     if (d->index_name.data)
         api__member_string(out, "IndexName", d->index_name);
 }
 
-static void end(struct tc_buf *out, const struct api_insights_description *d, const char *status) {
+static void end_summary(struct tc_buf *out, const struct api_insights_description *d,
+                        const char *status) {
     static const char *const modes[] = {"", "ACCESSED_AND_THROTTLED_KEYS", "THROTTLED_KEYS"};
     TC_ASSERT(d->mode <= API_INSIGHTS_THROTTLED);
     api__member_string(out, "ContributorInsightsStatus", tc_slice_str(status));
@@ -29,11 +30,11 @@ void api_write_insights(struct tc_buf *out, const struct api_insights_descriptio
                         const char *status) {
     if (out->len)
         api__comma(out);
-    begin(out, d);
-    end(out, d, status);
+    begin_summary(out, d);
+    end_summary(out, d, status);
 }
 
-static size_t least(size_t a, size_t b) {
+static size_t min_size(size_t a, size_t b) {
     return a < b ? a : b;
 }
 
@@ -44,9 +45,9 @@ static void write_rule(struct tc_buf *out, const struct api_insights_description
     struct tc_buf name = {0};
     tc_buf_printf(&name, "DynamoDBContributorInsights-%s-", kind);
     size_t room = API_INSIGHTS_RULE_BYTES_MAX - TIME_BYTES - name.len;
-    size_t index_least = d->index_name.len ? least(d->index_name.len, INDEX_BYTES_LEAST) + 1 : 0;
-    size_t table = least(d->table_name.len, room - index_least);
-    size_t index = least(d->index_name.len, index_least ? room - table - 1 : 0);
+    size_t index_least = d->index_name.len ? min_size(d->index_name.len, INDEX_BYTES_LEAST) + 1 : 0;
+    size_t table = min_size(d->table_name.len, room - index_least);
+    size_t index = min_size(d->index_name.len, index_least ? room - table - 1 : 0);
     tc_buf_append(&name, d->table_name.data, table);
     if (index) {
         tc_buf_append_u8(&name, '-');
@@ -72,12 +73,12 @@ static void write_rules(struct tc_buf *out, const struct api_insights_descriptio
 }
 
 void api_write_insights_description(struct tc_buf *out, const struct api_insights_description *d) {
-    begin(out, d);
+    begin_summary(out, d);
     if (d->mode)
         write_rules(out, d);
     if (d->changed_ms)
         api__member_time(out, "LastUpdateDateTime", d->changed_ms);
-    end(out, d, d->mode ? "ENABLED" : "DISABLED");
+    end_summary(out, d, d->mode ? "ENABLED" : "DISABLED");
 }
 
 void api_write_insights_begin(struct tc_buf *out) {

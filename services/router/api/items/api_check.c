@@ -6,9 +6,10 @@
 #include <inttypes.h>
 
 /* Placeholders are allowed only together with an expression. */
-static bool check_expressed(struct api_decoder *d, const struct api_bindings *names,
-                            bool names_wanted, const struct api_bindings *values,
-                            bool values_wanted, const char *absent) {
+static bool check_placeholders_have_expression(struct api_decoder *d,
+                                               const struct api_bindings *names, bool names_wanted,
+                                               const struct api_bindings *values,
+                                               bool values_wanted, const char *absent) {
     if (names->set && !names_wanted)
         return api_invalid(d,
                            "ExpressionAttributeNames can only be specified when using expressions");
@@ -20,7 +21,7 @@ static bool check_expressed(struct api_decoder *d, const struct api_bindings *na
 }
 
 /* Validate the placeholders and sort them for lookup. The compiler relies on this. */
-static bool prepare(struct api_decoder *d, const struct api_bindings *given, char sigil) {
+static bool prepare_bindings(struct api_decoder *d, const struct api_bindings *given, char sigil) {
     struct expr_bindings *list = (struct expr_bindings *)(uintptr_t)&given->list;
     struct tc_buf text = {0};
     if (!given->set)
@@ -36,14 +37,14 @@ static bool prepare(struct api_decoder *d, const struct api_bindings *given, cha
 
 static bool check_placeholders(struct api_decoder *d, const struct api_bindings *names,
                                const struct api_bindings *values) {
-    return prepare(d, names, '#') && (values == NULL || prepare(d, values, ':')) &&
-           api__check_placeholder_fault(d);
+    return prepare_bindings(d, names, '#') &&
+           (values == NULL || prepare_bindings(d, values, ':')) && api__check_placeholder_fault(d);
 }
 
 static bool check_item_size(struct api_decoder *d, struct tc_slice item) {
     if (item.data == NULL || item_size_bytes(item) <= ITEM_BYTES_MAX)
         return true;
-    d->is_whole = true;
+    d->is_final_text = true;
     return api_invalid(d, "Item size has exceeded the maximum allowed size");
 }
 
@@ -62,7 +63,7 @@ bool api_mix_update_item(struct api_decoder *d, const void *input) {
         {"ConditionExpression", in->condition_expression.data != NULL}};
     bool any = expressions[0].given || expressions[1].given;
     return api__check_mix(d, GIVENS(parameters), GIVENS(expressions)) &&
-           check_expressed(d, &in->names, any, &in->values, any, "");
+           check_placeholders_have_expression(d, &in->names, any, &in->values, any, "");
 }
 
 /* PutItem and DeleteItem. */
@@ -73,8 +74,8 @@ bool api_mix_write_item(struct api_decoder *d, const void *input) {
     const struct api_given expressions[] = {
         {"ConditionExpression", in->condition_expression.data != NULL}};
     return api__check_mix(d, GIVENS(parameters), GIVENS(expressions)) &&
-           check_expressed(d, &in->names, expressions[0].given, &in->values, expressions[0].given,
-                           "");
+           check_placeholders_have_expression(d, &in->names, expressions[0].given, &in->values,
+                                              expressions[0].given, "");
 }
 
 bool api_check_update_item(struct api_decoder *d, const void *input) {
@@ -103,7 +104,8 @@ static bool check_names_mix(struct api_decoder *d, const struct api_slices *name
 bool api_mix_get_item(struct api_decoder *d, const void *input) {
     const struct api_get_item *in = input;
     return check_names_mix(d, &in->attributes_to_get, in->projection_expression) &&
-           check_expressed(d, &in->names, in->projection_expression.data != NULL, NULL, false, "");
+           check_placeholders_have_expression(d, &in->names, in->projection_expression.data != NULL,
+                                              NULL, false, "");
 }
 
 bool api_check_get_item(struct api_decoder *d, const void *input) {
@@ -165,7 +167,8 @@ static bool check_filter(struct api_decoder *d, const struct api_read_page *in) 
            api__check_operator(d, in->conditional_operator, &in->filter_conditions);
 }
 
-static bool check_keyed(struct api_decoder *d, const struct api_read_page *in, bool query) {
+static bool check_has_key_condition(struct api_decoder *d, const struct api_read_page *in,
+                                    bool query) {
     return !query || in->key_condition_expression.data != NULL || in->key_conditions.set ||
            api_invalid(d, "Either the KeyConditions or KeyConditionExpression parameter must be "
                           "specified in the request.");
@@ -175,10 +178,11 @@ static bool check_page(struct api_decoder *d, const struct api_read_page *in, bo
     bool valued = in->filter_expression.data != NULL || in->key_condition_expression.data != NULL;
     bool expression = valued || in->projection_expression.data != NULL;
     return check_page_mix(d, in, query) &&
-           check_expressed(d, &in->names, expression, &in->values, valued,
-                           query ? "FilterExpression and KeyConditionExpression are null"
-                                 : "FilterExpression is null") &&
-           check_filter(d, in) && check_keyed(d, in, query) &&
+           check_placeholders_have_expression(
+               d, &in->names, expression, &in->values, valued,
+               query ? "FilterExpression and KeyConditionExpression are null"
+                     : "FilterExpression is null") &&
+           check_filter(d, in) && check_has_key_condition(d, in, query) &&
            check_placeholders(d, &in->names, &in->values) &&
            api__check_key_conditions(d, &in->key_conditions) && check_select(d, in, query);
 }
@@ -234,7 +238,7 @@ bool api_check_batch_get(struct api_decoder *d, const void *input) {
         return false;
     for (size_t i = 0; i < in->tables.count; i++) {
         bool projection = table[i].projection_expression.data != NULL;
-        if (!check_expressed(d, &table[i].names, projection, NULL, false, "") ||
+        if (!check_placeholders_have_expression(d, &table[i].names, projection, NULL, false, "") ||
             !check_placeholders(d, &table[i].names, NULL))
             return false;
         if (has_duplicates(&table[i].keys))

@@ -36,12 +36,12 @@ LOCAL_SHAPE(attribute_update_shape, attribute_update_rows, api_attribute_update,
 
 /* Everything that the three single-item writes share. */
 #define WRITE_ROWS                                                                                 \
-    TABLE_ROW(api_write_item, API_REQUIRED | API_TOLD_PLAINLY),                                    \
+    TABLE_ROW(api_write_item, API_REQUIRED | API_PLAIN_MESSAGE),                                   \
         STRING_ROW("ConditionExpression", api_write_item, condition_expression),                   \
         NAMES_ROW(api_write_item), VALUES_ROW(api_write_item),                                     \
         {"ReturnValues",                                                                           \
          API_KIND_ENUM,                                                                            \
-         API_TOLD_PLAINLY,                                                                         \
+         API_PLAIN_MESSAGE,                                                                        \
          AT(api_write_item, return_values),                                                        \
          NULL,                                                                                     \
          "NONE, ALL_OLD, UPDATED_OLD, ALL_NEW, UPDATED_NEW",                                       \
@@ -71,7 +71,7 @@ static const struct api_field update_item_rows[] = {
 SHAPE(api_shape_update_item, update_item_rows, api_write_item);
 
 static const struct api_field get_item_rows[] = {
-    TABLE_ROW(api_get_item, API_REQUIRED | API_TOLD_PLAINLY),
+    TABLE_ROW(api_get_item, API_REQUIRED | API_PLAIN_MESSAGE),
     KEY_ROW(api_get_item),
     BOOL_ROW("ConsistentRead", api_get_item, consistent_read),
     STRING_ROW("ProjectionExpression", api_get_item, projection_expression),
@@ -82,7 +82,7 @@ static const struct api_field get_item_rows[] = {
 SHAPE(api_shape_get_item, get_item_rows, api_get_item);
 
 #define PAGE_ROWS                                                                                  \
-    TABLE_ROW(api_read_page, API_REQUIRED | API_TOLD_PLAINLY),                                     \
+    TABLE_ROW(api_read_page, API_REQUIRED | API_PLAIN_MESSAGE),                                    \
         {"IndexName", API_KIND_STRING,    API_NAME_PATTERN,  AT(api_read_page, index_name), NULL,  \
          NULL,        API_NAME_BYTES_MIN, API_NAME_BYTES_MAX},                                     \
         ENUM_ROW("Select", api_read_page, select,                                                  \
@@ -103,7 +103,7 @@ SHAPE(api_shape_get_item, get_item_rows, api_get_item);
 
 static const struct api_field query_rows[] = {
     PAGE_ROWS,
-    {"Limit", API_KIND_INTEGER, API_TOLD_PLAINLY, AT(api_read_page, limit), NULL, NULL, 1,
+    {"Limit", API_KIND_INTEGER, API_PLAIN_MESSAGE, AT(api_read_page, limit), NULL, NULL, 1,
      INT32_MAX},
     STRING_ROW("KeyConditionExpression", api_read_page, key_condition_expression),
     BOOL_ROW("ScanIndexForward", api_read_page, forward),
@@ -114,18 +114,18 @@ SHAPE(api_shape_query, query_rows, api_read_page);
 
 static const struct api_field scan_rows[] = {
     PAGE_ROWS,
-    {"Limit", API_KIND_INTEGER, API_TOLD_PLAINLY, AT(api_read_page, limit), NULL, NULL, 1,
+    {"Limit", API_KIND_INTEGER, API_PLAIN_MESSAGE, AT(api_read_page, limit), NULL, NULL, 1,
      INT32_MAX},
-    {"TotalSegments", API_KIND_INTEGER, API_TOLD_PLAINLY, AT(api_read_page, total_segments), NULL,
+    {"TotalSegments", API_KIND_INTEGER, API_PLAIN_MESSAGE, AT(api_read_page, total_segments), NULL,
      NULL, 1, API_SEGMENTS_MAX},
-    {"Segment", API_KIND_INTEGER, API_TOLD_PLAINLY, AT(api_read_page, segment), NULL, NULL, 0,
+    {"Segment", API_KIND_INTEGER, API_PLAIN_MESSAGE, AT(api_read_page, segment), NULL, NULL, 0,
      API_SEGMENTS_MAX - 1},
     LEGACY_ROW("ScanFilter", api_read_page, filter_conditions, condition_shape),
 };
 SHAPE(api_shape_scan, scan_rows, api_read_page);
 
 static const struct api_field batch_get_table_rows[] = {
-    {"Keys", API_KIND_ITEM_LIST, API_REQUIRED | API_TOLD_PLAINLY, AT(api_batch_get_table, keys),
+    {"Keys", API_KIND_ITEM_LIST, API_REQUIRED | API_PLAIN_MESSAGE, AT(api_batch_get_table, keys),
      NULL, NULL, 1, API_BATCH_GET_KEYS_MAX},
     TO_GET_ROW(api_batch_get_table),
     BOOL_ROW("ConsistentRead", api_batch_get_table, consistent_read),
@@ -135,7 +135,7 @@ static const struct api_field batch_get_table_rows[] = {
 LOCAL_SHAPE(batch_get_table_shape, batch_get_table_rows, api_batch_get_table, "KeysAndAttributes");
 
 static const struct api_field batch_get_rows[] = {
-    {"RequestItems", API_KIND_STRUCT_MAP, API_REQUIRED | API_TOLD_PLAINLY,
+    {"RequestItems", API_KIND_STRUCT_MAP, API_REQUIRED | API_PLAIN_MESSAGE,
      AT(api_batch_get, tables), &batch_get_table_shape, NULL, 1, API_BATCH_GET_KEYS_MAX},
     CAPACITY_ROW(api_batch_get),
 };
@@ -163,7 +163,7 @@ static const struct api_field batch_write_table_rows[] = {
 LOCAL_SHAPE(batch_write_table_shape, batch_write_table_rows, api_batch_write_table, NULL);
 
 static const struct api_field batch_write_rows[] = {
-    {"RequestItems", API_KIND_STRUCT_LIST_MAP, API_REQUIRED | API_TOLD_PLAINLY,
+    {"RequestItems", API_KIND_STRUCT_LIST_MAP, API_REQUIRED | API_PLAIN_MESSAGE,
      AT(api_batch_write, tables), &batch_write_table_shape, NULL, 1, API_BATCH_WRITE_MAX},
     CAPACITY_ROW(api_batch_write),
     METRICS_ROW(api_batch_write),

@@ -200,7 +200,7 @@ bool api_check_index_updates(struct api_decoder *d, const struct api_update_tabl
         made += u[i].create != NULL || u[i].del != NULL;
     }
     if (made > 1)
-        return api_refuse(
+        return api_reject(
             d, API_LIMIT_EXCEEDED,
             "Subscriber limit exceeded: Only 1 online index can be created or deleted "
             "simultaneously per table");

@@ -152,7 +152,7 @@ enum {
 };
 
 /* Structures without members count as absent. */
-static unsigned given(const struct api_update_table *in) {
+static unsigned given_changes(const struct api_update_table *in) {
     const struct api_on_demand *m = in->on_demand;
     const struct api_warm *w = in->warm;
     return (in->billing_mode ? GIVEN_BILLING : 0u) | (in->throughput ? GIVEN_THROUGHPUT : 0u) |
@@ -186,7 +186,7 @@ static bool check_alone(struct api_decoder *d, unsigned set) {
 
 bool api_check_update_table(struct api_decoder *d, const void *input) {
     const struct api_update_table *in = input;
-    unsigned set = given(in);
+    unsigned set = given_changes(in);
     if (set == 0)
         return api_invalid(d, "At least one of ProvisionedThroughput, BillingMode, "
                               "UpdateStreamEnabled, GlobalSecondaryIndexUpdates, SSESpecification, "

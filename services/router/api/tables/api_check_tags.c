@@ -27,7 +27,7 @@ static bool is_allowed(uint32_t c) {
     return unicode != (locale_t)0 && (iswalnum_l((wint_t)c, unicode) || is_space(c));
 }
 
-static uint32_t decode(const uint8_t *at, size_t bytes) {
+static uint32_t decode_code_point(const uint8_t *at, size_t bytes) {
     if (bytes == 1)
         return at[0];
     uint32_t c = at[0] & (0x7fu >> bytes);
@@ -42,7 +42,7 @@ static bool is_text(struct tc_slice s, size_t chars_min, size_t chars_max) {
     pthread_once(&once, open_unicode);
     for (size_t at = 0, bytes; at < s.len; at += bytes, chars++) {
         bytes = tc_utf8_char(s.data + at, s.data + s.len);
-        if (bytes == 0 || chars == chars_max || !is_allowed(decode(s.data + at, bytes)))
+        if (bytes == 0 || chars == chars_max || !is_allowed(decode_code_point(s.data + at, bytes)))
             return false;
     }
     return s.data != NULL && chars >= chars_min;
@@ -53,7 +53,7 @@ static bool is_reserved(struct tc_slice key) {
            (key.data[2] | 32) == 's' && key.data[3] == ':';
 }
 
-static struct tc_slice shown(struct tc_slice s) {
+static struct tc_slice quotable_text(struct tc_slice s) {
     if (s.data == NULL)
         return TC_SLICE_LIT("null");
     return s.len > API_VALUE_TEXT_BYTES_MAX
@@ -64,10 +64,10 @@ static struct tc_slice shown(struct tc_slice s) {
 static bool check_key(struct api_decoder *d, struct tc_slice key) {
     if (!is_text(key, 1, API_TAG_KEY_CHARS_MAX))
         return api_invalid(d, "The Tag Key provided is invalid, Key: %.*s",
-                           TC_SLICE_ARGS(shown(key)));
+                           TC_SLICE_ARGS(quotable_text(key)));
     if (is_reserved(key))
         return api_invalid(d, "Tag Key cannot be prefixed with aws:, Key: %.*s",
-                           TC_SLICE_ARGS(shown(key)));
+                           TC_SLICE_ARGS(quotable_text(key)));
     return true;
 }
 
@@ -87,7 +87,7 @@ bool api_check_tags(struct api_decoder *d, const struct api_list *tags) {
             return false;
         if (!is_text(t[i].value, 0, API_TAG_VALUE_CHARS_MAX))
             return api_invalid(d, "The Tag Value provided is invalid, Value: %.*s",
-                               TC_SLICE_ARGS(shown(t[i].value)));
+                               TC_SLICE_ARGS(quotable_text(t[i].value)));
         for (size_t k = 0; k < i; k++)
             if (tc_slice_eq(t[k].key, t[i].key))
                 return api_invalid(
@@ -98,12 +98,12 @@ bool api_check_tags(struct api_decoder *d, const struct api_list *tags) {
 }
 
 /* ARNs of other accounts or services are denied, without revealing whether the resource exists. */
-static bool deny(struct api_decoder *d, const char *op, struct tc_slice arn) {
+static bool deny_access(struct api_decoder *d, const char *op, struct tc_slice arn) {
     char text[512];
     (void)snprintf(text, sizeof text,
                    "User is not authorized to perform: dynamodb:%s on resource: %.*s", op,
-                   TC_SLICE_ARGS(shown(arn)));
-    return api_refuse(d, API_ACCESS_DENIED, text);
+                   TC_SLICE_ARGS(quotable_text(arn)));
+    return api_reject(d, API_ACCESS_DENIED, text);
 }
 
 static bool check_arn(struct api_decoder *d, const char *op, struct tc_slice arn) {
@@ -111,10 +111,10 @@ static bool check_arn(struct api_decoder *d, const char *op, struct tc_slice arn
     if (arn.data == NULL)
         return api_invalid(d, "Invalid TableArn");
     if (api_arn_foreign(arn))
-        return deny(d, op, arn);
+        return deny_access(d, op, arn);
     if (!api_arn_table(arn, &name))
         return api_invalid(d, "Invalid TableArn: Invalid ResourceArn provided as input %.*s",
-                           TC_SLICE_ARGS(shown(arn)));
+                           TC_SLICE_ARGS(quotable_text(arn)));
     return true;
 }
 

@@ -108,8 +108,8 @@ static void put_index(struct tc_buf *out, const struct api_table_description *t,
     put_arn(out, t, x);
 }
 
-static void put_past(struct tc_buf *out, const struct api_table_description *t,
-                     const struct api_index_description *x) {
+static void put_index_definition(struct tc_buf *out, const struct api_table_description *t,
+                                 const struct api_index_description *x) {
     (void)t;
     put_settings(out, x);
     if (!x->global)
@@ -147,5 +147,5 @@ void api__member_indexes(struct tc_buf *out, const char *member,
 
 void api__member_index_settings(struct tc_buf *out, const char *member,
                                 const struct api_table_description *t, bool global) {
-    member_list(out, member, t, global, put_past);
+    member_list(out, member, t, global, put_index_definition);
 }

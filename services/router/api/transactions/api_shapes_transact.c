@@ -64,14 +64,14 @@ static const struct api_field read_rows[] = {
 LOCAL_SHAPE(read_shape, read_rows, api_transact_action, "TransactGetItem");
 
 static const struct api_field transact_get_rows[] = {
-    {"TransactItems", API_KIND_STRUCT_LIST, API_REQUIRED | API_TOLD_PLAINLY,
+    {"TransactItems", API_KIND_STRUCT_LIST, API_REQUIRED | API_PLAIN_MESSAGE,
      AT(api_transact, actions), &read_shape, NULL, 1, API_TRANSACT_MAX},
     CAPACITY_ROW(api_transact),
 };
 SHAPE(api_shape_transact_get, transact_get_rows, api_transact);
 
 static const struct api_field transact_write_rows[] = {
-    {"TransactItems", API_KIND_STRUCT_LIST, API_REQUIRED | API_TOLD_PLAINLY,
+    {"TransactItems", API_KIND_STRUCT_LIST, API_REQUIRED | API_PLAIN_MESSAGE,
      AT(api_transact, actions), &write_shape, NULL, 1, API_TRANSACT_MAX},
     CAPACITY_ROW(api_transact),
     METRICS_ROW(api_transact),

@@ -6,8 +6,8 @@
 #include "schema/recovery.h"
 
 /* Build the description of a backup. It points into the request's arena and into r. */
-static struct api_backup show(struct exec_op *op, const Tercet__Pb__BackupRecord *r,
-                              struct tc_slice id) {
+static struct api_backup describe_backup(struct exec_op *op, const Tercet__Pb__BackupRecord *r,
+                                         struct tc_slice id) {
     struct api_table_description *t = tc_arena_calloc(op->req->arena, 1, sizeof *t);
     TC_ASSERT(t != NULL);
     *t = exec__description(op, r->table, NULL);
@@ -28,7 +28,7 @@ static struct api_backup show(struct exec_op *op, const Tercet__Pb__BackupRecord
 }
 
 /* Returns NULL if the record is corrupt, has no valid table, or has expired. */
-static Tercet__Pb__BackupRecord *unpack(const struct exec_op *op, struct tc_slice data) {
+static Tercet__Pb__BackupRecord *unpack_backup(const struct exec_op *op, struct tc_slice data) {
     Tercet__Pb__BackupRecord *r = tercet__pb__backup_record__unpack(NULL, data.len, data.data);
     if (r && r->table && r->table->n_keys > 0 &&
         (r->expires_ms == 0 || exec_wall_ms(op->exec) < r->expires_ms))
@@ -44,27 +44,28 @@ static void free_table(void *state) {
     tercet__pb__table_descriptor__free_unpacked(state, NULL);
 }
 
-static void taken(struct exec_op *op, const Tercet__Pb__BackupRecord *r, struct tc_slice id) {
-    struct api_backup b = show(op, r, id);
+static void on_backup_created(struct exec_op *op, const Tercet__Pb__BackupRecord *r,
+                              struct tc_slice id) {
+    struct api_backup b = describe_backup(op, r, id);
     api_write_backup_details(op->req->out, &b);
     exec__complete(op);
 }
 
-static void source_read(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
+static void on_source_read(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
     const struct api_create_backup *in = op->req->input;
     op->state = d;
     op->free_state = free_table;
-    exec__backup_take(op, d, &(struct exec_backup){.name = in->name, .then = taken});
+    exec__backup_create(op, d, &(struct exec_backup){.name = in->name, .then = on_backup_created});
 }
 
 void exec__create_backup(struct exec_op *op) {
     const struct api_create_backup *in = op->req->input;
-    exec__source_read(op, in->table_name, in->table_name, source_read);
+    exec__source_read(op, in->table_name, in->table_name, on_source_read);
 }
 
 /* ---- one backup by its ARN */
 
-static struct tc_slice arn_asked(const struct exec_op *op) {
+static struct tc_slice requested_arn(const struct exec_op *op) {
     const struct api_arn_only *only = op->req->input;
     const struct api_restore *restore = op->req->input;
     return op->req->op->op == API_OP_RESTORE_BACKUP ? restore->backup_arn : only->arn;
@@ -72,59 +73,60 @@ static struct tc_slice arn_asked(const struct exec_op *op) {
 
 Tercet__Pb__BackupRecord *exec__backup_found(struct exec_op *op, const struct api_arn *arn,
                                              const struct system_record *found) {
-    Tercet__Pb__BackupRecord *r = found ? unpack(op, found->data) : NULL;
+    Tercet__Pb__BackupRecord *r = found ? unpack_backup(op, found->data) : NULL;
     if (r && tc_slice_eq(arn->table, tc_slice_str(r->table->name)))
         return r;
     if (r)
         tercet__pb__backup_record__free_unpacked(r, NULL);
-    exec__fail(op, API_BACKUP_NOT_FOUND, "Backup not found: %.*s", TC_SLICE_ARGS(arn_asked(op)));
+    exec__fail(op, API_BACKUP_NOT_FOUND, "Backup not found: %.*s",
+               TC_SLICE_ARGS(requested_arn(op)));
     return NULL;
 }
 
-static void described(struct exec_op *op, const struct api_arn *arn,
-                      const struct system_record *found) {
+static void on_backup_read(struct exec_op *op, const struct api_arn *arn,
+                           const struct system_record *found) {
     Tercet__Pb__BackupRecord *r = exec__backup_found(op, arn, found);
     if (r == NULL)
         return;
-    struct api_backup b = show(op, r, found->name);
+    struct api_backup b = describe_backup(op, r, found->name);
     api_write_backup(op->req->out, &b);
     tercet__pb__backup_record__free_unpacked(r, NULL);
     exec__complete(op);
 }
 
 void exec__describe_backup(struct exec_op *op) {
-    exec__record_by_arn(op, SYSTEM_KIND_BACKUP, arn_asked(op), described);
+    exec__record_by_arn(op, SYSTEM_KIND_BACKUP, requested_arn(op), on_backup_read);
 }
 
 /* ---- operations that require that no restore from the backup is running */
 
 static bool is_restored_from(struct exec_op *op, const struct system_record *table) {
     struct api_arn arn;
-    return api_arn_read(arn_asked(op), "backup", &arn) &&
+    return api_arn_read(requested_arn(op), "backup", &arn) &&
            schema_is_restoring_from(table->data, arn.id);
 }
 
-static void go_on(struct exec_op *op, const struct system_record *table) {
+static void on_restore_search_done(struct exec_op *op, const struct system_record *table) {
     if (table)
         exec__fail(op, API_BACKUP_IN_USE, "Backup is being restored to table %.*s: %.*s",
-                   TC_SLICE_ARGS(table->name), TC_SLICE_ARGS(arn_asked(op)));
+                   TC_SLICE_ARGS(table->name), TC_SLICE_ARGS(requested_arn(op)));
     else
-        exec__record_by_arn(op, SYSTEM_KIND_BACKUP, arn_asked(op),
+        exec__record_by_arn(op, SYSTEM_KIND_BACKUP, requested_arn(op),
                             op->req->op->op == API_OP_RESTORE_BACKUP ? exec__restore_found
                                                                      : exec__delete_found);
 }
 
 /* RestoreTableFromBackup, DeleteBackup */
 void exec__use_backup(struct exec_op *op) {
-    exec__record_search(
-        op,
-        &(struct exec_search){.kind = SYSTEM_KIND_TABLE, .match = is_restored_from, .then = go_on});
+    exec__record_search(op, &(struct exec_search){.kind = SYSTEM_KIND_TABLE,
+                                                  .match = is_restored_from,
+                                                  .then = on_restore_search_done});
 }
 
 /* ---- DeleteBackup */
 
-static void deleted(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
-                    const Tercet__Pb__Partition *partition) {
+static void on_backup_deleted(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                              const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;
     (void)reply;
     (void)partition;
@@ -144,14 +146,14 @@ void exec__delete_found(struct exec_op *op, const struct api_arn *arn,
     Tercet__Pb__BackupRecord *r = exec__backup_found(op, arn, found);
     if (r == NULL)
         return;
-    struct api_backup b = show(op, r, found->name);
+    struct api_backup b = describe_backup(op, r, found->name);
     b.deleted = true;
     if (r->system) {
         exec__fail(op, API_VALIDATION,
                    "A system backup cannot be deleted; it expires automatically");
     } else {
         api_write_backup(op->req->out, &b);
-        exec__record_delete(op, SYSTEM_KIND_BACKUP, found->name, found->version, deleted);
+        exec__record_delete(op, SYSTEM_KIND_BACKUP, found->name, found->version, on_backup_deleted);
     }
     tercet__pb__backup_record__free_unpacked(r, NULL);
 }
@@ -175,14 +177,14 @@ static bool is_listed(const struct api_list_backups *in, const Tercet__Pb__Backu
            (in->to.data == NULL || created_ms < exec__time_ms(in->to));
 }
 
-static bool list_one(struct exec_op *op, const struct system_record *record) {
-    Tercet__Pb__BackupRecord *r = unpack(op, record->data);
+static bool list_backup(struct exec_op *op, const struct system_record *record) {
+    Tercet__Pb__BackupRecord *r = unpack_backup(op, record->data);
     if (r == NULL)
         return false;
     bool listed = is_listed(op->req->input, r, exec__record_created_ms(record->name));
     if (listed) {
-        struct listed *l = op->errand;
-        struct api_backup b = show(op, r, record->name);
+        struct listed *l = op->substep;
+        struct api_backup b = describe_backup(op, r, record->name);
         l->before = l->last;
         l->last = tc_arena_dup(op->req->arena, tc_slice_str(r->table->name));
         api_write_backups_each(op->req->out, &b);
@@ -192,8 +194,8 @@ static bool list_one(struct exec_op *op, const struct system_record *record) {
 }
 
 /* If more backups exist, one extra was listed and removed, so the page ends with l->before. */
-static void list_ended(struct exec_op *op, struct tc_slice last) {
-    const struct listed *l = op->errand;
+static void finish_backup_list(struct exec_op *op, struct tc_slice last) {
+    const struct listed *l = op->substep;
     struct api_arn arn = {op->req->region, l->before, "backup", last};
     api_write_backups_end(op->req->out, last.len ? &arn : NULL);
     exec__complete(op);
@@ -207,15 +209,15 @@ void exec__list_backups(struct exec_op *op) {
                    TC_SLICE_ARGS(in->start_arn));
         return;
     }
-    op->errand = tc_arena_calloc(op->req->arena, 1, sizeof(struct listed));
-    TC_ASSERT(op->errand != NULL);
+    op->substep = tc_arena_calloc(op->req->arena, 1, sizeof(struct listed));
+    TC_ASSERT(op->substep != NULL);
     api_write_backups_begin(op->req->out);
     exec__records_list(op,
                        &(struct exec_records){
                            .kind = SYSTEM_KIND_BACKUP,
                            .after = start.id,
                            .wanted = in->limit.set ? (size_t)in->limit.value : API_LIST_BACKUPS_MAX,
-                           .show = list_one,
-                           .end = list_ended,
+                           .show = list_backup,
+                           .end = finish_backup_list,
                        });
 }

@@ -4,7 +4,7 @@
 
 #define DAY_MS UINT64_C(86400000)
 
-struct taking {
+struct backup_creation {
     struct exec_backup backup;
     Tercet__Pb__TableDescriptor table; /* a shallow copy of the caller's descriptor */
     Tercet__Pb__BackupRecord record;
@@ -20,16 +20,16 @@ static void write_record(struct exec_op *op);
  * Autoadmin keeps a deleted table's unarchived log only for backups that were recorded before the
  * table became DELETING. The table is therefore read again after the backup has been recorded. */
 
-static void withdraw(struct exec_op *op);
+static void withdraw_backup(struct exec_op *op);
 
-static void withdrawn(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
-                      const Tercet__Pb__Partition *partition) {
+static void on_backup_withdrawn(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                                const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;
-    const struct taking *t = op->errand;
+    const struct backup_creation *t = op->substep;
     (void)reply;
     (void)partition;
     if (err == TC_ECONDITION) /* the backup daemon has changed the record */
-        withdraw(op);
+        withdraw_backup(op);
     else if (err != TC_OK || t->failure != TC_OK)
         exec__storage_error(op, err != TC_OK ? err : t->failure, NULL);
     else
@@ -39,29 +39,29 @@ static void withdrawn(struct route_call *call, tc_err err, const ProtobufCMessag
 static void backup_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
                         const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;
-    const struct taking *t = op->errand;
+    const struct backup_creation *t = op->substep;
     struct system_record record;
     bool found;
-    err = exec__record_take(err, reply, &record, &found);
+    err = exec__record_decode(err, reply, &record, &found);
     if (found)
-        exec__record_delete(op, SYSTEM_KIND_BACKUP, t->id, record.version, withdrawn);
+        exec__record_delete(op, SYSTEM_KIND_BACKUP, t->id, record.version, on_backup_withdrawn);
     else
-        withdrawn(call, err, NULL, partition);
+        on_backup_withdrawn(call, err, NULL, partition);
 }
 
-static void withdraw(struct exec_op *op) {
-    const struct taking *t = op->errand;
+static void withdraw_backup(struct exec_op *op) {
+    const struct backup_creation *t = op->substep;
     exec__record_read(op, SYSTEM_KIND_BACKUP, t->id, backup_read, 0);
 }
 
 static void table_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
                        const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;
-    struct taking *t = op->errand;
+    struct backup_creation *t = op->substep;
     struct system_record record;
     bool found;
     (void)partition;
-    t->failure = exec__record_take(err, reply, &record, &found);
+    t->failure = exec__record_decode(err, reply, &record, &found);
     Tercet__Pb__TableDescriptor *d = found ? route_table_unpack(record.data) : NULL;
     bool exists = d && d->table_id == t->table.table_id &&
                   d->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING;
@@ -72,16 +72,16 @@ static void table_read(struct route_call *call, tc_err err, const ProtobufCMessa
     if (exists)
         t->backup.then(op, &t->record, t->id);
     else
-        withdraw(op);
+        withdraw_backup(op);
 }
 
 /* ---- the record */
 
 /* If the id is already in use, retry with the next millisecond. */
-static void written(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
-                    const Tercet__Pb__Partition *partition) {
+static void on_backup_written(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                              const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;
-    struct taking *t = op->errand;
+    struct backup_creation *t = op->substep;
     (void)reply;
     (void)partition;
     if (err == TC_ECONDITION) {
@@ -97,19 +97,19 @@ static void written(struct route_call *call, tc_err err, const ProtobufCMessage 
 }
 
 static void write_record(struct exec_op *op) {
-    struct taking *t = op->errand;
-    t->id = exec__record_id(op, t->created_ms, t->backup.system ? 0 : exec__any_digits());
-    exec__record_write(op, SYSTEM_KIND_BACKUP, t->id, 1, 0, &t->record.base, written,
-                       t->backup.system ? 0 : exec__after_ns(op->exec, t->record.at_ms));
+    struct backup_creation *t = op->substep;
+    t->id = exec__record_id(op, t->created_ms, t->backup.system ? 0 : exec__record_random_suffix());
+    exec__record_write(op, SYSTEM_KIND_BACKUP, t->id, 1, 0, &t->record.base, on_backup_written,
+                       t->backup.system ? 0 : exec__delay_past_ns(op->exec, t->record.at_ms));
 }
 
-static void counted(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
-                    const Tercet__Pb__Partition *partition) {
+static void on_count_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                          const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;
-    struct taking *t = op->errand;
+    struct backup_creation *t = op->substep;
     Tercet__Pb__TableCount *count;
     (void)partition;
-    err = exec__count_take(err, reply, &count);
+    err = exec__count_decode(err, reply, &count);
     if (err != TC_OK) {
         exec__storage_error(op, err, NULL);
         return;
@@ -120,9 +120,9 @@ static void counted(struct route_call *call, tc_err err, const ProtobufCMessage 
     write_record(op);
 }
 
-void exec__backup_take(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
-                       const struct exec_backup *backup) {
-    struct taking *t = tc_arena_calloc(op->req->arena, 1, sizeof *t);
+void exec__backup_create(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
+                         const struct exec_backup *backup) {
+    struct backup_creation *t = tc_arena_calloc(op->req->arena, 1, sizeof *t);
     TC_ASSERT(t != NULL);
     t->backup = *backup;
     t->table = *d;
@@ -133,9 +133,9 @@ void exec__backup_take(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
     TC_ASSERT(t->record.name != NULL);
     memcpy(t->record.name, backup->name.data, backup->name.len);
     t->record.system = backup->system;
-    t->record.at_ms = t->created_ms + EXEC_CLOCKS_APART_MS;
+    t->record.at_ms = t->created_ms + EXEC_CLOCK_SKEW_MS;
     t->record.expires_ms = backup->system ? t->created_ms + EXEC_SYSTEM_BACKUP_DAYS * DAY_MS : 0;
     t->record.table = &t->table;
-    op->errand = t;
-    exec__count_read(op, d->table_id, counted);
+    op->substep = t;
+    exec__count_read(op, d->table_id, on_count_read);
 }

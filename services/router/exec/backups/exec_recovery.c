@@ -13,8 +13,8 @@ enum {
     NUMBER_CHARS = 64,
 };
 
-uint64_t exec__after_ns(const struct exec *exec, uint64_t at_ms) {
-    uint64_t now_ms = exec_wall_ms(exec), until_ms = at_ms + EXEC_CLOCKS_APART_MS;
+uint64_t exec__delay_past_ns(const struct exec *exec, uint64_t at_ms) {
+    uint64_t now_ms = exec_wall_ms(exec), until_ms = at_ms + EXEC_CLOCK_SKEW_MS;
     return until_ms > now_ms ? (until_ms - now_ms) * UINT64_C(1000000) : 0;
 }
 
@@ -27,10 +27,10 @@ uint64_t exec__time_ms(struct tc_slice seconds) {
     return ms < (double)INT64_MAX ? (uint64_t)ms : INT64_MAX;
 }
 
-struct exec_window exec__window(const Tercet__Pb__TableDescriptor *d, uint64_t now_ms) {
+struct exec_window exec__restore_window(const Tercet__Pb__TableDescriptor *d, uint64_t now_ms) {
     uint64_t since_ms = schema_window_start_ms(d, now_ms);
     struct exec_window w = {.earliest_ms = (since_ms + SECOND_MS - 1) / SECOND_MS * SECOND_MS};
-    w.latest_ms = now_ms > EXEC_ARCHIVE_BEHIND_MS ? now_ms - EXEC_ARCHIVE_BEHIND_MS : 0;
+    w.latest_ms = now_ms > EXEC_ARCHIVE_LAG_MS ? now_ms - EXEC_ARCHIVE_LAG_MS : 0;
     if (w.latest_ms < w.earliest_ms)
         w.latest_ms = w.earliest_ms;
     return w;
@@ -38,38 +38,38 @@ struct exec_window exec__window(const Tercet__Pb__TableDescriptor *d, uint64_t n
 
 /* Extending the period does not bring back history that has already expired. */
 void exec__set_recovery(const struct exec_settings *c,
-                        const struct api_recovery_specification *asked,
+                        const struct api_recovery_specification *requested,
                         Tercet__Pb__TableDescriptor *d) {
-    if (asked->enabled != API_TRUE) {
+    if (requested->enabled != API_TRUE) {
         d->recovery = false;
         d->recovery_since_ms = d->recovery_days = 0;
         return;
     }
     d->recovery_since_ms = d->recovery ? schema_window_start_ms(d, c->now_ms) : c->now_ms;
     d->recovery = true;
-    d->recovery_days = asked->days.set ? (uint32_t)asked->days.value : API_RECOVERY_DAYS_MAX;
+    d->recovery_days =
+        requested->days.set ? (uint32_t)requested->days.value : API_RECOVERY_DAYS_MAX;
 }
 
 /* ---- source tables */
 
-static bool is_there(const Tercet__Pb__TableDescriptor *d) {
+static bool is_table_available(const Tercet__Pb__TableDescriptor *d) {
     return d->status != TERCET__PB__TABLE_STATUS__TABLE_CREATING &&
            d->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING;
 }
 
-enum api_error exec__refuse_absent(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
+enum api_error exec__require_table(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
                                    struct tc_slice named) {
-    if (is_there(d))
+    if (is_table_available(d))
         return API_OK;
-    return exec__refuse(&op->diag, API_TABLE_NOT_FOUND, "Table not found: %.*s",
+    return exec__reject(&op->diag, API_TABLE_NOT_FOUND, "Table not found: %.*s",
                         TC_SLICE_ARGS(named));
 }
 
-enum api_error exec__refuse_without_recovery(struct exec_op *op,
-                                             const Tercet__Pb__TableDescriptor *d) {
+enum api_error exec__require_recovery(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
     if (d->recovery)
         return API_OK;
-    return exec__refuse(&op->diag, API_POINT_IN_TIME_UNAVAILABLE,
+    return exec__reject(&op->diag, API_POINT_IN_TIME_UNAVAILABLE,
                         "Point in time recovery is not enabled for table '%s'", d->name);
 }
 
@@ -81,19 +81,19 @@ struct reading {
 static void source_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
                         const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;
-    const struct reading *r = op->errand;
+    const struct reading *r = op->substep;
     (void)partition;
     Tercet__Pb__TableDescriptor *d =
-        exec__table_take(op, EXEC_MISSING_SOURCE, r->named, err, reply);
+        exec__table_decode(op, EXEC_MISSING_SOURCE, r->named, err, reply);
     if (d == NULL)
         return;
-    enum api_error refused = exec__refuse_absent(op, d, r->named);
-    if (refused == API_OK) {
+    enum api_error error = exec__require_table(op, d, r->named);
+    if (error == API_OK) {
         r->then(op, d);
         return;
     }
     tercet__pb__table_descriptor__free_unpacked(d, NULL);
-    exec__fail(op, refused, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&op->diag)));
+    exec__fail(op, error, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&op->diag)));
 }
 
 void exec__source_read(struct exec_op *op, struct tc_slice name, struct tc_slice named,
@@ -101,14 +101,14 @@ void exec__source_read(struct exec_op *op, struct tc_slice name, struct tc_slice
     struct reading *r = tc_arena_calloc(op->req->arena, 1, sizeof *r);
     TC_ASSERT(r != NULL);
     *r = (struct reading){named, then};
-    op->errand = r;
+    op->substep = r;
     exec__table_read(op, name, source_read);
 }
 
 /* ---- the operations */
 
 static void write_recovery(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
-    struct exec_window w = exec__window(d, exec_wall_ms(op->exec));
+    struct exec_window w = exec__restore_window(d, exec_wall_ms(op->exec));
     api_write_recovery(op->req->out,
                        &(struct api_recovery_description){.enabled = d->recovery,
                                                           .days = d->recovery_days,
@@ -116,24 +116,24 @@ static void write_recovery(struct exec_op *op, const Tercet__Pb__TableDescriptor
                                                           .latest_ms = w.latest_ms});
 }
 
-static enum api_error change(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
+static enum api_error apply_recovery_setting(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
     const struct api_update_recovery *in = op->req->input;
     struct exec_settings c = exec__settings(op);
-    enum api_error refused = exec__refuse_absent(op, d, in->table_name);
-    if (refused == API_OK)
+    enum api_error error = exec__require_table(op, d, in->table_name);
+    if (error == API_OK)
         exec__set_recovery(&c, in->recovery, d);
-    return refused;
+    return error;
 }
 
 void exec__update_recovery(struct exec_op *op) {
     const struct api_update_recovery *in = op->req->input;
     exec__table_change(op, &(struct exec_change){.table_name = in->table_name,
                                                  .missing = EXEC_MISSING_SOURCE,
-                                                 .apply = change,
-                                                 .answer = write_recovery});
+                                                 .apply = apply_recovery_setting,
+                                                 .respond = write_recovery});
 }
 
-static void described(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
+static void respond_with_recovery(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
     write_recovery(op, d);
     tercet__pb__table_descriptor__free_unpacked(d, NULL);
     exec__complete(op);
@@ -141,5 +141,5 @@ static void described(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
 
 void exec__describe_recovery(struct exec_op *op) {
     const struct api_table_only *in = op->req->input;
-    exec__source_read(op, in->table_name, in->table_name, described);
+    exec__source_read(op, in->table_name, in->table_name, respond_with_recovery);
 }

@@ -12,8 +12,8 @@
 #include "router/api/backups/api_types_recovery.h"
 
 enum {
-    EXEC_ARCHIVE_BEHIND_MS = 5000, /* the most by which the archive lags behind writes */
-    EXEC_CLOCKS_APART_MS = 100,    /* how far ahead the timestamp of an acknowledged write may be */
+    EXEC_ARCHIVE_LAG_MS = 5000, /* the most by which the archive lags behind writes */
+    EXEC_CLOCK_SKEW_MS = 100,   /* how far ahead the timestamp of an acknowledged write may be */
     EXEC_SYSTEM_BACKUP_DAYS = 35,
 };
 
@@ -22,15 +22,15 @@ enum {
 struct exec_window {
     uint64_t earliest_ms, latest_ms;
 };
-struct exec_window exec__window(const Tercet__Pb__TableDescriptor *d, uint64_t now_ms);
+struct exec_window exec__restore_window(const Tercet__Pb__TableDescriptor *d, uint64_t now_ms);
 /* Return the delay after which every new write has a timestamp later than at_ms. A backup or export
  * of the current state responds only then, so that it excludes the client's next write. */
-uint64_t exec__after_ns(const struct exec *exec, uint64_t at_ms);
+uint64_t exec__delay_past_ns(const struct exec *exec, uint64_t at_ms);
 /* Convert a decimal number of seconds to milliseconds, clamped to the range from 0 to INT64_MAX. */
 uint64_t exec__time_ms(struct tc_slice seconds);
 /* Turn recovery on or off. */
 void exec__set_recovery(const struct exec_settings *c,
-                        const struct api_recovery_specification *asked,
+                        const struct api_recovery_specification *requested,
                         Tercet__Pb__TableDescriptor *d);
 
 /* exec_recovery.c: read a table's record and pass it to `then`, which frees it. If the table does
@@ -39,12 +39,11 @@ void exec__set_recovery(const struct exec_settings *c,
 void exec__source_read(struct exec_op *op, struct tc_slice name, struct tc_slice named,
                        void (*then)(struct exec_op *op, Tercet__Pb__TableDescriptor *d));
 /* For exec_change.apply: return API_OK unless the table is being created or deleted. */
-enum api_error exec__refuse_absent(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
+enum api_error exec__require_table(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
                                    struct tc_slice named);
 
 /* Return API_OK if point-in-time recovery is enabled, which restores and exports require. */
-enum api_error exec__refuse_without_recovery(struct exec_op *op,
-                                             const Tercet__Pb__TableDescriptor *d);
+enum api_error exec__require_recovery(struct exec_op *op, const Tercet__Pb__TableDescriptor *d);
 
 /* exec_restore_table.c: fill in d, the record of a restored table, after exec__begin_table. `from`
  * is the source table's current record or the one in the backup; its indexes and keys are moved to
@@ -69,8 +68,8 @@ struct exec_backup {
     bool system; /* a system backup, made when a table is deleted */
     void (*then)(struct exec_op *op, const Tercet__Pb__BackupRecord *r, struct tc_slice id);
 };
-void exec__backup_take(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
-                       const struct exec_backup *backup);
+void exec__backup_create(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
+                         const struct exec_backup *backup);
 /* exec_backup.c: unpack the backup that a lookup found; the caller frees it. If there is none,
  * respond with BackupNotFoundException and return NULL. */
 Tercet__Pb__BackupRecord *exec__backup_found(struct exec_op *op, const struct api_arn *arn,

@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-static const struct api_index *find_asked(const struct api_list *list, const char *name) {
+static const struct api_index *find_requested_index(const struct api_list *list, const char *name) {
     const struct api_index *x = list->items;
     for (size_t i = 0; i < list->count; i++)
         if (tc_slice_eq(x[i].name, tc_slice_str(name)))
@@ -12,11 +12,11 @@ static const struct api_index *find_asked(const struct api_list *list, const cha
     return NULL;
 }
 
-static bool same_keys(const struct api_index *asked, const Tercet__Pb__IndexDescriptor *x) {
-    const struct api_key_element *k = asked->key_schema.items;
-    if (asked->key_schema.count != x->n_hash_keys + x->n_range_keys)
+static bool same_keys(const struct api_index *requested, const Tercet__Pb__IndexDescriptor *x) {
+    const struct api_key_element *k = requested->key_schema.items;
+    if (requested->key_schema.count != x->n_hash_keys + x->n_range_keys)
         return false;
-    for (size_t i = 0; i < asked->key_schema.count; i++) {
+    for (size_t i = 0; i < requested->key_schema.count; i++) {
         bool hash = i < x->n_hash_keys;
         const Tercet__Pb__KeyAttribute *own =
             hash ? x->hash_keys[i] : x->range_keys[i - x->n_hash_keys];
@@ -27,7 +27,7 @@ static bool same_keys(const struct api_index *asked, const Tercet__Pb__IndexDesc
     return true;
 }
 
-static bool projects(const Tercet__Pb__IndexDescriptor *x, struct tc_slice name) {
+static bool projects_attribute(const Tercet__Pb__IndexDescriptor *x, struct tc_slice name) {
     for (size_t i = 0; i < x->n_attributes; i++)
         if (tc_slice_eq(tc_slice_str(x->attributes[i]), name))
             return true;
@@ -44,40 +44,42 @@ static bool same_projection(const struct api_projection *p, const Tercet__Pb__In
         p->attributes.count != x->n_attributes)
         return false;
     for (size_t i = 0; i < p->attributes.count; i++)
-        if (!projects(x, p->attributes.items[i]))
+        if (!projects_attribute(x, p->attributes.items[i]))
             return false;
     return true;
 }
 
-static bool is_had(const Tercet__Pb__TableDescriptor *from, bool global,
-                   const struct api_index *asked) {
+static bool source_has_index(const Tercet__Pb__TableDescriptor *from, bool global,
+                             const struct api_index *requested) {
     for (size_t i = 0; i < from->n_indexes; i++) {
         const Tercet__Pb__IndexDescriptor *x = from->indexes[i];
         if (x->global == global && x->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING &&
-            tc_slice_eq(asked->name, tc_slice_str(x->name)))
-            return same_keys(asked, x) && same_projection(asked->projection, x);
+            tc_slice_eq(requested->name, tc_slice_str(x->name)))
+            return same_keys(requested, x) && same_projection(requested->projection, x);
     }
     return false;
 }
 
-static enum api_error check_asked(const struct exec_settings *c, const struct api_list *list,
-                                  bool global, const Tercet__Pb__TableDescriptor *from) {
-    const struct api_index *asked = list->items;
+static enum api_error check_requested_indexes(const struct exec_settings *c,
+                                              const struct api_list *list, bool global,
+                                              const Tercet__Pb__TableDescriptor *from) {
+    const struct api_index *requested = list->items;
     for (size_t i = 0; i < list->count; i++)
-        if (!is_had(from, global, &asked[i]))
-            return exec__refuse(c->diag, API_VALIDATION,
+        if (!source_has_index(from, global, &requested[i]))
+            return exec__reject(c->diag, API_VALIDATION,
                                 EXEC_INVALID_VALUES
                                 "The table that is restored has no such index: %.*s",
-                                TC_SLICE_ARGS(asked[i].name));
+                                TC_SLICE_ARGS(requested[i].name));
     return API_OK;
 }
 
 /* ---- throughput of a global index */
 
-static enum api_error set_units(const struct exec_settings *c, const struct api_throughput *asked,
-                                bool on_demand, Tercet__Pb__IndexDescriptor *x) {
-    if (on_demand && asked)
-        return exec__refuse(c->diag, API_VALIDATION,
+static enum api_error set_units(const struct exec_settings *c,
+                                const struct api_throughput *requested, bool on_demand,
+                                Tercet__Pb__IndexDescriptor *x) {
+    if (on_demand && requested)
+        return exec__reject(c->diag, API_VALIDATION,
                             EXEC_INVALID_VALUES
                             "ProvisionedThroughput should not be specified for index: %s when "
                             "BillingMode is PAY_PER_REQUEST",
@@ -87,29 +89,31 @@ static enum api_error set_units(const struct exec_settings *c, const struct api_
         return API_OK;
     }
     x->max_read_units = x->max_write_units = 0;
-    if (asked)
-        return exec__index_set_units(c, asked, x);
+    if (requested)
+        return exec__index_set_units(c, requested, x);
     if (x->rcu == 0 || x->wcu == 0)
-        return exec__refuse(
+        return exec__reject(
             c->diag, API_VALIDATION,
             EXEC_INVALID_VALUES "ProvisionedThroughput is not specified for index: %s", x->name);
     return API_OK;
 }
 
-static enum api_error set_throughput(const struct exec_settings *c, const struct api_index *asked,
-                                     bool on_demand, Tercet__Pb__IndexDescriptor *x) {
+static enum api_error set_throughput(const struct exec_settings *c,
+                                     const struct api_index *requested, bool on_demand,
+                                     Tercet__Pb__IndexDescriptor *x) {
     x->warm_read_units = x->warm_write_units = 0;
-    enum api_error refused = set_units(c, asked ? asked->throughput : NULL, on_demand, x);
-    if (refused || asked == NULL)
-        return refused;
-    return exec__index_set_limits(c, asked->on_demand, asked->warm, on_demand, /* creating= */ true,
-                                  x);
+    enum api_error error = set_units(c, requested ? requested->throughput : NULL, on_demand, x);
+    if (error || requested == NULL)
+        return error;
+    return exec__index_set_limits(c, requested->on_demand, requested->warm, on_demand,
+                                  /* creating= */ true, x);
 }
 
 /* ---- the index itself */
 
 /* Reset the id, placement and history that the index had in the source table. */
-static void begin_anew(const struct exec_settings *c, uint32_t id, Tercet__Pb__IndexDescriptor *x) {
+static void reset_index_state(const struct exec_settings *c, uint32_t id,
+                              Tercet__Pb__IndexDescriptor *x) {
     x->id = id;
     x->status = TERCET__PB__TABLE_STATUS__TABLE_CREATING;
     x->backfilling = false;
@@ -126,28 +130,29 @@ static void begin_anew(const struct exec_settings *c, uint32_t id, Tercet__Pb__I
 enum api_error exec__restore_indexes(const struct exec_settings *c, const struct api_restore *in,
                                      Tercet__Pb__TableDescriptor *from,
                                      Tercet__Pb__TableDescriptor *d) {
-    enum api_error refused = check_asked(c, &in->global_indexes, /* global= */ true, from);
-    if (refused == API_OK)
-        refused = check_asked(c, &in->local_indexes, /* global= */ false, from);
+    enum api_error error =
+        check_requested_indexes(c, &in->global_indexes, /* global= */ true, from);
+    if (error == API_OK)
+        error = check_requested_indexes(c, &in->local_indexes, /* global= */ false, from);
     d->indexes = calloc(from->n_indexes + 1, sizeof *d->indexes);
     TC_ASSERT(d->indexes != NULL);
     size_t left = 0;
     for (size_t i = 0; i < from->n_indexes; i++) {
         Tercet__Pb__IndexDescriptor *x = from->indexes[i];
         const struct api_list *list = x->global ? &in->global_indexes : &in->local_indexes;
-        const struct api_index *asked = find_asked(list, x->name);
-        if (refused || x->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING ||
-            (list->set && asked == NULL)) {
+        const struct api_index *requested = find_requested_index(list, x->name);
+        if (error || x->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING ||
+            (list->set && requested == NULL)) {
             from->indexes[left++] = x;
             continue;
         }
         d->indexes[d->n_indexes++] = x;
-        begin_anew(c, (uint32_t)d->n_indexes, x);
+        reset_index_state(c, (uint32_t)d->n_indexes, x);
         if (x->global)
-            refused = set_throughput(c, asked, exec__is_on_demand(d), x);
+            error = set_throughput(c, requested, exec__is_on_demand(d), x);
     }
     from->n_indexes = left;
     d->next_index_id = (uint32_t)d->n_indexes + 1;
     d->schema_version = d->n_indexes ? 1 : 0;
-    return refused;
+    return error;
 }

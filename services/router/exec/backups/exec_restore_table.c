@@ -44,10 +44,10 @@ static enum api_error set_billing(const struct exec_settings *c, const struct ap
         d->on_demand_switch_ms = d->created_ms;
         d->max_read_units = from->max_read_units;
         d->max_write_units = from->max_write_units;
-        return in->throughput ? exec__refuse(c->diag, API_VALIDATION, NOT_ON_DEMAND) : API_OK;
+        return in->throughput ? exec__reject(c->diag, API_VALIDATION, NOT_ON_DEMAND) : API_OK;
     }
     if (in->throughput == NULL && was)
-        return exec__refuse(c->diag, API_VALIDATION, NOT_PROVISIONED);
+        return exec__reject(c->diag, API_VALIDATION, NOT_PROVISIONED);
     d->rcu = in->throughput ? (uint64_t)in->throughput->read_units.value : from->rcu;
     d->wcu = in->throughput ? (uint64_t)in->throughput->write_units.value : from->wcu;
     return in->throughput ? exec__check_units(c, in->throughput) : API_OK;
@@ -59,25 +59,25 @@ static enum api_error set_throughput(const struct exec_settings *c, const struct
                                      const Tercet__Pb__TableDescriptor *from,
                                      Tercet__Pb__TableDescriptor *d) {
     uint32_t had = from->n_group_ids ? (uint32_t)from->n_group_ids : 1;
-    enum api_error refused = set_billing(c, in, from, d);
-    if (refused == API_OK && in->on_demand)
-        refused = exec__set_maxima(c, in->on_demand, d);
-    if (refused == API_OK)
-        refused = exec__start_warm(c, /* asked= */ NULL, d);
+    enum api_error error = set_billing(c, in, from, d);
+    if (error == API_OK && in->on_demand)
+        error = exec__set_maxima(c, in->on_demand, d);
+    if (error == API_OK)
+        error = exec__start_warm(c, /* asked= */ NULL, d);
     if (exec__is_on_demand(d) || d->partitions_wanted < had)
         d->partitions_wanted = had;
-    return refused;
+    return error;
 }
 
 enum api_error exec__restore_table(const struct exec_settings *c, const struct api_restore *in,
                                    Tercet__Pb__TableDescriptor *from,
                                    Tercet__Pb__TableDescriptor *d) {
-    enum api_error refused = set_throughput(c, in, from, d);
-    if (refused == API_OK)
-        refused = exec__restore_indexes(c, in, from, d);
+    enum api_error error = set_throughput(c, in, from, d);
+    if (error == API_OK)
+        error = exec__restore_indexes(c, in, from, d);
     d->keys = from->keys;
     d->n_keys = from->n_keys;
     from->keys = NULL;
     from->n_keys = 0;
-    return refused;
+    return error;
 }

@@ -22,7 +22,7 @@ static void free_batch(void *state) {
 
 /* A part with a retryable error is returned as unprocessed. Any other error fails the whole
  * request. The request also fails if no part was processed. */
-static void finish(struct batch *b) {
+static void finish_batch(struct batch *b) {
     struct exec_op *op = b->op;
     tc_err worst = TC_OK;
     const struct part *last = NULL;
@@ -41,7 +41,7 @@ static void finish(struct batch *b) {
         op->table = b->tables[last->table_index].table; /* the error describes this table */
         b->tables[last->table_index].table = NULL;
         if (worst == TC_ETHROTTLED) {
-            exec__answer_throttle(op, &last->throttle);
+            exec__respond_throttled(op, &last->throttle);
             return;
         }
         if (last->no_memory) {
@@ -53,14 +53,14 @@ static void finish(struct batch *b) {
         return;
     }
     if (b->write)
-        exec__batch_answer_write(b);
+        exec__batch_respond_write(b);
     else
-        exec__batch_answer_get(b);
+        exec__batch_respond_get(b);
     exec__complete(op);
 }
 
 /* Parts finish concurrently, so this must not allocate from the request's arena. */
-static void settle_indexes(struct part *p, const Tercet__Pb__ItemReply *reply) {
+static void charge_indexes(struct part *p, const Tercet__Pb__ItemReply *reply) {
     p->collection_bytes = reply->collection_bytes;
     if (reply->n_index_units == 0)
         return;
@@ -74,7 +74,7 @@ static void settle_indexes(struct part *p, const Tercet__Pb__ItemReply *reply) {
  * the router has no memory, is returned as an unprocessed key. */
 static void keep_item(struct part *p, struct tc_slice item, uint64_t item_bytes) {
     struct batch *b = p->batch;
-    p->state = PART_LEFT;
+    p->state = PART_UNPROCESSED;
     if (item_check(item) != TC_OK) {
         p->err = TC_ECORRUPT;
         return;
@@ -91,7 +91,7 @@ static void keep_item(struct part *p, struct tc_slice item, uint64_t item_bytes)
     p->state = PART_DONE;
 }
 
-static void settle(struct part *p, const Tercet__Pb__ItemReply *reply) {
+static void record_part_reply(struct part *p, const Tercet__Pb__ItemReply *reply) {
     struct batch *b = p->batch;
     const struct batch_table *t = &b->tables[p->table_index];
     uint64_t larger = reply->old_bytes > reply->new_bytes ? reply->old_bytes : reply->new_bytes;
@@ -99,7 +99,7 @@ static void settle(struct part *p, const Tercet__Pb__ItemReply *reply) {
                           : exec__read_mu(larger, t->consistent);
     exec__charge(b->op->exec, t->table->descriptor, NULL, b->write, p->cost_mu);
     if (b->write && t->table->descriptor->n_indexes)
-        settle_indexes(p, reply);
+        charge_indexes(p, reply);
     p->found = reply->found && !b->write;
     p->state = PART_DONE;
     if (p->found)
@@ -108,10 +108,10 @@ static void settle(struct part *p, const Tercet__Pb__ItemReply *reply) {
 
 static void part_finished(struct batch *b) {
     if (__atomic_sub_fetch(&b->pending, 1, __ATOMIC_ACQ_REL) == 0)
-        finish(b);
+        finish_batch(b);
 }
 
-static void refuse(struct part *p, struct exec_throttle why) {
+static void throttle_part(struct part *p, struct exec_throttle why) {
     const struct batch *b = p->batch;
     p->err = TC_ETHROTTLED;
     p->throttle = why;
@@ -124,13 +124,13 @@ static void part_done(struct route_call *c, tc_err err, const ProtobufCMessage *
     (void)partition;
     p->err = err;
     if (err == TC_OK)
-        settle(p, (const Tercet__Pb__ItemReply *)message);
+        record_part_reply(p, (const Tercet__Pb__ItemReply *)message);
     else if (err == TC_ETHROTTLED)
-        refuse(p, (struct exec_throttle){.write = p->batch->write, .partition = true});
+        throttle_part(p, (struct exec_throttle){.write = p->batch->write, .partition = true});
     part_finished(p->batch);
 }
 
-static void send(struct part *p) {
+static void send_part(struct part *p) {
     struct batch *b = p->batch;
     struct batch_table *t = &b->tables[p->table_index];
     Tercet__Pb__ItemRequest *r = &p->call.request.item;
@@ -145,8 +145,8 @@ static void send(struct part *p) {
         if (w->put)
             r->item = proto_bytes(w->put->item);
     }
-    r->promised = exec__promised(t->table->descriptor, NULL, b->write);
-    r->insight = exec__watch(b->op, t->table->descriptor, NULL, &r->refused);
+    r->promised = exec__reserved_units(t->table->descriptor, NULL, b->write);
+    r->insight = exec__insights_for_request(b->op, t->table->descriptor, NULL, &r->refused);
     p->call.kind = ROUTE_ITEM;
     p->call.table_id = t->table->descriptor->table_id;
     p->call.key = tc_buf_slice(&p->key);
@@ -166,14 +166,14 @@ static void send_all(struct batch *b) {
         TC_ASSERT(t != NULL); /* all tables have been looked up */
         const Tercet__Pb__TableDescriptor *d = t->descriptor;
         struct exec_throttle why = {.write = b->write};
-        if (exec__open(b->op->exec, d, NULL, b->write) &&
+        if (exec__admit(b->op->exec, d, NULL, b->write) &&
             (!b->write || !d->n_indexes ||
-             (why.index = exec__index_in_debt(b->op->exec, d)) == NULL)) {
-            send(p);
+             (why.index = exec__throttled_index(b->op->exec, d)) == NULL)) {
+            send_part(p);
             continue;
         }
-        exec__watch_refused(b->op->exec, d, NULL, tc_buf_slice(&p->key));
-        refuse(p, why);
+        exec__insights_sample_throttled(b->op->exec, d, NULL, tc_buf_slice(&p->key));
+        throttle_part(p, why);
         part_finished(b);
     }
     part_finished(b);
@@ -250,7 +250,7 @@ static bool projects_scalars(struct batch *b) {
     return true;
 }
 
-static void all_found(struct batch *b) {
+static void validate_and_send(struct batch *b) {
     for (size_t i = 0; i < b->part_count; i++)
         if (key_of(&b->parts[i]) != TC_OK || !fits_indexes(&b->parts[i])) {
             exec__invalid(b->op);
@@ -268,16 +268,16 @@ static void all_found(struct batch *b) {
     send_all(b);
 }
 
-static void one_found(struct exec_op *op) {
+static void on_table_found(struct exec_op *op) {
     struct batch *b = op->state;
     b->tables[b->table_at++].table = op->table;
     op->table = NULL;
     if (b->table_count > 1)
         op->req->table = NULL;
     if (b->table_at < b->table_count)
-        exec__find(op, b->tables[b->table_at].name, one_found);
+        exec__find_table(op, b->tables[b->table_at].name, on_table_found);
     else
-        all_found(b);
+        validate_and_send(b);
 }
 
 static struct batch *batch_new(struct exec_op *op, bool write, size_t tables, size_t parts) {
@@ -316,7 +316,7 @@ void exec__batch_get(struct exec_op *op) {
             return;
         }
     }
-    exec__find(op, b->tables[0].name, one_found);
+    exec__find_table(op, b->tables[0].name, on_table_found);
 }
 
 void exec__batch_write(struct exec_op *op) {
@@ -330,5 +330,5 @@ void exec__batch_write(struct exec_op *op) {
         b->tables[i].name = tables[i].table_name;
         add_parts(b, i, tables[i].writes.count, &at);
     }
-    exec__find(op, b->tables[0].name, one_found);
+    exec__find_table(op, b->tables[0].name, on_table_found);
 }

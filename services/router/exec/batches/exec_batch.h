@@ -9,7 +9,7 @@ enum {
 };
 
 enum part_state {
-    PART_LEFT,
+    PART_UNPROCESSED,
     PART_DONE
 };
 
@@ -55,7 +55,7 @@ const struct api_batch_write_table *exec__batch_write_table(const struct batch *
 const struct api_write_request *exec__batch_write_of(const struct part *p);
 
 /* exec_batch_response.c: write the response, after every part has finished. */
-void exec__batch_answer_get(struct batch *b);
-void exec__batch_answer_write(struct batch *b);
+void exec__batch_respond_get(struct batch *b);
+void exec__batch_respond_write(struct batch *b);
 
 #endif

@@ -44,7 +44,7 @@ static struct api_consumed consumed_by(const struct batch *b, size_t table, unsi
 }
 
 /* Return an array that says which of the table's parts were processed, or NULL if all were. */
-static bool *left_over(struct batch *b, size_t table) {
+static bool *processed_flags(struct batch *b, size_t table) {
     size_t left = 0;
     bool *done = tc_arena_calloc(b->op->req->arena, b->tables[table].item_count + 1, sizeof *done);
     TC_ASSERT(done != NULL);
@@ -66,7 +66,7 @@ static void write_end(struct batch *b, unsigned detail) {
     api_write_batch_end(b->op->req->out, consumed, b->table_count);
 }
 
-void exec__batch_answer_get(struct batch *b) {
+void exec__batch_respond_get(struct batch *b) {
     const struct api_batch_get *in = b->op->req->input;
     struct tc_buf *out = b->op->req->out;
     api_write_batch_get_begin(out);
@@ -77,7 +77,7 @@ void exec__batch_answer_get(struct batch *b) {
             if (p->table_index != t || p->state != PART_DONE || !p->found)
                 continue;
             if (out->len > JSON_BYTES_MAX)
-                p->state = PART_LEFT;
+                p->state = PART_UNPROCESSED;
             else
                 api_write_page_item(out, tc_buf_slice(&p->item));
             tc_buf_deinit(&p->item);
@@ -86,7 +86,7 @@ void exec__batch_answer_get(struct batch *b) {
     }
     api_write_batch_get_unprocessed_begin(out);
     for (size_t t = 0; t < b->table_count; t++) {
-        const bool *done = left_over(b, t);
+        const bool *done = processed_flags(b, t);
         if (done)
             api_write_batch_get_unprocessed(out, exec__batch_get_table(b, t), done);
     }
@@ -123,8 +123,8 @@ static void write_metrics(struct batch *b) {
     api_write_batch_metrics_begin(out);
     for (size_t t = 0; t < b->table_count; t++) {
         bool any = false;
-        for (size_t i = 0; exec__has_local(b->tables[t].table->descriptor) && i < b->part_count;
-             i++)
+        for (size_t i = 0;
+             exec__has_local_index(b->tables[t].table->descriptor) && i < b->part_count; i++)
             if (b->parts[i].table_index == t && b->parts[i].state == PART_DONE)
                 write_collection(b, i, &any);
         if (any)
@@ -133,23 +133,23 @@ static void write_metrics(struct batch *b) {
     api_write_batch_metrics_end(out);
 }
 
-static bool some_local(const struct batch *b) {
+static bool any_table_has_local_index(const struct batch *b) {
     for (size_t t = 0; t < b->table_count; t++)
-        if (exec__has_local(b->tables[t].table->descriptor))
+        if (exec__has_local_index(b->tables[t].table->descriptor))
             return true;
     return false;
 }
 
-void exec__batch_answer_write(struct batch *b) {
+void exec__batch_respond_write(struct batch *b) {
     const struct api_batch_write *in = b->op->req->input;
     api_write_batch_write_begin(b->op->req->out);
     for (size_t t = 0; t < b->table_count; t++) {
-        const bool *done = left_over(b, t);
+        const bool *done = processed_flags(b, t);
         if (done)
             api_write_batch_write_unprocessed(b->op->req->out, exec__batch_write_table(b, t), done);
     }
     write_end(b, in->return_capacity);
-    if (in->return_collection_metrics == API_METRICS_SIZE && some_local(b))
+    if (in->return_collection_metrics == API_METRICS_SIZE && any_table_has_local_index(b))
         write_metrics(b);
     api_write_end(b->op->req->out);
 }

@@ -1,6 +1,6 @@
 #include "router/exec/indexes/exec_table_index.h"
 
-static void *room(struct exec_op *op, size_t count, size_t size) {
+static void *alloc_array(struct exec_op *op, size_t count, size_t size) {
     void *p = tc_arena_calloc(op->req->arena, count + 1, size);
     TC_ASSERT(p != NULL);
     return p;
@@ -8,8 +8,8 @@ static void *room(struct exec_op *op, size_t count, size_t size) {
 
 /* ---- AttributeDefinitions: the table and index keys, sorted by name, without duplicates */
 
-static void define(struct api_table_description *t, struct api_table_key *list,
-                   const Tercet__Pb__KeyAttribute *k) {
+static void insert_definition(struct api_table_description *t, struct api_table_key *list,
+                              const Tercet__Pb__KeyAttribute *k) {
     size_t at = 0;
     int order = 1;
     while (at < t->definition_count &&
@@ -27,16 +27,16 @@ static void add_definitions(struct exec_op *op, const Tercet__Pb__TableDescripto
     size_t most = d->n_keys;
     for (size_t i = 0; i < d->n_indexes; i++)
         most += d->indexes[i]->n_hash_keys + d->indexes[i]->n_range_keys;
-    struct api_table_key *list = room(op, most, sizeof *list);
+    struct api_table_key *list = alloc_array(op, most, sizeof *list);
     t->definitions = list;
     for (size_t i = 0; i < d->n_keys; i++)
-        define(t, list, d->keys[i]);
+        insert_definition(t, list, d->keys[i]);
     for (size_t i = 0; i < d->n_indexes; i++) {
         const Tercet__Pb__IndexDescriptor *x = d->indexes[i];
         for (size_t k = 0; k < x->n_hash_keys; k++)
-            define(t, list, x->hash_keys[k]);
+            insert_definition(t, list, x->hash_keys[k]);
         for (size_t k = 0; k < x->n_range_keys; k++)
-            define(t, list, x->range_keys[k]);
+            insert_definition(t, list, x->range_keys[k]);
     }
 }
 
@@ -44,7 +44,7 @@ static void add_definitions(struct exec_op *op, const Tercet__Pb__TableDescripto
 
 static void add_keys(struct exec_op *op, const Tercet__Pb__IndexDescriptor *x,
                      struct api_index_description *ret) {
-    struct tc_slice *names = room(op, x->n_hash_keys + x->n_range_keys, sizeof *names);
+    struct tc_slice *names = alloc_array(op, x->n_hash_keys + x->n_range_keys, sizeof *names);
     ret->keys = names;
     ret->hash_count = x->n_hash_keys;
     for (size_t i = 0; i < x->n_hash_keys; i++)
@@ -60,7 +60,7 @@ static void add_projection(struct exec_op *op, const Tercet__Pb__IndexDescriptor
         [TERCET__PB__PROJECTION__PROJECTION_KEYS_ONLY] = API_PROJECTION_KEYS_ONLY,
         [TERCET__PB__PROJECTION__PROJECTION_INCLUDE] = API_PROJECTION_INCLUDE,
     };
-    struct tc_slice *names = room(op, x->n_attributes, sizeof *names);
+    struct tc_slice *names = alloc_array(op, x->n_attributes, sizeof *names);
     ret->projection = (unsigned)x->projection < 3 ? kinds[x->projection] : API_PROJECTION_ALL;
     ret->attributes = names;
     ret->attribute_count = x->n_attributes;
@@ -115,7 +115,7 @@ void exec__describe_indexes(struct exec_op *op, const Tercet__Pb__TableDescripto
     add_definitions(op, d, t);
     if (d->n_indexes == 0)
         return;
-    struct api_index_description *list = room(op, d->n_indexes, sizeof *list);
+    struct api_index_description *list = alloc_array(op, d->n_indexes, sizeof *list);
     for (size_t i = 0; i < d->n_indexes; i++)
         add_index(op, d, d->indexes[i], count, &list[i]);
     t->indexes = list;

@@ -3,7 +3,7 @@
 #include "core/index/index_range.h"
 #include "schema/schema.h"
 
-static const struct api_read_page *input(const struct exec_op *op) {
+static const struct api_read_page *page_request(const struct exec_op *op) {
     return op->req->input;
 }
 
@@ -79,10 +79,10 @@ static bool fail_missing(struct exec_op *op, const char *index, struct tc_slice 
 
 static bool check_global(struct exec_op *op, const struct exec_index *x) {
     struct tc_slice name = x->def->name;
-    if (input(op)->consistent_read == API_TRUE)
+    if (page_request(op)->consistent_read == API_TRUE)
         return refuse_read(op, "Consistent reads are not supported on global secondary indexes",
                            TC_SLICE_EMPTY, "");
-    if (input(op)->select == API_SELECT_ALL_ATTRIBUTES && x->def->projection != INDEX_ALL)
+    if (page_request(op)->select == API_SELECT_ALL_ATTRIBUTES && x->def->projection != INDEX_ALL)
         return refuse_read(
             op,
             "One or more parameter values were invalid: Select type ALL_ATTRIBUTES is "
@@ -106,7 +106,7 @@ static bool needs_items(const struct exec_op *op, const struct exec_index *x) {
     struct tc_buf names = missing_names(x, &op->programs.projection);
     bool lacks = names.len > 0;
     tc_buf_deinit(&names);
-    return lacks || input(op)->select == API_SELECT_ALL_ATTRIBUTES;
+    return lacks || page_request(op)->select == API_SELECT_ALL_ATTRIBUTES;
 }
 
 /* List the key attributes of the index and the table, without duplicates. */
@@ -128,13 +128,14 @@ static size_t key_names(const struct exec_index *x,
 }
 
 bool exec__index_is_readable(const struct exec_op *op) {
-    const Tercet__Pb__IndexDescriptor *x = find_index(op->table->descriptor, input(op)->index_name);
+    const Tercet__Pb__IndexDescriptor *x =
+        find_index(op->table->descriptor, page_request(op)->index_name);
     return x != NULL && x->status != TERCET__PB__TABLE_STATUS__TABLE_CREATING;
 }
 
 bool exec__index_find(struct exec_op *op, bool query, struct exec_index **ret_index) {
     const Tercet__Pb__TableDescriptor *d = op->table->descriptor;
-    struct tc_slice name = input(op)->index_name;
+    struct tc_slice name = page_request(op)->index_name;
     const Tercet__Pb__IndexDescriptor *descriptor = find_index(d, name);
     if (descriptor == NULL)
         return refuse_read(op, "The table does not have the specified index: ", name, "");
@@ -263,7 +264,7 @@ bool exec__check_indexes(const Tercet__Pb__TableDescriptor *d, struct tc_slice i
     return false;
 }
 
-void exec__index_ask(const struct exec_index *x, struct route_call *call) {
+void exec__index_address_call(const struct exec_index *x, struct route_call *call) {
     Tercet__Pb__RangeRequest *r = &call->request.range;
     if (x->def->global) {
         call->table_id = x->def->table_id;

@@ -44,7 +44,7 @@ void exec__index_project_key(const struct exec_index *x, struct tc_slice item, s
 bool exec__check_indexes(const Tercet__Pb__TableDescriptor *d, struct tc_slice item,
                          struct tc_slice base_key, struct tc_buf *diag);
 /* Address a range call to the index instead of the table. */
-void exec__index_ask(const struct exec_index *x, struct route_call *call);
+void exec__index_address_call(const struct exec_index *x, struct route_call *call);
 
 /* ---- exec_index_cost.c */
 
@@ -55,8 +55,8 @@ struct api_consumed exec__index_consumed(struct exec_op *op, const struct exec_i
                                          uint64_t fetch_units);
 /* Return a global index that is out of write capacity, or NULL. Such an index throttles writes to
  * its table. */
-const Tercet__Pb__IndexDescriptor *exec__index_in_debt(struct exec *e,
-                                                       const Tercet__Pb__TableDescriptor *d);
+const Tercet__Pb__IndexDescriptor *exec__throttled_index(struct exec *e,
+                                                         const Tercet__Pb__TableDescriptor *d);
 /* Charge the index costs of a write: to the index if it is global, to the table if it is local.
  * Adds the cost of d->indexes[i] to index_mu[i] unless index_mu is NULL. Returns the total. */
 uint64_t exec__indexes_charge(struct exec *e, const Tercet__Pb__TableDescriptor *d,
@@ -67,7 +67,7 @@ uint64_t exec__indexes_charge(struct exec *e, const Tercet__Pb__TableDescriptor 
 struct api_consumed exec__indexes_consumed(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
                                            unsigned detail, uint64_t table_mu,
                                            const uint64_t index_mu[INDEX_DEFS_MAX]);
-bool exec__has_local(const Tercet__Pb__TableDescriptor *d);
+bool exec__has_local_index(const Tercet__Pb__TableDescriptor *d);
 /* Describe the item collection of an item or key, for ReturnItemCollectionMetrics. */
 struct api_collection exec__collection(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
                                        struct tc_slice item, uint64_t bytes);

@@ -24,11 +24,11 @@ struct api_consumed exec__index_consumed(struct exec_op *op, const struct exec_i
     return with_index(op, in->return_capacity, x, mu, fetch_mu);
 }
 
-const Tercet__Pb__IndexDescriptor *exec__index_in_debt(struct exec *e,
-                                                       const Tercet__Pb__TableDescriptor *d) {
+const Tercet__Pb__IndexDescriptor *exec__throttled_index(struct exec *e,
+                                                         const Tercet__Pb__TableDescriptor *d) {
     for (size_t i = 0; i < d->n_indexes; i++) {
         const Tercet__Pb__IndexDescriptor *x = d->indexes[i];
-        if (x->global && x->table_id != 0 && !exec__open(e, d, x, /* write= */ true))
+        if (x->global && x->table_id != 0 && !exec__admit(e, d, x, /* write= */ true))
             return x;
     }
     return NULL;
@@ -78,7 +78,7 @@ struct api_consumed exec__indexes_consumed(struct exec_op *op, const Tercet__Pb_
     return c;
 }
 
-bool exec__has_local(const Tercet__Pb__TableDescriptor *d) {
+bool exec__has_local_index(const Tercet__Pb__TableDescriptor *d) {
     for (size_t i = 0; i < d->n_indexes; i++)
         if (!d->indexes[i]->global)
             return true;

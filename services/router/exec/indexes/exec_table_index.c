@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-static void *make(size_t count, size_t size) {
+static void *alloc_zeroed(size_t count, size_t size) {
     void *p = calloc(count ? count : 1, size);
     TC_ASSERT(p != NULL);
     return p;
@@ -38,19 +38,19 @@ static const char *type_in_use(const Tercet__Pb__TableDescriptor *d, struct tc_s
 static Tercet__Pb__KeyAttribute *new_key(const struct api_list *definitions, struct tc_slice name,
                                          const Tercet__Pb__TableDescriptor *d) {
     const char *now = type_in_use(d, name);
-    Tercet__Pb__KeyAttribute *k = make(1, sizeof *k);
+    Tercet__Pb__KeyAttribute *k = alloc_zeroed(1, sizeof *k);
     tercet__pb__key_attribute__init(k);
     exec__set_text(&k->name, name);
     exec__set_text(&k->type, tc_slice_str(now ? now : type_name(definitions, name)));
     return k;
 }
 
-static void set_keys(Tercet__Pb__IndexDescriptor *x, const struct api_index *asked,
+static void set_keys(Tercet__Pb__IndexDescriptor *x, const struct api_index *requested,
                      const struct api_list *definitions, const Tercet__Pb__TableDescriptor *d) {
-    const struct api_key_element *k = asked->key_schema.items;
-    x->hash_keys = make(asked->key_schema.count, sizeof *x->hash_keys);
-    x->range_keys = make(asked->key_schema.count, sizeof *x->range_keys);
-    for (size_t i = 0; i < asked->key_schema.count; i++) {
+    const struct api_key_element *k = requested->key_schema.items;
+    x->hash_keys = alloc_zeroed(requested->key_schema.count, sizeof *x->hash_keys);
+    x->range_keys = alloc_zeroed(requested->key_schema.count, sizeof *x->range_keys);
+    for (size_t i = 0; i < requested->key_schema.count; i++) {
         Tercet__Pb__KeyAttribute *key = new_key(definitions, k[i].name, d);
         if (k[i].type == API_KEY_HASH)
             x->hash_keys[x->n_hash_keys++] = key;
@@ -66,7 +66,7 @@ static void set_projection(Tercet__Pb__IndexDescriptor *x, const struct api_proj
         [API_PROJECTION_INCLUDE] = TERCET__PB__PROJECTION__PROJECTION_INCLUDE,
     };
     x->projection = kinds[p->type];
-    x->attributes = make(p->attributes.count, sizeof *x->attributes);
+    x->attributes = alloc_zeroed(p->attributes.count, sizeof *x->attributes);
     x->n_attributes = p->attributes.count;
     for (size_t i = 0; i < x->n_attributes; i++) {
         x->attributes[i] = NULL;
@@ -91,41 +91,42 @@ static uint32_t next_id(Tercet__Pb__TableDescriptor *d) {
     return id;
 }
 
-static void append(Tercet__Pb__TableDescriptor *d, Tercet__Pb__IndexDescriptor *x) {
+static void append_index(Tercet__Pb__TableDescriptor *d, Tercet__Pb__IndexDescriptor *x) {
     d->indexes = realloc(d->indexes, (d->n_indexes + 1) * sizeof *d->indexes);
     TC_ASSERT(d->indexes != NULL);
     d->indexes[d->n_indexes++] = x;
 }
 
-enum api_error exec__index_add(const struct exec_settings *c, const struct api_index *asked,
+enum api_error exec__index_add(const struct exec_settings *c, const struct api_index *requested,
                                bool global, const struct api_list *definitions,
                                Tercet__Pb__TableDescriptor *d) {
-    Tercet__Pb__IndexDescriptor *x = make(1, sizeof *x);
+    Tercet__Pb__IndexDescriptor *x = alloc_zeroed(1, sizeof *x);
     tercet__pb__index_descriptor__init(x);
     x->id = next_id(d);
     x->global = global;
     x->status = TERCET__PB__TABLE_STATUS__TABLE_CREATING;
     x->created_ms = c->now_ms;
-    exec__set_text(&x->name, asked->name);
-    set_keys(x, asked, definitions, d);
-    set_projection(x, asked->projection);
-    append(d, x);
-    enum api_error refused =
-        asked->throughput ? exec__index_set_units(c, asked->throughput, x) : API_OK;
-    return refused ? refused
-                   : exec__index_set_limits(c, asked->on_demand, asked->warm, exec__is_on_demand(d),
-                                            /* creating= */ true, x);
+    exec__set_text(&x->name, requested->name);
+    set_keys(x, requested, definitions, d);
+    set_projection(x, requested->projection);
+    append_index(d, x);
+    enum api_error error =
+        requested->throughput ? exec__index_set_units(c, requested->throughput, x) : API_OK;
+    return error ? error
+                 : exec__index_set_limits(c, requested->on_demand, requested->warm,
+                                          exec__is_on_demand(d),
+                                          /* creating= */ true, x);
 }
 
 enum api_error exec__add_indexes(const struct exec_settings *c, const struct api_create_table *in,
                                  Tercet__Pb__TableDescriptor *d) {
     const struct api_index *local = in->local_indexes.items, *global = in->global_indexes.items;
-    enum api_error refused = API_OK;
-    for (size_t i = 0; refused == API_OK && i < in->local_indexes.count; i++)
-        refused = exec__index_add(c, &local[i], /* global= */ false, &in->attribute_definitions, d);
-    for (size_t i = 0; refused == API_OK && i < in->global_indexes.count; i++)
-        refused = exec__index_add(c, &global[i], /* global= */ true, &in->attribute_definitions, d);
+    enum api_error error = API_OK;
+    for (size_t i = 0; error == API_OK && i < in->local_indexes.count; i++)
+        error = exec__index_add(c, &local[i], /* global= */ false, &in->attribute_definitions, d);
+    for (size_t i = 0; error == API_OK && i < in->global_indexes.count; i++)
+        error = exec__index_add(c, &global[i], /* global= */ true, &in->attribute_definitions, d);
     if (d->n_indexes)
         d->schema_version = 1;
-    return refused;
+    return error;
 }

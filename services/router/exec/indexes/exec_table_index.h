@@ -10,7 +10,7 @@
 
 /* Add an index in the CREATING state. The caller has checked that its name is unused and its keys
  * are defined. On error, d must not be stored. */
-enum api_error exec__index_add(const struct exec_settings *c, const struct api_index *asked,
+enum api_error exec__index_add(const struct exec_settings *c, const struct api_index *requested,
                                bool global, const struct api_list *definitions,
                                Tercet__Pb__TableDescriptor *d);
 /* Add all indexes of a new table. */
@@ -29,7 +29,7 @@ bool exec__deletes_new_index(const struct api_update_table *in,
 
 /* ---- exec_index_throughput.c */
 enum api_error exec__index_set_units(const struct exec_settings *c,
-                                     const struct api_throughput *asked,
+                                     const struct api_throughput *requested,
                                      Tercet__Pb__IndexDescriptor *x);
 /* Set the index's on-demand maximums and warm throughput; either may be NULL. `on_demand` is the
  * table's billing mode. If `creating` is set, -1 is invalid, because there is no maximum to

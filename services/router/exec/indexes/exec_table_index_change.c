@@ -12,64 +12,65 @@ static Tercet__Pb__IndexDescriptor *find_index(const Tercet__Pb__TableDescriptor
     return NULL;
 }
 
-static enum api_error check_room(const struct exec_settings *c, const struct api_index *asked,
+static enum api_error check_room(const struct exec_settings *c, const struct api_index *requested,
                                  const Tercet__Pb__TableDescriptor *d) {
-    size_t globals = 0, projected = asked->projection->attributes.count;
+    size_t globals = 0, projected = requested->projection->attributes.count;
     for (size_t i = 0; i < d->n_indexes; i++) {
         globals += d->indexes[i]->global ? 1 : 0;
         projected += d->indexes[i]->n_attributes;
     }
     if (globals >= INDEX_GLOBAL_MAX)
-        return exec__refuse(c->diag, API_LIMIT_EXCEEDED,
+        return exec__reject(c->diag, API_LIMIT_EXCEEDED,
                             "GlobalSecondaryIndex count exceeds the per-table limit of 20");
     if (projected > INDEX_ATTRIBUTES_MAX)
-        return exec__refuse(c->diag, API_VALIDATION,
+        return exec__reject(c->diag, API_VALIDATION,
                             EXEC_INVALID_VALUES
                             "The number of projected attributes over all indexes "
                             "exceeds the per-table limit of 100");
     return API_OK;
 }
 
-static enum api_error check_mode(const struct exec_settings *c, const struct api_index *asked,
+static enum api_error check_mode(const struct exec_settings *c, const struct api_index *requested,
                                  bool on_demand) {
-    if (on_demand && asked->throughput)
-        return exec__refuse(c->diag, API_VALIDATION,
+    if (on_demand && requested->throughput)
+        return exec__reject(c->diag, API_VALIDATION,
                             EXEC_INVALID_VALUES
                             "ProvisionedThroughput should not be specified for index: %.*s when "
                             "BillingMode is PAY_PER_REQUEST",
-                            TC_SLICE_ARGS(asked->name));
-    if (!on_demand && asked->throughput == NULL)
-        return exec__refuse(c->diag, API_VALIDATION,
+                            TC_SLICE_ARGS(requested->name));
+    if (!on_demand && requested->throughput == NULL)
+        return exec__reject(c->diag, API_VALIDATION,
                             EXEC_INVALID_VALUES
                             "Both ReadCapacityUnits and WriteCapacityUnits must be specified for "
                             "index: %.*s",
-                            TC_SLICE_ARGS(asked->name));
+                            TC_SLICE_ARGS(requested->name));
     return API_OK;
 }
 
-static enum api_error create(const struct exec_settings *c, const struct api_update_table *in,
-                             const struct api_index *asked, Tercet__Pb__TableDescriptor *d) {
-    if (find_index(d, asked->name))
-        return exec__refuse(c->diag, API_VALIDATION,
+static enum api_error create_index(const struct exec_settings *c, const struct api_update_table *in,
+                                   const struct api_index *requested,
+                                   Tercet__Pb__TableDescriptor *d) {
+    if (find_index(d, requested->name))
+        return exec__reject(c->diag, API_VALIDATION,
                             "Attempting to create an index which already exists");
-    enum api_error refused = check_mode(c, asked, exec__is_on_demand(d));
-    if (refused == API_OK)
-        refused = check_room(c, asked, d);
-    return refused ? refused
-                   : exec__index_add(c, asked, /* global= */ true, &in->attribute_definitions, d);
+    enum api_error error = check_mode(c, requested, exec__is_on_demand(d));
+    if (error == API_OK)
+        error = check_room(c, requested, d);
+    return error ? error
+                 : exec__index_add(c, requested, /* global= */ true, &in->attribute_definitions, d);
 }
 
 static enum api_error refuse_absent(const struct exec_settings *c, struct tc_slice name,
                                     const Tercet__Pb__TableDescriptor *d) {
-    return exec__refuse(c->diag, API_RESOURCE_NOT_FOUND,
+    return exec__reject(c->diag, API_RESOURCE_NOT_FOUND,
                         "Requested resource not found: Index %.*s for table %s",
                         TC_SLICE_ARGS(name), d->name);
 }
 
 /* Autoadmin first removes the index from the schema of the table's groups, then drops the index's
  * groups. */
-static enum api_error drop(const struct exec_settings *c, struct tc_slice name,
-                           Tercet__Pb__TableDescriptor *d) {
+static enum api_error delete_index(const struct exec_settings *c, struct tc_slice name,
+                                   Tercet__Pb__TableDescriptor *d) {
     Tercet__Pb__IndexDescriptor *x = find_index(d, name);
     if (x == NULL || !x->global)
         return refuse_absent(c, name, d);
@@ -83,7 +84,7 @@ static enum api_error drop(const struct exec_settings *c, struct tc_slice name,
 
 static enum api_error refuse_same(const struct exec_settings *c,
                                   const Tercet__Pb__IndexDescriptor *x) {
-    return exec__refuse(c->diag, API_VALIDATION,
+    return exec__reject(c->diag, API_VALIDATION,
                         "The provisioned throughput for the index %s will not change. The "
                         "requested value equals the current value. Current ReadCapacityUnits "
                         "provisioned for the index: %" PRIu64
@@ -94,41 +95,43 @@ static enum api_error refuse_same(const struct exec_settings *c,
 }
 
 static enum api_error change_units(const struct exec_settings *c,
-                                   const struct api_throughput *asked,
+                                   const struct api_throughput *requested,
                                    Tercet__Pb__IndexDescriptor *x) {
     uint64_t rcu = x->rcu, wcu = x->wcu;
-    enum api_error refused = exec__index_set_units(c, asked, x);
-    if (refused)
-        return refused;
+    enum api_error error = exec__index_set_units(c, requested, x);
+    if (error)
+        return error;
     if (x->rcu == rcu && x->wcu == wcu)
         return refuse_same(c, x);
     if (x->rcu > rcu || x->wcu > wcu)
         x->last_increase_ms = c->now_ms;
     if (x->rcu < rcu || x->wcu < wcu)
-        refused = exec__count_decrease(c, &x->last_decrease_ms, &x->decreases_today);
-    return refused;
+        error = exec__count_decrease(c, &x->last_decrease_ms, &x->decreases_today);
+    return error;
 }
 
-static enum api_error change(const struct exec_settings *c, const struct api_index_change *asked,
-                             Tercet__Pb__TableDescriptor *d) {
-    Tercet__Pb__IndexDescriptor *x = find_index(d, asked->name);
-    enum api_error refused = API_OK;
+static enum api_error update_index(const struct exec_settings *c,
+                                   const struct api_index_change *requested,
+                                   Tercet__Pb__TableDescriptor *d) {
+    Tercet__Pb__IndexDescriptor *x = find_index(d, requested->name);
+    enum api_error error = API_OK;
     if (x == NULL || !x->global || x->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING)
-        return refuse_absent(c, asked->name, d);
-    if (asked->throughput && exec__is_on_demand(d))
-        return exec__refuse(c->diag, API_VALIDATION,
+        return refuse_absent(c, requested->name, d);
+    if (requested->throughput && exec__is_on_demand(d))
+        return exec__reject(c->diag, API_VALIDATION,
                             EXEC_INVALID_VALUES
                             "The only Updates for index: %s when TableThroughputMode is "
                             "PAY_PER_REQUEST can be to OnDemandThroughput, WarmThroughput",
                             x->name);
-    if (asked->throughput)
-        refused = change_units(c, asked->throughput, x);
-    if (refused == API_OK)
-        refused = exec__index_set_limits(c, asked->on_demand, asked->warm, exec__is_on_demand(d),
-                                         /* creating= */ false, x);
-    if (refused == API_OK && x->status == TERCET__PB__TABLE_STATUS__TABLE_ACTIVE)
+    if (requested->throughput)
+        error = change_units(c, requested->throughput, x);
+    if (error == API_OK)
+        error =
+            exec__index_set_limits(c, requested->on_demand, requested->warm, exec__is_on_demand(d),
+                                   /* creating= */ false, x);
+    if (error == API_OK && x->status == TERCET__PB__TABLE_STATUS__TABLE_ACTIVE)
         x->status = TERCET__PB__TABLE_STATUS__TABLE_UPDATING;
-    return refused;
+    return error;
 }
 
 /* Indexes follow the table's billing mode, and may need more partitions when it changes. */
@@ -143,7 +146,7 @@ static enum api_error follow_billing(const struct exec_settings *c, bool switche
         if (exec__is_on_demand(d))
             x->rcu = x->wcu = 0;
         else if (x->rcu == 0)
-            return exec__refuse(c->diag, API_VALIDATION,
+            return exec__reject(c->diag, API_VALIDATION,
                                 EXEC_INVALID_VALUES
                                 "ProvisionedThroughput must be specified for index: %s",
                                 x->name);
@@ -157,16 +160,16 @@ enum api_error exec__change_indexes(const struct exec_settings *c,
                                     const struct api_update_table *in,
                                     Tercet__Pb__TableDescriptor *d) {
     const struct api_index_update *u = in->index_updates.items;
-    enum api_error refused = API_OK;
-    for (size_t i = 0; refused == API_OK && i < in->index_updates.count; i++) {
+    enum api_error error = API_OK;
+    for (size_t i = 0; error == API_OK && i < in->index_updates.count; i++) {
         if (u[i].create)
-            refused = create(c, in, u[i].create, d);
+            error = create_index(c, in, u[i].create, d);
         else if (u[i].del)
-            refused = drop(c, u[i].del->name, d);
+            error = delete_index(c, u[i].del->name, d);
         else
-            refused = change(c, u[i].update, d);
+            error = update_index(c, u[i].update, d);
     }
-    return refused ? refused : follow_billing(c, in->billing_mode != 0, d);
+    return error ? error : follow_billing(c, in->billing_mode != 0, d);
 }
 
 bool exec__deletes_new_index(const struct api_update_table *in,

@@ -23,8 +23,8 @@ static Tercet__Pb__IndexDescriptor *find_index(const Tercet__Pb__TableDescriptor
 }
 
 /* x is NULL for the table itself. */
-static struct api_insights_description describe(const Tercet__Pb__TableDescriptor *d,
-                                                const Tercet__Pb__IndexDescriptor *x) {
+static struct api_insights_description describe_setting(const Tercet__Pb__TableDescriptor *d,
+                                                        const Tercet__Pb__IndexDescriptor *x) {
     struct api_insights_description i = {.table_name = tc_slice_str(d->name),
                                          .mode = (unsigned)d->insights,
                                          .has_sort_key = d->n_keys > 1,
@@ -44,11 +44,11 @@ static struct api_insights_description describe(const Tercet__Pb__TableDescripto
 
 /* ---- UpdateContributorInsights ---- */
 
-static enum api_error change(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
+static enum api_error apply_insights_setting(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
     const struct api_insights *in = op->req->input;
     Tercet__Pb__IndexDescriptor *x = in->index_name.data ? find_index(d, in->index_name) : NULL;
     if (in->index_name.data && x == NULL)
-        return exec__refuse(&op->diag, API_RESOURCE_NOT_FOUND, NO_INDEX,
+        return exec__reject(&op->diag, API_RESOURCE_NOT_FOUND, NO_INDEX,
                             TC_SLICE_ARGS(in->index_name));
     unsigned mode = in->mode ? in->mode : API_INSIGHTS_ALL;
     Tercet__Pb__InsightsMode wanted = in->action == API_INSIGHTS_ENABLE
@@ -62,10 +62,10 @@ static enum api_error change(struct exec_op *op, Tercet__Pb__TableDescriptor *d)
     return API_OK;
 }
 
-static void answer_change(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
+static void respond_to_update(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
     const struct api_insights *in = op->req->input;
     struct api_insights_description i =
-        describe(d, in->index_name.data ? find_index(d, in->index_name) : NULL);
+        describe_setting(d, in->index_name.data ? find_index(d, in->index_name) : NULL);
     api_write_insights(op->req->out, &i,
                        i.mode         ? "ENABLING"
                        : i.changed_ms ? "DISABLING"
@@ -75,19 +75,19 @@ static void answer_change(struct exec_op *op, const Tercet__Pb__TableDescriptor 
 void exec__update_insights(struct exec_op *op) {
     const struct api_insights *in = op->req->input;
     exec__table_change(op, &(struct exec_change){.table_name = in->table_name,
-                                                 .apply = change,
-                                                 .answer = answer_change});
+                                                 .apply = apply_insights_setting,
+                                                 .respond = respond_to_update});
 }
 
 /* ---- DescribeContributorInsights ---- */
 
-static void described(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
-                      const Tercet__Pb__Partition *partition) {
+static void on_table_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                          const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;
     const struct api_insights *in = op->req->input;
     (void)partition;
     Tercet__Pb__TableDescriptor *d =
-        exec__table_take(op, EXEC_MISSING_TABLE, in->table_name, err, reply);
+        exec__table_decode(op, EXEC_MISSING_TABLE, in->table_name, err, reply);
     if (d == NULL)
         return;
     const Tercet__Pb__IndexDescriptor *x =
@@ -95,7 +95,7 @@ static void described(struct route_call *call, tc_err err, const ProtobufCMessag
     if (in->index_name.data && x == NULL) {
         exec__fail(op, API_RESOURCE_NOT_FOUND, NO_INDEX, TC_SLICE_ARGS(in->index_name));
     } else {
-        struct api_insights_description i = describe(d, x);
+        struct api_insights_description i = describe_setting(d, x);
         api_write_insights_description(op->req->out, &i);
         exec__complete(op);
     }
@@ -104,7 +104,7 @@ static void described(struct route_call *call, tc_err err, const ProtobufCMessag
 
 void exec__describe_insights(struct exec_op *op) {
     const struct api_insights *in = op->req->input;
-    exec__table_read(op, in->table_name, described);
+    exec__table_read(op, in->table_name, on_table_read);
 }
 
 /* ---- ListContributorInsights: enabled entries by table name, each table before its indexes */
@@ -122,10 +122,10 @@ static void free_listing(void *state) {
     tc_buf_deinit(&l->last);
 }
 
-static void show(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
-                 const Tercet__Pb__IndexDescriptor *x) {
+static void list_entry(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
+                       const Tercet__Pb__IndexDescriptor *x) {
     struct listing *l = op->state;
-    struct api_insights_description i = describe(d, x);
+    struct api_insights_description i = describe_setting(d, x);
     l->more = l->more || (i.mode && l->shown == l->wanted);
     if (i.mode == 0 || l->more)
         return;
@@ -147,57 +147,57 @@ static const Tercet__Pb__IndexDescriptor *next_index(const Tercet__Pb__TableDesc
     return next;
 }
 
-static void show_table(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
+static void list_table(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
     struct listing *l = op->state;
     struct tc_slice index = l->from, table = tc_slice_cut(&index, '/');
     int order = tc_slice_cmp(tc_slice_str(d->name), table);
     if (l->from.data && order < 0)
         return;
     if (l->from.data == NULL || order > 0) {
-        show(op, d, NULL);
+        list_entry(op, d, NULL);
         index = TC_SLICE_EMPTY;
     }
     for (const Tercet__Pb__IndexDescriptor *x = next_index(d, index); x && !l->more;
          x = next_index(d, tc_slice_str(x->name)))
-        show(op, d, x);
+        list_entry(op, d, x);
 }
 
-static void complete(struct exec_op *op) {
+static void finish_listing(struct exec_op *op) {
     struct listing *l = op->state;
     api_write_insights_end(op->req->out, l->more ? tc_buf_slice(&l->last) : TC_SLICE_EMPTY);
     exec__complete(op);
 }
 
-static void one_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
-                     const Tercet__Pb__Partition *partition) {
+static void on_listed_table_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                                 const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;
     const struct api_list_insights *in = op->req->input;
     (void)partition;
     Tercet__Pb__TableDescriptor *d =
-        exec__table_take(op, EXEC_MISSING_TABLE, in->table_name, err, reply);
+        exec__table_decode(op, EXEC_MISSING_TABLE, in->table_name, err, reply);
     if (d == NULL)
         return;
     api_write_insights_begin(op->req->out);
-    show_table(op, d);
+    list_table(op, d);
     tercet__pb__table_descriptor__free_unpacked(d, NULL);
-    complete(op);
+    finish_listing(op);
 }
 
-static tc_err show_record(struct exec_walk *w, const struct system_record *r) {
+static tc_err list_record(struct exec_walk *w, const struct system_record *r) {
     const struct listing *l = w->user;
     if (tc_slice_has_prefix(r->name, TC_SLICE_LIT(SYSTEM_TABLE_PREFIX)))
         return TC_OK;
     Tercet__Pb__TableDescriptor *d = route_table_unpack(r->data);
     if (d == NULL)
         return TC_ECORRUPT;
-    show_table(w->op, d);
+    list_table(w->op, d);
     w->enough = l->more;
     tercet__pb__table_descriptor__free_unpacked(d, NULL);
     return TC_OK;
 }
 
-static void all_shown(struct exec_walk *w) {
-    complete(w->op);
+static void on_walk_done(struct exec_walk *w) {
+    finish_listing(w->op);
 }
 
 void exec__list_insights(struct exec_op *op) {
@@ -210,11 +210,11 @@ void exec__list_insights(struct exec_op *op) {
     l->wanted = in->max_results.set && in->max_results.value > 0 ? (size_t)in->max_results.value
                                                                  : API_LIST_INSIGHTS_MAX;
     if (in->table_name.data) {
-        exec__table_read(op, in->table_name, one_read);
+        exec__table_read(op, in->table_name, on_listed_table_read);
         return;
     }
     api_write_insights_begin(op->req->out);
     l->walk = (struct exec_walk){
-        .op = op, .kind = SYSTEM_KIND_TABLE, .user = l, .visit = show_record, .end = all_shown};
+        .op = op, .kind = SYSTEM_KIND_TABLE, .user = l, .visit = list_record, .end = on_walk_done};
     exec__records_walk(&l->walk);
 }

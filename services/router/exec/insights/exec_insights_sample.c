@@ -14,24 +14,25 @@ static Tercet__Pb__InsightsMode mode_of(const Tercet__Pb__TableDescriptor *d,
     return is_global(x) ? x->insights : d->insights;
 }
 
-bool exec__is_watched(const Tercet__Pb__TableDescriptor *d, const Tercet__Pb__IndexDescriptor *x) {
+bool exec__has_insights(const Tercet__Pb__TableDescriptor *d,
+                        const Tercet__Pb__IndexDescriptor *x) {
     return mode_of(d, x) != TERCET__PB__INSIGHTS_MODE__INSIGHTS_OFF;
 }
 
 /* Lock the slot of a table or index. Returns NULL if another thread holds it, because one sample is
  * not worth waiting for. */
-static struct exec_refused *take_slot(struct exec *e, uint64_t table_id) {
-    struct exec_refused *s = &e->refused[table_id % EXEC_REFUSED_MAX];
+static struct exec_throttle_sample *try_lock_slot(struct exec *e, uint64_t table_id) {
+    struct exec_throttle_sample *s = &e->refused[table_id % EXEC_THROTTLE_SAMPLES_MAX];
     return __atomic_exchange_n(&s->taken, true, __ATOMIC_ACQUIRE) ? NULL : s;
 }
 
-static void leave_slot(struct exec_refused *s) {
+static void unlock_slot(struct exec_throttle_sample *s) {
     __atomic_store_n(&s->taken, false, __ATOMIC_RELEASE);
 }
 
 /* Reservoir sampling: every request throttled since the last report is equally likely to be
  * kept. */
-static void keep(struct exec_refused *s, uint64_t table_id, struct tc_slice key) {
+static void sample_key(struct exec_throttle_sample *s, uint64_t table_id, struct tc_slice key) {
     if (s->requests == 0) {
         s->table_id = table_id;
         s->prng = tc_prng(daemon_now_ns());
@@ -40,25 +41,26 @@ static void keep(struct exec_refused *s, uint64_t table_id, struct tc_slice key)
         return;
     uint32_t requests = s->requests + 1;
     if (tc_prng_below(&s->prng, requests) == 0) {
-        s->key_bytes = key.len < EXEC_REFUSED_KEY_BYTES_MAX ? key.len : EXEC_REFUSED_KEY_BYTES_MAX;
+        s->key_bytes = key.len < EXEC_SAMPLE_KEY_BYTES_MAX ? key.len : EXEC_SAMPLE_KEY_BYTES_MAX;
         memcpy(s->key, key.data, s->key_bytes);
     }
     __atomic_store_n(&s->requests, requests, __ATOMIC_RELAXED);
 }
 
-void exec__watch_refused(struct exec *e, const Tercet__Pb__TableDescriptor *d,
-                         const Tercet__Pb__IndexDescriptor *x, struct tc_slice key) {
+void exec__insights_sample_throttled(struct exec *e, const Tercet__Pb__TableDescriptor *d,
+                                     const Tercet__Pb__IndexDescriptor *x, struct tc_slice key) {
     uint64_t table_id = is_global(x) ? x->table_id : d->table_id;
-    if (!exec__is_watched(d, x) || key.len == 0)
+    if (!exec__has_insights(d, x) || key.len == 0)
         return;
-    struct exec_refused *s = take_slot(e, table_id);
+    struct exec_throttle_sample *s = try_lock_slot(e, table_id);
     if (s == NULL)
         return;
-    keep(s, table_id, key);
-    leave_slot(s);
+    sample_key(s, table_id, key);
+    unlock_slot(s);
 }
 
-static Tercet__Pb__RefusedKey *tell(const struct exec_refused *s, struct tc_arena *arena) {
+static Tercet__Pb__RefusedKey *copy_sample(const struct exec_throttle_sample *s,
+                                           struct tc_arena *arena) {
     Tercet__Pb__RefusedKey *told = tc_arena_alloc(arena, sizeof *told);
     TC_ASSERT(told != NULL);
     tercet__pb__refused_key__init(told);
@@ -67,18 +69,19 @@ static Tercet__Pb__RefusedKey *tell(const struct exec_refused *s, struct tc_aren
     return told;
 }
 
-uint32_t exec__watch(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
-                     const Tercet__Pb__IndexDescriptor *x, Tercet__Pb__RefusedKey **ret_refused) {
+uint32_t exec__insights_for_request(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
+                                    const Tercet__Pb__IndexDescriptor *x,
+                                    Tercet__Pb__RefusedKey **ret_refused) {
     uint64_t table_id = is_global(x) ? x->table_id : d->table_id;
-    struct exec_refused *s = &op->exec->refused[table_id % EXEC_REFUSED_MAX];
-    if (!exec__is_watched(d, x))
+    struct exec_throttle_sample *s = &op->exec->refused[table_id % EXEC_THROTTLE_SAMPLES_MAX];
+    if (!exec__has_insights(d, x))
         return 0;
-    if (__atomic_load_n(&s->requests, __ATOMIC_RELAXED) > 0 && take_slot(op->exec, table_id)) {
+    if (__atomic_load_n(&s->requests, __ATOMIC_RELAXED) > 0 && try_lock_slot(op->exec, table_id)) {
         if (s->requests > 0 && s->table_id == table_id) {
-            *ret_refused = tell(s, op->req->arena);
+            *ret_refused = copy_sample(s, op->req->arena);
             __atomic_store_n(&s->requests, 0, __ATOMIC_RELAXED);
         }
-        leave_slot(s);
+        unlock_slot(s);
     }
     return (uint32_t)mode_of(d, x);
 }

@@ -17,7 +17,7 @@ static void call_partition(struct exec_op *op, bool write, done_fn *done);
 /* ---- GetItem */
 
 static void send_get(struct exec_op *op);
-static done_fn answer_get;
+static done_fn respond_get;
 
 void exec__get_item(struct exec_op *op) {
     struct api_get_item *in = (struct api_get_item *)(uintptr_t)op->req->input;
@@ -25,7 +25,7 @@ void exec__get_item(struct exec_op *op) {
                                  .attributes_to_get = &in->attributes_to_get,
                                  .names = in->names.set ? &in->names.list : NULL};
     if (exec__compile(op, &x))
-        exec__find(op, in->table_name, send_get);
+        exec__find_table(op, in->table_name, send_get);
     else
         exec__invalid(op);
 }
@@ -44,11 +44,11 @@ static void send_get(struct exec_op *op) {
     bool consistent = in->consistent_read == API_TRUE && !TC_MUTANT("strong-read-any-replica");
     op->call.request.item.consistent = consistent;
     op->call.any_replica = !consistent;
-    call_partition(op, /* write= */ false, answer_get);
+    call_partition(op, /* write= */ false, respond_get);
 }
 
-static void answer_get(struct route_call *c, tc_err err, const ProtobufCMessage *message,
-                       const Tercet__Pb__Partition *partition) {
+static void respond_get(struct route_call *c, tc_err err, const ProtobufCMessage *message,
+                        const Tercet__Pb__Partition *partition) {
     struct exec_op *op = c->user;
     const struct api_get_item *in = op->req->input;
     const Tercet__Pb__ItemReply *reply = (const Tercet__Pb__ItemReply *)message;
@@ -80,11 +80,11 @@ static void send_update(struct exec_op *op);
 static void send_delete(struct exec_op *op);
 static void init_write(struct exec_op *op, Tercet__Pb__ItemOp kind);
 static unsigned wanted_items(const struct api_write_item *in);
-static done_fn answer_write;
-static void answer_failed_condition(struct exec_op *op, const Tercet__Pb__ItemReply *reply);
+static done_fn respond_write;
+static void respond_failed_condition(struct exec_op *op, const Tercet__Pb__ItemReply *reply);
 static bool append_attributes(struct exec_op *op, const Tercet__Pb__ItemReply *reply,
                               struct tc_buf *out);
-static struct api_consumed settle_indexes(struct exec_op *op, const Tercet__Pb__ItemReply *reply,
+static struct api_consumed charge_indexes(struct exec_op *op, const Tercet__Pb__ItemReply *reply,
                                           uint64_t mu, struct api_collection *ret_collection);
 
 void exec__put_item(struct exec_op *op) {
@@ -106,7 +106,7 @@ static void start_write(struct exec_op *op, void (*send)(struct exec_op *op)) {
                                  .names = in->names.set ? &in->names.list : NULL,
                                  .values = in->values.set ? &in->values.list : NULL};
     if (exec__compile(op, &x) && compile_legacy(op, in))
-        exec__find(op, in->table_name, send);
+        exec__find_table(op, in->table_name, send);
     else
         exec__invalid_request(op);
 }
@@ -129,7 +129,7 @@ static void send_put(struct exec_op *op) {
     }
     init_write(op, TERCET__PB__ITEM_OP__ITEM_PUT);
     op->call.request.item.item = proto_bytes(in->item);
-    call_partition(op, /* write= */ true, answer_write);
+    call_partition(op, /* write= */ true, respond_write);
 }
 
 static void send_update(struct exec_op *op) {
@@ -142,7 +142,7 @@ static void send_update(struct exec_op *op) {
     init_write(op, TERCET__PB__ITEM_OP__ITEM_UPDATE);
     op->call.request.item.item = proto_bytes(in->key);
     op->call.request.item.update = exec__pb(&op->programs.update);
-    call_partition(op, /* write= */ true, answer_write);
+    call_partition(op, /* write= */ true, respond_write);
 }
 
 static void send_delete(struct exec_op *op) {
@@ -152,7 +152,7 @@ static void send_delete(struct exec_op *op) {
         return;
     }
     init_write(op, TERCET__PB__ITEM_OP__ITEM_DELETE);
-    call_partition(op, /* write= */ true, answer_write);
+    call_partition(op, /* write= */ true, respond_write);
 }
 
 static void init_write(struct exec_op *op, Tercet__Pb__ItemOp kind) {
@@ -174,15 +174,15 @@ static unsigned wanted_items(const struct api_write_item *in) {
     return want;
 }
 
-static void answer_write(struct route_call *c, tc_err err, const ProtobufCMessage *message,
-                         const Tercet__Pb__Partition *partition) {
+static void respond_write(struct route_call *c, tc_err err, const ProtobufCMessage *message,
+                          const Tercet__Pb__Partition *partition) {
     struct exec_op *op = c->user;
     const struct api_write_item *in = op->req->input;
     const Tercet__Pb__ItemReply *reply = (const Tercet__Pb__ItemReply *)message;
     struct tc_buf attributes = {0};
     (void)partition;
     if (err == TC_ECONDITION) {
-        answer_failed_condition(op, reply);
+        respond_failed_condition(op, reply);
         return;
     }
     if (err == TC_ETYPE && in->attribute_updates.set) {
@@ -203,14 +203,14 @@ static void answer_write(struct route_call *c, tc_err err, const ProtobufCMessag
     struct api_collection collection = {0};
     struct api_consumed consumed = exec__consumed(op, in->return_capacity, mu);
     if (op->table->descriptor->n_indexes)
-        consumed = settle_indexes(op, reply, mu, &collection);
+        consumed = charge_indexes(op, reply, mu, &collection);
     api_write_write_item(op->req->out, attributes.len ? tc_buf_slice(&attributes) : TC_SLICE_EMPTY,
                          consumed, collection);
     tc_buf_deinit(&attributes);
     exec__complete(op);
 }
 
-static void answer_failed_condition(struct exec_op *op, const Tercet__Pb__ItemReply *reply) {
+static void respond_failed_condition(struct exec_op *op, const Tercet__Pb__ItemReply *reply) {
     const struct api_write_item *in = op->req->input;
     struct tc_slice old = reply ? proto_slice(reply->old_item) : TC_SLICE_EMPTY;
     struct tc_buf more = {0};
@@ -246,13 +246,13 @@ static bool append_attributes(struct exec_op *op, const Tercet__Pb__ItemReply *r
 }
 
 /* Charge the indexes for the write, and describe the item collection if the client requested it. */
-static struct api_consumed settle_indexes(struct exec_op *op, const Tercet__Pb__ItemReply *reply,
+static struct api_consumed charge_indexes(struct exec_op *op, const Tercet__Pb__ItemReply *reply,
                                           uint64_t mu, struct api_collection *ret_collection) {
     const Tercet__Pb__TableDescriptor *d = op->table->descriptor;
     const struct api_write_item *in = op->req->input;
     uint64_t index_mu[INDEX_DEFS_MAX] = {0};
     exec__indexes_charge(op->exec, d, reply->index_units, reply->n_index_units, index_mu);
-    if (in->return_collection_metrics == API_METRICS_SIZE && exec__has_local(d))
+    if (in->return_collection_metrics == API_METRICS_SIZE && exec__has_local_index(d))
         *ret_collection =
             exec__collection(op, d, in->key.data ? in->key : in->item, reply->collection_bytes);
     return exec__indexes_consumed(op, d, in->return_capacity, mu, index_mu);
@@ -263,9 +263,9 @@ static struct api_consumed settle_indexes(struct exec_op *op, const Tercet__Pb__
 static void call_partition(struct exec_op *op, bool write, done_fn *done) {
     const Tercet__Pb__TableDescriptor *d = op->table->descriptor;
     struct exec_throttle refusal = {.write = write};
-    if (!exec__open(op->exec, d, NULL, write) ||
-        (write && d->n_indexes && (refusal.index = exec__index_in_debt(op->exec, d)) != NULL)) {
-        exec__watch_refused(op->exec, d, NULL, tc_buf_slice(&op->key));
+    if (!exec__admit(op->exec, d, NULL, write) ||
+        (write && d->n_indexes && (refusal.index = exec__throttled_index(op->exec, d)) != NULL)) {
+        exec__insights_sample_throttled(op->exec, d, NULL, tc_buf_slice(&op->key));
         exec__throttled(op, &refusal);
         return;
     }
@@ -273,8 +273,9 @@ static void call_partition(struct exec_op *op, bool write, done_fn *done) {
     op->call.table_id = d->table_id;
     op->call.key = tc_buf_slice(&op->key);
     op->call.request.item.key = exec__pb(&op->key);
-    op->call.request.item.promised = exec__promised(d, NULL, write);
-    op->call.request.item.insight = exec__watch(op, d, NULL, &op->call.request.item.refused);
+    op->call.request.item.promised = exec__reserved_units(d, NULL, write);
+    op->call.request.item.insight =
+        exec__insights_for_request(op, d, NULL, &op->call.request.item.refused);
     op->call.deadline_ns = op->deadline_ns;
     op->call.done = done;
     op->call.user = op;

@@ -138,8 +138,8 @@ static bool is_any(void *user, struct tc_slice name) {
     return true;
 }
 
-static bool reaches(struct tc_slice program, Tercet__Pb__KeyAttribute *const *keys, size_t count,
-                    struct reached *r) {
+static bool has_nested_path_in(struct tc_slice program, Tercet__Pb__KeyAttribute *const *keys,
+                               size_t count, struct reached *r) {
     for (size_t i = 0; i < count; i++) {
         r->name = keys[i]->name;
         if (expr_visit_nested(program, is_key_name, r))
@@ -148,17 +148,17 @@ static bool reaches(struct tc_slice program, Tercet__Pb__KeyAttribute *const *ke
     return false;
 }
 
-static bool reaches_key(const Tercet__Pb__TableDescriptor *d, struct tc_slice program,
-                        struct reached *r) {
+static bool has_nested_path_in_key(const Tercet__Pb__TableDescriptor *d, struct tc_slice program,
+                                   struct reached *r) {
     if (!expr_visit_nested(program, is_any, NULL))
         return false;
     r->of = "Key";
-    if (reaches(program, d->keys, d->n_keys, r))
+    if (has_nested_path_in(program, d->keys, d->n_keys, r))
         return true;
     r->of = "IndexKey";
     for (size_t i = 0; i < d->n_indexes; i++)
-        if (reaches(program, d->indexes[i]->hash_keys, d->indexes[i]->n_hash_keys, r) ||
-            reaches(program, d->indexes[i]->range_keys, d->indexes[i]->n_range_keys, r))
+        if (has_nested_path_in(program, d->indexes[i]->hash_keys, d->indexes[i]->n_hash_keys, r) ||
+            has_nested_path_in(program, d->indexes[i]->range_keys, d->indexes[i]->n_range_keys, r))
             return true;
     return false;
 }
@@ -166,7 +166,7 @@ static bool reaches_key(const Tercet__Pb__TableDescriptor *d, struct tc_slice pr
 bool exec__check_scalar_keys(const Tercet__Pb__TableDescriptor *d, struct tc_slice program,
                              struct tc_buf *diag) {
     struct reached r;
-    if (!reaches_key(d, program, &r))
+    if (!has_nested_path_in_key(d, program, &r))
         return true;
     tc_buf_printf(diag,
                   "Key attributes must be scalars; list random access '[]' and map lookup '.' are "

@@ -21,17 +21,17 @@ struct exec_page *exec__page_new(struct exec_op *op) {
     return p;
 }
 
-static void set(struct tc_buf *b, struct tc_slice s) {
+static void assign_buf(struct tc_buf *b, struct tc_slice s) {
     tc_buf_clear(b);
     tc_buf_append_slice(b, s);
 }
 
-static const struct api_read_page *input(const struct exec_op *op) {
+static const struct api_read_page *page_request(const struct exec_op *op) {
     return op->req->input;
 }
 
-static void finish(struct exec_op *op) {
-    const struct api_read_page *in = input(op);
+static void finish_page(struct exec_op *op) {
+    const struct api_read_page *in = page_request(op);
     struct exec_page *p = op->state;
     uint64_t mu = exec__read_mu(p->bytes, in->consistent_read == API_TRUE);
     struct api_page_end end = {
@@ -66,23 +66,23 @@ static tc_err take_items(struct exec_op *op, struct tc_slice items) {
 }
 
 /* Return true if this is the last partition of the range. Otherwise move p->at to the next one. */
-static bool exhausted(struct exec_page *p, const Tercet__Pb__Partition *partition) {
+static bool is_range_exhausted(struct exec_page *p, const Tercet__Pb__Partition *partition) {
     struct tc_slice start = proto_slice(partition->start), end = proto_slice(partition->end);
     if (p->reverse) {
         if (start.len == 0 || tc_slice_cmp(start, tc_buf_slice(&p->start)) <= 0)
             return true;
-        set(&p->at, start);
+        assign_buf(&p->at, start);
         tc_buf_clear(&p->after);
         return false;
     }
     if (end.len == 0 || (p->end.len && tc_slice_cmp(end, tc_buf_slice(&p->end)) >= 0))
         return true;
-    set(&p->at, end);
+    assign_buf(&p->at, end);
     tc_buf_clear(&p->after);
     return false;
 }
 
-static bool full(const struct exec_page *p) {
+static bool is_page_full(const struct exec_page *p) {
     return p->bytes >= API_RESPONSE_PAGE_BYTES_MAX || (p->limited && p->limit_left == 0);
 }
 
@@ -113,12 +113,12 @@ static void part_done(struct route_call *c, tc_err err, const ProtobufCMessage *
         else
             exec__project_key(op->table->descriptor, last, &p->last);
     }
-    bool paused = reply->more || full(p);
-    bool ended = (!paused || reply->at_end) && exhausted(p, partition);
+    bool paused = reply->more || is_page_full(p);
+    bool ended = (!paused || reply->at_end) && is_range_exhausted(p, partition);
     if (ended)
         tc_buf_clear(&p->last);
     if (paused || ended)
-        finish(op);
+        finish_page(op);
     else if (api_reserve_output(op->req))
         send_page(op);
     else
@@ -127,7 +127,7 @@ static void part_done(struct route_call *c, tc_err err, const ProtobufCMessage *
 
 /* Restrict the request to the unread part of the range. The next partition may have been merged
  * with the previous one in the meantime. */
-static void clip(struct exec_page *p, Tercet__Pb__RangeRequest *r) {
+static void clip_to_unread(struct exec_page *p, Tercet__Pb__RangeRequest *r) {
     struct tc_slice at = tc_buf_slice(&p->at), end = tc_buf_slice(&p->end);
     if (!p->reverse && tc_slice_cmp(at, tc_buf_slice(&p->start)) > 0)
         r->start = exec__pb(&p->at);
@@ -144,14 +144,14 @@ static bool follows_own_write(const struct exec_op *op) {
 }
 
 static void send_page(struct exec_op *op) {
-    const struct api_read_page *in = input(op);
+    const struct api_read_page *in = page_request(op);
     struct exec_page *p = op->state;
     Tercet__Pb__RangeRequest *r = &op->call.request.range;
     op->call = (struct route_call){.kind = ROUTE_RANGE};
     tercet__pb__range_request__init(r);
     r->start = exec__pb(&p->start);
     r->end = exec__pb(&p->end);
-    clip(p, r);
+    clip_to_unread(p, r);
     r->after = exec__pb(&p->after);
     r->reverse = p->reverse;
     r->tell_end = p->tell_end;
@@ -161,13 +161,14 @@ static void send_page(struct exec_op *op) {
     r->max_bytes = (uint32_t)(API_RESPONSE_PAGE_BYTES_MAX - p->bytes);
     r->filter = exec__pb(&op->programs.filter);
     r->projection = exec__pb(&op->programs.projection);
-    r->promised = exec__promised(op->table->descriptor, p->index ? p->index->descriptor : NULL,
-                                 /* write= */ false);
+    r->promised =
+        exec__reserved_units(op->table->descriptor, p->index ? p->index->descriptor : NULL,
+                             /* write= */ false);
     op->call.table_id = op->table->descriptor->table_id;
     if (p->index)
-        exec__index_ask(p->index, &op->call);
-    r->insight =
-        exec__watch(op, op->table->descriptor, p->index ? p->index->descriptor : NULL, &r->refused);
+        exec__index_address_call(p->index, &op->call);
+    r->insight = exec__insights_for_request(op, op->table->descriptor,
+                                            p->index ? p->index->descriptor : NULL, &r->refused);
     r->insight_key = exec__pb(&p->watched);
     op->call.key = tc_buf_slice(&p->at);
     op->call.before = p->reverse;
@@ -179,11 +180,12 @@ static void send_page(struct exec_op *op) {
 }
 
 static void start_page(struct exec_op *op) {
-    const struct api_read_page *in = input(op);
+    const struct api_read_page *in = page_request(op);
     struct exec_page *p = op->state;
     const Tercet__Pb__IndexDescriptor *x = p->index ? p->index->descriptor : NULL;
-    if (!exec__open(op->exec, op->table->descriptor, x, /* write= */ false)) {
-        exec__watch_refused(op->exec, op->table->descriptor, x, tc_buf_slice(&p->watched));
+    if (!exec__admit(op->exec, op->table->descriptor, x, /* write= */ false)) {
+        exec__insights_sample_throttled(op->exec, op->table->descriptor, x,
+                                        tc_buf_slice(&p->watched));
         exec__throttled(op, &(struct exec_throttle){.index = x && x->global ? x : NULL});
         return;
     }
@@ -191,9 +193,9 @@ static void start_page(struct exec_op *op) {
     p->limited = in->limit.set;
     p->limit_left = in->limit.set ? (uint64_t)in->limit.value : 0;
     if (p->after.len)
-        set(&p->at, tc_buf_slice(&p->after));
+        assign_buf(&p->at, tc_buf_slice(&p->after));
     else
-        set(&p->at, tc_buf_slice(p->reverse ? &p->end : &p->start));
+        assign_buf(&p->at, tc_buf_slice(p->reverse ? &p->end : &p->start));
     api_write_page_begin(op->req->out, p->select);
     send_page(op);
 }
@@ -208,7 +210,7 @@ void exec__page_run(struct exec_op *op) {
         start_page(op);
         return;
     }
-    p->select = input(op)->select;
+    p->select = page_request(op)->select;
     api_write_page_begin(op->req->out, p->select);
-    finish(op);
+    finish_page(op);
 }

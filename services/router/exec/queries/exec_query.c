@@ -2,7 +2,7 @@
 #include "core/key/key.h"
 #include "router/exec/queries/exec_page.h"
 
-static const struct api_read_page *input(const struct exec_op *op) {
+static const struct api_read_page *page_request(const struct exec_op *op) {
     return op->req->input;
 }
 
@@ -20,9 +20,9 @@ static bool names_fit(const struct exec_op *op, const struct exec_page *p, struc
 }
 
 /* Convert ExclusiveStartKey to a storage key. */
-static bool take_start_key(struct exec_op *op, struct exec_page *p) {
+static bool parse_start_key(struct exec_op *op, struct exec_page *p) {
     const Tercet__Pb__TableDescriptor *d = op->table->descriptor;
-    struct tc_slice key = input(op)->exclusive_start_key;
+    struct tc_slice key = page_request(op)->exclusive_start_key;
     struct tc_buf base = {0}, why = {0};
     if (key.data == NULL)
         return true;
@@ -42,7 +42,7 @@ static bool take_start_key(struct exec_op *op, struct exec_page *p) {
 static bool forbid_key(struct exec_op *op, struct tc_slice name) {
     if (expr_forbid_key(tc_buf_slice(&op->programs.filter), name, &op->diag) == TC_OK)
         return true;
-    if (input(op)->filter_conditions.set) {
+    if (page_request(op)->filter_conditions.set) {
         tc_buf_clear(&op->diag);
         tc_buf_printf(&op->diag,
                       "QueryFilter can only contain non-primary key attributes: Primary key "
@@ -67,7 +67,7 @@ static bool forbid_keys_in_filter(struct exec_op *op, const struct expr_key_sche
 
 static bool match_key(struct exec_op *op, const struct expr_key_schema *schema,
                       struct expr_key_range *ret_range) {
-    const struct api_read_page *in = input(op);
+    const struct api_read_page *in = page_request(op);
     bool ok =
         in->key_conditions.set
             ? exec__compile_key_conditions(op, &in->key_conditions, schema, ret_range)
@@ -106,8 +106,8 @@ static bool check_scalar_keys(struct exec_op *op) {
 /* Return true if reaching the last row should omit LastEvaluatedKey. In recorded responses,
  * DynamoDB does so for an ascending query without a filter, unless the sort key condition is > or
  * >=. */
-static bool tells_end(const struct exec_op *op, const struct exec_page *p,
-                      const struct expr_key_range *range) {
+static bool omits_last_key_at_end(const struct exec_op *op, const struct exec_page *p,
+                                  const struct expr_key_range *range) {
     return !p->reverse && op->programs.filter.len == 0 && range->op != EXPR_SORT_GT &&
            range->op != EXPR_SORT_GE;
 }
@@ -124,21 +124,22 @@ static void note_key(struct exec_page *p, const struct expr_key_range *range) {
 static bool prepare_query(struct exec_op *op) {
     struct exec_index *index = NULL;
     struct expr_key_range range;
-    if (input(op)->index_name.data != NULL && !exec__index_find(op, /* query= */ true, &index))
+    if (page_request(op)->index_name.data != NULL &&
+        !exec__index_find(op, /* query= */ true, &index))
         return false;
     struct expr_key_schema schema =
         index ? exec__index_key_schema(index) : exec__key_schema(op->table->descriptor);
     struct exec_page *p = exec__page_new(op);
     p->index = index;
-    p->reverse = input(op)->forward == API_FALSE;
-    if (!take_start_key(op, p) || !match_key(op, &schema, &range) || !check_scalar_keys(op))
+    p->reverse = page_request(op)->forward == API_FALSE;
+    if (!parse_start_key(op, p) || !match_key(op, &schema, &range) || !check_scalar_keys(op))
         return false;
     if (index)
         exec__index_range(index, &range, &p->start, &p->end);
     else
-        exec__range(&range, &p->start, &p->end);
-    p->tell_end = tells_end(op, p, &range);
-    if (exec__is_watched(op->table->descriptor, index ? index->descriptor : NULL))
+        exec__key_range(&range, &p->start, &p->end);
+    p->tell_end = omits_last_key_at_end(op, p, &range);
+    if (exec__has_insights(op->table->descriptor, index ? index->descriptor : NULL))
         note_key(p, &range);
     return starts_inside(op, p, &range);
 }
@@ -151,7 +152,7 @@ static void query_found(struct exec_op *op) {
 }
 
 static void scan_found(struct exec_op *op) {
-    const struct api_read_page *in = input(op);
+    const struct api_read_page *in = page_request(op);
     struct exec_index *index = NULL;
     if (in->index_name.data != NULL && !exec__index_find(op, /* query= */ false, &index)) {
         exec__invalid(op);
@@ -162,7 +163,7 @@ static void scan_found(struct exec_op *op) {
     if (in->total_segments.set)
         key_append_segment((uint32_t)in->segment.value, (uint32_t)in->total_segments.value,
                            &p->start, &p->end);
-    if (!take_start_key(op, p) || !check_scalar_keys(op)) {
+    if (!parse_start_key(op, p) || !check_scalar_keys(op)) {
         exec__invalid(op);
         return;
     }
@@ -183,7 +184,7 @@ static bool check_key_condition(struct exec_op *op) {
            expr_check_key_condition(op->key_condition, &op->diag) == TC_OK;
 }
 
-static void run(struct exec_op *op) {
+static void run_query_or_scan(struct exec_op *op) {
     if (op->req->op->op == API_OP_QUERY)
         query_found(op);
     else
@@ -199,14 +200,14 @@ static void newest_found(struct route_find *f, tc_err err, struct route_table *t
         table = old;
     }
     route_table_unref(table);
-    run(op);
+    run_query_or_scan(op);
 }
 
 /* The cached record may lack an index that was created through another router. */
 static void table_found(struct exec_op *op) {
-    const struct api_read_page *in = input(op);
+    const struct api_read_page *in = page_request(op);
     if (in->index_name.data == NULL || exec__index_is_readable(op)) {
-        run(op);
+        run_query_or_scan(op);
         return;
     }
     op->find = (struct route_find){
@@ -226,7 +227,7 @@ void exec__read_page(struct exec_op *op) {
         exec__compile_conditions(op, EXPR_FILTER, &in->filter_conditions, in->conditional_operator,
                                  &op->programs.filter) &&
         check_key_condition(op))
-        exec__find(op, in->table_name, table_found);
+        exec__find_table(op, in->table_name, table_found);
     else
         exec__invalid(op);
 }

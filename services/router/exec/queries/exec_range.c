@@ -58,8 +58,8 @@ static void append_end(const struct expr_key_range *range, struct tc_slice prefi
     }
 }
 
-void exec__range(const struct expr_key_range *range, struct tc_buf *ret_start,
-                 struct tc_buf *ret_end) {
+void exec__key_range(const struct expr_key_range *range, struct tc_buf *ret_start,
+                     struct tc_buf *ret_end) {
     struct tc_buf prefix = {0};
     key_append_hash(&prefix, item_value_at(range->hash[0]));
     tc_buf_clear(ret_start);

@@ -27,19 +27,19 @@ static void call_system(struct exec_op *op, Tercet__Pb__ItemOp what, const char 
         route_call(op->exec->route, &op->call);
 }
 
-static void begin(struct exec_op *op) {
+static void init_call(struct exec_op *op) {
     op->call = (struct route_call){0};
     tercet__pb__item_request__init(&op->call.request.item);
 }
 
 void exec__record_read(struct exec_op *op, const char *kind, struct tc_slice name,
                        exec_call_done done, uint64_t delay_ns) {
-    begin(op);
+    init_call(op);
     call_system(op, TERCET__PB__ITEM_OP__ITEM_GET, kind, name, done, delay_ns);
 }
 
-tc_err exec__record_take(tc_err err, const ProtobufCMessage *message,
-                         struct system_record *ret_record, bool *ret_found) {
+tc_err exec__record_decode(tc_err err, const ProtobufCMessage *message,
+                           struct system_record *ret_record, bool *ret_found) {
     const Tercet__Pb__ItemReply *reply = (const Tercet__Pb__ItemReply *)message;
     *ret_found = false;
     if (err != TC_OK || !reply->found)
@@ -51,7 +51,7 @@ tc_err exec__record_take(tc_err err, const ProtobufCMessage *message,
     return TC_OK;
 }
 
-static void expect(struct exec_op *op, uint64_t version) {
+static void expect_version(struct exec_op *op, uint64_t version) {
     tc_buf_clear(&op->programs.condition);
     system_condition(&op->programs.condition, version);
     op->call.request.item.condition = exec__pb(&op->programs.condition);
@@ -67,20 +67,20 @@ void exec__record_write(struct exec_op *op, const char *kind, struct tc_slice na
     tc_buf_clear(&op->item);
     system_item(&op->item, &r);
     tc_buf_deinit(&data);
-    begin(op);
+    init_call(op);
     op->call.request.item.item = exec__pb(&op->item);
-    expect(op, expected);
+    expect_version(op, expected);
     call_system(op, TERCET__PB__ITEM_OP__ITEM_PUT, kind, name, done, delay_ns);
 }
 
 void exec__record_delete(struct exec_op *op, const char *kind, struct tc_slice name,
                          uint64_t expected, exec_call_done done) {
-    begin(op);
-    expect(op, expected);
+    init_call(op);
+    expect_version(op, expected);
     call_system(op, TERCET__PB__ITEM_OP__ITEM_DELETE, kind, name, done, 0);
 }
 
-uint32_t exec__any_digits(void) {
+uint32_t exec__record_random_suffix(void) {
     uint32_t digits;
     if (getrandom(&digits, sizeof digits, 0) != (ssize_t)sizeof digits)
         TC_ASSERT(!"the system has no random bytes");
@@ -108,14 +108,14 @@ struct naming {
     exec_found then;
 };
 
-static void named_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
-                       const Tercet__Pb__Partition *partition) {
+static void on_arn_record_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                               const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;
-    const struct naming *n = op->errand;
+    const struct naming *n = op->substep;
     struct system_record record;
     bool found;
     (void)partition;
-    err = exec__record_take(err, reply, &record, &found);
+    err = exec__record_decode(err, reply, &record, &found);
     if (err != TC_OK)
         exec__storage_error(op, err, NULL);
     else
@@ -127,9 +127,9 @@ void exec__record_by_arn(struct exec_op *op, const char *kind, struct tc_slice t
     struct naming *n = tc_arena_calloc(op->req->arena, 1, sizeof *n);
     TC_ASSERT(n != NULL);
     n->then = then;
-    op->errand = n;
+    op->substep = n;
     if (api_arn_read(text, kind, &n->arn) && n->arn.id.len <= SYSTEM_NAME_BYTES_MAX)
-        exec__record_read(op, kind, n->arn.id, named_read, 0);
+        exec__record_read(op, kind, n->arn.id, on_arn_record_read, 0);
     else
         then(op, &n->arn, NULL);
 }

@@ -16,8 +16,8 @@ void exec__record_read(struct exec_op *op, const char *kind, struct tc_slice nam
                        exec_call_done done, uint64_t delay_ns);
 /* Decode the reply to a read. *ret_record points into the reply, and is set only if *ret_found.
  * Returns the call's error, or TC_ECORRUPT if the item is not a valid record. */
-TC_MUST_USE tc_err exec__record_take(tc_err err, const ProtobufCMessage *message,
-                                     struct system_record *ret_record, bool *ret_found);
+TC_MUST_USE tc_err exec__record_decode(tc_err err, const ProtobufCMessage *message,
+                                       struct system_record *ret_record, bool *ret_found);
 /* After delay_ns, store `message` as `version`, provided that the stored version is `expected` (0
  * if the record must not exist). Otherwise `done` receives TC_ECONDITION. */
 void exec__record_write(struct exec_op *op, const char *kind, struct tc_slice name,
@@ -78,6 +78,6 @@ struct tc_slice exec__record_id(struct exec_op *op, uint64_t created_ms, uint32_
 /* Return the creation time encoded in a record id. */
 uint64_t exec__record_created_ms(struct tc_slice id);
 /* Return a random suffix for a record id. It is never 0, which is reserved for system backups. */
-uint32_t exec__any_digits(void);
+uint32_t exec__record_random_suffix(void);
 
 #endif

@@ -2,7 +2,7 @@
 #include "router/exec/records/exec_record.h"
 
 enum {
-    SEARCHED_AT_ONCE = 1000, /* records per storage call */
+    SEARCH_PAGE_RECORDS = 1000, /* records per storage call */
 };
 
 struct listing {
@@ -13,12 +13,12 @@ struct listing {
 };
 
 /* Request one extra record, to learn whether more follow a full page. */
-static uint32_t left(const struct listing *l) {
+static uint32_t next_read_limit(const struct listing *l) {
     return (uint32_t)(l->asked.wanted - l->shown + 1);
 }
 
 /* The extra record is removed from the response again. */
-static tc_err show(struct exec_walk *w, const struct system_record *r) {
+static tc_err list_record(struct exec_walk *w, const struct system_record *r) {
     struct exec_op *op = w->op;
     struct listing *l = w->user;
     size_t before = op->req->out->len;
@@ -31,11 +31,11 @@ static tc_err show(struct exec_walk *w, const struct system_record *r) {
     }
     l->last = tc_arena_dup(op->req->arena, r->name);
     l->shown++;
-    w->limit = left(l);
+    w->limit = next_read_limit(l);
     return TC_OK;
 }
 
-static void shown(struct exec_walk *w) {
+static void on_page_listed(struct exec_walk *w) {
     const struct listing *l = w->user;
     l->asked.end(w->op, l->more ? l->last : TC_SLICE_EMPTY);
 }
@@ -51,10 +51,10 @@ void exec__records_list(struct exec_op *op, const struct exec_records *records) 
                                  .kind = records->kind,
                                  .newest_first = records->newest_first,
                                  .after = records->after,
-                                 .limit = left(&both->l),
+                                 .limit = next_read_limit(&both->l),
                                  .user = &both->l,
-                                 .visit = show,
-                                 .end = shown};
+                                 .visit = list_record,
+                                 .end = on_page_listed};
     exec__records_walk(&both->w);
 }
 
@@ -65,8 +65,8 @@ struct searching {
     struct system_record found; /* kind is NULL until a record matches */
 };
 
-static bool look(struct exec_op *op, const struct system_record *r) {
-    struct searching *s = op->errand;
+static bool match_record(struct exec_op *op, const struct system_record *r) {
+    struct searching *s = op->substep;
     if (!s->asked.match(op, r))
         return false;
     s->found =
@@ -75,8 +75,8 @@ static bool look(struct exec_op *op, const struct system_record *r) {
     return false;
 }
 
-static void looked(struct exec_op *op, struct tc_slice last) {
-    const struct searching *s = op->errand;
+static void on_search_done(struct exec_op *op, struct tc_slice last) {
+    const struct searching *s = op->substep;
     (void)last;
     s->asked.then(op, s->found.kind.data ? &s->found : NULL);
 }
@@ -85,8 +85,9 @@ void exec__record_search(struct exec_op *op, const struct exec_search *search) {
     struct searching *s = tc_arena_calloc(op->req->arena, 1, sizeof *s);
     TC_ASSERT(s != NULL);
     s->asked = *search;
-    op->errand = s;
-    exec__records_list(
-        op, &(struct exec_records){
-                .kind = search->kind, .wanted = SEARCHED_AT_ONCE, .show = look, .end = looked});
+    op->substep = s;
+    exec__records_list(op, &(struct exec_records){.kind = search->kind,
+                                                  .wanted = SEARCH_PAGE_RECORDS,
+                                                  .show = match_record,
+                                                  .end = on_search_done});
 }

@@ -14,7 +14,7 @@ struct changing {
     unsigned attempts;
 };
 
-static void drop_changing(void *state) {
+static void free_change_state(void *state) {
     struct changing *c = state;
     if (c->descriptor)
         tercet__pb__table_descriptor__free_unpacked(c->descriptor, NULL);
@@ -30,31 +30,31 @@ const Tercet__Pb__TableCount *exec__change_count(const struct exec_op *op) {
 
 static void read_for_change(struct exec_op *op);
 
-static void answer_change(struct exec_op *op) {
+static void respond_to_change(struct exec_op *op) {
     struct changing *c = op->state;
-    if (c->change.answer)
-        c->change.answer(op, c->descriptor);
+    if (c->change.respond)
+        c->change.respond(op, c->descriptor);
     exec__complete(op);
 }
 
 /* The change has been written, so respond with success even if the count cannot be read. */
-static void counted(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
-                    const Tercet__Pb__Partition *partition) {
+static void on_count_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                          const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;
     struct changing *c = op->state;
     (void)partition;
-    TC_IGNORE(exec__count_take(err, reply, &c->count));
-    answer_change(op);
+    TC_IGNORE(exec__count_decode(err, reply, &c->count));
+    respond_to_change(op);
 }
 
-static void written(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
-                    const Tercet__Pb__Partition *partition) {
+static void on_change_written(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                              const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;
     struct changing *c = op->state;
     (void)reply;
     (void)partition;
     if (err == TC_ECONDITION && c->attempts < CHANGE_ATTEMPTS_MAX) {
-        drop_changing(c);
+        free_change_state(c);
         read_for_change(op);
         return;
     }
@@ -70,14 +70,14 @@ static void written(struct route_call *call, tc_err err, const ProtobufCMessage 
     }
     route_learn_table(op->exec->route, c->descriptor);
     if (c->change.counted)
-        exec__count_read(op, c->descriptor->table_id, counted);
+        exec__count_read(op, c->descriptor->table_id, on_count_read);
     else
-        answer_change(op);
+        respond_to_change(op);
 }
 
 void exec__change_write(struct exec_op *op) {
     struct changing *c = op->state;
-    exec__table_write(op, c->descriptor, c->expected, written);
+    exec__table_write(op, c->descriptor, c->expected, on_change_written);
 }
 
 static void read_done(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
@@ -86,13 +86,13 @@ static void read_done(struct route_call *call, tc_err err, const ProtobufCMessag
     struct changing *c = op->state;
     (void)partition;
     struct tc_slice named = c->change.arn.data ? c->change.arn : c->change.table_name;
-    c->descriptor = exec__table_take(op, c->change.missing, named, err, reply);
+    c->descriptor = exec__table_decode(op, c->change.missing, named, err, reply);
     if (c->descriptor == NULL)
         return;
     c->expected = c->descriptor->version;
-    enum api_error refused = c->change.apply(op, c->descriptor);
-    if (refused) {
-        exec__fail(op, refused, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&op->diag)));
+    enum api_error error = c->change.apply(op, c->descriptor);
+    if (error) {
+        exec__fail(op, error, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&op->diag)));
         return;
     }
     c->descriptor->version = c->expected + 1;
@@ -115,6 +115,6 @@ void exec__table_change(struct exec_op *op, const struct exec_change *change) {
     TC_ASSERT(c != NULL);
     c->change = *change;
     op->state = c;
-    op->free_state = drop_changing;
+    op->free_state = free_change_state;
     read_for_change(op);
 }

@@ -62,14 +62,14 @@ static void set_billing(const struct api_create_table *in, Tercet__Pb__TableDesc
 /* Apply the settings that are subject to limits. */
 static enum api_error set_limited(const struct exec_settings *c, const struct api_create_table *in,
                                   Tercet__Pb__TableDescriptor *d) {
-    enum api_error refused = in->throughput ? exec__check_units(c, in->throughput) : API_OK;
-    if (refused == API_OK && in->on_demand)
-        refused = exec__start_maxima(c, in->on_demand, d);
-    if (refused == API_OK)
-        refused = exec__start_warm(c, in->warm, d);
-    if (refused == API_OK)
-        refused = exec__add_indexes(c, in, d);
-    return refused ? refused : exec__add_tags(c, &in->tags, d);
+    enum api_error error = in->throughput ? exec__check_units(c, in->throughput) : API_OK;
+    if (error == API_OK && in->on_demand)
+        error = exec__start_maxima(c, in->on_demand, d);
+    if (error == API_OK)
+        error = exec__start_warm(c, in->warm, d);
+    if (error == API_OK)
+        error = exec__add_indexes(c, in, d);
+    return error ? error : exec__add_tags(c, &in->tags, d);
 }
 
 void exec__begin_table(const struct exec_settings *c, struct tc_slice name,
@@ -91,11 +91,11 @@ enum api_error exec__new_table(const struct exec_settings *c, const struct api_c
     return set_limited(c, in, d);
 }
 
-static void drop(void *state) {
+static void free_descriptor(void *state) {
     tercet__pb__table_descriptor__free_unpacked(state, NULL);
 }
 
-static void answer(struct exec_op *op) {
+static void respond_created(struct exec_op *op) {
     const struct api_create_table *in = op->req->input;
     struct api_table_description t = exec__description(op, op->state, NULL);
     t.creating = true;
@@ -104,8 +104,8 @@ static void answer(struct exec_op *op) {
     exec__complete(op);
 }
 
-static void created(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
-                    const Tercet__Pb__Partition *partition) {
+static void on_table_written(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                             const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;
     const struct api_create_table *in = op->req->input;
     (void)reply;
@@ -116,11 +116,11 @@ static void created(struct route_call *call, tc_err err, const ProtobufCMessage 
     else if (err != TC_OK)
         exec__storage_error(op, err, NULL);
     else
-        answer(op);
+        respond_created(op);
 }
 
 static void write_table(struct exec_op *op) {
-    exec__table_write(op, op->state, 0, created);
+    exec__table_write(op, op->state, 0, on_table_written);
 }
 
 void exec__create_table(struct exec_op *op) {
@@ -128,10 +128,10 @@ void exec__create_table(struct exec_op *op) {
     Tercet__Pb__TableDescriptor *d = malloc(sizeof *d);
     TC_ASSERT(d != NULL);
     op->state = d;
-    op->free_state = drop;
-    enum api_error refused = exec__new_table(&c, op->req->input, d);
-    if (refused)
-        exec__fail(op, refused, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&op->diag)));
+    op->free_state = free_descriptor;
+    enum api_error error = exec__new_table(&c, op->req->input, d);
+    if (error)
+        exec__fail(op, error, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&op->diag)));
     else
         exec__check_quota(op, d, /* creating= */ true, write_table);
 }

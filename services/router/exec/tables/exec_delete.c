@@ -12,21 +12,21 @@ static bool has_open_index(const Tercet__Pb__TableDescriptor *d) {
     return false;
 }
 
-static enum api_error change(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
+static enum api_error mark_deleting(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
     if (has_open_index(d))
-        return exec__refuse(&op->diag, API_RESOURCE_IN_USE,
+        return exec__reject(&op->diag, API_RESOURCE_IN_USE,
                             "Attempt to change a resource which is still in use: Cannot delete "
                             "table while indexes are being created, updated, or deleted.");
     if (d->status == TERCET__PB__TABLE_STATUS__TABLE_UPDATING)
-        return exec__refuse(&op->diag, API_RESOURCE_IN_USE,
+        return exec__reject(&op->diag, API_RESOURCE_IN_USE,
                             "Attempt to change a resource which is still in use: Table: %s is in "
                             "the process of being updated.",
                             d->name);
-    enum api_error refused = exec__refuse_in_use(op, d);
-    if (refused)
-        return refused;
+    enum api_error error = exec__require_active(op, d);
+    if (error)
+        return error;
     if (d->deletion_protection)
-        return exec__refuse(
+        return exec__reject(
             &op->diag, API_VALIDATION,
             "Resource cannot be deleted as it is currently protected against deletion. "
             "Disable deletion protection first.");
@@ -45,18 +45,18 @@ static void backed_up(struct exec_op *op, const Tercet__Pb__BackupRecord *r, str
 /* Create the backup only once, even if the change of the table record is retried. */
 static void back_up(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
     struct tc_buf name = {0};
-    if (!d->recovery || op->errand != NULL) {
+    if (!d->recovery || op->substep != NULL) {
         exec__change_write(op);
         return;
     }
     tc_buf_printf(&name, "%s$DeletedTableBackup", d->name);
-    exec__backup_take(
+    exec__backup_create(
         op, d,
         &(struct exec_backup){.name = tc_buf_slice(&name), .system = true, .then = backed_up});
     tc_buf_deinit(&name);
 }
 
-static void answer(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
+static void respond_deleting(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
     struct api_table_description t = exec__description(op, d, NULL);
     t.deleting = true;
     api_write_table(op->req->out, "TableDescription", &t);
@@ -65,7 +65,7 @@ static void answer(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
 void exec__delete_table(struct exec_op *op) {
     const struct api_table_only *in = op->req->input;
     exec__table_change(op, &(struct exec_change){.table_name = in->table_name,
-                                                 .apply = change,
+                                                 .apply = mark_deleting,
                                                  .before = back_up,
-                                                 .answer = answer});
+                                                 .respond = respond_deleting});
 }

@@ -59,8 +59,8 @@ struct api_table_description exec__description(struct exec_op *op,
     return t;
 }
 
-static void described(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
-                      const Tercet__Pb__TableCount *count) {
+static void respond_with_description(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
+                                     const Tercet__Pb__TableCount *count) {
     struct api_table_description t = exec__description(op, d, count);
     api_write_table(op->req->out, "Table", &t);
     exec__complete(op);
@@ -68,5 +68,5 @@ static void described(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
 
 void exec__describe_table(struct exec_op *op) {
     const struct api_table_only *in = op->req->input;
-    exec__table_describe(op, in->table_name, described, /* waits= */ true);
+    exec__table_describe(op, in->table_name, respond_with_description, /* waits= */ true);
 }

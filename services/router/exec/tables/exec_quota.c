@@ -55,35 +55,35 @@ static enum api_error check_units(const struct quota *q, uint64_t others, uint64
     uint64_t most = op->exec->limits.account_units_max;
     if (wanted == 0 || others + wanted <= most)
         return API_OK;
-    return exec__refuse(&op->diag, API_LIMIT_EXCEEDED,
+    return exec__reject(&op->diag, API_LIMIT_EXCEEDED,
                         "This request would have caused the %s limit to be exceeded for the "
                         "account in %.*s. Current %s reserved by the account: %" PRIu64
                         ". Limit: %" PRIu64 ". Requested: %" PRIu64 ". " EXEC_MORE_LIMITS,
                         name, TC_SLICE_ARGS(op->req->region), name, others, most, wanted);
 }
 
-static enum api_error check(const struct quota *q) {
+static enum api_error check_quotas(const struct quota *q) {
     uint64_t most = q->op->exec->limits.tables_max, reads = 0, writes = 0;
     if (q->creating && q->tables >= most)
-        return exec__refuse(&q->op->diag, API_LIMIT_EXCEEDED,
+        return exec__reject(&q->op->diag, API_LIMIT_EXCEEDED,
                             "Subscriber limit exceeded: There is a limit of %" PRIu64
                             " tables per subscriber",
                             most);
     if (q->creating && schema_is_filling(q->wanted) && q->filling >= FILLING_MAX)
-        return exec__refuse(&q->op->diag, API_LIMIT_EXCEEDED,
+        return exec__reject(&q->op->diag, API_LIMIT_EXCEEDED,
                             "Subscriber limit exceeded: There is a limit of %d tables that are "
                             "being restored or imported",
                             FILLING_MAX);
     add_units(q->wanted, &reads, &writes);
-    enum api_error refused = check_units(q, q->read_units, reads, "ReadCapacityUnits");
-    return refused ? refused : check_units(q, q->write_units, writes, "WriteCapacityUnits");
+    enum api_error error = check_units(q, q->read_units, reads, "ReadCapacityUnits");
+    return error ? error : check_units(q, q->write_units, writes, "WriteCapacityUnits");
 }
 
-static void added(struct exec_walk *w) {
+static void on_tables_summed(struct exec_walk *w) {
     const struct quota *q = w->user;
-    enum api_error refused = check(q);
-    if (refused)
-        exec__fail(w->op, refused, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&w->op->diag)));
+    enum api_error error = check_quotas(q);
+    if (error)
+        exec__fail(w->op, error, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&w->op->diag)));
     else
         q->then(w->op);
 }
@@ -92,12 +92,14 @@ void exec__check_quota(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
                        void (*then)(struct exec_op *op)) {
     struct quota *q = tc_arena_calloc(op->req->arena, 1, sizeof *q);
     TC_ASSERT(q != NULL);
-    *q = (struct quota){
-        .op = op,
-        .wanted = d,
-        .creating = creating,
-        .then = then,
-        .walk = {
-            .op = op, .kind = SYSTEM_KIND_TABLE, .user = q, .visit = add_record, .end = added}};
+    *q = (struct quota){.op = op,
+                        .wanted = d,
+                        .creating = creating,
+                        .then = then,
+                        .walk = {.op = op,
+                                 .kind = SYSTEM_KIND_TABLE,
+                                 .user = q,
+                                 .visit = add_record,
+                                 .end = on_tables_summed}};
     exec__records_walk(&q->walk);
 }

@@ -6,18 +6,18 @@
 #define HOUR_MS UINT64_C(3600000)
 #define TTL_MS  (HOUR_MS / 2) /* minimum time between changes; DynamoDB documents up to an hour */
 
-static uint64_t most(uint64_t a, uint64_t b) {
+static uint64_t max_u64(uint64_t a, uint64_t b) {
     return a > b ? a : b;
 }
 
 /* ---- warm throughput: the highest throughput ever provisioned or requested */
 
 static uint64_t warm_read(const Tercet__Pb__TableDescriptor *d) {
-    return most(d->warm_read_units, exec__is_on_demand(d) ? API_ON_DEMAND_READ_UNITS : d->rcu);
+    return max_u64(d->warm_read_units, exec__is_on_demand(d) ? API_ON_DEMAND_READ_UNITS : d->rcu);
 }
 
 static uint64_t warm_write(const Tercet__Pb__TableDescriptor *d) {
-    return most(d->warm_write_units, exec__is_on_demand(d) ? API_ON_DEMAND_WRITE_UNITS : d->wcu);
+    return max_u64(d->warm_write_units, exec__is_on_demand(d) ? API_ON_DEMAND_WRITE_UNITS : d->wcu);
 }
 
 /* An on-demand table starts with fewer partitions than its warm throughput implies. Their burst
@@ -37,97 +37,102 @@ struct exec_warm exec__warm_now(const Tercet__Pb__TableDescriptor *d) {
 
 void exec__raise_warm(Tercet__Pb__TableDescriptor *d, uint64_t reads, uint64_t writes) {
     bool raised = reads > warm_read(d) || writes > warm_write(d);
-    d->warm_read_units = most(warm_read(d), reads);
-    d->warm_write_units = most(warm_write(d), writes);
+    d->warm_read_units = max_u64(warm_read(d), reads);
+    d->warm_write_units = max_u64(warm_write(d), writes);
     uint32_t wanted = plan_partitions_for(d->warm_read_units, d->warm_write_units);
     /* Partitions that an operator has merged stay merged until the throughput is raised. */
     if (d->partitions_wanted < wanted && (raised || d->n_group_ids == 0))
         d->partitions_wanted = wanted;
 }
 
-static enum api_error check_above(const struct exec_settings *c, const struct api_integer *asked,
-                                  const char *name, const char *of, const char *limit) {
-    if (!asked->set || asked->value <= (int64_t)c->limits->table_units_max)
+static enum api_error check_above(const struct exec_settings *c,
+                                  const struct api_integer *requested, const char *name,
+                                  const char *of, const char *limit) {
+    if (!requested->set || requested->value <= (int64_t)c->limits->table_units_max)
         return API_OK;
-    return exec__refuse(c->diag, API_LIMIT_EXCEEDED,
+    return exec__reject(c->diag, API_LIMIT_EXCEEDED,
                         "Subscriber limit exceeded: Requested %s for %s for table exceeds %s of "
                         "the account in region %.*s",
                         name, of, limit, TC_SLICE_ARGS(c->region));
 }
 
-static enum api_error check_warm_max(const struct exec_settings *c, const struct api_warm *asked) {
-    enum api_error refused = check_above(c, &asked->read_units, "ReadUnitsPerSecond",
-                                         "WarmThroughput", "TableMaxReadCapacityUnits");
-    return refused ? refused
-                   : check_above(c, &asked->write_units, "WriteUnitsPerSecond", "WarmThroughput",
-                                 "TableMaxWriteCapacityUnits");
+static enum api_error check_warm_max(const struct exec_settings *c,
+                                     const struct api_warm *requested) {
+    enum api_error error = check_above(c, &requested->read_units, "ReadUnitsPerSecond",
+                                       "WarmThroughput", "TableMaxReadCapacityUnits");
+    return error ? error
+                 : check_above(c, &requested->write_units, "WriteUnitsPerSecond", "WarmThroughput",
+                               "TableMaxWriteCapacityUnits");
 }
 
-enum api_error exec__start_warm(const struct exec_settings *c, const struct api_warm *asked,
+enum api_error exec__start_warm(const struct exec_settings *c, const struct api_warm *requested,
                                 Tercet__Pb__TableDescriptor *d) {
-    const struct api_warm none = {0}, *a = asked ? asked : &none;
-    enum api_error refused = check_warm_max(c, a);
-    if (refused == API_OK)
+    const struct api_warm none = {0}, *a = requested ? requested : &none;
+    enum api_error error = check_warm_max(c, a);
+    if (error == API_OK)
         exec__raise_warm(d, a->read_units.set ? (uint64_t)a->read_units.value : 0,
                          a->write_units.set ? (uint64_t)a->write_units.value : 0);
-    return refused;
+    return error;
 }
 
-static enum api_error check_raised(const struct exec_settings *c, const struct api_integer *asked,
-                                   uint64_t now, const char *name) {
-    if (!asked->set || (asked->value >= 0 && (uint64_t)asked->value >= now))
+static enum api_error check_raised(const struct exec_settings *c,
+                                   const struct api_integer *requested, uint64_t now,
+                                   const char *name) {
+    if (!requested->set || (requested->value >= 0 && (uint64_t)requested->value >= now))
         return API_OK;
-    return exec__refuse(c->diag, API_VALIDATION,
+    return exec__reject(c->diag, API_VALIDATION,
                         "One or more parameter values were invalid: Requested %s for "
                         "WarmThroughput for table is lower than current WarmThroughput, "
                         "decreasing WarmThroughput is not supported",
                         name);
 }
 
-enum api_error exec__set_warm(const struct exec_settings *c, const struct api_warm *asked,
+enum api_error exec__set_warm(const struct exec_settings *c, const struct api_warm *requested,
                               Tercet__Pb__TableDescriptor *d) {
-    enum api_error refused =
-        check_raised(c, &asked->read_units, warm_read(d), "ReadUnitsPerSecond");
-    if (refused == API_OK)
-        refused = check_raised(c, &asked->write_units, warm_write(d), "WriteUnitsPerSecond");
-    return refused ? refused : exec__start_warm(c, asked, d);
+    enum api_error error =
+        check_raised(c, &requested->read_units, warm_read(d), "ReadUnitsPerSecond");
+    if (error == API_OK)
+        error = check_raised(c, &requested->write_units, warm_write(d), "WriteUnitsPerSecond");
+    return error ? error : exec__start_warm(c, requested, d);
 }
 
 /* ---- on-demand maximums */
 
 static enum api_error check_maxima(const struct exec_settings *c,
-                                   const struct api_on_demand *asked) {
-    enum api_error refused = check_above(c, &asked->max_read_units, "MaxReadRequestUnits",
-                                         "OnDemandThroughput", "TableMaxReadCapacityUnits");
-    return refused ? refused
-                   : check_above(c, &asked->max_write_units, "MaxWriteRequestUnits",
-                                 "OnDemandThroughput", "TableMaxWriteCapacityUnits");
+                                   const struct api_on_demand *requested) {
+    enum api_error error = check_above(c, &requested->max_read_units, "MaxReadRequestUnits",
+                                       "OnDemandThroughput", "TableMaxReadCapacityUnits");
+    return error ? error
+                 : check_above(c, &requested->max_write_units, "MaxWriteRequestUnits",
+                               "OnDemandThroughput", "TableMaxWriteCapacityUnits");
 }
 
-static void keep_maximum(const struct api_integer *asked, uint64_t *at) {
-    if (asked->set)
-        *at = asked->value > 0 ? (uint64_t)asked->value : 0;
+static void keep_maximum(const struct api_integer *requested, uint64_t *at) {
+    if (requested->set)
+        *at = requested->value > 0 ? (uint64_t)requested->value : 0;
 }
 
-enum api_error exec__start_maxima(const struct exec_settings *c, const struct api_on_demand *asked,
+enum api_error exec__start_maxima(const struct exec_settings *c,
+                                  const struct api_on_demand *requested,
                                   Tercet__Pb__TableDescriptor *d) {
-    enum api_error refused = check_maxima(c, asked);
-    keep_maximum(&asked->max_read_units, &d->max_read_units);
-    keep_maximum(&asked->max_write_units, &d->max_write_units);
-    return refused;
+    enum api_error error = check_maxima(c, requested);
+    keep_maximum(&requested->max_read_units, &d->max_read_units);
+    keep_maximum(&requested->max_write_units, &d->max_write_units);
+    return error;
 }
 
-static enum api_error check_maximum(const struct exec_settings *c, const struct api_integer *asked,
-                                    bool on_demand, const char *name) {
-    if (!asked->set)
+static enum api_error check_maximum(const struct exec_settings *c,
+                                    const struct api_integer *requested, bool on_demand,
+                                    const char *name) {
+    if (!requested->set)
         return API_OK;
     if (!on_demand)
-        return exec__refuse(c->diag, API_VALIDATION,
+        return exec__reject(c->diag, API_VALIDATION,
                             "One or more parameter values were invalid: %s for OnDemandThroughput "
                             "cannot be specified when the table BillingMode is PROVISIONED",
                             name);
-    if (asked->value == 0 || asked->value < -1)
-        return exec__refuse(c->diag, API_VALIDATION,
+    if (requested->value == 0 || requested->value < -1)
+        return exec__reject(c->diag, API_VALIDATION,
                             "One or more parameter values were invalid: Requested %s for "
                             "OnDemandThroughput for table is outside of valid range",
                             name);
@@ -135,14 +140,15 @@ static enum api_error check_maximum(const struct exec_settings *c, const struct 
 }
 
 /* An absent member leaves its maximum unchanged, and -1 removes it. */
-enum api_error exec__set_maxima(const struct exec_settings *c, const struct api_on_demand *asked,
+enum api_error exec__set_maxima(const struct exec_settings *c,
+                                const struct api_on_demand *requested,
                                 Tercet__Pb__TableDescriptor *d) {
     bool on_demand = exec__is_on_demand(d);
-    enum api_error refused =
-        check_maximum(c, &asked->max_read_units, on_demand, "MaxReadRequestUnits");
-    if (refused == API_OK)
-        refused = check_maximum(c, &asked->max_write_units, on_demand, "MaxWriteRequestUnits");
-    return refused ? refused : exec__start_maxima(c, asked, d);
+    enum api_error error =
+        check_maximum(c, &requested->max_read_units, on_demand, "MaxReadRequestUnits");
+    if (error == API_OK)
+        error = check_maximum(c, &requested->max_write_units, on_demand, "MaxWriteRequestUnits");
+    return error ? error : exec__start_maxima(c, requested, d);
 }
 
 /* ---- table class ---- */
@@ -158,43 +164,43 @@ enum api_error exec__set_class(const struct exec_settings *c, unsigned table_cla
     const char *now = *d->table_class ? d->table_class : exec__class_name(1);
     if (strcmp(name, now) == 0)
         return API_OK;
-    enum api_error refused = exec__note_change(
+    enum api_error error = exec__note_change(
         c, &d->class_changes_ms, &d->n_class_changes_ms, 30 * 24 * HOUR_MS, EXEC_CLASS_CHANGES_MAX,
         "Updates to TableClass are limited to 2 times in 30 day(s).");
-    if (refused == API_OK)
+    if (error == API_OK)
         exec__set_text(&d->table_class, tc_slice_str(name));
-    return refused;
+    return error;
 }
 
 /* ---- TTL */
 
 static enum api_error refuse_ttl(const struct exec_settings *c,
-                                 const struct api_ttl_specification *asked,
+                                 const struct api_ttl_specification *requested,
                                  const Tercet__Pb__TableDescriptor *d) {
-    bool same = tc_slice_eq(asked->attribute, tc_slice_str(d->ttl_attribute));
+    bool same = tc_slice_eq(requested->attribute, tc_slice_str(d->ttl_attribute));
     if (d->ttl_enabled && !same)
-        return exec__refuse(c->diag, API_VALIDATION,
+        return exec__reject(c->diag, API_VALIDATION,
                             "TimeToLive is active on a different AttributeName: current "
                             "AttributeName is %s",
                             d->ttl_attribute);
-    if (d->ttl_enabled == (asked->enabled == API_TRUE))
-        return exec__refuse(c->diag, API_VALIDATION, "TimeToLive is already %s",
+    if (d->ttl_enabled == (requested->enabled == API_TRUE))
+        return exec__reject(c->diag, API_VALIDATION, "TimeToLive is already %s",
                             d->ttl_enabled ? "enabled" : "disabled");
     return API_OK;
 }
 
 enum api_error exec__set_ttl(const struct exec_settings *c,
-                             const struct api_ttl_specification *asked,
+                             const struct api_ttl_specification *requested,
                              Tercet__Pb__TableDescriptor *d) {
-    enum api_error refused = refuse_ttl(c, asked, d);
-    if (refused)
-        return refused;
+    enum api_error error = refuse_ttl(c, requested, d);
+    if (error)
+        return error;
     if (d->ttl_changed_ms != 0 && c->now_ms - d->ttl_changed_ms < TTL_MS)
-        return exec__refuse(c->diag, API_VALIDATION,
+        return exec__reject(c->diag, API_VALIDATION,
                             "Time to live has been modified multiple times within a fixed "
                             "interval");
-    d->ttl_enabled = asked->enabled == API_TRUE;
-    exec__set_text(&d->ttl_attribute, d->ttl_enabled ? asked->attribute : TC_SLICE_EMPTY);
+    d->ttl_enabled = requested->enabled == API_TRUE;
+    exec__set_text(&d->ttl_attribute, d->ttl_enabled ? requested->attribute : TC_SLICE_EMPTY);
     d->ttl_changed_ms = c->now_ms;
     d->schema_version++;
     return API_OK;

@@ -9,7 +9,7 @@
 #include "router/exec/exec_private.h"
 
 enum {
-    EXEC_DECREASES_AT_ONCE = 4, /* throughput decreases per UTC day; after that, one per hour */
+    EXEC_FREE_DECREASES = 4,    /* throughput decreases per UTC day; after that, one per hour */
     EXEC_CLASS_CHANGES_MAX = 2, /* in 30 days */
     EXEC_ON_DEMAND_SWITCHES_MAX = 4, /* in 24 hours */
 };
@@ -37,25 +37,28 @@ struct exec_warm {
 struct exec_warm exec__warm_now(const Tercet__Pb__TableDescriptor *d);
 
 /* Set the warm throughput of a new table, and the number of partitions that it requires. */
-enum api_error exec__start_warm(const struct exec_settings *c, const struct api_warm *asked,
+enum api_error exec__start_warm(const struct exec_settings *c, const struct api_warm *requested,
                                 Tercet__Pb__TableDescriptor *d);
-enum api_error exec__start_maxima(const struct exec_settings *c, const struct api_on_demand *asked,
+enum api_error exec__start_maxima(const struct exec_settings *c,
+                                  const struct api_on_demand *requested,
                                   Tercet__Pb__TableDescriptor *d);
 /* Check provisioned throughput against the per-table limit. */
-enum api_error exec__check_units(const struct exec_settings *c, const struct api_throughput *asked);
+enum api_error exec__check_units(const struct exec_settings *c,
+                                 const struct api_throughput *requested);
 
 /* Apply UpdateTable's BillingMode and ProvisionedThroughput. Either may be absent. */
 enum api_error exec__set_billing(const struct exec_settings *c, const struct api_update_table *in,
                                  Tercet__Pb__TableDescriptor *d);
-enum api_error exec__set_maxima(const struct exec_settings *c, const struct api_on_demand *asked,
+enum api_error exec__set_maxima(const struct exec_settings *c,
+                                const struct api_on_demand *requested,
                                 Tercet__Pb__TableDescriptor *d);
-enum api_error exec__set_warm(const struct exec_settings *c, const struct api_warm *asked,
+enum api_error exec__set_warm(const struct exec_settings *c, const struct api_warm *requested,
                               Tercet__Pb__TableDescriptor *d);
 /* table_class has the values of api_update_table.table_class. */
 enum api_error exec__set_class(const struct exec_settings *c, unsigned table_class,
                                Tercet__Pb__TableDescriptor *d);
 enum api_error exec__set_ttl(const struct exec_settings *c,
-                             const struct api_ttl_specification *asked,
+                             const struct api_ttl_specification *requested,
                              Tercet__Pb__TableDescriptor *d);
 
 /* Raise the warm throughput to at least these values. Call this before changing d's billing mode or

@@ -9,8 +9,9 @@
 #include <stdlib.h>
 
 enum {
-    LOOK_AGAIN_NS = 20000000,
-    PATIENCE_NS = 50 * LOOK_AGAIN_NS, /* one second; creating a table takes a few hundred ms */
+    POLL_INTERVAL_NS = 20000000,
+    STATUS_WAIT_NS =
+        50 * POLL_INTERVAL_NS, /* one second; creating a table takes a few hundred ms */
 };
 
 void exec__table_read(struct exec_op *op, struct tc_slice name, exec_call_done done) {
@@ -31,12 +32,12 @@ static void refuse_missing(struct exec_op *op, enum exec_missing how, struct tc_
                    how == EXEC_MISSING_ARN ? "ResourceArn" : "Table", TC_SLICE_ARGS(name));
 }
 
-Tercet__Pb__TableDescriptor *exec__table_take(struct exec_op *op, enum exec_missing how,
-                                              struct tc_slice name, tc_err err,
-                                              const ProtobufCMessage *message) {
+Tercet__Pb__TableDescriptor *exec__table_decode(struct exec_op *op, enum exec_missing how,
+                                                struct tc_slice name, tc_err err,
+                                                const ProtobufCMessage *message) {
     struct system_record r;
     bool found;
-    err = exec__record_take(err, message, &r, &found);
+    err = exec__record_decode(err, message, &r, &found);
     if (err == TC_OK && !found) {
         refuse_missing(op, how, name);
         return NULL;
@@ -56,12 +57,12 @@ void exec__count_read(struct exec_op *op, uint64_t table_id, exec_call_done done
     exec__record_read(op, SYSTEM_KIND_COUNT, tc_slice_str(name), done, 0);
 }
 
-tc_err exec__count_take(tc_err err, const ProtobufCMessage *message,
-                        Tercet__Pb__TableCount **ret_count) {
+tc_err exec__count_decode(tc_err err, const ProtobufCMessage *message,
+                          Tercet__Pb__TableCount **ret_count) {
     struct system_record r;
     bool found;
     *ret_count = NULL;
-    TC_TRY(exec__record_take(err, message, &r, &found));
+    TC_TRY(exec__record_decode(err, message, &r, &found));
     if (!found)
         return TC_OK;
     *ret_count = tercet__pb__table_count__unpack(NULL, r.data.len, r.data.data);
@@ -79,7 +80,7 @@ struct describing {
     struct tc_slice table_name;
     exec_described described;
     Tercet__Pb__TableDescriptor *descriptor;
-    uint64_t patience_ns; /* time left to wait for a creation or deletion */
+    uint64_t wait_left_ns; /* time left to wait for a creation or deletion */
 };
 
 static void drop_described(void *state) {
@@ -95,7 +96,7 @@ static void count_read(struct route_call *call, tc_err err, const ProtobufCMessa
     struct describing *s = op->state;
     Tercet__Pb__TableCount *count;
     (void)partition;
-    err = exec__count_take(err, message, &count);
+    err = exec__count_decode(err, message, &count);
     if (err == TC_OK)
         s->described(op, s->descriptor, count); /* frees the op, but not count */
     else
@@ -104,7 +105,7 @@ static void count_read(struct route_call *call, tc_err err, const ProtobufCMessa
 }
 
 /* Restores and imports are excluded, because they may take hours. */
-static bool is_on_its_way(const Tercet__Pb__TableDescriptor *d) {
+static bool is_creating_or_deleting(const Tercet__Pb__TableDescriptor *d) {
     return (d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING && d->source == NULL) ||
            d->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING;
 }
@@ -114,13 +115,13 @@ static void table_read(struct route_call *call, tc_err err, const ProtobufCMessa
     struct exec_op *op = call->user;
     struct describing *s = op->state;
     (void)partition;
-    s->descriptor = exec__table_take(op, EXEC_MISSING_TABLE, s->table_name, err, reply);
+    s->descriptor = exec__table_decode(op, EXEC_MISSING_TABLE, s->table_name, err, reply);
     if (s->descriptor == NULL)
         return;
-    if (s->patience_ns > 0 && is_on_its_way(s->descriptor)) {
+    if (s->wait_left_ns > 0 && is_creating_or_deleting(s->descriptor)) {
         drop_described(s);
-        s->patience_ns -= LOOK_AGAIN_NS;
-        exec__record_read(op, SYSTEM_KIND_TABLE, s->table_name, table_read, LOOK_AGAIN_NS);
+        s->wait_left_ns -= POLL_INTERVAL_NS;
+        exec__record_read(op, SYSTEM_KIND_TABLE, s->table_name, table_read, POLL_INTERVAL_NS);
         return;
     }
     route_learn_table(op->exec->route, s->descriptor);
@@ -133,7 +134,7 @@ void exec__table_describe(struct exec_op *op, struct tc_slice name, exec_describ
     TC_ASSERT(s != NULL);
     s->table_name = name;
     s->described = described;
-    s->patience_ns = waits ? PATIENCE_NS : 0;
+    s->wait_left_ns = waits ? STATUS_WAIT_NS : 0;
     op->state = s;
     op->free_state = drop_described;
     exec__table_read(op, name, table_read);
@@ -141,7 +142,7 @@ void exec__table_describe(struct exec_op *op, struct tc_slice name, exec_describ
 
 /* ---- helpers for changing a record */
 
-enum api_error exec__refuse(struct tc_buf *diag, enum api_error error, const char *fmt, ...) {
+enum api_error exec__reject(struct tc_buf *diag, enum api_error error, const char *fmt, ...) {
     char text[1024];
     va_list args;
     va_start(args, fmt);
@@ -152,11 +153,11 @@ enum api_error exec__refuse(struct tc_buf *diag, enum api_error error, const cha
     return error;
 }
 
-enum api_error exec__refuse_in_use(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
+enum api_error exec__require_active(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
     static const char *const words[] = {"created", "", "updated", "deleted"};
     if (d->status == TERCET__PB__TABLE_STATUS__TABLE_ACTIVE)
         return API_OK;
-    return exec__refuse(&op->diag, API_RESOURCE_IN_USE,
+    return exec__reject(&op->diag, API_RESOURCE_IN_USE,
                         "Attempt to change a resource which is still in use: Table is being %s: %s",
                         words[d->status & 3], d->name);
 }

@@ -19,9 +19,9 @@ enum exec_missing {
 void exec__table_read(struct exec_op *op, struct tc_slice name, exec_call_done done);
 /* Unpack the descriptor from the reply to a read; the caller frees it. On failure, responds with
  * the error and returns NULL. */
-Tercet__Pb__TableDescriptor *exec__table_take(struct exec_op *op, enum exec_missing how,
-                                              struct tc_slice name, tc_err err,
-                                              const ProtobufCMessage *reply);
+Tercet__Pb__TableDescriptor *exec__table_decode(struct exec_op *op, enum exec_missing how,
+                                                struct tc_slice name, tc_err err,
+                                                const ProtobufCMessage *reply);
 /* Read a table's record and the counts that autoadmin keeps for it, then call `described`, which
  * must complete the request. `count` is NULL if the table has not been counted yet. If `waits` is
  * set, wait up to a second for a creation or deletion to finish, because SDK waiters poll only
@@ -33,8 +33,8 @@ void exec__table_describe(struct exec_op *op, struct tc_slice name, exec_describ
 /* Read a table's counts, and unpack them from the reply. The caller frees *ret_count, which is NULL
  * if the table has not been counted yet. */
 void exec__count_read(struct exec_op *op, uint64_t table_id, exec_call_done done);
-TC_MUST_USE tc_err exec__count_take(tc_err err, const ProtobufCMessage *reply,
-                                    Tercet__Pb__TableCount **ret_count);
+TC_MUST_USE tc_err exec__count_decode(tc_err err, const ProtobufCMessage *reply,
+                                      Tercet__Pb__TableCount **ret_count);
 void exec__count_free(Tercet__Pb__TableCount *count); /* NULL is a no-op */
 /* Store d if the stored version is `expected` (0 if there must be none). Otherwise `done` receives
  * TC_ECONDITION. */
@@ -48,7 +48,7 @@ struct exec_change {
     enum exec_missing missing;
     struct tc_slice arn; /* the ARN that the client sent; data is NULL if it sent a name */
     /* Modify d, whose fields are malloc'd. If the result is not API_OK, nothing is written and the
-     * client receives the message in op->diag (see exec__refuse). */
+     * client receives the message in op->diag (see exec__reject). */
     enum api_error (*apply)(struct exec_op *op, Tercet__Pb__TableDescriptor *d);
     /* Return true if the change must be checked against the account quotas. May be NULL. */
     bool (*counts)(const struct exec_op *op);
@@ -56,7 +56,7 @@ struct exec_change {
     void (*before)(struct exec_op *op, const Tercet__Pb__TableDescriptor *d);
     bool counted; /* read the counts for exec__change_count before responding */
     /* Append the response body, given the stored record. If NULL, the body is empty. */
-    void (*answer)(struct exec_op *op, const Tercet__Pb__TableDescriptor *d);
+    void (*respond)(struct exec_op *op, const Tercet__Pb__TableDescriptor *d);
 };
 void exec__table_change(struct exec_op *op, const struct exec_change *change);
 void exec__change_write(struct exec_op *op);
@@ -77,12 +77,12 @@ void exec__check_quota(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
                        void (*then)(struct exec_op *op));
 
 /* Replace diag with the formatted message and return `error`. */
-enum api_error exec__refuse(struct tc_buf *diag, enum api_error error, const char *fmt, ...)
+enum api_error exec__reject(struct tc_buf *diag, enum api_error error, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 /* Return the context that the functions of exec_settings.h need. */
 struct exec_settings exec__settings(struct exec_op *op);
 /* Return API_OK if the table is ACTIVE, and API_RESOURCE_IN_USE otherwise. */
-enum api_error exec__refuse_in_use(struct exec_op *op, const Tercet__Pb__TableDescriptor *d);
+enum api_error exec__require_active(struct exec_op *op, const Tercet__Pb__TableDescriptor *d);
 /* Replace a malloc'd string field of a record. */
 void exec__set_text(char **field, struct tc_slice text);
 

@@ -45,7 +45,7 @@ enum api_error exec__add_tags(const struct exec_settings *c, const struct api_li
         put_tag(d, &t[i]);
     if (d->n_tags <= API_TAGS_MAX)
         return API_OK;
-    return exec__refuse(c->diag, API_VALIDATION,
+    return exec__reject(c->diag, API_VALIDATION,
                         "Number of Tags exceed the current limit for the provided ResourceArn");
 }
 
@@ -73,22 +73,22 @@ static struct tc_slice table_of(struct tc_slice arn) {
 /* Tags can be changed unless the table is being created or deleted. */
 static enum api_error refuse_state(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
     return d->status == TERCET__PB__TABLE_STATUS__TABLE_UPDATING ? API_OK
-                                                                 : exec__refuse_in_use(op, d);
+                                                                 : exec__require_active(op, d);
 }
 
-static enum api_error add(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
+static enum api_error apply_tag(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
     const struct api_tag_resource *in = op->req->input;
     struct exec_settings c = exec__settings(op);
-    enum api_error refused = refuse_state(op, d);
-    return refused ? refused : exec__add_tags(&c, &in->tags, d);
+    enum api_error error = refuse_state(op, d);
+    return error ? error : exec__add_tags(&c, &in->tags, d);
 }
 
-static enum api_error drop(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
+static enum api_error apply_untag(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
     const struct api_untag_resource *in = op->req->input;
-    enum api_error refused = refuse_state(op, d);
-    if (refused == API_OK)
+    enum api_error error = refuse_state(op, d);
+    if (error == API_OK)
         exec__drop_tags(&in->keys, d);
-    return refused;
+    return error;
 }
 
 void exec__tag_resource(struct exec_op *op) {
@@ -96,7 +96,7 @@ void exec__tag_resource(struct exec_op *op) {
     exec__table_change(op, &(struct exec_change){.table_name = table_of(in->arn),
                                                  .missing = EXEC_MISSING_ARN,
                                                  .arn = in->arn,
-                                                 .apply = add});
+                                                 .apply = apply_tag});
 }
 
 void exec__untag_resource(struct exec_op *op) {
@@ -104,7 +104,7 @@ void exec__untag_resource(struct exec_op *op) {
     exec__table_change(op, &(struct exec_change){.table_name = table_of(in->arn),
                                                  .missing = EXEC_MISSING_ARN,
                                                  .arn = in->arn,
-                                                 .apply = drop});
+                                                 .apply = apply_untag});
 }
 
 static void list_read(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
@@ -112,7 +112,7 @@ static void list_read(struct route_call *call, tc_err err, const ProtobufCMessag
     struct exec_op *op = call->user;
     const struct api_list_tags *in = op->req->input;
     (void)partition;
-    Tercet__Pb__TableDescriptor *d = exec__table_take(op, EXEC_MISSING_ARN, in->arn, err, reply);
+    Tercet__Pb__TableDescriptor *d = exec__table_decode(op, EXEC_MISSING_ARN, in->arn, err, reply);
     if (d == NULL)
         return;
     api_write_tags_begin(op->req->out);

@@ -15,7 +15,7 @@ enum {
 
 /* Format a time as in DynamoDB's messages, for example "Thursday, October 8, 2026 at 11:20:48 PM
  * Coordinated Universal Time". */
-static const char *when(uint64_t ms, char text[TIME_CHARS]) {
+static const char *format_time(uint64_t ms, char text[TIME_CHARS]) {
     static const char *const days[] = {"Sunday",   "Monday", "Tuesday", "Wednesday",
                                        "Thursday", "Friday", "Saturday"};
     static const char *const months[] = {"January",   "February", "March",    "April",
@@ -37,21 +37,21 @@ uint32_t exec__decreases_today(uint64_t last_decrease_ms, uint32_t decreases, ui
 static enum api_error check_unit(const struct exec_settings *c, int64_t units, const char *name) {
     if ((uint64_t)units <= c->limits->table_units_max)
         return API_OK;
-    return exec__refuse(c->diag, API_LIMIT_EXCEEDED,
+    return exec__reject(c->diag, API_LIMIT_EXCEEDED,
                         "The requested %s, %" PRId64 ", is above the per table maximum for the "
                         "account in %.*s. Per table maximum: %" PRIu64 ". " EXEC_MORE_LIMITS,
                         name, units, TC_SLICE_ARGS(c->region), c->limits->table_units_max);
 }
 
 enum api_error exec__check_units(const struct exec_settings *c,
-                                 const struct api_throughput *asked) {
-    enum api_error refused = check_unit(c, asked->read_units.value, "ReadCapacityUnits");
-    return refused ? refused : check_unit(c, asked->write_units.value, "WriteCapacityUnits");
+                                 const struct api_throughput *requested) {
+    enum api_error error = check_unit(c, requested->read_units.value, "ReadCapacityUnits");
+    return error ? error : check_unit(c, requested->write_units.value, "WriteCapacityUnits");
 }
 
 static enum api_error refuse_same(const struct exec_settings *c,
                                   const Tercet__Pb__TableDescriptor *d) {
-    return exec__refuse(
+    return exec__reject(
         c->diag, API_VALIDATION,
         "The provisioned throughput for the table will not change. The requested value equals the "
         "current value. Current ReadCapacityUnits provisioned for the table: %" PRIu64
@@ -64,34 +64,37 @@ enum api_error exec__count_decrease(const struct exec_settings *c, uint64_t *las
                                     uint32_t *decreases) {
     uint64_t last = *last_ms, now = c->now_ms;
     uint32_t today = exec__decreases_today(last, *decreases, now);
-    if (today >= EXEC_DECREASES_AT_ONCE && now - last < HOUR_MS) {
+    if (today >= EXEC_FREE_DECREASES && now - last < HOUR_MS) {
         uint64_t tomorrow = (now / DAY_MS + 1) * DAY_MS, hour = last + HOUR_MS;
         char last_text[TIME_CHARS], next_text[TIME_CHARS];
-        return exec__refuse(
+        return exec__reject(
             c->diag, API_LIMIT_EXCEEDED,
             "Subscriber limit exceeded: Provisioned throughput decreases are limited within a "
             "given UTC day. After the first 4 decreases, each subsequent decrease in the same UTC "
             "day can be performed at most once every 3600 seconds. Number of decreases today: %u. "
             "Last decrease at %s. Next decrease can be made at %s.",
-            today, when(last, last_text), when(hour < tomorrow ? hour : tomorrow, next_text));
+            today, format_time(last, last_text),
+            format_time(hour < tomorrow ? hour : tomorrow, next_text));
     }
     *decreases = today + 1;
     *last_ms = now;
     return API_OK;
 }
 
-static enum api_error set_units(const struct exec_settings *c, const struct api_throughput *asked,
-                                bool switched, Tercet__Pb__TableDescriptor *d) {
-    uint64_t rcu = (uint64_t)asked->read_units.value, wcu = (uint64_t)asked->write_units.value;
-    enum api_error refused = exec__check_units(c, asked);
-    if (refused)
-        return refused;
+static enum api_error set_units(const struct exec_settings *c,
+                                const struct api_throughput *requested, bool switched,
+                                Tercet__Pb__TableDescriptor *d) {
+    uint64_t rcu = (uint64_t)requested->read_units.value,
+             wcu = (uint64_t)requested->write_units.value;
+    enum api_error error = exec__check_units(c, requested);
+    if (error)
+        return error;
     if (!switched && rcu == d->rcu && wcu == d->wcu)
         return refuse_same(c, d);
     if (!switched && (rcu < d->rcu || wcu < d->wcu))
-        refused = exec__count_decrease(c, &d->last_decrease_ms, &d->decreases_today);
-    if (refused)
-        return refused;
+        error = exec__count_decrease(c, &d->last_decrease_ms, &d->decreases_today);
+    if (error)
+        return error;
     if (!switched && (rcu > d->rcu || wcu > d->wcu))
         d->last_increase_ms = c->now_ms;
     exec__raise_warm(d, rcu, wcu);
@@ -109,7 +112,7 @@ enum api_error exec__note_change(const struct exec_settings *c, uint64_t **at, s
         if ((*at)[i] < c->now_ms + window_ms && c->now_ms < (*at)[i] + window_ms)
             (*at)[kept++] = (*at)[i];
     if (kept >= max)
-        return exec__refuse(c->diag, API_LIMIT_EXCEEDED, "Subscriber limit exceeded: %s", what);
+        return exec__reject(c->diag, API_LIMIT_EXCEEDED, "Subscriber limit exceeded: %s", what);
     uint64_t *grown = realloc(*at, (kept + 1) * sizeof *grown);
     TC_ASSERT(grown != NULL);
     grown[kept] = c->now_ms;
@@ -119,12 +122,12 @@ enum api_error exec__note_change(const struct exec_settings *c, uint64_t **at, s
 }
 
 static enum api_error to_on_demand(const struct exec_settings *c, Tercet__Pb__TableDescriptor *d) {
-    enum api_error refused =
+    enum api_error error =
         exec__note_change(c, &d->on_demand_switches_ms, &d->n_on_demand_switches_ms, DAY_MS,
                           EXEC_ON_DEMAND_SWITCHES_MAX,
                           "Update to PayPerRequest mode are limited to 4 times in 1 day(s).");
-    if (refused)
-        return refused;
+    if (error)
+        return error;
     exec__raise_warm(d, API_ON_DEMAND_READ_UNITS, API_ON_DEMAND_WRITE_UNITS);
     d->billing = TERCET__PB__BILLING_MODE__BILLING_ON_DEMAND;
     d->on_demand_switch_ms = c->now_ms;
@@ -137,7 +140,7 @@ enum api_error exec__set_billing(const struct exec_settings *c, const struct api
     bool on_demand = exec__is_on_demand(d);
     bool wanted = in->billing_mode ? in->billing_mode == API_BILLING_ON_DEMAND : on_demand;
     if (wanted && in->throughput)
-        return exec__refuse(c->diag, API_VALIDATION,
+        return exec__reject(c->diag, API_VALIDATION,
                             "One or more parameter values were invalid: Neither ReadCapacityUnits "
                             "nor WriteCapacityUnits can be specified when BillingMode is "
                             "PAY_PER_REQUEST");

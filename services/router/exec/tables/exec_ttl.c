@@ -3,19 +3,19 @@
 #include "router/exec/tables/exec_settings.h"
 #include "router/exec/tables/exec_table.h"
 
-static enum api_error change(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
+static enum api_error apply_ttl_setting(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
     const struct api_update_ttl *in = op->req->input;
     struct exec_settings c = exec__settings(op);
     if (d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING ||
         d->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING)
-        return exec__refuse(
+        return exec__reject(
             &op->diag, API_RESOURCE_IN_USE,
             "Attempt to change a resource which is still in use: Table %s is being %s", d->name,
             d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING ? "created" : "deleted");
     return exec__set_ttl(&c, in->ttl, d);
 }
 
-static void answer(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
+static void respond_to_update(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
     const struct api_update_ttl *in = op->req->input;
     (void)d;
     api_write_ttl(op->req->out, in->ttl->enabled == API_TRUE, in->ttl->attribute);
@@ -23,8 +23,9 @@ static void answer(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
 
 void exec__update_ttl(struct exec_op *op) {
     const struct api_update_ttl *in = op->req->input;
-    exec__table_change(
-        op, &(struct exec_change){.table_name = in->table_name, .apply = change, .answer = answer});
+    exec__table_change(op, &(struct exec_change){.table_name = in->table_name,
+                                                 .apply = apply_ttl_setting,
+                                                 .respond = respond_to_update});
 }
 
 /* A change is in progress until autoadmin has seen the new schema in every group of the table. */
@@ -36,8 +37,8 @@ static enum api_ttl_status status_of(const Tercet__Pb__TableDescriptor *d,
     return known || d->ttl_changed_ms == 0 ? API_TTL_DISABLED : API_TTL_DISABLING;
 }
 
-static void described(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
-                      const Tercet__Pb__TableCount *count) {
+static void respond_with_ttl(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
+                             const Tercet__Pb__TableCount *count) {
     const char *state = d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING   ? "CREATING"
                         : d->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING ? "DELETING"
                                                                                 : NULL;
@@ -54,5 +55,5 @@ static void described(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
 
 void exec__describe_ttl(struct exec_op *op) {
     const struct api_table_only *in = op->req->input;
-    exec__table_describe(op, in->table_name, described, /* waits= */ false);
+    exec__table_describe(op, in->table_name, respond_with_ttl, /* waits= */ false);
 }

@@ -33,7 +33,7 @@ static struct expr_bindings *list_of(const struct api_bindings *b) {
     return b->set ? (struct expr_bindings *)(uintptr_t)&b->list : NULL;
 }
 
-static bool compile(struct exec_op *op, struct transact_action *a) {
+static bool compile_action(struct exec_op *op, struct transact_action *a) {
     struct exec_expressions x = {0};
     if (a->get) {
         x.projection = a->get->projection_expression;
@@ -109,11 +109,11 @@ static bool is_throttled(struct transact *t) {
         struct transact_action *a = &t->actions[i];
         const Tercet__Pb__TableDescriptor *d = a->table->descriptor;
         struct exec_throttle why = {.write = a->write != NULL};
-        if (exec__open(t->op->exec, d, NULL, why.write) &&
+        if (exec__admit(t->op->exec, d, NULL, why.write) &&
             (!a->write || !d->n_indexes ||
-             (why.index = exec__index_in_debt(t->op->exec, d)) == NULL))
+             (why.index = exec__throttled_index(t->op->exec, d)) == NULL))
             continue;
-        exec__watch_refused(t->op->exec, d, NULL, tc_buf_slice(&a->key));
+        exec__insights_sample_throttled(t->op->exec, d, NULL, tc_buf_slice(&a->key));
         exec__count_throttle(t->op->exec, d, &why);
         a->err = TC_ETHROTTLED;
         a->throttle = why;
@@ -122,7 +122,7 @@ static bool is_throttled(struct transact *t) {
     return any;
 }
 
-static void all_found(struct transact *t) {
+static void validate_and_start(struct transact *t) {
     struct exec_op *op = t->op;
     size_t bad = 0;
     for (size_t i = 0; i < t->count; i++)
@@ -150,8 +150,8 @@ static void all_found(struct transact *t) {
     for (size_t i = 0; i < t->count; i++) {
         Tercet__Pb__ItemRequest *r = t->requests[i];
         const Tercet__Pb__TableDescriptor *d = t->sorted[i]->table->descriptor;
-        r->promised = exec__promised(d, NULL, /* write= */ t->actions[0].get == NULL);
-        r->insight = exec__watch(op, d, NULL, &r->refused);
+        r->promised = exec__reserved_units(d, NULL, /* write= */ t->actions[0].get == NULL);
+        r->insight = exec__insights_for_request(op, d, NULL, &r->refused);
     }
     if (t->actions[0].get)
         exec__transact_read(t);
@@ -159,14 +159,14 @@ static void all_found(struct transact *t) {
         exec__transact_write(t, /* throttled= */ false);
 }
 
-static void one_found(struct exec_op *op) {
+static void on_table_found(struct exec_op *op) {
     struct transact *t = op->state;
     t->actions[t->tables_found++].table = op->table;
     op->table = NULL;
     if (t->tables_found < t->count)
-        exec__find(op, t->actions[t->tables_found].table_name, one_found);
+        exec__find_table(op, t->actions[t->tables_found].table_name, on_table_found);
     else
-        all_found(t);
+        validate_and_start(t);
 }
 
 static struct transact_action action_of(const struct api_transact_action *in) {
@@ -184,7 +184,7 @@ static struct transact_action action_of(const struct api_transact_action *in) {
     return a;
 }
 
-static void *room(struct exec_op *op, size_t count, size_t size) {
+static void *alloc_array(struct exec_op *op, size_t count, size_t size) {
     void *p = tc_arena_calloc(op->req->arena, count, size);
     TC_ASSERT(p != NULL);
     return p;
@@ -193,39 +193,39 @@ static void *room(struct exec_op *op, size_t count, size_t size) {
 /* Return true if the client disconnected while the request was queued here. Another router may have
  * reported the request as canceled since then, and the primary's fence would not stop an attempt
  * that begins now. */
-static bool is_given_up(const struct exec_op *op) {
+static bool is_abandoned(const struct exec_op *op) {
     const struct api_transact *in = op->req->input;
     return in->token.len > 0 && http_request_hung_up(op->req->http);
 }
 
 void exec__transact(struct exec_op *op) {
     const struct api_transact *in = op->req->input;
-    if (is_given_up(op)) {
+    if (is_abandoned(op)) {
         exec__transact_in_progress(op);
         return;
     }
     const struct api_transact_action *actions = in->actions.items;
     size_t n = in->actions.count;
     TC_ASSERT(n > 0);
-    struct transact *t = room(op, 1, sizeof *t);
+    struct transact *t = alloc_array(op, 1, sizeof *t);
     t->op = op;
-    t->actions = room(op, n, sizeof *t->actions);
-    t->sorted = room(op, n, sizeof *t->sorted);
-    t->requests = room(op, n, sizeof *t->requests);
-    t->parts = room(op, n, sizeof *t->parts);
-    t->locks = room(op, n, sizeof *t->locks);
-    t->lock_list = room(op, n, sizeof *t->lock_list);
+    t->actions = alloc_array(op, n, sizeof *t->actions);
+    t->sorted = alloc_array(op, n, sizeof *t->sorted);
+    t->requests = alloc_array(op, n, sizeof *t->requests);
+    t->parts = alloc_array(op, n, sizeof *t->parts);
+    t->locks = alloc_array(op, n, sizeof *t->locks);
+    t->lock_list = alloc_array(op, n, sizeof *t->lock_list);
     t->count = n;
     op->state = t;
     op->free_state = free_transact;
     for (size_t i = 0; i < n; i++) {
         t->actions[i] = action_of(&actions[i]);
-        if (!compile(op, &t->actions[i])) {
+        if (!compile_action(op, &t->actions[i])) {
             exec__invalid(op);
             return;
         }
     }
-    exec__find(op, t->actions[0].table_name, one_found);
+    exec__find_table(op, t->actions[0].table_name, on_table_found);
 }
 
 /* ---- parts */
@@ -265,7 +265,7 @@ void exec__transact_group_actions(struct transact *t, bool one_per_call) {
 Tercet__Pb__TxnRequest *exec__transact_init_call(struct transact_part *p, Tercet__Pb__TxnStep step,
                                                  uint64_t deadline_ns) {
     struct transact *t = p->transact;
-    const struct transact_action *home = &t->actions[0];
+    const struct transact_action *primary = &t->actions[0];
     Tercet__Pb__TxnRequest *req = &p->call.request.txn;
     p->call = (struct route_call){.kind = ROUTE_TXN,
                                   .table_id = table_of(t, p->first),
@@ -276,8 +276,8 @@ Tercet__Pb__TxnRequest *exec__transact_init_call(struct transact_part *p, Tercet
     req->step = step;
     req->txid = (ProtobufCBinaryData){sizeof t->txid, t->txid};
     req->token = (ProtobufCBinaryData){sizeof t->token, t->token};
-    req->home_table_id = home->table->descriptor->table_id;
-    req->home_key = exec__pb(&home->key);
+    req->home_table_id = primary->table->descriptor->table_id;
+    req->home_key = exec__pb(&primary->key);
     req->actions = t->requests + p->first;
     req->n_actions = p->count;
     return req;
@@ -289,12 +289,12 @@ uint64_t exec__transact_jitter(const struct transact *t, uint64_t now_ns) {
 
 void exec__transact_call_primary(struct transact *t, Tercet__Pb__TxnStep step, uint64_t deadline_ns,
                                  uint64_t delay_ns, exec_transact_done *done) {
-    struct transact_part home = {.transact = t};
+    struct transact_part primary = {.transact = t};
     for (size_t i = 0; i < t->count; i++)
         if (t->sorted[i] == &t->actions[0])
-            home.first = i;
-    exec__transact_init_call(&home, step, deadline_ns)->n_actions = 0;
-    t->primary_call = home.call;
+            primary.first = i;
+    exec__transact_init_call(&primary, step, deadline_ns)->n_actions = 0;
+    t->primary_call = primary.call;
     t->primary_call.user = t;
     t->primary_call.done = done;
     if (delay_ns > 0)

@@ -9,10 +9,10 @@ enum {
     MOVED_NS = 5000000,
 };
 
-static void begin(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
-                  const Tercet__Pb__Partition *partition);
+static void on_retry_delay_over(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
+                                const Tercet__Pb__Partition *partition);
 
-static void take_items(struct transact_part *p, const Tercet__Pb__TxnReply *reply) {
+static void record_items(struct transact_part *p, const Tercet__Pb__TxnReply *reply) {
     for (size_t i = 0; i < p->count && i < reply->n_items; i++) {
         struct transact_action *a = p->transact->sorted[p->first + i];
         Tercet__Pb__ItemReply sizes = *reply->items[i];
@@ -28,8 +28,8 @@ static void take_items(struct transact_part *p, const Tercet__Pb__TxnReply *repl
     }
 }
 
-static void done(struct route_call *c, tc_err err, const ProtobufCMessage *message,
-                 const Tercet__Pb__Partition *partition) {
+static void on_part_reply(struct route_call *c, tc_err err, const ProtobufCMessage *message,
+                          const Tercet__Pb__Partition *partition) {
     struct transact_part *p = c->user;
     const Tercet__Pb__TxnReply *reply = (const Tercet__Pb__TxnReply *)message;
     (void)partition;
@@ -42,13 +42,13 @@ static void done(struct route_call *c, tc_err err, const ProtobufCMessage *messa
             p->token.group_id = reply->pass->group_id;
             p->token.term = reply->pass->term;
         }
-        take_items(p, reply);
+        record_items(p, reply);
     }
     exec__transact_call_done(p->transact);
 }
 
-static void ask_all(struct transact *t, Tercet__Pb__TxnStep step,
-                    void (*answered)(struct transact *t)) {
+static void call_all_parts(struct transact *t, Tercet__Pb__TxnStep step,
+                           void (*answered)(struct transact *t)) {
     t->all_done = answered;
     t->pending = t->part_count + 1; /* the extra count keeps t alive during the loop */
     for (size_t i = 0; i < t->part_count; i++) {
@@ -58,7 +58,7 @@ static void ask_all(struct transact *t, Tercet__Pb__TxnStep step,
             req->since = p->index;
             req->pass = &p->token;
         }
-        p->call.done = done;
+        p->call.done = on_part_reply;
         route_call(t->op->exec->route, &p->call);
     }
     exec__transact_call_done(t);
@@ -66,7 +66,7 @@ static void ask_all(struct transact *t, Tercet__Pb__TxnStep step,
 
 /* ---- completion */
 
-static void answer_error(struct transact *t, struct transact_part *p) {
+static void fail_read(struct transact *t, struct transact_part *p) {
     struct exec_op *op = t->op;
     if (p->err == TC_ELIMIT) {
         exec__fail(op, API_VALIDATION, "Payload in response is too large.");
@@ -100,7 +100,7 @@ static void read_again(struct transact *t, bool moved) {
         return;
     }
     exec__transact_call_primary(t, TERCET__PB__TXN_STEP__TXN_BEGIN, t->op->deadline_ns, wait_ns,
-                                begin);
+                                on_retry_delay_over);
 }
 
 /* Return true if every part succeeded. Otherwise start a retry or fail the request. */
@@ -111,7 +111,7 @@ static bool check_parts(struct transact *t) {
         changed = changed || p->rejected;
         moved = moved || p->err == TC_EMOVED;
         if (p->err != TC_OK && p->err != TC_EMOVED) {
-            answer_error(t, p);
+            fail_read(t, p);
             return false;
         }
     }
@@ -120,22 +120,22 @@ static bool check_parts(struct transact *t) {
     return !changed && !moved;
 }
 
-static void all_same(struct transact *t) {
+static void on_all_validated(struct transact *t) {
     if (check_parts(t))
         exec__transact_respond_read(t);
 }
 
-static void all_read(struct transact *t) {
+static void on_all_read(struct transact *t) {
     if (!check_parts(t))
         return;
     if (t->part_count > 1 && !TC_MUTANT("multi-get-skips-validation"))
-        ask_all(t, TERCET__PB__TXN_STEP__TXN_SAME, all_same);
+        call_all_parts(t, TERCET__PB__TXN_STEP__TXN_SAME, on_all_validated);
     else
         exec__transact_respond_read(t);
 }
 
-static void begin(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
-                  const Tercet__Pb__Partition *partition) {
+static void on_retry_delay_over(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
+                                const Tercet__Pb__Partition *partition) {
     (void)err; /* any error will recur in the reads */
     (void)reply;
     (void)partition;
@@ -149,5 +149,5 @@ void exec__transact_read(struct transact *t) {
         tc_buf_clear(&t->actions[i].reply);
     }
     exec__transact_group_actions(t, /* one_per_call= */ false);
-    ask_all(t, TERCET__PB__TXN_STEP__TXN_READ, all_read);
+    call_all_parts(t, TERCET__PB__TXN_STEP__TXN_READ, on_all_read);
 }

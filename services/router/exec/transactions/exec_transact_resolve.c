@@ -41,7 +41,7 @@ struct finish_call {
     struct route_call call;
 };
 
-static void resolved(struct finish *f, size_t count) {
+static void count_resolved(struct finish *f, size_t count) {
     if (__atomic_sub_fetch(&f->pending, count, __ATOMIC_ACQ_REL) > 0)
         return;
     void (*then)(struct transact * t) = f->then;
@@ -56,10 +56,10 @@ static void resolved(struct finish *f, size_t count) {
         then(t);
 }
 
-static void send(struct finish *f, size_t first, size_t count);
+static void send_resolve(struct finish *f, size_t first, size_t count);
 
-static void answered(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
-                     const Tercet__Pb__Partition *partition) {
+static void on_resolve_reply(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
+                             const Tercet__Pb__Partition *partition) {
     struct finish_call *call = c->user;
     struct finish *f = call->finish;
     size_t first = call->first, count = call->count;
@@ -67,14 +67,14 @@ static void answered(struct route_call *c, tc_err err, const ProtobufCMessage *r
     (void)partition;
     free(call);
     if (err == TC_EMOVED && count > 1) { /* the partition has been split since the prepare */
-        send(f, first, count / 2);
-        send(f, first + count / 2, count - count / 2);
+        send_resolve(f, first, count / 2);
+        send_resolve(f, first + count / 2, count - count / 2);
         return;
     }
-    resolved(f, count);
+    count_resolved(f, count);
 }
 
-static void send(struct finish *f, size_t first, size_t count) {
+static void send_resolve(struct finish *f, size_t first, size_t count) {
     struct finish_call *call = calloc(1, sizeof *call);
     TC_ASSERT(call != NULL);
     *call = (struct finish_call){.finish = f, .first = first, .count = count};
@@ -82,7 +82,7 @@ static void send(struct finish *f, size_t first, size_t count) {
                                      .table_id = f->locks[first].table_id,
                                      .key = tc_buf_slice(&f->locks[first].key),
                                      .deadline_ns = f->deadline_ns,
-                                     .done = answered,
+                                     .done = on_resolve_reply,
                                      .user = call};
     Tercet__Pb__TxnRequest *req = &call->call.request.txn;
     tercet__pb__txn_request__init(req);
@@ -139,6 +139,6 @@ void exec__transact_resolve(struct transact *t, bool commit, void (*then)(struct
     size_t count = f->count;
     f->pending = count + 1;
     for (size_t i = 0, first = 0; i < calls; first = ends[i++])
-        send(f, first, ends[i] - first); /* the extra pending count keeps f alive */
-    resolved(f, 1);
+        send_resolve(f, first, ends[i] - first); /* the extra pending count keeps f alive */
+    count_resolved(f, 1);
 }

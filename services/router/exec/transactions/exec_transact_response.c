@@ -128,7 +128,7 @@ static uint64_t cost_mu(const struct transact *t, const struct transact_action *
 }
 
 /* Charge all actions on one table. `first` is the index of the first action on that table. */
-static struct api_consumed consume(struct transact *t, size_t first, unsigned detail) {
+static struct api_consumed charge_table(struct transact *t, size_t first, unsigned detail) {
     const Tercet__Pb__TableDescriptor *d = t->actions[first].table->descriptor;
     bool write = t->actions[first].write != NULL && !t->replayed;
     uint64_t index_mu[INDEX_DEFS_MAX] = {0}, total = 0;
@@ -161,7 +161,7 @@ static void write_consumed(struct transact *t) {
     TC_ASSERT(list != NULL);
     for (size_t i = 0; i < t->count; i++)
         if (is_first_of_table(t, i))
-            list[count++] = consume(t, i, in->return_capacity);
+            list[count++] = charge_table(t, i, in->return_capacity);
     api_write_consumed_list(t->op->req->out, list, count);
 }
 
@@ -202,7 +202,7 @@ static void write_metrics(struct transact *t) {
     for (size_t first = 0; first < t->count; first++) {
         const Tercet__Pb__TableDescriptor *d = t->actions[first].table->descriptor;
         bool any = false;
-        if (!exec__has_local(d) || !is_first_of_table(t, first))
+        if (!exec__has_local_index(d) || !is_first_of_table(t, first))
             continue;
         for (size_t i = first; i < t->count; i++)
             if (t->actions[i].table->descriptor->table_id == d->table_id &&
@@ -214,9 +214,9 @@ static void write_metrics(struct transact *t) {
     api_write_batch_metrics_end(out);
 }
 
-static bool some_local(const struct transact *t) {
+static bool any_table_has_local_index(const struct transact *t) {
     for (size_t i = 0; i < t->count; i++)
-        if (exec__has_local(t->actions[i].table->descriptor))
+        if (exec__has_local_index(t->actions[i].table->descriptor))
             return true;
     return false;
 }
@@ -225,7 +225,8 @@ void exec__transact_respond_write(struct transact *t) {
     const struct api_transact *in = t->op->req->input;
     api_write_transact_begin(t->op->req->out);
     write_consumed(t);
-    if (in->return_collection_metrics == API_METRICS_SIZE && !t->replayed && some_local(t))
+    if (in->return_collection_metrics == API_METRICS_SIZE && !t->replayed &&
+        any_table_has_local_index(t))
         write_metrics(t);
     api_write_end(t->op->req->out);
     exec__complete(t->op);

@@ -65,7 +65,7 @@ static void record_read(struct route_call *c, tc_err err, const ProtobufCMessage
     struct system_record record;
     bool found;
     (void)partition;
-    err = exec__record_take(err, reply, &record, &found);
+    err = exec__record_decode(err, reply, &record, &found);
     if (err == TC_OK && !found) {
         create_table(t);
         return;
@@ -111,8 +111,8 @@ void exec__transact_find_token_table(struct transact *t, uint64_t deadline_ns) {
 
 /* ---- one claim */
 
-static void claimed(struct route_call *c, tc_err err, const ProtobufCMessage *message,
-                    const Tercet__Pb__Partition *partition) {
+static void on_claim_reply(struct route_call *c, tc_err err, const ProtobufCMessage *message,
+                           const Tercet__Pb__Partition *partition) {
     struct transact *t = c->user;
     const Tercet__Pb__TxnReply *reply = (const Tercet__Pb__TxnReply *)message;
     (void)partition;
@@ -141,7 +141,7 @@ void exec__transact_claim(struct transact *t, bool write, uint64_t deadline_ns) 
                                 .table_id = t->claim.table_id,
                                 .key = tc_buf_slice(&t->claim.key),
                                 .deadline_ns = deadline_ns,
-                                .done = claimed,
+                                .done = on_claim_reply,
                                 .user = t};
     tercet__pb__txn_request__init(req);
     req->step = TERCET__PB__TXN_STEP__TXN_CLAIM;

@@ -12,38 +12,34 @@ enum {
 
 #define PERIOD "Difference between export period from time and export period to time is "
 
-static struct tc_slice text(const char *s) {
-    return tc_slice_str(s);
-}
-
 /* The result points into r. */
-static struct api_export_description show(struct exec_op *op, const Tercet__Pb__ExportRecord *r,
-                                          struct tc_slice id) {
+static struct api_export_description
+describe_export(struct exec_op *op, const Tercet__Pb__ExportRecord *r, struct tc_slice id) {
     return (struct api_export_description){
-        .job = {.arn = {op->req->region, text(r->table->name), "export", id},
+        .job = {.arn = {op->req->region, tc_slice_str(r->table->name), "export", id},
                 .status = exec__job_status(r->state),
                 .started_ms = r->asked_ms,
                 .ended_ms = r->ended_ms,
-                .token = text(r->client_token),
-                .bucket = text(r->bucket),
-                .bucket_owner = text(r->bucket_owner),
-                .prefix = text(r->prefix),
-                .failure_code = text(r->failure_code),
-                .failure_text = text(r->failure_text)},
-        .table_uuid = text(r->table->uuid),
+                .token = tc_slice_str(r->client_token),
+                .bucket = tc_slice_str(r->bucket),
+                .bucket_owner = tc_slice_str(r->bucket_owner),
+                .prefix = tc_slice_str(r->prefix),
+                .failure_code = tc_slice_str(r->failure_code),
+                .failure_text = tc_slice_str(r->failure_text)},
+        .table_uuid = tc_slice_str(r->table->uuid),
         .at_ms = r->at_ms,
         .from_ms = r->from_ms,
         .old_images = r->old_images,
-        .manifest = text(r->manifest),
-        .sse_algorithm = text(r->sse_algorithm),
-        .sse_key = text(r->sse_kms_key),
+        .manifest = tc_slice_str(r->manifest),
+        .sse_algorithm = tc_slice_str(r->sse_algorithm),
+        .sse_key = tc_slice_str(r->sse_kms_key),
         .bytes = r->bytes,
         .items = r->items,
     };
 }
 
 /* Returns NULL if the record is corrupt. */
-static Tercet__Pb__ExportRecord *unpack(const struct system_record *record) {
+static Tercet__Pb__ExportRecord *unpack_export(const struct system_record *record) {
     Tercet__Pb__ExportRecord *r =
         tercet__pb__export_record__unpack(NULL, record->data.len, record->data.data);
     if (r && r->table)
@@ -53,15 +49,16 @@ static Tercet__Pb__ExportRecord *unpack(const struct system_record *record) {
     return NULL;
 }
 
-static void answer(struct exec_op *op, const Tercet__Pb__ExportRecord *r, struct tc_slice id) {
-    struct api_export_description e = show(op, r, id);
+static void respond_with_export(struct exec_op *op, const Tercet__Pb__ExportRecord *r,
+                                struct tc_slice id) {
+    struct api_export_description e = describe_export(op, r, id);
     api_write_export(op->req->out, &e);
     exec__complete(op);
 }
 
 /* ---- parameters */
 
-static void drop(void *state) {
+static void free_export(void *state) {
     tercet__pb__export_record__free_unpacked(state, NULL);
 }
 
@@ -69,26 +66,26 @@ static enum api_error check_period(struct exec_op *op, uint64_t from_ms, uint64_
     uint64_t min_ms = op->exec->limits.increment_min_ms;
     bool minutes = min_ms % MINUTE_MS == 0;
     if (to_ms < from_ms + min_ms)
-        return exec__refuse(&op->diag, API_VALIDATION, PERIOD "less than %" PRIu64 " %s",
+        return exec__reject(&op->diag, API_VALIDATION, PERIOD "less than %" PRIu64 " %s",
                             min_ms / (minutes ? MINUTE_MS : 1), minutes ? "minutes" : "ms");
     if (to_ms > from_ms + INCREMENT_MAX_MS)
-        return exec__refuse(&op->diag, API_VALIDATION, PERIOD "greater than 24 hours");
+        return exec__reject(&op->diag, API_VALIDATION, PERIOD "greater than 24 hours");
     return API_OK;
 }
 
 static enum api_error set_times(struct exec_op *op, Tercet__Pb__ExportRecord *r) {
     const struct api_export *in = op->req->input;
     uint64_t now_ms = exec_wall_ms(op->exec);
-    struct exec_window w = exec__window(r->table, now_ms);
+    struct exec_window w = exec__restore_window(r->table, now_ms);
     struct tc_slice at = in->increment ? in->increment->to : in->at;
     r->asked_ms = now_ms;
     exec__set_text(&r->region, op->req->region);
-    r->at_ms = at.data ? exec__time_ms(at) : now_ms + EXEC_CLOCKS_APART_MS;
+    r->at_ms = at.data ? exec__time_ms(at) : now_ms + EXEC_CLOCK_SKEW_MS;
     r->from_ms = in->increment ? exec__time_ms(in->increment->from) : 0;
     r->old_images = in->increment && in->increment->view != API_VIEW_NEW;
     if ((at.data && (r->at_ms < w.earliest_ms || r->at_ms > now_ms)) ||
         (in->increment && r->from_ms < w.earliest_ms))
-        return exec__refuse(&op->diag, API_INVALID_EXPORT_TIME,
+        return exec__reject(&op->diag, API_INVALID_EXPORT_TIME,
                             "The specified ExportTime is outside of the point in time recovery "
                             "window.");
     return in->increment ? check_period(op, r->from_ms, r->at_ms) : API_OK;
@@ -100,7 +97,7 @@ static void set_target(const struct api_export *in, Tercet__Pb__ExportRecord *r)
     exec__set_text(&r->prefix, in->prefix);
     exec__set_text(&r->bucket_owner, in->bucket_owner);
     exec__set_text(&r->client_token, in->token);
-    exec__set_text(&r->sse_algorithm, text(algorithms[in->sse_algorithm]));
+    exec__set_text(&r->sse_algorithm, tc_slice_str(algorithms[in->sse_algorithm]));
     exec__set_text(&r->sse_kms_key, in->sse_key);
 }
 
@@ -108,10 +105,10 @@ static void set_target(const struct api_export *in, Tercet__Pb__ExportRecord *r)
 
 static void write_record(struct exec_op *op);
 
-static void written(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
-                    const Tercet__Pb__Partition *partition) {
+static void on_export_written(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                              const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;
-    const struct tc_slice *id = op->errand;
+    const struct tc_slice *id = op->substep;
     (void)reply;
     (void)partition;
     if (err == TC_ECONDITION) /* the id is in use; choose another */
@@ -119,25 +116,25 @@ static void written(struct route_call *call, tc_err err, const ProtobufCMessage 
     else if (err != TC_OK)
         exec__storage_error(op, err, NULL);
     else
-        answer(op, op->state, *id);
+        respond_with_export(op, op->state, *id);
 }
 
 static void write_record(struct exec_op *op) {
     const Tercet__Pb__ExportRecord *r = op->state;
     struct tc_slice *id = tc_arena_calloc(op->req->arena, 1, sizeof *id);
     TC_ASSERT(id != NULL);
-    *id = exec__record_id(op, r->asked_ms, exec__any_digits());
-    op->errand = id;
-    exec__record_write(op, SYSTEM_KIND_EXPORT, *id, 1, 0, &r->base, written,
-                       exec__after_ns(op->exec, r->at_ms));
+    *id = exec__record_id(op, r->asked_ms, exec__record_random_suffix());
+    op->substep = id;
+    exec__record_write(op, SYSTEM_KIND_EXPORT, *id, 1, 0, &r->base, on_export_written,
+                       exec__delay_past_ns(op->exec, r->at_ms));
 }
 
 /* ---- retries with the same ClientToken */
 
 static bool has_token(struct exec_op *op, const struct system_record *record) {
     const struct api_export *in = op->req->input;
-    Tercet__Pb__ExportRecord *r = unpack(record);
-    bool same = r && tc_slice_eq(text(r->client_token), in->token);
+    Tercet__Pb__ExportRecord *r = unpack_export(record);
+    bool same = r && tc_slice_eq(tc_slice_str(r->client_token), in->token);
     if (r)
         tercet__pb__export_record__free_unpacked(r, NULL);
     return same;
@@ -155,18 +152,18 @@ static bool is_same(const struct api_export *in, const Tercet__Pb__ExportRecord 
            r->old_images == now->old_images && (!timed || r->at_ms == now->at_ms);
 }
 
-static void token_looked(struct exec_op *op, const struct system_record *found) {
-    Tercet__Pb__ExportRecord *r = found ? unpack(found) : NULL;
+static void on_token_searched(struct exec_op *op, const struct system_record *found) {
+    Tercet__Pb__ExportRecord *r = found ? unpack_export(found) : NULL;
     if (r == NULL) {
         write_record(op);
         return;
     }
     if (is_same(op->req->input, op->state, r))
-        answer(op, r, found->name);
+        respond_with_export(op, r, found->name);
     else
         exec__fail(op, API_EXPORT_CONFLICT,
                    "Export conflict: Duplicate request detected with conflicting parameters");
-    drop(r);
+    free_export(r);
 }
 
 /* ---- ExportTableToPointInTime */
@@ -178,17 +175,17 @@ static void source_read(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
     tercet__pb__export_record__init(r);
     r->table = d;
     op->state = r;
-    op->free_state = drop;
+    op->free_state = free_export;
     set_target(in, r);
-    enum api_error refused = exec__refuse_without_recovery(op, d);
-    if (refused == API_OK)
-        refused = set_times(op, r);
-    if (refused)
-        exec__fail(op, refused, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&op->diag)));
+    enum api_error error = exec__require_recovery(op, d);
+    if (error == API_OK)
+        error = set_times(op, r);
+    if (error)
+        exec__fail(op, error, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&op->diag)));
     else if (in->token.len)
         exec__record_search(op, &(struct exec_search){.kind = SYSTEM_KIND_EXPORT,
                                                       .match = has_token,
-                                                      .then = token_looked});
+                                                      .then = on_token_searched});
     else
         write_record(op);
 }
@@ -203,14 +200,14 @@ void exec__export(struct exec_op *op) {
 static void described(struct exec_op *op, const struct api_arn *arn,
                       const struct system_record *found) {
     const struct api_arn_only *in = op->req->input;
-    Tercet__Pb__ExportRecord *r = found ? unpack(found) : NULL;
-    if (r && tc_slice_eq(arn->table, text(r->table->name)))
-        answer(op, r, found->name);
+    Tercet__Pb__ExportRecord *r = found ? unpack_export(found) : NULL;
+    if (r && tc_slice_eq(arn->table, tc_slice_str(r->table->name)))
+        respond_with_export(op, r, found->name);
     else
         exec__fail(op, API_EXPORT_NOT_FOUND, "Export not found: Export not found: %.*s",
                    TC_SLICE_ARGS(in->arn));
     if (r)
-        drop(r);
+        free_export(r);
 }
 
 void exec__describe_export(struct exec_op *op) {
@@ -220,15 +217,15 @@ void exec__describe_export(struct exec_op *op) {
 
 static bool list_one(struct exec_op *op, const struct system_record *record) {
     const struct api_list_jobs *in = op->req->input;
-    Tercet__Pb__ExportRecord *r = unpack(record);
+    Tercet__Pb__ExportRecord *r = unpack_export(record);
     bool listed = r && (in->table_arn.data == NULL ||
-                        tc_slice_eq(api_arn_name(in->table_arn), text(r->table->name)));
+                        tc_slice_eq(api_arn_name(in->table_arn), tc_slice_str(r->table->name)));
     if (listed) {
-        struct api_export_description e = show(op, r, record->name);
+        struct api_export_description e = describe_export(op, r, record->name);
         api_write_exports_each(op->req->out, &e);
     }
     if (r)
-        drop(r);
+        free_export(r);
     return listed;
 }
 

@@ -5,22 +5,18 @@
 
 #include <stdlib.h>
 
-static struct tc_slice text(const char *s) {
-    return tc_slice_str(s);
-}
-
-static void drop(void *state) {
+static void free_import(void *state) {
     tercet__pb__import_record__free_unpacked(state, NULL);
 }
 
 /* Returns NULL if the record is corrupt. */
-static Tercet__Pb__ImportRecord *unpack(const struct system_record *record) {
+static Tercet__Pb__ImportRecord *unpack_import(const struct system_record *record) {
     Tercet__Pb__ImportRecord *r =
         tercet__pb__import_record__unpack(NULL, record->data.len, record->data.data);
     if (r && r->table && r->table->source && r->table->n_keys > 0)
         return r;
     if (r)
-        drop(r);
+        free_import(r);
     return NULL;
 }
 
@@ -33,32 +29,32 @@ static unsigned compression_of(const Tercet__Pb__ImportRecord *r) {
 }
 
 /* The result points into r and into the request's arena. */
-static struct api_import_description show(struct exec_op *op, const Tercet__Pb__ImportRecord *r,
-                                          struct tc_slice id) {
+static struct api_import_description
+describe_import(struct exec_op *op, const Tercet__Pb__ImportRecord *r, struct tc_slice id) {
     struct api_table_description *t = tc_arena_calloc(op->req->arena, 1, sizeof *t);
     struct tc_slice *header = tc_arena_calloc(op->req->arena, r->n_header + 1, sizeof *header);
     TC_ASSERT(t != NULL && header != NULL);
     *t = exec__description(op, r->table, NULL);
     for (size_t i = 0; i < r->n_header; i++)
-        header[i] = text(r->header[i]);
+        header[i] = tc_slice_str(r->header[i]);
     const bool ended =
         r->state >= TERCET__PB__JOB_STATE__JOB_DONE; /* the table is active or has been deleted */
     return (struct api_import_description){
-        .job = {.arn = {op->req->region, text(r->table->name), "import", id},
+        .job = {.arn = {op->req->region, tc_slice_str(r->table->name), "import", id},
                 .status = exec__job_status(r->state),
                 .started_ms = r->asked_ms,
                 .ended_ms = ended ? r->ended_ms : 0,
-                .token = text(r->client_token),
-                .bucket = text(r->bucket),
-                .bucket_owner = text(r->bucket_owner),
-                .prefix = text(r->prefix),
-                .failure_code = text(ended ? r->failure_code : ""),
-                .failure_text = text(ended ? r->failure_text : "")},
+                .token = tc_slice_str(r->client_token),
+                .bucket = tc_slice_str(r->bucket),
+                .bucket_owner = tc_slice_str(r->bucket_owner),
+                .prefix = tc_slice_str(r->prefix),
+                .failure_code = tc_slice_str(ended ? r->failure_code : ""),
+                .failure_text = tc_slice_str(ended ? r->failure_text : "")},
         .table = t,
         .format = r->format == TERCET__PB__DATA_FORMAT__DATA_CSV ? API_FORMAT_CSV
                                                                  : API_FORMAT_DYNAMODB_JSON,
         .compression = compression_of(r),
-        .delimiter = text(r->delimiter),
+        .delimiter = tc_slice_str(r->delimiter),
         .header = header,
         .header_count = r->n_header,
         .read_bytes = r->read_bytes,
@@ -68,21 +64,22 @@ static struct api_import_description show(struct exec_op *op, const Tercet__Pb__
     };
 }
 
-static void answer(struct exec_op *op, const Tercet__Pb__ImportRecord *r, struct tc_slice id) {
-    struct api_import_description i = show(op, r, id);
+static void respond_with_import(struct exec_op *op, const Tercet__Pb__ImportRecord *r,
+                                struct tc_slice id) {
+    struct api_import_description i = describe_import(op, r, id);
     api_write_import(op->req->out, &i);
     exec__complete(op);
 }
 
 /* The import's id is stored in the source field of its table. */
 static struct tc_slice id_of(const Tercet__Pb__ImportRecord *r) {
-    return text(r->table->source->record);
+    return tc_slice_str(r->table->source->record);
 }
 
 /* ---- the table record, written after the job record */
 
-static void taken_back(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
-                       const Tercet__Pb__Partition *partition) {
+static void on_import_withdrawn(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                                const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;
     const struct api_import *in = op->req->input;
     (void)reply;
@@ -102,19 +99,19 @@ static void table_read(struct route_call *call, tc_err err, const ProtobufCMessa
     struct system_record record;
     bool found;
     (void)partition;
-    err = exec__record_take(err, reply, &record, &found);
+    err = exec__record_decode(err, reply, &record, &found);
     if (err != TC_OK) {
         exec__storage_error(op, err, NULL);
         return;
     }
     Tercet__Pb__TableDescriptor *d = found ? route_table_unpack(record.data) : NULL;
-    bool ours = d && d->source && tc_slice_eq(text(d->source->record), id_of(r));
+    bool ours = d && d->source && tc_slice_eq(tc_slice_str(d->source->record), id_of(r));
     if (d)
         tercet__pb__table_descriptor__free_unpacked(d, NULL);
     if (ours)
-        answer(op, r, id_of(r));
+        respond_with_import(op, r, id_of(r));
     else
-        exec__record_delete(op, SYSTEM_KIND_IMPORT, id_of(r), 1, taken_back);
+        exec__record_delete(op, SYSTEM_KIND_IMPORT, id_of(r), 1, on_import_withdrawn);
 }
 
 static void table_written(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
@@ -124,11 +121,11 @@ static void table_written(struct route_call *call, tc_err err, const ProtobufCMe
     (void)reply;
     (void)partition;
     if (err == TC_ECONDITION)
-        exec__table_read(op, text(r->table->name), table_read);
+        exec__table_read(op, tc_slice_str(r->table->name), table_read);
     else if (err != TC_OK)
         exec__storage_error(op, err, NULL);
     else
-        answer(op, r, id_of(r));
+        respond_with_import(op, r, id_of(r));
 }
 
 static void write_table(struct exec_op *op) {
@@ -140,8 +137,8 @@ static void write_table(struct exec_op *op) {
 
 static void write_record(struct exec_op *op);
 
-static void written(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
-                    const Tercet__Pb__Partition *partition) {
+static void on_import_written(struct route_call *call, tc_err err, const ProtobufCMessage *reply,
+                              const Tercet__Pb__Partition *partition) {
     struct exec_op *op = call->user;
     (void)reply;
     (void)partition;
@@ -155,21 +152,21 @@ static void written(struct route_call *call, tc_err err, const ProtobufCMessage 
 
 static void write_record(struct exec_op *op) {
     const Tercet__Pb__ImportRecord *r = op->state;
-    struct tc_slice id = exec__record_id(op, r->asked_ms, exec__any_digits());
+    struct tc_slice id = exec__record_id(op, r->asked_ms, exec__record_random_suffix());
     exec__set_text(&r->table->source->record, id);
-    exec__record_write(op, SYSTEM_KIND_IMPORT, id, 1, 0, &r->base, written, 0);
+    exec__record_write(op, SYSTEM_KIND_IMPORT, id, 1, 0, &r->base, on_import_written, 0);
 }
 
 /* ---- retries with the ClientToken of a running import */
 
 static bool has_token(struct exec_op *op, const struct system_record *record) {
     const struct api_import *in = op->req->input;
-    Tercet__Pb__ImportRecord *r = unpack(record);
+    Tercet__Pb__ImportRecord *r = unpack_import(record);
     bool same = r && r->state != TERCET__PB__JOB_STATE__JOB_DONE &&
                 r->state != TERCET__PB__JOB_STATE__JOB_FAILED &&
-                tc_slice_eq(text(r->client_token), in->token);
+                tc_slice_eq(tc_slice_str(r->client_token), in->token);
     if (r)
-        drop(r);
+        free_import(r);
     return same;
 }
 
@@ -185,29 +182,29 @@ static bool is_same(const Tercet__Pb__ImportRecord *a, const Tercet__Pb__ImportR
            strcmp(a->delimiter, b->delimiter) == 0;
 }
 
-static void token_looked(struct exec_op *op, const struct system_record *found) {
-    Tercet__Pb__ImportRecord *r = found ? unpack(found) : NULL;
+static void on_token_searched(struct exec_op *op, const struct system_record *found) {
+    Tercet__Pb__ImportRecord *r = found ? unpack_import(found) : NULL;
     if (r == NULL) {
         write_record(op);
         return;
     }
     if (is_same(op->state, r)) {
-        drop(op->state);
+        free_import(op->state);
         op->state = r;
         write_table(op);
         return;
     }
-    drop(r);
+    free_import(r);
     exec__fail(op, API_IMPORT_CONFLICT,
                "Import conflict: Duplicate request detected with conflicting parameters");
 }
 
-static void begin(struct exec_op *op) {
+static void start_import(struct exec_op *op) {
     const struct api_import *in = op->req->input;
     if (in->token.len)
         exec__record_search(op, &(struct exec_search){.kind = SYSTEM_KIND_IMPORT,
                                                       .match = has_token,
-                                                      .then = token_looked});
+                                                      .then = on_token_searched});
     else
         write_record(op);
 }
@@ -251,15 +248,15 @@ void exec__import(struct exec_op *op) {
     r->table = d;
     r->asked_ms = c.now_ms;
     op->state = r;
-    op->free_state = drop;
+    op->free_state = free_import;
     set_job(in, r);
-    enum api_error refused = exec__new_table(&c, in->table, d);
+    enum api_error error = exec__new_table(&c, in->table, d);
     exec__set_source(&c, TERCET__PB__SOURCE_KIND__SOURCE_IMPORT, TC_SLICE_EMPTY, /* from= */ NULL,
                      /* at_ms= */ 0, d);
-    if (refused)
-        exec__fail(op, refused, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&op->diag)));
+    if (error)
+        exec__fail(op, error, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&op->diag)));
     else
-        exec__check_quota(op, d, /* creating= */ true, begin);
+        exec__check_quota(op, d, /* creating= */ true, start_import);
 }
 
 /* ---- DescribeImport, ListImports */
@@ -267,13 +264,13 @@ void exec__import(struct exec_op *op) {
 static void described(struct exec_op *op, const struct api_arn *arn,
                       const struct system_record *found) {
     const struct api_arn_only *in = op->req->input;
-    Tercet__Pb__ImportRecord *r = found ? unpack(found) : NULL;
-    if (r && tc_slice_eq(arn->table, text(r->table->name)))
-        answer(op, r, found->name);
+    Tercet__Pb__ImportRecord *r = found ? unpack_import(found) : NULL;
+    if (r && tc_slice_eq(arn->table, tc_slice_str(r->table->name)))
+        respond_with_import(op, r, found->name);
     else
         exec__fail(op, API_IMPORT_NOT_FOUND, "Import not found: %.*s", TC_SLICE_ARGS(in->arn));
     if (r)
-        drop(r);
+        free_import(r);
 }
 
 void exec__describe_import(struct exec_op *op) {
@@ -283,15 +280,15 @@ void exec__describe_import(struct exec_op *op) {
 
 static bool list_one(struct exec_op *op, const struct system_record *record) {
     const struct api_list_jobs *in = op->req->input;
-    Tercet__Pb__ImportRecord *r = unpack(record);
+    Tercet__Pb__ImportRecord *r = unpack_import(record);
     bool listed = r && (in->table_arn.data == NULL ||
-                        tc_slice_eq(api_arn_name(in->table_arn), text(r->table->name)));
+                        tc_slice_eq(api_arn_name(in->table_arn), tc_slice_str(r->table->name)));
     if (listed) {
-        struct api_import_description i = show(op, r, record->name);
+        struct api_import_description i = describe_import(op, r, record->name);
         api_write_imports_each(op->req->out, &i);
     }
     if (r)
-        drop(r);
+        free_import(r);
     return listed;
 }
 

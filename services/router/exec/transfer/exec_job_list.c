@@ -14,7 +14,7 @@ struct tc_slice exec__job_status(Tercet__Pb__JobState state) {
                                                         : TC_SLICE_LIT("IN_PROGRESS");
 }
 
-static void ended(struct exec_op *op, struct tc_slice last) {
+static void finish_job_list(struct exec_op *op, struct tc_slice last) {
     char token[API_IMPORT_TOKEN_BYTES_MIN + 1] = "";
     for (size_t i = 0; last.len > 0 && last.len <= ID_BYTES_MAX && i < ID_BYTES_MAX; i++)
         (void)snprintf(token + 2 * i, 3, "%02x", i < last.len ? last.data[i] : 0u);
@@ -22,7 +22,7 @@ static void ended(struct exec_op *op, struct tc_slice last) {
     exec__complete(op);
 }
 
-static int digit(uint8_t c) {
+static int hex_digit_value(uint8_t c) {
     return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
@@ -33,7 +33,7 @@ static bool read_token(struct exec_op *op, struct tc_slice token, struct tc_slic
     if (token.len != API_IMPORT_TOKEN_BYTES_MIN)
         return false;
     for (size_t i = 0; i < ID_BYTES_MAX; i++) {
-        int high = digit(token.data[2 * i]), low = digit(token.data[2 * i + 1]);
+        int high = hex_digit_value(token.data[2 * i]), low = hex_digit_value(token.data[2 * i + 1]);
         if (high < 0 || low < 0)
             return false;
         id[i] = (uint8_t)(high * 16 + low);
@@ -58,6 +58,6 @@ void exec__list_jobs(struct exec_op *op, const struct exec_job_list *list) {
                            .after = after,
                            .wanted = in->limit.set ? (size_t)in->limit.value : API_LIST_JOBS_MAX,
                            .show = list->show,
-                           .end = ended,
+                           .end = finish_job_list,
                        });
 }

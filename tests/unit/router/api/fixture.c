@@ -51,7 +51,7 @@ static void get_item(struct fake *fake, struct api_request *req) {
     api_complete(req);
 }
 
-static void execute(void *user, struct api_request *req) {
+static void execute_fake(void *user, struct api_request *req) {
     pthread_t thread;
     req->exec = user;
     switch ((int)req->op->op) {
@@ -71,14 +71,14 @@ static void execute(void *user, struct api_request *req) {
                  "The operation %s is not supported by this version of Tercet.", req->op->name);
         return;
     case API_OP_UNBUILT:
-        api_unbuilt_answer(req, /* table_exists= */ true);
+        api_unbuilt_respond(req, /* table_exists= */ true);
         return;
     default:
         api_fail(req, API_RESOURCE_NOT_FOUND, "Requested resource not found");
     }
 }
 
-static bool ready(void *user, struct tc_buf *ret_why) {
+static bool is_ready(void *user, struct tc_buf *ret_why) {
     struct fake *fake = user;
     if (!fake->ready)
         tc_buf_append_str(ret_why, "no storage");
@@ -103,7 +103,7 @@ static int setup_with(void **state, bool accept_unknown_keys) {
         .accept_unknown_keys = accept_unknown_keys,
         .region = "us-east-1",
         .loop_count = 1,
-        .executor = {execute, ready, &f->fake},
+        .executor = {execute_fake, is_ready, &f->fake},
         .now_s = now_s,
         .now_user = f,
     };
@@ -144,7 +144,7 @@ int fixture_teardown(void **state) {
     return 0;
 }
 
-void exchange(struct fixture *f, struct tc_slice bytes) {
+void exchange_bytes(struct fixture *f, struct tc_slice bytes) {
     int fd = socket(AF_INET, SOCK_STREAM, 0);
     struct sockaddr_in a = {.sin_family = AF_INET,
                             .sin_port = htons(http_server_port(f->server)),
@@ -170,7 +170,7 @@ void exchange(struct fixture *f, struct tc_slice bytes) {
     f->body += 4;
 }
 
-void call(struct fixture *f, struct call c) {
+void call_api(struct fixture *f, struct call c) {
     const char *type = c.type ? c.type : "application/x-amz-json-1.0";
     struct tc_slice body = c.packed.len ? c.packed : tc_slice_str(c.body);
     struct sigv4_header headers[] = {
@@ -201,11 +201,11 @@ void call(struct fixture *f, struct call c) {
                   c.target, type, sig.amz_date, c.more_headers ? c.more_headers : "",
                   sig.authorization, body.len);
     tc_buf_append_slice(&out, body);
-    exchange(f, tc_buf_slice(&out));
+    exchange_bytes(f, tc_buf_slice(&out));
     tc_buf_deinit(&out);
 }
 
-void expect(struct fixture *f, int status, const char *part) {
+void expect_response(struct fixture *f, int status, const char *part) {
     if (f->status != status || strstr(f->body, part) == NULL)
         fail_msg("%d %s\nwanted %d %s", f->status, f->body, status, part);
 }

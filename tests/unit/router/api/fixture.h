@@ -45,10 +45,10 @@ int fixture_setup_local(void **state); /* unknown key ids are accepted */
 int fixture_teardown(void **state);
 
 /* Send the bytes, read until end of file, and split the response into status and body. */
-void exchange(struct fixture *f, struct tc_slice bytes);
+void exchange_bytes(struct fixture *f, struct tc_slice bytes);
 /* Like exchange_bytes, for a signed API call. */
-void call(struct fixture *f, struct call c);
-void expect(struct fixture *f, int status, const char *part);
+void call_api(struct fixture *f, struct call c);
+void expect_response(struct fixture *f, int status, const char *part);
 
 #define FIXTURE_TEST(f) cmocka_unit_test_setup_teardown(f, fixture_setup, fixture_teardown)
 #define FIXTURE_TEST_LOCAL(f)                                                                      \

@@ -7,27 +7,27 @@
 
 static void items_go_in_and_out(void **state) {
     struct fixture *f = *state;
-    call(f, (struct call){T "PutItem",
-                          "{\"TableName\":\"tab\",\"Item\":{\"v\":{\"L\":[{\"NULL\":"
-                          "true}]},\"k\":{\"S\":\"x\"}},"
-                          "\"ReturnConsumedCapacity\":\"TOTAL\"}",
-                          .key_id = NULL});
-    expect(f, 200, "{\"ConsumedCapacity\":{\"TableName\":\"tab\",\"CapacityUnits\":1}}");
-    call(f, (struct call){T "GetItem", "{\"TableName\":\"tab\",\"Key\":{\"k\":{\"S\":\"x\"}}}",
-                          .key_id = NULL});
-    expect(f, 200, "{\"Item\":{\"k\":{\"S\":\"x\"},\"v\":{\"L\":[{\"NULL\":true}]}}}");
-    call(f, (struct call){T "GetItem", "{\"TableName\":\"tab\",\"Key\":{\"k\":{\"S\":\"y\"}}}",
-                          .key_id = NULL});
-    expect(f, 200, "{}");
-    call(f, (struct call){T "DescribeEndpoints", "{}", .key_id = NULL});
-    expect(f, 200, "\"Address\":\"localhost:8000\"");
+    call_api(f, (struct call){T "PutItem",
+                              "{\"TableName\":\"tab\",\"Item\":{\"v\":{\"L\":[{\"NULL\":"
+                              "true}]},\"k\":{\"S\":\"x\"}},"
+                              "\"ReturnConsumedCapacity\":\"TOTAL\"}",
+                              .key_id = NULL});
+    expect_response(f, 200, "{\"ConsumedCapacity\":{\"TableName\":\"tab\",\"CapacityUnits\":1}}");
+    call_api(f, (struct call){T "GetItem", "{\"TableName\":\"tab\",\"Key\":{\"k\":{\"S\":\"x\"}}}",
+                              .key_id = NULL});
+    expect_response(f, 200, "{\"Item\":{\"k\":{\"S\":\"x\"},\"v\":{\"L\":[{\"NULL\":true}]}}}");
+    call_api(f, (struct call){T "GetItem", "{\"TableName\":\"tab\",\"Key\":{\"k\":{\"S\":\"y\"}}}",
+                              .key_id = NULL});
+    expect_response(f, 200, "{}");
+    call_api(f, (struct call){T "DescribeEndpoints", "{}", .key_id = NULL});
+    expect_response(f, 200, "\"Address\":\"localhost:8000\"");
 }
 
 /* SDKs read these headers: the request id, and the CRC of the body. */
-static void answers_carry_id_and_checksum(void **state) {
+static void responses_carry_id_and_checksum(void **state) {
     struct fixture *f = *state;
-    call(f, (struct call){T "DescribeTable", "{\"TableName\":\"tab\"}", .key_id = NULL});
-    expect(f, 400, "com.amazonaws.dynamodb.v20120810#ResourceNotFoundException");
+    call_api(f, (struct call){T "DescribeTable", "{\"TableName\":\"tab\"}", .key_id = NULL});
+    expect_response(f, 400, "com.amazonaws.dynamodb.v20120810#ResourceNotFoundException");
     const char *id = strstr((char *)f->in.data, "x-amzn-RequestId: ");
     const char *crc = strstr((char *)f->in.data, "x-amz-crc32: ");
     assert_non_null(id);
@@ -42,37 +42,40 @@ static void answers_carry_id_and_checksum(void **state) {
 /* Unimplemented operations still validate their parameters, and then respond truthfully. */
 static void operations_are_known_unbuilt_or_unknown(void **state) {
     struct fixture *f = *state;
-    call(f, (struct call){T "TransactGetItems",
-                          "{\"TransactItems\":[{\"Get\":{\"TableName\":\"tab\",\"Key\":{"
-                          "\"k\":{\"S\":\"x\"}}}}]}",
-                          .key_id = NULL});
-    expect(f, 400,
-           "com.amazon.coral.service#UnknownOperationException\",\"message\":\"The "
-           "operation TransactGetItems is not supported by this version of Tercet.\"");
-    call(f, (struct call){T "TransactGetItems", "{\"TransactItems\":[{}]}", .key_id = NULL});
-    expect(f, 400,
-           "Value null at 'transactItems.1.member.get' failed to satisfy constraint: Member must "
-           "not be null");
-    call(f, (struct call){T "ListGlobalTables",
-                          "{\"Limit\":0,\"ExclusiveStartGlobalTableName\":\"x\"}", .key_id = NULL});
-    expect(f, 400, "2 validation errors detected: Value '0' at 'limit' failed");
-    call(f, (struct call){T "ListGlobalTables", "{}", .key_id = NULL});
-    expect(f, 200, "{\"GlobalTables\":[]}");
-    call(f, (struct call){T "ListGlobalTables", "{\"Limit\":\"x\"}", .key_id = NULL});
-    expect(f, 400, "SerializationException");
-    call(f,
-         (struct call){T "DescribeGlobalTable", "{\"GlobalTableName\":\"tab\"}", .key_id = NULL});
-    expect(f, 400,
-           "com.amazonaws.dynamodb.v20120810#GlobalTableNotFoundException\",\"message\":\"Global "
-           "table not found: Global table with name: 'tab' does not exist.\"");
-    call(f, (struct call){"DynamoDBStreams_20120810.ListStreams", "{}", .key_id = NULL});
-    expect(f, 200, "{\"Streams\":[]}");
-    call(f, (struct call){T "MakeCoffee", "{}", .key_id = NULL});
-    expect(f, 400, "com.amazon.coral.service#UnknownOperationException");
+    call_api(f, (struct call){T "TransactGetItems",
+                              "{\"TransactItems\":[{\"Get\":{\"TableName\":\"tab\",\"Key\":{"
+                              "\"k\":{\"S\":\"x\"}}}}]}",
+                              .key_id = NULL});
+    expect_response(f, 400,
+                    "com.amazon.coral.service#UnknownOperationException\",\"message\":\"The "
+                    "operation TransactGetItems is not supported by this version of Tercet.\"");
+    call_api(f, (struct call){T "TransactGetItems", "{\"TransactItems\":[{}]}", .key_id = NULL});
+    expect_response(
+        f, 400,
+        "Value null at 'transactItems.1.member.get' failed to satisfy constraint: Member must "
+        "not be null");
+    call_api(f, (struct call){T "ListGlobalTables",
+                              "{\"Limit\":0,\"ExclusiveStartGlobalTableName\":\"x\"}",
+                              .key_id = NULL});
+    expect_response(f, 400, "2 validation errors detected: Value '0' at 'limit' failed");
+    call_api(f, (struct call){T "ListGlobalTables", "{}", .key_id = NULL});
+    expect_response(f, 200, "{\"GlobalTables\":[]}");
+    call_api(f, (struct call){T "ListGlobalTables", "{\"Limit\":\"x\"}", .key_id = NULL});
+    expect_response(f, 400, "SerializationException");
+    call_api(
+        f, (struct call){T "DescribeGlobalTable", "{\"GlobalTableName\":\"tab\"}", .key_id = NULL});
+    expect_response(
+        f, 400,
+        "com.amazonaws.dynamodb.v20120810#GlobalTableNotFoundException\",\"message\":\"Global "
+        "table not found: Global table with name: 'tab' does not exist.\"");
+    call_api(f, (struct call){"DynamoDBStreams_20120810.ListStreams", "{}", .key_id = NULL});
+    expect_response(f, 200, "{\"Streams\":[]}");
+    call_api(f, (struct call){T "MakeCoffee", "{}", .key_id = NULL});
+    expect_response(f, 400, "com.amazon.coral.service#UnknownOperationException");
 }
 
 /* Calling any operation without parameters must not crash or return a server error. */
-static void no_operation_answers_a_server_error(void **state) {
+static void no_operation_returns_a_server_error(void **state) {
     struct fixture *f = *state;
     size_t count;
     const struct api_op_info *ops = api_op_all(&count);
@@ -82,39 +85,41 @@ static void no_operation_answers_a_server_error(void **state) {
             continue;
         (void)snprintf(target, sizeof target, "DynamoDB%s_20120810.%s",
                        ops[i].streams ? "Streams" : "", ops[i].name);
-        call(f, (struct call){target, "{}", .key_id = NULL});
+        call_api(f, (struct call){target, "{}", .key_id = NULL});
         if (f->status != 200)
-            expect(f, 400, "Exception");
-        call(f, (struct call){target, "[]", .key_id = NULL});
-        expect(f, 400, "com.amazon.coral.service#SerializationException");
+            expect_response(f, 400, "Exception");
+        call_api(f, (struct call){target, "[]", .key_id = NULL});
+        expect_response(f, 400, "com.amazon.coral.service#SerializationException");
     }
 }
 
 static void signatures_are_checked(void **state) {
     struct fixture *f = *state;
     static const char body[] = "{\"TableName\":\"tab\"}";
-    call(f, (struct call){T "DescribeTable", body, .secret = "wrong"});
-    expect(f, 400, "com.amazon.coral.service#InvalidSignatureException");
-    call(f, (struct call){T "DescribeTable", body, .key_id = "stranger"});
-    expect(f, 400, "com.amazon.coral.service#UnrecognizedClientException");
-    call(f, (struct call){T "DescribeTable", body, .key_id = "stranger", .secret = "stranger"});
-    expect(f, 400, "com.amazon.coral.service#UnrecognizedClientException");
-    call(f, (struct call){T "DescribeTable", body, .skew_s = -301});
-    expect(f, 400, "InvalidSignatureException\",\"message\":\"Signature expired");
-    call(f, (struct call){T "DescribeTable", body, .skew_s = 301});
-    expect(f, 400, "Signature not yet current");
+    call_api(f, (struct call){T "DescribeTable", body, .secret = "wrong"});
+    expect_response(f, 400, "com.amazon.coral.service#InvalidSignatureException");
+    call_api(f, (struct call){T "DescribeTable", body, .key_id = "stranger"});
+    expect_response(f, 400, "com.amazon.coral.service#UnrecognizedClientException");
+    call_api(f, (struct call){T "DescribeTable", body, .key_id = "stranger", .secret = "stranger"});
+    expect_response(f, 400, "com.amazon.coral.service#UnrecognizedClientException");
+    call_api(f, (struct call){T "DescribeTable", body, .skew_s = -301});
+    expect_response(f, 400, "InvalidSignatureException\",\"message\":\"Signature expired");
+    call_api(f, (struct call){T "DescribeTable", body, .skew_s = 301});
+    expect_response(f, 400, "Signature not yet current");
     f->time_unknown = true; /* the local clock alone never causes a permanent rejection */
-    call(f, (struct call){T "DescribeTable", body, .skew_s = 0});
-    expect(f, 503, "has not learned the cluster's time");
-    exchange(f, TC_SLICE_LIT("POST / HTTP/1.1\r\nHost: a\r\nX-Amz-Target: " T "ListTables\r\n"
-                             "Content-Type: application/x-amz-json-1.0\r\nContent-Length: 2\r\n"
-                             "Connection: close\r\n\r\n{}"));
-    expect(f, 400, "com.amazon.coral.service#MissingAuthenticationTokenException");
-    exchange(f, TC_SLICE_LIT("POST / HTTP/1.1\r\nHost: a\r\nX-Amz-Target: " T "ListTables\r\n"
-                             "Content-Type: application/x-amz-json-1.0\r\nContent-Length: 2\r\n"
-                             "Authorization: AWS4-HMAC-SHA256 nonsense\r\n"
-                             "Connection: close\r\n\r\n{}"));
-    expect(f, 400, "com.amazon.coral.service#IncompleteSignatureException");
+    call_api(f, (struct call){T "DescribeTable", body, .skew_s = 0});
+    expect_response(f, 503, "has not learned the cluster's time");
+    exchange_bytes(f,
+                   TC_SLICE_LIT("POST / HTTP/1.1\r\nHost: a\r\nX-Amz-Target: " T "ListTables\r\n"
+                                "Content-Type: application/x-amz-json-1.0\r\nContent-Length: 2\r\n"
+                                "Connection: close\r\n\r\n{}"));
+    expect_response(f, 400, "com.amazon.coral.service#MissingAuthenticationTokenException");
+    exchange_bytes(f,
+                   TC_SLICE_LIT("POST / HTTP/1.1\r\nHost: a\r\nX-Amz-Target: " T "ListTables\r\n"
+                                "Content-Type: application/x-amz-json-1.0\r\nContent-Length: 2\r\n"
+                                "Authorization: AWS4-HMAC-SHA256 nonsense\r\n"
+                                "Connection: close\r\n\r\n{}"));
+    expect_response(f, 400, "com.amazon.coral.service#IncompleteSignatureException");
 }
 /* Keys can change while the router runs. During a rotation, both secrets are accepted. */
 static void credentials_are_replaced(void **state) {
@@ -128,56 +133,57 @@ static void credentials_are_replaced(void **state) {
     static const char *const cases[][2] = {{"tercet", "next"}, {"tercet", "old"}, {"more", "mine"}};
     api_set_credentials(f->api, &three);
     for (size_t i = 0; i < 3; i++) {
-        call(f, (struct call){T "DescribeEndpoints", body, .key_id = cases[i][0],
-                              .secret = cases[i][1]});
+        call_api(f, (struct call){T "DescribeEndpoints", body, .key_id = cases[i][0],
+                                  .secret = cases[i][1]});
         assert_int_equal(f->status, 200);
     }
     api_set_credentials(f->api, &first);
-    call(f, (struct call){T "DescribeEndpoints", body, .secret = "next"});
+    call_api(f, (struct call){T "DescribeEndpoints", body, .secret = "next"});
     assert_int_equal(f->status, 200);
-    call(f, (struct call){T "DescribeEndpoints", body, .secret = "old"});
-    expect(f, 400, "com.amazon.coral.service#InvalidSignatureException");
-    call(f, (struct call){T "DescribeEndpoints", body, .key_id = "more", .secret = "mine"});
-    expect(f, 400, "com.amazon.coral.service#UnrecognizedClientException");
+    call_api(f, (struct call){T "DescribeEndpoints", body, .secret = "old"});
+    expect_response(f, 400, "com.amazon.coral.service#InvalidSignatureException");
+    call_api(f, (struct call){T "DescribeEndpoints", body, .key_id = "more", .secret = "mine"});
+    expect_response(f, 400, "com.amazon.coral.service#UnrecognizedClientException");
 }
 
-static void local_mode_takes_strangers_that_sign_well(void **state) {
+static void local_mode_accepts_unknown_keys_with_valid_signatures(void **state) {
     struct fixture *f = *state;
     static const char body[] = "{\"TableName\":\"tab\"}";
-    call(f, (struct call){T "DescribeTable", body, .key_id = "stranger", .secret = "stranger"});
-    expect(f, 400, "ResourceNotFoundException");
-    call(f, (struct call){T "DescribeTable", body, .key_id = "stranger"});
-    expect(f, 400, "ResourceNotFoundException");
-    call(f, (struct call){T "DescribeTable", body, .key_id = "stranger", .secret = "wrong"});
-    expect(f, 400, "UnrecognizedClientException");
-    call(f, (struct call){T "DescribeTable", body, .secret = "tercet"});
-    expect(f, 400, "InvalidSignatureException");
+    call_api(f, (struct call){T "DescribeTable", body, .key_id = "stranger", .secret = "stranger"});
+    expect_response(f, 400, "ResourceNotFoundException");
+    call_api(f, (struct call){T "DescribeTable", body, .key_id = "stranger"});
+    expect_response(f, 400, "ResourceNotFoundException");
+    call_api(f, (struct call){T "DescribeTable", body, .key_id = "stranger", .secret = "wrong"});
+    expect_response(f, 400, "UnrecognizedClientException");
+    call_api(f, (struct call){T "DescribeTable", body, .secret = "tercet"});
+    expect_response(f, 400, "InvalidSignatureException");
 }
 
 static void bad_bodies_get_their_exception(void **state) {
     struct fixture *f = *state;
-    call(f, (struct call){T "GetItem", "{", .key_id = NULL});
-    expect(f, 400, "com.amazon.coral.service#SerializationException");
-    call(f, (struct call){T "GetItem", "{}", .key_id = NULL});
-    expect(f, 400, "com.amazon.coral.validate#ValidationException\",\"message\":\"2 validation");
+    call_api(f, (struct call){T "GetItem", "{", .key_id = NULL});
+    expect_response(f, 400, "com.amazon.coral.service#SerializationException");
+    call_api(f, (struct call){T "GetItem", "{}", .key_id = NULL});
+    expect_response(f, 400,
+                    "com.amazon.coral.validate#ValidationException\",\"message\":\"2 validation");
     /* Invalid JSON is reported before an unknown operation or a bad signature. */
-    call(f, (struct call){T "MakeCoffee", "{", .key_id = NULL});
-    expect(f, 400, "com.amazon.coral.service#SerializationException\"}");
-    call(f, (struct call){T "GetItem", "{", .secret = "wrong"});
-    expect(f, 400, "com.amazon.coral.service#SerializationException\"}");
-    call(f, (struct call){T "GetItem", "[7]", .secret = "wrong"});
-    expect(f, 400, "com.amazon.coral.service#InvalidSignatureException");
+    call_api(f, (struct call){T "MakeCoffee", "{", .key_id = NULL});
+    expect_response(f, 400, "com.amazon.coral.service#SerializationException\"}");
+    call_api(f, (struct call){T "GetItem", "{", .secret = "wrong"});
+    expect_response(f, 400, "com.amazon.coral.service#SerializationException\"}");
+    call_api(f, (struct call){T "GetItem", "[7]", .secret = "wrong"});
+    expect_response(f, 400, "com.amazon.coral.service#InvalidSignatureException");
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
         FIXTURE_TEST(items_go_in_and_out),
-        FIXTURE_TEST(answers_carry_id_and_checksum),
-        FIXTURE_TEST(no_operation_answers_a_server_error),
+        FIXTURE_TEST(responses_carry_id_and_checksum),
+        FIXTURE_TEST(no_operation_returns_a_server_error),
         FIXTURE_TEST(operations_are_known_unbuilt_or_unknown),
         FIXTURE_TEST(signatures_are_checked),
         FIXTURE_TEST(credentials_are_replaced),
-        FIXTURE_TEST_LOCAL(local_mode_takes_strangers_that_sign_well),
+        FIXTURE_TEST_LOCAL(local_mode_accepts_unknown_keys_with_valid_signatures),
         FIXTURE_TEST(bad_bodies_get_their_exception),
     };
     int failed = cmocka_run_group_tests(api_decode_tests, NULL, NULL);

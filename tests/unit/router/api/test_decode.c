@@ -34,7 +34,7 @@ static const struct api_op_info *op_of(const char *name) {
     return op;
 }
 
-static const void *decode(struct fixture *f, const char *op, const char *body) {
+static const void *decode_body(struct fixture *f, const char *op, const char *body) {
     tc_arena_reset(&f->arena);
     const void *in = api_decode(&f->decoder, op_of(op), tc_slice_str(body), &f->arena);
     if (in == NULL)
@@ -42,8 +42,8 @@ static const void *decode(struct fixture *f, const char *op, const char *body) {
     return in;
 }
 
-static void put_item_arrives(void **state) {
-    const struct api_write_item *in = decode(
+static void put_item_is_decoded(void **state) {
+    const struct api_write_item *in = decode_body(
         *state, "PutItem",
         "{\"TableName\":\"tab\",\"Item\":{\"b\":{\"N\":\"1\"},\"a\":{\"S\":\"x\"}},"
         "\"ConditionExpression\":\"#n = :v\",\"ExpressionAttributeNames\":{\"#n\":\"a\"},"
@@ -68,38 +68,38 @@ static void put_item_arrives(void **state) {
 
 static void get_item_by_arn(void **state) {
     const struct api_get_item *in =
-        decode(*state, "GetItem",
-               "{\"TableName\":\"arn:aws:dynamodb:us-east-1:000000000000:table/tab\","
-               "\"Key\":{\"k\":{\"S\":\"\"}},\"ConsistentRead\":true,"
-               "\"AttributesToGet\":[\"a\",\"b\"]}");
+        decode_body(*state, "GetItem",
+                    "{\"TableName\":\"arn:aws:dynamodb:us-east-1:000000000000:table/tab\","
+                    "\"Key\":{\"k\":{\"S\":\"\"}},\"ConsistentRead\":true,"
+                    "\"AttributesToGet\":[\"a\",\"b\"]}");
     assert_true(tc_slice_eq(in->table_name, TC_SLICE_LIT("tab")));
     assert_int_equal(in->consistent_read, API_TRUE);
     assert_int_equal(in->attributes_to_get.count, 2);
     assert_true(tc_slice_eq(in->attributes_to_get.items[1], TC_SLICE_LIT("b")));
 }
 
-static void query_and_scan_arrive(void **state) {
+static void query_and_scan_are_decoded(void **state) {
     const struct api_read_page *in =
-        decode(*state, "Query",
-               "{\"TableName\":\"tab\",\"KeyConditionExpression\":\"k = :k\",\"Limit\":7,"
-               "\"ScanIndexForward\":false,\"Select\":\"COUNT\","
-               "\"ExclusiveStartKey\":{\"k\":{\"S\":\"z\"}},"
-               "\"ExpressionAttributeValues\":{\":k\":{\"S\":\"z\"}}}");
+        decode_body(*state, "Query",
+                    "{\"TableName\":\"tab\",\"KeyConditionExpression\":\"k = :k\",\"Limit\":7,"
+                    "\"ScanIndexForward\":false,\"Select\":\"COUNT\","
+                    "\"ExclusiveStartKey\":{\"k\":{\"S\":\"z\"}},"
+                    "\"ExpressionAttributeValues\":{\":k\":{\"S\":\"z\"}}}");
     assert_int_equal(in->limit.value, 7);
     assert_int_equal(in->forward, API_FALSE);
     assert_int_equal(in->select, API_SELECT_COUNT);
     assert_non_null(in->exclusive_start_key.data);
-    in = decode(*state, "Scan", "{\"TableName\":\"tab\",\"Segment\":0,\"TotalSegments\":4}");
+    in = decode_body(*state, "Scan", "{\"TableName\":\"tab\",\"Segment\":0,\"TotalSegments\":4}");
     assert_true(in->segment.set && in->segment.value == 0 && in->total_segments.value == 4);
     assert_false(in->limit.set);
     assert_null(in->exclusive_start_key.data);
 }
 
-static void batches_arrive(void **state) {
-    const struct api_batch_get *get =
-        decode(*state, "BatchGetItem",
-               "{\"RequestItems\":{\"one\":{\"Keys\":[{\"k\":{\"S\":\"a\"}},{\"k\":{\"S\":\"b\"}}],"
-               "\"ConsistentRead\":true},\"two\":{\"Keys\":[{\"k\":{\"N\":\"1\"}}]}}}");
+static void batches_are_decoded(void **state) {
+    const struct api_batch_get *get = decode_body(
+        *state, "BatchGetItem",
+        "{\"RequestItems\":{\"one\":{\"Keys\":[{\"k\":{\"S\":\"a\"}},{\"k\":{\"S\":\"b\"}}],"
+        "\"ConsistentRead\":true},\"two\":{\"Keys\":[{\"k\":{\"N\":\"1\"}}]}}}");
     const struct api_batch_get_table *t = get->tables.items;
     assert_int_equal(get->tables.count, 2);
     assert_true(tc_slice_eq(t[0].table_name, TC_SLICE_LIT("one")));
@@ -107,9 +107,9 @@ static void batches_arrive(void **state) {
     assert_int_equal(t[0].consistent_read, API_TRUE);
     assert_true(tc_slice_eq(t[1].table_name, TC_SLICE_LIT("two")));
     const struct api_batch_write *put =
-        decode(*state, "BatchWriteItem",
-               "{\"RequestItems\":{\"one\":[{\"PutRequest\":{\"Item\":{\"k\":{\"S\":\"a\"}}}},"
-               "{\"DeleteRequest\":{\"Key\":{\"k\":{\"S\":\"b\"}}}}]}}");
+        decode_body(*state, "BatchWriteItem",
+                    "{\"RequestItems\":{\"one\":[{\"PutRequest\":{\"Item\":{\"k\":{\"S\":\"a\"}}}},"
+                    "{\"DeleteRequest\":{\"Key\":{\"k\":{\"S\":\"b\"}}}}]}}");
     const struct api_batch_write_table *w = put->tables.items;
     const struct api_write_request *r = w->writes.items;
     assert_int_equal(w->writes.count, 2);
@@ -117,8 +117,8 @@ static void batches_arrive(void **state) {
     assert_true(r[1].put == NULL && r[1].del != NULL);
 }
 
-static void create_table_arrives(void **state) {
-    const struct api_create_table *in = decode(
+static void create_table_is_decoded(void **state) {
+    const struct api_create_table *in = decode_body(
         *state, "CreateTable",
         "{\"TableName\":\"tab\",\"AttributeDefinitions\":[{\"AttributeName\":\"h\","
         "\"AttributeType\":\"S\"},{\"AttributeName\":\"r\",\"AttributeType\":\"N\"}],"
@@ -352,7 +352,7 @@ static const struct refusal refusals[] = {
     {"UpdateTable", "{\"TableName\":\"tab\"}", API_VALIDATION, "At least one of"},
 };
 
-static void refusals_have_the_texts_of_the_api(void **state) {
+static void errors_have_dynamodb_messages(void **state) {
     struct fixture *f = *state;
     for (size_t i = 0; i < sizeof refusals / sizeof refusals[0]; i++) {
         const struct refusal *r = &refusals[i];
@@ -366,7 +366,7 @@ static void refusals_have_the_texts_of_the_api(void **state) {
     }
 }
 
-static void wrong_types_are_told_whole(void **state) {
+static void wrong_types_have_exact_messages(void **state) {
     struct fixture *f = *state;
     for (size_t i = 0; i < sizeof wrong_types / sizeof wrong_types[0]; i++) {
         const struct refusal *r = &wrong_types[i];
@@ -462,13 +462,13 @@ static void operations_are_found_by_target(void **state) {
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 const struct CMUnitTest api_decode_tests[API_DECODE_TESTS] = {
-    TEST(put_item_arrives),
+    TEST(put_item_is_decoded),
     TEST(get_item_by_arn),
-    TEST(query_and_scan_arrive),
-    TEST(batches_arrive),
-    TEST(create_table_arrives),
-    TEST(refusals_have_the_texts_of_the_api),
-    TEST(wrong_types_are_told_whole),
+    TEST(query_and_scan_are_decoded),
+    TEST(batches_are_decoded),
+    TEST(create_table_is_decoded),
+    TEST(errors_have_dynamodb_messages),
+    TEST(wrong_types_have_exact_messages),
     TEST(batch_bounds_hold_over_all_tables),
     TEST(keys_of_one_table_are_bounded),
     TEST(sizes_are_bounded),

@@ -16,7 +16,7 @@ struct expected {
     enum api_error error;
 };
 
-static void check(const struct expected *e) {
+static void check_request(const struct expected *e) {
     struct api_decoder d = {0};
     struct tc_arena arena = {0};
     char target[64];
@@ -178,10 +178,10 @@ static const struct expected rules[] = {
 static void index_rules(void **state) {
     (void)state;
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++)
-        check(&rules[i]);
+        check_request(&rules[i]);
 }
 
-static void append(struct tc_buf *out, const char *fmt, size_t i) {
+static void append_numbered(struct tc_buf *out, const char *fmt, size_t i) {
     char text[512];
     char number[24];
     (void)snprintf(number, sizeof number, "%zu", i);
@@ -199,12 +199,12 @@ static void check_count(const char *op, size_t count, const char *before, const 
     struct tc_buf body = {0};
     tc_buf_append_str(&body, before);
     for (size_t i = 0; i < count; i++) {
-        append(&body, i ? "," : "", i);
-        append(&body, each, i);
+        append_numbered(&body, i ? "," : "", i);
+        append_numbered(&body, each, i);
     }
     tc_buf_append_str(&body, after);
     tc_buf_append_u8(&body, 0);
-    check(&(struct expected){op, (const char *)body.data, text, 0});
+    check_request(&(struct expected){op, (const char *)body.data, text, 0});
     tc_buf_deinit(&body);
 }
 

@@ -12,7 +12,7 @@ struct fixture {
     struct tc_arena arena;
 };
 
-static void *decode(struct fixture *f, const char *op, const char *members) {
+static void *decode_members(struct fixture *f, const char *op, const char *members) {
     char target[128];
     struct tc_buf body = {0};
     (void)snprintf(target, sizeof target, "DynamoDB_20120810.%s", op);
@@ -23,17 +23,17 @@ static void *decode(struct fixture *f, const char *op, const char *members) {
     return api_decode(&f->decoder, api_op_find(tc_slice_str(target)), copy, &f->arena);
 }
 
-static void deinit(struct fixture *f) {
+static void deinit_fixture(struct fixture *f) {
     api_decoder_deinit(&f->decoder);
     tc_arena_deinit(&f->arena);
 }
 
 #define KEY "\"Key\":{\"k\":{\"S\":\"x\"}},"
 
-static void legacy_parameters_arrive(void **state) {
+static void legacy_parameters_are_decoded(void **state) {
     (void)state;
     struct fixture f = {0};
-    const struct api_write_item *w = decode(
+    const struct api_write_item *w = decode_members(
         &f, "UpdateItem",
         KEY "\"Expected\":{\"a.b\":{\"ComparisonOperator\":\"BETWEEN\","
             "\"AttributeValueList\":[{\"N\":\"1\"},{\"N\":\"2\"}]},\"c\":{\"Exists\":false}},"
@@ -52,7 +52,7 @@ static void legacy_parameters_arrive(void **state) {
     assert_null(u[0].value.data);
     assert_int_equal(u[1].action, 0);
     assert_int_equal(item_value_at(u[1].value).type, ITEM_S);
-    deinit(&f);
+    deinit_fixture(&f);
 }
 
 #define INVALID           "One or more parameter values were invalid: "
@@ -201,20 +201,20 @@ static const struct {
      "ExpressionAttributeNames can only be specified when using expressions"},
 };
 
-static void legacy_refusals(void **state) {
+static void invalid_legacy_parameters_are_rejected(void **state) {
     (void)state;
     struct fixture f = {0};
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        void *in = decode(&f, cases[i].op, cases[i].members);
+        void *in = decode_members(&f, cases[i].op, cases[i].members);
         struct tc_slice text = in ? TC_SLICE_LIT("") : tc_buf_slice(&f.decoder.text);
         if (!tc_slice_eq(text, tc_slice_str(cases[i].text)))
             fail_msg("%s %s:\n  says   %.*s\n  wanted %s", cases[i].op, cases[i].members,
                      TC_SLICE_ARGS(text), cases[i].text);
     }
-    deinit(&f);
+    deinit_fixture(&f);
 }
 
 const struct CMUnitTest api_legacy_tests[API_LEGACY_TESTS] = {
-    cmocka_unit_test(legacy_parameters_arrive),
-    cmocka_unit_test(legacy_refusals),
+    cmocka_unit_test(legacy_parameters_are_decoded),
+    cmocka_unit_test(invalid_legacy_parameters_are_rejected),
 };

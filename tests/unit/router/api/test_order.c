@@ -77,7 +77,7 @@ static struct tc_slice body_of(const char *members, struct tc_arena *arena) {
     return copy;
 }
 
-static void the_first_of_several_faults_is_told(void **state) {
+static void errors_are_reported_in_order_of_precedence(void **state) {
     (void)state;
     struct api_decoder decoder = {0};
     struct tc_arena arena = {0};
@@ -97,5 +97,5 @@ static void the_first_of_several_faults_is_told(void **state) {
 }
 
 const struct CMUnitTest api_order_tests[API_ORDER_TESTS] = {
-    cmocka_unit_test(the_first_of_several_faults_is_told),
+    cmocka_unit_test(errors_are_reported_in_order_of_precedence),
 };

@@ -90,7 +90,7 @@ static void requests_are_checked(void **state) {
     api_decoder_deinit(&decoder);
 }
 
-static void arns_of_what_belongs_to_tables(void **state) {
+static void arns_of_table_resources(void **state) {
     (void)state;
     struct api_arn arn;
     struct tc_buf out = {0};
@@ -151,6 +151,6 @@ static void failed_export_is_described(void **state) {
 
 const struct CMUnitTest api_recovery_tests[API_RECOVERY_TESTS] = {
     cmocka_unit_test(requests_are_checked),
-    cmocka_unit_test(arns_of_what_belongs_to_tables),
+    cmocka_unit_test(arns_of_table_resources),
     cmocka_unit_test(failed_export_is_described),
 };

@@ -209,7 +209,7 @@ struct fixture {
     struct tc_arena arena;
 };
 
-static void check(struct fixture *f, const struct expected *e, enum api_error error) {
+static void check_request(struct fixture *f, const struct expected *e, enum api_error error) {
     char target[128];
     (void)snprintf(target, sizeof target, "DynamoDB_20120810.%s", e->op);
     tc_arena_reset(&f->arena);
@@ -225,7 +225,7 @@ static void check(struct fixture *f, const struct expected *e, enum api_error er
 static void check_all(const struct expected *rows, size_t count, enum api_error error) {
     struct fixture f = {0};
     for (size_t i = 0; i < count; i++)
-        check(&f, &rows[i], error);
+        check_request(&f, &rows[i], error);
     api_decoder_deinit(&f.decoder);
     tc_arena_deinit(&f.arena);
 }

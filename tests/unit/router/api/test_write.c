@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-static void expect(struct tc_buf *out, const char *text) {
+static void expect_json(struct tc_buf *out, const char *text) {
     if (!tc_slice_eq(tc_buf_slice(out), tc_slice_str(text)))
         fail_msg("%.*s\nwanted %s", TC_SLICE_ARGS(tc_buf_slice(out)), text);
     tc_buf_clear(out);
@@ -35,15 +35,15 @@ static void single_items(void **state) {
     struct api_consumed indexes = {
         .detail = API_CAPACITY_INDEXES, .table_name = TC_SLICE_LIT("tab"), .units_mu = 2000};
     api_write_get_item(&out, TC_SLICE_EMPTY, none);
-    expect(&out, "{}");
+    expect_json(&out, "{}");
     api_write_get_item(&out, item_of(&item, "x\"y"), total);
-    expect(&out, "{\"Item\":{\"k\":{\"S\":\"x\\\"y\"}},\"ConsumedCapacity\":{\"TableName\":"
-                 "\"tab\",\"CapacityUnits\":0.5}}");
+    expect_json(&out, "{\"Item\":{\"k\":{\"S\":\"x\\\"y\"}},\"ConsumedCapacity\":{\"TableName\":"
+                      "\"tab\",\"CapacityUnits\":0.5}}");
     api_write_write_item(&out, TC_SLICE_EMPTY, indexes, (struct api_collection){0});
-    expect(&out, "{\"ConsumedCapacity\":{\"TableName\":\"tab\",\"CapacityUnits\":2,\"Table\":{"
-                 "\"CapacityUnits\":2}}}");
+    expect_json(&out, "{\"ConsumedCapacity\":{\"TableName\":\"tab\",\"CapacityUnits\":2,\"Table\":{"
+                      "\"CapacityUnits\":2}}}");
     api_write_write_item(&out, item_of(&item, ""), none, (struct api_collection){0});
-    expect(&out, "{\"Attributes\":{\"k\":{\"S\":\"\"}}}");
+    expect_json(&out, "{\"Attributes\":{\"k\":{\"S\":\"\"}}}");
     const struct api_index_consumed parts[] = {{TC_SLICE_LIT("g"), true, 3000},
                                                {TC_SLICE_LIT("l"), false, 1000},
                                                {TC_SLICE_LIT("h"), true, 500}};
@@ -52,17 +52,17 @@ static void single_items(void **state) {
     indexes.index_count = 3;
     struct api_collection collection = {item_of(&item, "p"), UINT64_C(3) << 30};
     api_write_write_item(&out, TC_SLICE_EMPTY, indexes, collection);
-    expect(&out,
-           "{\"ConsumedCapacity\":{\"TableName\":\"tab\",\"CapacityUnits\":6.5,\"Table\":{"
-           "\"CapacityUnits\":2},\"LocalSecondaryIndexes\":{\"l\":{\"CapacityUnits\":1}},"
-           "\"GlobalSecondaryIndexes\":{\"g\":{\"CapacityUnits\":3},\"h\":{"
-           "\"CapacityUnits\":0.5}}},\"ItemCollectionMetrics\":{\"ItemCollectionKey\":{\"k\":{"
-           "\"S\":\"p\"}},\"SizeEstimateRangeGB\":[3.0,4.0]}}");
+    expect_json(&out,
+                "{\"ConsumedCapacity\":{\"TableName\":\"tab\",\"CapacityUnits\":6.5,\"Table\":{"
+                "\"CapacityUnits\":2},\"LocalSecondaryIndexes\":{\"l\":{\"CapacityUnits\":1}},"
+                "\"GlobalSecondaryIndexes\":{\"g\":{\"CapacityUnits\":3},\"h\":{"
+                "\"CapacityUnits\":0.5}}},\"ItemCollectionMetrics\":{\"ItemCollectionKey\":{\"k\":{"
+                "\"S\":\"p\"}},\"SizeEstimateRangeGB\":[3.0,4.0]}}");
     tc_buf_deinit(&out);
     tc_buf_deinit(&item);
 }
 
-static void pages(void **state) {
+static void pages_are_written(void **state) {
     (void)state;
     struct tc_buf out = {0}, item = {0};
     struct api_page_end end = {.count = 2, .scanned_count = 3};
@@ -71,20 +71,20 @@ static void pages(void **state) {
     api_write_page_item(&out, item_of(&item, "b"));
     end.last_evaluated_key = item_of(&item, "b");
     api_write_page_end(&out, &end);
-    expect(&out, "{\"Items\":[{\"k\":{\"S\":\"a\"}},{\"k\":{\"S\":\"b\"}}],\"Count\":2,"
-                 "\"ScannedCount\":3,\"LastEvaluatedKey\":{\"k\":{\"S\":\"b\"}}}");
+    expect_json(&out, "{\"Items\":[{\"k\":{\"S\":\"a\"}},{\"k\":{\"S\":\"b\"}}],\"Count\":2,"
+                      "\"ScannedCount\":3,\"LastEvaluatedKey\":{\"k\":{\"S\":\"b\"}}}");
     end = (struct api_page_end){.select = API_SELECT_COUNT, .count = 1, .scanned_count = 1};
     api_write_page_begin(&out, API_SELECT_COUNT);
     api_write_page_end(&out, &end);
-    expect(&out, "{\"Count\":1,\"ScannedCount\":1}");
+    expect_json(&out, "{\"Count\":1,\"ScannedCount\":1}");
     api_write_page_begin(&out, 0);
     api_write_page_end(&out, &(struct api_page_end){0});
-    expect(&out, "{\"Items\":[],\"Count\":0,\"ScannedCount\":0}");
+    expect_json(&out, "{\"Items\":[],\"Count\":0,\"ScannedCount\":0}");
     tc_buf_deinit(&out);
     tc_buf_deinit(&item);
 }
 
-static void batches(void **state) {
+static void batches_are_written(void **state) {
     (void)state;
     struct tc_buf out = {0}, item = {0};
     struct tc_slice key = item_of(&item, "a");
@@ -107,10 +107,11 @@ static void batches(void **state) {
     api_write_batch_get_unprocessed(&out, &get, (bool[]){true, false});
     api_write_batch_end(&out, &consumed, 1);
     api_write_end(&out);
-    expect(&out, "{\"Responses\":{\"tab\":[{\"k\":{\"S\":\"a\"}}]},\"UnprocessedKeys\":{\"tab\":{"
-                 "\"Keys\":[{\"k\":{\"S\":\"a\"}}],\"ConsistentRead\":true,"
-                 "\"ProjectionExpression\":\"#n\",\"ExpressionAttributeNames\":{\"#n\":\"k\"}}},"
-                 "\"ConsumedCapacity\":[{\"TableName\":\"tab\",\"CapacityUnits\":1}]}");
+    expect_json(&out,
+                "{\"Responses\":{\"tab\":[{\"k\":{\"S\":\"a\"}}]},\"UnprocessedKeys\":{\"tab\":{"
+                "\"Keys\":[{\"k\":{\"S\":\"a\"}}],\"ConsistentRead\":true,"
+                "\"ProjectionExpression\":\"#n\",\"ExpressionAttributeNames\":{\"#n\":\"k\"}}},"
+                "\"ConsumedCapacity\":[{\"TableName\":\"tab\",\"CapacityUnits\":1}]}");
     struct api_put_request put = {key};
     struct api_delete_request del = {key};
     struct api_write_request writes[] = {{.put = &put}, {.del = &del}, {.put = &put}};
@@ -120,8 +121,9 @@ static void batches(void **state) {
     api_write_batch_write_unprocessed(&out, &table, (bool[]){false, false, true});
     api_write_batch_end(&out, NULL, 0);
     api_write_end(&out);
-    expect(&out, "{\"UnprocessedItems\":{\"tab\":[{\"PutRequest\":{\"Item\":{\"k\":{\"S\":\"a\"}}}"
-                 "},{\"DeleteRequest\":{\"Key\":{\"k\":{\"S\":\"a\"}}}}]}}");
+    expect_json(&out,
+                "{\"UnprocessedItems\":{\"tab\":[{\"PutRequest\":{\"Item\":{\"k\":{\"S\":\"a\"}}}"
+                "},{\"DeleteRequest\":{\"Key\":{\"k\":{\"S\":\"a\"}}}}]}}");
     api_write_batch_write_begin(&out);
     api_write_batch_end(&out, NULL, 0);
     api_write_batch_metrics_begin(&out);
@@ -130,14 +132,14 @@ static void batches(void **state) {
     api_write_batch_table_end(&out);
     api_write_batch_metrics_end(&out);
     api_write_end(&out);
-    expect(&out,
-           "{\"UnprocessedItems\":{},\"ItemCollectionMetrics\":{\"tab\":[{"
-           "\"ItemCollectionKey\":{\"k\":{\"S\":\"a\"}},\"SizeEstimateRangeGB\":[0.0,1.0]}]}}");
+    expect_json(
+        &out, "{\"UnprocessedItems\":{},\"ItemCollectionMetrics\":{\"tab\":[{"
+              "\"ItemCollectionKey\":{\"k\":{\"S\":\"a\"}},\"SizeEstimateRangeGB\":[0.0,1.0]}]}}");
     tc_buf_deinit(&out);
     tc_buf_deinit(&item);
 }
 
-static void tables(void **state) {
+static void tables_are_written(void **state) {
     (void)state;
     struct tc_buf out = {0};
     struct api_table_description t = {
@@ -156,16 +158,17 @@ static void tables(void **state) {
         .size_bytes = 44,
     };
     api_write_table(&out, "Table", &t);
-    expect(&out,
-           "{\"Table\":{\"AttributeDefinitions\":[{\"AttributeName\":\"h\",\"AttributeType\":\"S\""
-           "},{\"AttributeName\":\"r\",\"AttributeType\":\"N\"}],\"KeySchema\":[{\"AttributeName\":"
-           "\"h\",\"KeyType\":\"HASH\"},{\"AttributeName\":\"r\",\"KeyType\":\"RANGE\"}],"
-           "\"TableName\":\"tab\",\"TableStatus\":\"ACTIVE\",\"CreationDateTime\":1700000000.123,"
-           "\"ProvisionedThroughput\":{\"NumberOfDecreasesToday\":0,\"ReadCapacityUnits\":5,"
-           "\"WriteCapacityUnits\":6},\"TableSizeBytes\":44,\"ItemCount\":3,\"TableArn\":"
-           "\"arn:aws:dynamodb:eu-west-1:000000000000:table/tab\",\"TableId\":\"u-1\","
-           "\"WarmThroughput\":{\"ReadUnitsPerSecond\":5,\"WriteUnitsPerSecond\":6,\"Status\":"
-           "\"ACTIVE\"},\"DeletionProtectionEnabled\":false}}");
+    expect_json(
+        &out,
+        "{\"Table\":{\"AttributeDefinitions\":[{\"AttributeName\":\"h\",\"AttributeType\":\"S\""
+        "},{\"AttributeName\":\"r\",\"AttributeType\":\"N\"}],\"KeySchema\":[{\"AttributeName\":"
+        "\"h\",\"KeyType\":\"HASH\"},{\"AttributeName\":\"r\",\"KeyType\":\"RANGE\"}],"
+        "\"TableName\":\"tab\",\"TableStatus\":\"ACTIVE\",\"CreationDateTime\":1700000000.123,"
+        "\"ProvisionedThroughput\":{\"NumberOfDecreasesToday\":0,\"ReadCapacityUnits\":5,"
+        "\"WriteCapacityUnits\":6},\"TableSizeBytes\":44,\"ItemCount\":3,\"TableArn\":"
+        "\"arn:aws:dynamodb:eu-west-1:000000000000:table/tab\",\"TableId\":\"u-1\","
+        "\"WarmThroughput\":{\"ReadUnitsPerSecond\":5,\"WriteUnitsPerSecond\":6,\"Status\":"
+        "\"ACTIVE\"},\"DeletionProtectionEnabled\":false}}");
     t.on_demand = true;
     t.on_demand_switch_ms = 1000;
     t.key_count = 1;
@@ -195,36 +198,37 @@ static void tables(void **state) {
     api_write_list_tables_name(&out, TC_SLICE_LIT("a.b"));
     api_write_list_tables_name(&out, TC_SLICE_LIT("c_d"));
     api_write_list_tables_end(&out, TC_SLICE_LIT("c_d"));
-    expect(&out, "{\"TableNames\":[\"a.b\",\"c_d\"],\"LastEvaluatedTableName\":\"c_d\"}");
+    expect_json(&out, "{\"TableNames\":[\"a.b\",\"c_d\"],\"LastEvaluatedTableName\":\"c_d\"}");
     api_write_endpoints(&out, TC_SLICE_LIT("127.0.0.1:8000"), 1440);
-    expect(&out,
-           "{\"Endpoints\":[{\"Address\":\"127.0.0.1:8000\",\"CachePeriodInMinutes\":1440}]}");
+    expect_json(&out,
+                "{\"Endpoints\":[{\"Address\":\"127.0.0.1:8000\",\"CachePeriodInMinutes\":1440}]}");
     tc_buf_deinit(&out);
 }
 
-static void settings(void **state) {
+static void settings_are_written(void **state) {
     (void)state;
     struct tc_buf out = {0};
     api_write_tags_begin(&out);
     api_write_tags_end(&out);
-    expect(&out, "{\"Tags\":[]}");
+    expect_json(&out, "{\"Tags\":[]}");
     api_write_tags_begin(&out);
     api_write_tag(&out, TC_SLICE_LIT("a"), TC_SLICE_LIT(""));
     api_write_tag(&out, TC_SLICE_LIT("b"), TC_SLICE_LIT("x y"));
     api_write_tags_end(&out);
-    expect(&out, "{\"Tags\":[{\"Key\":\"a\",\"Value\":\"\"},{\"Key\":\"b\",\"Value\":\"x y\"}]}");
+    expect_json(&out,
+                "{\"Tags\":[{\"Key\":\"a\",\"Value\":\"\"},{\"Key\":\"b\",\"Value\":\"x y\"}]}");
     api_write_ttl(&out, false, TC_SLICE_LIT("t"));
-    expect(&out, "{\"TimeToLiveSpecification\":{\"Enabled\":false,\"AttributeName\":\"t\"}}");
+    expect_json(&out, "{\"TimeToLiveSpecification\":{\"Enabled\":false,\"AttributeName\":\"t\"}}");
     api_write_ttl_description(&out, API_TTL_DISABLED, TC_SLICE_EMPTY);
-    expect(&out, "{\"TimeToLiveDescription\":{\"TimeToLiveStatus\":\"DISABLED\"}}");
+    expect_json(&out, "{\"TimeToLiveDescription\":{\"TimeToLiveStatus\":\"DISABLED\"}}");
     api_write_ttl_description(&out, API_TTL_ENABLING, TC_SLICE_LIT("t"));
-    expect(&out, "{\"TimeToLiveDescription\":{\"TimeToLiveStatus\":\"ENABLING\","
-                 "\"AttributeName\":\"t\"}}");
+    expect_json(&out, "{\"TimeToLiveDescription\":{\"TimeToLiveStatus\":\"ENABLING\","
+                      "\"AttributeName\":\"t\"}}");
     tc_buf_deinit(&out);
 }
 
 /* Rule names are at most 128 bytes, and still distinguish a table from its index. */
-static void insights(void **state) {
+static void insights_are_written(void **state) {
     (void)state;
     struct tc_buf out = {0};
     struct api_insights_description d = {.table_name = TC_SLICE_LIT("t.1"),
@@ -233,11 +237,12 @@ static void insights(void **state) {
                                          .has_sort_key = true,
                                          .changed_ms = 1700000000123};
     api_write_insights_description(&out, &d);
-    expect(&out, "{\"TableName\":\"t.1\",\"IndexName\":\"x_2\",\"ContributorInsightsRuleList\":["
-                 "\"DynamoDBContributorInsights-PKT-t.1-x_2-1700000000123\","
-                 "\"DynamoDBContributorInsights-SKT-t.1-x_2-1700000000123\"],"
-                 "\"LastUpdateDateTime\":1700000000.123,\"ContributorInsightsStatus\":\"ENABLED\","
-                 "\"ContributorInsightsMode\":\"THROTTLED_KEYS\"}");
+    expect_json(&out,
+                "{\"TableName\":\"t.1\",\"IndexName\":\"x_2\",\"ContributorInsightsRuleList\":["
+                "\"DynamoDBContributorInsights-PKT-t.1-x_2-1700000000123\","
+                "\"DynamoDBContributorInsights-SKT-t.1-x_2-1700000000123\"],"
+                "\"LastUpdateDateTime\":1700000000.123,\"ContributorInsightsStatus\":\"ENABLED\","
+                "\"ContributorInsightsMode\":\"THROTTLED_KEYS\"}");
     char table[API_NAME_BYTES_MAX], index[API_NAME_BYTES_MAX];
     memset(table, 't', sizeof table);
     memset(index, 'x', sizeof index);
@@ -257,18 +262,19 @@ static void insights(void **state) {
     tc_buf_deinit(&out);
 }
 
-static void errors(void **state) {
+static void errors_are_written(void **state) {
     (void)state;
     struct tc_buf out = {0}, more = {0}, item = {0};
     for (enum api_error e = API_OK + 1; e < API_ERROR_COUNT; e++)
         assert_in_range(api_error_status(e), 400, 503);
     api_error_write(&out, API_RESOURCE_NOT_FOUND, TC_SLICE_LIT("Requested \"x\""), TC_SLICE_EMPTY);
-    expect(&out, "{\"__type\":\"com.amazonaws.dynamodb.v20120810#ResourceNotFoundException\","
-                 "\"message\":\"Requested \\\"x\\\"\"}");
+    expect_json(&out, "{\"__type\":\"com.amazonaws.dynamodb.v20120810#ResourceNotFoundException\","
+                      "\"message\":\"Requested \\\"x\\\"\"}");
     api_write_condition_item(&more, item_of(&item, "a"));
     api_error_write(&out, API_CONDITIONAL_CHECK_FAILED, TC_SLICE_LIT("no"), tc_buf_slice(&more));
-    expect(&out, "{\"__type\":\"com.amazonaws.dynamodb.v20120810#ConditionalCheckFailedException\","
-                 "\"message\":\"no\",\"Item\":{\"k\":{\"S\":\"a\"}}}");
+    expect_json(&out,
+                "{\"__type\":\"com.amazonaws.dynamodb.v20120810#ConditionalCheckFailedException\","
+                "\"message\":\"no\",\"Item\":{\"k\":{\"S\":\"a\"}}}");
     static const struct {
         const char *text;
         size_t len;
@@ -278,14 +284,15 @@ static void errors(void **state) {
     for (size_t i = 0; i < sizeof clips / sizeof clips[0]; i++)
         assert_int_equal(api_error_clip(tc_slice_str(clips[i].text)).len, clips[i].len);
     api_error_write(&out, API_SERIALIZATION, TC_SLICE_EMPTY, TC_SLICE_EMPTY);
-    expect(&out, "{\"__type\":\"com.amazon.coral.service#SerializationException\"}");
+    expect_json(&out, "{\"__type\":\"com.amazon.coral.service#SerializationException\"}");
     tc_buf_deinit(&out);
     tc_buf_deinit(&more);
     tc_buf_deinit(&item);
 }
 
 const struct CMUnitTest api_write_tests[API_WRITE_TESTS] = {
-    cmocka_unit_test(single_items), cmocka_unit_test(pages),    cmocka_unit_test(batches),
-    cmocka_unit_test(tables),       cmocka_unit_test(settings), cmocka_unit_test(errors),
-    cmocka_unit_test(insights),
+    cmocka_unit_test(single_items),         cmocka_unit_test(pages_are_written),
+    cmocka_unit_test(batches_are_written),  cmocka_unit_test(tables_are_written),
+    cmocka_unit_test(settings_are_written), cmocka_unit_test(errors_are_written),
+    cmocka_unit_test(insights_are_written),
 };

@@ -18,7 +18,7 @@ static struct api_projection keys_only = {.type = API_PROJECTION_KEYS_ONLY};
 static struct api_throughput units = {{true, 5}, {true, 6}};
 
 /* Create an ACTIVE table with key h (S) and no index. */
-static void begin(struct fixture *f, bool on_demand) {
+static void init_fixture(struct fixture *f, bool on_demand) {
     *f = (struct fixture){0};
     definitions[0] = (struct api_attribute_definition){TC_SLICE_LIT("h"), API_ATTRIBUTE_S};
     definitions[1] = (struct api_attribute_definition){TC_SLICE_LIT("x"), API_ATTRIBUTE_N};
@@ -38,7 +38,7 @@ static void begin(struct fixture *f, bool on_demand) {
     exec__set_text(&f->d->keys[0]->type, TC_SLICE_LIT("S"));
 }
 
-static void end(struct fixture *f) {
+static void deinit_fixture(struct fixture *f) {
     tercet__pb__table_descriptor__free_unpacked(f->d, NULL);
     tc_buf_deinit(&f->diag);
 }
@@ -48,23 +48,23 @@ static struct api_index index_named(const char *name) {
         .name = tc_slice_str(name), .key_schema = {true, hash, 2}, .projection = &keys_only};
 }
 
-static enum api_error update(struct fixture *f, struct api_index_update u) {
+static enum api_error update_index(struct fixture *f, struct api_index_update u) {
     struct api_update_table in = {.attribute_definitions = {true, definitions, 3},
                                   .index_updates = {true, &u, 1}};
     tc_buf_clear(&f->diag);
     return exec__change_indexes(&f->c, &in, f->d);
 }
 
-static enum api_error create(struct fixture *f, struct api_index x) {
-    return update(f, (struct api_index_update){.create = &x});
+static enum api_error create_index(struct fixture *f, struct api_index x) {
+    return update_index(f, (struct api_index_update){.create = &x});
 }
 
-static enum api_error drop(struct fixture *f, const char *name) {
+static enum api_error delete_index(struct fixture *f, const char *name) {
     struct api_index_delete del = {tc_slice_str(name)};
-    return update(f, (struct api_index_update){.del = &del});
+    return update_index(f, (struct api_index_update){.del = &del});
 }
 
-static void says(const struct fixture *f, const char *text) {
+static void expect_message(const struct fixture *f, const char *text) {
     struct tc_slice diag = tc_buf_slice(&f->diag);
     if (!tc_slice_has_prefix(diag, tc_slice_str(text)))
         fail_msg("%.*s", TC_SLICE_ARGS(diag));
@@ -73,14 +73,14 @@ static void says(const struct fixture *f, const char *text) {
 void index_is_recorded(void **state) {
     (void)state;
     struct fixture f;
-    begin(&f, /* on_demand= */ false);
+    init_fixture(&f, /* on_demand= */ false);
     struct api_index x = index_named("one");
-    assert_int_equal(create(&f, x), API_VALIDATION);
-    says(&f, "One or more parameter values were invalid: Both ReadCapacityUnits and "
-             "WriteCapacityUnits must be specified "
-             "for index: one");
+    assert_int_equal(create_index(&f, x), API_VALIDATION);
+    expect_message(&f, "One or more parameter values were invalid: Both ReadCapacityUnits and "
+                       "WriteCapacityUnits must be specified "
+                       "for index: one");
     x.throughput = &units;
-    assert_int_equal(create(&f, x), API_OK);
+    assert_int_equal(create_index(&f, x), API_OK);
     const Tercet__Pb__IndexDescriptor *got = f.d->indexes[0];
     assert_string_equal(got->name, "one");
     assert_int_equal(got->id, 1);
@@ -92,49 +92,49 @@ void index_is_recorded(void **state) {
     assert_string_equal(got->range_keys[0]->type, "B");
     assert_int_equal(got->wcu, 6);
     assert_int_equal(f.d->schema_version, 0); /* incremented once the index's groups exist */
-    assert_int_equal(create(&f, x), API_VALIDATION);
-    says(&f, "Attempting to create an index which already exists");
-    end(&f);
+    assert_int_equal(create_index(&f, x), API_VALIDATION);
+    expect_message(&f, "Attempting to create an index which already exists");
+    deinit_fixture(&f);
 }
 
-void index_numbers_go_round(void **state) {
+void index_ids_wrap_around(void **state) {
     (void)state;
     struct fixture f;
-    begin(&f, /* on_demand= */ true);
-    assert_int_equal(create(&f, index_named("kept")), API_OK);
+    init_fixture(&f, /* on_demand= */ true);
+    assert_int_equal(create_index(&f, index_named("kept")), API_OK);
     for (uint32_t i = 2; i <= 300; i++) {
-        assert_int_equal(create(&f, index_named("brief")), API_OK);
+        assert_int_equal(create_index(&f, index_named("brief")), API_OK);
         assert_int_equal(f.d->indexes[1]->id, i <= 255 ? i : i - 254); /* 1 is in use */
         tercet__pb__index_descriptor__free_unpacked(f.d->indexes[--f.d->n_indexes], NULL);
     }
-    end(&f);
+    deinit_fixture(&f);
 }
 
-static enum api_error provision(struct fixture *f, int64_t reads) {
+static enum api_error provision_index(struct fixture *f, int64_t reads) {
     struct api_throughput asked = {{true, reads}, {true, 6}};
     struct api_index_change change = {.name = TC_SLICE_LIT("one"), .throughput = &asked};
-    return update(f, (struct api_index_update){.update = &change});
+    return update_index(f, (struct api_index_update){.update = &change});
 }
 
 /* An index's decreases are counted separately from the table's. */
 void index_decreases(void **state) {
     (void)state;
     struct fixture f;
-    begin(&f, /* on_demand= */ false);
+    init_fixture(&f, /* on_demand= */ false);
     struct api_index x = index_named("one");
     x.throughput = &units;
-    assert_int_equal(create(&f, x), API_OK);
+    assert_int_equal(create_index(&f, x), API_OK);
     f.d->decreases_today = 4;
     for (int64_t reads = 4; reads >= 1; reads--)
-        assert_int_equal(provision(&f, reads), API_OK);
+        assert_int_equal(provision_index(&f, reads), API_OK);
     assert_int_equal(f.d->indexes[0]->decreases_today, 4);
-    assert_int_equal(provision(&f, 9), API_OK);
-    assert_int_equal(provision(&f, 8), API_LIMIT_EXCEEDED);
-    says(&f, "Subscriber limit exceeded: Provisioned throughput decreases are limited");
+    assert_int_equal(provision_index(&f, 9), API_OK);
+    assert_int_equal(provision_index(&f, 8), API_LIMIT_EXCEEDED);
+    expect_message(&f, "Subscriber limit exceeded: Provisioned throughput decreases are limited");
     f.d->indexes[0]->rcu = 9; /* undo the change, as a rejected record is not stored */
     f.c.now_ms += 3600 * 1000;
-    assert_int_equal(provision(&f, 8), API_OK);
-    end(&f);
+    assert_int_equal(provision_index(&f, 8), API_OK);
+    deinit_fixture(&f);
 }
 
 void index_maxima_have_bounds(void **state) {
@@ -154,17 +154,17 @@ void index_maxima_have_bounds(void **state) {
         struct fixture f;
         struct api_on_demand asked = {0};
         struct api_integer maximum = {true, rows[i / 2].units};
-        begin(&f, /* on_demand= */ true);
+        init_fixture(&f, /* on_demand= */ true);
         *(i % 2 ? &asked.max_read_units : &asked.max_write_units) = maximum;
         struct api_index x = index_named("one");
-        assert_int_equal(create(&f, x), API_OK);
+        assert_int_equal(create_index(&f, x), API_OK);
         struct api_index_change change = {.name = x.name, .on_demand = &asked};
-        assert_int_equal(update(&f, (struct api_index_update){.update = &change}),
+        assert_int_equal(update_index(&f, (struct api_index_update){.update = &change}),
                          rows[i / 2].changed);
         x.name = TC_SLICE_LIT("two");
         x.on_demand = &asked;
-        assert_int_equal(create(&f, x), rows[i / 2].created);
-        end(&f);
+        assert_int_equal(create_index(&f, x), rows[i / 2].created);
+        deinit_fixture(&f);
     }
 }
 
@@ -172,44 +172,45 @@ void index_maxima_have_bounds(void **state) {
 void index_keeps_types(void **state) {
     (void)state;
     struct fixture f;
-    begin(&f, /* on_demand= */ true);
-    assert_int_equal(create(&f, index_named("first")), API_OK);
+    init_fixture(&f, /* on_demand= */ true);
+    assert_int_equal(create_index(&f, index_named("first")), API_OK);
     definitions[0].type = API_ATTRIBUTE_N; /* S in the table */
     definitions[1].type = API_ATTRIBUTE_B; /* N in the index */
     hash[1].name = TC_SLICE_LIT("h");
-    assert_int_equal(create(&f, index_named("again")), API_OK);
+    assert_int_equal(create_index(&f, index_named("again")), API_OK);
     assert_string_equal(f.d->indexes[1]->hash_keys[0]->type, "N");
     assert_string_equal(f.d->indexes[1]->range_keys[0]->type, "S");
-    end(&f);
+    deinit_fixture(&f);
 }
 
 void index_has_limits(void **state) {
     (void)state;
     struct fixture f;
     char name[32];
-    begin(&f, /* on_demand= */ true);
+    init_fixture(&f, /* on_demand= */ true);
     for (int i = 0; i < 20; i++) {
         (void)snprintf(name, sizeof name, "index%d", i);
-        assert_int_equal(create(&f, index_named(name)), API_OK);
+        assert_int_equal(create_index(&f, index_named(name)), API_OK);
     }
-    assert_int_equal(create(&f, index_named("another")), API_LIMIT_EXCEEDED);
+    assert_int_equal(create_index(&f, index_named("another")), API_LIMIT_EXCEEDED);
     struct api_index x = index_named("priced");
     x.throughput = &units;
     f.d->n_indexes--;
     tercet__pb__index_descriptor__free_unpacked(f.d->indexes[19], NULL);
-    assert_int_equal(create(&f, x), API_VALIDATION);
-    says(&f, "One or more parameter values were invalid: ProvisionedThroughput should not be "
-             "specified for index: priced when BillingMode is PAY_PER_REQUEST");
-    end(&f);
+    assert_int_equal(create_index(&f, x), API_VALIDATION);
+    expect_message(&f,
+                   "One or more parameter values were invalid: ProvisionedThroughput should not be "
+                   "specified for index: priced when BillingMode is PAY_PER_REQUEST");
+    deinit_fixture(&f);
 }
 
 void index_is_dropped(void **state) {
     (void)state;
     struct fixture f;
-    begin(&f, /* on_demand= */ true);
-    assert_int_equal(drop(&f, "one"), API_RESOURCE_NOT_FOUND);
-    says(&f, "Requested resource not found");
-    assert_int_equal(create(&f, index_named("one")), API_OK);
+    init_fixture(&f, /* on_demand= */ true);
+    assert_int_equal(delete_index(&f, "one"), API_RESOURCE_NOT_FOUND);
+    expect_message(&f, "Requested resource not found");
+    assert_int_equal(create_index(&f, index_named("one")), API_OK);
     Tercet__Pb__IndexDescriptor *x = f.d->indexes[0];
     struct api_index_delete del = {TC_SLICE_LIT("one")};
     struct api_index_update u = {.del = &del};
@@ -219,54 +220,57 @@ void index_is_dropped(void **state) {
     x->backfilling = true;
     f.d->schema_version = 4;
     assert_true(exec__deletes_new_index(&in, f.d));
-    assert_int_equal(drop(&f, "one"), API_OK);
+    assert_int_equal(delete_index(&f, "one"), API_OK);
     assert_int_equal(x->status, TERCET__PB__TABLE_STATUS__TABLE_DELETING);
     assert_int_equal(f.d->schema_version, 5); /* the index was in the groups' schema */
     assert_false(exec__deletes_new_index(&in, f.d));
-    assert_int_equal(drop(&f, "one"), API_OK); /* again: nothing changes */
+    assert_int_equal(delete_index(&f, "one"), API_OK); /* again: nothing changes */
     assert_int_equal(f.d->schema_version, 5);
-    end(&f);
+    deinit_fixture(&f);
 }
 
 void index_throughput_changes(void **state) {
     (void)state;
     struct fixture f;
-    begin(&f, /* on_demand= */ false);
+    init_fixture(&f, /* on_demand= */ false);
     struct api_index x = index_named("one");
     struct api_index_change change = {.name = TC_SLICE_LIT("one"), .throughput = &units};
     x.throughput = &units;
-    assert_int_equal(create(&f, x), API_OK);
+    assert_int_equal(create_index(&f, x), API_OK);
     f.d->indexes[0]->status = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;
-    assert_int_equal(update(&f, (struct api_index_update){.update = &change}), API_VALIDATION);
-    says(&f, "The provisioned throughput for the index one will not change.");
+    assert_int_equal(update_index(&f, (struct api_index_update){.update = &change}),
+                     API_VALIDATION);
+    expect_message(&f, "The provisioned throughput for the index one will not change.");
     struct api_throughput more = {{true, 5}, {true, 7}}, beyond = {{true, 5}, {true, 40001}};
     change.throughput = &more;
-    assert_int_equal(update(&f, (struct api_index_update){.update = &change}), API_OK);
+    assert_int_equal(update_index(&f, (struct api_index_update){.update = &change}), API_OK);
     assert_int_equal(f.d->indexes[0]->wcu, 7);
     assert_int_equal(f.d->indexes[0]->last_increase_ms, 1000);
     assert_int_equal(f.d->indexes[0]->status, TERCET__PB__TABLE_STATUS__TABLE_UPDATING);
     change.throughput = &beyond;
-    assert_int_equal(update(&f, (struct api_index_update){.update = &change}), API_LIMIT_EXCEEDED);
-    end(&f);
+    assert_int_equal(update_index(&f, (struct api_index_update){.update = &change}),
+                     API_LIMIT_EXCEEDED);
+    deinit_fixture(&f);
 }
 
 /* The table changes its billing mode, and its indexes with it. */
 void index_follows_the_billing_mode(void **state) {
     (void)state;
     struct fixture f;
-    begin(&f, /* on_demand= */ true);
+    init_fixture(&f, /* on_demand= */ true);
     struct api_update_table nothing = {0};
-    assert_int_equal(create(&f, index_named("one")), API_OK);
+    assert_int_equal(create_index(&f, index_named("one")), API_OK);
     f.d->billing = TERCET__PB__BILLING_MODE__BILLING_PROVISIONED;
     assert_int_equal(exec__change_indexes(&f.c, &nothing, f.d), API_VALIDATION);
-    says(&f, "One or more parameter values were invalid: ProvisionedThroughput must be specified "
-             "for index: one");
+    expect_message(
+        &f, "One or more parameter values were invalid: ProvisionedThroughput must be specified "
+            "for index: one");
     struct api_index_change change = {.name = TC_SLICE_LIT("one"), .throughput = &units};
-    assert_int_equal(update(&f, (struct api_index_update){.update = &change}), API_OK);
+    assert_int_equal(update_index(&f, (struct api_index_update){.update = &change}), API_OK);
     f.d->billing = TERCET__PB__BILLING_MODE__BILLING_ON_DEMAND;
     assert_int_equal(exec__change_indexes(&f.c, &nothing, f.d), API_OK);
     assert_int_equal(f.d->indexes[0]->wcu, 0);
-    end(&f);
+    deinit_fixture(&f);
 }
 
 /* A start key has exactly the table and index keys, and maps to the row's storage key. */
@@ -276,8 +280,8 @@ void index_start_keys(void **state) {
     struct exec_index x = {0};
     struct tc_buf item = {0}, key = {0}, again = {0};
     struct tc_buf value = {0};
-    begin(&f, /* on_demand= */ true);
-    assert_int_equal(create(&f, index_named("one")), API_OK);
+    init_fixture(&f, /* on_demand= */ true);
+    assert_int_equal(create_index(&f, index_named("one")), API_OK);
     f.d->indexes[0]->table_id = 200;
     assert_int_equal(schema_of_index(f.d, f.d->indexes[0], &x.schema), TC_OK);
     x.def = &x.schema.defs[0];
@@ -311,5 +315,5 @@ void index_start_keys(void **state) {
     for (size_t i = 0; i < sizeof bufs / sizeof bufs[0]; i++)
         tc_buf_deinit(bufs[i]);
     item_builder_deinit(&b);
-    end(&f);
+    deinit_fixture(&f);
 }

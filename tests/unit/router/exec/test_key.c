@@ -35,7 +35,7 @@ static struct tc_buf item_of(const char *id, const char *at, const char *x) {
 }
 
 /* Return diag as a string and clear it. */
-static const char *text(struct tc_buf *diag) {
+static const char *take_message(struct tc_buf *diag) {
     static char t[512];
     snprintf(t, sizeof t, "%.*s", (int)diag->len, (const char *)diag->data);
     tc_buf_clear(diag);
@@ -60,33 +60,37 @@ void key_of_item(void **state) {
     tc_buf_deinit(&two);
 }
 
-static void refused(const Tercet__Pb__TableDescriptor *d, struct tc_buf item, const char *why) {
+static void expect_rejected(const Tercet__Pb__TableDescriptor *d, struct tc_buf item,
+                            const char *why) {
     struct tc_buf key = {0}, diag = {0};
     assert_int_equal(exec__key_of_item(d, tc_buf_slice(&item), &key, &diag), TC_EINVAL);
-    assert_string_equal(text(&diag), why);
+    assert_string_equal(take_message(&diag), why);
     tc_buf_deinit(&key);
     tc_buf_deinit(&diag);
     tc_buf_deinit(&item);
 }
 
-void key_of_item_refusals(void **state) {
+void key_of_item_errors(void **state) {
     (void)state;
-    refused(&composite, item_of("a", NULL, "y"),
-            "One or more parameter values were invalid: Missing the key at in the item");
-    refused(&simple, item_of("", NULL, NULL),
-            "One or more parameter values are not valid. The AttributeValue for a key attribute "
-            "cannot contain an empty string value. Key: id");
+    expect_rejected(&composite, item_of("a", NULL, "y"),
+                    "One or more parameter values were invalid: Missing the key at in the item");
+    expect_rejected(
+        &simple, item_of("", NULL, NULL),
+        "One or more parameter values are not valid. The AttributeValue for a key attribute "
+        "cannot contain an empty string value. Key: id");
     Tercet__Pb__KeyAttribute number = {.name = hash_key.name, .type = sort_key.type};
     Tercet__Pb__KeyAttribute *only[] = {&number};
     Tercet__Pb__TableDescriptor numeric = {.n_keys = 1, .keys = only};
-    refused(&numeric, item_of("a", NULL, NULL),
-            "One or more parameter values were invalid: Type mismatch for key id expected: N "
-            "actual: S");
+    expect_rejected(
+        &numeric, item_of("a", NULL, NULL),
+        "One or more parameter values were invalid: Type mismatch for key id expected: N "
+        "actual: S");
     static char large[KEY_HASH_BYTES_MAX + 2];
     memset(large, 'k', sizeof large - 1);
-    refused(&simple, item_of(large, NULL, NULL),
-            "One or more parameter values were invalid: Size of hashkey has exceeded the maximum "
-            "size limit of2048 bytes");
+    expect_rejected(
+        &simple, item_of(large, NULL, NULL),
+        "One or more parameter values were invalid: Size of hashkey has exceeded the maximum "
+        "size limit of2048 bytes");
 }
 
 /* A Key parameter names the key attributes and nothing else. */
@@ -99,9 +103,9 @@ void key_of_key(void **state) {
     assert_true(tc_slice_eq(tc_buf_slice(&key), tc_buf_slice(&expected)));
     const char *why = "The provided key element does not match the schema";
     assert_int_equal(exec__key_of_key(&composite, tc_buf_slice(&more), &key, &diag), TC_EINVAL);
-    assert_string_equal(text(&diag), why);
+    assert_string_equal(take_message(&diag), why);
     assert_int_equal(exec__key_of_key(&simple, tc_buf_slice(&full), &key, &diag), TC_EINVAL);
-    assert_string_equal(text(&diag), why);
+    assert_string_equal(take_message(&diag), why);
     tc_buf_deinit(&full);
     tc_buf_deinit(&more);
     tc_buf_deinit(&key);

@@ -1,4 +1,4 @@
-/* Tests exec__range for every operator: the range must contain exactly the keys that meet the
+/* Tests exec__key_range for every operator: the range must contain exactly the keys that meet the
  * condition. */
 #include "tests.h"
 
@@ -70,81 +70,81 @@ static void table_deinit(struct table *t) {
     }
 }
 
-static int order(const struct table *t, const struct sort *a, const struct sort *b) {
+static int compare_sort_keys(const struct table *t, const struct sort *a, const struct sort *b) {
     if (t->type == ITEM_N)
         return (a->number > b->number) - (a->number < b->number);
     return tc_slice_cmp(tc_slice(a->bytes, a->len), tc_slice(b->bytes, b->len));
 }
 
-static bool meets(const struct table *t, const struct sort *s, enum expr_sort_op op,
-                  const struct sort *low, const struct sort *high) {
+static bool meets_condition(const struct table *t, const struct sort *s, enum expr_sort_op op,
+                            const struct sort *low, const struct sort *high) {
     switch (op) {
     case EXPR_SORT_ALL:
         return true;
     case EXPR_SORT_EQ:
-        return order(t, s, low) == 0;
+        return compare_sort_keys(t, s, low) == 0;
     case EXPR_SORT_LT:
-        return order(t, s, low) < 0;
+        return compare_sort_keys(t, s, low) < 0;
     case EXPR_SORT_LE:
-        return order(t, s, low) <= 0;
+        return compare_sort_keys(t, s, low) <= 0;
     case EXPR_SORT_GT:
-        return order(t, s, low) > 0;
+        return compare_sort_keys(t, s, low) > 0;
     case EXPR_SORT_GE:
-        return order(t, s, low) >= 0;
+        return compare_sort_keys(t, s, low) >= 0;
     case EXPR_SORT_BETWEEN:
-        return order(t, s, low) >= 0 && order(t, s, high) <= 0;
+        return compare_sort_keys(t, s, low) >= 0 && compare_sort_keys(t, s, high) <= 0;
     case EXPR_SORT_BEGINS_WITH:
         return s->len >= low->len && memcmp(s->bytes, low->bytes, low->len) == 0;
     }
     return false;
 }
 
-static void compare(const struct table *t, size_t hash, enum expr_sort_op op,
-                    const struct sort *low, const struct sort *high) {
+static void check_range(const struct table *t, size_t hash, enum expr_sort_op op,
+                        const struct sort *low, const struct sort *high) {
     struct expr_key_range range = {.hash = {tc_buf_slice(&t->hashes[hash])}, .op = op};
     if (op != EXPR_SORT_ALL)
         range.low = tc_buf_slice(&low->encoded);
     if (op == EXPR_SORT_BETWEEN)
         range.high = tc_buf_slice(&high->encoded);
     struct tc_buf start = {0}, end = {0};
-    exec__range(&range, &start, &end);
+    exec__key_range(&range, &start, &end);
     for (size_t i = 0; i < SORTS; i++)
         for (size_t h = 0; h < HASHES; h++) {
             bool inside = key_in_range(tc_buf_slice(&t->sorts[i].keys[h]), tc_buf_slice(&start),
                                        tc_buf_slice(&end));
-            assert_int_equal(inside, h == hash && meets(t, &t->sorts[i], op, low, high));
+            assert_int_equal(inside, h == hash && meets_condition(t, &t->sorts[i], op, low, high));
         }
     tc_buf_deinit(&start);
     tc_buf_deinit(&end);
 }
 
-static void run(enum item_type type, enum expr_sort_op last) {
+static void check_all_operators(enum item_type type, enum expr_sort_op last) {
     struct tc_prng prng = tc_prng(5);
     for (int round = 0; round < 4; round++) {
         struct table t;
         table_init(&t, type, &prng);
         for (unsigned op = EXPR_SORT_ALL; op <= last; op++)
             for (int i = 0; i < 40; i++)
-                compare(&t, (size_t)tc_prng_below(&prng, HASHES), (enum expr_sort_op)op,
-                        &t.sorts[tc_prng_below(&prng, SORTS)],
-                        &t.sorts[tc_prng_below(&prng, SORTS)]);
+                check_range(&t, (size_t)tc_prng_below(&prng, HASHES), (enum expr_sort_op)op,
+                            &t.sorts[tc_prng_below(&prng, SORTS)],
+                            &t.sorts[tc_prng_below(&prng, SORTS)]);
         table_deinit(&t);
     }
 }
 
 void range_of_strings(void **state) {
     (void)state;
-    run(ITEM_S, EXPR_SORT_BEGINS_WITH);
+    check_all_operators(ITEM_S, EXPR_SORT_BEGINS_WITH);
 }
 
 void range_of_binaries(void **state) {
     (void)state;
-    run(ITEM_B, EXPR_SORT_BEGINS_WITH);
+    check_all_operators(ITEM_B, EXPR_SORT_BEGINS_WITH);
 }
 
 void range_of_numbers(void **state) {
     (void)state;
-    run(ITEM_N, EXPR_SORT_BETWEEN); /* begins_with takes no numbers */
+    check_all_operators(ITEM_N, EXPR_SORT_BETWEEN); /* begins_with takes no numbers */
 }
 
 /* The buffers may already contain another range. Without a sort key, the range contains the
@@ -156,7 +156,7 @@ void range_without_sort_key(void **state) {
     tc_buf_append_str(&end, "rest");
     item_put_string(&hash, TC_SLICE_LIT("k"));
     key_append_hash(&key, item_value_at(tc_buf_slice(&hash)));
-    exec__range(&(struct expr_key_range){.hash = {tc_buf_slice(&hash)}}, &start, &end);
+    exec__key_range(&(struct expr_key_range){.hash = {tc_buf_slice(&hash)}}, &start, &end);
     assert_true(tc_slice_eq(tc_buf_slice(&start), tc_buf_slice(&key)));
     assert_true(key_in_range(tc_buf_slice(&key), tc_buf_slice(&start), tc_buf_slice(&end)));
     tc_buf_deinit(&hash);

@@ -11,7 +11,7 @@ static const struct exec_limits limits = {40000, 80000, 2500, 900000};
 
 static struct tc_buf diag;
 
-static struct exec_settings at(uint64_t now_ms) {
+static struct exec_settings settings_at(uint64_t now_ms) {
     tc_buf_clear(&diag);
     return (struct exec_settings){&diag, now_ms, TC_SLICE_LIT("eu-west-1"), &limits};
 }
@@ -35,7 +35,7 @@ void recovery_times(void **state) {
 
 static void expect_window(const Tercet__Pb__TableDescriptor *d, uint64_t now_ms, uint64_t earliest,
                           uint64_t latest) {
-    struct exec_window w = exec__window(d, now_ms);
+    struct exec_window w = exec__restore_window(d, now_ms);
     assert_int_equal(w.earliest_ms, earliest);
     assert_int_equal(w.latest_ms, latest);
 }
@@ -44,14 +44,14 @@ void recovery_window(void **state) {
     (void)state;
     struct api_recovery_specification on = {.enabled = API_TRUE}, off = {.enabled = API_FALSE};
     Tercet__Pb__TableDescriptor d = TERCET__PB__TABLE_DESCRIPTOR__INIT;
-    struct exec_settings c = at(NOW_MS);
+    struct exec_settings c = settings_at(NOW_MS);
     exec__set_recovery(&c, &on, &d);
     assert_int_equal(d.recovery_days, API_RECOVERY_DAYS_MAX);
     expect_window(&d, NOW_MS, NOW_MS + 300, NOW_MS + 300); /* a whole second */
     expect_window(&d, NOW_MS + 7000, NOW_MS + 300, NOW_MS + 2000);
     expect_window(&d, NOW_MS + 36 * DAY_MS, NOW_MS + DAY_MS + 300, NOW_MS + 36 * DAY_MS - 5000);
     on.days = (struct api_integer){true, 1};
-    c = at(NOW_MS + 10 * DAY_MS);
+    c = settings_at(NOW_MS + 10 * DAY_MS);
     exec__set_recovery(&c, &on, &d);
     assert_int_equal(d.recovery_since_ms, NOW_MS);
     expect_window(&d, c.now_ms, NOW_MS + 9 * DAY_MS + 300, c.now_ms - 5000);
@@ -64,30 +64,30 @@ void recovery_window(void **state) {
 
 /* ---- restored tables */
 
-static char *copy(const char *text) {
+static char *copy_string(const char *text) {
     char *field = NULL;
     exec__set_text(&field, tc_slice_str(text));
     return field;
 }
 
-static Tercet__Pb__KeyAttribute **key(const char *name) {
+static Tercet__Pb__KeyAttribute **new_key(const char *name) {
     Tercet__Pb__KeyAttribute **list = calloc(1, sizeof *list);
     list[0] = calloc(1, sizeof **list);
     tercet__pb__key_attribute__init(list[0]);
-    list[0]->name = copy(name);
-    list[0]->type = copy("S");
+    list[0]->name = copy_string(name);
+    list[0]->type = copy_string("S");
     return list;
 }
 
-static Tercet__Pb__IndexDescriptor *indexed(const char *name, bool global) {
+static Tercet__Pb__IndexDescriptor *new_index(const char *name, bool global) {
     Tercet__Pb__IndexDescriptor *x = calloc(1, sizeof *x);
     tercet__pb__index_descriptor__init(x);
-    x->name = copy(name);
+    x->name = copy_string(name);
     x->global = global;
     x->id = 9;
     x->table_id = global ? 200 : 0;
     x->status = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;
-    x->hash_keys = key(global ? "g" : "h");
+    x->hash_keys = new_key(global ? "g" : "h");
     x->n_hash_keys = 1;
     x->group_ids = calloc(3, sizeof *x->group_ids);
     x->n_group_ids = global ? 3 : 0;
@@ -95,35 +95,35 @@ static Tercet__Pb__IndexDescriptor *indexed(const char *name, bool global) {
 }
 
 /* Create a table with a global index "glo", a local index "loc", and one that is being deleted. */
-static Tercet__Pb__TableDescriptor *source(bool on_demand) {
+static Tercet__Pb__TableDescriptor *new_source_table(bool on_demand) {
     Tercet__Pb__TableDescriptor *d = calloc(1, sizeof *d);
     tercet__pb__table_descriptor__init(d);
-    d->name = copy("old");
+    d->name = copy_string("old");
     d->table_id = 100;
     d->status = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;
     d->billing = on_demand ? TERCET__PB__BILLING_MODE__BILLING_ON_DEMAND
                            : TERCET__PB__BILLING_MODE__BILLING_PROVISIONED;
     d->rcu = d->wcu = on_demand ? 0 : 7;
-    d->keys = key("h");
+    d->keys = new_key("h");
     d->n_keys = 1;
     d->group_ids = calloc(2, sizeof *d->group_ids);
     d->n_group_ids = 2;
     d->deletion_protection = d->recovery = d->ttl_enabled = true;
-    d->ttl_attribute = copy("t");
+    d->ttl_attribute = copy_string("t");
     d->indexes = calloc(3, sizeof *d->indexes);
     d->n_indexes = 3;
-    d->indexes[0] = indexed("gone", true);
+    d->indexes[0] = new_index("gone", true);
     d->indexes[0]->status = TERCET__PB__TABLE_STATUS__TABLE_DELETING;
-    d->indexes[1] = indexed("glo", true);
+    d->indexes[1] = new_index("glo", true);
     d->indexes[1]->rcu = d->indexes[1]->wcu = on_demand ? 0 : 3;
-    d->indexes[2] = indexed("loc", false);
+    d->indexes[2] = new_index("loc", false);
     return d;
 }
 
-static enum api_error restore(bool on_demand, const struct api_restore *in,
-                              Tercet__Pb__TableDescriptor **ret_table) {
-    struct exec_settings c = at(NOW_MS);
-    Tercet__Pb__TableDescriptor *from = source(on_demand), *d = calloc(1, sizeof *d);
+static enum api_error restore_table(bool on_demand, const struct api_restore *in,
+                                    Tercet__Pb__TableDescriptor **ret_table) {
+    struct exec_settings c = settings_at(NOW_MS);
+    Tercet__Pb__TableDescriptor *from = new_source_table(on_demand), *d = calloc(1, sizeof *d);
     exec__begin_table(&c, TC_SLICE_LIT("new"), d);
     exec__set_source(&c, TERCET__PB__SOURCE_KIND__SOURCE_POINT_IN_TIME, TC_SLICE_EMPTY, from, 5, d);
     enum api_error error = exec__restore_table(&c, in, from, d);
@@ -132,14 +132,14 @@ static enum api_error restore(bool on_demand, const struct api_restore *in,
     return error;
 }
 
-static void drop(Tercet__Pb__TableDescriptor *d) {
+static void free_descriptor(Tercet__Pb__TableDescriptor *d) {
     tercet__pb__table_descriptor__free_unpacked(d, NULL);
 }
 
 void restored_table_has_its_settings(void **state) {
     (void)state;
     Tercet__Pb__TableDescriptor *d;
-    assert_int_equal(restore(/* on_demand= */ false, &(struct api_restore){0}, &d), API_OK);
+    assert_int_equal(restore_table(/* on_demand= */ false, &(struct api_restore){0}, &d), API_OK);
     assert_string_equal(d->name, "new");
     assert_string_equal(d->keys[0]->name, "h");
     assert_int_equal(d->status, TERCET__PB__TABLE_STATUS__TABLE_CREATING);
@@ -159,19 +159,19 @@ void restored_table_has_its_settings(void **state) {
     assert_int_equal(d->indexes[1]->id, 2);
     assert_int_equal(d->next_index_id, 3);
     assert_int_equal(d->schema_version, 1);
-    drop(d);
-    assert_int_equal(restore(/* on_demand= */ true, &(struct api_restore){0}, &d), API_OK);
+    free_descriptor(d);
+    assert_int_equal(restore_table(/* on_demand= */ true, &(struct api_restore){0}, &d), API_OK);
     assert_int_equal(d->partitions_wanted, 2);
     assert_int_equal(d->on_demand_switch_ms, NOW_MS);
-    drop(d);
+    free_descriptor(d);
 }
 
-static void refused(bool on_demand, const struct api_restore *in, const char *text) {
+static void expect_rejected(bool on_demand, const struct api_restore *in, const char *text) {
     Tercet__Pb__TableDescriptor *d;
-    assert_int_equal(restore(on_demand, in, &d), API_VALIDATION);
+    assert_int_equal(restore_table(on_demand, in, &d), API_VALIDATION);
     if (!tc_slice_has_prefix(tc_buf_slice(&diag), tc_slice_str(text)))
         fail_msg("%.*s", TC_SLICE_ARGS(tc_buf_slice(&diag)));
-    drop(d);
+    free_descriptor(d);
 }
 
 void restored_billing_is_overridden(void **state) {
@@ -179,25 +179,27 @@ void restored_billing_is_overridden(void **state) {
     struct api_throughput units = {{true, 20}, {true, 30}};
     Tercet__Pb__TableDescriptor *d;
     struct api_restore in = {.billing_mode = API_BILLING_ON_DEMAND};
-    assert_int_equal(restore(/* on_demand= */ false, &in, &d), API_OK);
+    assert_int_equal(restore_table(/* on_demand= */ false, &in, &d), API_OK);
     assert_int_equal(d->billing, TERCET__PB__BILLING_MODE__BILLING_ON_DEMAND);
     assert_int_equal(d->wcu + d->indexes[0]->wcu, 0);
-    drop(d);
+    free_descriptor(d);
     in.throughput = &units;
-    refused(/* on_demand= */ false, &in,
-            "One or more parameter values were invalid: Neither ReadCapacityUnits nor");
+    expect_rejected(/* on_demand= */ false, &in,
+                    "One or more parameter values were invalid: Neither ReadCapacityUnits nor");
     in = (struct api_restore){.throughput = &units};
-    assert_int_equal(restore(/* on_demand= */ false, &in, &d), API_OK);
+    assert_int_equal(restore_table(/* on_demand= */ false, &in, &d), API_OK);
     assert_int_equal(d->wcu, 30);
-    drop(d);
+    free_descriptor(d);
     in = (struct api_restore){.billing_mode = API_BILLING_PROVISIONED};
-    refused(/* on_demand= */ true, &in,
-            "One or more parameter values were invalid: ReadCapacityUnits and WriteCapacityUnits "
-            "must both be specified");
+    expect_rejected(
+        /* on_demand= */ true, &in,
+        "One or more parameter values were invalid: ReadCapacityUnits and WriteCapacityUnits "
+        "must both be specified");
     in.throughput = &units; /* its index needs throughput too */
-    refused(/* on_demand= */ true, &in,
-            "One or more parameter values were invalid: ProvisionedThroughput is not specified for "
-            "index: glo");
+    expect_rejected(
+        /* on_demand= */ true, &in,
+        "One or more parameter values were invalid: ProvisionedThroughput is not specified for "
+        "index: glo");
 }
 
 void restored_indexes_are_chosen(void **state) {
@@ -211,24 +213,24 @@ void restored_indexes_are_chosen(void **state) {
                           .throughput = &units};
     Tercet__Pb__TableDescriptor *d;
     struct api_restore in = {.global_indexes = {.set = true}};
-    assert_int_equal(restore(/* on_demand= */ false, &in, &d), API_OK);
+    assert_int_equal(restore_table(/* on_demand= */ false, &in, &d), API_OK);
     assert_int_equal(d->n_indexes, 1);
     assert_string_equal(d->indexes[0]->name, "loc");
-    drop(d);
+    free_descriptor(d);
     in = (struct api_restore){.global_indexes = {true, &x, 1}, .local_indexes = {.set = true}};
-    assert_int_equal(restore(/* on_demand= */ false, &in, &d), API_OK);
+    assert_int_equal(restore_table(/* on_demand= */ false, &in, &d), API_OK);
     assert_int_equal(d->n_indexes, 1);
     assert_int_equal(d->indexes[0]->wcu, 30);
-    drop(d);
+    free_descriptor(d);
     static const char none[] =
         "One or more parameter values were invalid: The table that is restored has no such index";
     keys.name = TC_SLICE_LIT("other");
-    refused(/* on_demand= */ false, &in, none);
+    expect_rejected(/* on_demand= */ false, &in, none);
     keys.name = TC_SLICE_LIT("g");
     all.type = API_PROJECTION_KEYS_ONLY;
-    refused(/* on_demand= */ false, &in, none);
+    expect_rejected(/* on_demand= */ false, &in, none);
     all.type = API_PROJECTION_ALL;
     x.name = TC_SLICE_LIT("gone");
-    refused(/* on_demand= */ false, &in, none);
+    expect_rejected(/* on_demand= */ false, &in, none);
     tc_buf_deinit(&diag);
 }

@@ -21,7 +21,7 @@ void range_without_sort_key(void **state);
 
 /* test_key.c */
 void key_of_item(void **state);
-void key_of_item_refusals(void **state);
+void key_of_item_errors(void **state);
 void key_of_key(void **state);
 void key_projected(void **state);
 
@@ -43,7 +43,7 @@ void settings_tags(void **state);
 
 /* test_index.c */
 void index_is_recorded(void **state);
-void index_numbers_go_round(void **state);
+void index_ids_wrap_around(void **state);
 void index_has_limits(void **state);
 void index_keeps_types(void **state);
 void index_decreases(void **state);

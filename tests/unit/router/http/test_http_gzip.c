@@ -23,7 +23,7 @@ static const struct {
     {"", false},
 };
 
-static void gzip_is_packed_only_when_asked_for(void **state) {
+static void gzip_is_used_only_if_accepted(void **state) {
     (void)state;
     for (size_t i = 0; i < sizeof accepts / sizeof accepts[0]; i++) {
         struct http_head head = {.header_count = 1};
@@ -36,7 +36,7 @@ static void gzip_is_packed_only_when_asked_for(void **state) {
 }
 
 /* Compressible text, with lengths around the decompression step size. */
-static void what_is_packed_unpacks_the_same(void **state) {
+static void gzip_round_trips(void **state) {
     (void)state;
     static const size_t lengths[] = {200, 4096, 65535, 65536, 65537, 131072, 1000000};
     struct tc_prng r = tc_prng(7);
@@ -57,7 +57,7 @@ static void what_is_packed_unpacks_the_same(void **state) {
     }
 }
 
-static void noise_is_left_as_it_is(void **state) {
+static void incompressible_data_is_not_compressed(void **state) {
     (void)state;
     struct tc_buf noise = {0}, packed = {0};
     struct tc_prng r = tc_prng(8);
@@ -71,7 +71,7 @@ static void noise_is_left_as_it_is(void **state) {
 
 /* 16 KiB that would expand to 16 MiB stop at the limit. Corruption and trailing bytes are
  * reported. */
-static void bombs_and_damage_are_refused(void **state) {
+static void oversized_and_corrupt_input_is_rejected(void **state) {
     (void)state;
     struct tc_buf zeros = {0}, packed = {0}, plain = {0};
     memset(tc_buf_extend(&zeros, 16 * 1024 * 1024), 0, 16 * 1024 * 1024);
@@ -98,8 +98,8 @@ static void bombs_and_damage_are_refused(void **state) {
 }
 
 const struct CMUnitTest http_gzip_tests[HTTP_GZIP_TESTS] = {
-    cmocka_unit_test(gzip_is_packed_only_when_asked_for),
-    cmocka_unit_test(what_is_packed_unpacks_the_same),
-    cmocka_unit_test(noise_is_left_as_it_is),
-    cmocka_unit_test(bombs_and_damage_are_refused),
+    cmocka_unit_test(gzip_is_used_only_if_accepted),
+    cmocka_unit_test(gzip_round_trips),
+    cmocka_unit_test(incompressible_data_is_not_compressed),
+    cmocka_unit_test(oversized_and_corrupt_input_is_rejected),
 };

@@ -30,30 +30,30 @@ static void pause_briefly(void) {
     (void)nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
 }
 
-static void respond(struct http_request *r, size_t len) {
+static void respond_with_size(struct http_request *r, size_t len) {
     r->status = http_response_reserve(r, len) ? 200 : 503;
     if (r->status == 200 && len > 0)
         memset(tc_buf_extend(&r->answer, len), 'x', len);
     http_respond(r);
 }
 
-static void handle(void *user, struct http_request *r) {
+static void handle_request(void *user, struct http_request *r) {
     struct fixture *f = user;
     if (tc_slice_eq(r->head->path, TC_SLICE_LIT("/later"))) {
         r->expected_bytes = HTTP_CONN_RESPONSE_BYTES_MAX;
         f->later = r;
         return;
     }
-    respond(r, strtoul((const char *)r->head->path.data + 1, NULL, 10) * MIB);
+    respond_with_size(r, strtoul((const char *)r->head->path.data + 1, NULL, 10) * MIB);
 }
 
-static void start(struct fixture *f, struct http_options o) {
-    o.handler = handle;
+static void start_server(struct fixture *f, struct http_options o) {
+    o.handler = handle_request;
     o.user = f;
     assert_int_equal(http_server_start(&o, &f->server), TC_OK);
 }
 
-static int request(struct fixture *f, const char *text) {
+static int send_request(struct fixture *f, const char *text) {
     int fd = socket(AF_INET, SOCK_STREAM, 0), window = 64 * 1024;
     struct sockaddr_in a = {.sin_family = AF_INET,
                             .sin_port = htons(http_server_port(f->server)),
@@ -67,7 +67,7 @@ static int request(struct fixture *f, const char *text) {
 }
 
 /* Read one response completely and return its status. */
-static long receive(int fd) {
+static long receive_status(int fd) {
     static char body[64 * 1024];
     char head[512] = {0};
     for (size_t len = 0; strstr(head, "\r\n\r\n") == NULL; len++) {
@@ -85,32 +85,32 @@ static long receive(int fd) {
 }
 
 /* A request on a connection of its own. The loop has handled earlier events when it returns. */
-static long exchange(struct fixture *f, const char *text) {
-    int fd = request(f, text);
-    long status = receive(fd);
+static long exchange_once(struct fixture *f, const char *text) {
+    int fd = send_request(f, text);
+    long status = receive_status(fd);
     close(fd);
     return status;
 }
 
-static struct http_stats stats(struct fixture *f) {
+static struct http_stats server_stats(struct fixture *f) {
     return http_server_stats(f->server);
 }
 
 static void unsent_and_expected_responses_hold_back_the_pipeline(void **state) {
     (void)state;
     struct fixture f = {0};
-    start(&f, http_options_default());
-    int fd = request(&f, GET("later") GET("12") GET("12") GET("0"));
+    start_server(&f, http_options_default());
+    int fd = send_request(&f, GET("later") GET("12") GET("12") GET("0"));
     WAIT_UNTIL(f.later != NULL);
-    assert_int_equal(exchange(&f, GET("0")), 200);
-    assert_int_equal(stats(&f).request_count, 2);
-    respond(f.later, 0);
-    WAIT_UNTIL(stats(&f).response_bytes == 12 * MIB);
-    assert_int_equal(exchange(&f, GET("0")), 200);
-    assert_int_equal(stats(&f).request_count, 4);
+    assert_int_equal(exchange_once(&f, GET("0")), 200);
+    assert_int_equal(server_stats(&f).request_count, 2);
+    respond_with_size(f.later, 0);
+    WAIT_UNTIL(server_stats(&f).response_bytes == 12 * MIB);
+    assert_int_equal(exchange_once(&f, GET("0")), 200);
+    assert_int_equal(server_stats(&f).request_count, 4);
     for (int i = 0; i < 4; i++)
-        assert_int_equal(receive(fd), 200);
-    WAIT_UNTIL(stats(&f).response_bytes == 0);
+        assert_int_equal(receive_status(fd), 200);
+    WAIT_UNTIL(server_stats(&f).response_bytes == 0);
     close(fd);
     http_server_free(f.server);
 }
@@ -121,15 +121,15 @@ static void large_responses_leave_room_for_smaller_ones(void **state) {
     struct http_options o = http_options_default();
     o.response_bytes_max = 16 * MIB;
     o.stall_ms_max = o.write_ms_max;
-    start(&f, o);
-    int fd = request(&f, GET("12"));
-    WAIT_UNTIL(stats(&f).response_bytes == 12 * MIB);
-    assert_int_equal(exchange(&f, GET("3")), 503);
-    assert_int_equal(exchange(&f, GET("1")), 200);
-    assert_int_equal(stats(&f).shed_count, 1);
+    start_server(&f, o);
+    int fd = send_request(&f, GET("12"));
+    WAIT_UNTIL(server_stats(&f).response_bytes == 12 * MIB);
+    assert_int_equal(exchange_once(&f, GET("3")), 503);
+    assert_int_equal(exchange_once(&f, GET("1")), 200);
+    assert_int_equal(server_stats(&f).shed_count, 1);
     close(fd);
-    WAIT_UNTIL(stats(&f).response_bytes == 0);
-    assert_int_equal(exchange(&f, GET("3")), 200);
+    WAIT_UNTIL(server_stats(&f).response_bytes == 0);
+    assert_int_equal(exchange_once(&f, GET("3")), 200);
     http_server_free(f.server);
 }
 
@@ -139,16 +139,16 @@ static void stalled_clients_are_closed_only_when_memory_is_short(void **state) {
     struct http_options o = http_options_default();
     o.response_bytes_max = 16 * MIB;
     o.stall_ms_max = 0;
-    start(&f, o);
-    int fd = request(&f, GET("12"));
-    WAIT_UNTIL(stats(&f).response_bytes == 12 * MIB);
-    assert_int_equal(exchange(&f, GET("0")), 200);
-    assert_int_equal(stats(&f).slow_reader_count, 0);
-    assert_int_equal(exchange(&f, GET("3")), 503);
-    WAIT_UNTIL(stats(&f).response_bytes == 0);
-    assert_int_equal(stats(&f).slow_reader_count, 1);
-    assert_int_equal(stats(&f).timeout_count, 0);
-    assert_int_equal(exchange(&f, GET("3")), 200);
+    start_server(&f, o);
+    int fd = send_request(&f, GET("12"));
+    WAIT_UNTIL(server_stats(&f).response_bytes == 12 * MIB);
+    assert_int_equal(exchange_once(&f, GET("0")), 200);
+    assert_int_equal(server_stats(&f).slow_reader_count, 0);
+    assert_int_equal(exchange_once(&f, GET("3")), 503);
+    WAIT_UNTIL(server_stats(&f).response_bytes == 0);
+    assert_int_equal(server_stats(&f).slow_reader_count, 1);
+    assert_int_equal(server_stats(&f).timeout_count, 0);
+    assert_int_equal(exchange_once(&f, GET("3")), 200);
     close(fd);
     http_server_free(f.server);
 }
@@ -158,10 +158,10 @@ static void a_client_that_reads_nothing_times_out(void **state) {
     struct fixture f = {0};
     struct http_options o = http_options_default();
     o.write_ms_max = 1;
-    start(&f, o);
-    int fd = request(&f, GET("12"));
-    WAIT_UNTIL(stats(&f).slow_reader_count == 1);
-    WAIT_UNTIL(stats(&f).response_bytes == 0 && stats(&f).open_count == 0);
+    start_server(&f, o);
+    int fd = send_request(&f, GET("12"));
+    WAIT_UNTIL(server_stats(&f).slow_reader_count == 1);
+    WAIT_UNTIL(server_stats(&f).response_bytes == 0 && server_stats(&f).open_count == 0);
     close(fd);
     http_server_free(f.server);
 }

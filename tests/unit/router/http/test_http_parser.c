@@ -60,7 +60,7 @@ static const struct head_case head_cases[] = {
     {"POST / HTTP/1.11\r\nHost: a\r\n" DONE, 505},
 };
 
-static void heads_are_accepted_or_refused(void **state) {
+static void heads_are_accepted_or_rejected(void **state) {
     (void)state;
     struct http_head head;
     for (size_t i = 0; i < sizeof head_cases / sizeof head_cases[0]; i++) {
@@ -129,7 +129,7 @@ static const struct head_case chunk_cases[] = {
     {"5\r\nhel", 1},
 };
 
-static void chunks_decode_alike_for_every_cut(void **state) {
+static void chunks_may_be_split_at_any_byte(void **state) {
     (void)state;
     struct tc_buf out = {0};
     for (size_t i = 0; i < sizeof chunk_cases / sizeof chunk_cases[0]; i++) {
@@ -145,8 +145,8 @@ static void chunks_decode_alike_for_every_cut(void **state) {
 }
 
 const struct CMUnitTest http_parser_tests[HTTP_PARSER_TESTS] = {
-    cmocka_unit_test(heads_are_accepted_or_refused),
+    cmocka_unit_test(heads_are_accepted_or_rejected),
     cmocka_unit_test(head_fields_are_views),
     cmocka_unit_test(head_end_is_found_from_anywhere),
-    cmocka_unit_test(chunks_decode_alike_for_every_cut),
+    cmocka_unit_test(chunks_may_be_split_at_any_byte),
 };

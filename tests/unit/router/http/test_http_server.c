@@ -26,14 +26,14 @@ struct fixture {
     bool holds; /* a handler blocks the loop thread until this is false */
 };
 
-static void answer(struct http_request *r) {
+static void echo_body(struct http_request *r) {
     r->status = r->fault_status ? r->fault_status : 200;
     tc_buf_append_slice(&r->headers, TC_SLICE_LIT("X-Echo: 1\r\n"));
     tc_buf_append_slice(&r->answer, r->body);
     http_respond(r);
 }
 
-static void handle(void *user, struct http_request *r) {
+static void handle_request(void *user, struct http_request *r) {
     struct fixture *f = user;
     if (tc_slice_eq(r->head->path, TC_SLICE_LIT("/hold"))) {
         pthread_mutex_lock(&f->lock);
@@ -44,7 +44,7 @@ static void handle(void *user, struct http_request *r) {
         pthread_mutex_unlock(&f->lock);
     }
     if (!tc_slice_has_prefix(r->head->path, TC_SLICE_LIT("/later"))) {
-        answer(r);
+        echo_body(r);
         return;
     }
     pthread_mutex_lock(&f->lock);
@@ -62,10 +62,10 @@ static void wait_later(struct fixture *f, size_t count) {
 }
 
 /* Complete all waiting requests in reverse order, from this thread instead of the loop's. */
-static void answer_later(struct fixture *f) {
+static void complete_waiting(struct fixture *f) {
     pthread_mutex_lock(&f->lock);
     while (f->later_count > 0)
-        answer(f->later[--f->later_count]);
+        echo_body(f->later[--f->later_count]);
     pthread_mutex_unlock(&f->lock);
 }
 
@@ -74,21 +74,21 @@ static struct fixture *setup(struct http_options o) {
     TC_ASSERT(f != NULL);
     pthread_mutex_init(&f->lock, NULL);
     pthread_cond_init(&f->changed, NULL);
-    o.handler = handle;
+    o.handler = handle_request;
     o.user = f;
     assert_int_equal(http_server_start(&o, &f->server), TC_OK);
     return f;
 }
 
 static void teardown(struct fixture *f) {
-    answer_later(f);
+    complete_waiting(f);
     http_server_free(f->server);
     pthread_mutex_destroy(&f->lock);
     pthread_cond_destroy(&f->changed);
     free(f);
 }
 
-static int dial(struct fixture *f) {
+static int connect_client(struct fixture *f) {
     int fd = socket(AF_INET, SOCK_STREAM, 0);
     struct sockaddr_in a = {.sin_family = AF_INET,
                             .sin_port = htons(http_server_port(f->server)),
@@ -99,7 +99,7 @@ static int dial(struct fixture *f) {
     return fd;
 }
 
-static void put(int fd, const char *text) {
+static void send_text(int fd, const char *text) {
     size_t len = strlen(text);
     assert_int_equal(send(fd, text, len, MSG_NOSIGNAL), (ssize_t)len);
 }
@@ -129,7 +129,7 @@ static void read_until(int fd, struct tc_buf *out, const char *text) {
     }
 }
 
-static size_t occurrences(const struct tc_buf *b, const char *text) {
+static size_t count_occurrences(const struct tc_buf *b, const char *text) {
     size_t count = 0;
     for (const char *at = (const char *)b->data; (at = strstr(at, text)) != NULL; at++)
         count++;
@@ -140,13 +140,14 @@ static void echoes_and_keeps_the_connection(void **state) {
     (void)state;
     struct fixture *f = setup(http_options_default());
     struct tc_buf in = {0};
-    int fd = dial(f);
+    int fd = connect_client(f);
     for (int i = 0; i < 3; i++) {
-        put(fd, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\n\r\nhello");
+        send_text(fd, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\n\r\nhello");
         read_until(fd, &in, "\r\n\r\nhello");
         assert_true(tc_slice_has_prefix(tc_buf_slice(&in), TC_SLICE_LIT("HTTP/1.1 200 OK\r\n")));
     }
-    put(fd, "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\nConnection: close\r\n\r\n"
+    send_text(
+        fd, "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\nConnection: close\r\n\r\n"
             "3\r\nabc\r\n2\r\nde\r\n0\r\n\r\n");
     read_all(fd, &in);
     assert_non_null(strstr((char *)in.data, "Connection: close\r\n"));
@@ -158,11 +159,11 @@ static void echoes_and_keeps_the_connection(void **state) {
 
 /* Another thread completes the requests in reverse order, but the responses must be sent in request
  * order. There are more requests than the pipeline holds, so reading must pause and resume. */
-static void pipelined_answers_keep_their_order(void **state) {
+static void pipelined_responses_keep_their_order(void **state) {
     (void)state;
     struct fixture *f = setup(http_options_default());
     struct tc_buf in = {0}, out = {0};
-    int fd = dial(f);
+    int fd = connect_client(f);
     enum {
         COUNT = 3 * HTTP_PIPELINE_COUNT_MAX + 5
     };
@@ -172,7 +173,7 @@ static void pipelined_answers_keep_their_order(void **state) {
     assert_int_equal(send(fd, out.data, out.len, MSG_NOSIGNAL), (ssize_t)out.len);
     for (int left = COUNT; left > 0; left -= HTTP_PIPELINE_COUNT_MAX) {
         wait_later(f, left < HTTP_PIPELINE_COUNT_MAX ? (size_t)left : HTTP_PIPELINE_COUNT_MAX);
-        answer_later(f);
+        complete_waiting(f);
     }
     read_all(fd, &in);
     const char *at = (const char *)in.data;
@@ -188,7 +189,7 @@ static void pipelined_answers_keep_their_order(void **state) {
     teardown(f);
 }
 
-static void every_cut_of_a_request_reads_alike(void **state) {
+static void request_may_be_split_at_any_byte(void **state) {
     (void)state;
     struct fixture *f = setup(http_options_default());
     static const char text[] = "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n"
@@ -196,12 +197,12 @@ static void every_cut_of_a_request_reads_alike(void **state) {
                                "Connection: close\r\nContent-Length: 2\r\n\r\nxy";
     struct tc_buf in = {0};
     for (size_t cut = 1; cut < sizeof text - 1; cut += 3) {
-        int fd = dial(f);
+        int fd = connect_client(f);
         assert_int_equal(send(fd, text, cut, MSG_NOSIGNAL), (ssize_t)cut);
         assert_int_equal(send(fd, text + cut, sizeof text - 1 - cut, MSG_NOSIGNAL),
                          (ssize_t)(sizeof text - 1 - cut));
         read_all(fd, &in);
-        assert_int_equal(occurrences(&in, "200 OK"), 2);
+        assert_int_equal(count_occurrences(&in, "200 OK"), 2);
         assert_non_null(strstr((char *)in.data, "\r\n\r\nabc"));
         assert_non_null(strstr((char *)in.data, "\r\n\r\nxy"));
         close(fd);
@@ -212,8 +213,8 @@ static void every_cut_of_a_request_reads_alike(void **state) {
 
 static void refuse_case(struct fixture *f, const char *text, const char *status) {
     struct tc_buf in = {0};
-    int fd = dial(f);
-    put(fd, text);
+    int fd = connect_client(f);
+    send_text(fd, text);
     read_all(fd, &in);
     if (!tc_slice_has_prefix(tc_buf_slice(&in), tc_slice_str(status)))
         fail_msg("%s answered %s", text, (char *)in.data);
@@ -222,7 +223,7 @@ static void refuse_case(struct fixture *f, const char *text, const char *status)
     tc_buf_deinit(&in);
 }
 
-static void refuses_and_closes(void **state) {
+static void invalid_request_closes_the_connection(void **state) {
     (void)state;
     struct http_options o = http_options_default();
     o.body_bytes_max = 100;
@@ -253,10 +254,11 @@ static void continue_is_sent_when_asked_for(void **state) {
     (void)state;
     struct fixture *f = setup(http_options_default());
     struct tc_buf in = {0};
-    int fd = dial(f);
-    put(fd, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 4\r\nExpect: 100-continue\r\n\r\n");
+    int fd = connect_client(f);
+    send_text(fd,
+              "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 4\r\nExpect: 100-continue\r\n\r\n");
     read_until(fd, &in, "100 Continue\r\n\r\n");
-    put(fd, "body");
+    send_text(fd, "body");
     read_until(fd, &in, "\r\n\r\nbody");
     close(fd);
     tc_buf_deinit(&in);
@@ -274,13 +276,13 @@ static void slow_heads_and_bodies_time_out(void **state) {
     teardown(f);
 }
 
-static void idle_connections_are_closed_without_a_word(void **state) {
+static void idle_connections_are_closed_without_a_response(void **state) {
     (void)state;
     struct http_options o = http_options_default();
     o.idle_ms_max = 1;
     struct fixture *f = setup(o);
     struct tc_buf in = {0};
-    int fd = dial(f);
+    int fd = connect_client(f);
     read_all(fd, &in);
     assert_int_equal(in.len, 0);
     close(fd);
@@ -290,7 +292,7 @@ static void idle_connections_are_closed_without_a_word(void **state) {
 }
 
 /* Large bodies both ways: more than a socket buffer, so writes are partial. */
-static void large_bodies_pass_whole(void **state) {
+static void large_bodies_arrive_intact(void **state) {
     (void)state;
     struct fixture *f = setup(http_options_default());
     enum {
@@ -304,10 +306,10 @@ static void large_bodies_pass_whole(void **state) {
     size_t head = out.len;
     for (uint32_t i = 0; i < LEN / 4; i++)
         tc_buf_append_u32(&out, i * 2654435761u);
-    int fd = dial(f);
+    int fd = connect_client(f);
     assert_int_equal(send(fd, out.data, out.len, MSG_NOSIGNAL), (ssize_t)out.len);
     wait_later(f, 1);
-    answer_later(f);
+    complete_waiting(f);
     read_all(fd, &in);
     assert_true(in.len > LEN);
     assert_memory_equal(in.data + in.len - LEN, out.data + head, LEN);
@@ -333,13 +335,13 @@ static void large_bodies_share_a_bound(void **state) {
                   LEN);
     memset(tc_buf_extend(&out, LEN), 'x', LEN);
     for (int round = 0; round < 2; round++) {
-        int first = dial(f), second = dial(f);
+        int first = connect_client(f), second = connect_client(f);
         assert_int_equal(send(first, out.data, out.len, MSG_NOSIGNAL), (ssize_t)out.len);
         wait_later(f, 1);
         assert_int_equal(send(second, out.data, out.len, MSG_NOSIGNAL), (ssize_t)out.len);
         read_all(second, &in);
         assert_true(tc_slice_has_prefix(tc_buf_slice(&in), TC_SLICE_LIT("HTTP/1.1 503 ")));
-        answer_later(f);
+        complete_waiting(f);
         read_all(first, &in);
         assert_true(tc_slice_has_prefix(tc_buf_slice(&in), TC_SLICE_LIT("HTTP/1.1 200 ")));
         close(first);
@@ -356,17 +358,17 @@ static void a_client_may_vanish(void **state) {
     struct tc_buf in = {0};
     struct linger hard = {.l_onoff = 1};
     for (int i = 0; i < 8; i++) {
-        int fd = dial(f);
-        put(fd, "POST /later HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n\r\n"
-                "POST /later HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\nab");
+        int fd = connect_client(f);
+        send_text(fd, "POST /later HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n\r\n"
+                      "POST /later HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\nab");
         wait_later(f, (size_t)i + 1);
         if (i % 2)
             setsockopt(fd, SOL_SOCKET, SO_LINGER, &hard, sizeof hard);
         close(fd);
     }
-    answer_later(f);
-    int fd = dial(f); /* the server is still serving */
-    put(fd, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\nok");
+    complete_waiting(f);
+    int fd = connect_client(f); /* the server is still serving */
+    send_text(fd, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\nok");
     read_until(fd, &in, "\r\n\r\nok");
     close(fd);
     tc_buf_deinit(&in);
@@ -375,7 +377,7 @@ static void a_client_may_vanish(void **state) {
 
 /* Block the loop, so that it receives everything that happens meanwhile as one event. */
 static void hold_loop(struct fixture *f, int fd) {
-    put(fd, "GET /hold HTTP/1.1\r\nHost: a\r\n\r\n");
+    send_text(fd, "GET /hold HTTP/1.1\r\nHost: a\r\n\r\n");
     pthread_mutex_lock(&f->lock);
     while (!f->holds)
         pthread_cond_wait(&f->changed, &f->lock);
@@ -407,27 +409,27 @@ static void half_closed_connections_end(void **state) {
     };
     struct fixture *f = setup(http_options_default());
     struct tc_buf in = {0};
-    int holder = dial(f);
+    int holder = connect_client(f);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
         for (int fresh = 0; fresh < 2; fresh++) {
-            int fd = fresh ? -1 : dial(f);
+            int fd = fresh ? -1 : connect_client(f);
             if (!fresh) {
-                put(fd, "GET / HTTP/1.1\r\nHost: a\r\n\r\n");
+                send_text(fd, "GET / HTTP/1.1\r\nHost: a\r\n\r\n");
                 read_until(fd, &in, "\r\n\r\n");
             }
             hold_loop(f, holder);
-            fd = fresh ? dial(f) : fd;
+            fd = fresh ? connect_client(f) : fd;
             for (size_t j = 0; j < cases[i].repeat; j++)
-                put(fd, cases[i].request);
+                send_text(fd, cases[i].request);
             shutdown(fd, SHUT_WR);
             release_loop(f);
             read_until(holder, &in, "\r\n\r\n");
             if (strstr(cases[i].request, "/later")) {
                 wait_later(f, 1);
-                answer_later(f);
+                complete_waiting(f);
             }
             read_all(fd, &in);
-            assert_int_equal(occurrences(&in, "HTTP/1.1 200 OK\r\n"), cases[i].answers);
+            assert_int_equal(count_occurrences(&in, "HTTP/1.1 200 OK\r\n"), cases[i].answers);
             close(fd);
         }
     close(holder);
@@ -435,20 +437,20 @@ static void half_closed_connections_end(void **state) {
     tc_buf_deinit(&in);
 }
 
-static void draining_answers_then_closes(void **state) {
+static void draining_responds_then_closes(void **state) {
     (void)state;
     struct http_options o = http_options_default();
     o.loop_count = 2;
     struct fixture *f = setup(o);
     struct tc_buf in = {0};
-    int idle = dial(f), busy = dial(f);
-    put(idle, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nx");
+    int idle = connect_client(f), busy = connect_client(f);
+    send_text(idle, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nx");
     read_until(idle, &in, "\r\n\r\nx");
-    put(busy, "POST /later HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\ny");
+    send_text(busy, "POST /later HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\ny");
     wait_later(f, 1);
     http_server_drain(f->server);
     read_all(idle, &in);
-    answer_later(f);
+    complete_waiting(f);
     read_all(busy, &in);
     assert_non_null(strstr((char *)in.data, "\r\n\r\ny"));
     close(idle);
@@ -463,10 +465,10 @@ static void connections_are_bounded(void **state) {
     o.connection_count_max = 1;
     struct fixture *f = setup(o);
     struct tc_buf in = {0};
-    int first = dial(f);
-    put(first, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nx");
+    int first = connect_client(f);
+    send_text(first, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nx");
     read_until(first, &in, "\r\n\r\nx");
-    int second = dial(f);
+    int second = connect_client(f);
     read_all(second, &in);
     assert_int_equal(http_server_stats(f->server).refused_count, 1);
     close(first);
@@ -478,17 +480,17 @@ static void connections_are_bounded(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(echoes_and_keeps_the_connection),
-        cmocka_unit_test(pipelined_answers_keep_their_order),
-        cmocka_unit_test(every_cut_of_a_request_reads_alike),
-        cmocka_unit_test(refuses_and_closes),
+        cmocka_unit_test(pipelined_responses_keep_their_order),
+        cmocka_unit_test(request_may_be_split_at_any_byte),
+        cmocka_unit_test(invalid_request_closes_the_connection),
         cmocka_unit_test(continue_is_sent_when_asked_for),
         cmocka_unit_test(slow_heads_and_bodies_time_out),
-        cmocka_unit_test(idle_connections_are_closed_without_a_word),
-        cmocka_unit_test(large_bodies_pass_whole),
+        cmocka_unit_test(idle_connections_are_closed_without_a_response),
+        cmocka_unit_test(large_bodies_arrive_intact),
         cmocka_unit_test(large_bodies_share_a_bound),
         cmocka_unit_test(a_client_may_vanish),
         cmocka_unit_test(half_closed_connections_end),
-        cmocka_unit_test(draining_answers_then_closes),
+        cmocka_unit_test(draining_responds_then_closes),
         cmocka_unit_test(connections_are_bounded),
     };
     int failed = cmocka_run_group_tests(http_parser_tests, NULL, NULL);

@@ -38,14 +38,14 @@ static void make_certificate(const char *cert_file, const char *key_file) {
     EVP_PKEY_free(key);
 }
 
-static void echo(void *user, struct http_request *r) {
+static void echo_body(void *user, struct http_request *r) {
     (void)user;
     r->status = r->fault_status ? r->fault_status : 200;
     tc_buf_append_slice(&r->answer, r->body);
     http_respond(r);
 }
 
-static SSL *dial(struct http_server *s, SSL_CTX *ctx) {
+static SSL *connect_client(struct http_server *s, SSL_CTX *ctx) {
     int fd = socket(AF_INET, SOCK_STREAM, 0);
     struct sockaddr_in a = {.sin_family = AF_INET,
                             .sin_port = htons(http_server_port(s)),
@@ -65,12 +65,12 @@ static void tls_echoes_every_size(void **state) {
     make_certificate("http_tls_cert.pem", "http_tls_key.pem");
     struct http_options o = http_options_default();
     struct http_server *s;
-    o.handler = echo;
+    o.handler = echo_body;
     o.cert_file = "http_tls_cert.pem";
     o.key_file = "http_tls_key.pem";
     assert_int_equal(http_server_start(&o, &s), TC_OK);
     SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
-    SSL *ssl = dial(s, ctx);
+    SSL *ssl = connect_client(s, ctx);
     static const size_t sizes[] = {0, 1, 16384, 100000, 1500000};
     struct tc_buf out = {0}, in = {0};
     for (size_t i = 0; i < sizeof sizes / sizeof sizes[0]; i++) {
@@ -106,25 +106,25 @@ static void tls_needs_both_files(void **state) {
     (void)state;
     struct http_options o = http_options_default();
     struct http_server *s;
-    o.handler = echo;
+    o.handler = echo_body;
     o.cert_file = "no-such-file.pem";
     assert_int_equal(http_server_start(&o, &s), TC_EINVAL);
     o.key_file = "no-such-file.pem";
     assert_int_equal(http_server_start(&o, &s), TC_EINVAL);
 }
 
-static struct http_server *start(void) {
+static struct http_server *start_server(void) {
     struct http_options o = http_options_default();
     struct http_server *s;
     make_certificate("http_tls_cert.pem", "http_tls_key.pem");
-    o.handler = echo;
+    o.handler = echo_body;
     o.cert_file = "http_tls_cert.pem";
     o.key_file = "http_tls_key.pem";
     assert_int_equal(http_server_start(&o, &s), TC_OK);
     return s;
 }
 
-static void finish(struct http_server *s, SSL_CTX *ctx) {
+static void stop_server(struct http_server *s, SSL_CTX *ctx) {
     SSL_CTX_free(ctx);
     http_server_free(s);
     unlink("http_tls_cert.pem");
@@ -138,7 +138,7 @@ static void hang_up(SSL *ssl) {
 }
 
 /* Send one request. Returns true if the server kept the connection open. */
-static bool ask(SSL *ssl) {
+static bool send_request(SSL *ssl) {
     char answer[1024];
     static const char text[] = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
     return SSL_write(ssl, text, sizeof text - 1) == (int)sizeof text - 1 &&
@@ -149,14 +149,14 @@ static bool ask(SSL *ssl) {
  * clean TLS shutdown. So does a client that does not want keep-alive. */
 static void tls_ends_with_its_client(void **state) {
     (void)state;
-    struct http_server *s = start();
+    struct http_server *s = start_server();
     SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
     static const char *const requests[] = {
         "GET / HTTP/1.1\r\nHost: a\r\n\r\n",
         "GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n",
     };
     for (size_t i = 0; i < 2; i++) {
-        SSL *ssl = dial(s, ctx);
+        SSL *ssl = connect_client(s, ctx);
         char answer[1024];
         assert_true(SSL_write(ssl, requests[i], (int)strlen(requests[i])) > 0);
         if (i == 0)
@@ -168,10 +168,10 @@ static void tls_ends_with_its_client(void **state) {
             assert_int_equal(SSL_get_error(ssl, got), SSL_ERROR_ZERO_RETURN);
         hang_up(ssl);
     }
-    finish(s, ctx);
+    stop_server(s, ctx);
 }
 
-static X509 *shown(SSL *ssl) {
+static X509 *peer_certificate(SSL *ssl) {
     X509 *cert = SSL_get1_peer_certificate(ssl);
     TC_ASSERT(cert != NULL);
     return cert;
@@ -179,25 +179,25 @@ static X509 *shown(SSL *ssl) {
 
 static void tls_certificate_is_renewed(void **state) {
     (void)state;
-    struct http_server *s = start();
+    struct http_server *s = start_server();
     SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
-    SSL *old = dial(s, ctx);
+    SSL *old = connect_client(s, ctx);
     assert_int_equal(http_server_renew_cert(s, "http_tls_cert.pem", "no-such-file.pem"), TC_EINVAL);
-    SSL *same = dial(s, ctx);
+    SSL *same = connect_client(s, ctx);
     make_certificate("http_tls_cert.pem", "http_tls_key.pem");
     assert_int_equal(http_server_renew_cert(s, "http_tls_cert.pem", "http_tls_key.pem"), TC_OK);
-    SSL *fresh = dial(s, ctx);
-    X509 *a = shown(old), *b = shown(same), *c = shown(fresh);
+    SSL *fresh = connect_client(s, ctx);
+    X509 *a = peer_certificate(old), *b = peer_certificate(same), *c = peer_certificate(fresh);
     assert_int_equal(X509_cmp(a, b), 0);
     assert_int_not_equal(X509_cmp(a, c), 0);
-    assert_true(ask(old) && ask(same) && ask(fresh));
+    assert_true(send_request(old) && send_request(same) && send_request(fresh));
     X509_free(a);
     X509_free(b);
     X509_free(c);
     hang_up(old);
     hang_up(same);
     hang_up(fresh);
-    finish(s, ctx);
+    stop_server(s, ctx);
 }
 
 const struct CMUnitTest http_tls_tests[HTTP_TLS_TESTS] = {

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 enum {
-    ANSWER_MS = 300,
+    RESPONSE_TIMEOUT_MS = 300,
     TABLES_PER_MESSAGE_MAX = 1024,
     GATHER_MS = 10, /* tables that are due within this time share one request */
 };
@@ -37,8 +37,8 @@ void admit__free_table(struct admit_table *t) {
 
 /* ---- responses */
 
-static void take_grant(struct admit_table *t, int kind, const Tercet__Pb__KindGrant *pb,
-                       uint32_t routers, uint64_t now_ns) {
+static void apply_grant(struct admit_table *t, int kind, const Tercet__Pb__KindGrant *pb,
+                        uint32_t routers, uint64_t now_ns) {
     struct quota_grant g = {.rate_mu = pb->rate_mu,
                             .hold_mu = pb->hold_mu,
                             .next_ms = pb->next_ms,
@@ -47,13 +47,13 @@ static void take_grant(struct admit_table *t, int kind, const Tercet__Pb__KindGr
 }
 
 /* A gac of version 0.1.0 or earlier responds with rates only. */
-static void take_early_rate(struct admit_table *t, int kind, uint64_t rate_mu, uint64_t now_ns) {
+static void apply_legacy_rate(struct admit_table *t, int kind, uint64_t rate_mu, uint64_t now_ns) {
     struct quota_grant g = {.rate_mu = rate_mu, .hold_mu = rate_mu, .next_ms = 1000};
     quota_share_answered(&t->shares[kind], &g, 1, now_ns);
 }
 
-static void take_share(struct admit *a, const Tercet__Pb__TableShare *share,
-                       const struct ask_table *asked, uint64_t now_ns) {
+static void apply_share(struct admit *a, const Tercet__Pb__TableShare *share,
+                        const struct ask_table *asked, uint64_t now_ns) {
     uint64_t id = asked->demand.table_id;
     struct admit_table *t = tc_map_get(&a->tables, tc_map_u64_key(&id));
     const Tercet__Pb__KindGrant *grants[2] = {share ? share->reads : NULL,
@@ -65,15 +65,15 @@ static void take_share(struct admit *a, const Tercet__Pb__TableShare *share,
         if (!were_asked[k] || !t->shares[k].asking)
             continue;
         if (grants[k])
-            take_grant(t, k, grants[k], share->routers, now_ns);
+            apply_grant(t, k, grants[k], share->routers, now_ns);
         else if (early)
-            take_early_rate(t, k, rates[k], now_ns);
+            apply_legacy_rate(t, k, rates[k], now_ns);
         else
             quota_share_unanswered(&t->shares[k], a->routers, now_ns);
     }
 }
 
-static void answered(void *user, const struct rpc_reply *reply) {
+static void on_top_up_reply(void *user, const struct rpc_reply *reply) {
     struct ask *ask = user;
     struct admit *a = ask->admit;
     Tercet__Pb__TopUpReply *pb =
@@ -89,7 +89,7 @@ static void answered(void *user, const struct rpc_reply *reply) {
     for (size_t i = 0; i < ask->count; i++) {
         bool matches =
             pb && i < pb->n_shares && pb->shares[i]->table_id == ask->tables[i].demand.table_id;
-        take_share(a, matches ? pb->shares[i] : NULL, &ask->tables[i], now_ns);
+        apply_share(a, matches ? pb->shares[i] : NULL, &ask->tables[i], now_ns);
     }
     pthread_mutex_unlock(&a->lock);
     if (pb)
@@ -100,7 +100,7 @@ static void answered(void *user, const struct rpc_reply *reply) {
 /* ---- requests */
 
 /* Return the table's gac node: the first one in its ring order that is connected. */
-static size_t node_of(const struct admit *a, uint64_t table_id) {
+static size_t pick_gac_node(const struct admit *a, uint64_t table_id) {
     for (size_t rank = 0; rank < a->gac->count; rank++) {
         size_t i = quota_ring_pick(table_id, a->gac->targets, a->gac->count, rank);
         if (rpc_peer_state(a->gac->at[i]) == RPC_PEER_UP)
@@ -110,7 +110,7 @@ static size_t node_of(const struct admit *a, uint64_t table_id) {
 }
 
 /* Return the request for this node, creating it if necessary. */
-static struct ask *ask_of(struct admit *a, struct ask **asks, size_t node) {
+static struct ask *request_for_node(struct admit *a, struct ask **asks, size_t node) {
     if (asks[node] == NULL) {
         asks[node] = calloc(1, sizeof *asks[node]);
         TC_ASSERT(asks[node] != NULL);
@@ -119,8 +119,8 @@ static struct ask *ask_of(struct admit *a, struct ask **asks, size_t node) {
     return asks[node];
 }
 
-static void fill(Tercet__Pb__KindReport *pb, const struct quota_share *s,
-                 const struct quota_report *r) {
+static void fill_report(Tercet__Pb__KindReport *pb, const struct quota_share *s,
+                        const struct quota_report *r) {
     tercet__pb__kind_report__init(pb);
     pb->used_mu = r->used_mu;
     pb->refused_mu = r->refused_mu;
@@ -133,7 +133,8 @@ static void fill(Tercet__Pb__KindReport *pb, const struct quota_share *s,
 }
 
 /* Also set the fields of version 0.1.0, which a gac may still run during an upgrade. */
-static void add_to(struct ask *ask, struct admit_table *t, const bool due[2], uint64_t now_ns) {
+static void add_table_demand(struct ask *ask, struct admit_table *t, const bool due[2],
+                             uint64_t now_ns) {
     struct ask_table *at = &ask->tables[ask->count];
     Tercet__Pb__TableDemand *d = &at->demand;
     tercet__pb__table_demand__init(d);
@@ -147,7 +148,7 @@ static void add_to(struct ask *ask, struct admit_table *t, const bool due[2], ui
             continue;
         uint64_t refused_mu = t->shares[k].total.refused_mu - t->shares[k].answered.refused_mu;
         struct quota_report r = quota_share_ask(&t->shares[k], now_ns);
-        fill(k ? &at->writes : &at->reads, &t->shares[k], &r);
+        fill_report(k ? &at->writes : &at->reads, &t->shares[k], &r);
         *(k ? &d->writes : &d->reads) = k ? &at->writes : &at->reads;
         *(k ? &d->wcu_consumed_mu : &d->rcu_consumed_mu) = r.recent_mu;
         *(k ? &d->wcu_refused_mu : &d->rcu_refused_mu) = refused_mu;
@@ -155,7 +156,7 @@ static void add_to(struct ask *ask, struct admit_table *t, const bool due[2], ui
     ask->list[ask->count++] = d;
 }
 
-static void divide_here(const struct admit *a, struct admit_table *t, int k, uint64_t now_ns) {
+static void grant_locally(const struct admit *a, struct admit_table *t, int k, uint64_t now_ns) {
     struct quota_report r = quota_share_ask(&t->shares[k], now_ns);
     r.router = tc_slice_str(a->router);
     struct quota_grant g =
@@ -163,31 +164,33 @@ static void divide_here(const struct admit *a, struct admit_table *t, int k, uin
     quota_share_answered(&t->shares[k], &g, /* routers= */ 1, now_ns);
 }
 
-static void no_gac_answers(const struct admit *a, struct admit_table *t, int k, uint64_t now_ns) {
+static void note_gac_unreachable(const struct admit *a, struct admit_table *t, int k,
+                                 uint64_t now_ns) {
     (void)quota_share_ask(&t->shares[k], now_ns);
     quota_share_unanswered(&t->shares[k], a->routers, now_ns);
 }
 
 /* Refresh the table's shares if they are due. Returns the time of the next check, or UINT64_MAX if
  * none is needed until the table is used again. */
-static uint64_t look_at(struct admit *a, struct admit_table *t, struct ask **asks,
-                        uint64_t now_ns) {
+static uint64_t refresh_table(struct admit *a, struct admit_table *t, struct ask **asks,
+                              uint64_t now_ns) {
     uint64_t soon_ns = now_ns + GATHER_MS * UINT64_C(1000000), next_ns = UINT64_MAX;
     bool due[2] = {quota_share_due(&t->shares[0], now_ns) <= soon_ns,
                    quota_share_due(&t->shares[1], now_ns) <= soon_ns};
     if (due[0] || due[1]) {
-        size_t node = node_of(a, t->table_id);
+        size_t node = pick_gac_node(a, t->table_id);
         bool sends = node < a->gac->count;
-        if (sends && ask_of(a, asks, node)->count == TABLES_PER_MESSAGE_MAX)
+        if (sends && request_for_node(a, asks, node)->count == TABLES_PER_MESSAGE_MAX)
             return soon_ns;
         if (sends)
-            add_to(asks[node], t, due, now_ns);
+            add_table_demand(asks[node], t, due, now_ns);
         for (int k = 0; !sends && k < 2; k++)
             if (due[k])
-                (a->has_gac ? no_gac_answers(a, t, k, now_ns) : divide_here(a, t, k, now_ns));
+                (a->has_gac ? note_gac_unreachable(a, t, k, now_ns)
+                            : grant_locally(a, t, k, now_ns));
     }
     for (int k = 0; k < 2; k++) {
-        uint64_t at_ns = t->shares[k].asking ? now_ns + ANSWER_MS * UINT64_C(1000000)
+        uint64_t at_ns = t->shares[k].asking ? now_ns + RESPONSE_TIMEOUT_MS * UINT64_C(1000000)
                                              : quota_share_due(&t->shares[k], now_ns);
         next_ns = at_ns < next_ns ? at_ns : next_ns;
     }
@@ -195,7 +198,7 @@ static uint64_t look_at(struct admit *a, struct admit_table *t, struct ask **ask
 }
 
 /* Forget idle tables. The gac keeps their burst capacity. */
-static void sweep(struct admit *a, uint64_t now_ns) {
+static void forget_idle_tables(struct admit *a, uint64_t now_ns) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
@@ -218,25 +221,25 @@ static uint64_t count_routers(struct admit *a, struct ask **asks, uint64_t now_n
     if (!a->has_gac)
         return UINT64_MAX;
     if (now_ns >= a->count_ns) {
-        size_t node = node_of(a, 0);
+        size_t node = pick_gac_node(a, 0);
         if (node < a->gac->count)
-            (void)ask_of(a, asks, node);
+            (void)request_for_node(a, asks, node);
         a->count_ns = now_ns + (node < a->gac->count ? COUNT_NS : COUNT_AGAIN_NS);
     }
     return a->count_ns;
 }
 
-static uint64_t look_at_all(struct admit *a, struct ask **asks, uint64_t now_ns) {
+static uint64_t refresh_active_tables(struct admit *a, struct ask **asks, uint64_t now_ns) {
     pthread_mutex_lock(&a->lock);
     a->woken = false;
-    sweep(a, now_ns);
+    forget_idle_tables(a, now_ns);
     uint64_t next_ns = count_routers(a, asks, now_ns);
     next_ns = a->swept_ns + SWEEP_NS < next_ns ? a->swept_ns + SWEEP_NS : next_ns;
     struct tc_list *at = a->active.next;
     while (at != &a->active) {
         struct admit_table *t = TC_CONTAINER(at, struct admit_table, active);
         at = at->next;
-        uint64_t look_ns = look_at(a, t, asks, now_ns);
+        uint64_t look_ns = refresh_table(a, t, asks, now_ns);
         if (look_ns == UINT64_MAX)
             tc_list_remove(&t->active);
         next_ns = look_ns < next_ns ? look_ns : next_ns;
@@ -248,27 +251,27 @@ static uint64_t look_at_all(struct admit *a, struct ask **asks, uint64_t now_ns)
     return next_ns;
 }
 
-static void send(struct admit *a, size_t node, struct ask *ask) {
+static void send_top_up(struct admit *a, size_t node, struct ask *ask) {
     Tercet__Pb__TopUpRequest request = TERCET__PB__TOP_UP_REQUEST__INIT;
     request.router = (char *)(uintptr_t)a->router;
     request.tables = ask->list;
     request.n_tables = ask->count;
     tc_err err = rpc_peer_request_message(a->gac->at[node], TERCET__PB__FRAME_KIND__FRAME_TOPUP,
-                                          &request.base, ANSWER_MS, answered, ask);
+                                          &request.base, RESPONSE_TIMEOUT_MS, on_top_up_reply, ask);
     if (err != TC_OK)
-        answered(ask, &(struct rpc_reply){.err = err});
+        on_top_up_reply(ask, &(struct rpc_reply){.err = err});
 }
 
-uint64_t admit__ask_run(void *user, void **entries, size_t count, uint64_t now_ns) {
+uint64_t admit__refresh_shares(void *user, void **entries, size_t count, uint64_t now_ns) {
     struct admit *a = user;
     struct ask *asks[DAEMON_ADDRS_MAX] = {NULL};
     (void)entries;
     (void)count;
     a->gac = daemon_peers_acquire(a->gac_peers);
-    uint64_t next_ns = look_at_all(a, asks, now_ns);
+    uint64_t next_ns = refresh_active_tables(a, asks, now_ns);
     for (size_t i = 0; i < a->gac->count; i++)
         if (asks[i])
-            send(a, i, asks[i]);
+            send_top_up(a, i, asks[i]);
     daemon_peers_release(a->gac_peers);
     return next_ns;
 }
