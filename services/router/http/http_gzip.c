@@ -17,14 +17,6 @@ enum {
     UNPACK_STEP_BYTES = 64 * 1024,
 };
 
-static struct tc_slice trim_blanks(struct tc_slice s) {
-    while (s.len && (s.data[0] == ' ' || s.data[0] == '\t'))
-        s = tc_slice_from(s, 1);
-    while (s.len && (s.data[s.len - 1] == ' ' || s.data[s.len - 1] == '\t'))
-        s.len--;
-    return s;
-}
-
 /* "q=0", "q=0.0" and so on. */
 static bool is_zero_weight(struct tc_slice parameter) {
     if (parameter.len < 3 || (parameter.data[0] | 0x20) != 'q' || parameter.data[1] != '=')
@@ -41,9 +33,9 @@ bool http_gzip_wanted(const struct http_head *head) {
         return false;
     while (list.len) {
         struct tc_slice weight = tc_slice_cut(&list, ',');
-        struct tc_slice name = trim_blanks(tc_slice_cut(&weight, ';'));
+        struct tc_slice name = http_trim_blanks(tc_slice_cut(&weight, ';'));
         if (http_name_eq(name, TC_SLICE_LIT("gzip")))
-            return !is_zero_weight(trim_blanks(weight));
+            return !is_zero_weight(http_trim_blanks(weight));
     }
     return false;
 }

@@ -112,7 +112,7 @@ static unsigned parse_request_line(struct tc_slice line, struct http_head *head)
     return 0;
 }
 
-static struct tc_slice trim_blanks(struct tc_slice s) {
+struct tc_slice http_trim_blanks(struct tc_slice s) {
     while (s.len && (s.data[0] == ' ' || s.data[0] == '\t'))
         s = tc_slice_from(s, 1);
     while (s.len && (s.data[s.len - 1] == ' ' || s.data[s.len - 1] == '\t'))
@@ -144,7 +144,7 @@ static unsigned set_content_length(struct http_head *head, struct tc_slice value
 /* Only "close" and "keep-alive" matter in the Connection header. */
 static void set_connection(struct http_head *head, struct tc_slice value) {
     while (value.len) {
-        struct tc_slice token = trim_blanks(tc_slice_cut(&value, ','));
+        struct tc_slice token = http_trim_blanks(tc_slice_cut(&value, ','));
         if (http_name_eq(token, TC_SLICE_LIT("close")))
             head->keep_alive = false;
         else if (head->minor_zero && http_name_eq(token, TC_SLICE_LIT("keep-alive")))
@@ -200,7 +200,7 @@ static unsigned parse_header(struct http_head *head, struct tc_slice line, unsig
     if (colon == 0 || colon == line.len || line.data[colon] != ':')
         return 400;
     h->name = tc_slice(line.data, colon);
-    h->value = trim_blanks(tc_slice_from(line, colon + 1));
+    h->value = http_trim_blanks(tc_slice_from(line, colon + 1));
     if (!is_field_value(h->value))
         return 400;
     head->header_count++;

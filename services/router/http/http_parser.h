@@ -51,6 +51,8 @@ TC_MUST_USE unsigned http_head_parse(struct tc_slice head, struct http_head *ret
 /* Find the first header with this name, ignoring ASCII case. */
 bool http_head_get(const struct http_head *head, struct tc_slice name, struct tc_slice *ret_value);
 bool http_name_eq(struct tc_slice a, struct tc_slice b);
+/* Remove leading and trailing spaces and tabs. */
+struct tc_slice http_trim_blanks(struct tc_slice s);
 
 /* Decoder of a chunked body, fed in pieces of any size. A zeroed struct starts a body. */
 enum http_chunk_state {

@@ -9,7 +9,7 @@ static void *alloc_zeroed(size_t count, size_t size) {
     return p;
 }
 
-static const char *type_name(const struct api_list *definitions, struct tc_slice name) {
+const char *exec__attribute_type(const struct api_list *definitions, struct tc_slice name) {
     static const char *const names[] = {"", "S", "N", "B"};
     const struct api_attribute_definition *a = definitions->items;
     for (size_t i = 0; i < definitions->count; i++)
@@ -41,7 +41,7 @@ static Tercet__Pb__KeyAttribute *new_key(const struct api_list *definitions, str
     Tercet__Pb__KeyAttribute *k = alloc_zeroed(1, sizeof *k);
     tercet__pb__key_attribute__init(k);
     exec__set_text(&k->name, name);
-    exec__set_text(&k->type, tc_slice_str(now ? now : type_name(definitions, name)));
+    exec__set_text(&k->type, tc_slice_str(now ? now : exec__attribute_type(definitions, name)));
     return k;
 }
 

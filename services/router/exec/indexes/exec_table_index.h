@@ -8,6 +8,8 @@
 
 #define EXEC_INVALID_VALUES "One or more parameter values were invalid: "
 
+/* Return "S", "N" or "B", the type that AttributeDefinitions gives to a key attribute. */
+const char *exec__attribute_type(const struct api_list *definitions, struct tc_slice name);
 /* Add an index in the CREATING state. The caller has checked that its name is unused and its keys
  * are defined. On error, d must not be stored. */
 enum api_error exec__index_add(const struct exec_settings *c, const struct api_index *requested,

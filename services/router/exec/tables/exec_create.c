@@ -19,21 +19,12 @@ static void set_uuid(Tercet__Pb__TableDescriptor *d) {
     exec__set_text(&d->uuid, tc_slice_str(text));
 }
 
-static const char *type_name(const struct api_create_table *in, struct tc_slice name) {
-    static const char *const names[] = {"", "S", "N", "B"};
-    const struct api_attribute_definition *a = in->attribute_definitions.items;
-    for (size_t i = 0; i < in->attribute_definitions.count; i++)
-        if (tc_slice_eq(a[i].name, name))
-            return names[a[i].type];
-    return "S"; /* the decoder's rules made sure that every key attribute is defined */
-}
-
 static Tercet__Pb__KeyAttribute *new_key(const struct api_create_table *in, struct tc_slice name) {
     Tercet__Pb__KeyAttribute *k = malloc(sizeof *k);
     TC_ASSERT(k != NULL);
     tercet__pb__key_attribute__init(k);
     exec__set_text(&k->name, name);
-    exec__set_text(&k->type, tc_slice_str(type_name(in, name)));
+    exec__set_text(&k->type, tc_slice_str(exec__attribute_type(&in->attribute_definitions, name)));
     return k;
 }
 

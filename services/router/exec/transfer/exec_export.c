@@ -1,6 +1,6 @@
 /* ExportTableToPointInTime, DescribeExport and ListExports. The router only writes and reads job
  * records; tercet-backup runs the export. */
-#include "router/exec/transfer/exec_export.h"
+#include "router/exec/transfer/exec_job.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -197,38 +197,31 @@ void exec__export(struct exec_op *op) {
 
 /* ---- DescribeExport, ListExports */
 
-static void described(struct exec_op *op, const struct api_arn *arn,
-                      const struct system_record *found) {
-    const struct api_arn_only *in = op->req->input;
-    Tercet__Pb__ExportRecord *r = found ? unpack_export(found) : NULL;
-    if (r && tc_slice_eq(arn->table, tc_slice_str(r->table->name)))
-        respond_with_export(op, r, found->name);
-    else
-        exec__fail(op, API_EXPORT_NOT_FOUND, "Export not found: Export not found: %.*s",
-                   TC_SLICE_ARGS(in->arn));
-    if (r)
-        free_export(r);
-}
-
-void exec__describe_export(struct exec_op *op) {
-    const struct api_arn_only *in = op->req->input;
-    exec__record_by_arn(op, SYSTEM_KIND_EXPORT, in->arn, described);
-}
-
-static bool list_one(struct exec_op *op, const struct system_record *record) {
-    const struct api_list_jobs *in = op->req->input;
+static bool write_export(struct exec_op *op, const struct system_record *record,
+                         const struct tc_slice *table, bool summary) {
     Tercet__Pb__ExportRecord *r = unpack_export(record);
-    bool listed = r && (in->table_arn.data == NULL ||
-                        tc_slice_eq(api_arn_name(in->table_arn), tc_slice_str(r->table->name)));
-    if (listed) {
-        struct api_export_description e = describe_export(op, r, record->name);
-        api_write_exports_each(op->req->out, &e);
+    bool matches = r && exec__job_matches(r->table, table);
+    if (matches) {
+        struct api_export_description d = describe_export(op, r, record->name);
+        (summary ? api_write_exports_each : api_write_export)(op->req->out, &d);
     }
     if (r)
         free_export(r);
-    return listed;
+    return matches;
+}
+
+static const struct exec_job_type export_type = {
+    .kind = SYSTEM_KIND_EXPORT,
+    .list_member = "ExportSummaries",
+    .not_found = API_EXPORT_NOT_FOUND,
+    .not_found_text = "Export not found: Export not found: ",
+    .write = write_export,
+};
+
+void exec__describe_export(struct exec_op *op) {
+    exec__describe_job(op, &export_type);
 }
 
 void exec__list_exports(struct exec_op *op) {
-    exec__list_jobs(op, &(struct exec_job_list){SYSTEM_KIND_EXPORT, "ExportSummaries", list_one});
+    exec__list_jobs(op, &export_type);
 }

@@ -1,7 +1,7 @@
 /* ImportTable, DescribeImport and ListImports. ImportTable writes the job record and then the
  * record of the new table. If it is interrupted in between, a retry with the same token finishes
  * it. */
-#include "router/exec/transfer/exec_export.h"
+#include "router/exec/transfer/exec_job.h"
 
 #include <stdlib.h>
 
@@ -261,37 +261,31 @@ void exec__import(struct exec_op *op) {
 
 /* ---- DescribeImport, ListImports */
 
-static void described(struct exec_op *op, const struct api_arn *arn,
-                      const struct system_record *found) {
-    const struct api_arn_only *in = op->req->input;
-    Tercet__Pb__ImportRecord *r = found ? unpack_import(found) : NULL;
-    if (r && tc_slice_eq(arn->table, tc_slice_str(r->table->name)))
-        respond_with_import(op, r, found->name);
-    else
-        exec__fail(op, API_IMPORT_NOT_FOUND, "Import not found: %.*s", TC_SLICE_ARGS(in->arn));
-    if (r)
-        free_import(r);
-}
-
-void exec__describe_import(struct exec_op *op) {
-    const struct api_arn_only *in = op->req->input;
-    exec__record_by_arn(op, SYSTEM_KIND_IMPORT, in->arn, described);
-}
-
-static bool list_one(struct exec_op *op, const struct system_record *record) {
-    const struct api_list_jobs *in = op->req->input;
+static bool write_import(struct exec_op *op, const struct system_record *record,
+                         const struct tc_slice *table, bool summary) {
     Tercet__Pb__ImportRecord *r = unpack_import(record);
-    bool listed = r && (in->table_arn.data == NULL ||
-                        tc_slice_eq(api_arn_name(in->table_arn), tc_slice_str(r->table->name)));
-    if (listed) {
-        struct api_import_description i = describe_import(op, r, record->name);
-        api_write_imports_each(op->req->out, &i);
+    bool matches = r && exec__job_matches(r->table, table);
+    if (matches) {
+        struct api_import_description d = describe_import(op, r, record->name);
+        (summary ? api_write_imports_each : api_write_import)(op->req->out, &d);
     }
     if (r)
         free_import(r);
-    return listed;
+    return matches;
+}
+
+static const struct exec_job_type import_type = {
+    .kind = SYSTEM_KIND_IMPORT,
+    .list_member = "ImportSummaryList",
+    .not_found = API_IMPORT_NOT_FOUND,
+    .not_found_text = "Import not found: ",
+    .write = write_import,
+};
+
+void exec__describe_import(struct exec_op *op) {
+    exec__describe_job(op, &import_type);
 }
 
 void exec__list_imports(struct exec_op *op) {
-    exec__list_jobs(op, &(struct exec_job_list){SYSTEM_KIND_IMPORT, "ImportSummaryList", list_one});
+    exec__list_jobs(op, &import_type);
 }

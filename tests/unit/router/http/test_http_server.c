@@ -157,8 +157,7 @@ static void echoes_and_keeps_the_connection(void **state) {
     teardown(f);
 }
 
-/* Another thread completes the requests in reverse order, but the responses must be sent in request
- * order. There are more requests than the pipeline holds, so reading must pause and resume. */
+/* Requests complete in reverse order and overflow the pipeline, so reading must pause. */
 static void pipelined_responses_keep_their_order(void **state) {
     (void)state;
     struct fixture *f = setup(http_options_default());
@@ -391,8 +390,7 @@ static void release_loop(struct fixture *f) {
     pthread_mutex_unlock(&f->lock);
 }
 
-/* Requests and an end of file arrive in one event on a keep-alive connection. All requests get
- * responses, and then the server closes without waiting for the idle timeout. */
+/* Requests and EOF arrive in one event. The server responds, then closes without idling. */
 static void half_closed_connections_end(void **state) {
     (void)state;
     static const struct {

@@ -1,6 +1,6 @@
-/* Pagination of ListExports and ListImports. NextToken is the id of the last record in hexadecimal,
+/* Describes and lists exports and imports. NextToken is the id of the last record in hexadecimal,
  * padded with zeros. */
-#include "router/exec/transfer/exec_export.h"
+#include "router/exec/transfer/exec_job.h"
 
 #include <stdio.h>
 
@@ -12,6 +12,33 @@ struct tc_slice exec__job_status(Tercet__Pb__JobState state) {
     return state == TERCET__PB__JOB_STATE__JOB_DONE     ? TC_SLICE_LIT("COMPLETED")
            : state == TERCET__PB__JOB_STATE__JOB_FAILED ? TC_SLICE_LIT("FAILED")
                                                         : TC_SLICE_LIT("IN_PROGRESS");
+}
+
+bool exec__job_matches(const Tercet__Pb__TableDescriptor *d, const struct tc_slice *table) {
+    return table == NULL || tc_slice_eq(*table, tc_slice_str(d->name));
+}
+
+static void on_job_read(struct exec_op *op, const struct api_arn *arn,
+                        const struct system_record *found) {
+    const struct exec_job_type *type = op->state;
+    const struct api_arn_only *in = op->req->input;
+    if (found && type->write(op, found, &arn->table, /* summary= */ false))
+        exec__complete(op);
+    else
+        exec__fail(op, type->not_found, "%s%.*s", type->not_found_text, TC_SLICE_ARGS(in->arn));
+}
+
+void exec__describe_job(struct exec_op *op, const struct exec_job_type *type) {
+    const struct api_arn_only *in = op->req->input;
+    op->state = (void *)(uintptr_t)type;
+    exec__record_by_arn(op, type->kind, in->arn, on_job_read);
+}
+
+static bool list_job(struct exec_op *op, const struct system_record *record) {
+    const struct exec_job_type *type = op->state;
+    const struct api_list_jobs *in = op->req->input;
+    const struct tc_slice table = api_arn_name(in->table_arn);
+    return type->write(op, record, in->table_arn.data ? &table : NULL, /* summary= */ true);
 }
 
 static void finish_job_list(struct exec_op *op, struct tc_slice last) {
@@ -43,21 +70,22 @@ static bool read_token(struct exec_op *op, struct tc_slice token, struct tc_slic
     return ret_id->len > 0;
 }
 
-void exec__list_jobs(struct exec_op *op, const struct exec_job_list *list) {
+void exec__list_jobs(struct exec_op *op, const struct exec_job_type *type) {
     const struct api_list_jobs *in = op->req->input;
     struct tc_slice after = TC_SLICE_EMPTY;
     if (in->token.data && !read_token(op, in->token, &after)) {
         exec__fail(op, API_VALIDATION, "Invalid NextToken");
         return;
     }
-    api_write_jobs_begin(op->req->out, list->member);
+    op->state = (void *)(uintptr_t)type;
+    api_write_jobs_begin(op->req->out, type->list_member);
     exec__records_list(op,
                        &(struct exec_records){
-                           .kind = list->kind,
+                           .kind = type->kind,
                            .newest_first = true,
                            .after = after,
                            .wanted = in->limit.set ? (size_t)in->limit.value : API_LIST_JOBS_MAX,
-                           .show = list->show,
+                           .show = list_job,
                            .end = finish_job_list,
                        });
 }

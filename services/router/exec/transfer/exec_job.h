@@ -1,0 +1,32 @@
+/* Exports and imports. Both are job records (proto/recovery.proto) that tercet-backup executes. */
+#ifndef TC_ROUTER_EXEC_JOB_H
+#define TC_ROUTER_EXEC_JOB_H
+
+#include "router/exec/backups/exec_recovery.h"
+
+#include "router/api/transfer/api_types_transfer.h"
+#include "router/api/transfer/api_write_transfer.h"
+
+/* Return DynamoDB's name for a job state. */
+struct tc_slice exec__job_status(Tercet__Pb__JobState state);
+
+/* What differs between exports and imports when their records are read. */
+struct exec_job_type {
+    const char *kind;        /* of the records in the system table */
+    const char *list_member; /* the name of the list in a List response */
+    enum api_error not_found;
+    const char *not_found_text; /* followed by the ARN */
+    /* Write the job's description, or its list entry if `summary` is set. Returns false, and writes
+     * nothing, if the record is corrupt or does not pass exec__job_matches with `table`. */
+    bool (*write)(struct exec_op *op, const struct system_record *record,
+                  const struct tc_slice *table, bool summary);
+};
+
+/* Return true if `table` is NULL or is the name of the job's table d. */
+bool exec__job_matches(const Tercet__Pb__TableDescriptor *d, const struct tc_slice *table);
+/* DescribeExport and DescribeImport. */
+void exec__describe_job(struct exec_op *op, const struct exec_job_type *type);
+/* ListExports and ListImports, newest first. */
+void exec__list_jobs(struct exec_op *op, const struct exec_job_type *type);
+
+#endif
