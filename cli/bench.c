@@ -2,6 +2,7 @@
 #include "bench.h"
 
 #include "base/assert.h"
+#include "core/item/api_limits.h"
 #include "ctl.h"
 #include "process.h"
 
@@ -207,7 +208,7 @@ static bool number(const char *name, const char *text, uint64_t least, uint64_t 
 /* The API's names of tables, which need no escapes. */
 static bool is_table_name(const char *name) {
     size_t len = strlen(name);
-    return len >= 3 && len <= 255 &&
+    return len >= API_NAME_BYTES_MIN && len <= API_NAME_BYTES_MAX &&
            strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-") == len;
 }
 

@@ -1,5 +1,6 @@
 #include "described.h"
 
+#include "core/item/api_limits.h"
 #include "core/json/json.h"
 #include "process.h"
 
@@ -14,7 +15,7 @@ enum {
 
 bool described_is_name(const char *name) {
     size_t len = strlen(name);
-    return len >= 3 && len <= 255 &&
+    return len >= API_NAME_BYTES_MIN && len <= API_NAME_BYTES_MAX &&
            strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-") == len;
 }
 

@@ -2,6 +2,7 @@
 #include "import.h"
 
 #include "base/assert.h"
+#include "core/item/api_limits.h"
 #include "ctl.h"
 #include "env/posix/posix.h"
 #include "process.h"
@@ -35,7 +36,7 @@ static const char usage[] =
 
 enum {
     CONNECTIONS_MAX = 256,
-    COLUMNS_MAX = 255, /* of the API */
+    COLUMNS_MAX = API_CSV_COLUMNS_MAX,
     SAVE_MS = 2000,
     PENDING_MAX = 50000,
     NOTES_MAX = 20, /* of one run */

@@ -3,13 +3,14 @@
 
 #include "base/assert.h"
 #include "base/map.h"
+#include "core/item/api_limits.h"
 #include "core/key/key.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 enum {
-    ITEMS_MAX = 25, /* of the API, as are 16 MB */
+    ITEMS_MAX = API_BATCH_WRITE_MAX,
     TEXT_BYTES = 1024 * 1024,
     AGAIN_MS = 20,
     AGAIN_DOUBLINGS = 8,

@@ -25,6 +25,7 @@
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/err.h"
+#include "core/item/api_limits.h"
 #include "core/item/item.h"
 
 enum {
@@ -91,7 +92,7 @@ struct expr_key_attr {
 };
 
 enum {
-    EXPR_KEY_PARTS_MAX = 4, /* attributes of an index's partition key, and of its sort key */
+    EXPR_KEY_PARTS_MAX = API_INDEX_KEY_ATTRS_MAX,
 };
 
 /* A table has one hash attribute and at most one sort attribute; a global index up to four each. */

@@ -17,15 +17,17 @@
 #ifndef TC_CORE_INDEX_INDEX_H
 #define TC_CORE_INDEX_INDEX_H
 
+#include "core/item/api_limits.h"
 #include "core/item/item.h"
 
 enum {
-    INDEX_DEFS_MAX = 25,
     INDEX_LOCAL_MAX = 5,
     INDEX_GLOBAL_MAX = 20,
-    INDEX_KEY_ATTRS_MAX = 4, /* hash attributes, and as many range attributes */
+    INDEX_DEFS_MAX = INDEX_LOCAL_MAX + INDEX_GLOBAL_MAX,
+    INDEX_KEY_ATTRS_MAX =
+        API_INDEX_KEY_ATTRS_MAX, /* hash attributes, and as many range attributes */
     INDEX_ATTRIBUTES_MAX = 100,
-    INDEX_NAME_BYTES_MAX = 255,
+    INDEX_NAME_BYTES_MAX = API_NAME_BYTES_MAX,
     INDEX_SCHEMA_BYTES_MAX = 96 * 1024,
     INDEX_KEY_BYTES_MAX = 5180,   /* of a row: fits in a B-tree, with a time before it */
     INDEX_VERSION_SIZE_BYTES = 8, /* what the version adds to item_size_bytes of a row */

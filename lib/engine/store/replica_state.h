@@ -5,6 +5,7 @@
 
 #include "base/list.h"
 #include "core/bucket/bucket.h"
+#include "core/index/index.h"
 #include "core/paxos/paxos.h"
 #include "engine/btree/btree.h"
 #include "engine/store/request/dedup.h"
@@ -20,8 +21,8 @@ struct store_txn;
 struct fair_meter;
 
 enum {
-    STORE_SCRUB_MARKS_MAX = 4, /* marked indices whose content vector is kept */
-    STORE_AUX_LOCALS_MAX = 5,  /* local indexes of a table, which never change */
+    STORE_SCRUB_MARKS_MAX = 4,              /* marked indices whose content vector is kept */
+    STORE_AUX_LOCALS_MAX = INDEX_LOCAL_MAX, /* local indexes of a table, which never change */
 };
 
 enum replica_state {

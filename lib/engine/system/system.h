@@ -33,11 +33,12 @@
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "core/item/api_limits.h"
 
 enum {
     SYSTEM_GID = 1,
     SYSTEM_TABLE_ID = 1,
-    SYSTEM_NAME_BYTES_MAX = 255,
+    SYSTEM_NAME_BYTES_MAX = API_NAME_BYTES_MAX,
     SYSTEM_FORMAT_LEVEL =
         3, /* of the newest formats that this build reads: docs/internals/formats */
 };

@@ -11,10 +11,11 @@
 #define TC_SERVICES_BACKUP_QUEUE_H
 
 #include "base/map.h"
+#include "core/item/api_limits.h"
 #include "core/plan/lease.h"
 
 enum {
-    JOB_NAME_BYTES_MAX = 255,
+    JOB_NAME_BYTES_MAX = API_NAME_BYTES_MAX,
     JOB_QUEUE_RETRY_MIN_MS = 100,
     JOB_QUEUE_RETRY_QUICK_MAX_MS = 5000,
     JOB_QUEUE_RETRY_LONG_MAX_MS = 60000,

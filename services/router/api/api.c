@@ -1,5 +1,6 @@
 #include "base/assert.h"
 #include "base/utf8.h"
+#include "core/txn/txn.h"
 #include "env/posix/posix.h"
 #include "router/api/api_private.h"
 #include "router/api/api_unbuilt.h"
@@ -102,7 +103,7 @@ static size_t expected_bytes(const struct api_op_info *op) {
     if (op->op == API_OP_BATCH_GET_ITEM)
         return HTTP_BODY_BYTES_MAX;
     if (op->op == API_OP_TRANSACT)
-        return API_TRANSACT_BYTES_MAX;
+        return TXN_BYTES_MAX;
     if (op->op == API_OP_QUERY || op->op == API_OP_SCAN)
         return API_RESPONSE_PAGE_BYTES_MAX;
     return ITEM_BYTES_MAX;

@@ -10,25 +10,21 @@
 #define TC_ROUTER_API_TYPES_H
 
 #include "core/expr/expr.h"
+#include "core/item/api_limits.h"
 #include "core/item/item.h"
+#include "core/plan/plan.h"
 
 enum {
     API_BATCH_GET_KEYS_MAX = 100,
-    API_BATCH_WRITE_MAX = 25,
-    API_TRANSACT_MAX = 100,
-    API_TRANSACT_BYTES_MAX = 4 << 20,
     API_LIST_TABLES_MAX = 100,
     API_LIST_INSIGHTS_MAX = 100,
-    API_SEGMENTS_MAX = 1000000,
-    API_NAME_BYTES_MIN = 3,  /* for new names and pagination start names */
-    API_TABLE_BYTES_MIN = 1, /* for a reference to an existing table */
-    API_NAME_BYTES_MAX = 255,
-    API_RESPONSE_PAGE_BYTES_MAX = 1024 * 1024,
+    API_TABLE_BYTES_MIN = 1, /* of a name that refers to an existing table */
     API_TAGS_MAX = 50,
     API_TAG_KEY_CHARS_MAX = 128,
     API_TAG_VALUE_CHARS_MAX = 256,
-    API_ON_DEMAND_READ_UNITS = 12000, /* initial warm throughput of an on-demand table */
-    API_ON_DEMAND_WRITE_UNITS = 4000,
+    /* The initial warm throughput of an on-demand table. */
+    API_ON_DEMAND_READ_UNITS = PLAN_ON_DEMAND_PARTITIONS * PLAN_RCU_PER_PARTITION,
+    API_ON_DEMAND_WRITE_UNITS = PLAN_ON_DEMAND_PARTITIONS * PLAN_WCU_PER_PARTITION,
 };
 
 enum api_bool {

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
+#include "core/item/api_limits.h"
 #include "engine/system/system.h"
 #include "proto/recovery.pb-c.h"
 
@@ -10,7 +11,7 @@
 #define DAY_MS (UINT64_C(24) * 60 * 60 * 1000)
 
 enum {
-    DAYS_MAX = 35, /* the longest recovery window */
+    DAYS_MAX = API_RECOVERY_DAYS_MAX,
 };
 
 struct retention__table {

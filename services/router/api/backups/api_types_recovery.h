@@ -6,7 +6,6 @@
 #include "router/api/api_types.h"
 
 enum {
-    API_RECOVERY_DAYS_MAX = 35, /* and the default */
     API_LIST_BACKUPS_MAX = 100,
     API_ARN_BYTES_MIN = 37,
     API_ARN_BYTES_MAX = 1024,

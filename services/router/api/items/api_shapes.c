@@ -1,4 +1,5 @@
 /* The parameters of the item, query and batch operations, as in the public service model. */
+#include "core/key/key.h"
 #include "router/api/decode/api_shapes_private.h"
 
 const struct api_shape api_shape_nothing = {NULL, 0, sizeof(struct api_nothing), NULL};
@@ -117,9 +118,9 @@ static const struct api_field scan_rows[] = {
     {"Limit", API_KIND_INTEGER, API_PLAIN_MESSAGE, AT(api_read_page, limit), NULL, NULL, 1,
      INT32_MAX},
     {"TotalSegments", API_KIND_INTEGER, API_PLAIN_MESSAGE, AT(api_read_page, total_segments), NULL,
-     NULL, 1, API_SEGMENTS_MAX},
+     NULL, 1, KEY_SEGMENTS_MAX},
     {"Segment", API_KIND_INTEGER, API_PLAIN_MESSAGE, AT(api_read_page, segment), NULL, NULL, 0,
-     API_SEGMENTS_MAX - 1},
+     KEY_SEGMENTS_MAX - 1},
     LEGACY_ROW("ScanFilter", api_read_page, filter_conditions, condition_shape),
 };
 SHAPE(api_shape_scan, scan_rows, api_read_page);

@@ -11,7 +11,7 @@ SHARED_SHAPE(api__shape_throughput, throughput_rows, api_throughput, "Provisione
 
 static const struct api_field definition_rows[] = {
     {"AttributeName", API_KIND_STRING, API_REQUIRED, AT(api_attribute_definition, name), NULL, NULL,
-     1, 255},
+     1, API_NAME_BYTES_MAX},
     {"AttributeType", API_KIND_ENUM, API_REQUIRED, AT(api_attribute_definition, type), NULL,
      "S, N, B", 0, 0},
 };
@@ -19,7 +19,8 @@ SHARED_SHAPE(api__shape_definition, definition_rows, api_attribute_definition,
              "AttributeDefinition");
 
 static const struct api_field key_element_rows[] = {
-    {"AttributeName", API_KIND_STRING, API_REQUIRED, AT(api_key_element, name), NULL, NULL, 1, 255},
+    {"AttributeName", API_KIND_STRING, API_REQUIRED, AT(api_key_element, name), NULL, NULL, 1,
+     API_NAME_BYTES_MAX},
     {"KeyType", API_KIND_ENUM, API_REQUIRED, AT(api_key_element, type), NULL, "HASH, RANGE", 0, 0},
 };
 SHARED_SHAPE(api__shape_key_element, key_element_rows, api_key_element, "KeySchemaElement");
@@ -170,7 +171,7 @@ SHAPE(api_shape_list_tables, list_tables_rows, api_list_tables);
 static const struct api_field ttl_rows[] = {
     {"Enabled", API_KIND_BOOL, API_REQUIRED, AT(api_ttl_specification, enabled), NULL, NULL, 0, 0},
     {"AttributeName", API_KIND_STRING, API_REQUIRED, AT(api_ttl_specification, attribute), NULL,
-     NULL, 1, 255},
+     NULL, 1, API_NAME_BYTES_MAX},
 };
 LOCAL_SHAPE(ttl_shape, ttl_rows, api_ttl_specification, "TimeToLiveSpecification");
 

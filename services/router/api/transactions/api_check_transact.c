@@ -1,5 +1,6 @@
 /* Validation of transactions: one operation per action, placeholders only with expressions, and 4
  * MB in total. */
+#include "core/txn/txn.h"
 #include "router/api/decode/api_check_private.h"
 
 static bool check_action(struct api_decoder *d, const struct api_transact_action *a,
@@ -33,7 +34,7 @@ bool api_check_transact(struct api_decoder *d, const void *input) {
     for (size_t i = 0; i < in->actions.count; i++)
         if (!check_action(d, &actions[i], &total))
             return false;
-    if (total > API_TRANSACT_BYTES_MAX)
+    if (total > TXN_BYTES_MAX)
         return api_invalid(d, "Transaction payload size cannot exceed 4MB. Payload Size: %zu",
                            total);
     return true;

@@ -1,4 +1,5 @@
 /* Parameters of TransactGetItems and TransactWriteItems. */
+#include "core/txn/txn.h"
 #include "router/api/decode/api_shapes_private.h"
 
 #define ACTION_ROWS                                                                                \
@@ -65,14 +66,14 @@ LOCAL_SHAPE(read_shape, read_rows, api_transact_action, "TransactGetItem");
 
 static const struct api_field transact_get_rows[] = {
     {"TransactItems", API_KIND_STRUCT_LIST, API_REQUIRED | API_PLAIN_MESSAGE,
-     AT(api_transact, actions), &read_shape, NULL, 1, API_TRANSACT_MAX},
+     AT(api_transact, actions), &read_shape, NULL, 1, TXN_PARTS_MAX},
     CAPACITY_ROW(api_transact),
 };
 SHAPE(api_shape_transact_get, transact_get_rows, api_transact);
 
 static const struct api_field transact_write_rows[] = {
     {"TransactItems", API_KIND_STRUCT_LIST, API_REQUIRED | API_PLAIN_MESSAGE,
-     AT(api_transact, actions), &write_shape, NULL, 1, API_TRANSACT_MAX},
+     AT(api_transact, actions), &write_shape, NULL, 1, TXN_PARTS_MAX},
     CAPACITY_ROW(api_transact),
     METRICS_ROW(api_transact),
     {"ClientRequestToken", API_KIND_STRING, 0, AT(api_transact, token), NULL, NULL, 1, 36},

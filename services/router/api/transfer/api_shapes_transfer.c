@@ -55,7 +55,8 @@ LOCAL_SHAPE(source_shape, source_rows, api_import_source, "S3BucketSource");
 
 static const struct api_field csv_rows[] = {
     TEXT_ROW("Delimiter", api_csv, delimiter, 0, 1, 1),
-    {"HeaderList", API_KIND_STRING_LIST, 0, AT(api_csv, header), NULL, NULL, 1, 255},
+    {"HeaderList", API_KIND_STRING_LIST, 0, AT(api_csv, header), NULL, NULL, 1,
+     API_CSV_COLUMNS_MAX},
 };
 LOCAL_SHAPE(csv_shape, csv_rows, api_csv, "CsvOptions");
 
