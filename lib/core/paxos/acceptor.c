@@ -1,4 +1,4 @@
-/* What a replica answers to candidates and leaders. */
+/* The acceptor role: handling PREPARE from candidates and ACCEPT from leaders. */
 #include "core/paxos/paxos_private.h"
 
 #include "core/support/support.h"
@@ -30,8 +30,8 @@ bool paxos__entries_valid(const struct paxos *p, const struct paxos_msg *m, uint
     return true;
 }
 
-/* Entries equal to what is held: repair the FAULTY ones. Returns how many are done with, which is
- * all of them up to the first that is new or different. */
+/* Skip the leading entries that the log already contains, repairing any that are FAULTY locally.
+ * Return the number skipped. */
 static size_t skip_held(struct paxos *p, const struct paxos_entry *e, size_t count) {
     size_t i = 0;
     for (; i < count; i++) {
@@ -77,19 +77,19 @@ tc_err paxos__store_entries(struct paxos *p, const struct paxos_entry *e, size_t
     return TC_OK;
 }
 
-/* The leader that was granted a lease has ended it in writing. */
+/* Return true if the PREPARE shows that the leader holding this replica's lease has resigned. */
 static bool resigned(const struct paxos *p, const struct paxos_msg *m) {
     return (m->flags & PAXOS_F_RESIGNED) && m->seen_ballot == p->grant_ballot;
 }
 
-/* This log holds what the candidate's lacks. */
+/* Return true if the local log is better than the candidate's. */
 static bool log_is_better(const struct paxos *p, const struct paxos_msg *m) {
     struct paxos_mark last = paxos__last(p);
     return last.ballot > m->mark.ballot ||
            (last.ballot == m->mark.ballot && last.index > m->mark.index);
 }
 
-/* Why a PREPARE must be refused; NULL if it may be promised. */
+/* Return why the PREPARE must be rejected, or NULL if it may be promised. */
 static const char *refusal(const struct paxos *p, const struct paxos_msg *m) {
     bool proof = resigned(p, m);
     bool granted =
@@ -119,8 +119,9 @@ static void refuse_prepare(struct paxos *p, const struct paxos_msg *m) {
     paxos__send(p, &r, AFTER_NOTHING);
 }
 
-/* The promise carries what the candidate lacks: nothing if the own log is not better, else the
- * entries after the candidate's last one, if held, or after its commit. */
+/* If the local log is better, the promise includes the entries that the candidate lacks. They start
+ * after the candidate's last entry if this log contains it, and after its commit index
+ * otherwise. */
 static void send_promise(struct paxos *p, const struct paxos_msg *m) {
     struct paxos_mark last = paxos__last(p);
     uint64_t from = max_u64(m->commit, p->log.base.index);
@@ -143,8 +144,9 @@ static void send_promise(struct paxos *p, const struct paxos_msg *m) {
     paxos__send(p, &r, AFTER_ALL);
 }
 
-/* This replica's configuration may be older than the sender's, and not name it yet: a follower
- * that lags behind replacements, or a learner. Who was removed has been told so by now. */
+/* A lagging follower or a learner may have an older configuration that does not include the
+ * candidate yet, so a newer configuration in the message also counts. Removed senders have already
+ * been handled by paxos__notify_removed. */
 static bool may_prepare(const struct paxos *p, const struct paxos_msg *m) {
     const struct quorum_config *committed = paxos__log_config(&p->log, p->commit);
     if (quorum_may_vote(paxos__config(p), m->from) || quorum_may_vote(committed, m->from))
@@ -172,14 +174,14 @@ tc_err paxos__recv_prepare(struct paxos *p, const struct paxos_msg *m) {
         paxos__follow(p, 0, "promised");
         p->grant_until_ns = 0;
     } else if (p->ballot == m->ballot) {
-        return TC_OK; /* late: that candidate leads already */
+        return TC_OK; /* a delayed message: that candidate is already the leader */
     }
     send_promise(p, m);
     return TC_OK;
 }
 
-/* The place below which the leader's log and this one may still agree: the end of the own log, or
- * the entry before the run of ballots that differs. */
+/* Return the last position at which the leader's log may still match this one: the end of the local
+ * log, or the entry before the run of entries with the conflicting ballot. */
 static struct paxos_mark hint(const struct paxos *p, const struct paxos_mark *rejected) {
     uint64_t last = paxos__log_last(&p->log);
     uint64_t floor = max_u64(p->commit, p->log.base.index);
@@ -196,7 +198,7 @@ static uint32_t own_flags(const struct paxos *p) {
     return (p->log_only ? 0 : PAXOS_F_BTREE) | (paxos__quarantined(p) ? PAXOS_F_QUARANTINE : 0);
 }
 
-/* This replica is quiet from now on. */
+/* Tell the leader that this replica has become quiet. */
 static void confirm_quiet(const struct paxos *p, const struct paxos_msg *m, struct paxos_msg *r) {
     r->flags |= PAXOS_F_QUIET;
     r->last = (struct paxos_mark){
@@ -228,7 +230,7 @@ static void answer(struct paxos *p, const struct paxos_msg *m, bool matched) {
     paxos__send(p, &r, TC_MUTANT("follower-acks-before-sync") ? AFTER_NOTHING : AFTER_INDEX);
 }
 
-/* The sender leads at a ballot that may be followed: promise it, follow it, grant it a lease. */
+/* The sender leads at an acceptable ballot: promise that ballot, follow it and grant it a lease. */
 static void follow_leader(struct paxos *p, const struct paxos_msg *m) {
     if (m->ballot > p->promised)
         paxos__promise(p, m->ballot);
@@ -262,7 +264,8 @@ static tc_err accept_entries(struct paxos *p, const struct paxos_msg *m) {
 }
 
 tc_err paxos__recv_accept(struct paxos *p, const struct paxos_msg *m) {
-    /* Who leads at a ballot has won it, whether the own configuration names it yet or not. */
+    /* A sender that leads has won its ballot, even if the local configuration does not include it
+     * yet. */
     if (paxos_ballot_replica_id(m->ballot) != m->from)
         return TC_EINVAL;
     if (m->ballot < p->promised && !TC_MUTANT("accept-stale-ballot")) {

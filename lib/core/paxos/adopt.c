@@ -1,7 +1,7 @@
-/* How a candidate takes over the best log that was promised, page by page.
+/* Log adoption: a candidate copies the best promised log, page by page.
  *
- * Whichever log ends at the highest ballot may hold what was chosen. The candidate makes it its own
- * before it leads; an entry of it that is unreadable there is looked for elsewhere (wanted.c). */
+ * The log that ends at the highest ballot may contain chosen entries, so the candidate adopts it
+ * before leading. Entries that are unreadable in that log are fetched elsewhere (unreadable.c). */
 #include "core/paxos/paxos_private.h"
 
 bool paxos__log_better(const struct paxos_mark *a, const struct paxos_mark *b) {
@@ -21,16 +21,15 @@ struct peer *paxos__best_promiser(struct paxos *p) {
     return found;
 }
 
-/* Its log holds a configuration that decides instead of the own one: adopt it before counting. That
- * is safe without a quorum: a log whose last ballot is higher, or which only continues the own one,
- * lacks nothing that was chosen. */
+/* A newer configuration in the peer's log defines the quorum, so that log must be adopted before
+ * promises are counted. This is safe without a quorum: a log with a higher last ballot, or one that
+ * extends the local log, contains every chosen entry that the local log has. */
 bool paxos__knows_newer_config(const struct paxos *p, const struct peer *f) {
     return f->config_version > paxos__config(p)->version;
 }
 
-/* The next page follows what the last one was seen to share with this log, not this log's end: a
- * whole page may be held already, and below it and above it lie entries that the better log has
- * not.
+/* Request the page after the last position known to be common to both logs, not after the end of
+ * the local log. The local log may already contain a whole page and still diverge after it.
  */
 void paxos__pull(struct paxos *p, struct peer *best) {
     struct paxos_mark after = paxos__last(p);
@@ -45,16 +44,16 @@ void paxos__pull(struct paxos *p, struct peer *best) {
     paxos__send_prepare(p, best, after);
 }
 
-/* Readable at the promiser, or held here. */
+/* Return true if the entry is readable on the promising peer or is already in the local log. */
 static bool usable(const struct paxos *p, const struct paxos_entry *e) {
     struct paxos_mark m = {.index = e->index, .ballot = e->ballot, .chain = e->chain};
     return !(e->flags & PAXOS_FAULTY) || paxos__log_holds(&p->log, &m);
 }
 
-/* The page [begin, end] of the best log is in the own one now. What is known of that is kept from
- * campaign to campaign, or one that is too short for all pages would be followed by others like it.
- * Pages also come late and twice, so one that begins lower only raises a doubt: perhaps that log
- * has changed since, and has not any more what was seen. */
+/* Record that the page [begin, end] of the best log is in the local log. This progress is kept
+ * across campaigns; otherwise a log too long to copy in one campaign would never be adopted. Pages
+ * can be delayed or duplicated, so an earlier page only marks the progress as doubtful: the peer's
+ * log may have changed since. */
 static void note_joined(struct paxos *p, uint32_t from, uint64_t begin, uint64_t end) {
     uint64_t last = paxos__log_last(&p->log);
     const struct peer *best = paxos__best_promiser(p);
@@ -70,7 +69,7 @@ static void note_joined(struct paxos *p, uint32_t from, uint64_t begin, uint64_t
     p->joined = paxos__log_mark(&p->log, end < last ? end : last);
 }
 
-/* Take the page of the best log that came with a promise, up to the first unreadable entry. */
+/* Store the page of the best log that came with a promise, up to the first unreadable entry. */
 tc_err paxos__adopt(struct paxos *p, const struct paxos_msg *m) {
     size_t count = 0;
     if (!paxos__log_holds(&p->log, &m->mark) && !TC_MUTANT("adopt-without-prefix-check")) {

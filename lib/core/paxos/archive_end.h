@@ -11,11 +11,13 @@
 
 #include "core/paxos/paxos.h"
 
-/* The archive of this group ends at index; 0: not known. Replaces the previous value. */
+/* Set the last archived index of this group; 0 if unknown. Replaces the previous value. */
 void paxos_set_archive_end(struct paxos *p, uint64_t index);
-/* Return true if the last campaign was held back for that reason, and no leader was heard since. */
+/* Return true if the last campaign was withheld because the quorum is behind the archive, and no
+ * leader has been heard from since. */
 bool paxos_behind_archive(const struct paxos *p);
-/* The same, while some voter does not answer: that voter may have the entries. */
+/* Return true if paxos_behind_archive holds and a voter is unreachable. That voter may have the
+ * missing entries. */
 bool paxos_awaits_voter(const struct paxos *p);
 /* Return true if this log ends below the archive's end. */
 bool paxos_lags_archive(const struct paxos *p);

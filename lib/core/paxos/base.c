@@ -1,13 +1,13 @@
-/* Where the log begins: a snapshot installed moves its base up, and so does trimming.
+/* Advancing the log base, by installing a snapshot or by trimming.
  *
- * Both throw entries away for good. What must still be there, for whom, is decided here alone. */
+ * Both discard entries permanently. This file alone decides which entries must be kept. */
 #include "core/paxos/paxos_private.h"
 
 static uint64_t min_u64(uint64_t a, uint64_t b) {
     return a < b ? a : b;
 }
 
-/* Of a log that holds the new base the tail is kept; any other one begins again, empty. */
+/* If the log contains the new base, keep the entries after it. Otherwise empty the log. */
 static void move_up(struct paxos *p, struct paxos_mark base, const struct quorum_config *config,
                     bool held) {
     if (held) {

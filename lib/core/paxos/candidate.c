@@ -1,4 +1,4 @@
-/* Phase 1 at the candidate: the campaign, promises, victory. */
+/* Paxos phase 1 on the candidate: starting a campaign, collecting promises and winning. */
 #include "core/paxos/paxos_private.h"
 
 void paxos__send_prepare(struct paxos *p, const struct peer *to, struct paxos_mark after) {
@@ -45,7 +45,7 @@ void paxos__campaign(struct paxos *p, uint64_t resigned_ballot) {
     }
 }
 
-/* An adopted configuration names voters that were not known: prepare them too. */
+/* Send PREPARE to the voters that an adopted configuration has added. */
 static void prepare_new_voters(struct paxos *p) {
     for (size_t i = 0; i < p->peer_count; i++) {
         if (!p->peers[i].pump)
@@ -56,7 +56,7 @@ static void prepare_new_voters(struct paxos *p) {
     }
 }
 
-/* Promises of a quorum, the own one counted only once it is durable. */
+/* Return true if a quorum has promised. This replica's promise counts only once it is durable. */
 static bool promised_is_quorum(const struct paxos *p) {
     uint32_t replica_ids[PAXOS_PEERS_MAX + 1];
     size_t count = 0;
@@ -97,7 +97,7 @@ void paxos__candidate_advance(struct paxos *p) {
         return;
     }
     if (!promised_is_quorum(p))
-        return; /* what was dropped was a configuration */
+        return; /* dropping an unreadable entry changed the configuration */
     if (!paxos__able(p)) {
         TC_PROBE("paxos: a candidate adopted a configuration that excludes it or its B-tree");
         paxos__give_up_campaign(p, "adopted configuration gives it no B-tree");
@@ -154,7 +154,9 @@ tc_err paxos__recv_promise(struct paxos *p, const struct paxos_msg *m) {
         return refused(p, m);
     if (!paxos__entries_valid(p, m, p->ballot - 1))
         return TC_ECORRUPT;
-    if (!from->promised) { /* said once: dropping an entry shortens what counts of its log */
+    /* Record only the first promise: dropping an unreadable entry may have lowered from->last
+     * since. */
+    if (!from->promised) {
         TRACE(p, "recv promise " B_FMT " from %" PRIu32 ", its log ends at " AT_FMT,
               B_ARGS(m->ballot), m->from, AT_ARGS(m->last));
         from->promised = true;

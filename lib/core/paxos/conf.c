@@ -1,4 +1,4 @@
-/* The body of a CONF entry: a configuration and what the driver keeps beside it. */
+/* Encoding of a CONF entry's body: a configuration followed by opaque driver data. */
 #include "base/assert.h"
 #include "base/reader.h"
 #include "core/paxos/paxos.h"

@@ -1,7 +1,7 @@
-/* How the members of a group change: the leader takes one step at a time, and each must leave
- * a quorum of the old members and of the new ones that holds the log and can lead.
+/* Membership changes. The leader makes one change at a time. Each must leave a quorum of both the
+ * old and the new members that has the log and can elect a leader.
  *
- * Whom a configuration names, and who is counted under it, is member.c's. */
+ * member.c maintains the resulting peer list and counts quorums. */
 #include "base/crc32c.h"
 #include "core/paxos/paxos_private.h"
 
@@ -20,7 +20,8 @@ static bool same_set(const struct quorum_set *a, const struct quorum_set *b) {
     return true;
 }
 
-/* The new set differs from the old one, and who stays keeps everything. */
+/* Return true if next is a joint configuration that changes the member set and leaves the remaining
+ * members unchanged. */
 static bool is_replacement(const struct quorum_config *now, const struct quorum_config *next) {
     if (!quorum_is_joint(next) || !same_set(&now->sets[0], &next->sets[0]) ||
         same_set(&next->sets[0], &next->sets[1]))
@@ -34,8 +35,7 @@ static bool is_replacement(const struct quorum_config *now, const struct quorum_
     return true;
 }
 
-/* The replica_id of the one member that changes from LOG to STORAGE; 0: it is another kind of step.
- */
+/* Return the ID of the one member that changes from LOG to STORAGE, or 0 for any other change. */
 static uint32_t upgraded(const struct quorum_config *now, const struct quorum_config *next) {
     uint32_t replica_id = 0;
     if (quorum_is_joint(next) || now->sets[0].count != next->sets[0].count)
@@ -52,7 +52,7 @@ static uint32_t upgraded(const struct quorum_config *now, const struct quorum_co
     return replica_id;
 }
 
-/* Every newcomer holds the log up to commit, and a B-tree if it is to lead. */
+/* Return true if every new member has the log up to commit, and a B-tree if its role is STORAGE. */
 static bool newcomers_ready(struct paxos *p, const struct quorum_config *next) {
     for (uint32_t i = 0; i < next->sets[1].count; i++) {
         const struct quorum_member *m = &next->sets[1].members[i];
@@ -67,8 +67,9 @@ static bool newcomers_ready(struct paxos *p, const struct quorum_config *next) {
     return true;
 }
 
-/* Somebody that is left can lead: this replica, or one with a B-tree that answered lately. Who is
- * silent may be so for good, and a group without a B-tree waits for ever. */
+/* Return true if a member of the new set can lead: this replica, or a peer with a B-tree that
+ * responded recently. An unreachable peer may never return, and a group without a B-tree can never
+ * elect a leader. */
 static bool leaves_a_leader(struct paxos *p, const struct quorum_config *next) {
     for (uint32_t i = 0; i < next->sets[1].count; i++) {
         const struct quorum_member *m = &next->sets[1].members[i];
@@ -115,7 +116,7 @@ static tc_err may_change(const struct paxos *p, const struct quorum_config *next
     return next->version == now->version + 1 ? TC_OK : TC_EINVAL;
 }
 
-/* The same members in the same roles: the entry is there for the driver's bytes alone. */
+/* Return true if members and roles are unchanged, so that only the driver data changes. */
 static bool is_restatement(const struct quorum_config *now, const struct quorum_config *next) {
     return !quorum_is_joint(next) && same_set(&now->sets[0], &next->sets[0]);
 }
@@ -160,9 +161,10 @@ void paxos__committed(struct paxos *p, uint64_t before) {
     }
 }
 
-/* One of the new members must be able to lead, and know that it is one: it holds the joint entry at
- * index. Two log replicas commit without it, and if the old leader left then, nobody would follow.
- * Where no storage replica does, a log replica with a B-tree becomes one. False: not yet. */
+/* Return true if a member of the new set can lead and has the joint entry at index, so that it
+ * knows it is a member. Two log replicas could commit that entry alone, and if the old leader then
+ * left, no replica would take over. If no storage replica qualifies, promote a log replica that has
+ * a B-tree. */
 static bool find_successor(struct paxos *p, struct quorum_set *set, uint64_t index) {
     struct quorum_member *copy = NULL;
     for (uint32_t i = 0; i < set->count; i++) {
@@ -203,7 +205,8 @@ void paxos__advance_config(struct paxos *p) {
     uint64_t index = paxos__config_index(p);
     bool settled = index <= p->commit && p->commit >= p->lead_index;
     bool removed = settled && !quorum_is_joint(now) && !quorum_may_vote(now, p->replica_id);
-    if (p->asking || p->resigning) { /* by choice, so far: now there is no way back */
+    /* A voluntary transfer becomes mandatory once the leader is removed. */
+    if (p->asking || p->resigning) {
         p->resign_leaves = p->resign_leaves || removed;
         return;
     }

@@ -1,4 +1,4 @@
-/* Suspicion, asking and everything that makes a replica a follower. */
+/* Failure detection, pre-votes, and the transition to follower. */
 #include "core/paxos/archive_end.h"
 #include "core/paxos/paxos_private.h"
 
@@ -34,13 +34,13 @@ bool paxos__hears_leader(const struct paxos *p) {
 }
 
 bool paxos_knows_leader(const struct paxos *p, uint64_t now_ns) {
-    struct paxos then = *p; /* read only, as it will stand at that time */
+    struct paxos then = *p; /* a read-only copy with the clock set to now_ns */
     then.now_ns = now_ns;
     return paxos__hears_leader(&then) || (p->phase == PHASE_PREVOTE && p->ask_veto);
 }
 
-/* The set of everyone who hears nobody, self included, is a quorum of the newest configuration that
- * is known: the one in force, or one that a peer showed. */
+/* Return true if the replicas that hear no leader, including this one, are a quorum of the newest
+ * known configuration: the current one, or one that a peer reported. */
 static bool silence_is_quorum(const struct paxos *p) {
     uint32_t replica_ids[PAXOS_PEERS_MAX + 1] = {p->replica_id};
     size_t count = 1;
@@ -71,7 +71,7 @@ const struct quorum_config *paxos__shown(const struct paxos *p) {
     return p->shown.len ? (const struct quorum_config *)(const void *)p->shown.data : NULL;
 }
 
-/* A peer's configuration is newer: who votes in it is asked too. */
+/* If a peer reports a newer configuration, include its voters in the pre-vote. */
 static void note_shown(struct paxos *p, const struct quorum_config *c) {
     const struct quorum_config *shown = paxos__shown(p);
     if (c == NULL || c->version <= paxos__config(p)->version ||
@@ -86,7 +86,8 @@ static void note_shown(struct paxos *p, const struct quorum_config *c) {
             send_prevote(p, &p->peers[i]);
 }
 
-/* A log replica cannot lead: it wakes those who can. Once per round. */
+/* A log replica cannot lead, so it prompts the storage replicas instead, once per pre-vote
+ * round. */
 static void nudge(struct paxos *p) {
     TC_PROBE("paxos: a log replica nudged");
     TRACE(p, "a quorum hears no leader -> nudge those who can lead");
@@ -104,9 +105,9 @@ static void nudge(struct paxos *p) {
     }
 }
 
-/* Whoever has an unreadable entry repairs first, for others may lead without that; but if no leader
- * comes for long, perhaps nobody else can, and only a candidate learns that an entry was never
- * chosen. */
+/* A replica with an unreadable entry delays its campaign and repairs first, because another replica
+ * may be able to lead. If no leader appears for two lease periods and the entry is uncommitted, it
+ * campaigns anyway: only a candidate can find out that an entry was never chosen. */
 static bool repairs_first(const struct paxos *p) {
     uint64_t since_ns = p->heard_ns > p->quarantine_until_ns ? p->heard_ns : p->quarantine_until_ns;
     return p->log.faulty_count > 0 &&
@@ -141,9 +142,9 @@ static bool all_answered(const struct paxos *p) {
     return true;
 }
 
-/* No log of those who hear no leader reaches the archive's end. That is no reason to wait in a
- * group of one, in a group that has no entries yet, or after an operator has given up members and
- * perhaps the archive's end with them. */
+/* Return true if none of the replicas that hear no leader has a log that reaches the archive's end.
+ * The check does not apply to a group of one, to a group with no entries yet, or after a FORCE,
+ * which may have discarded the end of the archive. */
 static bool quorum_is_behind_archive(const struct paxos *p) {
     uint64_t last = paxos__log_last(&p->log);
     for (size_t i = 0; i < p->peer_count; i++)
@@ -157,7 +158,7 @@ static void maybe_campaign(struct paxos *p) {
     if (p->phase != PHASE_PREVOTE || p->ask_veto || !silence_is_quorum(p))
         return;
     if (!quorum_may_vote(paxos__config(p), p->replica_id))
-        return; /* it only asks to be told that it was removed */
+        return; /* a non-member sends pre-votes only to learn that it was removed */
     if (!paxos__able(p)) {
         nudge(p);
         return;
@@ -194,8 +195,8 @@ static void maybe_campaign(struct paxos *p) {
     paxos__campaign(p, /* resigned_ballot= */ 0);
 }
 
-/* Whoever leads next counts the old leader's silence from here. A quiet leader was heard through
- * its node, until suspect_ns ago at the latest. */
+/* Record when the leader was last heard from, so that a new leader counts its downtime from then. A
+ * quiet leader was heard through node heartbeats until about suspect_ns ago. */
 static void note_missed(struct paxos *p) {
     if (p->leader == 0 || p->missed_ns != 0)
         return;
@@ -218,7 +219,7 @@ static void ask_round(struct paxos *p) {
     TRACE(p, "no beat -> ask who hears a leader");
     for (size_t i = 0; i < p->peer_count; i++)
         send_prevote(p, &p->peers[i]);
-    maybe_campaign(p); /* a group of one hears itself */
+    maybe_campaign(p); /* a group of one needs no responses */
 }
 
 void paxos__tick_follower(struct paxos *p) {
@@ -232,7 +233,7 @@ void paxos__tick_follower(struct paxos *p) {
         return;
     if (!quorum_may_vote(paxos__config(p), p->replica_id) &&
         !paxos__log_named(&p->log, p->replica_id)) {
-        p->suspect_at_ns = p->now_ns + p->opt.suspect_ns; /* a learner has nobody to ask */
+        p->suspect_at_ns = p->now_ns + p->opt.suspect_ns; /* a learner does not start pre-votes */
         return;
     }
     if (paxos__quarantined(p)) {
@@ -246,7 +247,7 @@ tc_err paxos__recv_nudge(struct paxos *p, const struct paxos_msg *m) {
     if (m->config && !quorum_valid(m->config))
         return TC_ECORRUPT;
     bool asking = p->phase == PHASE_PREVOTE && p->ask_ns + p->opt.beat_ns > p->now_ns;
-    bool waits = p->restore.index != 0; /* for the archive; the own timer asks again */
+    bool waits = p->restore.index != 0; /* waiting for the archive; the timer will retry */
     if (p->role != PAXOS_FOLLOWER || !paxos__able(p) || paxos__quarantined(p) || asking || waits ||
         paxos__hears_leader(p)) {
         TRACE(p, "recv nudge from %" PRIu32 " -> ignore, %s", m->from,
@@ -262,8 +263,9 @@ tc_err paxos__recv_nudge(struct paxos *p, const struct paxos_msg *m) {
     return TC_OK;
 }
 
-/* Whoever asks is not at rest: a leader beats for it again. And a leader does not ask: one that
- * asks with this ballot promised has stepped down from it. */
+/* A peer that sends a pre-vote is not quiet, so the leader resumes its heartbeats. Leaders send no
+ * pre-votes, so one from this replica's leader at the current ballot means that it has stepped
+ * down. */
 static void attend(struct paxos *p, const struct paxos_msg *m) {
     struct peer *f = paxos__peer(p, m->from);
     if (p->role == PAXOS_LEADER && f && f->asked_quiet) {
@@ -276,8 +278,8 @@ static void attend(struct paxos *p, const struct paxos_msg *m) {
     }
 }
 
-/* The announcement of a wake-up can overtake the leader's first beat. Between the two, a peer that
- * cannot reach the leader must not be told that the leader has failed. */
+/* A wake-up notice can arrive before the leader's first heartbeat. In between, a peer that cannot
+ * reach the leader must not be told that the leader has failed. */
 static bool expects_leader(const struct paxos *p) {
     return p->role == PAXOS_FOLLOWER && p->leader != 0 && p->now_ns < p->woken_until_ns;
 }
@@ -312,7 +314,7 @@ tc_err paxos__recv_prevote_reply(struct paxos *p, const struct paxos_msg *m) {
     if (from == NULL || p->phase != PHASE_PREVOTE || m->echo_ns != p->ask_ns)
         return TC_OK;
     note_shown(p, m->config);
-    from = paxos__peer(p, m->from); /* the peers may be others now */
+    from = paxos__peer(p, m->from); /* the peer list may have been rebuilt */
     if (from == NULL)
         return TC_OK;
     if (m->flags & PAXOS_F_HEARS) {

@@ -1,7 +1,7 @@
-/* A replica that a committed configuration left out learns so, and is silent from then on.
+/* Telling a replica that a committed configuration removed it. It then stops sending messages.
  *
- * Nobody feeds it any more, so it would suspect its leader and campaign for ever; and its rounds
- * would disturb those that stayed. */
+ * A removed replica gets no heartbeats. Without this notice it would campaign forever, and its
+ * ballots would disrupt the remaining members. */
 #include "core/paxos/paxos_private.h"
 
 bool paxos__excluded(const struct paxos *p) {
@@ -9,7 +9,6 @@ bool paxos__excluded(const struct paxos *p) {
            paxos__config_index(p) <= p->commit && paxos__log_named(&p->log, p->replica_id);
 }
 
-/* A sender that the configuration committed here does not name must stop campaigning. */
 bool paxos__notify_removed(struct paxos *p, const struct paxos_msg *m) {
     const struct quorum_config *committed = paxos__log_config(&p->log, p->commit);
     if ((m->type != PAXOS_PREVOTE && m->type != PAXOS_PREPARE) ||

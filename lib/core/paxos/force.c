@@ -1,10 +1,10 @@
-/* The members that are left decide alone, because an operator gives the others up for good
- * (docs/internals/protocols/recover.md).
+/* Forced recovery: an operator declares members permanently lost, and the survivors elect a leader
+ * without a quorum (docs/internals/protocols/recover.md).
  *
- * Everybody who is left has to promise, so that the best log of all is adopted as in any campaign;
- * then the new leader states a configuration without the lost ones. It begins a new generation: its
- * version and its ballots are above all that the lost ones ever had or will have, for nobody
- * campaigns with rounds of a generation that its own configuration has not reached. */
+ * Every survivor must promise, so that the best surviving log is adopted. The new leader then
+ * appends a configuration without the lost members, which starts a new generation. Its version and
+ * ballots exceed any that the lost members can ever use, because a replica never campaigns in a
+ * generation that its own configuration has not reached. */
 #include "core/paxos/paxos_private.h"
 
 struct force {
@@ -24,7 +24,7 @@ static uint64_t generation_of_round(uint64_t round) {
     return round >> PAXOS_GENERATION_ROUND_BITS;
 }
 
-/* ---- who is left */
+/* ---- survivors */
 
 static bool is_lost(const struct force *f, uint32_t replica_id) {
     for (uint32_t i = 0; i < f->count; i++)
@@ -67,7 +67,7 @@ bool paxos__outlived(const struct paxos *p) {
            !TC_MUTANT("abandoned-replica-campaigns");
 }
 
-/* Above every one that this replica ever heard of. */
+/* Return a generation higher than any that this replica has seen. */
 static uint64_t next_generation(const struct paxos *p) {
     uint64_t seen = generation_of_round(p->round_seen);
     uint64_t held = generation_of_round(paxos_ballot_round(paxos__last(p).ballot));
@@ -83,7 +83,7 @@ bool paxos_may_install(const struct paxos *p, const struct paxos_mark *at) {
            paxos_generation(paxos__config(p)->version);
 }
 
-/* ---- the order */
+/* ---- starting a forced campaign */
 
 static tc_err check(const struct paxos *p, const struct force *f) {
     struct quorum_replica_ids left = left_of(p, f);
@@ -98,7 +98,7 @@ static tc_err check(const struct paxos *p, const struct force *f) {
     return waits ? TC_EBUSY : TC_OK;
 }
 
-/* What is archived was committed, whoever else is lost. */
+/* Archived entries were committed, so the local log must contain them before it is forced. */
 static tc_err hold_archived(struct paxos *p, const struct paxos_mark *end) {
     if (end->index <= p->log.base.index || paxos__log_holds(&p->log, end) ||
         TC_MUTANT("recovery-ignores-archive"))
@@ -137,7 +137,7 @@ tc_err paxos__force(struct paxos *p, const struct paxos_event *ev) {
     return TC_OK;
 }
 
-/* ---- its end */
+/* ---- finishing a forced campaign */
 
 void paxos__force_config(struct paxos *p) {
     const struct force *f = force_of(p);
@@ -146,7 +146,8 @@ void paxos__force_config(struct paxos *p) {
         return;
     struct quorum_replica_ids left = left_of(p, f);
     if (!quorum_has(now, left.replica_ids,
-                    left.count)) { /* an adopted one may have decided otherwise */
+                    /* An adopted configuration may already give the survivors a quorum. */
+                    left.count)) {
         uint64_t generation = generation_of_round(paxos_ballot_round(p->ballot));
         struct quorum_config next = {.version = generation << PAXOS_GENERATION_VERSION_BITS};
         if (TC_MUTANT("recovery-keeps-generation"))

@@ -1,4 +1,4 @@
-/* Phase 2 at the leader: proposals, commit, lease. */
+/* Paxos phase 2 on the leader: proposals, the commit index and the lease. */
 #include "core/paxos/paxos_private.h"
 
 static uint64_t last_index(const struct paxos *p) {
@@ -23,7 +23,7 @@ tc_err paxos__append_own(struct paxos *p, const struct paxos_proposal *item) {
     return paxos__write(p, &e);
 }
 
-/* All are news to a new leader, but one that was missed has been silent for a while. */
+/* A new leader treats every peer as just heard from, except the failed previous leader. */
 static uint64_t heard_before(const struct paxos *p, uint32_t replica_id) {
     return p->missed_ns != 0 && replica_id == p->missed ? p->missed_ns : p->now_ns;
 }
@@ -32,7 +32,7 @@ void paxos__lead(struct paxos *p) {
     TC_ASSERT(p->role == PAXOS_CANDIDATE && p->ballot == p->promised);
     paxos__forget_shown(p);
     p->restore = (struct paxos_mark){0};
-    paxos__sync_peers(p); /* before it leads: learners of an earlier term are forgotten */
+    paxos__sync_peers(p); /* before the role changes, to drop the learners of an earlier term */
     p->role = PAXOS_LEADER;
     p->phase = PHASE_IDLE;
     p->leader = p->replica_id;
@@ -93,8 +93,8 @@ static void advance_commit(struct paxos *p) {
     uint64_t before = p->commit;
     if (reached <= before)
         return;
-    /* An entry of an older ballot may be overwritten even when a quorum holds it; it is committed
-     * by the first own entry above it. */
+    /* An entry from an older ballot can still be overwritten even if a quorum has it. It is
+     * committed only together with a later entry of this leader. */
     if (reached < p->lead_index && !TC_MUTANT("commit-old-ballot-by-count")) {
         TC_PROBE("paxos: older-ballot entries on a quorum waited for an own entry");
         return;

@@ -94,7 +94,7 @@ static void drop_body(struct paxos_log *l, struct paxos_entry *e) {
     e->body = NULL;
 }
 
-/* Find the first FAULTY mark again after entries left or were repaired. */
+/* Recompute faulty_first after entries were removed or repaired. */
 static void find_faulty(struct paxos_log *l) {
     l->faulty_first = 0;
     if (l->faulty_count == 0)
@@ -126,14 +126,14 @@ void paxos__log_cut(struct paxos_log *l, uint64_t index) {
         find_faulty(l);
 }
 
-/* Slots are moved down only when as many are free as in use, so trimming is amortized O(1). */
+/* Move entries down only when at least half the slots are free, so trimming is amortized O(1). */
 static void compact(struct paxos_log *l) {
     if (l->head < 64 || l->head < l->count)
         return;
     memmove(slots(l), slots(l) + l->head, l->count * sizeof(struct paxos_entry));
     l->head = 0;
     l->mem.len = l->count * sizeof(struct paxos_entry);
-    tc_buf_shrink(&l->mem); /* of thousands of groups few are busy at a time */
+    tc_buf_shrink(&l->mem); /* a node has thousands of groups, and most are idle */
 }
 
 void paxos__log_trim(struct paxos_log *l, uint64_t index) {
@@ -159,7 +159,7 @@ void paxos__log_trim(struct paxos_log *l, uint64_t index) {
 
 void paxos__log_reset(struct paxos_log *l, struct paxos_mark base,
                       const struct quorum_config *config) {
-    struct quorum_config copy = *config; /* it may live in this very log */
+    struct quorum_config copy = *config; /* config may point into this log */
     uint64_t group_id = l->group_id;
     paxos__log_deinit(l);
     paxos__log_init(l, group_id, base, &copy);

@@ -1,8 +1,8 @@
-/* paxos_log: the metadata of (base, last] of one group, bodies of a bounded tail, and the
- * configurations that its CONF entries carry.
+/* paxos_log: a group's in-memory log. It holds the metadata of (base, last], the most recent
+ * bodies, and the configurations from its CONF entries.
  *
- * Private to core/paxos. Memory: heap through tc_buf; bodies are references.
- * Invariant: entries are dense from base.index + 1, each chain hash continues the one before it.
+ * Private to core/paxos. Memory is allocated through tc_buf; bodies are reference counted.
+ * Invariant: indexes are consecutive from base.index + 1, and each chain hash extends the previous.
  */
 #ifndef TC_CORE_PAXOS_LOG_H
 #define TC_CORE_PAXOS_LOG_H
@@ -11,7 +11,7 @@
 #include "core/paxos/paxos.h"
 
 enum {
-    PAXOS_CONFIGS_MAX = 256, /* changes between base and last above which a leader begins none */
+    PAXOS_CONFIGS_MAX = 256, /* a leader starts no change while the log has this many */
 };
 
 struct paxos_log {
@@ -20,12 +20,12 @@ struct paxos_log {
     struct tc_buf mem; /* struct paxos_entry[head + count] */
     size_t head;       /* slots already trimmed */
     size_t count;
-    struct tc_buf configs; /* struct paxos_log_config[], the first one at or below base */
-    uint64_t body_from;    /* entries below hold no body */
+    struct tc_buf configs; /* struct paxos_log_config[]; the first is at or below base */
+    uint64_t body_from;    /* entries below this index have no body in memory */
     uint64_t body_bytes;
     uint64_t faulty_count;
-    uint64_t faulty_first; /* 0: none */
-    uint64_t seal_index;   /* of the entry that seals it, which is never trimmed; 0: none */
+    uint64_t faulty_first; /* index of the first FAULTY entry; 0 if none */
+    uint64_t seal_index;   /* index of the sealing entry, which is never trimmed; 0 if none */
 };
 
 struct paxos_log_config {
@@ -37,52 +37,55 @@ void paxos__log_init(struct paxos_log *l, uint64_t group_id, struct paxos_mark b
                      const struct quorum_config *config);
 void paxos__log_deinit(struct paxos_log *l);
 uint64_t paxos__log_last(const struct paxos_log *l);
-/* Identity of the entry at index, which is in [base, last]. */
+/* Return the position of the entry at index, which must be in [base, last]. */
 struct paxos_mark paxos__log_mark(const struct paxos_log *l, uint64_t index);
-/* NULL outside (base, last]. */
+/* Return the entry at index, or NULL outside (base, last]. */
 struct paxos_entry *paxos__log_at(const struct paxos_log *l, uint64_t index);
-/* The log holds exactly this place (by chain hash, so everything before it is equal too). */
+/* Return true if the log contains position m. Chain hashes are compared, so all earlier entries
+ * match too. */
 bool paxos__log_holds(const struct paxos_log *l, const struct paxos_mark *m);
-/* Append one entry at last + 1, taking a reference of its body.
- *   Errors   TC_ECORRUPT  the chain does not continue, or a CONF body is no configuration */
+/* Append e at last + 1 and take a reference to its body.
+ *   Errors  TC_ECORRUPT  e does not extend the chain, or is a CONF with an invalid body */
 TC_MUST_USE tc_err paxos__log_append(struct paxos_log *l, const struct paxos_entry *e);
-/* Drop index and everything above. */
+/* Drop all entries from index onward. */
 void paxos__log_cut(struct paxos_log *l, uint64_t index);
-/* Drop everything up to index, which becomes the base. */
+/* Drop all entries up to index, which becomes the base. */
 void paxos__log_trim(struct paxos_log *l, uint64_t index);
-/* Forget all entries and start again at base. */
+/* Drop all entries and restart the log at base. */
 void paxos__log_reset(struct paxos_log *l, struct paxos_mark base,
                       const struct quorum_config *config);
-/* Put a body back into a FAULTY entry; the mark stays until paxos__log_clear_faulty. An unreadable
- * CONF is unknown until then: the configuration before it counts as in force. */
+/* Restore the body of a FAULTY entry. The flag stays set until paxos__log_clear_faulty. A CONF
+ * entry that was never readable takes effect only at this point. */
 void paxos__log_repair(struct paxos_log *l, uint64_t index, struct tc_blob *body);
-/* Mark an entry whose body is not in memory FAULTY; false: nothing to mark. */
+/* Flag the entry at index as FAULTY. Return false if there is no such entry, it is already FAULTY,
+ * or its body is empty or in memory. */
 bool paxos__log_spoil(struct paxos_log *l, uint64_t index);
 void paxos__log_clear_faulty(struct paxos_log *l, uint64_t index);
-/* Release old bodies up to limit_index while more than max bytes are held. */
+/* Release the oldest bodies, up to limit_index, until at most max_bytes remain. */
 void paxos__log_evict(struct paxos_log *l, uint64_t limit_index, uint64_t max_bytes);
-/* Every entry's chain and density; O(n). */
+/* Verify the index, ballot and chain hash of every entry, and the log's counters. O(n). */
 bool paxos__log_check(const struct paxos_log *l);
 
 /* ---- log_config.c */
 
 const struct quorum_config *paxos__log_config(const struct paxos_log *l, uint64_t index);
-/* Where that configuration stands; at or below base: in the base itself. */
+/* Return the index of the configuration in effect at index. It may be at or below the base. */
 uint64_t paxos__log_config_index(const struct paxos_log *l, uint64_t index);
 size_t paxos__log_config_count(const struct paxos_log *l);
-/* Where the generation of configurations rose last; 0: nowhere above the base. */
+/* Return the index of the latest configuration that began a new generation; 0 if there is none
+ * above the base. */
 uint64_t paxos__log_config_forced(const struct paxos_log *l);
-/* The driver's word for what is in force at base. */
+/* Replace the configuration in effect at the base. */
 void paxos__log_base_config(struct paxos_log *l, const struct quorum_config *config);
-/* Some configuration of this log names replica_id: it is or was a member. */
+/* Return true if replica_id is a member of any configuration in this log. */
 bool paxos__log_named(const struct paxos_log *l, uint32_t replica_id);
-/* The first unreadable CONF up to limit; 0: none. */
+/* Return the index of the first unreadable CONF entry up to limit; 0 if there is none. */
 uint64_t paxos__log_faulty_conf(const struct paxos_log *l, uint64_t limit);
-/* What the log does to its configurations as it begins, grows, is repaired, cut and trimmed. */
+/* The following functions keep the configuration list in step with the entries. */
 void paxos__log_config_begin(struct paxos_log *l, const struct quorum_config *config);
-/*   Errors   TC_ECORRUPT  the body is no configuration; none was added */
+/* Errors  TC_ECORRUPT  the body is not a valid configuration; nothing was added */
 TC_MUST_USE tc_err paxos__log_config_add(struct paxos_log *l, const struct paxos_entry *e);
-/* A CONF that was unreadable is known now. */
+/* Add the configuration of a CONF entry that has just been repaired. */
 void paxos__log_config_insert(struct paxos_log *l, const struct paxos_entry *e);
 void paxos__log_config_cut(struct paxos_log *l, uint64_t index);
 void paxos__log_config_trim(struct paxos_log *l, uint64_t index);

@@ -1,7 +1,7 @@
-/* The configurations of a log: those that its CONF entries carry, and the one in force at its base.
+/* The configurations of a log: the one in effect at its base, and those in its CONF entries.
  *
- * The newest one of the log is in force whether it is committed or not, so a cut takes one back,
- * and an unreadable CONF counts from its repair on. */
+ * The latest one is in effect whether or not it is committed. Truncating the log can therefore
+ * revert a configuration, and an unreadable CONF entry takes effect when it is repaired. */
 #include "base/assert.h"
 #include "core/paxos/log.h"
 
@@ -42,7 +42,7 @@ void paxos__log_config_insert(struct paxos_log *l, const struct paxos_entry *e) 
         return;
     for (size_t i = 0; i < at; i++)
         if (configs(l)[i].index == e->index)
-            return; /* it became unreadable after it was known */
+            return; /* the entry was decoded before it became unreadable */
     config_push(l, e->index, &config);
     for (; at > 0 && configs(l)[at - 1].index > e->index; at--)
         configs(l)[at] = configs(l)[at - 1];

@@ -1,5 +1,5 @@
-/* Whom a replica feeds, asks and counts: the voters of the configuration in force, and
- * beside them learners or voters that a peer showed. How it changes is configure.c's. */
+/* The peer list and quorum counting. The peers are the current voters, plus learners or the voters
+ * of a newer configuration that a peer reported. configure.c changes the membership. */
 #include "core/paxos/paxos_private.h"
 
 struct peer *paxos__peer(struct paxos *p, uint32_t replica_id) {
@@ -63,8 +63,8 @@ static void enroll_voters(struct paxos *p, struct roll *r, const struct quorum_c
         enroll(p, r, replica_ids.replica_ids[i], /* learner= */ false);
 }
 
-/* A step may hold a pointer to a peer while a configuration is appended or cut, so what was
- * outgrown lives until the next one. */
+/* The current step may hold a pointer to a peer while a configuration is appended or truncated, so
+ * the old array stays allocated until the next step. */
 static void reserve_peers(struct paxos *p, size_t count) {
     TC_ASSERT(count <= PAXOS_PEERS_MAX);
     if (count * sizeof *p->peers <= p->peer_mem.len)

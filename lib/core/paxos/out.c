@@ -4,7 +4,7 @@ static uint64_t min_u64(uint64_t a, uint64_t b) {
     return a < b ? a : b;
 }
 
-/* The step that outputs an entry may also evict or cut it from the log. */
+/* Keep a body alive for the output, because the same step may evict or truncate its entry. */
 static void hold_body(struct paxos_room *room, struct tc_blob *body) {
     if (body == NULL)
         return;
@@ -32,7 +32,7 @@ void paxos__out_begin(struct paxos *p, struct paxos_out *out) {
     p->hardstate = false;
 }
 
-/* A message and, until the step ends, what it waits for. */
+/* An outgoing message and its durability condition, which is resolved at the end of the step. */
 struct queued {
     struct paxos_send send;
     enum after after;
@@ -54,7 +54,7 @@ void paxos__promise(struct paxos *p, uint64_t ballot) {
     p->promised = ballot;
     p->hardstate = !TC_MUTANT("promise-not-durable");
     if (p->hardstate)
-        p->hard_seq = p->seq + 1; /* this step's unit: not durable before it is even written */
+        p->hard_seq = p->seq + 1; /* the write unit that this step will issue */
     paxos__see_round(p, ballot);
 }
 
@@ -118,7 +118,7 @@ size_t paxos__fit(const struct paxos *p, uint64_t from, size_t count_max, uint64
     return count;
 }
 
-/* A node holds thousands of groups of which few write at a time: the ring starts small. */
+/* The ring starts small because a node has thousands of groups and few write concurrently. */
 static void pending_grow(struct paxos *p) {
     size_t cap = paxos__pending_cap(p) * 2;
     cap = cap ? cap : PAXOS_PENDING_MIN;
@@ -138,7 +138,7 @@ static void pending_push(struct paxos *p, uint64_t repair) {
     struct pending w = {.seq = p->seq, .last = paxos__log_last(&p->log), .repair = repair};
     bool full = p->pending_count + PAXOS_FETCHES_MAX + 1 >= PAXOS_PENDING_MAX;
     if (full && repair == 0 && paxos__pending(p, p->pending_count - 1)->repair == 0) {
-        *paxos__pending(p, p->pending_count - 1) = w; /* both are durable once the newer one is */
+        *paxos__pending(p, p->pending_count - 1) = w; /* the newer unit's sync covers both */
         return;
     }
     if (p->pending_count == paxos__pending_cap(p))
@@ -146,7 +146,7 @@ static void pending_push(struct paxos *p, uint64_t repair) {
     *paxos__pending(p, p->pending_count++) = w;
 }
 
-/* The first unit that makes the log durable up to index. */
+/* Return the first write unit that makes the log durable up to index, or 0 if it already is. */
 static uint64_t seq_covering(const struct paxos *p, uint64_t index) {
     if (index <= p->durable)
         return 0;
@@ -234,7 +234,7 @@ void paxos__out_end(struct paxos *p) {
         p->was_serving = !p->was_serving;
         out->role_changed = true;
     }
-    /* A joint configuration's body is needed again when the final one is proposed. */
+    /* Keep the body of a joint configuration: the final one reuses its driver data. */
     uint64_t old = min_u64(p->durable, p->applied);
     if (quorum_is_joint(paxos__config(p)))
         old = min_u64(old, paxos__config_index(p) - (paxos__config_index(p) > 0));

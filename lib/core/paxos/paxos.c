@@ -1,5 +1,5 @@
-/* One step: an event goes to the part of the machine that it concerns, then what follows from it
- * is done for the role that the replica has now. */
+/* paxos_step: dispatch the event to its handler, then do the follow-up work for the replica's
+ * resulting role. */
 #include "core/paxos/paxos_private.h"
 
 const struct quorum_config *paxos__config(const struct paxos *p) {
@@ -69,8 +69,8 @@ static tc_err dispatch(struct paxos *p, const struct paxos_msg *m) {
     }
 }
 
-/* Rounds rise by one per campaign. A leap is not an election but damage, and to follow it would use
- * up the rounds of this group for ever. */
+/* Rounds increase by one per campaign, so a huge jump indicates corruption. Accepting it could
+ * permanently exhaust the group's rounds. */
 static bool round_leaps(const struct paxos *p, uint64_t ballot) {
     return paxos_ballot_round(ballot) > p->round_seen + PAXOS_ROUND_LEAP_MAX;
 }
@@ -87,7 +87,7 @@ static tc_err receive(struct paxos *p, const struct paxos_msg *m) {
     return dispatch(p, m);
 }
 
-/* A log replica has nothing to apply: what is committed and durable is all it owes. */
+/* A log replica has no B-tree, so entries count as applied once committed and durable. */
 static void apply_nothing(struct paxos *p, uint64_t index) {
     if (p->log_only && index > p->applied)
         p->applied = index;
@@ -112,7 +112,8 @@ static void tick(struct paxos *p) {
         paxos__tick_leader(p);
 }
 
-/* Rot that a running replica met. Its body is not in memory, else nobody would have read it. */
+/* The driver failed to read an entry from disk. Its body is not in memory, or the driver would not
+ * have needed to read it. */
 static void faulty(struct paxos *p, uint64_t index) {
     if (index > p->durable || !paxos__log_spoil(&p->log, index))
         return;

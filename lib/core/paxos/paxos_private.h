@@ -1,11 +1,25 @@
-/* What the files of core/paxos do for each other; the machine's state is in paxos_state.h.
+/* Functions shared between the files of core/paxos. The state is in paxos_state.h.
  *
- * paxos.c step · start.c begin and end · base.c snapshots, trimming · out.c output · elect.c
- * suspicion, asking · acceptor.c PREPARE and ACCEPT · candidate.c campaigns, promises · adopt.c the
- * best log · wanted.c what is unreadable in it · leader.c proposals, commit, lease · replicate.c
- * what followers are sent and answer · resign.c handing over · member.c peers, learners ·
- * configure.c change of members · force.c members that are given up · excluded.c who was left out ·
- * quiet.c beats by node · repair.c FETCH, archive · log.c, log_config.c the log.
+ *   paxos.c       event dispatch
+ *   start.c       creating and freeing a replica
+ *   out.c         building a step's output; tracking write units
+ *   base.c        snapshots and trimming
+ *   elect.c       failure detection and pre-votes
+ *   acceptor.c    handling PREPARE and ACCEPT
+ *   candidate.c   campaigns and promises
+ *   adopt.c       adopting the best promised log
+ *   unreadable.c  unreadable entries found during a campaign
+ *   leader.c      proposals, commit index and lease
+ *   replicate.c   sending entries to followers
+ *   resign.c      leadership transfer
+ *   member.c      peers and learners
+ *   configure.c   membership changes
+ *   force.c       forced recovery without a quorum
+ *   excluded.c    removed replicas
+ *   quiet.c       quiet groups
+ *   repair.c      fetching entries from peers and from the archive
+ *   split.c       splits and merges
+ *   check.c       invariants
  */
 #ifndef TC_CORE_PAXOS_PRIVATE_H
 #define TC_CORE_PAXOS_PRIVATE_H
@@ -19,7 +33,8 @@
 #include <inttypes.h>
 
 #define PAXOS_ROUND_LEAP_MAX (1ull << 32)
-/* Ballot of a restore mark: what leads there was committed, for the archive says so. */
+/* Ballot of paxos.restore when it marks the end of the archive. All entries up to there are known
+ * to be committed. */
 #define PAXOS_RESTORE_ARCHIVED UINT64_MAX
 
 #define TRACE(p, ...) TC_TRACE((p)->trace, __VA_ARGS__)
@@ -29,30 +44,31 @@
 #define AT_ARGS(m)    (m).index, paxos_ballot_round((m).ballot), paxos_ballot_replica_id((m).ballot)
 
 /* out.c */
-/* Drop the references that keep the bodies of the last step's output alive. */
+/* Release the references to the entry bodies in the previous step's output. */
 void paxos__release_bodies(struct paxos_room *room);
 void paxos__out_begin(struct paxos *p, struct paxos_out *out);
-/* Number the unit, resolve after-marks and fill what every step reports. */
+/* Number the write unit, set each message's after_seq, and fill the remaining output fields. */
 void paxos__out_end(struct paxos *p);
-/* When a message may leave: at once, after this step's unit or, if there is none, the newest one,
- * or after the log is durable up to an index and the promise is. */
+/* When a message may be sent: immediately; once all write units so far are durable; or once the
+ * promise and the log up to the message's mark are durable. */
 enum after {
     AFTER_NOTHING,
     AFTER_ALL,
     AFTER_INDEX,
 };
 void paxos__send(struct paxos *p, const struct paxos_msg *msg, enum after after);
-/* Append to the log and to this step's unit. */
+/* Append e to the log and to this step's write unit. */
 TC_MUST_USE tc_err paxos__write(struct paxos *p, const struct paxos_entry *e);
-/* Drop index and above, in the log and in what is known of its durability. */
+/* Truncate the log from index onward, and lower the durability tracking to match. */
 void paxos__cut(struct paxos *p, uint64_t index);
-/* False: too many repairs wait for the disk; the entry stays FAULTY and is fetched again. */
+/* Repair a FAULTY entry with e's body. Return false if too many repairs are pending; the entry then
+ * stays FAULTY and is fetched again. */
 bool paxos__repair_write(struct paxos *p, const struct paxos_entry *e);
 void paxos__promise(struct paxos *p, uint64_t ballot);
 void paxos__ask_snapshot(struct paxos *p, uint32_t replica_id);
-/* Entries [from, from + count) copied for a message. The room holds their bodies. */
+/* Copy entries [from, from + count) for a message. The room keeps their bodies alive. */
 const struct paxos_entry *paxos__copy_entries(struct paxos *p, uint64_t from, size_t count);
-/* How many entries from index on fit into one message. */
+/* Return how many entries, starting at index from, fit into one message. */
 size_t paxos__fit(const struct paxos *p, uint64_t from, size_t count_max, uint64_t bytes_max);
 
 /* paxos.c */
@@ -60,14 +76,14 @@ const struct quorum_config *paxos__config(const struct paxos *p);
 struct paxos_mark paxos__last(const struct paxos *p);
 uint64_t paxos__jitter(struct paxos *p, uint64_t max_ns);
 void paxos__durable(struct paxos *p, uint64_t seq);
-/* Highest index that may be acknowledged: before the first FAULTY entry. */
+/* Cap index just below the first FAULTY entry: the result may be acknowledged. */
 uint64_t paxos__sound(const struct paxos *p, uint64_t index);
 void paxos__see_round(struct paxos *p, uint64_t ballot);
 
 static inline size_t paxos__pending_cap(const struct paxos *p) {
     return p->pending.len / sizeof(struct pending);
 }
-/* The i-th unit that waits, oldest first. */
+/* Return the i-th pending write unit, oldest first. */
 static inline struct pending *paxos__pending(const struct paxos *p, size_t i) {
     return &(
         (struct pending *)(void *)p->pending.data)[(p->pending_head + i) % paxos__pending_cap(p)];
@@ -76,54 +92,56 @@ static inline struct pending *paxos__pending(const struct paxos *p, size_t i) {
 /* base.c */
 tc_err paxos__installed(struct paxos *p, const struct paxos_event *ev);
 tc_err paxos__trim(struct paxos *p, uint64_t index);
-/* The log holds the place of the B-tree. After a snapshot its tail is still on its way, and what
- * the B-tree has of that was chosen: who led with a log that lacks it would write other entries
- * there, which nobody here applied, and the archive would never have the chosen ones. A quorum
- * always has them. */
+/* Return true if the log contains the entry at the B-tree's checkpoint. After a snapshot, that part
+ * of the log may still be in flight. Its entries were chosen, and a quorum always has them. A
+ * replica must not lead without them: it would write different entries at those indexes, never
+ * apply them, and keep the chosen ones out of the archive. */
 bool paxos__log_reaches_tree(const struct paxos *p);
-/* Members were given up, and the others went on from a log that lacked what this B-tree holds. */
+/* Return true if a FORCE continued from a log that lacks entries already applied to this B-tree. */
 bool paxos__tree_astray(const struct paxos *p);
 
 /* member.c */
 struct peer *paxos__peer(struct paxos *p, uint32_t replica_id);
-/* Follow the configuration in force; what is known of peers that stay is kept. */
+/* Rebuild the peer list from the current configuration, keeping the state of remaining peers. */
 void paxos__sync_peers(struct paxos *p);
-/* Where the configuration in force stands. */
+/* Return the log index of the current configuration. */
 uint64_t paxos__config_index(const struct paxos *p);
-/* Quorums under the configuration in force: what decides, everywhere. */
+/* quorum_reached and quorum_has for the current configuration. */
 uint64_t paxos__reached(const struct paxos *p, const struct quorum_value *values, size_t count);
 bool paxos__has(const struct paxos *p, const uint32_t *replica_ids, size_t count);
-/* STORAGE in the configuration in force, and it does hold a B-tree. */
+/* Return true if this replica can lead: it is a STORAGE member and has a B-tree. */
 bool paxos__able(const struct paxos *p);
 tc_err paxos__learn(struct paxos *p, uint32_t replica_id);
 tc_err paxos__unlearn(struct paxos *p, uint32_t replica_id);
 
 /* configure.c */
 tc_err paxos__configure(struct paxos *p, const struct paxos_event *ev);
-/* The next entry is a configuration, checked by the caller. */
+/* Append a CONF entry. The caller has validated the configuration. */
 TC_MUST_USE tc_err paxos__append_conf(struct paxos *p, const struct quorum_config *c,
                                       struct tc_slice driver);
-/* Leader: commit rose from before. Tell whom a final configuration left out. */
+/* Called when the leader's commit index advances from before. If that commits a final
+ * configuration, notify the removed members. */
 void paxos__committed(struct paxos *p, uint64_t before);
-/* Leader: after a joint configuration the final one; after that, leave if it is without this one.
+/* On the leader, follow a committed joint configuration with the final one. Resign once a committed
+ * configuration excludes this replica.
  */
 void paxos__advance_config(struct paxos *p);
 
 /* force.c */
 tc_err paxos__force(struct paxos *p, const struct paxos_event *ev);
-/* Members were given up, and everybody else is among replica_ids. */
+/* Return true if a FORCE is in progress and replica_ids includes every surviving member. */
 bool paxos__forced_has(const struct paxos *p, const uint32_t *replica_ids, size_t count);
-/* A leader that was elected without lost members states the configuration without them. */
+/* After winning a forced election, append a configuration without the lost members. */
 void paxos__force_config(struct paxos *p);
-/* The group goes on without this replica's configuration, in a later generation: it must not
- * campaign, and will hear that it was removed. */
+/* Return true if the group has moved to a later generation without this replica. The replica must
+ * not campaign; a peer will tell it that it was removed. */
 bool paxos__outlived(const struct paxos *p);
 
 /* elect.c */
 bool paxos__hears_leader(const struct paxos *p);
-/* What peers showed belongs to one round of questions. */
+/* Discard the configuration that peers reported. It is valid for one pre-vote round only. */
 void paxos__forget_shown(struct paxos *p);
-/* NULL: none. */
+/* Return the newer configuration that a peer reported in this pre-vote round, or NULL. */
 const struct quorum_config *paxos__shown(const struct paxos *p);
 void paxos__follow(struct paxos *p, uint64_t ballot, const char *why);
 void paxos__tick_follower(struct paxos *p);
@@ -135,109 +153,115 @@ tc_err paxos__recv_resign(struct paxos *p, const struct paxos_msg *m);
 tc_err paxos__recv_nudge(struct paxos *p, const struct paxos_msg *m);
 
 /* excluded.c */
-/* A committed configuration is without this replica, which was a member. */
+/* Return true if this replica was a member and a committed configuration removed it. */
 bool paxos__excluded(const struct paxos *p);
-/* A committed configuration excludes this replica. */
 void paxos__become_excluded(struct paxos *p);
-/* The sender is unknown to a newer committed configuration: tell it. True if it was told. */
+/* If a newer committed configuration excludes the sender, send it REMOVED and return true. */
 bool paxos__notify_removed(struct paxos *p, const struct paxos_msg *m);
 tc_err paxos__recv_removed(struct paxos *p, const struct paxos_msg *m);
 
 /* candidate.c */
 void paxos__campaign(struct paxos *p, uint64_t resigned_ballot);
-/* Ask for a promise and for the log that follows after. */
+/* Request a promise and the entries that follow `after`. */
 void paxos__send_prepare(struct paxos *p, const struct peer *to, struct paxos_mark after);
 tc_err paxos__recv_promise(struct paxos *p, const struct paxos_msg *m);
-/* Adopt, fetch or win, as far as the promises at hand allow. */
+/* Advance the campaign with the promises received so far: adopt entries, fetch one, or lead. */
 void paxos__candidate_advance(struct paxos *p);
-/* Give the campaign up, and let others try before the next one. */
+/* Abandon the campaign and back off, so that other replicas can try first. */
 void paxos__give_up_campaign(struct paxos *p, const char *why);
 
 /* adopt.c */
-/* A log that ends at a holds what one that ends at b may lack: its last ballot decides. */
+/* Return true if a log ending at a is better than one ending at b: its last ballot is higher, or
+ * the ballots are equal and it is longer. */
 bool paxos__log_better(const struct paxos_mark *a, const struct paxos_mark *b);
-/* Who promised the best log; NULL: none is better than the own one. */
+/* Return the peer that promised with the best log, or NULL if none is better than the local log. */
 struct peer *paxos__best_promiser(struct paxos *p);
 bool paxos__knows_newer_config(const struct paxos *p, const struct peer *f);
-/* Ask for the next page of the best log, once. */
+/* Request the next page of the best log, unless it has already been requested. */
 void paxos__pull(struct paxos *p, struct peer *best);
 tc_err paxos__adopt(struct paxos *p, const struct paxos_msg *m);
 
-/* wanted.c */
-/* An unreadable entry stands in the way: it was neither found nor can it be dropped yet. */
+/* unreadable.c */
+/* Return true if an unreadable entry blocks the campaign: no copy has been found, and it cannot be
+ * dropped yet. */
 bool paxos__want_blocks(struct paxos *p);
-/* Ask everybody for want, which is unreadable in the log of replica_id. */
+/* Request the entry want from all peers. It is unreadable in the log of replica_id. */
 void paxos__look_for(struct paxos *p, struct paxos_mark want, uint32_t replica_id);
 void paxos__look_for_own(struct paxos *p);
 
 /* acceptor.c */
 tc_err paxos__recv_prepare(struct paxos *p, const struct paxos_msg *m);
 tc_err paxos__recv_accept(struct paxos *p, const struct paxos_msg *m);
-/* Entries continue each other from mark: dense, ballots rising and at most ballot_max, chains. */
+/* Return true if m's entries extend m->mark: indexes are consecutive, ballots do not decrease or
+ * exceed ballot_max, and the chain hashes match. */
 bool paxos__entries_valid(const struct paxos *p, const struct paxos_msg *m, uint64_t ballot_max);
-/* Store entries after m->mark, which the log holds: keep equal ones, repair FAULTY ones, cut at
- * the first difference. */
+/* Store entries whose predecessor is in the log. Identical entries are kept, FAULTY ones are
+ * repaired, and the log is truncated at the first conflict. */
 tc_err paxos__store_entries(struct paxos *p, const struct paxos_entry *e, size_t count);
 
 /* leader.c */
 void paxos__lead(struct paxos *p);
 void paxos__tick_leader(struct paxos *p);
 tc_err paxos__propose(struct paxos *p, const struct paxos_event *ev);
-/* The next entry, at the own ballot. */
+/* Append an entry at this leader's ballot. */
 TC_MUST_USE tc_err paxos__append_own(struct paxos *p, const struct paxos_proposal *item);
-void paxos__leader_advance(struct paxos *p); /* commit and send */
+void paxos__leader_advance(struct paxos *p); /* advance the commit index and send entries */
 bool paxos__lease_valid(const struct paxos *p);
 bool paxos__serving(const struct paxos *p);
-/* When a quorum was last heard. */
+/* Return the latest time by which a quorum had responded. */
 uint64_t paxos__quorum_heard(const struct paxos *p);
 
 /* replicate.c */
-/* New entries are there: send them to whom the pipeline is open. */
+/* Mark every peer in PEER_REPLICATE mode as having new entries to send. */
 void paxos__pump_pipelines(struct paxos *p);
-/* Send every peer that has something to come what its mode and its window allow. */
+/* Send entries to each marked peer, as far as its mode and window allow. */
 void paxos__replicate(struct paxos *p);
-/* A beat for every peer, of its own or by its node. */
+/* Send a heartbeat to every peer that node heartbeats do not cover. */
 void paxos__beat(struct paxos *p);
-/* One beat without entries, to be answered with its send time. */
+/* Send an ACCEPT without entries. The response echoes its send time. */
 void paxos__send_beat(struct paxos *p, const struct peer *f);
-/* What the follower lacks is below the base: ask the driver, about once per lease. */
+/* Ask the driver to send f a snapshot, at most once per lease period. */
 void paxos__need_snapshot(struct paxos *p, struct peer *f);
 tc_err paxos__recv_accepted(struct paxos *p, const struct paxos_msg *m);
 
 /* resign.c */
 tc_err paxos__resign(struct paxos *p, uint32_t target, bool leaves);
 void paxos__advance_resign(struct paxos *p);
-/* Campaign with the own resignation, if it is time and nobody else did; true: it does. */
+/* If the successor has not taken over in time, campaign again and return true. */
 bool paxos__take_back(struct paxos *p);
 
 /* quiet.c */
-/* Give every peer its slot, and hold those and no others. */
+/* Assign each peer its node's support slot, and release the slots that are no longer needed. */
 void paxos__sync_slots(struct paxos *p, struct peer *peers, size_t count);
 void paxos__drop_slots(struct paxos *p);
-/* Leader: newest own send time that f or its node echoed, and when either was last heard. */
+/* On the leader, return the latest send time that f or its node echoed, and the time of the latest
+ * response from either. */
 uint64_t paxos__echo(const struct paxos *p, const struct peer *f);
 uint64_t paxos__heard(const struct paxos *p, const struct peer *f);
 void paxos__wake_peer(struct paxos *p, struct peer *f);
 void paxos__wake_all(struct paxos *p);
-/* The beat of a peer that is quiet or may become so; false: it needs one of its own. */
+/* Handle the heartbeat for a peer that is or may become quiet. Return false if the peer needs an
+ * ordinary heartbeat. */
 bool paxos__beat_quiet(struct paxos *p, struct peer *f);
 void paxos__recv_quiet(struct paxos *p, struct peer *f, const struct paxos_msg *m);
 void paxos__advance_quiet(struct paxos *p);
 void paxos__check_peers_support(struct paxos *p);
 bool paxos__leader_rests(const struct paxos *p);
-/* Follower: no promise to others before. */
+/* On a follower, return when the granted lease expires. Until then it rejects other candidates. */
 uint64_t paxos__granted_until(const struct paxos *p);
 bool paxos__supported(const struct paxos *p);
 bool paxos__follower_rests(const struct paxos *p);
 void paxos__unfortify(struct paxos *p);
 void paxos__renounce(struct paxos *p);
-/* An ACCEPT of the leader that is followed; true: the answer says QUIET. */
+/* Update the quiet state on an ACCEPT from the current leader. Return true if the response should
+ * carry PAXOS_F_QUIET. */
 bool paxos__follow_quiet(struct paxos *p, const struct paxos_msg *m, bool matched);
 void paxos__woken(struct paxos *p, uint32_t slot, uint64_t number);
 /* split.c */
-/* An entry that seals the log goes alone, under a settled configuration of storage replicas only: a
- * log replica applies nothing, so it could not make what follows.
- *   Errors   TC_ELIMIT, TC_EBUSY */
+/* Check that the log may be sealed. The entry must be proposed alone, under a committed, non-joint
+ * configuration of storage replicas only. A log replica applies no entries, so it could not create
+ * the new groups.
+ *   Errors  TC_ELIMIT, TC_EBUSY */
 tc_err paxos__may_seal(const struct paxos *p, size_t count);
 tc_err paxos__begin(struct paxos *p);
 

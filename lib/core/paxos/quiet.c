@@ -1,11 +1,11 @@
-/* Quiet groups: nothing is in flight, everybody knows so, and the nodes' support for each other
- * (core/support) stands in for this group's own beats (docs/internals/protocols/beats.md). */
+/* Quiet groups. When all replicas know that nothing is in flight, node heartbeats (core/support)
+ * replace the group's own (docs/internals/protocols/beats.md). */
 #include "core/paxos/paxos_private.h"
 
 #include "core/support/support.h"
 
 enum {
-    QUIET_PATIENCE_LEASES = 5, /* silence of a quorum's nodes that a quiet leader bears */
+    QUIET_PATIENCE_LEASES = 5, /* how long a quiet leader tolerates an unreachable quorum */
 };
 
 static uint64_t max_u64(uint64_t a, uint64_t b) {
@@ -39,7 +39,8 @@ void paxos__drop_slots(struct paxos *p) {
 
 /* ---- leader ---------------------------------------------------------------------------------- */
 
-/* The peer's node is the one that confirmed, and has let nobody else have what it promised. */
+/* Return true if the peer's node still has the boot number and epoch that the peer confirmed: it
+ * has not restarted or promised to another candidate since. */
 static bool confirmed(const struct paxos *p, const struct peer *f) {
     bool boot = support_acker_boot(p->support, f->slot) == f->fort_boot ||
                 TC_MUTANT("support-ignores-boot-id");
@@ -60,7 +61,8 @@ uint64_t paxos__heard(const struct paxos *p, const struct peer *f) {
     return max_u64(f->heard_ns, support_acked_ns(p->support, f->slot));
 }
 
-/* From here on only this group's own answers count, which are told by the next message or beat. */
+/* Stop counting the node's acknowledgments for this peer. The peer learns of the wake-up from the
+ * next message or node heartbeat. */
 void paxos__wake_peer(struct paxos *p, struct peer *f) {
     if (!f->asked_quiet)
         return;
@@ -82,7 +84,7 @@ void paxos__wake_all(struct paxos *p) {
     }
 }
 
-/* Nothing is on its way, and nothing has to be said. */
+/* Return true if nothing is in flight and the leader has nothing new to send. */
 static bool idle(const struct paxos *p) {
     uint64_t last = paxos__log_last(&p->log);
     if (!paxos__serving(p) || p->asking || p->commit != last || p->durable != last ||
@@ -109,7 +111,8 @@ static bool quorum_is_quiet(const struct paxos *p) {
     return paxos__has(p, replica_ids, count);
 }
 
-/* Neither its node nor this replica has answered for long: the node speaks first. */
+/* Return true if neither the peer nor its node has responded for a long time. The leader then waits
+ * for the node to respond before contacting the peer again. */
 static bool gone(const struct paxos *p, const struct peer *f) {
     return f->slot != 0 && !support_acks(p->support, f->slot, p->now_ns) &&
            f->heard_ns + 2 * p->opt.lease_ns < p->now_ns;
@@ -174,9 +177,9 @@ void paxos__advance_quiet(struct paxos *p) {
     p->reported_archived = p->archived;
 }
 
-/* What a peer confirmed holds while its node's process lives and promised nobody else. A node that
- * is silent for a while is not woken group by group: it has enough to do when it comes back, and
- * until then the lease runs out by itself. */
+/* A peer stays quiet until its node restarts or promises to another candidate. The groups of a node
+ * that is merely unreachable are not woken: that would add load when the node returns, and the
+ * lease expires on its own in the meantime. */
 static bool still_quiet(const struct paxos *p, const struct peer *f) {
     return f->quiet ? confirmed(p, f) : support_acks(p->support, f->slot, p->now_ns);
 }
@@ -231,8 +234,8 @@ void paxos__unfortify(struct paxos *p) {
     p->fortified = p->restless = false;
 }
 
-/* About to promise to somebody else although the leader has not said that its lease is over: its
- * node must never again count what this one acknowledged (M53). */
+/* Call before promising to another candidate when the leader has not resigned. Raising the epoch
+ * keeps the leader from counting this node's later acknowledgments for this replica. */
 void paxos__renounce(struct paxos *p) {
     if (p->fortified && !TC_MUTANT("promise-without-epoch-bump"))
         support_raise(p->support, p->fort_slot, p->fort_epoch);
@@ -249,7 +252,8 @@ static bool may_fortify(const struct paxos *p, const struct paxos_msg *m, uint32
     return true;
 }
 
-/* Beats overtake other messages: one that was sent later may have told already that it woke. */
+/* Node heartbeats can overtake group messages, so a later wake-up may already have been
+ * reported. */
 static bool woke_since(const struct peer *leader, const struct paxos_msg *m) {
     return leader->woken_boot == m->last.ballot && leader->woken_number > m->last.index;
 }

@@ -1,4 +1,5 @@
-/* FAULTY entries: asking for intact copies, and giving them. */
+/* Repairing the log: fetching FAULTY entries from peers, serving those requests, and storing
+ * entries from the archive. */
 #include "core/paxos/paxos_private.h"
 
 static void fetch_from(struct paxos *p, uint32_t replica_id, const struct paxos_mark *want) {
@@ -6,7 +7,7 @@ static void fetch_from(struct paxos *p, uint32_t replica_id, const struct paxos_
     paxos__send(p, &m, AFTER_NOTHING);
 }
 
-/* Members that a configuration in force, but not yet committed, leaves out may have the only copy.
+/* Also ask members that an uncommitted configuration removes, because they may have the only copy.
  */
 void paxos__send_fetch(struct paxos *p, const struct paxos_mark *want) {
     struct quorum_replica_ids before = quorum_voters(paxos__log_config(&p->log, p->commit));
@@ -40,7 +41,8 @@ tc_err paxos__recv_fetch(struct paxos *p, const struct paxos_msg *m) {
     if (same && (e->flags & PAXOS_FAULTY))
         return TC_OK;
     if (m->mark.index <= p->log.base.index) {
-        /* Trimmed here, so it was chosen and is in the state: only a snapshot can give it back. */
+        /* The entry was trimmed here, so it was chosen and applied. Only a snapshot can replace
+         * it. */
         if (p->role == PAXOS_LEADER && paxos__peer(p, m->from))
             paxos__need_snapshot(p, paxos__peer(p, m->from));
         return TC_OK;
@@ -65,7 +67,8 @@ static bool is_copy_of(const struct paxos_msg *m, const struct paxos_mark *want)
            (e->body_len == 0 || (e->body && e->body->len == e->body_len));
 }
 
-/* The body is that of the entry if the chain over its header and checksum is. */
+/* Return true if e's header and body checksum extend the local hash chain, which shows that e is
+ * the right entry. */
 static bool chain_fits(const struct paxos *p, const struct paxos_entry *e) {
     if (e->index > paxos__log_last(&p->log) + 1 || e->index <= p->log.base.index)
         return false;
@@ -88,8 +91,7 @@ static void fetched_wanted(struct paxos *p, struct peer *from, const struct paxo
     }
 }
 
-/* These entries continue this log, in the very place, and lead to nowhere but where the better log
- * begins. */
+/* Return true if the entries extend the local log and do not pass or contradict p->restore. */
 static bool lead_to_restore(const struct paxos *p, const struct paxos_entry *e, size_t count) {
     const struct paxos_entry *end = &e[count - 1];
     if (e->index > paxos__log_last(&p->log) + 1 || end->index > p->restore.index)
@@ -100,11 +102,11 @@ static bool lead_to_restore(const struct paxos *p, const struct paxos_entry *e, 
            (end->index < p->restore.index || end->chain == p->restore.chain);
 }
 
-/* The archive's word alone commits nothing: what it gave has to end in the very entry at which the
- * other replica's log begins, which was committed there. */
+/* Archived entries are committed only once they reach exactly the entry at which the better log
+ * begins, which that replica had committed. */
 static void check_restored(struct paxos *p) {
     if (!paxos__log_holds(&p->log, &p->restore))
-        return; /* more is to come */
+        return; /* more pages follow */
     TC_PROBE("paxos: committed entries came from the archive");
     TRACE(p, "restored up to %" PRIu64 " from the archive", p->restore.index);
     if (p->restore.index > p->commit)
@@ -114,8 +116,8 @@ static void check_restored(struct paxos *p) {
     p->restore = (struct paxos_mark){0};
 }
 
-/* Members were given up, and the archive's end is known: what it has up to there was committed. A
- * page at a time, so that the log can be trimmed while a long one is read. */
+/* During a FORCE the archive's end is known, and all entries up to it were committed. Commit page
+ * by page, so that the log can be trimmed during a long restore. */
 static void commit_archived(struct paxos *p, uint64_t index) {
     uint64_t last = paxos__log_last(&p->log);
     index = index < last ? index : last;
@@ -141,7 +143,7 @@ tc_err paxos__restored(struct paxos *p, const struct paxos_event *ev) {
 }
 
 tc_err paxos__recv_fetched(struct paxos *p, const struct paxos_msg *m) {
-    struct peer *from = paxos__peer(p, m->from); /* NULL: it was a member before */
+    struct peer *from = paxos__peer(p, m->from); /* NULL for a former member */
     if (p->role == PAXOS_CANDIDATE && p->want.index != 0 && p->want.index == m->mark.index &&
         p->want.chain == m->mark.chain) {
         fetched_wanted(p, from, m);
@@ -154,6 +156,7 @@ tc_err paxos__recv_fetched(struct paxos *p, const struct paxos_msg *m) {
     if (!is_copy_of(m, &want) || !chain_fits(p, m->entries))
         return m->entry_count ? TC_ECORRUPT : TC_OK;
     TRACE(p, "recv intact " AT_FMT " from %" PRIu32 " -> repair in place", AT_ARGS(want), m->from);
-    TC_IGNORE(paxos__store_entries(p, m->entries, 1)); /* held already: it can only be repaired */
+    /* The entry exists, so this only repairs it. */
+    TC_IGNORE(paxos__store_entries(p, m->entries, 1));
     return TC_OK;
 }

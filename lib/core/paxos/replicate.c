@@ -1,8 +1,8 @@
-/* What a leader sends each follower, and what it learns from the answers.
+/* Replication from the leader to its followers.
  *
- * A follower is probed until the place where the logs agree is known, then fed within a window;
- * what it lacks below the base a snapshot brings. Nothing here decides what is committed: that is
- * leader.c, which reads match and echo times alone. */
+ * The leader probes a follower until it finds where their logs match, then pipelines entries within
+ * a window. A follower behind the log base gets a snapshot. leader.c derives the commit index and
+ * the lease from the match indexes and echo times recorded here. */
 #include "core/paxos/paxos_private.h"
 
 static void send_accept(struct paxos *p, const struct peer *f, uint64_t prev, size_t count) {
@@ -34,7 +34,7 @@ void paxos__need_snapshot(struct paxos *p, struct peer *f) {
     paxos__ask_snapshot(p, f->replica_id);
 }
 
-/* Send what the mode and the window allow. Returns how many messages went out. */
+/* Send as many entries as the peer's mode and window allow. Return the number of messages sent. */
 static size_t pump(struct paxos *p, struct peer *f) {
     size_t sent = 0;
     f->pump = false;
@@ -61,8 +61,8 @@ void paxos__send_beat(struct paxos *p, const struct peer *f) {
     send_accept(p, f, prev < p->log.base.index ? p->log.base.index : prev, 0);
 }
 
-/* A beat renews the lease and tells the commit index; without progress since the last one, what was
- * in flight counts as lost and goes again. */
+/* A heartbeat renews the lease and carries the commit index. If the peer has made no progress since
+ * the previous one, the entries in flight are presumed lost and are sent again. */
 static void beat(struct paxos *p, struct peer *f) {
     if (f->mode == PEER_REPLICATE && f->next > f->match + 1 && f->beat_match == f->match) {
         TC_PROBE("paxos: in-flight entries were sent again");
@@ -76,19 +76,20 @@ static void beat(struct paxos *p, struct peer *f) {
     paxos__send_beat(p, f);
 }
 
-/* Move the sending position down to where the hint says that the logs may still agree. Stale and
- * repeated hints must not do so: each would start another round of sending. */
+/* Lower next to where the follower's hint says that the logs may match. Stale and duplicate hints
+ * are ignored, because each would trigger another retransmission. */
 static void rewind_to(struct paxos *p, struct peer *f, const struct paxos_msg *m) {
     uint64_t rejected = m->last.index;
     uint64_t at = m->mark.index;
     if (f->mode == PEER_SNAPSHOT && at < p->log.base.index)
         return;
     if (m->echo_ns < f->rewound_ns)
-        return; /* of what was sent before the last rewind: that was answered by it */
+        return; /* a response to a message sent before the last rewind */
     if (f->mode == PEER_PROBE && rejected != f->next - 1)
         return;
     if (rejected <= f->match && m->echo_ns > f->matched_ns && at < f->match) {
-        /* It acknowledged that place before this was sent: its disk lost what it vouched for. */
+        /* The follower had acknowledged this index before the message was sent, so it has lost
+         * data. */
         TC_PROBE("paxos: a follower lost what it had acknowledged");
         f->match = at;
     }
@@ -105,9 +106,9 @@ static void rewind_to(struct paxos *p, struct peer *f, const struct paxos_msg *m
           m->from, f->next - 1);
 }
 
-/* The follower's log is not this one's prefix. Either it is committed there, by a snapshot or the
- * archive, so that a later leader must have been: then this one has had its time. Or somebody is
- * wrong. */
+/* The follower's log is not a prefix of the leader's. If the follower has committed that position
+ * (from a snapshot or the archive), a later leader exists and this one steps down. Otherwise the
+ * message is corrupt. */
 static tc_err contradicted(struct paxos *p, const struct paxos_msg *m) {
     if (TC_MUTANT("count-old-ballot-acks"))
         return TC_OK;
@@ -155,7 +156,7 @@ tc_err paxos__recv_accepted(struct paxos *p, const struct paxos_msg *m) {
         return TC_OK;
     }
     f->heard_ns = p->now_ns;
-    if (m->echo_ns >= f->echo_ns) { /* a late answer tells how it was, and none may follow */
+    if (m->echo_ns >= f->echo_ns) { /* a delayed response must not overwrite newer state */
         f->has_tree = (m->flags & PAXOS_F_BTREE) != 0;
         f->quarantined = (m->flags & PAXOS_F_QUARANTINE) != 0;
     }

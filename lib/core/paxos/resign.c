@@ -1,15 +1,14 @@
-/* Handing over in writing: the successor starts at once, with the resignation as the proof that
- * this ballot's lease is over for good.
+/* Leadership transfer. The RESIGN message proves that the leader's lease has ended, so the
+ * successor can campaign immediately.
  *
- * The leader asks first and serves on: only a peer that answers a question sent after the begin of
- * the hand-over may succeed. Whoever was heard a moment ago may have been cut off since, or have
- * started again, and a resignation that it cannot use costs the group a lease. If the successor
- * dies with the resignation in its hands, whoever wrote it takes it back: the proof is good for
- * anybody. */
+ * The leader first sends a heartbeat and keeps serving. Only a peer that responds to it may take
+ * over: a peer heard from just before may since have been cut off or restarted, and a wasted
+ * resignation leaves the group without a leader for a lease period. If the successor fails after
+ * the resignation, the old leader campaigns again, because any replica may use the proof. */
 #include "core/paxos/paxos_private.h"
 
 enum {
-    ANSWER_BEATS = 2, /* so long a peer has to answer, and then to catch up */
+    ANSWER_BEATS = 2, /* heartbeat intervals allowed to respond, and again to catch up */
 };
 
 static uint64_t patience_ns(const struct paxos *p) {
@@ -20,14 +19,13 @@ static bool may_succeed(const struct paxos *p, const struct peer *f) {
     return !f->learner && quorum_may_lead(paxos__config(p), f->replica_id);
 }
 
-/* Worth asking. Whoever has just started ignores a resignation: its boot quarantine forbids it to
- * campaign. */
+/* Return true if f could take over. A peer in its startup quarantine ignores a resignation. */
 static bool can_campaign(const struct paxos *p, const struct peer *f) {
     return may_succeed(p, f) && paxos__heard(p, f) + p->opt.suspect_ns > p->now_ns &&
            !f->quarantined;
 }
 
-/* It has answered the question, and lags by no more than what a pipeline holds. */
+/* Return true if f has responded since the transfer began and lags by at most one window. */
 static bool answered(const struct paxos *p, const struct peer *f) {
     bool fresh = f->echo_ns >= p->resign_asked_ns || TC_MUTANT("transfer-without-probe");
     return can_campaign(p, f) && fresh && f->has_tree && f->mode == PEER_REPLICATE &&
@@ -38,7 +36,7 @@ static bool is_wanted(const struct paxos *p, const struct peer *f) {
     return p->resign_target == 0 || p->resign_target == f->replica_id;
 }
 
-/* Send the question, a beat without entries, to everybody who may take over. */
+/* Send a heartbeat to every peer that could take over. Return how many there are. */
 static size_t beat_successors(struct paxos *p) {
     size_t asked = 0;
     for (size_t i = 0; i < p->peer_count; i++) {
@@ -51,8 +49,8 @@ static size_t beat_successors(struct paxos *p) {
     return asked;
 }
 
-/* Nobody loses anything when this leader steps down: nobody else may lead, or its quorum does not
- * hear it. */
+/* Return true if stepping down costs no availability: no other member can lead, or the leader has
+ * lost contact with its quorum. */
 static bool leads_alone(const struct paxos *p) {
     bool others = false;
     for (size_t i = 0; i < p->peer_count; i++)
@@ -103,7 +101,7 @@ tc_err paxos__resign(struct paxos *p, uint32_t target, bool leaves) {
     return TC_OK;
 }
 
-/* Nobody answered, or the successor does not catch up: nothing has been given away yet. */
+/* No peer responded, or the successor did not catch up. No RESIGN was sent, so keep leading. */
 static void give_up(struct paxos *p) {
     TC_PROBE("paxos: a hand-over was given up, nobody took it");
     TRACE(p, "nobody takes over -> lead on");
@@ -139,7 +137,7 @@ static void step_down(struct paxos *p, const struct peer *successor) {
         return;
     TC_PROBE("paxos: a leader handed over");
     paxos__follow(p, 0, "resigned");
-    p->suspect_at_ns += p->opt.lease_ns; /* the successor goes first */
+    p->suspect_at_ns += p->opt.lease_ns; /* let the successor campaign first */
 }
 
 void paxos__advance_resign(struct paxos *p) {

@@ -1,7 +1,7 @@
-/* paxos_room: the memory that outputs of steps lie in.
+/* paxos_room: the buffers that hold the output of a step.
  *
- * Replicas of one thread may share a room: it stays warm, and an idle replica needs none of its
- * own. The output of a step then lasts until the next step of any of them.
+ * Replicas on the same thread may share a room. The memory then stays in cache, and idle replicas
+ * need none of their own. A step's output is valid until the next step of any of those replicas.
  */
 #ifndef TC_CORE_PAXOS_ROOM_H
 #define TC_CORE_PAXOS_ROOM_H
@@ -9,7 +9,7 @@
 struct paxos_room;
 
 struct paxos_room *paxos_room_new(void);
-/* After the last replica that uses it. NULL is a no-op. */
+/* Free the room after all replicas that use it have been freed. NULL is a no-op. */
 void paxos_room_free(struct paxos_room *room);
 
 #endif

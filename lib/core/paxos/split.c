@@ -1,4 +1,4 @@
-/* Both ends of a split and of a merge: the last entry of a parent, and how a child begins. */
+/* Splits and merges: sealing the parent's log and starting the child's. */
 #include "base/hash.h"
 #include "core/paxos/paxos_private.h"
 
@@ -55,7 +55,7 @@ tc_err paxos__begin(struct paxos *p) {
     p->newborn = false;
     p->role = PAXOS_CANDIDATE;
     p->ballot = p->promised;
-    p->resigned_ballot = p->promised; /* nobody had to miss a leader */
+    p->resigned_ballot = p->promised; /* report by_choice: no leader failed */
     paxos__lead(p);
     return TC_OK;
 }

@@ -1,7 +1,7 @@
-/* How a replica begins from what its disk held, and how it ends.
+/* Creating a replica from its recovered state, and freeing it.
  *
- * Nothing that a replica granted or heard survives a stop, only what was durable: a beginning is
- * where that is made good, so it stands apart from the steps that follow. */
+ * Only durable state survives a restart. The replica forgets which leases it granted, so startup
+ * must compensate for that. */
 #include "core/paxos/paxos_private.h"
 #include "core/support/support.h"
 
@@ -45,8 +45,8 @@ static tc_err load_entries(struct paxos *p, const struct paxos_recovery *r) {
     return r->checkpoint_index >= r->base.index || r->log_only ? TC_OK : TC_ECORRUPT;
 }
 
-/* A snapshot may be ahead of the log behind it, and that log may end in entries that were never
- * chosen: a checkpoint says nothing about a log that does not hold its place. */
+/* A snapshot may be ahead of the log, and the log may end in entries that were never chosen. The
+ * checkpoint therefore gives a commit index only if the log contains the checkpoint's entry. */
 static uint64_t commit_at_start(const struct paxos *p, const struct paxos_recovery *r) {
     struct paxos_mark at = {.index = r->checkpoint_index, .chain = r->checkpoint_chain};
     if (TC_MUTANT("checkpoint-trusts-stale-log"))
@@ -59,7 +59,7 @@ static uint64_t commit_at_start(const struct paxos *p, const struct paxos_recove
     return at.index;
 }
 
-/* Nobody leads in an older generation than its configuration's (force.c). */
+/* A replica must not lead in a generation older than that of its configuration (force.c). */
 static uint64_t first_ballot_of(const struct quorum_config *c) {
     return paxos_ballot(paxos_generation(c->version) << PAXOS_GENERATION_ROUND_BITS, 0);
 }
@@ -80,8 +80,8 @@ static void start(struct paxos *p, const struct paxos_recovery *r) {
     p->commit = commit_at_start(p, r);
     if (TC_MUTANT("restart-commits-whole-log"))
         p->commit = last;
-    /* Grants are volatile: whatever this replica granted before it stopped runs out first. One that
-     * never promised anything cannot have granted anything. */
+    /* Granted leases are not stored, so wait until any lease granted before the restart has
+     * expired. A replica that has never promised cannot have granted one. */
     p->quarantine_until_ns =
         virgin || TC_MUTANT("no-quarantine-after-start") ? 0 : p->now_ns + p->opt.lease_ns;
     p->suspect_at_ns = p->now_ns + (virgin ? 0 : p->opt.suspect_ns);
@@ -152,7 +152,7 @@ void paxos_free(struct paxos *p) {
         return;
     struct tc_arena self = p->self;
     if (p->role == PAXOS_LEADER)
-        paxos__wake_all(p); /* nobody must go on trusting a leader that is gone */
+        paxos__wake_all(p); /* quiet followers must stop relying on this leader */
     paxos__drop_slots(p);
     paxos__log_deinit(&p->log);
     if (p->owns_room)

@@ -1,16 +1,18 @@
-/* An unreadable entry above everything known as committed, met by a candidate.
+/* Unreadable, possibly uncommitted entries that a candidate finds.
  *
- * It may have been chosen or not. The candidate asks everybody for an intact copy, and drops it
- * once those that provably never had it block every quorum: then it was never chosen. */
+ * Such an entry may or may not have been chosen. The candidate asks all peers for an intact copy.
+ * If enough voters never had the entry that no quorum could have accepted it, it was not chosen and
+ * is dropped. */
 #include "core/paxos/paxos_private.h"
 
-/* The wanted entry stands in the own log, unreadable, and not at a promiser. */
+/* Return true if the unreadable entry is in the local log, not only in a promising peer's. */
 static bool wants_own(const struct paxos *p) {
     return p->want.index != 0 && paxos__log_holds(&p->log, &p->want);
 }
 
-/* Without the voters that provably never had the wanted entry, this configuration has no quorum. In
- * a joint one the new members alone may have chosen it, by the final one above it. */
+/* Return true if c has no quorum without the voters that never had the entry. For a joint
+ * configuration only the new set is checked, because that set alone could have chosen the entry
+ * under the final configuration. */
 static bool absent_block(struct paxos *p, const struct quorum_config *c) {
     struct quorum_config decisive = {.version = c->version,
                                      .sets[0] = c->sets[quorum_is_joint(c) ? 1 : 0]};
@@ -26,10 +28,10 @@ static bool absent_block(struct paxos *p, const struct quorum_config *c) {
     return !quorum_has(&decisive, replica_ids, count);
 }
 
-/* The replicas that provably never had the wanted entry block every quorum, under the configuration
- * in force there and the one in force here: it was never chosen, and what its promiser, or this
- * log, holds from there on is void. (An unreadable CONF is judged by the one before it: a joint one
- * needs those members too, and a final one is judged by its joint one's new members.) */
+/* Drop the entry and everything after it if it cannot have been chosen, under either the
+ * configuration before it or the current one. Using the preceding configuration also works for an
+ * unreadable CONF entry: a joint configuration needs a quorum of the old members too, and a final
+ * one has the new members of its joint one. */
 static bool drop_wanted(struct paxos *p) {
     const struct quorum_config *there = paxos__log_config(&p->log, p->want.index - 1);
     bool blocked = absent_block(p, there) && absent_block(p, paxos__config(p));
@@ -42,7 +44,7 @@ static bool drop_wanted(struct paxos *p) {
         TC_PROBE("paxos: a candidate dropped an unreadable entry of its own");
         paxos__cut(p, p->want.index);
     }
-    for (size_t i = 0; i < p->peer_count; i++) /* one that never had it has another log */
+    for (size_t i = 0; i < p->peer_count; i++) /* a peer that never had it has a different log */
         if (p->peers[i].promised && !p->peers[i].absent &&
             !paxos__log_better(&p->want, &p->peers[i].last))
             p->peers[i].last = paxos__last(p);
@@ -53,7 +55,7 @@ static bool drop_wanted(struct paxos *p) {
 bool paxos__want_blocks(struct paxos *p) {
     const struct peer *best = paxos__best_promiser(p);
     if (wants_own(p) && (best || p->want.index <= p->commit))
-        p->want = (struct paxos_mark){0}; /* that log decides, or the archive has, what it is */
+        p->want = (struct paxos_mark){0}; /* the better log or the archive will supply the entry */
     if (p->want.index != 0 && best && p->want_replica_id != p->replica_id &&
         p->want_replica_id != best->replica_id) {
         TC_PROBE("paxos: a better log than the one with the unreadable entry was promised");
@@ -70,14 +72,15 @@ void paxos__look_for(struct paxos *p, struct paxos_mark want, uint32_t replica_i
     paxos__send_fetch(p, &p->want);
 }
 
-/* The own log is the best and has an unreadable entry. One that is committed is repaired, sooner or
- * later; one above may have been chosen or not, and it may be that nobody else is able to find out.
+/* The local log is the best one but has an unreadable entry. A committed entry is repaired in the
+ * usual way. An uncommitted one may or may not have been chosen, and this candidate may be the only
+ * replica that can find out.
  */
 void paxos__look_for_own(struct paxos *p) {
     const struct paxos_entry *e = paxos__log_at(&p->log, p->log.faulty_first);
     TC_ASSERT(e != NULL);
     if (e->body != NULL || e->index <= p->commit)
-        return; /* its repair is on the way to the disk, or it is asked for like any follower's */
+        return; /* the repair is being written, or the usual fetch handles it */
     struct paxos_mark want = paxos__log_mark(&p->log, e->index);
     TRACE(p, "own entry " AT_FMT " is unreadable -> look for an intact copy", AT_ARGS(want));
     paxos__look_for(p, want, p->replica_id);

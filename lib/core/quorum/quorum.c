@@ -86,8 +86,8 @@ static uint64_t value_of(const struct quorum_value *values, size_t count, uint32
     return 0;
 }
 
-/* The value that a majority of one set has reached: with the set's values in falling order, the
- * one in the middle. */
+/* Return the highest value that a majority of the set has reached: the middle one in descending
+ * order. */
 static uint64_t set_reached(const struct quorum_set *s, const struct quorum_value *values,
                             size_t count) {
     uint64_t sorted[QUORUM_MEMBERS_MAX];

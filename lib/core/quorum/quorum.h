@@ -1,11 +1,11 @@
-/* quorum: who belongs to a replication group, and which sets of its members decide.
+/* quorum: the membership of a replication group, and quorum arithmetic.
  *
- * A configuration names the members; a joint one (while a member is being replaced) carries a
- * second set, and then every decision needs a majority of both.
- * Pure; no allocation; structs are plain values of fixed size.
+ * A configuration lists the members. While a member is being replaced, the configuration is joint:
+ * it has a second set, and every decision needs a majority of both sets.
+ * Pure; the structs are fixed-size values and need no allocation.
  *
- * Invariant (quorum_valid): replica_ids are non-zero and unique in a set, a set that is used has 1
- * to QUORUM_MEMBERS_MAX members of which at least one is STORAGE, version > 0.
+ * Invariant (quorum_valid): version > 0; replica IDs are nonzero and unique within a set; each set
+ * in use has 1 to QUORUM_MEMBERS_MAX members, at least one of them STORAGE.
  */
 #ifndef TC_CORE_QUORUM_H
 #define TC_CORE_QUORUM_H
@@ -20,7 +20,7 @@ enum {
     QUORUM_UUID_BYTES = 16,
     QUORUM_VOTERS_MAX = 2 * QUORUM_MEMBERS_MAX, /* both sets of a joint configuration */
     QUORUM_ENCODED_BYTES_MAX = 1024,
-    QUORUM_RID_MAX = 1 << 24, /* replica_ids are below */
+    QUORUM_RID_MAX = 1 << 24, /* exclusive upper bound of replica IDs */
 };
 
 enum quorum_role {
@@ -32,7 +32,7 @@ struct quorum_member {
     uint32_t replica_id;
     enum quorum_role role;
     uint8_t store[QUORUM_UUID_BYTES];
-    char zone[QUORUM_ZONE_BYTES_MAX + 1]; /* NUL terminated and padded */
+    char zone[QUORUM_ZONE_BYTES_MAX + 1]; /* NUL-terminated and zero-padded */
 };
 
 struct quorum_set {
@@ -41,11 +41,11 @@ struct quorum_set {
 };
 
 struct quorum_config {
-    uint64_t version;          /* rises by one with every CONF entry */
+    uint64_t version;          /* increases by one with each CONF entry */
     struct quorum_set sets[2]; /* sets[1] is used in a joint configuration only */
 };
 
-/* The distinct replica_ids of both sets, in rising order. */
+/* The distinct replica IDs of both sets, in ascending order. */
 struct quorum_replica_ids {
     uint32_t count;
     uint32_t replica_ids[QUORUM_VOTERS_MAX];
@@ -56,30 +56,31 @@ static inline bool quorum_is_joint(const struct quorum_config *c) {
     return c->sets[1].count > 0;
 }
 struct quorum_replica_ids quorum_voters(const struct quorum_config *c);
-/* The member with this replica_id, the newer set's word first; NULL if there is none. */
+/* Return the member with this ID, preferring its record in the new set; NULL if there is none. */
 const struct quorum_member *quorum_find(const struct quorum_config *c, uint32_t replica_id);
-/* Member of either set: its promises and acknowledgements count. */
+/* Return true if the replica is in either set, so that its promises and acknowledgments count. */
 bool quorum_may_vote(const struct quorum_config *c, uint32_t replica_id);
-/* STORAGE in every set that names it: it may campaign, lead and serve. */
+/* Return true if the replica is a member with role STORAGE in every set that includes it. */
 bool quorum_may_lead(const struct quorum_config *c, uint32_t replica_id);
 bool quorum_may_serve(const struct quorum_config *c, uint32_t replica_id);
 
-/* A value per replica_id, for the arithmetic below; replica_ids that are absent count as 0. */
+/* One replica's value for quorum_reached. Replicas that are not listed count as 0. */
 struct quorum_value {
     uint32_t replica_id;
     uint64_t value;
 };
-/* The largest v such that members with a value >= v are a quorum; 0 if there is none. With match
- * indices it is the committed index, with echoed send times the moment a quorum granted. */
+/* Return the largest v such that the members with a value >= v are a quorum; 0 if there is none.
+ * For match indexes this is the commit index; for echoed send times it is the start of the
+ * lease. */
 uint64_t quorum_reached(const struct quorum_config *c, const struct quorum_value *values,
                         size_t count);
-/* replica_ids contains a majority of every set in use. */
+/* Return true if replica_ids contains a majority of every set in use. */
 bool quorum_has(const struct quorum_config *c, const uint32_t *replica_ids, size_t count);
 
 /* Append the encoding: u8 version = 1 | u64 config version | per set: u8 count, members {u32
  * replica_id, u8 role, 16 bytes store, u8 zone length, zone}. */
 void quorum_encode(const struct quorum_config *c, struct tc_buf *out);
-/*   Errors   TC_ECORRUPT  not a valid configuration, or bytes follow it; ret_config is untouched */
+/* Errors  TC_ECORRUPT  invalid configuration or trailing bytes; ret_config is unchanged */
 TC_MUST_USE tc_err quorum_decode(struct tc_slice bytes, struct quorum_config *ret_config);
 
 #endif

@@ -1,4 +1,4 @@
-/* Beats and acknowledgements: sending, taking, falling silent. */
+/* Sending and receiving node heartbeats and acknowledgments, and detecting unreachable peers. */
 #include "core/support/support_private.h"
 
 static struct listed *listed(const struct slot *t, size_t *ret_count) {
@@ -6,7 +6,7 @@ static struct listed *listed(const struct slot *t, size_t *ret_count) {
     return (struct listed *)(void *)t->wakes.data;
 }
 
-/* ---- time */
+/* ---- timers */
 
 static void note_silence(struct support *s, struct slot *t, uint64_t now_ns) {
     if (!t->silent && t->heard_ns + s->p.suspect_ns <= now_ns) {
@@ -62,7 +62,7 @@ void support_void(struct support *s, uint64_t now_ns) {
         slots[i].echo_ns = 0;
 }
 
-/* ---- beats out */
+/* ---- sending heartbeats */
 
 static void fill_wakes(struct support *s, struct slot *t, struct support_beat *b) {
     size_t count;
@@ -80,7 +80,7 @@ static void fill_wakes(struct support *s, struct slot *t, struct support_beat *b
     b->wakes = (const struct support_wake *)(const void *)s->beat_wakes.data;
 }
 
-/* Beats to all peers go together: the phase is the clock's, not the slot's. */
+/* Due times are aligned to the clock, so that the heartbeats to all peers are sent together. */
 bool support_next_beat(struct support *s, uint64_t now_ns, struct support_beat *ret_beat) {
     size_t count;
     struct slot *slots = support__slots(s, &count);
@@ -99,7 +99,7 @@ bool support_next_beat(struct support *s, uint64_t now_ns, struct support_beat *
     return false;
 }
 
-/* ---- beats in */
+/* ---- receiving heartbeats */
 
 tc_err support_recv_beat(struct support *s, uint64_t now_ns, const struct support_beat *b,
                          struct support_ack *ret_ack) {
@@ -125,7 +125,7 @@ tc_err support_recv_beat(struct support *s, uint64_t now_ns, const struct suppor
     }
     uint64_t ahead_ns = now_ns - b->sent_ns;
     if (b->boot > t->boot)
-        t->until_ns = t->fresh_ns = 0; /* whatever the process before led is led no more */
+        t->until_ns = t->fresh_ns = 0; /* the previous process no longer leads any group */
     if (b->boot > t->boot || (int64_t)(ahead_ns - t->ahead_ns) < 0)
         t->ahead_ns = ahead_ns;
     t->boot = b->boot;
@@ -144,7 +144,7 @@ tc_err support_recv_beat(struct support *s, uint64_t now_ns, const struct suppor
     return TC_OK;
 }
 
-/* ---- acknowledgements in */
+/* ---- receiving acknowledgments */
 
 static void forget_wakes(struct slot *t, uint64_t echo_ns) {
     size_t count, done = 0;
@@ -157,7 +157,8 @@ static void forget_wakes(struct slot *t, uint64_t echo_ns) {
     t->wakes.len = (count - done) * sizeof *l;
 }
 
-/* The supporter's process or epoch is another one: what was fortified there is void. */
+/* Return true if the peer has restarted or raised its epoch, which invalidates its quiet followers'
+ * confirmations. */
 static bool renewed(const struct slot *t, const struct support_ack *a) {
     return a->boot > t->acker_boot || (a->boot == t->acker_boot && a->epoch > t->acker_epoch);
 }

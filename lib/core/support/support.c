@@ -1,4 +1,4 @@
-/* Life of the machine, its slots, and the questions that groups ask of it. */
+/* Creating the tracker, managing its slots, and the queries that groups make. */
 #include "core/support/support_private.h"
 
 tc_err support_new(const struct support_params *params, struct support **ret_support) {
@@ -49,7 +49,7 @@ uint32_t support_find(const struct support *s, const uint8_t *store) {
     return 0;
 }
 
-/* Slots are never given up: an epoch must not fall within one boot. */
+/* Slots are never freed, because an epoch must not decrease within one boot. */
 uint32_t support__slot_of(struct support *s, const uint8_t *store) {
     uint32_t found = support_find(s, store);
     if (found != 0)
@@ -106,7 +106,7 @@ uint64_t support_lease_ns(const struct support *s) {
     return s->p.lease_ns;
 }
 
-/* ---- as the supporter */
+/* ---- leases granted to peers */
 
 uint64_t support_boot(const struct support *s, uint32_t slot) {
     return support__slot(s, slot)->boot;
@@ -144,14 +144,14 @@ void support_raise(struct support *s, uint32_t slot, uint64_t epoch) {
     struct slot *t = support__slot(s, slot);
     TC_ASSERT(epoch <= t->epoch);
     if (epoch != t->epoch)
-        return; /* another group did it already */
+        return; /* another group has already raised it */
     TC_PROBE("support: an epoch was raised");
     t->epoch++;
     TC_TRACE(s->p.trace, "a group of slot %" PRIu32 " is promised away -> epoch %" PRIu64, slot,
              t->epoch);
 }
 
-/* ---- as the supported one */
+/* ---- leases granted by peers */
 
 uint64_t support_acker_boot(const struct support *s, uint32_t slot) {
     return support__slot(s, slot)->acker_boot;
