@@ -1,25 +1,25 @@
 /* Functions shared between the files of core/paxos. The state is in paxos_state.h.
  *
- *   paxos.c       event dispatch
- *   start.c       creating and freeing a replica
- *   out.c         building a step's output; tracking write units
- *   base.c        snapshots and trimming
- *   elect.c       failure detection and pre-votes
- *   acceptor.c    handling PREPARE and ACCEPT
- *   candidate.c   campaigns and promises
- *   adopt.c       adopting the best promised log
- *   unreadable.c  unreadable entries found during a campaign
- *   leader.c      proposals, commit index and lease
- *   replicate.c   sending entries to followers
- *   resign.c      leadership transfer
- *   member.c      peers and learners
- *   configure.c   membership changes
- *   force.c       forced recovery without a quorum
- *   excluded.c    removed replicas
- *   quiet.c       quiet groups
- *   repair.c      fetching entries from peers and from the archive
- *   split.c       splits and merges
- *   check.c       invariants
+ *   paxos.c                 event dispatch
+ *   start.c                 creating and freeing a replica
+ *   out.c                   building a step's output; tracking write units
+ *   acceptor.c              handling PREPARE and ACCEPT
+ *   leader.c                proposals, commit index and lease
+ *   replicate.c             sending entries to followers
+ *   quiet.c                 quiet groups
+ *   split.c                 splits and merges
+ *   check.c                 invariants
+ *   election/elect.c        failure detection and pre-votes
+ *   election/candidate.c    campaigns and promises
+ *   election/adopt.c        adopting the best promised log
+ *   election/unreadable.c   unreadable entries found during a campaign
+ *   election/resign.c       leadership transfer
+ *   log/base.c              snapshots and trimming
+ *   log/repair.c            fetching entries from peers and from the archive
+ *   membership/member.c     peers and learners
+ *   membership/configure.c  membership changes
+ *   membership/excluded.c   removed replicas
+ *   membership/force.c      forced recovery without a quorum
  */
 #ifndef TC_CORE_PAXOS_PRIVATE_H
 #define TC_CORE_PAXOS_PRIVATE_H

@@ -8,7 +8,7 @@
 
 #include "base/arena.h"
 #include "base/prng.h"
-#include "core/paxos/log.h"
+#include "core/paxos/log/log.h"
 #include "core/paxos/paxos.h"
 #include "core/paxos/room.h"
 

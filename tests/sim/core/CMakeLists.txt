@@ -1,5 +1,5 @@
 # The core as it is shipped, plus switchable faults in it: never installed.
-file(GLOB paxos_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/core/paxos/*.c)
+file(GLOB_RECURSE paxos_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/core/paxos/*.c)
 add_library(core_paxos_mutants STATIC ${paxos_sources})
 target_compile_options(core_paxos_mutants PRIVATE ${TC_WARNINGS})
 target_compile_definitions(core_paxos_mutants PUBLIC TC_MUTANTS)

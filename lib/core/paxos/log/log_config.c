@@ -3,7 +3,7 @@
  * The latest one is in effect whether or not it is committed. Truncating the log can therefore
  * revert a configuration, and an unreadable CONF entry takes effect when it is repaired. */
 #include "base/assert.h"
-#include "core/paxos/log.h"
+#include "core/paxos/log/log.h"
 
 static struct paxos_log_config *configs(const struct paxos_log *l) {
     return (struct paxos_log_config *)(void *)l->configs.data;

@@ -1,4 +1,4 @@
-#include "core/paxos/log.h"
+#include "core/paxos/log/log.h"
 
 #include "base/assert.h"
 #include "base/hash.h"
