@@ -11,6 +11,7 @@ bool paxos__serving(const struct paxos *p) {
 }
 
 tc_err paxos__append_own(struct paxos *p, const struct paxos_proposal *item) {
+    TC_ASSERT(p->role == PAXOS_LEADER);
     paxos__wake_all(p);
     struct paxos_mark last = paxos__last(p);
     struct paxos_entry e = {.index = last.index + 1,
@@ -30,6 +31,7 @@ static uint64_t heard_before(const struct paxos *p, uint32_t replica_id) {
 
 void paxos__lead(struct paxos *p) {
     TC_ASSERT(p->role == PAXOS_CANDIDATE && p->ballot == p->promised);
+    TC_ASSERT(paxos__able(p) && p->log.faulty_count == 0);
     paxos__forget_shown(p);
     p->restore = (struct paxos_mark){0};
     paxos__sync_peers(p); /* before the role changes, to drop the learners of an earlier term */
@@ -55,7 +57,7 @@ void paxos__lead(struct paxos *p) {
     p->missed_ns = 0;
     struct paxos_proposal lead = {.type = PAXOS_LEAD};
     tc_err err = paxos__append_own(p, &lead);
-    TC_ASSERT(err == TC_OK);
+    TC_ASSERT(err == TC_OK && last_index(p) == p->lead_index);
 }
 
 static size_t collect(const struct paxos *p, struct quorum_value *values, uint64_t own,
@@ -101,11 +103,13 @@ static void advance_commit(struct paxos *p) {
     }
     if (p->commit < p->lead_index)
         TRACE(p, "quorum holds %" PRIu64 " -> commit, LEAD included", reached);
+    TC_ASSERT(reached <= last_index(p));
     p->commit = reached;
     paxos__committed(p, before);
 }
 
 void paxos__leader_advance(struct paxos *p) {
+    TC_ASSERT(p->role == PAXOS_LEADER);
     advance_commit(p);
     paxos__advance_config(p);
     paxos__replicate(p);

@@ -68,7 +68,7 @@ tc_err paxos__write(struct paxos *p, const struct paxos_entry *e) {
 }
 
 void paxos__cut(struct paxos *p, uint64_t index) {
-    TC_ASSERT(index > p->commit);
+    TC_ASSERT(index > p->commit && index <= paxos__log_last(&p->log));
     paxos__log_cut(&p->log, index);
     p->durable = min_u64(p->durable, index - 1);
     p->verified = min_u64(p->verified, index - 1);

@@ -195,6 +195,8 @@ static tc_err handle(struct paxos *p, const struct paxos_event *ev) {
 }
 
 tc_err paxos_step(struct paxos *p, const struct paxos_event *ev, struct paxos_out *out) {
+    uint64_t old_promised = p->promised;
+    uint64_t old_commit = p->commit;
     p->before_ns = p->now_ns;
     if (ev->now_ns > p->now_ns)
         p->now_ns = ev->now_ns;
@@ -210,6 +212,8 @@ tc_err paxos_step(struct paxos *p, const struct paxos_event *ev, struct paxos_ou
         paxos__become_excluded(p);
     paxos__out_end(p);
     apply_nothing(p, out->apply_index);
+    TC_ASSERT(p->promised >= old_promised && p->commit >= old_commit);
+    TC_ASSERT(out->apply_index <= p->commit && out->apply_index <= p->durable);
     TC_DASSERT(paxos_check(p));
     return err;
 }

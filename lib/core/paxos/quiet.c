@@ -128,6 +128,7 @@ bool paxos__leader_rests(const struct paxos *p) {
 }
 
 static void ask_quiet(struct paxos *p, struct peer *f) {
+    TC_ASSERT(p->role == PAXOS_LEADER && p->commit == paxos__log_last(&p->log));
     struct paxos_msg m = {.type = PAXOS_ACCEPT,
                           .to = f->replica_id,
                           .flags = PAXOS_F_QUIET,
@@ -259,6 +260,7 @@ static bool woke_since(const struct peer *leader, const struct paxos_msg *m) {
 }
 
 static void fortify(struct paxos *p, const struct paxos_msg *m, uint32_t slot) {
+    TC_ASSERT(p->role == PAXOS_FOLLOWER && slot != 0);
     TC_PROBE("paxos: a follower became quiet");
     TRACE(p, "recv accept " B_FMT ", quiet, from %" PRIu32 " -> quiet while its node beats",
           B_ARGS(m->ballot), m->from);

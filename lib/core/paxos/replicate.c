@@ -6,6 +6,7 @@
 #include "core/paxos/paxos_private.h"
 
 static void send_accept(struct paxos *p, const struct peer *f, uint64_t prev, size_t count) {
+    TC_ASSERT(p->role == PAXOS_LEADER);
     struct paxos_msg m = {.type = PAXOS_ACCEPT,
                           .to = f->replica_id,
                           .ballot = p->ballot,
@@ -24,6 +25,7 @@ static size_t batch_from(const struct paxos *p, uint64_t index) {
 }
 
 void paxos__need_snapshot(struct paxos *p, struct peer *f) {
+    TC_ASSERT(p->role == PAXOS_LEADER);
     TC_PROBE("paxos: a follower is below the base");
     if (f->mode == PEER_SNAPSHOT && p->now_ns < f->snapshot_ns + p->opt.lease_ns)
         return;

@@ -143,6 +143,7 @@ tc_err paxos_new(const struct paxos_params *params, struct paxos **ret_paxos) {
         return err;
     }
     start(p, r);
+    TC_DASSERT(paxos_check(p));
     *ret_paxos = p;
     return TC_OK;
 }

@@ -43,6 +43,7 @@ static void replica_ids_insert(struct quorum_replica_ids *r, uint32_t replica_id
 }
 
 struct quorum_replica_ids quorum_voters(const struct quorum_config *c) {
+    TC_ASSERT(c->sets[0].count <= QUORUM_MEMBERS_MAX && c->sets[1].count <= QUORUM_MEMBERS_MAX);
     struct quorum_replica_ids r = {0};
     for (int s = 0; s < 2; s++)
         for (uint32_t i = 0; i < c->sets[s].count; i++)
@@ -114,6 +115,7 @@ uint64_t quorum_reached(const struct quorum_config *c, const struct quorum_value
 }
 
 static bool set_has(const struct quorum_set *s, const uint32_t *replica_ids, size_t count) {
+    TC_ASSERT(s->count > 0 && s->count <= QUORUM_MEMBERS_MAX);
     uint32_t have = 0;
     for (uint32_t i = 0; i < s->count; i++)
         for (size_t j = 0; j < count; j++)
@@ -125,7 +127,6 @@ static bool set_has(const struct quorum_set *s, const uint32_t *replica_ids, siz
 }
 
 bool quorum_has(const struct quorum_config *c, const uint32_t *replica_ids, size_t count) {
-    TC_ASSERT(c->sets[0].count > 0);
     return set_has(&c->sets[0], replica_ids, count) &&
            (!quorum_is_joint(c) || set_has(&c->sets[1], replica_ids, count));
 }

@@ -94,6 +94,7 @@ bool support_next_beat(struct support *s, uint64_t now_ns, struct support_beat *
         memcpy(ret_beat->from, s->p.store, SUPPORT_UUID_BYTES);
         memcpy(ret_beat->to, t->store, SUPPORT_UUID_BYTES);
         fill_wakes(s, t, ret_beat);
+        TC_ASSERT(t->due_ns > now_ns && ret_beat->wake_count <= SUPPORT_WAKES_MAX);
         return true;
     }
     return false;
@@ -137,6 +138,7 @@ tc_err support_recv_beat(struct support *s, uint64_t now_ns, const struct suppor
         t->fresh_ns = now_ns;
         t->fresh_sent_ns = b->sent_ns;
     }
+    TC_ASSERT(t->index == found && t->epoch > 0);
     *ret_ack = (struct support_ack){
         .boot = s->p.boot, .epoch = t->epoch, .to_boot = b->boot, .echo_ns = b->sent_ns};
     memcpy(ret_ack->from, s->p.store, SUPPORT_UUID_BYTES);

@@ -60,6 +60,7 @@ uint32_t support__slot_of(struct support *s, const uint8_t *store) {
     tc_buf_append(&s->slots, &fresh, sizeof fresh);
     (void)support__slots(s, &count);
     support__slot(s, (uint32_t)count)->index = (uint32_t)count;
+    TC_DASSERT(support_find(s, store) == count);
     return (uint32_t)count;
 }
 
@@ -142,7 +143,7 @@ uint64_t support_fresh_sent_ns(const struct support *s, uint32_t slot, uint64_t 
 
 void support_raise(struct support *s, uint32_t slot, uint64_t epoch) {
     struct slot *t = support__slot(s, slot);
-    TC_ASSERT(epoch <= t->epoch);
+    TC_ASSERT(epoch > 0 && epoch <= t->epoch);
     if (epoch != t->epoch)
         return; /* another group has already raised it */
     TC_PROBE("support: an epoch was raised");

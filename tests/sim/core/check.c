@@ -65,8 +65,9 @@ static void check_commit(struct sim_cluster *c, uint32_t node, const struct paxo
 void sim_check_step(struct sim_cluster *c, uint32_t node, const struct paxos_out *out) {
     struct sim_node *n = &c->nodes[node];
     struct paxos_status s = paxos_status(n->paxos);
-    if (!paxos_check(n->paxos))
-        sim_fail(c, "paxos_check of %u", node + 1);
+    const char *violated = paxos_violated_invariant(n->paxos);
+    if (violated)
+        sim_fail(c, "Paxos invariant violated on node %u: %s", node + 1, violated);
     for (size_t i = 0; i < out->append_count; i++) {
         const struct sim_chosen *known = sim_chosen_at(c, out->appends[i].index);
         if (out->appends[i].index <= n->checked_commit && known &&

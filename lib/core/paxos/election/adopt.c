@@ -71,6 +71,7 @@ static void note_joined(struct paxos *p, uint32_t from, uint64_t begin, uint64_t
 
 /* Store the page of the best log that came with a promise, up to the first unreadable entry. */
 tc_err paxos__adopt(struct paxos *p, const struct paxos_msg *m) {
+    TC_ASSERT(p->role == PAXOS_CANDIDATE);
     size_t count = 0;
     if (!paxos__log_holds(&p->log, &m->mark) && !TC_MUTANT("adopt-without-prefix-check")) {
         TC_PROBE("paxos: the suffix of a promise does not join the own log");

@@ -2,6 +2,7 @@
 #include "core/paxos/paxos_private.h"
 
 void paxos__send_prepare(struct paxos *p, const struct peer *to, struct paxos_mark after) {
+    TC_ASSERT(p->role == PAXOS_CANDIDATE && p->ballot == p->promised);
     struct paxos_msg m = {.type = PAXOS_PREPARE,
                           .to = to->replica_id,
                           .flags = p->resigned_ballot ? PAXOS_F_RESIGNED : 0,
@@ -14,6 +15,7 @@ void paxos__send_prepare(struct paxos *p, const struct peer *to, struct paxos_ma
 }
 
 void paxos__campaign(struct paxos *p, uint64_t resigned_ballot) {
+    TC_ASSERT(p->role == PAXOS_FOLLOWER && paxos__able(p));
     uint64_t ballot =
         paxos_ballot(TC_MUTANT("forget-ballot-rounds") ? 1 : p->round_seen + 1, p->replica_id);
     TC_ASSERT(p->round_seen < (1ull << PAXOS_ROUND_BITS) - 1 && ballot > p->promised);
@@ -69,6 +71,7 @@ static bool promised_is_quorum(const struct paxos *p) {
 }
 
 void paxos__give_up_campaign(struct paxos *p, const char *why) {
+    TC_ASSERT(p->role == PAXOS_CANDIDATE);
     paxos__follow(p, 0, why);
     p->suspect_at_ns = p->now_ns + p->opt.lease_ns + paxos__jitter(p, p->opt.suspect_ns);
 }

@@ -7,6 +7,7 @@ bool paxos__quarantined(const struct paxos *p) {
 }
 
 void paxos__follow(struct paxos *p, uint64_t ballot, const char *why) {
+    TC_ASSERT(p->role != PAXOS_EXCLUDED && ballot <= p->promised);
     if (p->role != PAXOS_FOLLOWER || p->ballot != ballot) {
         TRACE(p, "%s -> follower of %" PRIu32, why, ballot ? paxos_ballot_replica_id(ballot) : 0);
         p->out->role_changed = true;
@@ -206,6 +207,7 @@ static void note_missed(struct paxos *p) {
 }
 
 static void ask_round(struct paxos *p) {
+    TC_ASSERT(p->role == PAXOS_FOLLOWER);
     note_missed(p);
     p->phase = PHASE_PREVOTE;
     p->ask_ns = p->now_ns;

@@ -59,6 +59,7 @@ static bool leads_alone(const struct paxos *p) {
 }
 
 static void stop(struct paxos *p, uint32_t successor) {
+    TC_ASSERT(p->role == PAXOS_LEADER && !p->resigning);
     p->asking = false;
     p->resigning = true;
     p->resign_target = successor;
@@ -124,6 +125,7 @@ static void await_answer(struct paxos *p) {
 }
 
 static void step_down(struct paxos *p, const struct peer *successor) {
+    TC_ASSERT(p->role == PAXOS_LEADER && p->resigning);
     p->resigned_to = successor ? successor->replica_id : 0;
     if (successor) {
         struct paxos_msg m = {

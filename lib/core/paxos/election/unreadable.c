@@ -65,6 +65,7 @@ bool paxos__want_blocks(struct paxos *p) {
 }
 
 void paxos__look_for(struct paxos *p, struct paxos_mark want, uint32_t replica_id) {
+    TC_ASSERT(p->role == PAXOS_CANDIDATE);
     p->want = want;
     p->want_replica_id = replica_id;
     for (size_t i = 0; i < p->peer_count; i++)

@@ -10,6 +10,7 @@ static uint64_t min_u64(uint64_t a, uint64_t b) {
 /* If the log contains the new base, keep the entries after it. Otherwise empty the log. */
 static void move_up(struct paxos *p, struct paxos_mark base, const struct quorum_config *config,
                     bool held) {
+    TC_ASSERT(base.index > p->log.base.index && (held || base.index > p->commit));
     if (held) {
         p->commit = p->commit > base.index ? p->commit : base.index;
         paxos__log_trim(&p->log, base.index);
@@ -100,6 +101,7 @@ tc_err paxos__trim(struct paxos *p, uint64_t index) {
         return TC_OK;
     if (index > paxos_trim_max(p))
         return TC_EINVAL;
+    TC_ASSERT(index <= p->commit && index <= p->durable);
     paxos__log_trim(&p->log, index);
     p->out->base_changed = true;
     return TC_OK;

@@ -213,7 +213,7 @@ bool paxos__log_check(const struct paxos_log *l) {
     for (uint64_t i = l->base.index + 1; i <= paxos__log_last(l); i++) {
         const struct paxos_entry *e = paxos__log_at(l, i);
         chain = paxos_chain(l->group_id, chain, e);
-        if (e->index != i || e->chain != chain)
+        if (e->index != i || e->chain != chain || e->ballot < paxos__log_mark(l, i - 1).ballot)
             return false;
         bytes += e->body ? e->body_len : 0;
         faulty += (e->flags & PAXOS_FAULTY) ? 1 : 0;

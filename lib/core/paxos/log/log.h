@@ -81,6 +81,8 @@ void paxos__log_base_config(struct paxos_log *l, const struct quorum_config *con
 bool paxos__log_named(const struct paxos_log *l, uint32_t replica_id);
 /* Return the index of the first unreadable CONF entry up to limit; 0 if there is none. */
 uint64_t paxos__log_faulty_conf(const struct paxos_log *l, uint64_t limit);
+/* Verify that the configurations are in log order and that each belongs to a CONF entry. */
+bool paxos__log_config_check(const struct paxos_log *l);
 /* The following functions keep the configuration list in step with the entries. */
 void paxos__log_config_begin(struct paxos_log *l, const struct quorum_config *config);
 /* Errors  TC_ECORRUPT  the body is not a valid configuration; nothing was added */

@@ -111,3 +111,14 @@ uint64_t paxos__log_faulty_conf(const struct paxos_log *l, uint64_t limit) {
     }
     return 0;
 }
+
+bool paxos__log_config_check(const struct paxos_log *l) {
+    if (config_count(l) == 0 || configs(l)[0].index > l->base.index)
+        return false;
+    for (size_t i = 1; i < config_count(l); i++) {
+        const struct paxos_entry *e = paxos__log_at(l, configs(l)[i].index);
+        if (e == NULL || e->type != PAXOS_CONF || e->index <= configs(l)[i - 1].index)
+            return false;
+    }
+    return true;
+}

@@ -184,6 +184,7 @@ static bool find_successor(struct paxos *p, struct quorum_set *set, uint64_t ind
 }
 
 static void propose_final(struct paxos *p, const struct quorum_config *joint, uint64_t index) {
+    TC_ASSERT(quorum_is_joint(joint));
     struct quorum_config next = {.version = joint->version + 1, .sets[0] = joint->sets[1]};
     struct quorum_config ignored;
     struct tc_slice driver = TC_SLICE_EMPTY;

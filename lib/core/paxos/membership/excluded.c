@@ -40,6 +40,7 @@ tc_err paxos__recv_removed(struct paxos *p, const struct paxos_msg *m) {
 }
 
 void paxos__become_excluded(struct paxos *p) {
+    TC_ASSERT(p->role != PAXOS_EXCLUDED);
     TC_PROBE("paxos: a removed replica knows it");
     if (p->role == PAXOS_LEADER)
         paxos__wake_all(p);

@@ -140,6 +140,7 @@ tc_err paxos__force(struct paxos *p, const struct paxos_event *ev) {
 /* ---- finishing a forced campaign */
 
 void paxos__force_config(struct paxos *p) {
+    TC_ASSERT(p->role == PAXOS_LEADER);
     const struct force *f = force_of(p);
     const struct quorum_config *now = paxos__config(p);
     if (f == NULL)

@@ -24,7 +24,9 @@ void open_new(struct replica *r, uint32_t count) {
 tc_err step(struct replica *r, struct paxos_event ev) {
     ev.now_ns = r->now;
     tc_err err = paxos_step(r->p, &ev, &r->out);
-    assert_true(paxos_check(r->p));
+    const char *violated = paxos_violated_invariant(r->p);
+    if (violated)
+        fail_msg("invariant violated: %s", violated);
     return err;
 }
 
