@@ -64,7 +64,7 @@ bool addrbook_live(const struct addrbook *b, const struct addrbook_entry *e, uin
     return e->heard_ns != 0 && now_ns < e->heard_ns + b->hold_ns;
 }
 
-/* ---- news */
+/* ---- updates */
 
 static bool same_addr(const struct addrbook_entry *e, const struct addrbook_place *p) {
     return strcmp(e->place.addr, p->addr) == 0;
@@ -81,8 +81,8 @@ static void note_spoke(struct addrbook_entry *e, uint64_t spoke_ns) {
         e->spoke_ns = spoke_ns;
 }
 
-/* Somebody elsewhere says that he is this store, which is heard where it is known to be. Somebody
- * who goes on saying so for hold_ns is no message that was late. */
+/* A second address claims to be this store, which is still live at its known address. If the claims
+ * continue for hold_ns, they cannot be delayed messages. */
 static enum addrbook_verdict doubt(const struct addrbook *b, struct addrbook_entry *e,
                                    uint64_t now_ns) {
     if (e->rival_ns == 0 || now_ns >= e->rival_last_ns + b->hold_ns)
@@ -131,7 +131,8 @@ enum addrbook_verdict addrbook_reported(struct addrbook *b, const struct addrboo
         note_spoke(e, spoke_ns);
         return ADDRBOOK_KNOWN;
     }
-    /* Records have no number: the latest of them counts, until somebody knows better. */
+    /* Addresses from stored records have since == 0. The latest one wins until a better source is
+     * available. */
     bool newer = p->since > e->place.since || (e->place.since == 0 && e->heard_ns == 0);
     if (!newer)
         return ADDRBOOK_STALE;

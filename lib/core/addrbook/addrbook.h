@@ -1,17 +1,18 @@
-/* addrbook: where each store answers, and whom to believe about it.
+/* addrbook: maps store UUIDs to network addresses and resolves conflicting claims.
  *
- * A store is who its uuid says, for ever; where it answers may change between two lives of its
- * process. It announces its address together with `since`: the boot in which it first answered
- * there. Everybody passes on what he knows, so the highest since wins everywhere. 0 is the word of
- * records and of peers that do not count boots; it never beats a number.
+ * A store's UUID is permanent, but its address may change when it restarts. A store announces its
+ * address together with `since`, the boot number at which it started using that address. Stores
+ * gossip what they know, and the highest `since` wins. Stored records, and peers that do not count
+ * boots, use 0, which never overrides a nonzero value.
  *
- * What the store itself says (heard) proves more than what others tell (told). A store that was
- * heard at its address a moment ago is not given another one: somebody with a copy of its folder
- * may say that he is it. Once it has been silent for hold_ns there, the newer address counts. If
- * both go on speaking, they are twins, and people must hear of it.
+ * A store's own claim (addrbook_heard) outranks a third party's (addrbook_reported). A store that
+ * was recently heard at its address is not moved, because a process started from a copy of its data
+ * directory could make the same claim. The newer address is accepted once the old one has been
+ * inactive for hold_ns. If both stay active, the store has been duplicated (ADDRBOOK_TWINS) and the
+ * operator must be alerted.
  *
- * Pure: time is an argument, of one monotonic clock. Memory: heap, ADDRBOOK_ENTRIES_MAX entries;
- * then whoever spoke to anybody longest ago makes room. One thread.
+ * Pure and single-threaded: time is an argument, from one monotonic clock. At most
+ * ADDRBOOK_ENTRIES_MAX entries are kept on the heap; the least recently active store is evicted.
  */
 #ifndef TC_CORE_ADDRBOOK_H
 #define TC_CORE_ADDRBOOK_H
@@ -20,7 +21,7 @@
 
 enum {
     ADDRBOOK_UUID_BYTES = 16,
-    ADDRBOOK_ADDR_BYTES = 128, /* with the ending NUL */
+    ADDRBOOK_ADDR_BYTES = 128, /* including the terminating NUL */
     ADDRBOOK_ENTRIES_MAX = 1024,
 };
 
@@ -32,11 +33,11 @@ struct addrbook_place {
 
 struct addrbook_entry {
     struct addrbook_place place;
-    uint64_t heard_ns; /* when the store spoke from there; 0: not yet */
-    uint64_t spoke_ns; /* when it last spoke to anybody, as far as was told; 0: not known */
-    uint64_t rival_ns; /* since when somebody else says that he is this store; 0: nobody does */
+    uint64_t heard_ns; /* when the store was last heard at this address; 0 if never */
+    uint64_t spoke_ns; /* when any node last heard from it; 0 if unknown */
+    uint64_t rival_ns; /* when another address began to claim this store; 0 if none does */
     uint64_t rival_last_ns;
-    bool listed; /* the driver's own: it belongs to the cluster */
+    bool listed; /* set by the caller: the store is a cluster member */
 };
 
 struct addrbook {
@@ -46,35 +47,36 @@ struct addrbook {
 
 enum addrbook_verdict {
     ADDRBOOK_KNOWN, /* nothing new */
-    ADDRBOOK_NEWS,  /* the address is another one now, or the store was not known */
-    ADDRBOOK_STALE, /* of an earlier life: not believed */
-    ADDRBOOK_DOUBT, /* not believed, for the store still speaks from where it is known to be */
-    ADDRBOOK_TWINS, /* the same, and it goes on: a copy of the store's folder is in use. Now and
-                       then */
+    ADDRBOOK_NEWS,  /* the store is new or its address changed */
+    ADDRBOOK_STALE, /* ignored: the claim is from an earlier boot */
+    ADDRBOOK_DOUBT, /* ignored: the store is still live at its known address */
+    /* Like DOUBT, but lasting: a copy of the store is running. Returned periodically. */
+    ADDRBOOK_TWINS,
 };
 
 void addrbook_init(struct addrbook *b, uint64_t hold_ns);
 void addrbook_deinit(struct addrbook *b);
 
-/* False if it cannot be kept: no text, or too long. */
+/* Fill *p. Return false if the UUID has the wrong length or the address is empty or too long. */
 bool addrbook_place_set(struct addrbook_place *p, struct tc_slice store, const char *addr,
                         uint64_t since);
 
-/* The store itself speaks, and says from where. With STALE, DOUBT and TWINS take nothing of what it
- * says. */
+/* Record a store's own claim of its address. On STALE, DOUBT or TWINS the caller must discard the
+ * store's message. */
 enum addrbook_verdict addrbook_heard(struct addrbook *b, const struct addrbook_place *p,
                                      uint64_t now_ns);
-/* Somebody else says so; spoke_ns: when the store last spoke to anybody, 0: not known. */
+/* Record an address reported by a third party. spoke_ns is when any node last heard from the store;
+ * 0 if unknown. */
 enum addrbook_verdict addrbook_reported(struct addrbook *b, const struct addrbook_place *p,
                                         uint64_t spoke_ns, uint64_t now_ns);
-/* It belongs to the cluster. */
+/* Set whether the store is a cluster member. */
 void addrbook_list(struct addrbook *b, struct tc_slice store, bool listed);
 
-/* Borrowed until the next change; NULL: not known. */
+/* Return the store's entry, or NULL if it is unknown. Valid until the next change. */
 const struct addrbook_entry *addrbook_find(const struct addrbook *b, struct tc_slice store);
 size_t addrbook_count(const struct addrbook *b);
 const struct addrbook_entry *addrbook_at(const struct addrbook *b, size_t at);
-/* It was heard where it is known to be, within hold_ns. */
+/* Return true if the store was heard at its known address within the last hold_ns. */
 bool addrbook_live(const struct addrbook *b, const struct addrbook_entry *e, uint64_t now_ns);
 
 #endif

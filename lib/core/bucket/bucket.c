@@ -3,7 +3,7 @@
 #include "base/assert.h"
 
 static const uint64_t NS_PER_S = 1000000000u;
-/* A longer pause fills any bucket; the bound keeps the product below in 64 bits. */
+/* Refill in steps of at most this length, so that rate * time fits into 64 bits. */
 static const uint64_t PAUSE_NS_MAX = UINT64_C(4) * 1000000000u;
 
 static void check(const struct bucket *b) {

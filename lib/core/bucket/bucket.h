@@ -1,11 +1,11 @@
-/* bucket: admits capacity units for one table share, partition or node.
+/* bucket: a token bucket that admits capacity units for one table share, partition or node.
  *
- * Amounts are milli-units (mu): one capacity unit is 1000 mu, so an eventually consistent read of
- * 4 KiB costs 500 mu. The exact cost of a request is known only after it was served, so a request
- * is admitted while tokens are above zero and debited afterwards; the balance may go below zero, at
- * most to -debt_mu_max, and later requests wait for the debt.
+ * Amounts are in milli-units (mu). One capacity unit is 1000 mu, so an eventually consistent read
+ * of 4 KiB costs 500 mu. A request's exact cost is known only after it has been served, so it is
+ * admitted while the balance is positive and debited afterward. The balance may fall to
+ * -debt_mu_max, and later requests are throttled until the debt is repaid.
  *
- * Pure: time is an argument, nothing is allocated, nothing blocks.
+ * Pure: time is an argument, nothing is allocated and nothing blocks.
  * Invariant: -debt_mu_max <= tokens_mu <= burst_mu and frac < 1e9.
  */
 #ifndef TC_CORE_BUCKET_H
@@ -25,29 +25,29 @@ struct bucket {
     int64_t burst_mu;
     int64_t debt_mu_max;
     int64_t tokens_mu;
-    uint64_t frac; /* refill below one mu, in 1e-9 mu: frequent calls would lose it otherwise */
+    uint64_t frac; /* refill remainder in 1e-9 mu, which frequent calls would otherwise lose */
     uint64_t at_ns;
 };
 
 struct bucket_config {
     uint64_t rate_mu_per_s;
-    uint64_t burst_mu;    /* what an idle bucket collects */
+    uint64_t burst_mu;    /* capacity of the bucket */
     uint64_t debt_mu_max; /* how far one expensive request may overdraw */
 };
 
-/* A full bucket. */
+/* Initialize a full bucket. */
 void bucket_init(struct bucket *b, const struct bucket_config *config, uint64_t now_ns);
-/* Change the limits; tokens stay, cut to the new burst. */
+/* Change the limits. The balance is kept, clamped to the new limits. */
 void bucket_configure(struct bucket *b, const struct bucket_config *config, uint64_t now_ns);
-/* Refill up to now_ns, then remove cost_mu or nothing. A now_ns before the last call's counts as no
- * time passed.
+/* Refill up to now_ns, then remove cost_mu if it is available. A now_ns earlier than the previous
+ * call's counts as no time passed.
  *   Errors  TC_ETHROTTLED  fewer than cost_mu tokens; none were removed */
 TC_MUST_USE tc_err bucket_take(struct bucket *b, uint64_t cost_mu, uint64_t now_ns);
-/* Refill; are there any tokens? */
+/* Refill, and return true if the balance is positive. */
 bool bucket_open(struct bucket *b, uint64_t now_ns);
-/* More tokens, up to the burst. */
+/* Add tokens, up to the burst size. */
 void bucket_add(struct bucket *b, uint64_t tokens_mu);
-/* Remove cost_mu whatever the balance, down to the debt limit. */
+/* Remove cost_mu regardless of the balance, down to the debt limit. */
 void bucket_debit(struct bucket *b, uint64_t cost_mu, uint64_t now_ns);
 
 #endif

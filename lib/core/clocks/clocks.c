@@ -4,13 +4,14 @@
 
 #include <string.h>
 
-/* The peer's clock was ahead of the own monotonic one by [base_ns, base_ns + error_ns]. */
+/* The peer's wall clock was ahead of the local monotonic clock by between base_ns and base_ns +
+ * error_ns. */
 struct clocks_other {
     int64_t base_ns;
     int64_t error_ns;
-    uint64_t at_ns; /* when base_ns was taken */
+    uint64_t at_ns; /* when base_ns was measured */
     uint64_t heard_ns;
-    uint64_t address; /* of its last answer; 0: not known */
+    uint64_t address; /* hash of the address it last responded from; 0 if unknown */
     uint32_t peer;
 };
 
@@ -23,7 +24,7 @@ void clocks_deinit(struct clocks *c) {
     tc_buf_deinit(&c->others);
 }
 
-/* ---- what others say */
+/* ---- peer measurements */
 
 static void take_out(struct clocks *c, size_t at) {
     size_t count;
@@ -46,7 +47,8 @@ static bool fits(const struct clocks_other *a, const struct clocks_other *b) {
     return a->base_ns <= b->base_ns + b->error_ns && b->base_ns <= a->base_ns + a->error_ns;
 }
 
-/* The old answer is the better one. */
+/* Return true if the old measurement is recent, consistent with the new one, and no less
+ * precise. */
 static bool outdoes(const struct clocks_other *old, const struct clocks_other *new) {
     return fits(old, new) &&
            old->error_ns <= new->error_ns &&new->at_ns < old->at_ns + CLOCKS_RENEW_NS;
@@ -100,10 +102,10 @@ void clocks_locate(struct clocks *c, uint32_t peer, uint64_t address) {
     }
 }
 
-/* ---- the time */
+/* ---- cluster time */
 
-/* The median of all clocks is the own one, kept between two of the others: the neighbours of the
- * middle. NULL: nothing bounds it there. */
+/* The median of all clocks equals the local clock clamped between two peer clocks. Return those
+ * two; NULL means that there is no bound on that side. */
 static void neighbours(const struct clocks *c, const struct clocks_other **ret_low,
                        const struct clocks_other **ret_high) {
     size_t count;
@@ -123,8 +125,8 @@ uint64_t clocks_wall_ns(const struct clocks *c, uint64_t now_ns, uint64_t own_ns
     return now_ns + (uint64_t)base_ns;
 }
 
-/* Of an even number of clocks, the own one among them, the two in the middle: where they differ,
- * as many say the one as the other. */
+/* With an even number of clocks (including the local one), return true if the middle two disagree,
+ * so that there is no majority. */
 static bool are_apart(const struct clocks *c, int64_t own_ns, int64_t *ret_off_ns) {
     size_t count, at = 0;
     const struct clocks_other *o = list(c, &count);
@@ -132,7 +134,7 @@ static bool are_apart(const struct clocks *c, int64_t own_ns, int64_t *ret_off_n
         return false;
     while (at < count && o[at].base_ns <= own_ns)
         at++;
-    size_t middle = count / 2; /* of all, and the one behind it */
+    size_t middle = count / 2; /* among all clocks, the middle two are at middle and middle + 1 */
     int64_t low_ns = at == middle ? own_ns : o[middle - (at < middle)].base_ns;
     int64_t high_ns = at == middle + 1 ? own_ns : o[middle + (at > middle)].base_ns;
     *ret_off_ns = at > middle ? own_ns - low_ns - o[middle].error_ns : own_ns - high_ns;

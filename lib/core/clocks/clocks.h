@@ -1,19 +1,19 @@
-/* clocks: what time it is, although the clock of a node may be wrong.
+/* clocks: estimates the cluster's wall time, tolerating a node whose clock is wrong.
  *
- * A node hears its peers' clocks of the wall and keeps each as its distance from the own monotonic
- * clock. The time is the median of all clocks, the own one among them; of an even number the
- * earlier of the two in the middle. So one wrong clock moves the time of nobody, in whatever
- * direction it is wrong, and with two clocks alone, or right after a start, time stands back rather
- * than running ahead: what is due by it is due. A clock of the wall that jumps is without effect at
- * once, for the distances do not jump with it.
+ * A node stores each peer's wall clock as an offset from its own monotonic clock. The cluster time
+ * is the median of all wall clocks, including the local one; with an even number it is the earlier
+ * of the middle two. A single wrong clock therefore changes no node's time, in either direction.
+ * With only two clocks, or just after startup, the estimate errs toward the past, so nothing
+ * expires early. A jump of the local wall clock has no effect, because the offsets do not depend on
+ * it.
  *
- * A peer read its clock somewhere between question and answer: its distance is known but for an
- * error, and its lower end counts. The answer with the smallest error counts for CLOCKS_RENEW_NS,
- * unless another one contradicts it. A peer that fell silent still tells the time for
- * CLOCKS_KEEP_NS: monotonic clocks run on.
+ * A peer reads its clock at some point between request and response, so each offset is a range, and
+ * its lower end is used. The most precise measurement is kept for CLOCKS_RENEW_NS unless a new one
+ * contradicts it. An unreachable peer's offset is used for CLOCKS_KEEP_NS.
  *
- * Pure: times are arguments, nothing blocks. now_ns is the own monotonic clock, wall_ns counts from
- * 1970. Memory: heap, by peers. One thread. Zero-initialised it is ready.
+ * Pure and single-threaded: times are arguments and nothing blocks. now_ns is the local monotonic
+ * clock; wall_ns is Unix time. Heap use grows with the number of peers. A zeroed struct is ready
+ * for use.
  */
 #ifndef TC_CORE_CLOCKS_H
 #define TC_CORE_CLOCKS_H
@@ -23,7 +23,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define CLOCKS_OFF_NS   2000000000    /* further away than this, a clock counts as wrong */
+#define CLOCKS_OFF_NS   2000000000    /* a clock that is further off counts as wrong */
 #define CLOCKS_RENEW_NS 10000000000   /* 10 s */
 #define CLOCKS_KEEP_NS  3600000000000 /* an hour */
 
@@ -33,34 +33,37 @@ struct clocks {
 };
 
 enum clocks_state {
-    CLOCKS_ALONE,  /* nobody has said his time: the own clock is believed */
-    CLOCKS_AGREED, /* the own clock says what most say */
-    CLOCKS_WRONG,  /* most clocks say another time, which is the one that counts */
-    CLOCKS_APART,  /* as many say one time as another, such as two clocks: the earlier one counts */
+    CLOCKS_ALONE,  /* no peer has reported its time; the local clock is used */
+    CLOCKS_AGREED, /* the local clock agrees with the majority */
+    CLOCKS_WRONG,  /* the majority disagrees with the local clock and overrides it */
+    CLOCKS_APART,  /* the clocks are split evenly; the earlier time is used */
 };
 
 struct clocks_verdict {
     enum clocks_state state;
-    int64_t off_ns; /* the own clock is ahead of the others by this, at least; negative: behind */
+    int64_t off_ns; /* minimum lead of the local clock over the others; negative if behind */
 };
 
 void clocks_deinit(struct clocks *c);
-/* An answer of peer to what was sent at sent_ns. wall_ns: what its clock said; 0: it does not tell.
+/* Record a peer's response to a request sent at sent_ns. wall_ns is the peer's wall clock, or 0 if
+ * it did not report one.
  */
 void clocks_hear(struct clocks *c, uint32_t peer, uint64_t sent_ns, uint64_t now_ns,
                  uint64_t wall_ns);
-/* After clocks_hear: peer answered from this address, given as a hash (0: not known). Another peer
- * that last answered from there is forgotten. It was replaced, for example with a new disk, and the
- * machine's clock must not count twice. */
+/* Call after clocks_hear with a hash of the address that the peer responded from (0 if unknown).
+ * Any other peer last seen at that address is forgotten: it was replaced, for example by a new
+ * disk, and the machine's clock must not count twice. */
 void clocks_locate(struct clocks *c, uint32_t peer, uint64_t address);
-/* Some peer has answered since the start. Where there are peers, the time is not known before. */
+/* Return true if any peer has responded since startup. Until then, a node that has peers does not
+ * know the cluster time. */
 static inline bool clocks_answered(const struct clocks *c) {
     return c->answered;
 }
-/* The time; own_ns: what the own clock of the wall says. Two calls may see it step back a little.
+/* Return the cluster time. own_ns is the local wall clock. The result may step back slightly
+ * between calls.
  */
 uint64_t clocks_wall_ns(const struct clocks *c, uint64_t now_ns, uint64_t own_ns);
-/* In one word. */
+/* Return the state's one-word name. */
 const char *clocks_state_name(enum clocks_state state);
 struct clocks_verdict clocks_judge(const struct clocks *c, uint64_t now_ns, uint64_t own_ns);
 

@@ -55,7 +55,7 @@ void disk_space(struct disk *d, uint64_t total_bytes, uint64_t free_bytes) {
     if (total_bytes == 0)
         return;
     uint64_t used = free_bytes < total_bytes ? total_bytes - free_bytes : 0;
-    /* Divided first: a size in bytes times a thousand may not fit. */
+    /* Divide first, because a byte count times 1000 may overflow. */
     uint64_t unit = total_bytes / PERMILLE;
     d->used_permille = unit ? used / unit : PERMILLE;
     if (d->used_permille > PERMILLE)
@@ -71,9 +71,9 @@ void disk_space(struct disk *d, uint64_t total_bytes, uint64_t free_bytes) {
         d->fill--;
 }
 
-/* ---- time */
+/* ---- write latency */
 
-/* The write that is out counts once it is slow, and then from its begin. */
+/* Once the write in flight has become slow, all of its time counts, from its start. */
 static void count(struct disk *d, uint64_t now_ns, uint64_t starved_ns) {
     if (d->write_ns == 0 || now_ns < d->write_ns + d->options.slow_write_ns + starved_ns)
         return;
@@ -146,7 +146,7 @@ void disk_error(struct disk *d, uint64_t wall_ns) {
 size_t disk_errors(const struct disk *d, uint64_t wall_ns) {
     size_t n = 0;
     for (size_t i = 0; i < d->error_count; i++)
-        /* An error of the future was noted before the clock was set back: it counts. */
+        /* An error with a future timestamp predates a backward clock step, and still counts. */
         n += d->errors[i] > wall_ns || wall_ns - d->errors[i] < DISK_ERROR_NS;
     return n;
 }

@@ -1,18 +1,18 @@
-/* disk: how healthy the disk of one store is, and what the store must therefore stop doing.
+/* disk: tracks the health of a store's disk and decides what the store must stop doing.
  *
- * It is told how full the disk is, how long log writes take and when the disk failed a write or
- * sync; it answers with a verdict. Slow is treated as failed: a disk that is
- * slow for long gives up its leaderships, and in the end its replicas.
+ * The inputs are disk usage, the duration of log writes, and write or sync errors. A slow disk is
+ * treated like a failing one: the store transfers its leaderships and eventually drains its
+ * replicas.
  *
- * Pure: time comes in, nothing is allocated, nothing blocks. Monotonic times in ns; the times of
- * errors are wall clock, because they are compared across restarts.
+ * Pure: time is an argument, nothing is allocated and nothing blocks. Times are monotonic
+ * nanoseconds, except that errors use the wall clock because they are compared across restarts.
  *
- * Fullness has three steps, each with its consequence. A step is entered at its limit and left two
- * percent below it, so that a disk at the limit does not flap. No step is entered while ample_bytes
- * are free: five percent of a large disk is room enough.
- * Slowness is judged by windows: a window is slow when log writes that each took slow_write_ns or
- * longer filled at least half of it; it is quick when they filled less than a tenth. One slow
- * window makes the disk slow, one quick window ends that.
+ * Disk usage has three levels (enum disk_fill). A level is entered at its limit and left two
+ * percentage points below it, to avoid flapping. No level applies while ample_bytes are free,
+ * because five percent of a large disk is plenty.
+ *
+ * Latency is evaluated per time window. The disk becomes slow when writes that each took at least
+ * slow_write_ns fill half of a window. It recovers when they fill less than a tenth of one.
  */
 #ifndef TC_CORE_DISK_H
 #define TC_CORE_DISK_H
@@ -21,41 +21,41 @@
 #include "base/slice.h"
 
 enum {
-    DISK_ERRORS_MAX = 8, /* remembered; more only push out the oldest */
+    DISK_ERRORS_MAX = 8, /* errors remembered; a new one replaces the oldest */
     DISK_ERRORS_DRAIN = 2,
     DISK_HYSTERESIS_PERMILLE = 20,
     DISK_RECORD_BYTES_MAX = 2 + 8 * DISK_ERRORS_MAX,
 };
 
-/* An error counts for this long. */
+/* An error counts for one day. */
 #define DISK_ERROR_NS UINT64_C(86400000000000)
 
 enum disk_fill {
     DISK_ROOMY,
-    DISK_NO_REPLICAS, /* takes no new replica */
-    DISK_NO_LEADERS,  /* and leads nothing that another node can lead */
-    DISK_NO_WRITES,   /* and takes no user write but deletes */
+    DISK_NO_REPLICAS, /* accepts no new replicas */
+    DISK_NO_LEADERS,  /* also leads no group that another node can lead */
+    DISK_NO_WRITES,   /* also rejects user writes, except deletes */
 };
 
 struct disk_options {
-    uint32_t no_replicas_permille; /* 850, of the disk's size in use; rising, at most 1000 */
+    uint32_t no_replicas_permille; /* 850: disk usage; the three limits ascend, up to 1000 */
     uint32_t no_leaders_permille;  /* 900 */
     uint32_t no_writes_permille;   /* 950 */
     uint64_t ample_bytes;          /* 16 GiB */
     uint64_t slow_write_ns;        /* 200 ms */
     uint64_t slow_window_ns;       /* 10 s */
-    uint64_t slow_drain_ns;        /* 10 min: slow for so long, and the store drains itself */
+    uint64_t slow_drain_ns;        /* 10 min: the store drains itself after being slow this long */
 };
 
 struct disk {
     struct disk_options options;
     enum disk_fill fill;
     uint64_t used_permille;
-    uint64_t write_ns;   /* when the write that is out began; 0: none */
-    uint64_t counted_ns; /* time of that write up to here is in slow_ns already ... */
-    uint64_t excused_ns; /* ... but for so much that it was starved */
-    uint64_t window_ns;  /* when the window began; 0: before the first call */
-    uint64_t slow_ns;    /* of the window */
+    uint64_t write_ns;   /* start of the write in flight; 0 if none */
+    uint64_t counted_ns; /* that write has been added to slow_ns up to this time */
+    uint64_t excused_ns; /* CPU wait time already subtracted from that write */
+    uint64_t window_ns;  /* start of the current window; 0 before the first call */
+    uint64_t slow_ns;    /* time spent in slow writes during this window */
     bool slow;
     uint64_t slow_since_ns;
     uint64_t errors[DISK_ERRORS_MAX]; /* wall clock, oldest first */
@@ -66,28 +66,30 @@ struct disk_options disk_options_default(void);
 bool disk_options_sound(const struct disk_options *o);
 void disk_init(struct disk *d, const struct disk_options *options);
 
-/* total_bytes 0: not known, nothing changes. */
+/* Report the disk usage. Ignored if total_bytes is 0 (unknown). */
 void disk_space(struct disk *d, uint64_t total_bytes, uint64_t free_bytes);
 
-/* One log write is out at a time. starved_ns: how much of the time since it began its threads
- * waited for a CPU or did other work; a busy machine is no slow disk. */
+/* Only one log write may be in flight. starved_ns is how long, since the write began, its threads
+ * waited for a CPU or did other work. It is subtracted so that a busy machine is not mistaken for a
+ * slow disk. */
 void disk_write_began(struct disk *d, uint64_t now_ns);
 void disk_write_ended(struct disk *d, uint64_t now_ns, uint64_t starved_ns);
-/* Close the window if it is over; call about once a second. */
+/* Evaluate the window if it has ended. Call about once a second. */
 void disk_tick(struct disk *d, uint64_t now_ns, uint64_t starved_ns);
-/* How long the write that is out has been out; 0: none. */
+/* Return how long the current write has been in flight; 0 if there is none. */
 uint64_t disk_outstanding_ns(const struct disk *d, uint64_t now_ns);
 
-/* ---- errors, remembered across restarts
+/* ---- errors, persisted across restarts
  *
- *   record  u8 version 1 | u8 count | count times u64 wall clock in ns, oldest first */
+ * Record format: u8 version = 1 | u8 count | count x u64 wall clock in ns, oldest first */
 
 void disk_error(struct disk *d, uint64_t wall_ns);
-/* Errors within the last day. */
+/* Return the number of errors within the last day. */
 size_t disk_errors(const struct disk *d, uint64_t wall_ns);
-/* Returns the bytes written. */
+/* Return the number of bytes written. */
 size_t disk_record_encode(const struct disk *d, uint8_t to[DISK_RECORD_BYTES_MAX]);
-/* Add the errors of a record that are not known yet. Errors  TC_ECORRUPT  nothing was added */
+/* Merge a stored record's errors into d.
+ *   Errors  TC_ECORRUPT  the record is invalid; nothing was added */
 TC_MUST_USE tc_err disk_record_decode(struct disk *d, struct tc_slice record);
 
 /* ---- verdict */
@@ -95,7 +97,7 @@ TC_MUST_USE tc_err disk_record_decode(struct disk *d, struct tc_slice record);
 bool disk_takes_replicas(const struct disk *d, uint64_t now_ns, uint64_t wall_ns);
 bool disk_may_lead(const struct disk *d, uint64_t now_ns, uint64_t wall_ns);
 bool disk_takes_writes(const struct disk *d);
-/* The store had better be emptied: why in words, or NULL. */
+/* Return why the store should be drained, or NULL if it need not be. */
 const char *disk_drain(const struct disk *d, uint64_t now_ns, uint64_t wall_ns);
 const char *disk_fill_name(enum disk_fill fill);
 

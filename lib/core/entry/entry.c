@@ -28,7 +28,7 @@ void entry_write_encode(const struct entry_write *w, const struct entry_mutation
         append_lenbytes(out, w->old_item);
 }
 
-/* One mutation off r; false if the bytes are none. */
+/* Read one mutation from r. Return false if it is malformed. */
 static bool take_mutation(struct tc_reader *r, struct entry_mutation *ret) {
     uint8_t op = tc_reader_u8(r);
     ret->key = tc_reader_lenbytes(r);

@@ -5,7 +5,7 @@
 
 #define RETRY_NS (FAILOVER_RETRY_MS * UINT64_C(1000000))
 
-/* NULL: the server's last request did not fail. */
+/* Return the server's failure record, or NULL if its last request did not fail. */
 static struct failover_failure *find_failure(struct failover *f, uint64_t id) {
     for (size_t i = 0; i < FAILOVER_SERVERS_MAX; i++)
         if (f->failures[i].at_ns != 0 && f->failures[i].id == id)
@@ -13,7 +13,7 @@ static struct failover_failure *find_failure(struct failover *f, uint64_t id) {
     return NULL;
 }
 
-/* A free slot, else the oldest failure, which is usually that of a server that has been removed. */
+/* Return a free slot, or else the oldest failure, which usually belongs to a removed server. */
 static struct failover_failure *oldest_slot(struct failover *f) {
     struct failover_failure *oldest = &f->failures[0];
     for (size_t i = 1; i < FAILOVER_SERVERS_MAX; i++)

@@ -1,10 +1,10 @@
-/* failover: which of several equivalent servers gets the next request.
+/* failover: chooses which of several equivalent servers gets the next request.
  *
- * A server is passed over while it is disconnected, and for FAILOVER_RETRY_MS after a request to it
- * has failed. It then gets one request, and more only if that one succeeds. If every connected
- * server has failed, they take turns.
+ * A server is skipped while it is disconnected, and for FAILOVER_RETRY_MS after a request to it has
+ * failed. It then gets one trial request, and more only if that succeeds. If all connected servers
+ * have failed, they are tried in rotation.
  *
- * Pure; no allocation. A zeroed struct failover knows of no failure.
+ * Pure; no allocation. A zeroed struct failover has no recorded failures.
  */
 #ifndef TC_CORE_FAILOVER_H
 #define TC_CORE_FAILOVER_H
@@ -15,7 +15,7 @@
 
 enum {
     FAILOVER_SERVERS_MAX = 64,
-    FAILOVER_RETRY_MS = 60000, /* less than it takes an archiver to forget that it has failed */
+    FAILOVER_RETRY_MS = 60000, /* shorter than the time an archiver remembers its own failure */
 };
 
 struct failover {
@@ -25,12 +25,12 @@ struct failover {
     } failures[FAILOVER_SERVERS_MAX];
 };
 
-/* The servers that are connected now. An id identifies a server for all clients. */
+/* The connected servers. All clients must use the same ID for a server. */
 struct failover_servers {
     size_t count;
     uint64_t ids[FAILOVER_SERVERS_MAX];
-    /* False: the first usable server gets every key. True: the servers share the keys by rendezvous
-     * hashing, so a server that comes or goes moves only its own keys. */
+    /* If false, the first usable server gets every key. If true, keys are distributed by rendezvous
+     * hashing, so adding or removing a server moves only that server's keys. */
     bool share_keys;
 };
 

@@ -3,20 +3,21 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 
-/* Down quickly, up slowly: a queue hurts everybody, a refusal only who asks for much. */
+/* Decrease quickly and increase slowly: a long queue delays all tables, while throttling affects
+ * only the heaviest. */
 enum {
-    SHARE_DOWN = 850, /* permille of what it was */
+    SHARE_DOWN = 850, /* multiplier per step, in permille */
     SHARE_UP = 1040,
-    SHARE_STEP = 4, /* at least */
+    SHARE_STEP = 4, /* minimum increase per step */
     KEPT_DOWN = 970,
     KEPT_STEP = 10,
-    ROOM = 4, /* a quarter more than is asked may come until the next step */
+    ROOM = 4, /* allow 1/4 more than the current demand until the next step */
 };
 
-/* Of one partition. */
+/* Per-partition metering. */
 enum {
-    SMOOTH = 4,     /* steps */
-    BURST_MS = 200, /* of its rate */
+    SMOOTH = 4,     /* steps over which the rate is smoothed */
+    BURST_MS = 200, /* burst size, as time at the allowed rate */
     DEBT_MS = 1000,
     UNIT_MU = 1000,
 };
@@ -54,7 +55,7 @@ void fair_adjust(struct fair *f, uint64_t waited_ms) {
         f->share = up(f->share, f->share * (SHARE_UP - FAIR_ALL) / FAIR_ALL + SHARE_STEP);
 }
 
-/* ---- the division */
+/* ---- dividing capacity */
 
 static uint64_t least(uint64_t a, uint64_t b) {
     return a < b ? a : b;
@@ -69,7 +70,7 @@ static uint64_t over_of(const struct fair *f, const struct fair_part *p) {
     return p->asked > kept ? p->asked - kept : 0;
 }
 
-/* The level at which what tables want beyond promises, cut to it, is no more than the budget. */
+/* Return the highest per-table cap on excess demand at which the total fits into the budget. */
 static uint64_t water_level(const struct fair_owner *owners, size_t count, uint64_t budget) {
     uint64_t low = 0, high = budget;
     while (low < high) {
@@ -84,11 +85,11 @@ static uint64_t water_level(const struct fair_owner *owners, size_t count, uint6
     return low;
 }
 
-/* Its part of what its table gets. */
+/* Return the partition's part of its table's allowance beyond the reserved rate. */
 static uint64_t extra_of(const struct fair *f, const struct fair_part *p, uint64_t over,
                          uint64_t owner_over, uint64_t level) {
     uint64_t extra = over;
-    if (TC_MUTANT("overload-favors-largest")) /* whoever asks for more gets more */
+    if (TC_MUTANT("overload-favors-largest")) /* proportional to demand */
         extra = over * f->share / FAIR_ALL;
     else if (owner_over > level)
         extra = over * level / owner_over;
@@ -112,18 +113,18 @@ void fair_divide(const struct fair *f, struct fair_owner *owners, size_t owner_c
         struct fair_part *p = &parts[i];
         uint64_t over = over_of(f, p), owner_over = owners[p->owner].over;
         uint64_t extra = extra_of(f, p, over, owner_over, level);
-        if (extra == over) /* nothing is short for it */
+        if (extra == over) /* its demand is fully met, so add headroom */
             extra += (level - least(owner_over, level)) / ROOM + p->asked / ROOM;
         p->allowed = kept_of(f, p) + extra;
     }
 }
 
-/* ---- one partition */
+/* ---- per-partition metering */
 
 uint64_t fair_meter_follow(struct fair_meter *m, uint64_t asked_mu, uint64_t passed_ms) {
     uint64_t rate_mu = (asked_mu - m->seen_mu) * 1000 / (passed_ms ? passed_ms : 1);
     m->seen_mu = asked_mu;
-    if (!m->follows) { /* that was for as long as nobody looked */
+    if (!m->follows) { /* the first sample covers an unknown period */
         m->follows = true;
         return 0;
     }

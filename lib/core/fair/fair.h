@@ -1,18 +1,19 @@
-/* fair: who is served when a node is asked for more than it can do.
+/* fair: decides which requests to serve when a node is overloaded.
  *
- * While requests wait for a moment only, everybody is served. When the node's queue stays long,
- * each table keeps what it was promised, its provisioned throughput, and the rest of the node is
- * divided among the tables by max-min fairness: whoever wants little gets it all, the others get
- * the same. One table that wants a hundred times more than its neighbours does not make them wait.
+ * While queueing delay is low, all requests are served. When it stays high, each table keeps its
+ * reserved ("promised") rate, which is its provisioned throughput. The remaining capacity is
+ * divided by max-min fairness: tables with low demand get all they need, and the others get equal
+ * shares. A table with a hundred times the demand of the others therefore does not delay them.
  *
- * What a node can do is not known beforehand and changes with its neighbours on the machine. So it
- * is found out: of what is asked beyond promises less is taken as long as the queue is long, and
- * more once it is short. If the promises alone are too much, they shrink too, for all alike.
+ * A node's capacity is not known in advance and depends on other load on the machine, so it is
+ * found by feedback. The admitted fraction of excess demand (demand beyond the reserved rates)
+ * decreases while the queue is long and increases once it is short. If the reserved rates alone are
+ * too much, they all shrink by the same factor.
  *
- * A node that follows others' writes tells them its share: leaders take no more beyond promises
- * than the most crowded of their followers' nodes.
+ * A follower reports that fraction to its leaders. A leader admits no more excess demand than the
+ * most overloaded of its followers' nodes.
  *
- * Amounts are milli-units as in core/bucket, per second where they are rates. Pure; no allocation.
+ * Amounts are in milli-units, as in core/bucket; rates are per second. Pure; no allocation.
  */
 #ifndef TC_CORE_FAIR_H
 #define TC_CORE_FAIR_H
@@ -22,61 +23,62 @@
 #include <stddef.h>
 
 enum {
-    FAIR_STEP_MS = 100,  /* between two adjustments */
-    FAIR_LONG_MS = 50,   /* a queue that never was shorter in a step */
-    FAIR_SHORT_MS = 25,  /* ... that was */
-    FAIR_LONG_STEPS = 3, /* in a row, before the first refusal: fewer may be one stall */
-    FAIR_ALL = 1000,     /* permille */
-    FAIR_SHARE_MIN = 20, /* of what is asked beyond promises, in permille */
-    FAIR_KEPT_MIN = 300, /* of promises */
+    FAIR_STEP_MS = 100,  /* interval between adjustments */
+    FAIR_LONG_MS = 50,   /* the queue is long if a step's minimum wait reaches this */
+    FAIR_SHORT_MS = 25,  /* the queue is short if a step's minimum wait is below this */
+    FAIR_LONG_STEPS = 3, /* consecutive long steps before throttling; fewer may be one stall */
+    FAIR_ALL = 1000,     /* 100 %, in permille */
+    FAIR_SHARE_MIN = 20, /* lower bound of fair.share */
+    FAIR_KEPT_MIN = 300, /* lower bound of fair.kept */
 };
 
 struct fair {
-    uint32_t share;      /* of what is asked beyond promises, in permille */
-    uint32_t kept;       /* of promises */
-    uint32_t long_steps; /* in a row */
+    uint32_t share;      /* admitted fraction of excess demand, in permille */
+    uint32_t kept;       /* honored fraction of the reserved rates, in permille */
+    uint32_t long_steps; /* consecutive steps with a long queue */
 };
 
-/* Everybody is served. */
+/* Start with no throttling. */
 void fair_init(struct fair *f);
-/* One step of FAIR_STEP_MS: the shortest time that a request waited in it. */
+/* Adjust the fractions. Call every FAIR_STEP_MS with the shortest queueing delay seen in that
+ * step. */
 void fair_adjust(struct fair *f, uint64_t waited_ms);
-/* Somebody is refused something. */
+/* Return true if the node is throttling. */
 bool fair_is_short(const struct fair *f);
 
 /* A table on this node. */
 struct fair_owner {
-    uint64_t over; /* own: asked beyond promises, all of its parts together */
+    uint64_t over; /* internal: the excess demand of all its partitions */
 };
 
 /* A partition that this node serves. */
 struct fair_part {
     uint32_t owner; /* index of its table */
-    uint32_t share; /* of the most crowded node that follows its writes; FAIR_ALL: none is */
-    uint64_t asked; /* refused requests included */
+    uint32_t share; /* fair.share of its most overloaded follower; FAIR_ALL if none is */
+    uint64_t asked; /* demand, including throttled requests */
     uint64_t promised;
-    uint64_t allowed; /* the answer */
+    uint64_t allowed; /* output: the rate to admit */
 };
 
-/* Say how much of what is asked is allowed. Something more than asked is, where nothing is short.
- */
+/* Set each partition's allowed rate. A partition whose demand is fully met gets some headroom. */
 void fair_divide(const struct fair *f, struct fair_owner *owners, size_t owner_count,
                  struct fair_part *parts, size_t part_count);
 
-/* What one partition is asked for and allowed. A zeroed one has just begun. */
+/* Measures one partition's demand and enforces its allowed rate. A zeroed struct is ready for
+ * use. */
 struct fair_meter {
-    uint64_t seen_mu; /* asked for at the last step, counted from the start */
-    uint64_t rate_mu; /* smoothed */
-    bool follows;     /* there was a step */
+    uint64_t seen_mu; /* cumulative demand at the last step */
+    uint64_t rate_mu; /* smoothed demand per second */
+    bool follows;     /* a first step has been taken */
     bool limited;
     struct bucket bucket;
 };
 
-/* A step: so much was asked for since the start, refused requests included. What it is per second;
- * 0: nothing, or not known yet. */
+/* Update the meter with the cumulative demand, including throttled requests. Return the demand per
+ * second; 0 if there is none or it is not known yet. */
 uint64_t fair_meter_follow(struct fair_meter *m, uint64_t asked_mu, uint64_t passed_ms);
 void fair_meter_allow(struct fair_meter *m, uint64_t allowed_mu, uint64_t now_ns);
-/* May a request be served? Its cost is charged when it is known. */
+/* Return true if a request may be served. Charge its cost afterward, when it is known. */
 bool fair_meter_open(struct fair_meter *m, uint64_t now_ns);
 void fair_meter_charge(struct fair_meter *m, uint64_t mu, uint64_t now_ns);
 

@@ -1,4 +1,4 @@
-/* The next step of a group's change. */
+/* Choosing the next step of a group's membership repair. */
 #include "core/heal/heal.h"
 
 static struct heal_action act(enum heal_action_type type, uint32_t replica_id, const char *why) {
@@ -21,7 +21,7 @@ static bool is_voter(const struct heal_input *in, const struct heal_peer *p) {
     return !p->learner && quorum_may_vote(in->config, p->replica_id);
 }
 
-/* ---- a change goes on */
+/* ---- a change is in progress */
 
 static struct heal_action go_on(const struct heal_input *in) {
     const struct heal_change *c = &in->change;
@@ -43,7 +43,7 @@ static struct heal_action go_on(const struct heal_input *in) {
     return act(HEAL_JOINT, c->replica_id, "the learner holds the log");
 }
 
-/* ---- none does */
+/* ---- no change is in progress */
 
 static const struct heal_peer *longest_dead(const struct heal_input *in) {
     const struct heal_peer *found = NULL;
@@ -55,7 +55,7 @@ static const struct heal_peer *longest_dead(const struct heal_input *in) {
     return found;
 }
 
-/* Another voter that answers. */
+/* Return the most recently heard live voter other than replica_id, or NULL. */
 static const struct heal_peer *witness(const struct heal_input *in, uint32_t replica_id) {
     const struct heal_peer *best = NULL;
     for (uint32_t i = 0; i < in->peer_count; i++) {
@@ -67,7 +67,7 @@ static const struct heal_peer *witness(const struct heal_input *in, uint32_t rep
     return best;
 }
 
-/* Somebody else has to agree that it is lost, where there is somebody else. */
+/* Before a voter is replaced, another live voter must confirm that it is unreachable. */
 static struct heal_action confirm_silence(const struct heal_peer *dead,
                                           const struct heal_peer *other) {
     if (dead->opinion == HEAL_ASKED)
@@ -94,7 +94,7 @@ static struct heal_action replace(const struct heal_input *in, const struct heal
     return a;
 }
 
-/* Members that were given up left no place to take: newcomers join beside those who are left. */
+/* After a forced recovery the group is too small, so add members without removing any. */
 static struct heal_action grow(const struct heal_input *in) {
     uint32_t store = HEAL_NOWHERE;
     if (in->config->sets[0].count < HEAL_MEMBERS)
@@ -106,7 +106,7 @@ static struct heal_action grow(const struct heal_input *in) {
     return a;
 }
 
-/* A log replica becomes a storage replica where it stands. */
+/* Turn a log replica into a storage replica on the same store. */
 static struct heal_action upgrade(const struct heal_input *in, const struct quorum_set *set) {
     struct heal_action wait = act(HEAL_NOTHING, 0, "whole");
     for (uint32_t i = 0; i < set->count; i++) {
@@ -126,8 +126,8 @@ static struct heal_action upgrade(const struct heal_input *in, const struct quor
     return wait;
 }
 
-/* A joint configuration lasts until one of its new members can lead. If their storage replicas are
- * lost, a log replica needs a copy for that. */
+/* A joint configuration lasts until one of its new members can lead. If all their storage replicas
+ * are lost, send a snapshot to a log replica so that it can. */
 static struct heal_action settle(const struct heal_input *in) {
     const struct heal_action wait = act(HEAL_NOTHING, 0, "the configuration is not settled");
     const struct quorum_set *next = &in->config->sets[1];

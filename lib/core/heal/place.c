@@ -1,13 +1,13 @@
-/* Where a newcomer goes, and what it is called. */
+/* Choosing a new replica's store and ID, and building the configurations that add it. */
 #include "core/heal/heal.h"
 
 #include "base/hash.h"
 
 /* Lower is better. */
 enum rank {
-    RANK_SAME_ZONE, /* of the one that leaves */
+    RANK_SAME_ZONE, /* the zone of the departing member */
     RANK_FREE_ZONE,
-    RANK_USED_ZONE, /* another member is there */
+    RANK_USED_ZONE, /* a zone that has another member */
     RANK_UNUSABLE,
 };
 
@@ -15,7 +15,7 @@ static bool zone_is(const struct quorum_member *m, struct tc_slice zone) {
     return tc_slice_eq(tc_slice_str(m->zone), zone);
 }
 
-/* Remove a final separator and the digits after it, if the text ends like that. */
+/* Strip a trailing separator and number, if there is one. */
 static struct tc_slice without_number(struct tc_slice text, char separator) {
     size_t len = text.len;
     while (len > 0 && text.data[len - 1] >= '0' && text.data[len - 1] <= '9')
@@ -28,7 +28,7 @@ uint64_t heal_process(struct tc_slice node, struct tc_slice addr) {
     return tc_hash64(without_number(node, '.'), tc_hash64(without_number(addr, ':'), 0)) | 1;
 }
 
-/* The processes of the members that stay. */
+/* The processes of the remaining members. */
 struct processes {
     uint64_t items[QUORUM_MEMBERS_MAX];
 };

@@ -4,12 +4,12 @@
 
 #include <string.h>
 
-/* The larger child may have so much of the load, in permille: of the half that the point was chosen
- * on, of the newer half, of the newest quarter. */
+/* Limits on the busier child's share of the load, in permille. SHARE_MAX applies to each half of
+ * the samples, and SHARE_LAST_MAX to the newest quarter. */
 enum {
     SHARE_MAX = 750,
     SHARE_LAST_MAX = 800,
-    FRONT_BEYOND = 950, /* the newer half lies beyond so much of the older one */
+    FRONT_BEYOND = 950, /* percentile of the older keys that newer keys must pass to be a front */
 };
 
 void heat_init(struct heat *h, uint64_t seed) {
@@ -28,7 +28,7 @@ void heat_note(struct heat *h, struct tc_slice key) {
         h->skip--;
         return;
     }
-    /* from every / 2 to every * 3 / 2 */
+    /* skip a random count between every / 2 and every * 3 / 2 */
     h->skip = TC_MUTANT("periodic-sampling")
                   ? h->every
                   : h->every / 2 + (uint32_t)tc_prng_below(&h->prng, h->every + 1u);
@@ -41,7 +41,7 @@ void heat_note(struct heat *h, struct tc_slice key) {
     h->count += h->count < HEAT_SAMPLES;
 }
 
-/* ---- the samples in the order of keys, each with its age */
+/* ---- sorting the samples by key */
 
 struct aged {
     const struct heat_sample *sample;
@@ -56,7 +56,7 @@ static void sort(const struct heat *h, struct aged sorted[HEAT_SAMPLES]) {
     uint32_t first = h->count < HEAT_SAMPLES ? 0 : h->next;
     for (uint32_t i = 0; i < h->count; i++)
         sorted[i] = (struct aged){&h->at[(first + i) % HEAT_SAMPLES], i};
-    /* Shell's, with Ciura's gaps: a few thousand comparisons. */
+    /* Shell sort with Ciura's gaps takes a few thousand comparisons here. */
     static const uint32_t gaps[] = {132, 57, 23, 10, 4, 1};
     for (uint32_t g = 0; g < sizeof gaps / sizeof gaps[0]; g++)
         for (uint32_t i = gaps[g]; i < h->count; i++) {
@@ -69,8 +69,8 @@ static void sort(const struct heat *h, struct aged sorted[HEAT_SAMPLES]) {
         }
 }
 
-/* Of the samples with from <= age < to, the larger side's share if it is parted before sorted[at];
- * in permille. */
+/* For a split before sorted[at], return the larger side's share, in permille, of the samples with
+ * from <= age < to. */
 static uint32_t larger_share(const struct aged *sorted, uint32_t at, uint32_t from, uint32_t to) {
     uint32_t left = 0;
     for (uint32_t i = 0; i < at; i++)
@@ -79,7 +79,8 @@ static uint32_t larger_share(const struct aged *sorted, uint32_t at, uint32_t fr
     return (left > right ? left : right) * 1000 / all;
 }
 
-/* The boundary between two different keys that halves these samples best; 0: there is none. */
+/* Return the boundary between two distinct keys that divides those samples most evenly; 0 if there
+ * is none. */
 static uint32_t best_boundary(const struct aged *sorted, uint32_t count, uint32_t from,
                               uint32_t to) {
     uint32_t left = 0, best = 0, least = UINT32_MAX;
@@ -94,7 +95,7 @@ static uint32_t best_boundary(const struct aged *sorted, uint32_t count, uint32_
     return best;
 }
 
-/* ---- what is told */
+/* ---- results */
 
 static struct tc_slice key_of(const struct aged *a) {
     return tc_slice(a->sample->key, a->sample->len);
@@ -112,7 +113,7 @@ static struct heat_point most_frequent(const struct aged *sorted, uint32_t count
     return (struct heat_point){HEAT_ITEM, key_of(&sorted[best_at]), best * 1000 / count};
 }
 
-/* The older half's sample with so much of that half before it. */
+/* Return the sample at the given quantile of the older half. */
 static const struct heat_sample *older_at(const struct aged *sorted, uint32_t half,
                                           uint32_t permille) {
     uint32_t seen = 0, at = 0;
@@ -121,7 +122,8 @@ static const struct heat_sample *older_at(const struct aged *sorted, uint32_t ha
     return sorted[at].sample;
 }
 
-/* Most of the newer half lies before, or behind, nearly all of the older one. */
+/* Return true if the load is moving through the key space: most newer samples sort before, or
+ * after, nearly all older ones. */
 static bool moves_on(const struct aged *sorted, uint32_t count) {
     uint32_t half = count / 2, behind = 0, before = 0;
     const struct heat_sample *low = older_at(sorted, half, 1000 - FRONT_BEYOND),

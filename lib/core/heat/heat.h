@@ -1,11 +1,12 @@
-/* heat: which keys a partition is asked for, and where a split would halve that load.
+/* heat: samples the keys that a partition serves and finds a split point that halves its load.
  *
- * Every n-th request leaves its key in a ring; n is drawn anew each time, so that a client with a
- * rhythm is not seen always or never. Requests that were refused count: a throttled key is not
- * cold. The split point is chosen on the older half of the ring and judged on the newer one: what
- * moves on, like keys in the order of time, would leave one of the children cold, and is not split.
+ * About every n-th request stores its key in a ring. The gap is randomized so that periodic access
+ * patterns do not bias the sample. Throttled requests count too, because a throttled key is still
+ * hot. The split point is chosen on the older half of the ring and validated on the newer half.
+ * Load that moves through the key space, such as time-ordered keys, is not split because one child
+ * would be idle.
  *
- * Pure, no allocation. About 34 KB: for partitions that are busy only.
+ * Pure; no allocation. The struct takes about 34 KB, so use it only for busy partitions.
  */
 #ifndef TC_CORE_HEAT_H
 #define TC_CORE_HEAT_H
@@ -15,8 +16,8 @@
 
 enum {
     HEAT_SAMPLES = 256,
-    HEAT_SAMPLES_MIN = 64,    /* fewer say nothing */
-    HEAT_KEY_BYTES_MAX = 128, /* longer ones are cut, which keeps their order */
+    HEAT_SAMPLES_MIN = 64,    /* minimum for a meaningful result */
+    HEAT_KEY_BYTES_MAX = 128, /* longer keys are truncated, which preserves their order */
 };
 
 struct heat_sample {
@@ -26,27 +27,27 @@ struct heat_sample {
 
 struct heat {
     struct tc_prng prng;
-    uint32_t every; /* one request of so many is sampled, on average */
-    uint32_t skip;  /* so many go by first */
-    uint32_t count; /* samples held */
-    uint32_t next;  /* where the next one goes, over the oldest */
+    uint32_t every; /* average number of requests per sample */
+    uint32_t skip;  /* requests to skip before the next sample */
+    uint32_t count; /* samples in the ring */
+    uint32_t next;  /* position of the next sample, which replaces the oldest */
     struct heat_sample at[HEAT_SAMPLES];
 };
 
 void heat_init(struct heat *h, uint64_t seed);
-/* Let the ring hold what is asked in one window: so many requests. */
+/* Set the sampling rate so that the ring spans this many requests. */
 void heat_pace(struct heat *h, uint64_t requests);
-/* One request for this storage key. */
+/* Record one request for this storage key. */
 void heat_note(struct heat *h, struct tc_slice key);
 
 enum heat_kind {
-    HEAT_SPLITS, /* key: the first one of the right child; permille: the larger child's share */
-    HEAT_FEW,    /* too few samples, or too few different keys */
-    HEAT_FRONT,  /* the load moves on through the keys: key is where it is now */
-    HEAT_ITEM,   /* key: a single one, which has permille of the load */
+    HEAT_SPLITS, /* key is the right child's first key; permille is the busier child's share */
+    HEAT_FEW,    /* too few samples or distinct keys */
+    HEAT_FRONT,  /* the load is moving through the key space and is currently at key */
+    HEAT_ITEM,   /* key is the hottest key and has permille of the load */
 };
 
-/* key borrows from the ring. */
+/* key points into the ring. */
 struct heat_point {
     enum heat_kind kind;
     struct tc_slice key;
@@ -54,7 +55,7 @@ struct heat_point {
 };
 
 struct heat_point heat_split_point(const struct heat *h);
-/* The most frequent key and its share; HEAT_FEW: there are none. */
+/* Return the most frequent key and its share, or HEAT_FEW if there are too few samples. */
 struct heat_point heat_top(const struct heat *h);
 
 #endif

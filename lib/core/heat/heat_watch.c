@@ -18,7 +18,7 @@ void heat_watch_pace(struct heat_watch *w, uint32_t now_s) {
     w->now_s = now_s;
     uint64_t every = w->minute / HEAT_SAMPLES;
     w->every = every < 1 ? 1 : every > UINT32_MAX / 2 ? UINT32_MAX / 2 : (uint32_t)every;
-    if (w->due > w->requests + w->every) /* drawn when there were more requests */
+    if (w->due > w->requests + w->every) /* the gap was chosen at a higher request rate */
         w->due = w->requests + w->every;
 }
 
@@ -33,16 +33,16 @@ void heat_watch_put(struct heat_watch *w, struct tc_slice key) {
     w->next = (w->next + 1) % HEAT_SAMPLES;
     w->count += w->count < HEAT_SAMPLES;
     w->sampled = w->requests;
-    /* The distance is drawn anew each time, `every` on average: a client with a rhythm is not seen
-     * always or never. */
+    /* Randomize the gap, with mean `every`, so that periodic access patterns do not bias the
+     * sample. */
     uint64_t sudden = (w->requests - w->paced) / HEAT_SAMPLES;
     uint64_t every = sudden > w->every ? sudden : w->every;
     w->due = w->requests + 1 + tc_prng_below(&w->prng, 2 * every - 1);
 }
 
-/* ---- what is told */
+/* ---- results */
 
-/* Shell's sort, with Ciura's gaps. */
+/* Shell sort with Ciura's gaps. */
 static void sort(struct heat_watch_key *keys, size_t count) {
     static const size_t gaps[] = {132, 57, 23, 10, 4, 1};
     for (size_t g = 0; g < sizeof gaps / sizeof gaps[0]; g++)

@@ -1,13 +1,13 @@
-/* heat_watch: the keys that somebody asks for most, of however few requests.
+/* heat_watch: finds the most frequently requested keys, even at low request rates.
  *
- * A ring of samples that spans about the last minute, or the last HEAT_WATCH_AGE_S where there are
- * few requests. Each sample stands for the requests since the one before, so that sums over samples
- * are numbers of requests. Keys that are longer than HEAT_KEY_BYTES_MAX are cut: those that begin
- * alike are then told as one.
+ * A ring of samples spans about the last minute, or up to HEAT_WATCH_AGE_S if there are few
+ * requests. Each sample is weighted by the requests since the previous one, so sums of weights are
+ * request counts. Keys are truncated to HEAT_KEY_BYTES_MAX, and keys with the same truncated prefix
+ * are reported as one.
  *
- * Cost: one to two nanoseconds for each request, and some twenty for each that is sampled: a few a
- * second, and a few hundred in a second that begins a rush.
- * Pure, no allocation: time is an argument. About 36 KB.
+ * Cost: 1 to 2 ns per request and about 20 ns per sample. There are a few samples per second, or a
+ * few hundred in the first second of a burst.
+ * Pure; no allocation; time is an argument. The struct takes about 36 KB.
  */
 #ifndef TC_CORE_HEAT_WATCH_H
 #define TC_CORE_HEAT_WATCH_H
@@ -17,13 +17,13 @@
 #include <stdbool.h>
 
 enum {
-    HEAT_WATCH_AGE_S = 600, /* of samples that are told */
+    HEAT_WATCH_AGE_S = 600, /* older samples are not reported */
     HEAT_WATCH_TOP_MAX = 10,
 };
 
 struct heat_watch_sample {
     uint32_t at_s;
-    uint32_t requests; /* that it stands for */
+    uint32_t requests; /* number of requests that this sample represents */
     uint8_t len;
     uint8_t key[HEAT_KEY_BYTES_MAX];
 };
@@ -31,23 +31,23 @@ struct heat_watch_sample {
 struct heat_watch {
     struct tc_prng prng;
     uint32_t now_s;
-    uint32_t every;    /* one request of so many is sampled, on average */
-    uint64_t requests; /* so far ... */
-    uint64_t due;      /* ... when the next one is sampled */
-    uint64_t sampled;  /* ... when the last one was */
-    uint64_t paced;    /* ... when this second began */
-    uint64_t minute;   /* in the last minute before, about */
-    uint32_t count;    /* samples held */
-    uint32_t next;     /* where the next one goes, over the oldest */
+    uint32_t every;    /* average number of requests per sample */
+    uint64_t requests; /* total so far */
+    uint64_t due;      /* value of requests at which to take the next sample */
+    uint64_t sampled;  /* value of requests at the last sample */
+    uint64_t paced;    /* value of requests at the start of this second */
+    uint64_t minute;   /* approximate number of requests in the previous minute */
+    uint32_t count;    /* samples in the ring */
+    uint32_t next;     /* position of the next sample, which replaces the oldest */
     struct heat_watch_sample at[HEAT_SAMPLES];
 };
 
 void heat_watch_init(struct heat_watch *w, uint64_t seed, uint32_t now_s);
-/* Once a second at most: follow the number of requests. */
+/* Adapt the sampling rate to the request rate. Call at most once per second. */
 void heat_watch_pace(struct heat_watch *w, uint32_t now_s);
 void heat_watch_put(struct heat_watch *w, struct tc_slice key);
 
-/* So many requests for a key at now_s, in seconds of any steady clock. */
+/* Record requests for a key. now_s is in seconds of any monotonic clock. */
 static inline void heat_watch_note(struct heat_watch *w, struct tc_slice key, uint32_t requests,
                                    uint32_t now_s) {
     if (now_s != w->now_s)
@@ -58,19 +58,19 @@ static inline void heat_watch_note(struct heat_watch *w, struct tc_slice key, ui
 }
 
 struct heat_watch_key {
-    struct tc_slice key; /* borrows from the ring */
+    struct tc_slice key; /* points into the ring */
     uint64_t requests;
 };
 
 struct heat_watch_top {
-    uint32_t seconds;  /* that all of this is of; 0: nothing was asked for */
-    uint64_t requests; /* for all keys */
+    uint32_t seconds;  /* time span covered; 0 if there were no requests */
+    uint64_t requests; /* total for all keys */
     struct heat_watch_key keys[HEAT_WATCH_TOP_MAX]; /* most requests first */
     size_t count;
 };
 
-/* The keys asked for most. part: how many bytes of a key count, so that all that begin so are one;
- * 0: it is left out. */
+/* Report the most requested keys. part returns the length of the prefix to group a key by, or 0 to
+ * omit the key. */
 void heat_watch_top(const struct heat_watch *w, uint32_t now_s, size_t (*part)(struct tc_slice key),
                     struct heat_watch_top *ret_top);
 

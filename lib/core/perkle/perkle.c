@@ -1,4 +1,4 @@
-/* Structure: nodes, puts, erasures. */
+/* The tree structure: allocating nodes, and inserting and erasing records. */
 #include "core/perkle/perkle.h"
 
 #include "core/perkle/perkle_private.h"
@@ -26,7 +26,7 @@ size_t perkle__child_at(const struct perkle_node *n, uint32_t byte) {
     return low;
 }
 
-/* A node with this path; takes a reference to the blob. */
+/* Allocate a node with this path, taking a reference to the blob. */
 static uint32_t new_node(struct perkle *t, struct tc_blob *path, size_t path_len) {
     uint32_t index = t->free;
     if (index != PERKLE_NONE)
@@ -54,7 +54,7 @@ static void free_node(struct perkle *t, uint32_t index) {
 }
 
 void perkle_init(struct perkle *t, uint64_t record_count_max) {
-    /* Every record costs at most one node of its own and one above it. */
+    /* Each record needs at most two nodes: its own and a fork above it. */
     TC_ASSERT(record_count_max > 0 && record_count_max < PERKLE_NONE / 2 - 1);
     *t = (struct perkle){.free = PERKLE_NONE, .record_count_max = record_count_max};
     t->root = new_node(t, NULL, 0);
@@ -101,7 +101,7 @@ bool perkle_newer(const struct perkle_record *b, const struct perkle_record *a) 
     return tc_slice_cmp(b->value, a->value) > 0;
 }
 
-/* Hang child under parent, at the byte that follows the parent's path. */
+/* Link child under parent, at the byte that follows the parent's path. */
 static void link_child(struct perkle *t, uint32_t parent, uint32_t child) {
     struct perkle_node *p = perkle__node(t, parent);
     struct perkle_node *c = perkle__node(t, child);
@@ -130,7 +130,7 @@ static void unlink_child(struct perkle *t, uint32_t parent, uint32_t byte) {
     p->children.len -= sizeof *children;
 }
 
-/* The deepest node whose path is a prefix of key. */
+/* Return the deepest node whose path is a prefix of key. */
 static uint32_t descend(const struct perkle *t, struct tc_slice key) {
     uint32_t index = t->root;
     for (;;) {
@@ -149,12 +149,11 @@ static uint32_t descend(const struct perkle *t, struct tc_slice key) {
     }
 }
 
-/* Make the node for a key that has none: below `above`, with a fork if another path is in the way.
- */
+/* Create the node for a new key below `above`. Add a fork if it shares a prefix with a child. */
 static uint32_t insert(struct perkle *t, uint32_t above, struct tc_slice key) {
     struct tc_blob *blob = tc_blob_dup(key);
     const uint32_t leaf = new_node(t, blob, key.len);
-    tc_blob_unref(blob); /* the leaf holds it */
+    tc_blob_unref(blob); /* the leaf holds a reference */
     const struct perkle_node *a = perkle__node(t, above);
     const uint32_t byte = key.data[a->path_len];
     const size_t at = perkle__child_at(a, byte);
@@ -220,8 +219,8 @@ tc_err perkle_put(struct perkle *t, const struct perkle_record *record, uint64_t
     return TC_OK;
 }
 
-/* A node that lost its record or a child: remove it or splice it out if it has no reason to be.
- * Returns the lowest node whose subtree changed and that still exists. */
+/* After a node loses its record or a child, remove it if it is no longer needed. Return the lowest
+ * remaining node whose subtree changed. */
 static uint32_t tidy(struct perkle *t, uint32_t index) {
     for (;;) {
         const struct perkle_node *n = perkle__node(t, index);

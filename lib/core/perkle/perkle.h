@@ -1,18 +1,19 @@
-/* Perkle: a sorted map of byte keys to versioned records that is a Patricia tree (radix tree with
- * compressed paths) and a Merkle tree at once. Two trees with equal records have equal hashes
- * under every prefix, whatever the order of their puts; the hash of any prefix is kept up to date.
+/* Perkle: a sorted map from byte keys to versioned records. It is both a Patricia tree (a radix
+ * tree with compressed paths) and a Merkle tree. The hash of every prefix is kept up to date, and
+ * two trees with the same records have the same hashes regardless of insertion order.
  *
- * Pure; single-threaded. Memory: heap through base, bounded by record_count_max and the sizes
- * below; keys and values are copied in. A record is alive or a tombstone (dead_until_ms != 0, no
- * value): tombstones take part in versions and hashes and are purged when their wall time comes.
+ * Pure and single-threaded. Keys and values are copied to the heap; memory is bounded by
+ * record_count_max and the size limits below. A record is either live or a tombstone (dead_until_ms
+ * != 0, no value). Tombstones have versions and are hashed like other records, and are purged once
+ * the wall clock reaches dead_until_ms.
  *
- * Merging is a semilattice, so any exchange order converges: the greater of (version, tombstone
- * over alive, dead_until_ms, value bytes) wins.
+ * Merging is a semilattice, so replicas converge in any order of exchange. Records are compared by
+ * version, then tombstone over live, then dead_until_ms, then value bytes; the greater one wins.
  *
- * Invariants: a node without a record has at least two children (the root: any number); children
- * are sorted by their first byte; count and live of a node are the sums over its subtree.
+ * Invariants: a node without a record has at least two children, unless it is the root; children
+ * are sorted by their first byte; a node's count and live are the sums over its subtree.
  *
- * Named and used as in Elhemali et al., "Amazon DynamoDB" (USENIX ATC 2022), section 6.6.
+ * The name and use follow Elhemali et al., "Amazon DynamoDB" (USENIX ATC 2022), section 6.6.
  */
 #ifndef TC_CORE_PERKLE_H
 #define TC_CORE_PERKLE_H
@@ -37,7 +38,7 @@ struct perkle_record {
     struct tc_slice key;
     struct tc_slice value;
     struct perkle_version version;
-    uint64_t dead_until_ms; /* wall ms since 1970; 0: alive */
+    uint64_t dead_until_ms; /* Unix time in ms; 0 for a live record */
 };
 
 enum perkle_kind {
@@ -46,7 +47,7 @@ enum perkle_kind {
     PERKLE_DEAD,
 };
 
-/* A part of the keys: all that start with prefix. */
+/* A summary of all records whose keys start with prefix. */
 struct perkle_part {
     struct tc_slice prefix;
     struct tc_hash128 hash; /* zero when there are no records */
@@ -63,45 +64,44 @@ struct perkle {
 
 void perkle_init(struct perkle *t, uint64_t record_count_max);
 void perkle_deinit(struct perkle *t);
-/* All records and tombstones; alive ones only. */
+/* Return the number of records, with and without tombstones. */
 uint64_t perkle_count(const struct perkle *t);
 uint64_t perkle_live_count(const struct perkle *t);
 
-/* Merge one record in. now_ms is wall time; a tombstone whose time has passed erases an older
- * record and is not kept.
- *
- *   ret_changed  NULL if not wanted
- *   Errors       TC_ELIMIT   key or value too long, or a tombstone with a value; tree unchanged
- *                TC_ENOMEM   record_count_max reached; tree unchanged
+/* Merge one record into the tree. now_ms is wall time. An expired tombstone erases an older record
+ * but is not stored. ret_changed may be NULL.
+ *   Errors  TC_ELIMIT  key or value too long, or a tombstone with a value; tree unchanged
+ *           TC_ENOMEM  record_count_max reached; tree unchanged
  */
 TC_MUST_USE tc_err perkle_put(struct perkle *t, const struct perkle_record *record, uint64_t now_ms,
                               bool *ret_changed);
-/* Drop a record altogether; false: there was none. Peers that have it will bring it back. */
+/* Remove a record without leaving a tombstone; return false if there was none. A sync with a peer
+ * that has the record will restore it. */
 bool perkle_erase(struct perkle *t, struct tc_slice key);
-/* Drop the tombstones whose time has come, at most count_max; returns how many. */
+/* Remove up to count_max expired tombstones and return how many were removed. */
 uint64_t perkle_purge(struct perkle *t, uint64_t now_ms, uint64_t count_max);
 
-/* Lookups. False: none. Views are valid until the next change of the tree. */
+/* The lookups return false if there is no match. Results are valid until the tree changes. */
 bool perkle_get(const struct perkle *t, struct tc_slice key, struct perkle_record *ret_record);
-/* Greatest record <= key (< key if strict). */
+/* Find the greatest record <= key (< key if strict). */
 bool perkle_floor(const struct perkle *t, struct tc_slice key, bool strict, enum perkle_kind kind,
                   struct perkle_record *ret_record);
-/* Least record >= key (> key if strict). Walking a prefix: ceiling, then strict ceilings. */
+/* Find the least record >= key (> key if strict). To iterate, repeat with strict set. */
 bool perkle_ceiling(const struct perkle *t, struct tc_slice key, bool strict, enum perkle_kind kind,
                     struct perkle_record *ret_record);
 
-/* Hash and count of everything under a prefix. */
+/* Return the hash and count of all records under a prefix. */
 void perkle_part(const struct perkle *t, struct tc_slice prefix, struct perkle_part *ret_part);
-/* Split the part under prefix: its longest common prefix's record, if any, and the disjoint parts
- * that make up the rest, in key order (at most PERKLE_CHILDREN_MAX, written to children).
- * Returns their number. */
+/* Split the records under prefix into the record at their longest common prefix, if any, and at
+ * most PERKLE_CHILDREN_MAX disjoint parts. Write the parts to children in key order and return
+ * their number. */
 size_t perkle_children(const struct perkle *t, struct tc_slice prefix,
                        struct perkle_part children[PERKLE_CHILDREN_MAX], bool *ret_has_record,
                        struct perkle_record *ret_record);
 
-/* All invariants, hashes included; for tests and simulation. */
+/* Check all invariants, including the hashes. For tests and simulation. */
 bool perkle_check(struct perkle *t);
-/* Would b replace a? */
+/* Return true if b would replace a in a merge. */
 bool perkle_newer(const struct perkle_record *b, const struct perkle_record *a);
 
 #endif

@@ -1,11 +1,11 @@
-/* Lookups. Subtree counts by kind let every search skip what does not match, so that tombstones
- * cost nothing. */
+/* Lookups. Each node counts its live and dead records, so a search skips subtrees without a match
+ * and tombstones do not slow it down. */
 #include "core/perkle/perkle_private.h"
 
-/* A record found, or a subtree whose first (last) match is the answer. */
+/* The best match so far: a record, or a subtree whose last match is the result. */
 struct candidate {
     uint32_t node; /* PERKLE_NONE: none */
-    bool whole;    /* search the subtree, else the node's own record */
+    bool whole;    /* true: search the subtree; false: the node's own record */
 };
 
 static const struct candidate NOTHING = {.node = PERKLE_NONE};
@@ -58,7 +58,7 @@ static bool give(const struct perkle *t, uint32_t index, struct perkle_record *r
     return true;
 }
 
-/* Where a path stands to a key: before it, after it, equal, or a prefix of it. */
+/* How a path compares with a key: before it, after it, equal to it, or a prefix of it. */
 enum stand {
     STAND_BEFORE,
     STAND_AFTER,
@@ -117,8 +117,7 @@ bool perkle_floor(const struct perkle *t, struct tc_slice key, bool strict, enum
     return give(t, resolve_floor(t, best, kind), ret_record);
 }
 
-/* The first match at or below a node whose path is not before the key; its own record only counts
- * if it is not the key itself under strict. */
+/* Return the first match in the subtree at index, skipping the node's own record if skip_own. */
 static uint32_t at_or_below(const struct perkle *t, uint32_t index, enum perkle_kind kind,
                             bool skip_own) {
     const struct perkle_node *n = perkle__node(t, index);
@@ -130,7 +129,7 @@ static uint32_t at_or_below(const struct perkle *t, uint32_t index, enum perkle_
 
 bool perkle_ceiling(const struct perkle *t, struct tc_slice key, bool strict, enum perkle_kind kind,
                     struct perkle_record *ret_record) {
-    uint32_t greater = PERKLE_NONE; /* the nearest subtree that lies wholly after the key */
+    uint32_t greater = PERKLE_NONE; /* the nearest subtree that is entirely after the key */
     uint32_t index = t->root;
     size_t known = 0;
     for (;;) {
@@ -158,7 +157,7 @@ bool perkle_ceiling(const struct perkle *t, struct tc_slice key, bool strict, en
     return give(t, greater == PERKLE_NONE ? PERKLE_NONE : first_of(t, greater, kind), ret_record);
 }
 
-/* The top node of everything under prefix: the highest whose path starts with it. */
+/* Return the highest node whose path starts with prefix. */
 static uint32_t top_of(const struct perkle *t, struct tc_slice prefix) {
     uint32_t index = t->root;
     size_t known = 0;

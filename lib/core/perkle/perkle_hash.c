@@ -1,5 +1,5 @@
-/* The Merkle half. A record's hash covers its whole key, so a node needs to hash only its own
- * record and its children: where paths fork is a function of the keys alone. */
+/* The Merkle hashes. A record's hash covers its whole key, and the tree's shape depends only on the
+ * keys, so a node hashes just its own record and its children's hashes. */
 #include "core/perkle/perkle_private.h"
 
 enum {

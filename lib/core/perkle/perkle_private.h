@@ -6,16 +6,17 @@
 #include "base/blob.h"
 #include "core/perkle/perkle.h"
 
-/* The pool moves when it grows: node pointers do not live across a new node. */
+/* The null node index. The pool moves when it grows, so allocating a node invalidates node
+ * pointers. */
 #define PERKLE_NONE UINT32_MAX
 
 struct perkle_child {
     uint32_t node;
-    uint32_t byte; /* of the child's path, at the parent's path length */
+    uint32_t byte; /* the byte of the child's path that follows the parent's path */
 };
 
 struct perkle_node {
-    struct tc_blob *path;   /* its first path_len bytes; shared with a key below */
+    struct tc_blob *path;   /* the first path_len bytes are the path; shared with a descendant */
     struct tc_blob *value;  /* NULL: no record at this path */
     struct tc_buf children; /* struct perkle_child, sorted by byte */
     struct perkle_version version;
@@ -24,7 +25,7 @@ struct perkle_node {
     uint64_t live;
     struct tc_hash128 hash;
     uint32_t path_len;
-    uint32_t parent; /* of a free node: the next free one */
+    uint32_t parent; /* in a free node: the next free node */
 };
 
 static inline struct perkle_node *perkle__node(const struct perkle *t, uint32_t index) {
@@ -58,9 +59,9 @@ static inline bool perkle__has_record(const struct perkle_node *n, enum perkle_k
 }
 
 struct perkle_record perkle__record(const struct perkle_node *n);
-/* Index of the first child whose byte is >= byte. */
+/* Return the index of the first child whose byte is >= byte. */
 size_t perkle__child_at(const struct perkle_node *n, uint32_t byte);
-/* Bytes that a and b share from offset `from` (where they are known to agree) on. */
+/* Return the length of the common prefix of a and b. The first `from` bytes are known to match. */
 size_t perkle__shared(struct tc_slice a, struct tc_slice b, size_t from);
 /* Recompute count, live and hash from the node up to the root. */
 void perkle__refresh(struct perkle *t, uint32_t index);

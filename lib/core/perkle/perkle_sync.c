@@ -6,7 +6,7 @@ static bool same_hash(struct tc_hash128 a, struct tc_hash128 b) {
     return a.lo == b.lo && a.hi == b.hi;
 }
 
-/* Every record under the prefix, if they fit into one answer. */
+/* Copy all records under the prefix into the response. Return false if they do not fit. */
 static bool answer_records(const struct perkle *t, struct perkle_answer *a) {
     struct perkle_record r;
     size_t bytes = 0;
@@ -87,7 +87,8 @@ static tc_err take_records(struct perkle_sync *s, const struct perkle_answer *a,
     return first;
 }
 
-/* A part must be longer than the prefix asked for, or a hostile peer could keep a round going. */
+/* Each child prefix must extend the requested one; otherwise a faulty peer could make the round run
+ * forever. */
 static tc_err take_children(struct perkle_sync *s, const struct perkle_answer *a) {
     for (size_t i = 0; i < a->child_count; i++) {
         const struct perkle_part *theirs = &a->children[i];

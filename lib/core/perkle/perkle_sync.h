@@ -1,9 +1,10 @@
-/* Anti-entropy between two Perkle trees: one side walks down where hashes differ and merges the
- * records it finds. A round pulls only; when each side runs rounds, both become equal.
+/* Anti-entropy between two Perkle trees. One side descends into the prefixes whose hashes differ
+ * and merges the records that it finds. A round only pulls, so both sides must run rounds for the
+ * trees to converge.
  *
- * Pure. A round is a step machine: perkle_sync_next gives prefixes to ask the peer for, several at
- * a time; perkle_sync_take merges one answer, in any order. Memory: the prefixes yet to ask, at
- * most PERKLE_SYNC_PENDING_MAX; more differences than that wait for the next round.
+ * Pure. perkle_sync_next returns prefixes to request from the peer, several of which may be in
+ * flight. perkle_sync_take merges the responses in any order. At most PERKLE_SYNC_PENDING_MAX
+ * prefixes are queued; further differences are left for the next round.
  */
 #ifndef TC_CORE_PERKLE_SYNC_H
 #define TC_CORE_PERKLE_SYNC_H
@@ -14,11 +15,11 @@ enum {
     PERKLE_SYNC_PENDING_MAX = 4096,
     PERKLE_SYNC_IN_FLIGHT_MAX = 32,
     PERKLE_ANSWER_RECORDS_MAX = 64,
-    PERKLE_ANSWER_BYTES_MAX = 256 * 1024, /* of records; a single one may be longer */
+    PERKLE_ANSWER_BYTES_MAX = 256 * 1024, /* of all records; a single record may exceed it */
 };
 
-/* What a node says about one prefix: all its records when they are few, else the record at the
- * fork and the parts below it. */
+/* The response for one prefix: all its records if there are few, otherwise the record at the fork
+ * and a summary of each child. */
 struct perkle_answer {
     struct tc_slice prefix;
     struct tc_hash128 hash;
@@ -28,32 +29,34 @@ struct perkle_answer {
     struct perkle_record records[PERKLE_ANSWER_RECORDS_MAX];
 };
 
-/* Views into the tree, valid until it changes. */
+/* Build the response for prefix. It points into the tree and is valid until the tree changes. */
 void perkle_answer(const struct perkle *t, struct tc_slice prefix, struct perkle_answer *ret);
 
 struct perkle_sync {
     struct perkle *tree;
-    struct tc_buf pending; /* stack: bytes of a prefix, then its u16 length */
+    struct tc_buf pending; /* a stack; each item is a prefix followed by its u16 length */
     size_t pending_count;
     size_t in_flight_count;
-    uint64_t changed_count; /* records merged that were new here */
-    bool incomplete;        /* something was skipped or refused: not equal after this round */
+    uint64_t changed_count; /* merged records that changed the tree */
+    bool incomplete;        /* something was skipped or rejected, so the trees may still differ */
 };
 
-/* Begin a round: everything before it is forgotten. The tree must outlive it. */
+/* Start a new round, discarding any previous one. The tree must outlive the round. */
 void perkle_sync_start(struct perkle_sync *s, struct perkle *tree);
 void perkle_sync_deinit(struct perkle_sync *s);
-/* The next prefix to ask for; replaces ret_prefix. False: none may be asked now. */
+/* Store the next prefix to request in ret_prefix. Return false if there is none or too many
+ * requests are in flight. */
 bool perkle_sync_next(struct perkle_sync *s, struct tc_buf *ret_prefix);
-/* Merge the answer to a prefix that was asked.
- *   Errors  TC_ECORRUPT  the answer does not belong to its prefix; as much as was good is merged
- *           others       of perkle_put; the round goes on and is incomplete
+/* Merge the response for a requested prefix. After an error the round continues but is incomplete.
+ *   Errors  TC_ECORRUPT  the response does not match its prefix; valid records before the mismatch
+ *           were merged
+ *           any error of perkle_put
  */
 TC_MUST_USE tc_err perkle_sync_take(struct perkle_sync *s, const struct perkle_answer *a,
                                     uint64_t now_ms);
-/* A prefix that was asked will not be answered. */
+/* Report that a request failed and will get no response. */
 void perkle_sync_lost(struct perkle_sync *s);
-/* Nothing is asked and nothing is left to ask. */
+/* Return true if no request is in flight or queued. */
 bool perkle_sync_done(const struct perkle_sync *s);
 
 #endif

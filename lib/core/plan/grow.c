@@ -1,6 +1,6 @@
-/* How many partitions a table or a global index has. One that was promised more has the widest of
- * its groups split in the middle of their hashes, a few at a time. Beyond that load and size decide
- * what is split, and what is merged again. */
+/* Adjusting the number of partitions of a table or global index. If its throughput needs more, the
+ * widest groups are split at the middle of their hash range, a few at a time. Beyond that, load and
+ * size decide which groups are split or merged. */
 #include "core/plan/plan_private.h"
 
 static bool is_among(const uint64_t *group_ids, uint32_t count, uint64_t group_id) {
@@ -14,7 +14,7 @@ static uint64_t width(const struct plan_partition *p) {
     return p->last_hash - p->first_hash;
 }
 
-/* Is it behind `before` in the order of width, then of place in the table's list? */
+/* Return true if p sorts after `before`, by descending width and then by position in the table. */
 static bool is_behind(const struct plan_partition *p, uint32_t at,
                       const struct plan_partition *before, uint32_t before_at) {
     if (before == NULL)
@@ -22,8 +22,8 @@ static bool is_behind(const struct plan_partition *p, uint32_t at,
     return width(p) < width(before) || (width(p) == width(before) && at > before_at);
 }
 
-/* The widest group behind the one before. A group that is being split keeps its place until its
- * children stand there, so that it is counted only once; one that refused has none. */
+/* Return the next widest group after `before`. A group that is being split stays in the list until
+ * its children replace it, so it is counted once. Groups that rejected a split are skipped. */
 static const struct plan_partition *next_widest(const struct plan_snapshot *s,
                                                 const struct plan_growth *g,
                                                 const struct plan_partition *before, uint32_t *at) {
@@ -62,8 +62,8 @@ void plan__grow(const struct plan_snapshot *s, const struct plan_growth *g, stru
     }
 }
 
-/* One more split of the table's own accord, before key, or without one in the middle; a group with
- * an order keeps its place until it ends. */
+/* Request a split before key, or in the middle if key is empty. Skip a group that already has a
+ * split or merge in progress. */
 static void split_one(const struct plan_snapshot *s, const struct plan_growth *g, uint64_t group_id,
                       struct tc_slice key, struct plan_out *out) {
     const struct plan_partition *p = plan__record(s, group_id);
@@ -88,9 +88,9 @@ static bool is_reshaped(const struct plan_snapshot *s, const struct plan_growth 
     return false;
 }
 
-/* Room for twice the peak, where the load lies: a group that was asked for more than half of what
- * it gives is split, and two are merged only if they stay below that together. False: there is
- * room. */
+/* Keep headroom for twice the peak load: split a group that has used more than half of its
+ * capacity. Two groups are merged only if together they stay below that. Return false if no group
+ * needs a split. */
 static bool make_room(const struct plan_snapshot *s, const struct plan_growth *g,
                       struct plan_out *out) {
     struct plan_replica d;
@@ -111,7 +111,7 @@ static bool is_cold(const struct plan_snapshot *s, uint64_t group_id) {
            !is_among(s->refused, s->refused_count, group_id);
 }
 
-/* groups stand in the order of their keys. */
+/* Merge the first pair of adjacent cold groups. group_ids is in key order. */
 static void shrink(const struct plan_snapshot *s, const struct plan_growth *g,
                    struct plan_out *out) {
     for (uint32_t i = 0; i + 1 < g->group_id_count; i++) {
@@ -128,10 +128,9 @@ static void shrink(const struct plan_snapshot *s, const struct plan_growth *g,
     }
 }
 
-/* What replicas say of the load on a table's groups, and what is done about it: a hot or large one
- * is split, and an on-demand table that lives on its reserve is given one partition more at a time.
- * Load that no split would divide is left alone. What is not urgent waits until no order of the
- * table is open. */
+/* React to the load that the replicas report. Split hot or large groups, and add one partition at a
+ * time to an on-demand table that is using burst capacity. Load that a split would not divide is
+ * ignored. Less urgent changes wait until the table has no split or merge in progress. */
 static void grow_one(const struct plan_snapshot *s, struct plan_growth g, bool on_demand,
                      struct plan_out *out) {
     uint32_t splits = 0;

@@ -5,7 +5,7 @@
 #include "core/plan/index.h"
 #include "core/plan/plan_private.h"
 
-/* What a group wants, most urgent first. */
+/* The changes that a group can need, most urgent first. */
 enum need_type {
     NEED_REPLACE,
     NEED_TREE,
@@ -17,8 +17,8 @@ enum need_type {
 
 struct need {
     enum need_type type;
-    const struct plan_member *member; /* that goes, or (TREE) that is healed */
-    uint32_t to;                      /* ORDER: where */
+    const struct plan_member *member; /* the member to remove, or for NEED_TREE to promote */
+    uint32_t to;                      /* NEED_ORDER: the target node */
 };
 
 void plan__block(const struct plan_round *h, const struct plan_group *g, const char *why) {
@@ -48,7 +48,8 @@ static bool complete(const struct plan_group *g) {
     return trees >= PLAN_REPLICAS_PER_GROUP;
 }
 
-/* The one that is dead or without its disk; *ret_silent: somebody does not answer, dead or not. */
+/* Return a member that is dead or has lost its disk, or NULL. Set *ret_silent if any member is
+ * unreachable. */
 static const struct plan_member *find_dead(const struct plan_snapshot *s,
                                            const struct plan_group *g, bool *ret_silent) {
     uint64_t dead_ms = s->pace.dead_ms > PLAN_DEAD_MS ? s->pace.dead_ms : PLAN_DEAD_MS;
@@ -78,7 +79,7 @@ static const struct plan_member *find_leaving(const struct plan_snapshot *s,
     return NULL;
 }
 
-/* The later one of two in a zone, if a node of an unused zone could take it. */
+/* Return the later of two members that share a zone, if a node in an unused zone can take it. */
 static const struct plan_member *find_crowded(const struct plan_round *h,
                                               const struct plan_group *g) {
     for (uint32_t i = 1; i < g->member_count; i++)
@@ -100,7 +101,7 @@ static struct need need_of(const struct plan_round *h, const struct plan_group *
         need.type = NEED_REPLACE;
         return need;
     }
-    if (silent) /* back soon or dead soon; until then the group stays as it is */
+    if (silent) /* wait until the member returns or counts as dead */
         return need;
     need.member = find_log(g);
     if (need.member && !on_draining(h->s, need.member)) {
@@ -122,9 +123,9 @@ static struct need need_of(const struct plan_round *h, const struct plan_group *
     return need;
 }
 
-/* ---- what is done about it */
+/* ---- planning the change */
 
-/* A leader hands over before it leaves, to a member that stays if there is one. */
+/* Transfer leadership before the leader is removed, preferably to a member that is not draining. */
 static bool hand_over(struct plan_round *h, const struct plan_group *g) {
     const struct plan_member *best = NULL;
     for (uint32_t i = 0; i < g->member_count; i++) {
@@ -200,7 +201,8 @@ static void grow_tree(struct plan_round *h, const struct plan_group *g, const st
 
 /* ---- the round */
 
-/* Its table is being created or deleted. All tables are looked through for it, so it is asked last.
+/* Return true if the group's table is being created or deleted. This scans all tables, so callers
+ * check it last.
  */
 static bool is_left_alone(const struct plan_round *h, const struct plan_group *g) {
     return h->unsettled && plan_is_unsettled(h->s, g);
@@ -229,7 +231,7 @@ static bool nodes_alike(const struct plan_node *a, const struct plan_node *b) {
            (tc_slice_eq(a->name, b->name) || (a->store.len && tc_slice_eq(a->store, b->store)));
 }
 
-/* Why the picture as a whole is not to be trusted; NULL: it is. */
+/* Return why the snapshot as a whole cannot be trusted, or NULL if it can. */
 static const char *check_nodes(const struct plan_snapshot *s) {
     uint32_t silent = 0;
     for (uint32_t i = 0; i < s->node_count; i++) {
@@ -269,7 +271,8 @@ static void count_changes(struct plan_round *h) {
     h->out->changing_count = h->changes;
 }
 
-/* Three members, none of them on its way, and news for the record. */
+/* Update the placement record if the group has three members, is not changing, and has a newer
+ * epoch. */
 static void plan_record(struct plan_round *h, const struct plan_group *g) {
     const struct plan_partition *p = g->changing ? NULL : plan__record(h->s, g->group_id);
     if (p == NULL || g->epoch <= p->epoch || g->member_count != PLAN_REPLICAS_PER_GROUP)

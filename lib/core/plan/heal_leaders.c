@@ -1,9 +1,8 @@
-/* Leaderships spread over the nodes by what their groups are asked for: after a restart a node
- * leads nothing, and loads come and go.
+/* Balancing leaderships across nodes by load. This is needed because a restarted node leads
+ * nothing, and because load changes over time.
  *
- * A transfer must lower the more loaded of the two nodes by half of what it carries. The way back
- * would then need one and a half times that difference, so no load that stays makes a leadership go
- * to and fro. */
+ * A transfer requires the two nodes' loads to differ by at least 1.5 times the load that it moves.
+ * This hysteresis keeps a steady load from moving a leadership back and forth. */
 #include "core/plan/heal_private.h"
 #include "core/plan/plan_private.h"
 
@@ -17,17 +16,17 @@ static bool all_well(const struct plan_round *h) {
 }
 
 enum {
-    SPREAD_GROUPS = 4096, /* marks; groups that share one wait for the next round */
+    SPREAD_GROUPS = 4096, /* size of spread.gone; groups that collide wait for the next round */
 };
 
-/* What is counted and known of the nodes. */
+/* The per-node state of one balancing round. */
 struct spread {
-    uint64_t load[PLAN_NODES_MAX]; /* of the groups that it leads */
+    uint64_t load[PLAN_NODES_MAX]; /* total weight of the groups that the node leads */
     uint64_t total;
-    uint32_t nodes;             /* that answer and stay */
-    bool apart[PLAN_NODES_MAX]; /* a leader on it does not hear a member, or is not heard as one */
-    bool even[PLAN_NODES_MAX];  /* nothing that it leads had better go */
-    bool gone[SPREAD_GROUPS];   /* handed over in this round, by place */
+    uint32_t nodes;             /* number of nodes that are not draining */
+    bool apart[PLAN_NODES_MAX]; /* the node is at either end of a failing leader-to-member link */
+    bool even[PLAN_NODES_MAX];  /* no further transfer from the node would help */
+    bool gone[SPREAD_GROUPS];   /* transferred in this round, by position in the group list */
 };
 
 static bool is_young(const struct plan_node *n) {
@@ -46,7 +45,7 @@ static uint64_t weight(const struct plan_group *g) {
     return PLAN_GROUP_LOAD + (TC_MUTANT("balance-leaders-by-count") ? 0 : g->load);
 }
 
-/* A retired group's replicas go one after the other, and its leader does nothing. */
+/* Retired groups are skipped: their replicas are being deleted, and their leaders are idle. */
 static void look_at_group(const struct plan_group *g, struct spread *d) {
     if (g->retired)
         return;
@@ -62,12 +61,12 @@ static void look_at_group(const struct plan_group *g, struct spread *d) {
     }
 }
 
-/* It leads a tenth more than the average: less comes and goes by itself. */
+/* Return true if the node's load is over 10 % above average. Smaller differences are noise. */
 static bool is_busy(const struct spread *d, uint32_t node) {
     return d->load[node] * d->nodes * 10 > d->total * 11;
 }
 
-/* One that may be handed over. */
+/* Return true if the group's leadership may be transferred. */
 static bool may_go(const struct plan_group *g) {
     bool busy = g->load >= PLAN_GROUP_LOAD;
     return !g->retired && !(busy && g->term_ms > 0 && g->term_ms < PLAN_TERM_MS);
@@ -76,11 +75,12 @@ static bool may_go(const struct plan_group *g) {
 struct transfer {
     const struct plan_group *group;
     const struct plan_member *to;
-    uint64_t busier; /* of the two nodes afterwards */
-    uint64_t there;  /* the new one's load then */
+    uint64_t busier; /* the higher of the two nodes' loads after the transfer */
+    uint64_t there;  /* the target's load after the transfer */
 };
 
-/* Among thousands of groups a few more or less are not worth an election. */
+/* Update best with this group's possible transfers. The required gain grows with the node's load,
+ * because among thousands of groups a small imbalance is not worth an election. */
 static void consider(const struct plan_snapshot *s, const struct plan_group *g,
                      const struct spread *d, struct transfer *best) {
     uint64_t carried = weight(g), here = d->load[g->leader_node];
@@ -99,7 +99,7 @@ static void consider(const struct plan_snapshot *s, const struct plan_group *g,
     }
 }
 
-/* The busiest node that has not been looked at; PLAN_NODE_NONE: none is busy. */
+/* Return the busiest overloaded node that may still benefit, or PLAN_NODE_NONE. */
 static uint32_t busiest(const struct plan_snapshot *s, const struct spread *d) {
     uint32_t best = PLAN_NODE_NONE;
     for (uint32_t i = 0; i < s->node_count; i++)
@@ -109,7 +109,7 @@ static uint32_t busiest(const struct plan_snapshot *s, const struct spread *d) {
     return best;
 }
 
-/* Of all that the node leads the one whose going evens the two nodes out most. False: none. */
+/* Plan the transfer from node that balances the load best. Return false if there is none. */
 static bool hand_one_over(struct plan_round *h, struct spread *d, uint32_t node) {
     struct transfer best = {.busier = UINT64_MAX};
     for (uint32_t i = 0; i < h->s->group_count; i++) {

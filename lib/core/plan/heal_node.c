@@ -1,6 +1,6 @@
 #include "core/plan/heal_private.h"
 
-/* A node that may be given replicas. */
+/* Return true if the node accepts new replicas. */
 static bool takes(const struct plan_node *n) {
     return n->alive && !n->draining && !n->full;
 }
@@ -18,12 +18,12 @@ uint32_t plan__living_zones(const struct plan_snapshot *s) {
     return zones;
 }
 
-/* Some other member stands on the node already. */
+/* Return true if the node already has a member of the group. */
 static bool occupied(const struct plan_group *g, const struct plan_member *leaving, uint32_t node) {
     for (uint32_t i = 0; i < g->member_count; i++)
         if (&g->members[i] != leaving && g->members[i].node_index == node)
             return true;
-    /* Back on the very node it leaves only if that node has a new disk. */
+    /* The departing member's own node is allowed only if it has a new disk. */
     return leaving->node_index == node && !leaving->lost;
 }
 
@@ -59,7 +59,8 @@ bool plan__fits(const struct plan_snapshot *s, const struct plan_group *g,
            !plan__crowds(s, g, leaving, node);
 }
 
-/* Lower is better: zones apart, then the zone that is left, then the emptier node. */
+/* Lower is better: prefer an unshared zone, then the departing member's zone, then fewer
+ * replicas. */
 static uint64_t score(const struct plan_round *h, const struct plan_group *g,
                       const struct plan_member *leaving, uint32_t node) {
     uint64_t apart = shares_zone(h->s, g, leaving, node);

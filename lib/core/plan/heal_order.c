@@ -1,4 +1,4 @@
-/* Moves that somebody asked for: which are over, and which one a group has before it. */
+/* Replica move requests: dropping finished ones and finding a group's next one. */
 #include "core/plan/heal_private.h"
 #include "core/plan/plan_private.h"
 
@@ -16,8 +16,8 @@ static const struct plan_group *find_group(const struct plan_snapshot *s, uint64
     return NULL;
 }
 
-/* Nothing is left to do for it, or nothing ever will be: the group is gone, or its members are such
- * that the order makes no sense (any more). */
+/* Return true if the move is complete or impossible: the group no longer exists, or the request
+ * does not fit its current members. */
 static bool order_is_over(const struct plan_snapshot *s, const struct plan_order *o) {
     const struct plan_group *g = find_group(s, o->group_id);
     if (o->from == PLAN_NODE_NONE || o->to == PLAN_NODE_NONE)

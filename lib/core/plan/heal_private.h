@@ -1,4 +1,4 @@
-/* plan_heal, private: what one round knows while it goes through the groups. */
+/* The state of one plan_heal round, and the functions that its files share. */
 #ifndef TC_CORE_PLAN_HEAL_PRIVATE_H
 #define TC_CORE_PLAN_HEAL_PRIVATE_H
 
@@ -7,10 +7,10 @@
 struct plan_round {
     const struct plan_snapshot *s;
     struct plan_out *out;
-    uint32_t changes;                  /* under way or planned in this round */
-    uint32_t incoming[PLAN_NODES_MAX]; /* of these, by the node that takes them in */
-    uint32_t replicas[PLAN_NODES_MAX]; /* with what is planned */
-    uint32_t needs;                    /* groups that wanted anything */
+    uint32_t changes;                  /* in progress or planned in this round */
+    uint32_t incoming[PLAN_NODES_MAX]; /* those changes, per receiving node */
+    uint32_t replicas[PLAN_NODES_MAX]; /* replicas per node, including planned ones */
+    uint32_t needs;                    /* groups that need a change */
     bool unsettled;                    /* a table is being created or deleted */
 };
 
@@ -18,29 +18,30 @@ static inline bool plan__answers(const struct plan_member *m) {
     return m->silent_ms < PLAN_SUSPECT_MS && !m->lost;
 }
 
-/* The best node for a replica of g in the place of `leaving`. paced: only one that may take in
- * another now. */
+/* Choose the best node for a replica of g that replaces `leaving`. If paced, skip nodes that have
+ * reached their limit of concurrent changes. */
 bool plan__pick_node(const struct plan_round *h, const struct plan_group *g,
                      const struct plan_member *leaving, bool paced, uint32_t *ret_node);
-/* A replica of g may stand on the node once `leaving` is gone. */
+/* Return true if the node can take the replica of g that replaces `leaving`. */
 bool plan__fits(const struct plan_snapshot *s, const struct plan_group *g,
                 const struct plan_member *leaving, uint32_t node);
-/* It would share a process with another member, or a zone although it need not. */
+/* Return true if that replica would share a process with another member, or needlessly a zone. */
 bool plan__crowds(const struct plan_snapshot *s, const struct plan_group *g,
                   const struct plan_member *leaving, uint32_t node);
-/* Zones with a node that answers and stays. */
+/* Return the number of zones with a reachable node that is not draining. */
 uint32_t plan__living_zones(const struct plan_snapshot *s);
-/* Drop orders that are carried out, or can never be. */
+/* Drop the move requests that are done or impossible. */
 void plan__orders_over(struct plan_round *h);
-/* The member of g that an order wants elsewhere, and where; NULL: none, or its target does not take
- * it now, which is told as what blocks the group. */
+/* Return the member of g that a move request applies to, and its target in *ret_to. Return NULL if
+ * there is none, or if the target cannot take it yet; the group is then reported as blocked. */
 const struct plan_member *plan__ordered(const struct plan_round *h, const struct plan_group *g,
                                         uint32_t *ret_to);
-/* Say why a group stays as it is, unless another one has been named in this round. */
+/* Report why a group is blocked, unless another group has already been reported in this round. */
 void plan__block(const struct plan_round *h, const struct plan_group *g, const char *why);
-/* Spread leaders, and replicas when that does not help. */
+/* Balance leaderships, and then replicas if no transfer helps. */
 void plan__rebalance(struct plan_round *h);
-/* Move one replica from the busiest node to a quieter one, if that helps; nothing else goes on. */
+/* Move one replica from the busiest node to a less busy one if that helps. Call only when no other
+ * change is in progress. */
 void plan__spread_replicas(struct plan_round *h);
 
 #endif

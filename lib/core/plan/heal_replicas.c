@@ -1,23 +1,23 @@
-/* Replicas go from a busy node to a quieter one of the same zone, when handing leaderships over
- * does not even the nodes out any more: three nodes with all of a table's load may stand beside
- * idle ones. What moves is a follower, which its group does without for a while; its new node may
- * then be handed the leadership.
+/* Moving replicas from a busy node to a less busy one in the same zone, when leadership transfers
+ * no longer help. For example, three nodes may carry all of a table's load while others are idle.
+ * Only followers are moved, because a group can do without one for a while. The new node may then
+ * be given the leadership.
  *
- * Copying costs both nodes. So one replica moves at a time, never one that stood there for less
- * than ten minutes, nor one of a group that is about to be split, for its halves are the better
- * answer. As with leaderships the busier of the two nodes must gain half of what is moved. */
+ * Copying loads both nodes, so only one replica moves at a time. A replica is not moved within ten
+ * minutes of arriving, or if its group is about to be split, which helps more. As with leaderships,
+ * the higher of the two nodes' loads must fall by at least half of the load that is moved. */
 #include "core/plan/heal_private.h"
 #include "core/plan/plan_private.h"
 
 #include "base/mutant.h"
 
 enum {
-    BUSY = 500,         /* permille: below, a node is left alone */
-    BUSIER = 20,        /* percent above the average */
-    LEADS = 3,          /* times what it costs to follow */
-    SPLITS = 800,       /* permille of a partition's load: it is split instead */
-    STOOD_MS = 600000,  /* for so long it must have been where it is */
-    GAIN_PERMILLE = 20, /* of a node: less is not worth a copy */
+    BUSY = 500,         /* minimum utilization of the source node, in permille */
+    BUSIER = 20,        /* minimum percentage by which it exceeds the average */
+    LEADS = 3,          /* a leader's cost relative to a follower's */
+    SPLITS = 800,       /* a group with this load, in permille, is split instead */
+    STOOD_MS = 600000,  /* minimum time that a replica has been on its node */
+    GAIN_PERMILLE = 20, /* minimum utilization that a move must shift */
 };
 
 static const uint32_t IDLE_WEIGHT = PLAN_GROUP_LOAD;
@@ -33,7 +33,7 @@ static const struct plan_member *member_on(const struct plan_group *g, uint32_t 
     return NULL;
 }
 
-/* The busiest node, if it is one that needs help. */
+/* Return the busiest node if it is overloaded, or PLAN_NODE_NONE. */
 static uint32_t busiest(const struct plan_snapshot *s) {
     uint32_t best = PLAN_NODE_NONE, sum = 0, count = 0;
     for (uint32_t i = 0; i < s->node_count; i++) {
@@ -62,7 +62,7 @@ struct move {
     const struct plan_group *group;
     const struct plan_member *member;
     uint32_t to;
-    uint64_t busier; /* of the two nodes afterwards */
+    uint64_t busier; /* the higher of the two nodes' utilizations after the move */
 };
 
 static void consider(const struct plan_snapshot *s, const struct plan_group *g,

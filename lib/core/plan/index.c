@@ -3,7 +3,7 @@
 #include "core/plan/heal.h"
 #include "core/plan/plan_private.h"
 
-/* ---- what the table's groups know */
+/* ---- the schemas of the table's groups */
 
 static bool knows(const struct plan_table *t, const struct plan_group *g) {
     return g->schema_version == t->schema_version && tc_slice_eq(g->schema, t->schema);
@@ -23,8 +23,9 @@ static bool has_backfilled(const struct plan_group *g, uint32_t id) {
     return false;
 }
 
-/* Every recorded group is led, lives, and knows the schema; id 0, or the backfill of that index is
- * done there. A group that was split but is still on record counts as not: its children follow. */
+/* Return true if every group of the table has a leader and the current schema, and, unless id is 0,
+ * has backfilled that index. A group that was split but is still listed fails the check until its
+ * children replace it. */
 static bool all_know(const struct plan_snapshot *s, const struct plan_table *t, uint32_t id) {
     for (uint32_t i = 0; i < t->group_id_count; i++) {
         const struct plan_group *g = find_group(s, t->group_ids[i]);
@@ -43,8 +44,9 @@ static void add_set_schema(const struct plan_group *g, uint32_t table, struct pl
     a->leader_node = g->leader_node;
 }
 
-/* Tell every group that is behind, children of splits that are not on record yet included. True: a
- * group has the record's version with other contents, so the record needs a new version. */
+/* Send the schema to every group that has an older one, including split children that are not in
+ * the catalog yet. Return true if a group has different contents under the catalog's version, so
+ * that the catalog needs a new version. */
 static bool spread(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
     bool outdated = false;
@@ -101,7 +103,7 @@ static void create(const struct plan_snapshot *s, uint32_t table, uint32_t index
         act(out, PLAN_INDEX_ACTIVE, table, index);
 }
 
-/* Its throughput was changed: it is ACTIVE again with as many partitions as that takes. */
+/* After a throughput change, the index becomes ACTIVE again once it has enough partitions. */
 static void change(const struct plan_snapshot *s, uint32_t table, uint32_t index,
                    struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
@@ -128,7 +130,8 @@ static void drop(const struct plan_snapshot *s, uint32_t table, uint32_t index,
         a->node_silent = x->table_id != 0 && !plan__all_answer(s);
 }
 
-/* The first index that is not ACTIVE; they go one after the other, since each writes the record. */
+/* Return the first index that is not ACTIVE. Indexes change one at a time because each change
+ * writes the table's record. */
 static const struct plan_index *find_open(const struct plan_table *t) {
     for (uint32_t i = 0; i < t->index_count; i++)
         if (t->indexes[i].status != PLAN_ACTIVE)

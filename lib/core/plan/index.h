@@ -1,34 +1,36 @@
-/* index: the indexes of a table that lives, and what its groups know of them.
+/* index: plans changes to an active table's indexes and schema.
  *
- * What a table's groups keep besides items is their schema (core/index). The record says what it
- * should be; each group's leader reports what is in force. They are brought together in this order:
+ * A group's schema (core/index) says what it maintains besides items. The catalog has the desired
+ * schema, and each group's leader reports the one in effect. They are reconciled as follows:
  *
- *   - a new global index is placed (ids, records); its groups are made and led; it enters the
- *     schema when `backfilling` is set; it is ACTIVE when every group of the table, under that
- *     schema, reports its backfill done
- *   - an index with more throughput is split until its partitions can take that, then it is ACTIVE
- *   - an index that goes leaves the schema of every group of the table first, so that nobody writes
- *     to it; then its replicas go, then its records
- *   - any other change (expiry times) gives the schema a version of its own, and every group is
- *     told; so are groups that were away, and children of splits
+ * - A new global index is placed, and its groups are created. Once they have leaders, `backfilling`
+ *   is set and the index joins the schema. It becomes ACTIVE when every group of the table has that
+ *   schema and reports its backfill complete.
+ * - An index whose throughput was raised is split until it has enough partitions, and then becomes
+ *   ACTIVE.
+ * - A deleted index is first removed from every group's schema, so that nothing writes to it. Then
+ *   its replicas are deleted, and finally its records.
+ * - Any other change, such as TTL, gives the schema a new version. It is sent to every group,
+ *   including groups that were unreachable and the children of splits.
  *
- * The table is UPDATING until all its indexes are ACTIVE. One action per table and round changes
- * its record. Pure, like core/plan/plan.h, of which this is a part.
+ * The table is UPDATING until all its indexes are ACTIVE. At most one action per round changes a
+ * table's record. Pure, like the rest of core/plan.
  */
 #ifndef TC_CORE_PLAN_INDEX_H
 #define TC_CORE_PLAN_INDEX_H
 
 #include "core/plan/plan.h"
 
-/* Add what the table's indexes, schema and status want; ids are taken from *next_id. */
+/* Append the actions for the table's indexes, schema and status. New IDs are taken from
+ * *next_id. */
 void plan_indexes(const struct plan_snapshot *s, uint32_t table, uint64_t *next_id,
                   struct plan_out *out);
-/* Does the group belong to a table or an index that is being made or deleted as a whole? It is
- * nobody else's business then. A table may be filled for hours: a group that has been led for a
- * while has all of its members, and is like any other. */
+/* Return true if the group belongs to a table or index that is being created or deleted, so that
+ * healing must leave it alone. An initial data load can take hours, so a group of such a table is
+ * treated normally once it has had a leader long enough for all its members to exist. */
 bool plan_is_unsettled(const struct plan_snapshot *s, const struct plan_group *g);
 
-/* Is there such an id among the table's own and its indexes'? */
+/* Return true if the table is being created or deleted, or one of its indexes is being deleted. */
 bool plan_has_unsettled(const struct plan_table *t);
 
 #endif

@@ -1,8 +1,8 @@
-/* Tables and indexes on their way out. */
+/* Planning the deletion of tables and indexes. */
 #include "core/plan/plan_private.h"
 
-/* A node that may still hold the group, by the record, but does not say so now: silent, or one
- * whose name is not known because it has not been heard since the cluster was founded. */
+/* Return true if the named node is unreachable and may still hold a replica. An unknown name may
+ * belong to any node that has not responded since the cluster was bootstrapped. */
 static bool may_hide(const struct plan_snapshot *s, struct tc_slice name) {
     uint32_t node;
     if (name.len == 0)
@@ -43,9 +43,9 @@ bool plan__gone(const struct plan_snapshot *s, uint64_t table_id, struct plan_ou
            (plan__nobody_holds(s, table_id, out) && !plan__hidden_replicas(s, table_id));
 }
 
-/* Its last writes are on their way into the archive, or nobody can say: two replicas that answer
- * elect a leader. One that is alone, or the last one left here, has none and is not waited for.
- * The children of a split or merge count before the table's record names them. */
+/* Return true if the table's last writes may not be archived yet. A leaderless group with two
+ * reachable replicas will elect a leader, so it is waited for; a group with only one is not. The
+ * children of a split or merge count even before the table's record lists them. */
 static bool awaits_archive(const struct plan_snapshot *s, const struct plan_table *t) {
     bool needed = t->restorable || s->backup_pending;
     for (uint32_t i = 0; needed && i < s->replica_count; i++) {
@@ -59,11 +59,11 @@ static bool awaits_archive(const struct plan_snapshot *s, const struct plan_tabl
     return false;
 }
 
-/* Whatever a node holds of the table or of one of its indexes goes, recorded or not: a replica may
- * have moved since the record was written. Replicas on recorded nodes that do not answer now are
- * deleted when they come back: the table's records go only after every recorded node has confirmed.
- * A node that was replaced while it was dead is not waited for; the ids are kept until it has come
- * back. */
+/* Delete every replica of the table and its indexes, whether or not the catalog lists it, because a
+ * replica may have moved since its record was written. The table's records are removed only after
+ * every node that they name has confirmed, so an unreachable node's replicas are deleted when it
+ * returns. A node that was replaced while it was down is not waited for; the table IDs are kept
+ * until it returns. */
 void plan__deleting(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
     if (awaits_archive(s, t))
@@ -80,7 +80,7 @@ void plan__deleting(const struct plan_snapshot *s, uint32_t table, struct plan_o
 
 void plan__dropped(const struct plan_snapshot *s, struct plan_out *out) {
     for (uint32_t i = 0; i < s->dropped_count; i++) {
-        /* An id that no table can have is a record that nobody wrote: it names no replica. */
+        /* No table can have an ID below PLAN_FIRST_ID, so such a record has no replicas. */
         if (s->dropped_ids[i] >= PLAN_FIRST_ID &&
             (!plan__nobody_holds(s, s->dropped_ids[i], out) || !plan__all_answer(s)))
             continue;

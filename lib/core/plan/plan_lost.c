@@ -1,15 +1,15 @@
-/* Tables and indexes that are being created on stores which are lost for good.
+/* Tables and indexes that are being created on permanently lost stores.
  *
- * A placement record names stores, and a replica is created only on the store that it names. A
- * group that has lost a majority of these stores before it served can never elect a leader. Its
- * table or index has no data of its own yet, so it is placed again under new ids. */
+ * A replica is created only on the store that its placement record names. A group that loses a
+ * majority of those stores before it starts serving can never elect a leader. Its table or index
+ * has no data yet, so it is placed again under new IDs. */
 #include "core/plan/plan_private.h"
 
 bool plan__abandoned(const struct plan_node *n) {
     return !n->alive && n->draining;
 }
 
-/* The node runs with another disk, or the operator has drained it while it does not respond. */
+/* Return true if the member's node has a different disk, or was drained while unreachable. */
 static bool is_member_lost(const struct plan_snapshot *s, const struct plan_partition *p,
                            uint32_t member) {
     uint32_t node;
@@ -45,9 +45,9 @@ static bool has_items(const struct plan_snapshot *s, uint64_t table_id) {
     return false;
 }
 
-/* A table that holds items is left to `tercet recover`: it is being filled, or the system group has
- * lost the write that made it ACTIVE. A restore or import cannot start again on other groups, so it
- * fails. */
+/* A table that has items is left to `tercet recover`: either it is being loaded, or the system
+ * group has lost the write that made it ACTIVE. A restore or import cannot restart on other groups,
+ * so it fails. */
 bool plan__creation_lost(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
     bool lost = plan__any_lost(s, t->group_ids, t->group_id_count);

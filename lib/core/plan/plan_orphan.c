@@ -1,12 +1,13 @@
-/* Replicas of groups that ended while their node was not part of the cluster.
+/* Orphan replicas, whose group ended while their node was outside the cluster.
  *
  * Deletions, splits and merges do not wait for a node that was drained and forgotten. If the node
  * returns, its replica finds no leader and no other member. The replica's log is never archived,
  * which holds back the restore point of the whole cluster. */
 #include "core/plan/plan_private.h"
 
-/* Ids rise, so a descendant has a higher id than its ancestors. A new group that is not recorded
- * yet always has a recorded ancestor with its first key. */
+/* Return true if only newer groups cover the replica's first key. IDs increase, so a descendant has
+ * a higher ID than its ancestors. A new group that is not in the catalog yet always has an ancestor
+ * there that covers its first key. */
 static bool is_superseded(const struct plan_snapshot *s, const struct plan_replica *r) {
     bool covered = false;
     for (uint32_t i = 0; i < s->partition_count; i++) {
@@ -21,7 +22,7 @@ static bool is_superseded(const struct plan_snapshot *s, const struct plan_repli
     return covered;
 }
 
-/* The id was allocated, and no record of a table, an index or a dropped table has it any more. */
+/* Return true if the ID was allocated but no table, index or dropped-table record uses it. */
 static bool is_forgotten(const struct plan_snapshot *s, uint64_t table_id) {
     for (uint32_t i = 0; i < s->table_count; i++) {
         const struct plan_table *t = &s->tables[i];

@@ -5,32 +5,31 @@
 #include "base/mutant.h"
 
 enum {
-    OWED_S = 10,         /* of the limit that the account may owe at most */
-    CREDIT_SPREAD_S = 4, /* the account is given out, or repaid, over so many seconds */
-    ASKS_PER_S = 500,    /* that routers without tokens may send together */
+    OWED_S = 10,         /* maximum debt of the account, in seconds of the limit */
+    CREDIT_SPREAD_S = 4, /* credit is spent, or debt repaid, over this many seconds */
+    ASKS_PER_S = 500,    /* combined report rate allowed for routers that are out of tokens */
     NEXT_MS_MIN = 100,
     NEXT_MS_MAX = 1000,
-    BURST_US = 10000, /* requests that come at once make no rate */
+    BURST_US = 10000, /* minimum period over which a request rate is measured */
     PERMILLE = 1000,
 };
 
 #define NS_PER_S    UINT64_C(1000000000)
 #define US_PER_S    UINT64_C(1000000)
 #define MS_NS       UINT64_C(1000000)
-#define RATE_MU_MAX (UINT64_C(1) << 40) /* of a demand; keeps products in range */
+#define RATE_MU_MAX (UINT64_C(1) << 40) /* caps demand to avoid overflow */
 
-#define DEMAND_NS    UINT64_C(1200000000) /* a demand counts for so long after its report */
-#define ALL_ASKED_NS UINT64_C(100000000)  /* whoever has run dry has asked again by then */
-#define OUTAGE_NS                                                                                  \
-    UINT64_C(5000000000) /* no router waits so long for an answer while a gac is there */
+#define DEMAND_NS    UINT64_C(1200000000) /* how long reported demand stays valid */
+#define ALL_ASKED_NS UINT64_C(100000000)  /* routers out of tokens report within this */
+#define OUTAGE_NS    UINT64_C(5000000000) /* a longer gap between reports means a gac outage */
 
 struct router {
     uint64_t hash; /* of the name */
     char name[QUOTA_NAME_BYTES_MAX];
-    uint64_t used_mu, refused_mu; /* as it last reported */
-    uint64_t seen_ns, until_ns;   /* the demand counts until then */
+    uint64_t used_mu, refused_mu; /* totals from its last report */
+    uint64_t seen_ns, until_ns;   /* its demand is valid until until_ns */
     uint64_t demand_mu;           /* per second */
-    uint64_t cap_mu;              /* of its rate, until cap_ns */
+    uint64_t cap_mu;              /* upper bound of its rate until cap_ns */
     uint64_t cap_ns;
 };
 
@@ -67,19 +66,20 @@ static int64_t within(int64_t value, int64_t low, int64_t high) {
 
 /* ---- the account */
 
-/* What may be given out per second: the limit, and a part of what is saved or owed. */
+/* Return the rate to distribute: the limit, adjusted by part of the credit or debt. */
 static uint64_t budget_of(const struct quota *q) {
     int64_t limit = (int64_t)q->limit.rate_mu;
     return (uint64_t)within(limit + q->credit_mu / CREDIT_SPREAD_S, limit / 4, INT64_MAX);
 }
 
-/* What is given out, in permille of the limit; both are above zero. */
+/* Return the budget in permille of the limit, at least 1. The limit must not be 0. */
 static uint64_t plenty_of(const struct quota *q) {
     return most(budget_of(q) * PERMILLE / q->limit.rate_mu, 1);
 }
 
-/* What a router last heard, grown since, is never too low: whoever used something meanwhile is not
- * in it. Nor is the account here, if another gac was asked for a while. So the lower one is right.
+/* Accrue credit, and reconcile it with the router's copy. That copy omits what other routers have
+ * used since, and the local value omits usage reported to another gac. Both can only be too high,
+ * so the lower one is kept.
  */
 static void credit_flows(struct quota *q, const struct quota_report *report, uint64_t now_ns) {
     int64_t limit = (int64_t)q->limit.rate_mu, saved = limit * q->limit.saved_ms / 1000;
@@ -134,12 +134,12 @@ static struct router *add_router(struct quota *q, struct tc_slice name, uint64_t
     return r;
 }
 
-/* What passed since the last report, here or at another gac. After an outage a router pays for one
- * second: for all of it at once the table would stand still. */
+/* Return the usage since the router's last report to any gac. After an outage only one second's
+ * worth is charged, because charging all of it would stall the table. */
 static uint64_t take_used(struct router *r, const struct quota_report *report,
                           uint64_t *ret_refused_mu) {
     bool first = r->seen_ns == 0 || report->used_mu < r->used_mu ||
-                 report->refused_mu < r->refused_mu; /* new here, or it began anew */
+                 report->refused_mu < r->refused_mu; /* a new or restarted router */
     uint64_t used_mu = first ? UINT64_MAX : report->used_mu - r->used_mu;
     used_mu = used_mu < report->recent_mu ? used_mu : report->recent_mu;
     *ret_refused_mu = first ? 0 : report->refused_mu - r->refused_mu;
@@ -150,8 +150,8 @@ static uint64_t take_used(struct router *r, const struct quota_report *report,
     return used_mu;
 }
 
-/* Per second, from what was asked of the router since the last report. The first request that it
- * reports began the time and is not counted in it. */
+/* Update the router's demand per second. The first request in a report starts the measured period,
+ * so it is not counted. */
 static void take_demand(struct router *r, const struct quota_report *report, uint64_t asked_mu,
                         uint64_t now_ns) {
     uint64_t k = least(asked_mu, RATE_MU_MAX), demand_mu = 0;
@@ -162,10 +162,10 @@ static void take_demand(struct router *r, const struct quota_report *report, uin
     r->demand_mu = least(demand_mu, RATE_MU_MAX);
 }
 
-/* ---- the division */
+/* ---- dividing the budget */
 
-/* A gac that has just taken a table over knows the demand of a few routers only. Until the others
- * have reported, each keeps what the last gac gave it, or begins with little and asks again. */
+/* A gac that has just taken over a table knows only a few routers' demand. Until the others have
+ * reported, cap each router at its grant from the previous gac, or at a small initial rate. */
 static void take_cap(const struct quota *q, struct router *r, const struct quota_report *report,
                      uint32_t routers, uint64_t now_ns) {
     if (r->seen_ns >= q->born_ns || now_ns > q->born_ns + DEMAND_NS)
@@ -179,7 +179,7 @@ static void take_cap(const struct quota *q, struct router *r, const struct quota
     }
 }
 
-/* The level at which the demands, cut to it, use up the budget. */
+/* Return the highest per-router cap at which the total demand fits into the budget. */
 static uint64_t water_level(const struct quota *q, uint64_t budget_mu, uint64_t now_ns) {
     uint64_t low = 0, high = budget_mu;
     while (low < high) {
@@ -197,16 +197,17 @@ static uint64_t water_level(const struct quota *q, uint64_t budget_mu, uint64_t 
     return low;
 }
 
-/* More is wanted than there is. */
+/* Return the router's rate when total demand exceeds the budget. */
 static uint64_t scarce(const struct quota *q, struct router *me, uint64_t total_mu, uint64_t count,
                        uint64_t interval_ns, struct quota_grant *g, uint64_t now_ns) {
     uint64_t wanted_mu = me->demand_mu + me->demand_mu / 4, budget_mu = budget_of(q);
     uint64_t level_mu = water_level(q, budget_mu, now_ns);
     g->next_ms = (uint32_t)most(NEXT_MS_MIN, least(count * 1000 / ASKS_PER_S, NEXT_MS_MAX));
-    /* A router asks again as soon as it has run dry, or wants no more. */
+    /* A router reports as soon as it runs out of tokens, so a long gap means that its demand is
+     * gone. */
     uint64_t silent_ns = 2 * interval_ns + NS_PER_S * QUOTA_UNIT_MU / most(me->demand_mu, 1);
     uint64_t counts_ns = most(g->next_ms * MS_NS * 3 / 2, silent_ns);
-    if (TC_MUTANT("quota-demand-expires-early")) /* forgotten before the router may ask again */
+    if (TC_MUTANT("quota-demand-expires-early")) /* expires before the router may report again */
         counts_ns = NEXT_MS_MIN * MS_NS;
     if (wanted_mu > level_mu)
         me->until_ns = now_ns + least(counts_ns, DEMAND_NS);

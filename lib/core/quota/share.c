@@ -4,20 +4,20 @@
 
 enum {
     MS_NS = 1000000,
-    ASK_MS = 1000,    /* between two reports of a table in use */
-    DRY_ASK_MS = 50,  /* the same, without tokens */
-    GRANT_MS = 100,   /* of the rate, at once with an answer */
-    KEEP_MS = 500,    /* of the rate, that an idle share collects */
-    FLOOR_UNITS = 2,  /* a share begins with, and collects, at least so much */
-    DEBT_S = 5,       /* of the limit, that one expensive request may overdraw */
-    DEBT_MU = 500000, /* and at least this much: one largest item */
+    ASK_MS = 1000,    /* report interval for a table in use */
+    DRY_ASK_MS = 50,  /* report interval when out of tokens */
+    GRANT_MS = 100,   /* tokens added with each grant, as time at the granted rate */
+    KEEP_MS = 500,    /* bucket size, as time at the granted rate */
+    FLOOR_UNITS = 2,  /* minimum initial tokens and bucket size */
+    DEBT_S = 5,       /* maximum overdraft, in seconds of the limit */
+    DEBT_MU = 500000, /* lower bound of that maximum: the cost of the largest item */
 };
 
 static uint64_t most(uint64_t a, uint64_t b) {
     return a > b ? a : b;
 }
 
-/* A tenth of a second of an even part: any router may begin with it. */
+/* Return the burst that any router may start with: 0.1 s of an even share of the limit. */
 static uint64_t allowance(const struct quota_share *s) {
     return most(FLOOR_UNITS * QUOTA_UNIT_MU, s->limit.rate_mu / 10 / most(s->routers, 1));
 }
@@ -30,7 +30,7 @@ static void set_rate(struct quota_share *s, uint64_t rate_mu, uint64_t burst_mu,
     bucket_configure(&s->bucket, &config, now_ns);
 }
 
-/* It begins with a second of the whole limit: what it uses of that is in its first report. */
+/* Start with one second of the whole limit. The first report accounts for what was used. */
 void quota_share_init(struct quota_share *s, const struct quota_limit *limit, uint64_t now_ns) {
     *s = (struct quota_share){.limit = *limit};
     struct bucket_config config = {.burst_mu = most(allowance(s), limit->rate_mu)};
@@ -44,12 +44,13 @@ void quota_share_set_limit(struct quota_share *s, const struct quota_limit *limi
     s->limit = *limit;
     if (same)
         return;
-    /* In force at once; the next answer divides it. */
+    /* The new limit applies immediately; the next grant divides it among the routers. */
     set_rate(s, limit->rate_mu, most(allowance(s), limit->rate_mu / 2), now_ns);
     s->lease_ns = 0;
 }
 
-/* The lease is over, or nobody answers: for as long as a lease lasts, if one was in force. */
+/* Handle an expired grant, and switch to the fallback rate if no gac responds. If a grant was valid
+ * when responses stopped, wait QUOTA_LEASE_MS before switching. */
 static void settle(struct quota_share *s, uint64_t now_ns) {
     if (s->leased && now_ns >= s->lease_ns) {
         s->leased = false;
@@ -91,13 +92,13 @@ void quota_share_charge(struct quota_share *s, uint64_t cost_mu, uint64_t now_ns
     bucket_debit(&s->bucket, cost_mu, now_ns);
 }
 
-/* ---- asking */
+/* ---- reporting */
 
 uint64_t quota_share_due(const struct quota_share *s, uint64_t now_ns) {
     if (s->asking || s->limit.rate_mu == 0 || s->first_ns == 0)
         return UINT64_MAX;
     uint64_t every_ns = s->asked_ns + (uint64_t)ASK_MS * MS_NS;
-    if (s->silent_ns != 0) /* again at once, then patiently */
+    if (s->silent_ns != 0) /* retry once immediately, then at the normal interval */
         return s->silent_count == 1 ? now_ns : every_ns;
     if (now_ns >= s->lease_ns)
         return now_ns;
@@ -108,9 +109,9 @@ uint64_t quota_share_due(const struct quota_share *s, uint64_t now_ns) {
     return dry_ns < every_ns ? dry_ns : every_ns;
 }
 
-/* The table's account as last heard, with what flowed in since. */
+/* Return the table's last known credit plus what has accrued since. */
 static int64_t credit_now(const struct quota_share *s, uint64_t now_ns) {
-    const uint64_t full_ns = 1000000000u * UINT64_C(600); /* fills any account */
+    const uint64_t full_ns = 1000000000u * UINT64_C(600); /* long enough to fill any account */
     uint64_t passed_ns = now_ns - s->heard_ns;
     uint64_t passed_us = (passed_ns < full_ns ? passed_ns : full_ns) / 1000;
     return s->grant.credit_mu + (int64_t)(s->limit.rate_mu * passed_us / 1000000);
@@ -139,7 +140,7 @@ void quota_share_answered(struct quota_share *s, const struct quota_grant *grant
                           uint64_t now_ns) {
     s->asking = s->alone = false;
     s->answered = s->asked;
-    s->heard_ns = s->asked_ns; /* the gac looked at it later than that */
+    s->heard_ns = s->asked_ns; /* the gac read the balance no earlier than this */
     s->silent_ns = s->silent_count = 0;
     s->leased = s->knows_credit = true;
     s->lease_ns = s->asked_ns + (uint64_t)QUOTA_LEASE_MS * MS_NS;

@@ -1,11 +1,13 @@
-/* share: what one router admits of one kind of a table's capacity (quota.h divides it).
+/* share: one router's admission control for one table and capacity type. quota.h computes the
+ * rates.
  *
- * Admission never waits: a request is admitted while there are tokens, and its exact cost is taken
- * afterwards. The owner asks a gac when quota_share_due says so, and hands the answer in. Without
- * answers the share goes on:
- *   a rate was in force when they ended   at most that part of the limit, or what follows
- *   none was                              QUOTA_ALONE_TIMES of an even part of the limit, at once
- *   nor is the number of routers known    the limit
+ * Admission never blocks: a request is admitted while there are tokens, and its exact cost is
+ * charged afterward. The caller reports to a gac at quota_share_due and passes the grant back.
+ *
+ * If no gac responds, the router falls back to QUOTA_ALONE_TIMES an even share of the limit, or to
+ * the whole limit if the number of routers is unknown. If it had a valid grant when responses
+ * stopped, it keeps that grant's hold rate if that is higher. Otherwise the fallback applies
+ * immediately.
  *
  * Pure: time is an argument; nothing is allocated.
  */
@@ -26,37 +28,39 @@ struct quota_counters {
 struct quota_share {
     struct quota_limit limit;
     struct bucket bucket;
-    struct quota_counters total;    /* since this router began with the table */
-    struct quota_counters asked;    /* of it, in the report on its way, or in the last one */
-    struct quota_counters answered; /* in the last report that was answered */
-    uint64_t first_ns;       /* when the oldest request not in a report came; 0: there is none */
-    uint64_t asked_first_ns; /* the same, of the report on its way */
+    struct quota_counters total;    /* since this router first served the table */
+    struct quota_counters asked;    /* total at the time of the latest report */
+    struct quota_counters answered; /* total at the time of the latest successful report */
+    uint64_t first_ns;              /* arrival of the oldest unreported request; 0 if none */
+    uint64_t asked_first_ns;        /* first_ns of the report in flight */
     uint64_t asked_ns, next_ns;
-    uint64_t heard_ns;     /* of the table's account */
-    uint64_t lease_ns;     /* the rate holds until then */
-    uint64_t silent_ns;    /* since when no gac answers; 0: one does */
-    uint32_t silent_count; /* reports since then */
+    uint64_t heard_ns;     /* when the credit in grant was current */
+    uint64_t lease_ns;     /* when the grant expires */
+    uint64_t silent_ns;    /* when reports began to fail; 0 if the last one succeeded */
+    uint32_t silent_count; /* consecutive failed reports */
     struct quota_grant grant;
-    uint32_t routers; /* of the cluster, as last heard */
+    uint32_t routers; /* last known number of routers in the cluster */
     bool asking, leased, alone, knows_credit;
 };
 
-/* A limit of zero is none: everything is admitted, and nobody is asked. */
+/* A limit of 0 means unlimited: all requests are admitted and no reports are sent. */
 void quota_share_init(struct quota_share *s, const struct quota_limit *limit, uint64_t now_ns);
 void quota_share_set_limit(struct quota_share *s, const struct quota_limit *limit, uint64_t now_ns);
 
-/* May a request be admitted now? A refusal counts as demand. */
+/* Return true if a request may be admitted. A throttled request still counts as demand. */
 bool quota_share_open(struct quota_share *s, uint64_t now_ns);
 void quota_share_charge(struct quota_share *s, uint64_t cost_mu, uint64_t now_ns);
 
-/* When a gac should be asked next; UINT64_MAX: when there is traffic again, or after the answer. */
+/* Return when the next report is due; UINT64_MAX if there is no traffic or a report is in
+ * flight. */
 uint64_t quota_share_due(const struct quota_share *s, uint64_t now_ns);
-/* What to report, but for the router's name. One of the two below must follow. */
+/* Build a report; the caller fills in the router's name. The caller must then call
+ * quota_share_answered or quota_share_unanswered. */
 struct quota_report quota_share_ask(struct quota_share *s, uint64_t now_ns);
-/* routers: how many the cluster has. */
+/* routers is the number of routers in the cluster. */
 void quota_share_answered(struct quota_share *s, const struct quota_grant *grant, uint32_t routers,
                           uint64_t now_ns);
-/* routers: as the owner heard it last, for whatever table; 0: it never has. */
+/* routers is the last router count that the caller received for any table; 0 if unknown. */
 void quota_share_unanswered(struct quota_share *s, uint32_t routers, uint64_t now_ns);
 
 #endif

@@ -23,7 +23,7 @@ static struct reshape_action wait_for(const char *text) {
     return saying(act(RESHAPE_WAIT, 0), text);
 }
 
-/* ---- before anything was changed */
+/* ---- before any change */
 
 static struct reshape_action asked(const struct reshape_view *v) {
     for (uint32_t i = 0; i < v->parent_count; i++)
@@ -36,10 +36,10 @@ static struct reshape_action asked(const struct reshape_view *v) {
     return enter(v->kind == RESHAPE_MERGE ? RESHAPE_ALIGNING : RESHAPE_MAKING);
 }
 
-/* ---- a merge, before the left one is asked */
+/* ---- a merge, before the MERGE entry is requested */
 
 static struct reshape_action aligning(const struct reshape_view *v) {
-    if (v->parents[1].sealed) /* asked for before the members changed */
+    if (v->parents[1].sealed) /* the seal was requested before the membership changed */
         return enter(RESHAPE_MAKING);
     if (!v->parents[0].led || !v->parents[1].led)
         return wait_for("one of the groups has no leader that answers: start its nodes");
@@ -56,7 +56,7 @@ static struct reshape_action sealing(const struct reshape_view *v) {
     return v->aligned ? act(RESHAPE_SEAL, 1) : enter(RESHAPE_ALIGNING);
 }
 
-/* The right one is sealed where it is: now the left one has to come to it. */
+/* The right group is sealed and cannot move, so bring the left group to its nodes. */
 static struct reshape_action bring_left(const struct reshape_view *v) {
     if (!v->quorum_covered)
         return v->moving ? wait_for("a replica of the left group moves to the right one's nodes")
@@ -64,14 +64,14 @@ static struct reshape_action bring_left(const struct reshape_view *v) {
     return act(RESHAPE_TRANSFER, 0);
 }
 
-/* ---- the children */
+/* ---- creating the children */
 
 static bool is_durable(const struct reshape_group *g) {
     return g->led && g->durable * 2 > g->members;
 }
 
-/* `tercet recover` may bring a parent back to before an entry that the order has already seen. The
- * step that logs the entry is then repeated, with the same ids. */
+/* `tercet recover` may roll a parent back to before a sealing entry that this operation has already
+ * seen. The step that logs the entry is then repeated with the same IDs. */
 static bool lost_its_seal(const struct reshape_view *v, uint32_t parent) {
     for (uint32_t i = 0; i < v->child_count; i++)
         if (v->children[i].holders > 0)
@@ -94,7 +94,7 @@ static struct reshape_action making(const struct reshape_view *v) {
     return wait_for("neither the group nor both of its children have a leader that answers");
 }
 
-/* A child's leader may have changed since; its record needs the members from one. */
+/* Recording a child needs its leader, which reports the current members. */
 static struct reshape_action recording(const struct reshape_view *v) {
     bool listed = true;
     if (lost_its_seal(v, 0))
@@ -110,10 +110,10 @@ static struct reshape_action recording(const struct reshape_view *v) {
     return listed ? enter(RESHAPE_RETIRING) : act(RESHAPE_RECORD_TABLE, 0);
 }
 
-/* ---- the parents */
+/* ---- retiring the parents */
 
 static bool is_whole(const struct reshape_group *g) {
-    bool retired = !g->recorded && g->holders == 0; /* by an order of its own */
+    bool retired = !g->recorded && g->holders == 0; /* the child was itself split or merged */
     return retired || (g->led && g->members > 0 && g->present == g->members);
 }
 
@@ -123,7 +123,7 @@ static struct reshape_action delete_copies(const struct reshape_view *v, uint32_
     return saying(a, "a store keeps the parent: for repeated requests, or until it is archived");
 }
 
-/* Stores refuse to delete a parent that may be needed; not asking them for as long spares calls. */
+/* Stores refuse to delete a parent that may still be needed, so waiting here only saves calls. */
 static struct reshape_action retiring(const struct reshape_view *v) {
     if (v->children[0].listed && lost_its_seal(v, 0))
         return enter(RESHAPE_MAKING);
@@ -145,9 +145,9 @@ static struct reshape_action retiring(const struct reshape_view *v) {
     return enter(RESHAPE_DONE);
 }
 
-/* ---- its end */
+/* ---- closed operations */
 
-/* Of a table that is gone no record may stay, should one have been written too late. */
+/* If the table was deleted, remove any child record that was written after the deletion. */
 static struct reshape_action closed(const struct reshape_view *v) {
     for (uint32_t i = 0; v->table_goes && i < v->child_count; i++)
         if (v->children[i].recorded)
@@ -218,13 +218,13 @@ void reshape_did(struct reshape_view *v, const struct reshape_action *a) {
 }
 
 uint64_t reshape_age_ms(uint64_t since_ms, uint64_t now_ms) {
-    const uint64_t apart_ms = 5000; /* of two autoadmins' clocks */
+    const uint64_t apart_ms = 5000; /* tolerated clock skew between two autoadmins */
     if (now_ms >= since_ms)
         return now_ms - since_ms;
     return since_ms - now_ms <= apart_ms ? 0 : UINT64_MAX;
 }
 
-/* A leader answers these from what is committed: no other leader can come to another answer. */
+/* A leader derives these errors from committed state, so no later leader can decide differently. */
 const char *reshape_refusal(tc_err err) {
     if (err == TC_EINVAL)
         return "the key is not inside the group's range, or the groups are no neighbours: `tercet "

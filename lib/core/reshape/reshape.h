@@ -1,30 +1,30 @@
-/* reshape: what an order to split a group, or to merge two, needs next.
+/* reshape: chooses the next action of a split or merge operation.
  *
- * An order is a record of the system tables. Whoever carries it out looks at the cluster, asks
- * reshape_next for one action, performs it, tells reshape_did and asks again until it has to wait.
- * Everything is in the record and in what is seen, nothing in memory: a crash at any point, and
- * another one that goes on, make no difference. Every action may be repeated.
+ * An operation is a record in the system tables. The caller inspects the cluster, gets one action
+ * from reshape_next, performs it, reports it with reshape_did, and repeats until it has to wait.
+ * All state is in the record and the cluster, so another process can resume after a crash at any
+ * point. Every action is idempotent.
  *
- *   ASKED -> MAKING -> RECORDING -> RETIRING -> DONE        each step is entered by a conditional
- *                                                           write of the record
- *   ASKED -> ALIGNING -> SEALING -> MAKING -> ...           a merge; parent 0 is the left group
- *   ... -> REFUSED    the order can never be carried out, or its table is being deleted
+ * Each step is entered by a conditional write of the record:
+ *   split   ASKED -> MAKING -> RECORDING -> RETIRING -> DONE
+ *   merge   ASKED -> ALIGNING -> SEALING -> MAKING -> ... (parent 0 is the left group)
+ *   either  ... -> REFUSED, if the operation is impossible or its table is being deleted
  *
- * Rules, each with a test:
- *   - ids are on record before anybody is asked to use them
- *   - the table names a child only when every child is led and durable at a majority, and when the
- *     children's own records are there: at every moment the table's groups cover its keys once
- *   - the right group of a merge is sealed when the replicas of both lie on the same nodes, for it
- *     serves nobody from then on; should they part again, the left one is brought to it
- *   - a parent's replica goes only after that, when every member of every child holds its own
- *     copy: until then the parent may be where a member must take it from
- *   - the first replicas of a parent to go are such that know its log to be in the archive; the
- *     last one cannot learn anything any more and is not asked
- *   - the parent's record goes only when every configured node has answered and none holds it
- *   - an order ends as REFUSED when its entry can never be chosen any more, or with its table,
- *     whose deletion takes every replica along
+ * Rules, each covered by a test:
+ * - The children's IDs are stored in the record before any store is asked to use them.
+ * - The table lists the children only after each has a leader, is durable on a majority and has a
+ *   placement record. The table's groups therefore always cover each key exactly once.
+ * - The right group of a merge is sealed only when both groups are on the same nodes, because it
+ *   serves no requests from then on. If they diverge again, the left group is moved.
+ * - A parent's replicas are deleted only after the table lists the children and every member of
+ *   every child has its own copy. Until then a member may need to copy from the parent.
+ * - A parent's replica is deleted only if it knows that its log is archived. The last replica is
+ *   exempt because it has no peer to learn that from.
+ * - A parent's record is removed only after every configured node has reported no replica of it.
+ * - An operation ends as REFUSED when its log entry can never be chosen, or when its table is
+ *   deleted, which also deletes all replicas.
  *
- * Pure: no clock, no I/O, no memory of its own.
+ * Pure: no clock, no I/O, no allocation.
  */
 #ifndef TC_CORE_RESHAPE_H
 #define TC_CORE_RESHAPE_H
@@ -37,8 +37,8 @@
 enum {
     RESHAPE_PARENTS_MAX = 2,
     RESHAPE_CHILDREN_MAX = 2,
-    RESHAPE_KEEP_MS = 10 * 60 * 1000, /* a closed order is shown so long */
-    RESHAPE_REPEAT_MS = 30 * 1000,    /* stores keep a parent so long for repeated requests */
+    RESHAPE_KEEP_MS = 10 * 60 * 1000, /* how long a closed operation stays listed */
+    RESHAPE_REPEAT_MS = 30 * 1000,    /* how long stores keep a parent for client retries */
 };
 
 enum reshape_kind {
@@ -46,7 +46,7 @@ enum reshape_kind {
     RESHAPE_MERGE,
 };
 
-/* Values are those of the record (proto/system.proto). */
+/* The values match those stored in the record (proto/system.proto). */
 enum reshape_step {
     RESHAPE_ASKED,
     RESHAPE_ALIGNING,
@@ -59,30 +59,30 @@ enum reshape_step {
     RESHAPE_STEPS,
 };
 
-/* One group of the order as it is seen now. */
+/* The observed state of one parent or child group. */
 struct reshape_group {
-    bool led;         /* a leader answers */
-    uint32_t members; /* as that leader has them; 0: no leader */
-    uint32_t durable; /* of these: replicas with a B-tree of their own that answer */
-    uint32_t present; /* of these: their node reports a replica that is not being built */
+    bool led;         /* it has a reachable leader */
+    uint32_t members; /* according to the leader; 0 if there is none */
+    uint32_t durable; /* members that are reachable and have their own B-tree */
+    uint32_t present; /* members whose node reports a fully built replica */
     uint32_t holders; /* nodes that report a replica, member or not */
-    bool sealed;      /* nothing that means anything can follow in its log, as a node reports it */
+    bool sealed;      /* a node reports that its log is sealed */
     bool recorded;    /* it has a placement record */
-    bool listed;      /* its table names it */
+    bool listed;      /* its table's record lists it */
 };
 
 struct reshape_view {
     enum reshape_kind kind;
     enum reshape_step step;
-    uint64_t step_age_ms; /* since the step was entered */
-    bool reserved;        /* the children's ids are on record */
-    bool table_serves;    /* ACTIVE or UPDATING */
-    bool table_goes;      /* being deleted, or gone */
-    bool moving;          /* merge: an order to move a replica of a parent is open */
-    bool aligned;         /* merge: both parents' members stand on the same nodes */
-    bool leader_covered;  /* merge: the left one's leader is on a node that holds the right one */
-    bool quorum_covered;  /* merge: a majority of its members are */
-    bool nodes_answer;    /* every configured node answered just now */
+    uint64_t step_age_ms; /* time since the step was entered */
+    bool reserved;        /* the children's IDs are stored in the record */
+    bool table_serves;    /* the table is ACTIVE or UPDATING */
+    bool table_goes;      /* the table is being deleted or no longer exists */
+    bool moving;          /* merge: a move of a parent's replica is in progress */
+    bool aligned;         /* merge: both parents' members are on the same nodes */
+    bool leader_covered;  /* merge: the left leader's node also holds the right group */
+    bool quorum_covered;  /* merge: so do the nodes of a majority of the left group */
+    bool nodes_answer;    /* every configured node responded in this round */
     struct reshape_group parents[RESHAPE_PARENTS_MAX];
     uint32_t parent_count;
     struct reshape_group children[RESHAPE_CHILDREN_MAX];
@@ -90,46 +90,47 @@ struct reshape_view {
 };
 
 enum reshape_action_type {
-    RESHAPE_WAIT,     /* look again later; waits says for what */
-    RESHAPE_RESERVE,  /* take ids for the children and write them into the order */
-    RESHAPE_ENTER,    /* write the order with this step */
-    RESHAPE_ASK,      /* ask parent[0]'s leader to make the children; then look again */
-    RESHAPE_SEAL,     /* merge: ask parent[1]'s leader to seal it; then look again */
-    RESHAPE_MOVE,     /* merge: order a move of a replica of parent[index] to a node of the other;
-                         then look again */
-    RESHAPE_TRANSFER, /* merge: hand parent[0]'s leadership to a node that holds parent[1]; then
-                         look again */
+    RESHAPE_WAIT,    /* check again later; `waits` gives the reason */
+    RESHAPE_RESERVE, /* allocate the children's IDs and store them in the record */
+    RESHAPE_ENTER,   /* write the record with the new step */
+    RESHAPE_ASK,     /* ask parent 0's leader to create the children, then inspect again */
+    RESHAPE_SEAL,    /* merge: ask parent 1's leader to seal it, then inspect again */
+    /* Merge: move a replica of parent[index] to a node of the other parent, then inspect again. */
+    RESHAPE_MOVE,
+    /* Merge: transfer parent 0's leadership to a node that holds parent 1, then inspect again. */
+    RESHAPE_TRANSFER,
     RESHAPE_RECORD_CHILD,  /* write the placement record of child[index], if there is none */
-    RESHAPE_RECORD_TABLE,  /* in the table's record: the children in the parents' place */
-    RESHAPE_DELETE_COPIES, /* ask every node that reports a replica of parent[index] to delete it;
-                              then look again */
+    RESHAPE_RECORD_TABLE,  /* replace the parents with the children in the table's record */
+    RESHAPE_DELETE_COPIES, /* delete every reported replica of parent[index], then inspect again */
     RESHAPE_FORGET_PARENT, /* remove the placement record of parent[index] */
     RESHAPE_FORGET_CHILD,  /* remove the placement record of child[index] */
-    RESHAPE_FORGET,        /* remove the order */
+    RESHAPE_FORGET,        /* remove the operation's record */
 };
 
 struct reshape_action {
     enum reshape_action_type type;
     enum reshape_step step; /* ENTER */
     uint32_t index;
-    bool
-        sole; /* DELETE_COPIES: the others are gone, so its log is in the archive: no need to ask */
-    const char *waits; /* WAIT, ASK, DELETE_COPIES, ENTER REFUSED: for people; "": nothing to say */
+    bool sole; /* DELETE_COPIES: this is the last replica, so its log is known to be archived */
+    /* WAIT, ASK, DELETE_COPIES, ENTER REFUSED: the reason, for the operator; may be "". */
+    const char *waits;
 };
 
 struct reshape_action reshape_next(const struct reshape_view *v);
-/* The action was carried out: the view as it must be now. Not for those that say "look again". */
+/* Update the view after an action has succeeded. Actions marked "inspect again" need a new view
+ * instead. */
 void reshape_did(struct reshape_view *v, const struct reshape_action *a);
 
-/* Time since the step was entered, by two wall clocks: one that went back far counts as passed. */
+/* Return the time between two wall clock readings, possibly from different machines. If the clock
+ * went far backward, return UINT64_MAX so that any wait counts as over. */
 uint64_t reshape_age_ms(uint64_t since_ms, uint64_t now_ms);
-/* Why the leader's answer means that the order can never be carried out; NULL: it may yet be. */
+/* If the leader's error means that the operation can never succeed, return why; otherwise NULL. */
 const char *reshape_refusal(tc_err err);
-/* Nothing more will be done for it, and another order may take its place. */
+/* Return true if the operation is finished, so that a new one may replace it. */
 bool reshape_is_closed(enum reshape_step step);
-/* Somebody waits for the next step, which comes in milliseconds. */
+/* Return true if the next step is expected within milliseconds and should be polled for quickly. */
 bool reshape_is_urgent(enum reshape_step step);
-/* One word for people. */
+/* Return the step's one-word name for display. */
 const char *reshape_step_name(enum reshape_step step);
 
 #endif
