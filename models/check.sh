@@ -1,19 +1,20 @@
 #!/usr/bin/env bash
-# Exhaustive searches of the Spin models, and of their deliberate faults, each of which must be refuted.
+# Exhaustively check the Spin models and their mutants. Every mutant must be refuted.
 # Usage: models/check.sh [--large] [MODEL...]
-#   MODEL    election_lease, log_replica, split, transaction; default: all
-#   --large  the larger scopes instead of those of ./dev test: minutes, gigabytes; ./dev models does this
-# Needs spin and gcc. Prints one row per search; exit 1 if one is not what it must be.
+#   MODEL    election_lease, log_replica, split or transaction; default: all
+#   --large  use larger bounds than ./dev test, as ./dev models does; takes minutes and gigabytes
+# Requires spin and gcc. Prints one row per search, and exits 1 if any result is unexpected.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 cd "$dir"
-cp "$here"/*.pml . # a verifier names its source: by the same name in every clone, it is compiled once
+cp "$here"/*.pml . # the verifier embeds its source path; a fixed one lets ccache reuse it
 large=0
 failed=0
 
-# search EXPECT(clean|refuted) SCOPE DEFINES...; kind=safety, or live: the model's ltl under weak fairness
+# search EXPECT(clean|refuted) SCOPE DEFINES...
+# $kind is "safety", or "live" to check the model's LTL property under weak fairness.
 search() {
   local expect=$1 scope=$2 flags run out code=0 errors states at
   shift 2
@@ -23,7 +24,7 @@ search() {
     flags=(-DNFAIR=3 -O2)
     run=(-a -f -E -m400000)
   fi
-  [[ $expect == clean ]] || flags[-1]=-O1 # a short search: compiling is most of it
+  [[ $expect == clean ]] || flags[-1]=-O1 # the search is short, so compile time dominates
   spin -a "$@" "$model.pml" >spin.out 2>&1 || { cat spin.out >&2; exit 1; }
   $(command -v ccache) gcc -w -DCOLLAPSE -DMEMLIM="${TERCET_MODEL_MB:-6000}" "${flags[@]}" -c pan.c
   gcc -o pan pan.o
@@ -48,7 +49,7 @@ mutants() {
   local defines=() m
   while [[ $1 != -- ]]; do defines+=("$1") && shift; done
   shift
-  for m in "$@"; do search refuted "fault $m" "${defines[@]}" -DMUTANT="$m"; done
+  for m in "$@"; do search refuted "mutant $m" "${defines[@]}" -DMUTANT="$m"; done
 }
 
 election_lease() {
@@ -67,7 +68,7 @@ log_replica() {
     return
   fi
   search clean "1 election, logs of 4, 1 write" "${small[@]}"
-  kind=live search clean "no jam: a change, then the calm with one replica down" -DBALLOTS=1 -DSLOTS=4 -DWRITES=0 -DCALM=1
+  kind=live search clean "liveness: a change, then no faults with one replica down" -DBALLOTS=1 -DSLOTS=4 -DWRITES=0 -DCALM=1
   mutants "${small[@]}" -- 4 11 13 14 15 29 35 71
   mutants -DBALLOTS=3 -DSLOTS=4 -DWRITES=1 -- 12
   kind=live
@@ -97,10 +98,10 @@ split() {
 transaction() {
   local scope=(-DLOCKS=3 -DNUMBERS=6 -DTERMS=3)
   if ((large)); then
-    search clean "3 locks, 10 passes, 4 leaders of the home" -DLOCKS=3 -DNUMBERS=10 -DTERMS=4
+    search clean "3 locks, 10 fencing tokens, 4 leaders of the primary" -DLOCKS=3 -DNUMBERS=10 -DTERMS=4
     return
   fi
-  search clean "2 attempts, 3 locks, 3 leaders of the home" "${scope[@]}"
+  search clean "2 attempts, 3 locks, 3 leaders of the primary" "${scope[@]}"
   mutants "${scope[@]}" -- 80 81 82 83 84 85 86
 }
 
@@ -109,7 +110,7 @@ for a in "$@"; do
   case $a in
     --large) large=1 ;;
     election_lease | log_replica | split | transaction) names+=("$a") ;;
-    *) sed -n '2,7p' "$here/check.sh" >&2; exit 2 ;;
+    *) sed -n '2,6p' "$here/check.sh" >&2; exit 2 ;;
   esac
 done
 ((${#names[@]})) || names=(election_lease log_replica split transaction)
@@ -117,4 +118,4 @@ for model in "${names[@]}"; do
   kind=safety
   "$model"
 done
-((failed == 0)) || { echo "a model is not what it must be" >&2; exit 1; }
+((failed == 0)) || { echo "a model check gave an unexpected result; see the rows above" >&2; exit 1; }

@@ -1,15 +1,19 @@
-/* Election, adoption of the best log, commit and leases of one group of three, small enough that
- * every interleaving is tried. README.md maps each option below to the C function it models.
+/* Election, log adoption, commit and leases in a group of three, small enough to check every interleaving. README.md
+ * maps each step below to the C function that it models.
  *
- * Abstractions. The network is the set of all messages ever sent: reading any of them at any time
- * models loss, delay, reordering and duplication at once. Time is a bounded counter that all clocks
- * share; a lease is LEASE ticks (0: no leases, elections and logs only). A log is two slots, each
- * holding the ballot that proposed it; LEAD is what a leader writes into its first free slot.
- * Durability: a promise or an accept is one step with its answer (the C core orders answers after
- * the disk, which the simulator tests). A crash forgets role, grant and echoes.
+ * Abstractions:
+ * - The network is the set of all messages ever sent. Any of them can be read at any time, which models loss, delay,
+ *   reordering and duplication.
+ * - Time is a bounded counter shared by all clocks. A lease lasts LEASE ticks; with 0 the model covers only elections
+ *   and logs.
+ * - A log has two slots, each holding the ballot that proposed its entry. A new leader writes LEAD into its first free
+ *   slot.
+ * - Storing a promise or an entry and responding are one step. The C core sends responses only after the sync, which
+ *   the simulator tests.
+ * - A crash loses the role, the granted lease and the echoed times.
  *
- * Properties: no two replicas commit different entries in a slot; nobody serves a read at a ballot
- * below that of a committed LEAD. MUTANT: see README.md.
+ * Properties: no two replicas commit different entries in one slot; no replica serves a read at a ballot below that of
+ * a committed LEAD. See README.md for MUTANT.
  */
 #ifndef MUTANT
 #define MUTANT 0
@@ -22,7 +26,7 @@
 #define QUORUM(set) ((set) == 3 || (set) == 5 || (set) == 6 || (set) == 7)
 #define LAST(a, b)  ((b) > 0 -> (b) * 2 + 1 : (a) * 2)
 
-/* Durable. 0: an empty slot. */
+/* Durable state. 0 marks an empty slot. */
 byte promised[N];
 byte log0[N];
 byte log1[N];
@@ -33,21 +37,21 @@ byte grant_ballot[N];
 byte quarantine[N];
 byte leads[N];     /* own ballot while leader, else 0 */
 byte lead_slot[N];
-byte echo_at[N];   /* newest own send time that was echoed, plus 1; 0: none */
+byte echo_at[N];   /* latest echoed send time + 1; 0 if none */
 byte rounds[N];
 byte crashes = CRASHES;
 byte now;
 
-/* What was said, for ever. */
-byte promisers[BALLOTS]; /* bits; the candidate's own is the proof that PREPARE was sent */
+/* All messages ever sent. */
+byte promisers[BALLOTS]; /* bit set; the candidate's own bit means that PREPARE was sent */
 byte said0[BALLOTS * N]; /* the logs that came with the promises */
 byte said1[BALLOTS * N];
 bit sent[BALLOTS];       /* ACCEPT with the leader's whole log */
 byte sent0[BALLOTS];
 byte sent1[BALLOTS];
-byte sent_at[BALLOTS];   /* newest send time, plus 1 */
-byte echoed[BALLOTS];    /* newest send time that an acknowledgement carries, plus 1 */
-byte acked[BALLOTS];     /* bits: who holds that log */
+byte sent_at[BALLOTS];   /* latest send time + 1 */
+byte echoed[BALLOTS];    /* latest acknowledged send time + 1 */
+byte acked[BALLOTS];     /* bit set of the replicas that have that log */
 
 byte chosen0;
 byte chosen1;
@@ -62,7 +66,7 @@ inline say_log(b) {
     said1[b * N + i] = log1[i]
 }
 
-/* paxos__campaign; the own promise is durable before it counts */
+/* paxos__campaign. The candidate's own promise is durable before it counts. */
 #define CAMPAIGN                                                                                   \
     d_step {                                                                                       \
         leads[i] == 0 && rounds[i] < ROUNDS && i < CANDIDATES && now >= quarantine[i] &&           \
@@ -86,7 +90,7 @@ inline say_log(b) {
         say_log(b)                                                                                 \
     }
 
-/* paxos__recv_accept: grant, take the log, acknowledge with the send time */
+/* paxos__recv_accept: grant a lease, store the log, and acknowledge with the send time. */
 #define ACCEPT(b)                                                                                  \
     d_step {                                                                                       \
         sent[b] && OWNER(b) != i && (b >= promised[i] || MUTANT == 4) ->                           \
@@ -100,7 +104,7 @@ inline say_log(b) {
         grant_ballot[i] = (LEASE > 0 -> b : 0)                                                     \
     }
 
-/* paxos__candidate_advance: take the best log of the promisers; mutant 11 keeps the own one */
+/* paxos__candidate_advance: adopt the best promised log. Mutant 11 keeps the local log. */
 inline adopt(b, k) {
     if
     :: MUTANT != 11 && (promisers[b] & BIT(k)) &&
@@ -136,7 +140,7 @@ inline adopt(b, k) {
         fi                                                                                         \
     }
 
-/* advance_commit: a quorum holds the log with the own-ballot entry at its end */
+/* advance_commit: a quorum has the log, which ends in an entry of the leader's ballot. */
 #define COMMIT                                                                                     \
     d_step {                                                                                       \
         leads[i] != 0 && QUORUM(acked[leads[i]]) && chosen_lead < leads[i] ->                      \
@@ -163,10 +167,10 @@ proctype replica(byte i) {
     :: WIN
     :: COMMIT
 #if LEASE > 0
-    :: d_step { /* a beat, with the clock at its send */
+    :: d_step { /* a heartbeat, stamped with its send time */
         leads[i] != 0 && sent_at[leads[i]] != now + 1 -> sent_at[leads[i]] = now + 1
        }
-    :: d_step { /* paxos__recv_accepted: an acknowledgement arrives, perhaps late */
+    :: d_step { /* paxos__recv_accepted: a possibly delayed acknowledgment */
         leads[i] != 0 && echoed[leads[i]] != 0 && echo_at[i] != ECHO(i) -> echo_at[i] = ECHO(i)
        }
     :: d_step { /* a strong read: paxos__lease_valid */

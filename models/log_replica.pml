@@ -1,22 +1,20 @@
-/* Replacement of a dead storage replica by a log replica, its upgrade in place, and leader changes
- * anywhere in between. README.md maps the options to the C functions.
+/* Replacing a dead storage replica with a log replica and then promoting it, with leader changes at any point.
+ * README.md maps the steps to the C functions.
  *
- * Replicas 0, 1, 2 are the group; 3 is the new one: a learner, then a voter that holds the log only,
- * then a storage replica. It also stands for the new rid of a disk that was lost. The steps are log
- * entries: JOINT counts majorities of {0,1,2} and of {0,1,3}, FINAL and UPGRADE those of {0,1,3};
- * from UPGRADE on replica 3 may lead. The configuration in force is the newest in a log, committed
- * or not.
+ * Replicas 0, 1 and 2 form the group. Replica 3 is the new one: first a learner, then a log replica, then a storage
+ * replica. It also models the new replica ID that a store gets after losing its disk. Each change is a log entry. JOINT
+ * needs majorities of both {0,1,2} and {0,1,3}; FINAL and UPGRADE need a majority of {0,1,3}. Replica 3 may lead after
+ * UPGRADE. The latest configuration in a log is in effect, committed or not.
  *
- * Abstractions. Whoever does nothing for a while is dead, cut off or slow: one behaviour. A
- * candidate merges the best log of those who promised so far; an ACCEPT brings any prefix of the
- * leader's log that was ever sent, late too. No leases, no disks, no trimming: a log is a few slots
- * that hold ballot and kind. CALM adds the phase of the liveness check: at most one replica stays
- * down, candidates take turns (the C core asks first and draws timeouts), and somebody must come to
- * lead and commit.
+ * Abstractions: a dead, partitioned or slow replica is one that takes no steps for a while. A candidate tracks the best
+ * log promised so far. An ACCEPT delivers any prefix of the leader's log that was ever sent, possibly late. There are
+ * no leases, disks or trimming; a log is a few slots, each with a ballot and an entry kind. CALM adds a fault-free
+ * phase for the liveness check. In it, at most one replica stays down, candidates campaign one at a time (the C core
+ * uses pre-votes and random timeouts), and some replica must lead and commit.
  *
- * Properties: no slot is committed with two entries; whoever leads holds all that was committed; no
- * committed entry is cut; replica 3 leads only after UPGRADE; in the calm somebody serves
- * (ltl no_jam, weak fairness). MUTANT: see README.md.
+ * Properties: no slot is committed with two different entries; a leader has all committed entries; no committed entry
+ * is truncated; replica 3 leads only after UPGRADE; in the calm phase some replica serves (ltl no_jam, under weak
+ * fairness). See README.md for MUTANT.
  */
 #ifndef MUTANT
 #define MUTANT 0
@@ -25,7 +23,7 @@
 #define CALM 0
 #endif
 #define N      4
-#define TOP    (BALLOTS + CALM * N) /* calm ballot of replica i: BALLOTS + 1 + i */
+#define TOP    (BALLOTS + CALM * N) /* in the calm phase, replica i uses ballot BALLOTS + 1 + i */
 #define BIT(i) (1 << (i))
 
 /* Entries: ballot and kind. Kinds from JOINT on are configurations; 0 is {0,1,2}. */
@@ -34,7 +32,7 @@
 #define JOINT   3
 #define FINAL   4
 #define UPGRADE 5
-#define ALONE   6 /* mutant 72: {0,1}, the dead one removed before another one is added */
+#define ALONE   6 /* mutant 72: {0,1}; removes the dead member before adding one */
 #define ENTRY(b, kind) ((b) * 8 + (kind))
 #define BALLOT(e)      ((e) / 8)
 #define KIND(e)        ((e) % 8)
@@ -53,12 +51,12 @@ byte promised[N];
 byte size[N];
 byte slot[N * SLOTS];
 byte conf[N];   /* newest configuration in the log */
-/* Volatile, but a restart that forgets it does what a slow replica does. */
+/* Volatile. A restart that loses this state behaves like a slow replica. */
 byte commit[N];
-bit gone2[N];   /* knows as committed that 2 is no member any more */
+bit gone2[N];   /* it knows that the removal of replica 2 is committed */
 byte leads[N];
 
-/* Per ballot: who owns it (rid + 1), who promised, the best log, and once it leads, its log. */
+/* Per ballot: its owner (replica + 1), who promised it, and the best promised log, which becomes the leader's log. */
 byte owner[TOP + 1];
 byte promisers[TOP + 1];
 byte blen[TOP + 1];
@@ -74,15 +72,15 @@ byte writes = WRITES;
 bit wiped;
 bit calm;
 bit served;
-byte down = N;  /* calm: this one does not answer; N: all do */
-byte turn;      /* calm: who may campaign */
+byte down = N;  /* calm phase: the replica that is down; N if none */
+byte turn;      /* calm phase: the replica that may campaign */
 
 hidden byte k;
 hidden byte c;
 hidden byte same;
 
 #define ALIVE(i)  (!calm || (i) != down)
-#define WILD(b)   (calm == ((b) > BALLOTS)) /* in the calm only its own ballots go on */
+#define WILD(b)   (calm == ((b) > BALLOTS)) /* the calm phase uses only its own ballots */
 #define LAST(i)   (size[i] > 0 -> slot[(i) * SLOTS + size[i] - 1] : 0)
 #define BLAST(b)  (blen[b] > 0 -> bslot[(b) * SLOTS + blen[b] - 1] : 0)
 #define BETTER(i, b)                                                                               \
@@ -93,7 +91,7 @@ hidden byte same;
     ((acked[(b) * N] >= (n)) + 2 * (acked[(b) * N + 1] >= (n)) +                                   \
      4 * (acked[(b) * N + 2] >= (n)) + 8 * (acked[(b) * N + 3] >= (n)))
 
-/* Newest configuration in the first n slots of the own log. */
+/* Set c to the latest configuration in the first n slots of the local log. */
 inline config_of(n) {
     c = 0;
     for (k : 1 .. n) {
@@ -104,7 +102,7 @@ inline config_of(n) {
     }
 }
 
-inline take_log(b) { /* the ballot's log becomes the own one */
+inline take_log(b) { /* replace the local log with the ballot's */
     for (k : 1 .. blen[b]) {
         slot[i * SLOTS + k - 1] = bslot[(b) * SLOTS + k - 1]
     }
@@ -115,7 +113,7 @@ inline take_log(b) { /* the ballot's log becomes the own one */
     conf[i] = bconf[b]
 }
 
-inline give_log(b) { /* the own log becomes the ballot's best */
+inline give_log(b) { /* make the local log the ballot's best log */
     for (k : 1 .. size[i]) {
         bslot[(b) * SLOTS + k - 1] = slot[i * SLOTS + k - 1]
     }
@@ -131,7 +129,8 @@ inline note_gone(upto) {
     gone2[i] = (c == FINAL || c == UPGRADE || c == ALONE)
 }
 
-/* paxos__campaign: a storage replica by its own log, at any free ballot above its promise */
+/* paxos__campaign: a replica that is a storage replica according to its log campaigns at any unused ballot above its
+ * promise. */
 #define CAMPAIGN(b)                                                                                \
     d_step {                                                                                       \
         owner[b] == 0 && b > promised[i] && MAY_LEAD(conf[i], i) && ALIVE(i) && WILD(b) &&         \
@@ -143,8 +142,8 @@ inline note_gone(upto) {
         give_log(b)                                                                                \
     }
 
-/* paxos__recv_prepare and what the candidate keeps of the promise; paxos__tell_removed refuses.
- * Mutant 31: a vote, refused to whoever has the lesser log. Mutant 11: nothing is adopted. */
+/* paxos__recv_prepare, and the candidate's handling of the promise. paxos__notify_removed rejects removed candidates.
+ * Mutant 31 rejects candidates with a worse log, as Raft does. Mutant 11 adopts nothing. */
 #define REFUSES(i, b) ((gone2[i] && owner[b] == 3 && MUTANT != 36) || (MUTANT == 31 && BETTER(i, b)))
 #define PROMISE(b)                                                                                 \
     d_step {                                                                                       \
@@ -159,8 +158,8 @@ inline note_gone(upto) {
         fi                                                                                         \
     }
 
-/* paxos__adopt (adopt.c): as soon as those who promised are a quorum by the own log. What is adopted
- * may bring another configuration, which then counts. */
+/* paxos__adopt (adopt.c): runs once the promises are a quorum of the local configuration. The adopted log may contain a
+ * different configuration, which then applies. */
 #define ADOPT(b)                                                                                   \
     d_step {                                                                                       \
         owner[b] == i + 1 && promised[i] == b && lead_at[b] == 0 && ALIVE(i) && WILD(b) &&         \
@@ -198,8 +197,8 @@ inline append(b, kind) { /* paxos__append_own (leader.c) */
     fi
 }
 
-/* paxos__recv_accept: the prefix that ends d below the end of the leader's log; what stands behind
- * an equal prefix stays, what differs is cut */
+/* paxos__recv_accept: store the leader's log except its last d entries. If the local log matches, its later entries are
+ * kept; otherwise it is truncated. */
 #define ACCEPT(b, d)                                                                               \
     d_step {                                                                                       \
         lead_at[b] != 0 && owner[b] != i + 1 && (b >= promised[i] || MUTANT == 4) && ALIVE(i) &&   \
@@ -238,7 +237,7 @@ inline append(b, kind) { /* paxos__append_own (leader.c) */
         note_gone(commit[i])                                                                       \
     }
 
-/* advance_commit (leader.c). Mutant 10: entries of older ballots by counting. */
+/* advance_commit (leader.c). Mutant 10 commits entries of older ballots by counting replicas. */
 #define COMMIT(b, d)                                                                               \
     d_step {                                                                                       \
         leads[i] == b && ALIVE(i) && WILD(b) && blen[b] >= d && blen[b] - d > bcommit[b] &&        \
@@ -259,8 +258,8 @@ inline append(b, kind) { /* paxos__append_own (leader.c) */
         served = served || calm                                                                    \
     }
 
-/* A leader that serves: its LEAD is committed, there is room, faults still happen. Mutant 13:
- * changes before LEAD is committed, and several at once. */
+/* A leader can propose if its LEAD is committed, its log has room, and the calm phase has not begun. Mutant 13 allows
+ * membership changes before LEAD is committed, and concurrent ones. */
 #define SERVES       (leads[i] != 0 && !calm && blen[leads[i]] < SLOTS - CALM)
 #define LED          (bcommit[leads[i]] >= lead_at[leads[i]])
 #define ALL_COMMITTED (LED && bcommit[leads[i]] == blen[leads[i]])
@@ -291,7 +290,7 @@ proctype replica(byte i) {
     NODE_STEPS(BALLOTS + 2)
     NODE_STEPS(BALLOTS + 3)
     NODE_STEPS(BALLOTS + 4)
-    :: d_step { /* a campaign that cannot be won any more ends, the next one may try */
+    :: d_step { /* end a campaign that cannot be won, so that the next replica may try */
         calm && !served && turn == i && i < N &&
             (!ALIVE(i) || !MAY_LEAD(conf[i], i) || (i == 2 && gone2[i]) ||
              (owner[BALLOTS + 1 + i] != 0 && lead_at[BALLOTS + 1 + i] == 0 &&
@@ -306,7 +305,7 @@ proctype replica(byte i) {
        }
 #endif
     :: d_step { SERVES && LED && writes > 0 -> writes--; append(leads[i], WRITE) }
-    /* the learner has what is committed: EV_CONFIGURE; mutant 14 skips the joint configuration */
+    /* PAXOS_EV_CONFIGURE, once the learner has caught up. Mutant 14 skips the joint configuration. */
     :: d_step { SERVES && SETTLED && bconf[leads[i]] == 0 && MUTANT != 72 &&
                 acked[leads[i] * N + 3] >= bcommit[leads[i]] ->
         append(leads[i], (MUTANT == 14 -> FINAL : JOINT)) }
@@ -315,7 +314,7 @@ proctype replica(byte i) {
     :: d_step { SERVES && SETTLED && (bconf[leads[i]] == JOINT || bconf[leads[i]] == ALONE) ->
         append(leads[i], FINAL) }
     :: d_step { SERVES && SETTLED && bconf[leads[i]] == FINAL -> append(leads[i], UPGRADE) }
-    /* mutant 15: 2 lost its disk and comes back under its rid */
+    /* Mutant 15: replica 2 loses its disk and returns under the same ID. */
     :: d_step { MUTANT == 15 && i == 2 && !wiped && !calm ->
         wiped = 1;
         promised[2] = 0;
@@ -348,7 +347,7 @@ active proctype weather() {
 ltl no_jam { [] (calm -> <> served) }
 #endif
 
-/* The story begins where replica 0 leads at ballot 1 and its LEAD is committed. */
+/* Initially, replica 0 leads at ballot 1 and its LEAD is committed. */
 init {
     atomic {
         d_step {

@@ -1,39 +1,37 @@
-/* Split of a group: a parent and one of its children on the same three nodes,
- * each a group of the protocol, with leases. README.md maps the options to the C functions.
+/* Splitting a group. The parent and one of its children run the protocol, with leases, on the same three nodes.
+ * README.md maps the steps to the C functions.
  *
- * Group 0 is the parent, group 1 the child that the key in question moves to. SPLIT is an entry of
- * the parent's log. A node that applies it seals the parent and creates its child replica, whose
- * promise is b0, the ballot named by SPLIT; the process that proposed SPLIT leads the child at b0
- * without phase 1, once. Everything else at the child is an ordinary election at a higher ballot.
+ * Group 0 is the parent, and group 1 is the child that receives the modeled key. SPLIT is an entry in the parent's log.
+ * A node that applies it seals the parent and creates its child replica, which has promised b0, the ballot of the SPLIT
+ * entry. The process that proposed SPLIT may lead the child at b0 once, without phase 1. Any other leader of the child
+ * is elected normally at a higher ballot.
  *
- * Abstractions: as in election_lease.pml (messages stay for ever, one clock; a
- * leader hears of an acknowledgement at once, which is the worst for its reads) and log_replica.pml
- * (candidates merge logs as promises come). What a leader appends is durable at itself by a step of
- * its own, so a crash can lose what a follower already has. Nodes that have not applied SPLIT know
- * no child and answer nothing. The whole group takes part in the split: no membership change.
+ * Abstractions: as in election_lease.pml, messages persist forever and there is one clock. A leader sees
+ * acknowledgments immediately, which is the worst case for its reads. As in log_replica.pml, a candidate tracks the
+ * best log as promises arrive. The leader's own sync is a separate step, so a crash can lose entries that a follower
+ * already has. A node that has not applied SPLIT ignores the child's messages. There are no membership changes.
  *
- * Properties: no slot of either group is committed with two entries; no write is committed behind
- * SPLIT, where nobody would apply it; a strong read of the parent is served only while no write of
- * the child is committed, a strong read of either group only while no later leader is. MUTANT:
- * see README.md.
+ * Properties: no slot of either group is committed with two different entries; no write is committed after SPLIT, where
+ * it would never be applied; the parent serves no strong read after the child has committed a write; neither group
+ * serves a strong read after a later leader has committed. See README.md for MUTANT.
  */
 #ifndef MUTANT
 #define MUTANT 0
 #endif
 #define N      3
-#define TOP    4 /* ballots of a group: 1, 2 of the parent's leaders, also b0; 3, 4 of the child's */
+#define TOP    4 /* ballots: 1 and 2 for the parent (and b0), 3 and 4 for the child */
 #define BIT(i) (1 << (i))
 #define OWNER(b)    ((b) == 1 || (b) == 4 -> 0 : 1)
 #define QUORUM(set) ((set) == 3 || (set) == 5 || (set) == 6 || (set) == 7)
 
 #define LEAD  1
 #define SPLIT 2
-#define WRITE 3 /* and above: every write is another one */
+#define WRITE 3 /* and higher values, so that all writes differ */
 #define ENTRY(b, kind) ((b) * 8 + (kind))
 #define BALLOT(e)      ((e) / 8)
 #define KIND(e)        ((e) % 8)
 
-/* Index of a node's, or of a ballot's, part of a group. */
+/* Array index of a group's per-node (X) or per-ballot (Y) state. */
 #define X(g)    ((g) * N + i)
 #define Y(g, b) ((g) * (TOP + 1) + (b))
 
@@ -48,8 +46,8 @@ byte leads[2 * N];
 byte grant_until[2 * N];
 byte grant_ballot[2 * N];
 byte quarantine[N];
-byte proposed[N]; /* ballot at which this very process proposed SPLIT */
-bit replays[N];   /* mutant 40: restarted, reads its log again */
+byte proposed[N]; /* ballot at which the current process proposed SPLIT */
+bit replays[N];   /* mutant 40: the node restarted and replays its log */
 
 /* Per group and ballot. */
 byte promisers[2 * (TOP + 1)];
@@ -58,8 +56,8 @@ byte bslot[2 * (TOP + 1) * SLOTS];
 byte lead_at[2 * (TOP + 1)];
 byte bcommit[2 * (TOP + 1)];
 byte acked[2 * (TOP + 1) * N];
-byte sent_at[2 * (TOP + 1)]; /* newest beat, plus 1 */
-byte echoed[2 * (TOP + 1)]; /* newest send time that came back, plus 1 */
+byte sent_at[2 * (TOP + 1)]; /* send time of the latest heartbeat + 1 */
+byte echoed[2 * (TOP + 1)]; /* latest echoed send time + 1 */
 
 byte chosen[2 * SLOTS];
 byte chosen_lead[2];
@@ -84,10 +82,10 @@ hidden byte same;
 #define LEASED(g)     (leads[X(g)] != 0 && ECHOED(g) != 0 && now < ECHOED(g) - 1 + LEASE)
 #define LED(g)        (leads[X(g)] != 0 && bcommit[Y(g, leads[X(g)])] >= lead_at[Y(g, leads[X(g)])])
 
-/* Where SPLIT stands in the own parent log, counted from 1; 0: nowhere. */
+/* The position of SPLIT in the local parent log, counted from 1; 0 if absent. */
 #define IS_SPLIT(n)   (held[i] >= (n) && KIND(slot[i * SLOTS + (n) - 1]) == SPLIT)
 #define SPLIT_AT      (IS_SPLIT(2) -> 2 : (IS_SPLIT(3) -> 3 : (IS_SPLIT(4) -> 4 : 0)))
-/* In the log that this node leads, durable here or not. */
+/* The same for the log that this node leads, whether or not it is locally durable. */
 #define BSPLIT(n)     (blen[leads[i]] >= (n) && KIND(bslot[leads[i] * SLOTS + (n) - 1]) == SPLIT)
 #define SPLITTING     (BSPLIT(2) || BSPLIT(3) || BSPLIT(4))
 
@@ -105,7 +103,7 @@ inline give_log(g, b) {
     blen[Y(g, b)] = held[X(g)]
 }
 
-inline append(g, b, kind) { /* durable here by ACCEPT */
+inline append(g, b, kind) { /* a later ACCEPT step makes it locally durable */
     bslot[Y(g, b) * SLOTS + blen[Y(g, b)]] = ENTRY(b, kind);
     blen[Y(g, b)]++
 }
@@ -154,7 +152,7 @@ inline lead(g, b) {
         lead(g, b)                                                                                 \
     }
 
-/* The leader's log, or all but its last entry; at the leader itself: its sync. */
+/* Store the leader's log, or all but its last entry. On the leader, this step is its own sync. */
 #define ACCEPT(g, b, d)                                                                            \
     d_step {                                                                                       \
         lead_at[Y(g, b)] != 0 && EXISTS(g) && b >= promised[X(g)] && blen[Y(g, b)] > d &&          \
@@ -264,7 +262,7 @@ proctype node(byte i) {
     :: BEAT(0)
     :: BEAT(1)
 
-    /* the parent: writes, then SPLIT; from SPLIT in the log on, requests wait (mutant 73: they go on) */
+    /* The parent appends writes and then SPLIT, after which requests wait. Mutant 73 keeps writing. */
     :: d_step { LED(0) && (!SPLITTING || MUTANT == 73) && writes > 0 && blen[leads[i]] < SLOTS ->
         append(0, leads[i], WRITE + WRITES - writes);
         writes-- }
@@ -283,20 +281,21 @@ proctype node(byte i) {
         :: else
         fi;
         proposed[i] = 0 }
-    /* mutant 40: whoever reads SPLIT in its log again leads at b0 again */
+    /* Mutant 40: a node that replays SPLIT leads at b0 again. */
     :: d_step { MUTANT == 40 && replays[i] && born[i] && SPLIT_APPLIES && OWNER(B0) == i &&
                 held[X(1)] < SLOTS ->
         replays[i] = 0;
         give_log(1, B0);
         lead(1, B0) }
 
-    /* strong reads; mutant 41: by the parent after SPLIT, 42: by the child on the parent's lease */
+    /* Strong reads. Mutant 41 lets the parent serve them after SPLIT; mutant 42 lets the child use the parent's
+     * lease. */
     :: d_step { LED(0) && LEASED(0) && (!SPLITTING || MUTANT == 41) &&
                 (child_wrote || chosen_lead[0] > leads[i]) -> assert(false) }
     :: d_step { LED(1) && (LEASED(1) || (MUTANT == 42 && LEASED(0))) &&
                 chosen_lead[1] > leads[X(1)] -> assert(false) }
 
-    :: d_step { crashes > 0 -> /* and restart: what was not durable here is gone */
+    :: d_step { crashes > 0 -> /* crash and restart: volatile state is lost */
         crashes--;
         leads[i] = 0;
         leads[X(1)] = 0;
@@ -316,7 +315,7 @@ proctype ticker() {
     od
 }
 
-/* The story begins where node 0 leads the parent at ballot 1 and its LEAD is committed. */
+/* Initially, node 0 leads the parent at ballot 1 and its LEAD is committed. */
 init {
     atomic {
         d_step {

@@ -1,13 +1,12 @@
-/* Phases 1 and 2 in the steps of the C core, one model step per thing that the simulator sees happen:
- * the machine that traces of the core are held against. tests/model/machine.c is the same machine in
- * C; tests/model/compare.sh checks that both have the same states. README.md maps the steps.
+/* Paxos phases 1 and 2 at the granularity of the C core, with one model step per event that the simulator observes.
+ * Traces of the core are checked against this model. tests/model/machine implements the same rules in C, and
+ * tests/model/compare.sh checks that both reach the same states. README.md maps the steps.
  *
- * What is in it that election_lease.pml leaves out: a candidate adopts a better log page by page, its
- * disk lags behind what it says, a leader's own entries become durable later than they are sent,
- * followers take any prefix that was ever sent, a crash loses what is not durable. Messages stay for
- * ever. No leases, no membership, no snapshots.
+ * Unlike election_lease.pml, this model covers adopting a log page by page, a candidate's disk lagging behind its
+ * memory, a leader sending entries before they are locally durable, followers accepting any prefix that was ever sent,
+ * and crashes that lose unsynced state. Messages persist forever. There are no leases, membership changes or snapshots.
  *
- * Property: no two entries are committed in one slot. MUTANT: see README.md.
+ * Property: no two different entries are committed in one slot. See README.md for MUTANT.
  */
 #ifndef MUTANT
 #define MUTANT 0
@@ -16,21 +15,21 @@
 #define BIT(i)      (1 << (i))
 #define OWNER(b)    ((b) - 1)
 #define QUORUM(set) ((set) == 3 || (set) == 5 || (set) == 6 || (set) == 7)
-#define W(b, n) ((b) * N + (n)) /* index of node n's part of a ballot */
+#define W(b, n) ((b) * N + (n)) /* array index of node n's state for ballot b */
 
-/* An entry is the ballot that proposed it: with its slot that is its identity. Durable: */
+/* Durable state. An entry is represented by its ballot; ballot and slot identify it. */
 byte promised[N];
 byte held[N];
 byte slot[N * SLOTS];
-/* Volatile: the own ballot at which this node is a candidate or, with lead_at, leads. */
+/* Volatile: the ballot at which this node campaigns, or leads if lead_at is set. */
 byte runs[N];
 
 byte promisers[BALLOTS + 1];
 byte said_len[(BALLOTS + 1) * N]; /* the log that came with the promise */
 byte said[(BALLOTS + 1) * N * SLOTS];
-byte blen[BALLOTS + 1]; /* the log of the candidate, then of the leader, durable there or not */
+byte blen[BALLOTS + 1]; /* the candidate's or leader's log, durable or not */
 byte blog[(BALLOTS + 1) * SLOTS];
-byte lead_at[BALLOTS + 1]; /* slot of LEAD, from 1; 0: does not lead */
+byte lead_at[BALLOTS + 1]; /* slot of LEAD, from 1; 0 if not leading */
 byte bcommit[BALLOTS + 1];
 byte acked[(BALLOTS + 1) * N];
 byte chosen[SLOTS];
@@ -41,19 +40,19 @@ hidden byte differ;
 #define OWN_LAST(i)    (held[i] > 0 -> slot[(i) * SLOTS + held[i] - 1] : 0)
 #define SAID_LAST(b, n) (said_len[W(b, n)] > 0 -> said[W(b, n) * SLOTS + said_len[W(b, n)] - 1] : 0)
 #define B_LAST(b)      (blen[b] > 0 -> blog[(b) * SLOTS + blen[b] - 1] : 0)
-/* Is what n said better than a log with this end and length? Mutant 12: the longest. */
+/* True if n's promised log is better than a log with this last ballot and length. Mutant 12 compares only lengths. */
 #define BETTER(b, n, last, len)                                                                    \
     (MUTANT == 12 -> said_len[W(b, n)] > (len) :                                                   \
      SAID_LAST(b, n) > (last) || (SAID_LAST(b, n) == (last) && said_len[W(b, n)] > (len)))
 #define PROMISED_BY(b, n) ((promisers[b] & BIT(n)) != 0)
-/* Those whose logs are not better than the candidate's, itself included. Mutant 11: all. */
+/* The promisers whose logs are no better than the candidate's, and the candidate. Mutant 11 counts all promisers. */
 #define NOT_BETTER(b, n) ((OWNER(b) == n || (PROMISED_BY(b, n) && \
                           (!BETTER(b, n, B_LAST(b), blen[b]) || MUTANT == 11))) -> BIT(n) : 0)
 #define ACKS(b, n)                                                                                 \
     ((acked[W(b, 0)] >= (n)) + 2 * (acked[W(b, 1)] >= (n)) + 4 * (acked[W(b, 2)] >= (n)))
 
-/* The first n entries of from (at base) come into to (at tobase): equal ones stay, and what stands
- * behind them; the first difference cuts. */
+/* Copy the first n entries of `from` (at base) into `to` (at tobase). If they all match, later entries of `to` are
+ * kept; otherwise `to` is truncated. */
 #define TAKE(to, tobase, tolen, from, base, n)                                                     \
     differ = 0;                                                                                    \
     for (j : 0 .. n - 1) {                                                                         \
@@ -104,7 +103,7 @@ hidden byte differ;
             BETTER(b, n, B_LAST(b), blen[b]) ->                                                    \
         TAKE(blog, (b) * SLOTS, blen[b], said, W(b, n) * SLOTS, count)                             \
     }
-#define ADOPTED(b, n, count) /* durable */                                                         \
+#define ADOPTED(b, n, count) /* the adopted entries become durable */                                                         \
     d_step {                                                                                       \
         MAY_TAKE(b, n, count) && BETTER(b, n, OWN_LAST(i), held[i]) ->                             \
         TAKE(slot, i * SLOTS, held[i], said, W(b, n) * SLOTS, count)                               \
@@ -125,13 +124,13 @@ hidden byte differ;
     }
 #define ACK(b, count)                                                                              \
     acked[W(b, i)] = (acked[W(b, i)] < count -> count : acked[W(b, i)])
-#define SYNC(b, count) /* the leader's own entries are durable */                                  \
+#define SYNC(b, count) /* the leader's own entries become durable */                                  \
     d_step {                                                                                       \
         OWNER(b) == i && promised[i] == b && lead_at[b] != 0 && count <= blen[b] ->                \
         TAKE(slot, i * SLOTS, held[i], blog, (b) * SLOTS, count);                                  \
         ACK(b, count)                                                                              \
     }
-#define ACCEPT(b, count) /* mutant 4: of a stale ballot too */                                     \
+#define ACCEPT(b, count) /* mutant 4 accepts stale ballots */                                     \
     d_step {                                                                                       \
         OWNER(b) != i && lead_at[b] != 0 && (b >= promised[i] || MUTANT == 4) &&                   \
             count <= blen[b] ->                                                                    \
@@ -140,13 +139,13 @@ hidden byte differ;
         TAKE(slot, i * SLOTS, held[i], blog, (b) * SLOTS, count);                                  \
         ACK(b, count)                                                                              \
     }
-#define TORN(b, count) /* a crash tore the unit: entries are there, their promise and answer are not */ \
+#define TORN(b, count) /* a crash stored the entries but not the promise */ \
     d_step {                                                                                       \
         OWNER(b) != i && lead_at[b] != 0 && b >= promised[i] && count <= blen[b] ->                \
         runs[i] = 0;                                                                               \
         TAKE(slot, i * SLOTS, held[i], blog, (b) * SLOTS, count)                                   \
     }
-#define HEED(b) /* an ACCEPT that does not join the own log */                                     \
+#define HEED(b) /* an ACCEPT that does not match the local log */                                     \
     d_step {                                                                                       \
         OWNER(b) != i && lead_at[b] != 0 && b > promised[i] ->                                     \
         promised[i] = b;                                                                           \
@@ -206,7 +205,7 @@ proctype node(byte i) {
     ENTRY_STEPS(3, 3)
 #endif
 #endif
-    :: d_step { runs[i] != 0 -> runs[i] = 0 } /* STOP: crash, or it gives up */
+    :: d_step { runs[i] != 0 -> runs[i] = 0 } /* STOP: it crashes or steps down */
     od
 }
 

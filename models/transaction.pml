@@ -1,13 +1,13 @@
-/* Who decides a transaction, and what becomes of its locks: two attempts of one client request, an
- * item at the home and one in another group. README.md maps the options to the C functions.
+/* Deciding a transaction and resolving its locks. The model has two attempts of one client request, one item in the
+ * primary partition ("home") and one in another group. README.md maps the steps to the C functions.
  *
- * Groups are what they promise to be: durable, one step after the other. The home's passes and
- * fences are the memory of one leader. Messages and answers stay for ever, and arrive in any order
- * and any number of times; a coordinator stops by doing nothing more.
+ * Each group is modeled as durable and sequential. The primary's fencing tokens ("pass") and its fence live only in the
+ * current leader's memory. Messages persist forever and may arrive in any order and any number of times. A coordinator
+ * fails by taking no more steps.
  *
- * Properties: each item is written once at most; after somebody was told "cancelled" no attempt of
- * the request is committed; a lock that the outcome names is never given up; when an outcome is
- * forgotten both items are written. MUTANT: see README.md.
+ * Properties: each item is written at most once; no attempt commits after the client was told that the request was
+ * canceled; a lock that the outcome names is never released without its write; both items are written before the
+ * outcome is forgotten. See README.md for MUTANT.
  */
 #ifndef MUTANT
 #define MUTANT 0
@@ -17,13 +17,13 @@
 #define COMMITTED 1
 #define CANCELLED 2
 #define BEFORE    3 /* another attempt of the request was committed */
-#define GIVEN_UP  4 /* the client is told that it is in progress */
+#define GIVEN_UP  4 /* the client is told that the request is in progress */
 
-/* Home, durable. */
+/* The primary partition's durable state. */
 byte outcome; /* the attempt that was committed */
 byte outcome_lock;
 byte home_writes;
-/* Home, its leader's memory. */
+/* The memory of the primary partition's leader. */
 byte term = 1;
 byte number = 1;
 byte fence = 1;
@@ -37,11 +37,11 @@ byte item_writes;
 /* Attempts. */
 byte pass_term[A + 1];
 byte pass_number[A + 1];
-byte owner[LOCKS + 1]; /* PREPARE was answered with this lock */
-byte named[A + 1];     /* the lock that its DECIDE names; 0: it was not sent */
+byte owner[LOCKS + 1]; /* the attempt that PREPARE granted this lock to */
+byte named[A + 1];     /* the lock that its DECIDE names; 0 if not sent */
 byte told[A + 1];
 
-byte verdict[LOCKS + 1]; /* answers of the home about a lock */
+byte verdict[LOCKS + 1]; /* the primary's decision about each lock */
 bit forgotten;
 
 #define VALID(a)                                                                                   \
@@ -73,7 +73,7 @@ inline tell(a, what) {
     fi
 }
 
-/* The request is fresh: no client has asked again and been answered so soon. */
+/* The request is fresh: no attempt has been reported as canceled yet. */
 #define FRESH (told[1] != CANCELLED && told[2] != CANCELLED)
 
 inline attempt(a) {
@@ -81,7 +81,7 @@ inline attempt(a) {
     :: pass_number[a] == 0 && !forgotten && (FRESH || MUTANT == 84) -> /* BEGIN */
         pass_term[a] = term;
         pass_number[a] = number
-    :: pass_number[a] != 0 && holder == 0 && made < LOCKS -> /* PREPARE arrives, or comes again */
+    :: pass_number[a] != 0 && holder == 0 && made < LOCKS -> /* PREPARE arrives, possibly again */
         made++;
         lock = made;
         holder = a;
@@ -96,7 +96,7 @@ inline attempt(a) {
         :: LOCKS > 1 && owner[2 % (LOCKS + 1)] == a -> named[a] = 2
         :: LOCKS > 2 && owner[3 % (LOCKS + 1)] == a -> named[a] = 3
         :: outcome != 0 -> told[a] = BEFORE
-        :: else -> /* it gives up instead, and asks for a fence before it says so */
+        :: else -> /* abort instead, setting a fence before reporting it */
             if
             :: MUTANT != 85 -> set_fence()
             :: else -> skip
@@ -130,7 +130,7 @@ init {
         if
         :: attempt(1)
         :: attempt(2)
-        :: holder != 0 && verdict[lock] == 0 -> /* the locked group asks: FENCE */
+        :: holder != 0 && verdict[lock] == 0 -> /* the locked group sends FENCE */
             if
             :: outcome != 0 && NAMED -> verdict[lock] = COMMITTED
             :: outcome != 0 && !NAMED -> set_fence(); verdict[lock] = CANCELLED
@@ -138,7 +138,7 @@ init {
             fi
         :: holder != 0 && verdict[lock] == COMMITTED -> write_item()
         :: holder != 0 && verdict[lock] == CANCELLED -> drop_lock()
-        :: term < TERMS -> term++; number = 1; fence = 1 /* another leader */
+        :: term < TERMS -> term++; number = 1; fence = 1 /* leader change */
         :: outcome != 0 && !(holder == outcome && lock == outcome_lock) -> /* ten minutes later */
             assert(item_writes == 1);
             set_fence();

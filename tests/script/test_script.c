@@ -1,4 +1,5 @@
-/* Runs every tests/script/NAME.txt and compares its trace: see README.md there. */
+/* Runs the scripts in the subdirectories of tests/script and compares their traces with the
+ * expected ones. README.md describes the format. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -25,7 +26,7 @@ struct script {
     struct sim_cluster *cluster;
     struct tc_buf trace;
     bool quiet;
-    uint64_t value; /* of the next write, so that all differ */
+    uint64_t value; /* value of the next write, so that all values differ */
 };
 
 struct words {
@@ -97,7 +98,8 @@ static void new_cluster(struct script *s, const struct words *w) {
     run_for(s, SIM_MS);
 }
 
-/* Everyone but the one node waits; false if it did not get there in 10 s. */
+/* Run for up to 10 s, with the other nodes' timers stopped, until node serves or, if
+ * candidate_only, until it is a candidate. */
 static void elect(struct script *s, uint32_t node, bool candidate_only) {
     struct sim_cluster *c = s->cluster;
     bool before[SIM_NODES_MAX];
@@ -182,7 +184,7 @@ static void do_status(struct script *s) {
     }
 }
 
-/* How long the leader has not heard its peers. */
+/* Print how long ago the leader last heard from each peer. */
 static void do_silence(struct sim_cluster *c, uint32_t node) {
     struct paxos_peer_status peers[QUORUM_VOTERS_MAX];
     size_t count = paxos_peers(c->nodes[node].paxos, peers, QUORUM_VOTERS_MAX);
@@ -192,7 +194,7 @@ static void do_silence(struct sim_cluster *c, uint32_t node) {
                  (unsigned long)((now_ns - peers[i].heard_ns) / 1000000));
 }
 
-/* All members that hold a B-tree. */
+/* Check that all members with a B-tree have the same state. */
 static void expect_same(struct sim_cluster *c) {
     const struct sim_node *first = NULL;
     for (uint32_t n = 0; n < c->swarm.nodes; n++) {
@@ -274,7 +276,8 @@ static bool command_on_network(struct script *s, const struct words *w) {
     return true;
 }
 
-/* Replicas are named by replica_id, stores by number; they are the same until one is replaced. */
+/* Replicas are identified by replica ID and stores by number. The two are equal until a replica is
+ * replaced. */
 static bool command_on_members(struct script *s, const struct words *w) {
     struct sim_cluster *c = s->cluster;
     tc_err err = TC_OK;
@@ -304,7 +307,7 @@ static bool command_on_members(struct script *s, const struct words *w) {
     return true;
 }
 
-/* NODE is to lead without the members that follow. */
+/* force NODE ID...: make NODE lead without the listed members. */
 static void do_force(struct script *s, const struct words *w) {
     uint32_t lost[WORDS_MAX];
     size_t count = 0;
@@ -354,7 +357,7 @@ static void run_line(struct script *s, char *line) {
         command(s, &w);
 }
 
-/* Split the text at "----", run the upper part, and return it with the trace that came out. */
+/* Run the commands above the "----" line. Return them followed by the resulting trace. */
 static struct tc_buf run_text(const char *text) {
     struct script s = {0};
     struct tc_buf out = {0};
@@ -433,7 +436,7 @@ static int by_name(const void *a, const void *b) {
     return strcmp(((const struct CMUnitTest *)a)->name, ((const struct CMUnitTest *)b)->name);
 }
 
-/* Arguments: names of the only scripts to run; none: all. */
+/* The arguments are the file names of the scripts to run. Without arguments, all scripts run. */
 static bool chosen(int argc, char **argv, const char *name) {
     bool found = argc < 2;
     for (int i = 1; i < argc; i++)
