@@ -12,14 +12,13 @@
 #include "base/mutant.h"
 #include "sim/core/cluster.h"
 
-#include <dirent.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 enum {
-    SCRIPTS_MAX = 64,
+    SCRIPTS_MAX = 256,
     WORDS_MAX = 5,
-    NAME_MAX_BYTES = 128,
 };
 
 struct script {
@@ -100,7 +99,7 @@ static void new_cluster(struct script *s, const struct words *w) {
 
 /* Run for up to 10 s, with the other nodes' timers stopped, until node serves or, if
  * candidate_only, until it is a candidate. */
-static void elect(struct script *s, uint32_t node, bool candidate_only) {
+static void run_election(struct script *s, uint32_t node, bool candidate_only) {
     struct sim_cluster *c = s->cluster;
     bool before[SIM_NODES_MAX];
     for (uint32_t n = 0; n < c->swarm.nodes; n++) {
@@ -234,25 +233,25 @@ static void do_expect(struct script *s, const struct words *w) {
     }
 }
 
-static bool is(const struct words *w, const char *name) {
+static bool is_command(const struct words *w, const char *name) {
     return strcmp(w->at[0], name) == 0;
 }
 
 static bool command_on_process(struct script *s, const struct words *w) {
     struct sim_cluster *c = s->cluster;
-    if (is(w, "crash"))
+    if (is_command(w, "crash"))
         sim_node_crash(c, node_of(w, 1));
-    else if (is(w, "start"))
+    else if (is_command(w, "start"))
         sim_schedule(c, SIM_EV_START, node_of(w, 1), 0, 0, NULL), run_for(s, 0);
-    else if (is(w, "pause"))
+    else if (is_command(w, "pause"))
         sim_node_pause(c, node_of(w, 1), number_of(w, 2) * SIM_MS);
-    else if (is(w, "disk"))
+    else if (is_command(w, "disk"))
         c->nodes[node_of(w, 1)].stuck_disk = strcmp(w->at[2], "stuck") == 0;
-    else if (is(w, "patient"))
+    else if (is_command(w, "patient"))
         c->nodes[node_of(w, 1)].patient = strcmp(w->at[2], "yes") == 0;
-    else if (is(w, "upkeep"))
+    else if (is_command(w, "upkeep"))
         sim_node_upkeep(c, node_of(w, 1), w->count > 2 ? number_of(w, 2) : 0, 0);
-    else if (is(w, "rot"))
+    else if (is_command(w, "rot"))
         do_rot(s, node_of(w, 1), number_of(w, 2));
     else
         return false;
@@ -261,15 +260,15 @@ static bool command_on_process(struct script *s, const struct words *w) {
 
 static bool command_on_network(struct script *s, const struct words *w) {
     struct sim_cluster *c = s->cluster;
-    if (is(w, "cut"))
+    if (is_command(w, "cut"))
         sim_net_cut(&c->net, node_of(w, 1), node_of(w, 2));
-    else if (is(w, "isolate"))
+    else if (is_command(w, "isolate"))
         sim_net_isolate(&c->net, node_of(w, 1), c->swarm.nodes, true, true);
-    else if (is(w, "heal"))
+    else if (is_command(w, "heal"))
         sim_net_heal(&c->net);
-    else if (is(w, "hold"))
+    else if (is_command(w, "hold"))
         c->hold[node_of(w, 1)][node_of(w, 2)] = true;
-    else if (is(w, "release"))
+    else if (is_command(w, "release"))
         sim_release(c, node_of(w, 1), node_of(w, 2));
     else
         return false;
@@ -281,25 +280,25 @@ static bool command_on_network(struct script *s, const struct words *w) {
 static bool command_on_members(struct script *s, const struct words *w) {
     struct sim_cluster *c = s->cluster;
     tc_err err = TC_OK;
-    if (is(w, "new")) {
+    if (is_command(w, "new")) {
         sim_store_create(c, node_of(w, 1)), run_for(s, 0);
         return true;
     }
-    if (is(w, "tree")) {
+    if (is_command(w, "tree")) {
         sim_ship_snapshot(c, node_of(w, 1), node_of(w, 2), /* tree= */ true);
         return true;
     }
-    if (is(w, "lose") || is(w, "wipe")) {
-        (is(w, "lose") ? sim_store_lose : sim_store_wipe)(c, node_of(w, 1));
+    if (is_command(w, "lose") || is_command(w, "wipe")) {
+        (is_command(w, "lose") ? sim_store_lose : sim_store_wipe)(c, node_of(w, 1));
         return true;
     }
-    if (is(w, "learn"))
+    if (is_command(w, "learn"))
         err = sim_admin_learn(c, node_of(w, 1), (uint32_t)number_of(w, 2));
-    else if (is(w, "replace"))
+    else if (is_command(w, "replace"))
         err = sim_admin_replace(c, node_of(w, 1), (uint32_t)number_of(w, 2),
                                 (uint32_t)number_of(w, 3),
                                 w->count > 4 ? QUORUM_STORAGE : QUORUM_LOG);
-    else if (is(w, "upgrade"))
+    else if (is_command(w, "upgrade"))
         err = sim_admin_upgrade(c, node_of(w, 1), (uint32_t)number_of(w, 2));
     else
         return false;
@@ -317,29 +316,29 @@ static void do_force(struct script *s, const struct words *w) {
     sim_note(s->cluster, "force at %s -> %s", w->at[1], tc_err_name(err));
 }
 
-static void command(struct script *s, const struct words *w) {
-    if (is(w, "nodes"))
+static void run_command(struct script *s, const struct words *w) {
+    if (is_command(w, "nodes"))
         new_cluster(s, w);
-    else if (is(w, "elect") || is(w, "campaign"))
-        elect(s, node_of(w, 1), is(w, "campaign"));
-    else if (is(w, "run"))
+    else if (is_command(w, "elect") || is_command(w, "campaign"))
+        run_election(s, node_of(w, 1), is_command(w, "campaign"));
+    else if (is_command(w, "run"))
         run_for(s, number_of(w, 1) * SIM_MS);
-    else if (is(w, "write"))
+    else if (is_command(w, "write"))
         do_write(s, node_of(w, 1), w);
-    else if (is(w, "read"))
+    else if (is_command(w, "read"))
         do_read(s, node_of(w, 1), number_of(w, 2));
-    else if (is(w, "resign"))
+    else if (is_command(w, "resign"))
         do_resign(s, node_of(w, 1), number_of(w, 2));
-    else if (is(w, "force"))
+    else if (is_command(w, "force"))
         do_force(s, w);
-    else if (is(w, "silence"))
+    else if (is_command(w, "silence"))
         do_silence(s->cluster, node_of(w, 1));
-    else if (is(w, "status"))
+    else if (is_command(w, "status"))
         do_status(s);
-    else if (is(w, "expect"))
+    else if (is_command(w, "expect"))
         do_expect(s, w);
-    else if (is(w, "quiet") || is(w, "loud"))
-        s->quiet = is(w, "quiet");
+    else if (is_command(w, "quiet") || is_command(w, "loud"))
+        s->quiet = is_command(w, "quiet");
     else if (!command_on_process(s, w) && !command_on_network(s, w) && !command_on_members(s, w))
         fail_msg("unknown command %s", w->at[0]);
 }
@@ -354,7 +353,7 @@ static void run_line(struct script *s, char *line) {
          word = strtok_r(NULL, " \n", &rest))
         w.at[w.count++] = word;
     if (w.count > 0)
-        command(s, &w);
+        run_command(s, &w);
 }
 
 /* Run the commands above the "----" line. Return them followed by the resulting trace. */
@@ -415,9 +414,8 @@ static void print_difference(const char *want, const char *got) {
                 (int)strcspn(got + line, "\n"), got + line);
 }
 
-static void test_one(void **state) {
-    char path[512];
-    snprintf(path, sizeof path, "%s/tests/script/%s", TC_SOURCE_DIR, (const char *)*state);
+static void test_script(void **state) {
+    const char *path = *state;
     struct tc_buf want = read_file(path);
     struct tc_buf got = run_text((const char *)want.data);
     bool same = strcmp((const char *)want.data, (const char *)got.data) == 0;
@@ -432,12 +430,8 @@ static void test_one(void **state) {
     assert_true(same);
 }
 
-static int by_name(const void *a, const void *b) {
-    return strcmp(((const struct CMUnitTest *)a)->name, ((const struct CMUnitTest *)b)->name);
-}
-
 /* The arguments are the file names of the scripts to run. Without arguments, all scripts run. */
-static bool chosen(int argc, char **argv, const char *name) {
+static bool is_selected(int argc, char **argv, const char *name) {
     bool found = argc < 2;
     for (int i = 1; i < argc; i++)
         found = found || strcmp(argv[i], name) == 0;
@@ -445,23 +439,20 @@ static bool chosen(int argc, char **argv, const char *name) {
 }
 
 int main(int argc, char **argv) {
-    static char names[SCRIPTS_MAX][NAME_MAX_BYTES];
     static struct CMUnitTest tests[SCRIPTS_MAX];
     size_t count = 0;
-    DIR *dir = opendir(TC_SOURCE_DIR "/tests/script");
-    TC_ASSERT(dir != NULL);
-    for (struct dirent *e; (e = readdir(dir)) != NULL && count < SCRIPTS_MAX;) {
-        size_t len = strlen(e->d_name);
-        if (len < 5 || e->d_name[0] == 'C' || len >= NAME_MAX_BYTES ||
-            strcmp(e->d_name + len - 4, ".txt") != 0 || !chosen(argc, argv, e->d_name))
-            continue;
-        memcpy(names[count], e->d_name, len + 1);
-        tests[count] = (struct CMUnitTest){
-            .name = names[count], .test_func = test_one, .initial_state = names[count]};
-        count++;
+    glob_t paths;
+    int err = glob(TC_SOURCE_DIR "/tests/script/*/*.txt", 0, NULL, &paths);
+    TC_ASSERT(err == 0 && paths.gl_pathc <= SCRIPTS_MAX);
+    for (size_t i = 0; i < paths.gl_pathc; i++) {
+        char *path = paths.gl_pathv[i];
+        const char *name = strrchr(path, '/') + 1;
+        if (is_selected(argc, argv, name))
+            tests[count++] =
+                (struct CMUnitTest){.name = name, .test_func = test_script, .initial_state = path};
     }
-    closedir(dir);
     TC_ASSERT(count > 0);
-    qsort(tests, count, sizeof tests[0], by_name);
-    return _cmocka_run_group_tests("script", tests, count, NULL, NULL);
+    int failed = _cmocka_run_group_tests("script", tests, count, NULL, NULL);
+    globfree(&paths);
+    return failed;
 }

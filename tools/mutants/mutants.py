@@ -7,7 +7,7 @@ Usage: tools/mutants/mutants.py [--quick] [--list] [--check] [--jobs N] [--bin D
   how:   seeds N            within the simulator's seeds 1 to N
          seeds N from S     within seeds S to S+N-1 (a bug found far out keeps its seed)
          scenario NAME seeds N [from S]   likewise, in a scenario of the simulator of whole clusters
-         script NAME        by tests/script/NAME.txt, which switches the mutant on and expects a failure
+         script NAME        by tests/script/*/NAME.txt, which switches the mutant on and expects a failure
          test NAME          by the ctest NAME, which must pass with the mutant switched on inside it
   The folder of the list says which simulator is meant (SIMULATORS below).
 
@@ -132,7 +132,10 @@ def run_seeds(m, build):
 
 
 def run_script(m, build):
-    text = (ROOT / "tests/script" / f"{m.name}.txt").read_text()
+    paths = list((ROOT / "tests/script").glob(f"*/{m.name}.txt"))
+    if len(paths) != 1:
+        raise ListError(f"expected one script tests/script/*/{m.name}.txt, found {len(paths)}")
+    text = paths[0].read_text()
     if f"mutant={m.id}" not in text or "expect failure" not in text:
         raise ListError(f"script {m.name} does not switch mutant {m.id} on and expect a failure")
     code, out = run([build / "tests/script/test_script", f"{m.name}.txt"])
