@@ -47,7 +47,7 @@ const struct addrbook_entry *addrbook_find(const struct addrbook *b, struct tc_s
     return store.len == ADDRBOOK_UUID_BYTES ? find_entry(b, store.data) : NULL;
 }
 
-static struct addrbook_entry *add(struct addrbook *b, const struct addrbook_place *p) {
+static struct addrbook_entry *add_entry(struct addrbook *b, const struct addrbook_place *p) {
     struct addrbook_entry *to = NULL, fresh = {.place = *p};
     if (addrbook_count(b) < ADDRBOOK_ENTRIES_MAX) {
         tc_buf_append(&b->entries, &fresh, sizeof fresh);
@@ -70,7 +70,7 @@ static bool same_addr(const struct addrbook_entry *e, const struct addrbook_plac
     return strcmp(e->place.addr, p->addr) == 0;
 }
 
-static void move(struct addrbook_entry *e, const struct addrbook_place *p) {
+static void change_address(struct addrbook_entry *e, const struct addrbook_place *p) {
     uint64_t since = p->since > e->place.since ? p->since : e->place.since;
     *e = (struct addrbook_entry){.place = *p, .spoke_ns = e->spoke_ns, .listed = e->listed};
     e->place.since = since;
@@ -83,8 +83,8 @@ static void note_spoke(struct addrbook_entry *e, uint64_t spoke_ns) {
 
 /* A second address claims to be this store, which is still live at its known address. If the claims
  * continue for hold_ns, they cannot be delayed messages. */
-static enum addrbook_verdict doubt(const struct addrbook *b, struct addrbook_entry *e,
-                                   uint64_t now_ns) {
+static enum addrbook_verdict record_rival_claim(const struct addrbook *b, struct addrbook_entry *e,
+                                                uint64_t now_ns) {
     if (e->rival_ns == 0 || now_ns >= e->rival_last_ns + b->hold_ns)
         e->rival_ns = now_ns;
     e->rival_last_ns = now_ns;
@@ -99,16 +99,16 @@ enum addrbook_verdict addrbook_heard(struct addrbook *b, const struct addrbook_p
     enum addrbook_verdict verdict = ADDRBOOK_KNOWN;
     struct addrbook_entry *e = find_entry(b, p->store);
     if (e == NULL) {
-        e = add(b, p);
+        e = add_entry(b, p);
         verdict = ADDRBOOK_NEWS;
     } else if (same_addr(e, p)) {
         verdict = ADDRBOOK_KNOWN;
     } else if (p->since != 0 && p->since < e->place.since) {
         return ADDRBOOK_STALE;
     } else if (addrbook_live(b, e, now_ns)) {
-        return doubt(b, e, now_ns);
+        return record_rival_claim(b, e, now_ns);
     } else {
-        move(e, p);
+        change_address(e, p);
         verdict = ADDRBOOK_NEWS;
     }
     if (p->since > e->place.since)
@@ -122,7 +122,7 @@ enum addrbook_verdict addrbook_reported(struct addrbook *b, const struct addrboo
                                         uint64_t spoke_ns, uint64_t now_ns) {
     struct addrbook_entry *e = find_entry(b, p->store);
     if (e == NULL) {
-        note_spoke(add(b, p), spoke_ns);
+        note_spoke(add_entry(b, p), spoke_ns);
         return ADDRBOOK_NEWS;
     }
     if (same_addr(e, p)) {
@@ -138,7 +138,7 @@ enum addrbook_verdict addrbook_reported(struct addrbook *b, const struct addrboo
         return ADDRBOOK_STALE;
     if (addrbook_live(b, e, now_ns))
         return ADDRBOOK_DOUBT;
-    move(e, p);
+    change_address(e, p);
     note_spoke(e, spoke_ns);
     return ADDRBOOK_NEWS;
 }

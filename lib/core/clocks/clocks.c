@@ -15,7 +15,7 @@ struct clocks_other {
     uint32_t peer;
 };
 
-static struct clocks_other *list(const struct clocks *c, size_t *ret_count) {
+static struct clocks_other *peer_list(const struct clocks *c, size_t *ret_count) {
     *ret_count = c->others.len / sizeof(struct clocks_other);
     return (struct clocks_other *)(void *)c->others.data;
 }
@@ -26,40 +26,40 @@ void clocks_deinit(struct clocks *c) {
 
 /* ---- peer measurements */
 
-static void take_out(struct clocks *c, size_t at) {
+static void remove_peer(struct clocks *c, size_t at) {
     size_t count;
-    struct clocks_other *o = list(c, &count);
+    struct clocks_other *o = peer_list(c, &count);
     memmove(o + at, o + at + 1, (count - at - 1) * sizeof *o);
     c->others.len -= sizeof *o;
 }
 
-static void put_in(struct clocks *c, const struct clocks_other *new) {
+static void insert_peer(struct clocks *c, const struct clocks_other *new) {
     size_t count, at = 0;
     (void)tc_buf_extend(&c->others, sizeof *new);
-    struct clocks_other *o = list(c, &count);
+    struct clocks_other *o = peer_list(c, &count);
     while (at < count - 1 && o[at].base_ns <= new->base_ns)
         at++;
     memmove(o + at + 1, o + at, (count - 1 - at) * sizeof *o);
     o[at] = *new;
 }
 
-static bool fits(const struct clocks_other *a, const struct clocks_other *b) {
+static bool ranges_overlap(const struct clocks_other *a, const struct clocks_other *b) {
     return a->base_ns <= b->base_ns + b->error_ns && b->base_ns <= a->base_ns + a->error_ns;
 }
 
 /* Return true if the old measurement is recent, consistent with the new one, and no less
  * precise. */
-static bool outdoes(const struct clocks_other *old, const struct clocks_other *new) {
-    return fits(old, new) &&
+static bool is_better_measurement(const struct clocks_other *old, const struct clocks_other *new) {
+    return ranges_overlap(old, new) &&
            old->error_ns <= new->error_ns &&new->at_ns < old->at_ns + CLOCKS_RENEW_NS;
 }
 
-static void forget_silent(struct clocks *c, uint64_t now_ns) {
+static void forget_unreachable(struct clocks *c, uint64_t now_ns) {
     size_t count;
-    struct clocks_other *o = list(c, &count);
+    struct clocks_other *o = peer_list(c, &count);
     for (size_t i = count; i > 0; i--)
         if (o[i - 1].heard_ns + CLOCKS_KEEP_NS < now_ns)
-            take_out(c, i - 1);
+            remove_peer(c, i - 1);
 }
 
 void clocks_hear(struct clocks *c, uint32_t peer, uint64_t sent_ns, uint64_t now_ns,
@@ -75,30 +75,30 @@ void clocks_hear(struct clocks *c, uint32_t peer, uint64_t sent_ns, uint64_t now
                                .heard_ns = now_ns,
                                .peer = peer};
     size_t count, at = 0;
-    struct clocks_other *o = list(c, &count);
+    struct clocks_other *o = peer_list(c, &count);
     while (at < count && o[at].peer != peer)
         at++;
-    if (at < count && outdoes(&o[at], &new)) {
+    if (at < count && is_better_measurement(&o[at], &new)) {
         o[at].heard_ns = now_ns;
         return;
     }
     if (at < count) {
-        if (!fits(&o[at], &new))
+        if (!ranges_overlap(&o[at], &new))
             TC_PROBE("clocks: the clock of a peer jumped");
-        take_out(c, at);
+        remove_peer(c, at);
     }
-    forget_silent(c, now_ns);
-    put_in(c, &new);
+    forget_unreachable(c, now_ns);
+    insert_peer(c, &new);
 }
 
 void clocks_locate(struct clocks *c, uint32_t peer, uint64_t address) {
     size_t count;
-    struct clocks_other *o = list(c, &count);
+    struct clocks_other *o = peer_list(c, &count);
     for (size_t i = count; address != 0 && i > 0; i--) {
         if (o[i - 1].peer == peer)
             o[i - 1].address = address;
         else if (o[i - 1].address == address)
-            take_out(c, i - 1);
+            remove_peer(c, i - 1);
     }
 }
 
@@ -106,17 +106,17 @@ void clocks_locate(struct clocks *c, uint32_t peer, uint64_t address) {
 
 /* The median of all clocks equals the local clock clamped between two peer clocks. Return those
  * two; NULL means that there is no bound on that side. */
-static void neighbours(const struct clocks *c, const struct clocks_other **ret_low,
-                       const struct clocks_other **ret_high) {
+static void find_median_bounds(const struct clocks *c, const struct clocks_other **ret_low,
+                               const struct clocks_other **ret_high) {
     size_t count;
-    const struct clocks_other *o = list(c, &count);
+    const struct clocks_other *o = peer_list(c, &count);
     *ret_low = count / 2 > 0 ? &o[count / 2 - 1] : NULL;
     *ret_high = count > 0 ? &o[count / 2] : NULL;
 }
 
 uint64_t clocks_wall_ns(const struct clocks *c, uint64_t now_ns, uint64_t own_ns) {
     const struct clocks_other *low, *high;
-    neighbours(c, &low, &high);
+    find_median_bounds(c, &low, &high);
     int64_t base_ns = (int64_t)(own_ns - now_ns);
     if (high && base_ns > high->base_ns)
         base_ns = high->base_ns;
@@ -127,9 +127,9 @@ uint64_t clocks_wall_ns(const struct clocks *c, uint64_t now_ns, uint64_t own_ns
 
 /* With an even number of clocks (including the local one), return true if the middle two disagree,
  * so that there is no majority. */
-static bool are_apart(const struct clocks *c, int64_t own_ns, int64_t *ret_off_ns) {
+static bool is_evenly_split(const struct clocks *c, int64_t own_ns, int64_t *ret_off_ns) {
     size_t count, at = 0;
-    const struct clocks_other *o = list(c, &count);
+    const struct clocks_other *o = peer_list(c, &count);
     if (count % 2 == 0)
         return false;
     while (at < count && o[at].base_ns <= own_ns)
@@ -145,10 +145,10 @@ struct clocks_verdict clocks_judge(const struct clocks *c, uint64_t now_ns, uint
     const struct clocks_other *low, *high;
     struct clocks_verdict v = {.state = CLOCKS_AGREED};
     int64_t base_ns = (int64_t)(own_ns - now_ns);
-    neighbours(c, &low, &high);
+    find_median_bounds(c, &low, &high);
     if (high == NULL)
         return (struct clocks_verdict){.state = CLOCKS_ALONE};
-    if (are_apart(c, base_ns, &v.off_ns)) {
+    if (is_evenly_split(c, base_ns, &v.off_ns)) {
         v.state = CLOCKS_APART;
         return v;
     }

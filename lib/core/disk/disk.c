@@ -74,7 +74,7 @@ void disk_space(struct disk *d, uint64_t total_bytes, uint64_t free_bytes) {
 /* ---- write latency */
 
 /* Once the write in flight has become slow, all of its time counts, from its start. */
-static void count(struct disk *d, uint64_t now_ns, uint64_t starved_ns) {
+static void count_slow_time(struct disk *d, uint64_t now_ns, uint64_t starved_ns) {
     if (d->write_ns == 0 || now_ns < d->write_ns + d->options.slow_write_ns + starved_ns)
         return;
     uint64_t from = d->counted_ns > d->window_ns ? d->counted_ns : d->window_ns;
@@ -85,7 +85,7 @@ static void count(struct disk *d, uint64_t now_ns, uint64_t starved_ns) {
     d->excused_ns = starved_ns;
 }
 
-static void judge(struct disk *d, uint64_t now_ns) {
+static void evaluate_window(struct disk *d, uint64_t now_ns) {
     uint64_t window = now_ns - d->window_ns;
     if (!d->slow && d->slow_ns >= window / 2) {
         d->slow = true;
@@ -100,9 +100,9 @@ static void judge(struct disk *d, uint64_t now_ns) {
 void disk_tick(struct disk *d, uint64_t now_ns, uint64_t starved_ns) {
     if (d->window_ns == 0)
         d->window_ns = now_ns;
-    count(d, now_ns, starved_ns);
+    count_slow_time(d, now_ns, starved_ns);
     if (now_ns >= d->window_ns + d->options.slow_window_ns)
-        judge(d, now_ns);
+        evaluate_window(d, now_ns);
 }
 
 void disk_write_began(struct disk *d, uint64_t now_ns) {
@@ -115,7 +115,7 @@ void disk_write_began(struct disk *d, uint64_t now_ns) {
 
 void disk_write_ended(struct disk *d, uint64_t now_ns, uint64_t starved_ns) {
     TC_ASSERT(d->write_ns != 0);
-    count(d, now_ns, starved_ns);
+    count_slow_time(d, now_ns, starved_ns);
     d->write_ns = 0;
 }
 

@@ -30,12 +30,12 @@ bool fair_is_short(const struct fair *f) {
     return f->share < FAIR_ALL || f->kept < FAIR_ALL;
 }
 
-static uint32_t down(uint32_t value, uint32_t permille, uint32_t least) {
+static uint32_t scale_down(uint32_t value, uint32_t permille, uint32_t least) {
     uint32_t next = value * permille / FAIR_ALL;
     return next < least ? least : next;
 }
 
-static uint32_t up(uint32_t value, uint32_t step) {
+static uint32_t step_up(uint32_t value, uint32_t step) {
     return value + step > FAIR_ALL ? FAIR_ALL : value + step;
 }
 
@@ -44,15 +44,15 @@ void fair_adjust(struct fair *f, uint64_t waited_ms) {
     if (!fair_is_short(f) && f->long_steps < FAIR_LONG_STEPS)
         return;
     if (waited_ms >= FAIR_LONG_MS && f->share > FAIR_SHARE_MIN)
-        f->share = down(f->share, SHARE_DOWN, FAIR_SHARE_MIN);
+        f->share = scale_down(f->share, SHARE_DOWN, FAIR_SHARE_MIN);
     else if (waited_ms >= FAIR_LONG_MS && !TC_MUTANT("serve-beyond-node-capacity"))
-        f->kept = down(f->kept, KEPT_DOWN, FAIR_KEPT_MIN);
+        f->kept = scale_down(f->kept, KEPT_DOWN, FAIR_KEPT_MIN);
     if (waited_ms >= FAIR_SHORT_MS)
         return;
     if (f->kept < FAIR_ALL)
-        f->kept = up(f->kept, KEPT_STEP);
+        f->kept = step_up(f->kept, KEPT_STEP);
     else
-        f->share = up(f->share, f->share * (SHARE_UP - FAIR_ALL) / FAIR_ALL + SHARE_STEP);
+        f->share = step_up(f->share, f->share * (SHARE_UP - FAIR_ALL) / FAIR_ALL + SHARE_STEP);
 }
 
 /* ---- dividing capacity */
@@ -61,12 +61,12 @@ static uint64_t least(uint64_t a, uint64_t b) {
     return a < b ? a : b;
 }
 
-static uint64_t kept_of(const struct fair *f, const struct fair_part *p) {
+static uint64_t reserved_rate(const struct fair *f, const struct fair_part *p) {
     return TC_MUTANT("overload-no-reserve") ? 0 : p->promised * f->kept / FAIR_ALL;
 }
 
-static uint64_t over_of(const struct fair *f, const struct fair_part *p) {
-    uint64_t kept = kept_of(f, p);
+static uint64_t excess_demand(const struct fair *f, const struct fair_part *p) {
+    uint64_t kept = reserved_rate(f, p);
     return p->asked > kept ? p->asked - kept : 0;
 }
 
@@ -86,8 +86,8 @@ static uint64_t water_level(const struct fair_owner *owners, size_t count, uint6
 }
 
 /* Return the partition's part of its table's allowance beyond the reserved rate. */
-static uint64_t extra_of(const struct fair *f, const struct fair_part *p, uint64_t over,
-                         uint64_t owner_over, uint64_t level) {
+static uint64_t excess_allowance(const struct fair *f, const struct fair_part *p, uint64_t over,
+                                 uint64_t owner_over, uint64_t level) {
     uint64_t extra = over;
     if (TC_MUTANT("overload-favors-largest")) /* proportional to demand */
         extra = over * f->share / FAIR_ALL;
@@ -103,7 +103,7 @@ void fair_divide(const struct fair *f, struct fair_owner *owners, size_t owner_c
     for (size_t i = 0; i < owner_count; i++)
         owners[i].over = 0;
     for (size_t i = 0; i < part_count; i++) {
-        uint64_t over = over_of(f, &parts[i]);
+        uint64_t over = excess_demand(f, &parts[i]);
         TC_ASSERT(parts[i].owner < owner_count);
         owners[parts[i].owner].over += over;
         total += over;
@@ -111,11 +111,11 @@ void fair_divide(const struct fair *f, struct fair_owner *owners, size_t owner_c
     uint64_t level = water_level(owners, owner_count, total * f->share / FAIR_ALL);
     for (size_t i = 0; i < part_count; i++) {
         struct fair_part *p = &parts[i];
-        uint64_t over = over_of(f, p), owner_over = owners[p->owner].over;
-        uint64_t extra = extra_of(f, p, over, owner_over, level);
+        uint64_t over = excess_demand(f, p), owner_over = owners[p->owner].over;
+        uint64_t extra = excess_allowance(f, p, over, owner_over, level);
         if (extra == over) /* its demand is fully met, so add headroom */
             extra += (level - least(owner_over, level)) / ROOM + p->asked / ROOM;
-        p->allowed = kept_of(f, p) + extra;
+        p->allowed = reserved_rate(f, p) + extra;
     }
 }
 

@@ -1,7 +1,8 @@
 /* Choosing the next step of a group's membership repair. */
 #include "core/heal/heal.h"
 
-static struct heal_action act(enum heal_action_type type, uint32_t replica_id, const char *why) {
+static struct heal_action make_action(enum heal_action_type type, uint32_t replica_id,
+                                      const char *why) {
     return (struct heal_action){
         .type = type, .replica_id = replica_id, .store = HEAL_NOWHERE, .why = why};
 }
@@ -23,24 +24,24 @@ static bool is_voter(const struct heal_input *in, const struct heal_peer *p) {
 
 /* ---- a change is in progress */
 
-static struct heal_action go_on(const struct heal_input *in) {
+static struct heal_action continue_change(const struct heal_input *in) {
     const struct heal_change *c = &in->change;
     const struct heal_peer *victim =
         c->remove_replica_id ? peer_of(in, c->remove_replica_id) : NULL;
     const struct heal_peer *newcomer = peer_of(in, c->replica_id);
     if (quorum_find(in->config, c->replica_id))
-        return act(HEAL_NOTHING, c->replica_id, "it is a member already");
+        return make_action(HEAL_NOTHING, c->replica_id, "it is a member already");
     if (!c->wished && victim && !is_dead(in, victim))
-        return act(HEAL_UNLEARN, c->replica_id, "who was silent answers again");
+        return make_action(HEAL_UNLEARN, c->replica_id, "who was silent answers again");
     if (c->remove_replica_id && !quorum_find(in->config, c->remove_replica_id))
-        return act(HEAL_UNLEARN, c->replica_id, "who was to leave has left");
+        return make_action(HEAL_UNLEARN, c->replica_id, "who was to leave has left");
     if (!c->created)
-        return act(HEAL_NOTHING, c->replica_id, "its store is asked to make it");
+        return make_action(HEAL_NOTHING, c->replica_id, "its store is asked to make it");
     if (newcomer == NULL || newcomer->silent_ns > in->patience_ns)
-        return act(HEAL_UNLEARN, c->replica_id, "the learner is silent");
+        return make_action(HEAL_UNLEARN, c->replica_id, "the learner is silent");
     if (newcomer->below_base || newcomer->match < in->commit)
-        return act(HEAL_NOTHING, c->replica_id, "the learner copies the log");
-    return act(HEAL_JOINT, c->replica_id, "the learner holds the log");
+        return make_action(HEAL_NOTHING, c->replica_id, "the learner copies the log");
+    return make_action(HEAL_JOINT, c->replica_id, "the learner holds the log");
 }
 
 /* ---- no change is in progress */
@@ -56,7 +57,7 @@ static const struct heal_peer *longest_dead(const struct heal_input *in) {
 }
 
 /* Return the most recently heard live voter other than replica_id, or NULL. */
-static const struct heal_peer *witness(const struct heal_input *in, uint32_t replica_id) {
+static const struct heal_peer *find_live_voter(const struct heal_input *in, uint32_t replica_id) {
     const struct heal_peer *best = NULL;
     for (uint32_t i = 0; i < in->peer_count; i++) {
         const struct heal_peer *p = &in->peers[i];
@@ -68,88 +69,94 @@ static const struct heal_peer *witness(const struct heal_input *in, uint32_t rep
 }
 
 /* Before a voter is replaced, another live voter must confirm that it is unreachable. */
-static struct heal_action confirm_silence(const struct heal_peer *dead,
-                                          const struct heal_peer *other) {
+static struct heal_action confirm_unreachable(const struct heal_peer *dead,
+                                              const struct heal_peer *other) {
     if (dead->opinion == HEAL_ASKED)
-        return act(HEAL_NOTHING, dead->replica_id, "another voter is asked about a silent one");
+        return make_action(HEAL_NOTHING, dead->replica_id,
+                           "another voter is asked about a silent one");
     if (dead->opinion == HEAL_REACHED)
-        return act(HEAL_NOTHING, dead->replica_id, "another voter reaches a silent one");
-    struct heal_action a = act(HEAL_CONFIRM, dead->replica_id, "a voter is silent");
+        return make_action(HEAL_NOTHING, dead->replica_id, "another voter reaches a silent one");
+    struct heal_action a = make_action(HEAL_CONFIRM, dead->replica_id, "a voter is silent");
     a.via = other->replica_id;
     return a;
 }
 
-static struct heal_action replace(const struct heal_input *in, const struct heal_peer *dead) {
+static struct heal_action replace_dead_voter(const struct heal_input *in,
+                                             const struct heal_peer *dead) {
     bool vacant = dead->opinion == HEAL_ABSENT;
-    const struct heal_peer *other = witness(in, dead->replica_id);
+    const struct heal_peer *other = find_live_voter(in, dead->replica_id);
     if (other && !vacant && dead->opinion != HEAL_LOST)
-        return confirm_silence(dead, other);
+        return confirm_unreachable(dead, other);
     uint32_t store = heal_place(in->config, dead->replica_id, vacant, in->stores, in->store_count);
     if (store == HEAL_NOWHERE)
-        return act(HEAL_NOTHING, dead->replica_id, "no store can take the place of a silent voter");
-    struct heal_action a =
-        act(HEAL_LEARN, dead->replica_id,
-            vacant ? "a voter was never made, or is no more" : "a voter is silent for good");
+        return make_action(HEAL_NOTHING, dead->replica_id,
+                           "no store can take the place of a silent voter");
+    struct heal_action a = make_action(HEAL_LEARN, dead->replica_id,
+                                       vacant ? "a voter was never made, or is no more"
+                                              : "a voter is silent for good");
     a.store = store;
     return a;
 }
 
 /* After a forced recovery the group is too small, so add members without removing any. */
-static struct heal_action grow(const struct heal_input *in) {
+static struct heal_action add_missing_member(const struct heal_input *in) {
     uint32_t store = HEAL_NOWHERE;
     if (in->config->sets[0].count < HEAL_MEMBERS)
         store = heal_place(in->config, 0, /* vacant= */ false, in->stores, in->store_count);
     if (store == HEAL_NOWHERE)
-        return act(HEAL_NOTHING, 0, "whole");
-    struct heal_action a = act(HEAL_LEARN, 0, "members are missing");
+        return make_action(HEAL_NOTHING, 0, "whole");
+    struct heal_action a = make_action(HEAL_LEARN, 0, "members are missing");
     a.store = store;
     return a;
 }
 
 /* Turn a log replica into a storage replica on the same store. */
-static struct heal_action upgrade(const struct heal_input *in, const struct quorum_set *set) {
-    struct heal_action wait = act(HEAL_NOTHING, 0, "whole");
+static struct heal_action upgrade_log_replica(const struct heal_input *in,
+                                              const struct quorum_set *set) {
+    struct heal_action wait = make_action(HEAL_NOTHING, 0, "whole");
     for (uint32_t i = 0; i < set->count; i++) {
         const struct quorum_member *m = &set->members[i];
         const struct heal_peer *p = m->role == QUORUM_LOG ? peer_of(in, m->replica_id) : NULL;
         if (p == NULL)
             continue;
         if (p->has_tree && p->match + HEAL_PROMOTE_LAG >= in->commit)
-            return act(HEAL_PROMOTE, m->replica_id, "a log replica holds a copy");
+            return make_action(HEAL_PROMOTE, m->replica_id, "a log replica holds a copy");
         if (p->has_tree || p->copying || is_dead(in, p))
-            wait = act(HEAL_NOTHING, m->replica_id, "a log replica takes a copy");
+            wait = make_action(HEAL_NOTHING, m->replica_id, "a log replica takes a copy");
         else if (p->copies >= in->copies_max)
-            wait = act(HEAL_NOTHING, m->replica_id, "its store takes enough copies already");
+            wait =
+                make_action(HEAL_NOTHING, m->replica_id, "its store takes enough copies already");
         else
-            return act(HEAL_SHIP, m->replica_id, "a log replica has no copy");
+            return make_action(HEAL_SHIP, m->replica_id, "a log replica has no copy");
     }
     return wait;
 }
 
 /* A joint configuration lasts until one of its new members can lead. If all their storage replicas
  * are lost, send a snapshot to a log replica so that it can. */
-static struct heal_action settle(const struct heal_input *in) {
-    const struct heal_action wait = act(HEAL_NOTHING, 0, "the configuration is not settled");
+static struct heal_action unblock_joint_config(const struct heal_input *in) {
+    const struct heal_action wait =
+        make_action(HEAL_NOTHING, 0, "the configuration is not settled");
     const struct quorum_set *next = &in->config->sets[1];
     for (uint32_t i = 0; i < next->count; i++) {
         const struct heal_peer *p = peer_of(in, next->members[i].replica_id);
         if (next->members[i].role == QUORUM_STORAGE && (p == NULL || !is_dead(in, p)))
             return wait;
     }
-    struct heal_action a = upgrade(in, next);
+    struct heal_action a = upgrade_log_replica(in, next);
     return a.type == HEAL_SHIP ? a : wait;
 }
 
 struct heal_action heal_next(const struct heal_input *in) {
     if (!in->settled)
-        return settle(in);
+        return unblock_joint_config(in);
     if (in->change.replica_id != 0)
-        return go_on(in);
+        return continue_change(in);
     const struct heal_peer *dead = longest_dead(in);
-    struct heal_action a = dead ? replace(in, dead) : grow(in);
+    struct heal_action a = dead ? replace_dead_voter(in, dead) : add_missing_member(in);
     if (a.type != HEAL_NOTHING)
         return a;
-    struct heal_action other = upgrade(in, &in->config->sets[0]);
+    struct heal_action other = upgrade_log_replica(in, &in->config->sets[0]);
     return other.type != HEAL_NOTHING || a.replica_id == 0 ? other : a;
 }
 

@@ -48,11 +48,11 @@ struct aged {
     uint32_t age; /* 0: the oldest */
 };
 
-static int compare(const struct heat_sample *a, const struct heat_sample *b) {
+static int compare_samples(const struct heat_sample *a, const struct heat_sample *b) {
     return tc_slice_cmp(tc_slice(a->key, a->len), tc_slice(b->key, b->len));
 }
 
-static void sort(const struct heat *h, struct aged sorted[HEAT_SAMPLES]) {
+static void sort_samples(const struct heat *h, struct aged sorted[HEAT_SAMPLES]) {
     uint32_t first = h->count < HEAT_SAMPLES ? 0 : h->next;
     for (uint32_t i = 0; i < h->count; i++)
         sorted[i] = (struct aged){&h->at[(first + i) % HEAT_SAMPLES], i};
@@ -62,7 +62,7 @@ static void sort(const struct heat *h, struct aged sorted[HEAT_SAMPLES]) {
         for (uint32_t i = gaps[g]; i < h->count; i++) {
             struct aged one = sorted[i];
             uint32_t at = i;
-            for (; at >= gaps[g] && compare(sorted[at - gaps[g]].sample, one.sample) > 0;
+            for (; at >= gaps[g] && compare_samples(sorted[at - gaps[g]].sample, one.sample) > 0;
                  at -= gaps[g])
                 sorted[at] = sorted[at - gaps[g]];
             sorted[at] = one;
@@ -87,7 +87,7 @@ static uint32_t best_boundary(const struct aged *sorted, uint32_t count, uint32_
     for (uint32_t i = 1; i < count; i++) {
         left += sorted[i - 1].age >= from && sorted[i - 1].age < to;
         uint32_t right = to - from - left, larger = left > right ? left : right;
-        if (larger < least && compare(sorted[i - 1].sample, sorted[i].sample) != 0) {
+        if (larger < least && compare_samples(sorted[i - 1].sample, sorted[i].sample) != 0) {
             least = larger;
             best = i;
         }
@@ -104,7 +104,7 @@ static struct tc_slice key_of(const struct aged *a) {
 static struct heat_point most_frequent(const struct aged *sorted, uint32_t count) {
     uint32_t best = 0, best_at = 0, run = 0;
     for (uint32_t i = 0; i < count; i++) {
-        run = i > 0 && compare(sorted[i - 1].sample, sorted[i].sample) == 0 ? run + 1 : 1;
+        run = i > 0 && compare_samples(sorted[i - 1].sample, sorted[i].sample) == 0 ? run + 1 : 1;
         if (run > best) {
             best = run;
             best_at = i;
@@ -124,13 +124,13 @@ static const struct heat_sample *older_at(const struct aged *sorted, uint32_t ha
 
 /* Return true if the load is moving through the key space: most newer samples sort before, or
  * after, nearly all older ones. */
-static bool moves_on(const struct aged *sorted, uint32_t count) {
+static bool is_moving_front(const struct aged *sorted, uint32_t count) {
     uint32_t half = count / 2, behind = 0, before = 0;
     const struct heat_sample *low = older_at(sorted, half, 1000 - FRONT_BEYOND),
                              *high = older_at(sorted, half, FRONT_BEYOND);
     for (uint32_t i = 0; i < count; i++) {
-        behind += sorted[i].age >= half && compare(sorted[i].sample, high) > 0;
-        before += sorted[i].age >= half && compare(sorted[i].sample, low) < 0;
+        behind += sorted[i].age >= half && compare_samples(sorted[i].sample, high) > 0;
+        before += sorted[i].age >= half && compare_samples(sorted[i].sample, low) < 0;
     }
     return behind * 2 > count - half || before * 2 > count - half;
 }
@@ -139,7 +139,7 @@ struct heat_point heat_top(const struct heat *h) {
     struct aged sorted[HEAT_SAMPLES];
     if (h->count < HEAT_SAMPLES_MIN)
         return (struct heat_point){.kind = HEAT_FEW};
-    sort(h, sorted);
+    sort_samples(h, sorted);
     return most_frequent(sorted, h->count);
 }
 
@@ -148,7 +148,7 @@ struct heat_point heat_split_point(const struct heat *h) {
     uint32_t n = h->count, half = n / 2;
     if (n < HEAT_SAMPLES_MIN)
         return (struct heat_point){.kind = HEAT_FEW};
-    sort(h, sorted);
+    sort_samples(h, sorted);
     uint32_t at = best_boundary(sorted, n, 0, half);
     if (at > 0 && larger_share(sorted, at, 0, half) <= SHARE_MAX &&
         ((larger_share(sorted, at, half, n) <= SHARE_MAX &&
@@ -159,7 +159,7 @@ struct heat_point heat_split_point(const struct heat *h) {
                                    larger_share(sorted, at, 0, n)};
     }
     struct heat_point top = most_frequent(sorted, n);
-    if (moves_on(sorted, n)) {
+    if (is_moving_front(sorted, n)) {
         top.kind = HEAT_FRONT;
         top.key = tc_slice(h->at[(h->next + HEAT_SAMPLES - 1) % HEAT_SAMPLES].key,
                            h->at[(h->next + HEAT_SAMPLES - 1) % HEAT_SAMPLES].len);

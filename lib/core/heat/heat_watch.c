@@ -43,7 +43,7 @@ void heat_watch_put(struct heat_watch *w, struct tc_slice key) {
 /* ---- results */
 
 /* Shell sort with Ciura's gaps. */
-static void sort(struct heat_watch_key *keys, size_t count) {
+static void sort_keys(struct heat_watch_key *keys, size_t count) {
     static const size_t gaps[] = {132, 57, 23, 10, 4, 1};
     for (size_t g = 0; g < sizeof gaps / sizeof gaps[0]; g++)
         for (size_t i = gaps[g]; i < count; i++) {
@@ -56,7 +56,7 @@ static void sort(struct heat_watch_key *keys, size_t count) {
         }
 }
 
-static void rank(struct heat_watch_top *top, struct heat_watch_key one) {
+static void insert_top_key(struct heat_watch_top *top, struct heat_watch_key one) {
     size_t at = top->count;
     while (at > 0 && top->keys[at - 1].requests < one.requests)
         at--;
@@ -84,11 +84,11 @@ void heat_watch_top(const struct heat_watch *w, uint32_t now_s, size_t (*part)(s
         if (len)
             keys[count++] = (struct heat_watch_key){tc_slice(s->key, len), s->requests};
     }
-    sort(keys, count);
+    sort_keys(keys, count);
     for (size_t i = 0; i < count;) {
         struct heat_watch_key one = keys[i++];
         for (; i < count && tc_slice_eq(keys[i].key, one.key); i++)
             one.requests += keys[i].requests;
-        rank(ret_top, one);
+        insert_top_key(ret_top, one);
     }
 }

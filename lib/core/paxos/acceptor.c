@@ -32,7 +32,7 @@ bool paxos__entries_valid(const struct paxos *p, const struct paxos_msg *m, uint
 
 /* Skip the leading entries that the log already contains, repairing any that are FAULTY locally.
  * Return the number skipped. */
-static size_t skip_held(struct paxos *p, const struct paxos_entry *e, size_t count) {
+static size_t skip_known_entries(struct paxos *p, const struct paxos_entry *e, size_t count) {
     size_t i = 0;
     for (; i < count; i++) {
         if (e[i].index <= p->log.base.index)
@@ -57,7 +57,7 @@ static bool joins_base(const struct paxos *p, const struct paxos_entry *e, size_
 tc_err paxos__store_entries(struct paxos *p, const struct paxos_entry *e, size_t count) {
     if (!joins_base(p, e, count))
         return TC_ECORRUPT;
-    size_t at = skip_held(p, e, count);
+    size_t at = skip_known_entries(p, e, count);
     if (at == count)
         return TC_OK;
     if (e[at].index <= p->commit) {
@@ -78,7 +78,7 @@ tc_err paxos__store_entries(struct paxos *p, const struct paxos_entry *e, size_t
 }
 
 /* Return true if the PREPARE shows that the leader holding this replica's lease has resigned. */
-static bool resigned(const struct paxos *p, const struct paxos_msg *m) {
+static bool proves_resignation(const struct paxos *p, const struct paxos_msg *m) {
     return (m->flags & PAXOS_F_RESIGNED) && m->seen_ballot == p->grant_ballot;
 }
 
@@ -90,8 +90,8 @@ static bool log_is_better(const struct paxos *p, const struct paxos_msg *m) {
 }
 
 /* Return why the PREPARE must be rejected, or NULL if it may be promised. */
-static const char *refusal(const struct paxos *p, const struct paxos_msg *m) {
-    bool proof = resigned(p, m);
+static const char *rejection_reason(const struct paxos *p, const struct paxos_msg *m) {
+    bool proof = proves_resignation(p, m);
     bool granted =
         paxos__granted_until(p) > p->now_ns && paxos_ballot_replica_id(p->grant_ballot) != m->from;
     if (m->ballot < p->promised)
@@ -138,7 +138,8 @@ static void send_promise(struct paxos *p, const struct paxos_msg *m) {
                           .commit = p->commit,
                           .config = paxos__config(p)};
     if (better) {
-        r.entry_count = paxos__fit(p, from + 1, PAXOS_MSG_ENTRIES_MAX, p->opt.batch_bytes_max);
+        r.entry_count =
+            paxos__batch_count(p, from + 1, PAXOS_MSG_ENTRIES_MAX, p->opt.batch_bytes_max);
         r.entries = paxos__copy_entries(p, from + 1, r.entry_count);
     }
     paxos__send(p, &r, AFTER_ALL);
@@ -160,7 +161,7 @@ static bool may_prepare(const struct paxos *p, const struct paxos_msg *m) {
 tc_err paxos__recv_prepare(struct paxos *p, const struct paxos_msg *m) {
     if (paxos_ballot_replica_id(m->ballot) != m->from || !may_prepare(p, m))
         return TC_EINVAL;
-    const char *no = refusal(p, m);
+    const char *no = rejection_reason(p, m);
     TRACE(p, "recv prepare " B_FMT " from %" PRIu32 ", promised " B_FMT " -> %s", B_ARGS(m->ballot),
           m->from, B_ARGS(p->promised), no ? no : "promise");
     if (no) {
@@ -168,8 +169,8 @@ tc_err paxos__recv_prepare(struct paxos *p, const struct paxos_msg *m) {
         return TC_OK;
     }
     if (m->ballot > p->promised) {
-        if (!resigned(p, m) && paxos_ballot_replica_id(p->grant_ballot) != m->from)
-            paxos__renounce(p);
+        if (!proves_resignation(p, m) && paxos_ballot_replica_id(p->grant_ballot) != m->from)
+            paxos__revoke_node_lease(p);
         paxos__promise(p, m->ballot);
         paxos__follow(p, 0, "promised");
         p->grant_until_ns = 0;
@@ -182,7 +183,7 @@ tc_err paxos__recv_prepare(struct paxos *p, const struct paxos_msg *m) {
 
 /* Return the last position at which the leader's log may still match this one: the end of the local
  * log, or the entry before the run of entries with the conflicting ballot. */
-static struct paxos_mark hint(const struct paxos *p, const struct paxos_mark *rejected) {
+static struct paxos_mark mismatch_hint(const struct paxos *p, const struct paxos_mark *rejected) {
     uint64_t last = paxos__log_last(&p->log);
     uint64_t floor = max_u64(p->commit, p->log.base.index);
     if (rejected->index > last)
@@ -194,7 +195,7 @@ static struct paxos_mark hint(const struct paxos *p, const struct paxos_mark *re
     return paxos__log_mark(&p->log, at);
 }
 
-static uint32_t own_flags(const struct paxos *p) {
+static uint32_t accepted_flags(const struct paxos *p) {
     return (p->log_only ? 0 : PAXOS_F_BTREE) | (paxos__quarantined(p) ? PAXOS_F_QUARANTINE : 0);
 }
 
@@ -205,20 +206,21 @@ static void confirm_quiet(const struct paxos *p, const struct paxos_msg *m, stru
         .index = m->last.index, .ballot = support_own_boot(p->support), .chain = p->fort_epoch};
 }
 
-static void answer(struct paxos *p, const struct paxos_msg *m, bool matched) {
+static void send_accepted(struct paxos *p, const struct paxos_msg *m, bool matched) {
     struct paxos_msg r = {.type = PAXOS_ACCEPTED,
                           .to = m->from,
-                          .flags = own_flags(p),
+                          .flags = accepted_flags(p),
                           .ballot = m->ballot,
                           .seen_ballot = p->promised,
                           .last = paxos__last(p),
                           .commit = p->commit,
                           .echo_ns = m->echo_ns};
     if (matched) {
-        r.mark = paxos__log_mark(&p->log, max_u64(paxos__sound(p, p->verified), p->log.base.index));
+        r.mark = paxos__log_mark(
+            &p->log, max_u64(paxos__readable_prefix(p, p->verified), p->log.base.index));
     } else {
         r.flags |= PAXOS_F_MISMATCH;
-        r.mark = hint(p, &m->mark);
+        r.mark = mismatch_hint(p, &m->mark);
         r.last.index = m->mark.index;
         TRACE(p,
               "recv accept after " AT_FMT " from %" PRIu32 ", log ends at " AT_FMT
@@ -241,7 +243,7 @@ static void follow_leader(struct paxos *p, const struct paxos_msg *m) {
         p->verified = p->commit;
     }
     p->phase = PHASE_IDLE;
-    paxos__forget_shown(p);
+    paxos__forget_reported_config(p);
     p->restore = (struct paxos_mark){0};
     p->heard_ns = p->now_ns;
     p->missed_ns = 0;
@@ -287,6 +289,6 @@ tc_err paxos__recv_accept(struct paxos *p, const struct paxos_msg *m) {
     bool matched = m->mark.index <= p->commit || paxos__log_holds(&p->log, &m->mark);
     if (matched)
         TC_TRY(accept_entries(p, m));
-    answer(p, m, matched);
+    send_accepted(p, m, matched);
     return TC_OK;
 }

@@ -25,14 +25,14 @@ tc_err paxos__append_own(struct paxos *p, const struct paxos_proposal *item) {
 }
 
 /* A new leader treats every peer as just heard from, except the failed previous leader. */
-static uint64_t heard_before(const struct paxos *p, uint32_t replica_id) {
+static uint64_t initial_heard_ns(const struct paxos *p, uint32_t replica_id) {
     return p->missed_ns != 0 && replica_id == p->missed ? p->missed_ns : p->now_ns;
 }
 
 void paxos__lead(struct paxos *p) {
     TC_ASSERT(p->role == PAXOS_CANDIDATE && p->ballot == p->promised);
-    TC_ASSERT(paxos__able(p) && p->log.faulty_count == 0);
-    paxos__forget_shown(p);
+    TC_ASSERT(paxos__can_lead(p) && p->log.faulty_count == 0);
+    paxos__forget_reported_config(p);
     p->restore = (struct paxos_mark){0};
     paxos__sync_peers(p); /* before the role changes, to drop the learners of an earlier term */
     p->role = PAXOS_LEADER;
@@ -52,7 +52,7 @@ void paxos__lead(struct paxos *p) {
                                     .woken_boot = p->peers[i].woken_boot,
                                     .mode = PEER_PROBE,
                                     .next = p->lead_index,
-                                    .heard_ns = heard_before(p, p->peers[i].replica_id),
+                                    .heard_ns = initial_heard_ns(p, p->peers[i].replica_id),
                                     .pump = true};
     p->missed_ns = 0;
     struct paxos_proposal lead = {.type = PAXOS_LEAD};
@@ -60,8 +60,9 @@ void paxos__lead(struct paxos *p) {
     TC_ASSERT(err == TC_OK && last_index(p) == p->lead_index);
 }
 
-static size_t collect(const struct paxos *p, struct quorum_value *values, uint64_t own,
-                      uint64_t (*of)(const struct paxos *p, const struct peer *f)) {
+static size_t collect_quorum_values(const struct paxos *p, struct quorum_value *values,
+                                    uint64_t own,
+                                    uint64_t (*of)(const struct paxos *p, const struct peer *f)) {
     values[0] = (struct quorum_value){.replica_id = p->replica_id, .value = own};
     for (size_t i = 0; i < p->peer_count; i++)
         values[i + 1] = (struct quorum_value){.replica_id = p->peers[i].replica_id,
@@ -81,17 +82,18 @@ bool paxos__lease_valid(const struct paxos *p) {
     uint64_t length = p->opt.lease_ns / (1000000 + rho) * (1000000 - rho);
     if (p->role != PAXOS_LEADER || p->resigning)
         return false;
-    size_t count = collect(p, values, now, paxos__echo);
-    uint64_t granted = paxos__reached(p, values, count);
+    size_t count = collect_quorum_values(p, values, now, paxos__echo);
+    uint64_t granted = paxos__quorum_reached(p, values, count);
     return granted > 0 && granted + length > now;
 }
 
 static void advance_commit(struct paxos *p) {
     struct quorum_value values[PAXOS_PEERS_MAX + 1];
-    uint64_t own =
-        TC_MUTANT("leader-counts-unsynced-entry") ? last_index(p) : paxos__sound(p, p->durable);
-    size_t count = collect(p, values, own, peer_match);
-    uint64_t reached = paxos__reached(p, values, count);
+    uint64_t own = TC_MUTANT("leader-counts-unsynced-entry")
+                       ? last_index(p)
+                       : paxos__readable_prefix(p, p->durable);
+    size_t count = collect_quorum_values(p, values, own, peer_match);
+    uint64_t reached = paxos__quorum_reached(p, values, count);
     uint64_t before = p->commit;
     if (reached <= before)
         return;
@@ -118,8 +120,8 @@ void paxos__leader_advance(struct paxos *p) {
 
 uint64_t paxos__quorum_heard(const struct paxos *p) {
     struct quorum_value values[PAXOS_PEERS_MAX + 1];
-    size_t count = collect(p, values, p->now_ns, paxos__heard);
-    return paxos__reached(p, values, count);
+    size_t count = collect_quorum_values(p, values, p->now_ns, paxos__heard);
+    return paxos__quorum_reached(p, values, count);
 }
 
 void paxos__tick_leader(struct paxos *p) {
@@ -138,10 +140,11 @@ void paxos__tick_leader(struct paxos *p) {
     if (p->now_ns < p->beat_at_ns)
         return;
     p->beat_at_ns = p->now_ns + p->opt.beat_ns;
-    paxos__beat(p);
+    paxos__send_heartbeats(p);
 }
 
-static tc_err admit(const struct paxos *p, const struct paxos_proposal *items, size_t count) {
+static tc_err check_proposals(const struct paxos *p, const struct paxos_proposal *items,
+                              size_t count) {
     if (!paxos__serving(p))
         return TC_ENOTLEADER;
     if (p->log.seal_index)
@@ -165,7 +168,7 @@ static tc_err admit(const struct paxos *p, const struct paxos_proposal *items, s
 }
 
 tc_err paxos__propose(struct paxos *p, const struct paxos_event *ev) {
-    TC_TRY(admit(p, ev->propose.items, ev->propose.count));
+    TC_TRY(check_proposals(p, ev->propose.items, ev->propose.count));
     p->out->first_index = last_index(p) + 1;
     p->active_ns = p->now_ns;
     for (size_t i = 0; i < ev->propose.count; i++) {

@@ -45,7 +45,7 @@ void paxos__send(struct paxos *p, const struct paxos_msg *msg, enum after after)
     tc_buf_append(&p->room->sends, &q, sizeof q);
 }
 
-void paxos__ask_snapshot(struct paxos *p, uint32_t replica_id) {
+void paxos__request_snapshot(struct paxos *p, uint32_t replica_id) {
     tc_buf_append(&p->room->snapshots, &replica_id, sizeof replica_id);
 }
 
@@ -105,7 +105,8 @@ const struct paxos_entry *paxos__copy_entries(struct paxos *p, uint64_t from, si
     return copy;
 }
 
-size_t paxos__fit(const struct paxos *p, uint64_t from, size_t count_max, uint64_t bytes_max) {
+size_t paxos__batch_count(const struct paxos *p, uint64_t from, size_t count_max,
+                          uint64_t bytes_max) {
     size_t count = 0;
     uint64_t bytes = 0;
     const struct paxos_entry *e;
@@ -159,7 +160,7 @@ static uint64_t seq_covering(const struct paxos *p, uint64_t index) {
     return 0;
 }
 
-static uint64_t resolve(const struct paxos *p, const struct queued *q) {
+static uint64_t resolve_after_seq(const struct paxos *p, const struct queued *q) {
     uint64_t seq = 0;
     if (q->after == AFTER_NOTHING)
         return 0;
@@ -202,19 +203,19 @@ static void finish_sends(struct paxos *p) {
     TC_ASSERT(sends != NULL);
     for (size_t i = 0; i < count; i++) {
         sends[i] = queued[i].send;
-        sends[i].after_seq = resolve(p, &queued[i]);
+        sends[i].after_seq = resolve_after_seq(p, &queued[i]);
     }
     p->out->sends = sends;
     p->out->send_count = count;
 }
 
-static uint64_t deadline(const struct paxos *p) {
+static uint64_t next_deadline_ns(const struct paxos *p) {
     uint64_t at = UINT64_MAX;
-    if (p->role == PAXOS_FOLLOWER && !paxos__follower_rests(p))
+    if (p->role == PAXOS_FOLLOWER && !paxos__follower_is_quiet(p))
         at = p->handed_ballot ? min_u64(p->suspect_at_ns, p->take_back_at_ns) : p->suspect_at_ns;
     if (p->role == PAXOS_CANDIDATE)
         at = min_u64(p->retry_at_ns, p->give_up_at_ns);
-    if (p->role == PAXOS_LEADER && !paxos__leader_rests(p))
+    if (p->role == PAXOS_LEADER && !paxos__leader_is_quiet(p))
         at = p->asking || p->resigning ? min_u64(p->beat_at_ns, p->resign_at_ns) : p->beat_at_ns;
     if (p->log.faulty_count > 0 && p->role != PAXOS_EXCLUDED)
         at = min_u64(at, p->fetch_at_ns);
@@ -228,8 +229,8 @@ void paxos__out_end(struct paxos *p) {
     out->promised = p->promised;
     out->snapshots = (const uint32_t *)(const void *)p->room->snapshots.data;
     out->snapshot_count = p->room->snapshots.len / sizeof(uint32_t);
-    out->apply_index = paxos__sound(p, min_u64(p->commit, p->durable));
-    out->deadline_ns = deadline(p);
+    out->apply_index = paxos__readable_prefix(p, min_u64(p->commit, p->durable));
+    out->deadline_ns = next_deadline_ns(p);
     if (paxos__serving(p) != p->was_serving) {
         p->was_serving = !p->was_serving;
         out->role_changed = true;

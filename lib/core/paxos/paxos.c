@@ -14,7 +14,7 @@ uint64_t paxos__jitter(struct paxos *p, uint64_t max_ns) {
     return tc_prng_below(&p->prng, max_ns + 1);
 }
 
-uint64_t paxos__sound(const struct paxos *p, uint64_t index) {
+uint64_t paxos__readable_prefix(const struct paxos *p, uint64_t index) {
     uint64_t faulty = p->log.faulty_first;
     return faulty != 0 && index >= faulty ? faulty - 1 : index;
 }
@@ -40,7 +40,7 @@ void paxos__durable(struct paxos *p, uint64_t seq) {
         p->durable_seq = seq;
 }
 
-static tc_err dispatch(struct paxos *p, const struct paxos_msg *m) {
+static tc_err dispatch_message(struct paxos *p, const struct paxos_msg *m) {
     switch (m->type) {
     case PAXOS_PREVOTE:
         return paxos__recv_prevote(p, m);
@@ -75,7 +75,7 @@ static bool round_leaps(const struct paxos *p, uint64_t ballot) {
     return paxos_ballot_round(ballot) > p->round_seen + PAXOS_ROUND_LEAP_MAX;
 }
 
-static tc_err receive(struct paxos *p, const struct paxos_msg *m) {
+static tc_err receive_message(struct paxos *p, const struct paxos_msg *m) {
     if (m->to != p->replica_id || m->from == p->replica_id || p->role == PAXOS_EXCLUDED)
         return TC_EINVAL;
     if (round_leaps(p, m->ballot) || round_leaps(p, m->seen_ballot))
@@ -84,16 +84,16 @@ static tc_err receive(struct paxos *p, const struct paxos_msg *m) {
         return TC_ECORRUPT;
     if (paxos__notify_removed(p, m))
         return TC_OK;
-    return dispatch(p, m);
+    return dispatch_message(p, m);
 }
 
 /* A log replica has no B-tree, so entries count as applied once committed and durable. */
-static void apply_nothing(struct paxos *p, uint64_t index) {
+static void advance_log_replica_applied(struct paxos *p, uint64_t index) {
     if (p->log_only && index > p->applied)
         p->applied = index;
 }
 
-static void clock_jump(struct paxos *p) {
+static void handle_clock_jump(struct paxos *p) {
     TRACE(p, "clock jumped -> leases and grants of before are void");
     p->echo_floor_ns = p->now_ns;
     for (size_t i = 0; i < p->peer_count; i++)
@@ -101,7 +101,7 @@ static void clock_jump(struct paxos *p) {
     p->quarantine_until_ns = p->now_ns + p->opt.lease_ns;
 }
 
-static void tick(struct paxos *p) {
+static void handle_tick(struct paxos *p) {
     if (p->log.faulty_count > 0 && p->now_ns >= p->fetch_at_ns)
         paxos__send_fetches(p);
     if (p->role == PAXOS_FOLLOWER)
@@ -114,8 +114,8 @@ static void tick(struct paxos *p) {
 
 /* The driver failed to read an entry from disk. Its body is not in memory, or the driver would not
  * have needed to read it. */
-static void faulty(struct paxos *p, uint64_t index) {
-    if (index > p->durable || !paxos__log_spoil(&p->log, index))
+static void handle_faulty_entry(struct paxos *p, uint64_t index) {
+    if (index > p->durable || !paxos__log_mark_faulty(&p->log, index))
         return;
     TC_PROBE("paxos: an entry became unreadable while running");
     TRACE(p, "entry %" PRIu64 " became unreadable -> fetch", index);
@@ -130,13 +130,13 @@ static tc_err read_err(const struct paxos *p) {
     return paxos__lease_valid(p) || TC_MUTANT("read-without-lease") ? TC_OK : TC_EUNAVAILABLE;
 }
 
-static tc_err handle(struct paxos *p, const struct paxos_event *ev) {
+static tc_err handle_event(struct paxos *p, const struct paxos_event *ev) {
     switch (ev->type) {
     case PAXOS_EV_TICK:
-        tick(p);
+        handle_tick(p);
         return TC_OK;
     case PAXOS_EV_RECEIVE:
-        return receive(p, ev->msg);
+        return receive_message(p, ev->msg);
     case PAXOS_EV_PROPOSE:
         return paxos__propose(p, ev);
     case PAXOS_EV_DURABLE:
@@ -157,7 +157,7 @@ static tc_err handle(struct paxos *p, const struct paxos_event *ev) {
         paxos__log_clear_faulty(&p->log, ev->index);
         return TC_OK;
     case PAXOS_EV_FAULTY:
-        faulty(p, ev->index);
+        handle_faulty_entry(p, ev->index);
         return TC_OK;
     case PAXOS_EV_ARCHIVED:
         if (ev->index > p->archived)
@@ -172,7 +172,7 @@ static tc_err handle(struct paxos *p, const struct paxos_event *ev) {
     case PAXOS_EV_TRIM:
         return paxos__trim(p, ev->index);
     case PAXOS_EV_CLOCK_JUMP:
-        clock_jump(p);
+        handle_clock_jump(p);
         return TC_OK;
     case PAXOS_EV_LEARN:
         return paxos__learn(p, ev->target);
@@ -201,7 +201,7 @@ tc_err paxos_step(struct paxos *p, const struct paxos_event *ev, struct paxos_ou
     if (ev->now_ns > p->now_ns)
         p->now_ns = ev->now_ns;
     paxos__out_begin(p, out);
-    tc_err err = handle(p, ev);
+    tc_err err = handle_event(p, ev);
     if (p->role == PAXOS_CANDIDATE)
         paxos__candidate_advance(p);
     if (p->role == PAXOS_LEADER)
@@ -211,7 +211,7 @@ tc_err paxos_step(struct paxos *p, const struct paxos_event *ev, struct paxos_ou
     if (p->role == PAXOS_FOLLOWER && paxos__excluded(p) && !TC_MUTANT("removed-replica-not-told"))
         paxos__become_excluded(p);
     paxos__out_end(p);
-    apply_nothing(p, out->apply_index);
+    advance_log_replica_applied(p, out->apply_index);
     TC_ASSERT(p->promised >= old_promised && p->commit >= old_commit);
     TC_ASSERT(out->apply_index <= p->commit && out->apply_index <= p->durable);
     TC_DASSERT(paxos_check(p));

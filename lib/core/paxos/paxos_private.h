@@ -65,11 +65,12 @@ void paxos__cut(struct paxos *p, uint64_t index);
  * stays FAULTY and is fetched again. */
 bool paxos__repair_write(struct paxos *p, const struct paxos_entry *e);
 void paxos__promise(struct paxos *p, uint64_t ballot);
-void paxos__ask_snapshot(struct paxos *p, uint32_t replica_id);
+void paxos__request_snapshot(struct paxos *p, uint32_t replica_id);
 /* Copy entries [from, from + count) for a message. The room keeps their bodies alive. */
 const struct paxos_entry *paxos__copy_entries(struct paxos *p, uint64_t from, size_t count);
 /* Return how many entries, starting at index from, fit into one message. */
-size_t paxos__fit(const struct paxos *p, uint64_t from, size_t count_max, uint64_t bytes_max);
+size_t paxos__batch_count(const struct paxos *p, uint64_t from, size_t count_max,
+                          uint64_t bytes_max);
 
 /* paxos.c */
 const struct quorum_config *paxos__config(const struct paxos *p);
@@ -77,7 +78,7 @@ struct paxos_mark paxos__last(const struct paxos *p);
 uint64_t paxos__jitter(struct paxos *p, uint64_t max_ns);
 void paxos__durable(struct paxos *p, uint64_t seq);
 /* Cap index just below the first FAULTY entry: the result may be acknowledged. */
-uint64_t paxos__sound(const struct paxos *p, uint64_t index);
+uint64_t paxos__readable_prefix(const struct paxos *p, uint64_t index);
 void paxos__see_round(struct paxos *p, uint64_t ballot);
 
 static inline size_t paxos__pending_cap(const struct paxos *p) {
@@ -98,7 +99,7 @@ tc_err paxos__trim(struct paxos *p, uint64_t index);
  * apply them, and keep the chosen ones out of the archive. */
 bool paxos__log_reaches_tree(const struct paxos *p);
 /* Return true if a FORCE continued from a log that lacks entries already applied to this B-tree. */
-bool paxos__tree_astray(const struct paxos *p);
+bool paxos__tree_diverged(const struct paxos *p);
 
 /* member.c */
 struct peer *paxos__peer(struct paxos *p, uint32_t replica_id);
@@ -107,10 +108,11 @@ void paxos__sync_peers(struct paxos *p);
 /* Return the log index of the current configuration. */
 uint64_t paxos__config_index(const struct paxos *p);
 /* quorum_reached and quorum_has for the current configuration. */
-uint64_t paxos__reached(const struct paxos *p, const struct quorum_value *values, size_t count);
-bool paxos__has(const struct paxos *p, const uint32_t *replica_ids, size_t count);
+uint64_t paxos__quorum_reached(const struct paxos *p, const struct quorum_value *values,
+                               size_t count);
+bool paxos__is_quorum(const struct paxos *p, const uint32_t *replica_ids, size_t count);
 /* Return true if this replica can lead: it is a STORAGE member and has a B-tree. */
-bool paxos__able(const struct paxos *p);
+bool paxos__can_lead(const struct paxos *p);
 tc_err paxos__learn(struct paxos *p, uint32_t replica_id);
 tc_err paxos__unlearn(struct paxos *p, uint32_t replica_id);
 
@@ -130,19 +132,19 @@ void paxos__advance_config(struct paxos *p);
 /* force.c */
 tc_err paxos__force(struct paxos *p, const struct paxos_event *ev);
 /* Return true if a FORCE is in progress and replica_ids includes every surviving member. */
-bool paxos__forced_has(const struct paxos *p, const uint32_t *replica_ids, size_t count);
+bool paxos__is_forced_quorum(const struct paxos *p, const uint32_t *replica_ids, size_t count);
 /* After winning a forced election, append a configuration without the lost members. */
 void paxos__force_config(struct paxos *p);
 /* Return true if the group has moved to a later generation without this replica. The replica must
  * not campaign; a peer will tell it that it was removed. */
-bool paxos__outlived(const struct paxos *p);
+bool paxos__is_abandoned(const struct paxos *p);
 
 /* elect.c */
 bool paxos__hears_leader(const struct paxos *p);
 /* Discard the configuration that peers reported. It is valid for one pre-vote round only. */
-void paxos__forget_shown(struct paxos *p);
+void paxos__forget_reported_config(struct paxos *p);
 /* Return the newer configuration that a peer reported in this pre-vote round, or NULL. */
-const struct quorum_config *paxos__shown(const struct paxos *p);
+const struct quorum_config *paxos__reported_config(const struct paxos *p);
 void paxos__follow(struct paxos *p, uint64_t ballot, const char *why);
 void paxos__tick_follower(struct paxos *p);
 void paxos__tick_candidate(struct paxos *p);
@@ -168,7 +170,7 @@ tc_err paxos__recv_promise(struct paxos *p, const struct paxos_msg *m);
 /* Advance the campaign with the promises received so far: adopt entries, fetch one, or lead. */
 void paxos__candidate_advance(struct paxos *p);
 /* Abandon the campaign and back off, so that other replicas can try first. */
-void paxos__give_up_campaign(struct paxos *p, const char *why);
+void paxos__abandon_campaign(struct paxos *p, const char *why);
 
 /* adopt.c */
 /* Return true if a log ending at a is better than one ending at b: its last ballot is higher, or
@@ -178,16 +180,16 @@ bool paxos__log_better(const struct paxos_mark *a, const struct paxos_mark *b);
 struct peer *paxos__best_promiser(struct paxos *p);
 bool paxos__knows_newer_config(const struct paxos *p, const struct peer *f);
 /* Request the next page of the best log, unless it has already been requested. */
-void paxos__pull(struct paxos *p, struct peer *best);
+void paxos__request_page(struct paxos *p, struct peer *best);
 tc_err paxos__adopt(struct paxos *p, const struct paxos_msg *m);
 
 /* unreadable.c */
 /* Return true if an unreadable entry blocks the campaign: no copy has been found, and it cannot be
  * dropped yet. */
-bool paxos__want_blocks(struct paxos *p);
+bool paxos__unreadable_blocks(struct paxos *p);
 /* Request the entry want from all peers. It is unreadable in the log of replica_id. */
-void paxos__look_for(struct paxos *p, struct paxos_mark want, uint32_t replica_id);
-void paxos__look_for_own(struct paxos *p);
+void paxos__fetch_unreadable(struct paxos *p, struct paxos_mark want, uint32_t replica_id);
+void paxos__fetch_own_unreadable(struct paxos *p);
 
 /* acceptor.c */
 tc_err paxos__recv_prepare(struct paxos *p, const struct paxos_msg *m);
@@ -217,9 +219,9 @@ void paxos__pump_pipelines(struct paxos *p);
 /* Send entries to each marked peer, as far as its mode and window allow. */
 void paxos__replicate(struct paxos *p);
 /* Send a heartbeat to every peer that node heartbeats do not cover. */
-void paxos__beat(struct paxos *p);
+void paxos__send_heartbeats(struct paxos *p);
 /* Send an ACCEPT without entries. The response echoes its send time. */
-void paxos__send_beat(struct paxos *p, const struct peer *f);
+void paxos__send_heartbeat(struct paxos *p, const struct peer *f);
 /* Ask the driver to send f a snapshot, at most once per lease period. */
 void paxos__need_snapshot(struct paxos *p, struct peer *f);
 tc_err paxos__recv_accepted(struct paxos *p, const struct paxos_msg *m);
@@ -228,7 +230,7 @@ tc_err paxos__recv_accepted(struct paxos *p, const struct paxos_msg *m);
 tc_err paxos__resign(struct paxos *p, uint32_t target, bool leaves);
 void paxos__advance_resign(struct paxos *p);
 /* If the successor has not taken over in time, campaign again and return true. */
-bool paxos__take_back(struct paxos *p);
+bool paxos__reclaim_leadership(struct paxos *p);
 
 /* quiet.c */
 /* Assign each peer its node's support slot, and release the slots that are no longer needed. */
@@ -242,17 +244,17 @@ void paxos__wake_peer(struct paxos *p, struct peer *f);
 void paxos__wake_all(struct paxos *p);
 /* Handle the heartbeat for a peer that is or may become quiet. Return false if the peer needs an
  * ordinary heartbeat. */
-bool paxos__beat_quiet(struct paxos *p, struct peer *f);
+bool paxos__heartbeat_quiet(struct paxos *p, struct peer *f);
 void paxos__recv_quiet(struct paxos *p, struct peer *f, const struct paxos_msg *m);
 void paxos__advance_quiet(struct paxos *p);
 void paxos__check_peers_support(struct paxos *p);
-bool paxos__leader_rests(const struct paxos *p);
+bool paxos__leader_is_quiet(const struct paxos *p);
 /* On a follower, return when the granted lease expires. Until then it rejects other candidates. */
 uint64_t paxos__granted_until(const struct paxos *p);
 bool paxos__supported(const struct paxos *p);
-bool paxos__follower_rests(const struct paxos *p);
-void paxos__unfortify(struct paxos *p);
-void paxos__renounce(struct paxos *p);
+bool paxos__follower_is_quiet(const struct paxos *p);
+void paxos__leave_quiet(struct paxos *p);
+void paxos__revoke_node_lease(struct paxos *p);
 /* Update the quiet state on an ACCEPT from the current leader. Return true if the response should
  * carry PAXOS_F_QUIET. */
 bool paxos__follow_quiet(struct paxos *p, const struct paxos_msg *m, bool matched);

@@ -41,7 +41,7 @@ void paxos__drop_slots(struct paxos *p) {
 
 /* Return true if the peer's node still has the boot number and epoch that the peer confirmed: it
  * has not restarted or promised to another candidate since. */
-static bool confirmed(const struct paxos *p, const struct peer *f) {
+static bool is_confirmation_current(const struct paxos *p, const struct peer *f) {
     bool boot = support_acker_boot(p->support, f->slot) == f->fort_boot ||
                 TC_MUTANT("support-ignores-boot-id");
     bool epoch = support_acker_epoch(p->support, f->slot) == f->fort_epoch ||
@@ -50,13 +50,13 @@ static bool confirmed(const struct paxos *p, const struct peer *f) {
 }
 
 uint64_t paxos__echo(const struct paxos *p, const struct peer *f) {
-    if (!f->quiet || !confirmed(p, f))
+    if (!f->quiet || !is_confirmation_current(p, f))
         return f->echo_ns;
     return max_u64(f->echo_ns, support_echo_ns(p->support, f->slot));
 }
 
 uint64_t paxos__heard(const struct paxos *p, const struct peer *f) {
-    if (!f->quiet || !confirmed(p, f))
+    if (!f->quiet || !is_confirmation_current(p, f))
         return f->heard_ns;
     return max_u64(f->heard_ns, support_acked_ns(p->support, f->slot));
 }
@@ -85,7 +85,7 @@ void paxos__wake_all(struct paxos *p) {
 }
 
 /* Return true if nothing is in flight and the leader has nothing new to send. */
-static bool idle(const struct paxos *p) {
+static bool is_idle(const struct paxos *p) {
     uint64_t last = paxos__log_last(&p->log);
     if (!paxos__serving(p) || p->asking || p->commit != last || p->durable != last ||
         p->pending_count > 0 || p->log.faulty_count > 0 || p->archived != p->reported_archived)
@@ -98,8 +98,8 @@ static bool idle(const struct paxos *p) {
     return true;
 }
 
-static bool calm(const struct paxos *p) {
-    return p->support != NULL && idle(p) && p->active_ns + p->opt.lease_ns <= p->now_ns;
+static bool may_become_quiet(const struct paxos *p) {
+    return p->support != NULL && is_idle(p) && p->active_ns + p->opt.lease_ns <= p->now_ns;
 }
 
 static bool quorum_is_quiet(const struct paxos *p) {
@@ -108,21 +108,21 @@ static bool quorum_is_quiet(const struct paxos *p) {
     for (size_t i = 0; i < p->peer_count; i++)
         if (p->peers[i].quiet)
             replica_ids[count++] = p->peers[i].replica_id;
-    return paxos__has(p, replica_ids, count);
+    return paxos__is_quorum(p, replica_ids, count);
 }
 
 /* Return true if neither the peer nor its node has responded for a long time. The leader then waits
  * for the node to respond before contacting the peer again. */
-static bool gone(const struct paxos *p, const struct peer *f) {
+static bool is_peer_unreachable(const struct paxos *p, const struct peer *f) {
     return f->slot != 0 && !support_acks(p->support, f->slot, p->now_ns) &&
            f->heard_ns + 2 * p->opt.lease_ns < p->now_ns;
 }
 
-bool paxos__leader_rests(const struct paxos *p) {
-    if (!calm(p) || !quorum_is_quiet(p))
+bool paxos__leader_is_quiet(const struct paxos *p) {
+    if (!may_become_quiet(p) || !quorum_is_quiet(p))
         return false;
     for (size_t i = 0; i < p->peer_count; i++)
-        if (!p->peers[i].quiet && !gone(p, &p->peers[i]))
+        if (!p->peers[i].quiet && !is_peer_unreachable(p, &p->peers[i]))
             return false;
     return true;
 }
@@ -144,12 +144,12 @@ static void ask_quiet(struct paxos *p, struct peer *f) {
     paxos__send(p, &m, AFTER_NOTHING);
 }
 
-bool paxos__beat_quiet(struct paxos *p, struct peer *f) {
+bool paxos__heartbeat_quiet(struct paxos *p, struct peer *f) {
     if (f->quiet)
         return true;
-    if (!calm(p))
+    if (!may_become_quiet(p))
         return false;
-    if (gone(p, f) && quorum_is_quiet(p)) {
+    if (is_peer_unreachable(p, f) && quorum_is_quiet(p)) {
         TC_PROBE("paxos: a quiet leader waits for a peer's node");
         return true;
     }
@@ -166,13 +166,13 @@ void paxos__recv_quiet(struct paxos *p, struct peer *f, const struct paxos_msg *
         return;
     f->fort_boot = m->last.ballot;
     f->fort_epoch = m->last.chain;
-    f->quiet = confirmed(p, f);
+    f->quiet = is_confirmation_current(p, f);
     if (f->quiet)
         TRACE(p, "follower %" PRIu32 " is quiet -> its node's word counts", f->replica_id);
 }
 
 void paxos__advance_quiet(struct paxos *p) {
-    if (p->support == NULL || idle(p))
+    if (p->support == NULL || is_idle(p))
         return;
     paxos__wake_all(p);
     p->reported_archived = p->archived;
@@ -182,7 +182,7 @@ void paxos__advance_quiet(struct paxos *p) {
  * that is merely unreachable are not woken: that would add load when the node returns, and the
  * lease expires on its own in the meantime. */
 static bool still_quiet(const struct paxos *p, const struct peer *f) {
-    return f->quiet ? confirmed(p, f) : support_acks(p->support, f->slot, p->now_ns);
+    return f->quiet ? is_confirmation_current(p, f) : support_acks(p->support, f->slot, p->now_ns);
 }
 
 void paxos__check_peers_support(struct paxos *p) {
@@ -211,7 +211,7 @@ bool paxos__supported(const struct paxos *p) {
     return p->fortified && support_hears(p->support, p->fort_slot, p->fort_boot, p->now_ns);
 }
 
-bool paxos__follower_rests(const struct paxos *p) {
+bool paxos__follower_is_quiet(const struct paxos *p) {
     return paxos__supported(p) && !p->restless;
 }
 
@@ -219,16 +219,16 @@ bool paxos_rests(const struct paxos *p, uint64_t now_ns) {
     if (p->role == PAXOS_FOLLOWER)
         return p->fortified && !p->restless &&
                support_hears(p->support, p->fort_slot, p->fort_boot, now_ns);
-    if (p->role != PAXOS_LEADER || !paxos__leader_rests(p) ||
+    if (p->role != PAXOS_LEADER || !paxos__leader_is_quiet(p) ||
         paxos__quorum_heard(p) + QUIET_PATIENCE_LEASES * p->opt.lease_ns < now_ns)
         return false;
     for (size_t i = 0; i < p->peer_count; i++)
-        if (p->peers[i].quiet && !confirmed(p, &p->peers[i]))
+        if (p->peers[i].quiet && !is_confirmation_current(p, &p->peers[i]))
             return false;
     return true;
 }
 
-void paxos__unfortify(struct paxos *p) {
+void paxos__leave_quiet(struct paxos *p) {
     if (!p->fortified)
         return;
     p->grant_until_ns = paxos__granted_until(p);
@@ -237,12 +237,13 @@ void paxos__unfortify(struct paxos *p) {
 
 /* Call before promising to another candidate when the leader has not resigned. Raising the epoch
  * keeps the leader from counting this node's later acknowledgments for this replica. */
-void paxos__renounce(struct paxos *p) {
+void paxos__revoke_node_lease(struct paxos *p) {
     if (p->fortified && !TC_MUTANT("promise-without-epoch-bump"))
         support_raise(p->support, p->fort_slot, p->fort_epoch);
 }
 
-static bool may_fortify(const struct paxos *p, const struct paxos_msg *m, uint32_t slot) {
+static bool follower_may_become_quiet(const struct paxos *p, const struct paxos_msg *m,
+                                      uint32_t slot) {
     uint64_t last = paxos__log_last(&p->log);
     if (m->mark.index != last || m->commit != last || p->commit != last ||
         p->log.faulty_count > 0 || m->entry_count > 0 || slot == 0 || paxos__quarantined(p))
@@ -259,7 +260,7 @@ static bool woke_since(const struct peer *leader, const struct paxos_msg *m) {
     return leader->woken_boot == m->last.ballot && leader->woken_number > m->last.index;
 }
 
-static void fortify(struct paxos *p, const struct paxos_msg *m, uint32_t slot) {
+static void become_quiet(struct paxos *p, const struct paxos_msg *m, uint32_t slot) {
     TC_ASSERT(p->role == PAXOS_FOLLOWER && slot != 0);
     TC_PROBE("paxos: a follower became quiet");
     TRACE(p, "recv accept " B_FMT ", quiet, from %" PRIu32 " -> quiet while its node beats",
@@ -275,7 +276,7 @@ bool paxos__follow_quiet(struct paxos *p, const struct paxos_msg *m, bool matche
     if (p->support == NULL || m->last.index < p->seen_number)
         return false;
     if (m->last.index > p->seen_number)
-        paxos__unfortify(p);
+        paxos__leave_quiet(p);
     p->seen_number = m->last.index;
     if (!(m->flags & PAXOS_F_QUIET) || !matched)
         return false;
@@ -283,9 +284,9 @@ bool paxos__follow_quiet(struct paxos *p, const struct paxos_msg *m, bool matche
         return true;
     const struct peer *leader = paxos__peer(p, m->from);
     uint32_t slot = leader ? leader->slot : 0;
-    if (!may_fortify(p, m, slot) || woke_since(leader, m))
+    if (!follower_may_become_quiet(p, m, slot) || woke_since(leader, m))
         return false;
-    fortify(p, m, slot);
+    become_quiet(p, m, slot);
     return true;
 }
 
@@ -307,7 +308,7 @@ void paxos__woken(struct paxos *p, uint32_t slot, uint64_t number) {
         return;
     TC_PROBE("paxos: a beat told of a group that woke");
     TRACE(p, "leader's node says awake -> expect beats of its own");
-    paxos__unfortify(p);
+    paxos__leave_quiet(p);
     p->seen_number = number;
     p->woken_until_ns = p->now_ns + p->opt.beat_ns;
     p->suspect_at_ns = p->now_ns + p->opt.suspect_ns + paxos__jitter(p, p->opt.beat_ns);

@@ -21,7 +21,7 @@ static void send_accept(struct paxos *p, const struct peer *f, uint64_t prev, si
 }
 
 static size_t batch_from(const struct paxos *p, uint64_t index) {
-    return paxos__fit(p, index, p->opt.batch_count_max, p->opt.batch_bytes_max);
+    return paxos__batch_count(p, index, p->opt.batch_count_max, p->opt.batch_bytes_max);
 }
 
 void paxos__need_snapshot(struct paxos *p, struct peer *f) {
@@ -33,11 +33,11 @@ void paxos__need_snapshot(struct paxos *p, struct peer *f) {
     f->snapshot_ns = p->now_ns;
     TRACE(p, "follower %" PRIu32 " is below the base %" PRIu64 " -> snapshot", f->replica_id,
           p->log.base.index);
-    paxos__ask_snapshot(p, f->replica_id);
+    paxos__request_snapshot(p, f->replica_id);
 }
 
 /* Send as many entries as the peer's mode and window allow. Return the number of messages sent. */
-static size_t pump(struct paxos *p, struct peer *f) {
+static size_t send_pending_entries(struct paxos *p, struct peer *f) {
     size_t sent = 0;
     f->pump = false;
     if (f->mode != PEER_SNAPSHOT && f->next - 1 < p->log.base.index)
@@ -58,14 +58,14 @@ static size_t pump(struct paxos *p, struct peer *f) {
     return sent;
 }
 
-void paxos__send_beat(struct paxos *p, const struct peer *f) {
+void paxos__send_heartbeat(struct paxos *p, const struct peer *f) {
     uint64_t prev = f->mode == PEER_REPLICATE ? f->match : p->log.base.index;
     send_accept(p, f, prev < p->log.base.index ? p->log.base.index : prev, 0);
 }
 
 /* A heartbeat renews the lease and carries the commit index. If the peer has made no progress since
  * the previous one, the entries in flight are presumed lost and are sent again. */
-static void beat(struct paxos *p, struct peer *f) {
+static void heartbeat_peer(struct paxos *p, struct peer *f) {
     if (f->mode == PEER_REPLICATE && f->next > f->match + 1 && f->beat_match == f->match) {
         TC_PROBE("paxos: in-flight entries were sent again");
         f->next = f->match + 1;
@@ -73,9 +73,9 @@ static void beat(struct paxos *p, struct peer *f) {
     f->beat_match = f->match;
     if (f->mode == PEER_SNAPSHOT)
         paxos__need_snapshot(p, f);
-    if (pump(p, f) > 0)
+    if (send_pending_entries(p, f) > 0)
         return;
-    paxos__send_beat(p, f);
+    paxos__send_heartbeat(p, f);
 }
 
 /* Lower next to where the follower's hint says that the logs may match. Stale and duplicate hints
@@ -111,7 +111,7 @@ static void rewind_to(struct paxos *p, struct peer *f, const struct paxos_msg *m
 /* The follower's log is not a prefix of the leader's. If the follower has committed that position
  * (from a snapshot or the archive), a later leader exists and this one steps down. Otherwise the
  * message is corrupt. */
-static tc_err contradicted(struct paxos *p, const struct paxos_msg *m) {
+static tc_err handle_conflicting_ack(struct paxos *p, const struct paxos_msg *m) {
     if (TC_MUTANT("count-old-ballot-acks"))
         return TC_OK;
     if (m->commit < m->mark.index)
@@ -121,11 +121,11 @@ static tc_err contradicted(struct paxos *p, const struct paxos_msg *m) {
     return TC_OK;
 }
 
-static tc_err matched(struct paxos *p, struct peer *f, const struct paxos_msg *m) {
+static tc_err handle_matching_ack(struct paxos *p, struct peer *f, const struct paxos_msg *m) {
     uint64_t match = m->mark.index;
     bool beside = match >= p->log.base.index && !paxos__log_holds(&p->log, &m->mark);
     if (match > paxos__log_last(&p->log) || (beside && !TC_MUTANT("count-old-ballot-acks")))
-        return contradicted(p, m);
+        return handle_conflicting_ack(p, m);
     if (f->mode == PEER_SNAPSHOT && match < p->log.base.index)
         return TC_OK;
     bool progress = match > f->match || f->mode != PEER_REPLICATE;
@@ -169,7 +169,7 @@ tc_err paxos__recv_accepted(struct paxos *p, const struct paxos_msg *m) {
         rewind_to(p, f, m);
         return TC_OK;
     }
-    tc_err err = matched(p, f, m);
+    tc_err err = handle_matching_ack(p, f, m);
     if (err == TC_OK && p->role == PAXOS_LEADER)
         paxos__recv_quiet(p, f, m);
     return err;
@@ -183,11 +183,11 @@ void paxos__pump_pipelines(struct paxos *p) {
 void paxos__replicate(struct paxos *p) {
     for (size_t i = 0; i < p->peer_count; i++)
         if (p->peers[i].pump)
-            (void)pump(p, &p->peers[i]);
+            (void)send_pending_entries(p, &p->peers[i]);
 }
 
-void paxos__beat(struct paxos *p) {
+void paxos__send_heartbeats(struct paxos *p) {
     for (size_t i = 0; i < p->peer_count; i++)
-        if (!paxos__beat_quiet(p, &p->peers[i]))
-            beat(p, &p->peers[i]);
+        if (!paxos__heartbeat_quiet(p, &p->peers[i]))
+            heartbeat_peer(p, &p->peers[i]);
 }

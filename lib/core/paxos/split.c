@@ -47,7 +47,7 @@ tc_err paxos__may_seal(const struct paxos *p, size_t count) {
 tc_err paxos__begin(struct paxos *p) {
     bool empty = p->log.count == 0 && p->commit == p->log.base.index;
     if (!p->newborn || p->role != PAXOS_FOLLOWER || !empty || p->log.base.ballot != 0 ||
-        !paxos__able(p) || paxos_ballot_replica_id(p->promised) != p->replica_id ||
+        !paxos__can_lead(p) || paxos_ballot_replica_id(p->promised) != p->replica_id ||
         paxos_ballot_round(p->promised) != 1)
         return TC_EINVAL;
     TRACE(p, "begin at " B_FMT ", which everybody promised when this child was made",

@@ -64,7 +64,7 @@ static uint64_t first_ballot_of(const struct quorum_config *c) {
     return paxos_ballot(paxos_generation(c->version) << PAXOS_GENERATION_ROUND_BITS, 0);
 }
 
-static void start(struct paxos *p, const struct paxos_recovery *r) {
+static void load_recovered_state(struct paxos *p, const struct paxos_recovery *r) {
     uint64_t last = paxos__log_last(&p->log);
     bool virgin = r->promised == 0 && last == 0;
     p->promised = r->promised;
@@ -142,7 +142,7 @@ tc_err paxos_new(const struct paxos_params *params, struct paxos **ret_paxos) {
         paxos_free(p);
         return err;
     }
-    start(p, r);
+    load_recovered_state(p, r);
     TC_DASSERT(paxos_check(p));
     *ret_paxos = p;
     return TC_OK;

@@ -19,9 +19,9 @@ struct paxos_status paxos_status(const struct paxos *p) {
         .by_choice = p->role != PAXOS_FOLLOWER && p->resigned_ballot != 0,
         .faulty_count = p->log.faulty_count,
         .log_only = p->log_only,
-        .tree_astray = paxos__tree_astray(p),
+        .tree_astray = paxos__tree_diverged(p),
         .tail_missing = !paxos__log_reaches_tree(p),
-        .quiet = p->role == PAXOS_LEADER ? paxos__leader_rests(p) : paxos__follower_rests(p),
+        .quiet = p->role == PAXOS_LEADER ? paxos__leader_is_quiet(p) : paxos__follower_is_quiet(p),
         .seal_index = p->log.seal_index,
         .config_settled = paxos__config_index(p) <= p->commit && !quorum_is_joint(paxos__config(p)),
     };

@@ -131,7 +131,7 @@ static void unlink_child(struct perkle *t, uint32_t parent, uint32_t byte) {
 }
 
 /* Return the deepest node whose path is a prefix of key. */
-static uint32_t descend(const struct perkle *t, struct tc_slice key) {
+static uint32_t find_deepest_prefix(const struct perkle *t, struct tc_slice key) {
     uint32_t index = t->root;
     for (;;) {
         const struct perkle_node *n = perkle__node(t, index);
@@ -150,7 +150,7 @@ static uint32_t descend(const struct perkle *t, struct tc_slice key) {
 }
 
 /* Create the node for a new key below `above`. Add a fork if it shares a prefix with a child. */
-static uint32_t insert(struct perkle *t, uint32_t above, struct tc_slice key) {
+static uint32_t insert_node(struct perkle *t, uint32_t above, struct tc_slice key) {
     struct tc_blob *blob = tc_blob_dup(key);
     const uint32_t leaf = new_node(t, blob, key.len);
     tc_blob_unref(blob); /* the leaf holds a reference */
@@ -197,7 +197,7 @@ static tc_err check_sizes(const struct perkle_record *r) {
 tc_err perkle_put(struct perkle *t, const struct perkle_record *record, uint64_t now_ms,
                   bool *ret_changed) {
     TC_TRY(check_sizes(record));
-    uint32_t index = descend(t, record->key);
+    uint32_t index = find_deepest_prefix(t, record->key);
     const struct perkle_node *n = perkle__node(t, index);
     const bool exists = n->path_len == record->key.len && n->value != NULL;
     const bool expired = record->dead_until_ms != 0 && record->dead_until_ms <= now_ms;
@@ -211,7 +211,7 @@ tc_err perkle_put(struct perkle *t, const struct perkle_record *record, uint64_t
         perkle_erase(t, record->key);
     else if (changed) {
         if (n->path_len != record->key.len)
-            index = insert(t, index, record->key);
+            index = insert_node(t, index, record->key);
         set_record(t, index, record);
     }
     if (ret_changed)
@@ -221,7 +221,7 @@ tc_err perkle_put(struct perkle *t, const struct perkle_record *record, uint64_t
 
 /* After a node loses its record or a child, remove it if it is no longer needed. Return the lowest
  * remaining node whose subtree changed. */
-static uint32_t tidy(struct perkle *t, uint32_t index) {
+static uint32_t prune_node(struct perkle *t, uint32_t index) {
     for (;;) {
         const struct perkle_node *n = perkle__node(t, index);
         const size_t count = perkle__child_count(n);
@@ -241,14 +241,14 @@ static uint32_t tidy(struct perkle *t, uint32_t index) {
 }
 
 bool perkle_erase(struct perkle *t, struct tc_slice key) {
-    const uint32_t index = descend(t, key);
+    const uint32_t index = find_deepest_prefix(t, key);
     struct perkle_node *n = perkle__node(t, index);
     if (n->path_len != key.len || n->value == NULL)
         return false;
     tc_blob_unref(n->value);
     n->value = NULL;
     n->dead_until_ms = 0;
-    perkle__refresh(t, tidy(t, index));
+    perkle__refresh(t, prune_node(t, index));
     return true;
 }
 

@@ -51,7 +51,8 @@ static uint32_t last_of(const struct perkle *t, uint32_t index, enum perkle_kind
     }
 }
 
-static bool give(const struct perkle *t, uint32_t index, struct perkle_record *ret_record) {
+static bool return_record(const struct perkle *t, uint32_t index,
+                          struct perkle_record *ret_record) {
     if (index == PERKLE_NONE)
         return false;
     *ret_record = perkle__record(perkle__node(t, index));
@@ -59,21 +60,21 @@ static bool give(const struct perkle *t, uint32_t index, struct perkle_record *r
 }
 
 /* How a path compares with a key: before it, after it, equal to it, or a prefix of it. */
-enum stand {
-    STAND_BEFORE,
-    STAND_AFTER,
-    STAND_EQUAL,
-    STAND_PREFIX,
+enum position {
+    PATH_BEFORE,
+    PATH_AFTER,
+    PATH_EQUAL,
+    PATH_PREFIX,
 };
 
-static enum stand stand_of(struct tc_slice path, struct tc_slice key, size_t known) {
+static enum position compare_path(struct tc_slice path, struct tc_slice key, size_t known) {
     const size_t shared = perkle__shared(path, key, known);
     if (shared == path.len)
-        return shared == key.len ? STAND_EQUAL : STAND_PREFIX;
+        return shared == key.len ? PATH_EQUAL : PATH_PREFIX;
     if (shared == key.len)
-        return STAND_AFTER;
+        return PATH_AFTER;
     TC_ASSERT(path.data != NULL && key.data != NULL);
-    return path.data[shared] < key.data[shared] ? STAND_BEFORE : STAND_AFTER;
+    return path.data[shared] < key.data[shared] ? PATH_BEFORE : PATH_AFTER;
 }
 
 bool perkle_get(const struct perkle *t, struct tc_slice key, struct perkle_record *ret_record) {
@@ -95,12 +96,12 @@ bool perkle_floor(const struct perkle *t, struct tc_slice key, bool strict, enum
     size_t known = 0;
     for (;;) {
         const struct perkle_node *n = perkle__node(t, index);
-        const enum stand stand = stand_of(perkle__path(n), key, known);
-        if (stand == STAND_BEFORE && perkle__matching(n, kind) > 0)
+        const enum position position = compare_path(perkle__path(n), key, known);
+        if (position == PATH_BEFORE && perkle__matching(n, kind) > 0)
             best = (struct candidate){.node = index, .whole = true};
-        if (stand == STAND_EQUAL && !strict && perkle__has_record(n, kind))
+        if (position == PATH_EQUAL && !strict && perkle__has_record(n, kind))
             best = (struct candidate){.node = index};
-        if (stand != STAND_PREFIX)
+        if (position != PATH_PREFIX)
             break;
         if (perkle__has_record(n, kind))
             best = (struct candidate){.node = index};
@@ -114,7 +115,7 @@ bool perkle_floor(const struct perkle *t, struct tc_slice key, bool strict, enum
         known = n->path_len;
         index = perkle__children(n)[at].node;
     }
-    return give(t, resolve_floor(t, best, kind), ret_record);
+    return return_record(t, resolve_floor(t, best, kind), ret_record);
 }
 
 /* Return the first match in the subtree at index, skipping the node's own record if skip_own. */
@@ -134,14 +135,14 @@ bool perkle_ceiling(const struct perkle *t, struct tc_slice key, bool strict, en
     size_t known = 0;
     for (;;) {
         const struct perkle_node *n = perkle__node(t, index);
-        const enum stand stand = stand_of(perkle__path(n), key, known);
-        if (stand == STAND_AFTER || stand == STAND_EQUAL) {
+        const enum position position = compare_path(perkle__path(n), key, known);
+        if (position == PATH_AFTER || position == PATH_EQUAL) {
             const uint32_t found =
-                at_or_below(t, index, kind, /* skip_own= */ strict && stand == STAND_EQUAL);
+                at_or_below(t, index, kind, /* skip_own= */ strict && position == PATH_EQUAL);
             if (found != PERKLE_NONE)
-                return give(t, found, ret_record);
+                return return_record(t, found, ret_record);
         }
-        if (stand != STAND_PREFIX)
+        if (position != PATH_PREFIX)
             break;
         const uint32_t byte = key.data[n->path_len];
         size_t at = perkle__child_at(n, byte);
@@ -154,7 +155,8 @@ bool perkle_ceiling(const struct perkle *t, struct tc_slice key, bool strict, en
         known = n->path_len;
         index = perkle__children(n)[at].node;
     }
-    return give(t, greater == PERKLE_NONE ? PERKLE_NONE : first_of(t, greater, kind), ret_record);
+    return return_record(t, greater == PERKLE_NONE ? PERKLE_NONE : first_of(t, greater, kind),
+                         ret_record);
 }
 
 /* Return the highest node whose path starts with prefix. */

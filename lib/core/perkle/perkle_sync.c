@@ -36,7 +36,7 @@ void perkle_answer(const struct perkle *t, struct tc_slice prefix, struct perkle
     ret->record_count = has_record;
 }
 
-static void push(struct perkle_sync *s, struct tc_slice prefix) {
+static void push_prefix(struct perkle_sync *s, struct tc_slice prefix) {
     if (s->pending_count == PERKLE_SYNC_PENDING_MAX || prefix.len > PERKLE_KEY_BYTES_MAX) {
         s->incomplete = true;
         return;
@@ -50,7 +50,7 @@ void perkle_sync_start(struct perkle_sync *s, struct perkle *tree) {
     struct tc_buf pending = s->pending;
     tc_buf_clear(&pending);
     *s = (struct perkle_sync){.tree = tree, .pending = pending};
-    push(s, TC_SLICE_EMPTY);
+    push_prefix(s, TC_SLICE_EMPTY);
 }
 
 void perkle_sync_deinit(struct perkle_sync *s) {
@@ -73,7 +73,7 @@ bool perkle_sync_next(struct perkle_sync *s, struct tc_buf *ret_prefix) {
     return true;
 }
 
-static tc_err take_records(struct perkle_sync *s, const struct perkle_answer *a, uint64_t now_ms) {
+static tc_err merge_records(struct perkle_sync *s, const struct perkle_answer *a, uint64_t now_ms) {
     tc_err first = TC_OK;
     for (size_t i = 0; i < a->record_count; i++) {
         if (!tc_slice_has_prefix(a->records[i].key, a->prefix))
@@ -89,7 +89,7 @@ static tc_err take_records(struct perkle_sync *s, const struct perkle_answer *a,
 
 /* Each child prefix must extend the requested one; otherwise a faulty peer could make the round run
  * forever. */
-static tc_err take_children(struct perkle_sync *s, const struct perkle_answer *a) {
+static tc_err queue_differing_children(struct perkle_sync *s, const struct perkle_answer *a) {
     for (size_t i = 0; i < a->child_count; i++) {
         const struct perkle_part *theirs = &a->children[i];
         if (theirs->prefix.len <= a->prefix.len || !tc_slice_has_prefix(theirs->prefix, a->prefix))
@@ -97,7 +97,7 @@ static tc_err take_children(struct perkle_sync *s, const struct perkle_answer *a
         struct perkle_part ours;
         perkle_part(s->tree, theirs->prefix, &ours);
         if (!same_hash(ours.hash, theirs->hash))
-            push(s, theirs->prefix);
+            push_prefix(s, theirs->prefix);
     }
     return TC_OK;
 }
@@ -109,9 +109,9 @@ tc_err perkle_sync_take(struct perkle_sync *s, const struct perkle_answer *a, ui
     perkle_part(s->tree, a->prefix, &ours);
     if (same_hash(ours.hash, a->hash))
         return TC_OK;
-    tc_err err = take_records(s, a, now_ms);
+    tc_err err = merge_records(s, a, now_ms);
     if (err != TC_ECORRUPT) {
-        const tc_err below = take_children(s, a);
+        const tc_err below = queue_differing_children(s, a);
         err = below != TC_OK ? below : err;
     }
     s->incomplete = s->incomplete || err != TC_OK;

@@ -10,7 +10,7 @@ static bool is_among(const uint64_t *group_ids, uint32_t count, uint64_t group_i
     return false;
 }
 
-static uint64_t width(const struct plan_partition *p) {
+static uint64_t hash_range_width(const struct plan_partition *p) {
     return p->last_hash - p->first_hash;
 }
 
@@ -19,7 +19,8 @@ static bool is_behind(const struct plan_partition *p, uint32_t at,
                       const struct plan_partition *before, uint32_t before_at) {
     if (before == NULL)
         return true;
-    return width(p) < width(before) || (width(p) == width(before) && at > before_at);
+    return hash_range_width(p) < hash_range_width(before) ||
+           (hash_range_width(p) == hash_range_width(before) && at > before_at);
 }
 
 /* Return the next widest group after `before`. A group that is being split stays in the list until
@@ -31,8 +32,9 @@ static const struct plan_partition *next_widest(const struct plan_snapshot *s,
     uint32_t best = 0;
     for (uint32_t i = 0; i < g->group_id_count; i++) {
         const struct plan_partition *p = plan__record(s, g->group_ids[i]);
-        if (p == NULL || width(p) == 0 || is_among(s->refused, s->refused_count, p->group_id) ||
-            !is_behind(p, i, before, *at) || (widest && width(widest) >= width(p)))
+        if (p == NULL || hash_range_width(p) == 0 ||
+            is_among(s->refused, s->refused_count, p->group_id) || !is_behind(p, i, before, *at) ||
+            (widest && hash_range_width(widest) >= hash_range_width(p)))
             continue;
         widest = p;
         best = i;
@@ -58,7 +60,7 @@ void plan__grow(const struct plan_snapshot *s, const struct plan_growth *g, stru
         a->table_index = g->table_index;
         a->group_id = p->group_id;
         a->table_id = g->table_id;
-        a->hash = p->first_hash + width(p) / 2 + 1;
+        a->hash = p->first_hash + hash_range_width(p) / 2 + 1;
     }
 }
 
@@ -67,7 +69,7 @@ void plan__grow(const struct plan_snapshot *s, const struct plan_growth *g, stru
 static void split_one(const struct plan_snapshot *s, const struct plan_growth *g, uint64_t group_id,
                       struct tc_slice key, struct plan_out *out) {
     const struct plan_partition *p = plan__record(s, group_id);
-    if (p == NULL || (key.len == 0 && width(p) == 0) ||
+    if (p == NULL || (key.len == 0 && hash_range_width(p) == 0) ||
         is_among(s->refused, s->refused_count, group_id) ||
         is_among(s->reshaped, s->reshaped_count, group_id))
         return;
@@ -78,7 +80,7 @@ static void split_one(const struct plan_snapshot *s, const struct plan_growth *g
     a->table_id = g->table_id;
     a->group_id = group_id;
     a->key = key;
-    a->hash = key.len ? 0 : p->first_hash + width(p) / 2 + 1;
+    a->hash = key.len ? 0 : p->first_hash + hash_range_width(p) / 2 + 1;
 }
 
 static bool is_reshaped(const struct plan_snapshot *s, const struct plan_growth *g) {
@@ -91,8 +93,8 @@ static bool is_reshaped(const struct plan_snapshot *s, const struct plan_growth 
 /* Keep headroom for twice the peak load: split a group that has used more than half of its
  * capacity. Two groups are merged only if together they stay below that. Return false if no group
  * needs a split. */
-static bool make_room(const struct plan_snapshot *s, const struct plan_growth *g,
-                      struct plan_out *out) {
+static bool split_for_headroom(const struct plan_snapshot *s, const struct plan_growth *g,
+                               struct plan_out *out) {
     struct plan_replica d;
     for (uint32_t i = 0; i < g->group_id_count && g->group_id_count < PLAN_PARTITIONS_AHEAD_MAX;
          i++) {
@@ -112,8 +114,8 @@ static bool is_cold(const struct plan_snapshot *s, uint64_t group_id) {
 }
 
 /* Merge the first pair of adjacent cold groups. group_ids is in key order. */
-static void shrink(const struct plan_snapshot *s, const struct plan_growth *g,
-                   struct plan_out *out) {
+static void merge_cold_pair(const struct plan_snapshot *s, const struct plan_growth *g,
+                            struct plan_out *out) {
     for (uint32_t i = 0; i + 1 < g->group_id_count; i++) {
         if (!is_cold(s, g->group_ids[i]) || !is_cold(s, g->group_ids[i + 1]))
             continue;
@@ -131,8 +133,8 @@ static void shrink(const struct plan_snapshot *s, const struct plan_growth *g,
 /* React to the load that the replicas report. Split hot or large groups, and add one partition at a
  * time to an on-demand table that is using burst capacity. Load that a split would not divide is
  * ignored. Less urgent changes wait until the table has no split or merge in progress. */
-static void grow_one(const struct plan_snapshot *s, struct plan_growth g, bool on_demand,
-                     struct plan_out *out) {
+static void adapt_to_load(const struct plan_snapshot *s, struct plan_growth g, bool on_demand,
+                          struct plan_out *out) {
     uint32_t splits = 0;
     bool over_rate = false, judged = false;
     for (uint32_t i = 0; i < g.group_id_count; i++) {
@@ -147,10 +149,10 @@ static void grow_one(const struct plan_snapshot *s, struct plan_growth g, bool o
         }
     }
     bool at_rest = splits == 0 && !is_reshaped(s, &g);
-    if (at_rest && on_demand && make_room(s, &g, out))
+    if (at_rest && on_demand && split_for_headroom(s, &g, out))
         return;
     if (at_rest && !over_rate && g.group_id_count > (g.wanted > 1 ? g.wanted : 1))
-        shrink(s, &g, out);
+        merge_cold_pair(s, &g, out);
     if (!on_demand || !over_rate || judged || g.group_id_count >= PLAN_ON_DEMAND_PARTITIONS)
         return;
     g.wanted = g.group_id_count + 1;
@@ -159,16 +161,16 @@ static void grow_one(const struct plan_snapshot *s, struct plan_growth g, bool o
 
 void plan__grow_busy(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
-    grow_one(s,
-             (struct plan_growth){table, t->table_id, t->group_ids, t->group_id_count,
-                                  t->partitions_wanted},
-             t->on_demand, out);
+    adapt_to_load(s,
+                  (struct plan_growth){table, t->table_id, t->group_ids, t->group_id_count,
+                                       t->partitions_wanted},
+                  t->on_demand, out);
     for (uint32_t i = 0; i < t->index_count; i++) {
         const struct plan_index *x = &t->indexes[i];
         if (x->global && x->status == PLAN_ACTIVE)
-            grow_one(s,
-                     (struct plan_growth){table, x->table_id, x->group_ids, x->group_id_count,
-                                          plan_index_partition_count(x)},
-                     t->on_demand, out);
+            adapt_to_load(s,
+                          (struct plan_growth){table, x->table_id, x->group_ids, x->group_id_count,
+                                               plan_index_partition_count(x)},
+                          t->on_demand, out);
     }
 }

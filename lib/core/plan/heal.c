@@ -37,14 +37,14 @@ static bool on_draining(const struct plan_snapshot *s, const struct plan_member 
 static bool majority_answers(const struct plan_group *g) {
     uint32_t answering = 0;
     for (uint32_t i = 0; i < g->member_count; i++)
-        answering += plan__answers(&g->members[i]);
+        answering += plan__is_reachable(&g->members[i]);
     return answering * 2 > g->member_count;
 }
 
-static bool complete(const struct plan_group *g) {
+static bool is_fully_replicated(const struct plan_group *g) {
     uint32_t trees = 0;
     for (uint32_t i = 0; i < g->member_count; i++)
-        trees += plan__answers(&g->members[i]) && !g->members[i].log;
+        trees += plan__is_reachable(&g->members[i]) && !g->members[i].log;
     return trees >= PLAN_REPLICAS_PER_GROUP;
 }
 
@@ -57,7 +57,7 @@ static const struct plan_member *find_dead(const struct plan_snapshot *s,
     *ret_silent = false;
     for (uint32_t i = 0; i < g->member_count; i++) {
         const struct plan_member *m = &g->members[i];
-        *ret_silent |= !plan__answers(m);
+        *ret_silent |= !plan__is_reachable(m);
         if (dead == NULL && (m->lost || m->silent_ms >= dead_ms))
             dead = m;
     }
@@ -80,13 +80,13 @@ static const struct plan_member *find_leaving(const struct plan_snapshot *s,
 }
 
 /* Return the later of two members that share a zone, if a node in an unused zone can take it. */
-static const struct plan_member *find_crowded(const struct plan_round *h,
-                                              const struct plan_group *g) {
+static const struct plan_member *find_zone_conflict(const struct plan_round *h,
+                                                    const struct plan_group *g) {
     for (uint32_t i = 1; i < g->member_count; i++)
         for (uint32_t k = 0; k < i; k++) {
             uint32_t node;
             if (tc_slice_eq(g->members[i].zone, g->members[k].zone) &&
-                plan__living_zones(h->s) >= PLAN_REPLICAS_PER_GROUP &&
+                plan__live_zones(h->s) >= PLAN_REPLICAS_PER_GROUP &&
                 plan__pick_node(h, g, &g->members[i], /* paced= */ false, &node))
                 return &g->members[i];
         }
@@ -108,7 +108,7 @@ static struct need need_of(const struct plan_round *h, const struct plan_group *
         need.type = NEED_TREE;
         return need;
     }
-    need.member = plan__ordered(h, g, &need.to);
+    need.member = plan__requested_move(h, g, &need.to);
     if (need.member) {
         need.type = NEED_ORDER;
         return need;
@@ -118,7 +118,7 @@ static struct need need_of(const struct plan_round *h, const struct plan_group *
         need.type = NEED_LEAVE;
         return need;
     }
-    need.member = find_crowded(h, g);
+    need.member = find_zone_conflict(h, g);
     need.type = need.member ? NEED_PART : NEED_NOTHING;
     return need;
 }
@@ -126,11 +126,11 @@ static struct need need_of(const struct plan_round *h, const struct plan_group *
 /* ---- planning the change */
 
 /* Transfer leadership before the leader is removed, preferably to a member that is not draining. */
-static bool hand_over(struct plan_round *h, const struct plan_group *g) {
+static bool plan_transfer(struct plan_round *h, const struct plan_group *g) {
     const struct plan_member *best = NULL;
     for (uint32_t i = 0; i < g->member_count; i++) {
         const struct plan_member *m = &g->members[i];
-        if (m->replica_id == g->leader_replica_id || m->log || !plan__answers(m))
+        if (m->replica_id == g->leader_replica_id || m->log || !plan__is_reachable(m))
             continue;
         if (best == NULL || on_draining(h->s, best))
             best = m;
@@ -162,11 +162,12 @@ static bool choose_node(struct plan_round *h, const struct plan_group *g, const 
     return false;
 }
 
-static void change(struct plan_round *h, const struct plan_group *g, const struct need *need) {
+static void plan_replacement(struct plan_round *h, const struct plan_group *g,
+                             const struct need *need) {
     uint32_t node = 0;
     bool fits = h->changes < h->s->pace.changes_max && choose_node(h, g, need, &node);
     if (fits && need->member->replica_id == g->leader_replica_id) {
-        h->out->waiting_count += !hand_over(h, g);
+        h->out->waiting_count += !plan_transfer(h, g);
         return;
     }
     struct plan_action *a = fits ? plan__add(h->out, PLAN_CHANGE_REPLICA) : NULL;
@@ -183,7 +184,8 @@ static void change(struct plan_round *h, const struct plan_group *g, const struc
     h->replicas[node]++;
 }
 
-static void grow_tree(struct plan_round *h, const struct plan_group *g, const struct need *need) {
+static void plan_promotion(struct plan_round *h, const struct plan_group *g,
+                           const struct need *need) {
     uint32_t node = need->member->node_index;
     bool fits = node != PLAN_NODE_NONE && h->changes < h->s->pace.changes_max &&
                 h->incoming[node] < h->s->pace.changes_per_node_max;
@@ -221,9 +223,9 @@ static void plan_need(struct plan_round *h, const struct plan_group *g, enum nee
         return;
     h->needs++;
     if (type == NEED_TREE)
-        grow_tree(h, g, &need);
+        plan_promotion(h, g, &need);
     else
-        change(h, g, &need);
+        plan_replacement(h, g, &need);
 }
 
 static bool nodes_alike(const struct plan_node *a, const struct plan_node *b) {
@@ -263,7 +265,7 @@ static void count_changes(struct plan_round *h) {
         h->replicas[i] = h->s->nodes[i].replica_count;
     for (uint32_t i = 0; i < h->s->group_count; i++) {
         const struct plan_group *g = &h->s->groups[i];
-        h->out->unhealthy_count += !g->retired && !complete(g);
+        h->out->unhealthy_count += !g->retired && !is_fully_replicated(g);
         h->changes += g->changing;
         if (g->changing && g->change_node != PLAN_NODE_NONE)
             h->incoming[g->change_node]++;
@@ -295,7 +297,7 @@ void plan_heal(const struct plan_snapshot *s, struct plan_out *out) {
     out->heal_halted = check_nodes(s);
     if (out->heal_halted)
         return;
-    plan__orders_over(&h);
+    plan__drop_finished_moves(&h);
     for (int type = NEED_REPLACE; type < NEED_NOTHING; type++)
         for (uint32_t i = 0; i < s->group_count; i++)
             plan_need(&h, &s->groups[i], (enum need_type)type);

@@ -8,7 +8,7 @@
 
 #include "base/mutant.h"
 
-static bool all_well(const struct plan_round *h) {
+static bool is_cluster_stable(const struct plan_round *h) {
     for (uint32_t i = 0; i < h->s->node_count; i++)
         if (!h->s->nodes[i].alive)
             return false;
@@ -35,22 +35,23 @@ static bool is_young(const struct plan_node *n) {
 
 static bool may_lead(const struct plan_snapshot *s, const struct spread *d,
                      const struct plan_member *m) {
-    if (m->log || !plan__answers(m) || m->node_index == PLAN_NODE_NONE || d->apart[m->node_index])
+    if (m->log || !plan__is_reachable(m) || m->node_index == PLAN_NODE_NONE ||
+        d->apart[m->node_index])
         return false;
     const struct plan_node *n = &s->nodes[m->node_index];
     return !n->draining && !n->leads_not && !is_young(n);
 }
 
-static uint64_t weight(const struct plan_group *g) {
+static uint64_t leader_weight(const struct plan_group *g) {
     return PLAN_GROUP_LOAD + (TC_MUTANT("balance-leaders-by-count") ? 0 : g->load);
 }
 
 /* Retired groups are skipped: their replicas are being deleted, and their leaders are idle. */
-static void look_at_group(const struct plan_group *g, struct spread *d) {
+static void count_group_load(const struct plan_group *g, struct spread *d) {
     if (g->retired)
         return;
-    d->load[g->leader_node] += weight(g);
-    d->total += weight(g);
+    d->load[g->leader_node] += leader_weight(g);
+    d->total += leader_weight(g);
     for (uint32_t i = 0; i < g->member_count; i++) {
         const struct plan_member *m = &g->members[i];
         if (m->silent_ms < PLAN_APART_MS)
@@ -67,7 +68,7 @@ static bool is_busy(const struct spread *d, uint32_t node) {
 }
 
 /* Return true if the group's leadership may be transferred. */
-static bool may_go(const struct plan_group *g) {
+static bool may_transfer(const struct plan_group *g) {
     bool busy = g->load >= PLAN_GROUP_LOAD;
     return !g->retired && !(busy && g->term_ms > 0 && g->term_ms < PLAN_TERM_MS);
 }
@@ -81,9 +82,9 @@ struct transfer {
 
 /* Update best with this group's possible transfers. The required gain grows with the node's load,
  * because among thousands of groups a small imbalance is not worth an election. */
-static void consider(const struct plan_snapshot *s, const struct plan_group *g,
-                     const struct spread *d, struct transfer *best) {
-    uint64_t carried = weight(g), here = d->load[g->leader_node];
+static void consider_transfer(const struct plan_snapshot *s, const struct plan_group *g,
+                              const struct spread *d, struct transfer *best) {
+    uint64_t carried = leader_weight(g), here = d->load[g->leader_node];
     uint64_t least =
         carried +
         (TC_MUTANT("leader-move-no-hysteresis") ? 0 : carried / 2 + here / PLAN_EVEN_SHARE);
@@ -100,7 +101,7 @@ static void consider(const struct plan_snapshot *s, const struct plan_group *g,
 }
 
 /* Return the busiest overloaded node that may still benefit, or PLAN_NODE_NONE. */
-static uint32_t busiest(const struct plan_snapshot *s, const struct spread *d) {
+static uint32_t busiest_leader_node(const struct plan_snapshot *s, const struct spread *d) {
     uint32_t best = PLAN_NODE_NONE;
     for (uint32_t i = 0; i < s->node_count; i++)
         if (is_busy(d, i) && !d->apart[i] && !d->even[i] &&
@@ -110,12 +111,12 @@ static uint32_t busiest(const struct plan_snapshot *s, const struct spread *d) {
 }
 
 /* Plan the transfer from node that balances the load best. Return false if there is none. */
-static bool hand_one_over(struct plan_round *h, struct spread *d, uint32_t node) {
+static bool plan_best_transfer(struct plan_round *h, struct spread *d, uint32_t node) {
     struct transfer best = {.busier = UINT64_MAX};
     for (uint32_t i = 0; i < h->s->group_count; i++) {
         const struct plan_group *g = &h->s->groups[i];
-        if (g->leader_node == node && may_go(g) && !d->gone[i % SPREAD_GROUPS])
-            consider(h->s, g, d, &best);
+        if (g->leader_node == node && may_transfer(g) && !d->gone[i % SPREAD_GROUPS])
+            consider_transfer(h->s, g, d, &best);
     }
     struct plan_action *a = best.group ? plan__add(h->out, PLAN_TRANSFER) : NULL;
     if (a == NULL)
@@ -123,24 +124,24 @@ static bool hand_one_over(struct plan_round *h, struct spread *d, uint32_t node)
     a->group_id = best.group->group_id;
     a->replica_id = best.to->replica_id;
     a->leader_node = node;
-    d->load[node] -= weight(best.group);
-    d->load[best.to->node_index] += weight(best.group);
+    d->load[node] -= leader_weight(best.group);
+    d->load[best.to->node_index] += leader_weight(best.group);
     d->gone[(size_t)(best.group - h->s->groups) % SPREAD_GROUPS] = true;
     return true;
 }
 
 void plan__rebalance(struct plan_round *h) {
     struct spread d = {0};
-    if (!all_well(h))
+    if (!is_cluster_stable(h))
         return;
     for (uint32_t i = 0; i < h->s->node_count; i++)
         d.nodes += !h->s->nodes[i].draining;
     for (uint32_t i = 0; i < h->s->group_count; i++)
-        look_at_group(&h->s->groups[i], &d);
+        count_group_load(&h->s->groups[i], &d);
     uint32_t moved = 0, limit = PLAN_TRANSFERS_MAX + h->s->group_count / PLAN_TRANSFERS_SHARE;
-    for (uint32_t node = busiest(h->s, &d); node != PLAN_NODE_NONE && moved < limit;
-         node = busiest(h->s, &d)) {
-        if (hand_one_over(h, &d, node))
+    for (uint32_t node = busiest_leader_node(h->s, &d); node != PLAN_NODE_NONE && moved < limit;
+         node = busiest_leader_node(h->s, &d)) {
+        if (plan_best_transfer(h, &d, node))
             moved++;
         else
             d.even[node] = true;

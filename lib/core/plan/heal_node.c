@@ -1,11 +1,11 @@
 #include "core/plan/heal_private.h"
 
 /* Return true if the node accepts new replicas. */
-static bool takes(const struct plan_node *n) {
+static bool accepts_replicas(const struct plan_node *n) {
     return n->alive && !n->draining && !n->full;
 }
 
-uint32_t plan__living_zones(const struct plan_snapshot *s) {
+uint32_t plan__live_zones(const struct plan_snapshot *s) {
     uint32_t zones = 0;
     for (uint32_t i = 0; i < s->node_count; i++) {
         const struct plan_node *n = &s->nodes[i];
@@ -19,7 +19,8 @@ uint32_t plan__living_zones(const struct plan_snapshot *s) {
 }
 
 /* Return true if the node already has a member of the group. */
-static bool occupied(const struct plan_group *g, const struct plan_member *leaving, uint32_t node) {
+static bool has_member_on(const struct plan_group *g, const struct plan_member *leaving,
+                          uint32_t node) {
     for (uint32_t i = 0; i < g->member_count; i++)
         if (&g->members[i] != leaving && g->members[i].node_index == node)
             return true;
@@ -47,22 +48,22 @@ static bool shares_process(const struct plan_snapshot *s, const struct plan_grou
     return false;
 }
 
-bool plan__crowds(const struct plan_snapshot *s, const struct plan_group *g,
-                  const struct plan_member *leaving, uint32_t node) {
+bool plan__shares_failure_domain(const struct plan_snapshot *s, const struct plan_group *g,
+                                 const struct plan_member *leaving, uint32_t node) {
     return shares_process(s, g, leaving, node) ||
-           (shares_zone(s, g, leaving, node) && plan__living_zones(s) >= PLAN_REPLICAS_PER_GROUP);
+           (shares_zone(s, g, leaving, node) && plan__live_zones(s) >= PLAN_REPLICAS_PER_GROUP);
 }
 
 bool plan__fits(const struct plan_snapshot *s, const struct plan_group *g,
                 const struct plan_member *leaving, uint32_t node) {
-    return takes(&s->nodes[node]) && !occupied(g, leaving, node) &&
-           !plan__crowds(s, g, leaving, node);
+    return accepts_replicas(&s->nodes[node]) && !has_member_on(g, leaving, node) &&
+           !plan__shares_failure_domain(s, g, leaving, node);
 }
 
 /* Lower is better: prefer an unshared zone, then the departing member's zone, then fewer
  * replicas. */
-static uint64_t score(const struct plan_round *h, const struct plan_group *g,
-                      const struct plan_member *leaving, uint32_t node) {
+static uint64_t score_node(const struct plan_round *h, const struct plan_group *g,
+                           const struct plan_member *leaving, uint32_t node) {
     uint64_t apart = shares_zone(h->s, g, leaving, node);
     uint64_t away = !tc_slice_eq(leaving->zone, h->s->nodes[node].zone);
     return apart << 40 | away << 39 | (uint64_t)(h->replicas[node] & 0x7fffffff);
@@ -74,9 +75,9 @@ bool plan__pick_node(const struct plan_round *h, const struct plan_group *g,
     for (uint32_t i = 0; i < h->s->node_count; i++) {
         if (paced && h->incoming[i] >= h->s->pace.changes_per_node_max)
             continue;
-        if (!plan__fits(h->s, g, leaving, i) || score(h, g, leaving, i) >= best)
+        if (!plan__fits(h->s, g, leaving, i) || score_node(h, g, leaving, i) >= best)
             continue;
-        best = score(h, g, leaving, i);
+        best = score_node(h, g, leaving, i);
         *ret_node = i;
     }
     return best != UINT64_MAX;

@@ -27,10 +27,10 @@ static bool order_is_over(const struct plan_snapshot *s, const struct plan_order
     const struct plan_member *from = member_on(g, o->from), *to = member_on(g, o->to);
     if (from == NULL)
         return to == NULL || !to->log;
-    return to != NULL || plan__crowds(s, g, from, o->to);
+    return to != NULL || plan__shares_failure_domain(s, g, from, o->to);
 }
 
-void plan__orders_over(struct plan_round *h) {
+void plan__drop_finished_moves(struct plan_round *h) {
     for (uint32_t i = 0; i < h->s->order_count; i++) {
         struct plan_action *a =
             order_is_over(h->s, &h->s->orders[i]) ? plan__add(h->out, PLAN_DROP_ORDER) : NULL;
@@ -41,8 +41,8 @@ void plan__orders_over(struct plan_round *h) {
     }
 }
 
-const struct plan_member *plan__ordered(const struct plan_round *h, const struct plan_group *g,
-                                        uint32_t *ret_to) {
+const struct plan_member *plan__requested_move(const struct plan_round *h,
+                                               const struct plan_group *g, uint32_t *ret_to) {
     for (uint32_t i = 0; i < h->s->order_count; i++) {
         const struct plan_order *o = &h->s->orders[i];
         const struct plan_member *from = o->group_id == g->group_id ? member_on(g, o->from) : NULL;

@@ -14,7 +14,7 @@ struct plan_round {
     bool unsettled;                    /* a table is being created or deleted */
 };
 
-static inline bool plan__answers(const struct plan_member *m) {
+static inline bool plan__is_reachable(const struct plan_member *m) {
     return m->silent_ms < PLAN_SUSPECT_MS && !m->lost;
 }
 
@@ -26,16 +26,16 @@ bool plan__pick_node(const struct plan_round *h, const struct plan_group *g,
 bool plan__fits(const struct plan_snapshot *s, const struct plan_group *g,
                 const struct plan_member *leaving, uint32_t node);
 /* Return true if that replica would share a process with another member, or needlessly a zone. */
-bool plan__crowds(const struct plan_snapshot *s, const struct plan_group *g,
-                  const struct plan_member *leaving, uint32_t node);
+bool plan__shares_failure_domain(const struct plan_snapshot *s, const struct plan_group *g,
+                                 const struct plan_member *leaving, uint32_t node);
 /* Return the number of zones with a reachable node that is not draining. */
-uint32_t plan__living_zones(const struct plan_snapshot *s);
+uint32_t plan__live_zones(const struct plan_snapshot *s);
 /* Drop the move requests that are done or impossible. */
-void plan__orders_over(struct plan_round *h);
+void plan__drop_finished_moves(struct plan_round *h);
 /* Return the member of g that a move request applies to, and its target in *ret_to. Return NULL if
  * there is none, or if the target cannot take it yet; the group is then reported as blocked. */
-const struct plan_member *plan__ordered(const struct plan_round *h, const struct plan_group *g,
-                                        uint32_t *ret_to);
+const struct plan_member *plan__requested_move(const struct plan_round *h,
+                                               const struct plan_group *g, uint32_t *ret_to);
 /* Report why a group is blocked, unless another group has already been reported in this round. */
 void plan__block(const struct plan_round *h, const struct plan_group *g, const char *why);
 /* Balance leaderships, and then replicas if no transfer helps. */

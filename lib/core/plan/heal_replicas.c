@@ -22,7 +22,7 @@ enum {
 
 static const uint32_t IDLE_WEIGHT = PLAN_GROUP_LOAD;
 
-static uint64_t weight(const struct plan_group *g, const struct plan_member *m) {
+static uint64_t replica_weight(const struct plan_group *g, const struct plan_member *m) {
     return (IDLE_WEIGHT + g->load) * (m->replica_id == g->leader_replica_id ? LEADS : 1);
 }
 
@@ -34,7 +34,7 @@ static const struct plan_member *member_on(const struct plan_group *g, uint32_t 
 }
 
 /* Return the busiest node if it is overloaded, or PLAN_NODE_NONE. */
-static uint32_t busiest(const struct plan_snapshot *s) {
+static uint32_t busiest_node(const struct plan_snapshot *s) {
     uint32_t best = PLAN_NODE_NONE, sum = 0, count = 0;
     for (uint32_t i = 0; i < s->node_count; i++) {
         const struct plan_node *n = &s->nodes[i];
@@ -65,8 +65,8 @@ struct move {
     uint64_t busier; /* the higher of the two nodes' utilizations after the move */
 };
 
-static void consider(const struct plan_snapshot *s, const struct plan_group *g,
-                     const struct plan_member *m, uint64_t part, struct move *best) {
+static void consider_move(const struct plan_snapshot *s, const struct plan_group *g,
+                          const struct plan_member *m, uint64_t part, struct move *best) {
     uint64_t from = s->nodes[m->node_index].busy;
     for (uint32_t to = 0; to < s->node_count; to++) {
         const struct plan_node *n = &s->nodes[to];
@@ -82,21 +82,21 @@ static void consider(const struct plan_snapshot *s, const struct plan_group *g,
 
 void plan__spread_replicas(struct plan_round *h) {
     const struct plan_snapshot *s = h->s;
-    uint32_t from = busiest(s);
+    uint32_t from = busiest_node(s);
     uint64_t total = 0;
     struct move best = {.busier = UINT64_MAX};
     for (uint32_t i = 0; from != PLAN_NODE_NONE && i < s->group_count; i++) {
         const struct plan_member *m = member_on(&s->groups[i], from);
-        total += m ? weight(&s->groups[i], m) : 0;
+        total += m ? replica_weight(&s->groups[i], m) : 0;
     }
     for (uint32_t i = 0; total > 0 && i < s->group_count; i++) {
         const struct plan_group *g = &s->groups[i];
         const struct plan_member *m = member_on(g, from);
         if (m == NULL || m->replica_id == g->leader_replica_id || m->log || !is_settled(s, g, from))
             continue;
-        uint64_t part = s->nodes[from].busy * weight(g, m) / total;
+        uint64_t part = s->nodes[from].busy * replica_weight(g, m) / total;
         if (part >= GAIN_PERMILLE)
-            consider(s, g, m, part, &best);
+            consider_move(s, g, m, part, &best);
     }
     struct plan_action *a = best.group ? plan__add(h->out, PLAN_CHANGE_REPLICA) : NULL;
     if (a == NULL)

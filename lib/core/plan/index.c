@@ -5,7 +5,7 @@
 
 /* ---- the schemas of the table's groups */
 
-static bool knows(const struct plan_table *t, const struct plan_group *g) {
+static bool has_current_schema(const struct plan_table *t, const struct plan_group *g) {
     return g->schema_version == t->schema_version && tc_slice_eq(g->schema, t->schema);
 }
 
@@ -26,10 +26,12 @@ static bool has_backfilled(const struct plan_group *g, uint32_t id) {
 /* Return true if every group of the table has a leader and the current schema, and, unless id is 0,
  * has backfilled that index. A group that was split but is still listed fails the check until its
  * children replace it. */
-static bool all_know(const struct plan_snapshot *s, const struct plan_table *t, uint32_t id) {
+static bool all_have_schema(const struct plan_snapshot *s, const struct plan_table *t,
+                            uint32_t id) {
     for (uint32_t i = 0; i < t->group_id_count; i++) {
         const struct plan_group *g = find_group(s, t->group_ids[i]);
-        if (g == NULL || g->retired || !knows(t, g) || (id != 0 && !has_backfilled(g, id)))
+        if (g == NULL || g->retired || !has_current_schema(t, g) ||
+            (id != 0 && !has_backfilled(g, id)))
             return false;
     }
     return true;
@@ -47,12 +49,12 @@ static void add_set_schema(const struct plan_group *g, uint32_t table, struct pl
 /* Send the schema to every group that has an older one, including split children that are not in
  * the catalog yet. Return true if a group has different contents under the catalog's version, so
  * that the catalog needs a new version. */
-static bool spread(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
+static bool distribute_schema(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
     bool outdated = false;
     for (uint32_t i = 0; i < s->group_count; i++) {
         const struct plan_group *g = &s->groups[i];
-        if (g->table_id != t->table_id || g->retired || knows(t, g))
+        if (g->table_id != t->table_id || g->retired || has_current_schema(t, g))
             continue;
         if (g->schema_version >= t->schema_version)
             outdated = true;
@@ -64,8 +66,8 @@ static bool spread(const struct plan_snapshot *s, uint32_t table, struct plan_ou
 
 /* ---- one index */
 
-static struct plan_action *act(struct plan_out *out, enum plan_action_type type, uint32_t table,
-                               uint32_t index) {
+static struct plan_action *add_index_action(struct plan_out *out, enum plan_action_type type,
+                                            uint32_t table, uint32_t index) {
     struct plan_action *a = plan__add(out, type);
     if (a) {
         a->table_index = table;
@@ -74,8 +76,8 @@ static struct plan_action *act(struct plan_out *out, enum plan_action_type type,
     return a;
 }
 
-static void place(const struct plan_snapshot *s, uint32_t table, uint32_t index, uint64_t *next_id,
-                  struct plan_out *out) {
+static void place_index(const struct plan_snapshot *s, uint32_t table, uint32_t index,
+                        uint64_t *next_id, struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
     struct plan_action *a = plan__place(s, out, PLAN_PLACE_INDEX);
     if (a == NULL)
@@ -87,25 +89,25 @@ static void place(const struct plan_snapshot *s, uint32_t table, uint32_t index,
     *next_id += a->partition_count + 1;
 }
 
-static void create(const struct plan_snapshot *s, uint32_t table, uint32_t index, uint64_t *next_id,
-                   struct plan_out *out) {
+static void create_index(const struct plan_snapshot *s, uint32_t table, uint32_t index,
+                         uint64_t *next_id, struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
     const struct plan_index *x = &t->indexes[index];
     if (x->table_id == 0)
-        place(s, table, index, next_id, out);
+        place_index(s, table, index, next_id, out);
     else if (plan__any_lost(s, x->group_ids, x->group_id_count))
-        act(out, PLAN_UNPLACE_INDEX, table, index);
-    else if (!plan__index_made(s, x, out))
+        add_index_action(out, PLAN_UNPLACE_INDEX, table, index);
+    else if (!plan__create_index_replicas(s, x, out))
         return;
     else if (!x->backfilling)
-        act(out, PLAN_BACKFILL, table, index);
-    else if (all_know(s, t, x->id))
-        act(out, PLAN_INDEX_ACTIVE, table, index);
+        add_index_action(out, PLAN_BACKFILL, table, index);
+    else if (all_have_schema(s, t, x->id))
+        add_index_action(out, PLAN_INDEX_ACTIVE, table, index);
 }
 
 /* After a throughput change, the index becomes ACTIVE again once it has enough partitions. */
-static void change(const struct plan_snapshot *s, uint32_t table, uint32_t index,
-                   struct plan_out *out) {
+static void resize_index(const struct plan_snapshot *s, uint32_t table, uint32_t index,
+                         struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
     const struct plan_index *x = &t->indexes[index];
     struct plan_growth growth = {table, x->table_id, x->group_ids, x->group_id_count,
@@ -116,18 +118,18 @@ static void change(const struct plan_snapshot *s, uint32_t table, uint32_t index
         growth.group_id_count < PLAN_PARTITIONS_PER_TABLE_MAX)
         plan__grow(s, &growth, out);
     else
-        act(out, PLAN_INDEX_ACTIVE, table, index);
+        add_index_action(out, PLAN_INDEX_ACTIVE, table, index);
 }
 
-static void drop(const struct plan_snapshot *s, uint32_t table, uint32_t index,
-                 struct plan_out *out) {
+static void drop_index(const struct plan_snapshot *s, uint32_t table, uint32_t index,
+                       struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
     const struct plan_index *x = &t->indexes[index];
-    if (!all_know(s, t, 0) || !plan__gone(s, x->table_id, out))
+    if (!all_have_schema(s, t, 0) || !plan__delete_replicas(s, x->table_id, out))
         return;
-    struct plan_action *a = act(out, PLAN_DROP_INDEX, table, index);
+    struct plan_action *a = add_index_action(out, PLAN_DROP_INDEX, table, index);
     if (a)
-        a->node_silent = x->table_id != 0 && !plan__all_answer(s);
+        a->node_silent = x->table_id != 0 && !plan__all_reachable(s);
 }
 
 /* Return the first index that is not ACTIVE. Indexes change one at a time because each change
@@ -143,26 +145,26 @@ static void plan_change(const struct plan_snapshot *s, uint32_t table, const str
                         uint64_t *next_id, struct plan_out *out) {
     uint32_t index = (uint32_t)(x - s->tables[table].indexes);
     if (x->status == PLAN_CREATING && x->global)
-        create(s, table, index, next_id, out);
+        create_index(s, table, index, next_id, out);
     else if (x->status == PLAN_DELETING)
-        drop(s, table, index, out);
+        drop_index(s, table, index, out);
     else
-        change(s, table, index, out);
+        resize_index(s, table, index, out);
 }
 
 void plan_indexes(const struct plan_snapshot *s, uint32_t table, uint64_t *next_id,
                   struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
     bool has_schema = t->schema.len > 0 || t->schema_version > 0;
-    if (has_schema && spread(s, table, out)) {
-        act(out, PLAN_RAISE_SCHEMA, table, 0);
+    if (has_schema && distribute_schema(s, table, out)) {
+        add_index_action(out, PLAN_RAISE_SCHEMA, table, 0);
         return;
     }
     const struct plan_index *open = find_open(t);
     if (open)
         plan_change(s, table, open, next_id, out);
     else if (t->status == PLAN_UPDATING)
-        act(out, PLAN_SET_ACTIVE, table, 0);
+        add_index_action(out, PLAN_SET_ACTIVE, table, 0);
 }
 
 static bool is_unsettled(enum plan_status status) {

@@ -3,7 +3,7 @@
 
 /* Return true if the named node is unreachable and may still hold a replica. An unknown name may
  * belong to any node that has not responded since the cluster was bootstrapped. */
-static bool may_hide(const struct plan_snapshot *s, struct tc_slice name) {
+static bool may_hold_unreported(const struct plan_snapshot *s, struct tc_slice name) {
     uint32_t node;
     if (name.len == 0)
         return false;
@@ -18,12 +18,14 @@ static bool may_hide(const struct plan_snapshot *s, struct tc_slice name) {
 bool plan__hidden_replicas(const struct plan_snapshot *s, uint64_t table_id) {
     for (uint32_t i = 0; i < s->partition_count; i++)
         for (uint32_t k = 0; k < PLAN_REPLICAS_PER_GROUP; k++)
-            if (s->partitions[i].table_id == table_id && may_hide(s, s->partitions[i].nodes[k]))
+            if (s->partitions[i].table_id == table_id &&
+                may_hold_unreported(s, s->partitions[i].nodes[k]))
                 return true;
     return false;
 }
 
-bool plan__nobody_holds(const struct plan_snapshot *s, uint64_t table_id, struct plan_out *out) {
+bool plan__delete_reported_replicas(const struct plan_snapshot *s, uint64_t table_id,
+                                    struct plan_out *out) {
     bool nobody = true;
     for (uint32_t i = 0; i < s->replica_count; i++) {
         if (s->replicas[i].table_id != table_id)
@@ -38,9 +40,9 @@ bool plan__nobody_holds(const struct plan_snapshot *s, uint64_t table_id, struct
     return nobody;
 }
 
-bool plan__gone(const struct plan_snapshot *s, uint64_t table_id, struct plan_out *out) {
-    return table_id == 0 ||
-           (plan__nobody_holds(s, table_id, out) && !plan__hidden_replicas(s, table_id));
+bool plan__delete_replicas(const struct plan_snapshot *s, uint64_t table_id, struct plan_out *out) {
+    return table_id == 0 || (plan__delete_reported_replicas(s, table_id, out) &&
+                             !plan__hidden_replicas(s, table_id));
 }
 
 /* Return true if the table's last writes may not be archived yet. A leaderless group with two
@@ -68,21 +70,21 @@ void plan__deleting(const struct plan_snapshot *s, uint32_t table, struct plan_o
     const struct plan_table *t = &s->tables[table];
     if (awaits_archive(s, t))
         return;
-    bool gone = plan__gone(s, t->table_id, out);
+    bool gone = plan__delete_replicas(s, t->table_id, out);
     for (uint32_t i = 0; i < t->index_count; i++)
-        gone = plan__gone(s, t->indexes[i].table_id, out) && gone;
+        gone = plan__delete_replicas(s, t->indexes[i].table_id, out) && gone;
     struct plan_action *a = gone ? plan__add(out, PLAN_DROP_TABLE) : NULL;
     if (a == NULL)
         return;
     a->table_index = table;
-    a->node_silent = t->table_id != 0 && !plan__all_answer(s);
+    a->node_silent = t->table_id != 0 && !plan__all_reachable(s);
 }
 
 void plan__dropped(const struct plan_snapshot *s, struct plan_out *out) {
     for (uint32_t i = 0; i < s->dropped_count; i++) {
         /* No table can have an ID below PLAN_FIRST_ID, so such a record has no replicas. */
         if (s->dropped_ids[i] >= PLAN_FIRST_ID &&
-            (!plan__nobody_holds(s, s->dropped_ids[i], out) || !plan__all_answer(s)))
+            (!plan__delete_reported_replicas(s, s->dropped_ids[i], out) || !plan__all_reachable(s)))
             continue;
         struct plan_action *a = plan__add(out, PLAN_FORGET_DROPPED);
         if (a)

@@ -22,7 +22,7 @@ static bool is_member_lost(const struct plan_snapshot *s, const struct plan_part
 static bool is_group_lost(const struct plan_snapshot *s, uint64_t group_id) {
     const struct plan_partition *p = plan__record(s, group_id);
     uint32_t members = 0, lost = 0;
-    if (p == NULL || plan__has_leader(s, group_id) || plan__outgrown(s, p))
+    if (p == NULL || plan__has_leader(s, group_id) || plan__record_is_stale(s, p))
         return false;
     for (uint32_t i = 0; i < PLAN_REPLICAS_PER_GROUP; i++) {
         members += p->replica_ids[i] != 0;

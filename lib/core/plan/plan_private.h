@@ -12,7 +12,7 @@ const struct plan_partition *plan__record(const struct plan_snapshot *s, uint64_
 /* Choose a live node with free space in each of three zones. Return false if that is impossible. */
 bool plan__pick_nodes(const struct plan_snapshot *s, uint32_t *ret_nodes);
 bool plan__find_node(const struct plan_snapshot *s, struct tc_slice name, uint32_t *ret_node);
-bool plan__all_answer(const struct plan_snapshot *s);
+bool plan__all_reachable(const struct plan_snapshot *s);
 /* Return how many reachable nodes have a replica of the group. */
 uint32_t plan__holders(const struct plan_snapshot *s, uint64_t group_id);
 bool plan__has_leader(const struct plan_snapshot *s, uint64_t group_id);
@@ -30,13 +30,13 @@ uint32_t plan__leaderless(const struct plan_snapshot *s);
 struct plan_action *plan__place(const struct plan_snapshot *s, struct plan_out *out,
                                 enum plan_action_type type);
 /* Return true if a replica reports a newer membership than the placement record. */
-bool plan__outgrown(const struct plan_snapshot *s, const struct plan_partition *p);
+bool plan__record_is_stale(const struct plan_snapshot *s, const struct plan_partition *p);
 /* Create the replicas that the placement record lists and their nodes lack. */
-void plan__replicas(const struct plan_snapshot *s, const struct plan_partition *p,
-                    struct plan_out *out);
+void plan__create_replicas(const struct plan_snapshot *s, const struct plan_partition *p,
+                           struct plan_out *out);
 /* Create the index's missing replicas. Return true if all its groups have a leader. */
-bool plan__index_made(const struct plan_snapshot *s, const struct plan_index *index,
-                      struct plan_out *out);
+bool plan__create_index_replicas(const struct plan_snapshot *s, const struct plan_index *index,
+                                 struct plan_out *out);
 
 /* grow.c */
 /* The groups of a table or global index, and how many it should have. */
@@ -66,13 +66,14 @@ void plan__orphans(const struct plan_snapshot *s, struct plan_out *out);
 
 /* plan_drop.c */
 /* Plan the deletion of every reported replica of the table. Return true if there are none. */
-bool plan__nobody_holds(const struct plan_snapshot *s, uint64_t table_id, struct plan_out *out);
+bool plan__delete_reported_replicas(const struct plan_snapshot *s, uint64_t table_id,
+                                    struct plan_out *out);
 /* Return true if, according to the catalog, an unreachable node may hold a replica of the table. */
 bool plan__hidden_replicas(const struct plan_snapshot *s, uint64_t table_id);
 /* Return true if no replica of the table remains, reported or hidden (always true for ID 0).
  * Otherwise plan the deletion of the reported ones.
  */
-bool plan__gone(const struct plan_snapshot *s, uint64_t table_id, struct plan_out *out);
+bool plan__delete_replicas(const struct plan_snapshot *s, uint64_t table_id, struct plan_out *out);
 void plan__deleting(const struct plan_snapshot *s, uint32_t table, struct plan_out *out);
 void plan__dropped(const struct plan_snapshot *s, struct plan_out *out);
 

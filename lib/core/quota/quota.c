@@ -60,7 +60,7 @@ static uint64_t most(uint64_t a, uint64_t b) {
     return a > b ? a : b;
 }
 
-static int64_t within(int64_t value, int64_t low, int64_t high) {
+static int64_t clamp_i64(int64_t value, int64_t low, int64_t high) {
     return value < low ? low : value > high ? high : value;
 }
 
@@ -69,11 +69,11 @@ static int64_t within(int64_t value, int64_t low, int64_t high) {
 /* Return the rate to distribute: the limit, adjusted by part of the credit or debt. */
 static uint64_t budget_of(const struct quota *q) {
     int64_t limit = (int64_t)q->limit.rate_mu;
-    return (uint64_t)within(limit + q->credit_mu / CREDIT_SPREAD_S, limit / 4, INT64_MAX);
+    return (uint64_t)clamp_i64(limit + q->credit_mu / CREDIT_SPREAD_S, limit / 4, INT64_MAX);
 }
 
 /* Return the budget in permille of the limit, at least 1. The limit must not be 0. */
-static uint64_t plenty_of(const struct quota *q) {
+static uint64_t budget_permille(const struct quota *q) {
     return most(budget_of(q) * PERMILLE / q->limit.rate_mu, 1);
 }
 
@@ -81,7 +81,7 @@ static uint64_t plenty_of(const struct quota *q) {
  * used since, and the local value omits usage reported to another gac. Both can only be too high,
  * so the lower one is kept.
  */
-static void credit_flows(struct quota *q, const struct quota_report *report, uint64_t now_ns) {
+static void update_credit(struct quota *q, const struct quota_report *report, uint64_t now_ns) {
     int64_t limit = (int64_t)q->limit.rate_mu, saved = limit * q->limit.saved_ms / 1000;
     uint64_t passed_us = now_ns > q->at_ns ? (now_ns - q->at_ns) / 1000 : 0;
     if (q->at_ns == 0 || now_ns > q->at_ns + 2 * DEMAND_NS)
@@ -94,8 +94,8 @@ static void credit_flows(struct quota *q, const struct quota_report *report, uin
         q->at_ns += passed_us * 1000;
     }
     if (report->knows_credit && !TC_MUTANT("quota-account-not-transferred"))
-        q->credit_mu = within(q->credit_mu, INT64_MIN, report->credit_mu);
-    q->credit_mu = within(q->credit_mu, -limit * OWED_S, saved);
+        q->credit_mu = clamp_i64(q->credit_mu, INT64_MIN, report->credit_mu);
+    q->credit_mu = clamp_i64(q->credit_mu, -limit * OWED_S, saved);
 }
 
 /* ---- routers */
@@ -136,8 +136,8 @@ static struct router *add_router(struct quota *q, struct tc_slice name, uint64_t
 
 /* Return the usage since the router's last report to any gac. After an outage only one second's
  * worth is charged, because charging all of it would stall the table. */
-static uint64_t take_used(struct router *r, const struct quota_report *report,
-                          uint64_t *ret_refused_mu) {
+static uint64_t usage_since_last_report(struct router *r, const struct quota_report *report,
+                                        uint64_t *ret_refused_mu) {
     bool first = r->seen_ns == 0 || report->used_mu < r->used_mu ||
                  report->refused_mu < r->refused_mu; /* a new or restarted router */
     uint64_t used_mu = first ? UINT64_MAX : report->used_mu - r->used_mu;
@@ -152,8 +152,8 @@ static uint64_t take_used(struct router *r, const struct quota_report *report,
 
 /* Update the router's demand per second. The first request in a report starts the measured period,
  * so it is not counted. */
-static void take_demand(struct router *r, const struct quota_report *report, uint64_t asked_mu,
-                        uint64_t now_ns) {
+static void update_demand(struct router *r, const struct quota_report *report, uint64_t asked_mu,
+                          uint64_t now_ns) {
     uint64_t k = least(asked_mu, RATE_MU_MAX), demand_mu = 0;
     if (k > QUOTA_UNIT_MU)
         demand_mu = (k - QUOTA_UNIT_MU) * US_PER_S / most(report->since_first_ns / 1000, BURST_US);
@@ -166,12 +166,13 @@ static void take_demand(struct router *r, const struct quota_report *report, uin
 
 /* A gac that has just taken over a table knows only a few routers' demand. Until the others have
  * reported, cap each router at its grant from the previous gac, or at a small initial rate. */
-static void take_cap(const struct quota *q, struct router *r, const struct quota_report *report,
-                     uint32_t routers, uint64_t now_ns) {
+static void update_takeover_cap(const struct quota *q, struct router *r,
+                                const struct quota_report *report, uint32_t routers,
+                                uint64_t now_ns) {
     if (r->seen_ns >= q->born_ns || now_ns > q->born_ns + DEMAND_NS)
         return;
     if (report->hold_mu > 0) {
-        r->cap_mu = least(report->hold_mu, RATE_MU_MAX) * plenty_of(q) / PERMILLE;
+        r->cap_mu = least(report->hold_mu, RATE_MU_MAX) * budget_permille(q) / PERMILLE;
         r->cap_ns = q->born_ns + DEMAND_NS;
     } else {
         r->cap_mu = budget_of(q) * 2 / (routers ? routers : 1);
@@ -198,8 +199,9 @@ static uint64_t water_level(const struct quota *q, uint64_t budget_mu, uint64_t 
 }
 
 /* Return the router's rate when total demand exceeds the budget. */
-static uint64_t scarce(const struct quota *q, struct router *me, uint64_t total_mu, uint64_t count,
-                       uint64_t interval_ns, struct quota_grant *g, uint64_t now_ns) {
+static uint64_t rate_when_scarce(const struct quota *q, struct router *me, uint64_t total_mu,
+                                 uint64_t count, uint64_t interval_ns, struct quota_grant *g,
+                                 uint64_t now_ns) {
     uint64_t wanted_mu = me->demand_mu + me->demand_mu / 4, budget_mu = budget_of(q);
     uint64_t level_mu = water_level(q, budget_mu, now_ns);
     g->next_ms = (uint32_t)most(NEXT_MS_MIN, least(count * 1000 / ASKS_PER_S, NEXT_MS_MAX));
@@ -216,8 +218,8 @@ static uint64_t scarce(const struct quota *q, struct router *me, uint64_t total_
     return least(wanted_mu, level_mu);
 }
 
-static struct quota_grant grant(struct quota *q, struct router *me, uint64_t interval_ns,
-                                uint64_t now_ns) {
+static struct quota_grant compute_grant(struct quota *q, struct router *me, uint64_t interval_ns,
+                                        uint64_t now_ns) {
     struct quota_grant g = {.credit_mu = q->credit_mu};
     uint64_t total_mu = 0, count = 0, budget_mu = budget_of(q);
     me->until_ns = now_ns + DEMAND_NS;
@@ -228,13 +230,13 @@ static struct quota_grant grant(struct quota *q, struct router *me, uint64_t int
         count += counts;
     }
     if (total_mu > budget_mu)
-        g.rate_mu = scarce(q, me, total_mu, count, interval_ns, &g, now_ns);
+        g.rate_mu = rate_when_scarce(q, me, total_mu, count, interval_ns, &g, now_ns);
     else
         g.rate_mu = me->demand_mu + me->demand_mu / 4 + (budget_mu - total_mu) / most(count, 1);
     if (now_ns < me->cap_ns && !TC_MUTANT("quota-takeover-overshares"))
         g.rate_mu = least(g.rate_mu, me->cap_mu);
     q->budget_mu = budget_mu;
-    g.hold_mu = least(q->limit.rate_mu, g.rate_mu * PERMILLE / plenty_of(q));
+    g.hold_mu = least(q->limit.rate_mu, g.rate_mu * PERMILLE / budget_permille(q));
     return g;
 }
 
@@ -242,21 +244,21 @@ struct quota_grant quota_take_report(struct quota *q, const struct quota_limit *
                                      const struct quota_report *report, uint32_t routers,
                                      uint64_t now_ns) {
     q->limit = *limit;
-    credit_flows(q, report, now_ns);
+    update_credit(q, report, now_ns);
     struct router *me = find_router(q, report->router);
     if (me == NULL)
         me = add_router(q, report->router, now_ns);
     if (me == NULL || limit->rate_mu == 0)
         return (struct quota_grant){.next_ms = NEXT_MS_MAX, .credit_mu = q->credit_mu};
-    uint64_t refused_mu, used_mu = take_used(me, report, &refused_mu);
+    uint64_t refused_mu, used_mu = usage_since_last_report(me, report, &refused_mu);
     uint64_t interval_ns = me->seen_ns && now_ns > me->seen_ns ? now_ns - me->seen_ns : 0;
     if (!TC_MUTANT("quota-usage-not-charged"))
-        q->credit_mu =
-            within(q->credit_mu - (int64_t)used_mu, -(int64_t)limit->rate_mu * OWED_S, INT64_MAX);
-    take_demand(me, report, used_mu + refused_mu, now_ns);
-    take_cap(q, me, report, routers, now_ns);
+        q->credit_mu = clamp_i64(q->credit_mu - (int64_t)used_mu, -(int64_t)limit->rate_mu * OWED_S,
+                                 INT64_MAX);
+    update_demand(me, report, used_mu + refused_mu, now_ns);
+    update_takeover_cap(q, me, report, routers, now_ns);
     me->seen_ns = now_ns;
-    return grant(q, me, interval_ns, now_ns);
+    return compute_grant(q, me, interval_ns, now_ns);
 }
 
 size_t quota_ring_pick(uint64_t table_id, const char *const *nodes, size_t count, size_t rank) {

@@ -18,7 +18,7 @@ static uint64_t most(uint64_t a, uint64_t b) {
 }
 
 /* Return the burst that any router may start with: 0.1 s of an even share of the limit. */
-static uint64_t allowance(const struct quota_share *s) {
+static uint64_t initial_burst(const struct quota_share *s) {
     return most(FLOOR_UNITS * QUOTA_UNIT_MU, s->limit.rate_mu / 10 / most(s->routers, 1));
 }
 
@@ -33,9 +33,9 @@ static void set_rate(struct quota_share *s, uint64_t rate_mu, uint64_t burst_mu,
 /* Start with one second of the whole limit. The first report accounts for what was used. */
 void quota_share_init(struct quota_share *s, const struct quota_limit *limit, uint64_t now_ns) {
     *s = (struct quota_share){.limit = *limit};
-    struct bucket_config config = {.burst_mu = most(allowance(s), limit->rate_mu)};
+    struct bucket_config config = {.burst_mu = most(initial_burst(s), limit->rate_mu)};
     bucket_init(&s->bucket, &config, now_ns);
-    set_rate(s, limit->rate_mu, most(allowance(s), limit->rate_mu), now_ns);
+    set_rate(s, limit->rate_mu, most(initial_burst(s), limit->rate_mu), now_ns);
 }
 
 void quota_share_set_limit(struct quota_share *s, const struct quota_limit *limit,
@@ -45,16 +45,16 @@ void quota_share_set_limit(struct quota_share *s, const struct quota_limit *limi
     if (same)
         return;
     /* The new limit applies immediately; the next grant divides it among the routers. */
-    set_rate(s, limit->rate_mu, most(allowance(s), limit->rate_mu / 2), now_ns);
+    set_rate(s, limit->rate_mu, most(initial_burst(s), limit->rate_mu / 2), now_ns);
     s->lease_ns = 0;
 }
 
 /* Handle an expired grant, and switch to the fallback rate if no gac responds. If a grant was valid
  * when responses stopped, wait QUOTA_LEASE_MS before switching. */
-static void settle(struct quota_share *s, uint64_t now_ns) {
+static void update_fallback(struct quota_share *s, uint64_t now_ns) {
     if (s->leased && now_ns >= s->lease_ns) {
         s->leased = false;
-        set_rate(s, s->bucket.rate_mu_per_s, allowance(s), now_ns);
+        set_rate(s, s->bucket.rate_mu_per_s, initial_burst(s), now_ns);
     }
     bool held = s->silent_ns < s->lease_ns;
     if (s->alone || s->silent_ns == 0 ||
@@ -65,7 +65,7 @@ static void settle(struct quota_share *s, uint64_t now_ns) {
     if (held)
         rate_mu = most(rate_mu, s->grant.hold_mu);
     s->alone = true;
-    set_rate(s, rate_mu, most(allowance(s), rate_mu / 1000 * KEEP_MS), now_ns);
+    set_rate(s, rate_mu, most(initial_burst(s), rate_mu / 1000 * KEEP_MS), now_ns);
 }
 
 static void note_request(struct quota_share *s, uint64_t now_ns) {
@@ -76,7 +76,7 @@ static void note_request(struct quota_share *s, uint64_t now_ns) {
 bool quota_share_open(struct quota_share *s, uint64_t now_ns) {
     if (s->limit.rate_mu == 0)
         return true;
-    settle(s, now_ns);
+    update_fallback(s, now_ns);
     note_request(s, now_ns);
     if (bucket_open(&s->bucket, now_ns))
         return true;
@@ -147,7 +147,7 @@ void quota_share_answered(struct quota_share *s, const struct quota_grant *grant
     s->next_ns = now_ns + (uint64_t)grant->next_ms * MS_NS;
     s->grant = *grant;
     s->routers = routers;
-    set_rate(s, grant->rate_mu, most(allowance(s), grant->rate_mu / 1000 * KEEP_MS), now_ns);
+    set_rate(s, grant->rate_mu, most(initial_burst(s), grant->rate_mu / 1000 * KEEP_MS), now_ns);
     bucket_add(&s->bucket, grant->rate_mu / 1000 * GRANT_MS);
 }
 
@@ -159,5 +159,5 @@ void quota_share_unanswered(struct quota_share *s, uint32_t routers, uint64_t no
         s->first_ns = s->asked_first_ns;
     if (s->silent_count++ == 0)
         s->silent_ns = s->asked_ns;
-    settle(s, now_ns);
+    update_fallback(s, now_ns);
 }

@@ -4,64 +4,64 @@
 
 #include <stddef.h>
 
-static struct reshape_action act(enum reshape_action_type type, uint32_t index) {
+static struct reshape_action make_action(enum reshape_action_type type, uint32_t index) {
     return (struct reshape_action){.type = type, .index = index, .waits = ""};
 }
 
-static struct reshape_action enter(enum reshape_step step) {
-    struct reshape_action a = act(RESHAPE_ENTER, 0);
+static struct reshape_action enter_step(enum reshape_step step) {
+    struct reshape_action a = make_action(RESHAPE_ENTER, 0);
     a.step = step;
     return a;
 }
 
-static struct reshape_action saying(struct reshape_action a, const char *text) {
+static struct reshape_action with_reason(struct reshape_action a, const char *text) {
     a.waits = text;
     return a;
 }
 
 static struct reshape_action wait_for(const char *text) {
-    return saying(act(RESHAPE_WAIT, 0), text);
+    return with_reason(make_action(RESHAPE_WAIT, 0), text);
 }
 
 /* ---- before any change */
 
-static struct reshape_action asked(const struct reshape_view *v) {
+static struct reshape_action next_when_asked(const struct reshape_view *v) {
     for (uint32_t i = 0; i < v->parent_count; i++)
         if (!v->parents[i].led)
             return wait_for("a group of it has no leader that answers: start its nodes");
     if (!v->table_serves)
         return wait_for("the table is being created");
     if (!v->reserved)
-        return act(RESHAPE_RESERVE, 0);
-    return enter(v->kind == RESHAPE_MERGE ? RESHAPE_ALIGNING : RESHAPE_MAKING);
+        return make_action(RESHAPE_RESERVE, 0);
+    return enter_step(v->kind == RESHAPE_MERGE ? RESHAPE_ALIGNING : RESHAPE_MAKING);
 }
 
 /* ---- a merge, before the MERGE entry is requested */
 
-static struct reshape_action aligning(const struct reshape_view *v) {
+static struct reshape_action next_when_aligning(const struct reshape_view *v) {
     if (v->parents[1].sealed) /* the seal was requested before the membership changed */
-        return enter(RESHAPE_MAKING);
+        return enter_step(RESHAPE_MAKING);
     if (!v->parents[0].led || !v->parents[1].led)
         return wait_for("one of the groups has no leader that answers: start its nodes");
     if (v->moving)
         return wait_for("a replica moves to the nodes of the other group: `tercet heal`");
-    return v->aligned ? enter(RESHAPE_SEALING) : act(RESHAPE_MOVE, 1);
+    return v->aligned ? enter_step(RESHAPE_SEALING) : make_action(RESHAPE_MOVE, 1);
 }
 
-static struct reshape_action sealing(const struct reshape_view *v) {
+static struct reshape_action next_when_sealing(const struct reshape_view *v) {
     if (v->parents[1].sealed)
-        return enter(RESHAPE_MAKING);
+        return enter_step(RESHAPE_MAKING);
     if (!v->parents[0].led || !v->parents[1].led)
         return wait_for("one of the groups has no leader that answers: start its nodes");
-    return v->aligned ? act(RESHAPE_SEAL, 1) : enter(RESHAPE_ALIGNING);
+    return v->aligned ? make_action(RESHAPE_SEAL, 1) : enter_step(RESHAPE_ALIGNING);
 }
 
 /* The right group is sealed and cannot move, so bring the left group to its nodes. */
-static struct reshape_action bring_left(const struct reshape_view *v) {
+static struct reshape_action move_left_parent(const struct reshape_view *v) {
     if (!v->quorum_covered)
         return v->moving ? wait_for("a replica of the left group moves to the right one's nodes")
-                         : act(RESHAPE_MOVE, 0);
-    return act(RESHAPE_TRANSFER, 0);
+                         : make_action(RESHAPE_MOVE, 0);
+    return make_action(RESHAPE_TRANSFER, 0);
 }
 
 /* ---- creating the children */
@@ -79,61 +79,62 @@ static bool lost_its_seal(const struct reshape_view *v, uint32_t parent) {
     return v->parents[parent].led && !v->parents[parent].sealed;
 }
 
-static struct reshape_action making(const struct reshape_view *v) {
+static struct reshape_action next_when_making(const struct reshape_view *v) {
     bool durable = true;
     for (uint32_t i = 0; i < v->child_count; i++)
         durable = durable && is_durable(&v->children[i]);
     if (durable)
-        return enter(RESHAPE_RECORDING);
+        return enter_step(RESHAPE_RECORDING);
     if (v->kind == RESHAPE_MERGE && !v->parents[0].sealed && lost_its_seal(v, 1))
-        return enter(RESHAPE_SEALING);
+        return enter_step(RESHAPE_SEALING);
     bool covered = v->kind == RESHAPE_SPLIT || v->parents[0].sealed ||
                    (v->leader_covered && v->quorum_covered);
     if (v->parents[0].led)
-        return covered ? act(RESHAPE_ASK, 0) : bring_left(v);
+        return covered ? make_action(RESHAPE_ASK, 0) : move_left_parent(v);
     return wait_for("neither the group nor both of its children have a leader that answers");
 }
 
 /* Recording a child needs its leader, which reports the current members. */
-static struct reshape_action recording(const struct reshape_view *v) {
+static struct reshape_action next_when_recording(const struct reshape_view *v) {
     bool listed = true;
     if (lost_its_seal(v, 0))
-        return enter(RESHAPE_MAKING);
+        return enter_step(RESHAPE_MAKING);
     for (uint32_t i = 0; i < v->child_count; i++) {
         if (!v->children[i].recorded)
-            return v->children[i].led ? act(RESHAPE_RECORD_CHILD, i)
+            return v->children[i].led ? make_action(RESHAPE_RECORD_CHILD, i)
                                       : wait_for("a child has no leader that answers");
         listed = listed && v->children[i].listed;
     }
     for (uint32_t i = 0; i < v->parent_count; i++)
         listed = listed && !v->parents[i].listed;
-    return listed ? enter(RESHAPE_RETIRING) : act(RESHAPE_RECORD_TABLE, 0);
+    return listed ? enter_step(RESHAPE_RETIRING) : make_action(RESHAPE_RECORD_TABLE, 0);
 }
 
 /* ---- retiring the parents */
 
-static bool is_whole(const struct reshape_group *g) {
+static bool has_all_replicas(const struct reshape_group *g) {
     bool retired = !g->recorded && g->holders == 0; /* the child was itself split or merged */
     return retired || (g->led && g->members > 0 && g->present == g->members);
 }
 
 static struct reshape_action delete_copies(const struct reshape_view *v, uint32_t index) {
-    struct reshape_action a = act(RESHAPE_DELETE_COPIES, index);
+    struct reshape_action a = make_action(RESHAPE_DELETE_COPIES, index);
     a.sole = v->parents[index].holders == 1 && v->nodes_answer;
-    return saying(a, "a store keeps the parent: for repeated requests, or until it is archived");
+    return with_reason(a,
+                       "a store keeps the parent: for repeated requests, or until it is archived");
 }
 
 /* Stores refuse to delete a parent that may still be needed, so waiting here only saves calls. */
-static struct reshape_action retiring(const struct reshape_view *v) {
+static struct reshape_action next_when_retiring(const struct reshape_view *v) {
     if (v->children[0].listed && lost_its_seal(v, 0))
-        return enter(RESHAPE_MAKING);
+        return enter_step(RESHAPE_MAKING);
     for (uint32_t i = 0; i < v->parent_count; i++) {
         if (v->parents[i].holders == 0)
             continue;
         if (v->step_age_ms < RESHAPE_REPEAT_MS)
             return wait_for("repeated requests may need the parent for 30 s");
         for (uint32_t k = 0; k < v->child_count; k++)
-            if (!is_whole(&v->children[k]))
+            if (!has_all_replicas(&v->children[k]))
                 return wait_for("a child lacks a replica, which may have to come from the parent");
         return delete_copies(v, i);
     }
@@ -141,41 +142,41 @@ static struct reshape_action retiring(const struct reshape_view *v) {
         return wait_for("a storage node is silent and may hold a replica of the parent");
     for (uint32_t i = 0; i < v->parent_count; i++)
         if (v->parents[i].recorded)
-            return act(RESHAPE_FORGET_PARENT, i);
-    return enter(RESHAPE_DONE);
+            return make_action(RESHAPE_FORGET_PARENT, i);
+    return enter_step(RESHAPE_DONE);
 }
 
 /* ---- closed operations */
 
 /* If the table was deleted, remove any child record that was written after the deletion. */
-static struct reshape_action closed(const struct reshape_view *v) {
+static struct reshape_action next_when_closed(const struct reshape_view *v) {
     for (uint32_t i = 0; v->table_goes && i < v->child_count; i++)
         if (v->children[i].recorded)
-            return act(RESHAPE_FORGET_CHILD, i);
-    return v->step_age_ms >= RESHAPE_KEEP_MS ? act(RESHAPE_FORGET, 0) : wait_for("");
+            return make_action(RESHAPE_FORGET_CHILD, i);
+    return v->step_age_ms >= RESHAPE_KEEP_MS ? make_action(RESHAPE_FORGET, 0) : wait_for("");
 }
 
 struct reshape_action reshape_next(const struct reshape_view *v) {
     TC_ASSERT(v->parent_count <= RESHAPE_PARENTS_MAX && v->child_count <= RESHAPE_CHILDREN_MAX);
     TC_ASSERT(v->parent_count == (v->kind == RESHAPE_MERGE ? 2u : 1u));
     if (v->table_goes && !reshape_is_closed(v->step))
-        return saying(enter(RESHAPE_REFUSED), "the table is being deleted");
+        return with_reason(enter_step(RESHAPE_REFUSED), "the table is being deleted");
     switch (v->step) {
     case RESHAPE_ASKED:
-        return asked(v);
+        return next_when_asked(v);
     case RESHAPE_MAKING:
-        return making(v);
+        return next_when_making(v);
     case RESHAPE_RECORDING:
-        return recording(v);
+        return next_when_recording(v);
     case RESHAPE_RETIRING:
-        return retiring(v);
+        return next_when_retiring(v);
     case RESHAPE_DONE:
     case RESHAPE_REFUSED:
-        return closed(v);
+        return next_when_closed(v);
     case RESHAPE_ALIGNING:
-        return aligning(v);
+        return next_when_aligning(v);
     case RESHAPE_SEALING:
-        return sealing(v);
+        return next_when_sealing(v);
     case RESHAPE_STEPS:
         break;
     }

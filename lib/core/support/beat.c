@@ -1,14 +1,14 @@
 /* Sending and receiving node heartbeats and acknowledgments, and detecting unreachable peers. */
 #include "core/support/support_private.h"
 
-static struct listed *listed(const struct slot *t, size_t *ret_count) {
+static struct listed *pending_wakes(const struct slot *t, size_t *ret_count) {
     *ret_count = t->wakes.len / sizeof(struct listed);
     return (struct listed *)(void *)t->wakes.data;
 }
 
 /* ---- timers */
 
-static void note_silence(struct support *s, struct slot *t, uint64_t now_ns) {
+static void detect_unreachable(struct support *s, struct slot *t, uint64_t now_ns) {
     if (!t->silent && t->heard_ns + s->p.suspect_ns <= now_ns) {
         TC_PROBE("support: a peer's beats stopped");
         TC_TRACE(s->p.trace, "no beat of slot %" PRIu32 " -> silent", t->index);
@@ -25,7 +25,7 @@ void support_tick(struct support *s, uint64_t now_ns) {
     size_t count;
     struct slot *slots = support__slots(s, &count);
     for (size_t i = 0; i < count; i++)
-        note_silence(s, &slots[i], now_ns);
+        detect_unreachable(s, &slots[i], now_ns);
 }
 
 static uint64_t min_u64(uint64_t a, uint64_t b) {
@@ -66,7 +66,7 @@ void support_void(struct support *s, uint64_t now_ns) {
 
 static void fill_wakes(struct support *s, struct slot *t, struct support_beat *b) {
     size_t count;
-    struct listed *l = listed(t, &count);
+    struct listed *l = pending_wakes(t, &count);
     tc_buf_clear(&s->beat_wakes);
     b->partial = count > SUPPORT_WAKES_MAX;
     b->wake_count = b->partial ? SUPPORT_WAKES_MAX : count;
@@ -150,7 +150,7 @@ tc_err support_recv_beat(struct support *s, uint64_t now_ns, const struct suppor
 
 static void forget_wakes(struct slot *t, uint64_t echo_ns) {
     size_t count, done = 0;
-    struct listed *l = listed(t, &count);
+    struct listed *l = pending_wakes(t, &count);
     while (done < count && l[done].sent_ns != 0 && l[done].sent_ns <= echo_ns)
         done++;
     if (done == 0)
@@ -161,7 +161,7 @@ static void forget_wakes(struct slot *t, uint64_t echo_ns) {
 
 /* Return true if the peer has restarted or raised its epoch, which invalidates its quiet followers'
  * confirmations. */
-static bool renewed(const struct slot *t, const struct support_ack *a) {
+static bool has_new_boot_or_epoch(const struct slot *t, const struct support_ack *a) {
     return a->boot > t->acker_boot || (a->boot == t->acker_boot && a->epoch > t->acker_epoch);
 }
 
@@ -171,7 +171,7 @@ void support_recv_ack(struct support *s, uint64_t now_ns, const struct support_a
         a->to_boot != s->p.boot || a->echo_ns > now_ns)
         return;
     struct slot *t = support__slot(s, found);
-    bool renew = renewed(t, a);
+    bool renew = has_new_boot_or_epoch(t, a);
     if (!renew && (a->boot < t->acker_boot || a->epoch < t->acker_epoch)) {
         TC_PROBE("support: an acknowledgement of an older epoch was dropped");
         return;

@@ -31,7 +31,7 @@ bool paxos__knows_newer_config(const struct paxos *p, const struct peer *f) {
 /* Request the page after the last position known to be common to both logs, not after the end of
  * the local log. The local log may already contain a whole page and still diverge after it.
  */
-void paxos__pull(struct paxos *p, struct peer *best) {
+void paxos__request_page(struct paxos *p, struct peer *best) {
     struct paxos_mark after = paxos__last(p);
     if (p->joined_replica_id == best->replica_id && p->joined.index < after.index &&
         paxos__log_holds(&p->log, &p->joined))
@@ -45,7 +45,7 @@ void paxos__pull(struct paxos *p, struct peer *best) {
 }
 
 /* Return true if the entry is readable on the promising peer or is already in the local log. */
-static bool usable(const struct paxos *p, const struct paxos_entry *e) {
+static bool is_adoptable(const struct paxos *p, const struct paxos_entry *e) {
     struct paxos_mark m = {.index = e->index, .ballot = e->ballot, .chain = e->chain};
     return !(e->flags & PAXOS_FAULTY) || paxos__log_holds(&p->log, &m);
 }
@@ -54,7 +54,7 @@ static bool usable(const struct paxos *p, const struct paxos_entry *e) {
  * across campaigns; otherwise a log too long to copy in one campaign would never be adopted. Pages
  * can be delayed or duplicated, so an earlier page only marks the progress as doubtful: the peer's
  * log may have changed since. */
-static void note_joined(struct paxos *p, uint32_t from, uint64_t begin, uint64_t end) {
+static void record_adopted_page(struct paxos *p, uint32_t from, uint64_t begin, uint64_t end) {
     uint64_t last = paxos__log_last(&p->log);
     const struct peer *best = paxos__best_promiser(p);
     bool known = p->joined_replica_id == from && paxos__log_holds(&p->log, &p->joined);
@@ -77,15 +77,15 @@ tc_err paxos__adopt(struct paxos *p, const struct paxos_msg *m) {
         TC_PROBE("paxos: the suffix of a promise does not join the own log");
         p->restore = m->mark.index > p->commit ? m->mark : (struct paxos_mark){0};
         p->out->restore_index = p->restore.index;
-        paxos__give_up_campaign(p, "the better log begins above or beside the own one");
+        paxos__abandon_campaign(p, "the better log begins above or beside the own one");
         return TC_OK;
     }
-    while (count < m->entry_count && usable(p, &m->entries[count]))
+    while (count < m->entry_count && is_adoptable(p, &m->entries[count]))
         count++;
     tc_err err = paxos__store_entries(p, m->entries, count);
     if (err != TC_OK)
         return err;
-    note_joined(p, m->from, m->mark.index, m->mark.index + count);
+    record_adopted_page(p, m->from, m->mark.index, m->mark.index + count);
     TRACE(p, "adopt %zu entries of %" PRIu32 " -> log ends at " AT_FMT, count, m->from,
           AT_ARGS(paxos__last(p)));
     TC_PROBE("paxos: a candidate adopted a foreign suffix");
@@ -95,6 +95,6 @@ tc_err paxos__adopt(struct paxos *p, const struct paxos_msg *m) {
     struct paxos_mark want = {.index = e->index, .ballot = e->ballot, .chain = e->chain};
     TRACE(p, "entry " AT_FMT " is unreadable at %" PRIu32 " -> look for an intact copy",
           AT_ARGS(want), m->from);
-    paxos__look_for(p, want, m->from);
+    paxos__fetch_unreadable(p, want, m->from);
     return TC_OK;
 }

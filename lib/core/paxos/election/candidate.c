@@ -15,17 +15,17 @@ void paxos__send_prepare(struct paxos *p, const struct peer *to, struct paxos_ma
 }
 
 void paxos__campaign(struct paxos *p, uint64_t resigned_ballot) {
-    TC_ASSERT(p->role == PAXOS_FOLLOWER && paxos__able(p));
+    TC_ASSERT(p->role == PAXOS_FOLLOWER && paxos__can_lead(p));
     uint64_t ballot =
         paxos_ballot(TC_MUTANT("forget-ballot-rounds") ? 1 : p->round_seen + 1, p->replica_id);
     TC_ASSERT(p->round_seen < (1ull << PAXOS_ROUND_BITS) - 1 && ballot > p->promised);
     if (resigned_ballot == 0) {
         TC_PROBE("paxos: a campaign because no leader was heard");
-        paxos__renounce(p);
+        paxos__revoke_node_lease(p);
     } else {
         TC_PROBE("paxos: a campaign on a resignation");
     }
-    paxos__unfortify(p);
+    paxos__leave_quiet(p);
     p->seen_number = 0;
     p->role = PAXOS_CANDIDATE;
     p->phase = PHASE_PREPARE;
@@ -67,10 +67,11 @@ static bool promised_is_quorum(const struct paxos *p) {
     for (size_t i = 0; i < p->peer_count; i++)
         if (p->peers[i].promised)
             replica_ids[count++] = p->peers[i].replica_id;
-    return paxos__has(p, replica_ids, count) || paxos__forced_has(p, replica_ids, count);
+    return paxos__is_quorum(p, replica_ids, count) ||
+           paxos__is_forced_quorum(p, replica_ids, count);
 }
 
-void paxos__give_up_campaign(struct paxos *p, const char *why) {
+void paxos__abandon_campaign(struct paxos *p, const char *why) {
     TC_ASSERT(p->role == PAXOS_CANDIDATE);
     paxos__follow(p, 0, why);
     p->suspect_at_ns = p->now_ns + p->opt.lease_ns + paxos__jitter(p, p->opt.suspect_ns);
@@ -83,32 +84,32 @@ void paxos__candidate_advance(struct paxos *p) {
     if (!promised_is_quorum(p)) {
         struct peer *ahead = paxos__best_promiser(p);
         if (ahead && paxos__knows_newer_config(p, ahead) && p->want.index == 0)
-            paxos__pull(p, ahead);
+            paxos__request_page(p, ahead);
         return;
     }
-    if (paxos__want_blocks(p)) {
+    if (paxos__unreadable_blocks(p)) {
         p->out->stuck = true;
         return;
     }
     struct peer *best = paxos__best_promiser(p);
     if (best && !TC_MUTANT("leader-skips-adoption")) {
-        paxos__pull(p, best);
+        paxos__request_page(p, best);
         return;
     }
     if (p->log.faulty_count > 0) {
-        paxos__look_for_own(p);
+        paxos__fetch_own_unreadable(p);
         return;
     }
     if (!promised_is_quorum(p))
         return; /* dropping an unreadable entry changed the configuration */
-    if (!paxos__able(p)) {
+    if (!paxos__can_lead(p)) {
         TC_PROBE("paxos: a candidate adopted a configuration that excludes it or its B-tree");
-        paxos__give_up_campaign(p, "adopted configuration gives it no B-tree");
+        paxos__abandon_campaign(p, "adopted configuration gives it no B-tree");
         return;
     }
     if (!paxos__log_reaches_tree(p)) {
         TC_PROBE("paxos: survivors have a B-tree ahead of all their logs");
-        paxos__give_up_campaign(p, "its B-tree holds entries that no log has");
+        paxos__abandon_campaign(p, "its B-tree holds entries that no log has");
         return;
     }
     paxos__lead(p);
@@ -135,7 +136,7 @@ void paxos__tick_candidate(struct paxos *p) {
         paxos__send_fetch(p, &p->want);
 }
 
-static tc_err refused(struct paxos *p, const struct paxos_msg *m) {
+static tc_err handle_rejected_prepare(struct paxos *p, const struct paxos_msg *m) {
     paxos__see_round(p, m->seen_ballot);
     TRACE(p, "recv refusal of " B_FMT " from %" PRIu32 ", promised " B_FMT " -> %s",
           B_ARGS(m->ballot), m->from, B_ARGS(m->seen_ballot),
@@ -154,7 +155,7 @@ tc_err paxos__recv_promise(struct paxos *p, const struct paxos_msg *m) {
         return TC_OK;
     }
     if (m->flags & PAXOS_F_REFUSED)
-        return refused(p, m);
+        return handle_rejected_prepare(p, m);
     if (!paxos__entries_valid(p, m, p->ballot - 1))
         return TC_ECORRUPT;
     /* Record only the first promise: dropping an unreadable entry may have lowered from->last

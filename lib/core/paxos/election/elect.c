@@ -15,7 +15,7 @@ void paxos__follow(struct paxos *p, uint64_t ballot, const char *why) {
     if (p->role == PAXOS_LEADER)
         paxos__wake_all(p);
     if (p->ballot != ballot) {
-        paxos__unfortify(p);
+        paxos__leave_quiet(p);
         p->seen_number = 0;
     }
     p->role = PAXOS_FOLLOWER;
@@ -42,15 +42,15 @@ bool paxos_knows_leader(const struct paxos *p, uint64_t now_ns) {
 
 /* Return true if the replicas that hear no leader, including this one, are a quorum of the newest
  * known configuration: the current one, or one that a peer reported. */
-static bool silence_is_quorum(const struct paxos *p) {
+static bool quorum_hears_no_leader(const struct paxos *p) {
     uint32_t replica_ids[PAXOS_PEERS_MAX + 1] = {p->replica_id};
     size_t count = 1;
     for (size_t i = 0; i < p->peer_count; i++)
         if (p->peers[i].silent)
             replica_ids[count++] = p->peers[i].replica_id;
-    const struct quorum_config *shown = paxos__shown(p);
+    const struct quorum_config *shown = paxos__reported_config(p);
     bool newer = shown && shown->version > paxos__config(p)->version;
-    return newer ? quorum_has(shown, replica_ids, count) : paxos__has(p, replica_ids, count);
+    return newer ? quorum_has(shown, replica_ids, count) : paxos__is_quorum(p, replica_ids, count);
 }
 
 static void send_prevote(struct paxos *p, struct peer *to) {
@@ -64,17 +64,17 @@ static void send_prevote(struct paxos *p, struct peer *to) {
     paxos__send(p, &m, AFTER_NOTHING);
 }
 
-void paxos__forget_shown(struct paxos *p) {
+void paxos__forget_reported_config(struct paxos *p) {
     tc_buf_deinit(&p->shown);
 }
 
-const struct quorum_config *paxos__shown(const struct paxos *p) {
+const struct quorum_config *paxos__reported_config(const struct paxos *p) {
     return p->shown.len ? (const struct quorum_config *)(const void *)p->shown.data : NULL;
 }
 
 /* If a peer reports a newer configuration, include its voters in the pre-vote. */
-static void note_shown(struct paxos *p, const struct quorum_config *c) {
-    const struct quorum_config *shown = paxos__shown(p);
+static void record_reported_config(struct paxos *p, const struct quorum_config *c) {
+    const struct quorum_config *shown = paxos__reported_config(p);
     if (c == NULL || c->version <= paxos__config(p)->version ||
         (shown && c->version <= shown->version))
         return;
@@ -89,11 +89,11 @@ static void note_shown(struct paxos *p, const struct quorum_config *c) {
 
 /* A log replica cannot lead, so it prompts the storage replicas instead, once per pre-vote
  * round. */
-static void nudge(struct paxos *p) {
+static void nudge_storage_replicas(struct paxos *p) {
     TC_PROBE("paxos: a log replica nudged");
     TRACE(p, "a quorum hears no leader -> nudge those who can lead");
     p->phase = PHASE_IDLE;
-    const struct quorum_config *shown = paxos__shown(p);
+    const struct quorum_config *shown = paxos__reported_config(p);
     for (size_t i = 0; i < p->peer_count; i++) {
         if (!quorum_may_lead(paxos__config(p), p->peers[i].replica_id) &&
             !(shown && quorum_may_lead(shown, p->peers[i].replica_id)))
@@ -156,15 +156,15 @@ static bool quorum_is_behind_archive(const struct paxos *p) {
 }
 
 static void maybe_campaign(struct paxos *p) {
-    if (p->phase != PHASE_PREVOTE || p->ask_veto || !silence_is_quorum(p))
+    if (p->phase != PHASE_PREVOTE || p->ask_veto || !quorum_hears_no_leader(p))
         return;
     if (!quorum_may_vote(paxos__config(p), p->replica_id))
         return; /* a non-member sends pre-votes only to learn that it was removed */
-    if (!paxos__able(p)) {
-        nudge(p);
+    if (!paxos__can_lead(p)) {
+        nudge_storage_replicas(p);
         return;
     }
-    if (paxos__outlived(p)) {
+    if (paxos__is_abandoned(p)) {
         TC_PROBE("paxos: a replica that was given up does not campaign");
         TRACE(p, "a quorum hears no leader, but others went on without it -> ask only");
         return;
@@ -198,7 +198,7 @@ static void maybe_campaign(struct paxos *p) {
 
 /* Record when the leader was last heard from, so that a new leader counts its downtime from then. A
  * quiet leader was heard through node heartbeats until about suspect_ns ago. */
-static void note_missed(struct paxos *p) {
+static void record_missed_leader(struct paxos *p) {
     if (p->leader == 0 || p->missed_ns != 0)
         return;
     uint64_t last_ns = p->now_ns - p->opt.suspect_ns;
@@ -206,13 +206,13 @@ static void note_missed(struct paxos *p) {
     p->missed_ns = p->heard_ns > last_ns ? p->heard_ns : last_ns;
 }
 
-static void ask_round(struct paxos *p) {
+static void start_prevote(struct paxos *p) {
     TC_ASSERT(p->role == PAXOS_FOLLOWER);
-    note_missed(p);
+    record_missed_leader(p);
     p->phase = PHASE_PREVOTE;
     p->ask_ns = p->now_ns;
     p->ask_veto = false;
-    paxos__forget_shown(p);
+    paxos__forget_reported_config(p);
     paxos__sync_peers(p);
     p->suspect_at_ns = p->now_ns + p->opt.beat_ns + paxos__jitter(p, p->opt.beat_ns / 2);
     uint64_t granted_ns = paxos__granted_until(p);
@@ -225,16 +225,16 @@ static void ask_round(struct paxos *p) {
 }
 
 void paxos__tick_follower(struct paxos *p) {
-    if (paxos__take_back(p))
+    if (paxos__reclaim_leadership(p))
         return;
-    if (paxos__follower_rests(p)) {
+    if (paxos__follower_is_quiet(p)) {
         p->phase = PHASE_IDLE;
         return;
     }
     if (p->now_ns < p->suspect_at_ns)
         return;
     if (!quorum_may_vote(paxos__config(p), p->replica_id) &&
-        !paxos__log_named(&p->log, p->replica_id)) {
+        !paxos__log_has_member(&p->log, p->replica_id)) {
         p->suspect_at_ns = p->now_ns + p->opt.suspect_ns; /* a learner does not start pre-votes */
         return;
     }
@@ -242,7 +242,7 @@ void paxos__tick_follower(struct paxos *p) {
         p->suspect_at_ns = p->quarantine_until_ns + paxos__jitter(p, p->opt.beat_ns / 2);
         return;
     }
-    ask_round(p);
+    start_prevote(p);
 }
 
 tc_err paxos__recv_nudge(struct paxos *p, const struct paxos_msg *m) {
@@ -250,8 +250,8 @@ tc_err paxos__recv_nudge(struct paxos *p, const struct paxos_msg *m) {
         return TC_ECORRUPT;
     bool asking = p->phase == PHASE_PREVOTE && p->ask_ns + p->opt.beat_ns > p->now_ns;
     bool waits = p->restore.index != 0; /* waiting for the archive; the timer will retry */
-    if (p->role != PAXOS_FOLLOWER || !paxos__able(p) || paxos__quarantined(p) || asking || waits ||
-        paxos__hears_leader(p)) {
+    if (p->role != PAXOS_FOLLOWER || !paxos__can_lead(p) || paxos__quarantined(p) || asking ||
+        waits || paxos__hears_leader(p)) {
         TRACE(p, "recv nudge from %" PRIu32 " -> ignore, %s", m->from,
               paxos__hears_leader(p) ? "hears a leader"
               : asking               ? "asks already"
@@ -260,22 +260,22 @@ tc_err paxos__recv_nudge(struct paxos *p, const struct paxos_msg *m) {
     }
     TC_PROBE("paxos: a nudged replica asked at once");
     TRACE(p, "recv nudge from %" PRIu32 " -> suspect at once", m->from);
-    ask_round(p);
-    note_shown(p, m->config);
+    start_prevote(p);
+    record_reported_config(p, m->config);
     return TC_OK;
 }
 
 /* A peer that sends a pre-vote is not quiet, so the leader resumes its heartbeats. Leaders send no
  * pre-votes, so one from this replica's leader at the current ballot means that it has stepped
  * down. */
-static void attend(struct paxos *p, const struct paxos_msg *m) {
+static void wake_on_prevote(struct paxos *p, const struct paxos_msg *m) {
     struct peer *f = paxos__peer(p, m->from);
     if (p->role == PAXOS_LEADER && f && f->asked_quiet) {
         paxos__wake_peer(p, f);
         p->beat_at_ns = p->now_ns;
     }
     if (p->role == PAXOS_FOLLOWER && m->from == p->leader && m->seen_ballot >= p->ballot) {
-        paxos__unfortify(p);
+        paxos__leave_quiet(p);
         p->woken_until_ns = 0;
     }
 }
@@ -288,7 +288,7 @@ static bool expects_leader(const struct paxos *p) {
 
 tc_err paxos__recv_prevote(struct paxos *p, const struct paxos_msg *m) {
     uint32_t flags = 0;
-    attend(p, m);
+    wake_on_prevote(p, m);
     if (paxos__hears_leader(p) || expects_leader(p))
         flags |= PAXOS_F_HEARS;
     if (paxos__quarantined(p))
@@ -315,7 +315,7 @@ tc_err paxos__recv_prevote_reply(struct paxos *p, const struct paxos_msg *m) {
         return TC_ECORRUPT;
     if (from == NULL || p->phase != PHASE_PREVOTE || m->echo_ns != p->ask_ns)
         return TC_OK;
-    note_shown(p, m->config);
+    record_reported_config(p, m->config);
     from = paxos__peer(p, m->from); /* the peer list may have been rebuilt */
     if (from == NULL)
         return TC_OK;
@@ -336,8 +336,8 @@ tc_err paxos__recv_prevote_reply(struct paxos *p, const struct paxos_msg *m) {
 tc_err paxos__recv_resign(struct paxos *p, const struct paxos_msg *m) {
     if (paxos_ballot_replica_id(m->ballot) != m->from)
         return TC_EINVAL;
-    bool able =
-        paxos__able(p) && !paxos__quarantined(p) && p->log.faulty_count == 0 && !paxos__outlived(p);
+    bool able = paxos__can_lead(p) && !paxos__quarantined(p) && p->log.faulty_count == 0 &&
+                !paxos__is_abandoned(p);
     if (m->ballot != p->promised || p->role != PAXOS_FOLLOWER || !able) {
         TRACE(p, "recv resign " B_FMT " from %" PRIu32 ", promised " B_FMT " -> ignore",
               B_ARGS(m->ballot), m->from, B_ARGS(p->promised));

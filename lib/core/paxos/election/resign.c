@@ -11,7 +11,7 @@ enum {
     ANSWER_BEATS = 2, /* heartbeat intervals allowed to respond, and again to catch up */
 };
 
-static uint64_t patience_ns(const struct paxos *p) {
+static uint64_t phase_deadline_ns(const struct paxos *p) {
     return p->now_ns + ANSWER_BEATS * p->opt.beat_ns;
 }
 
@@ -26,24 +26,24 @@ static bool can_campaign(const struct paxos *p, const struct peer *f) {
 }
 
 /* Return true if f has responded since the transfer began and lags by at most one window. */
-static bool answered(const struct paxos *p, const struct peer *f) {
+static bool is_ready_successor(const struct paxos *p, const struct peer *f) {
     bool fresh = f->echo_ns >= p->resign_asked_ns || TC_MUTANT("transfer-without-probe");
     return can_campaign(p, f) && fresh && f->has_tree && f->mode == PEER_REPLICATE &&
            f->match + p->opt.window_count_max >= paxos__log_last(&p->log);
 }
 
-static bool is_wanted(const struct paxos *p, const struct peer *f) {
+static bool is_transfer_target(const struct paxos *p, const struct peer *f) {
     return p->resign_target == 0 || p->resign_target == f->replica_id;
 }
 
 /* Send a heartbeat to every peer that could take over. Return how many there are. */
-static size_t beat_successors(struct paxos *p) {
+static size_t probe_successors(struct paxos *p) {
     size_t asked = 0;
     for (size_t i = 0; i < p->peer_count; i++) {
         struct peer *f = &p->peers[i];
-        if (!is_wanted(p, f) || !can_campaign(p, f))
+        if (!is_transfer_target(p, f) || !can_campaign(p, f))
             continue;
-        paxos__send_beat(p, f);
+        paxos__send_heartbeat(p, f);
         asked++;
     }
     return asked;
@@ -58,12 +58,12 @@ static bool leads_alone(const struct paxos *p) {
     return !others || paxos__quorum_heard(p) + p->opt.suspect_ns <= p->now_ns;
 }
 
-static void stop(struct paxos *p, uint32_t successor) {
+static void stop_serving(struct paxos *p, uint32_t successor) {
     TC_ASSERT(p->role == PAXOS_LEADER && !p->resigning);
     p->asking = false;
     p->resigning = true;
     p->resign_target = successor;
-    p->resign_at_ns = patience_ns(p);
+    p->resign_at_ns = phase_deadline_ns(p);
     TRACE(p, "resign " B_FMT " -> no lease, no proposals, wait for %" PRIu32, B_ARGS(p->ballot),
           successor);
 }
@@ -88,12 +88,12 @@ tc_err paxos__resign(struct paxos *p, uint32_t target, bool leaves) {
     paxos__wake_all(p);
     p->resign_target = target;
     p->resign_asked_ns = p->now_ns;
-    p->resign_at_ns = patience_ns(p);
+    p->resign_at_ns = phase_deadline_ns(p);
     p->resign_leaves = leaves;
-    if (beat_successors(p) == 0) {
+    if (probe_successors(p) == 0) {
         if (!leaves && !leads_alone(p))
             return TC_EBUSY;
-        stop(p, /* successor= */ 0);
+        stop_serving(p, /* successor= */ 0);
         return TC_OK;
     }
     p->asking = true;
@@ -103,25 +103,26 @@ tc_err paxos__resign(struct paxos *p, uint32_t target, bool leaves) {
 }
 
 /* No peer responded, or the successor did not catch up. No RESIGN was sent, so keep leading. */
-static void give_up(struct paxos *p) {
+static void abandon_transfer(struct paxos *p) {
     TC_PROBE("paxos: a hand-over was given up, nobody took it");
     TRACE(p, "nobody takes over -> lead on");
     p->asking = p->resigning = false;
 }
 
-static void await_answer(struct paxos *p) {
+static void await_successor(struct paxos *p) {
     const struct peer *best = NULL;
     for (size_t i = 0; i < p->peer_count; i++) {
         const struct peer *f = &p->peers[i];
-        if (is_wanted(p, f) && answered(p, f) && (best == NULL || f->match > best->match))
+        if (is_transfer_target(p, f) && is_ready_successor(p, f) &&
+            (best == NULL || f->match > best->match))
             best = f;
     }
     if (best)
-        stop(p, best->replica_id);
+        stop_serving(p, best->replica_id);
     else if (p->now_ns >= p->resign_at_ns && p->resign_leaves)
-        stop(p, /* successor= */ 0);
+        stop_serving(p, /* successor= */ 0);
     else if (p->now_ns >= p->resign_at_ns)
-        give_up(p);
+        abandon_transfer(p);
 }
 
 static void step_down(struct paxos *p, const struct peer *successor) {
@@ -132,7 +133,7 @@ static void step_down(struct paxos *p, const struct peer *successor) {
             .type = PAXOS_RESIGN, .to = successor->replica_id, .ballot = p->ballot};
         paxos__send(p, &m, AFTER_NOTHING);
         p->handed_ballot = p->resign_leaves ? 0 : p->ballot;
-        p->take_back_at_ns = patience_ns(p);
+        p->take_back_at_ns = phase_deadline_ns(p);
     }
     p->resigning = false;
     if (TC_MUTANT("lease-kept-after-transfer"))
@@ -144,7 +145,7 @@ static void step_down(struct paxos *p, const struct peer *successor) {
 
 void paxos__advance_resign(struct paxos *p) {
     if (p->asking)
-        await_answer(p);
+        await_successor(p);
     if (!p->resigning)
         return;
     const struct peer *successor = paxos__peer(p, p->resign_target);
@@ -154,16 +155,16 @@ void paxos__advance_resign(struct paxos *p) {
     else if (late && p->resign_leaves)
         step_down(p, successor);
     else if (late)
-        give_up(p);
+        abandon_transfer(p);
 }
 
-bool paxos__take_back(struct paxos *p) {
+bool paxos__reclaim_leadership(struct paxos *p) {
     uint64_t ballot = p->handed_ballot;
     if (ballot == 0 || p->now_ns < p->take_back_at_ns)
         return false;
     p->handed_ballot = 0;
-    if (p->promised != ballot || p->leader != 0 || !paxos__able(p) || p->log.faulty_count > 0 ||
-        paxos__outlived(p))
+    if (p->promised != ballot || p->leader != 0 || !paxos__can_lead(p) || p->log.faulty_count > 0 ||
+        paxos__is_abandoned(p))
         return false;
     TC_PROBE("paxos: a leader that handed over to nobody leads again");
     TRACE(p, "nobody took " B_FMT " over -> campaign, its end is in writing", B_ARGS(ballot));

@@ -8,8 +8,8 @@ static uint64_t min_u64(uint64_t a, uint64_t b) {
 }
 
 /* If the log contains the new base, keep the entries after it. Otherwise empty the log. */
-static void move_up(struct paxos *p, struct paxos_mark base, const struct quorum_config *config,
-                    bool held) {
+static void advance_base(struct paxos *p, struct paxos_mark base,
+                         const struct quorum_config *config, bool held) {
     TC_ASSERT(base.index > p->log.base.index && (held || base.index > p->commit));
     if (held) {
         p->commit = p->commit > base.index ? p->commit : base.index;
@@ -38,7 +38,7 @@ tc_err paxos__installed(struct paxos *p, const struct paxos_event *ev) {
     if (p->role != PAXOS_FOLLOWER && p->role != PAXOS_EXCLUDED)
         paxos__follow(p, 0, "snapshot installed");
     if (!older)
-        move_up(p, *base, ev->installed.config, held);
+        advance_base(p, *base, ev->installed.config, held);
     if (p->log_only && !log_only)
         TC_PROBE("paxos: a log replica got its B-tree");
     p->log_only = log_only;
@@ -65,14 +65,14 @@ bool paxos__log_reaches_tree(const struct paxos *p) {
            (at.chain == 0 || paxos__log_holds(&p->log, &at));
 }
 
-bool paxos__tree_astray(const struct paxos *p) {
+bool paxos__tree_diverged(const struct paxos *p) {
     struct paxos_mark at = {.index = p->checkpoint, .chain = p->checkpoint_chain};
     return !p->log_only && at.chain != 0 && at.index > p->log.base.index && at.index <= p->commit &&
            !paxos__log_holds(&p->log, &at) && !TC_MUTANT("recovery-keeps-newer-tree");
 }
 
 uint64_t paxos_trim_max(const struct paxos *p) {
-    if (paxos__tree_astray(p))
+    if (paxos__tree_diverged(p))
         return p->log.base.index;
     uint64_t max = min_u64(TC_MUTANT("trim-unarchived-log") ? UINT64_MAX : p->archived, p->commit);
     max = min_u64(max, p->log_only ? p->applied : p->checkpoint);

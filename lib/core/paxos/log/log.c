@@ -15,7 +15,7 @@ uint64_t paxos_chain(uint64_t group_id, uint64_t chain_before, const struct paxo
     return tc_hash64(tc_slice(bytes, sizeof bytes), CHAIN_SEED);
 }
 
-static struct paxos_entry *slots(const struct paxos_log *l) {
+static struct paxos_entry *entry_slots(const struct paxos_log *l) {
     return (struct paxos_entry *)(void *)l->mem.data;
 }
 
@@ -27,7 +27,7 @@ void paxos__log_init(struct paxos_log *l, uint64_t group_id, struct paxos_mark b
 
 void paxos__log_deinit(struct paxos_log *l) {
     for (size_t i = 0; i < l->count; i++)
-        tc_blob_unref(slots(l)[l->head + i].body);
+        tc_blob_unref(entry_slots(l)[l->head + i].body);
     tc_buf_deinit(&l->mem);
     tc_buf_deinit(&l->configs);
     *l = (struct paxos_log){0};
@@ -40,7 +40,7 @@ uint64_t paxos__log_last(const struct paxos_log *l) {
 struct paxos_entry *paxos__log_at(const struct paxos_log *l, uint64_t index) {
     if (index <= l->base.index || index > paxos__log_last(l))
         return NULL;
-    return &slots(l)[l->head + (index - l->base.index - 1)];
+    return &entry_slots(l)[l->head + (index - l->base.index - 1)];
 }
 
 struct paxos_mark paxos__log_mark(const struct paxos_log *l, uint64_t index) {
@@ -100,7 +100,7 @@ static void find_faulty(struct paxos_log *l) {
     if (l->faulty_count == 0)
         return;
     for (size_t i = 0; i < l->count; i++)
-        if (slots(l)[l->head + i].flags & PAXOS_FAULTY) {
+        if (entry_slots(l)[l->head + i].flags & PAXOS_FAULTY) {
             l->faulty_first = l->base.index + 1 + i;
             return;
         }
@@ -127,10 +127,10 @@ void paxos__log_cut(struct paxos_log *l, uint64_t index) {
 }
 
 /* Move entries down only when at least half the slots are free, so trimming is amortized O(1). */
-static void compact(struct paxos_log *l) {
+static void compact_slots(struct paxos_log *l) {
     if (l->head < 64 || l->head < l->count)
         return;
-    memmove(slots(l), slots(l) + l->head, l->count * sizeof(struct paxos_entry));
+    memmove(entry_slots(l), entry_slots(l) + l->head, l->count * sizeof(struct paxos_entry));
     l->head = 0;
     l->mem.len = l->count * sizeof(struct paxos_entry);
     tc_buf_shrink(&l->mem); /* a node has thousands of groups, and most are idle */
@@ -152,7 +152,7 @@ void paxos__log_trim(struct paxos_log *l, uint64_t index) {
     if (l->body_from <= index)
         l->body_from = index + 1;
     paxos__log_config_trim(l, index);
-    compact(l);
+    compact_slots(l);
     if (faulty)
         find_faulty(l);
 }
@@ -178,7 +178,7 @@ void paxos__log_repair(struct paxos_log *l, uint64_t index, struct tc_blob *body
         paxos__log_config_insert(l, e);
 }
 
-bool paxos__log_spoil(struct paxos_log *l, uint64_t index) {
+bool paxos__log_mark_faulty(struct paxos_log *l, uint64_t index) {
     struct paxos_entry *e = paxos__log_at(l, index);
     if (e == NULL || e->body != NULL || e->body_len == 0 || (e->flags & PAXOS_FAULTY))
         return false;

@@ -59,7 +59,7 @@ void paxos__log_reset(struct paxos_log *l, struct paxos_mark base,
 void paxos__log_repair(struct paxos_log *l, uint64_t index, struct tc_blob *body);
 /* Flag the entry at index as FAULTY. Return false if there is no such entry, it is already FAULTY,
  * or its body is empty or in memory. */
-bool paxos__log_spoil(struct paxos_log *l, uint64_t index);
+bool paxos__log_mark_faulty(struct paxos_log *l, uint64_t index);
 void paxos__log_clear_faulty(struct paxos_log *l, uint64_t index);
 /* Release the oldest bodies, up to limit_index, until at most max_bytes remain. */
 void paxos__log_evict(struct paxos_log *l, uint64_t limit_index, uint64_t max_bytes);
@@ -78,7 +78,7 @@ uint64_t paxos__log_config_forced(const struct paxos_log *l);
 /* Replace the configuration in effect at the base. */
 void paxos__log_base_config(struct paxos_log *l, const struct quorum_config *config);
 /* Return true if replica_id is a member of any configuration in this log. */
-bool paxos__log_named(const struct paxos_log *l, uint32_t replica_id);
+bool paxos__log_has_member(const struct paxos_log *l, uint32_t replica_id);
 /* Return the index of the first unreadable CONF entry up to limit; 0 if there is none. */
 uint64_t paxos__log_faulty_conf(const struct paxos_log *l, uint64_t limit);
 /* Verify that the configurations are in log order and that each belongs to a CONF entry. */

@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "core/paxos/log/log.h"
 
-static struct paxos_log_config *configs(const struct paxos_log *l) {
+static struct paxos_log_config *config_list(const struct paxos_log *l) {
     return (struct paxos_log_config *)(void *)l->configs.data;
 }
 
@@ -41,22 +41,23 @@ void paxos__log_config_insert(struct paxos_log *l, const struct paxos_entry *e) 
     if (decode_config(e, &config) != TC_OK)
         return;
     for (size_t i = 0; i < at; i++)
-        if (configs(l)[i].index == e->index)
+        if (config_list(l)[i].index == e->index)
             return; /* the entry was decoded before it became unreadable */
     config_push(l, e->index, &config);
-    for (; at > 0 && configs(l)[at - 1].index > e->index; at--)
-        configs(l)[at] = configs(l)[at - 1];
-    configs(l)[at] = (struct paxos_log_config){.index = e->index, .config = config};
+    for (; at > 0 && config_list(l)[at - 1].index > e->index; at--)
+        config_list(l)[at] = config_list(l)[at - 1];
+    config_list(l)[at] = (struct paxos_log_config){.index = e->index, .config = config};
 }
 
 void paxos__log_config_cut(struct paxos_log *l, uint64_t index) {
-    while (config_count(l) > 1 && configs(l)[config_count(l) - 1].index >= index)
+    while (config_count(l) > 1 && config_list(l)[config_count(l) - 1].index >= index)
         l->configs.len -= sizeof(struct paxos_log_config);
 }
 
 void paxos__log_config_trim(struct paxos_log *l, uint64_t index) {
-    while (config_count(l) > 1 && configs(l)[1].index <= index) {
-        memmove(configs(l), configs(l) + 1, l->configs.len - sizeof(struct paxos_log_config));
+    while (config_count(l) > 1 && config_list(l)[1].index <= index) {
+        memmove(config_list(l), config_list(l) + 1,
+                l->configs.len - sizeof(struct paxos_log_config));
         l->configs.len -= sizeof(struct paxos_log_config);
     }
 }
@@ -64,9 +65,9 @@ void paxos__log_config_trim(struct paxos_log *l, uint64_t index) {
 static const struct paxos_log_config *config_at(const struct paxos_log *l, uint64_t index) {
     size_t at = config_count(l);
     TC_ASSERT(at > 0);
-    while (at > 1 && configs(l)[at - 1].index > index)
+    while (at > 1 && config_list(l)[at - 1].index > index)
         at--;
-    return &configs(l)[at - 1];
+    return &config_list(l)[at - 1];
 }
 
 const struct quorum_config *paxos__log_config(const struct paxos_log *l, uint64_t index) {
@@ -79,9 +80,9 @@ uint64_t paxos__log_config_index(const struct paxos_log *l, uint64_t index) {
 
 uint64_t paxos__log_config_forced(const struct paxos_log *l) {
     for (size_t i = config_count(l); i-- > 1;)
-        if (paxos_generation(configs(l)[i].config.version) >
-            paxos_generation(configs(l)[i - 1].config.version))
-            return configs(l)[i].index;
+        if (paxos_generation(config_list(l)[i].config.version) >
+            paxos_generation(config_list(l)[i - 1].config.version))
+            return config_list(l)[i].index;
     return 0;
 }
 
@@ -90,13 +91,13 @@ size_t paxos__log_config_count(const struct paxos_log *l) {
 }
 
 void paxos__log_base_config(struct paxos_log *l, const struct quorum_config *config) {
-    TC_ASSERT(configs(l)[0].index <= l->base.index);
-    configs(l)[0].config = *config;
+    TC_ASSERT(config_list(l)[0].index <= l->base.index);
+    config_list(l)[0].config = *config;
 }
 
-bool paxos__log_named(const struct paxos_log *l, uint32_t replica_id) {
+bool paxos__log_has_member(const struct paxos_log *l, uint32_t replica_id) {
     for (size_t i = 0; i < config_count(l); i++)
-        if (quorum_may_vote(&configs(l)[i].config, replica_id))
+        if (quorum_may_vote(&config_list(l)[i].config, replica_id))
             return true;
     return false;
 }
@@ -113,11 +114,11 @@ uint64_t paxos__log_faulty_conf(const struct paxos_log *l, uint64_t limit) {
 }
 
 bool paxos__log_config_check(const struct paxos_log *l) {
-    if (config_count(l) == 0 || configs(l)[0].index > l->base.index)
+    if (config_count(l) == 0 || config_list(l)[0].index > l->base.index)
         return false;
     for (size_t i = 1; i < config_count(l); i++) {
-        const struct paxos_entry *e = paxos__log_at(l, configs(l)[i].index);
-        if (e == NULL || e->type != PAXOS_CONF || e->index <= configs(l)[i - 1].index)
+        const struct paxos_entry *e = paxos__log_at(l, config_list(l)[i].index);
+        if (e == NULL || e->type != PAXOS_CONF || e->index <= config_list(l)[i - 1].index)
             return false;
     }
     return true;

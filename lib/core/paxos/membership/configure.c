@@ -36,7 +36,8 @@ static bool is_replacement(const struct quorum_config *now, const struct quorum_
 }
 
 /* Return the ID of the one member that changes from LOG to STORAGE, or 0 for any other change. */
-static uint32_t upgraded(const struct quorum_config *now, const struct quorum_config *next) {
+static uint32_t promoted_replica_id(const struct quorum_config *now,
+                                    const struct quorum_config *next) {
     uint32_t replica_id = 0;
     if (quorum_is_joint(next) || now->sets[0].count != next->sets[0].count)
         return 0;
@@ -99,7 +100,7 @@ tc_err paxos__append_conf(struct paxos *p, const struct quorum_config *c, struct
     return err;
 }
 
-static tc_err may_change(const struct paxos *p, const struct quorum_config *next) {
+static tc_err check_can_configure(const struct paxos *p, const struct quorum_config *next) {
     const struct quorum_config *now = paxos__config(p);
     if (p->role != PAXOS_LEADER || p->resigning)
         return TC_ENOTLEADER;
@@ -121,8 +122,8 @@ static bool is_restatement(const struct quorum_config *now, const struct quorum_
     return !quorum_is_joint(next) && same_set(&now->sets[0], &next->sets[0]);
 }
 
-static tc_err may_step(struct paxos *p, const struct quorum_config *next) {
-    uint32_t up = upgraded(paxos__config(p), next);
+static tc_err check_member_change(struct paxos *p, const struct quorum_config *next) {
+    uint32_t up = promoted_replica_id(paxos__config(p), next);
     if (up == 0 && !is_replacement(paxos__config(p), next))
         return TC_EINVAL;
     const struct peer *f = up ? paxos__peer(p, up) : NULL;
@@ -133,11 +134,11 @@ static tc_err may_step(struct paxos *p, const struct quorum_config *next) {
 
 tc_err paxos__configure(struct paxos *p, const struct paxos_event *ev) {
     const struct quorum_config *next = ev->configure.config;
-    TC_TRY(may_change(p, next));
+    TC_TRY(check_can_configure(p, next));
     if (ev->configure.driver.len > PAXOS_BODY_BYTES_MAX - 2 - QUORUM_ENCODED_BYTES_MAX)
         return TC_ELIMIT;
     if (!is_restatement(paxos__config(p), next))
-        TC_TRY(may_step(p, next));
+        TC_TRY(check_member_change(p, next));
     p->out->first_index = paxos__log_last(&p->log) + 1;
     if (TC_MUTANT("no-joint-config") && quorum_is_joint(next)) {
         struct quorum_config at_once = {.version = next->version, .sets[0] = next->sets[1]};

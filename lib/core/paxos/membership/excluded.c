@@ -6,7 +6,7 @@
 
 bool paxos__excluded(const struct paxos *p) {
     return !quorum_may_vote(paxos__config(p), p->replica_id) &&
-           paxos__config_index(p) <= p->commit && paxos__log_named(&p->log, p->replica_id);
+           paxos__config_index(p) <= p->commit && paxos__log_has_member(&p->log, p->replica_id);
 }
 
 bool paxos__notify_removed(struct paxos *p, const struct paxos_msg *m) {
@@ -30,8 +30,8 @@ tc_err paxos__recv_removed(struct paxos *p, const struct paxos_msg *m) {
     if (m->config == NULL || !quorum_valid(m->config))
         return TC_ECORRUPT;
     if (m->config->version < paxos__config(p)->version ||
-        quorum_may_vote(m->config, p->replica_id) || !paxos__log_named(&p->log, p->replica_id) ||
-        TC_MUTANT("removed-replica-not-told"))
+        quorum_may_vote(m->config, p->replica_id) ||
+        !paxos__log_has_member(&p->log, p->replica_id) || TC_MUTANT("removed-replica-not-told"))
         return TC_OK;
     TRACE(p, "recv removed from %" PRIu32 ", configuration %" PRIu64 " -> outcast", m->from,
           m->config->version);

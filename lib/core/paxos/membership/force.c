@@ -16,7 +16,7 @@ static const struct force *force_of(const struct paxos *p) {
     return p->force.len ? (const struct force *)(const void *)p->force.data : NULL;
 }
 
-static struct tc_slice driver_of(const struct paxos *p) {
+static struct tc_slice force_driver_data(const struct paxos *p) {
     return tc_slice(p->force.data + sizeof(struct force), p->force.len - sizeof(struct force));
 }
 
@@ -33,7 +33,7 @@ static bool is_lost(const struct force *f, uint32_t replica_id) {
     return false;
 }
 
-static struct quorum_replica_ids left_of(const struct paxos *p, const struct force *f) {
+static struct quorum_replica_ids surviving_voters(const struct paxos *p, const struct force *f) {
     struct quorum_replica_ids voters = quorum_voters(paxos__config(p)), left = {.count = 0};
     for (uint32_t i = 0; i < voters.count; i++)
         if (!is_lost(f, voters.replica_ids[i]))
@@ -41,11 +41,11 @@ static struct quorum_replica_ids left_of(const struct paxos *p, const struct for
     return left;
 }
 
-bool paxos__forced_has(const struct paxos *p, const uint32_t *replica_ids, size_t count) {
+bool paxos__is_forced_quorum(const struct paxos *p, const uint32_t *replica_ids, size_t count) {
     const struct force *f = force_of(p);
     if (f == NULL)
         return false;
-    struct quorum_replica_ids left = left_of(p, f);
+    struct quorum_replica_ids left = surviving_voters(p, f);
     for (uint32_t i = 0; i < left.count; i++) {
         size_t at = 0;
         while (at < count && replica_ids[at] != left.replica_ids[i])
@@ -58,8 +58,8 @@ bool paxos__forced_has(const struct paxos *p, const uint32_t *replica_ids, size_
 
 /* ---- generations */
 
-bool paxos__outlived(const struct paxos *p) {
-    const struct quorum_config *shown = paxos__shown(p);
+bool paxos__is_abandoned(const struct paxos *p) {
+    const struct quorum_config *shown = paxos__reported_config(p);
     uint64_t version = paxos__config(p)->version;
     if (shown && shown->version > version)
         version = shown->version;
@@ -85,9 +85,9 @@ bool paxos_may_install(const struct paxos *p, const struct paxos_mark *at) {
 
 /* ---- starting a forced campaign */
 
-static tc_err check(const struct paxos *p, const struct force *f) {
-    struct quorum_replica_ids left = left_of(p, f);
-    if (!paxos__able(p) || is_lost(f, p->replica_id) || p->role == PAXOS_EXCLUDED)
+static tc_err check_can_force(const struct paxos *p, const struct force *f) {
+    struct quorum_replica_ids left = surviving_voters(p, f);
+    if (!paxos__can_lead(p) || is_lost(f, p->replica_id) || p->role == PAXOS_EXCLUDED)
         return TC_EINVAL;
     if (quorum_has(paxos__config(p), left.replica_ids, left.count))
         return TC_EEXISTS;
@@ -99,7 +99,7 @@ static tc_err check(const struct paxos *p, const struct force *f) {
 }
 
 /* Archived entries were committed, so the local log must contain them before it is forced. */
-static tc_err hold_archived(struct paxos *p, const struct paxos_mark *end) {
+static tc_err require_archived_entries(struct paxos *p, const struct paxos_mark *end) {
     if (end->index <= p->log.base.index || paxos__log_holds(&p->log, end) ||
         TC_MUTANT("recovery-ignores-archive"))
         return TC_OK;
@@ -118,9 +118,9 @@ tc_err paxos__force(struct paxos *p, const struct paxos_event *ev) {
         ev->force.driver.len > PAXOS_BODY_BYTES_MAX - 2 - QUORUM_ENCODED_BYTES_MAX)
         return TC_EINVAL;
     memcpy(f.lost, ev->force.lost, f.count * sizeof f.lost[0]);
-    TC_TRY(check(p, &f));
-    TC_TRY(hold_archived(p, &ev->force.archived));
-    bool alone = left_of(p, &f).count == 1;
+    TC_TRY(check_can_force(p, &f));
+    TC_TRY(require_archived_entries(p, &ev->force.archived));
+    bool alone = surviving_voters(p, &f).count == 1;
     if (alone && !paxos__log_reaches_tree(p))
         return TC_ENOTFOUND;
     if (alone && p->log.faulty_count > 0)
@@ -145,7 +145,7 @@ void paxos__force_config(struct paxos *p) {
     const struct quorum_config *now = paxos__config(p);
     if (f == NULL)
         return;
-    struct quorum_replica_ids left = left_of(p, f);
+    struct quorum_replica_ids left = surviving_voters(p, f);
     if (!quorum_has(now, left.replica_ids,
                     /* An adopted configuration may already give the survivors a quorum. */
                     left.count)) {
@@ -155,7 +155,7 @@ void paxos__force_config(struct paxos *p) {
             next.version = now->version + 1;
         for (uint32_t i = 0; i < left.count; i++)
             next.sets[0].members[next.sets[0].count++] = *quorum_find(now, left.replica_ids[i]);
-        tc_err err = paxos__append_conf(p, &next, driver_of(p));
+        tc_err err = paxos__append_conf(p, &next, force_driver_data(p));
         TC_ASSERT(err == TC_OK);
     }
     tc_buf_deinit(&p->force);

@@ -13,7 +13,8 @@ uint64_t paxos__config_index(const struct paxos *p) {
     return paxos__log_config_index(&p->log, UINT64_MAX);
 }
 
-uint64_t paxos__reached(const struct paxos *p, const struct quorum_value *values, size_t count) {
+uint64_t paxos__quorum_reached(const struct paxos *p, const struct quorum_value *values,
+                               size_t count) {
     const struct quorum_config *c = TC_MUTANT("commit-by-old-config")
                                         ? paxos__log_config(&p->log, p->commit)
                                         : paxos__config(p);
@@ -25,7 +26,7 @@ uint64_t paxos__reached(const struct paxos *p, const struct quorum_value *values
     return quorum_reached(c, values, count);
 }
 
-bool paxos__has(const struct paxos *p, const uint32_t *replica_ids, size_t count) {
+bool paxos__is_quorum(const struct paxos *p, const uint32_t *replica_ids, size_t count) {
     if (TC_MUTANT("joint-quorum-one-set")) {
         struct quorum_config half = *paxos__config(p);
         half.sets[1].count = 0;
@@ -34,7 +35,7 @@ bool paxos__has(const struct paxos *p, const uint32_t *replica_ids, size_t count
     return quorum_has(paxos__config(p), replica_ids, count);
 }
 
-bool paxos__able(const struct paxos *p) {
+bool paxos__can_lead(const struct paxos *p) {
     return !p->log_only && quorum_may_lead(paxos__config(p), p->replica_id);
 }
 
@@ -43,7 +44,7 @@ struct roll {
     size_t count;
 };
 
-static void enroll(struct paxos *p, struct roll *r, uint32_t replica_id, bool learner) {
+static void add_peer(struct paxos *p, struct roll *r, uint32_t replica_id, bool learner) {
     if (replica_id == p->replica_id || r->count == PAXOS_PEERS_MAX)
         return;
     for (size_t i = 0; i < r->count; i++)
@@ -57,10 +58,10 @@ static void enroll(struct paxos *p, struct roll *r, uint32_t replica_id, bool le
         f->next = paxos__log_last(&p->log) + 1;
 }
 
-static void enroll_voters(struct paxos *p, struct roll *r, const struct quorum_config *c) {
+static void add_voters(struct paxos *p, struct roll *r, const struct quorum_config *c) {
     struct quorum_replica_ids replica_ids = quorum_voters(c);
     for (uint32_t i = 0; i < replica_ids.count; i++)
-        enroll(p, r, replica_ids.replica_ids[i], /* learner= */ false);
+        add_peer(p, r, replica_ids.replica_ids[i], /* learner= */ false);
 }
 
 /* The current step may hold a pointer to a peer while a configuration is appended or truncated, so
@@ -81,13 +82,13 @@ static void reserve_peers(struct paxos *p, size_t count) {
 
 void paxos__sync_peers(struct paxos *p) {
     struct roll r = {.count = 0};
-    enroll_voters(p, &r, paxos__config(p));
-    const struct quorum_config *shown = paxos__shown(p);
+    add_voters(p, &r, paxos__config(p));
+    const struct quorum_config *shown = paxos__reported_config(p);
     if (p->role != PAXOS_LEADER && shown && shown->version > paxos__config(p)->version)
-        enroll_voters(p, &r, shown);
+        add_voters(p, &r, shown);
     for (size_t i = 0; i < p->peer_count && p->role == PAXOS_LEADER; i++)
         if (p->peers[i].learner)
-            enroll(p, &r, p->peers[i].replica_id, /* learner= */ true);
+            add_peer(p, &r, p->peers[i].replica_id, /* learner= */ true);
     paxos__sync_slots(p, r.peers, r.count);
     reserve_peers(p, r.count);
     if (r.count > 0)
