@@ -30,18 +30,21 @@ static struct heal_action continue_change(const struct heal_input *in) {
         c->remove_replica_id ? peer_of(in, c->remove_replica_id) : NULL;
     const struct heal_peer *newcomer = peer_of(in, c->replica_id);
     if (quorum_find(in->config, c->replica_id))
-        return make_action(HEAL_NOTHING, c->replica_id, "it is a member already");
+        return make_action(HEAL_NOTHING, c->replica_id, "the new replica is already a member");
     if (!c->wished && victim && !is_dead(in, victim))
-        return make_action(HEAL_UNLEARN, c->replica_id, "who was silent answers again");
+        return make_action(HEAL_UNLEARN, c->replica_id,
+                           "the unreachable voter is responding again");
     if (c->remove_replica_id && !quorum_find(in->config, c->remove_replica_id))
-        return make_action(HEAL_UNLEARN, c->replica_id, "who was to leave has left");
+        return make_action(HEAL_UNLEARN, c->replica_id,
+                           "the member to replace has already been removed");
     if (!c->created)
-        return make_action(HEAL_NOTHING, c->replica_id, "its store is asked to make it");
+        return make_action(HEAL_NOTHING, c->replica_id,
+                           "waiting for the store to create the learner");
     if (newcomer == NULL || newcomer->silent_ns > in->patience_ns)
-        return make_action(HEAL_UNLEARN, c->replica_id, "the learner is silent");
+        return make_action(HEAL_UNLEARN, c->replica_id, "the learner is unreachable");
     if (newcomer->below_base || newcomer->match < in->commit)
-        return make_action(HEAL_NOTHING, c->replica_id, "the learner copies the log");
-    return make_action(HEAL_JOINT, c->replica_id, "the learner holds the log");
+        return make_action(HEAL_NOTHING, c->replica_id, "the learner is catching up");
+    return make_action(HEAL_JOINT, c->replica_id, "the learner has caught up");
 }
 
 /* ---- no change is in progress */
@@ -73,10 +76,11 @@ static struct heal_action confirm_unreachable(const struct heal_peer *dead,
                                               const struct heal_peer *other) {
     if (dead->opinion == HEAL_ASKED)
         return make_action(HEAL_NOTHING, dead->replica_id,
-                           "another voter is asked about a silent one");
+                           "waiting for a peer to confirm that a voter is unreachable");
     if (dead->opinion == HEAL_REACHED)
-        return make_action(HEAL_NOTHING, dead->replica_id, "another voter reaches a silent one");
-    struct heal_action a = make_action(HEAL_CONFIRM, dead->replica_id, "a voter is silent");
+        return make_action(HEAL_NOTHING, dead->replica_id,
+                           "a peer can still reach the unreachable voter");
+    struct heal_action a = make_action(HEAL_CONFIRM, dead->replica_id, "a voter is unreachable");
     a.via = other->replica_id;
     return a;
 }
@@ -90,10 +94,10 @@ static struct heal_action replace_dead_voter(const struct heal_input *in,
     uint32_t store = heal_place(in->config, dead->replica_id, vacant, in->stores, in->store_count);
     if (store == HEAL_NOWHERE)
         return make_action(HEAL_NOTHING, dead->replica_id,
-                           "no store can take the place of a silent voter");
+                           "no store can replace the unreachable voter");
     struct heal_action a = make_action(HEAL_LEARN, dead->replica_id,
-                                       vacant ? "a voter was never made, or is no more"
-                                              : "a voter is silent for good");
+                                       vacant ? "a voter's replica is missing from its store"
+                                              : "a voter is confirmed unreachable");
     a.store = store;
     return a;
 }
@@ -104,8 +108,8 @@ static struct heal_action add_missing_member(const struct heal_input *in) {
     if (in->config->sets[0].count < HEAL_MEMBERS)
         store = heal_place(in->config, 0, /* vacant= */ false, in->stores, in->store_count);
     if (store == HEAL_NOWHERE)
-        return make_action(HEAL_NOTHING, 0, "whole");
-    struct heal_action a = make_action(HEAL_LEARN, 0, "members are missing");
+        return make_action(HEAL_NOTHING, 0, "fully replicated");
+    struct heal_action a = make_action(HEAL_LEARN, 0, "the group has too few members");
     a.store = store;
     return a;
 }
@@ -113,21 +117,23 @@ static struct heal_action add_missing_member(const struct heal_input *in) {
 /* Turn a log replica into a storage replica on the same store. */
 static struct heal_action upgrade_log_replica(const struct heal_input *in,
                                               const struct quorum_set *set) {
-    struct heal_action wait = make_action(HEAL_NOTHING, 0, "whole");
+    struct heal_action wait = make_action(HEAL_NOTHING, 0, "fully replicated");
     for (uint32_t i = 0; i < set->count; i++) {
         const struct quorum_member *m = &set->members[i];
         const struct heal_peer *p = m->role == QUORUM_LOG ? peer_of(in, m->replica_id) : NULL;
         if (p == NULL)
             continue;
         if (p->has_tree && p->match + HEAL_PROMOTE_LAG >= in->commit)
-            return make_action(HEAL_PROMOTE, m->replica_id, "a log replica holds a copy");
+            return make_action(HEAL_PROMOTE, m->replica_id,
+                               "a log replica has installed a snapshot");
         if (p->has_tree || p->copying || is_dead(in, p))
-            wait = make_action(HEAL_NOTHING, m->replica_id, "a log replica takes a copy");
+            wait = make_action(HEAL_NOTHING, m->replica_id,
+                               "waiting for a log replica to install a snapshot");
         else if (p->copies >= in->copies_max)
-            wait =
-                make_action(HEAL_NOTHING, m->replica_id, "its store takes enough copies already");
+            wait = make_action(HEAL_NOTHING, m->replica_id,
+                               "the store has reached its limit of concurrent snapshots");
         else
-            return make_action(HEAL_SHIP, m->replica_id, "a log replica has no copy");
+            return make_action(HEAL_SHIP, m->replica_id, "a log replica needs a snapshot");
     }
     return wait;
 }
@@ -136,7 +142,7 @@ static struct heal_action upgrade_log_replica(const struct heal_input *in,
  * are lost, send a snapshot to a log replica so that it can. */
 static struct heal_action unblock_joint_config(const struct heal_input *in) {
     const struct heal_action wait =
-        make_action(HEAL_NOTHING, 0, "the configuration is not settled");
+        make_action(HEAL_NOTHING, 0, "a configuration change is in progress");
     const struct quorum_set *next = &in->config->sets[1];
     for (uint32_t i = 0; i < next->count; i++) {
         const struct heal_peer *p = peer_of(in, next->members[i].replica_id);

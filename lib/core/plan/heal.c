@@ -136,7 +136,7 @@ static bool plan_transfer(struct plan_round *h, const struct plan_group *g) {
             best = m;
     }
     if (best == NULL) {
-        plan__block(h, g, "its leader is to leave, and no other storage replica answers");
+        plan__block(h, g, "its leader must move, but no other storage replica is reachable");
         return false;
     }
     struct plan_action *a = plan__add(h->out, PLAN_TRANSFER);
@@ -158,7 +158,7 @@ static bool choose_node(struct plan_round *h, const struct plan_group *g, const 
         return true;
     if (!plan__pick_node(h, g, need->member, /* paced= */ false, ret_node))
         plan__block(h, g,
-                    "no node can take a replica and keep the zones apart: add one in that zone");
+                    "no node can take the replica without sharing a zone: add a node in its zone");
     return false;
 }
 
@@ -215,7 +215,7 @@ static void plan_need(struct plan_round *h, const struct plan_group *g, enum nee
         return;
     if (!majority_answers(g)) {
         if (h->out->blocked == NULL && !is_left_alone(h, g))
-            plan__block(h, g, "fewer than a majority of its replicas answer: start their nodes");
+            plan__block(h, g, "it has no reachable majority of replicas: start their nodes");
         return;
     }
     struct need need = need_of(h, g);
@@ -240,10 +240,11 @@ static const char *check_nodes(const struct plan_snapshot *s) {
         silent += !s->nodes[i].alive;
         for (uint32_t k = 0; k < i; k++)
             if (nodes_alike(&s->nodes[i], &s->nodes[k]))
-                return "two storage nodes answer with one name or one disk: stop one of them";
+                return "two storage nodes report the same name or disk: stop one of them";
     }
     if (silent * 2 >= s->node_count)
-        return "half of the storage nodes or more are silent: start them, or look at the network";
+        return "at least half of the storage nodes are unreachable: start them or check the "
+               "network";
     return NULL;
 }
 

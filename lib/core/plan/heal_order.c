@@ -50,7 +50,7 @@ const struct plan_member *plan__requested_move(const struct plan_round *h,
             continue;
         if (!plan__fits(h->s, g, from, o->to)) {
             plan__block(
-                h, g, "the move that was asked for waits: its target is silent, draining or full");
+                h, g, "the requested move is waiting: its target is unreachable, draining or full");
             continue;
         }
         *ret_to = o->to;

@@ -28,7 +28,7 @@ static struct reshape_action wait_for(const char *text) {
 static struct reshape_action next_when_asked(const struct reshape_view *v) {
     for (uint32_t i = 0; i < v->parent_count; i++)
         if (!v->parents[i].led)
-            return wait_for("a group of it has no leader that answers: start its nodes");
+            return wait_for("an affected group has no reachable leader: start its nodes");
     if (!v->table_serves)
         return wait_for("the table is being created");
     if (!v->reserved)
@@ -42,9 +42,9 @@ static struct reshape_action next_when_aligning(const struct reshape_view *v) {
     if (v->parents[1].sealed) /* the seal was requested before the membership changed */
         return enter_step(RESHAPE_MAKING);
     if (!v->parents[0].led || !v->parents[1].led)
-        return wait_for("one of the groups has no leader that answers: start its nodes");
+        return wait_for("one of the groups has no reachable leader: start its nodes");
     if (v->moving)
-        return wait_for("a replica moves to the nodes of the other group: `tercet heal`");
+        return wait_for("moving a replica to the other group's nodes: see `tercet heal`");
     return v->aligned ? enter_step(RESHAPE_SEALING) : make_action(RESHAPE_MOVE, 1);
 }
 
@@ -52,14 +52,14 @@ static struct reshape_action next_when_sealing(const struct reshape_view *v) {
     if (v->parents[1].sealed)
         return enter_step(RESHAPE_MAKING);
     if (!v->parents[0].led || !v->parents[1].led)
-        return wait_for("one of the groups has no leader that answers: start its nodes");
+        return wait_for("one of the groups has no reachable leader: start its nodes");
     return v->aligned ? make_action(RESHAPE_SEAL, 1) : enter_step(RESHAPE_ALIGNING);
 }
 
 /* The right group is sealed and cannot move, so bring the left group to its nodes. */
 static struct reshape_action move_left_parent(const struct reshape_view *v) {
     if (!v->quorum_covered)
-        return v->moving ? wait_for("a replica of the left group moves to the right one's nodes")
+        return v->moving ? wait_for("moving a replica of the left group to the right group's nodes")
                          : make_action(RESHAPE_MOVE, 0);
     return make_action(RESHAPE_TRANSFER, 0);
 }
@@ -91,7 +91,7 @@ static struct reshape_action next_when_making(const struct reshape_view *v) {
                    (v->leader_covered && v->quorum_covered);
     if (v->parents[0].led)
         return covered ? make_action(RESHAPE_ASK, 0) : move_left_parent(v);
-    return wait_for("neither the group nor both of its children have a leader that answers");
+    return wait_for("the parent and at least one new group have no reachable leader");
 }
 
 /* Recording a child needs its leader, which reports the current members. */
@@ -102,7 +102,7 @@ static struct reshape_action next_when_recording(const struct reshape_view *v) {
     for (uint32_t i = 0; i < v->child_count; i++) {
         if (!v->children[i].recorded)
             return v->children[i].led ? make_action(RESHAPE_RECORD_CHILD, i)
-                                      : wait_for("a child has no leader that answers");
+                                      : wait_for("a new group has no reachable leader");
         listed = listed && v->children[i].listed;
     }
     for (uint32_t i = 0; i < v->parent_count; i++)
@@ -121,7 +121,7 @@ static struct reshape_action delete_copies(const struct reshape_view *v, uint32_
     struct reshape_action a = make_action(RESHAPE_DELETE_COPIES, index);
     a.sole = v->parents[index].holders == 1 && v->nodes_answer;
     return with_reason(a,
-                       "a store keeps the parent: for repeated requests, or until it is archived");
+                       "a store is keeping the parent for client retries or until it is archived");
 }
 
 /* Stores refuse to delete a parent that may still be needed, so waiting here only saves calls. */
@@ -132,14 +132,15 @@ static struct reshape_action next_when_retiring(const struct reshape_view *v) {
         if (v->parents[i].holders == 0)
             continue;
         if (v->step_age_ms < RESHAPE_REPEAT_MS)
-            return wait_for("repeated requests may need the parent for 30 s");
+            return wait_for("keeping the parent for 30 s for client retries");
         for (uint32_t k = 0; k < v->child_count; k++)
             if (!has_all_replicas(&v->children[k]))
-                return wait_for("a child lacks a replica, which may have to come from the parent");
+                return wait_for("a new group is missing a replica, which may have to be copied "
+                                "from the parent");
         return delete_copies(v, i);
     }
     if (!v->nodes_answer)
-        return wait_for("a storage node is silent and may hold a replica of the parent");
+        return wait_for("an unreachable storage node may still hold a replica of the parent");
     for (uint32_t i = 0; i < v->parent_count; i++)
         if (v->parents[i].recorded)
             return make_action(RESHAPE_FORGET_PARENT, i);
@@ -180,7 +181,7 @@ struct reshape_action reshape_next(const struct reshape_view *v) {
     case RESHAPE_STEPS:
         break;
     }
-    return wait_for("this autoadmin does not know the order's step: it is older than the order");
+    return wait_for("this autoadmin is too old to know the operation's current step: upgrade it");
 }
 
 void reshape_did(struct reshape_view *v, const struct reshape_action *a) {
@@ -228,9 +229,10 @@ uint64_t reshape_age_ms(uint64_t since_ms, uint64_t now_ms) {
 /* A leader derives these errors from committed state, so no later leader can decide differently. */
 const char *reshape_refusal(tc_err err) {
     if (err == TC_EINVAL)
-        return "the key is not inside the group's range, or the groups are no neighbours: `tercet "
-               "partitions` shows it";
-    return err == TC_EEXISTS ? "the group was split or merged otherwise before" : NULL;
+        return "the key is not inside the group's range, or the groups are not adjacent: see "
+               "`tercet "
+               "partitions`";
+    return err == TC_EEXISTS ? "the group has already been split or merged differently" : NULL;
 }
 
 bool reshape_is_closed(enum reshape_step step) {
