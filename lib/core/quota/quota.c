@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/mutant.h"
+#include "core/rendezvous/rendezvous.h"
 
 enum {
     OWED_S = 10,         /* maximum debt of the account, in seconds of the limit */
@@ -22,6 +23,8 @@ enum {
 #define DEMAND_NS    UINT64_C(1200000000) /* how long reported demand stays valid */
 #define ALL_ASKED_NS UINT64_C(100000000)  /* routers out of tokens report within this */
 #define OUTAGE_NS    UINT64_C(5000000000) /* a longer gap between reports means a gac outage */
+
+_Static_assert((int)QUOTA_GACS_MAX <= (int)RENDEZVOUS_SERVERS_MAX, "too many gacs to rank");
 
 struct router {
     uint64_t hash; /* of the name */
@@ -263,17 +266,8 @@ struct quota_grant quota_take_report(struct quota *q, const struct quota_limit *
 
 size_t quota_ring_pick(uint64_t table_id, const char *const *nodes, size_t count, size_t rank) {
     TC_ASSERT(count > 0 && count <= QUOTA_GACS_MAX);
-    uint64_t scores[QUOTA_GACS_MAX];
+    struct rendezvous_pair pairs[QUOTA_GACS_MAX];
     for (size_t i = 0; i < count; i++)
-        scores[i] = tc_hash64(tc_slice_str(nodes[i]), table_id);
-    size_t best = 0;
-    for (size_t taken = 0; taken <= rank % count; taken++) {
-        best = 0;
-        for (size_t i = 1; i < count; i++)
-            if (scores[i] > scores[best])
-                best = i;
-        if (taken < rank % count)
-            scores[best] = 0;
-    }
-    return best;
+        pairs[i] = (struct rendezvous_pair){.bytes = tc_slice_str(nodes[i]), .seed = table_id};
+    return rendezvous_pick(pairs, count, rank % count);
 }
