@@ -37,7 +37,7 @@ static int told(struct addrbook *b, uint8_t store, const char *addr, uint64_t si
     return (int)addrbook_reported(b, &p, now_ms * MS, now_ms * MS);
 }
 
-static void test_what_can_be_kept(void **state) {
+static void test_address_validation(void **state) {
     (void)state;
     struct addrbook_place p;
     char longest[ADDRBOOK_ADDR_BYTES + 1];
@@ -51,7 +51,7 @@ static void test_what_can_be_kept(void **state) {
     assert_true(addrbook_place_set(&p, tc_slice(uuid, sizeof uuid), longest, 1));
 }
 
-/* Whoever moved last wins, in whatever order the news come. */
+/* The most recent move wins, in whatever order the reports arrive. */
 static void test_highest_since_wins(void **state) {
     (void)state;
     struct addrbook b;
@@ -67,8 +67,8 @@ static void test_highest_since_wins(void **state) {
     addrbook_deinit(&b);
 }
 
-/* Records without a number: the latest counts, until the store itself has spoken. */
-static void test_records(void **state) {
+/* Among reports with since == 0 the latest wins, until the store itself is heard. */
+static void test_reports_without_boot_number(void **state) {
     (void)state;
     struct addrbook b;
     addrbook_init(&b, HOLD);
@@ -80,7 +80,7 @@ static void test_records(void **state) {
     addrbook_deinit(&b);
 }
 
-/* A store that comes back elsewhere is believed once its old address has been silent. */
+/* A store's new address is accepted once its old one has been inactive for the hold time. */
 static void test_moved(void **state) {
     (void)state;
     struct addrbook b;
@@ -95,8 +95,9 @@ static void test_moved(void **state) {
     addrbook_deinit(&b);
 }
 
-/* A copy of a live store's folder gets nothing of it, and is told of; a late message is not. */
-static void test_twins(void **state) {
+/* A copy of a live store cannot take over its address, and is reported. A single delayed message is
+ * not reported. */
+static void test_duplicated_store_is_reported(void **state) {
     (void)state;
     struct addrbook b;
     addrbook_init(&b, HOLD);
@@ -117,7 +118,7 @@ static void test_twins(void **state) {
     addrbook_deinit(&b);
 }
 
-static void test_bound(void **state) {
+static void test_entry_limit(void **state) {
     (void)state;
     struct addrbook b;
     addrbook_init(&b, HOLD);
@@ -130,19 +131,19 @@ static void test_bound(void **state) {
         assert_int_equal(addrbook_reported(&b, &p, (i + 1) * MS, (i + 1) * MS), ADDRBOOK_NEWS);
     }
     assert_int_equal(addrbook_count(&b), ADDRBOOK_ENTRIES_MAX);
-    assert_string_equal(addr_of(&b, 0), ""); /* spoke longest ago */
+    assert_string_equal(addr_of(&b, 0), ""); /* the least recently active store was evicted */
     assert_string_equal(addr_of(&b, 1), "n:1");
     addrbook_deinit(&b);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_what_can_be_kept),
+        cmocka_unit_test(test_address_validation),
         cmocka_unit_test(test_highest_since_wins),
-        cmocka_unit_test(test_records),
+        cmocka_unit_test(test_reports_without_boot_number),
         cmocka_unit_test(test_moved),
-        cmocka_unit_test(test_twins),
-        cmocka_unit_test(test_bound),
+        cmocka_unit_test(test_duplicated_store_is_reported),
+        cmocka_unit_test(test_entry_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,7 +10,7 @@
 
 static const uint64_t S = 1000000000u;
 
-static void takes_what_is_there_and_no_more(void **state) {
+static void take_never_overdraws(void **state) {
     (void)state;
     struct bucket b;
     bucket_init(&b, &(struct bucket_config){.rate_mu_per_s = 1000, .burst_mu = 2000}, 0);
@@ -21,7 +21,7 @@ static void takes_what_is_there_and_no_more(void **state) {
     assert_int_equal(bucket_take(&b, 1000, S), TC_OK);
 }
 
-/* A first version dropped the fraction of each refill: called every microsecond it never filled. */
+/* The fraction of each refill must carry over, or a bucket that is called often never fills. */
 static void frequent_calls_lose_nothing(void **state) {
     (void)state;
     struct bucket b;
@@ -53,7 +53,7 @@ static void time_never_runs_backwards(void **state) {
     assert_int_equal(bucket_take(&b, 1000, 6 * S), TC_OK);
 }
 
-/* However requests fall, no more than burst + rate * time is admitted. */
+/* For any request pattern, at most burst + rate * time is admitted. */
 static void admission_stays_within_the_bound(void **state) {
     (void)state;
     struct tc_prng p = tc_prng(3);
@@ -75,7 +75,7 @@ static void admission_stays_within_the_bound(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(takes_what_is_there_and_no_more),
+        cmocka_unit_test(take_never_overdraws),
         cmocka_unit_test(frequent_calls_lose_nothing),
         cmocka_unit_test(debt_is_bounded_and_paid_first),
         cmocka_unit_test(time_never_runs_backwards),

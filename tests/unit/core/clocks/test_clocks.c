@@ -11,16 +11,16 @@
 #define S    (1000 * MS)
 #define HOUR (3600 * S)
 #define YEAR (365 * 24 * HOUR)
-#define WALL (INT64_C(1700000000) * S) /* when the monotonic clock said 0 */
+#define WALL (INT64_C(1700000000) * S) /* wall time at monotonic time 0 */
 #define AT   (100 * S)
 
-/* A peer that is ahead by that much answers at now within rtt. */
+/* Record a response at `now` from a peer whose clock is `ahead` of the true time. */
 static void hear(struct clocks *c, uint32_t peer, int64_t now, int64_t rtt, int64_t ahead) {
     clocks_hear(c, peer, (uint64_t)(now - rtt), (uint64_t)now,
                 (uint64_t)(WALL + now - rtt / 2 + ahead));
 }
 
-/* How far the time is from the true one, if the own clock is ahead by that much. */
+/* Return the error of the cluster time if the local clock is `ahead` of the true time. */
 static int64_t error_at(const struct clocks *c, int64_t now, int64_t ahead) {
     return (int64_t)clocks_wall_ns(c, (uint64_t)now, (uint64_t)(WALL + now + ahead)) - WALL - now;
 }
@@ -29,20 +29,20 @@ static struct clocks_verdict verdict(const struct clocks *c, int64_t now, int64_
     return clocks_judge(c, (uint64_t)now, (uint64_t)(WALL + now + ahead));
 }
 
-static void alone_the_own_clock_counts(void **state) {
+static void without_peers_the_local_clock_is_used(void **state) {
     struct clocks c = {0};
     (void)state;
     assert_false(clocks_answered(&c));
     assert_int_equal(error_at(&c, AT, 2 * HOUR), 2 * HOUR);
-    clocks_hear(&c, 1, (uint64_t)AT, (uint64_t)AT, 0); /* a peer that tells no time */
+    clocks_hear(&c, 1, (uint64_t)AT, (uint64_t)AT, 0); /* a peer that reports no time */
     assert_true(clocks_answered(&c));
     assert_int_equal(error_at(&c, AT, -YEAR), -YEAR);
     assert_int_equal(verdict(&c, AT, -YEAR).state, CLOCKS_ALONE);
     clocks_deinit(&c);
 }
 
-/* Any clock of three, off by anything: nobody's time moves by more than an answer takes. */
-static void one_wrong_clock_moves_nobody(void **state) {
+/* If one of three clocks is wrong by any amount, no node's time moves by more than a round trip. */
+static void one_wrong_clock_is_outvoted(void **state) {
     const int64_t offs[] = {2 * HOUR, -2 * HOUR, 10 * YEAR, -10 * YEAR, 3 * S, -3 * S};
     (void)state;
     for (size_t i = 0; i < sizeof offs / sizeof offs[0]; i++) {
@@ -52,7 +52,7 @@ static void one_wrong_clock_moves_nobody(void **state) {
         assert_in_range(error_at(&c, AT, offs[i]) + MS, 0, MS);
         assert_int_equal(verdict(&c, AT, offs[i]).state, CLOCKS_WRONG);
         assert_in_range(verdict(&c, AT, offs[i]).off_ns - offs[i] + MS, 0, 2 * MS);
-        hear(&c, 2, AT + MS, MS, offs[i]); /* that one's clock jumps instead */
+        hear(&c, 2, AT + MS, MS, offs[i]); /* the peer's clock jumps instead */
         assert_in_range(error_at(&c, AT + MS, 0) + MS, 0, MS);
         assert_int_equal(verdict(&c, AT + MS, 0).state, CLOCKS_AGREED);
         assert_int_equal(verdict(&c, AT + MS, 0).off_ns, 0);
@@ -72,7 +72,7 @@ static void of_two_clocks_the_earlier_one_counts(void **state) {
     clocks_deinit(&c);
 }
 
-/* Two nodes on one machine, say: nobody can tell which half is right, wherever one stands. */
+/* Two against two, as with two nodes on one machine: no node can tell which half is right. */
 static void two_against_two_are_apart(void **state) {
     (void)state;
     struct clocks c = {0};
@@ -102,8 +102,8 @@ static void of_six_clocks_two_may_be_wrong(void **state) {
     clocks_deinit(&c);
 }
 
-/* An answer that was long under way says little; the better one of before counts on. */
-static void a_slow_answer_does_not_spoil_a_quick_one(void **state) {
+/* A slow response is imprecise, so the earlier, more precise measurement is kept. */
+static void a_slow_response_does_not_replace_a_fast_one(void **state) {
     struct clocks c = {0};
     (void)state;
     hear(&c, 1, AT, MS, 0);
@@ -118,7 +118,7 @@ static void a_slow_answer_does_not_spoil_a_quick_one(void **state) {
     clocks_deinit(&c);
 }
 
-static void the_dead_tell_the_time_for_an_hour(void **state) {
+static void an_unreachable_peer_counts_for_an_hour(void **state) {
     struct clocks c = {0};
     (void)state;
     hear(&c, 1, AT, MS, 0);
@@ -131,7 +131,7 @@ static void the_dead_tell_the_time_for_an_hour(void **state) {
     clocks_deinit(&c);
 }
 
-static void what_cannot_be_is_not_heard(void **state) {
+static void impossible_measurements_are_ignored(void **state) {
     struct clocks c = {0};
     (void)state;
     clocks_hear(&c, 1, AT + 1, AT, WALL);
@@ -141,7 +141,7 @@ static void what_cannot_be_is_not_heard(void **state) {
     clocks_deinit(&c);
 }
 
-/* A machine with a wrong clock gets a new disk twice, and is a new peer each time. */
+/* A machine with a wrong clock gets a new disk twice, and appears as a new peer each time. */
 static void a_replaced_peer_does_not_count_twice(void **state) {
     const int64_t offs[] = {2 * HOUR, -2 * HOUR};
     (void)state;
@@ -161,15 +161,15 @@ static void a_replaced_peer_does_not_count_twice(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(alone_the_own_clock_counts),
-        cmocka_unit_test(one_wrong_clock_moves_nobody),
+        cmocka_unit_test(without_peers_the_local_clock_is_used),
+        cmocka_unit_test(one_wrong_clock_is_outvoted),
         cmocka_unit_test(of_two_clocks_the_earlier_one_counts),
         cmocka_unit_test(two_against_two_are_apart),
         cmocka_unit_test(of_six_clocks_two_may_be_wrong),
-        cmocka_unit_test(a_slow_answer_does_not_spoil_a_quick_one),
-        cmocka_unit_test(the_dead_tell_the_time_for_an_hour),
+        cmocka_unit_test(a_slow_response_does_not_replace_a_fast_one),
+        cmocka_unit_test(an_unreachable_peer_counts_for_an_hour),
         cmocka_unit_test(a_replaced_peer_does_not_count_twice),
-        cmocka_unit_test(what_cannot_be_is_not_heard),
+        cmocka_unit_test(impossible_measurements_are_ignored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -27,7 +27,7 @@ static enum disk_fill fill_at(struct disk *d, uint64_t used_percent) {
     return d->fill;
 }
 
-static void test_steps_of_fullness(void **state) {
+static void test_usage_levels(void **state) {
     (void)state;
     struct disk d = make();
     assert_int_equal(fill_at(&d, 80), DISK_ROOMY);
@@ -41,7 +41,7 @@ static void test_steps_of_fullness(void **state) {
     assert_false(disk_takes_writes(&d));
 }
 
-static void test_a_step_is_left_below_its_limit(void **state) {
+static void test_usage_levels_have_hysteresis(void **state) {
     (void)state;
     struct disk d = make();
     assert_int_equal(fill_at(&d, 95), DISK_NO_WRITES);
@@ -66,7 +66,7 @@ static void test_five_percent_of_a_large_disk_is_ample(void **state) {
     assert_true(disk_check(&d));
 }
 
-/* Writes of ms each, back to back, for seconds. */
+/* Simulate back-to-back writes of `ms` each for `seconds`. */
 static uint64_t write_for(struct disk *d, uint64_t now_ns, uint64_t ms, uint64_t seconds) {
     uint64_t end_ns = now_ns + seconds * S;
     while (now_ns < end_ns) {
@@ -107,8 +107,8 @@ static void test_one_write_that_never_ends_is_slow(void **state) {
     assert_int_equal(disk_outstanding_ns(&d, START_NS + 23 * S), 0);
 }
 
-/* All that it took was waiting for a CPU. */
-static void test_a_busy_machine_is_no_slow_disk(void **state) {
+/* The writes are slow only because they wait for a CPU. */
+static void test_cpu_wait_is_not_disk_latency(void **state) {
     (void)state;
     struct disk d = make();
     uint64_t now_ns = START_NS;
@@ -119,7 +119,7 @@ static void test_a_busy_machine_is_no_slow_disk(void **state) {
         disk_tick(&d, now_ns + 900 * MS, 0);
         assert_false(d.slow);
     }
-    for (int i = 0; i < 21; i++, now_ns += S) { /* and then the disk has its part in it */
+    for (int i = 0; i < 21; i++, now_ns += S) { /* here the disk itself is slow too */
         disk_write_began(&d, now_ns);
         disk_tick(&d, now_ns + 500 * MS, 100 * MS);
         disk_write_ended(&d, now_ns + 900 * MS, 200 * MS);
@@ -128,7 +128,7 @@ static void test_a_busy_machine_is_no_slow_disk(void **state) {
     assert_true(d.slow);
 }
 
-/* A slow write now and then is what disks do. */
+/* Occasional slow writes are normal. */
 static void test_a_few_slow_writes_are_not_a_slow_disk(void **state) {
     (void)state;
     struct disk d = make();
@@ -145,7 +145,7 @@ static void test_second_error_within_a_day_drains(void **state) {
     struct disk d = make();
     disk_error(&d, WALL);
     assert_null(disk_drain(&d, START_NS, WALL));
-    disk_error(&d, WALL); /* the same one, read from two places */
+    disk_error(&d, WALL); /* the same error, reported twice */
     assert_int_equal(disk_errors(&d, WALL), 1);
     disk_error(&d, WALL + 3600 * S);
     assert_non_null(disk_drain(&d, START_NS, WALL + 3601 * S));
@@ -174,7 +174,7 @@ static void test_record_survives_a_restart(void **state) {
     assert_int_equal(disk_record_decode(&again, tc_slice(bytes, len)), TC_ECORRUPT);
 }
 
-static void test_options_that_cannot_be(void **state) {
+static void test_invalid_options(void **state) {
     (void)state;
     struct disk_options o = disk_options_default();
     assert_true(disk_options_sound(&o));
@@ -188,16 +188,16 @@ static void test_options_that_cannot_be(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_steps_of_fullness),
-        cmocka_unit_test(test_a_step_is_left_below_its_limit),
+        cmocka_unit_test(test_usage_levels),
+        cmocka_unit_test(test_usage_levels_have_hysteresis),
         cmocka_unit_test(test_five_percent_of_a_large_disk_is_ample),
         cmocka_unit_test(test_slow_is_treated_as_failed),
         cmocka_unit_test(test_one_write_that_never_ends_is_slow),
-        cmocka_unit_test(test_a_busy_machine_is_no_slow_disk),
+        cmocka_unit_test(test_cpu_wait_is_not_disk_latency),
         cmocka_unit_test(test_a_few_slow_writes_are_not_a_slow_disk),
         cmocka_unit_test(test_second_error_within_a_day_drains),
         cmocka_unit_test(test_record_survives_a_restart),
-        cmocka_unit_test(test_options_that_cannot_be),
+        cmocka_unit_test(test_invalid_options),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

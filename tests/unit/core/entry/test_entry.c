@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-static void a_write_comes_back_as_it_was(void **state) {
+static void write_bodies_round_trip(void **state) {
     (void)state;
     struct entry_mutation m[2] = {
         {.op = ENTRY_PUT, .key = TC_SLICE_LIT("key"), .item = TC_SLICE_LIT("item bytes")},
@@ -49,7 +49,7 @@ static void the_old_item_is_optional_and_kept(void **state) {
     tc_buf_deinit(&out);
 }
 
-static void cut_or_lengthened_bodies_are_refused(void **state) {
+static void truncated_or_padded_bodies_are_rejected(void **state) {
     (void)state;
     struct entry_mutation m = {
         .op = ENTRY_PUT, .key = TC_SLICE_LIT("k"), .item = TC_SLICE_LIT("i")};
@@ -156,14 +156,14 @@ static void merge_bodies_round_trip(void **state) {
     tc_buf_deinit(&out);
 }
 
-static void ids_are_looked_for_beyond_a_leap(void **state) {
+static void lookback_continues_past_a_clock_jump(void **state) {
     const uint64_t s = 1000000000, now = 1700000000 * s;
     struct entry_lookback l = {0};
     (void)state;
     assert_true(entry_lookback_takes(&l, now));
-    assert_true(entry_lookback_takes(&l, now - 19 * s / 2)); /* counts as 5 */
+    assert_true(entry_lookback_takes(&l, now - 19 * s / 2)); /* counts as 5 s */
     assert_true(entry_lookback_takes(&l, now - 12 * s));
-    assert_true(entry_lookback_takes(&l, now - 7200 * s)); /* the clock leapt here: 5 */
+    assert_true(entry_lookback_takes(&l, now - 7200 * s)); /* a clock jump, which counts as 5 s */
     assert_true(entry_lookback_takes(&l, now - 7204 * s));
     assert_false(entry_lookback_takes(&l, now - 7208 * s));
     l = (struct entry_lookback){0};
@@ -174,15 +174,15 @@ static void ids_are_looked_for_beyond_a_leap(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_write_comes_back_as_it_was),
+        cmocka_unit_test(write_bodies_round_trip),
         cmocka_unit_test(the_old_item_is_optional_and_kept),
-        cmocka_unit_test(cut_or_lengthened_bodies_are_refused),
+        cmocka_unit_test(truncated_or_padded_bodies_are_rejected),
         cmocka_unit_test(a_delete_with_an_item_is_refused),
         cmocka_unit_test(scrub_bodies_round_trip),
         cmocka_unit_test(split_bodies_round_trip),
         cmocka_unit_test(seal_bodies_round_trip),
         cmocka_unit_test(merge_bodies_round_trip),
-        cmocka_unit_test(ids_are_looked_for_beyond_a_leap),
+        cmocka_unit_test(lookback_continues_past_a_clock_jump),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

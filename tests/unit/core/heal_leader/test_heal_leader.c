@@ -10,7 +10,8 @@
 #define S(text)   TC_SLICE_LIT(text)
 #define SECOND_NS UINT64_C(1000000000)
 
-/* A group of 1 (leader), 2 and 3 in zones a, b and c; stores 1 to 6, two in each zone. */
+/* A group with replicas 1 (the leader), 2 and 3 in zones a, b and c. There are two stores per
+ * zone. */
 static struct quorum_config config;
 static struct heal_peer peers[4];
 static struct heal_store stores[6];
@@ -65,7 +66,7 @@ static void expect(enum heal_action_type type, uint32_t replica_id) {
     assert_non_null(a.why);
 }
 
-static void whole_group_needs_nothing(void **state) {
+static void healthy_group_needs_nothing(void **state) {
     (void)state;
     expect(HEAL_NOTHING, 0);
     silence(3, 2);
@@ -75,7 +76,7 @@ static void whole_group_needs_nothing(void **state) {
     assert_int_equal(heal_live_logs(&in), 2);
 }
 
-static void silent_voter_is_replaced_when_a_second_one_agrees(void **state) {
+static void unreachable_voter_is_replaced_after_confirmation(void **state) {
     (void)state;
     silence(3, 3);
     expect(HEAL_CONFIRM, 3);
@@ -87,7 +88,7 @@ static void silent_voter_is_replaced_when_a_second_one_agrees(void **state) {
     assert_int_equal(heal_next(&in).store, 5); /* the other store of zone c */
 }
 
-static void nobody_else_to_ask_is_no_reason_to_wait(void **state) {
+static void no_confirmation_is_needed_without_another_voter(void **state) {
     (void)state;
     config.sets[0].count = 2;
     peers[1].replica_id = 9; /* not a member */
@@ -96,26 +97,26 @@ static void nobody_else_to_ask_is_no_reason_to_wait(void **state) {
     expect(HEAL_LEARN, 2);
 }
 
-static void the_longest_silence_comes_first(void **state) {
+static void longest_unreachable_voter_is_replaced_first(void **state) {
     (void)state;
     silence(2, 3);
     silence(3, 4);
     expect(HEAL_LEARN, 3);
 }
 
-/* Members that were given up left no place: newcomers join beside who is left, one by one. */
+/* After a forced recovery, new members are added one at a time. */
 static void missing_members_are_added(void **state) {
     (void)state;
     config.sets[0].count = 1;
     in.peer_count = 0;
     expect(HEAL_LEARN, 0);
-    assert_int_equal(heal_next(&in).store, 1); /* the first of a free zone */
+    assert_int_equal(heal_next(&in).store, 1); /* the first store in a free zone */
     config.sets[0].count = 2;
     in.peer_count = 1;
     expect(HEAL_LEARN, 0);
     assert_int_equal(heal_next(&in).store, 2);
     silence(2, 3);
-    expect(HEAL_LEARN, 2); /* who is silent comes first */
+    expect(HEAL_LEARN, 2); /* replacing an unreachable voter comes first */
     in.store_count = 0;
     expect(HEAL_NOTHING, 2);
 }
@@ -139,7 +140,7 @@ static void new_members_without_a_storage_replica_get_a_copy(void **state) {
     expect(HEAL_NOTHING, 0);
     silence(3, 30);
     expect(HEAL_SHIP, 2);
-    peers[0].has_tree = true; /* the final configuration gives it its role */
+    peers[0].has_tree = true; /* the final configuration will promote it */
     expect(HEAL_NOTHING, 0);
 }
 
@@ -152,9 +153,9 @@ static void no_usable_store_means_waiting(void **state) {
     expect(HEAL_NOTHING, 3);
 }
 
-/* Its store is there and holds nothing: as good as any other of its zone, and the only one that a
- * small cluster has. It is a newcomer all the same. */
-static void voter_that_was_never_made_is_made_anew_where_it_is_missing(void **state) {
+/* The voter's store is up but has no replica. It can be chosen like any other store, and in a small
+ * cluster it is the only choice. The replica still gets a new ID. */
+static void missing_replica_is_recreated_on_its_store(void **state) {
     (void)state;
     silence(3, 3);
     in.store_count = 3;
@@ -216,7 +217,8 @@ static void two_members_never_share_a_process(void **state) {
     const char *addrs[] = {"a:70", "b:70", "c:70", "a:71", "b:71", "c:71"};
     for (size_t i = 0; i < 6; i++)
         stores[i].process = heal_process(tc_slice_str(names[i]), tc_slice_str(addrs[i]));
-    assert_int_equal(heal_place(&config, 3, false, stores, 6), 5); /* beside the one that leaves */
+    /* In the process of the departing member. */
+    assert_int_equal(heal_place(&config, 3, false, stores, 6), 5);
     stores[2].state = stores[5].state = HEAL_DOWN;
     assert_int_equal(heal_place(&config, 3, false, stores, 6), HEAL_NOWHERE);
     assert_true(heal_crowds(&config, 3, stores, 6, 4));
@@ -226,7 +228,7 @@ static void two_members_never_share_a_process(void **state) {
     assert_int_equal(heal_place(&config, 3, false, stores, 6), 4);
 }
 
-static void members_and_tired_stores_are_never_chosen(void **state) {
+static void members_and_unusable_stores_are_never_chosen(void **state) {
     (void)state;
     static const enum heal_store_state bad[] = {HEAL_DOWN, HEAL_DRAINING, HEAL_FULL};
     for (int k = 0; k < 4; k++) {
@@ -238,7 +240,7 @@ static void members_and_tired_stores_are_never_chosen(void **state) {
     }
 }
 
-/* The node came back with an empty disk: a new store, and as good as any other. */
+/* A node that returns with an empty disk has a new store, which is usable like any other. */
 static void new_store_on_the_lost_node_is_usable(void **state) {
     (void)state;
     in.store_count = 3;
@@ -246,7 +248,7 @@ static void new_store_on_the_lost_node_is_usable(void **state) {
     assert_int_equal(heal_place(&config, 3, /* vacant= */ false, stores, 3), 2);
 }
 
-/* ---- a change that goes on */
+/* ---- a change in progress */
 
 static void begin_change(uint32_t remove_replica_id, bool wished) {
     in.change = (struct heal_change){
@@ -270,7 +272,7 @@ static void learner_joins_when_it_holds_the_log(void **state) {
     expect(HEAL_JOINT, 9);
 }
 
-static void learner_is_forgotten_when_the_silent_one_answers(void **state) {
+static void learner_is_removed_when_the_voter_returns(void **state) {
     (void)state;
     begin_change(3, /* wished= */ false);
     peers[2].match = 100;
@@ -279,7 +281,7 @@ static void learner_is_forgotten_when_the_silent_one_answers(void **state) {
     expect(HEAL_JOINT, 9);
 }
 
-static void silent_learner_is_given_up(void **state) {
+static void unreachable_learner_is_removed(void **state) {
     (void)state;
     silence(3, 30);
     begin_change(3, /* wished= */ false);
@@ -315,7 +317,7 @@ static void log_replica_gets_a_copy_and_is_promoted(void **state) {
     expect(HEAL_NOTHING, 3);
 }
 
-static void lost_place_does_not_hold_up_an_upgrade(void **state) {
+static void blocked_replacement_does_not_delay_a_promotion(void **state) {
     (void)state;
     config.sets[0].members[1].role = QUORUM_LOG;
     peers[0].has_tree = false;
@@ -356,8 +358,8 @@ static void joint_may_add_up_to_the_limit(void **state) {
     assert_int_equal(heal_joint(&config, 0, &new, &next), TC_ELIMIT);
 }
 
-/* The last storage replica cannot leave for a log replica: nobody could lead. */
-static void somebody_must_stay_who_can_lead(void **state) {
+/* The last storage replica cannot be replaced by a log replica, because no member could lead. */
+static void last_storage_replica_cannot_be_replaced(void **state) {
     struct quorum_config next;
     struct quorum_member new = member(9, "c");
     (void)state;
@@ -392,12 +394,12 @@ static void replica_ids_only_rise(void **state) {
 int main(void) {
 #define T(test) cmocka_unit_test_setup(test, setup)
     const struct CMUnitTest tests[] = {
-        T(whole_group_needs_nothing),
-        T(silent_voter_is_replaced_when_a_second_one_agrees),
-        T(voter_that_was_never_made_is_made_anew_where_it_is_missing),
+        T(healthy_group_needs_nothing),
+        T(unreachable_voter_is_replaced_after_confirmation),
+        T(missing_replica_is_recreated_on_its_store),
         T(voter_that_another_one_reaches_is_left_alone),
-        T(nobody_else_to_ask_is_no_reason_to_wait),
-        T(the_longest_silence_comes_first),
+        T(no_confirmation_is_needed_without_another_voter),
+        T(longest_unreachable_voter_is_replaced_first),
         T(missing_members_are_added),
         T(unsettled_configuration_is_left_alone),
         T(new_members_without_a_storage_replica_get_a_copy),
@@ -407,17 +409,17 @@ int main(void) {
         T(free_zone_before_a_used_one),
         T(used_zone_only_while_none_is_free),
         T(two_members_never_share_a_process),
-        T(members_and_tired_stores_are_never_chosen),
+        T(members_and_unusable_stores_are_never_chosen),
         T(new_store_on_the_lost_node_is_usable),
         T(learner_joins_when_it_holds_the_log),
-        T(learner_is_forgotten_when_the_silent_one_answers),
-        T(silent_learner_is_given_up),
+        T(learner_is_removed_when_the_voter_returns),
+        T(unreachable_learner_is_removed),
         T(one_change_at_a_time),
         T(log_replica_gets_a_copy_and_is_promoted),
-        T(lost_place_does_not_hold_up_an_upgrade),
+        T(blocked_replacement_does_not_delay_a_promotion),
         T(joint_replaces_one_member),
         T(joint_may_add_up_to_the_limit),
-        T(somebody_must_stay_who_can_lead),
+        T(last_storage_replica_cannot_be_replaced),
         T(promotion_changes_one_role),
         T(replica_ids_only_rise),
     };

@@ -1,4 +1,4 @@
-/* Loads as clients make them, and what the split point does to the load that follows. */
+/* Generates typical client loads, and checks how the chosen split point divides later requests. */
 #include "core/heat/heat.h"
 
 #include <math.h>
@@ -19,10 +19,10 @@ enum {
 struct load {
     struct tc_prng prng;
     uint64_t n;       /* requests so far */
-    double sum[KEYS]; /* zipf: cumulated */
-    double skew;      /* of zipf */
-    uint32_t hot[2];  /* percent of the requests that are for one item, and for another one */
-    uint32_t rising;  /* percent for ever newer keys */
+    double sum[KEYS]; /* cumulative Zipf weights */
+    double skew;      /* Zipf exponent */
+    uint32_t hot[2];  /* percentage of requests for each of two hot items */
+    uint32_t rising;  /* percentage of requests with ascending keys */
 };
 
 static void load_init(struct load *l, uint64_t seed) {
@@ -71,7 +71,8 @@ static void next_key(struct load *l, uint8_t key[9]) {
 
 static struct heat heat;
 
-/* The larger child's share of the requests that follow, in percent; -1: it was refused. */
+/* Return the busier child's share of later requests in percent, or -1 if no split point was
+ * found. */
 static int larger_child(struct load *l, uint64_t seed, enum heat_kind *ret_kind) {
     uint8_t key[9];
     load_init(l, seed);
@@ -93,7 +94,7 @@ static int larger_child(struct load *l, uint64_t seed, enum heat_kind *ret_kind)
     return (left > REQUESTS / 2 ? left : REQUESTS - left) * 100 / REQUESTS;
 }
 
-/* At most so much on average, and never refused but for few of the seeds. */
+/* Expect an average share of at most percent_max, and a split point for almost every seed. */
 static void expect_halves(struct load l, int percent_max) {
     int sum = 0, refused = 0;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
@@ -122,7 +123,7 @@ static void expect_refusal(struct load l, enum heat_kind wanted) {
     }
 }
 
-static void what_a_split_would_not_help_is_told(void **state) {
+static void unsplittable_load_is_reported(void **state) {
     (void)state;
     expect_refusal((struct load){.rising = 100}, HEAT_FRONT);
     expect_refusal((struct load){.hot = {90, 0}}, HEAT_ITEM);
@@ -131,7 +132,7 @@ static void what_a_split_would_not_help_is_told(void **state) {
     expect_refusal((struct load){.hot = {100, 0}}, HEAT_ITEM);
 }
 
-static void few_samples_say_nothing(void **state) {
+static void too_few_samples_give_no_result(void **state) {
     (void)state;
     heat_init(&heat, 1);
     for (uint8_t i = 0; i < HEAT_SAMPLES_MIN / 2; i++)
@@ -144,8 +145,8 @@ int heat_watch_tests(void);
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(plain_loads_are_halved),
-        cmocka_unit_test(what_a_split_would_not_help_is_told),
-        cmocka_unit_test(few_samples_say_nothing),
+        cmocka_unit_test(unsplittable_load_is_reported),
+        cmocka_unit_test(too_few_samples_give_no_result),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) + heat_watch_tests();
 }

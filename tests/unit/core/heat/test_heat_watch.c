@@ -1,4 +1,4 @@
-/* What is told of samples, against what was asked for. */
+/* Compares the reported top keys with the requests that were made. */
 #include "core/heat/heat_watch.h"
 
 #include <setjmp.h>
@@ -16,7 +16,7 @@ static size_t whole(struct tc_slice key) {
     return key.len;
 }
 
-/* "a/1": a. Keys without a slash are left out. */
+/* Map "a/1" to "a". Keys without a slash are omitted. */
 static size_t before_slash(struct tc_slice key) {
     const uint8_t *at = memchr(key.data, '/', key.len);
     return at ? (size_t)(at - key.data) : 0;
@@ -51,13 +51,14 @@ static void few_requests_are_counted_exactly(void **state) {
     expect(0, "a", 11);
     expect(1, "b", 3);
     heat_watch_top(&watch, 105 + HEAT_WATCH_AGE_S, whole, &top);
-    assert_int_equal(top.requests, 4 + 5 + 1); /* of 105 and later */
+    assert_int_equal(top.requests, 4 + 5 + 1); /* requests at 105 s and later */
     heat_watch_top(&watch, 110 + HEAT_WATCH_AGE_S, whole, &top);
     assert_true(top.count == 0 && top.seconds == 0);
 }
 
-/* Thousands a second: shares within what 256 samples can tell, of about the last minute. */
-static void many_requests_are_told_by_share(void **state) {
+/* At thousands of requests per second, the shares cover about the last minute and are as accurate
+ * as 256 samples allow. */
+static void high_rates_are_reported_by_share(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 20; seed++) {
         struct tc_prng prng = tc_prng(seed);
@@ -76,7 +77,7 @@ static void many_requests_are_told_by_share(void **state) {
     }
 }
 
-/* What was skipped at a high rate must not hide the few that come later. */
+/* A sampling gap chosen at a high request rate must not hide the few requests that follow. */
 static void a_rate_that_falls_is_followed(void **state) {
     (void)state;
     heat_watch_init(&watch, 3, 0);
@@ -91,7 +92,7 @@ static void a_rate_that_falls_is_followed(void **state) {
     assert_in_range(top.keys[1].requests, 50, 20000 * 2);
 }
 
-static void long_keys_are_cut_and_the_ring_turns(void **state) {
+static void long_keys_are_truncated_and_the_ring_wraps(void **state) {
     (void)state;
     char key[HEAT_KEY_BYTES_MAX + 10];
     memset(key, 'k', sizeof key);
@@ -109,9 +110,9 @@ int heat_watch_tests(void);
 int heat_watch_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(few_requests_are_counted_exactly),
-        cmocka_unit_test(many_requests_are_told_by_share),
+        cmocka_unit_test(high_rates_are_reported_by_share),
         cmocka_unit_test(a_rate_that_falls_is_followed),
-        cmocka_unit_test(long_keys_are_cut_and_the_ring_turns),
+        cmocka_unit_test(long_keys_are_truncated_and_the_ring_wraps),
     };
     return cmocka_run_group_tests_name("heat_watch", tests, NULL, NULL);
 }

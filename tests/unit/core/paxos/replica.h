@@ -1,5 +1,5 @@
-/* One replica driven by hand, for the unit tests of core/paxos. replica_id 1 of a group of count
- * STORAGE members; every step checks the invariants. */
+/* Fixture for the unit tests of core/paxos: replica 1 of a group of STORAGE members, driven one
+ * event at a time. Every step checks the invariants. */
 #ifndef TC_TESTS_PAXOS_REPLICA_H
 #define TC_TESTS_PAXOS_REPLICA_H
 
@@ -33,20 +33,20 @@ tc_err receive(struct replica *r, struct paxos_msg m);
 tc_err durable(struct replica *r, uint64_t seq);
 tc_err applied(struct replica *r, uint64_t index);
 tc_err propose(struct replica *r, const char *text);
-/* count entries of 8 bytes at one ballot after mark; the caller drops the bodies. */
+/* Make count 8-byte entries at one ballot after the given position. Free them with drop_entries. */
 void make_entries(struct paxos_entry *e, size_t count, struct paxos_mark after, uint64_t ballot);
 void drop_entries(struct paxos_entry *e, size_t count);
-/* The first message of this type that the last step sent; NULL: none. */
+/* Return the first message of this type that the last step sent, or NULL. */
 const struct paxos_send *sent(const struct replica *r, enum paxos_msg_type type);
 struct paxos_msg prepare_from(uint32_t from, uint64_t round);
 struct paxos_msg accept_from(uint32_t from, uint64_t round, struct paxos_mark prev,
                              const struct paxos_entry *e, size_t count);
 
-/* replica_id 1 of three leads; its LEAD is durable here. */
+/* Make replica 1 the leader of a group of three, with its LEAD entry locally durable. */
 void open_leader(struct replica *r);
-/* The peer holds this log up to index, and echoes the clock of now. */
+/* Deliver an ACCEPTED from a peer that has the log up to index and echoes the current time. */
 tc_err ack(struct replica *r, uint32_t from, uint64_t index, uint32_t flags);
-/* Everything is durable, acknowledged by 2 and 3, and applied. */
+/* Make all entries durable, acknowledged by replicas 2 and 3, and applied. */
 void commit_all(struct replica *r);
 
 /* Each runs the tests of its file and returns 0 if all passed. */

@@ -1,4 +1,4 @@
-/* Members that are lost for good are given up, one replica by hand. */
+/* Forced recovery (PAXOS_EV_FORCE), tested on a single replica. */
 #include "replica.h"
 
 static struct paxos_event give_up(const uint32_t *lost, size_t count) {
@@ -7,8 +7,8 @@ static struct paxos_event give_up(const uint32_t *lost, size_t count) {
         .force = {.lost = lost, .lost_count = count, .driver = TC_SLICE_LIT("who is who")}};
 }
 
-/* Everybody who is left decides: here this replica alone. */
-static void test_the_last_one_leads(void **state) {
+/* The survivors elect a leader. Here this replica is the only one. */
+static void test_sole_survivor_leads(void **state) {
     (void)state;
     struct replica r;
     const uint32_t lost[] = {2, 3};
@@ -29,12 +29,12 @@ static void test_the_last_one_leads(void **state) {
     assert_int_equal(paxos_status(r.p).commit, 2);
     assert_int_equal(applied(&r, 2), TC_OK);
     assert_true(paxos_status(r.p).serving);
-    assert_int_equal(step(&r, give_up(lost, 2)), TC_EEXISTS); /* asked again */
+    assert_int_equal(step(&r, give_up(lost, 2)), TC_EEXISTS); /* a retry */
     paxos_free(r.p);
 }
 
-/* Two of five are left: neither leads without the other's promise, and its better log is taken. */
-static void test_all_who_are_left_promise(void **state) {
+/* Two of five survive. Each needs the other's promise to lead, and adopts the better log. */
+static void test_all_survivors_must_promise(void **state) {
     (void)state;
     struct replica r;
     struct paxos_entry held[2];
@@ -61,9 +61,8 @@ static void test_all_who_are_left_promise(void **state) {
     paxos_free(r.p);
 }
 
-/* A split was under way: its entry is the last that means anything, and members change behind it.
- */
-static void test_a_sealed_log_goes_on(void **state) {
+/* A split was in progress. The forced configuration is appended after the sealing entry. */
+static void test_sealed_log_can_be_forced(void **state) {
     (void)state;
     struct replica r;
     struct paxos_entry held[2];
@@ -78,7 +77,8 @@ static void test_a_sealed_log_goes_on(void **state) {
     assert_int_equal(durable(&r, r.out.seq), TC_OK);
     assert_int_equal(durable(&r, r.out.seq), TC_OK);
     assert_true(paxos_status(r.p).commit == 4 && paxos_status(r.p).seal_index == 2);
-    assert_int_equal(paxos_config_at(r.p, 2)->sets[0].count, 3); /* of which the halves begin */
+    /* The children start with this one. */
+    assert_int_equal(paxos_config_at(r.p, 2)->sets[0].count, 3);
     assert_int_equal(paxos_config(r.p)->sets[0].count, 1);
     drop_entries(held, 2);
     paxos_free(r.p);
@@ -93,13 +93,14 @@ static void test_refused(void **state) {
     assert_int_equal(step(&r, give_up(itself, 2)), TC_EINVAL);
     assert_int_equal(step(&r, give_up(one, 1)), TC_EEXISTS); /* 1 and 2 are a quorum */
     assert_int_equal(receive(&r, accept_from(2, 1, (struct paxos_mark){0}, NULL, 0)), TC_OK);
-    assert_int_equal(step(&r, give_up(both, 2)), TC_EBUSY); /* a leader is there */
+    assert_int_equal(step(&r, give_up(both, 2)), TC_EBUSY); /* a leader is active */
     r.now += 1100 * MS;
     assert_int_equal(step(&r, give_up(both, 2)), TC_OK);
     paxos_free(r.p);
 }
 
-/* The archive holds more than the last replica: that comes first, and counts page by page. */
+/* The archive is ahead of the last replica. Its entries are restored first and committed per
+ * page. */
 static void test_the_archive_comes_first(void **state) {
     (void)state;
     struct replica r;
@@ -120,15 +121,14 @@ static void test_the_archive_comes_first(void **state) {
     assert_int_equal(step(&r, page), TC_OK);
     assert_int_equal(paxos_status(r.p).commit, 3);
     order.force.archived.chain++;
-    assert_int_equal(step(&r, order), TC_ECORRUPT); /* an archive of another history */
+    assert_int_equal(step(&r, order), TC_ECORRUPT); /* an archive of another timeline */
     order.force.archived.chain--;
     assert_int_equal(step(&r, order), TC_OK);
     drop_entries(archived, 3);
     paxos_free(r.p);
 }
 
-/* A replica whose snapshot was taken at the last of count chosen entries, and whose log has those
- * above the second up to the held-th. */
+/* Open a replica whose snapshot covers `count` chosen entries and whose log is (2, held]. */
 static void open_behind_snapshot(struct replica *r, const struct paxos_entry *chosen, size_t count,
                                  size_t held) {
     struct paxos_recovery rec = {.promised = paxos_ballot(1, 2),
@@ -142,7 +142,8 @@ static void open_behind_snapshot(struct replica *r, const struct paxos_entry *ch
     assert_int_equal(tick(r, 1100), TC_OK);
 }
 
-/* What a B-tree holds was chosen: nobody goes on below it, unless the archive has the rest. */
+/* The entries in a B-tree were chosen, so the log must reach them, if necessary from the archive,
+ * before the replica can lead. */
 static void test_the_log_behind_a_snapshot_is_lost(void **state) {
     (void)state;
     struct replica r;
@@ -187,8 +188,8 @@ static void test_a_stray_log_behind_a_snapshot(void **state) {
     paxos_free(r.p);
 }
 
-/* Another survivor leads and had less: what is in this B-tree alone is not the group's any more. */
-static void test_the_group_goes_on_without_what_a_tree_holds(void **state) {
+/* Another survivor with a shorter log leads, so the entries only in this B-tree are discarded. */
+static void test_diverged_tree_is_detected(void **state) {
     (void)state;
     struct replica r;
     struct paxos_entry chosen[8], next[5];
@@ -217,8 +218,8 @@ static void test_the_group_goes_on_without_what_a_tree_holds(void **state) {
     paxos_free(r.p);
 }
 
-/* A snapshot that a lost member had sent comes late. */
-static void test_a_snapshot_of_before(void **state) {
+/* A snapshot from a lost member arrives after the forced recovery. */
+static void test_snapshot_of_old_generation_is_rejected(void **state) {
     (void)state;
     struct replica r;
     const uint32_t lost[] = {2, 3};
@@ -239,8 +240,8 @@ static void test_a_snapshot_of_before(void **state) {
     paxos_free(r.p);
 }
 
-/* Who hears of a later generation than its configuration belongs to was given up itself. */
-static void test_who_was_given_up_does_not_campaign(void **state) {
+/* A replica that sees a later generation than its configuration's has been abandoned. */
+static void test_abandoned_replica_does_not_campaign(void **state) {
     (void)state;
     struct replica r;
     open_new(&r, 3);
@@ -257,16 +258,16 @@ static void test_who_was_given_up_does_not_campaign(void **state) {
 
 int run_force_tests(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_last_one_leads),
-        cmocka_unit_test(test_all_who_are_left_promise),
-        cmocka_unit_test(test_a_sealed_log_goes_on),
+        cmocka_unit_test(test_sole_survivor_leads),
+        cmocka_unit_test(test_all_survivors_must_promise),
+        cmocka_unit_test(test_sealed_log_can_be_forced),
         cmocka_unit_test(test_refused),
         cmocka_unit_test(test_the_archive_comes_first),
         cmocka_unit_test(test_the_log_behind_a_snapshot_is_lost),
         cmocka_unit_test(test_a_stray_log_behind_a_snapshot),
-        cmocka_unit_test(test_the_group_goes_on_without_what_a_tree_holds),
-        cmocka_unit_test(test_a_snapshot_of_before),
-        cmocka_unit_test(test_who_was_given_up_does_not_campaign),
+        cmocka_unit_test(test_diverged_tree_is_detected),
+        cmocka_unit_test(test_snapshot_of_old_generation_is_rejected),
+        cmocka_unit_test(test_abandoned_replica_does_not_campaign),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

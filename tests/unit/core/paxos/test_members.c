@@ -1,4 +1,4 @@
-/* Learners, the change of members and log replicas, one replica by hand. */
+/* Learners, membership changes and log replicas, tested on a single replica. */
 #include "replica.h"
 
 enum {
@@ -24,7 +24,7 @@ static struct quorum_config in_force(const struct replica *r) {
     return *paxos_config(r->p);
 }
 
-/* 3 is replaced by 4. */
+/* Build the joint configuration that replaces 3 with 4. */
 static struct quorum_config replacement(const struct replica *r, enum quorum_role role) {
     struct quorum_config next = in_force(r);
     next.version++;
@@ -33,7 +33,7 @@ static struct quorum_config replacement(const struct replica *r, enum quorum_rol
     return next;
 }
 
-/* A learner is fed and counts nowhere: neither its log nor its voice commits anything. */
+/* A learner receives entries, but its acknowledgments do not commit them. */
 static void test_learner_is_not_counted(void **state) {
     (void)state;
     struct replica r;
@@ -50,7 +50,7 @@ static void test_learner_is_not_counted(void **state) {
     assert_true(peers[0].replica_id == 2 && peers[0].has_tree && !peers[0].learner);
     assert_true(peers[2].replica_id == 9 && peers[2].learner && !peers[2].has_tree &&
                 peers[2].match == 1);
-    assert_int_equal(learn(&r, 9), TC_OK); /* known: nothing to do */
+    assert_int_equal(learn(&r, 9), TC_OK); /* already a learner */
     assert_int_equal(learn(&r, 10), TC_OK);
     assert_int_equal(learn(&r, 11), TC_EBUSY);
     assert_int_equal(learn(&r, 2), TC_EINVAL);
@@ -59,7 +59,7 @@ static void test_learner_is_not_counted(void **state) {
     paxos_free(r.p);
 }
 
-/* 3 is silent for good, 2 says that it holds no B-tree: 1 may not leave. */
+/* Replica 3 is unreachable and 2 reports no B-tree, so 1 must not be removed. */
 static void test_the_last_that_can_lead_stays(void **state) {
     (void)state;
     struct replica r;
@@ -82,7 +82,7 @@ static void test_the_last_that_can_lead_stays(void **state) {
     paxos_free(r.p);
 }
 
-/* 2 leads now, as it says after the own log's end, and hands over at once. */
+/* Let replica 2 lead at `ballot` and immediately transfer leadership back. */
 static void lead_after(struct replica *r, uint64_t ballot) {
     struct paxos_mark last = paxos_status(r->p).last;
     struct paxos_msg beat = {.type = PAXOS_ACCEPT, .from = 2, .ballot = ballot, .mark = last};
@@ -98,8 +98,8 @@ static void lead_after(struct replica *r, uint64_t ballot) {
     assert_int_equal(paxos_status(r->p).role, PAXOS_LEADER);
 }
 
-/* Who leads again feeds no learner of the term before (the store simulator, seed 3927: it was fed
- * for ever, as a member that no configuration names). */
+/* A re-elected leader drops the learners of its earlier term. Otherwise it would treat them forever
+ * as members that no configuration lists. */
 static void test_learner_is_forgotten_with_the_term(void **state) {
     (void)state;
     struct replica r;
@@ -115,9 +115,9 @@ static void test_learner_is_forgotten_with_the_term(void **state) {
     paxos_free(r.p);
 }
 
-/* A late answer does not take back what a newer one said (the store simulator, seed 1098: the group
- * was quiet by then, and nothing more came to put it right). */
-static void test_a_late_answer_changes_nothing(void **state) {
+/* A delayed response must not overwrite the state from a newer one. If the group then became quiet,
+ * no later message would correct it. */
+static void test_delayed_response_changes_nothing(void **state) {
     (void)state;
     struct replica r;
     struct paxos_peer_status peers[2];
@@ -165,7 +165,7 @@ static void test_configure_is_refused(void **state) {
     struct quorum_config next = replacement(&r, QUORUM_LOG);
     assert_int_equal(configure(&r, &next), TC_EBUSY); /* LEAD is not committed */
     commit_all(&r);
-    assert_int_equal(configure(&r, &next), TC_EBUSY); /* nobody feeds 4 */
+    assert_int_equal(configure(&r, &next), TC_EBUSY); /* 4 is not a learner */
     assert_int_equal(learn(&r, 4), TC_OK);
     assert_int_equal(configure(&r, &next), TC_EBUSY); /* 4 has not caught up */
     assert_int_equal(ack(&r, 4, 1, 0), TC_OK);
@@ -176,7 +176,7 @@ static void test_configure_is_refused(void **state) {
     assert_int_equal(configure(&r, &bad), TC_EINVAL);
     bad = next;
     bad.sets[0] = next.sets[1];
-    assert_int_equal(configure(&r, &bad), TC_EINVAL); /* the old set is another one */
+    assert_int_equal(configure(&r, &bad), TC_EINVAL); /* sets[0] is not the current set */
     bad = next;
     bad.sets[1].members[0].store[0] ^= 1;
     assert_int_equal(configure(&r, &bad), TC_EINVAL); /* a replica_id is bound to its store */
@@ -194,7 +194,8 @@ static void test_configure_is_refused(void **state) {
     paxos_free(r.p);
 }
 
-/* Joint needs both majorities; then the final one follows by itself, with the same bytes. */
+/* A joint configuration needs both majorities. The final one follows automatically, with the same
+ * driver data. */
 static void test_replacement(void **state) {
     (void)state;
     struct replica r;
@@ -211,7 +212,7 @@ static void test_replacement(void **state) {
     assert_int_equal(durable(&r, r.out.seq), TC_OK);
     assert_int_equal(ack(&r, 2, 2, PAXOS_F_BTREE), TC_OK);
     assert_int_equal(ack(&r, 3, 2, PAXOS_F_BTREE), TC_OK);
-    assert_int_equal(paxos_status(r.p).commit, 1); /* all of the old, one of the new */
+    assert_int_equal(paxos_status(r.p).commit, 1); /* all of the old set, but only one of the new */
     assert_false(paxos_status(r.p).config_settled);
     assert_int_equal(ack(&r, 4, 2, 0), TC_OK);
     assert_int_equal(paxos_status(r.p).commit, 2);
@@ -225,13 +226,13 @@ static void test_replacement(void **state) {
     assert_true(final.version == 3 && final.sets[0].count == 3 && final.sets[1].count == 0);
     assert_int_equal(durable(&r, r.out.seq), TC_OK);
     assert_int_equal(ack(&r, 4, 3, 0), TC_OK);
-    assert_int_equal(paxos_status(r.p).commit, 3); /* of 1, 5 and 4 */
+    assert_int_equal(paxos_status(r.p).commit, 3); /* by a majority of {1, 5, 4} */
     assert_true(paxos_status(r.p).config_settled);
     assert_non_null(sent(&r, PAXOS_REMOVED));
     paxos_free(r.p);
 }
 
-/* A log replica in the group becomes STORAGE once it said that it holds a B-tree. */
+/* A log replica can be promoted to STORAGE once it reports a B-tree. */
 static void test_upgrade_in_place(void **state) {
     (void)state;
     struct replica r;
@@ -260,7 +261,8 @@ static void open_log_replica(struct replica *r, uint32_t count) {
     assert_int_equal(open_replica(r, count, &rec), TC_OK);
 }
 
-/* It accepts and acknowledges like anybody, says that it holds no tree, and applies by itself. */
+/* A log replica accepts entries normally, reports no B-tree, and advances `applied`
+ * automatically. */
 static void test_log_replica_accepts(void **state) {
     (void)state;
     struct replica r;
@@ -283,7 +285,7 @@ static void test_log_replica_accepts(void **state) {
     paxos_free(r.p);
 }
 
-/* A quorum hears nobody: a log replica wakes the others and never campaigns. */
+/* When a quorum hears no leader, a log replica nudges the others and does not campaign. */
 static void test_log_replica_nudges(void **state) {
     (void)state;
     struct replica r;
@@ -300,7 +302,7 @@ static void test_log_replica_nudges(void **state) {
     paxos_free(r.p);
 }
 
-static void test_nudged_replica_asks_at_once(void **state) {
+static void test_nudge_starts_a_prevote(void **state) {
     (void)state;
     struct replica r;
     open_new(&r, 3);
@@ -313,7 +315,8 @@ static void test_nudged_replica_asks_at_once(void **state) {
     paxos_free(r.p);
 }
 
-/* Installing a tree makes a holder of a log replica; a log begin alone is for those without. */
+/* Installing a B-tree gives a log replica one. A log-only snapshot is valid only without a
+ * B-tree. */
 static void test_log_replica_gets_its_tree(void **state) {
     (void)state;
     struct replica r;
@@ -337,8 +340,8 @@ static void test_log_replica_gets_its_tree(void **state) {
     paxos_free(r.p);
 }
 
-/* Who lags behind replacements follows a leader that it does not know yet, and promises to a
- * candidate that shows a newer configuration; who was removed is told. */
+/* A replica that missed membership changes follows an unknown leader, and promises to a candidate
+ * with a newer configuration. A removed candidate is told so. */
 static void test_senders_unknown_here(void **state) {
     (void)state;
     struct replica r;
@@ -369,8 +372,7 @@ static void test_senders_unknown_here(void **state) {
     paxos_free(r.p);
 }
 
-/* The joint entry is behind the log's begin: its driver's bytes are gone, the change is finished.
- */
+/* The joint entry has been trimmed, so the change is completed without its driver data. */
 static void test_final_without_the_joint_entry(void **state) {
     (void)state;
     struct replica r = {.now = ORIGIN};
@@ -394,8 +396,8 @@ static void test_final_without_the_joint_entry(void **state) {
     paxos_free(r.p);
 }
 
-/* A follower that holds what a later leader committed ends this leader's term; one that only claims
- * another log is wrong. */
+/* The leader steps down if a follower has committed a later leader's entry. A conflicting entry
+ * that the follower has not committed means that the message is corrupt. */
 static void test_follower_knows_of_a_later_leader(void **state) {
     (void)state;
     struct replica r;
@@ -414,9 +416,9 @@ static void test_follower_knows_of_a_later_leader(void **state) {
     paxos_free(r.p);
 }
 
-/* Of many answers to what was sent before, one moves the sending position, or each would start
- * another round of sending. (Seed 222: four million messages.) */
-static void test_one_rewind_answers_all_that_was_sent_before(void **state) {
+/* Of many mismatches for messages sent before a rewind, only the first causes a retransmission.
+ * Otherwise the number of messages explodes. */
+static void test_stale_mismatches_do_not_rewind_again(void **state) {
     (void)state;
     struct replica r;
     open_leader(&r);
@@ -436,7 +438,7 @@ static void test_one_rewind_answers_all_that_was_sent_before(void **state) {
     r.now += MS;
     assert_int_equal(receive(&r, m), TC_OK);
     assert_non_null(sent(&r, PAXOS_ACCEPT));
-    assert_int_equal(ack(&r, 2, 2, PAXOS_F_BTREE), TC_OK); /* the pipeline opens again */
+    assert_int_equal(ack(&r, 2, 2, PAXOS_F_BTREE), TC_OK); /* pipelining resumes */
     assert_non_null(sent(&r, PAXOS_ACCEPT));
     e = paxos_entry_at(r.p, 2);
     m.mark = (struct paxos_mark){.index = 2, .ballot = e->ballot, .chain = e->chain};
@@ -455,19 +457,19 @@ int run_member_tests(void) {
         cmocka_unit_test(test_learner_is_not_counted),
         cmocka_unit_test(test_the_last_that_can_lead_stays),
         cmocka_unit_test(test_learner_is_forgotten_with_the_term),
-        cmocka_unit_test(test_a_late_answer_changes_nothing),
+        cmocka_unit_test(test_delayed_response_changes_nothing),
         cmocka_unit_test(test_configure_is_refused),
         cmocka_unit_test(test_the_same_members_may_be_stated_again),
         cmocka_unit_test(test_replacement),
         cmocka_unit_test(test_upgrade_in_place),
         cmocka_unit_test(test_log_replica_accepts),
         cmocka_unit_test(test_log_replica_nudges),
-        cmocka_unit_test(test_nudged_replica_asks_at_once),
+        cmocka_unit_test(test_nudge_starts_a_prevote),
         cmocka_unit_test(test_log_replica_gets_its_tree),
         cmocka_unit_test(test_senders_unknown_here),
         cmocka_unit_test(test_final_without_the_joint_entry),
         cmocka_unit_test(test_follower_knows_of_a_later_leader),
-        cmocka_unit_test(test_one_rewind_answers_all_that_was_sent_before),
+        cmocka_unit_test(test_stale_mismatches_do_not_rewind_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

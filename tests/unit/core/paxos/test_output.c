@@ -7,7 +7,8 @@ enum {
 };
 
 /* Replica 1 leads and has applied a joint configuration that replica 3 never acknowledged. A
- * handover that nobody takes holds back the final configuration. Returns the joint one's index. */
+ * leadership transfer that gets no response delays the final configuration. Return the joint
+ * entry's index. */
 static uint64_t open_with_joint_configuration(struct replica *r) {
     open_leader(r);
     r->p->opt.tail_bytes_max = 1;

@@ -1,8 +1,8 @@
-/* One replica at a time, by hand: what the simulator cannot single out. Groups run in tests/sim and
- * tests/script. */
+/* Tests of a single replica, for cases that the simulator cannot isolate. Whole groups are tested
+ * in tests/sim and tests/script. */
 #include "replica.h"
 
-/* A group of one leads by itself, but only behind its own disk. */
+/* A group of one needs no messages to lead, but must still wait for its own disk. */
 static void test_group_of_one(void **state) {
     (void)state;
     struct replica r;
@@ -43,7 +43,7 @@ static void test_promise_waits_for_the_disk(void **state) {
     s = sent(&r, PAXOS_PROMISE);
     assert_true(s->msg.flags & PAXOS_F_REFUSED);
     assert_int_equal(s->msg.seen_ballot, paxos_ballot(5, 2));
-    assert_int_equal(receive(&r, prepare_from(2, 5)), TC_OK); /* again: the answer was lost */
+    assert_int_equal(receive(&r, prepare_from(2, 5)), TC_OK); /* a retry after a lost response */
     s = sent(&r, PAXOS_PROMISE);
     assert_true(s && !(s->msg.flags & PAXOS_F_REFUSED) && s->after_seq != 0);
     paxos_free(r.p);
@@ -70,7 +70,7 @@ static void test_accepted_waits_for_its_entries_only(void **state) {
     assert_true(second > first);
     assert_int_equal(durable(&r, first), TC_OK);
     assert_int_equal(r.out.apply_index, 2);
-    assert_int_equal(receive(&r, accept_from(2, 1, zero, e, 2)), TC_OK); /* repeated */
+    assert_int_equal(receive(&r, accept_from(2, 1, zero, e, 2)), TC_OK); /* a duplicate */
     assert_int_equal(r.out.append_count, 0);
     assert_int_equal(sent(&r, PAXOS_ACCEPTED)->msg.mark.index, 4);
     assert_int_equal(sent(&r, PAXOS_ACCEPTED)->after_seq, second);
@@ -80,8 +80,8 @@ static void test_accepted_waits_for_its_entries_only(void **state) {
     paxos_free(r.p);
 }
 
-/* A write of an entry that was replaced meanwhile makes nothing durable. */
-static void test_cut_lowers_what_is_on_its_way(void **state) {
+/* Completing the write of an entry that has since been replaced makes nothing durable. */
+static void test_truncation_lowers_pending_writes(void **state) {
     (void)state;
     struct replica r;
     struct paxos_entry a[3];
@@ -119,7 +119,8 @@ static void test_corrupt_messages_change_nothing(void **state) {
     e[1].body_crc ^= 1;
     e[1].ballot = paxos_ballot(9, 2);
     assert_int_equal(receive(&r, accept_from(2, 1, zero, e, 2)), TC_ECORRUPT);
-    assert_int_equal(receive(&r, prepare_from(9, 1)), TC_EINVAL); /* unknown, shows nothing */
+    /* Unknown sender without a configuration. */
+    assert_int_equal(receive(&r, prepare_from(9, 1)), TC_EINVAL);
     struct paxos_msg foreign = accept_from(2, 1, zero, NULL, 0);
     foreign.ballot = paxos_ballot(1, 3);
     assert_int_equal(receive(&r, foreign), TC_EINVAL);
@@ -163,7 +164,8 @@ static void test_restart(void **state) {
     drop_entries(e, 5);
 }
 
-/* An unreadable entry: promised with its mark, never acknowledged past, fetched, repaired. */
+/* The replica acknowledges nothing past an unreadable entry until it has fetched and repaired
+ * it. */
 static void test_faulty_entry(void **state) {
     (void)state;
     struct replica r;
@@ -241,7 +243,7 @@ int main(void) {
         cmocka_unit_test(test_group_of_one),
         cmocka_unit_test(test_promise_waits_for_the_disk),
         cmocka_unit_test(test_accepted_waits_for_its_entries_only),
-        cmocka_unit_test(test_cut_lowers_what_is_on_its_way),
+        cmocka_unit_test(test_truncation_lowers_pending_writes),
         cmocka_unit_test(test_corrupt_messages_change_nothing),
         cmocka_unit_test(test_restart),
         cmocka_unit_test(test_faulty_entry),

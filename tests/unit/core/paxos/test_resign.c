@@ -1,11 +1,11 @@
-/* Handing over: the leader asks before it stops, and stops only for somebody who answers. */
+/* Leadership transfer: the leader stops serving only after a successor has responded. */
 #include "replica.h"
 
 enum {
     BEAT_MS = 150,
 };
 
-/* replica_id 1 leads, everything is committed, and replica_ids 2 and 3 have answered just now. */
+/* Replica 1 leads, all entries are committed, and replicas 2 and 3 have just responded. */
 static void open_heard_leader(struct replica *r) {
     open_leader(r);
     commit_all(r);
@@ -13,7 +13,7 @@ static void open_heard_leader(struct replica *r) {
 }
 
 static tc_err resign(struct replica *r, uint32_t target, bool leaves) {
-    r->now += MS; /* what was answered before is older than the question */
+    r->now += MS; /* earlier responses must predate the transfer */
     return step(r, (struct paxos_event){.type = PAXOS_EV_RESIGN, .resign = {target, leaves}});
 }
 
@@ -21,12 +21,12 @@ static void answer(struct replica *r, uint32_t from, uint32_t flags) {
     assert_int_equal(ack(r, from, paxos_status(r->p).last.index, PAXOS_F_BTREE | flags), TC_OK);
 }
 
-static void a_leader_serves_until_somebody_answers(void **state) {
+static void a_leader_serves_until_a_successor_responds(void **state) {
     (void)state;
     struct replica r;
     open_heard_leader(&r);
     assert_int_equal(resign(&r, 0, false), TC_OK);
-    assert_non_null(sent(&r, PAXOS_ACCEPT)); /* the question */
+    assert_non_null(sent(&r, PAXOS_ACCEPT)); /* the probe heartbeat */
     assert_null(sent(&r, PAXOS_RESIGN));
     assert_true(paxos_status(r.p).serving);
     answer(&r, 3, 0);
@@ -37,17 +37,17 @@ static void a_leader_serves_until_somebody_answers(void **state) {
     paxos_free(r.p);
 }
 
-/* An answer that was on its way when the question left proves nothing. */
-static void an_older_answer_does_not_count(void **state) {
+/* A response to a heartbeat sent before the transfer began does not count. */
+static void an_older_response_does_not_count(void **state) {
     (void)state;
     struct replica r;
     open_heard_leader(&r);
     assert_int_equal(resign(&r, 2, false), TC_OK);
-    r.now -= MS; /* ack echoes the clock: as if sent before */
+    r.now -= MS; /* the ack echoes an earlier send time */
     answer(&r, 2, 0);
     assert_true(paxos_status(r.p).serving);
     r.now += MS;
-    answer(&r, 3, 0); /* not the one that was wanted */
+    answer(&r, 3, 0); /* not the target */
     answer(&r, 2, PAXOS_F_QUARANTINE);
     assert_true(paxos_status(r.p).serving);
     answer(&r, 2, 0);
@@ -55,7 +55,7 @@ static void an_older_answer_does_not_count(void **state) {
     paxos_free(r.p);
 }
 
-static void without_an_answer_it_leads_on(void **state) {
+static void without_a_response_the_leader_stays(void **state) {
     (void)state;
     struct replica r;
     open_heard_leader(&r);
@@ -64,11 +64,11 @@ static void without_an_answer_it_leads_on(void **state) {
     assert_int_equal(resign(&r, 3, false), TC_EBUSY);
     assert_int_equal(tick(&r, 2 * BEAT_MS), TC_OK);
     assert_true(paxos_status(r.p).serving);
-    assert_int_equal(resign(&r, 3, false), TC_OK); /* the first one is over */
+    assert_int_equal(resign(&r, 3, false), TC_OK); /* the first transfer has timed out */
     paxos_free(r.p);
 }
 
-static void one_that_leaves_steps_down_all_the_same(void **state) {
+static void a_leaving_leader_steps_down_without_a_successor(void **state) {
     (void)state;
     struct replica r;
     open_heard_leader(&r);
@@ -80,8 +80,8 @@ static void one_that_leaves_steps_down_all_the_same(void **state) {
     paxos_free(r.p);
 }
 
-/* Nobody can be asked: a leader by choice stays, unless its quorum does not hear it either. */
-static void nobody_to_ask(void **state) {
+/* With no eligible successor, the leader keeps leading unless it has also lost its quorum. */
+static void no_eligible_successor(void **state) {
     (void)state;
     struct replica r;
     open_heard_leader(&r);
@@ -97,7 +97,7 @@ static void nobody_to_ask(void **state) {
     paxos_free(r.p);
 }
 
-/* It answered, and then does not take the newest entry: the leader serves again. */
+/* The successor responds but never gets the latest entry, so the leader resumes serving. */
 static void a_successor_that_does_not_catch_up(void **state) {
     (void)state;
     struct replica r;
@@ -118,11 +118,11 @@ static void a_successor_that_does_not_catch_up(void **state) {
 
 int run_resign_tests(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_leader_serves_until_somebody_answers),
-        cmocka_unit_test(an_older_answer_does_not_count),
-        cmocka_unit_test(without_an_answer_it_leads_on),
-        cmocka_unit_test(one_that_leaves_steps_down_all_the_same),
-        cmocka_unit_test(nobody_to_ask),
+        cmocka_unit_test(a_leader_serves_until_a_successor_responds),
+        cmocka_unit_test(an_older_response_does_not_count),
+        cmocka_unit_test(without_a_response_the_leader_stays),
+        cmocka_unit_test(a_leaving_leader_steps_down_without_a_successor),
+        cmocka_unit_test(no_eligible_successor),
         cmocka_unit_test(a_successor_that_does_not_catch_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

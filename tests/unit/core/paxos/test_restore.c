@@ -1,7 +1,7 @@
-/* Entries that come from the archive, one replica by hand. */
+/* Restoring entries from the archive, tested on a single replica. */
 #include "replica.h"
 
-/* A candidate meets a better log that begins at mark, above its own end. */
+/* Campaign, and receive a promise whose log starts at `at`, after the end of the local log. */
 static void meet_log_that_begins_at(struct replica *r, const struct paxos_entry *at) {
     struct paxos_mark mark = {.index = at->index, .ballot = at->ballot, .chain = at->chain};
     assert_int_equal(tick(r, 3000), TC_OK);
@@ -23,8 +23,8 @@ static void meet_log_that_begins_at(struct replica *r, const struct paxos_entry 
     assert_int_equal(paxos_status(r->p).role, PAXOS_FOLLOWER);
 }
 
-/* What the archive gives, page by page, is committed once it ends where the other log begins, and
- * cuts what was never chosen. */
+/* Archived entries replace entries that were never chosen, and are committed once they reach the
+ * start of the better log. */
 static void test_restored_from_the_archive(void **state) {
     (void)state;
     struct replica r;
@@ -37,7 +37,7 @@ static void test_restored_from_the_archive(void **state) {
     assert_int_equal(receive(&r, accept_from(2, 1, zero, own, 2)), TC_OK);
     assert_int_equal(durable(&r, r.out.seq), TC_OK);
     struct paxos_event ev = {.type = PAXOS_EV_RESTORED, .restored = {chosen, 4}};
-    assert_int_equal(step(&r, ev), TC_OK); /* nobody asked */
+    assert_int_equal(step(&r, ev), TC_OK); /* ignored: no restore was requested */
     assert_int_equal(paxos_status(r.p).last.chain, own[1].chain);
     meet_log_that_begins_at(&r, &chosen[3]);
     ev.restored.entries = chosen + 1;
@@ -56,7 +56,7 @@ static void test_restored_from_the_archive(void **state) {
     paxos_free(r.p);
 }
 
-/* An archive of another history: what it gives ends beside the log that was met. */
+/* The entries of an archive from another timeline do not lead to the better log. */
 static void test_another_archive_commits_nothing(void **state) {
     (void)state;
     struct replica r;
@@ -69,7 +69,7 @@ static void test_another_archive_commits_nothing(void **state) {
     meet_log_that_begins_at(&r, &chosen[3]);
     struct paxos_event ev = {.type = PAXOS_EV_RESTORED, .restored = {other, 4}};
     assert_int_equal(step(&r, ev), TC_ECORRUPT);
-    ev.restored.count = 5; /* beyond what was asked for */
+    ev.restored.count = 5; /* more than was requested */
     assert_int_equal(step(&r, ev), TC_ECORRUPT);
     assert_true(paxos_status(r.p).commit == 0 && paxos_status(r.p).last.index == 0);
     drop_entries(chosen, 4);

@@ -1,4 +1,4 @@
-/* The last entry of a parent, and how a child begins. */
+/* Sealing a parent's log and starting a child's. */
 #include "replica.h"
 
 static struct paxos_mark parent_end = {.index = 90, .ballot = 5, .chain = 77};
@@ -61,7 +61,7 @@ static void a_merged_log_begins_above_both(void **state) {
     assert_true(a.chain != paxos_merged_base(&parent_end, &seal, 8).chain);
 }
 
-static void a_newborn_begins_at_once_and_goes_on_from_its_parent(void **state) {
+static void a_new_child_leads_without_an_election(void **state) {
     (void)state;
     struct replica r;
     struct paxos_recovery rec;
@@ -79,7 +79,7 @@ static void a_newborn_begins_at_once_and_goes_on_from_its_parent(void **state) {
     paxos_free(r.p);
 }
 
-/* It may have used the ballot before it stopped, and lost what it wrote then. */
+/* Before the restart, the replica may have used the ballot and lost the entries that it wrote. */
 static void a_restarted_child_does_not_begin_again(void **state) {
     (void)state;
     struct replica r;
@@ -101,7 +101,7 @@ static void an_outbid_child_does_not_begin(void **state) {
     paxos_free(r.p);
 }
 
-static void nothing_is_proposed_behind(enum paxos_entry_type type) {
+static void expect_sealed_by(enum paxos_entry_type type) {
     struct replica r;
     struct paxos_recovery rec;
     assert_int_equal(open_child(&r, /* newborn= */ true, &rec), TC_OK);
@@ -119,18 +119,18 @@ static void nothing_is_proposed_behind(enum paxos_entry_type type) {
     assert_int_equal(step(&r, (struct paxos_event){.type = PAXOS_EV_ARCHIVED, .index = 92}), TC_OK);
     assert_int_equal(step(&r, (struct paxos_event){.type = PAXOS_EV_CHECKPOINT, .index = 92}),
                      TC_OK);
-    assert_int_equal(paxos_trim_max(r.p), 91); /* every start must meet it */
+    assert_int_equal(paxos_trim_max(r.p), 91); /* the seal must survive every restart */
     paxos_free(r.p);
 }
 
-static void nothing_is_proposed_behind_an_entry_that_seals(void **state) {
+static void a_sealed_log_rejects_proposals(void **state) {
     (void)state;
-    nothing_is_proposed_behind(PAXOS_SPLIT);
-    nothing_is_proposed_behind(PAXOS_SEAL);
-    nothing_is_proposed_behind(PAXOS_MERGE);
+    expect_sealed_by(PAXOS_SPLIT);
+    expect_sealed_by(PAXOS_SEAL);
+    expect_sealed_by(PAXOS_MERGE);
 }
 
-/* A split that was never chosen is cut like anything else, and the group goes on whole. */
+/* A SPLIT that was never chosen is truncated like any other entry, which unseals the log. */
 static void a_split_that_is_cut_seals_nothing(void **state) {
     (void)state;
     struct replica r;
@@ -154,10 +154,10 @@ int run_split_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(bases_of_two_children_differ),
         cmocka_unit_test(a_merged_log_begins_above_both),
-        cmocka_unit_test(a_newborn_begins_at_once_and_goes_on_from_its_parent),
+        cmocka_unit_test(a_new_child_leads_without_an_election),
         cmocka_unit_test(a_restarted_child_does_not_begin_again),
         cmocka_unit_test(an_outbid_child_does_not_begin),
-        cmocka_unit_test(nothing_is_proposed_behind_an_entry_that_seals),
+        cmocka_unit_test(a_sealed_log_rejects_proposals),
         cmocka_unit_test(a_split_that_is_cut_seals_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

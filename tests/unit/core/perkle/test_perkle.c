@@ -1,4 +1,4 @@
-/* The tree against a sorted array. */
+/* Compares the tree with a sorted array as the model. */
 #include "base/prng.h"
 #include "core/perkle/perkle.h"
 #include "core/perkle/perkle_sync.h"
@@ -41,7 +41,7 @@ static struct perkle_record record_of(const struct row *r) {
     };
 }
 
-/* Dense keys over three bytes, so that prefixes, forks and splices are common. */
+/* Keys use only three byte values, so that prefixes, forks and node removals are common. */
 static struct row random_row(struct tc_prng *p) {
     struct row r = {0};
     r.key_len = (size_t)tc_prng_between(p, 1, KEY_MAX);
@@ -272,7 +272,7 @@ static void limits(void **state) {
     perkle_deinit(&t);
 }
 
-/* Deep chains must not recurse: every key is a prefix of the next. */
+/* Every key is a prefix of the next. Such a deep tree must not cause recursion. */
 static void long_chains(void **state) {
     (void)state;
     struct perkle t;
@@ -289,7 +289,7 @@ static void long_chains(void **state) {
     perkle_deinit(&t);
 }
 
-/* A whole round of a against b, with answers in random order. Returns prefixes asked. */
+/* Run a full sync round of a from b, with responses in random order. Return the request count. */
 static size_t run_round(struct perkle *a, const struct perkle *b, struct tc_prng *p,
                         struct perkle_sync *s) {
     static struct perkle_answer answer;
@@ -353,7 +353,7 @@ static void rounds_make_trees_equal(void **state) {
     perkle_sync_deinit(&s);
 }
 
-/* A fresh node fills itself, and one difference among many costs few questions. */
+/* An empty tree copies everything, and one difference among many records takes few requests. */
 static void one_difference_costs_little(void **state) {
     (void)state;
     struct tc_prng p = tc_prng(1);
@@ -383,7 +383,7 @@ static void one_difference_costs_little(void **state) {
     perkle_deinit(&fresh);
 }
 
-static void hostile_answers_are_refused(void **state) {
+static void malformed_responses_are_rejected(void **state) {
     (void)state;
     static struct perkle_answer a;
     struct perkle t;
@@ -423,7 +423,7 @@ int main(void) {
         cmocka_unit_test(long_chains),
         cmocka_unit_test(rounds_make_trees_equal),
         cmocka_unit_test(one_difference_costs_little),
-        cmocka_unit_test(hostile_answers_are_refused),
+        cmocka_unit_test(malformed_responses_are_rejected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

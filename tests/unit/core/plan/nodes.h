@@ -1,4 +1,4 @@
-/* Three zones with a node each, and one node more. */
+/* Fixture: three zones with one node each, and a fourth node in zone c. */
 #ifndef TERCET_TESTS_PLAN_NODES_H
 #define TERCET_TESTS_PLAN_NODES_H
 

@@ -57,7 +57,7 @@ static void placed_table_gets_replicas_then_becomes_active(void **state) {
     assert_int_equal(out.actions[0].type, PLAN_SET_ACTIVE);
 }
 
-static void deleting_waits_for_a_silent_node(void **state) {
+static void deletion_waits_for_an_unreachable_node(void **state) {
     (void)state;
     struct plan_snapshot s = three_nodes();
     struct plan_table t = {.table_id = 100, .status = PLAN_DELETING};
@@ -65,7 +65,7 @@ static void deleting_waits_for_a_silent_node(void **state) {
                                .table_id = 100,
                                .nodes = {S("sa"), S("sb"), S("sc")},
                                .replica_ids = {1, 2, 3}};
-    /* It moved since the record was written: sc2 holds it, and is asked. */
+    /* The replica has moved to sc2 since the record was written, and is deleted there. */
     struct plan_replica held = {.node_index = 3, .group_id = 101, .table_id = 100};
     s.node_count = 4;
     read_table(&s, &t, &p);
@@ -79,7 +79,7 @@ static void deleting_waits_for_a_silent_node(void **state) {
     nodes[2].alive = false;
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
-    nodes[2].name = S(""); /* silent since this autoadmin started, and no directory names it */
+    nodes[2].name = S(""); /* unreachable since startup, and not in the store directory */
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
     nodes[2].name = S("sc");
@@ -97,7 +97,7 @@ static uint32_t deletions(const struct plan_snapshot *s) {
     return count;
 }
 
-/* sc2 was drained and forgotten, so no record of the dropped table has waited for it. */
+/* sc2 was drained and forgotten, so the table's deletion did not wait for it. */
 static void a_drained_node_loses_its_replica_of_a_forgotten_table(void **state) {
     (void)state;
     struct plan_snapshot s = three_nodes();
@@ -146,11 +146,12 @@ static void a_replica_of_a_retired_parent_is_deleted_and_a_new_child_is_not(void
     held = (struct plan_replica){.group_id = 107, .table_id = 100, .first_hash = 10};
     assert_int_equal(deletions(&s), 0);
     held.group_id = 103;
-    s.partition_count = 1; /* no recorded group has its keys */
+    s.partition_count = 1; /* no recorded group covers its keys */
     assert_int_equal(deletions(&s), 0);
 }
 
-/* sc was replaced by sc2 while it was dead: the table goes without it, its replica when it returns.
+/* sc2 replaced sc while sc was down. The table is dropped without waiting for sc, whose replica is
+ * deleted when it returns.
  */
 static void replica_of_a_dropped_table_goes_when_its_node_returns(void **state) {
     (void)state;
@@ -188,8 +189,8 @@ static void replica_of_a_dropped_table_goes_when_its_node_returns(void **state) 
     assert_int_equal(out.actions[0].type, PLAN_FORGET_DROPPED);
 }
 
-/* replica_id 3 was replaced while the table was being made; its node has deleted it since. */
-static void outgrown_record_creates_nothing(void **state) {
+/* Replica 3 was replaced while the table was being created, and its node has since deleted it. */
+static void stale_record_creates_nothing(void **state) {
     (void)state;
     struct plan_snapshot s = three_nodes();
     uint64_t group_id = 101;
@@ -249,13 +250,14 @@ static void partition_starts_divide_the_hash_space(void **state) {
     assert_true(plan_partition_start(1, 2) == (uint64_t)1 << 63);
 }
 
-static void lease_changes_hands_only_after_silence(void **state) {
+static void lease_is_taken_only_after_it_expires(void **state) {
     (void)state;
     struct plan_lease l = {0};
     const uint64_t s = 1000000000;
     assert_int_equal(plan_lease_step(&l, 0, false, 1 * s), PLAN_LEASE_TAKE);
     assert_int_equal(plan_lease_step(&l, 4, false, 2 * s), PLAN_LEASE_WATCH);
-    assert_int_equal(plan_lease_step(&l, 5, false, 6 * s), PLAN_LEASE_WATCH); /* it lives */
+    /* The holder renewed it. */
+    assert_int_equal(plan_lease_step(&l, 5, false, 6 * s), PLAN_LEASE_WATCH);
     assert_int_equal(plan_lease_step(&l, 5, false, 11 * s - 1), PLAN_LEASE_WATCH);
     assert_int_equal(plan_lease_step(&l, 5, false, 11 * s), PLAN_LEASE_TAKE);
     assert_int_equal(plan_lease_step(&l, 6, true, 12 * s), PLAN_LEASE_ACT);
@@ -271,7 +273,7 @@ static struct plan_group groups[3];
 static struct plan_replica led = {
     .node_index = 0, .group_id = 201, .table_id = 200, .leader = true};
 
-/* A table of two groups that know version 1 of the schema, with one index. */
+/* A table with one index and two groups that have schema version 1. */
 static struct plan_snapshot indexed_table(struct plan_index index) {
     struct plan_snapshot s = three_nodes();
     idx = index;
@@ -305,7 +307,7 @@ static void only_action(const struct plan_snapshot *s, enum plan_action_type typ
     assert_int_equal(out.actions[0].type, type);
 }
 
-static void new_index_is_placed_made_known_and_carried_over(void **state) {
+static void new_index_is_placed_created_and_backfilled(void **state) {
     (void)state;
     struct plan_snapshot s = indexed_table(
         (struct plan_index){.id = 3, .global = true, .status = PLAN_CREATING, .wcu = 1500});
@@ -342,7 +344,7 @@ static void new_index_is_placed_made_known_and_carried_over(void **state) {
     assert_int_equal(out.count, 0);
     groups[1].backfilled = &done;
     only_action(&s, PLAN_INDEX_ACTIVE);
-    groups[1].retired = true; /* it was split: its children are not on record yet */
+    groups[1].retired = true; /* it was split, and its children are not recorded yet */
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
     groups[1].retired = false;
@@ -367,7 +369,7 @@ static void index_grows_before_it_is_active_again(void **state) {
     only_action(&s, PLAN_SPLIT);
     assert_int_equal(out.actions[0].group_id, 201);
     assert_int_equal(out.actions[0].table_id, 200);
-    s.reshaped = &index_group_id; /* ordered already */
+    s.reshaped = &index_group_id; /* the split has already been requested */
     s.reshaped_count = 1;
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
@@ -375,7 +377,7 @@ static void index_grows_before_it_is_active_again(void **state) {
     only_action(&s, PLAN_INDEX_ACTIVE);
 }
 
-static void index_goes_only_when_no_group_knows_it(void **state) {
+static void index_is_deleted_only_after_leaving_every_schema(void **state) {
     (void)state;
     struct plan_snapshot s = indexed_table((struct plan_index){.id = 1,
                                                                .global = true,
@@ -400,7 +402,7 @@ static void index_goes_only_when_no_group_knows_it(void **state) {
     assert_false(out.actions[0].node_silent);
 }
 
-/* The record says when items expire, under the version that the groups have already. */
+/* The record gains a TTL setting under the schema version that the groups already have. */
 static void changed_schema_gets_a_version_and_reaches_every_group(void **state) {
     (void)state;
     struct plan_snapshot s = indexed_table((struct plan_index){.id = 1, .status = PLAN_ACTIVE});
@@ -410,16 +412,16 @@ static void changed_schema_gets_a_version_and_reaches_every_group(void **state) 
     indexed.schema = S("v1 and expiry times");
     only_action(&s, PLAN_RAISE_SCHEMA);
     indexed.schema_version = 2;
-    groups[2] = groups[1]; /* a child that is not on record yet; its parent is left alone */
+    groups[2] = groups[1]; /* an unrecorded child; its parent is skipped */
     groups[2].group_id = 103;
     groups[1].retired = true;
-    groups[0].changing = true; /* told when that is over */
+    groups[0].changing = true; /* it gets the schema after the change */
     s.group_count = 3;
     only_action(&s, PLAN_SET_SCHEMA);
     assert_int_equal(out.actions[0].group_id, 103);
 }
 
-static void table_and_its_indexes_come_and_go_together(void **state) {
+static void table_and_indexes_are_created_and_deleted_together(void **state) {
     (void)state;
     struct plan_snapshot s = indexed_table(
         (struct plan_index){.id = 1, .global = true, .status = PLAN_CREATING, .wcu = 1});
@@ -433,7 +435,8 @@ static void table_and_its_indexes_come_and_go_together(void **state) {
     plan_step(&s, &out);
     assert_int_equal(out.count, 2);
     assert_int_equal(out.actions[0].table_id, 100);
-    assert_int_equal(out.actions[1].table_id, 104); /* a partition each of table and index */
+    /* The table and the index have one partition each. */
+    assert_int_equal(out.actions[1].table_id, 104);
     two[0].table_id = 100;
     two[0].group_ids = table_group_ids;
     two[0].group_id_count = 1;
@@ -463,20 +466,20 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(new_table_is_recorded_before_it_is_created),
         cmocka_unit_test(placed_table_gets_replicas_then_becomes_active),
-        cmocka_unit_test(deleting_waits_for_a_silent_node),
+        cmocka_unit_test(deletion_waits_for_an_unreachable_node),
         cmocka_unit_test(a_drained_node_loses_its_replica_of_a_forgotten_table),
         cmocka_unit_test(a_replica_of_a_retired_parent_is_deleted_and_a_new_child_is_not),
         cmocka_unit_test(replica_of_a_dropped_table_goes_when_its_node_returns),
-        cmocka_unit_test(outgrown_record_creates_nothing),
+        cmocka_unit_test(stale_record_creates_nothing),
         cmocka_unit_test(draining_node_is_given_nothing_new),
         cmocka_unit_test(replicas_without_record_are_left_alone),
         cmocka_unit_test(partition_starts_divide_the_hash_space),
-        cmocka_unit_test(new_index_is_placed_made_known_and_carried_over),
+        cmocka_unit_test(new_index_is_placed_created_and_backfilled),
         cmocka_unit_test(index_grows_before_it_is_active_again),
-        cmocka_unit_test(index_goes_only_when_no_group_knows_it),
+        cmocka_unit_test(index_is_deleted_only_after_leaving_every_schema),
         cmocka_unit_test(changed_schema_gets_a_version_and_reaches_every_group),
-        cmocka_unit_test(table_and_its_indexes_come_and_go_together),
-        cmocka_unit_test(lease_changes_hands_only_after_silence),
+        cmocka_unit_test(table_and_indexes_are_created_and_deleted_together),
+        cmocka_unit_test(lease_is_taken_only_after_it_expires),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

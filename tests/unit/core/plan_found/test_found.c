@@ -1,7 +1,7 @@
-/* Where and when the system group of a new cluster is made. */
+/* Bootstrapping the system group of a new cluster. */
 #include "../plan/nodes.h"
 
-static void virgin_cluster_is_bootstrapped(void **state) {
+static void empty_cluster_is_bootstrapped(void **state) {
     (void)state;
     struct plan_snapshot s = three_nodes();
     plan_step(&s, &out);
@@ -9,8 +9,8 @@ static void virgin_cluster_is_bootstrapped(void **state) {
     assert_int_equal(out.actions[0].type, PLAN_BOOTSTRAP);
 }
 
-/* Two autoadmins begin at once; one has found a fourth node by then. */
-static void founders_that_know_different_nodes_choose_the_same(void **state) {
+/* Two autoadmins start concurrently, and one has already discovered a fourth node. */
+static void concurrent_bootstraps_choose_the_same_nodes(void **state) {
     (void)state;
     struct plan_snapshot s = three_nodes();
     static const char *stores[] = {"5", "6", "7", "1"};
@@ -33,8 +33,8 @@ static void bootstrap_waits_for_every_node(void **state) {
     halts(&s);
 }
 
-/* A node that lost its disk answers as virgin while its peers hold replicas. */
-static void empty_node_never_founds_a_second_cluster(void **state) {
+/* A node that lost its disk reports an empty store while its peers hold replicas. */
+static void empty_node_never_bootstraps_a_second_cluster(void **state) {
     (void)state;
     struct plan_snapshot s = three_nodes();
     struct plan_replica held = {.node_index = 0, .group_id = 1};
@@ -43,13 +43,13 @@ static void empty_node_never_founds_a_second_cluster(void **state) {
     halts(&s);
 }
 
-static void bootstrap_cut_short_goes_on_with_the_same_stores(void **state) {
+static void interrupted_bootstrap_resumes_on_the_same_stores(void **state) {
     (void)state;
     struct plan_snapshot s = three_nodes();
     struct plan_replica held = {.node_index = 0, .group_id = 1};
     s.replicas = &held;
     s.replica_count = 1;
-    /* sc came back with another store: its name is left out of the report. */
+    /* sc came back with a different store, so the report omits its name. */
     s.system = (struct plan_partition){
         .group_id = 1, .table_id = 1, .nodes = {S("sa"), S("sb"), S("")}, .replica_ids = {1, 2, 3}};
     plan_step(&s, &out);
@@ -68,11 +68,11 @@ static void two_zones_are_not_enough(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(virgin_cluster_is_bootstrapped),
-        cmocka_unit_test(founders_that_know_different_nodes_choose_the_same),
+        cmocka_unit_test(empty_cluster_is_bootstrapped),
+        cmocka_unit_test(concurrent_bootstraps_choose_the_same_nodes),
         cmocka_unit_test(bootstrap_waits_for_every_node),
-        cmocka_unit_test(empty_node_never_founds_a_second_cluster),
-        cmocka_unit_test(bootstrap_cut_short_goes_on_with_the_same_stores),
+        cmocka_unit_test(empty_node_never_bootstraps_a_second_cluster),
+        cmocka_unit_test(interrupted_bootstrap_resumes_on_the_same_stores),
         cmocka_unit_test(two_zones_are_not_enough),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

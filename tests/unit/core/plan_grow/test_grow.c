@@ -1,4 +1,5 @@
-/* Growth: a table that was promised more partitions gets them by splits of its widest groups. */
+/* Splits and merges. A table that needs more partitions gets them by splitting its widest
+ * groups. */
 #include "core/plan/plan.h"
 #include "core/plan/plan_private.h"
 
@@ -93,8 +94,8 @@ static void a_few_at_a_time(void **state) {
     assert_int_equal(w.out.count, PLAN_SPLITS_AT_ONCE);
 }
 
-/* What is under way counts, so that an order is neither given twice nor one too many. */
-static void orders_under_way_count(void **state) {
+/* Splits in progress count, so that none is requested twice and the target is not exceeded. */
+static void splits_in_progress_count(void **state) {
     (void)state;
     struct world w;
     setup(&w, 3, (unsigned[]){6, 6}, 2);
@@ -109,7 +110,7 @@ static void orders_under_way_count(void **state) {
     check(&w, 0, 102, 64 + 32);
 }
 
-/* A group that refused is passed over, and keeps nobody else's place. */
+/* A group that rejected a split is skipped in favor of the next one. */
 static void refused_splits_are_left_out(void **state) {
     (void)state;
     struct world w;
@@ -123,7 +124,7 @@ static void refused_splits_are_left_out(void **state) {
     check(&w, 0, 103, 16 + 64 + 16);
 }
 
-/* One hash is one partition key, or as good as: nothing to split between. */
+/* A range of one hash is effectively one partition key and cannot be split. */
 static void one_hash_is_not_split(void **state) {
     (void)state;
     struct world w;
@@ -178,8 +179,8 @@ static void on_demand_table_begins_with_one_group(void **state) {
     plan_step(&s, &out);
     assert_int_equal(out.actions[0].type, PLAN_PLACE);
     assert_int_equal(out.actions[0].partition_count, 1);
-    assert_int_equal(out.actions[1].table_id, out.actions[0].table_id + 2); /* no id is left out */
-    t->partitions_wanted = 6;                                               /* it asked for more */
+    assert_int_equal(out.actions[1].table_id, out.actions[0].table_id + 2); /* no ID is skipped */
+    t->partitions_wanted = 6; /* more partitions were requested */
     plan_step(&s, &out);
     assert_int_equal(out.actions[0].partition_count, 6);
 }
@@ -192,19 +193,19 @@ static void on_demand_table_grows_with_its_traffic(void **state) {
     held[1].over_rate = true;
     w.s.replicas = held;
     w.s.replica_count = 3;
-    w.table.group_id_count = 1; /* group 101, which rests */
+    w.table.group_id_count = 1; /* only group 101, which is within its rate */
     plan__grow_busy(&w.s, 0, &w.out);
     assert_int_equal(w.out.count, 0);
     w.table.group_id_count = 2;
     plan__grow_busy(&w.s, 0, &w.out);
-    assert_int_equal(w.out.count, 0); /* provisioned: it has what it pays for */
+    assert_int_equal(w.out.count, 0); /* a provisioned table does not grow with traffic */
     w.table.on_demand = true;
     plan__grow_busy(&w.s, 0, &w.out);
     assert_int_equal(w.out.count, 1);
     assert_int_equal(w.out.actions[0].type, PLAN_SPLIT);
     w.table.group_id_count = PLAN_ON_DEMAND_PARTITIONS;
     plan__grow_busy(&w.s, 0, &w.out);
-    assert_int_equal(w.out.count, 1); /* it has what it was promised */
+    assert_int_equal(w.out.count, 1); /* it has reached the on-demand partition count */
 }
 
 static void hot_and_large_groups_are_split(void **state) {
@@ -224,7 +225,7 @@ static void hot_and_large_groups_are_split(void **state) {
     assert_int_equal(w.out.actions[0].group_id, 101);
     assert_true(tc_slice_eq(w.out.actions[0].key, TC_SLICE_LIT("middle")));
     check(&w, 1, 102, 1024 + 512);
-    w.reshaped[0] = 101; /* it has its order */
+    w.reshaped[0] = 101; /* its split is already in progress */
     w.s.reshaped_count = 1;
     held[1].large = false;
     w.out.count = 0;
@@ -232,7 +233,7 @@ static void hot_and_large_groups_are_split(void **state) {
     assert_int_equal(w.out.count, 0);
 }
 
-/* More partitions would stand idle beside it. */
+/* Additional partitions would be idle. */
 static void load_that_cannot_be_divided_makes_no_table_grow(void **state) {
     (void)state;
     struct world w;
@@ -249,8 +250,8 @@ static void load_that_cannot_be_divided_makes_no_table_grow(void **state) {
     assert_int_equal(w.out.count, 1);
 }
 
-/* Two that were cold for long become one, but never fewer than the table was promised, and none
- * while another order for the table is open. */
+/* Two cold neighbors are merged, unless the table would have too few partitions or already has a
+ * split or merge in progress. */
 static void cold_neighbours_are_merged(void **state) {
     (void)state;
     struct world w;
@@ -275,7 +276,7 @@ static void cold_neighbours_are_merged(void **state) {
     assert_int_equal(w.out.count, 0);
 }
 
-/* Routers of a follower's zone read there. */
+/* A follower serves reads from the routers in its zone. */
 static void a_followers_load_counts(void **state) {
     (void)state;
     struct world w;
@@ -293,7 +294,7 @@ static void a_followers_load_counts(void **state) {
     assert_true(tc_slice_eq(w.out.actions[0].key, held[1].split_key));
 }
 
-static void room_is_made_on_demand_and_after_what_is_hot(void **state) {
+static void headroom_splits_are_on_demand_and_follow_hot_splits(void **state) {
     (void)state;
     struct world w;
     struct plan_replica held[] = {{.group_id = 101, .leader = true},
@@ -323,14 +324,14 @@ int main(void) {
         cmocka_unit_test(nothing_is_split_without_need),
         cmocka_unit_test(the_widest_are_split_in_the_middle),
         cmocka_unit_test(a_few_at_a_time),
-        cmocka_unit_test(orders_under_way_count),
+        cmocka_unit_test(splits_in_progress_count),
         cmocka_unit_test(refused_splits_are_left_out),
         cmocka_unit_test(one_hash_is_not_split),
         cmocka_unit_test(a_group_of_all_hashes),
         cmocka_unit_test(throughput_needs_partitions),
         cmocka_unit_test(cold_neighbours_are_merged),
         cmocka_unit_test(a_followers_load_counts),
-        cmocka_unit_test(room_is_made_on_demand_and_after_what_is_hot),
+        cmocka_unit_test(headroom_splits_are_on_demand_and_follow_hot_splits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

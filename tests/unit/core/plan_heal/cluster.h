@@ -1,4 +1,4 @@
-/* A cluster as a plan sees it: six nodes, two per zone; one group unless a test says more. */
+/* Fixture: a snapshot of six nodes, two per zone, with one group unless a test adds more. */
 #ifndef TC_TEST_PLAN_HEAL_CLUSTER_H
 #define TC_TEST_PLAN_HEAL_CLUSTER_H
 
@@ -29,10 +29,10 @@ extern struct plan_order order;
 extern struct plan_snapshot s;
 extern struct plan_out out;
 
-/* A storage replica on every node given, replica_id 1 on the first, which leads. */
+/* Give group i a storage replica on each of the nodes. Replica 1, on the first node, leads. */
 void set_group(uint32_t i, uint32_t a, uint32_t b, uint32_t c);
 int setup(void **state);
-void nothing(void); /* is to be done */
+void nothing(void); /* expect an empty plan */
 
 #define TEST(name) cmocka_unit_test_setup(name, setup)
 

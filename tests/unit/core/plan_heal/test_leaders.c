@@ -1,4 +1,4 @@
-/* Who leads where: by number, by load, and when it is better left. */
+/* Balancing leaderships by count and by load, and the cases in which they must not move. */
 #include "cluster.h"
 
 static void leaders_spread_after_a_restart(void **state) {
@@ -25,8 +25,8 @@ static void leaders_spread_after_a_restart(void **state) {
     nothing();
 }
 
-/* One group that is asked for as much as ten others, and small ones that are not: the hot one stays
- * where it is, others leave its node; and what was moved for its load is not moved back. */
+/* With one hot group and several idle ones, the hot group ends up as the only one that its node
+ * leads, and no transfer is reversed. */
 static void leaders_are_spread_by_load(void **state) {
     (void)state;
     for (uint32_t i = 0; i < 6; i++)
@@ -52,7 +52,7 @@ static void leaders_are_spread_by_load(void **state) {
     assert_in_range(moved, 4, 6);
 }
 
-static void leaders_stay_while_a_node_is_silent(void **state) {
+static void leaders_stay_while_a_node_is_unreachable(void **state) {
     (void)state;
     for (uint32_t i = 0; i < 6; i++)
         set_group(i, A1, B1, C1);
@@ -61,7 +61,7 @@ static void leaders_stay_while_a_node_is_silent(void **state) {
     nothing();
 }
 
-/* Its log is behind and its grants are not known: a process gets leaders once it has run a while.
+/* A new process is still catching up and has forgotten its leases, so it gets no leaderships yet.
  */
 static void leaders_stay_off_a_node_that_has_just_started(void **state) {
     (void)state;
@@ -81,8 +81,8 @@ static void leaders_stay_off_a_node_that_has_just_started(void **state) {
     assert_true(to_b > 0);
 }
 
-/* One direction of one link is cut: neither of the two gets a leadership, nor gives one. */
-static void leaders_stay_where_two_nodes_are_apart(void **state) {
+/* One direction of a link is cut, so neither node gains or loses a leadership. */
+static void leaders_stay_when_a_link_is_cut(void **state) {
     (void)state;
     for (uint32_t i = 0; i < 6; i++)
         set_group(i, A1, B1, C1);
@@ -90,7 +90,8 @@ static void leaders_stay_where_two_nodes_are_apart(void **state) {
     s.group_count = s.partition_count = 7;
     groups[6].members[1].silent_ms = PLAN_APART_MS;
     plan_step(&s, &out);
-    assert_int_equal(out.count, 0); /* not from A1 either: both who could take it are apart */
+    /* Not even from A1: both possible targets are on the cut link. */
+    assert_int_equal(out.count, 0);
     groups[0].members[1].silent_ms = PLAN_APART_MS - 1;
     groups[6].members[1].silent_ms = 0;
     plan_step(&s, &out);
@@ -99,7 +100,7 @@ static void leaders_stay_where_two_nodes_are_apart(void **state) {
     nothing(); /* the leader's own link */
 }
 
-/* A1 does much and leads nothing that could go; A2 is idle. */
+/* A1 is busy but has no leadership to transfer, and A2 is idle. */
 static void a_follower_leaves_a_busy_node(void **state) {
     (void)state;
     static struct plan_replica replicas[6];
@@ -125,7 +126,7 @@ static void a_follower_leaves_a_busy_node(void **state) {
     assert_int_equal(out.actions[0].type, PLAN_CHANGE_REPLICA);
     assert_int_equal(out.actions[0].replica_id, 2);
     assert_int_equal(out.actions[0].node_index, A2);
-    nodes[A2].busy = 300; /* it would not get much better */
+    nodes[A2].busy = 300; /* the gain would be too small */
     nothing();
     nodes[A2].busy = 0;
     for (uint32_t i = 0; i < 6; i++)
@@ -137,9 +138,9 @@ int test_leaders(void) {
     const struct CMUnitTest tests[] = {
         TEST(leaders_spread_after_a_restart),
         TEST(leaders_are_spread_by_load),
-        TEST(leaders_stay_while_a_node_is_silent),
+        TEST(leaders_stay_while_a_node_is_unreachable),
         TEST(leaders_stay_off_a_node_that_has_just_started),
-        TEST(leaders_stay_where_two_nodes_are_apart),
+        TEST(leaders_stay_when_a_link_is_cut),
         TEST(a_follower_leaves_a_busy_node),
     };
     return cmocka_run_group_tests_name("plan leaders", tests, NULL, NULL);

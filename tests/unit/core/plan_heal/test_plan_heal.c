@@ -1,4 +1,4 @@
-/* Healing, moves and drains as a plan. */
+/* Planning repairs, moves and drains. */
 #include "cluster.h"
 
 #define S(text) TC_SLICE_LIT(text)
@@ -25,7 +25,7 @@ static void healthy_cluster_is_left_alone(void **state) {
 
 static void dead_member_is_replaced_in_its_zone(void **state) {
     (void)state;
-    silence(1, PLAN_DEAD_MS - 1); /* its leader's business so far */
+    silence(1, PLAN_DEAD_MS - 1); /* still left to the group's leader */
     nothing();
     assert_int_equal(out.unhealthy_count, 1);
     silence(1, PLAN_DEAD_MS);
@@ -51,7 +51,7 @@ static void never_heard_member_is_dead(void **state) {
     assert_int_equal(only(PLAN_CHANGE_REPLICA)->node_index, C2);
 }
 
-static void change_under_way_is_not_disturbed(void **state) {
+static void change_in_progress_is_not_disturbed(void **state) {
     (void)state;
     silence(1, PLAN_DEAD_MS);
     groups[0].changing = true;
@@ -59,9 +59,9 @@ static void change_under_way_is_not_disturbed(void **state) {
     assert_int_equal(out.changing_count, 1);
 }
 
-/* The node is back with an empty disk: the old replica_id is as good as dead, its node the best
- * place. */
-static void lost_disk_is_replaced_at_once_even_at_home(void **state) {
+/* A node returns with an empty disk. Its old replica counts as dead, and the same node is the best
+ * place for the new one. */
+static void lost_disk_is_replaced_immediately_on_the_same_node(void **state) {
     (void)state;
     groups[0].members[1].lost = true;
     nodes[B2].replica_count = 5;
@@ -79,7 +79,7 @@ static void log_replica_becomes_a_storage_replica(void **state) {
     assert_int_equal(out.unhealthy_count, 1);
 }
 
-static void log_replica_waits_while_another_is_silent(void **state) {
+static void promotion_waits_while_a_member_is_unreachable(void **state) {
     (void)state;
     groups[0].members[2].log = true;
     silence(1, PLAN_SUSPECT_MS);
@@ -108,10 +108,10 @@ static void draining_leader_hands_over_first(void **state) {
     nodes[A1].draining = true;
     nodes[B1].draining = true;
     const struct plan_action *a = only(PLAN_TRANSFER);
-    assert_int_equal(a->replica_id, 3); /* not to b1, which leaves as well */
+    assert_int_equal(a->replica_id, 3); /* not to b1, which is draining too */
     groups[0].leader_replica_id = 3;
     groups[0].leader_node = C1;
-    a = only(PLAN_CHANGE_REPLICA); /* one at a time, though two are to leave */
+    a = only(PLAN_CHANGE_REPLICA); /* one at a time, although two must move */
     assert_int_equal(a->replica_id, 1);
     assert_int_equal(a->node_index, A2);
 }
@@ -119,10 +119,10 @@ static void draining_leader_hands_over_first(void **state) {
 static void zones_stay_apart_or_nothing_moves(void **state) {
     (void)state;
     nodes[C1].draining = true;
-    nodes[C2].full = true; /* a2 and b2 live, but their zones are taken, and zone c lives */
+    nodes[C2].full = true; /* a2 and b2 are up, but their zones are taken */
     s.pace.changes_per_node_max = 100;
     plan_step(&s, &out);
-    /* c2 counts as living zone c, so nothing may share a zone. */
+    /* Zone c is still available through c2, so replicas must not share a zone. */
     assert_int_equal(out.count, 0);
     assert_non_null(out.blocked);
     assert_int_equal(out.waiting_count, 1);
@@ -148,7 +148,7 @@ static void a_process_is_never_shared(void **state) {
     assert_non_null(out.blocked);
 }
 
-static void crowded_zone_is_thinned_when_the_third_lives_again(void **state) {
+static void shared_zone_is_left_when_the_third_returns(void **state) {
     (void)state;
     set_group(0, A1, B1, B2);
     const struct plan_action *a = only(PLAN_CHANGE_REPLICA);
@@ -156,7 +156,7 @@ static void crowded_zone_is_thinned_when_the_third_lives_again(void **state) {
     assert_true(a->node_index == C1 || a->node_index == C2);
 }
 
-static void order_is_carried_out_then_dropped(void **state) {
+static void move_is_executed_then_dropped(void **state) {
     (void)state;
     order = (struct plan_order){.group_id = 101, .from = B1, .to = B2};
     s.order_count = 1;
@@ -166,7 +166,7 @@ static void order_is_carried_out_then_dropped(void **state) {
     groups[0].changing = true;
     nothing();
     set_group(0, A1, B2, C1);
-    groups[0].members[1].log = true; /* joined, its copy is still to come */
+    groups[0].members[1].log = true; /* it has joined but has no snapshot yet */
     a = only(PLAN_HEAL_REPLICA);
     groups[0].members[1].log = false;
     groups[0].epoch = 1;
@@ -174,14 +174,14 @@ static void order_is_carried_out_then_dropped(void **state) {
     assert_int_equal(a->order_index, 0);
 }
 
-static void order_for_a_leader_transfers_first(void **state) {
+static void moving_a_leader_transfers_first(void **state) {
     (void)state;
     order = (struct plan_order){.group_id = 101, .from = A1, .to = A2};
     s.order_count = 1;
     assert_int_equal(only(PLAN_TRANSFER)->replica_id, 2);
 }
 
-static void order_waits_for_its_target_and_holds_up_nothing_else(void **state) {
+static void move_waits_for_its_target_without_blocking_others(void **state) {
     (void)state;
     order = (struct plan_order){.group_id = 101, .from = B1, .to = B2};
     s.order_count = 1;
@@ -194,19 +194,20 @@ static void order_waits_for_its_target_and_holds_up_nothing_else(void **state) {
     assert_int_equal(only(PLAN_CHANGE_REPLICA)->replica_id, 2);
 }
 
-static void orders_that_make_no_sense_are_dropped(void **state) {
+static void impossible_moves_are_dropped(void **state) {
     (void)state;
     s.order_count = 1;
     order = (struct plan_order){.group_id = 101, .from = B1, .to = PLAN_NODE_NONE};
     assert_int_equal(only(PLAN_DROP_ORDER)->order_index, 0);
     order =
-        (struct plan_order){.group_id = 999, .from = B1, .to = B2}; /* no such group on record */
+        (struct plan_order){.group_id = 999, .from = B1, .to = B2}; /* the group does not exist */
     assert_int_equal(only(PLAN_DROP_ORDER)->order_index, 0);
     order = (struct plan_order){.group_id = 101, .from = B1, .to = C1}; /* c1 is a member */
     assert_int_equal(only(PLAN_DROP_ORDER)->order_index, 0);
-    order = (struct plan_order){.group_id = 101, .from = B1, .to = A2}; /* zone a has one */
+    /* Zone a already has a member. */
+    order = (struct plan_order){.group_id = 101, .from = B1, .to = A2};
     assert_int_equal(only(PLAN_DROP_ORDER)->order_index, 0);
-    s.group_count = 0; /* it has no leader just now: the order waits */
+    s.group_count = 0; /* the group has no leader, so the request waits */
     order = (struct plan_order){.group_id = 101, .from = B1, .to = B2};
     nothing();
 }
@@ -223,7 +224,7 @@ static void pace_bounds_the_cluster_and_each_node(void **state) {
     plan_step(&s, &out);
     assert_int_equal(out.count, 8);
     for (uint32_t i = 0; i < 5; i++) {
-        groups[i].changing = true; /* leaders are at it already */
+        groups[i].changing = true; /* changes that the leaders started */
         groups[i].change_node = C2;
     }
     plan_step(&s, &out);
@@ -233,8 +234,8 @@ static void pace_bounds_the_cluster_and_each_node(void **state) {
     nothing();
 }
 
-/* Urgency: a dead member comes before a drain, wherever it stands in the list. */
-static void the_dead_come_first(void **state) {
+/* Replacing a dead member takes priority over a drain, regardless of group order. */
+static void dead_members_are_replaced_first(void **state) {
     (void)state;
     set_group(0, A1, B1, C1);
     set_group(1, A2, B2, C1);
@@ -247,7 +248,7 @@ static void the_dead_come_first(void **state) {
     assert_int_equal(a->replica_id, 2);
 }
 
-static void tables_that_come_or_go_are_left_alone(void **state) {
+static void deleting_tables_are_not_healed(void **state) {
     (void)state;
     struct plan_table t = {.table_id = 100, .status = PLAN_DELETING};
     struct plan_replica held = {.node_index = A1, .group_id = 101, .table_id = 100};
@@ -259,7 +260,7 @@ static void tables_that_come_or_go_are_left_alone(void **state) {
     assert_int_equal(only(PLAN_DELETE_REPLICA)->group_id, 101);
 }
 
-static void half_of_the_nodes_silent_halts(void **state) {
+static void healing_halts_if_half_the_nodes_are_unreachable(void **state) {
     (void)state;
     groups[0].members[1].lost = true;
     nodes[A2].alive = nodes[B2].alive = false;
@@ -270,14 +271,14 @@ static void half_of_the_nodes_silent_halts(void **state) {
     assert_non_null(out.heal_halted);
 }
 
-static void twins_halt(void **state) {
+static void healing_halts_on_duplicate_nodes(void **state) {
     (void)state;
     nodes[C1].draining = true;
     nodes[B2].name = S("b1");
     nothing();
     assert_non_null(out.heal_halted);
     nodes[B2].name = S("b2");
-    nodes[B2].store = S("b1"); /* a copied data folder */
+    nodes[B2].store = S("b1"); /* a copied data directory */
     nothing();
     assert_non_null(out.heal_halted);
     nodes[B2].alive = false; /* the copy is gone */
@@ -291,10 +292,10 @@ static void records_follow_forwards_only(void **state) {
     groups[0].epoch = 3;
     const struct plan_action *a = only(PLAN_RECORD_MEMBERS);
     assert_int_equal(a->group_id, 101);
-    groups[0].changing = true; /* not while it is on its way */
+    groups[0].changing = true; /* not during a change */
     nothing();
     groups[0].changing = false;
-    records[0].epoch = 4; /* a leader of yesterday */
+    records[0].epoch = 4; /* the leader's report is stale */
     nothing();
 }
 
@@ -314,9 +315,9 @@ static void carry_out(const struct plan_action *a) {
     g->members[m].replica_id += 10;
 }
 
-/* A whole drain by two autoadmins that know nothing of each other's rounds: every action is carried
- * out by a leader that forgets half of them; it ends all the same, one member at a time. */
-static void drain_goes_on_whoever_plans(void **state) {
+/* A drain completes, one member at a time, even though the planner keeps no state between rounds
+ * and half of its actions are lost. */
+static void drain_completes_despite_lost_actions(void **state) {
     (void)state;
     for (uint32_t i = 0; i < 20; i++)
         set_group(i, i % 2 ? A1 : C1, B1, i % 2 ? C1 : A1);
@@ -343,28 +344,28 @@ int main(void) {
         TEST(dead_member_is_replaced_in_its_zone),
         TEST(longer_dead_time_delays_the_replacement),
         TEST(never_heard_member_is_dead),
-        TEST(change_under_way_is_not_disturbed),
-        TEST(lost_disk_is_replaced_at_once_even_at_home),
+        TEST(change_in_progress_is_not_disturbed),
+        TEST(lost_disk_is_replaced_immediately_on_the_same_node),
         TEST(log_replica_becomes_a_storage_replica),
-        TEST(log_replica_waits_while_another_is_silent),
+        TEST(promotion_waits_while_a_member_is_unreachable),
         TEST(without_a_majority_nothing_changes),
         TEST(draining_follower_moves),
         TEST(draining_leader_hands_over_first),
         TEST(zones_stay_apart_or_nothing_moves),
         TEST(two_living_zones_may_be_shared),
         TEST(a_process_is_never_shared),
-        TEST(crowded_zone_is_thinned_when_the_third_lives_again),
-        TEST(order_is_carried_out_then_dropped),
-        TEST(order_for_a_leader_transfers_first),
-        TEST(order_waits_for_its_target_and_holds_up_nothing_else),
-        TEST(orders_that_make_no_sense_are_dropped),
+        TEST(shared_zone_is_left_when_the_third_returns),
+        TEST(move_is_executed_then_dropped),
+        TEST(moving_a_leader_transfers_first),
+        TEST(move_waits_for_its_target_without_blocking_others),
+        TEST(impossible_moves_are_dropped),
         TEST(pace_bounds_the_cluster_and_each_node),
-        TEST(the_dead_come_first),
-        TEST(tables_that_come_or_go_are_left_alone),
-        TEST(half_of_the_nodes_silent_halts),
-        TEST(twins_halt),
+        TEST(dead_members_are_replaced_first),
+        TEST(deleting_tables_are_not_healed),
+        TEST(healing_halts_if_half_the_nodes_are_unreachable),
+        TEST(healing_halts_on_duplicate_nodes),
         TEST(records_follow_forwards_only),
-        TEST(drain_goes_on_whoever_plans),
+        TEST(drain_completes_despite_lost_actions),
     };
     return cmocka_run_group_tests_name("plan heal", tests, NULL, NULL) + test_leaders();
 }

@@ -1,6 +1,6 @@
-/* Indexes that come and go on one table, by plans that are carried out in part: half of all actions
- * are lost, leaders vanish and come back, groups are split, clients change their minds. The rules
- * hold after every step, and when the faults end everything comes to rest. One seed is one history.
+/* Randomized test of creating and deleting indexes on one table. Half of all actions are lost,
+ * leaders fail and return, groups are split, and clients cancel their changes. The rules must hold
+ * after every step, and the table must settle once the faults stop. Each seed is one run.
  */
 #include "base/prng.h"
 #include "core/plan/plan.h"
@@ -16,12 +16,12 @@
 enum {
     SEEDS = 200,
     STEPS = 300,
-    GROUPS = 12, /* of the table, those that were split included */
+    GROUPS = 12, /* groups of the table, including retired ones */
     INDEXES = 4,
     SCHEMA_BYTES = 8,
 };
 
-/* What a group keeps: which indexes, as bits of their numbers. */
+/* A group's schema: a bit set of index IDs. */
 struct schema {
     uint64_t version;
     uint8_t bytes[SCHEMA_BYTES]; /* version, then the bits */
@@ -39,7 +39,7 @@ struct group {
 struct world {
     struct tc_prng rng;
     bool faults;
-    /* the record */
+    /* The catalog record. */
     struct plan_index indexes[INDEXES];
     uint64_t index_group_ids[INDEXES];
     uint32_t index_count;
@@ -50,10 +50,10 @@ struct world {
     uint64_t group_ids[GROUPS];
     uint32_t group_id_count;
     uint64_t next_id;
-    /* what is */
+    /* The actual state of the cluster. */
     struct group groups[GROUPS];
     uint32_t group_count;
-    bool made[1000]; /* groups of indexes, by group_id */
+    bool made[1000]; /* which index groups exist, by group_id */
     struct plan_out out;
 };
 
@@ -87,7 +87,7 @@ static bool has_done(const struct group *g, uint32_t id) {
     return false;
 }
 
-/* ---- what a plan sees */
+/* ---- the planner's snapshot */
 
 struct view {
     struct plan_node nodes[3];
@@ -152,7 +152,7 @@ static void look(const struct world *w, struct view *v) {
     }
 }
 
-/* ---- what an action does */
+/* ---- executing actions */
 
 static struct group *find(struct world *w, uint64_t group_id) {
     for (uint32_t i = 0; i < w->group_count; i++)
@@ -175,7 +175,7 @@ static void set_schema(struct world *w, uint64_t group_id) {
     if (g == NULL || g->retired || fresh.version <= g->schema.version)
         return;
     g->schema = fresh;
-    uint32_t kept = 0; /* what an index of the same number had carried over says nothing */
+    uint32_t kept = 0; /* forget the backfills of removed indexes, whose IDs may be reused */
     for (uint32_t i = 0; i < g->done_count; i++)
         if (knows(g, g->done[i]))
             g->done[kept++] = g->done[i];
@@ -258,7 +258,7 @@ static void act(struct world *w, const struct plan_action *a) {
     }
 }
 
-/* A write of the record is conditional: the second one in a round would find another version. */
+/* Record writes are conditional on a version, so a second one in the same round would fail. */
 static bool writes(const struct plan_action *a) {
     return a->type != PLAN_CREATE_REPLICA && a->type != PLAN_DELETE_REPLICA &&
            a->type != PLAN_SET_SCHEMA;
@@ -277,7 +277,7 @@ static void plan(struct world *w) {
     assert_true(written <= 1);
 }
 
-/* ---- what happens besides */
+/* ---- background events */
 
 static void backfill(struct world *w) {
     for (uint32_t i = 0; i < w->group_count; i++) {
@@ -288,7 +288,7 @@ static void backfill(struct world *w) {
     }
 }
 
-/* The children take over schema and backfills; they are on record at once or a while later. */
+/* The children inherit the schema and backfills. They may be recorded only later. */
 static void split(struct world *w) {
     uint32_t at = (uint32_t)tc_prng_below(&w->rng, w->group_count);
     if (w->group_count + 2 > GROUPS || w->groups[at].retired)

@@ -96,7 +96,7 @@ static void an_index_on_lost_stores_is_placed_again(void **state) {
     held.leader = true;
     table.indexes = &by_owner;
     table.index_count = 1;
-    assert_true(plans(&s, PLAN_UNPLACE)); /* with its table */
+    assert_true(plans(&s, PLAN_UNPLACE)); /* the whole table is placed again */
     table.status = PLAN_UPDATING;
     assert_true(plans(&s, PLAN_UNPLACE_INDEX));
     by_owner.backfilling = true;

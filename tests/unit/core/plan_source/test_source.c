@@ -1,4 +1,4 @@
-/* Tables that begin with items: they wait for them, and are left as they are meanwhile. */
+/* Tables with an initial data load (restore or import), and deletions that wait for the archive. */
 #include "core/plan/heal.h"
 #include "core/plan/index.h"
 #include "core/plan/plan.h"
@@ -27,8 +27,8 @@ static struct plan_snapshot with(const struct plan_table *t) {
                                   .table_count = 1};
 }
 
-/* As many partitions as it is said to need, and its indexes too: all its items come at once. */
-static void it_begins_with_all_its_partitions(void **state) {
+/* The table and its indexes start with all their partitions, because the data arrives in bulk. */
+static void loaded_table_starts_with_all_partitions(void **state) {
     (void)state;
     struct plan_index x = {.global = true, .status = PLAN_CREATING, .partitions_wanted = 5};
     struct plan_table t = {.status = PLAN_CREATING,
@@ -50,7 +50,7 @@ static void it_begins_with_all_its_partitions(void **state) {
     assert_int_equal(plan_index_partition_count(&x), 7);
 }
 
-static void it_is_active_when_it_is_filled(void **state) {
+static void table_is_active_after_the_load(void **state) {
     (void)state;
     uint64_t group_id = 101;
     struct plan_table t = {.table_id = 100,
@@ -75,8 +75,8 @@ static void it_is_active_when_it_is_filled(void **state) {
     assert_int_equal(out.actions[0].type, PLAN_GIVE_UP);
 }
 
-/* Its groups may need to be healed while it is filled; at first, members are only being made. */
-static void its_groups_are_like_others_after_a_while(void **state) {
+/* A table's groups can be healed during the load, but not while their members are being created. */
+static void groups_are_healed_during_a_long_load(void **state) {
     (void)state;
     struct plan_index x = {.global = true, .table_id = 200, .status = PLAN_CREATING};
     struct plan_table t = {.table_id = 100,
@@ -95,8 +95,8 @@ static void its_groups_are_like_others_after_a_while(void **state) {
     assert_true(plan_is_unsettled(&s, &g));
 }
 
-/* What a table held last is to be in the archive before its replicas go. */
-static void a_restorable_table_goes_when_its_end_is_archived(void **state) {
+/* A table's last writes must be archived before its replicas are deleted. */
+static void restorable_table_is_deleted_after_archiving(void **state) {
     (void)state;
     uint64_t group_id = 101;
     struct plan_table t = {.table_id = 100,
@@ -112,10 +112,10 @@ static void a_restorable_table_goes_when_its_end_is_archived(void **state) {
     s.replica_count = 2;
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
-    held[0].leader = false; /* there will be another one */
+    held[0].leader = false; /* a new leader will be elected */
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
-    s.replica_count = 1; /* alone: it is on its way out already, or will never lead again */
+    s.replica_count = 1; /* a single replica is being deleted or can never lead */
     plan_step(&s, &out);
     assert_int_equal(out.count, 1);
     assert_int_equal(out.actions[0].type, PLAN_DELETE_REPLICA);
@@ -159,10 +159,10 @@ static void a_child_that_is_not_recorded_yet_is_awaited_too(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_begins_with_all_its_partitions),
-        cmocka_unit_test(it_is_active_when_it_is_filled),
-        cmocka_unit_test(its_groups_are_like_others_after_a_while),
-        cmocka_unit_test(a_restorable_table_goes_when_its_end_is_archived),
+        cmocka_unit_test(loaded_table_starts_with_all_partitions),
+        cmocka_unit_test(table_is_active_after_the_load),
+        cmocka_unit_test(groups_are_healed_during_a_long_load),
+        cmocka_unit_test(restorable_table_is_deleted_after_archiving),
         cmocka_unit_test(a_child_that_is_not_recorded_yet_is_awaited_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,7 +1,7 @@
-/* plan_heal against a small world: nodes that die, come back, lose their disks and are drained, and
- * leaders that carry out what they are asked, slowly, and forget half of it when they change. First
- * every plan must keep the rules whatever happens; then the faults end and the world must become
- * whole. One seed is one history. */
+/* Randomized test of plan_heal. Nodes fail, return, lose their disks and are drained. Leaders
+ * execute actions slowly and forget unfinished ones when leadership changes. Every plan must follow
+ * the rules, and once the faults stop, the cluster must become fully replicated. Each seed is one
+ * run. */
 #include "base/prng.h"
 #include "core/plan/heal.h"
 #include "core/plan/plan_private.h"
@@ -26,11 +26,12 @@ enum {
 struct member {
     uint32_t replica_id;
     uint32_t node;
-    uint32_t store; /* generation of the node's disk that it was made on */
+    uint32_t store; /* generation of the node's disk when the replica was created */
     bool log;
 };
 
-/* What a leader has taken on; forgotten with the leader until the new member has joined. */
+/* A change that a leader is executing. A leader change cancels it until the new member has
+ * joined. */
 struct job {
     enum {
         IDLE,
@@ -144,7 +145,7 @@ static struct plan_snapshot show(void) {
     return s;
 }
 
-/* ---- the rules, told again */
+/* ---- an independent check of the rules */
 
 static uint32_t living_zones(void) {
     uint32_t seen = 0;
@@ -166,7 +167,7 @@ static void check_change(const struct group *g, const struct plan_action *a) {
             removed = m;
             continue;
         }
-        /* Silence counts once it can be known. */
+        /* A failed member counts only once the planner can know about it. */
         other_silent += !answers(m) &&
                         (w.nodes[m->node].alive || w.nodes[m->node].silent_ms >= PLAN_SUSPECT_MS);
         assert_int_not_equal(m->node, a->node_index);
@@ -174,7 +175,7 @@ static void check_change(const struct group *g, const struct plan_action *a) {
             assert_int_not_equal(zone_of[m->node], zone_of[a->node_index]);
     }
     assert_non_null(removed);
-    if (answers(removed)) /* a member that answers goes only while all three do */
+    if (answers(removed)) /* a live member is removed only if all three are live */
         assert_int_equal(other_silent, 0);
 }
 
@@ -246,7 +247,7 @@ static void work(struct group *g) {
     if (!led(g)) {
         if (g->job.state == IDLE || g->job.rounds)
             g->job = (struct job){0};
-        for (uint32_t m = 0; m < 3; m++) /* an election, if anybody can win it */
+        for (uint32_t m = 0; m < 3; m++) /* elect a leader if any member can lead */
             if (answers(&g->members[m]) && !g->members[m].log)
                 g->leader = m;
         return;
@@ -269,8 +270,8 @@ static void work(struct group *g) {
 
 /* ---- faults */
 
-/* A disk goes only while no group would lose its last copy or its majority with it: beyond that
- * there is nothing to plan. */
+/* A disk may be lost only if every group keeps a majority and a B-tree. The planner cannot repair
+ * anything worse. */
 static bool may_lose(uint32_t node) {
     for (uint32_t i = 0; i < GROUPS; i++) {
         uint32_t left = 0, trees = 0;
@@ -344,7 +345,8 @@ static void check_whole(void) {
         assert_int_equal(zones, 7);
         leads[g->members[g->leader].node]++;
     }
-    /* Nobody who leads a tenth more than the average leads two more than one of its followers. */
+    /* No node that is over 10 % above average leads two more groups than one of its followers'
+     * nodes. */
     for (uint32_t i = 0; i < GROUPS; i++)
         for (uint32_t m = 0; m < 3; m++) {
             uint32_t own = leads[w.groups[i].members[w.groups[i].leader].node];
@@ -381,7 +383,8 @@ static void rules_hold_and_the_world_heals(void **state) {
         uint32_t calm = 0;
         for (uint32_t i = 0; i < NODES; i++)
             w.nodes[i].alive = true;
-        if (w.ordered && w.nodes[w.order.to].draining) /* the operator takes one of the two back */
+        /* The operator cancels the conflicting move. */
+        if (w.ordered && w.nodes[w.order.to].draining)
             w.ordered = false;
         do
             round_once();
@@ -394,7 +397,7 @@ static void rules_hold_and_the_world_heals(void **state) {
     }
 }
 
-/* With or without the records: in an outage of everything they cannot be read. */
+/* The count must not need the catalog, which cannot be read during a full outage. */
 static void groups_without_a_leader_are_counted(void **state) {
     (void)state;
     static const struct plan_replica replicas[] = {

@@ -47,7 +47,7 @@ static void test_majorities(void **state) {
     assert_int_equal(quorum_voters(&c).count, 4);
 }
 
-/* reached = the largest value whose holders are a quorum, by trying every value. */
+/* Compare quorum_reached with a brute-force search for the largest value that a quorum has. */
 static void test_reached_agrees_with_has(void **state) {
     (void)state;
     struct tc_prng rnd = tc_prng(1);
@@ -70,7 +70,7 @@ static void test_reached_agrees_with_has(void **state) {
     }
 }
 
-/* Any two quorums of one configuration meet. */
+/* Any two quorums of one configuration intersect. */
 static void test_quorums_intersect(void **state) {
     (void)state;
     struct tc_prng rnd = tc_prng(2);

@@ -8,10 +8,9 @@
 #include <cmocka.h>
 
 static const uint64_t S = 1000000000u;
-static const struct quota_limit limit = {100000, 10000}; /* 100 units a second, ten seconds saved */
+static const struct quota_limit limit = {100000, 10000}; /* 100 units/s, 10 s of credit */
 
-/* One router after the other asks for the first time; refused_mu: what it had to refuse in the last
- * tenth of a second. */
+/* Send a report for the named router, which throttled refused_mu in the last 0.1 s. */
 static struct quota_grant ask(struct quota *q, const char *name, uint64_t refused_mu,
                               uint64_t now) {
     struct quota_report r = {.router = tc_slice_str(name),
@@ -25,11 +24,12 @@ static void a_router_alone_gets_everything(void **state) {
     (void)state;
     struct quota q __attribute__((cleanup(quota_deinit))) = {0};
     assert_in_range(ask(&q, "a", 0, S).rate_mu, 100000, 100000);
-    assert_in_range(ask(&q, "a", 0, 2 * S).rate_mu, 100000, 130000); /* a second's worth is saved */
+    /* One second of credit has accrued. */
+    assert_in_range(ask(&q, "a", 0, 2 * S).rate_mu, 100000, 130000);
 }
 
 /* The steady state of two routers that want 50 and 1,000 units a second. */
-static void who_wants_little_gets_it_all(void **state) {
+static void low_demand_is_fully_met(void **state) {
     (void)state;
     struct quota q __attribute__((cleanup(quota_deinit))) = {0};
     uint64_t little = 0, much = 0;
@@ -45,7 +45,7 @@ static void who_wants_little_gets_it_all(void **state) {
     assert_in_range(much, 45000, 55000);
 }
 
-static void a_share_without_limit_asks_nobody(void **state) {
+static void an_unlimited_share_sends_no_reports(void **state) {
     (void)state;
     struct quota_share s;
     quota_share_init(&s, &(struct quota_limit){0, 0}, S);
@@ -56,11 +56,11 @@ static void a_share_without_limit_asks_nobody(void **state) {
     assert_true(quota_share_due(&s, 10 * S) == UINT64_MAX);
 }
 
-static void a_dry_share_asks_again_soon(void **state) {
+static void a_share_out_of_tokens_reports_early(void **state) {
     (void)state;
     struct quota_share s;
     quota_share_init(&s, &limit, S);
-    assert_true(quota_share_due(&s, S) == UINT64_MAX); /* nothing was asked of it */
+    assert_true(quota_share_due(&s, S) == UINT64_MAX); /* no requests yet */
     assert_true(quota_share_open(&s, S));
     assert_true(quota_share_due(&s, S) <= S);
     struct quota_report r = quota_share_ask(&s, S);
@@ -72,7 +72,7 @@ static void a_dry_share_asks_again_soon(void **state) {
     assert_true(quota_share_due(&s, S) == S + S / 10);
 }
 
-/* What a share that meets no gac admits of a request each millisecond, in ten seconds. */
+/* Return how many requests, at one per millisecond, a share admits in 10 s without a gac. */
 static unsigned admitted_alone(uint32_t routers) {
     struct quota_share s;
     unsigned admitted = 0;
@@ -93,11 +93,12 @@ static unsigned admitted_alone(uint32_t routers) {
 static void a_share_without_gac_takes_twice_an_even_part(void **state) {
     (void)state;
     assert_in_range(admitted_alone(20), 100, 110);
-    assert_in_range(admitted_alone(0), 1000, 1060); /* the limit, where their number is not known */
+    /* The whole limit if the router count is unknown. */
+    assert_in_range(admitted_alone(0), 1000, 1060);
 }
 
-/* A raise is in force before any gac has heard of it. */
-static void a_new_limit_holds_at_once(void **state) {
+/* A higher limit takes effect before any gac has granted it. */
+static void a_new_limit_applies_immediately(void **state) {
     (void)state;
     struct quota_share s;
     quota_share_init(&s, &limit, S);
@@ -126,11 +127,11 @@ static void ring_moves_only_the_dead_nodes_tables(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_router_alone_gets_everything),
-        cmocka_unit_test(who_wants_little_gets_it_all),
-        cmocka_unit_test(a_share_without_limit_asks_nobody),
-        cmocka_unit_test(a_dry_share_asks_again_soon),
+        cmocka_unit_test(low_demand_is_fully_met),
+        cmocka_unit_test(an_unlimited_share_sends_no_reports),
+        cmocka_unit_test(a_share_out_of_tokens_reports_early),
         cmocka_unit_test(a_share_without_gac_takes_twice_an_even_part),
-        cmocka_unit_test(a_new_limit_holds_at_once),
+        cmocka_unit_test(a_new_limit_applies_immediately),
         cmocka_unit_test(ring_moves_only_the_dead_nodes_tables),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -25,7 +25,7 @@ static struct reshape_group healthy(void) {
                                   .listed = true};
 }
 
-/* A split that was just asked for, all well. */
+/* A newly requested split in a healthy cluster. */
 static struct reshape_view fresh(void) {
     struct reshape_view v = {.kind = RESHAPE_SPLIT,
                              .table_serves = true,
@@ -58,9 +58,9 @@ static void expect_enter(const struct reshape_view *v, enum reshape_step step) {
     assert_string_equal(reshape_step_name(a.step), reshape_step_name(step));
 }
 
-/* ---- one rule each */
+/* ---- one test per rule */
 
-static void ids_come_before_anybody_is_asked(void **state) {
+static void ids_are_reserved_first(void **state) {
     (void)state;
     struct reshape_view v = fresh();
     expect(&v, RESHAPE_RESERVE);
@@ -117,11 +117,11 @@ static void a_parent_stays_while_a_child_lacks_a_replica(void **state) {
     assert_false(reshape_next(&v).sole);
     v.parents[0].holders = 1;
     assert_true(reshape_next(&v).sole);
-    v.nodes_answer = false; /* the others may be there yet */
+    v.nodes_answer = false; /* other replicas may still exist */
     assert_false(reshape_next(&v).sole);
     v.children[1].led = false;
     expect(&v, RESHAPE_WAIT);
-    v.children[1] = (struct reshape_group){0}; /* it was split itself, and is gone */
+    v.children[1] = (struct reshape_group){0}; /* the child was itself split and retired */
     expect(&v, RESHAPE_DELETE_COPIES);
 }
 
@@ -154,7 +154,7 @@ static struct reshape_view merge_at(enum reshape_step step) {
     return v;
 }
 
-static void a_group_is_sealed_where_its_neighbour_stands(void **state) {
+static void right_group_is_aligned_before_sealing(void **state) {
     (void)state;
     struct reshape_view v = merge_at(RESHAPE_ASKED);
     v.reserved = false;
@@ -164,7 +164,8 @@ static void a_group_is_sealed_where_its_neighbour_stands(void **state) {
     v = merge_at(RESHAPE_ALIGNING);
     v.aligned = false;
     expect(&v, RESHAPE_MOVE);
-    assert_int_equal(reshape_next(&v).index, 1); /* the right one comes to the left one */
+    /* The right group moves to the left group's nodes. */
+    assert_int_equal(reshape_next(&v).index, 1);
     v.moving = true;
     expect(&v, RESHAPE_WAIT);
     v = merge_at(RESHAPE_ALIGNING);
@@ -175,17 +176,17 @@ static void a_group_is_sealed_where_its_neighbour_stands(void **state) {
     expect_enter(&v, RESHAPE_ALIGNING);
     v.parents[1].led = false;
     expect(&v, RESHAPE_WAIT);
-    v.parents[1].sealed = true; /* it was heard in time after all: no way back */
+    v.parents[1].sealed = true; /* the seal succeeded after all and cannot be undone */
     expect_enter(&v, RESHAPE_MAKING);
     v.step = RESHAPE_ALIGNING;
     expect_enter(&v, RESHAPE_MAKING);
 }
 
-static void a_sealed_group_stays_and_the_left_one_comes(void **state) {
+static void left_group_moves_to_a_sealed_right_group(void **state) {
     (void)state;
     struct reshape_view v = merge_at(RESHAPE_MAKING);
     v.parents[1].sealed = true;
-    v.parents[1].led = false; /* it need not be led any more */
+    v.parents[1].led = false; /* it no longer needs a leader */
     expect(&v, RESHAPE_ASK);
     v.leader_covered = false;
     expect(&v, RESHAPE_TRANSFER);
@@ -194,13 +195,13 @@ static void a_sealed_group_stays_and_the_left_one_comes(void **state) {
     assert_int_equal(reshape_next(&v).index, 0);
     v.moving = true;
     expect(&v, RESHAPE_WAIT);
-    v.parents[0].sealed = true; /* the merge is chosen: nothing is moved any more */
+    v.parents[0].sealed = true; /* MERGE is committed, so no more replicas move */
     expect(&v, RESHAPE_ASK);
     v.children[0] = healthy();
     expect_enter(&v, RESHAPE_RECORDING);
 }
 
-static void both_parents_go(void **state) {
+static void both_parents_are_retired(void **state) {
     (void)state;
     struct reshape_view v = merge_at(RESHAPE_RETIRING);
     v.children[0] = healthy();
@@ -218,7 +219,7 @@ static void both_parents_go(void **state) {
     expect_enter(&v, RESHAPE_DONE);
 }
 
-static void closed_orders_are_shown_for_a_while(void **state) {
+static void closed_operations_are_kept_for_a_while(void **state) {
     (void)state;
     struct reshape_view v = at(RESHAPE_DONE);
     expect(&v, RESHAPE_WAIT);
@@ -236,7 +237,7 @@ static void clocks_may_be_apart(void **state) {
     assert_true(reshape_age_ms(1000000, 1000) > RESHAPE_KEEP_MS);
 }
 
-static void a_table_takes_its_orders_along(void **state) {
+static void table_deletion_cancels_its_operations(void **state) {
     (void)state;
     for (int step = RESHAPE_ASKED; step < RESHAPE_DONE; step++) {
         struct reshape_view v = at((enum reshape_step)step);
@@ -244,24 +245,24 @@ static void a_table_takes_its_orders_along(void **state) {
         expect_enter(&v, RESHAPE_REFUSED);
     }
     struct reshape_view v = at(RESHAPE_REFUSED);
-    v.table_goes = true; /* a record that was written too late */
+    v.table_goes = true; /* a child's record was written after the deletion */
     expect(&v, RESHAPE_FORGET_CHILD);
 }
 
-static void only_final_answers_refuse(void **state) {
+static void only_permanent_errors_end_an_operation(void **state) {
     (void)state;
     assert_true(reshape_refusal(TC_EINVAL) && reshape_refusal(TC_EEXISTS));
     assert_false(reshape_refusal(TC_OK) || reshape_refusal(TC_EBUSY));
     assert_false(reshape_refusal(TC_ENOTLEADER) || reshape_refusal(TC_EUNKNOWN));
 }
 
-/* ---- a cluster, and autoadmins that die after any action */
+/* ---- a simulated cluster whose autoadmin can crash after any action */
 
-/* What is true of one group in the world. */
+/* The actual state of one group. */
 struct group {
     bool exists;
     bool copy[NODES];  /* the node has a replica */
-    bool built[NODES]; /* and its B-tree */
+    bool built[NODES]; /* that replica's B-tree is complete */
     bool member[NODES];
     bool recorded;
     bool listed;
@@ -269,9 +270,9 @@ struct group {
 
 struct world {
     struct tc_prng prng;
-    enum reshape_step step; /* as the record has it */
+    enum reshape_step step; /* the step in the operation's record */
     bool reserved;
-    bool gone; /* the order's record was removed */
+    bool gone; /* the operation's record was removed */
     struct group parent, children[2];
     bool up[NODES];
     bool calm;
@@ -317,8 +318,8 @@ static struct reshape_view look(const struct world *w) {
     return v;
 }
 
-/* Every node that holds the parent makes its children, sooner or later; a member whose node is away
- * for long is replaced by the node that is left. */
+/* Advance time: nodes fail and return, and each node that holds the parent eventually creates its
+ * children. */
 static void world_goes_on(struct world *w) {
     w->age_ms += 1000;
     for (int i = 0; i < NODES; i++)
@@ -344,17 +345,16 @@ static void ask_leader(struct world *w) {
     }
 }
 
-/* The rule that keeps data: no member may be left for which no replica can come from anywhere. */
+/* Delete the parent's replicas, checking that no child member still needs to copy from them. */
 static void delete_copies(struct world *w, bool sole) {
     uint32_t copies = 0;
     for (int i = 0; i < NODES; i++)
         copies += w->parent.copy[i];
     assert_true(!sole || copies == 1);
     for (int i = 0; i < NODES; i++) {
-        bool unsure =
-            copies < 2 && !sole; /* it was started anew: nobody tells it what is archived */
+        bool unsure = copies < 2 && !sole; /* after a restart it cannot learn what is archived */
         if (!w->up[i] || !w->parent.copy[i] || unsure || chance(w, 1, 3))
-            continue; /* EBUSY, or it does not answer now */
+            continue; /* EBUSY, or unreachable */
         for (int c = 0; c < 2; c++)
             assert_true(!w->children[c].member[i] || w->children[c].built[i]);
         w->parent.copy[i] = false;
@@ -406,14 +406,14 @@ static void check_world(const struct world *w) {
     const struct group *p = &w->parent;
     for (int c = 0; c < 2; c++) {
         const struct group *g = &w->children[c];
-        assert_int_equal(g->listed, !p->listed); /* the keys are covered once */
+        assert_int_equal(g->listed, !p->listed); /* each key is covered exactly once */
         assert_true(!g->listed || (g->recorded && g->exists));
     }
     for (int i = 0; i < NODES; i++)
-        assert_true(p->recorded || !p->copy[i]); /* nobody holds what is not on record */
+        assert_true(p->recorded || !p->copy[i]); /* no replica outlives its record */
 }
 
-/* One autoadmin's turn: it may die after any action, and nothing of what it knew is left. */
+/* One autoadmin round. It may crash after any action and lose all its state. */
 static void turn(struct world *w) {
     struct reshape_view v = look(w);
     for (int i = 0; i < 20 && !w->gone; i++) {
@@ -455,7 +455,7 @@ static void an_autoadmin_may_die_after_any_action(void **state) {
     }
 }
 
-/* A member that moves away while the order goes on: the parent's replica there is not needed. */
+/* If a member moves during the operation, the parent's replica on its old node is not needed. */
 static void a_member_that_was_replaced_is_not_waited_for(void **state) {
     (void)state;
     struct world w = world_new(7);
@@ -466,7 +466,7 @@ static void a_member_that_was_replaced_is_not_waited_for(void **state) {
     for (int c = 0; c < 2; c++) {
         struct group *g = &w.children[c];
         g->listed = g->recorded = true;
-        g->member[2] = false; /* its node never came back in time */
+        g->member[2] = false; /* its node did not return in time */
         g->member[3] = true;
         for (int i = 0; i < NODES; i++)
             g->copy[i] = g->built[i] = g->member[i];
@@ -481,18 +481,18 @@ static void a_member_that_was_replaced_is_not_waited_for(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ids_come_before_anybody_is_asked),
+        cmocka_unit_test(ids_are_reserved_first),
         cmocka_unit_test(a_child_counts_when_a_majority_has_its_tree),
         cmocka_unit_test(the_table_names_children_after_their_records),
         cmocka_unit_test(a_parent_stays_while_a_child_lacks_a_replica),
         cmocka_unit_test(the_record_of_a_parent_outlives_its_replicas),
-        cmocka_unit_test(a_group_is_sealed_where_its_neighbour_stands),
-        cmocka_unit_test(a_sealed_group_stays_and_the_left_one_comes),
-        cmocka_unit_test(both_parents_go),
-        cmocka_unit_test(closed_orders_are_shown_for_a_while),
+        cmocka_unit_test(right_group_is_aligned_before_sealing),
+        cmocka_unit_test(left_group_moves_to_a_sealed_right_group),
+        cmocka_unit_test(both_parents_are_retired),
+        cmocka_unit_test(closed_operations_are_kept_for_a_while),
         cmocka_unit_test(clocks_may_be_apart),
-        cmocka_unit_test(a_table_takes_its_orders_along),
-        cmocka_unit_test(only_final_answers_refuse),
+        cmocka_unit_test(table_deletion_cancels_its_operations),
+        cmocka_unit_test(only_permanent_errors_end_an_operation),
         cmocka_unit_test(an_autoadmin_may_die_after_any_action),
         cmocka_unit_test(a_member_that_was_replaced_is_not_waited_for),
     };

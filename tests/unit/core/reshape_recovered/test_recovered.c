@@ -1,4 +1,5 @@
-/* Splits and merges whose parents were recovered to before an entry that the order had seen. */
+/* Splits and merges whose parent was recovered to before a sealing entry that the operation had
+ * already seen. */
 #include "core/reshape/reshape.h"
 
 #include <setjmp.h>
@@ -24,7 +25,7 @@ static void a_lost_split_is_repeated(void **state) {
                              .parent_count = 1,
                              .child_count = 2};
     expect_enter(&v, RESHAPE_MAKING);
-    v.step = RESHAPE_RETIRING; /* unlisted children were split in their turn */
+    v.step = RESHAPE_RETIRING; /* unlisted children were split themselves */
     assert_int_equal(reshape_next(&v).type, RESHAPE_WAIT);
     v.children[0].listed = v.children[1].listed = true;
     expect_enter(&v, RESHAPE_MAKING);

@@ -1,4 +1,4 @@
-/* Two machines, 1 and 2, by hand. */
+/* Tests with two trackers, for stores 1 and 2, whose messages are delivered explicitly. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -60,7 +60,7 @@ static struct support_ack heard(struct pair *p, uint64_t now_ns, const struct su
     return a;
 }
 
-static void a_beat_supports_for_a_lease(void **state) {
+static void a_heartbeat_grants_a_lease(void **state) {
     struct pair *p = *state;
     struct support_beat b = next(p->one, 200 * MS);
     struct support_ack a = heard(p, 5000 * MS, &b);
@@ -75,14 +75,14 @@ static void a_beat_supports_for_a_lease(void **state) {
     assert_false(support_take_changed(p->one));
 }
 
-/* A process that was stopped finds beats that waited: they say nothing of the time between. */
-static void a_beat_that_waited_tells_when_it_was_sent(void **state) {
+/* A process that was suspended receives queued heartbeats. They must not count as recent. */
+static void a_delayed_heartbeat_keeps_its_send_time(void **state) {
     struct pair *p = *state;
     assert_int_equal(support_fresh_sent_ns(p->two, p->one_at_two, 7), 0);
     struct support_beat b = next(p->one, 200 * MS);
-    heard(p, 5020 * MS, &b); /* the clocks are 4800 apart, and it took 20 */
+    heard(p, 5020 * MS, &b); /* clock offset 4800 ms, delay 20 ms */
     b = next(p->one, 400 * MS);
-    heard(p, 5202 * MS, &b); /* ... 2 */
+    heard(p, 5202 * MS, &b); /* delay 2 ms */
     assert_int_equal(support_fresh_sent_ns(p->two, p->one_at_two, 7), 5202 * MS);
     b = next(p->one, 600 * MS);
     heard(p, 9000 * MS, &b);
@@ -90,7 +90,7 @@ static void a_beat_that_waited_tells_when_it_was_sent(void **state) {
     assert_int_equal(support_fresh_sent_ns(p->two, p->one_at_two, 7), 5402 * MS);
 }
 
-static void an_older_beat_is_dropped(void **state) {
+static void an_older_heartbeat_is_dropped(void **state) {
     struct pair *p = *state;
     struct support_ack a;
     struct support_beat first = next(p->one, 200 * MS);
@@ -104,9 +104,9 @@ static void an_older_beat_is_dropped(void **state) {
     assert_int_equal(support_until_ns(p->two, p->one_at_two, 7), 2000 * MS);
 }
 
-/* A member that lags behind a change of members does not know its leader's store yet: were it
- * silent, a quiet leader would wait for it for ever (the store simulator, seed 20406). */
-static void a_stranger_is_answered(void **state) {
+/* A member that missed a membership change does not know its leader's store yet. If it did not
+ * respond, a quiet leader would wait for it forever. */
+static void an_unknown_store_is_acknowledged(void **state) {
     struct pair *p = *state;
     struct support_ack a;
     struct support_beat b = next(p->one, 200 * MS);
@@ -117,7 +117,7 @@ static void a_stranger_is_answered(void **state) {
     assert_int_not_equal(support_find(p->two, b.from), 0);
     struct support_beat none;
     while (support_next_beat(p->two, 5000 * MS, &none))
-        assert_memory_not_equal(none.to, b.from, sizeof b.from); /* it is not held */
+        assert_memory_not_equal(none.to, b.from, sizeof b.from); /* no group holds that slot */
 }
 
 static void a_new_process_inherits_nothing(void **state) {
@@ -138,7 +138,7 @@ static void a_raised_epoch_voids_what_was_acknowledged(void **state) {
     struct support_ack before = heard(p, 1000 * MS, &b);
     support_recv_ack(p->one, 210 * MS, &before);
     support_raise(p->two, p->one_at_two, 1);
-    support_raise(p->two, p->one_at_two, 1); /* a second group of the same lapse */
+    support_raise(p->two, p->one_at_two, 1); /* a second group, at the same epoch */
     assert_int_equal(support_epoch(p->two, p->one_at_two), 2);
     b = next(p->one, 400 * MS);
     struct support_ack after = heard(p, 1200 * MS, &b);
@@ -166,7 +166,7 @@ static void wakes_are_listed_until_acknowledged(void **state) {
     struct support_beat b = next(p->one, 400 * MS);
     assert_int_equal(b.wake_count, 1);
     assert_int_equal(b.wakes[0].group_id, 5);
-    support_recv_ack(p->one, 410 * MS, &old); /* of a beat that did not list it */
+    support_recv_ack(p->one, 410 * MS, &old); /* acknowledges a heartbeat that did not list it */
     b = next(p->one, 500 * MS);
     assert_int_equal(b.wake_count, 1);
     struct support_ack a = heard(p, 1300 * MS, &b);
@@ -175,7 +175,7 @@ static void wakes_are_listed_until_acknowledged(void **state) {
     assert_int_equal(b.wake_count, 0);
 }
 
-static void too_many_wakes_vouch_for_nothing(void **state) {
+static void a_partial_heartbeat_is_not_fresh(void **state) {
     struct pair *p = *state;
     for (uint64_t i = 0; i <= SUPPORT_WAKES_MAX; i++)
         support_wake(p->one, p->two_at_one, (struct support_wake){.group_id = i, .number = 1});
@@ -191,12 +191,12 @@ static void too_many_wakes_vouch_for_nothing(void **state) {
     assert_int_equal(b.wakes[0].group_id, SUPPORT_WAKES_MAX);
 }
 
-static void silence_is_reported_once(void **state) {
+static void an_unreachable_peer_is_reported_once(void **state) {
     struct pair *p = *state;
     struct support_beat b = next(p->one, 200 * MS);
     (void)heard(p, 1000 * MS, &b);
     assert_true(support_take_changed(p->two));
-    assert_int_equal(support_deadline_ns(p->two), 0); /* its own beat is due */
+    assert_int_equal(support_deadline_ns(p->two), 0); /* its own heartbeat is due */
     (void)next(p->two, 1000 * MS);
     support_drop(p->two, p->one_at_two);
     assert_int_equal(support_deadline_ns(p->two), 1500 * MS);
@@ -210,16 +210,16 @@ static void silence_is_reported_once(void **state) {
 int main(void) {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        T(a_beat_supports_for_a_lease),
-        T(an_older_beat_is_dropped),
-        T(a_beat_that_waited_tells_when_it_was_sent),
-        T(a_stranger_is_answered),
+        T(a_heartbeat_grants_a_lease),
+        T(an_older_heartbeat_is_dropped),
+        T(a_delayed_heartbeat_keeps_its_send_time),
+        T(an_unknown_store_is_acknowledged),
         T(a_new_process_inherits_nothing),
         T(a_raised_epoch_voids_what_was_acknowledged),
         T(a_clock_jump_voids_older_echoes),
         T(wakes_are_listed_until_acknowledged),
-        T(too_many_wakes_vouch_for_nothing),
-        T(silence_is_reported_once),
+        T(a_partial_heartbeat_is_not_fresh),
+        T(an_unreachable_peer_is_reported_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
