@@ -51,6 +51,7 @@ void commit_all(struct replica *r);
 
 /* Each runs the tests of its file and returns 0 if all passed. */
 int run_force_tests(void);
+int run_invariant_tests(void);
 int run_resign_tests(void);
 int run_member_tests(void);
 int run_output_tests(void);

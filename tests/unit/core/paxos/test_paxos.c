@@ -250,6 +250,6 @@ int main(void) {
         cmocka_unit_test(test_snapshot_keeps_a_tail_that_continues),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    return failed + run_force_tests() + run_member_tests() + run_resign_tests() +
-           run_output_tests() + run_restore_tests() + run_split_tests();
+    return failed + run_force_tests() + run_invariant_tests() + run_member_tests() +
+           run_resign_tests() + run_output_tests() + run_restore_tests() + run_split_tests();
 }
