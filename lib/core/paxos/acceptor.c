@@ -3,14 +3,6 @@
 
 #include "core/support/support.h"
 
-static uint64_t min_u64(uint64_t a, uint64_t b) {
-    return a < b ? a : b;
-}
-
-static uint64_t max_u64(uint64_t a, uint64_t b) {
-    return a > b ? a : b;
-}
-
 bool paxos__entries_valid(const struct paxos *p, const struct paxos_msg *m, uint64_t ballot_max) {
     uint64_t chain = m->mark.chain;
     uint64_t ballot = m->mark.ballot;

@@ -1,9 +1,5 @@
 #include "core/paxos/paxos_private.h"
 
-static uint64_t min_u64(uint64_t a, uint64_t b) {
-    return a < b ? a : b;
-}
-
 /* Keep a body alive for the output, because the same step may evict or truncate its entry. */
 static void hold_body(struct paxos_room *room, struct tc_blob *body) {
     if (body == NULL)

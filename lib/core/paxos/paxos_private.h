@@ -43,6 +43,14 @@
 #define AT_FMT        "%" PRIu64 "@%" PRIu64 ".%" PRIu32
 #define AT_ARGS(m)    (m).index, paxos_ballot_round((m).ballot), paxos_ballot_replica_id((m).ballot)
 
+static inline uint64_t min_u64(uint64_t a, uint64_t b) {
+    return a < b ? a : b;
+}
+
+static inline uint64_t max_u64(uint64_t a, uint64_t b) {
+    return a > b ? a : b;
+}
+
 /* out.c */
 /* Release the references to the entry bodies in the previous step's output. */
 void paxos__release_bodies(struct paxos_room *room);

@@ -8,10 +8,6 @@ enum {
     QUIET_PATIENCE_LEASES = 5, /* how long a quiet leader tolerates an unreachable quorum */
 };
 
-static uint64_t max_u64(uint64_t a, uint64_t b) {
-    return a > b ? a : b;
-}
-
 /* ---- slots ----------------------------------------------------------------------------------- */
 
 static uint32_t hold_slot(struct paxos *p, uint32_t replica_id) {

@@ -2,29 +2,15 @@
 #include "core/plan/heal_private.h"
 #include "core/plan/plan_private.h"
 
-static const struct plan_member *member_on(const struct plan_group *g, uint32_t node) {
-    for (uint32_t i = 0; node != PLAN_NODE_NONE && i < g->member_count; i++)
-        if (g->members[i].node_index == node)
-            return &g->members[i];
-    return NULL;
-}
-
-static const struct plan_group *find_group(const struct plan_snapshot *s, uint64_t group_id) {
-    for (uint32_t i = 0; i < s->group_count; i++)
-        if (s->groups[i].group_id == group_id)
-            return &s->groups[i];
-    return NULL;
-}
-
 /* Return true if the move is complete or impossible: the group no longer exists, or the request
  * does not fit its current members. */
 static bool order_is_over(const struct plan_snapshot *s, const struct plan_order *o) {
-    const struct plan_group *g = find_group(s, o->group_id);
+    const struct plan_group *g = plan__find_group(s, o->group_id);
     if (o->from == PLAN_NODE_NONE || o->to == PLAN_NODE_NONE)
         return true;
     if (g == NULL)
         return o->group_id != PLAN_SYSTEM_GID && plan__record(s, o->group_id) == NULL;
-    const struct plan_member *from = member_on(g, o->from), *to = member_on(g, o->to);
+    const struct plan_member *from = plan__member_on(g, o->from), *to = plan__member_on(g, o->to);
     if (from == NULL)
         return to == NULL || !to->log;
     return to != NULL || plan__shares_failure_domain(s, g, from, o->to);
@@ -45,8 +31,9 @@ const struct plan_member *plan__requested_move(const struct plan_round *h,
                                                const struct plan_group *g, uint32_t *ret_to) {
     for (uint32_t i = 0; i < h->s->order_count; i++) {
         const struct plan_order *o = &h->s->orders[i];
-        const struct plan_member *from = o->group_id == g->group_id ? member_on(g, o->from) : NULL;
-        if (from == NULL || o->to == PLAN_NODE_NONE || member_on(g, o->to))
+        const struct plan_member *from =
+            o->group_id == g->group_id ? plan__member_on(g, o->from) : NULL;
+        if (from == NULL || o->to == PLAN_NODE_NONE || plan__member_on(g, o->to))
             continue;
         if (!plan__fits(h->s, g, from, o->to)) {
             plan__block(

@@ -26,13 +26,6 @@ static uint64_t replica_weight(const struct plan_group *g, const struct plan_mem
     return (IDLE_WEIGHT + g->load) * (m->replica_id == g->leader_replica_id ? LEADS : 1);
 }
 
-static const struct plan_member *member_on(const struct plan_group *g, uint32_t node) {
-    for (uint32_t i = 0; i < g->member_count; i++)
-        if (g->members[i].node_index == node)
-            return &g->members[i];
-    return NULL;
-}
-
 /* Return the busiest node if it is overloaded, or PLAN_NODE_NONE. */
 static uint32_t busiest_node(const struct plan_snapshot *s) {
     uint32_t best = PLAN_NODE_NONE, sum = 0, count = 0;
@@ -86,12 +79,12 @@ void plan__spread_replicas(struct plan_round *h) {
     uint64_t total = 0;
     struct move best = {.busier = UINT64_MAX};
     for (uint32_t i = 0; from != PLAN_NODE_NONE && i < s->group_count; i++) {
-        const struct plan_member *m = member_on(&s->groups[i], from);
+        const struct plan_member *m = plan__member_on(&s->groups[i], from);
         total += m ? replica_weight(&s->groups[i], m) : 0;
     }
     for (uint32_t i = 0; total > 0 && i < s->group_count; i++) {
         const struct plan_group *g = &s->groups[i];
-        const struct plan_member *m = member_on(g, from);
+        const struct plan_member *m = plan__member_on(g, from);
         if (m == NULL || m->replica_id == g->leader_replica_id || m->log || !is_settled(s, g, from))
             continue;
         uint64_t part = s->nodes[from].busy * replica_weight(g, m) / total;

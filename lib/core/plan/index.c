@@ -9,13 +9,6 @@ static bool has_current_schema(const struct plan_table *t, const struct plan_gro
     return g->schema_version == t->schema_version && tc_slice_eq(g->schema, t->schema);
 }
 
-static const struct plan_group *find_group(const struct plan_snapshot *s, uint64_t group_id) {
-    for (uint32_t i = 0; i < s->group_count; i++)
-        if (s->groups[i].group_id == group_id)
-            return &s->groups[i];
-    return NULL;
-}
-
 static bool has_backfilled(const struct plan_group *g, uint32_t id) {
     for (uint32_t i = 0; i < g->backfilled_count; i++)
         if (g->backfilled[i] == id)
@@ -29,7 +22,7 @@ static bool has_backfilled(const struct plan_group *g, uint32_t id) {
 static bool all_have_schema(const struct plan_snapshot *s, const struct plan_table *t,
                             uint32_t id) {
     for (uint32_t i = 0; i < t->group_id_count; i++) {
-        const struct plan_group *g = find_group(s, t->group_ids[i]);
+        const struct plan_group *g = plan__find_group(s, t->group_ids[i]);
         if (g == NULL || g->retired || !has_current_schema(t, g) ||
             (id != 0 && !has_backfilled(g, id)))
             return false;

@@ -9,6 +9,10 @@ struct plan_action *plan__add(struct plan_out *out, enum plan_action_type type);
 
 /* Return the group's placement record, or NULL if it has none. */
 const struct plan_partition *plan__record(const struct plan_snapshot *s, uint64_t group_id);
+/* Return the group as its leader reports it, or NULL if it has no reachable leader. */
+const struct plan_group *plan__find_group(const struct plan_snapshot *s, uint64_t group_id);
+/* Return the group's member on that node, or NULL. */
+const struct plan_member *plan__member_on(const struct plan_group *g, uint32_t node);
 /* Choose a live node with free space in each of three zones. Return false if that is impossible. */
 bool plan__pick_nodes(const struct plan_snapshot *s, uint32_t *ret_nodes);
 bool plan__find_node(const struct plan_snapshot *s, struct tc_slice name, uint32_t *ret_node);

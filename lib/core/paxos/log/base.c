@@ -3,10 +3,6 @@
  * Both discard entries permanently. This file alone decides which entries must be kept. */
 #include "core/paxos/paxos_private.h"
 
-static uint64_t min_u64(uint64_t a, uint64_t b) {
-    return a < b ? a : b;
-}
-
 /* If the log contains the new base, keep the entries after it. Otherwise empty the log. */
 static void advance_base(struct paxos *p, struct paxos_mark base,
                          const struct quorum_config *config, bool held) {
