@@ -136,8 +136,23 @@ struct quota_report quota_share_ask(struct quota_share *s, uint64_t now_ns) {
     return r;
 }
 
+/* Return the tokens that come with a grant, so that a router can follow a jump in demand before the
+ * other routers' demands have expired at the gac.
+ *
+ * A throttled router requests a grant about every GRANT_MS, so a full advance doubles its rate. The
+ * account would absorb that as a permanent debt of two seconds of the limit, which the routers
+ * would overshoot by again whenever the balance is lost. Therefore only an increase of the rate is
+ * advanced once the debt exceeds what one report interval explains. */
+static uint64_t advance_for_grant(const struct quota_share *s, const struct quota_grant *grant) {
+    bool in_debt = grant->credit_mu < -(int64_t)(s->limit.rate_mu * ASK_MS / 1000) &&
+                   !TC_MUTANT("quota-advance-while-in-debt");
+    uint64_t covered_mu = in_debt && s->leased ? s->grant.rate_mu : 0;
+    return (most(grant->rate_mu, covered_mu) - covered_mu) / 1000 * GRANT_MS;
+}
+
 void quota_share_answered(struct quota_share *s, const struct quota_grant *grant, uint32_t routers,
                           uint64_t now_ns) {
+    uint64_t advance_mu = advance_for_grant(s, grant);
     s->asking = s->alone = false;
     s->answered = s->asked;
     s->heard_ns = s->asked_ns; /* the gac read the balance no earlier than this */
@@ -148,7 +163,7 @@ void quota_share_answered(struct quota_share *s, const struct quota_grant *grant
     s->grant = *grant;
     s->routers = routers;
     set_rate(s, grant->rate_mu, most(initial_burst(s), grant->rate_mu / 1000 * KEEP_MS), now_ns);
-    bucket_add(&s->bucket, grant->rate_mu / 1000 * GRANT_MS);
+    bucket_add(&s->bucket, advance_mu);
 }
 
 void quota_share_unanswered(struct quota_share *s, uint32_t routers, uint64_t now_ns) {

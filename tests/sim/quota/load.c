@@ -21,6 +21,12 @@ enum {
     }
 #define NO_GAC .seconds = 160, .away_from_s = 30, .away_to_s = 150
 
+/* L is the table's limit. A bound per minute checks the promise of core/quota/quota.h. The other
+ * bounds detect regressions, and leave room for the randomness of the requests:
+ *   - When demand moves to another router, the previous router's demand counts at the gac for
+ *     1.2 s longer. Below the limit, that throttles about 0.5 % of the requests of 10 routers.
+ *   - A router whose message is lost keeps its rate until its timeout, while the gac has already
+ *     given that rate to the others. That raises the excess within a second. */
 static const struct sim_load_row rows[] = {
     ROW("10 routers, 0.9 L, it jumps", 10, 1000, 0.9, JUMPS, .throttled = 0.0075),
     ROW("10 routers, 3 L, it jumps", 10, 1000, 3, JUMPS, .over_second = 0.25, .over_minute = 0.015,
@@ -34,7 +40,7 @@ static const struct sim_load_row rows[] = {
     ROW("1,000 routers, 0.9 L", 1000, 20000, 0.9, JUMPS, .throttled = 0.015),
     ROW("1,000 routers, 3 L", 1000, 20000, 3, JUMPS, .over_second = 0.3, .over_minute = 0.02,
         .unused = 0.02),
-    ROW("100, 5 % of messages lost", 100, 5000, 3, JUMPS, .over_second = 0.7, .over_minute = 0.025,
+    ROW("100, 5 % of messages lost", 100, 5000, 3, JUMPS, .over_second = 0.7, .over_minute = 0.02,
         .loss = 5),
     ROW("100, clocks 5 % fast", 100, 5000, 3, JUMPS, .over_second = 0.25, .over_minute = 0.02,
         .fast = 5),
@@ -42,9 +48,9 @@ static const struct sim_load_row rows[] = {
         .over_minute = 0.02, .restart_ms = 1000),
     ROW("8, one restarts each 4 s", 8, 1000, 3, EVEN, .over_second = 0.3, .over_minute = 0.02,
         .restart_ms = 4000),
-    ROW("100, a gac of three dies", 100, 5000, 3, JUMPS, .over_second = 1.2, .over_minute = 0.035,
+    ROW("100, a gac of three dies", 100, 5000, 3, JUMPS, .over_second = 0.3, .over_minute = 0.02,
         .gac_dies_s = 30),
-    ROW("100, all four troubles", 100, 5000, 3, JUMPS, .over_second = 1.2, .over_minute = 0.035,
+    ROW("100, all four troubles", 100, 5000, 3, JUMPS, .over_second = 0.7, .over_minute = 0.02,
         .loss = 5, .fast = 5, .restart_ms = 1000, .gac_dies_s = 30),
     ROW("no gac, 0.9 L, even", 100, 5000, 0.9, EVEN, .throttled = 0.01, NO_GAC),
     ROW("no gac, 0.9 L, zipfian", 100, 5000, 0.9, ZIPF, .throttled = 0.45, NO_GAC),
