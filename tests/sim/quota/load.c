@@ -10,7 +10,7 @@
 enum {
     SLICES_PER_S = 10,
     SECONDS_MAX = 400,
-    WARM_S = 5, /* not looked at */
+    WARM_S = 5, /* warm-up, excluded from the figures */
     JUMP_S = 20,
 };
 
@@ -84,7 +84,7 @@ uint64_t sim_load_ticks(const struct sim_load_row *row) {
     return (uint64_t)seconds_of(row) * SIM_LOAD_TICKS_PER_S;
 }
 
-/* ---- trouble */
+/* ---- faults */
 
 bool sim_load_gac_is_dead(const struct sim_load_row *row, size_t gac, uint64_t tick) {
     uint64_t turn = row->gac_dies_s ? tick / SIM_LOAD_TICKS_PER_S / row->gac_dies_s : 0;
@@ -112,12 +112,12 @@ struct sim_load {
     bool (*admit)(void *user, size_t router);
     void *user;
     struct tc_prng prng;
-    uint64_t asked, refused; /* of those that are judged */
+    uint64_t asked, refused; /* among the checked requests */
     double admitted[SECONDS_MAX * SLICES_PER_S];
     struct source sources[]; /* one for each router */
 };
 
-/* Router i's part of all that is wanted, after so many jumps. */
+/* Return router i's fraction of the total demand after this many jumps. */
 static double part_of(const struct sim_load_row *row, size_t i, size_t jumps) {
     size_t count = row->routers, tenth = count < 10 ? 1 : count / 10;
     if (row->shape == SIM_LOAD_EVEN)
@@ -137,7 +137,7 @@ static double gap_s(struct sim_load *l, double rate) {
     return rate > 0 ? -log(u) / rate : INFINITY;
 }
 
-static void jump(struct sim_load *l, size_t jumps) {
+static void move_demand(struct sim_load *l, size_t jumps) {
     for (size_t i = 0; i < l->row->routers; i++) {
         double rate = (double)l->row->limit * l->row->wanted * part_of(l->row, i, jumps);
         l->sources[i] = (struct source){rate, (double)(jumps * JUMP_S) + gap_s(l, rate)};
@@ -152,7 +152,7 @@ struct sim_load *sim_load_new(const struct sim_load_row *row, uint64_t seed,
     l->admit = admit;
     l->user = user;
     l->prng = tc_prng(seed ^ 0x6c6f6164);
-    jump(l, 0);
+    move_demand(l, 0);
     return l;
 }
 
@@ -160,7 +160,7 @@ void sim_load_free(struct sim_load *l) {
     free(l);
 }
 
-static bool is_judged(const struct sim_load_row *row, size_t router, uint64_t tick) {
+static bool is_checked(const struct sim_load_row *row, size_t router, uint64_t tick) {
     return tick >= WARM_S * SIM_LOAD_TICKS_PER_S && (row->shape != SIM_LOAD_GREEDY || router > 0) &&
            (row->away_to_s == 0 || sim_load_gacs_are_away(row, tick));
 }
@@ -168,20 +168,20 @@ static bool is_judged(const struct sim_load_row *row, size_t router, uint64_t ti
 void sim_load_offer(struct sim_load *l, uint64_t tick) {
     double now_s = (double)tick / SIM_LOAD_TICKS_PER_S;
     if (tick % (JUMP_S * SIM_LOAD_TICKS_PER_S) == 0)
-        jump(l, tick / (JUMP_S * SIM_LOAD_TICKS_PER_S));
+        move_demand(l, tick / (JUMP_S * SIM_LOAD_TICKS_PER_S));
     for (size_t i = 0; i < l->row->routers; i++)
         for (struct source *s = &l->sources[i]; s->next_s <= now_s;
              s->next_s += gap_s(l, s->rate)) {
-            bool admitted = l->admit(l->user, i), judged = is_judged(l->row, i, tick);
-            l->asked += judged;
-            l->refused += judged && !admitted;
+            bool admitted = l->admit(l->user, i), checked = is_checked(l->row, i, tick);
+            l->asked += checked;
+            l->refused += checked && !admitted;
             l->admitted[tick * SLICES_PER_S / SIM_LOAD_TICKS_PER_S] += admitted;
         }
 }
 
 /* ---- verdict */
 
-/* The most admitted in any window, as a share of the limit, less one. */
+/* Return the largest excess over the limit in any window, as a fraction of the limit. */
 static double most_over(const struct sim_load *l, unsigned window_s) {
     double sum = 0, most = 0;
     size_t window = window_s * SLICES_PER_S;
@@ -194,7 +194,7 @@ static double most_over(const struct sim_load *l, unsigned window_s) {
     return most / (double)l->row->limit / window_s - 1;
 }
 
-static bool within(const char *what, double value, double bound) {
+static bool check_bound(const char *what, double value, double bound) {
     if (bound == 0 || value <= bound)
         return true;
     printf("  %s: %.2f %%, at most %.2f %% allowed\n", what, 100 * value, 100 * bound);
@@ -214,9 +214,9 @@ bool sim_load_judge(const struct sim_load *l, uint64_t asks) {
     double second = most_over(l, 1), minute = most_over(l, 60);
     printf("%-32s %8.2f %% %+8.1f %% %+8.2f %% %8.2f %% %8.0f\n", row->name, 100 * throttled,
            100 * second, 100 * minute, 100 * unused, (double)asks / seconds);
-    bool fine = within("throttled", throttled, row->throttled);
-    fine = within("over in a second", second, row->over_second) && fine;
-    fine = within("over in a minute", minute, row->over_minute) && fine;
-    fine = within("over in all", -unused, row->over_all) && fine;
-    return within("unused", unused, row->unused) && fine;
+    bool fine = check_bound("throttled", throttled, row->throttled);
+    fine = check_bound("over in a second", second, row->over_second) && fine;
+    fine = check_bound("over in a minute", minute, row->over_minute) && fine;
+    fine = check_bound("over in all", -unused, row->over_all) && fine;
+    return check_bound("unused", unused, row->unused) && fine;
 }

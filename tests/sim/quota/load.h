@@ -1,4 +1,4 @@
-/* load: what routers are asked for, the trouble that they meet, and the bounds that must hold.
+/* Workloads for admission control. Each row describes the requests, the faults and the bounds.
  *
  * Two simulators run these rows: tercet-sim-quota (main.c) on the pure core alone, and
  * tercet-sim-suite (suite/admission.h) on the daemons' own code. Time is counted in ticks from 1.
@@ -16,30 +16,30 @@ enum {
 #define SIM_LOAD_TICK_NS UINT64_C(1000000)
 
 enum sim_load_shape {
-    SIM_LOAD_EVEN,   /* every router wants the same */
-    SIM_LOAD_JUMPS,  /* a tenth of the routers wants everything, every 20 s another tenth */
-    SIM_LOAD_ZIPF,   /* the k-th router wants 1/k of what the first does; every 20 s others lead */
-    SIM_LOAD_GREEDY, /* one wants five times the limit, the others a twentieth; they are judged */
+    SIM_LOAD_EVEN,   /* all routers have the same demand */
+    SIM_LOAD_JUMPS,  /* a tenth of the routers has all demand; it moves every 20 s */
+    SIM_LOAD_ZIPF,   /* router k has 1/k of the first one's demand; it rotates every 20 s */
+    SIM_LOAD_GREEDY, /* one router demands 5 times the limit; only the others are checked */
 };
 
 struct sim_load_row {
     const char *name;
     size_t routers;
     uint64_t limit; /* units per second */
-    double wanted;  /* times the limit */
+    double wanted;  /* total demand, as a multiple of the limit */
     enum sim_load_shape shape;
-    /* What must hold, as a part of what was asked or of the limit. 0: not looked at. */
+    /* Bounds, as fractions of the requests (throttled) or of the limit. 0 disables a bound. */
     double throttled, over_second, over_minute, unused, over_all;
-    unsigned seconds;                /* 0: 125 */
+    unsigned seconds;                /* duration; 0 means 125 */
     unsigned loss;                   /* percent of messages that come too late or never */
     unsigned fast;                   /* percent that routers' clocks are fast */
-    unsigned restart_ms;             /* a router begins anew so often */
-    unsigned gac_dies_s;             /* so often another one of the three is the one that is dead */
-    unsigned away_from_s, away_to_s; /* no gac answers; throttles are counted meanwhile only */
-    unsigned saved_ms;               /* 0: a quarter of a second, so that it hides no error */
+    unsigned restart_ms;             /* interval between router restarts */
+    unsigned gac_dies_s;             /* interval at which the next of the three gacs is down */
+    unsigned away_from_s, away_to_s; /* outage of all gacs; only its throttles are counted */
+    unsigned saved_ms;               /* burst credit; 0 means 250, too little to hide errors */
 };
 
-/* NULL: there are fewer. */
+/* Return NULL if the index is out of range. */
 const struct sim_load_row *sim_load_row(size_t index);
 size_t sim_load_row_count(void);
 struct quota_limit sim_load_limit(const struct sim_load_row *row);
@@ -49,16 +49,17 @@ bool sim_load_gac_is_dead(const struct sim_load_row *row, size_t gac, uint64_t t
 bool sim_load_gacs_are_away(const struct sim_load_row *row, uint64_t tick);
 bool sim_load_router_restarts(const struct sim_load_row *row, uint64_t tick);
 
-/* One run of a row. admit: a request of one unit has come to that router; true: it was admitted. */
+/* One run of a row. `admit` offers a request of one unit to a router and returns its verdict. */
 struct sim_load;
 struct sim_load *sim_load_new(const struct sim_load_row *row, uint64_t seed,
                               bool (*admit)(void *user, size_t router), void *user);
 void sim_load_free(struct sim_load *l);
-/* The requests of that tick, for all routers. */
+/* Offer the requests of this tick to all routers. */
 void sim_load_offer(struct sim_load *l, uint64_t tick);
 
 void sim_load_print_head(void);
-/* Prints the row's figures, and the bounds that they break. asks: of all routers at their gacs. */
+/* Print the row's figures and return whether they are within its bounds. `asks` is the number of
+ * reports that the routers sent. */
 bool sim_load_judge(const struct sim_load *l, uint64_t asks);
 
 #endif

@@ -21,7 +21,7 @@ struct router {
     char name[32];
     struct quota_report report;
     struct quota_grant grant;
-    uint64_t asked_tick; /* 0: no report is on its way */
+    uint64_t asked_tick; /* 0 if no report is in flight */
     size_t gac;
     bool lost;
 };
@@ -36,17 +36,17 @@ struct run {
     uint64_t asks;
 };
 
-/* By the router's clock, which may be fast. */
+/* Return the time on the routers' clock, which may run fast. */
 static uint64_t clock_ns(const struct run *r) {
     return 1 + r->tick * SIM_LOAD_TICK_NS / 100 * (100 + r->row->fast);
 }
 
-static void begin(struct run *r, struct router *me) {
+static void start_router(struct run *r, struct router *me) {
     quota_share_init(&me->share, &r->limit, clock_ns(r));
     me->asked_tick = 0;
 }
 
-static bool admit(void *user, size_t router) {
+static bool admit_request(void *user, size_t router) {
     struct run *r = user;
     struct quota_share *share = &r->routers[router].share;
     bool open = quota_share_open(share, clock_ns(r));
@@ -55,9 +55,9 @@ static bool admit(void *user, size_t router) {
     return open;
 }
 
-/* ---- messages: a tick there, a tick back */
+/* ---- messages, which take one tick in each direction */
 
-/* The first of the ring that lives: a process that ends closes its streams. */
+/* Choose the first live gac of the ring. Routers notice a dead one because its streams close. */
 static size_t choose_gac(const struct run *r) {
     static const char *const names[SIM_LOAD_GACS] = {"a", "b", "c"};
     size_t owner = quota_ring_pick(7, names, SIM_LOAD_GACS, 0);
@@ -68,7 +68,7 @@ static bool is_away(const struct run *r, size_t gac) {
     return sim_load_gac_is_dead(r->row, gac, r->tick) || sim_load_gacs_are_away(r->row, r->tick);
 }
 
-static void exchange(struct run *r, struct router *me) {
+static void exchange_messages(struct run *r, struct router *me) {
     uint32_t routers = (uint32_t)r->row->routers;
     uint64_t since = me->asked_tick ? r->tick - me->asked_tick : 0;
     if (since == 1 && !me->lost && !is_away(r, me->gac)) {
@@ -96,29 +96,29 @@ static void exchange(struct run *r, struct router *me) {
 
 /* ---- a run */
 
-static void trouble(struct run *r) {
+static void inject_faults(struct run *r) {
     if (sim_load_router_restarts(r->row, r->tick))
-        begin(r, &r->routers[tc_prng_below(&r->prng, r->row->routers)]);
+        start_router(r, &r->routers[tc_prng_below(&r->prng, r->row->routers)]);
     for (size_t g = 0; g < SIM_LOAD_GACS; g++)
-        if (sim_load_gac_is_dead(r->row, g, r->tick)) { /* it comes back knowing nothing */
+        if (sim_load_gac_is_dead(r->row, g, r->tick)) { /* it restarts without state */
             quota_deinit(&r->gacs[g]);
             r->gacs[g] = (struct quota){0};
         }
 }
 
-static bool run(const struct sim_load_row *row, uint64_t seed) {
+static bool run_row(const struct sim_load_row *row, uint64_t seed) {
     struct run r = {.row = row, .limit = sim_load_limit(row), .prng = tc_prng(seed)};
-    struct sim_load *load = sim_load_new(row, seed, admit, &r);
+    struct sim_load *load = sim_load_new(row, seed, admit_request, &r);
     r.routers = calloc(row->routers, sizeof *r.routers);
     for (size_t i = 0; i < row->routers; i++) {
         snprintf(r.routers[i].name, sizeof r.routers[i].name, "router-%zu", i);
-        begin(&r, &r.routers[i]);
+        start_router(&r, &r.routers[i]);
     }
     for (r.tick = 1; r.tick < sim_load_ticks(row); r.tick++) {
-        trouble(&r);
+        inject_faults(&r);
         sim_load_offer(load, r.tick);
         for (size_t i = 0; i < row->routers; i++)
-            exchange(&r, &r.routers[i]);
+            exchange_messages(&r, &r.routers[i]);
     }
     bool fine = sim_load_judge(load, r.asks);
     for (size_t g = 0; g < SIM_LOAD_GACS; g++)
@@ -150,7 +150,7 @@ int main(int argc, char **argv) {
     sim_load_print_head();
     for (uint64_t end = seed + seeds; seed < end; seed++)
         for (size_t i = 0; i < sim_load_row_count(); i++)
-            if ((only == 0 || only == i + 1) && !run(sim_load_row(i), seed)) {
+            if ((only == 0 || only == i + 1) && !run_row(sim_load_row(i), seed)) {
                 printf("FAIL seed %llu: %s\n", (unsigned long long)seed, sim_load_row(i)->name);
                 return 1;
             }
