@@ -1,9 +1,10 @@
-/* tc_arena: memory that is freed all at once, for one request, message or machine.
+/* tc_arena: an allocator whose memory is freed all at once, for one request, message or state
+ * machine.
  *
- * One owner, one thread, one reset point (named by the owner's header). Allocations are 16-byte
- * aligned and live until reset or deinit. The byte bound given at init is the module's declared
- * maximum: reaching it returns NULL, which callers turn into TC_ENOMEM or TC_ELIMIT.
- * A zeroed struct is a valid arena with no bound.
+ * An arena has one owner, one thread and one reset point, which the owner's header names.
+ * Allocations are 16-byte aligned and stay valid until reset or deinit. An allocation that would
+ * exceed max_bytes returns NULL, which callers turn into TC_ENOMEM or TC_ELIMIT. A zeroed struct is
+ * a valid arena with no limit.
  */
 #ifndef TC_BASE_ARENA_H
 #define TC_BASE_ARENA_H
@@ -14,19 +15,21 @@ struct tc_arena_chunk;
 
 struct tc_arena {
     struct tc_arena_chunk *head; /* newest first */
-    size_t used_bytes;           /* handed out since the last reset */
+    size_t used_bytes;           /* allocated since the last reset */
     size_t max_bytes;            /* 0: unbounded */
-    size_t first_bytes;          /* of the first chunk; 0: 4 KiB. For owners that are many */
+    /* Size of the first chunk; 0 means 4 KiB. Lower it when there are many small arenas. */
+    size_t first_bytes;
 };
 
 void tc_arena_init(struct tc_arena *a, size_t max_bytes);
 void tc_arena_deinit(struct tc_arena *a);
-/* Forget every allocation; keeps one chunk for reuse. */
+/* Free all allocations. One chunk is kept for reuse. */
 void tc_arena_reset(struct tc_arena *a);
 void *tc_arena_alloc(struct tc_arena *a, size_t len);
-/* Zeroed array; NULL on overflow of count * size too. */
+/* Allocate a zeroed array. Also returns NULL if count * size overflows. */
 void *tc_arena_calloc(struct tc_arena *a, size_t count, size_t size);
-/* A copy of s that lives in the arena; data is NULL on failure unless s is empty. */
+/* Copy s into the arena. If s is not empty, NULL data in the result means that allocation
+ * failed. */
 struct tc_slice tc_arena_dup(struct tc_arena *a, struct tc_slice s);
 
 #endif

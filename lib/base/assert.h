@@ -1,8 +1,9 @@
-/* Assertions state what only a bug can break; data from disk, network or clients is never asserted.
+/* Assertions check conditions that only a bug can violate. Never assert on data from disk, the
+ * network or clients.
  *
- *   TC_ASSERT   always on, in production too
- *   TC_DASSERT  expensive checks, in builds with TC_VERIFY (the dev preset) only
- *   TC_IMPLIES  a holds only together with b
+ *   TC_ASSERT   always enabled, including in production
+ *   TC_DASSERT  for expensive checks; enabled only in builds with TC_VERIFY (the dev preset)
+ *   TC_IMPLIES  logical implication: if a is true, b must be true
  */
 #ifndef TC_BASE_ASSERT_H
 #define TC_BASE_ASSERT_H
@@ -18,7 +19,7 @@ _Noreturn void tc_assert_fail(const char *expr, const char *file, int line, cons
 #endif
 #define TC_IMPLIES(a, b) (!(a) || (b))
 
-/* Recover the object that embeds member (intrusive lists, callbacks). */
+/* Return the struct that contains `member`, given a pointer to that member. */
 #define TC_CONTAINER(ptr, type, member) ((type *)(void *)((char *)(ptr)-offsetof(type, member)))
 
 #endif

@@ -1,7 +1,8 @@
-/* tc_blob: immutable counted bytes, shared by log tail, network sends and apply without copies.
+/* tc_blob: an immutable, reference-counted byte string. It lets the log, the network layer and
+ * the apply path share an entry without copying it.
  *
- * Threads: ref and unref are atomic; the bytes are written only between tc_blob_new and the first
- * share.
+ * Threads: ref and unref are atomic. The bytes may be written only before the blob is first
+ * shared.
  */
 #ifndef TC_BASE_BLOB_H
 #define TC_BASE_BLOB_H
@@ -14,7 +15,7 @@ struct tc_blob {
     uint8_t data[];
 };
 
-/* One reference, uninitialised bytes. */
+/* Allocate a blob with one reference and uninitialized bytes. */
 struct tc_blob *tc_blob_new(size_t len);
 struct tc_blob *tc_blob_dup(struct tc_slice s);
 struct tc_blob *tc_blob_ref(struct tc_blob *b);

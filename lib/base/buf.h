@@ -1,8 +1,8 @@
-/* tc_buf: a growable owned byte buffer.
+/* tc_buf: a growable byte buffer that owns its memory.
  *
- * Memory: heap, freed by tc_buf_deinit; a zeroed struct is a valid empty buffer. Growth that the
- * system cannot satisfy aborts the process: callers bound what they append.
- * Integers are appended little endian unless the name says be (big endian).
+ * The memory is on the heap and is freed by tc_buf_deinit. A zeroed struct is a valid empty buffer.
+ * The process aborts if an allocation fails, so callers must limit how much they append. Integers
+ * are appended in little-endian order, unless the function name ends in "be".
  */
 #ifndef TC_BASE_BUF_H
 #define TC_BASE_BUF_H
@@ -16,9 +16,9 @@ struct tc_buf {
 };
 
 void tc_buf_deinit(struct tc_buf *b);
-/* Make room for extra more bytes; the returned pointer is where they go. len is unchanged. */
+/* Make room for `extra` more bytes and return a pointer to that space. Does not change len. */
 uint8_t *tc_buf_reserve(struct tc_buf *b, size_t extra);
-/* Extend len by count and return the (uninitialised) new bytes. */
+/* Increase len by count and return a pointer to the new, uninitialized bytes. */
 uint8_t *tc_buf_extend(struct tc_buf *b, size_t count);
 void tc_buf_append(struct tc_buf *b, const void *data, size_t len);
 void tc_buf_append_slice(struct tc_buf *b, struct tc_slice s);
@@ -32,8 +32,8 @@ void tc_buf_append_u64be(struct tc_buf *b, uint64_t v);
 void tc_buf_append_varint(struct tc_buf *b, uint64_t v);
 void tc_buf_printf(struct tc_buf *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
-/* Give memory back if it is a multiple of what the content takes. For buffers that live long and
- * were full once; calls after each other cost nothing. */
+/* Release memory if the buffer is much larger than its content. Meant for long-lived buffers that
+ * were once large; cheap enough to call repeatedly. */
 void tc_buf_shrink(struct tc_buf *b);
 
 static inline void tc_buf_clear(struct tc_buf *b) {

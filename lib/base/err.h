@@ -1,13 +1,13 @@
-/* Error codes: one enum from one table, shared by every module, daemon and wire message.
+/* Error codes, shared by all modules, daemons and wire messages.
  *
- * A code exists only if some caller reacts to it. Each has an outcome class, which is what a
- * distributed caller must know before it retries:
- *   NONE     the request is at fault; nothing happened
- *   RETRY    nothing happened; the same request may be sent again
- *   UNKNOWN  may have happened; only an idempotent retry is safe
- *   FATAL    this replica or process stops serving
+ * Add a code only if some caller handles it specially. Each code has an outcome class, which tells
+ * a remote caller whether it is safe to retry:
+ *   NONE     the request is invalid and had no effect
+ *   RETRY    the request had no effect and may be sent again
+ *   UNKNOWN  the request may have taken effect, so only an idempotent retry is safe
+ *   FATAL    this replica or process must stop serving
  *
- * Values are part of the wire protocol: never renumber, only append.
+ * The values are part of the wire protocol. Append new codes and never renumber existing ones.
  */
 #ifndef TC_BASE_ERR_H
 #define TC_BASE_ERR_H
@@ -55,7 +55,7 @@ typedef enum tc_err {
 
 #define TC_MUST_USE __attribute__((warn_unused_result))
 
-/* Return from the enclosing function on failure; only where nothing must be undone. */
+/* Return from the enclosing function if expr fails. Use it only where no cleanup is needed. */
 #define TC_TRY(expr)                                                                               \
     do {                                                                                           \
         tc_err tc_try_err_ = (expr);                                                               \
@@ -63,19 +63,19 @@ typedef enum tc_err {
             return tc_try_err_;                                                                    \
     } while (0)
 
-/* Drop an error on purpose; the caller says why in a comment. */
+/* Ignore an error deliberately. Explain why in a comment at the call site. */
 #define TC_IGNORE(expr)                                                                            \
     do {                                                                                           \
         tc_err tc_ignored_err_ = (expr);                                                           \
         (void)tc_ignored_err_;                                                                     \
     } while (0)
 
-/* The constant's name without the TC_ prefix ("ETHROTTLED"), "OK", or "E?" for a foreign value. */
+/* Return the code's name without the TC_ prefix, such as "ETHROTTLED", or "E?" if it is unknown. */
 const char *tc_err_name(tc_err err);
-/* One line for people. */
+/* Return a one-line, human-readable description. */
 const char *tc_err_text(tc_err err);
 enum tc_err_class tc_err_class(tc_err err);
-/* Map a number off the wire to a known code; anything unknown becomes TC_EINTERNAL. */
+/* Convert a number received from the network to a code. Unknown numbers become TC_EINTERNAL. */
 tc_err tc_err_from_wire(int value);
 
 #endif

@@ -1,4 +1,5 @@
-/* XXH3 hashes. Seeds and values are part of on-disk formats: never change either. */
+/* XXH3 hash functions. Hash values are stored on disk, so the algorithm and seeds must not
+ * change. */
 #ifndef TC_BASE_HASH_H
 #define TC_BASE_HASH_H
 

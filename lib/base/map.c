@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 struct tc_map_slot {
-    uint8_t *key; /* NULL: empty, or dead if value is the tombstone */
+    uint8_t *key; /* NULL if the slot is empty or holds a tombstone */
     size_t key_len;
     uint64_t hash;
     void *value;

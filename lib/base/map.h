@@ -1,8 +1,9 @@
-/* tc_map: a hash map from byte keys to pointers; open addressing, keys copied and owned.
+/* tc_map: an open-addressing hash map from byte strings to pointers. The map copies its keys; the
+ * caller owns the values. Use tc_map_u64_key for integer keys.
  *
- * Iteration order depends on the insertion history only (hashing is seeded with a constant), but
- * decisions in pure code must not depend on it. tc_map_u64_key gives integer keys.
- * Memory: heap; a zeroed struct is a valid empty map. Values belong to the caller.
+ * Iteration order is deterministic for a given insertion history, because the hash seed is
+ * constant. Even so, decisions in pure code must not depend on it.
+ * Memory: heap. A zeroed struct is a valid empty map.
  */
 #ifndef TC_BASE_MAP_H
 #define TC_BASE_MAP_H
@@ -19,13 +20,14 @@ struct tc_map {
 };
 
 void tc_map_deinit(struct tc_map *m);
-/* NULL if absent. */
+/* Return the value for key, or NULL if there is none. */
 void *tc_map_get(const struct tc_map *m, struct tc_slice key);
-/* Insert or replace; returns the value that was there before, or NULL. value must not be NULL. */
+/* Insert or replace a value, which must not be NULL. Returns the previous value, or NULL. */
 void *tc_map_put(struct tc_map *m, struct tc_slice key, void *value);
 /* Returns the removed value, or NULL. */
 void *tc_map_del(struct tc_map *m, struct tc_slice key);
-/* Walk: start with *at = 0; false at the end. The entry just returned may be deleted. */
+/* Return the next entry, or false at the end. Start with *at = 0. The caller may delete the entry
+ * that was just returned. */
 bool tc_map_next(const struct tc_map *m, size_t *at, struct tc_slice *ret_key, void **ret_value);
 
 static inline struct tc_slice tc_map_u64_key(const uint64_t *key) {

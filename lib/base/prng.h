@@ -1,5 +1,6 @@
-/* tc_prng: a small seeded generator (xoshiro256**, Blackman and Vigna 2018), the only randomness
- * that pure code and simulations see. Not for secrets. */
+/* tc_prng: a small seeded random number generator (xoshiro256**, Blackman and Vigna 2018). It is
+ * the only source of randomness for pure code and simulations, and is not cryptographically
+ * secure. */
 #ifndef TC_BASE_PRNG_H
 #define TC_BASE_PRNG_H
 

@@ -1,8 +1,8 @@
-/* TC_PROBE("name"): marks a rare branch that simulation runs must reach.
+/* TC_PROBE("name") marks a rare branch, so that simulations can check that they covered it.
  *
- * Counting is process-wide and lock-free; tc_probe_count answers by name, tc_probe_each lists all
- * that ran at least once. A probe that never ran is simply absent: the simulator holds the list of
- * those it demands.
+ * The counters are process-wide and lock-free. tc_probe_count returns the count for one name, and
+ * tc_probe_each visits every probe that was hit at least once. A probe is registered only when it
+ * is first hit, so the simulator keeps its own list of required probes.
  */
 #ifndef TC_BASE_PROBE_H
 #define TC_BASE_PROBE_H

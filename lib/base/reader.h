@@ -1,8 +1,8 @@
 /* tc_reader: a bounds-checked cursor over untrusted bytes.
  *
- * Every take checks; the first overrun makes the reader failed, and from then on every take yields
- * zero or an empty slice, so a decoder may read a whole structure and check tc_reader_ok once.
- * Integers are little endian unless the name says be.
+ * A read past the end puts the reader in a failed state, and all later reads return zero or an
+ * empty slice. A decoder can therefore read a complete structure and call tc_reader_ok once at the
+ * end. Integers are little-endian, unless the function name ends in "be".
  */
 #ifndef TC_BASE_READER_H
 #define TC_BASE_READER_H
@@ -20,11 +20,11 @@ uint16_t tc_reader_u16(struct tc_reader *r);
 uint32_t tc_reader_u32(struct tc_reader *r);
 uint64_t tc_reader_u64(struct tc_reader *r);
 uint64_t tc_reader_u64be(struct tc_reader *r);
-/* LEB128; more than 64 bits or a truncated number fails the reader. */
+/* Read a LEB128 number. The reader fails if it is truncated or exceeds 64 bits. */
 uint64_t tc_reader_varint(struct tc_reader *r);
-/* len bytes as a view into the source. */
+/* Read len bytes. The result points into the source. */
 struct tc_slice tc_reader_bytes(struct tc_reader *r, uint64_t len);
-/* A varint length, then as many bytes. */
+/* Read a varint length followed by that many bytes. */
 struct tc_slice tc_reader_lenbytes(struct tc_reader *r);
 
 static inline bool tc_reader_ok(const struct tc_reader *r) {

@@ -1,7 +1,8 @@
-/* tc_slice: a borrowed view of bytes, passed by value and never stored beyond its owner's life.
+/* tc_slice: a borrowed view of bytes. Pass it by value, and do not keep it longer than the memory
+ * that it points to.
  *
- * Comparison is by unsigned bytes, a proper prefix ordering before its extensions: the order of
- * storage keys everywhere in Tercet.
+ * Slices compare as unsigned bytes, and a prefix sorts before any longer string that starts with
+ * it. Storage keys use this order throughout Tercet.
  */
 #ifndef TC_BASE_SLICE_H
 #define TC_BASE_SLICE_H
@@ -45,17 +46,18 @@ static inline bool tc_slice_has_prefix(struct tc_slice s, struct tc_slice prefix
     return s.len >= prefix.len && (prefix.len == 0 || memcmp(s.data, prefix.data, prefix.len) == 0);
 }
 
-/* The bytes from offset on; offset may be at most s.len. */
+/* Return the bytes from offset to the end. offset must not exceed s.len. */
 static inline struct tc_slice tc_slice_from(struct tc_slice s, size_t offset) {
     return tc_slice(s.data ? s.data + offset : NULL, s.len - offset);
 }
 
-/* Behind the last byte; NULL where there is no data. */
+/* Return a pointer just past the last byte, or NULL if s.data is NULL. */
 static inline const uint8_t *tc_slice_end(struct tc_slice s) {
     return s.data ? s.data + s.len : NULL;
 }
 
-/* Cut everything before the first stop byte off *rest, and the stop with it; without one, all. */
+/* Return the part of *rest before the first `stop` byte, and advance *rest past that byte. If there
+ * is no such byte, return all of *rest and leave it empty. */
 static inline struct tc_slice tc_slice_cut(struct tc_slice *rest, uint8_t stop) {
     const uint8_t *at = rest->len ? (const uint8_t *)memchr(rest->data, stop, rest->len) : NULL;
     size_t len = at ? (size_t)(at - rest->data) : rest->len;

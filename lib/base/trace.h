@@ -1,7 +1,7 @@
-/* tc_trace: where pure code tells its decisions, one line each: "fact -> consequence".
+/* tc_trace: lets pure code log its decisions, one per line, in the form "fact -> consequence".
  *
- * Lines are stable wording because tests assert them. A NULL sink (or NULL function) costs one
- * branch. No secrets, no item data.
+ * Tests match these lines, so keep their wording stable. Never include secrets or item data. With a
+ * NULL sink or callback, a trace statement costs one branch.
  */
 #ifndef TC_BASE_TRACE_H
 #define TC_BASE_TRACE_H

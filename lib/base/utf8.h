@@ -4,11 +4,12 @@
 
 #include "base/slice.h"
 
-/* Bytes of the character that starts at `at` (at < end): 1 to 4, or 0 if it is malformed. */
+/* Return the length (1 to 4) of the character at `at`, or 0 if it is malformed. Requires at <
+ * end. */
 size_t tc_utf8_char(const uint8_t *at, const uint8_t *end);
 bool tc_utf8_valid(struct tc_slice text);
 
-/* Do the eight bytes at `at` hold only ASCII? */
+/* Return true if the eight bytes at `at` are all ASCII. */
 static inline bool tc_utf8_ascii8(const uint8_t *at) {
     uint64_t word;
     memcpy(&word, at, sizeof word);

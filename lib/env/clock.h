@@ -1,9 +1,9 @@
-/* tc_clock: the two clocks as the daemons and the simulator provide them.
+/* tc_clock: the interface to the monotonic and wall clocks, real or simulated.
  *
- * Monotonic time is a plain uint64_t in nanoseconds since an arbitrary origin; it never steps back
- * and runs while the process sleeps (CLOCK_BOOTTIME). Wall time is a struct of its own so that the
- * two never mix; it may jump.
- * Threads: both functions may be called from any thread (env/sim: one thread).
+ * Monotonic time is a uint64_t count of nanoseconds from an arbitrary origin. It never goes
+ * backward, and it keeps running during suspend (CLOCK_BOOTTIME). Wall time may jump. It has its
+ * own type so that the compiler rejects mixing the two.
+ * Threads: both functions may be called from any thread, except that env/sim is single-threaded.
  */
 #ifndef TC_ENV_CLOCK_H
 #define TC_ENV_CLOCK_H

@@ -1,20 +1,21 @@
-/* tc_fs: the file system as the storage engine sees it; posix and simulated implementations.
+/* tc_fs: the file system interface used by the storage engine.
  *
- * An object with a table of functions (tc_fs, tc_file), so that the same engine code runs on a real
- * disk (env/posix) and on one that tears, loses, rots and fills up by a seed (env/sim).
+ * tc_fs and tc_file dispatch through function tables, so the same engine code runs on a real
+ * disk (env/posix) and on a simulated disk that injects faults from a seed (env/sim).
  *
- * What the engine may rely on after a crash, and nothing more:
- *   - bytes are durable after tc_file_sync, or after the write itself for a TC_FS_DSYNC file;
- *   - bytes written but not synced survive per 512-byte sector, in any combination;
- *   - a new, renamed or removed name is durable after tc_fs_sync_dir of its directory;
- *   - rename replaces the target atomically; rename_new never replaces one;
- *   - after a failed write or sync nothing is known about the file's unsynced bytes, and a later
- *     successful sync does not vouch for them: the caller must stop using the file.
+ * The engine may rely only on these guarantees after a crash:
+ *   - Data is durable after tc_file_sync or, for a TC_FS_DSYNC file, when the write returns.
+ *   - Each 512-byte sector of unsynced data may be kept or lost, independently of the others.
+ *   - A create, rename or unlink is durable after tc_fs_sync_dir on its directory.
+ *   - rename replaces the target atomically. rename_new never replaces a target.
+ *   - After a failed write or sync, the state of unsynced data is unknown, even if a later sync
+ *     succeeds. The caller must stop using the file.
  *
- * Threads: different files may be used by different threads at once; one file by one writer and any
- * number of readers of other byte ranges. env/sim is single threaded.
- * Memory: tc_fs belongs to its implementation and outlives every file opened through it.
- * Limits: TC_FS_PATH_MAX bytes of path with the final zero; '/' separates.
+ * Threads: different threads may use different files concurrently. A file may have one writer
+ * and any number of readers of other byte ranges. env/sim is single-threaded.
+ * Memory: a tc_fs is owned by its implementation and must outlive the files opened through it.
+ * Limits: a path has at most TC_FS_PATH_MAX bytes including the final NUL, and uses '/'
+ * separators.
  */
 #ifndef TC_ENV_FS_H
 #define TC_ENV_FS_H
@@ -24,28 +25,28 @@
 
 enum {
     TC_FS_PATH_MAX = 1024,
-    /* What offset, length and memory of a TC_FS_DIRECT access are multiples of. */
+    /* Required alignment of the offset, length and buffer for TC_FS_DIRECT I/O. */
     TC_FS_BLOCK_BYTES = 4096,
     TC_FS_SECTOR_BYTES = 512, /* the unit that a crash keeps or loses */
 };
 
 enum tc_fs_flags {
-    TC_FS_CREATE = 1,    /* make the file if it is missing (empty) */
-    TC_FS_EXCLUSIVE = 2, /* with TC_FS_CREATE: TC_EEXISTS if it is there */
-    TC_FS_DIRECT = 4,    /* bypass the page cache where the file system can; callers align anyway */
-    TC_FS_DSYNC = 8,     /* each write returns durable (data, and size when it grew) */
+    TC_FS_CREATE = 1,    /* create an empty file if none exists */
+    TC_FS_EXCLUSIVE = 2, /* with TC_FS_CREATE: fail with TC_EEXISTS if the file exists */
+    TC_FS_DIRECT = 4,    /* bypass the page cache if supported; I/O must always be aligned */
+    TC_FS_DSYNC = 8,     /* data and file size are durable when each write returns */
     TC_FS_READ_ONLY = 16,
-    TC_FS_SCRATCH = 32, /* nobody wants it after a crash: a sync need not do anything */
+    TC_FS_SCRATCH = 32, /* the file is not needed after a crash, so sync may do nothing */
 };
 
 struct tc_file;
 
-/* One name in a directory, in ascending byte order. */
+/* Called for each name in a directory, in ascending byte order. */
 typedef void tc_fs_visit(void *user, const char *name);
 
 struct tc_fs_space {
     uint64_t total_bytes;
-    uint64_t free_bytes; /* what this process may still use */
+    uint64_t free_bytes; /* available to this process */
 };
 
 struct tc_fs {
@@ -79,9 +80,9 @@ struct tc_file_ops {
 
 /* Open or create a file.
  *   Errors   TC_ENOTFOUND  no such file (without TC_FS_CREATE) or directory
- *            TC_EEXISTS    TC_FS_EXCLUSIVE and it is there
- *            TC_EINVAL     path too long
- *            TC_ENOMEM     this process has as many files open as it may: close one first
+ *            TC_EEXISTS    TC_FS_EXCLUSIVE is set and the file exists
+ *            TC_EINVAL     the path is too long
+ *            TC_ENOMEM     the limit on open files was reached; close one first
  *            TC_EFULL, TC_EIO
  */
 TC_MUST_USE static inline tc_err tc_fs_open(struct tc_fs *fs, const char *path, unsigned flags,
@@ -89,16 +90,17 @@ TC_MUST_USE static inline tc_err tc_fs_open(struct tc_fs *fs, const char *path, 
     return fs->ops->open(fs, path, flags, ret_file);
 }
 
-/* Give a file another name in the same file system, replacing what has that name.
+/* Rename a file within one file system, replacing the target if it exists.
  *   Errors   TC_ENOTFOUND, TC_EFULL, TC_EIO
  */
 TC_MUST_USE static inline tc_err tc_fs_rename(struct tc_fs *fs, const char *from, const char *to) {
     return fs->ops->rename(fs, from, to);
 }
 
-/* Give a file a name that nothing has yet; of several processes that want it, one gets it.
- *   Errors   TC_EEXISTS       the name is taken; from stays
- *            TC_EUNSUPPORTED  the file system has no such operation
+/* Rename a file only if the target does not exist. If several processes race for the same target,
+ * one succeeds.
+ *   Errors   TC_EEXISTS       the target exists; `from` is unchanged
+ *            TC_EUNSUPPORTED  the file system does not support this operation
  *            TC_ENOTFOUND, TC_EFULL, TC_EIO
  */
 TC_MUST_USE static inline tc_err tc_fs_rename_new(struct tc_fs *fs, const char *from,
@@ -106,14 +108,14 @@ TC_MUST_USE static inline tc_err tc_fs_rename_new(struct tc_fs *fs, const char *
     return fs->ops->rename_new(fs, from, to);
 }
 
-/* Remove a file's name; open files stay usable until closed. A directory is removed when empty.
+/* Remove a file or an empty directory. An open file remains usable until it is closed.
  *   Errors   TC_ENOTFOUND, TC_EBUSY (directory not empty), TC_EIO
  */
 TC_MUST_USE static inline tc_err tc_fs_unlink(struct tc_fs *fs, const char *path) {
     return fs->ops->unlink(fs, path);
 }
 
-/* Make one directory; its parent must be there.
+/* Create a directory. Its parent must exist.
  *   Errors   TC_EEXISTS, TC_ENOTFOUND (parent), TC_EFULL, TC_EIO
  */
 TC_MUST_USE static inline tc_err tc_fs_mkdir(struct tc_fs *fs, const char *path) {
@@ -158,8 +160,8 @@ TC_MUST_USE static inline tc_err tc_file_write_at(struct tc_file *f, uint64_t of
     return f->ops->write_at(f, offset, data, len);
 }
 
-/* Make every write so far durable (data and size; not the name: tc_fs_sync_dir).
- *   Errors   TC_EIO: see the top; never call it again hoping for better
+/* Make the file's data and size durable. Its directory entry also needs tc_fs_sync_dir.
+ *   Errors   TC_EIO  unsynced data may be lost; never retry (see the top of this file)
  */
 TC_MUST_USE static inline tc_err tc_file_sync(struct tc_file *f) {
     return f->ops->sync(f);
@@ -169,13 +171,13 @@ TC_MUST_USE static inline tc_err tc_file_size(struct tc_file *f, uint64_t *ret_b
     return f->ops->size(f, ret_bytes);
 }
 
-/* Cut or extend (zeros, unallocated) to size_bytes. */
+/* Set the file size. Any added range reads as zeros and is not allocated. */
 TC_MUST_USE static inline tc_err tc_file_truncate(struct tc_file *f, uint64_t size_bytes) {
     return f->ops->truncate(f, size_bytes);
 }
 
-/* Extend to size_bytes with allocated, zero-written and synced blocks, so that later writes in that
- * range neither run out of space nor change metadata. Old content stays.
+/* Extend the file to size_bytes with blocks that are allocated, zeroed and synced, so that later
+ * writes to them cannot run out of space or change metadata. Existing content is preserved.
  *   Errors   TC_EFULL, TC_EIO: the file may have grown
  */
 TC_MUST_USE static inline tc_err tc_file_prewrite(struct tc_file *f, uint64_t size_bytes) {

@@ -1,7 +1,7 @@
-/* What every user of protobuf-c messages does: bytes fields as slices, packing, copying.
+/* Helpers for protobuf-c: converting between bytes fields and slices, packing and copying messages.
  *
- * Slices and bytes fields made here borrow. Packing and copying allocate on the heap; messages are
- * of the generated types in proto/NAME.pb-c.h. No shared state.
+ * The conversions do not copy the bytes. Packing and copying allocate on the heap. The message
+ * types are generated in proto/NAME.pb-c.h. The functions have no shared state.
  */
 #ifndef TC_PROTO_BYTES_H
 #define TC_PROTO_BYTES_H
@@ -14,7 +14,7 @@ static inline struct tc_slice proto_slice(ProtobufCBinaryData b) {
     return tc_slice(b.data, b.len);
 }
 
-/* For a message that is packed or read, never freed with its fields. */
+/* The result points into s, so the message that holds it must not be freed with its fields. */
 static inline ProtobufCBinaryData proto_bytes(struct tc_slice s) {
     return (ProtobufCBinaryData){.len = s.len, .data = (uint8_t *)(uintptr_t)s.data};
 }

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 enum {
-    ZERO_BYTES = 1 << 20,    /* one write of prewrite */
-    LOOSE_BYTES = 64 * 1024, /* written, and left to the kernel */
+    ZERO_BYTES = 1 << 20,    /* size of each write that prewrite issues */
+    LOOSE_BYTES = 64 * 1024, /* start writeback after this many buffered bytes */
 };
 
 struct posix_file {
@@ -17,14 +17,14 @@ struct posix_file {
     int fd;
     bool direct;
     bool scratch;
-    uint64_t loose_bytes; /* atomic */
+    uint64_t loose_bytes; /* bytes written since the last writeback; atomic */
 };
 
 static struct posix_file *self(struct tc_file *f) {
     return TC_CONTAINER(f, struct posix_file, file);
 }
 
-/* Some file systems take O_DIRECT at open and refuse it at the first access. */
+/* Some file systems accept O_DIRECT in open() but reject it on the first read or write. */
 static bool drop_direct(struct posix_file *p) {
     if (!p->direct)
         return false;
@@ -53,9 +53,9 @@ static tc_err read_at(struct tc_file *f, uint64_t offset, void *data, size_t len
     return TC_OK;
 }
 
-/* What is written goes to the disk bit by bit. Left until the sync it would all go at once, and
- * whoever reads meanwhile, or syncs another file, would wait behind it. An error that is told here
- * is not told again by the sync. */
+/* Write buffered data back in small steps. Otherwise the final sync would flush everything in one
+ * burst and delay concurrent reads and syncs of other files. An error must be returned from here,
+ * because the kernel does not report it again at the next sync. */
 static tc_err push(struct posix_file *p, size_t len) {
     if (p->direct || p->scratch ||
         __atomic_add_fetch(&p->loose_bytes, len, __ATOMIC_RELAXED) < LOOSE_BYTES)
@@ -64,7 +64,7 @@ static tc_err push(struct posix_file *p, size_t len) {
     unsigned all = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
     if (sync_file_range(p->fd, 0, 0, all) == 0)
         return TC_OK;
-    return errno == ENOSYS || errno == EINVAL ? TC_OK : TC_EIO; /* a system that cannot: it syncs */
+    return errno == ENOSYS || errno == EINVAL ? TC_OK : TC_EIO; /* unsupported: rely on the sync */
 }
 
 static tc_err write_at(struct tc_file *f, uint64_t offset, const void *data, size_t len) {
@@ -86,7 +86,7 @@ static tc_err write_at(struct tc_file *f, uint64_t offset, const void *data, siz
     return push(p, all);
 }
 
-/* EINTR is an error here too: whether the sync happened is unknown. */
+/* Even EINTR is an error, because it leaves unknown whether the data was synced. */
 static tc_err sync_file(struct tc_file *f) {
     return self(f)->scratch || fdatasync(self(f)->fd) == 0 ? TC_OK : TC_EIO;
 }
@@ -123,8 +123,8 @@ static tc_err prewrite(struct tc_file *f, uint64_t size_bytes) {
     TC_TRY(size(f, &from));
     if (from >= size_bytes)
         return TC_OK;
-    /* Ask for all the space first: a full disk is then noticed before anything is written. File
-     * systems without fallocate just write. */
+    /* Allocate all the space first, to detect a full disk before writing anything. If the file
+     * system lacks fallocate, the writes below allocate it. */
     if (fallocate(self(f)->fd, 0, (off_t)from, (off_t)(size_bytes - from)) != 0 &&
         errno != EOPNOTSUPP)
         return posix__err(errno);
@@ -170,7 +170,7 @@ tc_err posix__open(struct tc_fs *fs, const char *path, unsigned flags, struct tc
     bool direct = (flags & TC_FS_DIRECT) != 0;
     int fd = open(path, system_flags(flags), 0644);
     if (fd < 0 && errno == EINVAL && direct) {
-        /* The refused open may have created the file: it is not in the way of the second one. */
+        /* The failed open may have created the file, so retry without O_EXCL. */
         direct = false;
         fd = open(path, system_flags(flags & ~(unsigned)(TC_FS_DIRECT | TC_FS_EXCLUSIVE)), 0644);
     }

@@ -40,7 +40,8 @@ static tc_err rename_file(struct tc_fs *fs, const char *from, const char *to) {
     return rename(from, to) == 0 ? TC_OK : posix__err(errno);
 }
 
-/* Two names for a moment, where the file system cannot rename so: NFS, for one. */
+/* Emulate RENAME_NOREPLACE with link and unlink on file systems that lack it, such as NFS. The file
+ * briefly has both names. */
 static tc_err link_new(const char *from, const char *to) {
     if (link(from, to) != 0)
         return errno == EPERM || errno == EOPNOTSUPP || errno == ENOSYS ? TC_EUNSUPPORTED
@@ -69,7 +70,7 @@ static tc_err make_dir(struct tc_fs *fs, const char *path) {
     return mkdir(path, 0755) == 0 ? TC_OK : posix__err(errno);
 }
 
-/* Byte order, not the locale's: both file systems list alike. */
+/* Sort by bytes and not by locale, so that the real and simulated file systems agree. */
 static int by_bytes(const struct dirent **a, const struct dirent **b) {
     return strcmp((*a)->d_name, (*b)->d_name);
 }

@@ -8,8 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The kernel's table has "1: FLOCK  ADVISORY  WRITE 4711 fd:01:1234567 0 EOF"; device and inode say
- * which file. */
+/* Return the pid that holds the lock on fd's file, or 0 if unknown. Lines in /proc/locks look like
+ * "1: FLOCK  ADVISORY  WRITE 4711 fd:01:1234567 0 EOF", where the device and inode identify the
+ * file. */
 static long holder(int fd) {
     struct stat st;
     char line[256], kind[16];
@@ -30,7 +31,7 @@ static long holder(int fd) {
     return found;
 }
 
-/* keep: stay the one who has it. */
+/* If keep is true, the lock is held until the process exits. */
 static tc_err try_lock(const char *folder, bool keep, long *ret_pid) {
     *ret_pid = 0;
     int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -38,7 +39,7 @@ static tc_err try_lock(const char *folder, bool keep, long *ret_pid) {
         return posix__err(errno);
     if (flock(fd, LOCK_EX | LOCK_NB) == 0) {
         if (!keep)
-            close(fd); /* which gives the lock back */
+            close(fd); /* releases the lock */
         return TC_OK;
     }
     int error = errno;
@@ -47,7 +48,7 @@ static tc_err try_lock(const char *folder, bool keep, long *ret_pid) {
     close(fd);
     if (error == EWOULDBLOCK)
         return TC_EBUSY;
-    /* NFS wants a file that is open for writing, which a folder never is. */
+    /* NFS can lock only files that are open for writing, which a directory cannot be. */
     bool none = error == ENOLCK || error == EOPNOTSUPP || error == EBADF;
     return none ? TC_EUNSUPPORTED : posix__err(error);
 }

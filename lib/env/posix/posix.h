@@ -1,9 +1,10 @@
 /* posix: the real file system and clocks.
  *
- * Paths are passed on as they are (absolute, or relative to the working directory). A file opened
- * with TC_FS_DIRECT uses O_DIRECT where the file system takes it and the page cache elsewhere
- * (tmpfs, some overlays); durability is the same, only slower or faster.
- * Threads: as env/fs.h says. Memory: one small heap object per open file.
+ * Paths are passed to the kernel unchanged, so they may be absolute or relative to the working
+ * directory. TC_FS_DIRECT uses O_DIRECT where the file system supports it, and falls back to the
+ * page cache elsewhere (tmpfs, some overlays). This affects speed but not durability.
+ * Threads: see env/fs.h.
+ * Memory: one small heap object per open file.
  */
 #ifndef TC_ENV_POSIX_H
 #define TC_ENV_POSIX_H
@@ -22,21 +23,23 @@ struct posix_clock {
 void posix_fs_init(struct posix_fs *p);
 /* CLOCK_BOOTTIME and CLOCK_REALTIME. */
 void posix_clock_init(struct posix_clock *p);
-/* CLOCK_MONOTONIC, by which condition variables wait: the clock of every _ns in daemon, rpc,
- * catalog and the router. It stands still while the machine sleeps. */
+/* Read CLOCK_MONOTONIC, the clock that condition variables wait on. All _ns times in daemon, rpc,
+ * catalog and the router use it. It stops while the machine is suspended. */
 uint64_t posix_mono_ns(void);
-/* The wall clock by itself, as records are stamped with it. */
+/* Read the wall clock directly, for timestamps in records. */
 uint64_t posix_wall_ms(void);
-/* Keep the folder to this process until it ends, however it ends. Processes in other containers of
- * one machine are kept out too; nothing is written.
- *   Errors   TC_EBUSY         another process has it: *ret_pid; 0: not known
- *            TC_EUNSUPPORTED  this file system knows no such locks
- *            TC_ENOTFOUND, TC_EIO */
+/* Lock a directory exclusively until this process exits or is killed. The lock also excludes
+ * processes in other containers on the same machine. Nothing is written to the directory.
+ *   Errors   TC_EBUSY         another process holds the lock; *ret_pid is its pid, or 0 if unknown
+ *            TC_EUNSUPPORTED  the file system does not support these locks
+ *            TC_ENOTFOUND, TC_EIO
+ */
 TC_MUST_USE tc_err posix_lock(const char *folder, long *ret_pid);
-/* Who has it: TC_EBUSY as above; TC_OK: nobody, and it is free again on return. */
+/* Check whether a directory is locked, without keeping the lock. Returns TC_OK if it is free, or
+ * TC_EBUSY and the holder's pid as posix_lock does. */
 TC_MUST_USE tc_err posix_lock_holder(const char *folder, long *ret_pid);
-/* How long a thread of this process has waited for a CPU since it began; 0 where the kernel does
- * not tell. */
+/* Return the total time that a thread of this process has spent waiting for a CPU, or 0 if the
+ * kernel does not report it. */
 uint64_t posix_starved_ns(int tid);
 
 #endif

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* Linux's schedstat: ns on a CPU, ns waited for one, turns. */
+/* The fields of Linux's schedstat are run time (ns), run queue wait time (ns) and time slices. */
 uint64_t posix_starved_ns(int tid) {
     char path[64];
     uint64_t ran_ns = 0, waited_ns = 0;

@@ -71,8 +71,8 @@ static int by_path(const void *a, const void *b) {
     return tc_slice_cmp(*(const struct tc_slice *)a, *(const struct tc_slice *)b);
 }
 
-/* Files crash in path order: the order of a hash map depends on history that replays may not share
- * (two runs that differ only in a removed file). */
+/* Process the files in path order to keep replays deterministic. Hash map order could differ
+ * between two runs that differ only in a file that was removed. */
 static void crash_files(struct sim_fs *s) {
     size_t count = s->names.count;
     struct tc_slice *paths = calloc(count + 1, sizeof *paths);

@@ -20,7 +20,7 @@ static bool dead(const struct sim_file *f) {
     return f->s->down || f->epoch != f->s->epoch;
 }
 
-/* What O_DIRECT demands is demanded here too, so that a slip shows before a real disk sees it. */
+/* Enforce the alignment rules of O_DIRECT, so that simulations catch violations. */
 static void check_aligned(const struct sim_file *f, uint64_t offset, const void *data, size_t len) {
     if (!(f->flags & TC_FS_DIRECT))
         return;
@@ -45,7 +45,7 @@ static tc_err read_at(struct tc_file *file, uint64_t offset, void *data, size_t 
     return TC_OK;
 }
 
-/* partial: each sector by a coin, as a write that the machine or the device broke off. */
+/* If partial is set, write each sector with probability 1/2, to model an interrupted write. */
 static void write_sectors(struct sim_file *f, uint64_t offset, const uint8_t *from, size_t len,
                           bool partial) {
     while (len > 0) {
@@ -72,8 +72,8 @@ static tc_err grow(struct sim_file *f, uint64_t size) {
     return TC_OK;
 }
 
-/* Where a write lands: where it should, unless the disk takes it elsewhere: one write further, or
- * one before when the file ends. */
+/* Return the offset at which a write takes effect. A SIM_MISDIRECT fault moves it forward by its
+ * own length, or backward if it would pass the end of the file. */
 static uint64_t landing(struct sim_file *f, uint64_t offset, size_t len) {
     uint64_t size = f->node->size;
     uint64_t step = (len + SIM_PAGE_BYTES - 1) / SIM_PAGE_BYTES * SIM_PAGE_BYTES;

@@ -118,7 +118,8 @@ static int by_name(const void *a, const void *b) {
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-/* NULL: it does not stand in dir itself. Asked of every name there is, and most are elsewhere. */
+/* Return a copy of the last path component, or NULL if path is not directly inside dir. This is
+ * called for every path on the disk, so the NULL case must be fast. */
 static char *child_name(struct tc_slice path, struct tc_slice dir) {
     if (path.len < dir.len + 2 || path.data[dir.len] != '/' || !tc_slice_has_prefix(path, dir))
         return NULL;

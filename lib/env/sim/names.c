@@ -44,7 +44,7 @@ static void apply(struct sim_fs *s, struct tc_map *map, const struct sim_change 
         sim__names_put(s, map, c->add, c->node);
 }
 
-/* A disk's own name has no directory to sync: it is durable at once. */
+/* A top-level name has no parent directory to sync, so it is durable immediately. */
 static bool top_level(const char *path) {
     return path == NULL || strchr(path, '/') == NULL;
 }
@@ -109,7 +109,7 @@ static void show_durable(struct sim_fs *s) {
 }
 
 void sim__names_crash(struct sim_fs *s, bool keep_all) {
-    /* Journalling file systems keep a prefix of the changes; others may keep any of them. */
+    /* Journaling file systems keep a prefix of the changes; others may keep any subset. */
     bool by_prefix = tc_prng_chance(&s->prng, 1, 2);
     size_t prefix = (size_t)tc_prng_below(&s->prng, s->pending_count + 1);
     for (size_t i = 0; i < s->pending_count; i++) {

@@ -80,7 +80,7 @@ void sim__node_write(struct sim_node *n, uint64_t offset, const uint8_t *from, s
     size_t index = (size_t)(offset / SIM_PAGE_BYTES);
     size_t at = offset % SIM_PAGE_BYTES;
     TC_ASSERT(at / TC_FS_SECTOR_BYTES == (at + len - 1) / TC_FS_SECTOR_BYTES);
-    /* Zeros over nothing stay nothing, so that prewritten segments cost no memory. */
+    /* Do not allocate a page just to store zeros, so that prewritten segments use no memory. */
     if ((index >= n->page_cap || n->pages[index] == NULL) && all_zero(from, len))
         return;
     struct sim_page *p = page_at(n, index);
@@ -167,7 +167,8 @@ static void page_crash(struct sim_fs *s, struct sim_page *p, uint8_t keep) {
 }
 
 void sim__node_crash(struct sim_fs *s, struct sim_node *n) {
-    /* Per file one of: all lost, all kept, each sector by a coin, a prefix of the pages. */
+    /* Choose one outcome per file: lose all dirty sectors, keep all, keep a random subset, or keep
+     * a prefix of the dirty pages. */
     uint64_t mode = tc_prng_below(&s->prng, 4);
     size_t prefix = (size_t)tc_prng_below(&s->prng, n->dirty_count + 1);
     for (size_t i = 0; i < n->dirty_count; i++) {

@@ -1,5 +1,6 @@
-/* sim: a file's pages (node.c), names and their durability (names.c), faults (fault.c),
- * calls on files (file.c) and names (fs.c). */
+/* Internals of the simulated file system: file contents (node.c), directory entries and their
+ * durability (names.c), fault injection (fault.c), file operations (file.c) and path operations
+ * (fs.c). */
 #ifndef TC_ENV_SIM_PRIVATE_H
 #define TC_ENV_SIM_PRIVATE_H
 
@@ -13,12 +14,13 @@ enum {
 
 struct sim_page {
     uint8_t now[SIM_PAGE_BYTES]; /* what readers see */
-    uint8_t *synced;             /* what the medium holds where dirty; NULL: same as now */
+    uint8_t *synced;             /* durable content of a dirty page; NULL if the page is clean */
     uint8_t dirty;               /* sectors not durable, one bit each */
-    uint8_t lost;                /* dirty sectors that no sync will save: their writeback failed */
+    uint8_t lost;                /* dirty sectors whose writeback failed; never made durable */
 };
 
-/* A file or directory, counted by names (now, durable, pending) and open files. */
+/* A file or directory. Each current, durable or pending name holds a reference to it, as does each
+ * open file. */
 struct sim_node {
     uint32_t refs;
     bool is_dir;
@@ -31,11 +33,11 @@ struct sim_node {
     size_t dirty_cap;
 };
 
-/* A change of names that no sync_dir covers yet; applied whole or not at all. */
+/* A directory change that has not been synced. A crash keeps or loses it atomically. */
 struct sim_change {
     char *remove;          /* NULL: nothing */
     char *add;             /* NULL: nothing */
-    struct sim_node *node; /* what add names; one reference */
+    struct sim_node *node; /* the node that `add` names; holds one reference */
 };
 
 struct sim_active_fault {
@@ -58,7 +60,7 @@ struct sim_fs {
     uint64_t busy_ns;
     uint64_t capacity_bytes;
     uint64_t used_bytes;
-    uint64_t epoch; /* files opened before the last crash are dead */
+    uint64_t epoch; /* incremented by each crash; invalidates open files */
     uint64_t crash_skip_count;
     bool crash_armed;
     bool down;
@@ -69,11 +71,11 @@ struct sim_fs {
 struct sim_node *sim__node_new(bool is_dir);
 void sim__node_unref(struct sim_fs *s, struct sim_node *n);
 void sim__node_read(const struct sim_node *n, uint64_t offset, uint8_t *to, size_t len);
-/* Write one sector's part; durable at once or dirty. offset..len stays within one sector. */
+/* Write data and mark its sector dirty. The range must be within one sector. */
 void sim__node_write(struct sim_node *n, uint64_t offset, const uint8_t *from, size_t len);
 void sim__node_resize(struct sim_fs *s, struct sim_node *n, uint64_t size);
 void sim__node_sync(struct sim_node *n);
-/* A sync that failed: a random part of the dirty sectors will never become durable. */
+/* Model a failed sync: a random subset of the dirty sectors will never become durable. */
 void sim__node_fail_sync(struct sim_fs *s, struct sim_node *n);
 void sim__node_crash(struct sim_fs *s, struct sim_node *n);
 bool sim__node_flip(struct sim_node *n, uint64_t offset, unsigned bit);
@@ -81,22 +83,23 @@ bool sim__node_flip(struct sim_node *n, uint64_t offset, unsigned bit);
 void sim__names_put(struct sim_fs *s, struct tc_map *map, const char *path, struct sim_node *n);
 void sim__names_del(struct sim_fs *s, struct tc_map *map, const char *path);
 struct sim_node *sim__names_get(const struct tc_map *map, const char *path);
-/* Do a change now and remember it as not durable. */
+/* Apply a directory change and record it as pending until the directory is synced. */
 void sim__names_change(struct sim_fs *s, const char *remove, const char *add, struct sim_node *n);
 void sim__names_sync_dir(struct sim_fs *s, const char *dir);
-/* Decide which pending changes happened; then what is durable is what is seen. */
+/* Choose which pending changes survive a crash, then reset the visible names to the durable
+ * ones. */
 void sim__names_crash(struct sim_fs *s, bool keep_all);
 void sim__names_clear(struct sim_fs *s);
 /* True when path is directly inside dir. */
 bool sim__names_in_dir(const char *path, const char *dir);
 
-/* An open file on n; takes its own reference. */
+/* Open a file on n, taking a new reference to n. */
 struct tc_file *sim__file_new(struct sim_fs *s, struct sim_node *n, const char *path,
                               unsigned flags);
 
-/* Does a fault of this kind strike this call? Counts it down. */
+/* Return true if an injected fault of this kind applies to this call, and update its counters. */
 bool sim__fault(struct sim_fs *s, enum sim_fault_kind kind, const char *path);
-/* A mutating call begins: true when it is the one that the machine dies in. */
+/* Call at the start of each mutating operation. Returns true if the machine crashes during it. */
 bool sim__dies(struct sim_fs *s);
 
 #endif

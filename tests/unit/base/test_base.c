@@ -141,7 +141,7 @@ static void buffer_gives_memory_back(void **state) {
     memset(tc_buf_extend(&b, 100000), 'x', 100000);
     size_t full = b.cap;
     tc_buf_shrink(&b);
-    assert_int_equal(b.cap, full); /* it is in use */
+    assert_int_equal(b.cap, full); /* a full buffer does not shrink */
     b.len = 3;
     for (int i = 0; i < 10; i++)
         tc_buf_shrink(&b);

@@ -181,7 +181,7 @@ static void in_dir(const char *parent) {
     assert_int_equal(rmdir(w.root), 0);
 }
 
-/* The build folder's disk, and memory file systems that refuse O_DIRECT. */
+/* Test the build directory's file system, and an in-memory one that may reject O_DIRECT. */
 static void test_posix(void **state) {
     (void)state;
     in_dir(".");

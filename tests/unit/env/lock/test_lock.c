@@ -1,4 +1,4 @@
-/* A folder belongs to one process until that one ends. */
+/* Tests that a directory lock is exclusive and is released when its process exits. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -38,7 +38,7 @@ static void test_one_process_at_a_time(void **state) {
     assert_int_equal(waitpid(child, NULL, 0), child);
     assert_int_equal(posix_lock(folder, &pid), TC_OK);
     assert_int_equal(pid, 0);
-    assert_int_equal(rmdir(folder), 0); /* nothing was written into it */
+    assert_int_equal(rmdir(folder), 0); /* the lock left the directory empty */
     close(ready[0]);
     close(ready[1]);
 }

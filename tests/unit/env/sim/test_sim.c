@@ -1,4 +1,4 @@
-/* What the simulated file system does at crashes and under faults. */
+/* Tests the behavior of the simulated file system under crashes and injected faults. */
 #include "env/sim/sim.h"
 
 #include <setjmp.h>
@@ -34,7 +34,8 @@ static void fill(struct tc_file *f, uint8_t value) {
     OK(tc_file_write_at(f, 0, all, sizeof all));
 }
 
-/* A whole-sector mixture of old and new: count of new sectors, -1 when a sector is neither. */
+/* Count the sectors that hold the new value. Returns -1 if a sector is neither all old nor all
+ * new. */
 static int new_sectors(struct sim_fs *s, uint8_t before, uint8_t after) {
     uint8_t all[SECTORS * SECTOR];
     struct tc_file *f = file(s, "d/f", 0);
