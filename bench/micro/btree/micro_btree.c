@@ -1,9 +1,12 @@
-/* B-tree against LMDB: random put, overwrite, get and scan, CPU microseconds per operation and the
- * ratio. Usage: micro_btree [items, default 200000] [directory, default .]
+/* Compares the B-tree with LMDB on random put, overwrite, get and scan. Prints the CPU microseconds
+ * per operation and their ratio.
  *
- * LMDB runs with MDB_NOSYNC and a commit every 100 puts, its fastest mode that keeps a WAL's
- * promise possible; the tree takes a checkpoint (with syncs) after every eighth of the puts,
- * inline, so its figure contains all background work too. */
+ * Usage: micro_btree [items, default 200000] [directory, default .]
+ *
+ * LMDB runs with MDB_NOSYNC and commits every 100 puts, which is its fastest mode that is usable
+ * with a separate WAL. The B-tree writes a synced checkpoint inline every CHECKPOINT_EVERY puts, so
+ * its figures include the background work.
+ */
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/prng.h"
@@ -45,7 +48,7 @@ static double cpu_us(void) {
            (double)(u.ru_utime.tv_usec + u.ru_stime.tv_usec);
 }
 
-/* Keys of 16 to 64 bytes, a hash first, as storage keys are. */
+/* Build a key of 16 to 64 bytes that starts with a hash, like a storage key. */
 static struct tc_slice make_key(uint64_t n, uint8_t bytes[64]) {
     uint64_t h = tc_hash64(tc_slice(&n, sizeof n), 1);
     memset(bytes, (int)(n & 63), 64);

@@ -1,8 +1,9 @@
-/* CPU of the router's front per request of about 1 KB, each step beside its floor in the same run:
- * signature check beside the bare hash of the body and beside a check with nothing cached; decoding
- * beside skipping the same JSON; head parsing.
+/* Measures the CPU time of the router's front end for a request of about 1 KB. It compares
+ * signature verification with just hashing the body and with uncached verification, and decoding
+ * with just skipping the same JSON. It also measures HTTP header parsing.
  *
- * Usage: micro_front [ROUNDS]. Thread CPU time, so other load disturbs it little. */
+ * Usage: micro_front [ROUNDS]. It uses thread CPU time, so other load has little effect.
+ */
 #include "base/assert.h"
 #include "router/api/decode/api_decode.h"
 #include "router/http/http_parser.h"
@@ -128,7 +129,7 @@ int main(int argc, char **argv) {
     static const struct {
         const char *name;
         void (*run)(struct sample *s);
-        uint64_t share; /* rounds are divided by it */
+        uint64_t share; /* divisor for the number of rounds */
     } rows[] = {
         {"signature, keys cached", verify_cached, 1},
         {"signature, nothing cached", verify_cold, 20},

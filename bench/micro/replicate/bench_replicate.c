@@ -1,9 +1,9 @@
-/* What a PutItem costs the storage engine: three stores in one thread, wired by direct calls, with
- * requests for many groups outstanding. No gRPC and no other thread; virtual time, so that every
- * run does the same work, also under a tool that counts instructions.
+/* Measures the storage engine's CPU time per PutItem, with requests for many groups in flight.
+ * Three stores run in one thread and communicate by direct calls, without gRPC. Time is simulated,
+ * so every run does the same work, even under a tool that counts instructions.
  *
- * Usage: micro_replicate [DIR [WRITES [GROUPS [WRITERS]]]]. DIR must be empty and may be in memory
- * (/dev/shm): the time of log writes is told apart.
+ * Usage: micro_replicate [DIR [WRITES [GROUPS [WRITERS]]]]. DIR must be empty. It may be in memory
+ * (/dev/shm), because log writes are timed separately.
  */
 #include "base/assert.h"
 #include "core/item/item.h"
@@ -78,7 +78,7 @@ static void must(tc_err err, const char *what) {
     exit(1);
 }
 
-/* CPU time of this thread since the last call belongs to this phase. */
+/* Charge this thread's CPU time since the previous call to `phase`. */
 static void spent(struct bench *b, enum phase phase) {
     struct timespec t;
     (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
@@ -165,8 +165,7 @@ static void deliver(struct node *n, const struct parcel *p) {
 static void take_inbox(struct node *n) {
     struct tc_list all, *l;
     tc_list_init(&all);
-    while ((l = tc_list_pop_front(&n->inbox)) !=
-           NULL) /* what comes meanwhile is of the next round */
+    while ((l = tc_list_pop_front(&n->inbox)) != NULL) /* later arrivals wait for the next round */
         tc_list_push_back(&all, l);
     while ((l = tc_list_pop_front(&all)) != NULL) {
         struct parcel *p = TC_CONTAINER(l, struct parcel, link);
@@ -191,7 +190,7 @@ static void answered(struct bench *b, const struct store_effect *e) {
     b->outstanding--;
     b->done += e->err == TC_OK;
     b->refused += e->err != TC_OK;
-    if (e->err != TC_OK) /* ask the next one */
+    if (e->err != TC_OK) /* try the next node */
         b->leaders[e->token] = (b->leaders[e->token] + 1) % NODES;
 }
 
@@ -208,7 +207,7 @@ static void perform(struct bench *b, struct node *n) {
     }
 }
 
-/* ---- rounds, as a daemon's store thread makes them */
+/* ---- event loop rounds, as in the daemon's store thread */
 
 static void put(struct bench *b, int node, size_t group) {
     struct tc_buf key = {0}, value = {0};

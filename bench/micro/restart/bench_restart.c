@@ -1,8 +1,9 @@
-/* How long a storage node with a long log is away: the time of store_open, and the time after it
- * until every group serves and has applied its log again; and what its groups hold in memory once
- * they rest. One node, groups of one replica.
+/* Measures the restart time of a storage node with a long log: the duration of store_open, and then
+ * the time until every group has replayed its log and is serving. It also reports the memory used
+ * by idle groups. There is one node, and each group has one replica.
  *
- * Usage: micro_restart DIR [MEGABYTES_OF_LOG] [GROUPS]. DIR must be empty; its disk decides much.
+ * Usage: micro_restart DIR [MEGABYTES_OF_LOG] [GROUPS]. DIR must be empty. The results depend
+ * heavily on its disk.
  */
 #include "base/assert.h"
 #include "core/item/item.h"
@@ -95,7 +96,7 @@ static void create_group(struct bench *b, uint64_t group_id) {
     tc_buf_deinit(&info);
 }
 
-/* What the daemon's threads do, one after the other. */
+/* Do the work of the daemon's threads sequentially. */
 static void step(struct bench *b) {
     struct store_effect *e;
     store_tick(b->store);
@@ -127,7 +128,7 @@ static double serve_again(struct bench *b) {
     return seconds(b) - from;
 }
 
-/* Checkpoints, then two rounds of rest for every group. */
+/* Wait until every group has been checkpointed and unloaded, then return the heap usage. */
 static double idle_bytes(struct bench *b) {
     struct timespec pause = {.tv_nsec = 1000000};
     for (double from = seconds(b); seconds(b) - from < 8.0 * REST_MS / 1000;) {

@@ -1,8 +1,9 @@
-/* What a request of a client costs memds, with warm caches and with caches that are flushed 20
- * times a second, at the same steady rate of requests, in turns: lookups, messages, CPU without
- * gRPC's.
+/* Measures the load on memds per client request: lookups, messages and CPU time, excluding gRPC. At
+ * a constant request rate, it alternates between warm router caches and caches that are flushed 20
+ * times a second.
  *
- * Usage: micro_route [REQUESTS_PER_SECOND [SECONDS [ROUNDS]]] */
+ * Usage: micro_route [REQUESTS_PER_SECOND [SECONDS [ROUNDS]]]
+ */
 #include "world.h"
 
 #include <stdio.h>
@@ -23,7 +24,7 @@ static void pause_ms(long ms) {
     (void)nanosleep(&t, NULL);
 }
 
-/* One more request by a client that has its answer; false: none has. */
+/* Send request n. Returns false if its client is still waiting for an earlier response. */
 static bool request(struct world *w, uint64_t n) {
     static struct client clients[CLIENTS];
     struct client *c = &clients[n % CLIENTS];
@@ -47,7 +48,7 @@ static struct cost drive(struct world *w, uint64_t per_s, uint64_t seconds, bool
         pause_ms(1);
     }
     world_wait(w, &w->done, sent);
-    pause_ms(200); /* the last refreshes */
+    pause_ms(200); /* wait for the last refreshes */
     double count = (double)(sent - first);
     pthread_mutex_lock(&w->lock);
     struct cost cost = {(double)(w->lookups - lookups) / count,

@@ -1,5 +1,6 @@
-/* Echo of 1 KiB over one peer's stream between two processes: frames a second and the CPU time of
- * both sides per frame, at rising numbers of outstanding requests, beside unary calls. */
+/* Echoes 1 KiB frames over a stream between two processes, with increasing numbers of requests in
+ * flight. Prints frames per second and the CPU time of both sides per frame, and the same for unary
+ * calls. */
 #include "base/assert.h"
 #include "rpc/peer.h"
 #include "rpc/server.h"
@@ -103,7 +104,7 @@ static void run(struct bench *b, bool unary, uint64_t outstanding) {
 
 static const struct rpc_config config = {.self = {"bench", "bench", "bench", ""}};
 
-/* The other process: tell the port, then serve until killed. */
+/* The server process: send the port number to the parent, then serve until killed. */
 static _Noreturn void serve(int port_fd) {
     struct rpc *rpc = NULL;
     struct rpc_server *server = NULL;
@@ -126,7 +127,7 @@ int main(void) {
     int fds[2];
     uint16_t port = 0;
     TC_ASSERT(pipe(fds) == 0);
-    pid_t child = fork(); /* before gRPC starts: it does not survive a fork */
+    pid_t child = fork(); /* fork first, because gRPC does not survive a fork */
     if (child == 0)
         serve(fds[1]);
     TC_ASSERT(child > 0 && read(fds[0], &port, sizeof port) == sizeof port);

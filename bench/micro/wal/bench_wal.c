@@ -1,8 +1,8 @@
-/* Durable commits per second of the log, beside raw O_DSYNC writes of the same size in the same
- * run.
+/* Compares the WAL's durable commits per second with raw O_DSYNC writes of the same size.
  *
- * Usage: micro_wal [DIR] [SECONDS_PER_ROW]. Prints only; what else runs on the machine decides
- * much, so compare within one run. */
+ * Usage: micro_wal [DIR] [SECONDS_PER_ROW]. The results depend heavily on other load on the
+ * machine, so compare only figures from the same run.
+ */
 #include "base/crc32c.h"
 #include "engine/wal/format.h"
 #include "env/posix/posix.h"
@@ -112,7 +112,7 @@ static void remove_one(void *user, const char *name) {
     TC_IGNORE(tc_fs_unlink(c->fs, path));
 }
 
-/* What cannot be removed is only a file in a temporary folder. */
+/* Errors are ignored, because at worst they leave files in a temporary directory. */
 static void clean(struct tc_fs *fs, const char *dir) {
     struct cleaning c = {.fs = fs, .dir = dir};
     TC_IGNORE(tc_fs_list(fs, dir, remove_one, &c));

@@ -7,7 +7,7 @@
 
 #define S_NS UINT64_C(1000000000)
 
-/* The message borrows from the place. */
+/* The message points into *p, which must outlive it. */
 static void fill(const struct addrbook_place *p, Tercet__Pb__StoreAddress *to) {
     tercet__pb__store_address__init(to);
     to->store_uuid = proto_bytes(tc_slice(p->store, sizeof p->store));

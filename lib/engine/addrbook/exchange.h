@@ -1,5 +1,5 @@
-/* exchange: an address book (core/addrbook) as AddressBook messages, checked both ways.
- * Whatever a peer made up is left out, never asserted. */
+/* Converts an address book (core/addrbook) to and from AddressBook messages. Invalid entries from a
+ * peer are skipped. */
 #ifndef TC_ENGINE_ADDRBOOK_EXCHANGE_H
 #define TC_ENGINE_ADDRBOOK_EXCHANGE_H
 
@@ -9,15 +9,17 @@
 
 #define ADDRBOOK_METHOD "/tercet.Cluster/Addresses"
 
-/* Append all that the book knows, packed; now_ns UINT64_MAX: to be kept, without what passes. */
+/* Append the entire book as a packed message. To store it on disk, pass UINT64_MAX as now_ns, which
+ * omits the transient fields. */
 void addrbook_pack(const struct addrbook *b, uint64_t now_ns, struct tc_buf *out);
-/* One place, packed as a book of its own. */
+/* Append a packed AddressBook that contains only this address. */
 void addrbook_pack_one(const struct addrbook_place *p, struct tc_buf *out);
-/* False: it is none. */
+/* Decode one address. Returns false if it is invalid. */
 bool addrbook_place_of(const Tercet__Pb__StoreAddress *m, struct addrbook_place *ret_place);
-/* When it last spoke to anybody, on the clock of now_ns; 0: not known. */
+/* Return when any peer last heard from the store, on the same clock as now_ns, or 0 if unknown. */
 uint64_t addrbook_spoke_ns(const Tercet__Pb__StoreAddress *m, uint64_t now_ns);
-/* Answer a question: who asks is heard, and told everything. Appends the packed answer. */
+/* Handle an Addresses request: record the sender's address, if it gave one, and append the entire
+ * book as the packed response. */
 void addrbook_answer(struct addrbook *b, const Tercet__Pb__AddressBook *asked, uint64_t now_ns,
                      struct tc_buf *out);
 

@@ -1,9 +1,9 @@
-/* What the files of the B-tree share: the tree object, its page table, page frames and versions.
+/* Private types and functions of the B-tree: the tree, its page table, page frames and versions.
  *
- * A version is the tree as a checkpoint froze it, numbered by gen. Pages born in the current gen
- * are changed in place; older ones are copied (in memory: relabelled, unless a checkpoint is
- * writing them). A page serves the versions birth <= gen < death, and is reusable when none of
- * those lives.
+ * A version is the state of the tree that a checkpoint froze, identified by its generation (gen).
+ * Pages created in the current generation are modified in place. An older page first gets a new
+ * page number; its bytes are copied in memory only if a checkpoint is writing it. A page belongs to
+ * the versions with birth <= gen < death, and can be reused once none of them exists.
  */
 #ifndef TC_ENGINE_BTREE_BTREE_PRIVATE_H
 #define TC_ENGINE_BTREE_BTREE_PRIVATE_H
@@ -16,28 +16,28 @@
 
 enum {
     BTREE_CHUNK_SLOTS = 64,      /* pages per chunk of the page table */
-    BTREE_EVICT_COUNT_MAX = 64,  /* pages dropped per call, so that no call pays for all */
-    BTREE_WRITE_BYTES = 1048576, /* neighbouring pages go to disk in writes of up to this */
+    BTREE_EVICT_COUNT_MAX = 64,  /* maximum evictions per call, to limit its latency */
+    BTREE_WRITE_BYTES = 1048576, /* maximum size of one write of adjacent pages */
     BTREE_VERSION_MAX = BTREE_SNAPSHOT_MAX + 4,
 };
 
-/* One tree page, or one run, in memory. Between begin and end of a checkpoint a dirty frame of an
- * older gen is frozen: it belongs to the checkpoint and nobody changes or frees it. */
+/* The in-memory copy of one tree page or run. During a checkpoint, dirty frames of older
+ * generations are frozen: the checkpoint owns them, and they must not be modified or freed. */
 struct btree_frame {
     struct tc_list link; /* in the tree's clean or dirty list, or the checkpoint's */
-    struct tc_list turn; /* clean: in the pool's list */
+    struct tc_list turn; /* in the pool's eviction list while clean */
     struct btree *tree;
     uint32_t page;
-    uint32_t pages; /* how many it covers on disk */
+    uint32_t pages; /* number of pages on disk */
     bool dirty;     /* newer than the disk */
-    bool dead;      /* frozen, but no longer in the current version: free it afterwards */
+    bool dead;      /* frozen but no longer in the current version; freed after the checkpoint */
     bool recent;    /* used since the eviction clock passed */
-    uint8_t *data;  /* behind this struct, 16-byte aligned */
+    uint8_t *data;  /* follows this struct, 16-byte aligned */
 };
 
-/* Where a page is in memory, and its checksum when this process wrote it. The two halves belong to
- * different threads: frame to the owner, crc and known of a frozen page to the checkpoint writer.
- */
+/* A page table entry: the page's frame, if it is cached, and its checksum, if this process wrote
+ * it. The owner thread accesses `frame`. While the page is frozen, the checkpoint writer owns `crc`
+ * and `known`. */
 struct btree_entry {
     struct btree_frame *frame;
     uint32_t crc;
@@ -57,15 +57,16 @@ struct btree_garbage {
     uint64_t death;
 };
 
-/* Which pages of the file are taken. busy: not allocatable. live: in the current version. */
+/* The page allocator. The `busy` bitmap marks pages that cannot be allocated, and `live` marks the
+ * pages of the current version. */
 struct btree_space {
     uint64_t *busy;
     uint64_t *live;
     uint32_t word_max;
     uint32_t page_count;
-    uint32_t page_max; /* soft bound of put */
+    uint32_t page_max; /* file size limit for puts; deletes may exceed it */
     uint32_t busy_count;
-    uint32_t hint; /* no free page lies in a word before this one */
+    uint32_t hint; /* all bitmap words before this one are full */
     struct btree_garbage *garbage;
     size_t garbage_count;
     size_t garbage_max;
@@ -73,7 +74,7 @@ struct btree_space {
 
 struct btree_version {
     uint32_t refs;
-    struct btree_super super; /* once written, without what follows its blob's end */
+    struct btree_super super; /* truncated after the blob once it has been written */
 };
 
 struct btree_level {
@@ -90,15 +91,15 @@ struct btree_path {
 struct btree_pool {
     size_t memory_bytes;
     size_t clean_bytes;
-    size_t dirty_bytes;   /* with frozen and dead frames */
-    struct tc_list clean; /* frames of all trees, the next to be looked at first */
+    size_t dirty_bytes;   /* includes frozen and dead frames */
+    struct tc_list clean; /* clean frames of all trees, in eviction order */
     struct tc_list spare; /* page frames kept for reuse */
     uint32_t spare_count;
     uint32_t files_max;
     uint32_t open_files;
     struct tc_list files; /* trees whose file may be closed, least recently used first */
     size_t frozen_bytes;
-    struct tc_list heavy; /* trees with dirty pages, longest dirty or written first */
+    struct tc_list heavy; /* trees with dirty pages, in order of checkpoint priority */
 };
 
 struct btree {
@@ -106,30 +107,30 @@ struct btree {
     struct btree_pool *pool;
     bool pool_owned;
     void *user;
-    struct tc_list dirty_turn; /* in the pool's list */
-    struct tc_file *file;      /* NULL: not open now */
+    struct tc_list dirty_turn; /* in the pool's `heavy` list */
+    struct tc_file *file;      /* NULL while the file is closed */
     struct tc_list file_turn;
-    uint32_t file_users; /* checkpoint and snapshots, which may read and write at any time */
+    uint32_t file_users; /* checkpoints and snapshots that need the file to stay open */
     char *path;          /* owned */
     uint64_t group_id;
     size_t dirty_bytes_max;
     bool scratch;
 
     uint32_t root;
-    uint32_t root_crc; /* as its parent, the superblock or an inner page, knew it */
+    uint32_t root_crc; /* expected checksum of the root page */
     uint32_t levels;
     uint64_t gen;
-    uint64_t change; /* counts writes; cursors notice by it */
+    uint64_t change; /* incremented by each write, so cursors can detect changes */
     uint64_t item_count;
     uint64_t item_bytes;
-    struct btree_sums *sums; /* NULL: the tree rests, and has neither table, space nor versions */
+    struct btree_sums *sums; /* NULL while unloaded; table, space and versions are then empty too */
 
     struct btree_table table;
     struct btree_space space;
     struct tc_list clean;
     struct tc_list dirty;
     size_t clean_bytes;
-    size_t dirty_bytes; /* with frozen and dead frames */
+    size_t dirty_bytes; /* includes frozen and dead frames */
     uint64_t page_reads;
 
     uint32_t map_page; /* page map run that the next checkpoint replaces; 0: none */
@@ -137,39 +138,39 @@ struct btree {
     uint64_t map_birth;
 
     struct btree_version *durable;
-    struct btree_stamp stamp; /* of the durable version */
+    struct btree_stamp stamp; /* stamp of the durable version */
     uint8_t *stamp_blob;
-    uint32_t super_crc;                                /* ... and the checksum of its superblock */
-    uint64_t saved_change;                             /* ... and the change that it holds */
-    struct btree_version *versions[BTREE_VERSION_MAX]; /* every living one */
+    uint32_t super_crc;                                /* checksum of the durable superblock */
+    uint64_t saved_change;                             /* `change` at the durable version */
+    struct btree_version *versions[BTREE_VERSION_MAX]; /* all versions in use */
     uint32_t version_count;
     uint32_t snapshot_count;
     struct btree_checkpoint *ckpt;
     tc_err failed;
 
-    uint32_t last_leaf; /* where the last new item went: sequential inserts split off the end */
+    uint32_t last_leaf; /* position of the last insert, used to detect sequential inserts */
     uint32_t last_at;
     bool damaged;
     struct btree_damage damage;
     struct tc_buf separator;
-    bool touched; /* since the last btree_rest */
+    bool touched; /* accessed since the last btree_rest */
 };
 
 struct btree_checkpoint {
     struct tc_file *file;
-    struct btree_entry **chunks; /* the directory at begin: covers every page of the version */
+    struct btree_entry **chunks; /* page table at begin; covers every page of the version */
     size_t frozen_bytes;
-    void *retired[32]; /* older directories, which the writer may still hold */
+    void *retired[32]; /* replaced chunk arrays, which the writer may still be using */
     uint32_t retired_count;
     uint64_t change;
     struct btree_version *version;
     struct tc_list frames;
     uint8_t *map; /* run image: header and bitmap of the version's pages */
     uint32_t map_bytes;
-    uint8_t *buffer; /* neighbouring pages on their way to the disk */
+    uint8_t *buffer; /* collects adjacent pages into one write */
     uint32_t buffer_page;
     uint32_t buffer_pages;
-    bool retryable; /* the disk was full before anything but unreferenced pages was written */
+    bool retryable; /* failed with a full disk, after writing only unreferenced pages */
 };
 
 /* cache.c */
@@ -187,9 +188,9 @@ static inline uint32_t btree__run_pages(uint32_t payload_bytes) {
 }
 void btree__table_cover(struct btree *t, uint32_t page_count);
 void btree__table_deinit(struct btree_table *table);
-/* A new dirty frame for freshly allocated pages; content uninitialised but for the header. */
+/* Create a dirty frame for newly allocated pages. The caller initializes its content. */
 struct btree_frame *btree__frame_new(struct btree *t, uint32_t page, uint32_t pages);
-/* Forget a frame that is in no list but clean or dirty; a frozen one is marked dead. */
+/* Remove a frame from the cache and free it. A frozen frame is only marked dead. */
 void btree__frame_drop(struct btree *t, struct btree_frame *f);
 static inline bool btree__frozen(const struct btree *t, const struct btree_frame *f) {
     return t->ckpt != NULL && f->dirty && btree__birth(f) < t->gen;
@@ -210,50 +211,51 @@ static inline void btree__dirty_sub(struct btree *t, size_t bytes) {
 }
 void btree__frame_make_dirty(struct btree *t, struct btree_frame *f);
 void btree__frame_make_clean(struct btree *t, struct btree_frame *f);
-/* A tree page of the given level, from memory or disk. */
+/* Return a tree page of the given level, from the cache or from disk. */
 tc_err btree__load(struct btree *t, uint32_t page, uint32_t crc, uint32_t level,
                    struct btree_frame **ret_frame, const char **ret_what);
 tc_err btree__load_run(struct btree *t, const struct btree_run_ref *ref, uint32_t len,
                        struct btree_frame **ret_frame, const char **ret_what);
 
 /* pool.c */
-/* Drop clean pages beyond the budget; called before an operation, never inside one. */
+/* Evict clean pages that exceed the budget. Call it before an operation, never during one. */
 void btree__trim(struct btree_pool *p);
 void btree__pool_drop_spare(struct btree_pool *p);
-/* Have t->file open until another tree needs it, or ...
- *   Errors   those of tc_fs_open; TC_EUNAVAILABLE: this process can open no more now */
+/* Open t->file if necessary. The pool may close it again when another tree opens its file.
+ *   Errors   those of tc_fs_open; TC_EUNAVAILABLE if the process cannot open more files
+ */
 TC_MUST_USE tc_err btree__file_open(struct btree *t);
-/* ... until it is released as often as it was held. */
+/* Open t->file and keep it open until the matching btree__file_release. */
 TC_MUST_USE tc_err btree__file_hold(struct btree *t);
 void btree__file_release(struct btree *t);
 void btree__file_close(struct btree *t);
 
-/* read.c: checks shared by owner, snapshots and verify; NULL: sound. */
+/* read.c: page checks, which return NULL for a valid page and otherwise describe the damage. */
 const char *btree__check_tree_page(const uint8_t *data, uint32_t page, uint64_t group_id,
                                    uint32_t level, uint32_t crc);
 const char *btree__check_run(const uint8_t *data, const struct btree_run_ref *ref,
                              uint64_t group_id, uint32_t len);
 uint32_t btree__page_crc(const struct btree_page *p);
-/* TC_ECORRUPT with *ret_what set when the file ends before the page. */
+/* Read pages from disk. Returns TC_ECORRUPT and sets *ret_what if the file is too short. */
 tc_err btree__read_pages(struct tc_file *file, uint32_t page, uint8_t *data, size_t len,
                          const char **ret_what);
-/* Key range that child `at` of each level leads to, from keys on the way. */
+/* Record a damaged page, deriving its key range from the separator keys on the path to it. */
 void btree__damage_set(struct btree_damage *d, uint32_t page, const char *what,
                        const struct btree_page *const *pages, const uint32_t *ats, uint32_t depth);
 
 /* space.c */
 void btree__space_deinit(struct btree_space *s);
-/* Without the maps, and with them again, empty. */
+/* Free the bitmaps when the tree is unloaded, and allocate empty ones when it is reloaded. */
 void btree__space_rest(struct btree_space *s);
 void btree__space_wake(struct btree_space *s, uint32_t page_count);
 void btree__space_cover(struct btree_space *s, uint32_t page_count);
-/* count consecutive pages, busy and live; 0 when the hard bound is reached. */
+/* Allocate count consecutive pages. Returns the first, or 0 at BTREE_PAGE_COUNT_MAX. */
 uint32_t btree__space_take(struct btree_space *s, uint32_t count);
-/* Leave the current version; garbage until no version in [birth, death) lives. */
+/* Remove pages from the current version. They are freed once no older version uses them. */
 void btree__space_drop(struct btree *t, uint32_t page, uint32_t count, uint64_t birth);
-/* Turn garbage that no living version uses into free pages. */
+/* Free the garbage pages that no remaining version uses. */
 void btree__space_sweep(struct btree *t);
-/* May count more pages, run of them consecutive, be taken? */
+/* Return true if `count` single pages and a run of `run` pages fit within page_max. */
 bool btree__space_room(const struct btree_space *s, uint32_t count, uint32_t run,
                        uint32_t page_max);
 void btree__space_set(uint64_t *map, uint32_t page, bool value);
@@ -261,9 +263,10 @@ bool btree__space_test(const uint64_t *map, uint32_t page);
 
 /* path.c */
 tc_err btree__descend(struct btree *t, struct tc_slice key, struct btree_path *p);
-/* Go to the first cell of the next leaf, or the last of the one before; TC_EEND. */
+/* Move to the first cell of the next leaf or the last cell of the previous one, or return
+ * TC_EEND. */
 tc_err btree__path_step(struct btree *t, struct btree_path *p, bool forward);
-/* Load child i of the inner page at depth d, below it. */
+/* Load child i of the inner page at depth d. */
 tc_err btree__path_child(struct btree *t, struct btree_path *p, uint32_t d, uint32_t i,
                          struct btree_frame **ret_frame);
 tc_err btree__leaf_value(struct btree *t, struct btree_path *p, struct tc_slice *ret_value);
@@ -273,7 +276,7 @@ static inline struct btree_level *btree__leaf(struct btree_path *p) {
 
 /* cow.c */
 void btree__path_own(struct btree *t, struct btree_path *p);
-/* Make the page at depth d writable; its ancestors are. */
+/* Make the page at depth d writable. Its ancestors must already be writable. */
 void btree__own(struct btree *t, struct btree_path *p, uint32_t d);
 struct btree_frame *btree__own_child(struct btree *t, struct btree_frame *parent, uint32_t i,
                                      struct btree_frame *f);
@@ -282,14 +285,14 @@ void btree__page_free(struct btree *t, struct btree_frame *f);
 /* Insert a cell at depth d before cell i, splitting upward as needed. */
 void btree__insert(struct btree *t, struct btree_path *p, uint32_t d, uint32_t i,
                    const struct btree_cell *c);
-/* After a removal at the leaf: merge or remove thin pages, lower the root. */
+/* Rebalance after a delete: merge or remove underfull pages, and collapse the root. */
 void btree__shrink(struct btree *t, struct btree_path *p);
 
 /* super.c */
 void btree__super_seal(struct btree_super *s);
 const char *btree__super_check(const struct btree_super *s, uint64_t group_id);
-/* The newest valid superblock of the file. Its two copies are made whole again if a crash or rot
- * left one of them otherwise. */
+/* Read the newest valid superblock. If a crash or corruption left its two copies different, rewrite
+ * them and set *ret_repaired. */
 tc_err btree__super_read(struct tc_file *file, uint64_t group_id, struct btree_super *ret_super,
                          bool *ret_mended);
 /* Write both copies and sync. */
@@ -302,19 +305,20 @@ void btree__version_unref(struct btree *t, struct btree_version *v);
 tc_err btree__create(struct tc_fs *fs, const char *path, uint64_t group_id);
 tc_err btree__sync_parent(struct tc_fs *fs, const char *path);
 
-/* tree.c: a damaged page outside the tree. */
+/* tree.c: record damage that has no key range, such as a bad superblock or page map. */
 void btree__note_page(struct btree *t, uint32_t page, const char *what);
 
-/* rest.c */
-/* The first call of every operation that needs more than a resting tree has. */
+/* unload.c */
+/* Start an operation: mark the tree as used, evict excess pages and reload the tree if
+ * necessary. */
 TC_MUST_USE tc_err btree__enter(struct btree *t);
-/* Know the checkpoint that the file holds, as a resting tree does; the file is open. */
+/* Read the checkpoint metadata that an unloaded tree keeps. The file must be open. */
 TC_MUST_USE tc_err btree__learn(struct btree *t);
-/* The durable version is v from now on. */
+/* Save the stamp and superblock checksum of v, the new durable version. */
 void btree__keep_stamp(struct btree *t, const struct btree_version *v);
 
 /* map.c */
-/* Mark the durable version's pages as taken; a damaged map marks them all. */
+/* Mark the durable version's pages as allocated. If the page map is damaged, mark all pages. */
 tc_err btree__map_load(struct btree *t);
 static inline uint32_t btree__map_bytes(uint32_t page_count) {
     return (page_count / 64 + 1) * 8;

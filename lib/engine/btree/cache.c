@@ -132,7 +132,7 @@ void btree__frame_make_clean(struct btree *t, struct btree_frame *f) {
     enter_clean(t, f);
 }
 
-/* Read a page or run that is not in memory into a clean frame that is in no table yet. */
+/* Read a page or run from disk into a clean frame, without adding the frame to the page table. */
 static tc_err read_frame(struct btree *t, uint32_t page, uint32_t pages, size_t len,
                          struct btree_frame **ret_frame, const char **ret_what) {
     if (page < BTREE_SUPER_COUNT || (uint64_t)page + pages > t->space.page_count) {
@@ -156,7 +156,8 @@ static void adopt(struct btree *t, struct btree_frame *f) {
     enter_clean(t, f);
 }
 
-/* What this process wrote last is the better witness than a parent that was not rewritten since. */
+/* Prefer the checksum that this process last wrote, because the parent's copy may be out of
+ * date. */
 static uint32_t expected_crc(const struct btree *t, uint32_t page, uint32_t crc) {
     if (page >= t->space.page_count)
         return crc;

@@ -1,6 +1,6 @@
 #include "engine/btree/page.h"
 
-/* Every byte here may be anything: bounds first, then what the bytes say. */
+/* The page is untrusted, so each offset is bounds-checked before the data at it is read. */
 
 static const char *check_header(const struct btree_page *p) {
     if (p->magic != BTREE_PAGE_MAGIC)
@@ -15,7 +15,7 @@ static const char *check_header(const struct btree_page *p) {
     return NULL;
 }
 
-/* The cell's length, or 0 if it leaves the heap. */
+/* Return the cell's length, or 0 if the cell is not within the page's heap. */
 static uint32_t cell_bytes_checked(const struct btree_page *p, uint32_t i) {
     const struct btree_slot *s = &btree_page_slots(p)[i];
     uint32_t fixed = btree_page_fixed_len(p);

@@ -12,7 +12,7 @@ static void move_list(struct tc_list *from, struct tc_list *to) {
     tc_list_init(from);
 }
 
-/* Replace the page map's run; the run itself is part of the version that it describes. */
+/* Allocate and fill a new page map. The map includes its own pages. */
 static tc_err take_map(struct btree *t, struct btree_checkpoint *c) {
     struct btree_space *s = &t->space;
     uint32_t pages = btree__run_pages(btree__map_bytes(s->page_count + 1024));
@@ -28,7 +28,7 @@ static tc_err take_map(struct btree *t, struct btree_checkpoint *c) {
     c->map_bytes = btree__map_bytes(s->page_count);
     c->map = calloc(pages, BTREE_PAGE_BYTES);
     TC_ASSERT(c->map != NULL && btree__run_pages(c->map_bytes) <= pages);
-    /* What is not in the run's last pages by then is not in the map either. */
+    /* Release the pages that the map turned out not to need. */
     for (uint32_t k = btree__run_pages(c->map_bytes); k < pages; k++) {
         btree__space_set(s->live, page + k, false);
         btree__space_set(s->busy, page + k, false);
@@ -66,7 +66,8 @@ static void describe(const struct btree *t, const struct btree_stamp *stamp,
         memcpy(s->blob, stamp->blob.data, stamp->blob.len);
 }
 
-/* What cannot be read is damage of this tree; TC_EIO is said of a disk that does not write. */
+/* Report a failure to read as corruption of this tree. Checkpoints reserve TC_EIO for failed
+ * writes. */
 static tc_err enter(struct btree *t) {
     tc_err err = btree__enter(t);
     if (err == TC_OK)
@@ -106,7 +107,8 @@ tc_err btree_checkpoint_begin(struct btree *t, const struct btree_stamp *stamp,
     return TC_OK;
 }
 
-/* Hand the frozen pages back: written ones are clean now, others wait for the next checkpoint. */
+/* Return the frozen frames to the tree. They become clean if the checkpoint was written, and
+ * otherwise stay dirty for the next one. */
 static void thaw(struct btree *t, struct btree_checkpoint *c, bool written) {
     while (!tc_list_empty(&c->frames)) {
         struct tc_list *link = tc_list_pop_front(&c->frames);
@@ -122,7 +124,7 @@ static void thaw(struct btree *t, struct btree_checkpoint *c, bool written) {
     }
 }
 
-/* Give back the file's free end once it is worth a system call. */
+/* Truncate free pages at the end of the file, if there are enough to justify a system call. */
 static tc_err shrink_file(struct btree *t) {
     uint64_t size = 0, wanted = (uint64_t)t->space.page_count * BTREE_PAGE_BYTES;
     TC_TRY(tc_file_size(t->file, &size));

@@ -2,7 +2,7 @@
 
 struct btree_frame *btree__page_new(struct btree *t, enum btree_page_type type, uint8_t level) {
     uint32_t page = btree__space_take(&t->space, 1);
-    TC_ASSERT(page != 0); /* put and delete made sure of room */
+    TC_ASSERT(page != 0); /* put and delete check for space in advance */
     struct btree_frame *f = btree__frame_new(t, page, 1);
     struct btree_page *p = btree__page(f);
     btree_page_init(p, type, level);
@@ -19,8 +19,8 @@ void btree__page_free(struct btree *t, struct btree_frame *f) {
     btree__space_drop(t, page, 1, birth);
 }
 
-/* Give the bytes of f a new page number. The old place still serves older versions on disk, so only
- * a page that a checkpoint is writing right now needs a second copy in memory. */
+/* Give frame f a new page number. Older versions still read the old page from disk, so the frame is
+ * copied only if a checkpoint is currently writing it. */
 static struct btree_frame *relabel(struct btree *t, struct btree_frame *f) {
     uint32_t old = f->page;
     uint64_t birth = btree__birth(f);

@@ -39,7 +39,7 @@ static tc_err step_and_stand(struct btree_cursor *c, struct btree_path *p, bool 
     return stand(c, leaf->frame, leaf->at);
 }
 
-/* key may be the cursor's own: it is read before stand() overwrites it. */
+/* key may point to c->key, so it must be read before set_position() overwrites that. */
 tc_err btree_cursor_seek(struct btree_cursor *c, enum btree_seek how, struct tc_slice key) {
     c->valid = false;
     if (c->tree->root == 0)
@@ -73,7 +73,8 @@ tc_err btree_cursor_last(struct btree_cursor *c) {
     return btree_cursor_seek(c, BTREE_LE, tc_slice(top, sizeof top));
 }
 
-/* The leaf the cursor stood on, if nothing was written since and it is still in memory. */
+/* Return the cursor's leaf if the tree is unchanged and the leaf is still cached, otherwise
+ * NULL. */
 static struct btree_frame *same_leaf(const struct btree_cursor *c) {
     if (c->change != c->tree->change || !c->tree->sums)
         return NULL;

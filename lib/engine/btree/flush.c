@@ -2,15 +2,17 @@
 
 #include <stdlib.h>
 
-/* The checkpoint's I/O. It may run beside the owner: it reads frozen frames, copies before it
- * completes their checksums, and of shared memory writes only crc and known of its own pages. */
+/* Writes a checkpoint, possibly concurrently with the owner thread. Frozen tree pages are copied
+ * before their checksums are filled in. In the page table, this code writes only the `crc` and
+ * `known` fields of the checkpoint's own pages. */
 
 static uint32_t rank(const struct btree_frame *f) {
     const struct btree_page *p = btree__page(f);
     return p->type == BTREE_RUN ? 0 : p->level + 1u;
 }
 
-/* Children before parents, because a parent carries their checksums; then by place. */
+/* Sort children before parents, because a parent stores their checksums, and then by page
+ * number. */
 static int compare(const void *a, const void *b) {
     const struct btree_frame *x = *(struct btree_frame *const *)a;
     const struct btree_frame *y = *(struct btree_frame *const *)b;
@@ -78,7 +80,7 @@ static tc_err write_page(struct btree_checkpoint *c, const struct btree_frame *f
     return TC_OK;
 }
 
-/* A run is never changed once built, and only its writer touches its crc. */
+/* A run needs no copy: it is immutable, and only the checkpoint writer accesses its crc. */
 static tc_err write_run(struct btree_checkpoint *c, struct btree_frame *f) {
     struct btree_page *p = btree__page(f);
     p->crc = btree__page_crc(p);

@@ -1,40 +1,53 @@
-/* The bytes of a B-tree file. All integers little endian, all offsets in bytes.
+/* The B-tree file format. All integers are little-endian, and all offsets are in bytes.
  *
- * The file is an array of 16 KiB pages. Pages 0..3 are superblock copies: slot 0 in pages 0 and 2,
- * slot 1 in pages 1 and 3; a checkpoint writes both copies of the slot that is not the newest. The
- * newest valid copy names the root, and everything reachable from it is that checkpoint.
+ * The file is an array of 16 KiB pages. Pages 0 to 3 hold two superblock slots with two copies
+ * each: slot 0 in pages 0 and 2, and slot 1 in pages 1 and 3. A checkpoint overwrites both copies
+ * of the older slot. The newest valid copy points to the root, and the pages reachable from it form
+ * the checkpoint.
  *
- * Page header, 48 bytes, first in every page but superblocks (of a run: in its first page only):
- *    0 u32 crc        CRC-32C of bytes 4.. (tree page: to its end; run: to its last byte)
+ * Every other page starts with a 48-byte header. A run has a header only in its first page.
+ *    0 u32 crc        CRC-32C from byte 4 to the end of the page, or to the last byte of a run
  *    4 u32 magic      "TCBP"
- *    8 u64 group_id        group
- *   16 u64 gen        version that wrote it
- *   24 u32 page       its own number
+ *    8 u64 group_id
+ *   16 u64 gen        generation that wrote the page
+ *   24 u32 page       the page's own number
  *   28 u8  type       1 leaf, 2 inner, 3 run
- *   29 u8  level      0 leaf, parent of leaves 1, ...
- *   30 u16 count      cells
- *   32 u16 heap       offset of the lowest cell; cells fill the page from its end downward
- *   34 u16 hole       bytes inside the heap that no cell uses
- *   36 u16 skip       leading bytes that all searched keys of the page share
+ *   29 u8  level      0 for leaves, 1 for their parents, and so on
+ *   30 u16 count      number of cells
+ *   32 u16 heap       offset of the lowest cell; cells grow downward from the end of the page
+ *   34 u16 hole       unused bytes within the heap
+ *   36 u16 skip       length of the prefix that all searched keys in the page share
  *   38 u16 zero
- *   40 u32 run_bytes  run: payload bytes after the header
+ *   40 u32 run_bytes  for a run, the payload length
  *   44 u32 zero
- * Slots follow, 8 bytes each, in key order:
- *    0 u32 head       4 key bytes from skip on, as a big endian number, zero padded: most probes of
- * a binary search are decided here without touching the cell 4 u16 at         offset of the cell 6
- * u16 key_len Leaf cell:  u32 value_len (bit 31: the value is in a run), key, then the value or a
- * run reference: 0 u32 page, u32 crc, u64 gen, u64 lo, u64 hi   (lo and hi: content hashes of the
- * item) Inner cell: u32 child page, u32 child crc, key. The key of cell 0 is not searched: it
- * stands for the page's own lower bound. Child i serves [key i, key i+1). Run: header, then
- * run_bytes payload bytes over as many consecutive pages as they need: a large value, or the page
- * map (bit n set: page n belongs to this checkpoint).
  *
- * Superblock, one page:
- *      0 u32 crc of bytes 4..16383      4 u32 magic "TCBS"      8 u32 version 1     12 u32 page
- * bytes 16 u64 group_id       24 u64 gen       32 u32 slot             36 u32 root (0: empty tree)
- * 40 u32 root crc  44 u32 levels    48 u32 page count       52 u32 map page 56 u32 map crc   60 u32
- * blob len  64 u64 index            72 u64 ballot 80 u64 chain     88 u64 item count   96 u64 item
- * bytes   104 24 zero bytes 128 512 x u64 content sums       4224 blob, then zeros
+ * The header is followed by 8-byte slots, in key order:
+ *    0 u32 head       the 4 key bytes after the prefix, as a zero-padded big-endian number;
+ *                     it decides most binary search steps without reading the cell
+ *    4 u16 at         offset of the cell
+ *    6 u16 key_len
+ *
+ * A leaf cell is a u32 value_len, the key and the value. If bit 31 of value_len is set, the value
+ * is stored in a run and the cell has a reference instead: u32 page, u32 crc, u64 gen, u64 lo, u64
+ * hi. lo and hi are the item's content hashes.
+ *
+ * An inner cell is a u32 child page, a u32 child crc and the key. Child i covers the keys in [key
+ * i, key i+1). The key of cell 0 is not searched; it represents the page's lower bound.
+ *
+ * A run is a header followed by run_bytes of payload, in consecutive pages. It holds either a large
+ * value or the page map, in which bit n is set if page n belongs to the checkpoint.
+ *
+ * A superblock occupies one page:
+ *    0 u32 crc of bytes 4..16383     48 u32 page count        88 u64 item count
+ *    4 u32 magic "TCBS"              52 u32 map page          96 u64 item bytes
+ *    8 u32 version 1                 56 u32 map crc          104 24 zero bytes
+ *   12 u32 page bytes                60 u32 blob length      128 512 x u64 content sums
+ *   16 u64 group_id                  64 u64 index           4224 blob, then zeros
+ *   24 u64 gen                       72 u64 ballot
+ *   32 u32 slot                      80 u64 chain
+ *   36 u32 root (0: empty tree)
+ *   40 u32 root crc
+ *   44 u32 levels
  */
 #ifndef TC_ENGINE_BTREE_FORMAT_H
 #define TC_ENGINE_BTREE_FORMAT_H
@@ -117,9 +130,9 @@ struct btree_super {
 #define BTREE_HEADER_BYTES ((uint32_t)sizeof(struct btree_page))
 #define BTREE_SLOT_BYTES   ((uint32_t)sizeof(struct btree_slot))
 #define BTREE_REF_BYTES    ((uint32_t)sizeof(struct btree_run_ref))
-/* What slots and cells share. */
+/* Space in a page for slots and cells. */
 #define BTREE_ROOM_BYTES (BTREE_PAGE_BYTES - BTREE_HEADER_BYTES)
-/* A leaf cell with its slot is at most half a page, so that a split always finds a cut. */
+/* A leaf cell and its slot use at most half a page, so that a full page can always be split. */
 #define BTREE_CELL_BYTES_MAX (BTREE_ROOM_BYTES / 2 - BTREE_SLOT_BYTES)
 #define BTREE_DEPTH_MAX      32u
 

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 
 enum {
-    LOAD_DIRTY_BYTES = 8 << 20, /* built pages go to disk when this much waits */
-    LOAD_CACHE_BYTES = 2 << 20, /* keys ascend: few pages are met again */
+    LOAD_DIRTY_BYTES = 8 << 20, /* write a checkpoint when this much is dirty */
+    LOAD_CACHE_BYTES = 2 << 20, /* ascending inserts rarely revisit a page */
 };
 
 struct btree_load {
@@ -25,7 +25,7 @@ tc_err btree_load_begin(struct tc_fs *fs, const char *path, const struct btree_o
     memcpy(temporary, path, len);
     memcpy(temporary + len, suffix, sizeof suffix);
     TC_TRY(btree__create(fs, temporary, opts->group_id));
-    struct btree_opts own = *opts; /* loads may run on another thread than their pool's */
+    struct btree_opts own = *opts; /* the load may run outside the pool's owner thread */
     own.pool = NULL;
     own.cache_bytes = LOAD_CACHE_BYTES;
     struct btree *tree = NULL;
@@ -76,7 +76,7 @@ tc_err btree_load_finish(struct btree_load *l, const struct btree_stamp *stamp) 
 void btree_load_abort(struct btree_load *l) {
     if (!l)
         return;
-    /* A leftover is overwritten by the next load, so failing to remove it harms nothing. */
+    /* If the unlink fails, the next load overwrites the leftover file. */
     TC_IGNORE(tc_fs_unlink(l->fs, l->tree->path));
     load_free(l);
 }

@@ -28,7 +28,7 @@ tc_err btree__map_load(struct btree *t) {
     t->map_pages = s->map_page == 0 ? 0 : btree__run_pages(len);
     t->map_birth = s->gen;
     if (s->map_page == 0) {
-        take_all(&t->space); /* a created file has nothing but superblocks */
+        take_all(&t->space); /* a new file contains only superblocks */
         return TC_OK;
     }
     uint8_t *data = malloc(BTREE_HEADER_BYTES + (size_t)len);
@@ -39,7 +39,8 @@ tc_err btree__map_load(struct btree *t) {
     if (err == TC_OK)
         what = btree__check_run(data, &ref, t->group_id, len);
     if (what) {
-        /* The items are all there; only which pages are free is unknown, so none is. */
+        /* The items are intact, but the set of free pages is unknown, so treat all pages as
+         * used. */
         take_all(&t->space);
         t->map_page = 0;
         t->map_pages = 0;

@@ -6,7 +6,7 @@ static struct btree_slot *slots(struct btree_page *p) {
     return (struct btree_slot *)(void *)(p + 1);
 }
 
-/* An inner page's cell 0 stands for its lower bound and takes no part in searches. */
+/* Cell 0 of an inner page represents the page's lower bound and is excluded from searches. */
 static uint32_t first_searched(const struct btree_page *p) {
     return p->type == BTREE_INNER ? 1 : 0;
 }
@@ -71,7 +71,7 @@ void btree_page_init(struct btree_page *p, enum btree_page_type type, uint8_t le
     p->heap = BTREE_PAGE_BYTES;
 }
 
-/* Order of key against the prefix that all searched keys share. */
+/* Compare key with the prefix that all searched keys in the page share. */
 static int skip_order(const struct btree_page *p, struct tc_slice key) {
     struct tc_slice prefix = btree_page_key(p, first_searched(p));
     prefix.len = p->skip;
@@ -138,7 +138,7 @@ static void write_cell(struct btree_page *p, uint32_t at, const struct btree_cel
         memcpy(to + c->key.len, c->rest.data, c->rest.len);
 }
 
-/* Put a cell behind all others; room has been made. Heads are the caller's business. */
+/* Append a cell, which must fit. The caller updates the slot heads. */
 static void push(struct btree_page *p, const struct btree_cell *c) {
     uint32_t bytes = btree_cell_bytes(c);
     uint32_t low = BTREE_HEADER_BYTES + BTREE_SLOT_BYTES * (p->count + 1u);
@@ -149,7 +149,7 @@ static void push(struct btree_page *p, const struct btree_cell *c) {
         (struct btree_slot){.at = p->heap, .key_len = (uint16_t)c->key.len, .head = 0};
 }
 
-/* Rewrite the first count cells without holes. */
+/* Compact the page, keeping only the first count cells. */
 static void rewrite(struct btree_page *p, uint32_t count) {
     _Alignas(16) uint8_t copy[BTREE_PAGE_BYTES];
     const struct btree_page *old = btree_page_of(copy);
@@ -164,7 +164,8 @@ static void rewrite(struct btree_page *p, uint32_t count) {
     btree_page_rehead(p);
 }
 
-/* Does the new key at i keep skip valid? Keys are sorted, so one neighbour decides. */
+/* Return true if the new key at i has the page's common prefix. Any other key supplies the
+ * prefix. */
 static bool shares_skip(const struct btree_page *p, uint32_t i) {
     uint32_t first = first_searched(p);
     if (p->skip == 0)
@@ -249,7 +250,7 @@ void btree_page_truncate(struct btree_page *p, uint32_t count) {
     rewrite(p, count);
 }
 
-/* Bytes with slot of cell k of the sequence that has c inserted before cell i. */
+/* Return the size, including its slot, that cell k would have after inserting c before cell i. */
 static uint32_t bytes_with(const struct btree_page *p, uint32_t i, const struct btree_cell *c,
                            uint32_t k) {
     if (k == i)

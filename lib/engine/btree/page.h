@@ -1,14 +1,15 @@
-/* One slotted page in memory: search, change, split helpers and the check of untrusted bytes.
+/* Operations on one slotted page in memory: searching, modifying, splitting and validating it.
  *
- * Pure functions over a 16 KiB buffer aligned to 8 bytes; no I/O, no allocation. All but
- * btree_page_check require a page that passed it.
+ * These are pure functions on a 16 KiB buffer with 8-byte alignment. They do no I/O or allocation.
+ * Except for btree_page_check, they require a page that has passed that check.
  */
 #ifndef TC_ENGINE_BTREE_PAGE_H
 #define TC_ENGINE_BTREE_PAGE_H
 
 #include "engine/btree/format.h"
 
-/* A cell to be written: fixed part, key, rest. Borrowed for the call. */
+/* A cell to be written: a fixed-size part, the key, and `rest` (the value or run reference in a
+ * leaf). The slices are borrowed. */
 struct btree_cell {
     uint8_t fixed[8];
     uint32_t fixed_len; /* 4 in a leaf, 8 in an inner page */
@@ -74,38 +75,38 @@ static inline uint32_t btree_cell_bytes(const struct btree_cell *c) {
 
 struct btree_cell btree_cell_inner(uint32_t child, uint32_t crc, struct tc_slice key);
 struct btree_cell btree_cell_leaf(uint32_t value_len, struct tc_slice key, struct tc_slice rest);
-/* Cell i as it stands in p. */
+/* Return cell i. Its slices point into p. */
 struct btree_cell btree_page_cell(const struct btree_page *p, uint32_t i);
 uint32_t btree_page_cell_bytes(const struct btree_page *p, uint32_t i);
 struct btree_run_ref btree_page_ref(const struct btree_page *p, uint32_t i);
 
 void btree_page_init(struct btree_page *p, enum btree_page_type type, uint8_t level);
-/* First cell whose key is >= key (an inner page's cell 0 is below everything and never the answer
- * unless the page is otherwise empty); exact when equal. */
+/* Return the index of the first cell whose key is >= key, and set *ret_exact if it is equal. Cell 0
+ * of an inner page sorts before every key, so it is never returned from a nonempty page. */
 uint32_t btree_page_find(const struct btree_page *p, struct tc_slice key, bool *ret_exact);
-/* Inner page: the child that serves key. */
+/* Return the index of the child of an inner page that covers key. */
 uint32_t btree_page_find_child(const struct btree_page *p, struct tc_slice key);
-/* Insert before cell i; false, and nothing changed, if it cannot fit. The cell must not point
+/* Insert c before cell i. Returns false, leaving p unchanged, if it does not fit. c must not point
  * into p. */
 bool btree_page_add(struct btree_page *p, uint32_t i, const struct btree_cell *c);
 void btree_page_remove(struct btree_page *p, uint32_t i);
-/* Leaf: write c over cell i if both have the same length; false if not. */
+/* Overwrite leaf cell i with c if both have the same length; otherwise return false. */
 bool btree_page_overwrite(struct btree_page *p, uint32_t i, const struct btree_cell *c);
 void btree_page_set_child(struct btree_page *p, uint32_t i, uint32_t child, uint32_t crc);
 void btree_page_set_ref_crc(struct btree_page *p, uint32_t i, uint32_t crc);
-/* Append cells [from, to) of src to dst; they must fit and sort after what is there. */
+/* Append cells [from, to) of src to dst. They must fit and sort after the existing cells. */
 void btree_page_append(struct btree_page *dst, const struct btree_page *src, uint32_t from,
                        uint32_t to);
 /* Keep only cells [0, count). */
 void btree_page_truncate(struct btree_page *p, uint32_t count);
 /* Recompute skip and heads after appends. */
 void btree_page_rehead(struct btree_page *p);
-/* Where to cut p with c inserted before cell i into two pages: the number of cells (c counted) that
- * stay left, so that both sides fit and are as even as can be. */
+/* Choose the split point for inserting c before cell i of a full page. Returns the number of cells,
+ * counting c, that go in the left page, such that both pages fit and are as even as possible. */
 uint32_t btree_page_cut(const struct btree_page *p, uint32_t i, const struct btree_cell *c);
-/* Structure of untrusted bytes: NULL if sound, else what is wrong (static text). Magic, type,
- * bounds, no overlap beyond the page, order of keys, heads. Not crc, group_id, page: the reader
- * compares those. */
+/* Validate the structure of an untrusted page: magic, type, cell bounds and sizes, key order and
+ * slot heads. Returns NULL if it is valid, or a static description of the problem. The caller must
+ * check crc, group_id and the page number. */
 const char *btree_page_check(const struct btree_page *p);
 
 #endif

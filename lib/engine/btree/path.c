@@ -1,6 +1,6 @@
 #include "engine/btree/btree_private.h"
 
-/* Describe a page that failed below the first depth levels of the path. */
+/* Record damage in the page below the first `depth` levels of the path. */
 static void note_damage(struct btree *t, const struct btree_path *p, uint32_t depth, uint32_t page,
                         const char *what) {
     const struct btree_page *pages[BTREE_DEPTH_MAX];
@@ -53,7 +53,7 @@ static tc_err push_child(struct btree *t, struct btree_path *p) {
     return TC_OK;
 }
 
-/* The leaf that serves key, in a tree that is not empty; the leaf's at is left 0. */
+/* Find the path to the leaf that covers key. The tree must not be empty. The leaf's `at` is 0. */
 tc_err btree__descend(struct btree *t, struct tc_slice key, struct btree_path *p) {
     TC_ASSERT(t->root != 0 && t->levels > 0 && t->levels <= BTREE_DEPTH_MAX);
     p->depth = 0;

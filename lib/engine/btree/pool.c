@@ -4,8 +4,8 @@
 
 enum {
     FILES_MAX = 1024,
-    HEAVY_LOOKS = 16, /* trees compared by one look for a heavy one */
-    CLEAN_SHARE = 4,  /* clean pages have one in so many of the budget's bytes whatever is dirty */
+    HEAVY_LOOKS = 16, /* candidates that btree_pool_heavy compares per call */
+    CLEAN_SHARE = 4,  /* clean pages always get at least 1/CLEAN_SHARE of the budget */
 };
 
 struct btree_pool *btree_pool_new(const struct btree_pool_opts *opts) {
@@ -72,7 +72,7 @@ void *btree_pool_heavy(struct btree_pool *p, uint64_t *ret_dirty_bytes) {
             (best == NULL || t->dirty_bytes > best->dirty_bytes))
             best = t;
     }
-    /* Without one among the first, these let others come forward. */
+    /* Rotate the list even if no candidate qualified, so that the next call sees other trees. */
     struct tc_list *turn = best ? &best->dirty_turn : p->heavy.next;
     if (turn != &p->heavy) {
         tc_list_remove(turn);
@@ -97,7 +97,7 @@ void btree__file_close(struct btree *t) {
         close_file(t);
 }
 
-/* False: every open file is in use. */
+/* Close the least recently used file. Returns false if all open files are in use. */
 static bool close_oldest(struct btree_pool *p) {
     if (tc_list_empty(&p->files))
         return false;
@@ -118,7 +118,7 @@ tc_err btree__file_open(struct btree *t) {
         ;
     unsigned flags = t->scratch ? TC_FS_SCRATCH : 0;
     tc_err err = tc_fs_open(t->fs, t->path, flags, &t->file);
-    while (err == TC_ENOMEM && close_oldest(p)) /* the process has no more to give */
+    while (err == TC_ENOMEM && close_oldest(p)) /* out of file descriptors */
         err = tc_fs_open(t->fs, t->path, flags, &t->file);
     if (err != TC_OK)
         return err == TC_ENOMEM ? TC_EUNAVAILABLE : err;

@@ -14,7 +14,7 @@ uint32_t btree__page_crc(const struct btree_page *p) {
     return crc_of((const uint8_t *)p, len);
 }
 
-/* What tree pages and runs have in common, given the checksum of the bytes read. */
+/* Checks common to tree pages and runs. `actual` is the checksum of the bytes that were read. */
 static const char *check_identity(const struct btree_page *p, uint32_t actual, uint32_t expected,
                                   uint32_t page, uint64_t group_id) {
     if (p->crc != actual)
@@ -35,7 +35,7 @@ const char *btree__check_tree_page(const uint8_t *data, uint32_t page, uint64_t 
     const struct btree_page *p = (const struct btree_page *)(const void *)data;
     uint32_t actual = crc_of(data, BTREE_PAGE_BYTES);
     if (TC_MUTANT("skip-leaf-checksum") && level == 0)
-        actual = p->crc; /* a leaf's checksum is believed, not computed */
+        actual = p->crc; /* trust the stored checksum instead of computing it */
     const char *what = check_identity(p, actual, crc, page, group_id);
     if (what)
         return what;

@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
-/* A tree that rests knows what its checkpoint says of itself, and no more: thousands of them cost
- * a node little. All else comes from the file again. */
+/* Unloading and reloading of idle trees. An unloaded tree keeps only its checkpoint's metadata, so
+ * that a node can hold thousands of them cheaply. Everything else is reread from the file. */
 
 void btree__keep_stamp(struct btree *t, const struct btree_version *v) {
     const struct btree_super *s = &v->super;
@@ -45,13 +45,13 @@ tc_err btree__learn(struct btree *t) {
     t->levels = s->levels;
     t->item_count = s->item_count;
     t->item_bytes = s->item_bytes;
-    t->space.page_count = t->space.busy_count = s->page_count; /* what is free is in the map */
+    t->space.page_count = t->space.busy_count = s->page_count; /* the page map is not read yet */
     btree__keep_stamp(t, t->durable);
     drop_durable(t);
     return TC_OK;
 }
 
-/* ---- its end */
+/* ---- reloading */
 
 static tc_err load(struct btree *t) {
     const struct btree_super *s = &t->durable->super;
@@ -94,9 +94,9 @@ tc_err btree__enter(struct btree *t) {
     return btree_wake(t);
 }
 
-/* ---- its begin */
+/* ---- unloading */
 
-/* The file holds all of it, and nobody reads or writes there. */
+/* A tree can be unloaded if all changes are checkpointed and its file is not in use. */
 static bool may_rest(const struct btree *t) {
     return t->sums && t->file_users == 0 && t->version_count == 1 && t->failed == TC_OK &&
            tc_list_empty(&t->dirty) && t->change == t->saved_change;

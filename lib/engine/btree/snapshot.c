@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
-/* A snapshot reads the pinned version straight from the file into buffers of its own, so that it
- * shares nothing with the owner but the file and the version's superblock. */
+/* A snapshot reads the pinned version from the file into its own buffers. It shares only the file
+ * and the version's superblock with the owner thread. */
 
 tc_err btree_snapshot_pin(struct btree *t, struct btree_snapshot **ret_snap) {
     if (t->snapshot_count >= BTREE_SNAPSHOT_MAX)
@@ -59,7 +59,7 @@ static void note_damage(struct btree_snapshot *s, uint32_t page, const char *wha
     s->damaged = true;
 }
 
-/* Place and checksum of the page to be loaded at the next depth. */
+/* Return the number, checksum and level of the page to load at the next depth. */
 static void next_page(const struct btree_snapshot *s, uint32_t *ret_page, uint32_t *ret_crc,
                       uint32_t *ret_level) {
     const struct btree_super *super = &s->version->super;
@@ -160,7 +160,7 @@ tc_err btree_snapshot_seek(struct btree_snapshot *s, struct tc_slice key) {
     return s->err;
 }
 
-/* From the end of a leaf to the start of the next. */
+/* Move from the end of a leaf to the start of the next one. */
 static tc_err next_leaf(struct btree_snapshot *s) {
     for (s->depth--; s->depth > 0; s->depth--) {
         struct btree_snapshot_level *l = &s->level[s->depth - 1];

@@ -40,7 +40,7 @@ void btree__space_wake(struct btree_space *s, uint32_t page_count) {
 void btree__space_rest(struct btree_space *s) {
     struct btree_space kept = {
         .page_count = s->page_count, .page_max = s->page_max, .busy_count = s->busy_count};
-    btree__space_deinit(s); /* garbage of a checkpoint that found no room is free on the disk */
+    btree__space_deinit(s); /* garbage from a failed checkpoint is free in the durable page map */
     *s = kept;
 }
 
@@ -71,8 +71,8 @@ static void release(struct btree_space *s, uint32_t page, uint32_t count) {
         s->hint = page / 64;
 }
 
-/* The lowest free page below page_count, or page_count. Low pages first, so that the file's end
- * becomes free and can be cut off. */
+/* Return the lowest free page, or page_count if there is none. Preferring low pages lets the end of
+ * the file become free, so that it can be truncated. */
 static uint32_t find_one(struct btree_space *s) {
     uint32_t words = s->page_count / 64 + 1;
     while (s->hint < words && s->busy[s->hint] == UINT64_MAX)
@@ -83,7 +83,7 @@ static uint32_t find_one(struct btree_space *s) {
     return page < s->page_count ? page : s->page_count;
 }
 
-/* The lowest start of count free pages; the last of them may lie beyond page_count. */
+/* Return the start of the first run of count free pages. The run may extend beyond page_count. */
 static uint32_t find_run(const struct btree_space *s, uint32_t count) {
     uint32_t start = s->hint * 64, page = start;
     while (page < s->page_count && page - start < count) {
@@ -154,7 +154,7 @@ void btree__space_drop(struct btree *t, uint32_t page, uint32_t count, uint64_t 
     s->garbage[s->garbage_count++] = g;
 }
 
-/* Free pages at the end are no part of the file any more. */
+/* Exclude trailing free pages from page_count. */
 static void cut_end(struct btree_space *s) {
     while (s->page_count > BTREE_SUPER_COUNT && !btree__space_test(s->busy, s->page_count - 1))
         s->page_count--;

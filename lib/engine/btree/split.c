@@ -1,12 +1,12 @@
 #include "engine/btree/btree_private.h"
 
-/* Items that arrive in order, here or in the whole tree, leave full pages behind them. */
+/* Detect ascending inserts at the end of a leaf. Such a leaf is left full when it is split. */
 static bool sequential(const struct btree *t, const struct btree_page *p, uint32_t i) {
     return p->type == BTREE_LEAF && i == p->count && t->last_leaf == p->page &&
            t->last_at + 1u == i;
 }
 
-/* Cut a full page in two with the cell in its place; the upper half is the new page. */
+/* Split a full page and insert c before cell i. Returns the new page, which has the upper half. */
 static struct btree_frame *split(struct btree *t, struct btree_page *p, uint32_t i,
                                  const struct btree_cell *c) {
     uint32_t cut = sequential(t, p, i) ? p->count : btree_page_cut(p, i, c);
@@ -26,7 +26,7 @@ static struct btree_frame *split(struct btree *t, struct btree_page *p, uint32_t
     return f;
 }
 
-/* The shortest key that divides left from right. */
+/* Set t->separator to the shortest key that separates left from right. */
 static void separator(struct btree *t, const struct btree_page *left,
                       const struct btree_page *right) {
     struct tc_slice b = btree_page_key(right, 0);
@@ -75,7 +75,7 @@ void btree__insert(struct btree *t, struct btree_path *p, uint32_t d, uint32_t i
     }
 }
 
-/* What a page with all cells of both would use. */
+/* Return the bytes that the two pages would use if they were merged. */
 static uint32_t merged_bytes(const struct btree_page *left, const struct btree_page *right,
                              struct tc_slice key) {
     uint32_t bytes = btree_page_used(left) + btree_page_used(right);
@@ -88,7 +88,7 @@ static void append_all(struct btree_page *left, const struct btree_page *right,
     uint32_t from = 0;
     if (left->type == BTREE_INNER) {
         struct btree_cell first = btree_page_cell(right, from++);
-        first.key = key; /* what was the page's lower bound is now a searched key */
+        first.key = key; /* the right page's lower bound becomes a searched key */
         bool added = btree_page_add(left, left->count, &first);
         TC_ASSERT(added);
     }
@@ -96,8 +96,8 @@ static void append_all(struct btree_page *left, const struct btree_page *right,
     btree_page_rehead(left);
 }
 
-/* Merge the page at depth d with a neighbour under the same parent, if that leaves some room. A
- * neighbour that cannot be read is simply not merged with. */
+/* Merge the page at depth d with a sibling if the result is at most three quarters full. Returns
+ * false if it is not merged, including when the sibling cannot be read. */
 static bool merge(struct btree *t, struct btree_path *p, uint32_t d) {
     struct btree_level *up = &p->level[d - 1];
     struct btree_page *parent = btree__page(up->frame);
@@ -120,7 +120,7 @@ static bool merge(struct btree *t, struct btree_path *p, uint32_t d) {
     return true;
 }
 
-/* A root with one child hands over to it; a root with none leaves an empty tree. */
+/* Replace a root that has one child with that child. A root without cells leaves the tree empty. */
 static void lower_root(struct btree *t) {
     while (t->root != 0) {
         struct btree_frame *f = btree__entry(t->table.chunks, t->root)->frame;

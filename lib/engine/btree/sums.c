@@ -2,7 +2,7 @@
 
 #include "base/hash.h"
 
-/* Keys of the two hashes. They are part of every stored sum: never change them. */
+/* The hash seed. All stored content sums depend on it, so it must never change. */
 #define KEY_SEED 0x7465726365742d6bull
 
 struct btree_item_hash btree_item_hash(struct tc_slice key, struct tc_slice value) {

@@ -27,7 +27,7 @@ const char *btree__super_check(const struct btree_super *s, uint64_t group_id) {
     return NULL;
 }
 
-/* Copies that lie beyond the file's end stay zeros, which no check takes for a superblock. */
+/* Copies beyond the end of the file are left zeroed, so they fail validation. */
 static tc_err read_copies(struct tc_file *file, struct btree_super *copies) {
     uint64_t size = 0;
     const uint64_t all = (uint64_t)BTREE_SUPER_COUNT * BTREE_PAGE_BYTES;
@@ -35,7 +35,7 @@ static tc_err read_copies(struct tc_file *file, struct btree_super *copies) {
     return tc_file_read_at(file, 0, copies, (size_t)(size < all ? size : all));
 }
 
-/* A crash or rot left one copy otherwise. */
+/* Rewrite both copies of the superblock if a crash or corruption made them differ. */
 static tc_err mend(struct tc_file *file, const struct btree_super *copies,
                    const struct btree_super *s, bool *ret_mended) {
     bool whole = true;
@@ -85,7 +85,7 @@ struct btree_version *btree__version_new(struct btree *t) {
     return v;
 }
 
-/* Most of a superblock is room for a blob: nobody needs it in memory once it is on the disk. */
+/* Once a superblock is on disk, free its unused blob space, which is most of its size. */
 struct btree_version *btree__version_shrink(struct btree *t, struct btree_version *v) {
     uint32_t i = 0;
     while (t->versions[i] != v)

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 static void set_options(struct btree *t, const struct btree_opts *o) {
-    const uint32_t reserve = BTREE_PAGE_COUNT_MAX / 64; /* for deletes in a full file */
+    const uint32_t reserve = BTREE_PAGE_COUNT_MAX / 64; /* reserved for deletes in a full file */
     t->group_id = o->group_id;
     t->user = o->user;
     t->pool_owned = o->pool == NULL;

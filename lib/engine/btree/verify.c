@@ -10,12 +10,13 @@ struct btree_verify {
     bool super_bad[BTREE_SUPER_COUNT]; /* found at begin, reported by the first step */
     bool header_done;
     bool root_done;
-    uint32_t pages_left; /* of the current step */
+    uint32_t pages_left; /* remaining budget of the current step */
     void (*visit)(void *user, const struct btree_damage *bad);
     void *user;
 };
 
-/* Both copies of the durable superblock. Read by the owner: nobody writes this slot meanwhile. */
+/* Check both copies of the durable superblock. This runs on the owner thread, so that no checkpoint
+ * can start overwriting that slot concurrently. */
 static tc_err check_supers(struct btree *t, struct btree_verify *v) {
     const struct btree_super *durable = &t->durable->super;
     struct btree_super *s = malloc(sizeof *s);
@@ -96,7 +97,7 @@ static tc_err verify_header(struct btree_verify *v) {
     return TC_OK;
 }
 
-/* Read the page the position leads to; a bad one is reported and passed over. */
+/* Descend into the next page. A bad page is reported and skipped. */
 static tc_err enter(struct btree_verify *v) {
     struct btree_snapshot *s = v->snap;
     tc_err err = btree__snapshot_push(s);
@@ -132,7 +133,7 @@ static tc_err verify_item(struct btree_verify *v) {
     return TC_OK;
 }
 
-/* One move of a walk in key order over all pages: enter, look, leave. */
+/* Take one step of a depth-first traversal: enter a page, check an item or leave a page. */
 static tc_err walk(struct btree_verify *v) {
     struct btree_snapshot *s = v->snap;
     if (s->depth == 0) {

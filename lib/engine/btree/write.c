@@ -2,7 +2,7 @@
 
 #include "base/crc32c.h"
 
-/* The item at the path's leaf: its hashes without reading a value that lies in a run. */
+/* Return the hashes of item i. For a value in a run, they come from the run reference. */
 static struct btree_item_hash hash_at(const struct btree_page *p, uint32_t i) {
     struct tc_slice value = tc_slice(btree_page_rest(p, i), btree_page_value_len(p, i));
     if (!btree_page_value_in_run(p, i))
@@ -14,7 +14,7 @@ static struct btree_item_hash hash_at(const struct btree_page *p, uint32_t i) {
     return h;
 }
 
-/* Take the item out of sums and counts, and its run, if any, out of the version. */
+/* Subtract item i from the sums and counts, and release its run if it has one. */
 static void account_old(struct btree *t, const struct btree_page *p, uint32_t i) {
     struct btree_item_hash h = hash_at(p, i);
     btree_sums_remove(t->sums, &h);
@@ -53,8 +53,8 @@ static struct btree_run_ref write_run(struct btree *t, struct tc_slice value,
     return (struct btree_run_ref){.page = page, .gen = t->gen, .lo = h->lo, .hi = h->hi};
 }
 
-/* Pages a write may take: a copy and a split half per level, a root, the run; and as much again for
- * the page map of the next checkpoint. */
+/* Check that the file has space for the worst case: a copy and a split at each level, a new root,
+ * the value's run, and the page map of the next checkpoint. */
 static tc_err check_room(const struct btree *t, uint32_t run, uint32_t page_max) {
     uint32_t map = t->space.page_count / (8 * BTREE_PAGE_BYTES) + 2;
     if (t->levels + 1 >= BTREE_DEPTH_MAX)

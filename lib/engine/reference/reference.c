@@ -62,7 +62,7 @@ static void release(struct reference_file *file) {
     if (--file->uses > 0)
         return;
     btree_close(file->tree);
-    /* A scratch file that stays is replaced by the next reference. */
+    /* If the unlink fails, the next reference replaces the leftover file. */
     TC_IGNORE(tc_fs_unlink(file->fs, file->path));
     free(file);
 }
@@ -165,7 +165,7 @@ static tc_err apply_write(struct reference *r, const struct paxos_entry *e, stru
     return TC_OK;
 }
 
-/* It changes nothing, so one that says no time is none the worse. */
+/* A scrub marker changes no data, so a marker without a readable timestamp is not an error. */
 static void apply_mark(struct reference *r, struct tc_slice body) {
     uint64_t hlc_ns = 0;
     if (entry_scrub_decode(body, &hlc_ns) == TC_OK)

@@ -1,13 +1,14 @@
-/* reference: a replica rebuilt from the archive alone, to hold the live ones against.
+/* reference: a replica rebuilt only from the archive, against which live replicas are checked.
  *
- * It starts empty (the group's genesis) or from an archived snapshot, and applies archived log
- * entries in order. Every entry is checked before it counts: its index is the next one, its body
- * has its checksum, its chain hash continues the one before. It shares no code path with the
- * replicas but the B-tree, the entry codec and the chain hash, and no bytes at all.
+ * A reference starts empty or from an archived snapshot, and applies archived log entries in order.
+ * Before applying an entry, it checks that the index is the next one, that the body matches its
+ * checksum, and that the chain hash follows from the previous entry. It shares no data with the
+ * live replicas, and no code except the B-tree, the entry codec and the chain hash.
  *
- * Threads: one. Memory: the B-tree's cache and dirty pages, bounded by the options; the tree lies
- * in a scratch file that belongs to the reference and is removed with it.
- * Invariant: the tree holds exactly what the log holds up to reference_mark's index.
+ * Threads: single-threaded.
+ * Memory: the B-tree's cache and dirty pages, limited by the options. The tree is stored in a
+ * scratch file, which is removed when the reference is freed.
+ * Invariant: the tree contains exactly the result of the log up to the index of reference_mark.
  */
 #ifndef TC_ENGINE_REFERENCE_H
 #define TC_ENGINE_REFERENCE_H
@@ -21,79 +22,96 @@ struct reference;
 struct reference_opts {
     uint64_t group_id;
     size_t cache_bytes;     /* 0: 64 MiB */
-    size_t dirty_bytes_max; /* 0: 64 MiB; reached: pages go to the scratch file */
+    size_t dirty_bytes_max; /* above this, pages are written to the scratch file; 0: 64 MiB */
 };
 
-/* Begin at the genesis: index 0, no items. path: scratch file in an existing directory; what is
- * there is replaced.
- *   Errors   TC_EINVAL, TC_EFULL, TC_EIO (scratch file) */
+/* Create an empty reference at log index 0. path names a scratch file in an existing directory; any
+ * file with that name is replaced.
+ *   Errors   TC_EINVAL, TC_EFULL, TC_EIO (scratch file)
+ */
 TC_MUST_USE tc_err reference_new(struct tc_fs *fs, const char *path,
                                  const struct reference_opts *opts, struct reference **ret_ref);
-/* Another one in a file of its own that stands where from stands.
- *   Errors   as reference_new; TC_ECORRUPT */
+/* Copy `from`, with its rows and log position, into a new scratch file.
+ *   Errors   as reference_new; TC_ECORRUPT
+ */
 TC_MUST_USE tc_err reference_copy(struct reference *from, const char *path,
                                   struct reference **ret_ref);
-/* Another log from its genesis on, whose rows lie in other's tree. Groups of one table have no key
- * in common, but for the rows of backfills, which then say nothing; sums and counts are those of
- * all groups in the tree, except that a snapshot's are compared with what it brought. */
+/* Create a reference for another group, starting at index 0, that stores its rows in the same tree
+ * as `other`. This works because the groups of a table have disjoint keys. The exception is
+ * backfill progress rows, which are meaningless in a shared tree.
+ *
+ * Content sums and item counts cover all groups in the tree. A snapshot's sums, however, are
+ * checked against only the items of that snapshot.
+ */
 struct reference *reference_beside(struct reference *other, uint64_t group_id);
-/* NULL is a no-op. Removes the scratch file, with the last reference that has rows there. */
+/* Free r. The scratch file is removed when its last reference is freed. NULL is a no-op. */
 void reference_free(struct reference *r);
 
-/* Begin at a snapshot instead: every item in ascending key order, then the end with the place in
- * the log where it was taken. Only before the first entry.
- *   Errors   TC_ECORRUPT  keys out of order, or the sums (NULL: unknown) are not those of the items
- *            TC_EFULL, TC_EIO (scratch file) */
+/* Load a snapshot, before any entry is applied. Add every item in ascending key order, then call
+ * reference_snapshot_end with the snapshot's log position and content sums (NULL if unknown).
+ *   Errors   TC_ECORRUPT  the keys are out of order, or the items do not match the sums
+ *            TC_EFULL, TC_EIO (scratch file)
+ */
 TC_MUST_USE tc_err reference_snapshot_item(struct reference *r, struct tc_slice key,
                                            struct tc_slice value);
 TC_MUST_USE tc_err reference_snapshot_end(struct reference *r, const struct paxos_mark *at,
                                           const struct btree_sums *sums);
 
-/* Apply the next entry; e->body is not looked at, body is.
- *   Errors   TC_ECORRUPT    index, checksum, chain hash or body is wrong: reference_problem says
- *                           which; the reference stands before the entry
- *            TC_EUNSUPPORTED  an entry of a kind that this version cannot apply
- *            TC_EFULL, TC_EIO (scratch file; give the reference up) */
+/* Apply the next log entry. The `body` argument is used instead of e->body.
+ *   Errors   TC_ECORRUPT  the index, checksum, chain hash or body is wrong (see reference_problem);
+ *                         the log position does not advance
+ *            TC_EUNSUPPORTED  this version cannot apply entries of this type
+ *            TC_EFULL, TC_EIO (scratch file; discard the reference)
+ */
 TC_MUST_USE tc_err reference_apply(struct reference *r, const struct paxos_entry *e,
                                    struct tc_slice body);
-/* The last entry was a SPLIT: go on as its child group_id. What belongs outside the child's range
- * is dropped, and the next entry is the first of the child's own log. Only right after that entry.
- * Errors TC_EINVAL  the last entry is no SPLIT, or it does not make this group */
+/* Turn r into its child group_id, immediately after a SPLIT entry was applied. Rows outside the
+ * child's key range are deleted, and the next entry must be the first of the child's log.
+ *   Errors   TC_EINVAL  the last entry is not a SPLIT, or did not create this group
+ */
 TC_MUST_USE tc_err reference_child(struct reference *r, uint64_t group_id);
-/* The last entry of left was a MERGE and the last one of right the SEAL that it names: left takes
- * in what right holds, and its next entry is the first of the merged group's own log. Right may be
- * freed afterwards.
- *   Errors   TC_EINVAL  they do not end so; TC_EFULL, TC_EIO, TC_ECORRUPT (scratch files) */
+/* Turn left into the merged group group_id by copying in the rows of right. The last entry of left
+ * must be a MERGE, and the last entry of right must be the SEAL that the MERGE refers to. The next
+ * entry must be the first of the merged group's log. The caller may then free right.
+ *   Errors   TC_EINVAL  the logs do not end with a matching MERGE and SEAL
+ *            TC_EFULL, TC_EIO, TC_ECORRUPT (scratch files)
+ */
 TC_MUST_USE tc_err reference_merge(struct reference *left, struct reference *right,
                                    uint64_t group_id);
-/* As reference_child, but r stays, for its other child: both halves lie in one tree.
- *   Errors   as reference_child */
+/* Like reference_child, but return a new reference that shares r's tree. r is unchanged, so it can
+ * be used for the other child too.
+ *   Errors   as reference_child
+ */
 TC_MUST_USE tc_err reference_branch(struct reference *r, uint64_t group_id,
                                     struct reference **ret_ref);
-/* r ended with a SPLIT, and nobody branches off to its child group_id in this tree: drop the rows
- * of that half. start, end: the range of r's group.
- *   Errors   as reference_child; TC_EIO, TC_ECORRUPT (scratch file) */
+/* After a SPLIT, delete the rows of the child group_id, which the caller does not need in this
+ * tree. start and end give the key range of r's own group.
+ *   Errors   as reference_child; TC_EIO, TC_ECORRUPT (scratch file)
+ */
 TC_MUST_USE tc_err reference_drop_child(struct reference *r, uint64_t group_id,
                                         struct tc_slice start, struct tc_slice end);
-/* As reference_merge of two that lie in one tree; both stay.
- *   Errors   TC_EINVAL */
+/* Like reference_merge, for two references that share a tree. Returns a new reference and leaves
+ * both parents unchanged.
+ *   Errors   TC_EINVAL
+ */
 TC_MUST_USE tc_err reference_unite(struct reference *left, struct reference *right,
                                    uint64_t group_id, struct reference **ret_ref);
-/* One sentence about the last TC_ECORRUPT or TC_EUNSUPPORTED; "" before. */
+/* Return a description of the last TC_ECORRUPT or TC_EUNSUPPORTED error, or "" if there was
+ * none. */
 const char *reference_problem(const struct reference *r);
 
-/* By the log's own clock, which rises with it: when the newest write was made that it holds, and
- * when the newest mark of a scrub was set. 0: none since it began. A snapshot's items bring the
- * time of the newest one along. */
+/* Timestamps taken from the log's hybrid clock, which increases along the log. write_ms is the time
+ * of the latest write, and mark_ms that of the latest scrub marker. A value is 0 if there was no
+ * such entry since the reference started. A snapshot supplies the time of its latest write. */
 struct reference_times {
     uint64_t write_ms;
     uint64_t mark_ms;
     uint64_t seal_ms;   /* when a split or merge ended the log */
-    uint64_t newest_ns; /* no entry that it has seen has a later hybrid time */
+    uint64_t newest_ns; /* upper bound on the hybrid time of all applied entries */
 };
 struct reference_times reference_times(const struct reference *r);
 void reference_snapshot_time(struct reference *r, uint64_t write_ms);
-/* The last entry applied (or the snapshot's place). */
+/* Return the position of the last applied entry, or of the snapshot if none was applied. */
 struct paxos_mark reference_mark(const struct reference *r);
 void reference_sums(const struct reference *r, struct btree_sums *ret_sums);
 uint64_t reference_item_count(const struct reference *r);
@@ -102,21 +120,21 @@ TC_MUST_USE tc_err reference_bucket(struct reference *r, uint32_t bucket,
                                     void (*visit)(void *user, struct tc_slice key,
                                                   const struct btree_item_hash *hash),
                                     void *user);
-/* TC_ENOTFOUND if absent; the value is borrowed until the next call. */
+/* Look up a key. Returns TC_ENOTFOUND if it is absent. The value is valid until the next call. */
 TC_MUST_USE tc_err reference_get(struct reference *r, struct tc_slice key,
                                  struct tc_slice *ret_value);
-/* Visit the rows from key from up to, but without, key to (empty: to the end), in order. Keys and
- * values are borrowed for the call; an error ends the walk and is returned. */
+/* Visit the rows in [from, to) in key order; an empty `to` means no upper bound. Keys and values
+ * are valid only during the callback. If it returns an error, iteration stops with that error. */
 typedef tc_err reference_visit(void *user, struct tc_slice key, struct tc_slice value);
 TC_MUST_USE tc_err reference_rows(struct reference *r, struct tc_slice from, struct tc_slice to,
                                   reference_visit *visit, void *user);
-/* The row behind key, which is replaced; empty: the first row. The value is borrowed until the next
- * call. TC_EEND: there is none. */
+/* Advance *key to the next row, or to the first row if *key is empty. The value is valid until the
+ * next call. Returns TC_EEND if there are no more rows. */
 TC_MUST_USE tc_err reference_next(struct reference *r, struct tc_buf *key,
                                   struct tc_slice *ret_value);
-/* The log was ended by a split or merge: its groups hold the items from there on. */
+/* Return true if a split or merge ended this log, so that successor groups own the items. */
 bool reference_is_sealed(const struct reference *r);
-/* Those groups: two after a split, one after a merge; 0: none. */
+/* Return the successor groups: two after a split, one after a merge. Unused elements are 0. */
 void reference_successors(const struct reference *r, uint64_t ret_group_ids[2]);
 
 #endif

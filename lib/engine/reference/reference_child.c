@@ -1,4 +1,4 @@
-/* What a group becomes: a half of it after a SPLIT, or the whole of two after a MERGE. */
+/* Follows a group through a SPLIT into its children, or through a MERGE into the merged group. */
 #include "core/index/index_aux.h"
 #include "core/key/key.h"
 #include "engine/reference/reference_private.h"
@@ -7,9 +7,10 @@ static bool ends_with(const struct reference *r, uint16_t type) {
     return r->seal_index != 0 && r->seal_index == r->at.index && r->seal_type == type;
 }
 
-/* ---- splits: rows go where their home is (core/index) */
+/* ---- splits: each row goes to the child that owns its home key (see core/index) */
 
-/* Delete [from, to) where home says so: all, or what does not belong into [start, end). */
+/* Describes the deletion of the rows in [from, to). If by_home is set, rows are kept if they have
+ * no home key or if it is in [start, end). */
 struct sweep {
     struct tc_slice from;
     struct tc_slice to; /* empty: to the end */
@@ -37,7 +38,7 @@ static tc_err sweep(struct reference *r, const struct sweep *w) {
     return err == TC_EEND ? TC_OK : err;
 }
 
-/* Drop what belongs into [start, end). */
+/* Delete the rows that belong to the key range [start, end). */
 static tc_err drop_range(struct reference *r, struct tc_slice start, struct tc_slice end) {
     const struct tc_slice homes = index_key_after_homeless();
     struct btree_cursor c;
@@ -57,7 +58,7 @@ static tc_err drop_range(struct reference *r, struct tc_slice start, struct tc_s
         r, &(struct sweep){.from = tc_slice_cmp(start, homes) > 0 ? start : homes, .to = end});
 }
 
-/* Keep what belongs into [start, end). */
+/* Delete all rows except those that belong to the key range [start, end). */
 static tc_err keep_range(struct reference *r, struct tc_slice start, struct tc_slice end) {
     const struct tc_slice homes = index_key_after_homeless();
     const struct sweep homeless = {.to = homes, .by_home = true, .start = start, .end = end};
@@ -168,7 +169,7 @@ tc_err reference_unite(struct reference *left, struct reference *right, uint64_t
     *ret_ref = reference_beside(left, group_id);
     begin_at(*ret_ref, paxos_merged_base(&left->at, &right->at, group_id),
              right->times.write_ms > left->times.write_ms ? right->times : left->times);
-    (*ret_ref)->times.newest_ns = left->times.newest_ns; /* MERGE is later than both logs */
+    (*ret_ref)->times.newest_ns = left->times.newest_ns; /* the MERGE is the latest entry */
     return TC_OK;
 }
 

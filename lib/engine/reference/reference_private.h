@@ -1,4 +1,4 @@
-/* reference, inside: what one is, and what its files offer each other. */
+/* Private types and functions of the reference module. */
 #ifndef TC_ENGINE_REFERENCE_PRIVATE_H
 #define TC_ENGINE_REFERENCE_PRIVATE_H
 
@@ -9,7 +9,7 @@ enum {
     PROBLEM_BYTES = 160,
 };
 
-/* A tree in a scratch file, and how many references have their rows there. */
+/* A B-tree in a scratch file, shared by `uses` references. */
 struct reference_file {
     struct tc_fs *fs;
     struct btree *tree;
@@ -19,25 +19,25 @@ struct reference_file {
 
 struct reference {
     struct reference_file *file;
-    struct btree *tree; /* the file's */
+    struct btree *tree; /* same as file->tree */
     uint64_t group_id;
-    struct btree_sums others; /* what stood in the tree before it began */
+    struct btree_sums others; /* content sums of the rows that other groups had already stored */
     struct paxos_mark at;
     struct reference_times times;
-    struct tc_buf last_key; /* of the snapshot so far */
-    uint64_t seal_index;    /* of the entry that sealed this log; 0: none */
+    struct tc_buf last_key; /* last key loaded from the snapshot */
+    uint64_t seal_index;    /* index of the entry that ended this log; 0: none */
     uint16_t seal_type;
     uint64_t seal_group_ids[2]; /* SPLIT: both children; SEAL, MERGE: the merged group, 0 */
     struct tc_buf split_key;
-    uint64_t right_group_id; /* MERGE: the other one, and where it was sealed */
+    uint64_t right_group_id; /* MERGE: the right group and the position of its SEAL */
     struct paxos_mark right_at;
     char problem[PROBLEM_BYTES];
 };
 
-/* btree_put; pages go to the scratch file when there are too many. */
+/* Like btree_put, but writes a checkpoint and retries if there are too many dirty pages. */
 TC_MUST_USE tc_err reference__put(struct reference *r, struct tc_slice key, struct tc_slice value);
-/* All rows of right; those that say how far backfills are only if wanted, for they say nothing yet
- * of both groups together. */
+/* Copy all rows of right into left. Backfill progress rows are copied only if `backfills` is set,
+ * because the progress of one group does not apply to the merged group. */
 TC_MUST_USE tc_err reference__take_in(struct reference *left, struct reference *right,
                                       bool backfills);
 

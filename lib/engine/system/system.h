@@ -1,32 +1,38 @@
-/* system: the records of the system tables, as ordinary items of group 1
- * (docs/internals/contracts.md).
+/* system: the records of the system tables, stored as ordinary items in group 1 (see
+ * docs/internals/contracts.md).
  *
- * One record is one item of table id 1:
- *   k (S) partition key, the kind    n (S) sort key, the name
- *   v (N) version, rises with every change    d (B) packed protobuf, by kind
+ * Each record is one item in table 1, with these attributes:
+ *   k (S)  partition key: the kind of record
+ *   n (S)  sort key: the record's name
+ *   v (N)  version, which increases with every change
+ *   d (B)  data, usually a packed protobuf message
  *
- *   kind         name          d
- *   "table"      table name    TableDescriptor (table.proto)
- *   "partition"  group_id, 20 digits  Partition (common.proto): range and placement, written first
- *   "counter"    "id"          empty; v is the next free table or group id
- *   "lease"      "autoadmin"   holder's name; v rises while the holder lives
- *   "node"       node name     NodeMark (system.proto): what the operator said about it
- *   "move"       group_id, 20 digits  MoveOrder (system.proto)
- *   "reshape"    group_id, 20 digits  ReshapeOrder (system.proto): a split or merge, and how far it
- * is "dropped"    table id, 20 digits  empty; a table that was dropped while a node was silent
- *   "count"      table id, 20 digits  TableCount (system.proto): what the table holds
- *   "directory"  "nodes"       Directory (storage.proto) as last published; v is its version
- *   "level"      "formats"     empty; v is the level of the formats that may be written
- *   "backup"     id            BackupRecord (recovery.proto)
- *   "window"     table id, 20 digits  WindowCheck: the last test restore from its recovery window
- *   "export"     id            ExportRecord
- *   "import"     id            ImportRecord; an id is "<created_ms>-<8 hex digits>"
- *   "job"        kind/hash     holder of a long job's lease (docs/internals/protocols/jobs.md)
- *   "worker"     "archive"     holder of the global job lease that older scrubbers use
- *   "service"    "backup"      name of the first tercet-backup; scrubbers leave the jobs to it
+ * Group and table ids in names are written as 20 digits. The id of a backup, export or import has
+ * the form "<created_ms>-<8 hex digits>".
  *
- * Every write is conditional on the version that the writer read, so that two writers never undo
- * each other. Pure but for heap buffers; decoded slices borrow from the item.
+ *   kind         name         data
+ *   "table"      table name   TableDescriptor (table.proto)
+ *   "partition"  group id     Partition (common.proto): range and placement, written first
+ *   "counter"    "id"         empty; v is the next unused table or group id
+ *   "lease"      "autoadmin"  the holder's name; the holder keeps incrementing v
+ *   "node"       node name    NodeMark (system.proto): the operator's settings for the node
+ *   "move"       group id     MoveOrder (system.proto)
+ *   "reshape"    group id     ReshapeOrder (system.proto): a split or merge and its progress
+ *   "dropped"    table id     empty; the table was dropped while a node was unreachable
+ *   "count"      table id     TableCount (system.proto): item count and size
+ *   "directory"  "nodes"      the last published Directory (storage.proto); v is its version
+ *   "level"      "formats"    empty; v is the highest format level that may be written
+ *   "backup"     id           BackupRecord (recovery.proto)
+ *   "window"     table id     WindowCheck: the last test restore from the recovery window
+ *   "export"     id           ExportRecord
+ *   "import"     id           ImportRecord
+ *   "job"        kind/hash    holder of a job lease (docs/internals/protocols/jobs.md)
+ *   "worker"     "archive"    holder of the global job lease that older scrubbers use
+ *   "service"    "backup"     name of the first tercet-backup; scrubbers leave the jobs to it
+ *
+ * Every write is conditional on the version that the writer read, so concurrent writers cannot
+ * overwrite each other's changes. The functions are pure, except that they allocate buffers.
+ * Decoded slices point into the item.
  */
 #ifndef TC_ENGINE_SYSTEM_H
 #define TC_ENGINE_SYSTEM_H
@@ -40,10 +46,10 @@ enum {
     SYSTEM_TABLE_ID = 1,
     SYSTEM_NAME_BYTES_MAX = API_NAME_BYTES_MAX,
     SYSTEM_FORMAT_LEVEL =
-        3, /* of the newest formats that this build reads: docs/internals/formats */
+        3, /* newest format level that this build reads; see docs/internals/formats */
 };
 
-/* Tables of the cluster's own: their names begin so, and ListTables leaves them out. */
+/* Name prefix of the cluster's internal tables. ListTables omits them. */
 #define SYSTEM_TABLE_PREFIX "tercet-canary-"
 /* Holds the claims of ClientRequestTokens (docs/internals/protocols/transactions.md). */
 #define SYSTEM_TOKEN_TABLE SYSTEM_TABLE_PREFIX "txn.tokens"
@@ -82,14 +88,15 @@ bool system_key_is_of(struct tc_slice key, const char *kind);
 void system_kind_range(const char *kind, struct tc_buf *start, struct tc_buf *end);
 /* Append the encoded item. */
 void system_item(struct tc_buf *out, const struct system_record *r);
-/* TC_ECORRUPT: not a record. The item must have passed item_check. */
+/* Decode an item that has passed item_check. Returns TC_ECORRUPT if it is not a system record. */
 TC_MUST_USE tc_err system_decode(struct tc_slice item, struct system_record *ret_record);
-/* The next page of records begins after last_key, which replaces `after` (empty: from the start).
- *   Errors  TC_ECORRUPT  last_key does not lie beyond `after`: the same page would be read for
- * ever; `after` is as it was
+/* Advance the pagination cursor `after` to last_key. An empty cursor means the first page.
+ *   Errors   TC_ECORRUPT  last_key is not greater than `after`, so the caller would read the same
+ *                         page forever; `after` is unchanged
  */
 TC_MUST_USE tc_err system_page_next(struct tc_buf *after, struct tc_slice last_key);
-/* Append the condition program "no such record" (version 0) or "its version is this one". */
+/* Append a compiled condition that requires the record to have this version or, if version is 0,
+ * not to exist. */
 void system_condition(struct tc_buf *out, uint64_t version);
 
 #endif

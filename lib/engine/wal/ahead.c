@@ -37,7 +37,7 @@ struct tc_slice wal__ahead_read(struct wal *w, uint32_t slot, uint64_t from, uin
     uint64_t size = w->opts.segment_bytes - start;
     if (size > WAL_AHEAD_BYTES)
         size = WAL_AHEAD_BYTES;
-    /* A piece of the segment that another thread writes to now must not be touched. */
+    /* Do not read ahead in a segment that another thread is writing. */
     bool writing = w->batch_out && w->batch.slot == slot;
     if (writing || from + len > start + size)
         return TC_SLICE_EMPTY;

@@ -60,13 +60,14 @@ static tc_err check_record(const struct wal_record *rec, const struct tc_blob *b
     return len <= WAL_BODY_BYTES_MAX ? TC_OK : TC_EINVAL;
 }
 
-/* Segments that a queue of more than one batch may begin: two in a row hold more than one does. */
+/* Return an upper bound on the new segments that `bytes` of queued batches need. Any two
+ * consecutive segments together hold more than one segment's capacity. */
 static uint64_t segments_for(const struct wal *w, uint64_t bytes) {
     return 1 + 2 * bytes / (w->opts.segment_bytes - WAL_BLOCK_BYTES);
 }
 
-/* Will the queue with this much more in it find segments? Ordinary records leave two unused so that
- * states, trimming and copying forward can always go on. */
+/* Check that there is segment space for the queue plus extra_bytes. Non-urgent records must leave
+ * two segments unused, so that state records, trimming and copy-forward can always proceed. */
 static tc_err check_space(struct wal *w, uint64_t extra_bytes, bool urgent) {
     uint64_t batch = wal__batch_bytes(w->queue.count + 1, w->queue.bytes + extra_bytes);
     if (wal__batch_bytes(1, extra_bytes) > w->opts.segment_bytes - WAL_BLOCK_BYTES)
@@ -92,7 +93,8 @@ static tc_err enqueue(struct wal *w, const struct wal_record *rec, struct tc_blo
         .place = {.slot = WAL_NOWHERE},
         .body_len = (uint32_t)tc_blob_slice(body).len,
     };
-    /* Before the index changes: what this record supersedes is needed until this lsn is durable. */
+    /* Assign the lsn before updating the index, because a record that this one supersedes must be
+     * kept until this lsn is durable. */
     w->last_lsn++;
     tc_err err = wal__index_add(&w->index, &n, body);
     if (err != TC_OK) {

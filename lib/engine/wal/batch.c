@@ -19,7 +19,7 @@ static bool memory_fits(struct wal *w, uint64_t bytes) {
     return true;
 }
 
-/* The newest segment takes the batch, or a new one begins. */
+/* Use the current segment if the batch fits, and otherwise start a new one. */
 static tc_err choose_segment(struct wal *w, uint64_t batch_bytes) {
     struct wal_batch *b = &w->batch;
     struct wal_slot *s = wal__current(w);
@@ -110,7 +110,8 @@ struct wal_batch *wal_batch_take(struct wal *w) {
     b->last_lsn = b->queue.records[b->queue.count - 1].lsn;
     TC_ASSERT(b->first_lsn == w->durable_lsn + 1);
     if (!memory_fits(w, bytes) || choose_segment(w, bytes) != TC_OK) {
-        /* Appends check for space, so only memory can fail here; durability is then over. */
+        /* Appends reserve disk space, so only memory allocation can fail here. The queued records
+         * can then never become durable. */
         w->failed = true;
         return NULL;
     }
@@ -149,7 +150,7 @@ static tc_err encode_record(const struct wal_batch *b, const struct wal_queued *
     wal__header_encode(&h, to);
     if (body.len > 0)
         memcpy(to + WAL_HEADER_BYTES, body.data, body.len);
-    /* Checked on the copy that is written: memory that rotted while it waited is not logged. */
+    /* Verify the copy that will be written, to catch memory corruption while it was queued. */
     uint32_t crc = tc_crc32c(0, to + WAL_HEADER_BYTES, body.len);
     return crc == q->rec.body_crc ? TC_OK : TC_ECORRUPT;
 }
@@ -160,7 +161,8 @@ static tc_err begin_segment(struct wal_batch *b) {
     TC_ASSERT(b->file != NULL);
     memset(b->memory, 0, WAL_BLOCK_BYTES);
     wal__segment_encode(&b->header, b->memory);
-    /* Durable before any batch: a half-written batch must never be read under the old number. */
+    /* The header must be durable before any batch. Otherwise recovery could read a partly written
+     * batch under the segment's old sequence number. */
     return tc_file_write_at(b->file, 0, b->memory, WAL_BLOCK_BYTES);
 }
 
@@ -174,11 +176,11 @@ tc_err wal_batch_write(struct wal_batch *b) {
     encode_frame(b, b->memory + b->frame.tail_offset, WAL_FRAME_TAIL);
     tc_err err = tc_file_write_at(b->file, b->frame.batch_offset, b->memory, b->frame.batch_bytes);
     if (TC_MUTANT("retry-failed-sync") && err == TC_EIO)
-        err = tc_file_sync(b->file); /* the second sync says yes, the pages are gone */
+        err = tc_file_sync(b->file); /* the retry succeeds although the data is lost */
     TC_TRY(err);
     uint8_t mark[WAL_MARK_BYTES];
     wal__mark_encode(b->last_lsn, b->store_uuid, mark);
-    /* The mark may lag, so a mark that cannot be written changes nothing. */
+    /* The mark is allowed to lag behind the log, so a failure to write it is harmless. */
     TC_IGNORE(tc_file_write_at(b->mark, b->mark_offset, mark, sizeof mark));
     return TC_OK;
 }

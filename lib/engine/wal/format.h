@@ -1,30 +1,41 @@
-/* wal format: the bytes of segments, frames, records and marks, both ways. No I/O.
+/* Encoding and decoding of WAL segments, frames, records and the mark file. The functions are pure.
+ * Decoders accept untrusted bytes and return false if they are invalid.
  *
- *   segment   block 0 (4096 bytes): the header below, zeros
- *             from 4096 on: batches, each a multiple of 4096 bytes, to the segment's end
- *   header    offset  0  u64  magic "TERCWAL1"
- *                     8  u32  CRC32C of bytes 12..79
- *                    12  u32  version 1
- *                    16  u32  seq: number of the segment, the generation of its records
- *                    20  u32  oldest seq still needed when this segment began
- *                    24  u64  first lsn
- *                    32  u64  first lsn of the oldest segment
- *                    40  u64  durable lsn when this segment began
- *                    48  u64  segment bytes
- *                    56  16 bytes store uuid
- *                    72  u64  zero
- *             It fits one 512-byte sector, so a crash leaves the old one or the new one.
- *   batch     head frame, records (each at a multiple of 8), zeros, tail frame at a multiple of
- * 512, zeros to a multiple of 4096. The frames are records of type WAL_FRAME_HEAD / _TAIL with
- * group 0, whose lsn is the first of the batch. Both have the same body: frame     offset  0  u64
- * offset of the batch in the segment 8  u32  batch bytes 12  u32  record count, at least 1 16  u64
- * durable lsn before this batch 24  u64  first lsn of the oldest segment 32  u32  oldest seq 36 u32
- * offset of the tail frame in the batch 40  per record 48 bytes: u64 group_id, u64 idx, u64 ballot,
- * u64 chain, u32 offset in the batch, u32 body length, u32 body CRC32C, u16 type, u16 flags mark a
- * file of two slots (0 and 4096), written in turn, never synced; it may only lag: u32 magic "TMRK",
- * u32 CRC32C of bytes 8..31, u64 durable lsn, 16 bytes store uuid
+ * A segment starts with a 4096-byte block that holds the segment header and zeros. Batches follow,
+ * each a multiple of 4096 bytes.
  *
- * Pure. Decoders take untrusted bytes and answer false.
+ * The segment header fits in one 512-byte sector, so a crash cannot tear it:
+ *    0  u64  magic "TERCWAL1"
+ *    8  u32  CRC32C of bytes 12..79
+ *   12  u32  version 1
+ *   16  u32  seq: the segment's sequence number, which is the generation of its records
+ *   20  u32  oldest seq still needed when this segment was started
+ *   24  u64  first lsn
+ *   32  u64  first lsn of the oldest segment
+ *   40  u64  durable lsn when this segment was started
+ *   48  u64  segment size in bytes
+ *   56  16 bytes: store uuid
+ *   72  u64  zero
+ *
+ * A batch consists of a head frame, the records (8-byte aligned) and a tail frame (512-byte
+ * aligned), padded with zeros. The frames are records of type WAL_FRAME_HEAD and WAL_FRAME_TAIL,
+ * with group 0 and the first lsn of the batch. Both have the same body:
+ *    0  u64  offset of the batch in the segment
+ *    8  u32  batch size in bytes
+ *   12  u32  record count, at least 1
+ *   16  u64  durable lsn before this batch
+ *   24  u64  first lsn of the oldest segment
+ *   32  u32  oldest seq
+ *   36  u32  offset of the tail frame in the batch
+ *   40  48 bytes per record: u64 group_id, u64 idx, u64 ballot, u64 chain, u32 offset in the batch,
+ *       u32 body length, u32 body CRC32C, u16 type, u16 flags
+ *
+ * The mark file records a lower bound on the durable lsn. It has two slots, at offsets 0 and 4096,
+ * which are written alternately and never synced:
+ *    0  u32  magic "TMRK"
+ *    4  u32  CRC32C of bytes 8..31
+ *    8  u64  durable lsn
+ *   16  16 bytes: store uuid
  */
 #ifndef TC_ENGINE_WAL_FORMAT_H
 #define TC_ENGINE_WAL_FORMAT_H
@@ -49,7 +60,8 @@ struct wal_header {
     uint32_t gen;
 };
 
-/* No log gets there; a larger number is damage, and batches that follow it would not be found. */
+/* No real log reaches this lsn. A larger value is treated as corruption, because recovery could not
+ * find the batches that follow it. */
 #define WAL_FIRST_LSN_MAX (UINT64_MAX / 4)
 
 struct wal_segment_header {
@@ -70,7 +82,7 @@ struct wal_frame {
     uint64_t oldest_lsn;
     uint32_t oldest_seq;
     uint32_t tail_offset;
-    struct tc_slice items; /* decoded frames: a view */
+    struct tc_slice items; /* after decoding, points into the frame body */
 };
 
 struct wal_frame_item {
@@ -83,12 +95,12 @@ static inline uint64_t wal__align(uint64_t n, uint64_t to) {
     return (n + to - 1) / to * to;
 }
 
-/* Bytes that a batch of count records with this sum of padded record sizes takes. */
+/* Return the size of a batch of `count` records whose padded sizes add up to records_bytes. */
 uint64_t wal__batch_bytes(uint64_t count, uint64_t records_bytes);
 
 void wal__header_encode(const struct wal_header *h, uint8_t to[WAL_HEADER_BYTES]);
 bool wal__header_decode(const uint8_t from[WAL_HEADER_BYTES], struct wal_header *ret_header);
-/* A whole record at the beginning of bytes: header and body checked. */
+/* Decode the record at the start of bytes, verifying the header and body checksums. */
 bool wal__record_decode(struct tc_slice bytes, struct wal_header *ret_header,
                         struct tc_slice *ret_body);
 
@@ -98,7 +110,7 @@ bool wal__segment_decode(const uint8_t from[WAL_SEGMENT_HEADER_BYTES],
 
 void wal__frame_encode(const struct wal_frame *f, uint8_t to[WAL_FRAME_FIXED_BYTES]);
 void wal__frame_item_encode(const struct wal_frame_item *i, uint8_t to[WAL_FRAME_ITEM_BYTES]);
-/* A frame body, with every offset and length inside it checked against segment_bytes. */
+/* Decode a frame body, checking all its offsets and lengths against segment_bytes. */
 bool wal__frame_decode(struct tc_slice body, uint64_t segment_bytes, struct wal_frame *ret_frame);
 struct wal_frame_item wal__frame_item(const struct wal_frame *f, uint32_t index);
 

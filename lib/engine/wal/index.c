@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 enum {
-    ITEMS_KEPT = 64,  /* never fewer slots than these */
-    SHRINK_SHARE = 8, /* in use, of all slots: below that most are given back */
+    ITEMS_KEPT = 64,  /* arrays up to this capacity are never shrunk */
+    SHRINK_SHARE = 8, /* shrink an array that is less than 1/SHRINK_SHARE full */
 };
 
 struct wal_group_index *wal__index_group(const struct wal_index *x, uint64_t group_id) {
@@ -86,7 +86,7 @@ static void cut_from(struct wal_index *x, struct wal_group_index *g, size_t at) 
     g->count = at;
 }
 
-/* Of thousands of groups few are busy at a time, and what the others held once is given back. */
+/* Release unused capacity. A store has thousands of groups, and few are busy at any time. */
 static void shrink(struct wal_group_index *g) {
     if (g->cap <= ITEMS_KEPT || g->count >= g->cap / SHRINK_SHARE)
         return;
@@ -157,9 +157,9 @@ static tc_err add_in_place(struct wal_index *x, struct wal_group_index *g, const
     if (!same && !n->recovering)
         return TC_ENOTFOUND;
     if (old && !same)
-        return TC_OK; /* replaced since; only a log with lost records can show this */
+        return TC_OK; /* already replaced; possible only if the log has lost records */
     if (old && n->faulty && !old->entry.faulty)
-        return TC_OK; /* the copy rotted, what it copied is intact */
+        return TC_OK; /* the copy is damaged, but the original is intact */
     struct wal_item item = item_of(n, body);
     count_in(x, &item);
     if (old) {
@@ -174,8 +174,8 @@ static tc_err add_in_place(struct wal_index *x, struct wal_group_index *g, const
 static void add_entry(struct wal_index *x, struct wal_group_index *g, const struct wal_new *n,
                       struct tc_blob *body) {
     uint64_t last = g->count ? g->items[g->head + g->count - 1].entry.idx : 0;
-    /* While recovering, a gap may only wait for copies that come later in the log; what stays below
-     * the last gap is dropped by wal__index_settle. */
+    /* During recovery, keep the entries below a gap, because in-place copies later in the log may
+     * fill it. wal__index_settle drops whatever remains below the last gap. */
     if (!n->recovering && g->count && n->rec.idx > last && n->rec.idx - last > 1)
         cut_from(x, g, 0);
     else

@@ -1,9 +1,9 @@
-/* wal index: which record of a group is live, and where it is. No I/O.
+/* The WAL's in-memory index, which tracks each group's live records and their locations. No I/O.
  *
- * One function, wal__index_add, gives a record its meaning (see wal.h), for appends and for
- * recovery alike, so that what a restart rebuilds is what was there before.
- * Invariant: a group's items are sorted by index; without gaps once wal__index_settle ran.
- * Memory: heap. One owner, one thread.
+ * Appends and recovery both apply records through wal__index_add (see wal.h for the rules), so a
+ * restart rebuilds the same index.
+ * Invariant: a group's items are sorted by log index, and have no gaps after wal__index_settle.
+ * Memory: heap. Threads: the owner thread only.
  */
 #ifndef TC_ENGINE_WAL_INDEX_H
 #define TC_ENGINE_WAL_INDEX_H
@@ -11,12 +11,12 @@
 #include "base/map.h"
 #include "engine/wal/wal.h"
 
-/* Slot of a record that is not laid out yet. */
+/* The slot number of a record that is queued and has no location on disk yet. */
 #define WAL_NOWHERE UINT32_MAX
 
 struct wal_place {
     uint32_t slot;
-    uint32_t offset; /* of the record header in the segment */
+    uint32_t offset; /* offset of the record header in the segment */
 };
 
 struct wal_item {
@@ -30,7 +30,7 @@ struct wal_state_item {
     struct wal_place place;
     struct wal_record rec;
     struct tc_blob *body; /* always in memory; NULL: empty */
-    bool lost;            /* the newest one is damaged */
+    bool lost;            /* the newest record of this type is damaged */
 };
 
 struct wal_group_index {
@@ -45,7 +45,7 @@ struct wal_group_index {
 struct wal_index {
     struct tc_map groups; /* group_id -> wal_group_index */
     uint64_t cached_bytes;
-    /* A record stopped living at its place (called when the place is not WAL_NOWHERE). */
+    /* Called when a record on disk stops being live (released) or becomes live (occupied). */
     void (*released)(void *user, struct wal_place place);
     void (*occupied)(void *user, struct wal_place place);
     void *user;
@@ -57,32 +57,33 @@ struct wal_new {
     struct wal_place place;
     uint32_t body_len;
     bool faulty;
-    bool recovering; /* in-place copies may come before or without what they copy */
+    bool recovering; /* an in-place copy may appear without its original */
 };
 
 void wal__index_deinit(struct wal_index *x);
 struct wal_group_index *wal__index_group(const struct wal_index *x, uint64_t group_id);
 struct wal_item *wal__index_find(struct wal_group_index *g, uint64_t idx);
-/* Enter a record; takes a reference on body when it keeps it.
- *   Errors  TC_ENOTFOUND  in place, not recovering, and no such entry */
+/* Apply a record to the index. Takes a reference to body if the index keeps it.
+ *   Errors   TC_ENOTFOUND  an in-place record matches no entry (except during recovery)
+ */
 TC_MUST_USE tc_err wal__index_add(struct wal_index *x, const struct wal_new *n,
                                   struct tc_blob *body);
-/* A queued record got its place. */
+/* Record the disk location that was assigned to a queued record. */
 void wal__index_place(struct wal_index *x, const struct wal_record *rec, uint64_t lsn,
                       struct wal_place place);
 void wal__index_forget(struct wal_index *x, uint64_t group_id);
 void wal__index_trim(struct wal_index *x, uint64_t group_id, uint64_t idx);
 void wal__index_uncache(struct wal_index *x, struct wal_item *item);
-/* Recovery is over: what stands below a gap was trimmed before the crash. */
+/* Finish recovery by dropping entries below a gap, which had been trimmed before the crash. */
 void wal__index_settle(struct wal_index *x);
-/* Every group_id, ascending; the caller frees. */
+/* Return all group ids in ascending order. The caller frees the array. */
 uint64_t *wal__index_group_ids(const struct wal_index *x, size_t *ret_count);
 
 static inline bool wal__is_state(uint16_t type) {
     return type >= WAL_HARDSTATE && type < WAL_HARDSTATE + WAL_STATE_TYPES;
 }
 
-/* What a cached body counts against the cache bound. */
+/* Return the bytes that a cached body counts against the cache limit. */
 static inline uint64_t wal__body_cost(uint32_t len) {
     return (uint64_t)len + 64;
 }

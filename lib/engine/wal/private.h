@@ -1,6 +1,13 @@
-/* wal: what its files share. segment.c owns slots, append.c the queue, batch.c the write path,
- * scan.c and recover.c recovery, read.c reading and the cache, space.c reuse of segments, wal.c
- * open and close. */
+/* Private types and functions of the WAL.
+ *
+ *   wal.c      opening and closing
+ *   segment.c  segment files and their slots
+ *   append.c   the append queue
+ *   batch.c    writing batches
+ *   read.c     reading entries and caching their bodies; ahead.c adds read-ahead
+ *   space.c    reusing segments
+ *   recover.c  recovery, using the segment scanner in scan.c
+ */
 #ifndef TC_ENGINE_WAL_PRIVATE_H
 #define TC_ENGINE_WAL_PRIVATE_H
 
@@ -9,20 +16,20 @@
 
 enum wal_slot_state {
     WAL_SLOT_ABSENT, /* no such file yet */
-    WAL_SLOT_FREE,   /* allocated, nothing needed in it */
+    WAL_SLOT_FREE,   /* the file is allocated and holds no needed records */
     WAL_SLOT_LIVE,
 };
 
-/* One file seg-NNNN. */
+/* A slot is one segment file, seg-NNNN, which is reused for successive segments. */
 struct wal_slot {
     enum wal_slot_state state;
     struct tc_file *file; /* NULL: absent */
     uint32_t seq;
     uint64_t first_lsn;
     uint64_t size_bytes;
-    uint64_t append_offset; /* end of the last batch laid out */
-    uint64_t live_count;    /* index records here */
-    uint64_t dead_lsn;      /* reusable once this is durable, if live_count is 0 */
+    uint64_t append_offset; /* where the next batch starts */
+    uint64_t live_count;    /* number of live records in this segment */
+    uint64_t dead_lsn;      /* if live_count is 0, reusable once this lsn is durable */
 };
 
 struct wal_queued {
@@ -36,7 +43,7 @@ struct wal_queue {
     struct wal_queued *records;
     size_t count;
     size_t cap;
-    uint64_t bytes; /* padded records */
+    uint64_t bytes; /* total size of the records, with padding */
 };
 
 struct wal_cached {
@@ -45,7 +52,8 @@ struct wal_cached {
     uint64_t lsn;
 };
 
-/* Ring of bodies in memory, oldest first; entries whose body went otherwise are skipped. */
+/* A ring of the cached entry bodies, oldest first. Elements whose body was already dropped are
+ * skipped. */
 struct wal_cache {
     struct wal_cached *ring;
     size_t head;
@@ -53,13 +61,12 @@ struct wal_cache {
     size_t cap;
 };
 
-/* The piece of a segment that was read last: neighbours of a record are often wanted next
- * (recovery, catching up, archiving), and one large direct read costs hardly more than a small one.
- */
+/* The read-ahead buffer. Recovery, catch-up and archiving usually read adjacent records, and a
+ * large direct read costs little more than a small one. */
 struct wal_ahead {
     uint8_t *memory; /* aligned, WAL_AHEAD_BYTES; NULL until the first read */
     uint32_t slot;
-    uint32_t seq; /* of the segment that was there; 0: nothing */
+    uint32_t seq; /* sequence number of the buffered segment; 0: the buffer is empty */
     uint64_t from;
     uint64_t len;
 };
@@ -71,7 +78,7 @@ struct wal_batch {
     uint64_t first_lsn;
     uint64_t last_lsn;
     uint32_t slot;
-    struct tc_file *file; /* NULL: create it; done takes it over */
+    struct tc_file *file; /* NULL: the writer creates it, and wal_batch_done adopts it */
     bool begins_segment;
     struct wal_segment_header header;
     char path[TC_FS_PATH_MAX];
@@ -79,7 +86,7 @@ struct wal_batch {
     struct tc_fs *fs;
     struct tc_file *mark;
     uint64_t mark_offset;
-    uint8_t *memory; /* aligned, the log's, used by the one batch that is out */
+    uint8_t *memory; /* aligned write buffer, reused by each batch */
     uint64_t memory_bytes;
     uint8_t store_uuid[16];
 };
@@ -98,7 +105,7 @@ struct wal {
     uint32_t order_count;
     uint32_t *free; /* free slots, to be used in this order */
     uint32_t free_count;
-    bool has_current; /* the newest live slot takes appends */
+    bool has_current; /* the newest live slot accepts appends */
     uint32_t last_seq;
     uint64_t last_lsn;
     uint64_t durable_lsn;
@@ -109,8 +116,8 @@ struct wal {
     struct tc_file *mark;
     uint64_t mark_turn;
     bool failed;
-    bool any_faulty;  /* groups must be searched for damaged entries */
-    bool grow_failed; /* the last try to make a segment ahead found no space */
+    bool any_faulty;  /* some group may have damaged entries */
+    bool grow_failed; /* the last attempt to preallocate a segment failed */
 };
 
 struct wal_prepare {
@@ -127,16 +134,16 @@ struct wal_prepare {
 TC_MUST_USE tc_err wal__slots_init(struct wal *w);
 void wal__slots_deinit(struct wal *w);
 void wal__slot_path(const struct wal *w, uint32_t slot, char *to, size_t cap);
-/* Create, prewrite and name durably one segment file. */
+/* Create and preallocate a segment file, and sync its directory. */
 TC_MUST_USE tc_err wal__segment_create(struct tc_fs *fs, const char *dir, const char *path,
                                        uint64_t bytes, struct tc_file **ret_file);
-/* Remove a slot's file: unfinished, or of another size than segments have now. */
+/* Remove a slot's file, because it is incomplete or does not have the configured size. */
 void wal__slot_discard(struct wal *w, uint32_t slot);
 void wal__slot_free(struct wal *w, uint32_t slot);
-/* The next slot to begin a segment in: a free one, else an absent one; WAL_NOWHERE: none. */
+/* Return a slot for a new segment: a free one, else one without a file, else WAL_NOWHERE. */
 uint32_t wal__slot_next(struct wal *w);
-/* On a nearly full disk, allocate the segment of the first batch now, because a batch that cannot
- * create its segment makes the log fail. No space is not an error; it sets grow_failed. */
+/* If the disk is nearly full, allocate the first batch's segment now, because the log fails if a
+ * batch cannot create its segment. Running out of space here only sets grow_failed. */
 TC_MUST_USE tc_err wal__slot_reserve(struct wal *w);
 uint32_t wal__slots_unused(const struct wal *w);
 struct wal_slot *wal__current(struct wal *w);
@@ -152,16 +159,16 @@ void wal__cache_shrink(struct wal *w);
 void wal__cache_deinit(struct wal *w);
 
 /* ---- ahead.c */
-/* The bytes [from, from + len) of a slot out of the piece read last, which is read anew around them
- * if need be or when fresh is set. Empty: not possible here (too long, being written, unreadable);
- * the caller reads them alone. */
+/* Return the bytes [from, from + len) of a slot from the read-ahead buffer, refilling it if
+ * necessary or if `fresh` is set. Returns an empty slice if the range does not fit, is being
+ * written or is unreadable; the caller must then read it directly. */
 struct tc_slice wal__ahead_read(struct wal *w, uint32_t slot, uint64_t from, uint64_t len,
                                 bool fresh);
 void wal__ahead_deinit(struct wal *w);
 
 /* append.c */
 void wal__queue_clear(struct wal_queue *q);
-/* Leave one batch in q, at least a record, and move what is behind it to rest. */
+/* Keep one batch of records (at least one record) in q, and move the others to `rest`. */
 void wal__queue_split(struct wal_queue *q, uint64_t batch_max_bytes, struct wal_queue *rest);
 void wal__queue_deinit(struct wal_queue *q);
 

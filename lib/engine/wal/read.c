@@ -15,8 +15,9 @@ static struct wal_item *cached_item(struct wal *w, const struct wal_cached *c) {
     return item && item->entry.lsn == c->lsn && item->body ? item : NULL;
 }
 
-/* Entries of busy groups were trimmed behind those of quiet ones, which stay: the ring is as long
- * as twice what is in memory, not as all that was written since the oldest of it. */
+/* Rebuild the ring without its stale elements. Old entries of idle groups can stay at the front
+ * while later ones are trimmed, so the ring would otherwise grow with everything written since. The
+ * new capacity is twice the number of cached bodies. */
 static void ring_make_room(struct wal *w) {
     struct wal_cache *c = &w->cache;
     size_t kept = 0;
@@ -49,7 +50,7 @@ void wal__cache_shrink(struct wal *w) {
         const struct wal_cached *oldest = &c->ring[c->head];
         struct wal_item *item = cached_item(w, oldest);
         bool over = w->index.cached_bytes > w->opts.cache_max_bytes;
-        /* What is not durable has no other place to be read from. */
+        /* A body that is not durable yet cannot be evicted, because this is its only copy. */
         if (item && (!over || oldest->lsn > w->durable_lsn))
             return;
         if (item)
@@ -90,7 +91,8 @@ static bool is_expected(const struct wal_header *h, uint64_t group_id, const str
            h->body_len == e->body_len;
 }
 
-/* The body of the record that stands somewhere in bytes, if it is the one expected. */
+/* Copy the item's body out of `bytes`, which starts at segment offset `from`. Returns false if the
+ * record there is invalid or is not the expected one. */
 static bool take_body(const struct wal *w, uint64_t group_id, const struct wal_item *item,
                       struct tc_slice bytes, uint64_t from, struct tc_blob **ret_body) {
     struct wal_header h;
@@ -116,8 +118,8 @@ static tc_err read_alone(struct wal *w, uint64_t group_id, const struct wal_item
     return err == TC_EEND ? TC_ECORRUPT : err;
 }
 
-/* From the piece read last, which may be older than the record, or wrong: so once more, then alone,
- * and only that reading decides that the record is damaged. */
+/* Try the read-ahead buffer, which may be stale, then a refilled buffer, and then a direct read.
+ * Only a failed direct read means that the record is damaged. */
 static tc_err read_record(struct wal *w, uint64_t group_id, const struct wal_item *item,
                           struct tc_blob **ret_body) {
     uint32_t slot = item->place.slot;
@@ -149,7 +151,7 @@ tc_err wal_read(struct wal *w, uint64_t group_id, uint64_t idx, struct tc_blob *
     }
     TC_ASSERT(item->place.slot != WAL_NOWHERE && item->entry.lsn <= w->durable_lsn);
     tc_err err = read_record(w, group_id, item, ret_body);
-    /* What cannot be read is as good as damaged: a copy written elsewhere cures both. */
+    /* Treat an unreadable record as damaged, because rewriting it elsewhere repairs both cases. */
     if (err == TC_EIO)
         err = TC_ECORRUPT;
     if (err == TC_ECORRUPT) {

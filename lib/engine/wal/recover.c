@@ -10,7 +10,8 @@ struct found_segment {
     uint32_t slot;
     uint32_t seq;
     uint64_t first_lsn;
-    struct wal_segment_header header; /* seq 0: damaged, the two above are from the first batch */
+    /* Zeroed if damaged; seq and first_lsn then come from the first batch. */
+    struct wal_segment_header header;
 };
 
 struct recovery {
@@ -21,8 +22,8 @@ struct recovery {
     uint32_t oldest_seq;
     uint64_t oldest_lsn;
     uint64_t mark_lsn;
-    uint32_t scanning; /* slot */
-    bool keep;         /* bodies of the segment being scanned stay in memory */
+    uint32_t scanning; /* the slot being scanned */
+    bool keep;         /* cache the entry bodies of the segment being scanned */
 };
 
 static void read_mark(struct recovery *r) {
@@ -45,7 +46,7 @@ static void note(struct recovery *r, const struct found_segment *f) {
         r->oldest_lsn = f->header.oldest_lsn;
 }
 
-/* Never written to, as far as its first blocks tell. */
+/* Return true if the first two blocks are zero, meaning that the segment was never written. */
 static bool is_blank(struct wal_scan *scan) {
     if (tc_file_read_at(scan->file, 0, scan->bytes, 2 * WAL_BLOCK_BYTES) != TC_OK)
         return false;
@@ -75,8 +76,8 @@ static tc_err identify(struct recovery *r, uint32_t slot) {
         f.header = (struct wal_segment_header){0};
         note(r, &f);
     } else if (s->size_bytes != w->opts.segment_bytes || !is_blank(scan)) {
-        /* Batches behind a damaged beginning could pass for the next ones of a log that begins anew
-         * in this file under the same number. */
+        /* The start of the file is damaged, so discard it. If it were reused with the same sequence
+         * number, its old batches could be mistaken for new ones. */
         wal__slot_discard(w, slot);
     } else {
         wal__slot_free(w, slot);
@@ -99,7 +100,7 @@ static tc_err open_slot(struct recovery *r, uint32_t slot) {
         wal__slot_discard(w, slot);
         return TC_OK;
     }
-    /* What the scan reads must be on the medium, not only in this machine's memory. */
+    /* Sync first, so that recovery does not rely on data that is only in the page cache. */
     TC_TRY(tc_file_sync(s->file));
     if (s->size_bytes > r->scan.capacity_bytes) {
         wal__scan_deinit(&r->scan);
@@ -114,7 +115,7 @@ static int by_seq(const void *a, const void *b) {
     return (left > right) - (left < right);
 }
 
-/* Segments that the log had finished with go to the front of the free ones, oldest first. */
+/* Move the segments that the log no longer needed to the front of the free list, oldest first. */
 static void drop_finished(struct recovery *r) {
     struct wal *w = r->w;
     qsort(r->segments, r->count, sizeof *r->segments, by_seq);
@@ -148,8 +149,9 @@ static void visit(void *user, const struct wal_scanned *s) {
         .faulty = s->faulty,
         .recovering = true,
     };
-    /* States are few and always kept. The newest entries are what applying, request ids and peers
-     * want next, and each group wants its own: from the disk they would be read once per group. */
+    /* State records are few and always stay in memory. The newest entries are cached too, because
+     * applying, request deduplication and peers will need them next. Otherwise each group would
+     * read the same part of the log from disk again. */
     bool state = wal__is_state(s->rec.type);
     bool keep = (state || r->keep) && !s->faulty && s->body.len > 0;
     struct tc_blob *body = keep ? tc_blob_dup(s->body) : NULL;
@@ -167,7 +169,7 @@ static tc_err scan_one(struct recovery *r, uint32_t at) {
     uint64_t end_lsn = newest ? UINT64_MAX : r->segments[at + 1].first_lsn;
     struct wal_scan *s = &r->scan;
     if (f->first_lsn != s->next_lsn)
-        s->identity_lost = true; /* a segment between is gone */
+        s->identity_lost = true; /* a segment is missing in between */
     s->next_lsn = f->first_lsn;
     s->file = w->slots[f->slot].file;
     s->size_bytes = w->slots[f->slot].size_bytes;
@@ -194,15 +196,16 @@ static tc_err scan_all(struct recovery *r) {
         TC_TRY(scan_one(r, i));
     uint64_t oldest = s->oldest_lsn > r->oldest_lsn ? s->oldest_lsn : r->oldest_lsn;
     if (r->count > 0 && r->segments[0].first_lsn > oldest && oldest > 0)
-        s->identity_lost = true; /* the oldest segments are gone */
+        s->identity_lost = true; /* the oldest segments are missing */
     if (s->next_lsn <= r->mark_lsn) {
         s->identity_lost = true;
-        s->next_lsn = r->mark_lsn + 1; /* no lsn is used twice */
+        s->next_lsn = r->mark_lsn + 1; /* never reuse an lsn */
     }
     return TC_OK;
 }
 
-/* Begun but never written to: starting often must not use up segments. */
+/* Free trailing segments that contain no records, so that frequent restarts do not use up
+ * segments. */
 static void drop_empty_end(struct wal *w, uint64_t next_lsn) {
     while (w->order_count > 0) {
         uint32_t slot = w->order[w->order_count - 1];
@@ -236,12 +239,14 @@ static void summarize(struct recovery *r) {
     wal__reuse(w);
 }
 
-/* A start normally begins a new segment. If none is left, the log could never write the records
- * that free one, so it continues in the newest segment. The rest of that segment is zeroed first:
- * the remains of a torn batch there have the same generation as the next batches.
+/* After a restart, the log normally starts a new segment. If none is available, it could never
+ * write the records that free one, so it continues in the newest segment instead. The rest of that
+ * segment is zeroed first, because the remains of a torn batch would have the same generation as
+ * new batches.
  *
- * The same applies if the disk has no space for a new segment. If the newest one is nearly full as
- * well, the log cannot be used until there is space. */
+ * The same applies if the disk has no space for a new segment. If the newest segment is also nearly
+ * full, the log cannot be opened until space is freed.
+ */
 static tc_err resume_if_full(struct recovery *r) {
     struct wal *w = r->w;
     if (w->report.identity_lost)

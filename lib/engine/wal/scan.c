@@ -23,8 +23,8 @@ void wal__scan_deinit(struct wal_scan *s) {
     s->bytes = NULL;
 }
 
-/* A chunk that cannot be read at once is read block by block; what stays unreadable counts as
- * damage there, zeros here. */
+/* If a chunk cannot be read in one call, read it block by block. Unreadable blocks are zeroed in
+ * the buffer, so the scan treats them as damage. */
 static void load_chunk(struct wal_scan *s, uint64_t from, uint64_t to) {
     if (tc_file_read_at(s->file, from, s->bytes + from, (size_t)(to - from)) == TC_OK)
         return;
@@ -46,7 +46,7 @@ static void load(struct wal_scan *s, uint64_t end) {
     }
 }
 
-/* A valid frame of this segment at off. */
+/* Return true if a valid frame of this segment starts at off. */
 static bool frame_at(struct wal_scan *s, uint64_t off, struct wal_found *ret_found) {
     if (off + WAL_HEADER_BYTES > s->size_bytes)
         return false;
@@ -75,7 +75,7 @@ static bool frame_at(struct wal_scan *s, uint64_t off, struct wal_found *ret_fou
     return true;
 }
 
-/* The next valid frame at or after off that belongs to lsn or later. */
+/* Find the next valid frame at or after off whose lsn is at least `lsn`. */
 static bool next_frame(struct wal_scan *s, uint64_t off, uint64_t lsn, struct wal_found *ret) {
     for (; off + WAL_HEADER_BYTES <= s->size_bytes; off += TC_FS_SECTOR_BYTES)
         if (frame_at(s, off, ret) && ret->lsn >= lsn)
@@ -107,8 +107,8 @@ static bool complete(struct wal_scan *s, const struct wal_found *f) {
     return true;
 }
 
-/* Was this batch acknowledged? Whatever was written after it proves that it was: one batch is
- * written at a time. */
+/* Return true if the batch is known to have been acknowledged. Batches are written one at a time,
+ * so any later write proves it. */
 static bool acknowledged(struct wal_scan *s, const struct wal_found *f) {
     uint64_t last = f->lsn + f->frame.count - 1;
     if (s->proven_lsn >= last)
@@ -135,7 +135,8 @@ static void deliver(struct wal_scan *s, const struct wal_found *f, wal_scan_visi
     }
 }
 
-/* One batch at s->offset, or the next that can be found. False: the segment's records end here. */
+/* Scan the batch at s->offset, or skip to the next valid one. Returns false at the end of the
+ * segment's records. */
 static bool scan_batch(struct wal_scan *s, wal_scan_visit *visit, void *user) {
     struct wal_found f;
     bool head = frame_at(s, s->offset, &f) && f.lsn == s->next_lsn;
@@ -145,8 +146,8 @@ static bool scan_batch(struct wal_scan *s, wal_scan_visit *visit, void *user) {
         if (f.lsn == s->next_lsn && f.frame.batch_offset != s->offset)
             return false;
         if (f.lsn > s->next_lsn) {
-            /* A later batch was begun, so everything before it was acknowledged; its names are
-             * gone with both its frames. */
+            /* A later batch exists, so the missing one was acknowledged. Both of its frames are
+             * lost, so its records cannot be identified. */
             TC_PROBE("wal recovery finds records that cannot be named");
             s->identity_lost = true;
             s->next_lsn = f.lsn;
@@ -170,15 +171,15 @@ tc_err wal__scan_segment(struct wal_scan *s, uint64_t end_lsn, wal_scan_visit *v
     s->offset = WAL_BLOCK_BYTES;
     s->loaded = 0;
     s->unreadable_end = 0;
-    /* There are no gaps in lsn: what is further from the first one than records fit is damage. */
+    /* Lsns are consecutive, so the segment's size limits the lsns that it can validly contain. */
     s->lsn_end = s->next_lsn + s->size_bytes / WAL_HEADER_BYTES;
     TC_ASSERT(s->size_bytes <= s->capacity_bytes);
     while (s->next_lsn < end_lsn && scan_batch(s, visit, user)) {
     }
     if (s->next_lsn >= end_lsn)
         return TC_OK;
-    /* Where the log seems to end, blocks that could not be read might hold what was acknowledged:
-     * that is for the disk to answer, not for us to cut. */
+    /* Unreadable blocks after the apparent end of the log might hold acknowledged records, so
+     * report an I/O error instead of truncating there. */
     return s->unreadable_end > s->offset ? TC_EIO : TC_OK;
 }
 

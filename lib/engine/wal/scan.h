@@ -1,6 +1,8 @@
-/* wal scan: read one segment and tell records, torn ends and damage apart. Reads only.
+/* The segment scanner. It reads one segment and distinguishes valid records, a torn final batch
+ * and corruption. It never writes.
  *
- * Used by recovery, and by the fuzz target on hostile bytes. Memory: one buffer of a segment.
+ * Recovery uses it, and a fuzz target runs it on arbitrary bytes. Memory: one segment-sized
+ * buffer.
  */
 #ifndef TC_ENGINE_WAL_SCAN_H
 #define TC_ENGINE_WAL_SCAN_H
@@ -19,7 +21,7 @@ struct wal_scanned {
     uint32_t offset;
     uint32_t body_len;
     struct tc_slice body; /* valid during the visit; empty when faulty */
-    bool faulty;          /* named by its frame, not readable */
+    bool faulty;          /* listed in its batch's frame, but unreadable */
 };
 
 struct wal_scan {
@@ -29,15 +31,15 @@ struct wal_scan {
     struct tc_file *file;
     uint64_t size_bytes;
     uint32_t seq;
-    uint64_t proven_lsn; /* acknowledged for certain, by the mark or a later segment */
-    uint64_t lsn_end;    /* no record of the segment has this lsn or a higher one */
-    /* Moves on. */
+    uint64_t proven_lsn; /* known from the mark or a later segment to be acknowledged */
+    uint64_t lsn_end;    /* exclusive upper bound on the lsns in this segment */
+    /* Updated as the scan proceeds. */
     uint64_t next_lsn;
     uint64_t offset;
     uint64_t loaded;
     uint64_t unreadable_end;
     uint64_t torn_bytes;
-    uint64_t oldest_lsn; /* highest that any frame named */
+    uint64_t oldest_lsn; /* highest oldest_lsn in any frame */
     bool identity_lost;
 };
 
@@ -49,7 +51,7 @@ void wal__scan_deinit(struct wal_scan *s);
  *   Errors  TC_EIO  blocks at the log's end cannot be read */
 TC_MUST_USE tc_err wal__scan_segment(struct wal_scan *s, uint64_t end_lsn, wal_scan_visit *visit,
                                      void *user);
-/* What the first batch says about a segment whose header is damaged. */
+/* Read the sequence number and first lsn from the first batch, if the segment header is damaged. */
 bool wal__scan_peek(struct wal_scan *s, uint32_t *ret_seq, uint64_t *ret_first_lsn);
 
 #endif

@@ -34,7 +34,8 @@ tc_err wal__segment_create(struct tc_fs *fs, const char *dir, const char *path, 
     if (err == TC_OK)
         err = tc_fs_sync_dir(fs, dir);
     if (err != TC_OK) {
-        /* What it has of the disk is needed elsewhere, most of all when the disk is full. */
+        /* Remove the partial file to release its space, which matters most when the disk is
+         * full. */
         tc_file_close(f);
         TC_IGNORE(tc_fs_unlink(fs, path));
         return err;
@@ -48,7 +49,7 @@ void wal__slot_discard(struct wal *w, uint32_t slot) {
     wal__slot_path(w, slot, path, sizeof path);
     tc_file_close(w->slots[slot].file);
     w->slots[slot] = (struct wal_slot){.state = WAL_SLOT_ABSENT};
-    /* A name that stays is opened and filled up when the slot is used. */
+    /* If the unlink fails, the file is reopened and extended when the slot is next used. */
     TC_IGNORE(tc_fs_unlink(w->fs, path));
 }
 
@@ -63,7 +64,7 @@ void wal__slot_free(struct wal *w, uint32_t slot) {
     w->free[w->free_count++] = slot;
 }
 
-/* A slot without a file that nobody is making one for. */
+/* Return a slot that has no file and is not being prepared, or WAL_NOWHERE. */
 static uint32_t absent_slot(const struct wal *w) {
     for (uint32_t i = 0; i < w->slot_count; i++)
         if (w->slots[i].state == WAL_SLOT_ABSENT &&
@@ -81,11 +82,11 @@ uint32_t wal__slot_next(struct wal *w) {
 }
 
 uint32_t wal__slots_unused(const struct wal *w) {
-    /* When the disk is full, only what is allocated counts: appends are then refused before a batch
+    /* On a full disk, count only allocated segments, so that appends are rejected before a batch
      * would have to create a file. */
     if (w->grow_failed)
         return w->free_count;
-    /* A slot being prepared counts as used until it is done: it cannot be taken meanwhile. */
+    /* A slot that is being prepared is unavailable until the preparation finishes. */
     return w->slot_count - w->order_count - (w->prepare_out ? 1 : 0);
 }
 
@@ -98,10 +99,10 @@ struct wal_prepare *wal_prepare_take(struct wal *w) {
     struct wal_slot *s = wal__current(w);
     if (w->failed || w->prepare_out)
         return NULL;
-    /* After a failure only another try can tell that there is space again. */
+    /* After a failure, keep retrying, which is the only way to detect that space is available. */
     if (!w->grow_failed && (w->free_count > 0 || (s && s->append_offset < s->size_bytes / 2)))
         return NULL;
-    /* A batch cannot take a slot that is being prepared, and may need the last one at any time. */
+    /* Never prepare the last unused slot, because a batch may need it at any time. */
     if (!w->grow_failed && wal__slots_unused(w) < 2)
         return NULL;
     uint32_t slot = absent_slot(w);

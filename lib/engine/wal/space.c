@@ -10,7 +10,7 @@ void wal__released(void *user, struct wal_place place) {
     struct wal_slot *s = &w->slots[place.slot];
     TC_ASSERT(s->live_count > 0);
     s->live_count--;
-    /* Whatever superseded the record has been appended by now, though perhaps not written. */
+    /* The superseding record has been appended, but may not be durable yet. */
     if (s->live_count == 0)
         s->dead_lsn = w->last_lsn;
 }
@@ -49,7 +49,7 @@ struct wal_space wal_space(const struct wal *w) {
     };
 }
 
-/* The segment to empty: the oldest, unless appends still go there. */
+/* Return the oldest segment's slot, or WAL_NOWHERE if there is none or it still accepts appends. */
 static uint32_t victim(const struct wal *w) {
     bool only_current = w->order_count == 1 && w->has_current;
     return w->order_count == 0 || only_current ? WAL_NOWHERE : w->order[0];
@@ -79,7 +79,7 @@ size_t wal_oldest_groups(const struct wal *w, uint64_t *group_ids, size_t max) {
     return count;
 }
 
-/* Copies may use the space held back, but do not pile up behind a slow disk. */
+/* Copies may use the reserved space, but are limited to one batch in case the disk is slow. */
 static tc_err append_copy(struct wal *w, const struct wal_record *rec, struct tc_blob *body) {
     uint64_t lsn = 0;
     if (w->queue.bytes >= w->opts.queue_max_bytes)
@@ -118,7 +118,7 @@ static tc_err copy_entry(struct wal *w, uint64_t group_id, const struct wal_entr
     return err;
 }
 
-/* A damaged entry stays: its frame is the last that knows its name. */
+/* A damaged entry is not copied. It must stay, because only its frame still identifies it. */
 static tc_err copy_group(struct wal *w, struct wal_group_index *g, uint32_t slot,
                          uint64_t *left_bytes) {
     tc_err result = copy_states(w, g, slot);

@@ -28,7 +28,7 @@ static tc_err check_options(const struct wal_options *o) {
     return queue_fits ? TC_OK : TC_EINVAL;
 }
 
-/* The mark may lag and is never synced; its name is, with the first segment's. */
+/* The mark's content is never synced. Its directory entry is synced with the first segment's. */
 static tc_err open_mark(struct wal *w) {
     char path[TC_FS_PATH_MAX];
     int n = snprintf(path, sizeof path, "%s/mark", w->dir);
@@ -63,8 +63,8 @@ tc_err wal_open(struct tc_fs *fs, const char *dir, const struct wal_options *opt
     w->index.occupied = wal__occupied;
     w->index.user = w;
     tc_err err = wal__slots_init(w);
-    /* A process that died may have left segments whose names are not durable yet: nothing in them
-     * may be relied on before they are. */
+    /* A crashed process may have left segments whose directory entries are not durable. Sync them
+     * before relying on their contents. */
     if (err == TC_OK)
         err = tc_fs_sync_dir(fs, dir);
     if (err == TC_OK)

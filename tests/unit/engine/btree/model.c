@@ -192,7 +192,7 @@ struct sim_fs *harness_fs(uint64_t seed) {
     struct sim_fs *s = sim_fs_new(seed);
     assert_non_null(s);
     assert_int_equal(tc_fs_mkdir(sim_fs_fs(s), "d"), TC_OK);
-    TC_IGNORE(tc_fs_sync_dir(sim_fs_fs(s), ".")); /* the root's own name needs no vouching */
+    TC_IGNORE(tc_fs_sync_dir(sim_fs_fs(s), ".")); /* a top-level name is durable anyway */
     return s;
 }
 

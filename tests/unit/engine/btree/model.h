@@ -1,4 +1,4 @@
-/* The simplest thing a B-tree must equal: a sorted array of items, and the harness around both. */
+/* A reference model for the B-tree (a sorted array of items), and a test harness for both. */
 #ifndef TC_TESTS_BTREE_MODEL_H
 #define TC_TESTS_BTREE_MODEL_H
 
@@ -28,12 +28,12 @@ struct model {
     size_t max;
 };
 
-/* What keys and values a run draws. */
+/* The distribution of keys and values in a test. */
 struct model_mix {
     uint32_t key_space; /* distinct keys */
     uint32_t key_bytes_max;
     uint32_t value_bytes_max; /* most are far smaller */
-    uint32_t prefix_bytes;    /* every key begins with so many equal bytes */
+    uint32_t prefix_bytes;    /* length of the prefix that all keys share */
 };
 
 void model_deinit(struct model *m);
@@ -44,19 +44,20 @@ bool model_delete(struct model *m, struct tc_slice key);
 size_t model_find(const struct model *m, struct tc_slice key);
 const struct model_item *model_get(const struct model *m, struct tc_slice key);
 
-/* Key number n of a mix: always the same bytes; some share long prefixes, some are long. */
+/* Generate key number n deterministically. Some keys are long, and some share long prefixes. */
 void model_key(uint32_t n, const struct model_mix *mix, struct tc_buf *ret_key);
 void model_value(struct tc_prng *rng, const struct model_mix *mix, struct tc_buf *ret_value);
-/* One random put (or, one in delete_of, delete) on both; the tree's answer must be OK. */
+/* Apply a random put to the model and the tree, or a delete with probability 1/delete_of. Asserts
+ * that the tree returns the expected result. */
 void model_step(struct model *m, struct btree *t, struct tc_prng *rng, const struct model_mix *mix,
                 uint32_t delete_of);
 
-/* Everything readable of the tree equals the model: scans both ways, gets, sums, counts. */
+/* Assert that the tree matches the model in forward and backward scans, gets, sums and counts. */
 void model_assert_equal(const struct model *m, struct btree *t);
 bool model_equals(const struct model *m, struct btree *t);
 void model_assert_snapshot(const struct model *m, struct btree_snapshot *s);
 void model_sums(const struct model *m, struct btree_sums *ret_sums);
-/* Full verification of the last checkpoint: no bad page. */
+/* Verify the last checkpoint and assert that it has no bad pages. */
 void model_assert_verified(struct btree *t);
 
 struct sim_fs *harness_fs(uint64_t seed);

@@ -74,19 +74,20 @@ static void bounds_of_memory_and_file(void **state) {
     }
     assert_true(n > 40 && index > 2);
     assert_true(btree_stats(t).file_bytes <= o.file_bytes_max);
-    harness_checkpoint(t, ++index); /* the map's page is held back for it */
+    harness_checkpoint(t, ++index); /* space is reserved for the page map */
     for (uint64_t k = 0; k < n; k++) {
         uint64_t key = __builtin_bswap64(k);
         assert_int_equal(btree_delete(t, tc_slice(&key, 8)), TC_OK);
     }
     harness_checkpoint(t, ++index);
-    harness_checkpoint(t, ++index); /* the map leaves the end of the file */
+    harness_checkpoint(t, ++index); /* moves the page map away from the end of the file */
     assert_true(btree_stats(t).file_bytes < 16 * BTREE_PAGE_BYTES);
     btree_close(t);
     sim_fs_free(s);
 }
 
-/* One life of a tree: changes, checkpoints, reopening, pinned snapshots, all against the model. */
+/* Run random writes, checkpoints, reopens and snapshots on one tree, checking it against the
+ * model. */
 static void random_life(uint64_t seed, const struct model_mix *mix, uint32_t steps,
                         size_t cache_bytes) {
     struct sim_fs *s = harness_fs(seed);
@@ -170,7 +171,7 @@ static void seeks_equal_model(void **state) {
     sim_fs_free(s);
 }
 
-/* A cursor that deletes what it stands on, and one that sees items put in front of it. */
+/* A cursor keeps working when its current item is deleted, and sees items inserted ahead of it. */
 static void cursor_survives_writes(void **state) {
     (void)state;
     struct sim_fs *s = harness_fs(4);
@@ -199,7 +200,8 @@ static void cursor_survives_writes(void **state) {
     sim_fs_free(s);
 }
 
-/* A deep tree taken apart in key order and in reverse: inner pages merge, the root comes down. */
+/* Deleting a deep tree in forward or reverse key order merges inner pages and collapses the
+ * root. */
 static void deep_tree_comes_down(void **state) {
     (void)state;
     for (int reverse = 0; reverse < 2; reverse++) {
@@ -227,7 +229,7 @@ static void deep_tree_comes_down(void **state) {
     }
 }
 
-/* The page table's directory grows while a checkpoint writer holds the old one. */
+/* The page table grows while a checkpoint writer is still using the old chunk array. */
 static void growth_during_a_checkpoint(void **state) {
     (void)state;
     struct sim_fs *s = harness_fs(9);
@@ -284,7 +286,7 @@ static void snapshots_are_bounded(void **state) {
     }
     assert_int_equal(btree_put(t, TC_SLICE_LIT("moves"), TC_SLICE_LIT("v")), TC_OK);
     harness_checkpoint(t, 100);
-    harness_checkpoint(t, 101); /* and the map leaves the end */
+    harness_checkpoint(t, 101); /* moves the page map away from the end of the file */
     assert_true(btree_stats(t).file_bytes <= 10 * BTREE_PAGE_BYTES);
     btree_close(t);
     sim_fs_free(s);
@@ -335,7 +337,7 @@ static void load_sorted_replaces_a_tree(void **state) {
     harness_checkpoint(t, 1);
     btree_close(t);
     struct btree_opts o = harness_opts(0);
-    o.dirty_bytes_max = 16 * BTREE_PAGE_BYTES; /* so that pages go out while loading */
+    o.dirty_bytes_max = 16 * BTREE_PAGE_BYTES; /* forces checkpoints during the load */
     struct btree_load *l = NULL;
     assert_int_equal(btree_load_begin(sim_fs_fs(s), TREE_PATH, &o, &l), TC_OK);
     struct model m = {0};

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* Disks that crash, fail, fill up and rot under the tree. */
+/* Tests of the B-tree with crashes, I/O errors, full disks and bit rot. */
 
 static const struct model_mix mix = {
     .key_space = 120, .key_bytes_max = 300, .value_bytes_max = 50000};
@@ -12,8 +12,8 @@ enum {
     CHANGES = 25,
 };
 
-/* The same changes and checkpoints every time; ends at the first failing checkpoint. ret_states[n]
- * is the content at checkpoint n, and the return value the number of checkpoints that said OK. */
+/* Run a fixed sequence of writes and checkpoints until a checkpoint fails. states[n] receives the
+ * content at checkpoint n. Returns the number of successful checkpoints. */
 static uint32_t run_script(struct btree *t, struct model states[ROUNDS + 1]) {
     struct tc_prng rng = tc_prng(99);
     struct model now = {0};
@@ -35,8 +35,8 @@ static void free_states(struct model states[ROUNDS + 1]) {
         model_deinit(&states[n]);
 }
 
-/* Whatever call the power fails in, the file holds the last checkpoint that was confirmed or the
- * one that was being written. */
+/* After a crash in any I/O call, the file holds either the last completed checkpoint or the one
+ * that was being written. */
 static bool crash_at(uint64_t call, bool power) {
     struct sim_fs *s = harness_fs(call);
     struct btree *t = harness_open(s, 6 * BTREE_PAGE_BYTES);
@@ -93,8 +93,8 @@ static void crash_while_creating(void **state) {
     }
 }
 
-/* An error at the n-th call: the tree goes on reading, writes no more checkpoints, and the file
- * holds a checkpoint of before or of now. */
+/* Inject an I/O error after `skip` calls. The tree must remain readable and reject further
+ * checkpoints, and the file must hold the previous or the failed checkpoint. */
 static bool fail_at(enum sim_fault_kind kind, uint64_t skip) {
     struct sim_fs *s = harness_fs(skip);
     struct btree *t = harness_open(s, (size_t)1 << 24);
@@ -130,7 +130,7 @@ static void io_errors_end_checkpoints(void **state) {
         n++;
 }
 
-/* A full disk loses nothing, and the next checkpoint after space came back succeeds. */
+/* A full disk loses no data, and a checkpoint succeeds once space is available again. */
 static void full_disk_is_survived(void **state) {
     (void)state;
     struct sim_fs *s = harness_fs(1);
@@ -211,12 +211,13 @@ static void note_bad(void *user, const struct btree_damage *bad) {
     f->count++;
 }
 
-/* A large value is named by its first page. */
+/* Damage in a large value is reported at the first page of its run. */
 static bool covers(uint64_t named, uint64_t page) {
     return named <= page && page - named <= mix.value_bytes_max / BTREE_PAGE_BYTES;
 }
 
-/* A tree of one checkpoint, closed, and what it holds. Returns how many pages it has. */
+/* Create and close a tree with one checkpoint, and fill m with its items. Returns its page
+ * count. */
 static uint64_t make_tree(struct sim_fs *s, struct model *m, struct tc_prng *rng,
                           uint32_t delete_of) {
     struct btree *t = harness_open(s, 0);
@@ -261,7 +262,8 @@ static struct found verify_all(struct btree *t) {
     return found;
 }
 
-/* Flip a bit in every page in turn: nothing wrong is ever read, and verify names the page. */
+/* Flip a bit in each page. Reads must never return wrong data, and verification must report the
+ * page. */
 static void rot_is_found_and_named(void **state) {
     (void)state;
     struct sim_fs *s = harness_fs(1);
@@ -293,7 +295,7 @@ static void rot_is_found_and_named(void **state) {
     sim_fs_free(s);
 }
 
-/* Without its page map a tree still reads and writes; it only reuses no page of the old file. */
+/* A tree with a damaged page map is still usable, but cannot reuse its existing free pages. */
 static void damaged_map_costs_space_only(void **state) {
     (void)state;
     struct sim_fs *s = harness_fs(1);
@@ -329,7 +331,7 @@ static void damaged_map_costs_space_only(void **state) {
     sim_fs_free(s);
 }
 
-/* One copy of the superblock rots: opening mends it from the other and says so. */
+/* Opening a tree repairs a damaged superblock copy from the other one and reports the damage. */
 static void damaged_superblock_copy_is_mended(void **state) {
     (void)state;
     struct sim_fs *s = harness_fs(1);
@@ -347,7 +349,7 @@ static void damaged_superblock_copy_is_mended(void **state) {
         t = harness_open(s, 0);
         assert_null(btree_last_damage(t));
         assert_int_equal(sim_fs_flip(s, TREE_PATH, page * BTREE_PAGE_BYTES + 70, 1), TC_OK);
-        struct found found = verify_all(t); /* rot while open */
+        struct found found = verify_all(t); /* corrupted while the tree is open */
         assert_true(found.count == 1 && found.page == page);
         btree_close(t);
         assert_int_equal(sim_fs_flip(s, TREE_PATH, page * BTREE_PAGE_BYTES + 70, 1), TC_OK);
@@ -373,8 +375,7 @@ static void write_page(struct sim_fs *s, uint64_t page, const page_bytes data) {
     tc_file_close(f);
 }
 
-/* A sound page in the wrong place, as a misdirected write leaves it, is not taken for the right
- * one. */
+/* A valid page at the wrong location, as left by a misdirected write, is detected. */
 static void misdirected_pages_are_found(void **state) {
     (void)state;
     struct sim_fs *s = harness_fs(1);
@@ -398,8 +399,7 @@ static void misdirected_pages_are_found(void **state) {
     sim_fs_free(s);
 }
 
-/* A write the disk confirmed and dropped: what stands there is sound, but of an older checkpoint.
- */
+/* A lost write, which leaves a valid page from an older checkpoint, is detected. */
 static void lost_write_is_found(void **state) {
     (void)state;
     enum {
@@ -412,7 +412,7 @@ static void lost_write_is_found(void **state) {
     uint8_t value[2000] = {0};
     struct tc_slice key = TC_SLICE_LIT("k"), out;
     uint32_t caught = 0;
-    for (uint64_t n = 1; n <= 12; n++) { /* pages are used in turn, so some come round again */
+    for (uint64_t n = 1; n <= 12; n++) { /* page numbers are eventually reused */
         value[0] = (uint8_t)n;
         assert_int_equal(btree_put(t, key, tc_slice(value, sizeof value)), TC_OK);
         harness_checkpoint(t, n);

@@ -1,4 +1,4 @@
-/* Many trees of one node: one budget of memory, few open files, and rest. */
+/* Tests of trees that share a pool: the memory budget, the open file limit and unloading. */
 #include "model.h"
 
 #include "engine/btree/pool.h"
@@ -50,7 +50,7 @@ static void checkpoint(struct node *n, int i) {
     harness_checkpoint(n->trees[i], ++n->index);
 }
 
-/* Nobody used it for two rounds of rest. */
+/* Unload the tree. The first call only clears its "recently used" flag. */
 static void rest(struct btree *t) {
     btree_rest(t);
     btree_rest(t);
@@ -97,7 +97,7 @@ static void many_trees_share_memory_and_files(void **state) {
             model_assert_equal(&n.models[i], n.trees[i]);
             model_assert_verified(n.trees[i]);
         }
-        /* One step trims no more than some pages: reads without end stay within the budget. */
+        /* Eviction per call is limited, but must still keep sustained reads within the budget. */
         assert_in_range(btree_pool_stats(n.pool).clean_bytes, 1, MEMORY + 8 * BTREE_PAGE_BYTES);
         stop(&n);
     }
@@ -110,7 +110,7 @@ static void a_tree_at_rest_holds_no_file_and_knows_itself(void **state) {
     start(&n, 5);
     for (int k = 0; k < 300; k++)
         model_step(&n.models[0], n.trees[0], &rng, &MIX, 0);
-    rest(n.trees[0]); /* its content is in memory alone */
+    rest(n.trees[0]); /* not unloaded, because it has unsaved changes */
     model_assert_equal(&n.models[0], n.trees[0]);
     checkpoint(&n, 0);
     struct btree_stats before = btree_stats(n.trees[0]);
@@ -124,7 +124,7 @@ static void a_tree_at_rest_holds_no_file_and_knows_itself(void **state) {
     assert_int_equal(after.free_bytes, before.free_bytes);
     assert_int_equal(stamp.index, n.index);
     assert_true(tc_slice_eq(stamp.blob, TC_SLICE_LIT("blob")));
-    checkpoint(&n, 0); /* the log went on without a write */
+    checkpoint(&n, 0); /* advances the stamp without any write */
     rest(n.trees[0]);
     btree_close(n.trees[0]);
     open_tree(&n, 0);
@@ -161,7 +161,8 @@ static void files_in_use_stay_open(void **state) {
     stop(&n);
 }
 
-/* A checkpoint without changed pages takes room for its page map alone, and gives it back. */
+/* A checkpoint without dirty pages allocates only its page map, and releases it if the disk is
+ * full. */
 static void a_checkpoint_without_room_leaves_a_tree_that_may_rest(void **state) {
     (void)state;
     struct node n;
@@ -191,7 +192,7 @@ static void a_checkpoint_without_room_leaves_a_tree_that_may_rest(void **state) 
     stop(&n);
 }
 
-/* The process has fewer files than the pool would like, or none at all for a while. */
+/* The process's file limit is lower than the pool's, and at times no file can be opened. */
 static void without_a_file_to_open_nothing_is_lost(void **state) {
     (void)state;
     struct node n;
@@ -238,7 +239,7 @@ static void a_file_that_changed_during_rest_is_not_served(void **state) {
     assert_int_equal(tc_fs_unlink(fs, "d/tree-1"), TC_OK);
     assert_int_equal(btree_get(n.trees[1], key, &value), TC_ECORRUPT);
     assert_string_equal(btree_last_damage(n.trees[1])->what, "the file is gone");
-    for (uint32_t copy = 0; copy < 4; copy++) /* the newest is lost, the one before is whole */
+    for (uint32_t copy = 0; copy < 4; copy++) /* damage only the newest superblock */
         if (copy % 2 == 1)
             assert_int_equal(sim_fs_flip(n.fs, "d/tree-2", copy * BTREE_PAGE_BYTES + 99, 1), TC_OK);
     assert_int_equal(btree_get(n.trees[2], key, &value), TC_ECORRUPT);

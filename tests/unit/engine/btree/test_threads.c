@@ -7,8 +7,8 @@
 
 #include "env/posix/posix.h"
 
-/* The thread rule on a real disk: a checkpoint is written and a snapshot read by other threads
- * while the owner reads and writes. The thread sanitizer is the judge of the rest. */
+/* Tests the threading contract on a real disk: other threads write a checkpoint and read a snapshot
+ * while the owner reads and writes. ThreadSanitizer detects any data races. */
 
 static void *write_checkpoint(void *user) {
     return (void *)(intptr_t)btree_checkpoint_write(user);

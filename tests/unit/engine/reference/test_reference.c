@@ -1,5 +1,5 @@
-/* A reference fed by hand: equal to a replica that applied the same log, and stopped by every kind
- * of damage to the log it reads. */
+/* Tests that a reference matches a replica that applied the same log, and that it rejects every
+ * kind of damage to that log. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -57,7 +57,7 @@ static void seal(struct log *l, uint64_t index, uint16_t type) {
     e->chain = paxos_chain(GID, l->entries[index - 1].chain, e);
 }
 
-/* What a replica does with an entry, without any code of the reference. */
+/* Apply an entry as a replica would, independently of the reference's code. */
 static void replica_apply(struct btree *t, const struct paxos_entry *e, struct tc_slice body) {
     struct entry_write w;
     struct entry_mutation m;
@@ -171,15 +171,15 @@ static void snapshot_out_of_order_is_refused(void **state) {
     reference_free(r);
 }
 
-/* Flip one bit anywhere in what an entry says, drop it or repeat it: the log stops there. */
+/* A corrupted, missing or duplicated entry is rejected, and the log position does not advance. */
 static void damage_stops_at_the_entry(void **state) {
     struct world *w = *state;
     struct reference *r = start(w);
     assert_int_equal(feed(r, w, 1, 99), TC_OK);
     struct paxos_entry good = w->log.entries[101], e = good;
     struct tc_slice body = tc_buf_slice(&w->log.bodies[101]);
-    assert_int_equal(reference_apply(r, &e, body), TC_ECORRUPT); /* a hole */
-    assert_int_equal(feed(r, w, 99, 99), TC_ECORRUPT);           /* a repeat */
+    assert_int_equal(reference_apply(r, &e, body), TC_ECORRUPT); /* a gap */
+    assert_int_equal(feed(r, w, 99, 99), TC_ECORRUPT);           /* a duplicate */
     assert_int_equal(feed(r, w, 100, 100), TC_OK);
     for (size_t bit = 0; bit < 8 * body.len; bit += 5) {
         w->log.bodies[101].data[bit / 8] ^= (uint8_t)(1u << bit % 8);
@@ -239,7 +239,7 @@ static void buckets_narrow_to_keys(void **state) {
     reference_free(r);
 }
 
-/* The next entry of group group_id, made here. */
+/* Build and apply the next entry of group_id. */
 static tc_err apply_next(struct reference *r, uint64_t group_id, uint16_t type,
                          struct tc_slice body) {
     struct paxos_mark at = reference_mark(r);
@@ -287,7 +287,8 @@ static void apply_split(struct reference *r) {
     tc_buf_deinit(&body);
 }
 
-/* Split in two and merged again it holds what it held; its log goes on above the longer half's. */
+/* A split followed by a merge restores the original items. The merged log continues after the
+ * longer of the two logs. */
 static void halves_merge_into_what_they_were(void **state) {
     struct world *w = *state;
     struct reference *left = start(w), *right = NULL;
@@ -316,7 +317,7 @@ static void halves_merge_into_what_they_were(void **state) {
     reference_free(left);
 }
 
-/* It was sealed elsewhere in its log than the left one's MERGE says. */
+/* The merge is rejected if the right group's SEAL is not the one that the MERGE entry refers to. */
 static void another_seal_is_not_merged(void **state) {
     struct world *w = *state;
     struct reference *left = start(w), *right = NULL;

@@ -72,7 +72,7 @@ static void foreign_item_is_refused(void **state) {
     tc_buf_deinit(&item);
 }
 
-/* A page that says there is more must get on, or its reader would ask for ever. */
+/* Each page must advance the cursor, or the reader would loop forever. */
 static void pages_get_on(void **state) {
     (void)state;
     struct tc_buf after = {0};

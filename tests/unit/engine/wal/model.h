@@ -1,4 +1,5 @@
-/* A log as a list of operations: replayed up to any lsn, it says what a recovered wal must hold. */
+/* A model of the WAL as a list of operations. Replaying it up to an lsn gives the expected content
+ * of a WAL that was recovered to that lsn. */
 #ifndef TEST_WAL_MODEL_H
 #define TEST_WAL_MODEL_H
 
@@ -31,7 +32,7 @@ enum model_kind {
 
 struct model_op {
     enum model_kind kind;
-    uint64_t lsn; /* TRIM: of the record before it */
+    uint64_t lsn; /* for TRIM, the lsn of the preceding record */
     uint64_t group_id;
     uint64_t idx;
     uint64_t ballot;
@@ -54,7 +55,7 @@ struct model {
 };
 
 struct tc_blob *model_body(uint64_t seed, uint32_t len);
-/* Append the record to both; what the wal answers. */
+/* Append a record to the WAL and, on success, to the model. Returns the WAL's result. */
 tc_err model_append(struct model *m, struct wal *w, const struct model_op *op);
 tc_err model_forget(struct model *m, struct wal *w, uint64_t group_id);
 void model_trim(struct model *m, struct wal *w, uint64_t group_id, uint64_t idx);
@@ -62,8 +63,8 @@ void model_trim(struct model *m, struct wal *w, uint64_t group_id, uint64_t idx)
 void model_rewind(struct model *m, uint64_t lsn);
 /* A random append, state, overwrite, jump, trim, forget or copy forward. */
 tc_err model_step(struct model *m, struct wal *w, struct tc_prng *p);
-/* Everything the model holds is in w, and nothing else (entries at or below the trimmed index may
- * be there). may_fault: damaged is accepted, absent or different never. */
+/* Assert that w matches the model, ignoring entries at or below the trimmed index. If may_fault is
+ * set, a record may be reported as damaged, but must never be missing or different. */
 void model_check(const struct model *m, struct wal *w, bool may_fault);
 
 #endif

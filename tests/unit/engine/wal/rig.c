@@ -52,7 +52,6 @@ static void prepare(struct rig *r) {
     TC_IGNORE(wal_prepare_done(r->wal, p));
 }
 
-/* Make room as a store would: archive and checkpoint everything durable, then copy what is left. */
 void rig_relieve(struct rig *r) {
     for (uint64_t group_id = 1; group_id <= MODEL_GROUPS; group_id++) {
         struct model_group *g = &r->model.groups[group_id];
@@ -71,7 +70,7 @@ bool rig_run(struct rig *r, int steps) {
         if (tc_prng_chance(&r->prng, 1, 4))
             prepare(r);
         if (sim_fs_is_down(r->disk))
-            return false; /* it died while it prepared a segment */
+            return false; /* crashed while preparing a segment */
         bool due = err != TC_OK || tc_prng_chance(&r->prng, 1, 6);
         if (due && !rig_write_batch(r))
             return false;
@@ -82,7 +81,7 @@ bool rig_run(struct rig *r, int steps) {
     return true;
 }
 
-/* Before the owner trims again: whatever reappeared, no group has a gap. */
+/* Assert that the group has no gaps, even if trimmed entries reappeared during recovery. */
 static void check_dense(void *user, const struct wal_group *g) {
     struct wal_entry e;
     for (uint64_t idx = g->first_idx; idx != 0 && idx <= g->last_idx; idx++)

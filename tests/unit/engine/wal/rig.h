@@ -1,4 +1,5 @@
-/* A log on a simulated disk beside its model; tests by file. */
+/* A test fixture with a WAL on a simulated disk and its model. Also declares the tests in
+ * test_damage.c. */
 #ifndef TEST_WAL_RIG_H
 #define TEST_WAL_RIG_H
 
@@ -20,15 +21,15 @@ struct wal_options rig_options(void);
 struct rig *rig_new(uint64_t seed);
 void rig_free(struct rig *r);
 void rig_reopen(struct rig *r);
-/* Write one batch; false when the machine died in it. */
+/* Write one batch. Returns false if the write failed. */
 bool rig_write_batch(struct rig *r);
 /* Make room as a store would: trim everything durable, copy forward what is left. */
 void rig_relieve(struct rig *r);
-/* Random steps; false when the machine died in them. */
+/* Run random operations. Returns false if the machine crashed or a write failed. */
 bool rig_run(struct rig *r, int steps);
-/* Power loss, recovery, comparison with the model of what was acknowledged. */
+/* Simulate a power failure, recover, and check all acknowledged records against the model. */
 void rig_crash_and_check(struct rig *r);
-/* One entry of known content; its lsn. */
+/* Append one entry with deterministic content and return its lsn. */
 uint64_t rig_append_one(struct rig *r, uint64_t group_id, uint64_t idx, uint32_t len);
 
 void test_rot_is_never_silent(void **state);

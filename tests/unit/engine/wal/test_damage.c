@@ -1,10 +1,11 @@
-/* Rot, lost segments, lying syncs: what was acknowledged is there or is named. */
+/* Tests with bit rot, lost segments and ineffective syncs. Acknowledged records must either survive
+ * or be reported as damaged. */
 #include "rig.h"
 
 #include <stdio.h>
 
-/* One flipped bit anywhere: everything acknowledged is intact, or named as damaged, or the log says
- * that it cannot name what is lost. */
+/* After any single bit flip, each acknowledged record is intact or reported as damaged, or the log
+ * reports identity_lost. */
 void test_rot_is_never_silent(void **state) {
     (void)state;
     int faulty = 0;
@@ -59,7 +60,7 @@ enum {
 
 void test_damaged_body_is_named_and_repaired(void **state) {
     (void)state;
-    /* In the middle, and in the very last batch, where only the mark knows that it counted. */
+    /* Damage a middle batch, and then the last one, whose acknowledgment only the mark records. */
     for (unsigned which = 2; which <= 5; which += 3) {
         struct rig *r = rig_with_batches(5);
         uint64_t at = which * 4096 + BODY;
@@ -117,7 +118,8 @@ void test_later_batch_is_proof(void **state) {
     }
 }
 
-/* Remains of a large torn batch lie where a small one goes on; they must never be read again. */
+/* A small batch is written after a large torn one. The remains of the torn batch must never be
+ * recovered. */
 void test_remains_of_torn_batch_are_dead(void **state) {
     (void)state;
     for (uint64_t seed = 0; seed < 150; seed++) {
@@ -208,7 +210,7 @@ void test_lost_segment_is_said(void **state) {
     rig_free(r);
 }
 
-/* A sync that lied: records that the mark vouches for are missed, not forgotten. */
+/* If a sync reports success without persisting the data, the mark lets recovery detect the loss. */
 void test_lying_sync_is_noticed(void **state) {
     (void)state;
     int noticed = 0;
@@ -233,9 +235,8 @@ void test_lying_sync_is_noticed(void **state) {
     assert_true(noticed > 5 && kept > 5);
 }
 
-/* A process dies after it made a segment and before it made its name durable. The next one uses the
- * segment; when power goes then, what it acknowledged must be there (found by the suite simulator,
- * seed 124: the name was lost with everything in it). */
+/* A process crashes after creating a segment but before syncing the directory. The next process
+ * writes to that segment, and its acknowledged records must survive a power failure. */
 void test_segment_of_a_dead_process(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 40; seed++) {

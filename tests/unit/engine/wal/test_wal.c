@@ -1,4 +1,4 @@
-/* The log held against a model, over a disk that crashes, tears, rots and fails. */
+/* Tests the WAL against a model, on a simulated disk with crashes, torn writes and I/O errors. */
 #include "rig.h"
 
 #include "base/crc32c.h"
@@ -48,7 +48,8 @@ static void test_restarts_use_no_space(void **state) {
     rig_free(r);
 }
 
-/* Every start that writes begins a segment, and entry 1 pins the oldest. Returns the next index. */
+/* Use up segments: each restart and write starts a new one, and entry 1 keeps the oldest from being
+ * reused. Returns the next index. */
 static uint64_t use_segments_by_restarts(struct rig *r, uint64_t count) {
     uint64_t idx = 1;
     for (; idx <= count; idx++) {
@@ -82,7 +83,7 @@ static void assert_rest_is_zero(const struct wal_slot *s) {
     assert_memory_equal(rest, zeros, len);
 }
 
-/* Without an unused segment the log continues in its newest one, also behind a torn batch. */
+/* With no unused segment, the log continues in its newest one, even after a torn batch. */
 static void test_a_full_log_takes_urgent_records_after_a_restart(void **state) {
     (void)state;
     struct tc_blob *body = tc_blob_new(9000);
@@ -113,8 +114,8 @@ static void test_a_full_log_takes_urgent_records_after_a_restart(void **state) {
     tc_blob_unref(body);
 }
 
-/* Fail the n-th write or sync for every n: the log fails for good, a restart loses nothing acked.
- */
+/* For every n, fail the n-th write or sync. The log must fail permanently, and a restart must
+ * recover every acknowledged record. */
 static void test_fault_sweep(void **state) {
     (void)state;
     for (int kind = SIM_WRITE_ERROR; kind <= SIM_SYNC_ERROR; kind++) {
@@ -183,7 +184,7 @@ static void test_refusals(void **state) {
     rig_free(r);
 }
 
-/* What cannot be refused waits for a later batch, and all of it is found again. */
+/* Urgent records that exceed one batch are written in later batches, and all are recovered. */
 static void test_urgent_records_fill_batch_after_batch(void **state) {
     (void)state;
     struct rig *r = rig_new(19);
@@ -199,7 +200,7 @@ static void test_urgent_records_fill_batch_after_batch(void **state) {
     for (struct wal_batch *b; (b = wal_batch_take(r->wal)) != NULL; batches++) {
         uint64_t before = durable;
         OK(wal_batch_done(r->wal, b, wal_batch_write(b), &durable));
-        assert_in_range(durable - before, 1, 10); /* of 40 KiB */
+        assert_in_range(durable - before, 1, 10); /* a batch holds 40 KiB */
     }
     assert_in_range(batches, 4, 8);
     assert_int_equal(durable, wal_last_lsn(r->wal));
@@ -214,7 +215,7 @@ static void test_urgent_records_fill_batch_after_batch(void **state) {
     rig_free(r);
 }
 
-/* A quiet group's entry stays while a busy one's come and go: what is remembered of those ends. */
+/* An old entry of an idle group must not make the cache ring grow with a busy group's traffic. */
 static void test_memory_follows_what_is_live(void **state) {
     (void)state;
     struct rig *r = rig_new(20);

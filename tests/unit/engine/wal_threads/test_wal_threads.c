@@ -1,5 +1,5 @@
-/* The owner appends, reads and trims while another thread writes batches and prepares segments:
- * for ThreadSanitizer, and on a real file system. */
+/* The owner thread appends, reads and trims while another thread writes batches and prepares
+ * segments. The test uses a real file system and is meant to run under ThreadSanitizer. */
 #include "base/crc32c.h"
 #include "engine/wal/wal.h"
 #include "env/posix/posix.h"
@@ -21,7 +21,8 @@ enum {
     RECORDS = 1500,
 };
 
-/* One slot each way; the lock hands everything over. */
+/* A worker thread that handles one batch and one preparation at a time. The lock protects all
+ * fields. */
 struct io_thread {
     pthread_t thread;
     pthread_mutex_t lock;
@@ -60,7 +61,7 @@ static void *io_main(void *user) {
     return NULL;
 }
 
-/* Take back what is done, hand out what is due; wait for the batch when told to. */
+/* Collect finished work and submit new work. If `wait` is set, first wait for the current batch. */
 static void exchange(struct io_thread *io, struct wal *w, bool wait) {
     pthread_mutex_lock(&io->lock);
     while (wait && io->batch && !io->batch_done)
