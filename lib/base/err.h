@@ -14,30 +14,30 @@
 
 #define TC_ERRORS(X)                                                                               \
     X(TC_EINVAL, -1, NONE, "invalid argument or request")                                          \
-    X(TC_ENOMEM, -2, RETRY, "a memory bound was reached")                                          \
+    X(TC_ENOMEM, -2, RETRY, "a memory limit was reached")                                          \
     X(TC_ELIMIT, -3, NONE, "a documented limit was exceeded")                                      \
-    X(TC_ETHROTTLED, -4, RETRY, "no capacity tokens left")                                         \
+    X(TC_ETHROTTLED, -4, RETRY, "throughput limit exceeded")                                       \
     X(TC_ENOTFOUND, -5, NONE, "no such key, table or object")                                      \
     X(TC_EEXISTS, -6, NONE, "already exists")                                                      \
     X(TC_ECONDITION, -7, NONE, "the condition was not met")                                        \
     X(TC_ETYPE, -8, NONE, "an operand has the wrong type")                                         \
-    X(TC_ECORRUPT, -9, FATAL, "stored or received bytes fail their check")                         \
+    X(TC_ECORRUPT, -9, FATAL, "stored or received data is corrupt")                                \
     X(TC_EIO, -10, FATAL, "the storage device reported an error")                                  \
     X(TC_EUNKNOWN, -11, UNKNOWN, "the write may have been applied")                                \
-    X(TC_ENOTLEADER, -12, RETRY, "this replica does not lead the group")                           \
+    X(TC_ENOTLEADER, -12, RETRY, "this replica is not the leader")                                 \
     X(TC_EMOVED, -13, RETRY, "the key belongs to another group or epoch")                          \
     X(TC_EUNAVAILABLE, -14, RETRY, "the peer or quorum cannot be reached")                         \
     X(TC_ETIMEOUT, -15, UNKNOWN, "the deadline passed")                                            \
-    X(TC_EBUSY, -16, RETRY, "a bounded queue is full or the object is in use")                     \
+    X(TC_EBUSY, -16, RETRY, "a queue is full or the object is in use")                             \
     X(TC_EFULL, -17, RETRY, "no space left")                                                       \
     X(TC_ESTALE, -18, RETRY, "a newer version, ballot or configuration exists")                    \
-    X(TC_EUNSUPPORTED, -19, NONE, "not built yet")                                                 \
+    X(TC_EUNSUPPORTED, -19, NONE, "operation not supported")                                       \
     X(TC_EEND, -20, NONE, "no more data")                                                          \
-    X(TC_EAUTH, -21, NONE, "identity or signature refused")                                        \
+    X(TC_EAUTH, -21, NONE, "identity or signature rejected")                                       \
     X(TC_ECLOSED, -22, UNKNOWN, "the connection was lost")                                         \
     X(TC_EINTERNAL, -23, UNKNOWN, "internal error")                                                \
-    X(TC_ENOTALIGNED, -24, RETRY, "two neighbours do not lie on the same stores: move one first")  \
-    X(TC_ECONFLICT, -25, RETRY, "the item is part of a transaction under way")
+    X(TC_ENOTALIGNED, -24, RETRY, "the two groups are on different stores; move one first")        \
+    X(TC_ECONFLICT, -25, RETRY, "the item is locked by a transaction in progress")
 
 enum tc_err_class {
     TC_CLASS_NONE,

@@ -285,10 +285,10 @@ static void report(const struct bench *b, uint64_t writes, uint64_t sends) {
         printf("%s %.1f, ", phase_names[i], (double)b->spent_ns[i] / 1e3 / (double)writes);
         sum_ns += i == LOG_WRITE ? 0 : b->spent_ns[i];
     }
-    printf(
-        "without log writes %.1f us of CPU a PutItem on three nodes; %.2f messages, %llu refused\n",
-        (double)sum_ns / 1e3 / (double)writes, (double)sends / (double)writes,
-        (unsigned long long)b->refused);
+    printf("without log writes %.1f us of CPU per PutItem on three nodes; %.2f messages, %llu "
+           "failed\n",
+           (double)sum_ns / 1e3 / (double)writes, (double)sends / (double)writes,
+           (unsigned long long)b->refused);
 }
 
 static int remove_one(const char *path, const struct stat *st, int kind, struct FTW *at) {

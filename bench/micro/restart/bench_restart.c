@@ -205,7 +205,7 @@ int main(int argc, char **argv) {
            "after %.2f s (%.2f CPU; boot quarantine of a lease included)\n",
            (unsigned long long)megabytes, (unsigned long long)writes, (unsigned long long)b.groups,
            opened, opened_cpu, served, served_cpu);
-    printf("at rest: %.1f KB a group\n", (idle_bytes(&b) - empty) / (double)b.groups / 1000);
+    printf("idle: %.1f KB per group\n", (idle_bytes(&b) - empty) / (double)b.groups / 1000);
     store_close(b.store);
     return 0;
 }

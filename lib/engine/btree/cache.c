@@ -136,7 +136,7 @@ void btree__frame_make_clean(struct btree *t, struct btree_frame *f) {
 static tc_err read_frame(struct btree *t, uint32_t page, uint32_t pages, size_t len,
                          struct btree_frame **ret_frame, const char **ret_what) {
     if (page < BTREE_SUPER_COUNT || (uint64_t)page + pages > t->space.page_count) {
-        *ret_what = "reference outside the file";
+        *ret_what = "page number is outside the file";
         return TC_ECORRUPT;
     }
     TC_TRY(btree__file_open(t));
@@ -188,7 +188,7 @@ tc_err btree__load(struct btree *t, uint32_t page, uint32_t crc, uint32_t level,
         adopt(t, f);
     } else if (btree__page(f)->magic != BTREE_PAGE_MAGIC || btree__page(f)->type == BTREE_RUN ||
                btree__page(f)->level != level) {
-        *ret_what = "two parents name one page";
+        *ret_what = "page is referenced by two parents";
         return TC_ECORRUPT;
     }
     *ret_frame = f;
@@ -210,7 +210,7 @@ tc_err btree__load_run(struct btree *t, const struct btree_run_ref *ref, uint32_
         }
         adopt(t, f);
     } else if (btree__page(f)->type != BTREE_RUN || btree__page(f)->run_bytes != len) {
-        *ret_what = "two parents name one page";
+        *ret_what = "page is referenced by two parents";
         return TC_ECORRUPT;
     }
     *ret_frame = f;

@@ -40,7 +40,7 @@ static const char *check_cells(const struct btree_page *p) {
         used += bytes;
     }
     if (used + p->hole + p->heap != BTREE_PAGE_BYTES)
-        return "cells do not add up to the page";
+        return "cell sizes do not match the page size";
     return NULL;
 }
 
@@ -59,13 +59,13 @@ static const char *check_order(const struct btree_page *p) {
         if (i > first && tc_slice_cmp(before, key) >= 0)
             return "keys out of order";
         if (key.len < p->skip || head_expected(key, p->skip) != btree_page_slots(p)[i].head)
-            return "key heads wrong";
+            return "slot does not match its key";
         if (i > first && p->skip > 0 && memcmp(before.data, key.data, p->skip) != 0)
-            return "keys do not share their prefix";
+            return "key lacks the page's common prefix";
         before = key;
     }
     if (p->count <= first && p->skip != 0)
-        return "prefix without keys";
+        return "page has a key prefix but no keys";
     return NULL;
 }
 

@@ -18,15 +18,15 @@ uint32_t btree__page_crc(const struct btree_page *p) {
 static const char *check_identity(const struct btree_page *p, uint32_t actual, uint32_t expected,
                                   uint32_t page, uint64_t group_id) {
     if (p->crc != actual)
-        return "checksum of the page does not match its bytes";
+        return "page checksum mismatch";
     if (p->magic != BTREE_PAGE_MAGIC)
         return "not a tree page";
     if (p->group_id != group_id)
-        return "page of another group";
+        return "page belongs to another group";
     if (p->page != page)
-        return "page of another place: a misdirected write";
+        return "wrong page number: a misdirected write";
     if (actual != expected)
-        return "sound page of another version: a lost write";
+        return "wrong page version: a lost write";
     return NULL;
 }
 
@@ -40,7 +40,7 @@ const char *btree__check_tree_page(const uint8_t *data, uint32_t page, uint64_t 
     if (what)
         return what;
     if (p->level != level)
-        return "page of another level";
+        return "page has the wrong tree level";
     return btree_page_check(p);
 }
 
@@ -52,7 +52,7 @@ const char *btree__check_run(const uint8_t *data, const struct btree_run_ref *re
     if (what)
         return what;
     if (p->type != BTREE_RUN || p->run_bytes != len)
-        return "not the run of this value";
+        return "large value has the wrong type or length";
     return NULL;
 }
 

@@ -31,7 +31,7 @@ static tc_err read_durable(struct btree *t) {
     tc_err err = btree__super_read(t->file, t->group_id, &t->durable->super, &mended);
     if (mended)
         btree__note_page(t, t->durable->super.slot,
-                         "superblock copy was damaged, rewritten from the other");
+                         "damaged superblock copy was repaired from the other");
     if (err != TC_OK)
         drop_durable(t);
     return err;
@@ -56,7 +56,7 @@ tc_err btree__learn(struct btree *t) {
 static tc_err load(struct btree *t) {
     const struct btree_super *s = &t->durable->super;
     if (s->crc != t->super_crc) {
-        btree__note_page(t, s->slot, "superblock of another checkpoint than the last one");
+        btree__note_page(t, s->slot, "superblock does not match the last checkpoint");
         return TC_ECORRUPT;
     }
     btree__space_wake(&t->space, s->page_count);
@@ -75,7 +75,7 @@ tc_err btree_wake(struct btree *t) {
         return TC_OK;
     tc_err err = btree__file_open(t);
     if (err == TC_ENOTFOUND) {
-        btree__note_page(t, 0, "the file is gone");
+        btree__note_page(t, 0, "the B-tree file is missing");
         err = TC_ECORRUPT;
     }
     TC_TRY(err);

@@ -85,7 +85,7 @@ tc_err btree__snapshot_push(struct btree_snapshot *s) {
     if (!l->data)
         l->data = malloc(BTREE_PAGE_BYTES);
     TC_ASSERT(l->data != NULL);
-    const char *what = "reference outside the file";
+    const char *what = "page number is outside the file";
     tc_err err = TC_ECORRUPT;
     if (page >= BTREE_SUPER_COUNT && page < s->version->super.page_count)
         err = btree__read_pages(s->file, page, l->data, BTREE_PAGE_BYTES, &what);
@@ -107,7 +107,7 @@ tc_err btree__snapshot_run(struct btree_snapshot *s, const struct btree_run_ref 
     size_t bytes = BTREE_HEADER_BYTES + (size_t)len;
     if (ref->page < BTREE_SUPER_COUNT ||
         (uint64_t)ref->page + btree__run_pages(len) > s->version->super.page_count) {
-        *ret_what = "reference outside the file";
+        *ret_what = "page number is outside the file";
         return TC_ECORRUPT;
     }
     if (s->run_bytes_max < bytes) {

@@ -12,18 +12,18 @@ void btree__super_seal(struct btree_super *s) {
 
 const char *btree__super_check(const struct btree_super *s, uint64_t group_id) {
     if (s->crc != tc_crc32c(0, (const uint8_t *)s + 4, sizeof *s - 4))
-        return "checksum of the superblock does not match its bytes";
+        return "superblock checksum mismatch";
     if (s->magic != BTREE_SUPER_MAGIC || s->version != BTREE_SUPER_VERSION ||
         s->page_bytes != BTREE_PAGE_BYTES)
-        return "not a superblock of this format";
+        return "unknown superblock format";
     if (s->group_id != group_id)
-        return "superblock of another group";
+        return "superblock belongs to another group";
     if (s->page_count < BTREE_SUPER_COUNT || s->page_count > BTREE_PAGE_COUNT_MAX || s->slot > 1 ||
         s->blob_len > BTREE_BLOB_BYTES_MAX || s->gen == 0)
-        return "superblock out of range";
+        return "superblock field out of range";
     if (s->root >= s->page_count || (s->root == 0) != (s->levels == 0) ||
         s->levels > BTREE_DEPTH_MAX || s->map_page >= s->page_count)
-        return "superblock out of range";
+        return "superblock field out of range";
     return NULL;
 }
 

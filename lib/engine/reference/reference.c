@@ -125,19 +125,19 @@ tc_err reference_snapshot_end(struct reference *r, const struct paxos_mark *at,
     for (size_t i = 0; i < sizeof own.sum / sizeof own.sum[0]; i++)
         own.sum[i] -= r->others.sum[i];
     if (sums && memcmp(&own, sums, sizeof own) != 0)
-        return problem(r, TC_ECORRUPT, "the snapshot's items do not have the sums it states");
+        return problem(r, TC_ECORRUPT, "the snapshot's items do not match its checksums");
     r->at = *at;
     return TC_OK;
 }
 
 static tc_err check_entry(struct reference *r, const struct paxos_entry *e, struct tc_slice body) {
     if (e->index != r->at.index + 1)
-        return problem(r, TC_ECORRUPT, "entry %" PRIu64 " where %" PRIu64 " was due", e->index,
+        return problem(r, TC_ECORRUPT, "found entry %" PRIu64 ", expected entry %" PRIu64, e->index,
                        r->at.index + 1);
     if (e->body_len != body.len || e->body_crc != tc_crc32c(0, body.data, body.len))
-        return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": its body fails the checksum", e->index);
+        return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": body checksum mismatch", e->index);
     if (e->chain != paxos_chain(r->group_id, r->at.chain, e))
-        return problem(r, TC_ECORRUPT, "entry %" PRIu64 " does not continue the chain", e->index);
+        return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": chain hash mismatch", e->index);
     return TC_OK;
 }
 
@@ -150,15 +150,14 @@ static tc_err apply_write(struct reference *r, const struct paxos_entry *e, stru
     struct entry_write w;
     struct entry_mutation m;
     if (entry_write_decode(body, &w) != TC_OK)
-        return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": not a write", e->index);
+        return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": malformed WRITE entry", e->index);
     r->times.write_ms = w.hlc_ns / NS_PER_MS;
     note_time(r, w.hlc_ns);
     for (struct entry_iter it = entry_iter(&w); entry_next(&it, &m);) {
         tc_err err =
             m.op == ENTRY_PUT ? reference__put(r, m.key, m.item) : btree_delete(r->tree, m.key);
         if (err == TC_EINVAL || err == TC_ELIMIT)
-            return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": a key or item out of bounds",
-                           e->index);
+            return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": invalid key or item size", e->index);
         if (err != TC_OK && err != TC_ENOTFOUND)
             return err;
     }
@@ -176,7 +175,7 @@ static void apply_mark(struct reference *r, struct tc_slice body) {
 static tc_err apply_split(struct reference *r, const struct paxos_entry *e, struct tc_slice body) {
     struct entry_split split;
     if (entry_split_decode(body, &split) != TC_OK)
-        return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": not a split", e->index);
+        return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": malformed SPLIT entry", e->index);
     memcpy(r->seal_group_ids, split.group_ids, sizeof r->seal_group_ids);
     r->times.seal_ms = split.hlc_ns / NS_PER_MS;
     note_time(r, split.hlc_ns);
@@ -188,7 +187,7 @@ static tc_err apply_split(struct reference *r, const struct paxos_entry *e, stru
 static tc_err apply_seal(struct reference *r, const struct paxos_entry *e, struct tc_slice body) {
     struct entry_seal seal;
     if (entry_seal_decode(body, &seal) != TC_OK)
-        return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": not a seal", e->index);
+        return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": malformed SEAL entry", e->index);
     r->times.seal_ms = seal.hlc_ns / NS_PER_MS;
     note_time(r, seal.hlc_ns);
     r->seal_group_ids[0] = seal.merged_group_id;
@@ -199,7 +198,7 @@ static tc_err apply_seal(struct reference *r, const struct paxos_entry *e, struc
 static tc_err apply_merge(struct reference *r, const struct paxos_entry *e, struct tc_slice body) {
     struct entry_merge m;
     if (entry_merge_decode(body, &m) != TC_OK)
-        return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": not a merge", e->index);
+        return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": malformed MERGE entry", e->index);
     r->times.seal_ms = m.hlc_ns / NS_PER_MS;
     note_time(r, m.hlc_ns);
     r->seal_group_ids[0] = m.merged_group_id;
@@ -221,7 +220,8 @@ static tc_err apply_sealing(struct reference *r, const struct paxos_entry *e,
 
 static tc_err apply_body(struct reference *r, const struct paxos_entry *e, struct tc_slice body) {
     if (r->seal_index && e->type != PAXOS_LEAD && e->type != PAXOS_CONF)
-        return problem(r, TC_ECORRUPT, "entry %" PRIu64 " stands behind the log's end", e->index);
+        return problem(r, TC_ECORRUPT,
+                       "entry %" PRIu64 " follows the split or merge that ended the log", e->index);
     switch (e->type) {
     case PAXOS_WRITE:
         return apply_write(r, e, body);
@@ -238,7 +238,7 @@ static tc_err apply_body(struct reference *r, const struct paxos_entry *e, struc
         apply_mark(r, body);
         return TC_OK;
     default:
-        return problem(r, TC_EUNSUPPORTED, "entry %" PRIu64 " is of kind %u", e->index,
+        return problem(r, TC_EUNSUPPORTED, "entry %" PRIu64 " has unsupported type %u", e->index,
                        (unsigned)e->type);
     }
 }

@@ -148,7 +148,7 @@ static bool scan_batch(struct wal_scan *s, wal_scan_visit *visit, void *user) {
         if (f.lsn > s->next_lsn) {
             /* A later batch exists, so the missing one was acknowledged. Both of its frames are
              * lost, so its records cannot be identified. */
-            TC_PROBE("wal recovery finds records that cannot be named");
+            TC_PROBE("wal recovery finds records that cannot be identified");
             s->identity_lost = true;
             s->next_lsn = f.lsn;
             s->offset = f.frame.batch_offset;
@@ -157,7 +157,7 @@ static bool scan_batch(struct wal_scan *s, wal_scan_visit *visit, void *user) {
         TC_PROBE("wal recovery reads a batch by its tail frame");
     }
     if (!complete(s, &f) && !acknowledged(s, &f)) {
-        TC_PROBE("wal recovery cuts a torn batch");
+        TC_PROBE("wal recovery discards a torn batch");
         s->torn_bytes += f.frame.batch_bytes;
         return false;
     }

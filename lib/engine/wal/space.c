@@ -144,7 +144,7 @@ tc_err wal_copy_forward(struct wal *w, uint64_t copy_max_bytes) {
     uint32_t slot = victim(w);
     if (slot == WAL_NOWHERE)
         return TC_OK;
-    TC_PROBE("wal copies a segment's remnant forward");
+    TC_PROBE("wal copies a segment's live records forward");
     size_t count = 0;
     uint64_t *group_ids = wal__index_group_ids(&w->index, &count);
     tc_err result = TC_OK;

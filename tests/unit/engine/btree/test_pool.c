@@ -238,7 +238,7 @@ static void a_file_that_changed_during_rest_is_not_served(void **state) {
     assert_int_equal(btree_get(n.trees[0], key, &value), TC_OK);
     assert_int_equal(tc_fs_unlink(fs, "d/tree-1"), TC_OK);
     assert_int_equal(btree_get(n.trees[1], key, &value), TC_ECORRUPT);
-    assert_string_equal(btree_last_damage(n.trees[1])->what, "the file is gone");
+    assert_string_equal(btree_last_damage(n.trees[1])->what, "the B-tree file is missing");
     for (uint32_t copy = 0; copy < 4; copy++) /* damage only the newest superblock */
         if (copy % 2 == 1)
             assert_int_equal(sim_fs_flip(n.fs, "d/tree-2", copy * BTREE_PAGE_BYTES + 99, 1), TC_OK);

@@ -194,7 +194,7 @@ static void damage_stops_at_the_entry(void **state) {
     e = good;
     e.chain ^= 1ull << 40;
     assert_int_equal(reference_apply(r, &e, body), TC_ECORRUPT);
-    assert_string_equal(reference_problem(r), "entry 101 does not continue the chain");
+    assert_string_equal(reference_problem(r), "entry 101: chain hash mismatch");
     assert_int_equal(reference_mark(r).index, 100);
     assert_int_equal(feed(r, w, 101, ENTRIES), TC_OK);
     assert_same(r, w->replica);
@@ -210,7 +210,7 @@ static void unknown_kinds_are_refused(void **state) {
     e.type = PAXOS_WRITE;
     e.chain = paxos_chain(GID, 0, &e);
     assert_int_equal(reference_apply(r, &e, TC_SLICE_EMPTY), TC_ECORRUPT);
-    assert_string_equal(reference_problem(r), "entry 1: not a write");
+    assert_string_equal(reference_problem(r), "entry 1: malformed WRITE entry");
     reference_free(r);
 }
 
