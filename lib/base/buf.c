@@ -11,7 +11,7 @@ void tc_buf_deinit(struct tc_buf *b) {
     *b = (struct tc_buf){0};
 }
 
-static void grow(struct tc_buf *b, size_t need) {
+static void grow_buffer(struct tc_buf *b, size_t need) {
     size_t cap = b->cap ? b->cap : 64;
     while (cap < need) {
         TC_ASSERT(cap <= SIZE_MAX / 2);
@@ -38,7 +38,7 @@ void tc_buf_shrink(struct tc_buf *b) {
 uint8_t *tc_buf_reserve(struct tc_buf *b, size_t extra) {
     TC_ASSERT(extra <= SIZE_MAX / 2 - b->len);
     if (b->cap - b->len < extra || b->data == NULL)
-        grow(b, b->len + extra);
+        grow_buffer(b, b->len + extra);
     return b->data + b->len;
 }
 

@@ -20,8 +20,8 @@ uint32_t tc_crc32c_portable(uint32_t crc, const void *data, size_t len) {
 }
 
 #if defined(__x86_64__)
-__attribute__((target("sse4.2"))) static uint32_t hardware(uint32_t crc, const uint8_t *p,
-                                                           size_t len) {
+__attribute__((target("sse4.2"))) static uint32_t crc32c_hardware(uint32_t crc, const uint8_t *p,
+                                                                  size_t len) {
     uint64_t c = ~crc;
     for (; len >= 8; p += 8, len -= 8) {
         uint64_t word;
@@ -36,14 +36,14 @@ __attribute__((target("sse4.2"))) static uint32_t hardware(uint32_t crc, const u
 
 uint32_t tc_crc32c(uint32_t crc, const void *data, size_t len) {
     if (__builtin_cpu_supports("sse4.2"))
-        return hardware(crc, data, len);
+        return crc32c_hardware(crc, data, len);
     return tc_crc32c_portable(crc, data, len);
 }
 #elif defined(__aarch64__) && defined(__AARCH64EL__)
 #include <sys/auxv.h>
 
 /* Assembly, because GCC and Clang name the built-in functions differently. */
-static uint32_t hardware(uint32_t crc, const uint8_t *p, size_t len) {
+static uint32_t crc32c_hardware(uint32_t crc, const uint8_t *p, size_t len) {
     uint32_t c = ~crc;
     for (; len >= 8; p += 8, len -= 8) {
         uint64_t word;
@@ -58,7 +58,7 @@ static uint32_t hardware(uint32_t crc, const uint8_t *p, size_t len) {
 /* The instructions are optional in ARMv8.0. */
 uint32_t tc_crc32c(uint32_t crc, const void *data, size_t len) {
     if (getauxval(AT_HWCAP) & HWCAP_CRC32)
-        return hardware(crc, data, len);
+        return crc32c_hardware(crc, data, len);
     return tc_crc32c_portable(crc, data, len);
 }
 #else

@@ -25,7 +25,7 @@ static uint64_t hash_key(struct tc_slice key) {
     return tc_hash64(key, 0x7465726365740001u);
 }
 
-static bool slot_is(const struct tc_map_slot *s, struct tc_slice key, uint64_t hash) {
+static bool slot_matches(const struct tc_map_slot *s, struct tc_slice key, uint64_t hash) {
     return s->key && s->hash == hash && tc_slice_eq(tc_slice(s->key, s->key_len), key);
 }
 
@@ -35,7 +35,7 @@ static struct tc_map_slot *find_slot(const struct tc_map *m, struct tc_slice key
     uint64_t hash = hash_key(key);
     for (size_t i = hash & (m->cap - 1);; i = (i + 1) & (m->cap - 1)) {
         struct tc_map_slot *s = &m->slots[i];
-        if (slot_is(s, key, hash))
+        if (slot_matches(s, key, hash))
             return s;
         if (s->key == NULL && s->value == NULL)
             return NULL;
@@ -49,7 +49,7 @@ static struct tc_map_slot *find_free(struct tc_map *m, uint64_t hash) {
     return &m->slots[i];
 }
 
-static void resize(struct tc_map *m, size_t cap) {
+static void resize_map(struct tc_map *m, size_t cap) {
     struct tc_map old = *m;
     m->slots = calloc(cap, sizeof *m->slots);
     TC_ASSERT(m->slots != NULL);
@@ -68,7 +68,7 @@ void *tc_map_get(const struct tc_map *m, struct tc_slice key) {
 
 static void make_room(struct tc_map *m) {
     if ((m->count + m->dead + 1) * 4 > m->cap * 3)
-        resize(m, m->cap == 0 ? 16 : m->count * 2 >= m->cap ? m->cap * 2 : m->cap);
+        resize_map(m, m->cap == 0 ? 16 : m->count * 2 >= m->cap ? m->cap * 2 : m->cap);
 }
 
 void *tc_map_put(struct tc_map *m, struct tc_slice key, void *value) {

@@ -4,7 +4,7 @@
 
 __extension__ typedef unsigned __int128 tc_u128;
 
-static uint64_t splitmix(uint64_t *x) {
+static uint64_t splitmix64_next(uint64_t *x) {
     uint64_t z = (*x += 0x9e3779b97f4a7c15u);
     z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9u;
     z = (z ^ (z >> 27)) * 0x94d049bb133111ebu;
@@ -14,24 +14,24 @@ static uint64_t splitmix(uint64_t *x) {
 struct tc_prng tc_prng(uint64_t seed) {
     struct tc_prng p;
     for (int i = 0; i < 4; i++)
-        p.s[i] = splitmix(&seed);
+        p.s[i] = splitmix64_next(&seed);
     return p;
 }
 
-static uint64_t rotl(uint64_t x, int k) {
+static uint64_t rotate_left(uint64_t x, int k) {
     return (x << k) | (x >> (64 - k));
 }
 
 uint64_t tc_prng_u64(struct tc_prng *p) {
     uint64_t *s = p->s;
-    uint64_t result = rotl(s[1] * 5, 7) * 9;
+    uint64_t result = rotate_left(s[1] * 5, 7) * 9;
     uint64_t t = s[1] << 17;
     s[2] ^= s[0];
     s[3] ^= s[1];
     s[1] ^= s[2];
     s[0] ^= s[3];
     s[2] ^= t;
-    s[3] = rotl(s[3], 45);
+    s[3] = rotate_left(s[3], 45);
     return result;
 }
 

@@ -14,7 +14,7 @@ struct tc_slice tc_reader_bytes(struct tc_reader *r, uint64_t len) {
     return taken;
 }
 
-static uint64_t take_le(struct tc_reader *r, size_t count) {
+static uint64_t read_little_endian(struct tc_reader *r, size_t count) {
     struct tc_slice s = tc_reader_bytes(r, count);
     uint64_t v = 0;
     for (size_t i = 0; i < s.len; i++)
@@ -23,23 +23,23 @@ static uint64_t take_le(struct tc_reader *r, size_t count) {
 }
 
 uint8_t tc_reader_u8(struct tc_reader *r) {
-    return (uint8_t)take_le(r, 1);
+    return (uint8_t)read_little_endian(r, 1);
 }
 
 uint16_t tc_reader_u16(struct tc_reader *r) {
-    return (uint16_t)take_le(r, 2);
+    return (uint16_t)read_little_endian(r, 2);
 }
 
 uint32_t tc_reader_u32(struct tc_reader *r) {
-    return (uint32_t)take_le(r, 4);
+    return (uint32_t)read_little_endian(r, 4);
 }
 
 uint64_t tc_reader_u64(struct tc_reader *r) {
-    return take_le(r, 8);
+    return read_little_endian(r, 8);
 }
 
 uint64_t tc_reader_u64be(struct tc_reader *r) {
-    return __builtin_bswap64(take_le(r, 8));
+    return __builtin_bswap64(read_little_endian(r, 8));
 }
 
 uint64_t tc_reader_varint(struct tc_reader *r) {

@@ -1,6 +1,6 @@
 #include "base/utf8.h"
 
-static bool continues(uint8_t byte) {
+static bool is_continuation_byte(uint8_t byte) {
     return (byte & 0xc0) == 0x80;
 }
 
@@ -9,11 +9,11 @@ size_t tc_utf8_char(const uint8_t *at, const uint8_t *end) {
     const uint8_t lead = at[0];
     if (lead < 0x80)
         return 1;
-    if (lead < 0xc2 || lead > 0xf4 || left < 2 || !continues(at[1]))
+    if (lead < 0xc2 || lead > 0xf4 || left < 2 || !is_continuation_byte(at[1]))
         return 0;
     if (lead < 0xe0)
         return 2;
-    if (left < 3 || !continues(at[2]))
+    if (left < 3 || !is_continuation_byte(at[2]))
         return 0;
     if (lead < 0xf0) {
         const bool overlong = lead == 0xe0 && at[1] < 0xa0;
@@ -22,7 +22,7 @@ size_t tc_utf8_char(const uint8_t *at, const uint8_t *end) {
     }
     const bool overlong = lead == 0xf0 && at[1] < 0x90;
     const bool beyond = lead == 0xf4 && at[1] >= 0x90;
-    return left < 4 || !continues(at[3]) || overlong || beyond ? 0 : 4;
+    return left < 4 || !is_continuation_byte(at[3]) || overlong || beyond ? 0 : 4;
 }
 
 bool tc_utf8_valid(struct tc_slice text) {

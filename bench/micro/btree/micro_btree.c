@@ -34,7 +34,7 @@ struct store {
     uint64_t pending;
 };
 
-static void must(int rc) {
+static void check_lmdb(int rc) {
     if (rc != 0) {
         fprintf(stderr, "lmdb: %s\n", mdb_strerror(rc));
         exit(1);
@@ -59,12 +59,12 @@ static struct tc_slice make_key(uint64_t n, uint8_t bytes[64]) {
 
 static void lmdb_put(struct store *s, struct tc_slice key, const uint8_t *value) {
     if (!s->txn)
-        must(mdb_txn_begin(s->env, NULL, 0, &s->txn));
+        check_lmdb(mdb_txn_begin(s->env, NULL, 0, &s->txn));
     MDB_val k = {key.len, (void *)(uintptr_t)key.data};
     MDB_val v = {VALUE_BYTES, (void *)(uintptr_t)value};
-    must(mdb_put(s->txn, s->dbi, &k, &v, 0));
+    check_lmdb(mdb_put(s->txn, s->dbi, &k, &v, 0));
     if (++s->pending % COMMIT_EVERY == 0) {
-        must(mdb_txn_commit(s->txn));
+        check_lmdb(mdb_txn_commit(s->txn));
         s->txn = NULL;
     }
 }
@@ -90,7 +90,7 @@ static double run_put(struct store *s, uint64_t items, uint64_t seed) {
             lmdb_put(s, key, value);
     }
     if (s->txn)
-        must(mdb_txn_commit(s->txn));
+        check_lmdb(mdb_txn_commit(s->txn));
     s->txn = NULL;
     return (cpu_us() - start) / (double)items;
 }
@@ -101,14 +101,14 @@ static double run_get(struct store *s, uint64_t items) {
     uint64_t check = 0;
     double start = cpu_us();
     if (s->env)
-        must(mdb_txn_begin(s->env, NULL, MDB_RDONLY, &s->txn));
+        check_lmdb(mdb_txn_begin(s->env, NULL, MDB_RDONLY, &s->txn));
     for (uint64_t i = 0; i < items; i++) {
         struct tc_slice key = make_key(tc_prng_below(&rng, items), bytes), value;
         if (s->tree) {
             TC_ASSERT(btree_get(s->tree, key, &value) == TC_OK);
         } else {
             MDB_val k = {key.len, (void *)(uintptr_t)key.data}, v;
-            must(mdb_get(s->txn, s->dbi, &k, &v));
+            check_lmdb(mdb_get(s->txn, s->dbi, &k, &v));
             value = tc_slice(v.mv_data, v.mv_size);
         }
         check += value.data[100];
@@ -141,8 +141,8 @@ static double scan_lmdb(struct store *s, uint64_t items) {
     MDB_cursor *c = NULL;
     MDB_val k, v;
     uint64_t count = 0, check = 0;
-    must(mdb_txn_begin(s->env, NULL, MDB_RDONLY, &s->txn));
-    must(mdb_cursor_open(s->txn, s->dbi, &c));
+    check_lmdb(mdb_txn_begin(s->env, NULL, MDB_RDONLY, &s->txn));
+    check_lmdb(mdb_cursor_open(s->txn, s->dbi, &c));
     while (mdb_cursor_get(c, &k, &v, MDB_NEXT) == 0) {
         check += ((uint8_t *)v.mv_data)[100];
         count++;
@@ -155,12 +155,12 @@ static double scan_lmdb(struct store *s, uint64_t items) {
 }
 
 static void open_lmdb(struct store *s, const char *path) {
-    must(mdb_env_create(&s->env));
-    must(mdb_env_set_mapsize(s->env, (size_t)8 << 30));
-    must(mdb_env_open(s->env, path, MDB_NOSUBDIR | MDB_NOSYNC, 0600));
-    must(mdb_txn_begin(s->env, NULL, 0, &s->txn));
-    must(mdb_dbi_open(s->txn, NULL, 0, &s->dbi));
-    must(mdb_txn_commit(s->txn));
+    check_lmdb(mdb_env_create(&s->env));
+    check_lmdb(mdb_env_set_mapsize(s->env, (size_t)8 << 30));
+    check_lmdb(mdb_env_open(s->env, path, MDB_NOSUBDIR | MDB_NOSYNC, 0600));
+    check_lmdb(mdb_txn_begin(s->env, NULL, 0, &s->txn));
+    check_lmdb(mdb_dbi_open(s->txn, NULL, 0, &s->dbi));
+    check_lmdb(mdb_txn_commit(s->txn));
     s->txn = NULL;
 }
 
@@ -168,7 +168,7 @@ struct figures {
     double put, overwrite, get, scan;
 };
 
-static struct figures measure(struct store *s, uint64_t items) {
+static struct figures measure_store(struct store *s, uint64_t items) {
     struct figures f = {.get = 1e9};
     f.put = run_put(s, items, 1);
     f.overwrite = run_put(s, items, 2);
@@ -180,7 +180,7 @@ static struct figures measure(struct store *s, uint64_t items) {
     return f;
 }
 
-static void print(const char *what, double tree, double lmdb) {
+static void print_row(const char *what, double tree, double lmdb) {
     printf("%-18s %8.2f us %8.2f us   ratio %.2f\n", what, tree, lmdb, tree / lmdb);
 }
 
@@ -200,19 +200,19 @@ int main(int argc, char **argv) {
                            .dirty_bytes_max = (size_t)8 << 30};
     struct store tree = {0}, lmdb = {0};
     TC_ASSERT(btree_open(&fs.fs, tree_path, &o, &tree.tree) == TC_OK);
-    struct figures a = measure(&tree, items);
+    struct figures a = measure_store(&tree, items);
     TC_ASSERT(btree_checkpoint(tree.tree, &(struct btree_stamp){.index = 2}) == TC_OK);
     struct btree_stats stats = btree_stats(tree.tree);
     btree_close(tree.tree);
     open_lmdb(&lmdb, lmdb_path);
-    struct figures b = measure(&lmdb, items);
+    struct figures b = measure_store(&lmdb, items);
     mdb_env_close(lmdb.env);
     printf("%llu items of %d bytes; CPU per operation: B-tree, LMDB\n", (unsigned long long)items,
            VALUE_BYTES);
-    print("put (new, random)", a.put, b.put);
-    print("put (overwrite)", a.overwrite, b.overwrite);
-    print("get (random)", a.get, b.get);
-    print("scan", a.scan, b.scan);
+    print_row("put (new, random)", a.put, b.put);
+    print_row("put (overwrite)", a.overwrite, b.overwrite);
+    print_row("get (random)", a.get, b.get);
+    print_row("scan", a.scan, b.scan);
     printf("file %.2f x the data, depth %u\n",
            (double)(stats.file_bytes - stats.free_bytes) / (double)stats.item_bytes, stats.depth);
     unlink(tree_path);

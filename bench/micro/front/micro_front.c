@@ -32,7 +32,8 @@ static uint64_t cpu_ns(void) {
     return (uint64_t)ts.tv_sec * 1000000000u + (uint64_t)ts.tv_nsec;
 }
 
-static bool secret(void *user, struct tc_slice key_id, size_t index, struct tc_slice *ret_secret) {
+static bool lookup_secret(void *user, struct tc_slice key_id, size_t index,
+                          struct tc_slice *ret_secret) {
     (void)user;
     (void)key_id;
     *ret_secret = TC_SLICE_LIT("tercet-local-secret");
@@ -77,7 +78,7 @@ static void make_sample(struct sample *s) {
     s->headers[6] = (struct sigv4_header){TC_SLICE_LIT("Accept"), TC_SLICE_LIT("identity")};
     s->request.header_count = 7;
     s->verify = (struct sigv4_verify_params){
-        .request = &s->request, .now_s = NOW_S, .service = p.service, .secret = secret};
+        .request = &s->request, .now_s = NOW_S, .service = p.service, .secret = lookup_secret};
     tc_buf_append_str(&s->head, "POST / HTTP/1.1\r\n");
     for (size_t i = 0; i < 7; i++)
         tc_buf_printf(&s->head, "%.*s: %.*s\r\n", TC_SLICE_ARGS(s->headers[i].name),
@@ -102,7 +103,7 @@ static void hash_body(struct sample *s) {
     sigv4_sha256_hex(s->sigv4, tc_buf_slice(&s->body), hex);
 }
 
-static void decode(struct sample *s) {
+static void decode_request(struct sample *s) {
     static const struct api_op_info *op;
     if (op == NULL)
         op = api_op_find(TC_SLICE_LIT("DynamoDB_20120810.PutItem"));
@@ -134,7 +135,7 @@ int main(int argc, char **argv) {
         {"signature, keys cached", verify_cached, 1},
         {"signature, nothing cached", verify_cold, 20},
         {"SHA-256 of the body", hash_body, 1},
-        {"decode PutItem", decode, 1},
+        {"decode PutItem", decode_request, 1},
         {"skip the same JSON", skip_json, 1},
         {"HTTP head", parse_head, 1},
     };

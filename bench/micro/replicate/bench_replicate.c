@@ -71,7 +71,7 @@ static uint64_t random_bits(void *user) {
     return tc_prng_u64(&((struct bench *)user)->prng);
 }
 
-static void must(tc_err err, const char *what) {
+static void exit_on_error(tc_err err, const char *what) {
     if (err == TC_OK)
         return;
     fprintf(stderr, "%s: %s\n", what, tc_err_name(err));
@@ -79,7 +79,7 @@ static void must(tc_err err, const char *what) {
 }
 
 /* Charge this thread's CPU time since the previous call to `phase`. */
-static void spent(struct bench *b, enum phase phase) {
+static void charge_phase(struct bench *b, enum phase phase) {
     struct timespec t;
     (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
     uint64_t now_ns = (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
@@ -102,8 +102,8 @@ static void open_node(struct bench *b, int i, const char *dir) {
     o.zone = n->zone;
     o.addr = n->addr;
     o.archive_required = false;
-    must(mkdir(n->dir, 0755) ? TC_EIO : TC_OK, n->dir);
-    must(store_open(&b->env, n->dir, &o, &diag, &n->store), "open");
+    exit_on_error(mkdir(n->dir, 0755) ? TC_EIO : TC_OK, n->dir);
+    exit_on_error(store_open(&b->env, n->dir, &o, &diag, &n->store), "open");
     store_node_info(n->store, 0, &info);
     Tercet__Pb__NodeInfoReply *me = tercet__pb__node_info_reply__unpack(NULL, info.len, info.data);
     TC_ASSERT(me != NULL && me->store_uuid.len == sizeof n->uuid);
@@ -136,13 +136,13 @@ static void create_group(struct bench *b, uint64_t group_id) {
     req.table_name = table;
     for (int i = 0; i < NODES; i++) {
         req.replica_id = (uint32_t)i + 1;
-        must(store_create_replica(b->nodes[i].store, &req), "create");
+        exit_on_error(store_create_replica(b->nodes[i].store, &req), "create");
     }
 }
 
 /* ---- messages */
 
-static void deliver(struct node *n, const struct parcel *p) {
+static void deliver_parcel(struct node *n, const struct parcel *p) {
     static const ProtobufCMessageDescriptor *const kinds[] = {
         [STORE_SEND] = &tercet__pb__paxos_message__descriptor,
         [STORE_SEND_CHUNK] = &tercet__pb__snapshot_chunk__descriptor,
@@ -169,13 +169,13 @@ static void take_inbox(struct node *n) {
         tc_list_push_back(&all, l);
     while ((l = tc_list_pop_front(&all)) != NULL) {
         struct parcel *p = TC_CONTAINER(l, struct parcel, link);
-        deliver(n, p);
+        deliver_parcel(n, p);
         tc_buf_deinit(&p->bytes);
         free(p);
     }
 }
 
-static void post(struct bench *b, struct store_effect *e) {
+static void post_parcel(struct bench *b, struct store_effect *e) {
     struct parcel *p = calloc(1, sizeof *p);
     TC_ASSERT(p != NULL);
     p->type = e->type;
@@ -186,7 +186,7 @@ static void post(struct bench *b, struct store_effect *e) {
 }
 
 /* The token is the group's number. */
-static void answered(struct bench *b, const struct store_effect *e) {
+static void handle_response(struct bench *b, const struct store_effect *e) {
     b->outstanding--;
     b->done += e->err == TC_OK;
     b->refused += e->err != TC_OK;
@@ -194,22 +194,22 @@ static void answered(struct bench *b, const struct store_effect *e) {
         b->leaders[e->token] = (b->leaders[e->token] + 1) % NODES;
 }
 
-static void perform(struct bench *b, struct node *n) {
+static void perform_effects(struct bench *b, struct node *n) {
     struct store_effect *e;
     while ((e = store_effect_next(n->store)) != NULL) {
         if (e->type == STORE_REPLY)
-            answered(b, e);
+            handle_response(b, e);
         else if (e->type == STORE_CALL)
             store_call_done(n->store, e->token, TC_EUNAVAILABLE, TC_SLICE_EMPTY);
         else if (e->type != STORE_PUSH)
-            post(b, e);
+            post_parcel(b, e);
         store_effect_free(e);
     }
 }
 
 /* ---- event loop rounds, as in the daemon's store thread */
 
-static void put(struct bench *b, int node, size_t group) {
+static void put_item(struct bench *b, int node, size_t group) {
     struct tc_buf key = {0}, value = {0};
     uint64_t id[2] = {b->next++, 1}, n = tc_prng_below(&b->prng, KEYS);
     item_put_binary(&value, tc_slice(&n, sizeof n));
@@ -226,45 +226,45 @@ static void put(struct bench *b, int node, size_t group) {
     tc_buf_deinit(&value);
 }
 
-static void round_of(struct bench *b, int i, size_t writers) {
+static void run_round(struct bench *b, int i, size_t writers) {
     struct node *n = &b->nodes[i];
-    spent(b, TICK);
+    charge_phase(b, TICK);
     take_inbox(n);
-    spent(b, RECEIVE);
+    charge_phase(b, RECEIVE);
     for (size_t tries = 0; tries < writers && b->outstanding < writers; tries++) {
         size_t group = tc_prng_below(&b->prng, b->groups);
         if (b->leaders[group] == i)
-            put(b, i, group);
+            put_item(b, i, group);
     }
-    spent(b, REQUEST);
+    charge_phase(b, REQUEST);
     if (b->clock.now_ns >= n->ticked_ns + TICK_NS) {
         n->ticked_ns = b->clock.now_ns;
         store_tick(n->store);
     }
     store_end_round(n->store);
-    spent(b, TICK);
+    charge_phase(b, TICK);
     struct store_batch *batch = store_batch_take(n->store);
-    perform(b, n);
-    spent(b, SEND);
+    perform_effects(b, n);
+    charge_phase(b, SEND);
     if (batch) {
         tc_err err = store_batch_write(batch);
-        spent(b, LOG_WRITE);
-        must(store_batch_done(n->store, batch, err), "log");
+        charge_phase(b, LOG_WRITE);
+        exit_on_error(store_batch_done(n->store, batch, err), "log");
         store_end_round(n->store);
-        perform(b, n);
-        spent(b, SEND);
+        perform_effects(b, n);
+        charge_phase(b, SEND);
     }
     for (struct store_job *j = store_job_take(n->store); j; j = store_job_take(n->store)) {
         store_job_run(j);
         store_job_done(n->store, j);
     }
-    spent(b, LOG_WRITE);
+    charge_phase(b, LOG_WRITE);
 }
 
-static void run(struct bench *b, uint64_t writes, size_t writers) {
+static void run_writes(struct bench *b, uint64_t writes, size_t writers) {
     for (uint64_t until = b->done + writes; b->done < until; b->clock.now_ns += ROUND_NS)
         for (int i = 0; i < NODES; i++)
-            round_of(b, i, writers);
+            run_round(b, i, writers);
 }
 
 static void make_item(struct tc_buf *to) {
@@ -273,13 +273,13 @@ static void make_item(struct tc_buf *to) {
     memset(tc_buf_extend(&text, VALUE_BYTES), 'x', VALUE_BYTES);
     item_put_string(&value, tc_buf_slice(&text));
     item_builder_add(&builder, tc_slice_str("a"), tc_buf_slice(&value));
-    must(item_builder_finish(&builder, to), "item");
+    exit_on_error(item_builder_finish(&builder, to), "item");
     item_builder_deinit(&builder);
     tc_buf_deinit(&value);
     tc_buf_deinit(&text);
 }
 
-static void report(const struct bench *b, uint64_t writes, uint64_t sends) {
+static void print_report(const struct bench *b, uint64_t writes, uint64_t sends) {
     uint64_t sum_ns = 0;
     for (int i = 0; i < PHASES; i++) {
         printf("%s %.1f, ", phase_names[i], (double)b->spent_ns[i] / 1e3 / (double)writes);
@@ -317,13 +317,13 @@ int main(int argc, char **argv) {
         open_node(&b, i, dir);
     for (size_t i = 0; i < b.groups; i++)
         create_group(&b, FIRST_GID + i);
-    run(&b, writes / 4, writers);
+    run_writes(&b, writes / 4, writers);
     for (int i = 0; i < 5; i++) {
         uint64_t sends = b.sends, done = b.done;
         memset(b.spent_ns, 0, sizeof b.spent_ns);
         b.refused = 0;
-        run(&b, writes / 5, writers);
-        report(&b, b.done - done, b.sends - sends);
+        run_writes(&b, writes / 5, writers);
+        print_report(&b, b.done - done, b.sends - sends);
     }
     for (int i = 0; i < NODES; i++)
         store_close(b.nodes[i].store);

@@ -41,7 +41,7 @@ static uint64_t random_bits(void *user) {
     return bits;
 }
 
-static double seconds(const struct bench *b) {
+static double now_seconds(const struct bench *b) {
     return (double)tc_clock_mono_ns(b->env.clock) / 1e9;
 }
 
@@ -52,7 +52,7 @@ static double cpu_seconds(void) {
            (double)(u.ru_utime.tv_usec + u.ru_stime.tv_usec) / 1e6;
 }
 
-static void must(tc_err err, const char *what) {
+static void exit_on_error(tc_err err, const char *what) {
     if (err == TC_OK)
         return;
     fprintf(stderr, "%s: %s\n", what, tc_err_name(err));
@@ -68,7 +68,7 @@ static void open_store(struct bench *b, const char *dir) {
     o.node = "bench";
     o.zone = "a";
     o.addr = "nowhere:1";
-    must(store_open(&b->env, dir, &o, &diag, &b->store), "open");
+    exit_on_error(store_open(&b->env, dir, &o, &diag, &b->store), "open");
 }
 
 static void create_group(struct bench *b, uint64_t group_id) {
@@ -91,18 +91,18 @@ static void create_group(struct bench *b, uint64_t group_id) {
     p.members = members;
     p.n_members = 1;
     req.partition = &p;
-    must(store_create_replica(b->store, &req), "create");
+    exit_on_error(store_create_replica(b->store, &req), "create");
     tercet__pb__node_info_reply__free_unpacked(me, NULL);
     tc_buf_deinit(&info);
 }
 
 /* Do the work of the daemon's threads sequentially. */
-static void step(struct bench *b) {
+static void run_round(struct bench *b) {
     struct store_effect *e;
     store_tick(b->store);
     store_end_round(b->store);
     for (struct store_batch *w = store_batch_take(b->store); w; w = store_batch_take(b->store))
-        must(store_batch_done(b->store, w, store_batch_write(w)), "log");
+        exit_on_error(store_batch_done(b->store, w, store_batch_write(w)), "log");
     while ((e = store_effect_next(b->store)) != NULL)
         store_effect_free(e);
     for (struct store_job *j = store_job_take(b->store); j; j = store_job_take(b->store)) {
@@ -117,28 +117,28 @@ static bool all_serve(const struct bench *b) {
     return led == b->groups && !store_behind(b->store);
 }
 
-static double serve_again(struct bench *b) {
+static double wait_until_serving(struct bench *b) {
     struct timespec pause = {.tv_nsec = 1000000};
-    double from = seconds(b);
+    double from = now_seconds(b);
     while (!all_serve(b)) {
-        step(b);
+        run_round(b);
         if (!store_behind(b->store))
             (void)nanosleep(&pause, NULL);
     }
-    return seconds(b) - from;
+    return now_seconds(b) - from;
 }
 
 /* Wait until every group has been checkpointed and unloaded, then return the heap usage. */
 static double idle_bytes(struct bench *b) {
     struct timespec pause = {.tv_nsec = 1000000};
-    for (double from = seconds(b); seconds(b) - from < 8.0 * REST_MS / 1000;) {
-        step(b);
+    for (double from = now_seconds(b); now_seconds(b) - from < 8.0 * REST_MS / 1000;) {
+        run_round(b);
         (void)nanosleep(&pause, NULL);
     }
     return (double)mallinfo2().uordblks;
 }
 
-static void put(struct bench *b, const struct tc_buf *item) {
+static void put_item(struct bench *b, const struct tc_buf *item) {
     struct tc_buf key = {0}, value = {0};
     uint64_t n = b->next++;
     uint64_t id[2] = {n, 1};
@@ -155,17 +155,17 @@ static void put(struct bench *b, const struct tc_buf *item) {
     tc_buf_deinit(&value);
 }
 
-static void load(struct bench *b, uint64_t bytes) {
+static void write_items(struct bench *b, uint64_t bytes) {
     struct tc_buf item = {0}, value = {0}, text = {0};
     memset(tc_buf_extend(&text, VALUE_BYTES), 'x', VALUE_BYTES);
     item_put_string(&value, tc_buf_slice(&text));
     struct item_builder builder = {0};
     item_builder_add(&builder, tc_slice_str("a"), tc_buf_slice(&value));
-    must(item_builder_finish(&builder, &item), "item");
+    exit_on_error(item_builder_finish(&builder, &item), "item");
     for (uint64_t done = 0; done < bytes; done += (uint64_t)ROUND_COUNT * VALUE_BYTES) {
         for (int i = 0; i < ROUND_COUNT; i++)
-            put(b, &item);
-        step(b);
+            put_item(b, &item);
+        run_round(b);
     }
     item_builder_deinit(&builder);
     tc_buf_deinit(&item);
@@ -191,15 +191,15 @@ int main(int argc, char **argv) {
     double empty = (double)mallinfo2().uordblks;
     for (uint64_t i = 0; i < b.groups; i++)
         create_group(&b, 100 + i);
-    (void)serve_again(&b);
-    load(&b, megabytes << 20);
-    (void)serve_again(&b);
+    (void)wait_until_serving(&b);
+    write_items(&b, megabytes << 20);
+    (void)wait_until_serving(&b);
     uint64_t writes = store_counters(b.store)->writes;
     store_close(b.store);
-    double from = seconds(&b), cpu = cpu_seconds();
+    double from = now_seconds(&b), cpu = cpu_seconds();
     open_store(&b, argv[1]);
-    double opened = seconds(&b) - from, opened_cpu = cpu_seconds() - cpu;
-    double served = serve_again(&b);
+    double opened = now_seconds(&b) - from, opened_cpu = cpu_seconds() - cpu;
+    double served = wait_until_serving(&b);
     double served_cpu = cpu_seconds() - cpu - opened_cpu;
     printf("%llu MB of log, %llu writes in %llu groups: open %.2f s (%.2f CPU), then all serve "
            "after %.2f s (%.2f CPU; boot quarantine of a lease included)\n",

@@ -25,7 +25,7 @@ static void pause_ms(long ms) {
 }
 
 /* Send request n. Returns false if its client is still waiting for an earlier response. */
-static bool request(struct world *w, uint64_t n) {
+static bool send_request(struct world *w, uint64_t n) {
     static struct client clients[CLIENTS];
     struct client *c = &clients[n % CLIENTS];
     if (__atomic_load_n(&c->busy, __ATOMIC_ACQUIRE))
@@ -34,7 +34,7 @@ static bool request(struct world *w, uint64_t n) {
     return true;
 }
 
-static struct cost drive(struct world *w, uint64_t per_s, uint64_t seconds, bool cold) {
+static struct cost run_load(struct world *w, uint64_t per_s, uint64_t seconds, bool cold) {
     static uint64_t sent;
     uint64_t began_ns = daemon_now_ns(), first = sent, flushed_ms = 0;
     uint64_t lookups = w->lookups, messages = w->messages, cpu_ns = w->cpu_ns;
@@ -43,7 +43,7 @@ static struct cost drive(struct world *w, uint64_t per_s, uint64_t seconds, bool
             route_flush(w->route);
             flushed_ms = ms;
         }
-        while (sent - first < per_s * ms / 1000 && request(w, sent))
+        while (sent - first < per_s * ms / 1000 && send_request(w, sent))
             sent++;
         pause_ms(1);
     }
@@ -64,12 +64,12 @@ int main(int argc, char **argv) {
     uint64_t rounds = argc > 3 ? strtoull(argv[3], NULL, 10) : 5;
     static struct world w;
     world_begin(&w);
-    (void)drive(&w, per_s, 1, false);
+    (void)run_load(&w, per_s, 1, false);
     printf("%-8s %12s %12s %14s %12s\n", "caches", "lookups", "messages", "CPU us", "cache misses");
     for (uint64_t i = 0; i < 2 * rounds; i++) {
         struct route_stats before, after;
         route_stats(w.route, &before);
-        struct cost c = drive(&w, per_s, seconds, i % 2 == 1);
+        struct cost c = run_load(&w, per_s, seconds, i % 2 == 1);
         route_stats(w.route, &after);
         printf("%-8s %12.3f %12.4f %14.3f %12llu\n", i % 2 ? "flushed" : "warm", c.lookups,
                c.messages, c.cpu_us,

@@ -52,7 +52,7 @@ static void method_echo(void *user, struct rpc_call *call, struct tc_slice bytes
 
 static void on_reply(void *user, const struct rpc_reply *reply);
 
-static void ask(struct bench *b) {
+static void send_request(struct bench *b) {
     struct tc_slice p = tc_slice(payload, PAYLOAD_BYTES);
     tc_err err = b->unary ? rpc_unary(b->client, b->target, "/bench/Echo", p, 10000, on_reply, b)
                           : rpc_peer_request(b->peer, KIND, p, 10000, on_reply, b);
@@ -69,14 +69,14 @@ static void on_reply(void *user, const struct rpc_reply *reply) {
         pthread_cond_signal(&b->changed);
     pthread_mutex_unlock(&b->lock);
     if (more)
-        ask(b);
+        send_request(b);
 }
 
 static uint64_t cpu_now_ns(const struct bench *b) {
     return now_ns(CLOCK_PROCESS_CPUTIME_ID) + now_ns(b->server_clock);
 }
 
-static void run(struct bench *b, bool unary, uint64_t outstanding) {
+static void run_echo(struct bench *b, bool unary, uint64_t outstanding) {
     b->unary = unary;
     b->done = 0;
     b->outstanding = outstanding;
@@ -85,7 +85,7 @@ static void run(struct bench *b, bool unary, uint64_t outstanding) {
     uint64_t start_ns = now_ns(CLOCK_MONOTONIC), cpu_ns = cpu_now_ns(b);
     b->end_ns = start_ns + RUN_NS;
     for (uint64_t i = 0; i < outstanding; i++)
-        ask(b);
+        send_request(b);
     pthread_mutex_lock(&b->lock);
     while (b->outstanding > 0)
         pthread_cond_wait(&b->changed, &b->lock);
@@ -105,7 +105,7 @@ static void run(struct bench *b, bool unary, uint64_t outstanding) {
 static const struct rpc_config config = {.self = {"bench", "bench", "bench", ""}};
 
 /* The server process: send the port number to the parent, then serve until killed. */
-static _Noreturn void serve(int port_fd) {
+static _Noreturn void run_server(int port_fd) {
     struct rpc *rpc = NULL;
     struct rpc_server *server = NULL;
     struct rpc_method echo = {"/bench/Echo", method_echo, NULL};
@@ -129,7 +129,7 @@ int main(void) {
     TC_ASSERT(pipe(fds) == 0);
     pid_t child = fork(); /* fork first, because gRPC does not survive a fork */
     if (child == 0)
-        serve(fds[1]);
+        run_server(fds[1]);
     TC_ASSERT(child > 0 && read(fds[0], &port, sizeof port) == sizeof port);
     TC_ASSERT(clock_getcpuclockid(child, &b.server_clock) == 0);
     snprintf(b.target, sizeof b.target, "127.0.0.1:%u", port);
@@ -138,9 +138,9 @@ int main(void) {
     TC_ASSERT(rpc_peer_open(b.client, &peer, &b.peer) == TC_OK);
     static const uint64_t points[] = {1, 16, 64, 256};
     for (size_t i = 0; i < sizeof points / sizeof points[0]; i++)
-        run(&b, /* unary= */ false, points[i]);
-    run(&b, /* unary= */ true, 1);
-    run(&b, /* unary= */ true, 64);
+        run_echo(&b, /* unary= */ false, points[i]);
+    run_echo(&b, /* unary= */ true, 1);
+    run_echo(&b, /* unary= */ true, 64);
     rpc_stop(b.client);
     kill(child, SIGKILL);
     waitpid(child, NULL, 0);

@@ -22,7 +22,7 @@ struct cost {
     uint64_t cpu_ns;
 };
 
-static struct cost now(struct posix_clock *clock) {
+static struct cost sample_cost(struct posix_clock *clock) {
     struct rusage u;
     getrusage(RUSAGE_SELF, &u);
     uint64_t us = (uint64_t)(u.ru_utime.tv_sec + u.ru_stime.tv_sec) * 1000000u +
@@ -44,7 +44,7 @@ static int run_wal(struct wal *w, struct posix_clock *clock, unsigned batch, uin
     struct tc_blob *body = tc_blob_new(BODY);
     memset(body->data, 'x', BODY);
     uint32_t crc = tc_crc32c(0, body->data, BODY);
-    struct cost start = now(clock);
+    struct cost start = sample_cost(clock);
     struct cost end = start;
     uint64_t commits = 0;
     tc_err err = TC_OK;
@@ -65,7 +65,7 @@ static int run_wal(struct wal *w, struct posix_clock *clock, unsigned batch, uin
         printf("wal: %s\n", tc_err_text(err));
         return 1;
     }
-    print_row("wal", batch, commits, start, now(clock));
+    print_row("wal", batch, commits, start, sample_cost(clock));
     return 0;
 }
 
@@ -80,7 +80,7 @@ static int run_raw(struct tc_fs *fs, const char *path, struct posix_clock *clock
     tc_err err = tc_fs_open(fs, path, TC_FS_CREATE | TC_FS_DIRECT | TC_FS_DSYNC, &f);
     if (err == TC_OK)
         err = tc_file_prewrite(f, SEGMENT);
-    struct cost start = now(clock);
+    struct cost start = sample_cost(clock);
     struct cost end = start;
     uint64_t commits = 0;
     uint64_t at = 0;
@@ -96,7 +96,7 @@ static int run_raw(struct tc_fs *fs, const char *path, struct posix_clock *clock
         printf("raw: %s\n", tc_err_text(err));
         return 1;
     }
-    print_row("raw write", batch, commits, start, now(clock));
+    print_row("raw write", batch, commits, start, sample_cost(clock));
     return 0;
 }
 
@@ -113,7 +113,7 @@ static void remove_one(void *user, const char *name) {
 }
 
 /* Errors are ignored, because at worst they leave files in a temporary directory. */
-static void clean(struct tc_fs *fs, const char *dir) {
+static void remove_directory(struct tc_fs *fs, const char *dir) {
     struct cleaning c = {.fs = fs, .dir = dir};
     TC_IGNORE(tc_fs_list(fs, dir, remove_one, &c));
     TC_IGNORE(tc_fs_unlink(fs, dir));
@@ -145,6 +145,6 @@ int main(int argc, char **argv) {
         failed = run_raw(&p.fs, raw, &clock, BATCHES[i], for_ns) ||
                  run_wal(w, &clock, BATCHES[i], for_ns, &idx);
     wal_close(w);
-    clean(&p.fs, dir);
+    remove_directory(&p.fs, dir);
     return failed;
 }

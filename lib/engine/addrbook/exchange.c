@@ -8,7 +8,7 @@
 #define S_NS UINT64_C(1000000000)
 
 /* The message points into *p, which must outlive it. */
-static void fill(const struct addrbook_place *p, Tercet__Pb__StoreAddress *to) {
+static void fill_store_address(const struct addrbook_place *p, Tercet__Pb__StoreAddress *to) {
     tercet__pb__store_address__init(to);
     to->store_uuid = proto_bytes(tc_slice(p->store, sizeof p->store));
     to->addr = (char *)(uintptr_t)p->addr;
@@ -23,7 +23,7 @@ void addrbook_pack(const struct addrbook *b, uint64_t now_ns, struct tc_buf *out
     TC_ASSERT(stores != NULL && book.stores != NULL);
     for (size_t i = 0; i < count; i++) {
         const struct addrbook_entry *e = addrbook_at(b, i);
-        fill(&e->place, &stores[i]);
+        fill_store_address(&e->place, &stores[i]);
         stores[i].live = addrbook_live(b, e, now_ns);
         stores[i].listed = e->listed && now_ns != UINT64_MAX;
         if (e->spoke_ns != 0 && now_ns != UINT64_MAX)
@@ -38,7 +38,7 @@ void addrbook_pack(const struct addrbook *b, uint64_t now_ns, struct tc_buf *out
 void addrbook_pack_one(const struct addrbook_place *p, struct tc_buf *out) {
     Tercet__Pb__AddressBook book = TERCET__PB__ADDRESS_BOOK__INIT;
     Tercet__Pb__StoreAddress store, *one = &store;
-    fill(p, &store);
+    fill_store_address(p, &store);
     book.stores = &one;
     book.n_stores = 1;
     proto_append(out, &book.base);

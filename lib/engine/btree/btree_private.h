@@ -24,8 +24,8 @@ enum {
 /* The in-memory copy of one tree page or run. During a checkpoint, dirty frames of older
  * generations are frozen: the checkpoint owns them, and they must not be modified or freed. */
 struct btree_frame {
-    struct tc_list link; /* in the tree's clean or dirty list, or the checkpoint's */
-    struct tc_list turn; /* in the pool's eviction list while clean */
+    struct tc_list link;      /* in the tree's clean or dirty list, or the checkpoint's */
+    struct tc_list pool_link; /* in the pool's eviction list while clean */
     struct btree *tree;
     uint32_t page;
     uint32_t pages; /* number of pages on disk */
@@ -107,9 +107,9 @@ struct btree {
     struct btree_pool *pool;
     bool pool_owned;
     void *user;
-    struct tc_list dirty_turn; /* in the pool's `heavy` list */
+    struct tc_list dirty_link; /* in the pool's `heavy` list */
     struct tc_file *file;      /* NULL while the file is closed */
-    struct tc_list file_turn;
+    struct tc_list file_link;
     uint32_t file_users; /* checkpoints and snapshots that need the file to stay open */
     char *path;          /* owned */
     uint64_t group_id;
@@ -199,7 +199,7 @@ static inline bool btree__frozen(const struct btree *t, const struct btree_frame
 void btree__frame_free(struct btree *t, struct btree_frame *f);
 static inline void btree__dirty_add(struct btree *t, size_t bytes) {
     if (t->dirty_bytes == 0)
-        tc_list_push_back(&t->pool->heavy, &t->dirty_turn);
+        tc_list_push_back(&t->pool->heavy, &t->dirty_link);
     t->dirty_bytes += bytes;
     t->pool->dirty_bytes += bytes;
 }
@@ -207,7 +207,7 @@ static inline void btree__dirty_sub(struct btree *t, size_t bytes) {
     t->dirty_bytes -= bytes;
     t->pool->dirty_bytes -= bytes;
     if (t->dirty_bytes == 0)
-        tc_list_remove(&t->dirty_turn);
+        tc_list_remove(&t->dirty_link);
 }
 void btree__frame_make_dirty(struct btree *t, struct btree_frame *f);
 void btree__frame_make_clean(struct btree *t, struct btree_frame *f);
@@ -219,7 +219,7 @@ tc_err btree__load_run(struct btree *t, const struct btree_run_ref *ref, uint32_
 
 /* pool.c */
 /* Evict clean pages that exceed the budget. Call it before an operation, never during one. */
-void btree__trim(struct btree_pool *p);
+void btree__evict_pages(struct btree_pool *p);
 void btree__pool_drop_spare(struct btree_pool *p);
 /* Open t->file if necessary. The pool may close it again when another tree opens its file.
  *   Errors   those of tc_fs_open; TC_EUNAVAILABLE if the process cannot open more files
@@ -246,18 +246,18 @@ void btree__damage_set(struct btree_damage *d, uint32_t page, const char *what,
 /* space.c */
 void btree__space_deinit(struct btree_space *s);
 /* Free the bitmaps when the tree is unloaded, and allocate empty ones when it is reloaded. */
-void btree__space_rest(struct btree_space *s);
-void btree__space_wake(struct btree_space *s, uint32_t page_count);
+void btree__space_unload(struct btree_space *s);
+void btree__space_reload(struct btree_space *s, uint32_t page_count);
 void btree__space_cover(struct btree_space *s, uint32_t page_count);
 /* Allocate count consecutive pages. Returns the first, or 0 at BTREE_PAGE_COUNT_MAX. */
-uint32_t btree__space_take(struct btree_space *s, uint32_t count);
+uint32_t btree__space_allocate(struct btree_space *s, uint32_t count);
 /* Remove pages from the current version. They are freed once no older version uses them. */
 void btree__space_drop(struct btree *t, uint32_t page, uint32_t count, uint64_t birth);
 /* Free the garbage pages that no remaining version uses. */
 void btree__space_sweep(struct btree *t);
 /* Return true if `count` single pages and a run of `run` pages fit within page_max. */
-bool btree__space_room(const struct btree_space *s, uint32_t count, uint32_t run,
-                       uint32_t page_max);
+bool btree__space_has_room(const struct btree_space *s, uint32_t count, uint32_t run,
+                           uint32_t page_max);
 void btree__space_set(uint64_t *map, uint32_t page, bool value);
 bool btree__space_test(const uint64_t *map, uint32_t page);
 
@@ -275,18 +275,18 @@ static inline struct btree_level *btree__leaf(struct btree_path *p) {
 }
 
 /* cow.c */
-void btree__path_own(struct btree *t, struct btree_path *p);
+void btree__make_path_writable(struct btree *t, struct btree_path *p);
 /* Make the page at depth d writable. Its ancestors must already be writable. */
-void btree__own(struct btree *t, struct btree_path *p, uint32_t d);
-struct btree_frame *btree__own_child(struct btree *t, struct btree_frame *parent, uint32_t i,
-                                     struct btree_frame *f);
+void btree__make_writable(struct btree *t, struct btree_path *p, uint32_t d);
+struct btree_frame *btree__make_child_writable(struct btree *t, struct btree_frame *parent,
+                                               uint32_t i, struct btree_frame *f);
 struct btree_frame *btree__page_new(struct btree *t, enum btree_page_type type, uint8_t level);
 void btree__page_free(struct btree *t, struct btree_frame *f);
 /* Insert a cell at depth d before cell i, splitting upward as needed. */
 void btree__insert(struct btree *t, struct btree_path *p, uint32_t d, uint32_t i,
                    const struct btree_cell *c);
 /* Rebalance after a delete: merge or remove underfull pages, and collapse the root. */
-void btree__shrink(struct btree *t, struct btree_path *p);
+void btree__rebalance(struct btree *t, struct btree_path *p);
 
 /* super.c */
 void btree__super_seal(struct btree_super *s);
@@ -294,7 +294,7 @@ const char *btree__super_check(const struct btree_super *s, uint64_t group_id);
 /* Read the newest valid superblock. If a crash or corruption left its two copies different, rewrite
  * them and set *ret_repaired. */
 tc_err btree__super_read(struct tc_file *file, uint64_t group_id, struct btree_super *ret_super,
-                         bool *ret_mended);
+                         bool *ret_repaired);
 /* Write both copies and sync. */
 tc_err btree__super_write(struct tc_file *file, const struct btree_super *s);
 struct btree_version *btree__version_new(struct btree *t);
@@ -306,14 +306,14 @@ tc_err btree__create(struct tc_fs *fs, const char *path, uint64_t group_id);
 tc_err btree__sync_parent(struct tc_fs *fs, const char *path);
 
 /* tree.c: record damage that has no key range, such as a bad superblock or page map. */
-void btree__note_page(struct btree *t, uint32_t page, const char *what);
+void btree__record_damage(struct btree *t, uint32_t page, const char *what);
 
 /* unload.c */
 /* Start an operation: mark the tree as used, evict excess pages and reload the tree if
  * necessary. */
-TC_MUST_USE tc_err btree__enter(struct btree *t);
+TC_MUST_USE tc_err btree__begin_operation(struct btree *t);
 /* Read the checkpoint metadata that an unloaded tree keeps. The file must be open. */
-TC_MUST_USE tc_err btree__learn(struct btree *t);
+TC_MUST_USE tc_err btree__read_metadata(struct btree *t);
 /* Save the stamp and superblock checksum of v, the new durable version. */
 void btree__keep_stamp(struct btree *t, const struct btree_version *v);
 

@@ -56,7 +56,7 @@ static struct btree_frame *frame_init(struct btree *t, uint32_t page, uint32_t p
     *f = (struct btree_frame){
         .tree = t, .page = page, .pages = pages, .dirty = dirty, .recent = true, .data = data};
     tc_list_init(&f->link);
-    tc_list_init(&f->turn);
+    tc_list_init(&f->pool_link);
     return f;
 }
 
@@ -66,14 +66,14 @@ static size_t frame_bytes(const struct btree_frame *f) {
 
 static void enter_clean(struct btree *t, struct btree_frame *f) {
     tc_list_push_back(&t->clean, &f->link);
-    tc_list_push_back(&t->pool->clean, &f->turn);
+    tc_list_push_back(&t->pool->clean, &f->pool_link);
     t->clean_bytes += frame_bytes(f);
     t->pool->clean_bytes += frame_bytes(f);
 }
 
 static void leave_clean(struct btree *t, struct btree_frame *f) {
     tc_list_remove(&f->link);
-    tc_list_remove(&f->turn);
+    tc_list_remove(&f->pool_link);
     t->clean_bytes -= frame_bytes(f);
     t->pool->clean_bytes -= frame_bytes(f);
 }
@@ -151,7 +151,7 @@ static tc_err read_frame(struct btree *t, uint32_t page, uint32_t pages, size_t 
     return TC_OK;
 }
 
-static void adopt(struct btree *t, struct btree_frame *f) {
+static void cache_frame(struct btree *t, struct btree_frame *f) {
     btree__entry(t->table.chunks, f->page)->frame = f;
     enter_clean(t, f);
 }
@@ -165,7 +165,7 @@ static uint32_t expected_crc(const struct btree *t, uint32_t page, uint32_t crc)
     return e->known ? e->crc : crc;
 }
 
-static struct btree_frame *cached(struct btree *t, uint32_t page) {
+static struct btree_frame *find_cached_frame(struct btree *t, uint32_t page) {
     if (page >= t->space.page_count)
         return NULL;
     struct btree_frame *f = btree__entry(t->table.chunks, page)->frame;
@@ -176,7 +176,7 @@ static struct btree_frame *cached(struct btree *t, uint32_t page) {
 
 tc_err btree__load(struct btree *t, uint32_t page, uint32_t crc, uint32_t level,
                    struct btree_frame **ret_frame, const char **ret_what) {
-    struct btree_frame *f = cached(t, page);
+    struct btree_frame *f = find_cached_frame(t, page);
     if (!f) {
         TC_TRY(read_frame(t, page, 1, BTREE_PAGE_BYTES, &f, ret_what));
         crc = expected_crc(t, page, crc);
@@ -185,7 +185,7 @@ tc_err btree__load(struct btree *t, uint32_t page, uint32_t crc, uint32_t level,
             btree__frame_free(t, f);
             return TC_ECORRUPT;
         }
-        adopt(t, f);
+        cache_frame(t, f);
     } else if (btree__page(f)->magic != BTREE_PAGE_MAGIC || btree__page(f)->type == BTREE_RUN ||
                btree__page(f)->level != level) {
         *ret_what = "page is referenced by two parents";
@@ -197,7 +197,7 @@ tc_err btree__load(struct btree *t, uint32_t page, uint32_t crc, uint32_t level,
 
 tc_err btree__load_run(struct btree *t, const struct btree_run_ref *ref, uint32_t len,
                        struct btree_frame **ret_frame, const char **ret_what) {
-    struct btree_frame *f = cached(t, ref->page);
+    struct btree_frame *f = find_cached_frame(t, ref->page);
     if (!f) {
         size_t bytes = BTREE_HEADER_BYTES + (size_t)len;
         TC_TRY(read_frame(t, ref->page, btree__run_pages(len), bytes, &f, ret_what));
@@ -208,7 +208,7 @@ tc_err btree__load_run(struct btree *t, const struct btree_run_ref *ref, uint32_
             btree__frame_free(t, f);
             return TC_ECORRUPT;
         }
-        adopt(t, f);
+        cache_frame(t, f);
     } else if (btree__page(f)->type != BTREE_RUN || btree__page(f)->run_bytes != len) {
         *ret_what = "page is referenced by two parents";
         return TC_ECORRUPT;

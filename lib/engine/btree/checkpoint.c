@@ -13,11 +13,11 @@ static void move_list(struct tc_list *from, struct tc_list *to) {
 }
 
 /* Allocate and fill a new page map. The map includes its own pages. */
-static tc_err take_map(struct btree *t, struct btree_checkpoint *c) {
+static tc_err allocate_page_map(struct btree *t, struct btree_checkpoint *c) {
     struct btree_space *s = &t->space;
     uint32_t pages = btree__run_pages(btree__map_bytes(s->page_count + 1024));
     TC_ASSERT(pages < 1024);
-    uint32_t page = btree__space_take(s, pages);
+    uint32_t page = btree__space_allocate(s, pages);
     if (page == 0)
         return TC_EFULL;
     if (t->map_page != 0)
@@ -45,8 +45,8 @@ static tc_err take_map(struct btree *t, struct btree_checkpoint *c) {
     return TC_OK;
 }
 
-static void describe(const struct btree *t, const struct btree_stamp *stamp,
-                     struct btree_super *s) {
+static void fill_superblock(const struct btree *t, const struct btree_stamp *stamp,
+                            struct btree_super *s) {
     s->group_id = t->group_id;
     s->gen = t->gen;
     s->slot = 1 - t->durable->super.slot;
@@ -68,8 +68,8 @@ static void describe(const struct btree *t, const struct btree_stamp *stamp,
 
 /* Report a failure to read as corruption of this tree. Checkpoints reserve TC_EIO for failed
  * writes. */
-static tc_err enter(struct btree *t) {
-    tc_err err = btree__enter(t);
+static tc_err load_and_hold_file(struct btree *t) {
+    tc_err err = btree__begin_operation(t);
     if (err == TC_OK)
         err = btree__file_hold(t);
     return err == TC_EIO || err == TC_ENOTFOUND ? TC_ECORRUPT : err;
@@ -83,10 +83,10 @@ tc_err btree_checkpoint_begin(struct btree *t, const struct btree_stamp *stamp,
         return TC_EBUSY;
     if (stamp->blob.len > BTREE_BLOB_BYTES_MAX)
         return TC_ELIMIT;
-    TC_TRY(enter(t));
+    TC_TRY(load_and_hold_file(t));
     struct btree_checkpoint *c = calloc(1, sizeof *c);
     TC_ASSERT(c != NULL);
-    tc_err err = take_map(t, c);
+    tc_err err = allocate_page_map(t, c);
     if (err != TC_OK) {
         btree__file_release(t);
         free(c);
@@ -94,7 +94,7 @@ tc_err btree_checkpoint_begin(struct btree *t, const struct btree_stamp *stamp,
     }
     c->file = t->file;
     c->version = btree__version_new(t);
-    describe(t, stamp, &c->version->super);
+    fill_superblock(t, stamp, &c->version->super);
     move_list(&t->dirty, &c->frames);
     btree__table_cover(t, t->space.page_count);
     c->chunks = t->table.chunks;
@@ -109,7 +109,7 @@ tc_err btree_checkpoint_begin(struct btree *t, const struct btree_stamp *stamp,
 
 /* Return the frozen frames to the tree. They become clean if the checkpoint was written, and
  * otherwise stay dirty for the next one. */
-static void thaw(struct btree *t, struct btree_checkpoint *c, bool written) {
+static void unfreeze_frames(struct btree *t, struct btree_checkpoint *c, bool written) {
     while (!tc_list_empty(&c->frames)) {
         struct tc_list *link = tc_list_pop_front(&c->frames);
         struct btree_frame *f = TC_CONTAINER(link, struct btree_frame, link);
@@ -138,7 +138,7 @@ tc_err btree_checkpoint_end(struct btree *t, struct btree_checkpoint *c, tc_err 
     t->ckpt = NULL;
     for (uint32_t i = 0; i < c->retired_count; i++)
         free(c->retired[i]);
-    thaw(t, c, err == TC_OK);
+    unfreeze_frames(t, c, err == TC_OK);
     t->pool->frozen_bytes -= c->frozen_bytes;
     struct btree_version *gone = c->version;
     if (err == TC_OK) {

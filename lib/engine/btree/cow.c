@@ -1,7 +1,7 @@
 #include "engine/btree/btree_private.h"
 
 struct btree_frame *btree__page_new(struct btree *t, enum btree_page_type type, uint8_t level) {
-    uint32_t page = btree__space_take(&t->space, 1);
+    uint32_t page = btree__space_allocate(&t->space, 1);
     TC_ASSERT(page != 0); /* put and delete check for space in advance */
     struct btree_frame *f = btree__frame_new(t, page, 1);
     struct btree_page *p = btree__page(f);
@@ -21,10 +21,10 @@ void btree__page_free(struct btree *t, struct btree_frame *f) {
 
 /* Give frame f a new page number. Older versions still read the old page from disk, so the frame is
  * copied only if a checkpoint is currently writing it. */
-static struct btree_frame *relabel(struct btree *t, struct btree_frame *f) {
+static struct btree_frame *renumber_page(struct btree *t, struct btree_frame *f) {
     uint32_t old = f->page;
     uint64_t birth = btree__birth(f);
-    uint32_t page = btree__space_take(&t->space, 1);
+    uint32_t page = btree__space_allocate(&t->space, 1);
     TC_ASSERT(page != 0 && page != old);
     if (btree__frozen(t, f)) {
         struct btree_frame *copy = btree__frame_new(t, page, 1);
@@ -48,28 +48,28 @@ static struct btree_frame *relabel(struct btree *t, struct btree_frame *f) {
     return f;
 }
 
-struct btree_frame *btree__own_child(struct btree *t, struct btree_frame *parent, uint32_t i,
-                                     struct btree_frame *f) {
+struct btree_frame *btree__make_child_writable(struct btree *t, struct btree_frame *parent,
+                                               uint32_t i, struct btree_frame *f) {
     TC_ASSERT(btree__birth(parent) == t->gen && parent->dirty);
     if (btree__birth(f) == t->gen)
         return f;
-    f = relabel(t, f);
+    f = renumber_page(t, f);
     btree_page_set_child(btree__page(parent), i, f->page, 0);
     return f;
 }
 
-void btree__own(struct btree *t, struct btree_path *p, uint32_t d) {
+void btree__make_writable(struct btree *t, struct btree_path *p, uint32_t d) {
     struct btree_level *l = &p->level[d];
     if (d > 0) {
         struct btree_level *parent = &p->level[d - 1];
-        l->frame = btree__own_child(t, parent->frame, parent->at, l->frame);
+        l->frame = btree__make_child_writable(t, parent->frame, parent->at, l->frame);
     } else if (btree__birth(l->frame) != t->gen) {
-        l->frame = relabel(t, l->frame);
+        l->frame = renumber_page(t, l->frame);
         t->root = l->frame->page;
     }
 }
 
-void btree__path_own(struct btree *t, struct btree_path *p) {
+void btree__make_path_writable(struct btree *t, struct btree_path *p) {
     for (uint32_t d = 0; d < p->depth; d++)
-        btree__own(t, p, d);
+        btree__make_writable(t, p, d);
 }

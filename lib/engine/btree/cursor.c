@@ -3,7 +3,7 @@
 tc_err btree_get(struct btree *t, struct tc_slice key, struct tc_slice *ret_value) {
     if (t->root == 0)
         return TC_ENOTFOUND;
-    TC_TRY(btree__enter(t));
+    TC_TRY(btree__begin_operation(t));
     struct btree_path p;
     TC_TRY(btree__descend(t, key, &p));
     struct btree_level *leaf = btree__leaf(&p);
@@ -21,7 +21,7 @@ void btree_cursor_deinit(struct btree_cursor *c) {
     *c = (struct btree_cursor){0};
 }
 
-static tc_err stand(struct btree_cursor *c, struct btree_frame *f, uint32_t at) {
+static tc_err set_position(struct btree_cursor *c, struct btree_frame *f, uint32_t at) {
     const struct btree_page *p = btree__page(f);
     TC_ASSERT(p->type == BTREE_LEAF && at < p->count);
     tc_buf_clear(&c->key);
@@ -33,10 +33,10 @@ static tc_err stand(struct btree_cursor *c, struct btree_frame *f, uint32_t at) 
     return TC_OK;
 }
 
-static tc_err step_and_stand(struct btree_cursor *c, struct btree_path *p, bool forward) {
+static tc_err move_to_adjacent_leaf(struct btree_cursor *c, struct btree_path *p, bool forward) {
     TC_TRY(btree__path_step(c->tree, p, forward));
     struct btree_level *leaf = btree__leaf(p);
-    return stand(c, leaf->frame, leaf->at);
+    return set_position(c, leaf->frame, leaf->at);
 }
 
 /* key may point to c->key, so it must be read before set_position() overwrites that. */
@@ -44,7 +44,7 @@ tc_err btree_cursor_seek(struct btree_cursor *c, enum btree_seek how, struct tc_
     c->valid = false;
     if (c->tree->root == 0)
         return TC_EEND;
-    TC_TRY(btree__enter(c->tree));
+    TC_TRY(btree__begin_operation(c->tree));
     struct btree_path p;
     TC_TRY(btree__descend(c->tree, key, &p));
     struct btree_level *leaf = btree__leaf(&p);
@@ -54,13 +54,13 @@ tc_err btree_cursor_seek(struct btree_cursor *c, enum btree_seek how, struct tc_
     if (forward) {
         at += how == BTREE_GT && exact;
         if (at < page->count)
-            return stand(c, leaf->frame, at);
+            return set_position(c, leaf->frame, at);
     } else {
         at += how == BTREE_LE && exact;
         if (at > 0)
-            return stand(c, leaf->frame, at - 1);
+            return set_position(c, leaf->frame, at - 1);
     }
-    return step_and_stand(c, &p, forward);
+    return move_to_adjacent_leaf(c, &p, forward);
 }
 
 tc_err btree_cursor_last(struct btree_cursor *c) {
@@ -81,23 +81,23 @@ static struct btree_frame *same_leaf(const struct btree_cursor *c) {
     return btree__entry(c->tree->table.chunks, c->page)->frame;
 }
 
-static tc_err move(struct btree_cursor *c, bool forward) {
+static tc_err move_cursor(struct btree_cursor *c, bool forward) {
     if (!c->valid)
         return TC_EEND;
     struct btree_frame *f = same_leaf(c);
     if (f && forward && c->at + 1u < btree__page(f)->count)
-        return stand(c, f, c->at + 1);
+        return set_position(c, f, c->at + 1);
     if (f && !forward && c->at > 0)
-        return stand(c, f, c->at - 1);
+        return set_position(c, f, c->at - 1);
     return btree_cursor_seek(c, forward ? BTREE_GT : BTREE_LT, tc_buf_slice(&c->key));
 }
 
 tc_err btree_cursor_next(struct btree_cursor *c) {
-    return move(c, true);
+    return move_cursor(c, true);
 }
 
 tc_err btree_cursor_prev(struct btree_cursor *c) {
-    return move(c, false);
+    return move_cursor(c, false);
 }
 
 tc_err btree_cursor_value(struct btree_cursor *c, struct tc_slice *ret_value) {

@@ -6,23 +6,23 @@
  * before their checksums are filled in. In the page table, this code writes only the `crc` and
  * `known` fields of the checkpoint's own pages. */
 
-static uint32_t rank(const struct btree_frame *f) {
+static uint32_t write_rank(const struct btree_frame *f) {
     const struct btree_page *p = btree__page(f);
     return p->type == BTREE_RUN ? 0 : p->level + 1u;
 }
 
 /* Sort children before parents, because a parent stores their checksums, and then by page
  * number. */
-static int compare(const void *a, const void *b) {
+static int compare_write_order(const void *a, const void *b) {
     const struct btree_frame *x = *(struct btree_frame *const *)a;
     const struct btree_frame *y = *(struct btree_frame *const *)b;
-    uint32_t rx = rank(x), ry = rank(y);
+    uint32_t rx = write_rank(x), ry = write_rank(y);
     if (rx != ry)
         return rx < ry ? -1 : 1;
     return x->page < y->page ? -1 : x->page > y->page;
 }
 
-static struct btree_frame **sorted(const struct btree_checkpoint *c, size_t *ret_count) {
+static struct btree_frame **sort_frames(const struct btree_checkpoint *c, size_t *ret_count) {
     size_t count = 0, n = 0;
     for (struct tc_list *l = c->frames.next; l != &c->frames; l = l->next)
         count++;
@@ -30,12 +30,12 @@ static struct btree_frame **sorted(const struct btree_checkpoint *c, size_t *ret
     TC_ASSERT(all != NULL);
     for (struct tc_list *l = c->frames.next; l != &c->frames; l = l->next)
         all[n++] = TC_CONTAINER(l, struct btree_frame, link);
-    qsort(all, count, sizeof(struct btree_frame *), compare);
+    qsort(all, count, sizeof(struct btree_frame *), compare_write_order);
     *ret_count = count;
     return all;
 }
 
-static tc_err flush(struct btree_checkpoint *c) {
+static tc_err flush_write_buffer(struct btree_checkpoint *c) {
     size_t len = (size_t)c->buffer_pages * BTREE_PAGE_BYTES;
     c->buffer_pages = 0;
     if (len == 0)
@@ -58,7 +58,7 @@ static void fill_checksums(const struct btree_checkpoint *c, struct btree_page *
     }
 }
 
-static void remember(struct btree_checkpoint *c, uint32_t page, uint32_t crc) {
+static void record_page_crc(struct btree_checkpoint *c, uint32_t page, uint32_t crc) {
     struct btree_entry *e = btree__entry(c->chunks, page);
     e->crc = crc;
     e->known = 1;
@@ -67,7 +67,7 @@ static void remember(struct btree_checkpoint *c, uint32_t page, uint32_t crc) {
 static tc_err write_page(struct btree_checkpoint *c, const struct btree_frame *f) {
     if (c->buffer_pages == BTREE_WRITE_BYTES / BTREE_PAGE_BYTES ||
         c->buffer_page + c->buffer_pages != f->page)
-        TC_TRY(flush(c));
+        TC_TRY(flush_write_buffer(c));
     if (c->buffer_pages == 0)
         c->buffer_page = f->page;
     uint8_t *data = c->buffer + (size_t)c->buffer_pages++ * BTREE_PAGE_BYTES;
@@ -76,7 +76,7 @@ static tc_err write_page(struct btree_checkpoint *c, const struct btree_frame *f
     fill_checksums(c, p);
     p->crc = btree__page_crc(p);
     TC_DASSERT(btree_page_check(p) == NULL);
-    remember(c, f->page, p->crc);
+    record_page_crc(c, f->page, p->crc);
     return TC_OK;
 }
 
@@ -84,19 +84,19 @@ static tc_err write_page(struct btree_checkpoint *c, const struct btree_frame *f
 static tc_err write_run(struct btree_checkpoint *c, struct btree_frame *f) {
     struct btree_page *p = btree__page(f);
     p->crc = btree__page_crc(p);
-    remember(c, f->page, p->crc);
+    record_page_crc(c, f->page, p->crc);
     return tc_file_write_at(c->file, (uint64_t)f->page * BTREE_PAGE_BYTES, f->data,
                             (size_t)f->pages * BTREE_PAGE_BYTES);
 }
 
 static tc_err write_frames(struct btree_checkpoint *c) {
     size_t count = 0;
-    struct btree_frame **all = sorted(c, &count);
+    struct btree_frame **all = sort_frames(c, &count);
     tc_err err = TC_OK;
     for (size_t i = 0; i < count && err == TC_OK; i++)
-        err = rank(all[i]) == 0 ? write_run(c, all[i]) : write_page(c, all[i]);
+        err = write_rank(all[i]) == 0 ? write_run(c, all[i]) : write_page(c, all[i]);
     if (err == TC_OK)
-        err = flush(c);
+        err = flush_write_buffer(c);
     free(all);
     return err;
 }

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-static void take_all(struct btree_space *s) {
+static void mark_all_pages_used(struct btree_space *s) {
     for (uint32_t page = 0; page < s->page_count; page++) {
         btree__space_set(s->busy, page, true);
         btree__space_set(s->live, page, true);
@@ -10,7 +10,7 @@ static void take_all(struct btree_space *s) {
     s->busy_count = s->page_count;
 }
 
-static void take_marked(struct btree_space *s, const uint8_t *bitmap) {
+static void load_bitmap(struct btree_space *s, const uint8_t *bitmap) {
     memcpy(s->busy, bitmap, btree__map_bytes(s->page_count));
     for (uint32_t page = s->page_count; page % 64 != 0; page++)
         btree__space_set(s->busy, page, false);
@@ -28,7 +28,7 @@ tc_err btree__map_load(struct btree *t) {
     t->map_pages = s->map_page == 0 ? 0 : btree__run_pages(len);
     t->map_birth = s->gen;
     if (s->map_page == 0) {
-        take_all(&t->space); /* a new file contains only superblocks */
+        mark_all_pages_used(&t->space); /* a new file contains only superblocks */
         return TC_OK;
     }
     uint8_t *data = malloc(BTREE_HEADER_BYTES + (size_t)len);
@@ -41,13 +41,13 @@ tc_err btree__map_load(struct btree *t) {
     if (what) {
         /* The items are intact, but the set of free pages is unknown, so treat all pages as
          * used. */
-        take_all(&t->space);
+        mark_all_pages_used(&t->space);
         t->map_page = 0;
         t->map_pages = 0;
-        btree__note_page(t, s->map_page, what);
+        btree__record_damage(t, s->map_page, what);
         err = TC_OK;
     } else if (err == TC_OK) {
-        take_marked(&t->space, data + BTREE_HEADER_BYTES);
+        load_bitmap(&t->space, data + BTREE_HEADER_BYTES);
     }
     free(data);
     return err;

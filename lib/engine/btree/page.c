@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 
-static struct btree_slot *slots(struct btree_page *p) {
+static struct btree_slot *mutable_slots(struct btree_page *p) {
     return (struct btree_slot *)(void *)(p + 1);
 }
 
@@ -125,7 +125,7 @@ void btree_page_rehead(struct btree_page *p) {
         p->skip = same;
     }
     for (uint32_t i = 0; i < p->count; i++)
-        slots(p)[i].head = i < first ? 0 : head_of(btree_page_key(p, i), p->skip);
+        mutable_slots(p)[i].head = i < first ? 0 : head_of(btree_page_key(p, i), p->skip);
 }
 
 static void write_cell(struct btree_page *p, uint32_t at, const struct btree_cell *c) {
@@ -139,18 +139,18 @@ static void write_cell(struct btree_page *p, uint32_t at, const struct btree_cel
 }
 
 /* Append a cell, which must fit. The caller updates the slot heads. */
-static void push(struct btree_page *p, const struct btree_cell *c) {
+static void append_cell(struct btree_page *p, const struct btree_cell *c) {
     uint32_t bytes = btree_cell_bytes(c);
     uint32_t low = BTREE_HEADER_BYTES + BTREE_SLOT_BYTES * (p->count + 1u);
     TC_ASSERT(p->heap >= low + bytes);
     p->heap = (uint16_t)(p->heap - bytes);
     write_cell(p, p->heap, c);
-    slots(p)[p->count++] =
+    mutable_slots(p)[p->count++] =
         (struct btree_slot){.at = p->heap, .key_len = (uint16_t)c->key.len, .head = 0};
 }
 
 /* Compact the page, keeping only the first count cells. */
-static void rewrite(struct btree_page *p, uint32_t count) {
+static void compact_page(struct btree_page *p, uint32_t count) {
     _Alignas(16) uint8_t copy[BTREE_PAGE_BYTES];
     const struct btree_page *old = btree_page_of(copy);
     memcpy(copy, p, BTREE_PAGE_BYTES);
@@ -159,7 +159,7 @@ static void rewrite(struct btree_page *p, uint32_t count) {
     p->heap = BTREE_PAGE_BYTES;
     for (uint32_t i = 0; i < count; i++) {
         struct btree_cell c = btree_page_cell(old, i);
-        push(p, &c);
+        append_cell(p, &c);
     }
     btree_page_rehead(p);
 }
@@ -183,8 +183,8 @@ bool btree_page_add(struct btree_page *p, uint32_t i, const struct btree_cell *c
         return false;
     uint32_t low = BTREE_HEADER_BYTES + BTREE_SLOT_BYTES * (p->count + 1u);
     if (p->heap < low + bytes)
-        rewrite(p, p->count);
-    struct btree_slot *s = slots(p);
+        compact_page(p, p->count);
+    struct btree_slot *s = mutable_slots(p);
     memmove(&s[i + 1], &s[i], (p->count - i) * sizeof *s);
     p->count++;
     p->heap = (uint16_t)(p->heap - bytes);
@@ -200,7 +200,7 @@ bool btree_page_add(struct btree_page *p, uint32_t i, const struct btree_cell *c
 
 void btree_page_remove(struct btree_page *p, uint32_t i) {
     TC_ASSERT(i < p->count);
-    struct btree_slot *s = slots(p);
+    struct btree_slot *s = mutable_slots(p);
     uint32_t bytes = btree_page_cell_bytes(p, i);
     if (s[i].at == p->heap)
         p->heap = (uint16_t)(p->heap + bytes);
@@ -241,13 +241,13 @@ void btree_page_append(struct btree_page *dst, const struct btree_page *src, uin
     TC_ASSERT(from <= to && to <= src->count);
     for (uint32_t i = from; i < to; i++) {
         struct btree_cell c = btree_page_cell(src, i);
-        push(dst, &c);
+        append_cell(dst, &c);
     }
 }
 
 void btree_page_truncate(struct btree_page *p, uint32_t count) {
     TC_ASSERT(count <= p->count);
-    rewrite(p, count);
+    compact_page(p, count);
 }
 
 /* Return the size, including its slot, that cell k would have after inserting c before cell i. */

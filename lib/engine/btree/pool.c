@@ -4,8 +4,8 @@
 
 enum {
     FILES_MAX = 1024,
-    HEAVY_LOOKS = 16, /* candidates that btree_pool_heavy compares per call */
-    CLEAN_SHARE = 4,  /* clean pages always get at least 1/CLEAN_SHARE of the budget */
+    CHECKPOINT_CANDIDATES = 16, /* candidates that btree_pool_heavy compares per call */
+    CLEAN_SHARE = 4,            /* clean pages always get at least 1/CLEAN_SHARE of the budget */
 };
 
 struct btree_pool *btree_pool_new(const struct btree_pool_opts *opts) {
@@ -49,14 +49,14 @@ static size_t clean_max(const struct btree_pool *p) {
     return p->memory_bytes > p->dirty_bytes + least ? p->memory_bytes - p->dirty_bytes : least;
 }
 
-void btree__trim(struct btree_pool *p) {
+void btree__evict_pages(struct btree_pool *p) {
     for (int n = 0; n < BTREE_EVICT_COUNT_MAX && p->clean_bytes > clean_max(p); n++) {
-        struct tc_list *turn = tc_list_pop_front(&p->clean);
-        TC_ASSERT(turn != NULL);
-        struct btree_frame *f = TC_CONTAINER(turn, struct btree_frame, turn);
+        struct tc_list *pool_link = tc_list_pop_front(&p->clean);
+        TC_ASSERT(pool_link != NULL);
+        struct btree_frame *f = TC_CONTAINER(pool_link, struct btree_frame, pool_link);
         if (f->recent) {
             f->recent = false;
-            tc_list_push_back(&p->clean, turn);
+            tc_list_push_back(&p->clean, pool_link);
         } else {
             btree__frame_drop(f->tree, f);
         }
@@ -66,17 +66,17 @@ void btree__trim(struct btree_pool *p) {
 void *btree_pool_heavy(struct btree_pool *p, uint64_t *ret_dirty_bytes) {
     struct btree *best = NULL;
     struct tc_list *at = p->heavy.next;
-    for (int n = 0; n < HEAVY_LOOKS && at != &p->heavy; n++, at = at->next) {
-        struct btree *t = TC_CONTAINER(at, struct btree, dirty_turn);
+    for (int n = 0; n < CHECKPOINT_CANDIDATES && at != &p->heavy; n++, at = at->next) {
+        struct btree *t = TC_CONTAINER(at, struct btree, dirty_link);
         if (t->ckpt == NULL && t->failed == TC_OK &&
             (best == NULL || t->dirty_bytes > best->dirty_bytes))
             best = t;
     }
     /* Rotate the list even if no candidate qualified, so that the next call sees other trees. */
-    struct tc_list *turn = best ? &best->dirty_turn : p->heavy.next;
-    if (turn != &p->heavy) {
-        tc_list_remove(turn);
-        tc_list_push_back(&p->heavy, turn);
+    struct tc_list *pool_link = best ? &best->dirty_link : p->heavy.next;
+    if (pool_link != &p->heavy) {
+        tc_list_remove(pool_link);
+        tc_list_push_back(&p->heavy, pool_link);
     }
     *ret_dirty_bytes = best ? best->dirty_bytes : 0;
     return best ? best->user : NULL;
@@ -85,7 +85,7 @@ void *btree_pool_heavy(struct btree_pool *p, uint64_t *ret_dirty_bytes) {
 /* ---- files */
 
 static void close_file(struct btree *t) {
-    tc_list_remove(&t->file_turn);
+    tc_list_remove(&t->file_link);
     tc_file_close(t->file);
     t->file = NULL;
     t->pool->open_files--;
@@ -101,7 +101,7 @@ void btree__file_close(struct btree *t) {
 static bool close_oldest(struct btree_pool *p) {
     if (tc_list_empty(&p->files))
         return false;
-    close_file(TC_CONTAINER(p->files.next, struct btree, file_turn));
+    close_file(TC_CONTAINER(p->files.next, struct btree, file_link));
     return true;
 }
 
@@ -109,8 +109,8 @@ tc_err btree__file_open(struct btree *t) {
     struct btree_pool *p = t->pool;
     if (t->file) {
         if (t->file_users == 0) {
-            tc_list_remove(&t->file_turn);
-            tc_list_push_back(&p->files, &t->file_turn);
+            tc_list_remove(&t->file_link);
+            tc_list_push_back(&p->files, &t->file_link);
         }
         return TC_OK;
     }
@@ -123,13 +123,13 @@ tc_err btree__file_open(struct btree *t) {
     if (err != TC_OK)
         return err == TC_ENOMEM ? TC_EUNAVAILABLE : err;
     p->open_files++;
-    tc_list_push_back(&p->files, &t->file_turn);
+    tc_list_push_back(&p->files, &t->file_link);
     return TC_OK;
 }
 
 tc_err btree__file_hold(struct btree *t) {
     TC_TRY(btree__file_open(t));
-    tc_list_remove(&t->file_turn);
+    tc_list_remove(&t->file_link);
     t->file_users++;
     return TC_OK;
 }
@@ -138,7 +138,7 @@ void btree__file_release(struct btree *t) {
     TC_ASSERT(t->file != NULL && t->file_users > 0);
     if (--t->file_users > 0)
         return;
-    tc_list_push_back(&t->pool->files, &t->file_turn);
+    tc_list_push_back(&t->pool->files, &t->file_link);
     if (t->pool->open_files > t->pool->files_max)
         (void)close_oldest(t->pool);
 }

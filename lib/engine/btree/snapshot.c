@@ -8,7 +8,7 @@
 tc_err btree_snapshot_pin(struct btree *t, struct btree_snapshot **ret_snap) {
     if (t->snapshot_count >= BTREE_SNAPSHOT_MAX)
         return TC_EBUSY;
-    TC_TRY(btree__enter(t));
+    TC_TRY(btree__begin_operation(t));
     TC_TRY(btree__file_hold(t));
     struct btree_snapshot *s = calloc(1, sizeof *s);
     TC_ASSERT(s != NULL);
@@ -139,7 +139,7 @@ tc_err btree__snapshot_value(struct btree_snapshot *s, struct tc_slice *ret_valu
     return err;
 }
 
-static tc_err descend(struct btree_snapshot *s, struct tc_slice key) {
+static tc_err descend_to_key(struct btree_snapshot *s, struct tc_slice key) {
     s->depth = 0;
     while (s->depth < s->version->super.levels) {
         TC_TRY(btree__snapshot_push(s));
@@ -156,7 +156,7 @@ tc_err btree_snapshot_seek(struct btree_snapshot *s, struct tc_slice key) {
         s->err = TC_EEND;
         return TC_OK;
     }
-    s->err = descend(s, key);
+    s->err = descend_to_key(s, key);
     return s->err;
 }
 

@@ -1,15 +1,15 @@
 #include "engine/btree/btree_private.h"
 
 /* Detect ascending inserts at the end of a leaf. Such a leaf is left full when it is split. */
-static bool sequential(const struct btree *t, const struct btree_page *p, uint32_t i) {
+static bool is_sequential_insert(const struct btree *t, const struct btree_page *p, uint32_t i) {
     return p->type == BTREE_LEAF && i == p->count && t->last_leaf == p->page &&
            t->last_at + 1u == i;
 }
 
 /* Split a full page and insert c before cell i. Returns the new page, which has the upper half. */
-static struct btree_frame *split(struct btree *t, struct btree_page *p, uint32_t i,
-                                 const struct btree_cell *c) {
-    uint32_t cut = sequential(t, p, i) ? p->count : btree_page_cut(p, i, c);
+static struct btree_frame *split_page(struct btree *t, struct btree_page *p, uint32_t i,
+                                      const struct btree_cell *c) {
+    uint32_t cut = is_sequential_insert(t, p, i) ? p->count : btree_page_cut(p, i, c);
     struct btree_frame *f = btree__page_new(t, (enum btree_page_type)p->type, p->level);
     struct btree_page *right = btree__page(f);
     bool left_gets = i < cut;
@@ -27,8 +27,8 @@ static struct btree_frame *split(struct btree *t, struct btree_page *p, uint32_t
 }
 
 /* Set t->separator to the shortest key that separates left from right. */
-static void separator(struct btree *t, const struct btree_page *left,
-                      const struct btree_page *right) {
+static void choose_separator(struct btree *t, const struct btree_page *left,
+                             const struct btree_page *right) {
     struct tc_slice b = btree_page_key(right, 0);
     if (right->type == BTREE_LEAF) {
         struct tc_slice a = btree_page_key(left, left->count - 1u);
@@ -63,8 +63,8 @@ void btree__insert(struct btree *t, struct btree_path *p, uint32_t d, uint32_t i
         struct btree_frame *f = p->level[d].frame;
         if (btree_page_add(btree__page(f), i, &cell))
             return;
-        struct btree_frame *right = split(t, btree__page(f), i, &cell);
-        separator(t, btree__page(f), btree__page(right));
+        struct btree_frame *right = split_page(t, btree__page(f), i, &cell);
+        choose_separator(t, btree__page(f), btree__page(right));
         if (d == 0) {
             grow_root(t, f, right);
             return;
@@ -98,7 +98,7 @@ static void append_all(struct btree_page *left, const struct btree_page *right,
 
 /* Merge the page at depth d with a sibling if the result is at most three quarters full. Returns
  * false if it is not merged, including when the sibling cannot be read. */
-static bool merge(struct btree *t, struct btree_path *p, uint32_t d) {
+static bool merge_with_sibling(struct btree *t, struct btree_path *p, uint32_t d) {
     struct btree_level *up = &p->level[d - 1];
     struct btree_page *parent = btree__page(up->frame);
     if (parent->count < 2)
@@ -113,7 +113,7 @@ static bool merge(struct btree *t, struct btree_path *p, uint32_t d) {
     struct tc_slice key = btree_page_key(parent, right_at);
     if (merged_bytes(btree__page(left), btree__page(right), key) > BTREE_ROOM_BYTES / 4 * 3)
         return false;
-    left = btree__own_child(t, up->frame, right_at - 1, left);
+    left = btree__make_child_writable(t, up->frame, right_at - 1, left);
     append_all(btree__page(left), btree__page(right), key);
     btree__page_free(t, right);
     btree_page_remove(parent, right_at);
@@ -121,7 +121,7 @@ static bool merge(struct btree *t, struct btree_path *p, uint32_t d) {
 }
 
 /* Replace a root that has one child with that child. A root without cells leaves the tree empty. */
-static void lower_root(struct btree *t) {
+static void collapse_root(struct btree *t) {
     while (t->root != 0) {
         struct btree_frame *f = btree__entry(t->table.chunks, t->root)->frame;
         if (!f)
@@ -136,16 +136,16 @@ static void lower_root(struct btree *t) {
     }
 }
 
-void btree__shrink(struct btree *t, struct btree_path *p) {
+void btree__rebalance(struct btree *t, struct btree_path *p) {
     for (uint32_t d = p->depth - 1; d > 0; d--) {
         struct btree_frame *f = p->level[d].frame;
         struct btree_page *page = btree__page(f);
         if (page->count == 0) {
             btree__page_free(t, f);
             btree_page_remove(btree__page(p->level[d - 1].frame), p->level[d - 1].at);
-        } else if (btree_page_used(page) >= BTREE_ROOM_BYTES / 4 || !merge(t, p, d)) {
+        } else if (btree_page_used(page) >= BTREE_ROOM_BYTES / 4 || !merge_with_sibling(t, p, d)) {
             break;
         }
     }
-    lower_root(t);
+    collapse_root(t);
 }

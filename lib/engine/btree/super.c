@@ -36,20 +36,20 @@ static tc_err read_copies(struct tc_file *file, struct btree_super *copies) {
 }
 
 /* Rewrite both copies of the superblock if a crash or corruption made them differ. */
-static tc_err mend(struct tc_file *file, const struct btree_super *copies,
-                   const struct btree_super *s, bool *ret_mended) {
+static tc_err repair_copies(struct tc_file *file, const struct btree_super *copies,
+                            const struct btree_super *s, bool *ret_repaired) {
     bool whole = true;
     for (uint32_t i = s->slot; i < BTREE_SUPER_COUNT; i += 2)
         whole = whole && memcmp(&copies[i], s, sizeof *s) == 0;
     if (whole)
         return TC_OK;
     TC_TRY(btree__super_write(file, s));
-    *ret_mended = true;
+    *ret_repaired = true;
     return TC_OK;
 }
 
 tc_err btree__super_read(struct tc_file *file, uint64_t group_id, struct btree_super *ret_super,
-                         bool *ret_mended) {
+                         bool *ret_repaired) {
     struct btree_super *copies = calloc(BTREE_SUPER_COUNT, sizeof *copies);
     TC_ASSERT(copies != NULL);
     const struct btree_super *newest = NULL;
@@ -62,7 +62,7 @@ tc_err btree__super_read(struct tc_file *file, uint64_t group_id, struct btree_s
     }
     if (newest) {
         *ret_super = *newest;
-        err = mend(file, copies, newest, ret_mended);
+        err = repair_copies(file, copies, newest, ret_repaired);
     } else if (err == TC_OK || err == TC_EEND) {
         err = TC_ECORRUPT;
     }

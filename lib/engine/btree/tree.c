@@ -25,7 +25,7 @@ static tc_err open_file(struct btree *t, bool create) {
     return btree__file_open(t);
 }
 
-void btree__note_page(struct btree *t, uint32_t page, const char *what) {
+void btree__record_damage(struct btree *t, uint32_t page, const char *what) {
     t->damaged = true;
     t->damage.page = page;
     t->damage.what = what;
@@ -45,12 +45,12 @@ tc_err btree_open(struct tc_fs *fs, const char *path, const struct btree_opts *o
     TC_ASSERT(t->path != NULL);
     tc_list_init(&t->clean);
     tc_list_init(&t->dirty);
-    tc_list_init(&t->file_turn);
-    tc_list_init(&t->dirty_turn);
+    tc_list_init(&t->file_link);
+    tc_list_init(&t->dirty_link);
     set_options(t, opts);
     tc_err err = open_file(t, opts->create);
     if (err == TC_OK)
-        err = btree__learn(t);
+        err = btree__read_metadata(t);
     if (err == TC_OK && t->pool_owned)
         err = btree_wake(t);
     if (err != TC_OK) {

@@ -60,7 +60,7 @@ static void count_pages(struct btree_verify *v, uint32_t pages) {
     v->pages_left = v->pages_left > pages ? v->pages_left - pages : 0;
 }
 
-static void report(struct btree_verify *v, const struct btree_damage *bad) {
+static void report_bad_page(struct btree_verify *v, const struct btree_damage *bad) {
     v->result.bad_count++;
     if (v->visit)
         v->visit(v->user, bad);
@@ -76,7 +76,7 @@ static tc_err read_map(struct btree_verify *v) {
     tc_err err = btree__snapshot_run(v->snap, &ref, len, &what);
     if (err == TC_ECORRUPT) {
         struct btree_damage bad = {.page = ref.page, .what = what};
-        report(v, &bad);
+        report_bad_page(v, &bad);
         err = TC_OK;
     }
     if (err == TC_OK)
@@ -90,7 +90,7 @@ static tc_err verify_header(struct btree_verify *v) {
         if (!v->super_bad[i])
             continue;
         struct btree_damage bad = {.page = i, .what = "superblock copy is damaged"};
-        report(v, &bad);
+        report_bad_page(v, &bad);
     }
     count_pages(v, 2);
     v->header_done = true;
@@ -98,11 +98,11 @@ static tc_err verify_header(struct btree_verify *v) {
 }
 
 /* Descend into the next page. A bad page is reported and skipped. */
-static tc_err enter(struct btree_verify *v) {
+static tc_err enter_page(struct btree_verify *v) {
     struct btree_snapshot *s = v->snap;
     tc_err err = btree__snapshot_push(s);
     if (err == TC_ECORRUPT) {
-        report(v, &s->damage);
+        report_bad_page(v, &s->damage);
         if (s->depth > 0)
             s->level[s->depth - 1].at++;
         err = TC_OK;
@@ -121,7 +121,7 @@ static tc_err verify_item(struct btree_verify *v) {
     if (err != TC_OK && err != TC_ECORRUPT)
         return err;
     if (err == TC_ECORRUPT) {
-        report(v, &s->damage);
+        report_bad_page(v, &s->damage);
     } else {
         struct btree_item_hash h = btree_item_hash(btree_page_key(p, leaf->at), value);
         btree_sums_add(&v->sums, &h);
@@ -134,18 +134,18 @@ static tc_err verify_item(struct btree_verify *v) {
 }
 
 /* Take one step of a depth-first traversal: enter a page, check an item or leave a page. */
-static tc_err walk(struct btree_verify *v) {
+static tc_err step_traversal(struct btree_verify *v) {
     struct btree_snapshot *s = v->snap;
     if (s->depth == 0) {
         if (v->root_done || s->version->super.root == 0)
             return TC_EEND;
-        TC_TRY(enter(v));
+        TC_TRY(enter_page(v));
         v->root_done = true;
         return TC_OK;
     }
     const struct btree_page *p = btree__snapshot_page(s, s->depth - 1);
     if (s->level[s->depth - 1].at < p->count)
-        return p->type == BTREE_INNER ? enter(v) : verify_item(v);
+        return p->type == BTREE_INNER ? enter_page(v) : verify_item(v);
     s->depth--;
     if (s->depth > 0)
         s->level[s->depth - 1].at++;
@@ -159,7 +159,7 @@ tc_err btree_verify_step(struct btree_verify *v, uint32_t pages_max,
     v->pages_left = pages_max;
     tc_err err = v->header_done ? TC_OK : verify_header(v);
     while (err == TC_OK && v->pages_left > 0)
-        err = walk(v);
+        err = step_traversal(v);
     if (err == TC_EEND) {
         const struct btree_super *s = &v->snap->version->super;
         v->result.sums_equal =

@@ -15,7 +15,7 @@ static struct btree_item_hash hash_at(const struct btree_page *p, uint32_t i) {
 }
 
 /* Subtract item i from the sums and counts, and release its run if it has one. */
-static void account_old(struct btree *t, const struct btree_page *p, uint32_t i) {
+static void subtract_old_item(struct btree *t, const struct btree_page *p, uint32_t i) {
     struct btree_item_hash h = hash_at(p, i);
     btree_sums_remove(t->sums, &h);
     t->item_count--;
@@ -37,7 +37,7 @@ static bool needs_run(struct tc_slice key, struct tc_slice value) {
 static struct btree_run_ref write_run(struct btree *t, struct tc_slice value,
                                       const struct btree_item_hash *h) {
     uint32_t pages = btree__run_pages((uint32_t)value.len);
-    uint32_t page = btree__space_take(&t->space, pages);
+    uint32_t page = btree__space_allocate(&t->space, pages);
     TC_ASSERT(page != 0);
     struct btree_frame *f = btree__frame_new(t, page, pages);
     struct btree_page *p = btree__page(f);
@@ -59,7 +59,7 @@ static tc_err check_room(const struct btree *t, uint32_t run, uint32_t page_max)
     uint32_t map = t->space.page_count / (8 * BTREE_PAGE_BYTES) + 2;
     if (t->levels + 1 >= BTREE_DEPTH_MAX)
         return TC_EFULL;
-    if (!btree__space_room(&t->space, 2 * t->levels + 2 + map, run, page_max))
+    if (!btree__space_has_room(&t->space, 2 * t->levels + 2 + map, run, page_max))
         return TC_EFULL;
     return TC_OK;
 }
@@ -75,7 +75,7 @@ static tc_err check_put(const struct btree *t, struct tc_slice key, struct tc_sl
     return check_room(t, run, t->space.page_max);
 }
 
-static void plant(struct btree *t, struct btree_path *p) {
+static void create_root_leaf(struct btree *t, struct btree_path *p) {
     struct btree_frame *f = btree__page_new(t, BTREE_LEAF, 0);
     t->root = f->page;
     t->root_crc = 0;
@@ -103,7 +103,7 @@ static void put_cell(struct btree *t, struct btree_path *p, bool exact,
 }
 
 tc_err btree_put(struct btree *t, struct tc_slice key, struct tc_slice value) {
-    TC_TRY(btree__enter(t));
+    TC_TRY(btree__begin_operation(t));
     TC_TRY(check_put(t, key, value));
     struct btree_path p = {.depth = 0};
     bool exact = false;
@@ -111,13 +111,13 @@ tc_err btree_put(struct btree *t, struct tc_slice key, struct tc_slice value) {
         TC_TRY(btree__descend(t, key, &p));
         struct btree_level *leaf = btree__leaf(&p);
         leaf->at = btree_page_find(btree__page(leaf->frame), key, &exact);
-        btree__path_own(t, &p);
+        btree__make_path_writable(t, &p);
     } else {
-        plant(t, &p);
+        create_root_leaf(t, &p);
     }
     struct btree_item_hash h = btree_item_hash(key, value);
     if (exact)
-        account_old(t, btree__page(btree__leaf(&p)->frame), btree__leaf(&p)->at);
+        subtract_old_item(t, btree__page(btree__leaf(&p)->frame), btree__leaf(&p)->at);
     struct btree_run_ref ref;
     struct btree_cell c = btree_cell_leaf((uint32_t)value.len, key, value);
     if (needs_run(key, value)) {
@@ -136,7 +136,7 @@ tc_err btree_put(struct btree *t, struct tc_slice key, struct tc_slice value) {
 tc_err btree_delete(struct btree *t, struct tc_slice key) {
     if (t->root == 0)
         return TC_ENOTFOUND;
-    TC_TRY(btree__enter(t));
+    TC_TRY(btree__begin_operation(t));
     TC_TRY(check_room(t, 0, BTREE_PAGE_COUNT_MAX));
     struct btree_path p;
     TC_TRY(btree__descend(t, key, &p));
@@ -145,10 +145,10 @@ tc_err btree_delete(struct btree *t, struct tc_slice key) {
     leaf->at = btree_page_find(btree__page(leaf->frame), key, &exact);
     if (!exact)
         return TC_ENOTFOUND;
-    btree__path_own(t, &p);
-    account_old(t, btree__page(leaf->frame), leaf->at);
+    btree__make_path_writable(t, &p);
+    subtract_old_item(t, btree__page(leaf->frame), leaf->at);
     btree_page_remove(btree__page(leaf->frame), leaf->at);
-    btree__shrink(t, &p);
+    btree__rebalance(t, &p);
     t->last_leaf = 0;
     t->change++;
     return TC_OK;

@@ -17,7 +17,7 @@ enum {
     NS_PER_MS = 1000000,
 };
 
-static struct reference *reference_in(struct reference_file *file, uint64_t group_id) {
+static struct reference *new_reference_in_file(struct reference_file *file, uint64_t group_id) {
     struct reference *r = calloc(1, sizeof *r);
     TC_ASSERT(r != NULL);
     file->uses++;
@@ -48,17 +48,17 @@ tc_err reference_new(struct tc_fs *fs, const char *path, const struct reference_
     file->fs = fs;
     file->tree = tree;
     memcpy(file->path, path, len + 1);
-    *ret_ref = reference_in(file, opts->group_id);
+    *ret_ref = new_reference_in_file(file, opts->group_id);
     return TC_OK;
 }
 
 struct reference *reference_beside(struct reference *other, uint64_t group_id) {
-    struct reference *r = reference_in(other->file, group_id);
+    struct reference *r = new_reference_in_file(other->file, group_id);
     btree_sums(r->tree, &r->others);
     return r;
 }
 
-static void release(struct reference_file *file) {
+static void release_file(struct reference_file *file) {
     if (--file->uses > 0)
         return;
     btree_close(file->tree);
@@ -70,14 +70,14 @@ static void release(struct reference_file *file) {
 void reference_free(struct reference *r) {
     if (!r)
         return;
-    release(r->file);
+    release_file(r->file);
     tc_buf_deinit(&r->last_key);
     tc_buf_deinit(&r->split_key);
     free(r);
 }
 
-__attribute__((format(printf, 3, 4))) static tc_err problem(struct reference *r, tc_err err,
-                                                            const char *fmt, ...) {
+__attribute__((format(printf, 3, 4))) static tc_err record_problem(struct reference *r, tc_err err,
+                                                                   const char *fmt, ...) {
     va_list args;
     va_start(args, fmt);
     (void)vsnprintf(r->problem, sizeof r->problem, fmt, args);
@@ -108,7 +108,7 @@ static tc_err drop_other_backfill(struct reference *r, struct tc_slice key) {
 tc_err reference_snapshot_item(struct reference *r, struct tc_slice key, struct tc_slice value) {
     TC_ASSERT(r->at.index == 0);
     if (tc_slice_cmp(tc_buf_slice(&r->last_key), key) >= 0)
-        return problem(r, TC_ECORRUPT, "the snapshot's keys are out of order");
+        return record_problem(r, TC_ECORRUPT, "the snapshot's keys are out of order");
     if (index_key_kind(key) == INDEX_KIND_BACKFILL)
         TC_TRY(drop_other_backfill(r, key));
     TC_TRY(reference__put(r, key, value));
@@ -125,19 +125,20 @@ tc_err reference_snapshot_end(struct reference *r, const struct paxos_mark *at,
     for (size_t i = 0; i < sizeof own.sum / sizeof own.sum[0]; i++)
         own.sum[i] -= r->others.sum[i];
     if (sums && memcmp(&own, sums, sizeof own) != 0)
-        return problem(r, TC_ECORRUPT, "the snapshot's items do not match its checksums");
+        return record_problem(r, TC_ECORRUPT, "the snapshot's items do not match its checksums");
     r->at = *at;
     return TC_OK;
 }
 
 static tc_err check_entry(struct reference *r, const struct paxos_entry *e, struct tc_slice body) {
     if (e->index != r->at.index + 1)
-        return problem(r, TC_ECORRUPT, "found entry %" PRIu64 ", expected entry %" PRIu64, e->index,
-                       r->at.index + 1);
+        return record_problem(r, TC_ECORRUPT, "found entry %" PRIu64 ", expected entry %" PRIu64,
+                              e->index, r->at.index + 1);
     if (e->body_len != body.len || e->body_crc != tc_crc32c(0, body.data, body.len))
-        return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": body checksum mismatch", e->index);
+        return record_problem(r, TC_ECORRUPT, "entry %" PRIu64 ": body checksum mismatch",
+                              e->index);
     if (e->chain != paxos_chain(r->group_id, r->at.chain, e))
-        return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": chain hash mismatch", e->index);
+        return record_problem(r, TC_ECORRUPT, "entry %" PRIu64 ": chain hash mismatch", e->index);
     return TC_OK;
 }
 
@@ -150,14 +151,15 @@ static tc_err apply_write(struct reference *r, const struct paxos_entry *e, stru
     struct entry_write w;
     struct entry_mutation m;
     if (entry_write_decode(body, &w) != TC_OK)
-        return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": malformed WRITE entry", e->index);
+        return record_problem(r, TC_ECORRUPT, "entry %" PRIu64 ": malformed WRITE entry", e->index);
     r->times.write_ms = w.hlc_ns / NS_PER_MS;
     note_time(r, w.hlc_ns);
     for (struct entry_iter it = entry_iter(&w); entry_next(&it, &m);) {
         tc_err err =
             m.op == ENTRY_PUT ? reference__put(r, m.key, m.item) : btree_delete(r->tree, m.key);
         if (err == TC_EINVAL || err == TC_ELIMIT)
-            return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": invalid key or item size", e->index);
+            return record_problem(r, TC_ECORRUPT, "entry %" PRIu64 ": invalid key or item size",
+                                  e->index);
         if (err != TC_OK && err != TC_ENOTFOUND)
             return err;
     }
@@ -165,7 +167,7 @@ static tc_err apply_write(struct reference *r, const struct paxos_entry *e, stru
 }
 
 /* A scrub marker changes no data, so a marker without a readable timestamp is not an error. */
-static void apply_mark(struct reference *r, struct tc_slice body) {
+static void apply_scrub_marker(struct reference *r, struct tc_slice body) {
     uint64_t hlc_ns = 0;
     if (entry_scrub_decode(body, &hlc_ns) == TC_OK)
         r->times.mark_ms = hlc_ns / NS_PER_MS;
@@ -175,7 +177,7 @@ static void apply_mark(struct reference *r, struct tc_slice body) {
 static tc_err apply_split(struct reference *r, const struct paxos_entry *e, struct tc_slice body) {
     struct entry_split split;
     if (entry_split_decode(body, &split) != TC_OK)
-        return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": malformed SPLIT entry", e->index);
+        return record_problem(r, TC_ECORRUPT, "entry %" PRIu64 ": malformed SPLIT entry", e->index);
     memcpy(r->seal_group_ids, split.group_ids, sizeof r->seal_group_ids);
     r->times.seal_ms = split.hlc_ns / NS_PER_MS;
     note_time(r, split.hlc_ns);
@@ -187,7 +189,7 @@ static tc_err apply_split(struct reference *r, const struct paxos_entry *e, stru
 static tc_err apply_seal(struct reference *r, const struct paxos_entry *e, struct tc_slice body) {
     struct entry_seal seal;
     if (entry_seal_decode(body, &seal) != TC_OK)
-        return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": malformed SEAL entry", e->index);
+        return record_problem(r, TC_ECORRUPT, "entry %" PRIu64 ": malformed SEAL entry", e->index);
     r->times.seal_ms = seal.hlc_ns / NS_PER_MS;
     note_time(r, seal.hlc_ns);
     r->seal_group_ids[0] = seal.merged_group_id;
@@ -198,7 +200,7 @@ static tc_err apply_seal(struct reference *r, const struct paxos_entry *e, struc
 static tc_err apply_merge(struct reference *r, const struct paxos_entry *e, struct tc_slice body) {
     struct entry_merge m;
     if (entry_merge_decode(body, &m) != TC_OK)
-        return problem(r, TC_ECORRUPT, "entry %" PRIu64 ": malformed MERGE entry", e->index);
+        return record_problem(r, TC_ECORRUPT, "entry %" PRIu64 ": malformed MERGE entry", e->index);
     r->times.seal_ms = m.hlc_ns / NS_PER_MS;
     note_time(r, m.hlc_ns);
     r->seal_group_ids[0] = m.merged_group_id;
@@ -220,8 +222,9 @@ static tc_err apply_sealing(struct reference *r, const struct paxos_entry *e,
 
 static tc_err apply_body(struct reference *r, const struct paxos_entry *e, struct tc_slice body) {
     if (r->seal_index && e->type != PAXOS_LEAD && e->type != PAXOS_CONF)
-        return problem(r, TC_ECORRUPT,
-                       "entry %" PRIu64 " follows the split or merge that ended the log", e->index);
+        return record_problem(r, TC_ECORRUPT,
+                              "entry %" PRIu64 " follows the split or merge that ended the log",
+                              e->index);
     switch (e->type) {
     case PAXOS_WRITE:
         return apply_write(r, e, body);
@@ -235,11 +238,11 @@ static tc_err apply_body(struct reference *r, const struct paxos_entry *e, struc
     case PAXOS_ARCHIVED:
         return TC_OK;
     case PAXOS_SCRUB:
-        apply_mark(r, body);
+        apply_scrub_marker(r, body);
         return TC_OK;
     default:
-        return problem(r, TC_EUNSUPPORTED, "entry %" PRIu64 " has unsupported type %u", e->index,
-                       (unsigned)e->type);
+        return record_problem(r, TC_EUNSUPPORTED, "entry %" PRIu64 " has unsupported type %u",
+                              e->index, (unsigned)e->type);
     }
 }
 
@@ -254,7 +257,7 @@ tc_err reference_copy(struct reference *from, const char *path, struct reference
     struct reference_opts opts = {.group_id = from->group_id};
     struct reference *r = NULL;
     TC_TRY(reference_new(from->file->fs, path, &opts, &r));
-    tc_err err = reference__take_in(r, from, /* backfills= */ true);
+    tc_err err = reference__copy_rows(r, from, /* backfills= */ true);
     if (err != TC_OK) {
         reference_free(r);
         return err;

@@ -19,17 +19,17 @@ struct sweep {
     struct tc_slice end;
 };
 
-static bool belongs(const struct sweep *w, struct tc_slice key) {
+static bool sweep_keeps_row(const struct sweep *w, struct tc_slice key) {
     const struct tc_slice home = index_key_home(key);
     return w->by_home && (home.len == 0 || key_in_range(home, w->start, w->end));
 }
 
-static tc_err sweep(struct reference *r, const struct sweep *w) {
+static tc_err sweep_rows(struct reference *r, const struct sweep *w) {
     struct btree_cursor c;
     btree_cursor_init(&c, r->tree);
     tc_err err = btree_cursor_seek(&c, BTREE_GE, w->from);
     while (err == TC_OK && (w->to.len == 0 || tc_slice_cmp(tc_buf_slice(&c.key), w->to) < 0)) {
-        if (!belongs(w, tc_buf_slice(&c.key)))
+        if (!sweep_keeps_row(w, tc_buf_slice(&c.key)))
             err = btree_delete(r->tree, tc_buf_slice(&c.key));
         if (err == TC_OK)
             err = btree_cursor_next(&c);
@@ -54,7 +54,7 @@ static tc_err drop_range(struct reference *r, struct tc_slice start, struct tc_s
     btree_cursor_deinit(&c);
     if (err != TC_OK && err != TC_EEND)
         return err;
-    return sweep(
+    return sweep_rows(
         r, &(struct sweep){.from = tc_slice_cmp(start, homes) > 0 ? start : homes, .to = end});
 }
 
@@ -62,12 +62,12 @@ static tc_err drop_range(struct reference *r, struct tc_slice start, struct tc_s
 static tc_err keep_range(struct reference *r, struct tc_slice start, struct tc_slice end) {
     const struct tc_slice homes = index_key_after_homeless();
     const struct sweep homeless = {.to = homes, .by_home = true, .start = start, .end = end};
-    TC_TRY(sweep(r, &homeless));
+    TC_TRY(sweep_rows(r, &homeless));
     if (tc_slice_cmp(start, homes) > 0)
-        TC_TRY(sweep(r, &(struct sweep){.from = homes, .to = start}));
+        TC_TRY(sweep_rows(r, &(struct sweep){.from = homes, .to = start}));
     if (end.len == 0)
         return TC_OK;
-    return sweep(r, &(struct sweep){.from = tc_slice_cmp(end, homes) > 0 ? end : homes});
+    return sweep_rows(r, &(struct sweep){.from = tc_slice_cmp(end, homes) > 0 ? end : homes});
 }
 
 tc_err reference_child(struct reference *r, uint64_t group_id) {
@@ -82,7 +82,8 @@ tc_err reference_child(struct reference *r, uint64_t group_id) {
     return TC_OK;
 }
 
-static void begin_at(struct reference *r, struct paxos_mark at, struct reference_times times) {
+static void set_start_position(struct reference *r, struct paxos_mark at,
+                               struct reference_times times) {
     r->at = at;
     r->times = times;
 }
@@ -92,7 +93,7 @@ tc_err reference_branch(struct reference *r, uint64_t group_id, struct reference
         (group_id != r->seal_group_ids[0] && group_id != r->seal_group_ids[1]))
         return TC_EINVAL;
     *ret_ref = reference_beside(r, group_id);
-    begin_at(*ret_ref, paxos_child_base(&r->at, group_id), r->times);
+    set_start_position(*ret_ref, paxos_child_base(&r->at, group_id), r->times);
     return TC_OK;
 }
 
@@ -110,7 +111,7 @@ static bool is_backfill(struct tc_slice key) {
     return index_key_kind(key) == INDEX_KIND_BACKFILL;
 }
 
-tc_err reference__take_in(struct reference *left, struct reference *right, bool backfills) {
+tc_err reference__copy_rows(struct reference *left, struct reference *right, bool backfills) {
     struct btree_cursor c;
     struct tc_slice value;
     btree_cursor_init(&c, right->tree);
@@ -126,7 +127,7 @@ tc_err reference__take_in(struct reference *left, struct reference *right, bool 
     return err == TC_EEND ? TC_OK : err;
 }
 
-static tc_err unite_backfill(struct reference *left, struct reference *right, uint8_t id,
+static tc_err merge_backfill(struct reference *left, struct reference *right, uint8_t id,
                              struct tc_buf *key, struct tc_buf *united) {
     struct tc_slice l = TC_SLICE_EMPTY, r = TC_SLICE_EMPTY;
     index_backfill_key(id, key);
@@ -142,20 +143,21 @@ static tc_err unite_backfill(struct reference *left, struct reference *right, ui
                        : btree_delete(left->tree, tc_buf_slice(key));
 }
 
-static tc_err unite_backfills(struct reference *left, struct reference *right) {
+static tc_err merge_backfills(struct reference *left, struct reference *right) {
     struct tc_buf key = {0}, united = {0};
     tc_err err = TC_OK;
     for (unsigned id = 0; id <= UINT8_MAX && err == TC_OK; id++) {
         tc_buf_clear(&key);
         tc_buf_clear(&united);
-        err = unite_backfill(left, right, (uint8_t)id, &key, &united);
+        err = merge_backfill(left, right, (uint8_t)id, &key, &united);
     }
     tc_buf_deinit(&key);
     tc_buf_deinit(&united);
     return err;
 }
 
-static bool fit(const struct reference *left, const struct reference *right, uint64_t group_id) {
+static bool parents_match(const struct reference *left, const struct reference *right,
+                          uint64_t group_id) {
     return ends_with(left, PAXOS_MERGE) && ends_with(right, PAXOS_SEAL) &&
            left->seal_group_ids[0] == group_id && right->seal_group_ids[0] == group_id &&
            left->right_group_id == right->group_id && left->right_at.index == right->at.index &&
@@ -164,20 +166,20 @@ static bool fit(const struct reference *left, const struct reference *right, uin
 
 tc_err reference_unite(struct reference *left, struct reference *right, uint64_t group_id,
                        struct reference **ret_ref) {
-    if (!fit(left, right, group_id) || left->file != right->file)
+    if (!parents_match(left, right, group_id) || left->file != right->file)
         return TC_EINVAL;
     *ret_ref = reference_beside(left, group_id);
-    begin_at(*ret_ref, paxos_merged_base(&left->at, &right->at, group_id),
-             right->times.write_ms > left->times.write_ms ? right->times : left->times);
+    set_start_position(*ret_ref, paxos_merged_base(&left->at, &right->at, group_id),
+                       right->times.write_ms > left->times.write_ms ? right->times : left->times);
     (*ret_ref)->times.newest_ns = left->times.newest_ns; /* the MERGE is the latest entry */
     return TC_OK;
 }
 
 tc_err reference_merge(struct reference *left, struct reference *right, uint64_t group_id) {
-    if (!fit(left, right, group_id))
+    if (!parents_match(left, right, group_id))
         return TC_EINVAL;
-    TC_TRY(unite_backfills(left, right));
-    TC_TRY(reference__take_in(left, right, /* backfills= */ false));
+    TC_TRY(merge_backfills(left, right));
+    TC_TRY(reference__copy_rows(left, right, /* backfills= */ false));
     if (right->times.write_ms > left->times.write_ms)
         left->times.write_ms = right->times.write_ms;
     left->at = paxos_merged_base(&left->at, &right->at, group_id);

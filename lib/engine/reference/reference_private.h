@@ -38,7 +38,7 @@ struct reference {
 TC_MUST_USE tc_err reference__put(struct reference *r, struct tc_slice key, struct tc_slice value);
 /* Copy all rows of right into left. Backfill progress rows are copied only if `backfills` is set,
  * because the progress of one group does not apply to the merged group. */
-TC_MUST_USE tc_err reference__take_in(struct reference *left, struct reference *right,
-                                      bool backfills);
+TC_MUST_USE tc_err reference__copy_rows(struct reference *left, struct reference *right,
+                                        bool backfills);
 
 #endif

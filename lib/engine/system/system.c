@@ -70,8 +70,8 @@ void system_item(struct tc_buf *out, const struct system_record *r) {
     tc_buf_deinit(&d);
 }
 
-static bool get(struct tc_slice item, const char *name, enum item_type type,
-                struct tc_slice *ret_body) {
+static bool get_attribute(struct tc_slice item, const char *name, enum item_type type,
+                          struct tc_slice *ret_body) {
     struct item_value v;
     if (!item_get(item, tc_slice_str(name), &v) || v.type != type)
         return false;
@@ -82,8 +82,8 @@ static bool get(struct tc_slice item, const char *name, enum item_type type,
 tc_err system_decode(struct tc_slice item, struct system_record *ret_record) {
     struct system_record r = {0};
     struct tc_slice version;
-    if (!get(item, "k", ITEM_S, &r.kind) || !get(item, "n", ITEM_S, &r.name) ||
-        !get(item, "v", ITEM_N, &version) || !get(item, "d", ITEM_B, &r.data))
+    if (!get_attribute(item, "k", ITEM_S, &r.kind) || !get_attribute(item, "n", ITEM_S, &r.name) ||
+        !get_attribute(item, "v", ITEM_N, &version) || !get_attribute(item, "d", ITEM_B, &r.data))
         return TC_ECORRUPT;
     if (number_to_u64(version, &r.version) != TC_OK || r.name.len > SYSTEM_NAME_BYTES_MAX)
         return TC_ECORRUPT;

@@ -8,13 +8,13 @@ enum {
     WAL_AHEAD_BYTES = 256 * 1024,
 };
 
-static bool holds(const struct wal_ahead *a, uint32_t slot, uint32_t seq, uint64_t from,
-                  uint64_t len) {
+static bool buffer_covers(const struct wal_ahead *a, uint32_t slot, uint32_t seq, uint64_t from,
+                          uint64_t len) {
     return a->seq != 0 && a->seq == seq && a->slot == slot && from >= a->from &&
            from + len <= a->from + a->len;
 }
 
-static bool fill(struct wal *w, uint32_t slot, uint64_t from, uint64_t len) {
+static bool refill_buffer(struct wal *w, uint32_t slot, uint64_t from, uint64_t len) {
     struct wal_ahead *a = &w->ahead;
     const struct wal_slot *s = &w->slots[slot];
     void *memory = a->memory;
@@ -41,7 +41,8 @@ struct tc_slice wal__ahead_read(struct wal *w, uint32_t slot, uint64_t from, uin
     bool writing = w->batch_out && w->batch.slot == slot;
     if (writing || from + len > start + size)
         return TC_SLICE_EMPTY;
-    if ((fresh || !holds(a, slot, w->slots[slot].seq, from, len)) && !fill(w, slot, start, size))
+    if ((fresh || !buffer_covers(a, slot, w->slots[slot].seq, from, len)) &&
+        !refill_buffer(w, slot, start, size))
         return TC_SLICE_EMPTY;
     return tc_slice(a->memory + (from - start), (size_t)len);
 }

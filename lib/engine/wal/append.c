@@ -85,8 +85,8 @@ static tc_err check_space(struct wal *w, uint64_t extra_bytes, bool urgent) {
     return fits || unused >= 1 ? TC_OK : TC_EFULL;
 }
 
-static tc_err enqueue(struct wal *w, const struct wal_record *rec, struct tc_blob *body,
-                      uint64_t *ret_lsn) {
+static tc_err enqueue_record(struct wal *w, const struct wal_record *rec, struct tc_blob *body,
+                             uint64_t *ret_lsn) {
     struct wal_new n = {
         .rec = *rec,
         .lsn = w->last_lsn + 1,
@@ -115,7 +115,7 @@ tc_err wal_append(struct wal *w, const struct wal_record *rec, struct tc_blob *b
         return TC_EIO;
     TC_TRY(check_record(rec, body));
     TC_TRY(check_space(w, record_bytes(body), urgent));
-    TC_TRY(enqueue(w, rec, body, ret_lsn));
+    TC_TRY(enqueue_record(w, rec, body, ret_lsn));
     wal__cache_shrink(w);
     return TC_OK;
 }
@@ -132,7 +132,7 @@ tc_err wal_forget(struct wal *w, uint64_t group_id, uint64_t *ret_lsn) {
         return TC_ENOTFOUND;
     TC_TRY(check_space(w, WAL_HEADER_BYTES, /* urgent= */ true));
     struct wal_record rec = {.group_id = group_id, .type = WAL_FORGET};
-    return enqueue(w, &rec, NULL, ret_lsn);
+    return enqueue_record(w, &rec, NULL, ret_lsn);
 }
 
 void wal_trim(struct wal *w, uint64_t group_id, uint64_t idx) {

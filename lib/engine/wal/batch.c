@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-static bool memory_fits(struct wal *w, uint64_t bytes) {
+static bool reserve_write_buffer(struct wal *w, uint64_t bytes) {
     struct wal_batch *b = &w->batch;
     if (bytes <= b->memory_bytes)
         return true;
@@ -48,7 +48,7 @@ static tc_err choose_segment(struct wal *w, uint64_t batch_bytes) {
     return TC_OK;
 }
 
-static void describe(struct wal *w, uint64_t batch_bytes) {
+static void fill_batch_headers(struct wal *w, uint64_t batch_bytes) {
     struct wal_batch *b = &w->batch;
     struct wal_slot *s = &w->slots[b->slot];
     const struct wal_slot *oldest = &w->slots[w->order[0]];
@@ -109,13 +109,13 @@ struct wal_batch *wal_batch_take(struct wal *w) {
     b->first_lsn = b->queue.records[0].lsn;
     b->last_lsn = b->queue.records[b->queue.count - 1].lsn;
     TC_ASSERT(b->first_lsn == w->durable_lsn + 1);
-    if (!memory_fits(w, bytes) || choose_segment(w, bytes) != TC_OK) {
+    if (!reserve_write_buffer(w, bytes) || choose_segment(w, bytes) != TC_OK) {
         /* Appends reserve disk space, so only memory allocation can fail here. The queued records
          * can then never become durable. */
         w->failed = true;
         return NULL;
     }
-    describe(w, bytes);
+    fill_batch_headers(w, bytes);
     w->slots[b->slot].append_offset += bytes;
     place_records(w);
     w->batch_out = true;

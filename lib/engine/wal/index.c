@@ -24,12 +24,12 @@ static struct wal_group_index *group_make(struct wal_index *x, uint64_t group_id
     return g;
 }
 
-static void release(struct wal_index *x, struct wal_place place) {
+static void release_place(struct wal_index *x, struct wal_place place) {
     if (place.slot != WAL_NOWHERE)
         x->released(x->user, place);
 }
 
-static void occupy(struct wal_index *x, struct wal_place place) {
+static void occupy_place(struct wal_index *x, struct wal_place place) {
     if (place.slot != WAL_NOWHERE)
         x->occupied(x->user, place);
 }
@@ -44,7 +44,7 @@ void wal__index_uncache(struct wal_index *x, struct wal_item *item) {
 
 static void drop_item(struct wal_index *x, struct wal_item *item) {
     wal__index_uncache(x, item);
-    release(x, item->place);
+    release_place(x, item->place);
 }
 
 /* Position of the first item with index >= idx. */
@@ -87,7 +87,7 @@ static void cut_from(struct wal_index *x, struct wal_group_index *g, size_t at) 
 }
 
 /* Release unused capacity. A store has thousands of groups, and few are busy at any time. */
-static void shrink(struct wal_group_index *g) {
+static void shrink_items(struct wal_group_index *g) {
     if (g->cap <= ITEMS_KEPT || g->count >= g->cap / SHRINK_SHARE)
         return;
     memmove(g->items, g->items + g->head, g->count * sizeof *g->items);
@@ -103,7 +103,7 @@ static void cut_before(struct wal_index *x, struct wal_group_index *g, size_t at
     g->count -= at;
     if (g->count == 0)
         g->head = 0;
-    shrink(g);
+    shrink_items(g);
 }
 
 static void make_room(struct wal_group_index *g) {
@@ -144,8 +144,8 @@ static struct wal_item item_of(const struct wal_new *n, struct tc_blob *body) {
     };
 }
 
-static void count_in(struct wal_index *x, const struct wal_item *item) {
-    occupy(x, item->place);
+static void account_item(struct wal_index *x, const struct wal_item *item) {
+    occupy_place(x, item->place);
     if (item->body)
         x->cached_bytes += wal__body_cost(item->entry.body_len);
 }
@@ -161,7 +161,7 @@ static tc_err add_in_place(struct wal_index *x, struct wal_group_index *g, const
     if (old && n->faulty && !old->entry.faulty)
         return TC_OK; /* the copy is damaged, but the original is intact */
     struct wal_item item = item_of(n, body);
-    count_in(x, &item);
+    account_item(x, &item);
     if (old) {
         drop_item(x, old);
         *old = item;
@@ -181,16 +181,16 @@ static void add_entry(struct wal_index *x, struct wal_group_index *g, const stru
     else
         cut_from(x, g, lower_bound(g, n->rec.idx));
     struct wal_item item = item_of(n, body);
-    count_in(x, &item);
+    account_item(x, &item);
     insert_at(g, g->count, &item);
 }
 
 static void add_state(struct wal_index *x, struct wal_group_index *g, const struct wal_new *n,
                       struct tc_blob *body) {
     struct wal_state_item *s = &g->states[n->rec.type - WAL_HARDSTATE];
-    occupy(x, n->place);
+    occupy_place(x, n->place);
     if (s->lsn)
-        release(x, s->place);
+        release_place(x, s->place);
     tc_blob_unref(s->body);
     *s = (struct wal_state_item){
         .lsn = n->lsn,
@@ -238,14 +238,14 @@ void wal__index_place(struct wal_index *x, const struct wal_record *rec, uint64_
         return; /* superseded while it waited in the queue */
     TC_ASSERT(to->slot == WAL_NOWHERE);
     *to = place;
-    occupy(x, place);
+    occupy_place(x, place);
 }
 
 static void group_free(struct wal_index *x, struct wal_group_index *g) {
     cut_from(x, g, 0);
     for (size_t i = 0; i < WAL_STATE_TYPES; i++) {
         if (g->states[i].lsn)
-            release(x, g->states[i].place);
+            release_place(x, g->states[i].place);
         tc_blob_unref(g->states[i].body);
     }
     free(g->items);
@@ -288,7 +288,7 @@ void wal__index_deinit(struct wal_index *x) {
     tc_map_deinit(&x->groups);
 }
 
-static int ascending(const void *a, const void *b) {
+static int compare_group_ids(const void *a, const void *b) {
     uint64_t left = *(const uint64_t *)a;
     uint64_t right = *(const uint64_t *)b;
     return (left > right) - (left < right);
@@ -303,7 +303,7 @@ uint64_t *wal__index_group_ids(const struct wal_index *x, size_t *ret_count) {
     void *value;
     while (tc_map_next(&x->groups, &at, &key, &value))
         group_ids[count++] = ((struct wal_group_index *)value)->group_id;
-    qsort(group_ids, count, sizeof *group_ids, ascending);
+    qsort(group_ids, count, sizeof *group_ids, compare_group_ids);
     *ret_count = count;
     return group_ids;
 }

@@ -93,8 +93,8 @@ static bool is_expected(const struct wal_header *h, uint64_t group_id, const str
 
 /* Copy the item's body out of `bytes`, which starts at segment offset `from`. Returns false if the
  * record there is invalid or is not the expected one. */
-static bool take_body(const struct wal *w, uint64_t group_id, const struct wal_item *item,
-                      struct tc_slice bytes, uint64_t from, struct tc_blob **ret_body) {
+static bool copy_verified_body(const struct wal *w, uint64_t group_id, const struct wal_item *item,
+                               struct tc_slice bytes, uint64_t from, struct tc_blob **ret_body) {
     struct wal_header h;
     struct tc_slice body;
     if (bytes.len == 0 ||
@@ -105,14 +105,14 @@ static bool take_body(const struct wal *w, uint64_t group_id, const struct wal_i
     return true;
 }
 
-static tc_err read_alone(struct wal *w, uint64_t group_id, const struct wal_item *item,
-                         uint64_t from, uint64_t bytes, struct tc_blob **ret_body) {
+static tc_err read_record_directly(struct wal *w, uint64_t group_id, const struct wal_item *item,
+                                   uint64_t from, uint64_t bytes, struct tc_blob **ret_body) {
     void *memory = NULL;
     if (posix_memalign(&memory, WAL_BLOCK_BYTES, (size_t)bytes) != 0)
         return TC_ENOMEM;
     tc_err err = tc_file_read_at(w->slots[item->place.slot].file, from, memory, (size_t)bytes);
     if (err == TC_OK &&
-        !take_body(w, group_id, item, tc_slice(memory, (size_t)bytes), from, ret_body))
+        !copy_verified_body(w, group_id, item, tc_slice(memory, (size_t)bytes), from, ret_body))
         err = TC_ECORRUPT;
     free(memory);
     return err == TC_EEND ? TC_ECORRUPT : err;
@@ -128,10 +128,10 @@ static tc_err read_record(struct wal *w, uint64_t group_id, const struct wal_ite
     uint64_t bytes = wal__align(end, WAL_BLOCK_BYTES) - from;
     for (int fresh = 0; fresh <= 1; fresh++) {
         struct tc_slice piece = wal__ahead_read(w, slot, from, bytes, fresh == 1);
-        if (take_body(w, group_id, item, piece, from, ret_body))
+        if (copy_verified_body(w, group_id, item, piece, from, ret_body))
             return TC_OK;
     }
-    return read_alone(w, group_id, item, from, bytes, ret_body);
+    return read_record_directly(w, group_id, item, from, bytes, ret_body);
 }
 
 tc_err wal_read(struct wal *w, uint64_t group_id, uint64_t idx, struct tc_blob **ret_body) {

@@ -36,7 +36,7 @@ static void read_mark(struct recovery *r) {
     }
 }
 
-static void note(struct recovery *r, const struct found_segment *f) {
+static void add_found_segment(struct recovery *r, const struct found_segment *f) {
     r->segments[r->count++] = *f;
     if (f->seq > r->w->last_seq)
         r->w->last_seq = f->seq;
@@ -56,7 +56,7 @@ static bool is_blank(struct wal_scan *scan) {
     return true;
 }
 
-static tc_err identify(struct recovery *r, uint32_t slot) {
+static tc_err identify_segment(struct recovery *r, uint32_t slot) {
     struct wal *w = r->w;
     struct wal_slot *s = &w->slots[slot];
     struct wal_scan *scan = &r->scan;
@@ -70,11 +70,11 @@ static tc_err identify(struct recovery *r, uint32_t slot) {
     if (good && f.header.segment_bytes == s->size_bytes) {
         f.seq = f.header.seq;
         f.first_lsn = f.header.first_lsn;
-        note(r, &f);
+        add_found_segment(r, &f);
     } else if (wal__scan_peek(scan, &f.seq, &f.first_lsn)) {
         TC_PROBE("wal recovery identifies a segment by its first batch");
         f.header = (struct wal_segment_header){0};
-        note(r, &f);
+        add_found_segment(r, &f);
     } else if (s->size_bytes != w->opts.segment_bytes || !is_blank(scan)) {
         /* The start of the file is damaged, so discard it. If it were reused with the same sequence
          * number, its old batches could be mistaken for new ones. */
@@ -106,7 +106,7 @@ static tc_err open_slot(struct recovery *r, uint32_t slot) {
         wal__scan_deinit(&r->scan);
         TC_TRY(wal__scan_init(&r->scan, s->size_bytes));
     }
-    return identify(r, slot);
+    return identify_segment(r, slot);
 }
 
 static int by_seq(const void *a, const void *b) {
@@ -132,7 +132,7 @@ static void drop_finished(struct recovery *r) {
     memmove(r->segments, r->segments + first, r->count * sizeof *r->segments);
 }
 
-static void visit(void *user, const struct wal_scanned *s) {
+static void replay_record(void *user, const struct wal_scanned *s) {
     struct recovery *r = user;
     struct wal *w = r->w;
     bool known = wal__is_state(s->rec.type) || s->rec.type == WAL_FORGET ||
@@ -182,7 +182,7 @@ static tc_err scan_one(struct recovery *r, uint32_t at) {
     slot->seq = f->seq;
     slot->first_lsn = f->first_lsn;
     w->order[w->order_count++] = f->slot;
-    TC_TRY(wal__scan_segment(s, end_lsn, visit, r));
+    TC_TRY(wal__scan_segment(s, end_lsn, replay_record, r));
     slot->append_offset = s->offset;
     if (newest ? s->next_lsn <= r->mark_lsn : s->next_lsn < end_lsn)
         s->identity_lost = true;
@@ -216,7 +216,7 @@ static void drop_empty_end(struct wal *w, uint64_t next_lsn) {
     }
 }
 
-static void summarize(struct recovery *r) {
+static void finish_recovery(struct recovery *r) {
     struct wal *w = r->w;
     wal__index_settle(&w->index);
     size_t count = 0;
@@ -282,7 +282,7 @@ tc_err wal__recover(struct wal *w) {
         err = scan_all(&r);
     }
     if (err == TC_OK) {
-        summarize(&r);
+        finish_recovery(&r);
         err = resume_if_full(&r);
     }
     wal__scan_deinit(&r.scan);

@@ -36,7 +36,7 @@ static void load_chunk(struct wal_scan *s, uint64_t from, uint64_t to) {
     }
 }
 
-static void load(struct wal_scan *s, uint64_t end) {
+static void load_through(struct wal_scan *s, uint64_t end) {
     TC_ASSERT(end <= s->size_bytes);
     while (s->loaded < end) {
         uint64_t to =
@@ -50,7 +50,7 @@ static void load(struct wal_scan *s, uint64_t end) {
 static bool frame_at(struct wal_scan *s, uint64_t off, struct wal_found *ret_found) {
     if (off + WAL_HEADER_BYTES > s->size_bytes)
         return false;
-    load(s, off + WAL_HEADER_BYTES);
+    load_through(s, off + WAL_HEADER_BYTES);
     struct wal_header h;
     if (!wal__header_decode(s->bytes + off, &h) || h.gen != s->seq)
         return false;
@@ -59,7 +59,7 @@ static bool frame_at(struct wal_scan *s, uint64_t off, struct wal_found *ret_fou
     uint64_t end = off + WAL_HEADER_BYTES + h.body_len;
     if (end > s->size_bytes)
         return false;
-    load(s, end);
+    load_through(s, end);
     struct wal_found f = {.offset = off, .lsn = h.lsn};
     struct tc_slice body;
     if (!wal__record_decode(tc_slice(s->bytes + off, (size_t)(end - off)), &h, &body))
@@ -96,8 +96,8 @@ static bool record_at(const struct wal_scan *s, const struct wal_found *f, uint3
            h.rec.flags == ret_item->rec.flags;
 }
 
-static bool complete(struct wal_scan *s, const struct wal_found *f) {
-    load(s, f->frame.batch_offset + f->frame.batch_bytes);
+static bool batch_is_complete(struct wal_scan *s, const struct wal_found *f) {
+    load_through(s, f->frame.batch_offset + f->frame.batch_bytes);
     for (uint32_t i = 0; i < f->frame.count; i++) {
         struct wal_frame_item item;
         struct tc_slice body;
@@ -109,7 +109,7 @@ static bool complete(struct wal_scan *s, const struct wal_found *f) {
 
 /* Return true if the batch is known to have been acknowledged. Batches are written one at a time,
  * so any later write proves it. */
-static bool acknowledged(struct wal_scan *s, const struct wal_found *f) {
+static bool batch_was_acknowledged(struct wal_scan *s, const struct wal_found *f) {
     uint64_t last = f->lsn + f->frame.count - 1;
     if (s->proven_lsn >= last)
         return true;
@@ -118,8 +118,8 @@ static bool acknowledged(struct wal_scan *s, const struct wal_found *f) {
     return next_frame(s, off, last + 1, &later) && later.frame.durable_lsn >= last;
 }
 
-static void deliver(struct wal_scan *s, const struct wal_found *f, wal_scan_visit *visit,
-                    void *user) {
+static void visit_batch_records(struct wal_scan *s, const struct wal_found *f,
+                                wal_scan_visit *visit, void *user) {
     if (f->frame.oldest_lsn > s->oldest_lsn)
         s->oldest_lsn = f->frame.oldest_lsn;
     for (uint32_t i = 0; i < f->frame.count; i++) {
@@ -156,12 +156,12 @@ static bool scan_batch(struct wal_scan *s, wal_scan_visit *visit, void *user) {
         }
         TC_PROBE("wal recovery reads a batch by its tail frame");
     }
-    if (!complete(s, &f) && !acknowledged(s, &f)) {
+    if (!batch_is_complete(s, &f) && !batch_was_acknowledged(s, &f)) {
         TC_PROBE("wal recovery discards a torn batch");
         s->torn_bytes += f.frame.batch_bytes;
         return false;
     }
-    deliver(s, &f, visit, user);
+    visit_batch_records(s, &f, visit, user);
     s->next_lsn += f.frame.count;
     s->offset += f.frame.batch_bytes;
     return true;

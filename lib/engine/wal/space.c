@@ -20,7 +20,7 @@ void wal__occupied(void *user, struct wal_place place) {
     w->slots[place.slot].live_count++;
 }
 
-static bool reusable(const struct wal *w) {
+static bool oldest_is_reusable(const struct wal *w) {
     if (w->order_count == 0 || (w->order_count == 1 && w->has_current))
         return false;
     uint32_t slot = w->order[0];
@@ -31,7 +31,7 @@ static bool reusable(const struct wal *w) {
 }
 
 void wal__reuse(struct wal *w) {
-    while (reusable(w)) {
+    while (oldest_is_reusable(w)) {
         uint32_t slot = w->order[0];
         memmove(w->order, w->order + 1, --w->order_count * sizeof *w->order);
         wal__slot_free(w, slot);
@@ -50,12 +50,12 @@ struct wal_space wal_space(const struct wal *w) {
 }
 
 /* Return the oldest segment's slot, or WAL_NOWHERE if there is none or it still accepts appends. */
-static uint32_t victim(const struct wal *w) {
+static uint32_t slot_to_empty(const struct wal *w) {
     bool only_current = w->order_count == 1 && w->has_current;
     return w->order_count == 0 || only_current ? WAL_NOWHERE : w->order[0];
 }
 
-static bool group_in(const struct wal_group_index *g, uint32_t slot) {
+static bool group_has_records_in(const struct wal_group_index *g, uint32_t slot) {
     for (size_t i = 0; i < WAL_STATE_TYPES; i++)
         if (g->states[i].lsn && g->states[i].place.slot == slot)
             return true;
@@ -66,14 +66,14 @@ static bool group_in(const struct wal_group_index *g, uint32_t slot) {
 }
 
 size_t wal_oldest_groups(const struct wal *w, uint64_t *group_ids, size_t max) {
-    uint32_t slot = victim(w);
+    uint32_t slot = slot_to_empty(w);
     if (slot == WAL_NOWHERE)
         return 0;
     size_t all = 0;
     uint64_t *every = wal__index_group_ids(&w->index, &all);
     size_t count = 0;
     for (size_t i = 0; i < all && count < max; i++)
-        if (group_in(wal__index_group(&w->index, every[i]), slot))
+        if (group_has_records_in(wal__index_group(&w->index, every[i]), slot))
             group_ids[count++] = every[i];
     free(every);
     return count;
@@ -141,7 +141,7 @@ static tc_err copy_group(struct wal *w, struct wal_group_index *g, uint32_t slot
 }
 
 tc_err wal_copy_forward(struct wal *w, uint64_t copy_max_bytes) {
-    uint32_t slot = victim(w);
+    uint32_t slot = slot_to_empty(w);
     if (slot == WAL_NOWHERE)
         return TC_OK;
     TC_PROBE("wal copies a segment's live records forward");

@@ -98,7 +98,7 @@ uint64_t wal_last_lsn(const struct wal *w) {
     return w->last_lsn;
 }
 
-static struct wal_group describe(const struct wal *w, const struct wal_group_index *g) {
+static struct wal_group describe_group(const struct wal *w, const struct wal_group_index *g) {
     struct wal_group out = {.group_id = g->group_id};
     if (g->count > 0) {
         out.first_idx = g->items[g->head].entry.idx;
@@ -115,7 +115,7 @@ bool wal_group(const struct wal *w, uint64_t group_id, struct wal_group *ret_gro
     const struct wal_group_index *g = wal__index_group(&w->index, group_id);
     if (g == NULL)
         return false;
-    *ret_group = describe(w, g);
+    *ret_group = describe_group(w, g);
     return true;
 }
 
@@ -124,7 +124,7 @@ void wal_each_group(struct wal *w, void (*visit)(void *user, const struct wal_gr
     size_t count = 0;
     uint64_t *group_ids = wal__index_group_ids(&w->index, &count);
     for (size_t i = 0; i < count; i++) {
-        struct wal_group g = describe(w, wal__index_group(&w->index, group_ids[i]));
+        struct wal_group g = describe_group(w, wal__index_group(&w->index, group_ids[i]));
         visit(user, &g);
     }
     free(group_ids);

@@ -13,7 +13,7 @@ static uint64_t mono_ns(struct tc_clock *c) {
     return read_ns(CLOCK_BOOTTIME);
 }
 
-static struct tc_wall wall(struct tc_clock *c) {
+static struct tc_wall read_wall_clock(struct tc_clock *c) {
     (void)c;
     return (struct tc_wall){.unix_ns = read_ns(CLOCK_REALTIME)};
 }
@@ -23,9 +23,9 @@ uint64_t posix_mono_ns(void) {
 }
 
 uint64_t posix_wall_ms(void) {
-    return tc_wall_ms(wall(NULL));
+    return tc_wall_ms(read_wall_clock(NULL));
 }
 
 void posix_clock_init(struct posix_clock *p) {
-    p->clock = (struct tc_clock){.mono_ns = mono_ns, .wall = wall};
+    p->clock = (struct tc_clock){.mono_ns = mono_ns, .wall = read_wall_clock};
 }

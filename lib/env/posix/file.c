@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 enum {
-    ZERO_BYTES = 1 << 20,    /* size of each write that prewrite issues */
-    LOOSE_BYTES = 64 * 1024, /* start writeback after this many buffered bytes */
+    ZERO_BYTES = 1 << 20,        /* size of each write that prewrite issues */
+    WRITEBACK_BYTES = 64 * 1024, /* start writeback after this many buffered bytes */
 };
 
 struct posix_file {
@@ -17,10 +17,10 @@ struct posix_file {
     int fd;
     bool direct;
     bool scratch;
-    uint64_t loose_bytes; /* bytes written since the last writeback; atomic */
+    uint64_t buffered_bytes; /* bytes written since the last writeback; atomic */
 };
 
-static struct posix_file *self(struct tc_file *f) {
+static struct posix_file *posix_file_of(struct tc_file *f) {
     return TC_CONTAINER(f, struct posix_file, file);
 }
 
@@ -36,7 +36,7 @@ static bool drop_direct(struct posix_file *p) {
 }
 
 static tc_err read_at(struct tc_file *f, uint64_t offset, void *data, size_t len) {
-    struct posix_file *p = self(f);
+    struct posix_file *p = posix_file_of(f);
     uint8_t *to = data;
     while (len > 0) {
         ssize_t n = pread(p->fd, to, len, (off_t)offset);
@@ -56,11 +56,11 @@ static tc_err read_at(struct tc_file *f, uint64_t offset, void *data, size_t len
 /* Write buffered data back in small steps. Otherwise the final sync would flush everything in one
  * burst and delay concurrent reads and syncs of other files. An error must be returned from here,
  * because the kernel does not report it again at the next sync. */
-static tc_err push(struct posix_file *p, size_t len) {
+static tc_err write_back_if_due(struct posix_file *p, size_t len) {
     if (p->direct || p->scratch ||
-        __atomic_add_fetch(&p->loose_bytes, len, __ATOMIC_RELAXED) < LOOSE_BYTES)
+        __atomic_add_fetch(&p->buffered_bytes, len, __ATOMIC_RELAXED) < WRITEBACK_BYTES)
         return TC_OK;
-    __atomic_store_n(&p->loose_bytes, 0, __ATOMIC_RELAXED);
+    __atomic_store_n(&p->buffered_bytes, 0, __ATOMIC_RELAXED);
     unsigned all = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
     if (sync_file_range(p->fd, 0, 0, all) == 0)
         return TC_OK;
@@ -68,7 +68,7 @@ static tc_err push(struct posix_file *p, size_t len) {
 }
 
 static tc_err write_at(struct tc_file *f, uint64_t offset, const void *data, size_t len) {
-    struct posix_file *p = self(f);
+    struct posix_file *p = posix_file_of(f);
     const uint8_t *from = data;
     size_t all = len;
     while (len > 0) {
@@ -83,24 +83,24 @@ static tc_err write_at(struct tc_file *f, uint64_t offset, const void *data, siz
         offset += (uint64_t)n;
         len -= (size_t)n;
     }
-    return push(p, all);
+    return write_back_if_due(p, all);
 }
 
 /* Even EINTR is an error, because it leaves unknown whether the data was synced. */
 static tc_err sync_file(struct tc_file *f) {
-    return self(f)->scratch || fdatasync(self(f)->fd) == 0 ? TC_OK : TC_EIO;
+    return posix_file_of(f)->scratch || fdatasync(posix_file_of(f)->fd) == 0 ? TC_OK : TC_EIO;
 }
 
-static tc_err size(struct tc_file *f, uint64_t *ret_bytes) {
+static tc_err file_size(struct tc_file *f, uint64_t *ret_bytes) {
     struct stat st;
-    if (fstat(self(f)->fd, &st) != 0)
+    if (fstat(posix_file_of(f)->fd, &st) != 0)
         return posix__err(errno);
     *ret_bytes = (uint64_t)st.st_size;
     return TC_OK;
 }
 
 static tc_err truncate_file(struct tc_file *f, uint64_t size_bytes) {
-    return ftruncate(self(f)->fd, (off_t)size_bytes) == 0 ? TC_OK : posix__err(errno);
+    return ftruncate(posix_file_of(f)->fd, (off_t)size_bytes) == 0 ? TC_OK : posix__err(errno);
 }
 
 static tc_err write_zeros(struct tc_file *f, uint64_t from, uint64_t to) {
@@ -118,14 +118,14 @@ static tc_err write_zeros(struct tc_file *f, uint64_t from, uint64_t to) {
     return err;
 }
 
-static tc_err prewrite(struct tc_file *f, uint64_t size_bytes) {
+static tc_err prewrite_file(struct tc_file *f, uint64_t size_bytes) {
     uint64_t from = 0;
-    TC_TRY(size(f, &from));
+    TC_TRY(file_size(f, &from));
     if (from >= size_bytes)
         return TC_OK;
     /* Allocate all the space first, to detect a full disk before writing anything. If the file
      * system lacks fallocate, the writes below allocate it. */
-    if (fallocate(self(f)->fd, 0, (off_t)from, (off_t)(size_bytes - from)) != 0 &&
+    if (fallocate(posix_file_of(f)->fd, 0, (off_t)from, (off_t)(size_bytes - from)) != 0 &&
         errno != EOPNOTSUPP)
         return posix__err(errno);
     uint64_t aligned = (from + TC_FS_BLOCK_BYTES - 1) / TC_FS_BLOCK_BYTES * TC_FS_BLOCK_BYTES;
@@ -135,7 +135,7 @@ static tc_err prewrite(struct tc_file *f, uint64_t size_bytes) {
 }
 
 static void close_file(struct tc_file *f) {
-    struct posix_file *p = self(f);
+    struct posix_file *p = posix_file_of(f);
     close(p->fd);
     free(p);
 }
@@ -144,9 +144,9 @@ static const struct tc_file_ops FILE_OPS = {
     .read_at = read_at,
     .write_at = write_at,
     .sync = sync_file,
-    .size = size,
+    .size = file_size,
     .truncate = truncate_file,
-    .prewrite = prewrite,
+    .prewrite = prewrite_file,
     .close = close_file,
 };
 

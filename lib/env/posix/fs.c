@@ -79,7 +79,7 @@ static int not_dots(const struct dirent *e) {
     return strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0;
 }
 
-static tc_err list(struct tc_fs *fs, const char *dir, tc_fs_visit *visit, void *user) {
+static tc_err list_dir(struct tc_fs *fs, const char *dir, tc_fs_visit *visit, void *user) {
     (void)fs;
     struct dirent **names = NULL;
     int count = scandir(dir, &names, not_dots, by_bytes);
@@ -103,7 +103,7 @@ static tc_err sync_dir(struct tc_fs *fs, const char *dir) {
     return err;
 }
 
-static tc_err space(struct tc_fs *fs, const char *dir, struct tc_fs_space *ret_space) {
+static tc_err disk_space(struct tc_fs *fs, const char *dir, struct tc_fs_space *ret_space) {
     (void)fs;
     struct statvfs st;
     if (statvfs(dir, &st) != 0)
@@ -121,9 +121,9 @@ static const struct tc_fs_ops FS_OPS = {
     .rename_new = rename_new,
     .unlink = unlink_name,
     .mkdir = make_dir,
-    .list = list,
+    .list = list_dir,
     .sync_dir = sync_dir,
-    .space = space,
+    .space = disk_space,
 };
 
 void posix_fs_init(struct posix_fs *p) {

@@ -11,7 +11,7 @@
 /* Return the pid that holds the lock on fd's file, or 0 if unknown. Lines in /proc/locks look like
  * "1: FLOCK  ADVISORY  WRITE 4711 fd:01:1234567 0 EOF", where the device and inode identify the
  * file. */
-static long holder(int fd) {
+static long find_lock_holder(int fd) {
     struct stat st;
     char line[256], kind[16];
     long found = 0;
@@ -32,9 +32,9 @@ static long holder(int fd) {
 }
 
 /* If keep is true, the lock is held until the process exits. */
-static tc_err try_lock(const char *folder, bool keep, long *ret_pid) {
+static tc_err try_lock(const char *dir, bool keep, long *ret_pid) {
     *ret_pid = 0;
-    int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0)
         return posix__err(errno);
     if (flock(fd, LOCK_EX | LOCK_NB) == 0) {
@@ -44,7 +44,7 @@ static tc_err try_lock(const char *folder, bool keep, long *ret_pid) {
     }
     int error = errno;
     if (error == EWOULDBLOCK)
-        *ret_pid = holder(fd);
+        *ret_pid = find_lock_holder(fd);
     close(fd);
     if (error == EWOULDBLOCK)
         return TC_EBUSY;
@@ -53,10 +53,10 @@ static tc_err try_lock(const char *folder, bool keep, long *ret_pid) {
     return none ? TC_EUNSUPPORTED : posix__err(error);
 }
 
-tc_err posix_lock(const char *folder, long *ret_pid) {
-    return try_lock(folder, /* keep= */ true, ret_pid);
+tc_err posix_lock(const char *dir, long *ret_pid) {
+    return try_lock(dir, /* keep= */ true, ret_pid);
 }
 
-tc_err posix_lock_holder(const char *folder, long *ret_pid) {
-    return try_lock(folder, /* keep= */ false, ret_pid);
+tc_err posix_lock_holder(const char *dir, long *ret_pid) {
+    return try_lock(dir, /* keep= */ false, ret_pid);
 }

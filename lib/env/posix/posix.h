@@ -34,10 +34,10 @@ uint64_t posix_wall_ms(void);
  *            TC_EUNSUPPORTED  the file system does not support these locks
  *            TC_ENOTFOUND, TC_EIO
  */
-TC_MUST_USE tc_err posix_lock(const char *folder, long *ret_pid);
+TC_MUST_USE tc_err posix_lock(const char *dir, long *ret_pid);
 /* Check whether a directory is locked, without keeping the lock. Returns TC_OK if it is free, or
  * TC_EBUSY and the holder's pid as posix_lock does. */
-TC_MUST_USE tc_err posix_lock_holder(const char *folder, long *ret_pid);
+TC_MUST_USE tc_err posix_lock_holder(const char *dir, long *ret_pid);
 /* Return the total time that a thread of this process has spent waiting for a CPU, or 0 if the
  * kernel does not report it. */
 uint64_t posix_starved_ns(int tid);

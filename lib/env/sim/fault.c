@@ -40,7 +40,7 @@ bool sim__fault(struct sim_fs *s, enum sim_fault_kind kind, const char *path) {
     return false;
 }
 
-bool sim__dies(struct sim_fs *s) {
+bool sim__crashes_now(struct sim_fs *s) {
     if (!s->crash_armed)
         return false;
     if (s->crash_skip_count > 0) {
@@ -61,7 +61,7 @@ bool sim_fs_is_down(const struct sim_fs *s) {
     return s->down;
 }
 
-static void revive(struct sim_fs *s) {
+static void reset_after_crash(struct sim_fs *s) {
     s->epoch++;
     s->down = s->crash_armed = false;
     s->fault_count = 0;
@@ -89,14 +89,14 @@ static void crash_files(struct sim_fs *s) {
 }
 
 void sim_fs_crash(struct sim_fs *s) {
-    revive(s);
+    reset_after_crash(s);
     s->counters.crashes++;
     sim__names_crash(s, /* keep_all= */ false);
     crash_files(s);
 }
 
 void sim_fs_restart(struct sim_fs *s) {
-    revive(s);
+    reset_after_crash(s);
 }
 
 tc_err sim_fs_flip(struct sim_fs *s, const char *path, uint64_t offset, unsigned bit) {
@@ -107,6 +107,6 @@ tc_err sim_fs_flip(struct sim_fs *s, const char *path, uint64_t offset, unsigned
 }
 
 void sim_fs_wipe(struct sim_fs *s) {
-    revive(s);
+    reset_after_crash(s);
     sim__names_clear(s);
 }

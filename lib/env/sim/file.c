@@ -12,11 +12,11 @@ struct sim_file {
     char path[TC_FS_PATH_MAX];
 };
 
-static struct sim_file *self(struct tc_file *f) {
+static struct sim_file *sim_file_of(struct tc_file *f) {
     return TC_CONTAINER(f, struct sim_file, file);
 }
 
-static bool dead(const struct sim_file *f) {
+static bool is_invalidated(const struct sim_file *f) {
     return f->s->down || f->epoch != f->s->epoch;
 }
 
@@ -29,10 +29,10 @@ static void check_aligned(const struct sim_file *f, uint64_t offset, const void 
 }
 
 static tc_err read_at(struct tc_file *file, uint64_t offset, void *data, size_t len) {
-    struct sim_file *f = self(file);
+    struct sim_file *f = sim_file_of(file);
     struct sim_fs *s = f->s;
     check_aligned(f, offset, data, len);
-    if (dead(f))
+    if (is_invalidated(f))
         return TC_EIO;
     s->counters.reads++;
     s->counters.read_bytes += len;
@@ -59,7 +59,7 @@ static void write_sectors(struct sim_file *f, uint64_t offset, const uint8_t *fr
     }
 }
 
-static tc_err grow(struct sim_file *f, uint64_t size) {
+static tc_err grow_file(struct sim_file *f, uint64_t size) {
     struct sim_fs *s = f->s;
     if (size <= f->node->size)
         return TC_OK;
@@ -74,7 +74,7 @@ static tc_err grow(struct sim_file *f, uint64_t size) {
 
 /* Return the offset at which a write takes effect. A SIM_MISDIRECT fault moves it forward by its
  * own length, or backward if it would pass the end of the file. */
-static uint64_t landing(struct sim_file *f, uint64_t offset, size_t len) {
+static uint64_t effective_offset(struct sim_file *f, uint64_t offset, size_t len) {
     uint64_t size = f->node->size;
     uint64_t step = (len + SIM_PAGE_BYTES - 1) / SIM_PAGE_BYTES * SIM_PAGE_BYTES;
     bool after = offset + step + len <= size;
@@ -84,19 +84,19 @@ static uint64_t landing(struct sim_file *f, uint64_t offset, size_t len) {
 }
 
 static tc_err write_at(struct tc_file *file, uint64_t offset, const void *data, size_t len) {
-    struct sim_file *f = self(file);
+    struct sim_file *f = sim_file_of(file);
     struct sim_fs *s = f->s;
     TC_ASSERT(!(f->flags & TC_FS_READ_ONLY));
     check_aligned(f, offset, data, len);
-    if (dead(f))
+    if (is_invalidated(f))
         return TC_EIO;
     bool dsync = (f->flags & TC_FS_DSYNC) != 0;
     s->counters.writes++;
     s->counters.written_bytes += len;
     s->busy_ns += s->latency.write_ns + len / 1024 * s->latency.kib_ns;
-    bool dies = sim__dies(s);
-    TC_TRY(grow(f, offset + len));
-    offset = landing(f, offset, len);
+    bool dies = sim__crashes_now(s);
+    TC_TRY(grow_file(f, offset + len));
+    offset = effective_offset(f, offset, len);
     bool fails = sim__fault(s, SIM_WRITE_ERROR, f->path);
     write_sectors(f, offset, data, len, /* partial= */ dies || fails);
     if (dies || fails)
@@ -110,13 +110,13 @@ static tc_err write_at(struct tc_file *file, uint64_t offset, const void *data, 
 }
 
 static tc_err sync_file(struct tc_file *file) {
-    struct sim_file *f = self(file);
+    struct sim_file *f = sim_file_of(file);
     struct sim_fs *s = f->s;
-    if (dead(f))
+    if (is_invalidated(f))
         return TC_EIO;
     s->counters.syncs++;
     s->busy_ns += s->latency.sync_ns;
-    if (sim__dies(s))
+    if (sim__crashes_now(s))
         return TC_EIO;
     if (sim__fault(s, SIM_SYNC_ERROR, f->path)) {
         sim__node_fail_sync(s, f->node);
@@ -127,35 +127,35 @@ static tc_err sync_file(struct tc_file *file) {
     return TC_OK;
 }
 
-static tc_err size(struct tc_file *file, uint64_t *ret_bytes) {
-    struct sim_file *f = self(file);
-    if (dead(f))
+static tc_err file_size(struct tc_file *file, uint64_t *ret_bytes) {
+    struct sim_file *f = sim_file_of(file);
+    if (is_invalidated(f))
         return TC_EIO;
     *ret_bytes = f->node->size;
     return TC_OK;
 }
 
 static tc_err truncate_file(struct tc_file *file, uint64_t size_bytes) {
-    struct sim_file *f = self(file);
-    if (dead(f) || sim__dies(f->s))
+    struct sim_file *f = sim_file_of(file);
+    if (is_invalidated(f) || sim__crashes_now(f->s))
         return TC_EIO;
     if (size_bytes > f->node->size)
-        return grow(f, size_bytes);
+        return grow_file(f, size_bytes);
     sim__node_resize(f->s, f->node, size_bytes);
     return TC_OK;
 }
 
-static tc_err prewrite(struct tc_file *file, uint64_t size_bytes) {
-    struct sim_file *f = self(file);
-    if (dead(f) || sim__dies(f->s))
+static tc_err prewrite_file(struct tc_file *file, uint64_t size_bytes) {
+    struct sim_file *f = sim_file_of(file);
+    if (is_invalidated(f) || sim__crashes_now(f->s))
         return TC_EIO;
-    TC_TRY(grow(f, size_bytes));
+    TC_TRY(grow_file(f, size_bytes));
     f->s->busy_ns += f->s->latency.sync_ns + size_bytes / 1024 * f->s->latency.kib_ns;
     return sync_file(file);
 }
 
 static void close_file(struct tc_file *file) {
-    struct sim_file *f = self(file);
+    struct sim_file *f = sim_file_of(file);
     f->s->open_count--;
     sim__node_unref(f->s, f->node);
     free(f);
@@ -165,9 +165,9 @@ static const struct tc_file_ops FILE_OPS = {
     .read_at = read_at,
     .write_at = write_at,
     .sync = sync_file,
-    .size = size,
+    .size = file_size,
     .truncate = truncate_file,
-    .prewrite = prewrite,
+    .prewrite = prewrite_file,
     .close = close_file,
 };
 

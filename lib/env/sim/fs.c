@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-static struct sim_fs *owner(struct tc_fs *fs) {
+static struct sim_fs *sim_fs_of(struct tc_fs *fs) {
     return TC_CONTAINER(fs, struct sim_fs, fs);
 }
 
@@ -27,7 +27,7 @@ static tc_err find_or_create(struct sim_fs *s, const char *path, unsigned flags,
     if (n == NULL && (!(flags & TC_FS_CREATE) || !parent_exists(s, path)))
         return TC_ENOTFOUND;
     if (n == NULL) {
-        if (sim__dies(s))
+        if (sim__crashes_now(s))
             return TC_EIO;
         n = sim__node_new(/* is_dir= */ false);
         sim__names_change(s, NULL, path, n);
@@ -40,7 +40,7 @@ static tc_err find_or_create(struct sim_fs *s, const char *path, unsigned flags,
 
 static tc_err open_file(struct tc_fs *fs, const char *path, unsigned flags,
                         struct tc_file **ret_file) {
-    struct sim_fs *s = owner(fs);
+    struct sim_fs *s = sim_fs_of(fs);
     if (s->down)
         return TC_EIO;
     if (strlen(path) >= TC_FS_PATH_MAX)
@@ -56,9 +56,9 @@ static tc_err open_file(struct tc_fs *fs, const char *path, unsigned flags,
 }
 
 static tc_err rename_file(struct tc_fs *fs, const char *from, const char *to) {
-    struct sim_fs *s = owner(fs);
+    struct sim_fs *s = sim_fs_of(fs);
     struct sim_node *n = sim__names_get(&s->names, from);
-    if (s->down || sim__dies(s))
+    if (s->down || sim__crashes_now(s))
         return TC_EIO;
     if (n == NULL || !parent_exists(s, to))
         return TC_ENOTFOUND;
@@ -70,7 +70,7 @@ static tc_err rename_file(struct tc_fs *fs, const char *from, const char *to) {
 }
 
 static tc_err rename_new(struct tc_fs *fs, const char *from, const char *to) {
-    const struct sim_fs *s = owner(fs);
+    const struct sim_fs *s = sim_fs_of(fs);
     if (!s->down && sim__names_get(&s->names, to))
         return TC_EEXISTS;
     return rename_file(fs, from, to);
@@ -88,8 +88,8 @@ static bool has_children(const struct sim_fs *s, const char *dir) {
 }
 
 static tc_err unlink_name(struct tc_fs *fs, const char *path) {
-    struct sim_fs *s = owner(fs);
-    if (s->down || sim__dies(s))
+    struct sim_fs *s = sim_fs_of(fs);
+    if (s->down || sim__crashes_now(s))
         return TC_EIO;
     struct sim_node *n = sim__names_get(&s->names, path);
     if (n == NULL)
@@ -101,8 +101,8 @@ static tc_err unlink_name(struct tc_fs *fs, const char *path) {
 }
 
 static tc_err make_dir(struct tc_fs *fs, const char *path) {
-    struct sim_fs *s = owner(fs);
-    if (s->down || sim__dies(s))
+    struct sim_fs *s = sim_fs_of(fs);
+    if (s->down || sim__crashes_now(s))
         return TC_EIO;
     if (strlen(path) >= TC_FS_PATH_MAX)
         return TC_EINVAL;
@@ -132,8 +132,8 @@ static char *child_name(struct tc_slice path, struct tc_slice dir) {
     return text;
 }
 
-static tc_err list(struct tc_fs *fs, const char *dir, tc_fs_visit *visit, void *user) {
-    struct sim_fs *s = owner(fs);
+static tc_err list_dir(struct tc_fs *fs, const char *dir, tc_fs_visit *visit, void *user) {
+    struct sim_fs *s = sim_fs_of(fs);
     if (s->down)
         return TC_EIO;
     const struct sim_node *d = sim__names_get(&s->names, dir);
@@ -159,7 +159,7 @@ static tc_err list(struct tc_fs *fs, const char *dir, tc_fs_visit *visit, void *
 }
 
 static tc_err sync_dir(struct tc_fs *fs, const char *dir) {
-    struct sim_fs *s = owner(fs);
+    struct sim_fs *s = sim_fs_of(fs);
     if (s->down)
         return TC_EIO;
     const struct sim_node *d = sim__names_get(&s->names, dir);
@@ -167,16 +167,16 @@ static tc_err sync_dir(struct tc_fs *fs, const char *dir) {
         return TC_ENOTFOUND;
     s->counters.syncs++;
     s->busy_ns += s->latency.sync_ns;
-    if (sim__dies(s) || sim__fault(s, SIM_SYNC_ERROR, dir))
+    if (sim__crashes_now(s) || sim__fault(s, SIM_SYNC_ERROR, dir))
         return TC_EIO;
     if (!sim__fault(s, SIM_SYNC_LIE, dir))
         sim__names_sync_dir(s, dir);
     return TC_OK;
 }
 
-static tc_err space(struct tc_fs *fs, const char *dir, struct tc_fs_space *ret_space) {
+static tc_err disk_space(struct tc_fs *fs, const char *dir, struct tc_fs_space *ret_space) {
     (void)dir;
-    struct sim_fs *s = owner(fs);
+    struct sim_fs *s = sim_fs_of(fs);
     uint64_t total = s->capacity_bytes ? s->capacity_bytes : UINT64_MAX / 4;
     *ret_space = (struct tc_fs_space){
         .total_bytes = total,
@@ -191,9 +191,9 @@ static const struct tc_fs_ops FS_OPS = {
     .rename_new = rename_new,
     .unlink = unlink_name,
     .mkdir = make_dir,
-    .list = list,
+    .list = list_dir,
     .sync_dir = sync_dir,
-    .space = space,
+    .space = disk_space,
 };
 
 struct sim_fs *sim_fs_new(uint64_t seed) {

@@ -21,7 +21,7 @@ void sim__names_del(struct sim_fs *s, struct tc_map *map, const char *path) {
         sim__node_unref(s, old);
 }
 
-static char *copy(const char *path) {
+static char *copy_path(const char *path) {
     if (path == NULL)
         return NULL;
     char *out = malloc(strlen(path) + 1);
@@ -37,7 +37,7 @@ static void change_free(struct sim_fs *s, struct sim_change *c) {
         sim__node_unref(s, c->node);
 }
 
-static void apply(struct sim_fs *s, struct tc_map *map, const struct sim_change *c) {
+static void apply_change(struct sim_fs *s, struct tc_map *map, const struct sim_change *c) {
     if (c->remove)
         sim__names_del(s, map, c->remove);
     if (c->add)
@@ -55,12 +55,13 @@ void sim__names_change(struct sim_fs *s, const char *remove, const char *add, st
         s->pending = realloc(s->pending, s->pending_cap * sizeof *s->pending);
         TC_ASSERT(s->pending != NULL);
     }
-    struct sim_change c = {.remove = copy(remove), .add = copy(add), .node = add ? n : NULL};
+    struct sim_change c = {
+        .remove = copy_path(remove), .add = copy_path(add), .node = add ? n : NULL};
     if (c.node)
         c.node->refs++;
-    apply(s, &s->names, &c);
+    apply_change(s, &s->names, &c);
     if (top_level(remove) && top_level(add)) {
-        apply(s, &s->durable, &c);
+        apply_change(s, &s->durable, &c);
         change_free(s, &c);
         return;
     }
@@ -78,7 +79,7 @@ void sim__names_sync_dir(struct sim_fs *s, const char *dir) {
     for (size_t i = 0; i < s->pending_count; i++) {
         struct sim_change *c = &s->pending[i];
         if (sim__names_in_dir(c->remove, dir) || sim__names_in_dir(c->add, dir)) {
-            apply(s, &s->durable, c);
+            apply_change(s, &s->durable, c);
             change_free(s, c);
         } else {
             s->pending[left++] = *c;
@@ -97,7 +98,7 @@ static void map_clear(struct sim_fs *s, struct tc_map *map) {
     *map = (struct tc_map){0};
 }
 
-static void show_durable(struct sim_fs *s) {
+static void reset_to_durable_names(struct sim_fs *s) {
     map_clear(s, &s->names);
     size_t at = 0;
     struct tc_slice key;
@@ -115,13 +116,13 @@ void sim__names_crash(struct sim_fs *s, bool keep_all) {
     for (size_t i = 0; i < s->pending_count; i++) {
         bool keep = keep_all || (by_prefix ? i < prefix : tc_prng_chance(&s->prng, 1, 2));
         if (keep)
-            apply(s, &s->durable, &s->pending[i]);
+            apply_change(s, &s->durable, &s->pending[i]);
         else
             s->counters.names_lost++;
         change_free(s, &s->pending[i]);
     }
     s->pending_count = 0;
-    show_durable(s);
+    reset_to_durable_names(s);
 }
 
 void sim__names_clear(struct sim_fs *s) {

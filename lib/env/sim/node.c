@@ -3,13 +3,13 @@
 
 #include <stdlib.h>
 
-static void *must(void *p) {
+static void *assert_allocated(void *p) {
     TC_ASSERT(p != NULL);
     return p;
 }
 
 struct sim_node *sim__node_new(bool is_dir) {
-    struct sim_node *n = must(calloc(1, sizeof *n));
+    struct sim_node *n = assert_allocated(calloc(1, sizeof *n));
     n->is_dir = is_dir;
     return n;
 }
@@ -52,19 +52,19 @@ static struct sim_page *page_at(struct sim_node *n, size_t index) {
         size_t cap = n->page_cap ? n->page_cap : 16;
         while (cap <= index)
             cap *= 2;
-        n->pages = must(realloc(n->pages, cap * sizeof *n->pages));
+        n->pages = assert_allocated(realloc(n->pages, cap * sizeof *n->pages));
         memset(n->pages + n->page_cap, 0, (cap - n->page_cap) * sizeof *n->pages);
         n->page_cap = cap;
     }
     if (n->pages[index] == NULL)
-        n->pages[index] = must(calloc(1, sizeof **n->pages));
+        n->pages[index] = assert_allocated(calloc(1, sizeof **n->pages));
     return n->pages[index];
 }
 
 static void note_dirty(struct sim_node *n, size_t index) {
     if (n->dirty_count == n->dirty_cap) {
         n->dirty_cap = n->dirty_cap ? n->dirty_cap * 2 : 16;
-        n->dirty = must(realloc(n->dirty, n->dirty_cap * sizeof *n->dirty));
+        n->dirty = assert_allocated(realloc(n->dirty, n->dirty_cap * sizeof *n->dirty));
     }
     n->dirty[n->dirty_count++] = (uint32_t)index;
 }
@@ -86,7 +86,7 @@ void sim__node_write(struct sim_node *n, uint64_t offset, const uint8_t *from, s
     struct sim_page *p = page_at(n, index);
     if (p->dirty == 0) {
         note_dirty(n, index);
-        p->synced = must(malloc(SIM_PAGE_BYTES));
+        p->synced = assert_allocated(malloc(SIM_PAGE_BYTES));
         memcpy(p->synced, p->now, SIM_PAGE_BYTES);
     }
     uint8_t bit = (uint8_t)(1u << (at / TC_FS_SECTOR_BYTES));

@@ -100,6 +100,6 @@ struct tc_file *sim__file_new(struct sim_fs *s, struct sim_node *n, const char *
 /* Return true if an injected fault of this kind applies to this call, and update its counters. */
 bool sim__fault(struct sim_fs *s, enum sim_fault_kind kind, const char *path);
 /* Call at the start of each mutating operation. Returns true if the machine crashes during it. */
-bool sim__dies(struct sim_fs *s);
+bool sim__crashes_now(struct sim_fs *s);
 
 #endif

@@ -58,7 +58,7 @@ static void reader_round_trips_buf(void **state) {
     tc_buf_deinit(&b);
 }
 
-static void reader_refuses_overlong_varint(void **state) {
+static void reader_rejects_overlong_varint(void **state) {
     (void)state;
     uint8_t bytes[11];
     memset(bytes, 0xff, sizeof bytes);
@@ -67,7 +67,7 @@ static void reader_refuses_overlong_varint(void **state) {
     assert_false(tc_reader_ok(&r));
 }
 
-static void arena_honours_its_bound(void **state) {
+static void arena_enforces_its_limit(void **state) {
     (void)state;
     struct tc_arena a;
     tc_arena_init(&a, 64);
@@ -135,7 +135,7 @@ static void prng_stays_in_bounds(void **state) {
     }
 }
 
-static void buffer_gives_memory_back(void **state) {
+static void buffer_shrinks_when_mostly_empty(void **state) {
     (void)state;
     struct tc_buf b = {0};
     memset(tc_buf_extend(&b, 100000), 'x', 100000);
@@ -154,12 +154,12 @@ static void buffer_gives_memory_back(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(buffer_gives_memory_back),
+        cmocka_unit_test(buffer_shrinks_when_mostly_empty),
         cmocka_unit_test(err_table_names_and_classes),
         cmocka_unit_test(crc32c_known_answers),
         cmocka_unit_test(reader_round_trips_buf),
-        cmocka_unit_test(reader_refuses_overlong_varint),
-        cmocka_unit_test(arena_honours_its_bound),
+        cmocka_unit_test(reader_rejects_overlong_varint),
+        cmocka_unit_test(arena_enforces_its_limit),
         cmocka_unit_test(map_agrees_with_an_array),
         cmocka_unit_test(blob_counts_references),
         cmocka_unit_test(slices_order_like_keys),

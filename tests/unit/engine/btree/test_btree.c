@@ -32,7 +32,7 @@ static void put_get_delete(void **state) {
     sim_fs_free(s);
 }
 
-static void limits_refuse(void **state) {
+static void oversized_input_is_rejected(void **state) {
     (void)state;
     struct sim_fs *s = harness_fs(1);
     struct btree *t = harness_open(s, 0);
@@ -54,7 +54,7 @@ static void limits_refuse(void **state) {
     sim_fs_free(s);
 }
 
-static void bounds_of_memory_and_file(void **state) {
+static void memory_and_file_limits_hold(void **state) {
     (void)state;
     struct sim_fs *s = harness_fs(1);
     struct btree_opts o = harness_opts(0);
@@ -88,8 +88,8 @@ static void bounds_of_memory_and_file(void **state) {
 
 /* Run random writes, checkpoints, reopens and snapshots on one tree, checking it against the
  * model. */
-static void random_life(uint64_t seed, const struct model_mix *mix, uint32_t steps,
-                        size_t cache_bytes) {
+static void run_random_operations(uint64_t seed, const struct model_mix *mix, uint32_t steps,
+                                  size_t cache_bytes) {
     struct sim_fs *s = harness_fs(seed);
     struct tc_prng rng = tc_prng(seed);
     struct btree *t = harness_open(s, cache_bytes);
@@ -129,12 +129,12 @@ static void random_life(uint64_t seed, const struct model_mix *mix, uint32_t ste
     sim_fs_free(s);
 }
 
-static void random_lives(void **state) {
+static void random_operations_match_model(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 4; seed++) {
-        random_life(seed, &small_mix, 1500, 8 * BTREE_PAGE_BYTES);
-        random_life(seed, &wide_mix, 600, 4 * BTREE_PAGE_BYTES);
-        random_life(seed, &deep_mix, 800, 12 * BTREE_PAGE_BYTES);
+        run_random_operations(seed, &small_mix, 1500, 8 * BTREE_PAGE_BYTES);
+        run_random_operations(seed, &wide_mix, 600, 4 * BTREE_PAGE_BYTES);
+        run_random_operations(seed, &deep_mix, 800, 12 * BTREE_PAGE_BYTES);
     }
 }
 
@@ -202,7 +202,7 @@ static void cursor_survives_writes(void **state) {
 
 /* Deleting a deep tree in forward or reverse key order merges inner pages and collapses the
  * root. */
-static void deep_tree_comes_down(void **state) {
+static void deep_tree_shrinks_to_empty(void **state) {
     (void)state;
     for (int reverse = 0; reverse < 2; reverse++) {
         struct sim_fs *s = harness_fs(7);
@@ -378,16 +378,16 @@ int pool_main(void);
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(put_get_delete),
-        cmocka_unit_test(limits_refuse),
-        cmocka_unit_test(bounds_of_memory_and_file),
+        cmocka_unit_test(oversized_input_is_rejected),
+        cmocka_unit_test(memory_and_file_limits_hold),
         cmocka_unit_test(seeks_equal_model),
         cmocka_unit_test(cursor_survives_writes),
-        cmocka_unit_test(deep_tree_comes_down),
+        cmocka_unit_test(deep_tree_shrinks_to_empty),
         cmocka_unit_test(growth_during_a_checkpoint),
         cmocka_unit_test(snapshots_are_bounded),
         cmocka_unit_test(bucket_scan_adds_up),
         cmocka_unit_test(load_sorted_replaces_a_tree),
-        cmocka_unit_test(random_lives),
+        cmocka_unit_test(random_operations_match_model),
     };
     int failed = cmocka_run_group_tests_name("btree", tests, NULL, NULL);
     failed += faults_main();

@@ -168,7 +168,7 @@ static void full_disk_is_survived(void **state) {
     sim_fs_free(s);
 }
 
-static void read_errors_pass(void **state) {
+static void read_errors_are_transient(void **state) {
     (void)state;
     struct sim_fs *s = harness_fs(1);
     struct btree *t = harness_open(s, BTREE_PAGE_BYTES);
@@ -212,7 +212,7 @@ static void note_bad(void *user, const struct btree_damage *bad) {
 }
 
 /* Damage in a large value is reported at the first page of its run. */
-static bool covers(uint64_t named, uint64_t page) {
+static bool damage_covers_page(uint64_t named, uint64_t page) {
     return named <= page && page - named <= mix.value_bytes_max / BTREE_PAGE_BYTES;
 }
 
@@ -241,7 +241,7 @@ static uint32_t reads_right_or_corrupt(const struct model *m, struct btree *t, u
         assert_int_equal(err, TC_ECORRUPT);
         const struct btree_damage *d = btree_last_damage(t);
         assert_non_null(d);
-        assert_true(covers(d->page, page));
+        assert_true(damage_covers_page(d->page, page));
         assert_true(tc_slice_cmp(tc_buf_slice(&d->start), key) <= 0);
         assert_true(d->end.len == 0 || tc_slice_cmp(key, tc_buf_slice(&d->end)) < 0);
         corrupt++;
@@ -264,7 +264,7 @@ static struct found verify_all(struct btree *t) {
 
 /* Flip a bit in each page. Reads must never return wrong data, and verification must report the
  * page. */
-static void rot_is_found_and_named(void **state) {
+static void bit_rot_is_detected_and_located(void **state) {
     (void)state;
     struct sim_fs *s = harness_fs(1);
     struct tc_prng rng = tc_prng(1);
@@ -283,7 +283,7 @@ static void rot_is_found_and_named(void **state) {
         uint32_t corrupt = reads_right_or_corrupt(&m, t, page);
         struct found found = verify_all(t);
         assert_true(found.count <= 1);
-        assert_true(found.count == 0 || covers(found.page, page));
+        assert_true(found.count == 0 || damage_covers_page(found.page, page));
         assert_true(corrupt == 0 || found.count == 1);
         hit += corrupt > 0;
         named += found.count;
@@ -332,7 +332,7 @@ static void damaged_map_costs_space_only(void **state) {
 }
 
 /* Opening a tree repairs a damaged superblock copy from the other one and reports the damage. */
-static void damaged_superblock_copy_is_mended(void **state) {
+static void damaged_superblock_copy_is_repaired(void **state) {
     (void)state;
     struct sim_fs *s = harness_fs(1);
     struct btree *t = harness_open(s, 0);
@@ -439,7 +439,7 @@ static void lost_write_is_found(void **state) {
     sim_fs_free(s);
 }
 
-static void foreign_files_are_refused(void **state) {
+static void foreign_files_are_rejected(void **state) {
     (void)state;
     struct sim_fs *s = harness_fs(1);
     struct btree *t = harness_open(s, 0);
@@ -465,13 +465,13 @@ int faults_main(void) {
         cmocka_unit_test(crash_while_creating),
         cmocka_unit_test(io_errors_end_checkpoints),
         cmocka_unit_test(full_disk_is_survived),
-        cmocka_unit_test(read_errors_pass),
-        cmocka_unit_test(rot_is_found_and_named),
+        cmocka_unit_test(read_errors_are_transient),
+        cmocka_unit_test(bit_rot_is_detected_and_located),
         cmocka_unit_test(damaged_map_costs_space_only),
-        cmocka_unit_test(damaged_superblock_copy_is_mended),
+        cmocka_unit_test(damaged_superblock_copy_is_repaired),
         cmocka_unit_test(misdirected_pages_are_found),
         cmocka_unit_test(lost_write_is_found),
-        cmocka_unit_test(foreign_files_are_refused),
+        cmocka_unit_test(foreign_files_are_rejected),
     };
     return cmocka_run_group_tests_name("btree faults", tests, NULL, NULL);
 }

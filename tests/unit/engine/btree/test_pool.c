@@ -29,7 +29,7 @@ static void open_tree(struct node *n, int i) {
     assert_int_equal(btree_open(sim_fs_fs(n->fs), path, &o, &n->trees[i]), TC_OK);
 }
 
-static void start(struct node *n, uint64_t seed) {
+static void start_node(struct node *n, uint64_t seed) {
     *n = (struct node){.fs = harness_fs(seed)};
     n->pool = btree_pool_new(&(struct btree_pool_opts){.memory_bytes = MEMORY, .files_max = FILES});
     for (int i = 0; i < TREES; i++)
@@ -37,7 +37,7 @@ static void start(struct node *n, uint64_t seed) {
     assert_int_equal(sim_fs_open_files(n->fs), 0);
 }
 
-static void stop(struct node *n) {
+static void stop_node(struct node *n) {
     for (int i = 0; i < TREES; i++) {
         btree_close(n->trees[i]);
         model_deinit(&n->models[i]);
@@ -46,12 +46,12 @@ static void stop(struct node *n) {
     sim_fs_free(n->fs);
 }
 
-static void checkpoint(struct node *n, int i) {
+static void checkpoint_tree(struct node *n, int i) {
     harness_checkpoint(n->trees[i], ++n->index);
 }
 
 /* Unload the tree. The first call only clears its "recently used" flag. */
-static void rest(struct btree *t) {
+static void unload_tree(struct btree *t) {
     btree_rest(t);
     btree_rest(t);
 }
@@ -75,20 +75,20 @@ static void many_trees_share_memory_and_files(void **state) {
     for (uint64_t seed = 1; seed <= 4; seed++) {
         struct node n;
         struct tc_prng rng = tc_prng(seed);
-        start(&n, seed);
+        start_node(&n, seed);
         for (int step = 0; step < 6000; step++) {
             int i = (int)tc_prng_below(&rng, TREES);
             model_step(&n.models[i], n.trees[i], &rng, &MIX, 4);
             if (tc_prng_chance(&rng, 1, 12))
-                checkpoint(&n, i);
+                checkpoint_tree(&n, i);
             if (tc_prng_chance(&rng, 1, 20))
-                rest(n.trees[tc_prng_below(&rng, TREES)]);
+                unload_tree(n.trees[tc_prng_below(&rng, TREES)]);
             if (step % 97 == 0)
                 check_bounds(&n);
         }
         for (int i = 0; i < TREES; i++) {
-            checkpoint(&n, i);
-            rest(n.trees[i]);
+            checkpoint_tree(&n, i);
+            unload_tree(n.trees[i]);
         }
         assert_int_equal(btree_pool_stats(n.pool).clean_bytes, 0);
         assert_int_equal(btree_pool_stats(n.pool).dirty_bytes, 0);
@@ -99,22 +99,22 @@ static void many_trees_share_memory_and_files(void **state) {
         }
         /* Eviction per call is limited, but must still keep sustained reads within the budget. */
         assert_in_range(btree_pool_stats(n.pool).clean_bytes, 1, MEMORY + 8 * BTREE_PAGE_BYTES);
-        stop(&n);
+        stop_node(&n);
     }
 }
 
-static void a_tree_at_rest_holds_no_file_and_knows_itself(void **state) {
+static void unloaded_tree_closes_its_file_and_keeps_metadata(void **state) {
     (void)state;
     struct node n;
     struct tc_prng rng = tc_prng(5);
-    start(&n, 5);
+    start_node(&n, 5);
     for (int k = 0; k < 300; k++)
         model_step(&n.models[0], n.trees[0], &rng, &MIX, 0);
-    rest(n.trees[0]); /* not unloaded, because it has unsaved changes */
+    unload_tree(n.trees[0]); /* not unloaded, because it has unsaved changes */
     model_assert_equal(&n.models[0], n.trees[0]);
-    checkpoint(&n, 0);
+    checkpoint_tree(&n, 0);
     struct btree_stats before = btree_stats(n.trees[0]);
-    rest(n.trees[0]);
+    unload_tree(n.trees[0]);
     assert_int_equal(sim_fs_open_files(n.fs), 0);
     struct btree_stats after = btree_stats(n.trees[0]);
     struct btree_stamp stamp = btree_durable_stamp(n.trees[0]);
@@ -124,14 +124,14 @@ static void a_tree_at_rest_holds_no_file_and_knows_itself(void **state) {
     assert_int_equal(after.free_bytes, before.free_bytes);
     assert_int_equal(stamp.index, n.index);
     assert_true(tc_slice_eq(stamp.blob, TC_SLICE_LIT("blob")));
-    checkpoint(&n, 0); /* advances the stamp without any write */
-    rest(n.trees[0]);
+    checkpoint_tree(&n, 0); /* advances the stamp without any write */
+    unload_tree(n.trees[0]);
     btree_close(n.trees[0]);
     open_tree(&n, 0);
     assert_int_equal(btree_durable_stamp(n.trees[0]).index, n.index);
     assert_int_equal(btree_wake(n.trees[0]), TC_OK);
     model_assert_equal(&n.models[0], n.trees[0]);
-    stop(&n);
+    stop_node(&n);
 }
 
 static void files_in_use_stay_open(void **state) {
@@ -139,17 +139,17 @@ static void files_in_use_stay_open(void **state) {
     struct node n;
     struct tc_prng rng = tc_prng(6);
     struct btree_snapshot *snaps[FILES + 2];
-    start(&n, 6);
+    start_node(&n, 6);
     for (int i = 0; i < TREES; i++) {
         for (int k = 0; k < 60; k++)
             model_step(&n.models[i], n.trees[i], &rng, &MIX, 0);
-        checkpoint(&n, i);
+        checkpoint_tree(&n, i);
     }
     for (int i = 0; i < FILES + 2; i++)
         assert_int_equal(btree_snapshot_pin(n.trees[i], &snaps[i]), TC_OK);
     assert_int_equal(sim_fs_open_files(n.fs), FILES + 2);
     for (int i = 0; i < TREES; i++) {
-        rest(n.trees[i]);
+        unload_tree(n.trees[i]);
         assert_int_equal(btree_wake(n.trees[i]), TC_OK);
         model_assert_equal(&n.models[i], n.trees[i]);
     }
@@ -158,19 +158,19 @@ static void files_in_use_stay_open(void **state) {
         btree_snapshot_unpin(n.trees[i], snaps[i]);
     }
     check_bounds(&n);
-    stop(&n);
+    stop_node(&n);
 }
 
 /* A checkpoint without dirty pages allocates only its page map, and releases it if the disk is
  * full. */
-static void a_checkpoint_without_room_leaves_a_tree_that_may_rest(void **state) {
+static void tree_can_unload_after_checkpoint_on_full_disk(void **state) {
     (void)state;
     struct node n;
     struct tc_prng rng = tc_prng(9);
-    start(&n, 9);
+    start_node(&n, 9);
     for (int k = 0; k < 100; k++)
         model_step(&n.models[0], n.trees[0], &rng, &MIX, 3);
-    checkpoint(&n, 0);
+    checkpoint_tree(&n, 0);
     struct btree_stats before = btree_stats(n.trees[0]);
     struct sim_fault full = {.kind = SIM_FULL};
     struct btree_stamp stamp = {.index = 99};
@@ -179,7 +179,7 @@ static void a_checkpoint_without_room_leaves_a_tree_that_may_rest(void **state) 
         tc_err err = btree_checkpoint(n.trees[0], &stamp);
         assert_true(err == TC_OK || err == TC_EFULL);
     }
-    rest(n.trees[0]);
+    unload_tree(n.trees[0]);
     assert_int_equal(btree_stats(n.trees[0]).cached_bytes, 0);
     sim_fs_heal(n.fs);
     assert_int_equal(btree_wake(n.trees[0]), TC_OK);
@@ -187,24 +187,24 @@ static void a_checkpoint_without_room_leaves_a_tree_that_may_rest(void **state) 
     model_assert_equal(&n.models[0], n.trees[0]);
     for (int k = 0; k < 100; k++)
         model_step(&n.models[0], n.trees[0], &rng, &MIX, 3);
-    checkpoint(&n, 0);
+    checkpoint_tree(&n, 0);
     model_assert_verified(n.trees[0]);
-    stop(&n);
+    stop_node(&n);
 }
 
 /* The process's file limit is lower than the pool's, and at times no file can be opened. */
-static void without_a_file_to_open_nothing_is_lost(void **state) {
+static void running_out_of_descriptors_loses_nothing(void **state) {
     (void)state;
     struct node n;
     struct tc_prng rng = tc_prng(7);
     struct tc_slice value, key = TC_SLICE_LIT("k");
-    start(&n, 7);
+    start_node(&n, 7);
     sim_fs_set_files_max(n.fs, 2);
     for (int i = 0; i < TREES; i++) {
         for (int k = 0; k < 40; k++)
             model_step(&n.models[i], n.trees[i], &rng, &MIX, 0);
-        checkpoint(&n, i);
-        rest(n.trees[i]);
+        checkpoint_tree(&n, i);
+        unload_tree(n.trees[i]);
     }
     struct btree_snapshot *a = NULL, *b = NULL;
     assert_int_equal(btree_snapshot_pin(n.trees[0], &a), TC_OK);
@@ -215,20 +215,20 @@ static void without_a_file_to_open_nothing_is_lost(void **state) {
     btree_snapshot_unpin(n.trees[1], b);
     assert_int_equal(btree_wake(n.trees[2]), TC_OK);
     model_assert_equal(&n.models[2], n.trees[2]);
-    stop(&n);
+    stop_node(&n);
 }
 
-static void a_file_that_changed_during_rest_is_not_served(void **state) {
+static void file_changed_while_unloaded_is_not_served(void **state) {
     (void)state;
     struct node n;
     struct tc_slice value, key = TC_SLICE_LIT("k");
     struct tc_fs *fs = NULL;
-    start(&n, 8);
+    start_node(&n, 8);
     fs = sim_fs_fs(n.fs);
     for (int i = 0; i < 3; i++) {
         assert_int_equal(btree_put(n.trees[i], key, key), TC_OK);
-        checkpoint(&n, i);
-        rest(n.trees[i]);
+        checkpoint_tree(&n, i);
+        unload_tree(n.trees[i]);
     }
     struct sim_fault fails = {.kind = SIM_OPEN_ERROR, .path_part = "tree-0", .hit_count = 2};
     assert_int_equal(sim_fs_fault(n.fs, &fails), TC_OK);
@@ -244,7 +244,7 @@ static void a_file_that_changed_during_rest_is_not_served(void **state) {
             assert_int_equal(sim_fs_flip(n.fs, "d/tree-2", copy * BTREE_PAGE_BYTES + 99, 1), TC_OK);
     assert_int_equal(btree_get(n.trees[2], key, &value), TC_ECORRUPT);
     assert_int_equal(btree_stats(n.trees[2]).item_count, 1);
-    stop(&n);
+    stop_node(&n);
 }
 
 int pool_main(void);
@@ -252,11 +252,11 @@ int pool_main(void);
 int pool_main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(many_trees_share_memory_and_files),
-        cmocka_unit_test(a_tree_at_rest_holds_no_file_and_knows_itself),
+        cmocka_unit_test(unloaded_tree_closes_its_file_and_keeps_metadata),
         cmocka_unit_test(files_in_use_stay_open),
-        cmocka_unit_test(a_checkpoint_without_room_leaves_a_tree_that_may_rest),
-        cmocka_unit_test(without_a_file_to_open_nothing_is_lost),
-        cmocka_unit_test(a_file_that_changed_during_rest_is_not_served),
+        cmocka_unit_test(tree_can_unload_after_checkpoint_on_full_disk),
+        cmocka_unit_test(running_out_of_descriptors_loses_nothing),
+        cmocka_unit_test(file_changed_while_unloaded_is_not_served),
     };
     return cmocka_run_group_tests_name("btree pool", tests, NULL, NULL);
 }

@@ -62,7 +62,7 @@ static void one_round(struct btree *t, struct model *m, struct tc_prng *rng, uin
     model_assert_equal(m, t);
 }
 
-static void checkpoint_beside_the_owner(void **state) {
+static void checkpoint_runs_concurrently_with_owner(void **state) {
     (void)state;
     char dir[] = "/tmp/tercet-btree-XXXXXX", path[64];
     assert_non_null(mkdtemp(dir));
@@ -90,7 +90,7 @@ int threads_main(void);
 
 int threads_main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(checkpoint_beside_the_owner),
+        cmocka_unit_test(checkpoint_runs_concurrently_with_owner),
     };
     return cmocka_run_group_tests_name("btree threads", tests, NULL, NULL);
 }

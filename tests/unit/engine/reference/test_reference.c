@@ -46,7 +46,7 @@ static void make_body(struct tc_prng *rng, struct tc_buf *body) {
     entry_write_encode(&w, m, 2, body);
 }
 
-static void seal(struct log *l, uint64_t index, uint16_t type) {
+static void finish_entry(struct log *l, uint64_t index, uint16_t type) {
     struct paxos_entry *e = &l->entries[index];
     struct tc_slice body = tc_buf_slice(&l->bodies[index]);
     *e = (struct paxos_entry){.index = index,
@@ -81,7 +81,7 @@ static int setup(void **state) {
         uint16_t type = i == 1 ? PAXOS_LEAD : i % 50 == 0 ? PAXOS_ARCHIVED : PAXOS_WRITE;
         if (type == PAXOS_WRITE)
             make_body(&rng, &w->log.bodies[i]);
-        seal(&w->log, i, type);
+        finish_entry(&w->log, i, type);
         replica_apply(w->replica, &w->log.entries[i], tc_buf_slice(&w->log.bodies[i]));
     }
     *state = w;
@@ -98,14 +98,15 @@ static int teardown(void **state) {
     return 0;
 }
 
-static struct reference *start(struct world *w) {
+static struct reference *new_reference(struct world *w) {
     struct reference *r = NULL;
     struct reference_opts o = {.group_id = GID, .dirty_bytes_max = 4 * BTREE_PAGE_BYTES};
     assert_int_equal(reference_new(sim_fs_fs(w->fs), "d/reference", &o, &r), TC_OK);
     return r;
 }
 
-static tc_err feed(struct reference *r, const struct world *w, uint64_t from, uint64_t to) {
+static tc_err apply_entries(struct reference *r, const struct world *w, uint64_t from,
+                            uint64_t to) {
     for (uint64_t i = from; i <= to; i++)
         TC_TRY(reference_apply(r, &w->log.entries[i], tc_buf_slice(&w->log.bodies[i])));
     return TC_OK;
@@ -119,10 +120,10 @@ static void assert_same(struct reference *r, struct btree *t) {
     assert_int_equal(reference_item_count(r), btree_stats(t).item_count);
 }
 
-static void whole_log_gives_the_replica(void **state) {
+static void full_log_matches_replica(void **state) {
     struct world *w = *state;
-    struct reference *r = start(w);
-    assert_int_equal(feed(r, w, 1, ENTRIES), TC_OK);
+    struct reference *r = new_reference(w);
+    assert_int_equal(apply_entries(r, w, 1, ENTRIES), TC_OK);
     assert_int_equal(reference_mark(r).index, ENTRIES);
     assert_int_equal(reference_mark(r).chain, w->log.entries[ENTRIES].chain);
     assert_same(r, w->replica);
@@ -132,9 +133,9 @@ static void whole_log_gives_the_replica(void **state) {
 }
 
 /* A snapshot of the first half, then the second half of the log. */
-static void snapshot_and_tail_give_the_replica(void **state) {
+static void snapshot_and_tail_match_replica(void **state) {
     struct world *w = *state;
-    struct reference *half = start(w);
+    struct reference *half = new_reference(w);
     struct btree_opts o = {.group_id = GID, .create = true};
     struct btree *t = NULL;
     assert_int_equal(btree_open(sim_fs_fs(w->fs), "d/half", &o, &t), TC_OK);
@@ -157,15 +158,15 @@ static void snapshot_and_tail_give_the_replica(void **state) {
     assert_int_equal(reference_snapshot_end(half, &at, &sums), TC_ECORRUPT);
     sums.sum[0]--;
     assert_int_equal(reference_snapshot_end(half, &at, &sums), TC_OK);
-    assert_int_equal(feed(half, w, ENTRIES / 2 + 1, ENTRIES), TC_OK);
+    assert_int_equal(apply_entries(half, w, ENTRIES / 2 + 1, ENTRIES), TC_OK);
     assert_same(half, w->replica);
     reference_free(half);
     btree_close(t);
 }
 
-static void snapshot_out_of_order_is_refused(void **state) {
+static void unsorted_snapshot_is_rejected(void **state) {
     struct world *w = *state;
-    struct reference *r = start(w);
+    struct reference *r = new_reference(w);
     assert_int_equal(reference_snapshot_item(r, TC_SLICE_LIT("b"), TC_SLICE_EMPTY), TC_OK);
     assert_int_equal(reference_snapshot_item(r, TC_SLICE_LIT("a"), TC_SLICE_EMPTY), TC_ECORRUPT);
     reference_free(r);
@@ -174,13 +175,13 @@ static void snapshot_out_of_order_is_refused(void **state) {
 /* A corrupted, missing or duplicated entry is rejected, and the log position does not advance. */
 static void damage_stops_at_the_entry(void **state) {
     struct world *w = *state;
-    struct reference *r = start(w);
-    assert_int_equal(feed(r, w, 1, 99), TC_OK);
+    struct reference *r = new_reference(w);
+    assert_int_equal(apply_entries(r, w, 1, 99), TC_OK);
     struct paxos_entry good = w->log.entries[101], e = good;
     struct tc_slice body = tc_buf_slice(&w->log.bodies[101]);
     assert_int_equal(reference_apply(r, &e, body), TC_ECORRUPT); /* a gap */
-    assert_int_equal(feed(r, w, 99, 99), TC_ECORRUPT);           /* a duplicate */
-    assert_int_equal(feed(r, w, 100, 100), TC_OK);
+    assert_int_equal(apply_entries(r, w, 99, 99), TC_ECORRUPT);  /* a duplicate */
+    assert_int_equal(apply_entries(r, w, 100, 100), TC_OK);
     for (size_t bit = 0; bit < 8 * body.len; bit += 5) {
         w->log.bodies[101].data[bit / 8] ^= (uint8_t)(1u << bit % 8);
         assert_int_equal(reference_apply(r, &e, body), TC_ECORRUPT);
@@ -196,14 +197,14 @@ static void damage_stops_at_the_entry(void **state) {
     assert_int_equal(reference_apply(r, &e, body), TC_ECORRUPT);
     assert_string_equal(reference_problem(r), "entry 101: chain hash mismatch");
     assert_int_equal(reference_mark(r).index, 100);
-    assert_int_equal(feed(r, w, 101, ENTRIES), TC_OK);
+    assert_int_equal(apply_entries(r, w, 101, ENTRIES), TC_OK);
     assert_same(r, w->replica);
     reference_free(r);
 }
 
-static void unknown_kinds_are_refused(void **state) {
+static void unknown_entry_types_are_rejected(void **state) {
     struct world *w = *state;
-    struct reference *r = start(w);
+    struct reference *r = new_reference(w);
     struct paxos_entry e = {.index = 1, .type = PAXOS_TXN_PREPARE};
     e.chain = paxos_chain(GID, 0, &e);
     assert_int_equal(reference_apply(r, &e, TC_SLICE_EMPTY), TC_EUNSUPPORTED);
@@ -218,7 +219,7 @@ struct sum {
     uint64_t lo, hi;
 };
 
-static void add(void *user, struct tc_slice key, const struct btree_item_hash *hash) {
+static void add_item_hash(void *user, struct tc_slice key, const struct btree_item_hash *hash) {
     struct sum *s = user;
     assert_int_equal(key.len, 4);
     s->lo += hash->lo;
@@ -227,13 +228,13 @@ static void add(void *user, struct tc_slice key, const struct btree_item_hash *h
 
 static void buckets_narrow_to_keys(void **state) {
     struct world *w = *state;
-    struct reference *r = start(w);
-    assert_int_equal(feed(r, w, 1, ENTRIES), TC_OK);
+    struct reference *r = new_reference(w);
+    assert_int_equal(apply_entries(r, w, 1, ENTRIES), TC_OK);
     struct btree_sums sums;
     reference_sums(r, &sums);
     for (uint32_t b = 0; b < BTREE_BUCKET_COUNT; b++) {
         struct sum s = {0};
-        assert_int_equal(reference_bucket(r, b, add, &s), TC_OK);
+        assert_int_equal(reference_bucket(r, b, add_item_hash, &s), TC_OK);
         assert_true(s.lo == sums.sum[2 * b] && s.hi == sums.sum[2 * b + 1]);
     }
     reference_free(r);
@@ -289,10 +290,10 @@ static void apply_split(struct reference *r) {
 
 /* A split followed by a merge restores the original items. The merged log continues after the
  * longer of the two logs. */
-static void halves_merge_into_what_they_were(void **state) {
+static void split_then_merge_restores_items(void **state) {
     struct world *w = *state;
-    struct reference *left = start(w), *right = NULL;
-    assert_int_equal(feed(left, w, 1, ENTRIES), TC_OK);
+    struct reference *left = new_reference(w), *right = NULL;
+    assert_int_equal(apply_entries(left, w, 1, ENTRIES), TC_OK);
     apply_split(left);
     assert_int_equal(reference_copy(left, "d/right", &right), TC_OK);
     assert_int_equal(reference_child(left, 20), TC_OK);
@@ -318,9 +319,9 @@ static void halves_merge_into_what_they_were(void **state) {
 }
 
 /* The merge is rejected if the right group's SEAL is not the one that the MERGE entry refers to. */
-static void another_seal_is_not_merged(void **state) {
+static void merge_rejects_mismatched_seal(void **state) {
     struct world *w = *state;
-    struct reference *left = start(w), *right = NULL;
+    struct reference *left = new_reference(w), *right = NULL;
     apply_split(left);
     assert_int_equal(reference_copy(left, "d/right", &right), TC_OK);
     assert_int_equal(reference_child(left, 20), TC_OK);
@@ -339,7 +340,7 @@ static void another_seal_is_not_merged(void **state) {
 /* Two partitions of a table with an added index are read into one tree. */
 static void snapshots_may_share_a_backfill_key(void **state) {
     struct world *w = *state;
-    struct reference *left = start(w);
+    struct reference *left = new_reference(w);
     const struct paxos_mark at = {.index = 1};
     struct btree_sums sums;
     struct tc_buf key = {0};
@@ -361,14 +362,14 @@ static void snapshots_may_share_a_backfill_key(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(whole_log_gives_the_replica),
-        cmocka_unit_test(snapshot_and_tail_give_the_replica),
-        cmocka_unit_test(snapshot_out_of_order_is_refused),
+        cmocka_unit_test(full_log_matches_replica),
+        cmocka_unit_test(snapshot_and_tail_match_replica),
+        cmocka_unit_test(unsorted_snapshot_is_rejected),
         cmocka_unit_test(damage_stops_at_the_entry),
-        cmocka_unit_test(unknown_kinds_are_refused),
+        cmocka_unit_test(unknown_entry_types_are_rejected),
         cmocka_unit_test(buckets_narrow_to_keys),
-        cmocka_unit_test(halves_merge_into_what_they_were),
-        cmocka_unit_test(another_seal_is_not_merged),
+        cmocka_unit_test(split_then_merge_restores_items),
+        cmocka_unit_test(merge_rejects_mismatched_seal),
         cmocka_unit_test(snapshots_may_share_a_backfill_key),
     };
     return cmocka_run_group_tests_name("reference", tests, setup, teardown);

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-static struct system_record sample(uint64_t version) {
+static struct system_record sample_record(uint64_t version) {
     return (struct system_record){.kind = TC_SLICE_LIT("table"),
                                   .name = TC_SLICE_LIT("Music"),
                                   .version = version,
@@ -19,7 +19,7 @@ static struct system_record sample(uint64_t version) {
 static void record_round_trips(void **state) {
     (void)state;
     struct tc_buf item = {0};
-    struct system_record r = sample(7), back;
+    struct system_record r = sample_record(7), back;
     system_item(&item, &r);
     assert_int_equal(item_check(tc_buf_slice(&item)), TC_OK);
     assert_int_equal(system_decode(tc_buf_slice(&item), &back), TC_OK);
@@ -31,7 +31,7 @@ static void record_round_trips(void **state) {
 static void condition_is_on_the_version(void **state) {
     (void)state;
     struct tc_buf item = {0}, absent = {0}, seven = {0};
-    struct system_record r = sample(7);
+    struct system_record r = sample_record(7);
     system_item(&item, &r);
     system_condition(&absent, 0);
     system_condition(&seven, 7);
@@ -47,7 +47,7 @@ static void condition_is_on_the_version(void **state) {
     tc_buf_deinit(&seven);
 }
 
-static void kinds_are_ranges_of_their_own(void **state) {
+static void each_kind_has_its_own_key_range(void **state) {
     (void)state;
     struct tc_buf start = {0}, end = {0}, in = {0}, out = {0};
     system_kind_range("table", &start, &end);
@@ -61,7 +61,7 @@ static void kinds_are_ranges_of_their_own(void **state) {
     tc_buf_deinit(&out);
 }
 
-static void foreign_item_is_refused(void **state) {
+static void foreign_item_is_rejected(void **state) {
     (void)state;
     struct tc_buf item = {0};
     struct item_builder b = {0};
@@ -73,7 +73,7 @@ static void foreign_item_is_refused(void **state) {
 }
 
 /* Each page must advance the cursor, or the reader would loop forever. */
-static void pages_get_on(void **state) {
+static void pagination_must_advance(void **state) {
     (void)state;
     struct tc_buf after = {0};
     assert_int_equal(system_page_next(&after, TC_SLICE_EMPTY), TC_ECORRUPT);
@@ -91,9 +91,9 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(record_round_trips),
         cmocka_unit_test(condition_is_on_the_version),
-        cmocka_unit_test(kinds_are_ranges_of_their_own),
-        cmocka_unit_test(foreign_item_is_refused),
-        cmocka_unit_test(pages_get_on),
+        cmocka_unit_test(each_kind_has_its_own_key_range),
+        cmocka_unit_test(foreign_item_is_rejected),
+        cmocka_unit_test(pagination_must_advance),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

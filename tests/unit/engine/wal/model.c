@@ -10,7 +10,7 @@ struct tc_blob *model_body(uint64_t seed, uint32_t len) {
     return b;
 }
 
-static void apply(struct model *m, const struct model_op *op) {
+static void apply_op(struct model *m, const struct model_op *op) {
     struct model_group *g = &m->groups[op->group_id];
     switch (op->kind) {
     case MODEL_ENTRY:
@@ -34,10 +34,10 @@ static void apply(struct model *m, const struct model_op *op) {
     }
 }
 
-static void push(struct model *m, const struct model_op *op) {
+static void record_op(struct model *m, const struct model_op *op) {
     assert_true(m->count < MODEL_OPS_MAX);
     m->ops[m->count] = *op;
-    apply(m, &m->ops[m->count++]);
+    apply_op(m, &m->ops[m->count++]);
 }
 
 tc_err model_append(struct model *m, struct wal *w, const struct model_op *op) {
@@ -58,7 +58,7 @@ tc_err model_append(struct model *m, struct wal *w, const struct model_op *op) {
         return err;
     struct model_op done = *op;
     done.lsn = lsn;
-    push(m, &done);
+    record_op(m, &done);
     return TC_OK;
 }
 
@@ -66,7 +66,7 @@ tc_err model_forget(struct model *m, struct wal *w, uint64_t group_id) {
     struct model_op op = {.kind = MODEL_FORGET, .group_id = group_id};
     tc_err err = wal_forget(w, group_id, &op.lsn);
     if (err == TC_OK)
-        push(m, &op);
+        record_op(m, &op);
     return err;
 }
 
@@ -74,7 +74,7 @@ void model_trim(struct model *m, struct wal *w, uint64_t group_id, uint64_t idx)
     struct model_op op = {
         .kind = MODEL_TRIM, .group_id = group_id, .idx = idx, .lsn = wal_last_lsn(w)};
     wal_trim(w, group_id, idx);
-    push(m, &op);
+    record_op(m, &op);
 }
 
 void model_rewind(struct model *m, uint64_t lsn) {
@@ -84,7 +84,7 @@ void model_rewind(struct model *m, uint64_t lsn) {
         if (m->ops[i].lsn > lsn)
             continue;
         m->ops[kept] = m->ops[i];
-        apply(m, &m->ops[kept++]);
+        apply_op(m, &m->ops[kept++]);
     }
     m->count = kept;
 }

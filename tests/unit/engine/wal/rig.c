@@ -44,7 +44,7 @@ bool rig_write_batch(struct rig *r) {
     return true;
 }
 
-static void prepare(struct rig *r) {
+static void prepare_segment(struct rig *r) {
     struct wal_prepare *p = wal_prepare_take(r->wal);
     if (p == NULL)
         return;
@@ -52,7 +52,7 @@ static void prepare(struct rig *r) {
     TC_IGNORE(wal_prepare_done(r->wal, p));
 }
 
-void rig_relieve(struct rig *r) {
+void rig_free_space(struct rig *r) {
     for (uint64_t group_id = 1; group_id <= MODEL_GROUPS; group_id++) {
         struct model_group *g = &r->model.groups[group_id];
         while (g->last > g->trimmed && g->entries[g->trimmed + 1]->lsn <= wal_durable_lsn(r->wal))
@@ -66,9 +66,9 @@ bool rig_run(struct rig *r, int steps) {
     for (int i = 0; i < steps; i++) {
         tc_err err = model_step(&r->model, r->wal, &r->prng);
         if (err == TC_EFULL)
-            rig_relieve(r);
+            rig_free_space(r);
         if (tc_prng_chance(&r->prng, 1, 4))
-            prepare(r);
+            prepare_segment(r);
         if (sim_fs_is_down(r->disk))
             return false; /* crashed while preparing a segment */
         bool due = err != TC_OK || tc_prng_chance(&r->prng, 1, 6);

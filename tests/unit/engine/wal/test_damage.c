@@ -6,7 +6,7 @@
 
 /* After any single bit flip, each acknowledged record is intact or reported as damaged, or the log
  * reports identity_lost. */
-void test_rot_is_never_silent(void **state) {
+void test_bit_rot_is_always_detected(void **state) {
     (void)state;
     int faulty = 0;
     int lost = 0;
@@ -58,7 +58,7 @@ enum {
     BODY = FRAME + 64 + 10,
 };
 
-void test_damaged_body_is_named_and_repaired(void **state) {
+void test_damaged_body_is_reported_and_repaired(void **state) {
     (void)state;
     /* Damage a middle batch, and then the last one, whose acknowledgment only the mark records. */
     for (unsigned which = 2; which <= 5; which += 3) {
@@ -100,7 +100,7 @@ void test_damaged_body_is_named_and_repaired(void **state) {
 }
 
 /* Without the mark, the batch after a damaged one proves that it was acknowledged. */
-void test_later_batch_is_proof(void **state) {
+void test_later_batch_proves_acknowledgment(void **state) {
     (void)state;
     for (unsigned which = 1; which <= 5; which++) {
         struct rig *r = rig_with_batches(5);
@@ -120,7 +120,7 @@ void test_later_batch_is_proof(void **state) {
 
 /* A small batch is written after a large torn one. The remains of the torn batch must never be
  * recovered. */
-void test_remains_of_torn_batch_are_dead(void **state) {
+void test_remains_of_torn_batch_are_ignored(void **state) {
     (void)state;
     for (uint64_t seed = 0; seed < 150; seed++) {
         struct rig *r = rig_new(seed);
@@ -152,7 +152,7 @@ void test_damaged_head_is_read_by_tail(void **state) {
     rig_free(r);
 }
 
-void test_both_frames_gone_is_said(void **state) {
+void test_loss_of_both_frames_is_reported(void **state) {
     (void)state;
     for (unsigned which = 3; which <= 5; which += 2) {
         struct rig *r = rig_with_batches(5);
@@ -193,7 +193,7 @@ void test_segment_header_may_rot(void **state) {
     rig_free(r);
 }
 
-void test_lost_segment_is_said(void **state) {
+void test_lost_segment_is_reported(void **state) {
     (void)state;
     struct rig *r = rig_with_batches(30);
     assert_true(wal_space(r->wal).used_bytes > SEGMENT);
@@ -211,7 +211,7 @@ void test_lost_segment_is_said(void **state) {
 }
 
 /* If a sync reports success without persisting the data, the mark lets recovery detect the loss. */
-void test_lying_sync_is_noticed(void **state) {
+void test_ineffective_sync_is_detected(void **state) {
     (void)state;
     int noticed = 0;
     int kept = 0;
@@ -237,7 +237,7 @@ void test_lying_sync_is_noticed(void **state) {
 
 /* A process crashes after creating a segment but before syncing the directory. The next process
  * writes to that segment, and its acknowledged records must survive a power failure. */
-void test_segment_of_a_dead_process(void **state) {
+void test_segment_left_by_crashed_process(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 40; seed++) {
         struct rig *r = rig_new(seed);

@@ -24,7 +24,7 @@ static void test_runs_for_long_in_little_space(void **state) {
     for (int life = 0; life < 12; life++) {
         assert_true(rig_run(r, 400));
         assert_true(rig_write_batch(r));
-        rig_relieve(r);
+        rig_free_space(r);
         model_check(&r->model, r->wal, /* may_fault= */ false);
         rig_crash_and_check(r);
         if (r->model.count > MODEL_OPS_MAX / 2) {
@@ -63,7 +63,7 @@ static uint64_t use_segments_by_restarts(struct rig *r, uint64_t count) {
     return idx;
 }
 
-static void test_the_last_segment_is_not_prepared_away(void **state) {
+static void test_last_unused_segment_is_not_prepared(void **state) {
     (void)state;
     struct rig *r = rig_new(21);
     uint64_t lsn = 0, idx = use_segments_by_restarts(r, r->wal->slot_count - 1);
@@ -143,7 +143,7 @@ static void test_fault_sweep(void **state) {
     }
 }
 
-static void test_refusals(void **state) {
+static void test_invalid_appends_are_rejected(void **state) {
     (void)state;
     struct rig *r = rig_new(1);
     struct wal_record rec = {.group_id = 1, .idx = 1, .type = 1};
@@ -242,26 +242,26 @@ static void test_memory_follows_what_is_live(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_refusals),
+        cmocka_unit_test(test_invalid_appends_are_rejected),
         cmocka_unit_test(test_memory_follows_what_is_live),
         cmocka_unit_test(test_urgent_records_fill_batch_after_batch),
-        cmocka_unit_test(test_damaged_body_is_named_and_repaired),
-        cmocka_unit_test(test_later_batch_is_proof),
-        cmocka_unit_test(test_remains_of_torn_batch_are_dead),
+        cmocka_unit_test(test_damaged_body_is_reported_and_repaired),
+        cmocka_unit_test(test_later_batch_proves_acknowledgment),
+        cmocka_unit_test(test_remains_of_torn_batch_are_ignored),
         cmocka_unit_test(test_damaged_head_is_read_by_tail),
-        cmocka_unit_test(test_both_frames_gone_is_said),
+        cmocka_unit_test(test_loss_of_both_frames_is_reported),
         cmocka_unit_test(test_damaged_state_is_lost_until_newer),
         cmocka_unit_test(test_segment_header_may_rot),
-        cmocka_unit_test(test_lost_segment_is_said),
-        cmocka_unit_test(test_lying_sync_is_noticed),
-        cmocka_unit_test(test_segment_of_a_dead_process),
+        cmocka_unit_test(test_lost_segment_is_reported),
+        cmocka_unit_test(test_ineffective_sync_is_detected),
+        cmocka_unit_test(test_segment_left_by_crashed_process),
         cmocka_unit_test(test_fault_sweep),
         cmocka_unit_test(test_crashes),
         cmocka_unit_test(test_restarts_use_no_space),
-        cmocka_unit_test(test_the_last_segment_is_not_prepared_away),
+        cmocka_unit_test(test_last_unused_segment_is_not_prepared),
         cmocka_unit_test(test_a_full_log_takes_urgent_records_after_a_restart),
         cmocka_unit_test(test_runs_for_long_in_little_space),
-        cmocka_unit_test(test_rot_is_never_silent),
+        cmocka_unit_test(test_bit_rot_is_always_detected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

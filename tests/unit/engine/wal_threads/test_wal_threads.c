@@ -62,7 +62,7 @@ static void *io_main(void *user) {
 }
 
 /* Collect finished work and submit new work. If `wait` is set, first wait for the current batch. */
-static void exchange(struct io_thread *io, struct wal *w, bool wait) {
+static void exchange_work(struct io_thread *io, struct wal *w, bool wait) {
     pthread_mutex_lock(&io->lock);
     while (wait && io->batch && !io->batch_done)
         pthread_cond_wait(&io->changed, &io->lock);
@@ -85,7 +85,7 @@ static void exchange(struct io_thread *io, struct wal *w, bool wait) {
     pthread_mutex_unlock(&io->lock);
 }
 
-static void append(struct io_thread *io, struct wal *w, uint64_t idx) {
+static void append_record(struct io_thread *io, struct wal *w, uint64_t idx) {
     struct tc_blob *body = tc_blob_new(700);
     memset(body->data, (int)(idx % 251), body->len);
     struct wal_record rec = {.group_id = idx % 3 + 1,
@@ -96,7 +96,7 @@ static void append(struct io_thread *io, struct wal *w, uint64_t idx) {
     tc_err err;
     while ((err = wal_append(w, &rec, body, /* urgent= */ false, &lsn)) == TC_EBUSY ||
            err == TC_EFULL)
-        exchange(io, w, /* wait= */ true);
+        exchange_work(io, w, /* wait= */ true);
     OK(err);
     tc_blob_unref(body);
 }
@@ -108,18 +108,18 @@ static void read_back(struct wal *w, uint64_t idx) {
     tc_blob_unref(body);
 }
 
-static void use(struct io_thread *io, struct wal *w) {
+static void run_workload(struct io_thread *io, struct wal *w) {
     for (uint64_t i = 0; i < RECORDS; i++) {
-        append(io, w, i);
+        append_record(io, w, i);
         if (i % 7 == 0)
-            exchange(io, w, /* wait= */ false);
+            exchange_work(io, w, /* wait= */ false);
         read_back(w, i > 300 ? i - 300 : i);
         if (i % 3 == 0 && i > 600)
             for (uint64_t group_id = 1; group_id <= 3; group_id++)
                 wal_trim(w, group_id, (i - 600) / 3);
     }
     for (int i = 0; i < 3; i++)
-        exchange(io, w, /* wait= */ true);
+        exchange_work(io, w, /* wait= */ true);
 }
 
 static void io_stop(struct io_thread *io, struct wal *w) {
@@ -161,7 +161,7 @@ static void test_two_threads(void **state) {
     pthread_mutex_init(&io.lock, NULL);
     pthread_cond_init(&io.changed, NULL);
     assert_int_equal(pthread_create(&io.thread, NULL, io_main, &io), 0);
-    use(&io, w);
+    run_workload(&io, w);
     io_stop(&io, w);
     assert_int_equal(wal_durable_lsn(w), RECORDS);
     wal_close(w);

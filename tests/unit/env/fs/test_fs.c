@@ -20,7 +20,7 @@ struct world {
     char root[256];
 };
 
-static const char *at(const struct world *w, const char *name) {
+static const char *path_in_root(const struct world *w, const char *name) {
     static _Thread_local char path[4][512];
     static _Thread_local unsigned turn;
     char *out = path[turn++ % 4];
@@ -30,26 +30,27 @@ static const char *at(const struct world *w, const char *name) {
 
 static struct tc_file *open_ok(const struct world *w, const char *name, unsigned flags) {
     struct tc_file *f = NULL;
-    OK(tc_fs_open(w->fs, at(w, name), flags, &f));
+    OK(tc_fs_open(w->fs, path_in_root(w, name), flags, &f));
     return f;
 }
 
 static void check_open(const struct world *w) {
     struct tc_file *f = NULL;
-    assert_int_equal(tc_fs_open(w->fs, at(w, "none"), 0, &f), TC_ENOTFOUND);
-    assert_int_equal(tc_fs_open(w->fs, at(w, "no/dir"), TC_FS_CREATE, &f), TC_ENOTFOUND);
+    assert_int_equal(tc_fs_open(w->fs, path_in_root(w, "none"), 0, &f), TC_ENOTFOUND);
+    assert_int_equal(tc_fs_open(w->fs, path_in_root(w, "no/dir"), TC_FS_CREATE, &f), TC_ENOTFOUND);
     assert_null(f);
     char longest[TC_FS_PATH_MAX + 8];
     memset(longest, 'a', sizeof longest);
     longest[sizeof longest - 1] = 0;
     assert_int_equal(tc_fs_open(w->fs, longest, TC_FS_CREATE, &f), TC_EINVAL);
     tc_file_close(open_ok(w, "a", TC_FS_CREATE | TC_FS_EXCLUSIVE));
-    assert_int_equal(tc_fs_open(w->fs, at(w, "a"), TC_FS_CREATE | TC_FS_EXCLUSIVE, &f), TC_EEXISTS);
+    assert_int_equal(tc_fs_open(w->fs, path_in_root(w, "a"), TC_FS_CREATE | TC_FS_EXCLUSIVE, &f),
+                     TC_EEXISTS);
     tc_file_close(open_ok(w, "a", TC_FS_CREATE));
     tc_file_close(open_ok(w, "a", TC_FS_READ_ONLY));
     tc_file_close(NULL);
-    OK(tc_fs_unlink(w->fs, at(w, "a")));
-    assert_int_equal(tc_fs_unlink(w->fs, at(w, "a")), TC_ENOTFOUND);
+    OK(tc_fs_unlink(w->fs, path_in_root(w, "a")));
+    assert_int_equal(tc_fs_unlink(w->fs, path_in_root(w, "a")), TC_ENOTFOUND);
 }
 
 static void check_bytes(const struct world *w) {
@@ -74,7 +75,7 @@ static void check_bytes(const struct world *w) {
     OK(tc_file_read_at(f, 4090, got, 6));
     assert_memory_equal(got, "he\0\0\0\0", 6);
     tc_file_close(f);
-    OK(tc_fs_unlink(w->fs, at(w, "bytes")));
+    OK(tc_fs_unlink(w->fs, path_in_root(w, "bytes")));
 }
 
 static void check_prewrite(const struct world *w) {
@@ -91,7 +92,7 @@ static void check_prewrite(const struct world *w) {
     OK(tc_file_read_at(f, (3 << 20) - 8, got, 8));
     assert_memory_equal(got, "\0\0\0\0\0\0\0\0", 8);
     tc_file_close(f);
-    OK(tc_fs_unlink(w->fs, at(w, "pre")));
+    OK(tc_fs_unlink(w->fs, path_in_root(w, "pre")));
 }
 
 static void check_direct(const struct world *w) {
@@ -107,55 +108,59 @@ static void check_direct(const struct world *w) {
     assert_int_equal(tc_file_read_at(f, 4 * TC_FS_BLOCK_BYTES, block, TC_FS_BLOCK_BYTES), TC_EEND);
     tc_file_close(f);
     free(block);
-    OK(tc_fs_unlink(w->fs, at(w, "direct")));
+    OK(tc_fs_unlink(w->fs, path_in_root(w, "direct")));
 }
 
-static void join(void *user, const char *name) {
+static void append_name(void *user, const char *name) {
     tc_buf_printf(user, "%s,", name);
 }
 
 static void check_names(const struct world *w) {
-    OK(tc_fs_mkdir(w->fs, at(w, "d")));
-    assert_int_equal(tc_fs_mkdir(w->fs, at(w, "d")), TC_EEXISTS);
-    assert_int_equal(tc_fs_mkdir(w->fs, at(w, "x/y")), TC_ENOTFOUND);
+    OK(tc_fs_mkdir(w->fs, path_in_root(w, "d")));
+    assert_int_equal(tc_fs_mkdir(w->fs, path_in_root(w, "d")), TC_EEXISTS);
+    assert_int_equal(tc_fs_mkdir(w->fs, path_in_root(w, "x/y")), TC_ENOTFOUND);
     tc_file_close(open_ok(w, "d/b", TC_FS_CREATE));
     tc_file_close(open_ok(w, "d/B", TC_FS_CREATE));
     tc_file_close(open_ok(w, "d/a", TC_FS_CREATE));
-    OK(tc_fs_mkdir(w->fs, at(w, "d/sub")));
+    OK(tc_fs_mkdir(w->fs, path_in_root(w, "d/sub")));
     tc_file_close(open_ok(w, "d/sub/deep", TC_FS_CREATE));
     struct tc_buf names = {0};
-    OK(tc_fs_list(w->fs, at(w, "d"), join, &names));
+    OK(tc_fs_list(w->fs, path_in_root(w, "d"), append_name, &names));
     assert_int_equal(names.len, 10);
     assert_memory_equal(names.data, "B,a,b,sub,", 10);
     tc_buf_clear(&names);
-    assert_int_equal(tc_fs_list(w->fs, at(w, "nodir"), join, &names), TC_ENOTFOUND);
-    assert_int_equal(tc_fs_unlink(w->fs, at(w, "d")), TC_EBUSY);
-    OK(tc_fs_sync_dir(w->fs, at(w, "d")));
-    assert_int_equal(tc_fs_sync_dir(w->fs, at(w, "nodir")), TC_ENOTFOUND);
-    assert_int_equal(tc_fs_rename(w->fs, at(w, "d/none"), at(w, "d/x")), TC_ENOTFOUND);
+    assert_int_equal(tc_fs_list(w->fs, path_in_root(w, "nodir"), append_name, &names),
+                     TC_ENOTFOUND);
+    assert_int_equal(tc_fs_unlink(w->fs, path_in_root(w, "d")), TC_EBUSY);
+    OK(tc_fs_sync_dir(w->fs, path_in_root(w, "d")));
+    assert_int_equal(tc_fs_sync_dir(w->fs, path_in_root(w, "nodir")), TC_ENOTFOUND);
+    assert_int_equal(tc_fs_rename(w->fs, path_in_root(w, "d/none"), path_in_root(w, "d/x")),
+                     TC_ENOTFOUND);
     struct tc_file *f = open_ok(w, "d/a", 0);
     OK(tc_file_write_at(f, 0, "A", 1));
-    OK(tc_fs_rename(w->fs, at(w, "d/a"), at(w, "d/b")));
+    OK(tc_fs_rename(w->fs, path_in_root(w, "d/a"), path_in_root(w, "d/b")));
     char got = 0;
     struct tc_file *g = open_ok(w, "d/b", TC_FS_READ_ONLY);
     OK(tc_file_read_at(g, 0, &got, 1));
     assert_int_equal(got, 'A');
     tc_file_close(open_ok(w, "d/c", TC_FS_CREATE));
-    assert_int_equal(tc_fs_rename_new(w->fs, at(w, "d/c"), at(w, "d/b")), TC_EEXISTS);
-    assert_int_equal(tc_fs_rename_new(w->fs, at(w, "d/none"), at(w, "d/x")), TC_ENOTFOUND);
+    assert_int_equal(tc_fs_rename_new(w->fs, path_in_root(w, "d/c"), path_in_root(w, "d/b")),
+                     TC_EEXISTS);
+    assert_int_equal(tc_fs_rename_new(w->fs, path_in_root(w, "d/none"), path_in_root(w, "d/x")),
+                     TC_ENOTFOUND);
     OK(tc_file_read_at(g, 0, &got, 1));
     assert_int_equal(got, 'A');
-    OK(tc_fs_rename_new(w->fs, at(w, "d/c"), at(w, "d/e")));
-    assert_int_equal(tc_fs_unlink(w->fs, at(w, "d/c")), TC_ENOTFOUND);
-    OK(tc_fs_unlink(w->fs, at(w, "d/e")));
-    OK(tc_fs_unlink(w->fs, at(w, "d/b")));
+    OK(tc_fs_rename_new(w->fs, path_in_root(w, "d/c"), path_in_root(w, "d/e")));
+    assert_int_equal(tc_fs_unlink(w->fs, path_in_root(w, "d/c")), TC_ENOTFOUND);
+    OK(tc_fs_unlink(w->fs, path_in_root(w, "d/e")));
+    OK(tc_fs_unlink(w->fs, path_in_root(w, "d/b")));
     OK(tc_file_read_at(f, 0, &got, 1));
     tc_file_close(f);
     tc_file_close(g);
-    OK(tc_fs_unlink(w->fs, at(w, "d/B")));
-    OK(tc_fs_unlink(w->fs, at(w, "d/sub/deep")));
-    OK(tc_fs_unlink(w->fs, at(w, "d/sub")));
-    OK(tc_fs_unlink(w->fs, at(w, "d")));
+    OK(tc_fs_unlink(w->fs, path_in_root(w, "d/B")));
+    OK(tc_fs_unlink(w->fs, path_in_root(w, "d/sub/deep")));
+    OK(tc_fs_unlink(w->fs, path_in_root(w, "d/sub")));
+    OK(tc_fs_unlink(w->fs, path_in_root(w, "d")));
     tc_buf_deinit(&names);
 }
 

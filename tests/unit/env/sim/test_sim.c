@@ -16,19 +16,19 @@ enum {
     SECTORS = 64,
 };
 
-static struct sim_fs *disk(uint64_t seed) {
+static struct sim_fs *new_disk(uint64_t seed) {
     struct sim_fs *s = sim_fs_new(seed);
     OK(tc_fs_mkdir(sim_fs_fs(s), "d"));
     return s;
 }
 
-static struct tc_file *file(struct sim_fs *s, const char *path, unsigned flags) {
+static struct tc_file *open_file(struct sim_fs *s, const char *path, unsigned flags) {
     struct tc_file *f = NULL;
     OK(tc_fs_open(sim_fs_fs(s), path, TC_FS_CREATE | flags, &f));
     return f;
 }
 
-static void fill(struct tc_file *f, uint8_t value) {
+static void fill_file(struct tc_file *f, uint8_t value) {
     uint8_t all[SECTORS * SECTOR];
     memset(all, value, sizeof all);
     OK(tc_file_write_at(f, 0, all, sizeof all));
@@ -38,7 +38,7 @@ static void fill(struct tc_file *f, uint8_t value) {
  * new. */
 static int new_sectors(struct sim_fs *s, uint8_t before, uint8_t after) {
     uint8_t all[SECTORS * SECTOR];
-    struct tc_file *f = file(s, "d/f", 0);
+    struct tc_file *f = open_file(s, "d/f", 0);
     OK(tc_file_read_at(f, 0, all, sizeof all));
     tc_file_close(f);
     int count = 0;
@@ -55,9 +55,9 @@ static int new_sectors(struct sim_fs *s, uint8_t before, uint8_t after) {
 }
 
 static struct sim_fs *disk_with_synced_file(uint64_t seed) {
-    struct sim_fs *s = disk(seed);
-    struct tc_file *f = file(s, "d/f", 0);
-    fill(f, 1);
+    struct sim_fs *s = new_disk(seed);
+    struct tc_file *f = open_file(s, "d/f", 0);
+    fill_file(f, 1);
     OK(tc_file_sync(f));
     OK(tc_fs_sync_dir(sim_fs_fs(s), "d"));
     tc_file_close(f);
@@ -71,8 +71,8 @@ static void test_crash_keeps_synced(void **state) {
     int some = 0;
     for (uint64_t seed = 0; seed < 200; seed++) {
         struct sim_fs *s = disk_with_synced_file(seed);
-        struct tc_file *f = file(s, "d/f", 0);
-        fill(f, 2);
+        struct tc_file *f = open_file(s, "d/f", 0);
+        fill_file(f, 2);
         sim_fs_crash(s);
         char c;
         assert_int_equal(tc_file_read_at(f, 0, &c, 1), TC_EIO);
@@ -91,13 +91,13 @@ static void test_dsync_and_restart(void **state) {
     (void)state;
     for (uint64_t seed = 0; seed < 50; seed++) {
         struct sim_fs *s = disk_with_synced_file(seed);
-        struct tc_file *f = file(s, "d/f", TC_FS_DSYNC);
-        fill(f, 2);
+        struct tc_file *f = open_file(s, "d/f", TC_FS_DSYNC);
+        fill_file(f, 2);
         tc_file_close(f);
         sim_fs_crash(s);
         assert_int_equal(new_sectors(s, 1, 2), SECTORS);
-        f = file(s, "d/f", 0);
-        fill(f, 3);
+        f = open_file(s, "d/f", 0);
+        fill_file(f, 3);
         sim_fs_restart(s);
         tc_file_close(f);
         assert_int_equal(new_sectors(s, 2, 3), SECTORS);
@@ -110,7 +110,7 @@ static void test_names_need_sync_dir(void **state) {
     int there = 0;
     for (uint64_t seed = 0; seed < 100; seed++) {
         struct sim_fs *s = disk_with_synced_file(seed);
-        tc_file_close(file(s, "d/g", 0));
+        tc_file_close(open_file(s, "d/g", 0));
         OK(tc_fs_rename(sim_fs_fs(s), "d/f", "d/h"));
         sim_fs_crash(s);
         struct tc_file *f = NULL;
@@ -127,13 +127,13 @@ static void test_names_need_sync_dir(void **state) {
     assert_true(there > 20 && there < 80);
 }
 
-static void test_failed_sync_loses_for_good(void **state) {
+static void test_failed_sync_loses_data_permanently(void **state) {
     (void)state;
     int lost = 0;
     for (uint64_t seed = 0; seed < 50; seed++) {
         struct sim_fs *s = disk_with_synced_file(seed);
-        struct tc_file *f = file(s, "d/f", 0);
-        fill(f, 2);
+        struct tc_file *f = open_file(s, "d/f", 0);
+        fill_file(f, 2);
         OK(sim_fs_fault(s, &(struct sim_fault){.kind = SIM_SYNC_ERROR, .hit_count = 1}));
         assert_int_equal(tc_file_sync(f), TC_EIO);
         OK(tc_file_sync(f));
@@ -150,7 +150,7 @@ static void test_failed_sync_loses_for_good(void **state) {
 static void test_faults(void **state) {
     (void)state;
     struct sim_fs *s = disk_with_synced_file(3);
-    struct tc_file *f = file(s, "d/f", 0);
+    struct tc_file *f = open_file(s, "d/f", 0);
     char c = 0;
     OK(sim_fs_fault(
         s, &(struct sim_fault){
@@ -160,7 +160,7 @@ static void test_faults(void **state) {
     assert_int_equal(tc_file_read_at(f, 0, &c, 1), TC_EIO);
     OK(tc_file_read_at(f, 0, &c, 1));
     OK(tc_file_write_at(f, 0, "x", 1));
-    struct tc_file *g = file(s, "d/g", 0);
+    struct tc_file *g = open_file(s, "d/g", 0);
     assert_int_equal(tc_file_write_at(g, 0, "x", 1), TC_EIO);
     sim_fs_heal(s);
     OK(tc_file_write_at(g, 0, "x", 1));
@@ -186,9 +186,9 @@ static void test_armed_crash_tears_the_write(void **state) {
     int torn = 0;
     for (uint64_t seed = 0; seed < 100; seed++) {
         struct sim_fs *s = disk_with_synced_file(seed);
-        struct tc_file *f = file(s, "d/f", TC_FS_DSYNC);
+        struct tc_file *f = open_file(s, "d/f", TC_FS_DSYNC);
         sim_fs_crash_after(s, 1);
-        fill(f, 2);
+        fill_file(f, 2);
         uint8_t all[SECTORS * SECTOR];
         memset(all, 3, sizeof all);
         assert_int_equal(tc_file_write_at(f, 0, all, sizeof all), TC_EIO);
@@ -204,15 +204,15 @@ static void test_armed_crash_tears_the_write(void **state) {
     assert_true(torn > 30);
 }
 
-static void test_lie_and_latency(void **state) {
+static void test_ineffective_sync_and_latency(void **state) {
     (void)state;
     int lost = 0;
     for (uint64_t seed = 0; seed < 50; seed++) {
         struct sim_fs *s = disk_with_synced_file(seed);
         sim_fs_set_latency(s, &(struct sim_latency){.write_ns = 5, .sync_ns = 100, .kib_ns = 1});
-        struct tc_file *f = file(s, "d/f", TC_FS_DSYNC);
+        struct tc_file *f = open_file(s, "d/f", TC_FS_DSYNC);
         OK(sim_fs_fault(s, &(struct sim_fault){.kind = SIM_SYNC_LIE}));
-        fill(f, 2);
+        fill_file(f, 2);
         assert_int_equal(sim_fs_take_busy_ns(s), 5 + 100 + SECTORS / 2);
         assert_int_equal(sim_fs_take_busy_ns(s), 0);
         tc_file_close(f);
@@ -228,10 +228,10 @@ int main(void) {
         cmocka_unit_test(test_crash_keeps_synced),
         cmocka_unit_test(test_dsync_and_restart),
         cmocka_unit_test(test_names_need_sync_dir),
-        cmocka_unit_test(test_failed_sync_loses_for_good),
+        cmocka_unit_test(test_failed_sync_loses_data_permanently),
         cmocka_unit_test(test_faults),
         cmocka_unit_test(test_armed_crash_tears_the_write),
-        cmocka_unit_test(test_lie_and_latency),
+        cmocka_unit_test(test_ineffective_sync_and_latency),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -26,18 +26,18 @@ static void drop_durable(struct btree *t) {
 }
 
 static tc_err read_durable(struct btree *t) {
-    bool mended = false;
+    bool repaired = false;
     t->durable = btree__version_new(t);
-    tc_err err = btree__super_read(t->file, t->group_id, &t->durable->super, &mended);
-    if (mended)
-        btree__note_page(t, t->durable->super.slot,
-                         "damaged superblock copy was repaired from the other");
+    tc_err err = btree__super_read(t->file, t->group_id, &t->durable->super, &repaired);
+    if (repaired)
+        btree__record_damage(t, t->durable->super.slot,
+                             "damaged superblock copy was repaired from the other");
     if (err != TC_OK)
         drop_durable(t);
     return err;
 }
 
-tc_err btree__learn(struct btree *t) {
+tc_err btree__read_metadata(struct btree *t) {
     TC_TRY(read_durable(t));
     const struct btree_super *s = &t->durable->super;
     t->gen = s->gen + 1;
@@ -53,13 +53,13 @@ tc_err btree__learn(struct btree *t) {
 
 /* ---- reloading */
 
-static tc_err load(struct btree *t) {
+static tc_err load_tree_state(struct btree *t) {
     const struct btree_super *s = &t->durable->super;
     if (s->crc != t->super_crc) {
-        btree__note_page(t, s->slot, "superblock does not match the last checkpoint");
+        btree__record_damage(t, s->slot, "superblock does not match the last checkpoint");
         return TC_ECORRUPT;
     }
-    btree__space_wake(&t->space, s->page_count);
+    btree__space_reload(&t->space, s->page_count);
     TC_TRY(btree__map_load(t));
     btree__table_cover(t, s->page_count);
     t->root_crc = s->root_crc;
@@ -75,29 +75,29 @@ tc_err btree_wake(struct btree *t) {
         return TC_OK;
     tc_err err = btree__file_open(t);
     if (err == TC_ENOTFOUND) {
-        btree__note_page(t, 0, "the B-tree file is missing");
+        btree__record_damage(t, 0, "the B-tree file is missing");
         err = TC_ECORRUPT;
     }
     TC_TRY(err);
     TC_TRY(read_durable(t));
-    err = load(t);
+    err = load_tree_state(t);
     if (err != TC_OK) {
-        btree__space_rest(&t->space);
+        btree__space_unload(&t->space);
         drop_durable(t);
     }
     return err;
 }
 
-tc_err btree__enter(struct btree *t) {
+tc_err btree__begin_operation(struct btree *t) {
     t->touched = true;
-    btree__trim(t->pool);
+    btree__evict_pages(t->pool);
     return btree_wake(t);
 }
 
 /* ---- unloading */
 
 /* A tree can be unloaded if all changes are checkpointed and its file is not in use. */
-static bool may_rest(const struct btree *t) {
+static bool can_unload(const struct btree *t) {
     return t->sums && t->file_users == 0 && t->version_count == 1 && t->failed == TC_OK &&
            tc_list_empty(&t->dirty) && t->change == t->saved_change;
 }
@@ -109,10 +109,10 @@ void btree_rest(struct btree *t) {
     }
     while (!tc_list_empty(&t->clean))
         btree__frame_drop(t, TC_CONTAINER(t->clean.next, struct btree_frame, link));
-    if (!may_rest(t))
+    if (!can_unload(t))
         return;
     btree__table_deinit(&t->table);
-    btree__space_rest(&t->space);
+    btree__space_unload(&t->space);
     drop_durable(t);
     free(t->sums);
     t->sums = NULL;
