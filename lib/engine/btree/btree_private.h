@@ -204,6 +204,7 @@ static inline void btree__dirty_add(struct btree *t, size_t bytes) {
     t->pool->dirty_bytes += bytes;
 }
 static inline void btree__dirty_sub(struct btree *t, size_t bytes) {
+    TC_ASSERT(bytes <= t->dirty_bytes && t->dirty_bytes <= t->pool->dirty_bytes);
     t->dirty_bytes -= bytes;
     t->pool->dirty_bytes -= bytes;
     if (t->dirty_bytes == 0)

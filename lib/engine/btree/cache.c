@@ -74,6 +74,7 @@ static void enter_clean(struct btree *t, struct btree_frame *f) {
 static void leave_clean(struct btree *t, struct btree_frame *f) {
     tc_list_remove(&f->link);
     tc_list_remove(&f->pool_link);
+    TC_ASSERT(!f->dirty && frame_bytes(f) <= t->clean_bytes);
     t->clean_bytes -= frame_bytes(f);
     t->pool->clean_bytes -= frame_bytes(f);
 }
@@ -92,6 +93,7 @@ struct btree_frame *btree__frame_new(struct btree *t, uint32_t page, uint32_t pa
 
 void btree__frame_free(struct btree *t, struct btree_frame *f) {
     struct btree_pool *p = t->pool;
+    TC_ASSERT(tc_list_empty(&f->pool_link));
     if (f->pages == 1 && p->spare_count < SPARE_COUNT_MAX) {
         tc_list_push_front(&p->spare, &f->link);
         p->spare_count++;
@@ -152,6 +154,7 @@ static tc_err read_frame(struct btree *t, uint32_t page, uint32_t pages, size_t 
 }
 
 static void cache_frame(struct btree *t, struct btree_frame *f) {
+    TC_ASSERT(!f->dirty && btree__entry(t->table.chunks, f->page)->frame == NULL);
     btree__entry(t->table.chunks, f->page)->frame = f;
     enter_clean(t, f);
 }

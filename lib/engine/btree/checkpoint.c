@@ -135,6 +135,9 @@ static tc_err shrink_file(struct btree *t) {
 
 tc_err btree_checkpoint_end(struct btree *t, struct btree_checkpoint *c, tc_err err) {
     TC_ASSERT(t->ckpt == c);
+    TC_ASSERT(c->version->super.gen + 1 == t->gen);
+    TC_ASSERT(c->version->super.slot != t->durable->super.slot);
+    TC_ASSERT(c->frozen_bytes <= t->pool->frozen_bytes);
     t->ckpt = NULL;
     for (uint32_t i = 0; i < c->retired_count; i++)
         free(c->retired[i]);

@@ -65,6 +65,7 @@ static void record_page_crc(struct btree_checkpoint *c, uint32_t page, uint32_t 
 }
 
 static tc_err write_page(struct btree_checkpoint *c, const struct btree_frame *f) {
+    TC_ASSERT(f->dirty && btree__page(f)->page == f->page);
     if (c->buffer_pages == BTREE_WRITE_BYTES / BTREE_PAGE_BYTES ||
         c->buffer_page + c->buffer_pages != f->page)
         TC_TRY(flush_write_buffer(c));

@@ -61,6 +61,7 @@ void btree__insert(struct btree *t, struct btree_path *p, uint32_t d, uint32_t i
     struct btree_cell cell = *c;
     for (;;) {
         struct btree_frame *f = p->level[d].frame;
+        TC_ASSERT(!btree__frozen(t, f));
         if (btree_page_add(btree__page(f), i, &cell))
             return;
         struct btree_frame *right = split_page(t, btree__page(f), i, &cell);

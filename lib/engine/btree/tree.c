@@ -78,6 +78,7 @@ void btree_close(struct btree *t) {
     TC_ASSERT(t->ckpt == NULL && t->snapshot_count == 0 && t->version_count <= 1);
     drop_frames(t, &t->clean);
     drop_frames(t, &t->dirty);
+    TC_ASSERT(t->clean_bytes == 0 && t->dirty_bytes == 0);
     free(t->durable);
     free(t->sums);
     free(t->stamp_blob);

@@ -111,6 +111,7 @@ void btree_rest(struct btree *t) {
         btree__frame_drop(t, TC_CONTAINER(t->clean.next, struct btree_frame, link));
     if (!can_unload(t))
         return;
+    TC_ASSERT(t->clean_bytes == 0 && t->dirty_bytes == 0 && t->snapshot_count == 0);
     btree__table_deinit(&t->table);
     btree__space_unload(&t->space);
     drop_durable(t);

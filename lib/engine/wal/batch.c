@@ -34,6 +34,8 @@ static tc_err choose_segment(struct wal *w, uint64_t batch_bytes) {
     if (slot == WAL_NOWHERE || w->last_seq == UINT32_MAX)
         return TC_EFULL;
     s = &w->slots[slot];
+    TC_ASSERT(s->state != WAL_SLOT_LIVE && s->live_count == 0);
+    TC_ASSERT(w->order_count < w->slot_count);
     *s = (struct wal_slot){
         .state = WAL_SLOT_LIVE,
         .file = s->file,
@@ -109,6 +111,8 @@ struct wal_batch *wal_batch_take(struct wal *w) {
     b->first_lsn = b->queue.records[0].lsn;
     b->last_lsn = b->queue.records[b->queue.count - 1].lsn;
     TC_ASSERT(b->first_lsn == w->durable_lsn + 1);
+    TC_ASSERT(b->last_lsn - b->first_lsn + 1 == b->queue.count);
+    TC_ASSERT(b->last_lsn + w->queue.count == w->last_lsn);
     if (!reserve_write_buffer(w, bytes) || choose_segment(w, bytes) != TC_OK) {
         /* Appends reserve disk space, so only memory allocation can fail here. The queued records
          * can then never become durable. */
@@ -117,6 +121,7 @@ struct wal_batch *wal_batch_take(struct wal *w) {
     }
     fill_batch_headers(w, bytes);
     w->slots[b->slot].append_offset += bytes;
+    TC_ASSERT(w->slots[b->slot].append_offset <= w->slots[b->slot].size_bytes);
     place_records(w);
     w->batch_out = true;
     return b;
@@ -197,7 +202,7 @@ tc_err wal_batch_done(struct wal *w, struct wal_batch *b, tc_err err, uint64_t *
         w->failed = true;
         return TC_EIO;
     }
-    TC_ASSERT(b->last_lsn > w->durable_lsn);
+    TC_ASSERT(b->first_lsn == w->durable_lsn + 1 && b->last_lsn >= b->first_lsn);
     w->durable_lsn = b->last_lsn;
     wal__reuse(w);
     wal__cache_shrink(w);

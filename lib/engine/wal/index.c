@@ -37,6 +37,7 @@ static void occupy_place(struct wal_index *x, struct wal_place place) {
 void wal__index_uncache(struct wal_index *x, struct wal_item *item) {
     if (item->body == NULL)
         return;
+    TC_ASSERT(x->cached_bytes >= wal__body_cost(item->entry.body_len));
     x->cached_bytes -= wal__body_cost(item->entry.body_len);
     tc_blob_unref(item->body);
     item->body = NULL;
@@ -122,6 +123,9 @@ static void make_room(struct wal_group_index *g) {
 static void insert_at(struct wal_group_index *g, size_t at, const struct wal_item *item) {
     make_room(g);
     struct wal_item *to = g->items + g->head + at;
+    TC_ASSERT(at <= g->count);
+    TC_ASSERT(TC_IMPLIES(at > 0, to[-1].entry.idx < item->entry.idx));
+    TC_ASSERT(TC_IMPLIES(at < g->count, item->entry.idx < to->entry.idx));
     memmove(to + 1, to, (g->count - at) * sizeof *to);
     *to = *item;
     g->count++;

@@ -17,6 +17,7 @@ void wal__released(void *user, struct wal_place place) {
 
 void wal__occupied(void *user, struct wal_place place) {
     struct wal *w = user;
+    TC_ASSERT(place.slot < w->slot_count && w->slots[place.slot].state == WAL_SLOT_LIVE);
     w->slots[place.slot].live_count++;
 }
 
@@ -33,6 +34,7 @@ static bool oldest_is_reusable(const struct wal *w) {
 void wal__reuse(struct wal *w) {
     while (oldest_is_reusable(w)) {
         uint32_t slot = w->order[0];
+        TC_ASSERT(w->slots[slot].state == WAL_SLOT_LIVE);
         memmove(w->order, w->order + 1, --w->order_count * sizeof *w->order);
         wal__slot_free(w, slot);
     }
