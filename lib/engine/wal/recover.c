@@ -122,12 +122,16 @@ static void drop_finished(struct recovery *r) {
     uint32_t first = 0;
     while (first < r->count && r->segments[first].seq < r->oldest_seq)
         first++;
-    memmove(w->free + first, w->free, w->free_count * sizeof *w->free);
-    for (uint32_t i = 0; i < first; i++)
-        w->free[i] = r->segments[i].slot;
-    for (uint32_t i = 0; i < first; i++)
-        w->slots[r->segments[i].slot].state = WAL_SLOT_FREE;
-    w->free_count += first;
+    for (uint32_t i = first; i-- > 0;) {
+        uint32_t slot = r->segments[i].slot;
+        if (w->slots[slot].size_bytes != w->opts.segment_bytes) {
+            wal__slot_discard(w, slot); /* a batch might not fit in it */
+            continue;
+        }
+        memmove(w->free + 1, w->free, w->free_count++ * sizeof *w->free);
+        w->free[0] = slot;
+        w->slots[slot].state = WAL_SLOT_FREE;
+    }
     r->count -= first;
     memmove(r->segments, r->segments + first, r->count * sizeof *r->segments);
 }

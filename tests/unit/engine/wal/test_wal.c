@@ -74,6 +74,34 @@ static void test_last_unused_segment_is_not_prepared(void **state) {
     rig_free(r);
 }
 
+/* After the segment size is raised, a batch must not go into a smaller, recycled segment. */
+static void test_segment_size_may_grow_across_a_restart(void **state) {
+    (void)state;
+    struct rig *r = rig_new(22);
+    uint64_t idx = 1;
+    for (; idx <= 80; idx++) {
+        rig_append_one(r, 1, idx, 100);
+        assert_true(rig_write_batch(r));
+        if (idx == 60) /* frees three segments, of which only one is reused */
+            model_trim(&r->model, r->wal, 1, idx);
+    }
+    wal_close(r->wal);
+
+    struct wal_options o = rig_options();
+    o.segment_bytes *= 4;
+    o.max_bytes *= 4;
+    OK(wal_open(sim_fs_fs(r->disk), "d", &o, &r->wal));
+    rig_append_one(r, 1, idx, 2 * SEGMENT);
+    assert_true(rig_write_batch(r));
+    assert_int_equal(wal__current(r->wal)->size_bytes, o.segment_bytes);
+    wal_close(r->wal);
+
+    OK(wal_open(sim_fs_fs(r->disk), "d", &o, &r->wal));
+    assert_false(wal_report(r->wal)->identity_lost);
+    model_check(&r->model, r->wal, /* may_fault= */ false);
+    rig_free(r);
+}
+
 static void assert_rest_is_zero(const struct wal_slot *s) {
     static const uint8_t zeros[SEGMENT];
     static _Alignas(WAL_BLOCK_BYTES) uint8_t rest[SEGMENT];
@@ -258,6 +286,7 @@ int main(void) {
         cmocka_unit_test(test_fault_sweep),
         cmocka_unit_test(test_crashes),
         cmocka_unit_test(test_restarts_use_no_space),
+        cmocka_unit_test(test_segment_size_may_grow_across_a_restart),
         cmocka_unit_test(test_last_unused_segment_is_not_prepared),
         cmocka_unit_test(test_a_full_log_takes_urgent_records_after_a_restart),
         cmocka_unit_test(test_runs_for_long_in_little_space),
