@@ -1,4 +1,4 @@
-#include "ctl.h"
+#include "commands.h"
 
 #include "core/entry/entry.h"
 #include "daemon/process_metrics.h"

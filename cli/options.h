@@ -1,7 +1,7 @@
 /* What the operator's commands take from a machine's tercet.conf (see daemon/options.h for the
  * columns). */
-#ifndef TC_TOOLS_CTL_OPTIONS_H
-#define TC_TOOLS_CTL_OPTIONS_H
+#ifndef TC_CLI_OPTIONS_H
+#define TC_CLI_OPTIONS_H
 
 #include "daemon/options.h"
 

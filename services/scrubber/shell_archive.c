@@ -4,7 +4,7 @@
 #include "engine/archive/identity.h"
 #include "objstore/objstore.h"
 #include "scrub/pass/owner.h"
-#include "scrubber/moments/moments.h"
+#include "restore/moments/moments.h"
 
 #include <inttypes.h>
 

@@ -10,7 +10,7 @@
 #include "proto/bytes.h"
 #include "proto/storage.pb-c.h"
 #include "scrub/pass/owner.h"
-#include "scrubber/moments/moments.h"
+#include "restore/moments/moments.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-"""`tercet status` on real daemons. tests/unit/ctl_status has a case for every alert rule."""
+"""`tercet status` on real daemons. tests/unit/cli/status has a case for every alert rule."""
 import json
 import os
 import signal

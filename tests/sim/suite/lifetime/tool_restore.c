@@ -2,8 +2,8 @@
  * node, and the progress file. The simulated command is never interrupted, so its progress stays in
  * memory. */
 #include "base/assert.h"
-#include "cli/restore_place.h"
-#include "cli/restore_state.h"
+#include "cli/recovery/restore_place.h"
+#include "recovery/restore_state.h"
 #include "engine/store/snapshot/import.h"
 #include "sim/suite/wire.h"
 

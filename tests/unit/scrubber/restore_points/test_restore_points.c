@@ -1,5 +1,5 @@
 /* Tests how the latest restore point is computed from node reports and stored in the archive. */
-#include "scrubber/moments/moments.h"
+#include "restore/moments/moments.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

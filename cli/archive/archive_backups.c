@@ -1,0 +1,186 @@
+#include "archive_backups.h"
+
+#include "cli/common/json.h"
+#include "proto/recovery.pb-c.h"
+#include "schema/recovery.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <time.h>
+
+const char *archive_time_text(uint64_t ms, char text[32]) {
+    time_t seconds = (time_t)((ms + 999) / 1000);
+    struct tm tm;
+    if (ms == 0 || gmtime_r(&seconds, &tm) == NULL)
+        return "-";
+    strftime(text, 32, "%Y-%m-%d %H:%M:%S UTC", &tm);
+    return text;
+}
+
+/* ---- reading */
+
+static const char *keep(struct records *records, struct tc_slice text) {
+    char *copy = tc_arena_calloc(&records->arena, text.len + 1, 1);
+    if (copy && text.len > 0)
+        memcpy(copy, text.data, text.len);
+    return copy ? copy : "?";
+}
+
+static const char *backup_state(const Tercet__Pb__BackupRecord *b) {
+    if (b->damage[0])
+        return "DAMAGED";
+    if (b->state == TERCET__PB__BACKUP_STATE__BACKUP_CREATING)
+        return "creating";
+    if (b->plan[0] == 0)
+        return "planning";
+    return b->verified_ms ? "verified" : "untested";
+}
+
+static void add_backup(struct records *records, const struct system_record *r,
+                       struct restorables *list) {
+    Tercet__Pb__BackupRecord *b =
+        tercet__pb__backup_record__unpack(NULL, r->data.len, r->data.data);
+    if (b == NULL)
+        return;
+    if (b->table)
+        list->at[list->count++] =
+            (struct restorable){.table_id = b->table->table_id,
+                                .table = keep(records, tc_slice_str(b->table->name)),
+                                .backup = keep(records, tc_slice_str(b->name)),
+                                .backup_id = keep(records, r->name),
+                                .state = backup_state(b),
+                                .damage = keep(records, tc_slice_str(b->damage)),
+                                .verified_ms = b->verified_ms};
+    tercet__pb__backup_record__free_unpacked(b, NULL);
+}
+
+static void add_check(struct records *records, const struct system_record *r,
+                      struct restorables *list) {
+    Tercet__Pb__WindowCheck *c = tercet__pb__window_check__unpack(NULL, r->data.len, r->data.data);
+    if (c == NULL)
+        return;
+    for (struct restorable *w = list->at; w < list->at + list->count; w++) {
+        if (w->table_id != c->table_id)
+            continue;
+        w->state = c->damage[0] ? "DAMAGED" : "verified";
+        w->damage = keep(records, tc_slice_str(c->damage));
+        w->verified_ms = c->verified_ms;
+    }
+    tercet__pb__window_check__free_unpacked(c, NULL);
+}
+
+static void add_window(struct records *records, const struct system_record *r,
+                       struct restorables *list) {
+    Tercet__Pb__TableDescriptor *d =
+        tercet__pb__table_descriptor__unpack(NULL, r->data.len, r->data.data);
+    if (d == NULL)
+        return;
+    if (d->recovery)
+        list->at[list->count++] = (struct restorable){.table_id = d->table_id,
+                                                      .table = keep(records, r->name),
+                                                      .state = "untested",
+                                                      .damage = ""};
+    tercet__pb__table_descriptor__free_unpacked(d, NULL);
+}
+
+tc_err restorables_read(struct records *records, struct restorables *ret_list) {
+    struct catalog_records backups = {0}, checks = {0};
+    *ret_list = (struct restorables){0};
+    if (!records->open)
+        return TC_EUNAVAILABLE;
+    TC_TRY(catalog_read(&records->catalog, SYSTEM_KIND_BACKUP, &records->arena, &backups));
+    TC_TRY(catalog_read(&records->catalog, SYSTEM_KIND_WINDOW, &records->arena, &checks));
+    ret_list->at = tc_arena_calloc(&records->arena, backups.count + records->tables.count + 1,
+                                   sizeof *ret_list->at);
+    if (ret_list->at == NULL)
+        return TC_ENOMEM;
+    for (size_t i = 0; i < records->tables.count; i++)
+        add_window(records, &records->tables.at[i], ret_list);
+    for (size_t i = 0; i < checks.count; i++)
+        add_check(records, &checks.at[i], ret_list);
+    for (size_t i = 0; i < backups.count; i++)
+        add_backup(records, &backups.at[i], ret_list);
+    return TC_OK;
+}
+
+/* ---- printing */
+
+void restorables_print(const struct restorables *list) {
+    char time[32];
+    if (list->count > 0)
+        printf("\n%-32s %-32s %-24s %-9s %s\n", "TABLE", "BACKUP", "ID", "STATE", "LAST VERIFIED");
+    for (size_t i = 0; i < list->count; i++) {
+        const struct restorable *r = &list->at[i];
+        printf("%-32s %-32s %-24s %-9s %s\n", r->table, r->backup ? r->backup : "(recovery window)",
+               r->backup ? r->backup_id : "-", r->state, archive_time_text(r->verified_ms, time));
+        if (r->damage[0])
+            printf("    %s\n", r->damage);
+    }
+}
+
+static void print_json_result(const struct restorable *r) {
+    printf("\"state\":\"%s\",\"verified_ms\":%" PRIu64 ",\"damage\":", r->state, r->verified_ms);
+    json_text(r->damage);
+    printf("}");
+}
+
+void restorables_print_json(const struct restorables *list, uint64_t table_id) {
+    const struct restorable *window = NULL;
+    const char *comma = "";
+    printf(",\"backups\":[");
+    for (size_t i = 0; i < list->count; i++) {
+        const struct restorable *r = &list->at[i];
+        if (r->table_id != table_id)
+            continue;
+        if (r->backup == NULL) {
+            window = r;
+            continue;
+        }
+        printf("%s{\"name\":", comma);
+        json_text(r->backup);
+        printf(",\"id\":");
+        json_text(r->backup_id);
+        printf(",");
+        print_json_result(r);
+        comma = ",";
+    }
+    printf("],\"recovery_window\":%s", window ? "{" : "null");
+    if (window)
+        print_json_result(window);
+}
+
+/* ---- deleting */
+
+static bool is_being_restored(const struct records *records, const char *id) {
+    for (size_t i = 0; i < records->tables.count; i++)
+        if (schema_is_restoring_from(records->tables.at[i].data, tc_slice_str(id)))
+            return true;
+    return false;
+}
+
+int restorables_delete_backup(struct records *records, const char *arn) {
+    const char *slash = strrchr(arn, '/'), *id = slash ? slash + 1 : arn;
+    struct system_record found = {0};
+    tc_err err = catalog_get(&records->catalog, SYSTEM_KIND_BACKUP, tc_slice_str(id),
+                             &records->arena, &found);
+    if (err == TC_OK && found.version == 0) {
+        fprintf(stderr,
+                "tercet: there is no backup with the id %s; `tercet archive` lists the ids\n", id);
+        return 1;
+    }
+    if (err == TC_OK && is_being_restored(records, id)) {
+        fprintf(
+            stderr,
+            "tercet: a table is being restored from backup %s; try again when that has finished\n",
+            id);
+        return 1;
+    }
+    if (err == TC_OK)
+        err = catalog_delete(&records->catalog, SYSTEM_KIND_BACKUP, found.name, found.version);
+    if (err != TC_OK)
+        fprintf(stderr, "tercet: failed to delete backup %s: %s; try again\n", id,
+                tc_err_text(err));
+    else
+        printf("Deleted backup %s.\n", id);
+    return err == TC_OK ? 0 : 1;
+}

@@ -1,0 +1,36 @@
+/* archive_backups: backups and recovery windows in `tercet archive`, with their last test restore.
+ */
+#ifndef TC_CLI_ARCHIVE_ARCHIVE_BACKUPS_H
+#define TC_CLI_ARCHIVE_ARCHIVE_BACKUPS_H
+
+#include "admin/records.h"
+
+/* A backup, or the recovery window of a table. Texts are borrowed from the records' arena. */
+struct restorable {
+    uint64_t table_id;
+    const char *table;
+    const char *backup; /* NULL: the recovery window */
+    const char *backup_id;
+    const char *state;
+    const char *damage; /* empty: none */
+    uint64_t verified_ms;
+};
+
+struct restorables {
+    struct restorable *at;
+    size_t count;
+};
+
+/* Errors: those of catalog_read. The list lives as long as the records. */
+TC_MUST_USE tc_err restorables_read(struct records *records, struct restorables *ret_list);
+/* Print a table of all of them; nothing if there is none. */
+void restorables_print(const struct restorables *list);
+/* Print the JSON members "recovery_window" and "backups" of one table, each after a comma. */
+void restorables_print_json(const struct restorables *list, uint64_t table_id);
+/* Delete a backup of any type by its ARN or id. Returns the exit status. */
+int restorables_delete_backup(struct records *records, const char *arn);
+
+/* The time in UTC, rounded up to a whole second; "-" for 0. */
+const char *archive_time_text(uint64_t ms, char text[32]);
+
+#endif

@@ -1,0 +1,181 @@
+/* Starting a local cluster. */
+#include "local_lock.h"
+#include "local.h"
+#include "process.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    READY_TIMEOUT_MS = 300000, /* thousands of tables on a busy machine take their time */
+    READY_LOOK_MS = 5000,
+};
+
+static bool ports_free(const struct layout *l) {
+    for (size_t i = 0; i < l->count; i++) {
+        const struct layout_daemon *d = &l->daemons[i];
+        const uint16_t ports[] = {d->rpc_port, d->admin_port, d->http_port};
+        for (int k = 0; k < 3; k++)
+            if (ports[k] != 0 && process_find(l, d) == 0 && process_port_taken(ports[k])) {
+                fprintf(stderr,
+                        "tercet local: port %u (for %s) is taken by another program; choose "
+                        "another range with --port\n",
+                        ports[k], d->node);
+                return false;
+            }
+    }
+    return true;
+}
+
+static int start_one(const struct layout *l, const struct layout_daemon *d) {
+    if (process_find(l, d) != 0)
+        return 0;
+    tc_err err = process_start(l, d);
+    if (err != TC_OK)
+        fprintf(stderr, "tercet local: cannot start %s/tercet-%s: %s\n", l->bin, d->kind,
+                tc_err_text(err));
+    return err == TC_OK ? 0 : 1;
+}
+
+bool local_prepare(const struct layout *l) {
+    char path[LAYOUT_PATH_BYTES_MAX + 64];
+    static const char *const own[] = {"run", "log", "archive"};
+    for (size_t i = 0; i < sizeof own / sizeof own[0]; i++) {
+        snprintf(path, sizeof path, "%s/%s", l->data, own[i]);
+        if (!local_make_dirs(path))
+            return false;
+    }
+    for (size_t i = 0; i < l->count; i++) {
+        snprintf(path, sizeof path, "%s/%s", l->data, l->daemons[i].node);
+        if (!local_make_dirs(path))
+            return false;
+    }
+    return layout_save(l) == TC_OK;
+}
+
+struct start {
+    const struct layout *layout;
+    const struct layout_daemon *daemons;
+    size_t count;
+    char zone; /* 0: any */
+};
+
+static int start_several(void *user) {
+    const struct start *s = user;
+    for (size_t i = 0; i < s->count; i++)
+        if ((s->zone == 0 || s->zone == s->daemons[i].zone) &&
+            start_one(s->layout, &s->daemons[i]) != 0)
+            return 1;
+    return 0;
+}
+
+/* Those that do not run yet. In one session, since sessions wait for each other's turns; or else
+ * one for each zone: one alone would get too little of a busy machine. */
+int local_start(const struct layout *l, const struct layout_daemon *daemons, size_t count) {
+    struct start s = {.layout = l, .daemons = daemons, .count = count};
+    size_t missing = 0;
+    for (size_t i = 0; i < count; i++)
+        missing += process_find(l, &daemons[i]) == 0;
+    int code = missing > 0 ? process_apart(start_several, &s, missing) : 0;
+    if (code != PROCESS_DENIED)
+        return code;
+    code = 0;
+    for (s.zone = 'a'; s.zone <= 'c' && code == 0; s.zone++)
+        code = process_apart(start_several, &s, /* sessions= */ 1);
+    return code;
+}
+
+/* One that has ended by itself, or NULL. */
+static const struct layout_daemon *ended(const struct layout *l) {
+    for (size_t i = 0; i < l->count; i++)
+        if (process_find(l, &l->daemons[i]) == 0)
+            return &l->daemons[i];
+    return NULL;
+}
+
+static bool wait_ready(const struct layout *l) {
+    uint64_t began_ms = process_now_ms(), look_ms = began_ms + READY_LOOK_MS;
+    for (size_t i = 0; i < l->count && !local_foreground_ends();) {
+        const struct layout_daemon *d = &l->daemons[i];
+        if (strcmp(d->kind, "router") != 0 || process_http_ok(d->admin_port, "/readyz")) {
+            i++;
+            continue;
+        }
+        uint64_t now_ms = process_now_ms();
+        const struct layout_daemon *lost = now_ms > look_ms ? ended(l) : NULL;
+        if (lost || now_ms > began_ms + READY_TIMEOUT_MS) {
+            const char *node = lost ? lost->node : d->node;
+            fprintf(stderr, "tercet local: %s %s; its log: %s/log/%s.log\n", node,
+                    lost ? "has ended" : "is not ready", l->data, node);
+            return false;
+        }
+        if (now_ms > look_ms) {
+            look_ms = now_ms + READY_LOOK_MS;
+            fprintf(stderr, "tercet local: %s waits for its storage nodes (%llu s so far)\n",
+                    d->node, (unsigned long long)(now_ms - began_ms) / 1000);
+        }
+        process_sleep_ms(20);
+    }
+    return true;
+}
+
+static void greet(const struct layout *l, uint64_t took_ms) {
+    printf("Tercet is up after %llu ms: %zu daemons in three zones, data in %s\n\n",
+           (unsigned long long)took_ms, l->count, l->data);
+    const char *host = layout_router_host(l);
+    printf("  endpoint     http://%s:%u   (second router: http://%s:%u)\n", host, l->port, host,
+           l->port + 1);
+    printf(
+        "  access key   tercet\n  secret key   tercet-local-secret\n  region       us-east-1\n\n");
+    printf("A first command:\n\n"
+           "  export AWS_ACCESS_KEY_ID=tercet AWS_SECRET_ACCESS_KEY=tercet-local-secret "
+           "AWS_DEFAULT_REGION=us-east-1\n"
+           "  aws dynamodb list-tables --endpoint-url http://%s:%u\n\n"
+           "Daemons: %s/tercet local ps%s\nStop:    %s/tercet local down%s\n",
+           host, l->port, l->bin, hold_data_option(l), l->bin, hold_data_option(l));
+    if (l->listen[0] && strncmp(l->listen, "127.", 4) != 0 && getenv("TERCET_AUTH") == NULL)
+        printf("\nWhoever reaches %s:%u can read and write: the secret above is a public one. With "
+               "TERCET_AUTH=strict and\nTERCET_CREDENTIALS_FILE=FILE (lines KEY:SECRET) only your "
+               "keys are accepted.\n",
+               l->listen, l->port);
+}
+
+/* The cluster has grown: autoadmin, the scrubber and the backup daemon get the storage nodes as
+ * arguments. None of them is on a request's path. */
+static void stop_outdated(const struct layout *l) {
+    for (size_t i = 0; i < l->count; i++) {
+        const struct layout_daemon *d = &l->daemons[i];
+        if (local_stop_stage(d) != 0 || process_find(l, d) == 0 || process_is_current(l, d))
+            continue;
+        TC_IGNORE(process_signal(l, d, SIGTERM));
+        if (process_wait_gone(l, d, DRAIN_TIMEOUT_MS) != TC_OK)
+            fprintf(stderr, "tercet local: %s keeps its old arguments until it is restarted\n",
+                    d->node);
+    }
+}
+
+/* Whoever starts a cluster right after killing it need not wait until all of it is gone. */
+static void let_end(const struct layout *l) {
+    for (size_t i = 0; i < l->count; i++)
+        if (process_is_ending(l, &l->daemons[i]))
+            TC_IGNORE(process_wait_gone(l, &l->daemons[i], DRAIN_TIMEOUT_MS)); /* its port tells */
+}
+
+int local_up(const struct layout *l, bool fresh) {
+    uint64_t started_ms = process_now_ms();
+    if (fresh && !local_begin_anew(l))
+        return 1;
+    let_end(l);
+    if (!ports_free(l))
+        return 1;
+    if (!local_prepare(l)) {
+        fprintf(stderr, "tercet local: cannot write in %s\n", l->data);
+        return 1;
+    }
+    stop_outdated(l);
+    if (local_start(l, l->daemons, l->count) != 0 || !wait_ready(l))
+        return 1;
+    greet(l, process_now_ms() - started_ms);
+    return 0;
+}

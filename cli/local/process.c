@@ -1,0 +1,330 @@
+#include "process.h"
+
+#include "base/assert.h"
+#include "cli/commands.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <sched.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+enum {
+    VARIABLE_BYTES = 64,
+    PATH_BYTES = LAYOUT_PATH_BYTES_MAX + 64,
+    COMMAND_BYTES = 8192,
+    HTTP_BYTES_MAX = 4 << 20,
+};
+
+static void pid_path(const struct layout *l, const struct layout_daemon *d, char *path) {
+    snprintf(path, PATH_BYTES, "%s/run/%s.pid", l->data, d->node);
+}
+
+/* NUL-separated arguments, one more NUL behind them; 0: no such process. */
+static size_t command_line(pid_t pid, char text[COMMAND_BYTES]) {
+    char path[64];
+    snprintf(path, sizeof path, "/proc/%d/cmdline", (int)pid);
+    FILE *f = fopen(path, "r");
+    if (f == NULL)
+        return 0;
+    size_t len = fread(text, 1, COMMAND_BYTES - 1, f);
+    fclose(f);
+    text[len] = '\0';
+    return len;
+}
+
+/* A process that was killed or ends holds its ports and files until it has had its turns, without
+ * a command line for the last part. It is the daemon's if it has the name of one; a zombie holds
+ * nothing. */
+static bool is_ending(pid_t pid) {
+    char path[64], line[256], state = 'Z';
+    unsigned long threads = 0, pending = 0, all = 0;
+    bool named = false;
+    snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
+    FILE *f = fopen(path, "r");
+    if (f == NULL)
+        return false;
+    while (fgets(line, sizeof line, f)) {
+        named |= strncmp(line, "Name:\ttercet-", 13) == 0;
+        if (strncmp(line, "State:\t", 7) == 0)
+            state = line[7];
+        if (strncmp(line, "Threads:\t", 9) == 0)
+            threads = strtoul(line + 9, NULL, 10);
+        if (strncmp(line, "SigPnd:\t", 8) == 0)
+            pending = strtoul(line + 8, NULL, 16);
+        if (strncmp(line, "ShdPnd:\t", 8) == 0)
+            all = strtoul(line + 8, NULL, 16);
+    }
+    fclose(f);
+    char text[COMMAND_BYTES];
+    bool killed = ((pending | all) >> (SIGKILL - 1) & 1) != 0;
+    return named && (state != 'Z' || threads > 1) && (killed || command_line(pid, text) == 0);
+}
+
+/* Our command lines include the daemon's data folder. */
+static bool is_ours(pid_t pid, const struct layout *l, const struct layout_daemon *d) {
+    char text[COMMAND_BYTES], want[PATH_BYTES];
+    snprintf(want, sizeof want, "%s/%s", l->data, d->node);
+    size_t len = command_line(pid, text);
+    for (size_t at = 0; at < len; at += strlen(text + at) + 1)
+        if (strcmp(text + at, want) == 0)
+            return true;
+    return false;
+}
+
+pid_t process_find(const struct layout *l, const struct layout_daemon *d) {
+    char path[PATH_BYTES], text[32] = "";
+    pid_path(l, d, path);
+    FILE *f = fopen(path, "r");
+    if (f == NULL)
+        return 0;
+    char *line = fgets(text, sizeof text, f);
+    fclose(f);
+    long pid = line ? strtol(text, NULL, 10) : 0;
+    if (pid <= 1)
+        return 0;
+    return is_ours((pid_t)pid, l, d) || is_ending((pid_t)pid) ? (pid_t)pid : 0;
+}
+
+bool process_is_ending(const struct layout *l, const struct layout_daemon *d) {
+    pid_t pid = process_find(l, d);
+    return pid != 0 && is_ending(pid);
+}
+
+bool process_is_current(const struct layout *l, const struct layout_daemon *d) {
+    char text[COMMAND_BYTES];
+    pid_t pid = process_find(l, d);
+    size_t len = pid ? command_line(pid, text) : 0;
+    struct layout_args args = {0};
+    layout_args(l, d, &args);
+    bool same = len == args.text.len && memcmp(text, args.text.data, len) == 0;
+    layout_args_deinit(&args);
+    return same;
+}
+
+static tc_err write_pid(const struct layout *l, const struct layout_daemon *d, pid_t pid) {
+    char path[PATH_BYTES];
+    pid_path(l, d, path);
+    FILE *f = fopen(path, "w");
+    if (f == NULL)
+        return TC_EIO;
+    fprintf(f, "%d\n", (int)pid);
+    return fclose(f) == 0 ? TC_OK : TC_EIO;
+}
+
+/* The weight of a session is a nice value, a factor of 1.25 each. The nearest to count. */
+static int nice_of(size_t count) {
+    int nice = 0;
+    for (double weight = 1; weight * 1.118 < (double)count && nice > -20; weight *= 1.25)
+        nice--;
+    return nice;
+}
+
+/* Only the privileged may give a session more than one's weight. */
+static bool weigh(size_t sessions) {
+    for (int tries = 0; tries < 20; tries++) {
+        FILE *f = fopen("/proc/self/autogroup", "w");
+        if (f == NULL)
+            return errno == ENOENT; /* a kernel that does not divide by sessions */
+        fprintf(f, "%d", nice_of(sessions));
+        if (fclose(f) == 0)
+            return true;
+        if (errno != EAGAIN)
+            return false;
+        process_sleep_ms(50); /* it lets one change through in a while, from anybody */
+    }
+    return false;
+}
+
+/* Whom they wake waits until they are done or their time slice is: else each message is handled by
+ * itself, for a switch of threads, although the next one is on its way. What inherits it may choose
+ * otherwise, as the thread that writes the log does. */
+static void take_turns(void) {
+    const struct sched_param none = {0};
+    (void)sched_setscheduler(0, SCHED_BATCH, &none); /* refused: it works as well, for more CPU */
+}
+
+int process_apart(int (*fn)(void *user), void *user, size_t sessions) {
+    (void)fflush(NULL);
+    pid_t child = fork();
+    if (child < 0)
+        return 1;
+    if (child == 0) {
+        sigset_t none;
+        sigemptyset(&none);
+        (void)sigprocmask(SIG_SETMASK, &none, NULL); /* what waits in the foreground blocks some */
+        (void)setsid();
+        take_turns();
+        int code = sessions <= 1 || weigh(sessions) ? fn(user) : PROCESS_DENIED;
+        (void)fflush(NULL);
+        _exit(code);
+    }
+    int status = 0;
+    while (waitpid(child, &status, 0) < 0)
+        if (errno != EINTR)
+            return 1;
+    return WIFEXITED(status) ? WEXITSTATUS(status) : 1;
+}
+
+/* Routers and canaries get the scrubber's address from the environment and not as an option,
+ * because an upgrade that is rolled back starts programs that would reject the option. */
+static void make_environment(const struct layout *l, char *variable, struct tc_buf *ret_list) {
+    const struct layout_daemon *scrubber = layout_find(l, "scrubber-a");
+    TC_ASSERT(scrubber != NULL);
+    snprintf(variable, VARIABLE_BYTES, "TERCET_SCRUBBER=127.0.0.1:%u", scrubber->rpc_port);
+    tc_buf_append(ret_list, (const void *)&variable, sizeof variable);
+    size_t count = 0;
+    while (environ[count])
+        count++;
+    tc_buf_append(ret_list, (const void *)environ, (count + 1) * sizeof environ[0]);
+}
+
+static tc_err spawn(const char *log, char *const argv[], char *const envp[], pid_t *ret_pid) {
+    posix_spawn_file_actions_t files;
+    posix_spawnattr_t attr;
+    posix_spawn_file_actions_init(&files);
+    posix_spawnattr_init(&attr);
+    posix_spawn_file_actions_addopen(&files, 0, "/dev/null", O_RDONLY, 0);
+    posix_spawn_file_actions_addopen(&files, 1, log, O_WRONLY | O_CREAT | O_APPEND, 0644);
+    posix_spawn_file_actions_adddup2(&files, 1, 2);
+    posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETPGROUP); /* one of its own */
+    int rc = posix_spawn(ret_pid, argv[0], &files, &attr, argv, envp);
+    posix_spawn_file_actions_destroy(&files);
+    posix_spawnattr_destroy(&attr);
+    return rc == 0 ? TC_OK : rc == ENOENT ? TC_ENOTFOUND : TC_EIO;
+}
+
+tc_err process_start(const struct layout *l, const struct layout_daemon *d) {
+    struct layout_args args = {0};
+    layout_args(l, d, &args);
+    TC_ASSERT(args.count > 0);
+    char *argv[LAYOUT_ARGS_MAX + 1] = {0};
+    for (size_t i = 0; i < args.count; i++)
+        argv[i] = (char *)(uintptr_t)layout_arg(&args, i);
+    char log[PATH_BYTES];
+    snprintf(log, sizeof log, "%s/log/%s.log", l->data, d->node);
+    pid_t pid = 0;
+    char variable[VARIABLE_BYTES];
+    struct tc_buf environment = {0};
+    make_environment(l, variable, &environment);
+    tc_err err = spawn(log, argv, (char *const *)(void *)environment.data, &pid);
+    tc_buf_deinit(&environment);
+    if (err == TC_OK)
+        err = write_pid(l, d, pid);
+    layout_args_deinit(&args);
+    return err;
+}
+
+tc_err process_signal(const struct layout *l, const struct layout_daemon *d, int sig) {
+    pid_t pid = process_find(l, d);
+    if (pid == 0 || kill(pid, sig) != 0)
+        return TC_ENOTFOUND;
+    return TC_OK;
+}
+
+tc_err process_wait_gone(const struct layout *l, const struct layout_daemon *d,
+                         uint64_t timeout_ms) {
+    uint64_t until_ms = process_now_ms() + timeout_ms;
+    while (process_find(l, d) != 0) {
+        if (process_now_ms() >= until_ms)
+            return TC_ETIMEOUT;
+        process_sleep_ms(20);
+    }
+    return TC_OK;
+}
+
+static int dial(uint16_t port) {
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return -1;
+    struct timeval timeout = {.tv_sec = 1};
+    (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+    struct sockaddr_in at = {.sin_family = AF_INET, .sin_port = htons(port)};
+    at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    if (connect(fd, (struct sockaddr *)&at, sizeof at) != 0) {
+        close(fd);
+        return -1;
+    }
+    return fd;
+}
+
+bool process_port_taken(uint16_t port) {
+    int fd = dial(port);
+    if (fd >= 0)
+        close(fd);
+    return fd >= 0;
+}
+
+bool process_http_get(uint16_t port, const char *path, struct tc_buf *body) {
+    char request[256];
+    int fd = dial(port);
+    tc_buf_clear(body);
+    if (fd < 0)
+        return false;
+    int len = snprintf(request, sizeof request,
+                       "GET %s HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n", path);
+    ssize_t got = write(fd, request, (size_t)len) == len ? 1 : 0;
+    while (got > 0 && body->len < HTTP_BYTES_MAX) {
+        char part[16384];
+        got = read(fd, part, sizeof part);
+        if (got > 0)
+            tc_buf_append(body, part, (size_t)got);
+    }
+    close(fd);
+    tc_buf_append_u8(body, 0);
+    const char *text = (const char *)body->data, *end = strstr(text, "\r\n\r\n");
+    bool ok = end && strncmp(text, "HTTP/1.1 200", 12) == 0;
+    body->len = end ? strlen(end + 4) + 1 : 0;
+    memmove(body->data, end ? end + 4 : text, body->len);
+    return ok;
+}
+
+bool process_http_ok(uint16_t port, const char *path) {
+    struct tc_buf body = {0};
+    bool ok = process_http_get(port, path, &body);
+    tc_buf_deinit(&body);
+    return ok;
+}
+
+bool process_ready(uint16_t port, char ret_says[PROCESS_SAYS_BYTES]) {
+    struct tc_buf body = {0};
+    bool ready = process_http_get(port, "/readyz", &body);
+    const char *text = body.len ? (const char *)body.data : "does not answer";
+    snprintf(ret_says, PROCESS_SAYS_BYTES, "%.*s", (int)strcspn(text, "\r\n"), text);
+    tc_buf_deinit(&body);
+    return ready;
+}
+
+tc_err process_bin(const struct layout *l, const struct layout_daemon *d,
+                   char ret_bin[LAYOUT_PATH_BYTES_MAX]) {
+    char link[64];
+    pid_t pid = process_find(l, d);
+    snprintf(link, sizeof link, "/proc/%d/exe", (int)pid);
+    ssize_t len = pid ? readlink(link, ret_bin, LAYOUT_PATH_BYTES_MAX - 1) : 0;
+    if (len <= 0)
+        return TC_ENOTFOUND;
+    ret_bin[len] = '\0';
+    if (access(ret_bin, X_OK) != 0) /* "... (deleted)" */
+        return TC_ENOTFOUND;
+    *strrchr(ret_bin, '/') = '\0';
+    return TC_OK;
+}
+
+void process_sleep_ms(uint64_t ms) {
+    struct timespec t = {.tv_sec = (time_t)(ms / 1000), .tv_nsec = (long)(ms % 1000) * 1000000};
+    nanosleep(&t, NULL);
+}
+
+uint64_t process_now_ms(void) {
+    struct timespec t;
+    clock_gettime(CLOCK_MONOTONIC, &t);
+    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+}

@@ -1,0 +1,50 @@
+/* certificates: a private certificate authority, and the certificates of each machine, as PEM
+ * files.
+ *
+ *   DIRECTORY/ca.crt        every authority that is trusted: one, or two during a rotation
+ *             ca.key        the key that signs
+ *             ca-next.key   the key of an authority that is trusted and does not sign yet
+ *
+ * Only the calling user can read the files. Failures are reported on standard error.
+ */
+#ifndef TC_CLI_SETUP_CERTIFICATES_H
+#define TC_CLI_SETUP_CERTIFICATES_H
+
+#include "base/err.h"
+
+#include <stdbool.h>
+
+enum {
+    CERTIFICATES_NODE_DAYS = 365,
+};
+
+/* Whose certificate it is. The files are named after it; rpc/role.h describes the roles. */
+enum certificates_holder {
+    CERTIFICATES_NODE, /* unrestricted */
+    CERTIFICATES_ROUTER,
+    CERTIFICATES_MONITOR,
+    CERTIFICATES_HOLDERS,
+};
+
+TC_MUST_USE tc_err certificates_create_authority(const char *directory, const char *cluster);
+/* Write a new key and certificate into TO, for the address or name `host`, and for localhost. */
+TC_MUST_USE tc_err certificates_issue(const char *directory, const char *to, const char *host,
+                                      enum certificates_holder holder);
+bool certificates_exist(const char *machine, enum certificates_holder holder);
+/* Whether the certificate in MACHINE was signed by the authority that signs now. */
+bool certificates_is_current(const char *directory, const char *machine,
+                             enum certificates_holder holder);
+
+enum certificates_rotation {
+    CERTIFICATES_ONE_AUTHORITY,
+    CERTIFICATES_ADDED,    /* both authorities are trusted, and the old one signs */
+    CERTIFICATES_SWITCHED, /* both are trusted, and the new one signs */
+};
+
+enum certificates_rotation certificates_rotation(const char *directory);
+/* The three steps of a rotation, in their order. */
+TC_MUST_USE tc_err certificates_add_authority(const char *directory, const char *cluster);
+TC_MUST_USE tc_err certificates_switch_authority(const char *directory);
+TC_MUST_USE tc_err certificates_drop_old_authorities(const char *directory);
+
+#endif

@@ -1,0 +1,260 @@
+/* `tercet init`: create or change the plan of a cluster, and write the files of its machines. */
+#include "cli/commands.h"
+#include "objstore/credentials.h"
+#include "cli/common/files.h"
+#include "init_steps.h"
+#include "cli/local/local.h"
+#include "transfer/bucket_list.h"
+
+#include <openssl/rand.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+enum {
+    SECRET_CHARS = 40,
+    URL_BYTES_MAX = 960, /* the daemons accept 1024, including the path of the credentials */
+};
+
+static const char usage[] =
+    "usage: tercet init DIRECTORY [ZONE=HOST]... [options]\n"
+    "\n"
+    "Writes a directory for each machine, with its certificate and its tercet.conf, and prints "
+    "the\n"
+    "commands that install and start it. DIRECTORY also holds the key of the certificate "
+    "authority\n"
+    "and the clients' access key, so keep it safe.\n"
+    "\n"
+    "A cluster needs three zones, for the three replicas of each item. HOST is the "
+    "address\n"
+    "or name at which clients and the other machines reach the machine.\n"
+    "\n"
+    "Run the command again to add or remove machines. It keeps your edits and its earlier "
+    "options.\n"
+    "\n"
+    "  --remove HOST            forget a machine that is lost or was drained (`tercet drain`)\n"
+    "  --cluster NAME           daemons of other clusters are rejected (default: tercet)\n"
+    "  --archive URL            s3://BUCKET/PREFIX?endpoint=URL, or dir:PATH on the first machine\n"
+    "                           (default: dir:/var/lib/tercet/archive)\n"
+    "  --s3-credentials FILE    in the format of ~/.aws/credentials, with the profile [default];\n"
+    "                           it is copied to the machines\n"
+    "  --buckets URL            where the buckets of exports and imports are: s3:?endpoint=URL or\n"
+    "                           dir:PATH (default: beside the archive)\n"
+    "  --allowed-buckets LIST   the buckets that exports and imports may use, separated by "
+    "commas,\n"
+    "                           or * for all (default: none on S3, all in a directory)\n"
+    "  --separate-roles         give routers and canaries restricted certificates and keys, as a "
+    "new\n"
+    "                           cluster does; release 3817545 cannot start with them\n"
+    "\n"
+    "Example: tercet init cluster a=10.0.0.1 b=10.0.0.2 c=10.0.0.3\n";
+
+struct arguments {
+    const char *directory, *remove, *cluster, *archive, *s3_credentials, *buckets, *allowed_buckets;
+    const char *machines[PLAN_MACHINES_MAX];
+    size_t machine_count;
+    bool separate_roles;
+};
+
+static bool parse(int argc, char **argv, struct arguments *a) {
+    for (int i = 0; i < argc; i++) {
+        const char *removed = a->remove;
+        if (ctl_option(argc, argv, &i, "--remove", &a->remove)) {
+            if (removed == NULL)
+                continue;
+            fprintf(stderr, "tercet init: remove one machine at a time\n");
+            return false;
+        }
+        if (ctl_option(argc, argv, &i, "--cluster", &a->cluster) ||
+            ctl_option(argc, argv, &i, "--archive", &a->archive) ||
+            ctl_option(argc, argv, &i, "--s3-credentials", &a->s3_credentials) ||
+            ctl_option(argc, argv, &i, "--buckets", &a->buckets) ||
+            ctl_option(argc, argv, &i, "--allowed-buckets", &a->allowed_buckets))
+            continue;
+        if (strcmp(argv[i], "--separate-roles") == 0) {
+            a->separate_roles = true;
+            continue;
+        }
+        if (argv[i][0] == '-' || a->machine_count == PLAN_MACHINES_MAX) {
+            fprintf(stderr, "tercet init: unexpected argument '%s'\n\n%s", argv[i], usage);
+            return false;
+        }
+        if (a->directory == NULL)
+            a->directory = argv[i];
+        else
+            a->machines[a->machine_count++] = argv[i];
+    }
+    if (a->directory == NULL)
+        fputs(usage, stderr);
+    return a->directory != NULL;
+}
+
+static bool require(bool holds, const char *message) {
+    if (!holds)
+        fprintf(stderr, "tercet init: %s\n", message);
+    return holds;
+}
+
+/* The value must survive being written to a configuration file and read again. */
+static bool is_plain(const char *value) {
+    return strlen(value) <= URL_BYTES_MAX && strpbrk(value, "\r\n#\"'") == NULL;
+}
+
+static bool is_url(const char *url, const char *s3_start) {
+    bool is_s3 = strncmp(url, s3_start, strlen(s3_start)) == 0;
+    return is_plain(url) && (is_s3 ? strstr(url, "endpoint=") != NULL
+                                   : strncmp(url, "dir:", 4) == 0 && url[4] != '\0');
+}
+
+static bool check_options(const struct arguments *a) {
+    return require(!a->cluster || plan_is_name(a->cluster, PLAN_NAME_BYTES - 1),
+                   "--cluster takes letters, digits and - . _") &&
+           require(!a->archive || is_url(a->archive, "s3://"),
+                   "--archive must be s3://BUCKET/PREFIX?endpoint=URL or dir:PATH") &&
+           require(!a->buckets || is_url(a->buckets, "s3:?"),
+                   "--buckets must be s3:?endpoint=URL or dir:PATH") &&
+           require(!a->allowed_buckets || (is_plain(a->allowed_buckets) &&
+                                           transfer_bucket_list_is_valid(a->allowed_buckets)),
+                   "--allowed-buckets takes * or S3 bucket names, separated by commas");
+}
+
+/* The services' sandbox (ProtectHome, ProtectSystem) makes these read-only. */
+static void warn_of_unwritable(const char *option, const char *url) {
+    static const char *const protected[] = {"/home/", "/root/", "/usr/", "/etc/", "/boot/"};
+    if (url == NULL || plan_is_s3(url))
+        return;
+    const char *path = url + strlen("dir:");
+    bool is_unwritable = path[0] != '/';
+    for (size_t i = 0; i < sizeof protected / sizeof protected[0]; i++)
+        is_unwritable |= strncmp(path, protected[i], strlen(protected[i])) == 0;
+    if (is_unwritable)
+        fprintf(stderr,
+                "tercet init: warning: the services cannot write to %s. Give %s an absolute "
+                "path,\nsuch as one below /srv or /var/lib/tercet.\n\n",
+                path, option);
+}
+
+static void warn_of_changes(const struct arguments *a, const struct plan *existing) {
+    if (a->cluster && strcmp(a->cluster, existing->cluster) != 0)
+        fprintf(stderr,
+                "tercet init: warning: daemons of the cluster '%s' reject those of '%s', so it "
+                "cannot be renamed\nwhile it serves. Stop all daemons before you start one with "
+                "the new name.\n\n",
+                existing->cluster, a->cluster);
+    if (a->archive && strcmp(a->archive, existing->archive) != 0)
+        fprintf(stderr,
+                "tercet init: warning: the archive is not moved. Unless the new URL leads to "
+                "the same objects, stop the\narchivers and copy them first, or the cluster loses "
+                "its backups.\n\n");
+}
+
+static void set_buckets(const struct arguments *a, bool is_new_cluster, struct plan *p) {
+    bool had_buckets = p->buckets[0] != '\0', was_s3 = plan_is_s3(p->buckets);
+    const char *query = plan_is_s3(p->archive) ? strchr(p->archive, '?') : NULL;
+    if (a->buckets)
+        snprintf(p->buckets, sizeof p->buckets, "%s", a->buckets);
+    else if (is_new_cluster && query)
+        snprintf(p->buckets, sizeof p->buckets, "s3:%.1000s", query);
+    else if (is_new_cluster)
+        snprintf(p->buckets, sizeof p->buckets, "dir:/var/lib/tercet/scrubber/buckets");
+    if (a->allowed_buckets)
+        snprintf(p->allowed_buckets, sizeof p->allowed_buckets, "%s", a->allowed_buckets);
+    else if (!had_buckets || was_s3 != plan_is_s3(p->buckets))
+        snprintf(p->allowed_buckets, sizeof p->allowed_buckets, plan_is_s3(p->buckets) ? "" : "*");
+}
+
+static bool change_plan(const struct arguments *a, struct plan *p) {
+    bool is_new_cluster = p->count == 0;
+    if (a->remove && !plan_remove(p, a->remove))
+        return false;
+    for (size_t i = 0; i < a->machine_count; i++)
+        if (!plan_add(p, a->machines[i]))
+            return false;
+    warn_of_unwritable("--archive", a->archive);
+    warn_of_unwritable("--buckets", a->buckets);
+    if (!is_new_cluster)
+        warn_of_changes(a, p);
+    if (a->cluster)
+        snprintf(p->cluster, sizeof p->cluster, "%s", a->cluster);
+    if (a->archive)
+        snprintf(p->archive, sizeof p->archive, "%s", a->archive);
+    set_buckets(a, is_new_cluster, p);
+    return require(!a->allowed_buckets || p->buckets[0], "--allowed-buckets needs --buckets") &&
+           require(plan_zone_count(p) >= PLAN_ZONES_MIN,
+                   "name machines in three zones at least, like a=10.0.0.1 b=10.0.0.2 c=10.0.0.3, "
+                   "because no two replicas of an item share a zone");
+}
+
+/* Only the one profile is copied, because the file may also hold a person's other keys. */
+static bool store_s3_credentials(const char *path, struct plan *p) {
+    static struct archive_key key;
+    struct tc_buf text = {0};
+    tc_err err = files_read(path[0] == '/' ? "" : ".", path, &text);
+    bool done = err == TC_OK && archive_credentials_parse(tc_buf_slice(&text), "default", &key);
+    if (!done)
+        fprintf(stderr,
+                "tercet init: %s must be a UTF-8 file with the profile [default], which sets "
+                "aws_access_key_id and aws_secret_access_key\n",
+                path);
+    tc_buf_clear(&text);
+    tc_buf_printf(&text, "[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n", key.id,
+                  key.secret);
+    if (key.token[0])
+        tc_buf_printf(&text, "aws_session_token = %s\n", key.token);
+    done = done && require(local_make_dirs(p->directory), "cannot create the directory") &&
+           files_replace(p->directory, "s3-credentials", tc_buf_slice(&text), NULL) == TC_OK;
+    tc_buf_deinit(&text);
+    p->has_s3_credentials = true;
+    return done;
+}
+
+/* Write the prefix and `count` random characters, unless the key exists. */
+static bool make_key(char *key, const char *prefix, size_t count) {
+    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
+    unsigned char bytes[SECRET_CHARS];
+    if (key[0])
+        return true;
+    if (!require(RAND_bytes(bytes, sizeof bytes) == 1, "OpenSSL has no random numbers"))
+        return false;
+    char *end = stpcpy(key, prefix);
+    for (size_t i = 0; i < count; i++)
+        end[i] = digits[bytes[i] % 32];
+    return true;
+}
+
+static bool make_keys(struct plan *p, bool with_roles) {
+    return make_key(p->access_key, "TERCET", 14) && make_key(p->secret_key, "", SECRET_CHARS) &&
+           (!with_roles || make_key(p->canary_secret_key, "", SECRET_CHARS));
+}
+
+/* The plan is saved last, so that the same command can be repeated after a failure. */
+static bool write_all(const struct plan *previous, const struct plan *p) {
+    struct init_machine machines[PLAN_MACHINES_MAX] = {{0}};
+    bool done = init_files_write(previous, p, machines) == TC_OK && plan_save(p);
+    if (done)
+        init_steps_print(p, machines);
+    for (size_t i = 0; i < p->count; i++) {
+        config_text_deinit(&machines[i].before);
+        config_text_deinit(&machines[i].after);
+    }
+    return done;
+}
+
+int ctl_init(int argc, char **argv) {
+    static struct plan previous, p;
+    struct arguments a = {0};
+    if (ctl_help_asked(argc, argv)) {
+        fputs(usage, stdout);
+        return 0;
+    }
+    if (!parse(argc, argv, &a) || !check_options(&a) || !plan_load(a.directory, &previous))
+        return 2;
+    p = previous;
+    if (!change_plan(&a, &p))
+        return 2;
+    (void)umask(077); /* the directories hold secrets */
+    if (a.s3_credentials && !store_s3_credentials(a.s3_credentials, &p))
+        return 2;
+    return make_keys(&p, a.separate_roles || previous.count == 0) && write_all(&previous, &p) ? 0
+                                                                                              : 1;
+}

@@ -1,0 +1,28 @@
+/* init_files: write the directory of each machine, and keep what the operator has edited there.
+ *
+ *   DIRECTORY/HOST/tercet.conf     merged with the edits (config_text.h)
+ *                  credentials     the clients' access keys; written once
+ *                  node.crt, node.key, ca.crt, s3-credentials
+ *                  daemons         every daemon of the cluster, for `tercet status`
+ *   DIRECTORY/.generated/HOST      the tercet.conf of the last run without edits
+ */
+#ifndef TC_CLI_SETUP_INIT_FILES_H
+#define TC_CLI_SETUP_INIT_FILES_H
+
+#include "base/err.h"
+#include "cli/common/config_text.h"
+#include "plan.h"
+
+/* What `tercet init` has written for one machine. */
+struct init_machine {
+    bool is_new;
+    struct config_text before; /* its tercet.conf; empty if there was none */
+    struct config_text after;
+};
+
+/* previous: the plan of the last run. ret_machines: one zeroed element per machine of p; the caller
+ * deinitialises their texts, also after a failure. Failures are reported on standard error. */
+TC_MUST_USE tc_err init_files_write(const struct plan *previous, const struct plan *p,
+                                    struct init_machine *ret_machines);
+
+#endif

@@ -1,0 +1,268 @@
+/* `tercet availability`: the share of successful requests by table, from the archive. */
+#include "availability/tally/tally.h"
+#include "admin/cluster.h"
+#include "cli/commands.h"
+#include "env/posix/posix.h"
+#include "proto/bytes.h"
+#include "rpc/unary.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+enum {
+    DAYS_DEFAULT = 7,
+    DAYS_MAX = 3660,
+    READ_MS = 300000,
+    STRIP_CHARS = 48,
+};
+
+static const char usage[] =
+    "usage: tercet availability [TABLE] [--days N] [options]\n"
+    "\n"
+    "Shows the share of requests that succeeded, averaged over the five-minute windows that had\n"
+    "requests, as routers and canaries counted them. The objective is 99.99 %. With a table, it\n"
+    "shows each day, and each window that missed the objective. Times are in UTC.\n"
+    "\n"
+    "  --days N          today and the days before it (default: 7)\n";
+
+struct summary {
+    uint64_t requests, failed, windows, missed_windows;
+    double failed_shares; /* summed over the windows */
+};
+
+static bool misses_objective(const Tercet__Pb__AvailabilityWindow *w) {
+    return availability_failed_ppm((struct availability_count){w->requests, w->failed}) >
+           AVAILABILITY_FAILED_PPM_MAX;
+}
+
+static void summary_add(struct summary *s, const Tercet__Pb__AvailabilityRow *row) {
+    s->requests += row->clean_requests;
+    s->windows += row->clean_windows + row->n_windows;
+    for (size_t i = 0; i < row->n_windows; i++) {
+        const Tercet__Pb__AvailabilityWindow *w = row->windows[i];
+        s->requests += w->requests;
+        s->failed += w->failed;
+        s->missed_windows += misses_objective(w);
+        s->failed_shares += (double)w->failed / (double)w->requests;
+    }
+}
+
+static double summary_percent(const struct summary *s) {
+    return s->windows ? 100 - 100 * s->failed_shares / (double)s->windows : 100;
+}
+
+/* Rounded down, so that a failure never shows as 100 %. */
+static void summary_print(const struct summary *s) {
+    double percent = (double)(uint64_t)(summary_percent(s) * 1e4) / 1e4;
+    printf("%10.4f %% %14" PRIu64 " %10" PRIu64 " %8" PRIu64, percent, s->requests, s->failed,
+           s->missed_windows);
+}
+
+#define SUMMARY_HEAD "AVAILABILITY       REQUESTS     FAILED   MISSED"
+
+/* The start of a window as 2026-01-31T23:55:00Z; its first 10 characters are the day. */
+static const char *time_text(uint32_t day, uint32_t window, char to[32]) {
+    time_t at = (time_t)day * 86400 + (time_t)window * AVAILABILITY_WINDOW_S;
+    struct tm tm;
+    return gmtime_r(&at, &tm) && strftime(to, 32, "%FT%TZ", &tm) ? to : "?";
+}
+
+/* ---- rows of all days, sorted by table, source and day */
+
+struct entry {
+    uint32_t day;
+    const Tercet__Pb__AvailabilityRow *row;
+};
+
+static int compare_rows(const struct entry *a, const struct entry *b) {
+    int order = strcmp(a->row->table, b->row->table);
+    return order != 0 ? order : strcmp(b->row->source, a->row->source);
+}
+
+static int compare_entries(const void *a, const void *b) {
+    const struct entry *x = a, *y = b;
+    int order = compare_rows(x, y);
+    return order != 0 ? order : (x->day > y->day) - (x->day < y->day);
+}
+
+static void print_tables(const struct entry *entries, size_t count) {
+    printf(SUMMARY_HEAD "  SOURCE  TABLE\n");
+    struct summary s = {0};
+    for (size_t i = 0; i < count; i++) {
+        summary_add(&s, entries[i].row);
+        if (i + 1 < count && compare_rows(&entries[i], &entries[i + 1]) == 0)
+            continue;
+        summary_print(&s);
+        printf("  %-6s  %s\n", entries[i].row->source, entries[i].row->table);
+        s = (struct summary){0};
+    }
+    printf("\nMISSED is the number of five-minute windows below 99.99 %%. `tercet availability "
+           "TABLE` lists them.\n");
+}
+
+static void print_day(const struct entry *e) {
+    char date[32], strip[STRIP_CHARS + 1] = "";
+    struct summary s = {0};
+    memset(strip, '.', STRIP_CHARS);
+    for (size_t i = 0; i < e->row->n_windows; i++)
+        if (misses_objective(e->row->windows[i]))
+            strip[e->row->windows[i]->number * STRIP_CHARS / AVAILABILITY_DAY_WINDOWS] = '#';
+    summary_add(&s, e->row);
+    printf("%.10s  %-6s  ", time_text(e->day, 0, date), e->row->source);
+    summary_print(&s);
+    printf("  %s\n", strip);
+}
+
+static void print_days(const struct entry *entries, size_t count) {
+    printf("DAY         SOURCE  " SUMMARY_HEAD "  0h          6h          12h         18h\n");
+    for (size_t i = 0; i < count; i++)
+        print_day(&entries[i]);
+    const char *title = "\nWindows below 99.99 %:\n";
+    for (const struct entry *e = entries; e < entries + count; e++)
+        for (size_t i = 0; i < e->row->n_windows; i++) {
+            const Tercet__Pb__AvailabilityWindow *w = e->row->windows[i];
+            char start[32];
+            if (!misses_objective(w))
+                continue;
+            printf("%s%s  %-6s  %" PRIu64 " of %" PRIu64 " requests failed\n", title,
+                   time_text(e->day, w->number, start), e->row->source, w->failed, w->requests);
+            title = "";
+        }
+}
+
+/* availability_unpack has checked that the names need no escaping. */
+static void print_json(const struct entry *entries, size_t count) {
+    char text[32];
+    printf("[");
+    for (const struct entry *e = entries; e < entries + count; e++) {
+        struct summary s = {0};
+        summary_add(&s, e->row);
+        printf(
+            "%s{\"table\":\"%s\",\"source\":\"%s\",\"day\":\"%.10s\",\"availability_percent\":%.8f,"
+            "\"requests\":%" PRIu64 ",\"failed\":%" PRIu64 ",\"windows\":%" PRIu64
+            ",\"missed_windows\":%" PRIu64 ",\"windows_with_failures\":[",
+            e == entries ? "" : ",\n", e->row->table, e->row->source, time_text(e->day, 0, text),
+            summary_percent(&s), s.requests, s.failed, s.windows, s.missed_windows);
+        for (size_t i = 0; i < e->row->n_windows; i++) {
+            const Tercet__Pb__AvailabilityWindow *w = e->row->windows[i];
+            printf("%s{\"start\":\"%s\",\"requests\":%" PRIu64 ",\"failed\":%" PRIu64 "}",
+                   i ? "," : "", time_text(e->day, w->number, text), w->requests, w->failed);
+        }
+        printf("]}");
+    }
+    printf("]\n");
+}
+
+static void print(Tercet__Pb__AvailabilityDay *const *days, size_t day_count, const char *table,
+                  bool json) {
+    struct tc_buf list = {0};
+    for (size_t i = 0; i < day_count; i++)
+        for (size_t k = 0; days[i] && k < days[i]->n_rows; k++)
+            if (table == NULL || strcmp(table, days[i]->rows[k]->table) == 0)
+                tc_buf_append(&list, &(struct entry){days[i]->day, days[i]->rows[k]},
+                              sizeof(struct entry));
+    struct entry *entries = (struct entry *)(void *)list.data;
+    size_t count = list.len / sizeof *entries;
+    if (count > 0)
+        qsort(entries, count, sizeof *entries, compare_entries);
+    if (json)
+        print_json(entries, count);
+    else if (count == 0 && table)
+        printf("No requests to a table '%s' were recorded in these days. `tercet availability` "
+               "lists the tables that have some.\n",
+               table);
+    else if (count == 0)
+        printf("No requests were recorded in these days. Routers and canaries report once a "
+               "minute, if they have the option --scrubber.\n");
+    else if (table)
+        print_days(entries, count);
+    else
+        print_tables(entries, count);
+    tc_buf_deinit(&list);
+}
+
+/* ---- reading */
+
+static tc_err read_day(const struct cluster *c, uint32_t day,
+                       Tercet__Pb__AvailabilityDay **ret_day) {
+    Tercet__Pb__AvailabilityRequest request = TERCET__PB__AVAILABILITY_REQUEST__INIT;
+    struct tc_buf packed = {0}, reply = {0};
+    char text[32];
+    const char *date = time_text(day, 0, text);
+    request.day = day;
+    proto_append(&packed, &request.base);
+    tc_err err = rpc_unary_wait(c->rpc, c->scrubber, AVAILABILITY_READ_METHOD,
+                                tc_buf_slice(&packed), READ_MS, &reply);
+    if (err == TC_OK && (*ret_day = availability_unpack(tc_buf_slice(&reply), day)) == NULL)
+        err = TC_ECORRUPT;
+    if (err == TC_ECORRUPT || (err == TC_OK && (*ret_day)->damaged_reports > 0)) {
+        fprintf(stderr, "tercet availability: records of %.10s are damaged and are left out\n",
+                date);
+        err = TC_ECORRUPT;
+    } else if (err != TC_OK) {
+        struct tc_slice why = reply.len > 0            ? tc_buf_slice(&reply)
+                              : err == TC_ENOTFOUND    ? TC_SLICE_LIT("it has no --archive")
+                              : err == TC_EUNSUPPORTED ? TC_SLICE_LIT("it needs to be upgraded")
+                                                       : tc_slice_str(tc_err_text(err));
+        fprintf(stderr, "tercet availability: the scrubber at %s cannot read %.10s: %.*s\n",
+                c->scrubber, date, TC_SLICE_ARGS(why));
+    }
+    tc_buf_deinit(&packed);
+    tc_buf_deinit(&reply);
+    return err;
+}
+
+static int run(const struct cluster *c, const char *table, size_t day_count) {
+    static Tercet__Pb__AvailabilityDay *days[DAYS_MAX];
+    uint32_t today = (uint32_t)(posix_wall_ms() / 86400000);
+    bool is_damaged = false, is_readable = true;
+    for (size_t i = 0; i < day_count && is_readable; i++) {
+        if (isatty(STDERR_FILENO))
+            fprintf(stderr, "reading day %zu of %zu\r", i + 1, day_count);
+        tc_err err = read_day(c, today - (uint32_t)i, &days[i]);
+        is_damaged = is_damaged || err == TC_ECORRUPT;
+        is_readable = err == TC_OK || err == TC_ECORRUPT;
+    }
+    if (isatty(STDERR_FILENO))
+        fputs("\033[K", stderr);
+    if (is_readable)
+        print(days, day_count, table, c->json);
+    for (size_t i = 0; i < day_count; i++)
+        if (days[i])
+            tercet__pb__availability_day__free_unpacked(days[i], NULL);
+    return is_readable && !is_damaged ? 0 : 1;
+}
+
+int ctl_availability(int argc, char **argv) {
+    struct cluster c;
+    const char *table = NULL, *days = NULL;
+    if (ctl_help_asked(argc, argv)) {
+        printf("%s%s", usage, cluster_help);
+        return 0;
+    }
+    if (!cluster_open(&c, &argc, argv))
+        return 1;
+    bool is_valid = true;
+    for (int i = 0; i < argc && is_valid; i++) {
+        if (ctl_option(argc, argv, &i, "--days", &days))
+            continue;
+        is_valid = table == NULL && strncmp(argv[i], "--", 2) != 0;
+        table = argv[i];
+    }
+    uint64_t day_count = days ? ctl_group_id(days) : DAYS_DEFAULT;
+    int code = 2;
+    cluster_choose_scrubber(&c);
+    if (!is_valid)
+        fprintf(stderr, "%s%s", usage, cluster_help);
+    else if (day_count == 0 || day_count > DAYS_MAX)
+        fprintf(stderr, "tercet availability: --days takes a number from 1 to %d\n", DAYS_MAX);
+    else if (c.scrubber[0] == '\0')
+        fprintf(stderr, "tercet availability: name a scrubber with --scrubber HOST:PORT\n");
+    else
+        code = run(&c, table, day_count);
+    cluster_close(&c);
+    return code;
+}

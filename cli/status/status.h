@@ -1,0 +1,88 @@
+/* status: what the files of `tercet status` share.
+ *
+ *   status_gather.c   finds the daemons and asks each one for its report (proto/health.proto)
+ *   status_checks.c   turns the reports into findings; it does no I/O
+ *   status_rules.c    the checks that need only one daemon's report
+ *   status_print.c    prints the summary and the findings, as text or JSON
+ */
+#ifndef TC_CLI_STATUS_STATUS_H
+#define TC_CLI_STATUS_STATUS_H
+
+#include "base/err.h"
+#include "proto/health.pb-c.h"
+
+#include <stdbool.h>
+
+enum {
+    STATUS_DAEMONS_MAX = 512,
+    STATUS_NAME_BYTES = 129,
+    STATUS_TEXT_BYTES = 512,
+};
+
+struct status_daemon {
+    char role[STATUS_NAME_BYTES]; /* "storage" */
+    char node[STATUS_NAME_BYTES]; /* the address, if the name is unknown */
+    char zone[STATUS_NAME_BYTES]; /* may be empty */
+    char address[300];
+    tc_err err;                      /* why there is no report */
+    Tercet__Pb__HealthReply *report; /* NULL: it did not respond */
+};
+
+/* What to do about a finding. alert is the rule of docs/alerts that covers it, or "". */
+struct status_advice {
+    const char *alert;
+    const char *action;
+    const char *runbook; /* a path in the repository */
+};
+
+struct status_finding {
+    bool is_problem; /* otherwise a warning, which leaves the exit status 0 */
+    struct status_advice advice;
+    char text[STATUS_TEXT_BYTES];
+};
+
+struct status {
+    const char *cluster;
+    bool is_local;    /* started by `tercet local up` */
+    bool is_complete; /* daemons has every role, and not only the storage nodes */
+    double now_s;     /* Unix time */
+    struct status_daemon daemons[STATUS_DAEMONS_MAX];
+    size_t daemon_count;
+    /* Problems in the order of likely causes first, and then warnings. */
+    struct status_finding *findings;
+    size_t finding_count;
+};
+
+/* All roles, in the order in which they are shown; NULL ends the list. */
+extern const char *const status_roles[];
+
+struct cluster;
+
+/* Blocks for a few seconds at most. False: the list of daemons is unusable, which was reported. */
+bool status_gather(const struct cluster *c, struct status *ret_status);
+void status_check(struct status *s);
+void status_check_reports(struct status *s);
+void status_print(const struct status *s, bool json);
+void status_deinit(struct status *s);
+
+void status_add(struct status *s, bool is_problem, const struct status_advice *advice,
+                const char *format, ...) __attribute__((format(printf, 4, 5)));
+size_t status_problem_count(const struct status *s);
+
+struct status_count {
+    size_t expected, responding, ready;
+};
+/* zone NULL: in all zones. */
+struct status_count status_count(const struct status *s, const char *role, const char *zone);
+
+/* One metric over all daemons that report it. Everything is zero if none does. */
+struct status_range {
+    size_t count;
+    double min, max, sum;
+    const char *max_node;
+};
+struct status_range status_range(const struct status *s, const char *metric);
+/* Unix time at which the daemon's first certificate expires; 0: it has none. */
+double status_certificate_end_s(const struct status_daemon *d);
+
+#endif

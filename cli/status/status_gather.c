@@ -1,0 +1,190 @@
+#include "status.h"
+
+#include "admin/cluster.h"
+#include "daemon/config_line.h"
+#include "daemon/discovery.h"
+#include "daemon/rpc/health.h"
+#include "env/posix/posix.h"
+#include "cli/common/files.h"
+#include "rpc/unary.h"
+
+#include <stdio.h>
+
+/* ---- which daemons there should be */
+
+static struct status_daemon *add(struct status *s, const char *role, const char *node,
+                                 const char *zone, const char *address) {
+    if (s->daemon_count == STATUS_DAEMONS_MAX) {
+        fprintf(stderr, "tercet status: there are more than %d daemons\n", STATUS_DAEMONS_MAX);
+        return NULL;
+    }
+    struct status_daemon *d = &s->daemons[s->daemon_count++];
+    *d = (struct status_daemon){.err = TC_OK};
+    snprintf(d->role, sizeof d->role, "%s", role);
+    snprintf(d->node, sizeof d->node, "%s", node);
+    snprintf(d->zone, sizeof d->zone, "%s", zone);
+    snprintf(d->address, sizeof d->address, "%s", address);
+    return d;
+}
+
+static bool add_local(struct status *s, const char *directory) {
+    struct layout l = {0};
+    snprintf(l.data, sizeof l.data, "%s", directory);
+    s->is_local = s->is_complete = layout_load(&l) == TC_OK;
+    for (size_t i = 0; i < l.count; i++) {
+        char address[32], zone[] = {l.daemons[i].zone, '\0'};
+        snprintf(address, sizeof address, "127.0.0.1:%u", l.daemons[i].rpc_port);
+        if (add(s, l.daemons[i].kind, l.daemons[i].node, zone, address) == NULL)
+            return false;
+    }
+    return true;
+}
+
+/* Add every instance behind a "dns+" name. A service without any is added under its name, so that
+ * it is reported as down, unless it is optional. */
+static bool add_instances(struct status *s, const struct status_daemon *service, bool is_optional) {
+    const char *name = daemon_discovery_name(service->address);
+    struct daemon_discovered found = {0};
+    tc_err err = daemon_discovery_resolve(name, &found, /* ret_why= */ NULL);
+    if (err == TC_ENOTFOUND)
+        return is_optional || add(s, service->role, service->node, service->zone, name) != NULL;
+    if (err != TC_OK)
+        fprintf(stderr, "tercet status: %s has more than %d addresses\n", name, DAEMON_ADDRS_MAX);
+    for (size_t i = 0; i < found.count; i++)
+        if (add(s, service->role, service->node, service->zone, found.addresses[i]) == NULL)
+            return false;
+    return err == TC_OK;
+}
+
+static bool add_line(struct status *s, const char *directory, const char *text, size_t len) {
+    char line[1024], flag[16] = "";
+    struct status_daemon d = {0};
+    snprintf(line, sizeof line, "%.*s", (int)len, text);
+    line[strcspn(line, "#")] = '\0';
+    int fields =
+        sscanf(line, "%128s %128s %128s %299s %15s", d.role, d.node, d.zone, d.address, flag);
+    if (fields >= 4 && daemon_discovery_name(d.address))
+        return add_instances(s, &d, /* is_optional= */ strcmp(flag, "optional") == 0);
+    if (fields >= 4)
+        return add(s, d.role, d.node, d.zone, d.address) != NULL;
+    if (fields > 0)
+        fprintf(stderr,
+                "tercet status: %s/daemons: expected ROLE NODE ZONE HOST:PORT, not '%.*s'\n",
+                directory, (int)strcspn(line, "\r\n"), line);
+    return fields <= 0;
+}
+
+/* The file `daemons` lies beside the configuration file. */
+static bool add_listed(struct status *s, const char *config) {
+    char directory[FILES_PATH_BYTES / 2] = ".";
+    const char *slash = strrchr(config, '/');
+    struct tc_buf file = {0};
+    if (slash)
+        snprintf(directory, sizeof directory, "%.*s", (int)(slash - config), config);
+    tc_err err = files_read(directory, "daemons", &file);
+    if (err == TC_OK)
+        err = files_check_text(directory, "daemons", &file);
+    bool usable = err == TC_OK || err == TC_ENOTFOUND;
+    const char *text = files_text(&file);
+    text += daemon_config_bom_bytes(text);
+    for (size_t len; usable && *text; text += len) {
+        len = daemon_config_line_bytes(text);
+        usable = add_line(s, directory, text, len);
+    }
+    s->is_complete = err == TC_OK;
+    tc_buf_deinit(&file);
+    return usable;
+}
+
+/* The cluster's directory may know storage nodes that the list lacks. */
+static bool add_discovered(struct status *s, const struct cluster *c) {
+    for (size_t i = 0; i < c->storage_count; i++) {
+        bool is_listed = false;
+        for (size_t k = 0; k < s->daemon_count && !is_listed; k++)
+            is_listed = strcmp(s->daemons[k].address, c->storage[i]) == 0;
+        if (!is_listed && add(s, "storage", c->storage[i], "", c->storage[i]) == NULL)
+            return false;
+    }
+    return true;
+}
+
+/* ---- their reports */
+
+struct round {
+    pthread_mutex_t lock;
+    pthread_cond_t answered;
+    size_t pending;
+    struct question {
+        struct round *round;
+        struct status_daemon *daemon;
+    } questions[STATUS_DAEMONS_MAX];
+};
+
+static void take_report(void *user, const struct rpc_reply *reply) {
+    const struct question *q = user;
+    struct status_daemon *d = q->daemon;
+    if (reply->err == TC_OK)
+        d->report = tercet__pb__health_reply__unpack(NULL, reply->payload.len, reply->payload.data);
+    d->err = reply->err == TC_OK && d->report == NULL ? TC_ECORRUPT : reply->err;
+    pthread_mutex_lock(&q->round->lock);
+    q->round->pending--;
+    pthread_cond_signal(&q->round->answered);
+    pthread_mutex_unlock(&q->round->lock);
+}
+
+/* All at once, so that unreachable machines cost one deadline together. */
+static void ask_all(struct rpc *rpc, struct status *s) {
+    struct round r = {.lock = PTHREAD_MUTEX_INITIALIZER,
+                      .answered = PTHREAD_COND_INITIALIZER,
+                      .pending = s->daemon_count};
+    for (size_t i = 0; i < s->daemon_count; i++) {
+        r.questions[i] = (struct question){&r, &s->daemons[i]};
+        tc_err err = rpc_unary(rpc, s->daemons[i].address, DAEMON_HEALTH_METHOD, TC_SLICE_EMPTY,
+                               CLUSTER_DEADLINE_MS, take_report, &r.questions[i]);
+        if (err != TC_OK)
+            take_report(&r.questions[i], &(struct rpc_reply){.err = err});
+    }
+    pthread_mutex_lock(&r.lock);
+    while (r.pending > 0)
+        pthread_cond_wait(&r.answered, &r.lock);
+    pthread_mutex_unlock(&r.lock);
+}
+
+static bool has_reported(const struct status *s, size_t count, const Tercet__Pb__HealthReply *r) {
+    for (size_t i = 0; i < count; i++)
+        if (s->daemons[i].report && strcmp(s->daemons[i].report->node, r->node) == 0 &&
+            strcmp(s->daemons[i].report->daemon, r->daemon) == 0)
+            return true;
+    return false;
+}
+
+/* A storage node has an address for each of its stores, and a host may have several names. */
+static void name_and_deduplicate(struct status *s) {
+    size_t kept = 0;
+    for (size_t i = 0; i < s->daemon_count; i++) {
+        struct status_daemon *d = &s->daemons[i];
+        if (d->report && has_reported(s, kept, d->report)) {
+            tercet__pb__health_reply__free_unpacked(d->report, NULL);
+            continue;
+        }
+        if (d->report) {
+            snprintf(d->role, sizeof d->role, "%s", d->report->daemon);
+            snprintf(d->node, sizeof d->node, "%s", d->report->node);
+            snprintf(d->zone, sizeof d->zone, "%s", d->report->zone);
+        }
+        memmove(&s->daemons[kept++], d, sizeof *d);
+    }
+    s->daemon_count = kept;
+}
+
+bool status_gather(const struct cluster *c, struct status *ret_status) {
+    struct status *s = ret_status;
+    s->cluster = c->name;
+    if ((c->local_directory[0] && !add_local(s, c->local_directory)) ||
+        (c->config && !add_listed(s, c->config)) || !add_discovered(s, c))
+        return false;
+    ask_all(c->rpc, s);
+    name_and_deduplicate(s);
+    s->now_s = (double)posix_wall_ms() / 1000;
+    return true;
+}

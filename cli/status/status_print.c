@@ -1,0 +1,238 @@
+#include "status.h"
+
+#include "cli/common/json.h"
+#include "cli/common/samples.h"
+
+#include <math.h>
+#include <stdio.h>
+
+enum {
+    FINDINGS_SHOWN_MAX = 12, /* as text, so that the output fits on a screen */
+};
+
+/* The figures of the summary. NAN: no daemon that knows the figure has responded. */
+struct summary {
+    double leaderless_replicas, short_groups, led_groups;
+    double restore_point_age_s, scrub_age_s, verification_age_s;
+    double fullest_disk_percent, largest_clock_offset_s, certificate_days;
+    double jobs_running, jobs_waiting;
+    const char *fullest_node;
+};
+
+static double if_known(struct status_range r, double value) {
+    return r.count > 0 ? value : NAN;
+}
+
+static double age_s(const struct status *s, const char *metric) {
+    double at_s = status_range(s, metric).max;
+    return at_s > 0 ? fmax(s->now_s - at_s, 0) : NAN;
+}
+
+static double certificate_days(const struct status *s) {
+    double first_s = NAN;
+    for (size_t i = 0; i < s->daemon_count; i++) {
+        double end_s = status_certificate_end_s(&s->daemons[i]);
+        first_s = end_s != 0 ? fmin(first_s, end_s) : first_s;
+    }
+    return floor((first_s - s->now_s) / 86400);
+}
+
+static struct summary summarize(const struct status *s) {
+    struct status_range led = status_range(s, "tercet_storage_replicas_led"),
+                        point = status_range(s, "tercet_scrubber_moment_seconds"),
+                        disk = status_range(s, "tercet_storage_disk_used_permille"),
+                        clock = status_range(s, "tercet_storage_clock_offset_seconds"),
+                        running = status_range(s, "tercet_backup_jobs_running"),
+                        waiting = status_range(s, "tercet_backup_jobs_waiting"),
+                        fallback = status_range(s, "tercet_scrubber_job_running");
+    /* Each daemon counts the jobs that others run as waiting. */
+    double unfinished = waiting.count ? (waiting.sum + running.sum) / (double)waiting.count : 0;
+    return (struct summary){
+        .leaderless_replicas =
+            if_known(led, status_range(s, "tercet_storage_replicas_leaderless").sum),
+        .short_groups = if_known(led, status_range(s, "tercet_storage_groups_short").sum),
+        .led_groups = if_known(led, led.sum),
+        .restore_point_age_s = point.min < 0 ? NAN : if_known(point, point.min),
+        .scrub_age_s = age_s(s, "tercet_scrubber_deep_pass_end_seconds"),
+        .verification_age_s = age_s(s, "tercet_scrubber_test_restore_last_seconds"),
+        .fullest_disk_percent = if_known(disk, disk.max / 10),
+        .fullest_node = disk.max_node,
+        .largest_clock_offset_s = if_known(clock, fmax(fabs(clock.max), fabs(clock.min))),
+        .certificate_days = certificate_days(s),
+        .jobs_running = running.count + fallback.count ? running.sum + fallback.sum : NAN,
+        .jobs_waiting = fmax(round(unfinished - running.sum), 0),
+    };
+}
+
+static bool is_first_of_zone(const struct status *s, size_t at) {
+    const struct status_daemon *d = &s->daemons[at];
+    for (size_t i = 0; i < at; i++)
+        if (strcmp(s->daemons[i].role, "storage") == 0 && strcmp(s->daemons[i].zone, d->zone) == 0)
+            return false;
+    return strcmp(d->role, "storage") == 0;
+}
+
+static bool is_first_of_version(const struct status *s, size_t at) {
+    const Tercet__Pb__HealthReply *r = s->daemons[at].report;
+    for (size_t i = 0; r && i < at; i++)
+        if (s->daemons[i].report && strcmp(s->daemons[i].report->version, r->version) == 0)
+            return false;
+    return r != NULL;
+}
+
+/* ---- text */
+
+static void print_label(const char *label) {
+    printf("\n  %-15s", label);
+}
+
+static void print_age(const char *label, double seconds, const char *suffix, const char *unknown) {
+    print_label(label);
+    if (isnan(seconds))
+        printf("%s", unknown);
+    else if (seconds < 120)
+        printf("%.0f s %s", seconds, suffix);
+    else
+        printf(seconds < 7200 ? "%.0f min %s" : "%.0f h %s", seconds / (seconds < 7200 ? 60 : 3600),
+               suffix);
+}
+
+/* False: the figure is unknown, and that was printed. */
+static bool begin_line(const char *label, double figure, const char *unknown) {
+    print_label(label);
+    printf("%s", isnan(figure) ? unknown : "");
+    return !isnan(figure);
+}
+
+static void print_daemons(const struct status *s) {
+    const char *separator = "";
+    print_label("zones");
+    for (size_t i = 0; i < s->daemon_count; i++) {
+        if (!is_first_of_zone(s, i))
+            continue;
+        const char *zone = s->daemons[i].zone;
+        struct status_count count = status_count(s, "storage", zone);
+        printf("%s%s %zu/%zu", separator, zone[0] ? zone : "unknown", count.ready, count.expected);
+        separator = ", ";
+    }
+    printf(" storage nodes are ready");
+    for (size_t i = 0; s->is_complete && status_roles[i]; i++) {
+        struct status_count count = status_count(s, status_roles[i], NULL);
+        if (i % 5 == 0)
+            print_label(i == 0 ? "ready daemons" : "");
+        printf("%s%s %zu/%zu", i % 5 ? ", " : "", status_roles[i], count.ready, count.expected);
+    }
+}
+
+static void print_summary(const struct status *s, const struct summary *m) {
+    if (begin_line("quorum", m->led_groups, "unknown, because no storage node responds"))
+        printf(
+            "%.0f groups have a leader, %.0f of them lack a replica; %.0f replicas have no leader",
+            m->led_groups, m->short_groups, m->leaderless_replicas);
+    print_daemons(s);
+    print_age("restore point", m->restore_point_age_s, "old", "unknown");
+    print_age("full scrub", m->scrub_age_s, "ago", "none since the scrubbers started");
+    print_age("test restore", m->verification_age_s, "ago", "none is known");
+    if (begin_line("disks", m->fullest_disk_percent, "unknown"))
+        printf("%.0f %% full at most (%s)", m->fullest_disk_percent, m->fullest_node);
+    if (begin_line("clocks", m->largest_clock_offset_s, "unknown"))
+        printf("the largest offset seen is %.3f s", m->largest_clock_offset_s);
+    if (begin_line("certificates", m->certificate_days, "none"))
+        printf("the first one expires in %.0f days", m->certificate_days);
+    if (begin_line("jobs", m->jobs_running, "unknown"))
+        printf("%.0f running, %.0f waiting", m->jobs_running, m->jobs_waiting);
+    print_label("versions");
+    for (size_t i = 0, count = 0; i < s->daemon_count; i++)
+        if (is_first_of_version(s, i))
+            printf("%s%s", count++ ? ", " : "", s->daemons[i].report->version);
+    printf("\n");
+}
+
+static void print_text(const struct status *s, const struct summary *m) {
+    size_t problems = status_problem_count(s);
+    if (problems == 0)
+        printf("The cluster '%s' is healthy.\n", s->cluster);
+    else
+        printf("The cluster '%s' has %zu problem%s.\n", s->cluster, problems,
+               problems == 1 ? "" : "s");
+    print_summary(s, m);
+    for (size_t i = 0; i < s->finding_count && i < FINDINGS_SHOWN_MAX; i++)
+        printf("%s%s: %s\n", i ? "" : "\n", s->findings[i].is_problem ? "Problem" : "Warning",
+               s->findings[i].text);
+    if (s->finding_count > FINDINGS_SHOWN_MAX)
+        printf("There are %zu more, which --json lists.\n", s->finding_count - FINDINGS_SHOWN_MAX);
+    if (s->finding_count > 0)
+        printf("\nNext, for the first one: %s\nSee %s\n", s->findings[0].advice.action,
+               s->findings[0].advice.runbook);
+}
+
+/* ---- JSON */
+
+static void json_field(const char *before, const char *key, const char *text) {
+    printf("%s\"%s\":", before, key);
+    json_text(text);
+}
+
+static void json_number(const char *key, double value) {
+    if (isnan(value))
+        printf(",\"%s\":null", key);
+    else
+        printf(",\"%s\":%.15g", key, round(value * 1000) / 1000);
+}
+
+static void json_findings(const struct status *s, const char *key, bool is_problem) {
+    printf(",\n\"%s\":[", key);
+    for (size_t i = 0, count = 0; i < s->finding_count; i++) {
+        const struct status_finding *f = &s->findings[i];
+        if (f->is_problem != is_problem)
+            continue;
+        json_field(count++ ? ",\n {" : "\n {", "text", f->text);
+        json_field(",", "alert", f->advice.alert);
+        json_field(",", "action", f->advice.action);
+        printf(",\"runbook\":\"%s\"}", f->advice.runbook);
+    }
+    printf("]");
+}
+
+static void json_daemons(const struct status *s) {
+    printf(",\n\"daemons\":[");
+    for (size_t i = 0; i < s->daemon_count; i++) {
+        const struct status_daemon *d = &s->daemons[i];
+        json_field(i ? ",\n {" : "\n {", "role", d->role);
+        json_field(",", "node", d->node);
+        json_field(",", "zone", d->zone);
+        json_field(",", "address", d->address);
+        json_field(",", "version", d->report ? d->report->version : "");
+        printf(",\"responds\":%s,\"ready\":%s}", d->report ? "true" : "false",
+               d->report && d->report->ready ? "true" : "false");
+    }
+    printf("]");
+}
+
+static void print_json(const struct status *s, const struct summary *m) {
+    json_field("{", "cluster", s->cluster);
+    printf(",\"healthy\":%s", status_problem_count(s) == 0 ? "true" : "false");
+    json_number("groups_with_leader", m->led_groups);
+    json_number("groups_lacking_replica", m->short_groups);
+    json_number("replicas_without_leader", m->leaderless_replicas);
+    json_number("restore_point_age_s", m->restore_point_age_s);
+    json_number("full_scrub_age_s", m->scrub_age_s);
+    json_number("test_restore_age_s", m->verification_age_s);
+    json_number("fullest_disk_percent", m->fullest_disk_percent);
+    json_number("largest_clock_offset_s", m->largest_clock_offset_s);
+    json_number("certificate_days", m->certificate_days);
+    json_number("jobs_running", m->jobs_running);
+    json_number("jobs_waiting", isnan(m->jobs_running) ? NAN : m->jobs_waiting);
+    json_findings(s, "problems", /* is_problem= */ true);
+    json_findings(s, "warnings", /* is_problem= */ false);
+    json_daemons(s);
+    printf("}\n");
+}
+
+void status_print(const struct status *s, bool json) {
+    const struct summary m = summarize(s);
+    if (json)
+        print_json(s, &m);
+    else
+        print_text(s, &m);
+}

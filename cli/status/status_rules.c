@@ -1,0 +1,324 @@
+/* The alert rules of docs/alerts that concern one daemon, evaluated on its report.
+ *
+ * A condition counts at once, where an alert waits for it to last. Error rates cover the last 10 to
+ * 20 seconds, so that the status recovers soon after the cluster does. */
+#include "status.h"
+
+#include "cli/common/samples.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum {
+    ARCHIVE_LAG_MAX_S = 30, /* the alerts wait for minutes; a healthy archive lags by seconds */
+    CERTIFICATE_DAYS_MIN = 14,
+    DAY_S = 86400,
+    BAD_REQUESTS_MIN = 3, /* fewer say nothing about a rate */
+};
+
+enum measure {
+    GAUGE,
+    RECENT_INCREASE,
+    HOUR_INCREASE,
+};
+
+/* A problem if the measure of the metric is above the limit. "#" in text stands for the value. */
+struct rule {
+    const char *metric;
+    enum measure measure;
+    double limit;
+    const char *text;
+    struct status_advice advice;
+};
+
+#define FOLLOW(alert, runbook)                                                                     \
+    { alert, "Follow the runbook.", "docs/runbooks/" runbook ".md" }
+#define FREE_SPACE(alert)                                                                          \
+    { alert, "Free disk space, or add a machine.", "docs/runbooks/full-disk.md" }
+#define CHECK_ARCHIVE(alert)                                                                       \
+    { alert, "Check that an archiver reaches the object store.", "docs/runbooks/archive-down.md" }
+#define READ_JOB_LOG(alert)                                                                        \
+    { alert, "Read the reason in that daemon's log.", "docs/runbooks/job-stalled.md" }
+
+/* Likely causes come before their consequences. */
+static const struct rule rules[] = {
+    {"process_recent_crashes",
+     GAUGE,
+     2,
+     "it has crashed # times within 30 minutes",
+     {"TercetDaemonRestarts", "Read in its log why it has ended.", "docs/runbooks/daemon-down.md"}},
+    {"tercet_storage_replicas_diverged",
+     GAUGE,
+     0,
+     "# replicas have diverged after a rollback",
+     {"TercetGroupsDiverged", "Choose the side to keep.", "docs/runbooks/rolled-back.md"}},
+    {"tercet_storage_replicas_rolled_back", GAUGE, 0, "it runs on an old copy of its data",
+     FOLLOW("TercetStoreRolledBack", "rolled-back")},
+    {"tercet_storage_replicas_behind_archive", GAUGE, 0,
+     "# replicas lack entries that the archive has",
+     FOLLOW("TercetGroupsBehindArchive", "rolled-back")},
+    {"tercet_storage_disk_write_outstanding_ms",
+     GAUGE,
+     5000,
+     "a log write has been hanging for # ms",
+     {"TercetDiskHangs", "Check the disk.", "docs/runbooks/slow-disk.md"}},
+    {"tercet_storage_disk_errors_day",
+     GAUGE,
+     0,
+     "the disk has failed # writes within a day",
+     {"TercetDiskFailed", "Check the disk.", "docs/runbooks/failed-sync.md"}},
+    {"tercet_storage_disk_draining",
+     GAUGE,
+     0,
+     "it is being drained because of its disk",
+     {"TercetStoreDrains", "Replace the disk once the node is empty.",
+      "docs/runbooks/failed-sync.md"}},
+    {"tercet_storage_disk_fill", GAUGE, 2, "the disk is so full that writes are rejected",
+     FREE_SPACE("TercetDiskNoWrites")},
+    {"tercet_storage_refused_disk_total", RECENT_INCREASE, 0,
+     "# writes were rejected for lack of disk space", FREE_SPACE("TercetDiskNoWrites")},
+    {"tercet_storage_disk_fill", GAUGE, 1, "the disk is too full to lead groups",
+     FREE_SPACE("TercetDiskNoLeaders")},
+    {"tercet_storage_disk_fill", GAUGE, 0, "the disk is too full for new replicas",
+     FREE_SPACE("TercetDiskNoNewReplicas")},
+    {"tercet_storage_disk_slow",
+     GAUGE,
+     0,
+     "the disk is slow",
+     {"TercetDiskSlow", "Check the disk.", "docs/runbooks/slow-disk.md"}},
+    {"tercet_storage_clock_wrong",
+     GAUGE,
+     0,
+     "its clock differs from the other nodes' clocks",
+     {"TercetClockWrong", "Check the time synchronization of that machine.",
+      "docs/runbooks/wrong-clock.md"}},
+    {"tercet_storage_replicas_leaderless",
+     GAUGE,
+     0,
+     "# of its groups have no leader",
+     {"TercetGroupsLeaderless", "Start the storage nodes that are down.",
+      "docs/runbooks/lost-quorum.md"}},
+    {"tercet_storage_groups_short",
+     GAUGE,
+     0,
+     "# groups that it leads lack a replica",
+     {"TercetGroupsShort", "Watch `tercet heal --watch`.", "docs/runbooks/lost-node.md"}},
+    {"tercet_autoadmin_groups_blocked",
+     GAUGE,
+     0,
+     "a group cannot heal by itself",
+     {"TercetGroupBlocked", "Read the reason in `tercet heal`.", "docs/runbooks/lost-node.md"}},
+    {"tercet_autoadmin_heal_halted", GAUGE, 0, "a safety rule has stopped healing",
+     FOLLOW("TercetHealingHalted", "lost-node")},
+    {"tercet_autoadmin_halted", GAUGE, 0, "a safety rule has stopped it",
+     FOLLOW("TercetHealingHalted", "lost-node")},
+    {"tercet_archiver_listings_refused_total", RECENT_INCREASE, 0,
+     "the archive lacks objects that were stored", CHECK_ARCHIVE("TercetArchiveDoubted")},
+    {"tercet_archiver_late_groups", GAUGE, 0, "the logs of # groups cannot be archived",
+     CHECK_ARCHIVE("TercetArchiveFails")},
+    {"tercet_storage_archive_late_seconds", GAUGE, ARCHIVE_LAG_MAX_S,
+     "log entries have been waiting for the archive for # s", CHECK_ARCHIVE("TercetArchiveLate")},
+    {"tercet_scrubber_moment_seconds", GAUGE, ARCHIVE_LAG_MAX_S,
+     "the latest restore point is # s old", CHECK_ARCHIVE("TercetMomentOld")},
+    {"tercet_storage_refused_full_total", RECENT_INCREASE, 0,
+     "# writes were rejected because the log is full", FOLLOW("TercetLogFull", "full-disk")},
+    {"tercet_archiver_replicas_differ_total", HOUR_INCREASE, 0,
+     "a replica's log differed from the archive in the last hour",
+     FOLLOW("TercetArchiveDiffers", "corrupt-log")},
+    {"tercet_archiver_archive_damaged_total", HOUR_INCREASE, 0,
+     "an archived object was found damaged in the last hour",
+     FOLLOW("TercetArchiveDiffers", "corrupt-log")},
+    {"tercet_storage_log_rot_total", HOUR_INCREASE, 0,
+     "log entries were unreadable in the last hour", FOLLOW("TercetLogRot", "corrupt-log")},
+    {"tercet_storage_damage_found_total", HOUR_INCREASE, 0,
+     "a replica was found damaged in the last hour",
+     FOLLOW("TercetReplicaDamaged", "damaged-page")},
+    {"tercet_canary_inconsistent_total", HOUR_INCREASE, 0,
+     "# reads contradicted acknowledged writes in the last hour",
+     FOLLOW("TercetCanaryInconsistent", "damaged-page")},
+    {"tercet_scrubber_groups_damaged",
+     GAUGE,
+     0,
+     "# groups differ between replicas or from the archive",
+     {"TercetScrubFoundDamage", "List the damage with `tercet scrub`.",
+      "docs/runbooks/damaged-page.md"}},
+    {"tercet_scrubber_backup_damaged", GAUGE, 0, "a backup cannot be restored",
+     FOLLOW("TercetBackupDamaged", "damaged-backup")},
+    {"tercet_scrubber_window_damaged", GAUGE, 0, "a point in a recovery window cannot be restored",
+     FOLLOW("TercetRecoveryWindowDamaged", "damaged-backup")},
+    {"tercet_scrubber_test_restore_overdue_seconds", GAUGE, 21600,
+     "a test restore has been overdue for # s",
+     FOLLOW("TercetTestRestoreOverdue", "damaged-backup")},
+    {"tercet_storage_transaction_age_seconds",
+     GAUGE,
+     60,
+     "a transaction has been locking an item for # s",
+     {"TercetTransactionStuck", "List the items with `tercet transactions`.",
+      "docs/runbooks/stuck-transaction.md"}},
+    {"tercet_backup_job_stalled_seconds", GAUGE, 900, "a job has made no progress for # s",
+     READ_JOB_LOG("TercetJobStalled")},
+    {"tercet_scrubber_job_stalled_seconds", GAUGE, 900, "a job has made no progress for # s",
+     READ_JOB_LOG("TercetJobStalled")},
+    {"tercet_backup_restores_failed_total", HOUR_INCREASE, 0,
+     "# restores have failed in the last hour", READ_JOB_LOG("TercetRestoreFailed")},
+    {"tercet_scrubber_restores_failed_total", HOUR_INCREASE, 0,
+     "# restores have failed in the last hour", READ_JOB_LOG("TercetRestoreFailed")},
+    {"tercet_router_table_failing_ppm", GAUGE, 100,
+     "# of a million requests have failed in this five-minute window",
+     FOLLOW("TercetTableUnavailable", "failing-requests")},
+    {"tercet_storage_extra_refused_permille",
+     GAUGE,
+     0,
+     "it is overloaded and throttles requests",
+     {"TercetNodeOverloaded", "Find the busy tables with `tercet top`.",
+      "docs/runbooks/overloaded-node.md"}},
+};
+
+/* Of the counters whose labels contain both texts. */
+static double increase(const struct status_daemon *d, enum measure measure, const char *metric,
+                       const char *first, const char *second) {
+    const char *before =
+        measure == HOUR_INCREASE ? d->report->counters_hour_ago : d->report->counters_recent;
+    return samples_sum(d->report->metrics, metric, first, second) -
+           samples_sum(before, metric, first, second);
+}
+
+static void report(struct status *s, const struct status_daemon *d, const struct rule *r,
+                   struct sample seen) {
+    char value[32] = "";
+    size_t head = strcspn(r->text, "#");
+    if (r->text[head])
+        snprintf(value, sizeof value, "%.0f", seen.value);
+    status_add(s, true, &r->advice, "%s: %.*s%s%s%s%.*s", d->node, (int)head, r->text, value,
+               r->text + head + (r->text[head] != '\0'), seen.labels.len ? ": " : "",
+               TC_SLICE_ARGS(seen.labels));
+}
+
+static void apply_rule(struct status *s, const struct status_daemon *d, const struct rule *r) {
+    const char *text = d->report->metrics;
+    struct sample seen = {0};
+    if (r->measure != GAUGE && (seen.value = increase(d, r->measure, r->metric, "", "")) > r->limit)
+        report(s, d, r, seen);
+    while (r->measure == GAUGE && samples_next(&text, r->metric, &seen))
+        if (seen.value > r->limit)
+            report(s, d, r, seen);
+}
+
+/* ---- rules with arithmetic */
+
+static void check_share(struct status *s, const struct status_daemon *d, const char *used,
+                        const char *limit, const char *what, const struct status_advice *advice) {
+    double available = samples_value(d->report->metrics, limit);
+    double share = available > 0 ? samples_value(d->report->metrics, used) / available : 0;
+    if (share > 0.9)
+        status_add(s, true, advice, "%s uses %.0f %% of its %s", d->node, share * 100, what);
+}
+
+double status_certificate_end_s(const struct status_daemon *d) {
+    const char *text = d->report ? d->report->metrics : "";
+    double rpc_s = samples_value(text, "tercet_rpc_certificate_end_seconds");
+    double https_s = samples_value(text, "tercet_router_https_certificate_end_seconds");
+    return rpc_s == 0 || (https_s != 0 && https_s < rpc_s) ? https_s : rpc_s;
+}
+
+static void check_resources(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice
+        memory = {"TercetMemoryShort", "Raise the limit, or lower --cache-bytes.",
+                  "docs/runbooks/daemon-down.md"},
+        files = {"TercetFilesShort", "Raise LimitNOFILE.", "docs/runbooks/daemon-down.md"},
+        ends = {"TercetCertificateEnds", "Run `tercet certificates renew`.",
+                "docs/runbooks/certificates.md"},
+        ended = {"TercetCertificateEnded", "Run `tercet certificates renew` now.",
+                 "docs/runbooks/certificates.md"},
+        no_archive = {"", "Set --archive for the archiver, the scrubber and tercet-backup.",
+                      "docs/using/backups.md"};
+    check_share(s, d, "process_resident_memory_bytes", "process_memory_limit_bytes", "memory limit",
+                &memory);
+    check_share(s, d, "process_open_fds", "process_max_fds", "limit of open files", &files);
+    double end_s = status_certificate_end_s(d), days = (end_s - s->now_s) / DAY_S;
+    if (end_s != 0 && days < 1)
+        status_add(s, true, &ended, "%s: a certificate %s", d->node,
+                   days > 0 ? "expires within a day" : "has expired");
+    else if (end_s != 0 && days < CERTIFICATE_DAYS_MIN)
+        status_add(s, true, &ends, "%s: a certificate expires in %.0f days", d->node, days);
+    if (samples_value(d->report->metrics, "tercet_scrubber_moment_seconds") < 0)
+        status_add(s, true, &no_archive, "%s has no archive, so nothing can be restored", d->node);
+}
+
+static void check_rate(struct status *s, const struct status_daemon *d, double bad, double all,
+                       double share_max, const char *what, const struct status_advice *advice) {
+    if (bad >= BAD_REQUESTS_MIN && bad > all * share_max)
+        status_add(s, true, advice, "%s: %.0f of the last %.0f %s", d->node, bad, all, what);
+}
+
+/* 0.5 s lies between two bucket bounds, so the count is interpolated, as Prometheus does. */
+static void check_latency(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice slow = FOLLOW("TercetRouterSlow", "failing-requests");
+    static const char *const operations[] = {"op=\"GetItem\"", "op=\"PutItem\"",
+                                             "op=\"UpdateItem\"", "op=\"DeleteItem\""};
+    const char *metric = "tercet_router_request_seconds_bucket";
+    double all = 0, fast = 0;
+    for (size_t i = 0; i < sizeof operations / sizeof operations[0]; i++) {
+        double low = increase(d, RECENT_INCREASE, metric, operations[i], "le=\"0.268435456\"");
+        double high = increase(d, RECENT_INCREASE, metric, operations[i], "le=\"1.073741824\"");
+        fast += low + (high - low) * (0.5 - 0.268435456) / (1.073741824 - 0.268435456);
+        all += increase(d, RECENT_INCREASE, metric, operations[i], "le=\"+Inf\"");
+    }
+    check_rate(s, d, all - fast, all, 0.01, "item requests took longer than 0.5 s", &slow);
+}
+
+static void check_requests(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice errors = FOLLOW("TercetRouterErrors", "failing-requests"),
+                                      canary = FOLLOW("TercetCanaryFails", "failing-requests");
+    const char *probes = "tercet_canary_requests_total";
+    double probe_count = increase(d, RECENT_INCREASE, probes, "", "");
+    check_rate(s, d, increase(d, RECENT_INCREASE, "tercet_router_failed_total", "", ""),
+               increase(d, RECENT_INCREASE, "tercet_router_requests_total", "", ""), 0.01,
+               "requests failed with a server error", &errors);
+    check_rate(s, d, probe_count - increase(d, RECENT_INCREASE, probes, "outcome=\"ok\"", ""),
+               probe_count, 0.05, "probes of the routers failed", &canary);
+    check_latency(s, d);
+}
+
+/* Any restart during a pass leaves groups unchecked until the next one, so this starts as a
+ * warning. It is a problem if checks had failed to run an hour ago as well. */
+static void check_unscrubbed(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice not_run = {"TercetScrubNotRun",
+                                                 "Run `tercet scrub`, or wait for the next pass.",
+                                                 "docs/runbooks/damaged-page.md"};
+    double groups = samples_value(d->report->metrics, "tercet_scrubber_groups_not_run");
+    bool has_lasted =
+        samples_sum(d->report->counters_hour_ago, "tercet_scrubber_not_run_total", "", "") > 0;
+    if (groups > 0)
+        status_add(s, has_lasted, &not_run, "%s: %.0f groups could not be checked in its last pass",
+                   d->node, groups);
+}
+
+static void warn_of_drains(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice draining = {
+        "", "Remove the node once it is empty, or run `tercet drain NODE --cancel`.",
+        "docs/runbooks/drain.md"};
+    const char *text = d->report->metrics;
+    for (struct sample one; samples_next(&text, "tercet_autoadmin_node_draining", &one);)
+        status_add(s, false, &draining,
+                   "a storage node is being drained and takes no replica: %.*s",
+                   TC_SLICE_ARGS(one.labels));
+}
+
+static void check_each(struct status *s,
+                       void (*check)(struct status *s, const struct status_daemon *d)) {
+    for (size_t i = 0; i < s->daemon_count; i++)
+        if (s->daemons[i].report)
+            check(s, &s->daemons[i]);
+}
+
+void status_check_reports(struct status *s) {
+    for (size_t r = 0; r < sizeof rules / sizeof rules[0]; r++)
+        for (size_t i = 0; i < s->daemon_count; i++)
+            if (s->daemons[i].report)
+                apply_rule(s, &s->daemons[i], &rules[r]);
+    check_each(s, check_resources);
+    check_each(s, check_requests);
+    check_each(s, check_unscrubbed);
+    check_each(s, warn_of_drains);
+}

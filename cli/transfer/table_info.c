@@ -1,0 +1,239 @@
+#include "table_info.h"
+
+#include "core/item/api_limits.h"
+#include "core/json/json.h"
+#include "cli/local/process.h"
+
+#include <stdio.h>
+
+enum {
+    DEPTH_MAX = 32,
+    WAIT_MS = 100,
+    KEYS_MAX = 2,
+    FIRST_PATIENCE_MS = 3000, /* of the first request: a wrong endpoint shows soon */
+};
+
+bool described_is_name(const char *name) {
+    size_t len = strlen(name);
+    return len >= API_NAME_BYTES_MIN && len <= API_NAME_BYTES_MAX &&
+           strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-") == len;
+}
+
+void described_deinit(struct described *d) {
+    tc_arena_deinit(&d->arena);
+    tc_buf_deinit(&d->answer);
+    *d = (struct described){0};
+}
+
+/* ---- reading */
+
+/* [{"AttributeName":..., second:...}, ...] */
+static tc_err read_pairs(struct json_reader *r, const char *second,
+                         void (*take)(struct described *, struct tc_slice, struct tc_slice),
+                         struct described *d) {
+    TC_TRY(json_array_begin(r));
+    for (;;) {
+        bool more;
+        struct tc_slice key, text, name = TC_SLICE_EMPTY, value = TC_SLICE_EMPTY;
+        TC_TRY(json_array_next(r, &more));
+        if (!more)
+            return TC_OK;
+        TC_TRY(json_object_begin(r));
+        for (;;) {
+            TC_TRY(json_object_next(r, &more, &key));
+            if (!more)
+                break;
+            TC_TRY(json_string(r, &text));
+            if (tc_slice_eq(key, TC_SLICE_LIT("AttributeName")))
+                name = text;
+            else if (tc_slice_eq(key, tc_slice_str(second)))
+                value = text;
+        }
+        take(d, name, value);
+    }
+}
+
+static struct transfer_attribute *attribute(struct described *d, struct tc_slice name) {
+    for (size_t i = 0; i < d->attribute_count; i++)
+        if (tc_slice_eq(d->attributes[i].name, name))
+            return &d->attributes[i];
+    if (d->attribute_count == DESCRIBED_ATTRIBUTES_MAX)
+        return &d->attributes[DESCRIBED_ATTRIBUTES_MAX - 1]; /* more than a table can define */
+    d->attributes[d->attribute_count] = (struct transfer_attribute){.name = name, .type = ITEM_S};
+    return &d->attributes[d->attribute_count++];
+}
+
+static void take_type(struct described *d, struct tc_slice name, struct tc_slice type) {
+    attribute(d, name)->type = tc_slice_eq(type, TC_SLICE_LIT("N"))   ? ITEM_N
+                               : tc_slice_eq(type, TC_SLICE_LIT("B")) ? ITEM_B
+                                                                      : ITEM_S;
+}
+
+static void take_key(struct described *d, struct tc_slice name, struct tc_slice role) {
+    attribute(d, name)->key =
+        tc_slice_eq(role, TC_SLICE_LIT("HASH")) ? TRANSFER_KEY_HASH : TRANSFER_KEY_RANGE;
+}
+
+static tc_err read_count(struct json_reader *r, uint64_t *ret) {
+    int64_t n = 0;
+    TC_TRY(json_integer(r, 0, INT64_MAX, &n));
+    *ret = (uint64_t)n;
+    return TC_OK;
+}
+
+static tc_err read_table(struct json_reader *r, struct described *d) {
+    TC_TRY(json_object_begin(r));
+    for (;;) {
+        bool more;
+        struct tc_slice key;
+        TC_TRY(json_object_next(r, &more, &key));
+        if (!more)
+            return TC_OK;
+        if (tc_slice_eq(key, TC_SLICE_LIT("AttributeDefinitions")))
+            TC_TRY(read_pairs(r, "AttributeType", take_type, d));
+        else if (tc_slice_eq(key, TC_SLICE_LIT("KeySchema")))
+            TC_TRY(read_pairs(r, "KeyType", take_key, d));
+        else if (tc_slice_eq(key, TC_SLICE_LIT("TableArn")))
+            TC_TRY(json_string(r, &d->arn));
+        else if (tc_slice_eq(key, TC_SLICE_LIT("TableId")))
+            TC_TRY(json_string(r, &d->id));
+        else if (tc_slice_eq(key, TC_SLICE_LIT("TableStatus")))
+            TC_TRY(json_string(r, &d->status));
+        else if (tc_slice_eq(key, TC_SLICE_LIT("ItemCount")))
+            TC_TRY(read_count(r, &d->items));
+        else if (tc_slice_eq(key, TC_SLICE_LIT("TableSizeBytes")))
+            TC_TRY(read_count(r, &d->bytes));
+        else
+            TC_TRY(json_skip(r));
+    }
+}
+
+static tc_err read_answer(struct described *d) {
+    struct json_reader r = json_reader(tc_buf_slice(&d->answer), &d->arena, DEPTH_MAX);
+    bool more;
+    struct tc_slice key;
+    TC_TRY(json_object_begin(&r));
+    TC_TRY(json_object_next(&r, &more, &key));
+    if (!more)
+        return TC_EINVAL;
+    return read_table(&r, d);
+}
+
+static void keys_first(struct described *d) {
+    size_t at = 0;
+    for (enum transfer_key k = TRANSFER_KEY_HASH; k <= TRANSFER_KEY_RANGE; k++)
+        for (size_t i = at; i < d->attribute_count; i++)
+            if (d->attributes[i].key == k) {
+                struct transfer_attribute a = d->attributes[i];
+                d->attributes[i] = d->attributes[at];
+                d->attributes[at++] = a;
+            }
+}
+
+/* ---- asking */
+
+static tc_err tell(const struct client *c, const struct client_call *call, const char *name) {
+    struct client_fault f = client_fault(call);
+    if (strcmp(f.name, "ResourceNotFoundException") == 0)
+        return TC_ENOTFOUND;
+    fprintf(stderr, "tercet: %s: %s%s%s\n", call->status == 0 ? client_endpoint(c) : name, f.name,
+            f.name[0] ? ": " : "", f.text);
+    return TC_EUNAVAILABLE;
+}
+
+tc_err described_get(struct client *c, const char *name, struct described *ret) {
+    struct client_call call = {.operation = "DescribeTable", .patience_ms = FIRST_PATIENCE_MS};
+    tc_buf_printf(&call.body, "{\"TableName\":\"%s\"}", name);
+    client_ask(c, &call);
+    tc_err err = call.status == 200 ? TC_OK : tell(c, &call, name);
+    if (err == TC_OK) {
+        described_deinit(ret);
+        (void)snprintf(ret->name, sizeof ret->name, "%s", name);
+        tc_buf_append_slice(&ret->answer, tc_buf_slice(&call.answer));
+        err = read_answer(ret);
+        keys_first(ret);
+        if (err != TC_OK || ret->attribute_count == 0 ||
+            ret->attributes[0].key == TRANSFER_KEY_NONE) {
+            fprintf(stderr, "tercet: %s: that is no answer of a DynamoDB API\n", name);
+            err = TC_EINVAL;
+        }
+    }
+    client_call_deinit(c, &call);
+    return err;
+}
+
+/* ---- making */
+
+struct keys {
+    struct tc_slice name[KEYS_MAX];
+    char type[KEYS_MAX];
+    size_t count;
+};
+
+/* Names may hold colons: the last one counts. */
+static bool parse_keys(const char *text, struct keys *k) {
+    struct tc_slice rest = tc_slice_str(text);
+    *k = (struct keys){0};
+    while (rest.len > 0) {
+        struct tc_slice part = tc_slice_cut(&rest, ',');
+        if (k->count == KEYS_MAX || part.len < 3 || part.data[part.len - 2] != ':' ||
+            !strchr("SNB", part.data[part.len - 1]))
+            return false;
+        k->type[k->count] = (char)part.data[part.len - 1];
+        k->name[k->count++] = tc_slice(part.data, part.len - 2);
+    }
+    return k->count > 0;
+}
+
+bool described_has_keys(const struct described *d, const char *keys) {
+    struct keys k;
+    if (!parse_keys(keys, &k))
+        return false;
+    for (size_t i = 0; i < k.count; i++)
+        if (i >= d->attribute_count || d->attributes[i].key == TRANSFER_KEY_NONE ||
+            !tc_slice_eq(d->attributes[i].name, k.name[i]) ||
+            item_type_name(d->attributes[i].type)[0] != k.type[i])
+            return false;
+    return d->attribute_count == k.count || d->attributes[k.count].key == TRANSFER_KEY_NONE;
+}
+
+static void append_create(struct tc_buf *b, const char *name, const struct keys *k) {
+    tc_buf_printf(b, "{\"TableName\":\"%s\",\"BillingMode\":\"PAY_PER_REQUEST\",\"KeySchema\":[",
+                  name);
+    for (size_t i = 0; i < k->count; i++) {
+        tc_buf_printf(b, "%s{\"KeyType\":\"%s\",\"AttributeName\":", i ? "," : "",
+                      i ? "RANGE" : "HASH");
+        json_put_string(b, k->name[i]);
+        tc_buf_append_u8(b, '}');
+    }
+    tc_buf_append_str(b, "],\"AttributeDefinitions\":[");
+    for (size_t i = 0; i < k->count; i++) {
+        tc_buf_printf(b, "%s{\"AttributeType\":\"%c\",\"AttributeName\":", i ? "," : "",
+                      k->type[i]);
+        json_put_string(b, k->name[i]);
+        tc_buf_append_u8(b, '}');
+    }
+    tc_buf_append_str(b, "]}");
+}
+
+tc_err described_create(struct client *c, const char *name, const char *keys,
+                        struct described *ret) {
+    struct keys k;
+    if (!parse_keys(keys, &k)) {
+        fprintf(stderr, "tercet: %s: keys are NAME:TYPE[,NAME:TYPE], with S, N or B as type\n",
+                keys);
+        return TC_EINVAL;
+    }
+    struct client_call call = {.operation = "CreateTable"};
+    append_create(&call.body, name, &k);
+    client_ask(c, &call);
+    tc_err err = call.status == 200 ? TC_OK : tell(c, &call, name);
+    client_call_deinit(c, &call);
+    if (err == TC_OK)
+        err = described_get(c, name, ret);
+    while (err == TC_OK && !tc_slice_eq(ret->status, TC_SLICE_LIT("ACTIVE"))) {
+        process_sleep_ms(WAIT_MS);
+        err = described_get(c, name, ret);
+    }
+    return err;
+}

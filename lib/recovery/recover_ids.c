@@ -1,0 +1,55 @@
+/* Raises the counter of table and group ids after the system group may have lost writes.
+ *
+ * The archive may hold groups whose ids the lost writes had allocated, and a new group with such an
+ * id could never be archived. The archive may be unreachable, so the counter skips far more ids
+ * than a cluster allocates. The new value also depends on the Unix time in seconds, so that two
+ * recoveries from the same old copy continue at different ids. */
+#include "cli/local/process.h"
+#include "admin/records.h"
+#include "recovery/recover_plan.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <time.h>
+
+enum {
+    SKIPPED_IDS = 1 << 20,
+    RAISE_PATIENCE_MS = 30000,
+    RAISE_PAUSE_MS = 100,
+};
+
+static tc_err raise_counter(struct records *r, uint64_t *ret_next_id) {
+    struct catalog_records counters = {0};
+    TC_TRY(catalog_read(&r->catalog, SYSTEM_KIND_COUNTER, &r->arena, &counters));
+    uint64_t old = counters.count ? counters.at[0].version : 0;
+    uint64_t now_s = (uint64_t)time(NULL);
+    *ret_next_id = (old > now_s ? old + now_s % SKIPPED_IDS : now_s) + SKIPPED_IDS;
+    const struct system_record fresh = {.kind = TC_SLICE_LIT(SYSTEM_KIND_COUNTER),
+                                        .name = TC_SLICE_LIT("id"),
+                                        .version = *ret_next_id};
+    return catalog_write(&r->catalog, &fresh, old);
+}
+
+uint64_t recover_skip_ids(struct cluster *c, const struct groups *g) {
+    uint64_t until_ms = process_now_ms() + RAISE_PATIENCE_MS, next_id = 0;
+    tc_err err;
+    do {
+        struct records r;
+        err = records_open(&r, c, g);
+        if (err == TC_OK)
+            err = raise_counter(&r, &next_id);
+        records_close(&r);
+        if (err == TC_OK)
+            return next_id;
+        process_sleep_ms(RAISE_PAUSE_MS);
+    } while (process_now_ms() < until_ms);
+    fprintf(stderr,
+            "tercet recover: the id counter was not raised (%s). Run `tercet recover --skip-ids` "
+            "when the system group has a leader, before any table is created\n",
+            tc_err_text(err));
+    return 0;
+}
+
+void recover_print_next_id(uint64_t next_id) {
+    printf("Table and group ids continue at %" PRIu64 "\n", next_id);
+}

@@ -1,0 +1,320 @@
+#include "recovery/recover_plan.h"
+
+#include "base/hash.h"
+#include "engine/store/members/lost_quorum_text.h"
+#include "cli/local/process.h"
+#include "proto/bytes.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    ARCHIVE_PATIENCE_MS = 5000, /* for the answer where it ends */
+    ARCHIVE_PAUSE_MS = 100,
+};
+
+#define PLAN_SEED 0x7465726365740101u
+
+/* ---- who is there, and who was said to be lost */
+
+const Tercet__Pb__NodeInfoReply *recover_report_of(const struct cluster *c, struct tc_slice store) {
+    for (size_t i = 0; i < c->storage_count; i++)
+        if (c->reports[i] && tc_slice_eq(proto_slice(c->reports[i]->store_uuid), store))
+            return c->reports[i];
+    return NULL;
+}
+
+static void hex_of(const Tercet__Pb__Member *m, char ret[2 * QUORUM_UUID_BYTES + 1]) {
+    ret[0] = 0;
+    for (size_t i = 0; i < m->store_uuid.len && i < QUORUM_UUID_BYTES; i++)
+        snprintf(ret + 2 * i, 3, "%02x", m->store_uuid.data[i]);
+}
+
+static bool is_named(const struct recover_options *o, const Tercet__Pb__Member *m) {
+    char hex[2 * QUORUM_UUID_BYTES + 1];
+    hex_of(m, hex);
+    for (size_t i = 0; i < o->lost_count; i++)
+        if (strcmp(o->lost[i], m->node) == 0 || strcmp(o->lost[i], hex) == 0)
+            return true;
+    return false;
+}
+
+/* Nodes report their replicas in ascending order of group_id. */
+static const Tercet__Pb__ReplicaInfo *find_replica(const Tercet__Pb__NodeInfoReply *n,
+                                                   uint64_t group_id) {
+    size_t low = 0, high = n->n_replicas;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        const Tercet__Pb__Partition *p = n->replicas[middle]->partition;
+        if (p && p->group_id < group_id)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    const Tercet__Pb__ReplicaInfo *r = low < n->n_replicas ? n->replicas[low] : NULL;
+    return r && r->partition && r->partition->group_id == group_id ? r : NULL;
+}
+
+bool recover_is_fenced(const Tercet__Pb__ReplicaInfo *r) {
+    return r && strstr(r->state, "fenced: ") != NULL;
+}
+
+/* The member as the node that has its disk reports it; NULL: no node does, or it is fenced. */
+static const Tercet__Pb__ReplicaInfo *replica_of(const struct cluster *c, uint64_t group_id,
+                                                 const Tercet__Pb__Member *m, size_t *ret_node) {
+    for (size_t i = 0; i < c->storage_count; i++) {
+        const Tercet__Pb__NodeInfoReply *n = c->reports[i];
+        if (n == NULL || !tc_slice_eq(proto_slice(n->store_uuid), proto_slice(m->store_uuid)))
+            continue;
+        const Tercet__Pb__ReplicaInfo *r = find_replica(n, group_id);
+        *ret_node = i;
+        return r && r->replica_id == m->replica_id && !recover_is_fenced(r) ? r : NULL;
+    }
+    return NULL;
+}
+
+bool recover_has_quorum(const struct cluster *c, uint64_t group_id,
+                        const Tercet__Pb__Partition *p) {
+    size_t answering = 0, node = 0;
+    for (size_t i = 0; i < p->n_members; i++)
+        answering += replica_of(c, group_id, p->members[i], &node) != NULL;
+    return 2 * answering > p->n_members;
+}
+
+/* ---- the copy from which it goes on */
+
+static bool is_newer(const Tercet__Pb__RecoverReply *a, const Tercet__Pb__RecoverReply *b) {
+    if (b == NULL || a->last_ballot != b->last_ballot)
+        return b == NULL || a->last_ballot > b->last_ballot;
+    return a->last > b->last;
+}
+
+static void take_copy(struct cluster *c, struct recover_group *g, size_t node) {
+    Tercet__Pb__RecoverReply *reply = NULL;
+    tc_err err = recover_call(c, g, node, /* order= */ NULL, &reply);
+    if (err == TC_EUNSUPPORTED)
+        snprintf(g->why_not, sizeof g->why_not, "%s runs a version that cannot do it",
+                 c->reports[node]->node);
+    if (reply == NULL)
+        return;
+    if (is_newer(reply, g->reply)) {
+        Tercet__Pb__RecoverReply *older = g->reply;
+        g->reply = reply;
+        g->node = node;
+        reply = older;
+    }
+    if (reply)
+        tercet__pb__recover_reply__free_unpacked(reply, NULL);
+}
+
+/* Every whole copy that a node reports; the newest one knows who votes. */
+static void take_copies(struct cluster *c, struct recover_group *g) {
+    for (size_t i = 0; i < c->storage_count; i++) {
+        const Tercet__Pb__ReplicaInfo *r =
+            c->reports[i] ? find_replica(c->reports[i], g->group->group_id) : NULL;
+        if (r && (strcmp(r->state, "ok") == 0 || strncmp(r->state, "stalled", 7) == 0))
+            take_copy(c, g, i);
+    }
+}
+
+static const Tercet__Pb__Partition *voters_of(const struct recover_group *g) {
+    bool known = g->reply && g->reply->voters && g->reply->voters->n_members > 0;
+    return known ? g->reply->voters : g->group->members;
+}
+
+static void sort_members(struct cluster *c, const struct recover_options *o,
+                         struct recover_group *g) {
+    const Tercet__Pb__Partition *p = voters_of(g);
+    for (size_t i = 0; i < p->n_members; i++) {
+        const Tercet__Pb__Member *m = p->members[i];
+        size_t node = 0;
+        if (replica_of(c, g->group->group_id, m, &node))
+            continue;
+        const Tercet__Pb__NodeInfoReply *n = recover_report_of(c, proto_slice(m->store_uuid));
+        if (n && recover_is_fenced(find_replica(n, g->group->group_id)))
+            snprintf(g->why_not, sizeof g->why_not,
+                     "%s is fenced after a rollback: see docs/runbooks/rolled-back.md", m->node);
+        else if (is_named(o, m) && g->lost_count < QUORUM_VOTERS_MAX)
+            g->lost[g->lost_count++] = m->replica_id;
+        else if (g->why_not[0] == 0)
+            snprintf(g->why_not, sizeof g->why_not,
+                     "%s does not answer: start it, or give its disk up with --lost %s", m->node,
+                     m->node);
+    }
+    if (g->reply == NULL && g->why_not[0] == 0)
+        snprintf(g->why_not, sizeof g->why_not,
+                 "no whole copy of it is left: bring it back from the archive, --into NODE --group "
+                 "%" PRIu64,
+                 g->group->group_id);
+}
+
+/* ---- where the archive ends */
+
+static bool waits_for_archive(const struct recover_group *g) {
+    return g->reply && g->reply->archive == TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_ASKED &&
+           g->reply->waits[0] == 0;
+}
+
+static void ask_again(struct cluster *c, struct recover_group *g) {
+    Tercet__Pb__RecoverReply *reply = NULL;
+    if (recover_call(c, g, g->node, /* order= */ NULL, &reply) != TC_OK)
+        return;
+    tercet__pb__recover_reply__free_unpacked(g->reply, NULL);
+    g->reply = reply;
+}
+
+static void wait_for_archive(struct cluster *c, struct recover_plan *p) {
+    uint64_t until_ms = process_now_ms() + ARCHIVE_PATIENCE_MS;
+    for (bool waits = true; waits && process_now_ms() < until_ms;) {
+        waits = false;
+        process_sleep_ms(ARCHIVE_PAUSE_MS);
+        for (size_t i = 0; i < p->count; i++) {
+            if (waits_for_archive(&p->at[i]))
+                ask_again(c, &p->at[i]);
+            waits = waits || waits_for_archive(&p->at[i]);
+        }
+    }
+}
+
+static void check_archive(const struct recover_options *o, struct recover_group *g) {
+    if (g->reply == NULL || g->reply->archive != TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_ASKED ||
+        o->without_archive || g->why_not[0])
+        return;
+    if (strcmp(g->reply->waits, LOST_QUORUM_FOREIGN_TEXT) == 0)
+        snprintf(g->why_not, sizeof g->why_not,
+                 "%s: correct the archiver's --archive, or recover with --without-archive",
+                 g->reply->waits);
+    else
+        snprintf(g->why_not, sizeof g->why_not,
+                 "%s: start the archiver, or do without what only the archive has with "
+                 "--without-archive",
+                 g->reply->waits[0] ? g->reply->waits : "the archiver does not answer");
+}
+
+/* The archive has answered, and the copy cannot go on from what both have. */
+static void check_copy(const struct recover_options *o, struct recover_group *g) {
+    if (g->reply == NULL || g->reply->archive != TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_END ||
+        g->reply->waits[0] == 0 || g->why_not[0])
+        return;
+    if (strcmp(g->reply->waits, LOST_QUORUM_CONFLICT_TEXT) != 0)
+        snprintf(g->why_not, sizeof g->why_not,
+                 "%s: bring it back from the archive, --into NODE --group %" PRIu64,
+                 g->reply->waits, g->group->group_id);
+    else if (!o->without_archive)
+        snprintf(g->why_not, sizeof g->why_not,
+                 "%s: --without-archive discards them in all groups; read "
+                 "docs/runbooks/rolled-back.md first",
+                 g->reply->waits);
+}
+
+/* The node's report includes what the archive would add. */
+static void leave_archive_out(struct recover_group *g) {
+    if (g->reply == NULL || !g->reply->archive_ahead)
+        return;
+    g->reply->archive_ahead = false;
+    g->reply->complete_ms = 0;
+}
+
+/* ---- the plan */
+
+static void add_id(struct tc_buf *b, const struct recover_group *g) {
+    tc_buf_append_u64(b, g->group->group_id);
+    for (size_t i = 0; i < g->lost_count; i++)
+        tc_buf_append_u32(b, g->lost[i]);
+    tc_buf_append_u8(b, g->why_not[0] != 0);
+    if (g->reply == NULL)
+        return;
+    tc_buf_append_u64(b, g->reply->last_chain);
+    tc_buf_append_u64(b, g->reply->last);
+    tc_buf_append_u64(b, g->reply->archived);
+    tc_buf_append_u64(b, g->reply->archived_chain);
+}
+
+static uint64_t id_of(const struct recover_plan *p, const struct recover_options *o) {
+    struct tc_buf b = {0};
+    tc_buf_append_u8(&b, o->without_archive);
+    for (size_t i = 0; i < p->count; i++)
+        add_id(&b, &p->at[i]);
+    uint64_t id = tc_hash64(tc_buf_slice(&b), PLAN_SEED) >> 32;
+    tc_buf_deinit(&b);
+    return id;
+}
+
+/* A name that is no member's is a typing error; a disk that somebody reaches is not lost. */
+static bool check_lost(struct cluster *c, const struct recover_plan *p,
+                       const struct recover_options *o) {
+    for (size_t i = 0; i < o->lost_count; i++) {
+        struct recover_options one = {.lost = {o->lost[i]}, .lost_count = 1};
+        const Tercet__Pb__Member *found = NULL;
+        uint64_t group_id = 0;
+        for (size_t k = 0; k < p->count && found == NULL; k++) {
+            const Tercet__Pb__Partition *members = voters_of(&p->at[k]);
+            for (size_t m = 0; m < members->n_members && found == NULL; m++)
+                if (is_named(&one, members->members[m]))
+                    found = members->members[m];
+            group_id = p->at[k].group->group_id;
+        }
+        const char *why = found == NULL ? "no group without a quorum has a member there"
+                          : recover_report_of(c, proto_slice(found->store_uuid))
+                              ? "it answers, so its disk is not lost"
+                          : recover_is_reached(c, group_id, found)
+                              ? "another storage node reaches it, so its disk is not lost"
+                              : NULL;
+        if (why) {
+            fprintf(stderr, "tercet recover: --lost %s: %s\n", o->lost[i], why);
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Groups that nobody leads, and of whose voters too few answer. One that elects at this moment is
+ * none of them. */
+static void find_groups(struct cluster *c, const struct groups *g, struct recover_plan *p) {
+    for (size_t i = 0; p->at && i < g->count; i++) {
+        const struct group *group = &g->at[i];
+        struct recover_group found = {.group = group, .node = SIZE_MAX};
+        if (group->leader && recover_has_quorum(c, group->group_id, group->members))
+            continue;
+        take_copies(c, &found);
+        if (!recover_has_quorum(c, group->group_id, voters_of(&found)))
+            p->at[p->count++] = found;
+        else if (found.reply)
+            tercet__pb__recover_reply__free_unpacked(found.reply, NULL);
+    }
+}
+
+bool recover_plan_make(struct cluster *c, const struct groups *g, const struct recover_options *o,
+                       struct recover_plan *ret_plan) {
+    *ret_plan = (struct recover_plan){.at = calloc(g->count + 1, sizeof *ret_plan->at)};
+    find_groups(c, g, ret_plan);
+    if (!o->checked && !check_lost(c, ret_plan, o))
+        return false;
+    for (size_t i = 0; i < ret_plan->count; i++)
+        sort_members(c, o, &ret_plan->at[i]);
+    wait_for_archive(c, ret_plan);
+    for (size_t i = 0; i < ret_plan->count; i++) {
+        check_archive(o, &ret_plan->at[i]);
+        check_copy(o, &ret_plan->at[i]);
+        if (o->without_archive)
+            leave_archive_out(&ret_plan->at[i]);
+    }
+    ret_plan->id = id_of(ret_plan, o);
+    return true;
+}
+
+bool recover_plan_possible(const struct recover_plan *p) {
+    for (size_t i = 0; i < p->count; i++)
+        if (p->at[i].why_not[0])
+            return false;
+    return p->count > 0;
+}
+
+void recover_plan_free(struct recover_plan *p) {
+    for (size_t i = 0; i < p->count; i++)
+        if (p->at[i].reply)
+            tercet__pb__recover_reply__free_unpacked(p->at[i].reply, NULL);
+    free(p->at);
+    *p = (struct recover_plan){0};
+}

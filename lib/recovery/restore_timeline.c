@@ -1,0 +1,256 @@
+#include "recovery/restore_timeline.h"
+
+#include "archiver/intake/intake.h"
+#include "base/assert.h"
+#include "base/crc32c.h"
+#include "core/paxos/paxos.h"
+#include "engine/reference/reference.h"
+#include "engine/system/system.h"
+#include "proto/bytes.h"
+#include "proto/table.pb-c.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define ARENA_BYTES ((size_t)64 << 20)
+
+enum {
+    REPLICA_ID = 1, /* of nobody: the replica that goes on is called higher */
+};
+
+/* ---- making */
+
+struct maker {
+    struct reference *from;
+    uint64_t group_id;
+    uint64_t ballot;
+    struct tc_buf entries;
+    uint64_t first_ms; /* of the writes; 0: there are none */
+    uint64_t last_ms;
+};
+
+static tc_err add(struct maker *m, uint16_t type, struct tc_slice body) {
+    struct paxos_mark at = reference_mark(m->from);
+    struct paxos_entry e = {.index = at.index + 1,
+                            .ballot = m->ballot,
+                            .body_crc = tc_crc32c(0, body.data, body.len),
+                            .body_len = (uint32_t)body.len,
+                            .type = type};
+    e.chain = paxos_chain(m->group_id, at.chain, &e);
+    const struct archive_entry archived = {.index = e.index,
+                                           .ballot = e.ballot,
+                                           .chain = e.chain,
+                                           .body_crc = e.body_crc,
+                                           .type = e.type,
+                                           .body = body};
+    archive_entry_encode(&archived, &m->entries);
+    return reference_apply(m->from, &e, body);
+}
+
+static tc_err add_writes(struct maker *m, const struct restore_line *l) {
+    tc_err err = TC_OK;
+    for (size_t at = 0; at < l->mutation_count && err == TC_OK; at += ENTRY_MUTATIONS_MAX) {
+        /* Hybrid time keeps rising, also after a scrub mark that is later than the restore point.
+         */
+        const uint64_t at_ns = l->at_ms * 1000000, next_ns = reference_times(m->from).newest_ns + 1;
+        const struct entry_write w = {.hlc_ns = at_ns > next_ns ? at_ns : next_ns};
+        m->last_ms = w.hlc_ns / 1000000;
+        m->first_ms = at == 0 ? m->last_ms : m->first_ms;
+        size_t left = l->mutation_count - at;
+        struct tc_buf body = {0};
+        entry_write_encode(&w, l->mutations + at,
+                           left < ENTRY_MUTATIONS_MAX ? left : ENTRY_MUTATIONS_MAX, &body);
+        err = add(m, PAXOS_WRITE, tc_buf_slice(&body));
+        tc_buf_deinit(&body);
+    }
+    return err;
+}
+
+/* Above all that its replicas ever promised. */
+static tc_err new_ballot(const Tercet__Pb__Partition *p, uint64_t before, uint64_t *ret_ballot) {
+    uint64_t used = paxos_ballot_round(before) >> PAXOS_GENERATION_ROUND_BITS;
+    uint64_t epochs = paxos_generation(p->epoch);
+    uint64_t generation = (used > epochs ? used : epochs) + 1;
+    if (generation + 1 >= PAXOS_GENERATIONS_MAX) /* whoever goes on needs one more */
+        return TC_ELIMIT;
+    *ret_ballot = paxos_ballot(generation << PAXOS_GENERATION_ROUND_BITS | 1, REPLICA_ID);
+    return TC_OK;
+}
+
+tc_err restore_line_make(const struct restore_line *l, struct reference *from,
+                         struct tc_buf *ret_object) {
+    const Tercet__Pb__Partition *p = l->partition;
+    struct paxos_mark before = reference_mark(from);
+    struct maker m = {.from = from, .group_id = p->group_id};
+    TC_TRY(new_ballot(p, before.ballot, &m.ballot));
+    tc_err err = add(&m, PAXOS_LEAD, TC_SLICE_EMPTY);
+    if (err == TC_OK)
+        err = add_writes(&m, l);
+    struct paxos_mark after = reference_mark(from);
+    const struct archive_segment s = {.group_id = p->group_id,
+                                      .table_id = p->table_id,
+                                      .table = tc_slice_str(l->table),
+                                      .start = proto_slice(p->start),
+                                      .end = proto_slice(p->end),
+                                      .first = before.index + 1,
+                                      .last = after.index,
+                                      .chain_before = before.chain,
+                                      .chain_after = after.chain,
+                                      .first_ms = m.first_ms,
+                                      .last_ms = m.last_ms,
+                                      .entries = tc_buf_slice(&m.entries)};
+    if (err == TC_OK)
+        err = archive_segment_encode(&s, /* compress= */ false, ret_object);
+    tc_buf_deinit(&m.entries);
+    return err;
+}
+
+tc_err restore_line_apply(struct tc_slice object, struct reference *from) {
+    struct tc_buf scratch = {0};
+    struct archive_segment s;
+    struct archive_entry e;
+    tc_err err = archive_segment_decode(object, &scratch, &s);
+    while (err == TC_OK && archive_entry_next(&s.entries, &e)) {
+        const struct paxos_entry entry = {.index = e.index,
+                                          .ballot = e.ballot,
+                                          .chain = e.chain,
+                                          .body_crc = e.body_crc,
+                                          .body_len = (uint32_t)e.body.len,
+                                          .type = e.type,
+                                          .flags = e.flags};
+        err = reference_apply(from, &entry, e.body);
+    }
+    tc_buf_deinit(&scratch);
+    return err;
+}
+
+/* ---- archiving */
+
+tc_err restore_line_offer(struct tc_slice object, struct intake *in, struct tc_buf *why) {
+    struct tc_buf scratch = {0};
+    struct intake_offer o = {.node = TC_SLICE_LIT("tercet restore"), .replica_id = REPLICA_ID};
+    struct intake_reply reply = {0};
+    struct archive_entry first;
+    tc_err err = archive_segment_decode(object, &scratch, &o.segment);
+    struct tc_slice entries = o.segment.entries;
+    if (err == TC_OK && archive_entry_next(&entries, &first)) {
+        o.forced_index = first.index;
+        o.forced_chain = first.chain;
+        err = intake_take(in, &o, &reply);
+        if (err != TC_OK)
+            tc_buf_append_str(why, intake_why(in, err));
+    }
+    if (err == TC_OK &&
+        (reply.archived != o.segment.last || reply.archived_chain != o.segment.chain_after)) {
+        tc_buf_append_str(why, reply.problem[0] ? reply.problem : "it has gone on otherwise");
+        err = TC_ECORRUPT;
+    }
+    tc_buf_deinit(&scratch);
+    return err;
+}
+
+/* ---- the system's records */
+
+static tc_err add_change(struct restore_records *r, enum entry_op op, struct tc_slice key,
+                         struct tc_slice item) {
+    struct entry_mutation *more = realloc(r->mutations, (r->count + 1) * sizeof *more);
+    TC_ASSERT(more != NULL);
+    r->mutations = more;
+    struct entry_mutation m = {.op = op, .key = tc_arena_dup(&r->arena, key)};
+    if (item.len > 0)
+        m.item = tc_arena_dup(&r->arena, item);
+    r->mutations[r->count++] = m;
+    return m.key.data ? TC_OK : TC_ENOMEM;
+}
+
+static bool is_order(const struct system_record *s) {
+    return tc_slice_eq(s->kind, TC_SLICE_LIT(SYSTEM_KIND_RESHAPE)) ||
+           tc_slice_eq(s->kind, TC_SLICE_LIT(SYSTEM_KIND_MOVE));
+}
+
+static tc_err put_record(struct restore_records *r, const char *kind, const char *name,
+                         uint64_t version, struct tc_slice data) {
+    struct tc_buf key = {0}, item = {0};
+    const struct system_record record = {
+        .kind = tc_slice_str(kind), .name = tc_slice_str(name), .version = version, .data = data};
+    system_key(&key, kind, record.name);
+    system_item(&item, &record);
+    tc_err err = add_change(r, ENTRY_PUT, tc_buf_slice(&key), tc_buf_slice(&item));
+    tc_buf_deinit(&key);
+    tc_buf_deinit(&item);
+    return err;
+}
+
+static bool is_reset(struct restore_reset reset, uint64_t table_id) {
+    for (size_t at = 0; at < reset.table_ids.len; at += sizeof table_id)
+        if (memcmp(reset.table_ids.data + at, &table_id, sizeof table_id) == 0)
+            return true;
+    return false;
+}
+
+static bool is_reset_partition(const struct system_record *s, struct restore_reset reset) {
+    if (!tc_slice_eq(s->kind, TC_SLICE_LIT(SYSTEM_KIND_PARTITION)))
+        return false;
+    Tercet__Pb__Partition *p = tercet__pb__partition__unpack(NULL, s->data.len, s->data.data);
+    bool found = p && is_reset(reset, p->table_id);
+    tercet__pb__partition__free_unpacked(p, NULL);
+    return found;
+}
+
+/* The table becomes CREATING instead of being deleted, because memds and routers that were left
+ * running would never learn of the deletion. The dropped id removes partitions that were restored.
+ */
+static tc_err reset_table(struct restore_records *r, const struct system_record *s,
+                          struct restore_reset reset) {
+    Tercet__Pb__TableDescriptor *old =
+        tercet__pb__table_descriptor__unpack(NULL, s->data.len, s->data.data);
+    tc_err err = TC_OK;
+    if (old && is_reset(reset, old->table_id)) {
+        char id[24];
+        struct tc_buf data = {0};
+        Tercet__Pb__TableDescriptor d = *old;
+        d.status = TERCET__PB__TABLE_STATUS__TABLE_CREATING;
+        d.table_id = 0;
+        d.n_group_ids = 0;
+        d.version = reset.version > s->version ? reset.version : s->version + 1;
+        proto_append(&data, &d.base);
+        (void)snprintf(id, sizeof id, "%020" PRIu64, old->table_id);
+        err = put_record(r, SYSTEM_KIND_TABLE, d.name, d.version, tc_buf_slice(&data));
+        if (err == TC_OK)
+            err = put_record(r, SYSTEM_KIND_DROPPED, id, 1, TC_SLICE_EMPTY);
+        tc_buf_deinit(&data);
+    }
+    tercet__pb__table_descriptor__free_unpacked(old, NULL);
+    return err;
+}
+
+tc_err restore_records_make(struct reference *system, uint64_t first_free,
+                            struct restore_reset reset, struct restore_records *ret) {
+    struct tc_buf key = {0};
+    struct tc_slice item;
+    struct system_record s;
+    tc_err err = TC_OK;
+    *ret = (struct restore_records){0};
+    tc_arena_init(&ret->arena, ARENA_BYTES);
+    while (err == TC_OK && (err = reference_next(system, &key, &item)) == TC_OK) {
+        if (system_decode(item, &s) != TC_OK)
+            continue;
+        if (is_order(&s) || is_reset_partition(&s, reset))
+            err = add_change(ret, ENTRY_DELETE, tc_buf_slice(&key), TC_SLICE_EMPTY);
+        if (tc_slice_eq(s.kind, TC_SLICE_LIT(SYSTEM_KIND_TABLE)))
+            err = reset_table(ret, &s, reset);
+        if (tc_slice_eq(s.kind, TC_SLICE_LIT(SYSTEM_KIND_COUNTER)) && s.version > first_free)
+            first_free = s.version; /* it only rises */
+    }
+    tc_buf_deinit(&key);
+    if (err != TC_EEND)
+        return err;
+    return put_record(ret, SYSTEM_KIND_COUNTER, "id", first_free, TC_SLICE_EMPTY);
+}
+
+void restore_records_free(struct restore_records *r) {
+    tc_arena_deinit(&r->arena);
+    free(r->mutations);
+    *r = (struct restore_records){0};
+}

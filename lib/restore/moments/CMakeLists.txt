@@ -1,0 +1,1 @@
+tc_library(scrubber_moments LINK engine_archive base)

@@ -1,0 +1,60 @@
+#include "upgrade/upgrade.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "test_commands.h"
+
+static const struct upgrade_figures usual = {
+    .requests = 1000, .probes = 60, .answers = 60, .answer_s = 0.12};
+
+/* NULL: not worse. */
+static const char *verdict(struct upgrade_figures now) {
+    static char why[UPGRADE_REASON_BYTES];
+    return upgrade_worse(&usual, &now, why) ? why : NULL;
+}
+
+void failures_are_told_from_chance(void **state) {
+    (void)state;
+    struct upgrade_figures now = usual;
+    assert_null(verdict(now));
+    now.failed = 4, now.probes_failed = 2;
+    assert_null(verdict(now));
+    now.failed = 30;
+    assert_string_equal(verdict(now), "30 of 1000 requests fail with a 5xx status");
+    now = usual;
+    now.probes_failed = 20;
+    assert_string_equal(verdict(now), "20 of 60 requests of the canaries fail");
+    now = usual;
+    now.contradictions = 1;
+    assert_string_equal(verdict(now), "1 reads contradict acknowledged writes");
+    now = usual;
+    now.answer_s = 0.6; /* 10 ms: nobody minds */
+    assert_null(verdict(now));
+    now.answer_s = 6;
+    assert_string_equal(verdict(now), "an answer takes 100 ms, it took 2 ms");
+    now = usual;
+    now.answers = 3; /* the others still wait */
+    assert_string_equal(verdict(now), "the canaries got 3 answers, before 60");
+}
+
+void metrics_are_summed(void **state) {
+    (void)state;
+    struct upgrade_figures f = {0};
+    upgrade_figures_add(&f, "# HELP tercet_canary_requests_total requests sent\n"
+                            "tercet_canary_requests_total{router=\"a\",outcome=\"ok\"} 7\n"
+                            "tercet_canary_requests_total{router=\"a\",outcome=\"timeout\"} 2\n"
+                            "tercet_canary_request_seconds_sum{router=\"a\",op=\"put\"} 0.5\n"
+                            "tercet_canary_request_seconds_count{router=\"a\",op=\"put\"} 7");
+    upgrade_figures_add(&f, "tercet_router_failed_total 3\ntercet_router_failed_total_x 9\n");
+    assert_true(f.probes == 9 && f.probes_failed == 2 && f.answers == 7 && f.answer_s == 0.5);
+    assert_true(f.failed == 3);
+
+    struct upgrade_figures anew = {.probes = 4}, since = upgrade_figures_since(&f, &anew);
+    assert_true(since.probes == 4); /* it was restarted */
+}

@@ -1,0 +1,298 @@
+/* The parts of `tercet restore` that need no cluster. */
+#include "recovery/restore_timeline.h"
+#include "recovery/restore_time.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "archiver/intake/intake.h"
+#include "base/crc32c.h"
+#include "core/paxos/paxos.h"
+#include "engine/archive/tails.h"
+#include "engine/reference/reference.h"
+#include "engine/system/system.h"
+#include "env/sim/sim.h"
+#include "scrub/pass/pass.h"
+
+#define OK(call) assert_int_equal(call, TC_OK)
+
+enum {
+    GROUP = 7,
+    WRITES = 10, /* one a second */
+};
+
+/* ---- times */
+
+static uint64_t parse(const char *text) {
+    uint64_t ms = 1;
+    return restore_time_parse(text, &ms) ? ms : 0;
+}
+
+static void test_times(void **state) {
+    char text[RESTORE_TIME_BYTES];
+    (void)state;
+    assert_int_equal(parse("2026-12-24T14:03:07"), 1798120987999);
+    assert_int_equal(parse("2026-12-24 14:03:07Z"), 1798120987999); /* all of that second */
+    assert_int_equal(parse("2026-12-24 14:03:07.25 UTC"), 1798120987250);
+    assert_int_equal(parse("1798120987"), 1798120987999);
+    assert_string_equal(restore_time_text(1798120987250, text), "2026-12-24 14:03:07.250 UTC");
+    assert_int_equal(parse(restore_time_text(1798120987250, text)), 1798120987250);
+    static const char *const WRONG[] = {"",
+                                        "now",
+                                        "0",
+                                        "2026-12-24",
+                                        "2026-02-30T10:00:00",
+                                        "2026-13-01T10:00:00",
+                                        "2026-12-24T25:00:00",
+                                        "2026-12-24T14:03:07+01:00",
+                                        "2026-12-24T14:03:07.",
+                                        "1798120987x"};
+    for (size_t i = 0; i < sizeof WRONG / sizeof WRONG[0]; i++)
+        assert_int_equal(parse(WRONG[i]), 0);
+}
+
+/* ---- a group that is restored to a moment */
+
+struct world {
+    struct sim_fs *sim;
+    struct objstore *store;
+    struct intake *intake;
+    struct pass_env env;
+    struct paxos_mark last;
+    uint64_t generation;
+    uint32_t format_level; /* from 2 on, short runs are in bundles */
+};
+
+static bool go_on(void *user, uint32_t ms) {
+    (void)user;
+    (void)ms;
+    return true;
+}
+
+static uint64_t wall_ms(void *user) {
+    (void)user;
+    return 1000000;
+}
+
+static void world_init(struct world *w) {
+    *w = (struct world){.sim = sim_fs_new(1)};
+    OK(tc_fs_mkdir(sim_fs_fs(w->sim), "store"));
+    OK(tc_fs_mkdir(sim_fs_fs(w->sim), "scratch"));
+    OK(objstore_dir_new(sim_fs_fs(w->sim), "store", &w->store));
+    w->intake = intake_new(w->store, /* compress= */ false);
+    w->env = (struct pass_env){.pause = go_on,
+                               .wall_ms = wall_ms,
+                               .fs = sim_fs_fs(w->sim),
+                               .dir = "scratch",
+                               .store = w->store,
+                               .tails = archive_tails_new(w->store)};
+}
+
+static void world_deinit(struct world *w) {
+    archive_tails_free(w->env.tails);
+    intake_free(w->intake);
+    objstore_free(w->store);
+    sim_fs_free(w->sim);
+}
+
+/* A leader's log, from `from` on: a write each second, its number as key. */
+static void archive(struct world *w, uint64_t from, uint64_t count) {
+    struct tc_buf entries = {0};
+    struct paxos_mark before = w->last;
+    for (uint64_t i = from; i < from + count; i++) {
+        struct tc_buf body = {0};
+        char key[24];
+        (void)snprintf(key, sizeof key, "key-%08d", (int)i);
+        const struct entry_mutation m = {
+            .op = ENTRY_PUT, .key = tc_slice_str(key), .item = TC_SLICE_LIT("x")};
+        const struct entry_write write = {.hlc_ns = i * 1000000000};
+        entry_write_encode(&write, &m, 1, &body);
+        struct paxos_entry e = {.index = w->last.index + 1,
+                                .ballot = paxos_ballot((w->generation << 28) + 1, 3),
+                                .type = PAXOS_WRITE,
+                                .body_len = (uint32_t)body.len,
+                                .body_crc = tc_crc32c(0, body.data, body.len)};
+        e.chain = paxos_chain(GROUP, w->last.chain, &e);
+        const struct archive_entry a = {.index = e.index,
+                                        .ballot = e.ballot,
+                                        .chain = e.chain,
+                                        .type = e.type,
+                                        .body_crc = e.body_crc,
+                                        .body = tc_buf_slice(&body)};
+        archive_entry_encode(&a, &entries);
+        w->last = (struct paxos_mark){e.index, e.ballot, e.chain};
+        tc_buf_deinit(&body);
+    }
+    const struct intake_offer o = {.segment = {.group_id = GROUP,
+                                               .first = before.index + 1,
+                                               .last = w->last.index,
+                                               .chain_before = before.chain,
+                                               .chain_after = w->last.chain,
+                                               .first_ms = from * 1000,
+                                               .last_ms = (from + count - 1) * 1000,
+                                               .entries = tc_buf_slice(&entries)},
+                                   .node = TC_SLICE_LIT("storage-a"),
+                                   .replica_id = 3,
+                                   .format_level = w->format_level};
+    struct intake_reply reply = {0};
+    OK(intake_take(w->intake, &o, &reply));
+    if (reply.waits) {
+        OK(intake_flush(w->intake, 1000000));
+        OK(intake_answer(w->intake, GROUP, o.replica_id, o.segment.last, &reply));
+    }
+    assert_int_equal(reply.archived, w->last.index);
+    tc_buf_deinit(&entries);
+}
+
+static struct reference *rebuild(struct world *w, uint64_t at_ms) {
+    struct tc_buf why = {0};
+    struct reference *r = pass_rebuild_at(&w->env, GROUP, at_ms, &why);
+    assert_int_equal(why.len, 0);
+    assert_non_null(r);
+    return r;
+}
+
+static void follow(uint32_t format_level) {
+    struct world w;
+    struct tc_buf object = {0}, why = {0};
+    Tercet__Pb__Partition p = TERCET__PB__PARTITION__INIT;
+    p.group_id = GROUP;
+    world_init(&w);
+    w.format_level = format_level;
+    archive(&w, 1, WRITES / 2);
+    archive(&w, WRITES / 2 + 1, WRITES / 2);
+    assert_int_equal(intake_counters(w.intake)->bundles, format_level == 2);
+    struct reference *r = rebuild(&w, 7500);
+    assert_int_equal(reference_item_count(r), 7);
+    const struct restore_line line = {.partition = &p, .table = "t", .at_ms = 7500};
+    OK(restore_line_make(&line, r, &object));
+    struct paxos_mark made = reference_mark(r);
+    assert_int_equal(made.index, 8);
+    reference_free(r);
+
+    /* An earlier run's entries lead to the same place. */
+    r = rebuild(&w, 7500);
+    OK(restore_line_apply(tc_buf_slice(&object), r));
+    assert_int_equal(reference_mark(r).chain, made.chain);
+    assert_int_equal(restore_line_apply(tc_buf_slice(&object), r), TC_ECORRUPT);
+    reference_free(r);
+
+    /* An archiver that was started anew, and the same offer twice. */
+    intake_free(w.intake);
+    w.intake = intake_new(w.store, /* compress= */ false);
+    OK(restore_line_offer(tc_buf_slice(&object), w.intake, &why));
+    OK(restore_line_offer(tc_buf_slice(&object), w.intake, &why));
+    r = rebuild(&w, UINT64_MAX);
+    assert_int_equal(reference_item_count(r), 7);
+    assert_int_equal(reference_mark(r).chain, made.chain);
+    reference_free(r);
+    r = rebuild(&w, 7500);
+    assert_int_equal(reference_mark(r).chain, made.chain);
+    reference_free(r);
+    r = rebuild(&w, 6500); /* in the segment that was cut off */
+    assert_int_equal(reference_item_count(r), 6);
+    reference_free(r);
+
+    /* The cluster goes on. */
+    w.last = made;
+    w.generation = 2;
+    archive(&w, 20, 3);
+    r = rebuild(&w, UINT64_MAX);
+    assert_int_equal(reference_item_count(r), 10);
+    reference_free(r);
+    tc_buf_deinit(&object);
+    tc_buf_deinit(&why);
+    world_deinit(&w);
+}
+
+/* The moment lies in what only a bundle has, or in a segment. */
+static void test_the_archive_follows(void **state) {
+    (void)state;
+    follow(/* format_level= */ 1);
+    follow(/* format_level= */ 2);
+}
+
+/* ---- the system's records */
+
+static void put(struct reference *r, struct restore_line *line, const char *kind, const char *name,
+                uint64_t version) {
+    struct tc_buf key = {0}, item = {0}, object = {0};
+    const struct system_record s = {tc_slice_str(kind), tc_slice_str(name), version,
+                                    TC_SLICE_EMPTY};
+    system_key(&key, kind, s.name);
+    system_item(&item, &s);
+    const struct entry_mutation m = {
+        .op = ENTRY_PUT, .key = tc_buf_slice(&key), .item = tc_buf_slice(&item)};
+    line->mutations = &m;
+    line->mutation_count = 1;
+    uint64_t before_ns = reference_times(r).newest_ns;
+    OK(restore_line_make(line, r, &object));
+    assert_true(reference_times(r).newest_ns > before_ns);
+    line->mutations = NULL;
+    tc_buf_deinit(&key);
+    tc_buf_deinit(&item);
+    tc_buf_deinit(&object);
+}
+
+static uint64_t next_id(struct reference *r) {
+    struct tc_buf key = {0};
+    struct tc_slice item;
+    struct system_record s;
+    system_key(&key, SYSTEM_KIND_COUNTER, TC_SLICE_LIT("id"));
+    OK(reference_get(r, tc_buf_slice(&key), &item));
+    OK(system_decode(item, &s));
+    tc_buf_deinit(&key);
+    return s.version;
+}
+
+static void test_records(void **state) {
+    (void)state;
+    struct world w;
+    struct reference *r = NULL;
+    struct restore_records records;
+    struct tc_buf object = {0};
+    Tercet__Pb__Partition p = TERCET__PB__PARTITION__INIT;
+    struct restore_line line = {.partition = &p, .table = "system", .at_ms = 1};
+    const struct reference_opts opts = {.group_id = SYSTEM_GID};
+    p.group_id = SYSTEM_GID;
+    world_init(&w);
+    OK(reference_new(w.env.fs, "scratch/r", &opts, &r));
+    put(r, &line, SYSTEM_KIND_COUNTER, "id", 120);
+    put(r, &line, SYSTEM_KIND_TABLE, "t", 5);
+    put(r, &line, SYSTEM_KIND_RESHAPE, "00000000000000000101", 1);
+    put(r, &line, SYSTEM_KIND_MOVE, "00000000000000000102", 1);
+    assert_int_equal(reference_item_count(r), 4);
+
+    OK(restore_records_make(r, 300, (struct restore_reset){0},
+                            &records)); /* numbers of the time that is given up stay unused */
+    line.mutations = records.mutations;
+    line.mutation_count = records.count;
+    OK(restore_line_make(&line, r, &object));
+    restore_records_free(&records);
+    assert_int_equal(reference_item_count(r), 2);
+    assert_int_equal(next_id(r), 300);
+
+    OK(restore_records_make(r, 200, (struct restore_reset){0}, &records));
+    assert_int_equal(records.count, 1);
+    line.mutations = records.mutations;
+    line.mutation_count = records.count;
+    OK(restore_line_make(&line, r, &object));
+    restore_records_free(&records);
+    assert_int_equal(next_id(r), 300); /* it never falls */
+    reference_free(r);
+    tc_buf_deinit(&object);
+    world_deinit(&w);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_times),
+                                       cmocka_unit_test(test_the_archive_follows),
+                                       cmocka_unit_test(test_records)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,194 @@
+/* `tercet status` names the cause of every alert, given the metrics that raise it. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "status/status.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define DOWN    "down"
+#define UNREADY "unready"
+#define SLOW(le, count)                                                                            \
+    "tercet_router_request_seconds_bucket{op=\"PutItem\",le=\"" le "\"} " #count "\n"
+
+static const struct fault {
+    const char *alert;
+    const char *role;
+    const char *metrics;
+} faults[] = {
+    {"TercetNothingServed", "router", "tercet_router_serving 0"},
+    {"TercetGroupsLeaderless", "storage", "tercet_storage_replicas_leaderless 2"},
+    {"TercetCanaryFails", "canary",
+     "tercet_canary_requests_total{router=\"r\",outcome=\"ok\"} 50\n"
+     "tercet_canary_requests_total{router=\"r\",outcome=\"timeout\"} 4"},
+    {"TercetCanaryInconsistent", "canary", "tercet_canary_inconsistent_total{router=\"r\"} 1"},
+    {"TercetDaemonRestarts", "gac", "process_recent_crashes 3"},
+    {"TercetTableUnavailable", "router", "tercet_router_table_failing_ppm{table=\"t\"} 101"},
+    {"TercetRouterErrors", "router",
+     "tercet_router_failed_total 3\ntercet_router_requests_total{op=\"Scan\",outcome=\"ok\"} 99"},
+    {"TercetRouterSlow", "router",
+     SLOW("0.268435456", 90) SLOW("1.073741824", 99) SLOW("+Inf", 99)},
+    {"TercetNodeOverloaded", "storage", "tercet_storage_extra_refused_permille 1"},
+    {"TercetKindGone", "archiver", DOWN},
+    {"TercetDaemonDown", "gac", DOWN},
+    {"TercetDaemonNotReady", "memds", UNREADY},
+    {"TercetNoAutoadmin", "autoadmin", "tercet_autoadmin_holder 0"},
+    {"TercetMemoryShort", "gac",
+     "process_resident_memory_bytes 91\nprocess_memory_limit_bytes 100"},
+    {"TercetFilesShort", "gac", "process_open_fds 91.000\nprocess_max_fds 100.000"},
+    {"TercetCertificateEnds", "gac", "tercet_rpc_certificate_end_seconds 1000000"},
+    {"TercetCertificateEnded", "router",
+     "tercet_rpc_certificate_end_seconds 99000000\ntercet_router_https_certificate_end_seconds 5"},
+    {"TercetDiskNoNewReplicas", "storage", "tercet_storage_disk_fill 1"},
+    {"TercetDiskNoLeaders", "storage", "tercet_storage_disk_fill 2"},
+    {"TercetDiskNoWrites", "storage", "tercet_storage_disk_fill 3"},
+    {"TercetLogFull", "storage", "tercet_storage_refused_full_total 1"},
+    {"TercetDiskSlow", "storage", "tercet_storage_disk_slow 1"},
+    {"TercetDiskHangs", "storage", "tercet_storage_disk_write_outstanding_ms 5001"},
+    {"TercetDiskFailed", "storage", "tercet_storage_disk_errors_day 1"},
+    {"TercetStoreDrains", "storage", "tercet_storage_disk_draining 1"},
+    {"TercetLogRot", "storage", "tercet_storage_log_rot_total 1"},
+    {"TercetStoreRolledBack", "storage", "tercet_storage_replicas_rolled_back 1"},
+    {"TercetGroupsDiverged", "storage", "tercet_storage_replicas_diverged 1"},
+    {"TercetGroupsBehindArchive", "storage", "tercet_storage_replicas_behind_archive 1"},
+    {"TercetReplicaDamaged", "storage", "tercet_storage_damage_found_total 1"},
+    {"TercetScrubFoundDamage", "scrubber", "tercet_scrubber_groups_damaged 1"},
+    {"TercetBackupDamaged", "scrubber", "tercet_scrubber_backup_damaged{table=\"t\"} 1"},
+    {"TercetRecoveryWindowDamaged", "scrubber", "tercet_scrubber_window_damaged{table=\"t\"} 1"},
+    {"TercetTestRestoreOverdue", "scrubber", "tercet_scrubber_test_restore_overdue_seconds 21601"},
+    {"TercetScrubNotRun", "scrubber", "tercet_scrubber_groups_not_run 1"},
+    {"TercetGroupsShort", "storage", "tercet_storage_groups_short 1"},
+    {"TercetGroupBlocked", "autoadmin", "tercet_autoadmin_groups_blocked 1"},
+    {"TercetHealingHalted", "autoadmin", "tercet_autoadmin_heal_halted 1"},
+    {"TercetTransactionStuck", "storage", "tercet_storage_transaction_age_seconds 61.5"},
+    {"TercetClockWrong", "storage", "tercet_storage_clock_wrong 1"},
+    {"TercetArchiveLate", "storage", "tercet_storage_archive_late_seconds 31"},
+    {"TercetJobStalled", "backup", "tercet_backup_job_stalled_seconds 901"},
+    {"TercetRestoreFailed", "backup", "tercet_backup_restores_failed_total 1"},
+    {"TercetNoJobRunner", "backup", UNREADY},
+    {"TercetMomentOld", "scrubber", "tercet_scrubber_moment_seconds 31"},
+    {"TercetArchiveFails", "archiver", "tercet_archiver_late_groups 1"},
+    {"TercetArchiveDoubted", "archiver", "tercet_archiver_listings_refused_total 1"},
+    {"TercetArchiveDiffers", "archiver", "tercet_archiver_replicas_differ_total 1"},
+};
+
+static struct status status;
+
+static Tercet__Pb__HealthReply *report(const char *metrics, const char *earlier) {
+    Tercet__Pb__HealthReply *r = malloc(sizeof *r);
+    assert_non_null(r);
+    tercet__pb__health_reply__init(r);
+    r->ready = strcmp(metrics, UNREADY) != 0;
+    r->metrics = strdup(metrics);
+    r->counters_recent = strdup(earlier);
+    r->counters_hour_ago = strdup(earlier);
+    return r;
+}
+
+/* One daemon of each role, of which one has these metrics. */
+static void check(const char *role, const char *metrics, const char *earlier) {
+    status_deinit(&status);
+    status.is_complete = status.is_local = true;
+    status.now_s = 1000;
+    for (const char *const *each = status_roles; *each; each++) {
+        struct status_daemon *d = &status.daemons[status.daemon_count++];
+        const char *own = strcmp(*each, "scrubber") == 0 ? "tercet_scrubber_jobs_enabled 0" : "";
+        own = strcmp(*each, role) == 0 ? metrics : own;
+        *d = (struct status_daemon){.err = strcmp(own, DOWN) == 0 ? TC_EUNAVAILABLE : TC_OK};
+        snprintf(d->role, sizeof d->role, "%s", *each);
+        snprintf(d->node, sizeof d->node, "%s-a", *each);
+        d->report = d->err == TC_OK ? report(own, strcmp(*each, role) == 0 ? earlier : "") : NULL;
+    }
+    status_check(&status);
+}
+
+static bool has_problem(const char *alert) {
+    for (size_t i = 0; i < status.finding_count; i++) {
+        char path[512];
+        snprintf(path, sizeof path, TC_SOURCE_DIR "/%s", status.findings[i].advice.runbook);
+        FILE *runbook = fopen(path, "r");
+        assert_non_null(runbook);
+        fclose(runbook);
+        if (status.findings[i].is_problem && strcmp(status.findings[i].advice.alert, alert) == 0)
+            return true;
+    }
+    return false;
+}
+
+static void every_alert_is_a_problem(void **state) {
+    (void)state;
+    char line[512], alert[64];
+    size_t found = 0;
+    FILE *rules = fopen(TC_SOURCE_DIR "/docs/alerts/tercet.rules.yml", "r");
+    assert_non_null(rules);
+    while (fgets(line, sizeof line, rules)) {
+        if (sscanf(line, " - alert: %63s", alert) != 1)
+            continue;
+        check("", "", "");
+        for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++)
+            if (strcmp(faults[i].alert, alert) == 0)
+                check(faults[i].role, faults[i].metrics,
+                      "tercet_scrubber_not_run_total{check=\"pages\"} 1");
+        if (!has_problem(alert))
+            fail_msg("`tercet status` does not report %s", alert);
+        found++;
+    }
+    fclose(rules);
+    assert_int_equal(found, sizeof faults / sizeof faults[0]);
+}
+
+static void a_healthy_cluster_has_no_findings(void **state) {
+    (void)state;
+    const char *old = "tercet_storage_log_rot_total 1\ntercet_storage_refused_full_total 9\n";
+    check("storage", old, old);
+    assert_int_equal(status.finding_count, 0);
+    check("storage", "# tercet_storage_disk_fill 1\ntercet_storage_disk_filler 1\n", "");
+    assert_int_equal(status.finding_count, 0);
+}
+
+static void an_interrupted_scrub_is_a_warning_after_the_problems(void **state) {
+    (void)state;
+    check("scrubber", "tercet_scrubber_groups_not_run 1\ntercet_autoadmin_holder 0", "");
+    assert_int_equal(status.finding_count, 2);
+    assert_true(status.findings[0].is_problem);
+    assert_false(status.findings[1].is_problem);
+    assert_string_equal(status.findings[1].advice.alert, "TercetScrubNotRun");
+}
+
+static void archives_must_be_the_same(void **state) {
+    (void)state;
+    check("", "", "");
+    status.daemons[4].report->archive = strdup("s3://archive/prod?endpoint=http://one");
+    status.daemons[5].report->archive = strdup("s3://archive/prod?endpoint=http://two");
+    status.daemons[6].report->archive = strdup("s3://copy/prod?endpoint=http://one");
+    status_check(&status);
+    assert_int_equal(status_problem_count(&status), 1);
+    assert_string_equal(status.findings[0].text, "archiver-a uses the archive s3://archive/prod, "
+                                                 "but backup-a uses s3://copy/prod");
+}
+
+static void a_damaged_backup_is_named_in_plain_text(void **state) {
+    (void)state;
+    check("scrubber", "tercet_scrubber_backup_damaged{table=\"t\",backup=\"a} \033b\"} 1\n", "");
+    assert_string_equal(status.findings[0].text,
+                        "scrubber-a: a backup cannot be restored: table=\"t\",backup=\"a} ?b\"");
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(every_alert_is_a_problem),
+        cmocka_unit_test(a_healthy_cluster_has_no_findings),
+        cmocka_unit_test(an_interrupted_scrub_is_a_warning_after_the_problems),
+        cmocka_unit_test(archives_must_be_the_same),
+        cmocka_unit_test(a_damaged_backup_is_named_in_plain_text),
+    };
+    int failed = cmocka_run_group_tests_name("ctl_status", tests, NULL, NULL);
+    status_deinit(&status);
+    return failed;
+}

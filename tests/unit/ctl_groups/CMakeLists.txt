@@ -1,2 +1,0 @@
-tc_test(ctl_groups LINK proto base SOURCES ${PROJECT_SOURCE_DIR}/cli/groups.c)
-target_include_directories(test_ctl_groups PRIVATE ${PROJECT_SOURCE_DIR})
