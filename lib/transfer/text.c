@@ -2,6 +2,8 @@
 
 #include "base/utf8.h"
 
+#include <errno.h>
+#include <iconv.h>
 #include <stdio.h>
 
 enum {
@@ -27,80 +29,52 @@ void transfer_text_deinit(struct transfer_text *t) {
 
 /* ---- characters */
 
-static void append_char(struct tc_buf *out, uint32_t c) {
-    if (c < 0x80) {
-        tc_buf_append_u8(out, (uint8_t)c);
-    } else if (c < 0x800) {
-        tc_buf_append_u8(out, (uint8_t)(0xc0 | c >> 6));
-        tc_buf_append_u8(out, (uint8_t)(0x80 | (c & 0x3f)));
-    } else if (c < 0x10000) {
-        tc_buf_append_u8(out, (uint8_t)(0xe0 | c >> 12));
-        tc_buf_append_u8(out, (uint8_t)(0x80 | (c >> 6 & 0x3f)));
-        tc_buf_append_u8(out, (uint8_t)(0x80 | (c & 0x3f)));
-    } else {
-        tc_buf_append_u8(out, (uint8_t)(0xf0 | c >> 18));
-        tc_buf_append_u8(out, (uint8_t)(0x80 | (c >> 12 & 0x3f)));
-        tc_buf_append_u8(out, (uint8_t)(0x80 | (c >> 6 & 0x3f)));
-        tc_buf_append_u8(out, (uint8_t)(0x80 | (c & 0x3f)));
-    }
+/* Append the UTF-8 form of *in to out, and advance *in past what was converted. Returns 0, or the
+ * errno of iconv: EILSEQ at an invalid sequence, EINVAL at an incomplete one. */
+static int append_as_utf8(const char *encoding, struct tc_slice *in, struct tc_buf *out) {
+    iconv_t converter = iconv_open("UTF-8", encoding);
+    if ((intptr_t)converter == -1)
+        return EILSEQ;
+    /* No byte of these encodings takes more than three bytes in UTF-8. */
+    size_t in_left = in->len, out_left = 3 * in->len + 1, capacity = out_left;
+    char *from = (char *)(uintptr_t)in->data, *to = (char *)tc_buf_reserve(out, capacity);
+    int error = iconv(converter, &from, &in_left, &to, &out_left) == (size_t)-1 ? errno : 0;
+    (void)iconv_close(converter);
+    out->len += capacity - out_left;
+    *in = tc_slice_from(*in, in->len - in_left);
+    return error;
 }
 
-/* 0x80 to 0x9f of Windows-1252; 0: means nothing there. The other bytes are those of Latin-1. */
-static const uint16_t WINDOWS[32] = {
-    0x20ac, 0,      0x201a, 0x0192, 0x201e, 0x2026, 0x2020, 0x2021, 0x02c6, 0x2030, 0x0160,
-    0x2039, 0x0152, 0,      0x017d, 0,      0,      0x2018, 0x2019, 0x201c, 0x201d, 0x2022,
-    0x2013, 0x2014, 0x02dc, 0x2122, 0x0161, 0x203a, 0x0153, 0,      0x017e, 0x0178,
-};
-
-/* False: the line has characters of UTF-8 too, or bytes that mean nothing; *ret_at is the first
- * byte that is not UTF-8. */
+/* Convert a line from Windows-1252. Returns false if it also has multibyte UTF-8 characters, or
+ * bytes that Windows-1252 does not define. *ret_at is the first byte that is not UTF-8. */
 static bool from_windows(struct tc_slice line, struct tc_buf *out, size_t *ret_at) {
     bool mixed = false;
     *ret_at = line.len;
-    tc_buf_clear(out);
-    for (size_t i = 0; i < line.len; i++) {
-        const uint8_t byte = line.data[i];
+    for (size_t i = 0; i < line.len;) {
         size_t len = tc_utf8_char(line.data + i, line.data + line.len);
         if (len == 0 && i < *ret_at)
             *ret_at = i;
-        mixed |= len > 1 || (byte >= 0x80 && byte < 0xa0 && WINDOWS[byte - 0x80] == 0);
-        append_char(out, byte >= 0x80 && byte < 0xa0 ? WINDOWS[byte - 0x80] : byte);
-        if (len > 1)
-            i += len - 1;
+        mixed |= len > 1;
+        i += len > 0 ? len : 1;
     }
-    return !mixed;
+    tc_buf_clear(out);
+    return !mixed && append_as_utf8("CP1252", &line, out) == 0;
 }
 
-/* Convert what is whole in t->raw. */
+/* Convert the complete characters in t->raw, and keep an incomplete one for the next piece. */
 static void from_utf16(struct transfer_text *t) {
-    const bool le = t->encoding == TRANSFER_UTF16LE;
-    const uint8_t *d = t->raw.data;
-    size_t i = 0;
-    for (; i + 2 <= t->raw.len; i += 2) {
-        uint32_t c = le ? (uint32_t)(d[i] | d[i + 1] << 8) : (uint32_t)(d[i + 1] | d[i] << 8);
-        if (c < 0xd800 || c > 0xdfff) {
-            append_char(&t->bytes, c);
-            continue;
-        }
-        if (i + 4 > t->raw.len && !t->ended)
+    const char *encoding = t->encoding == TRANSFER_UTF16LE ? "UTF-16LE" : "UTF-16BE";
+    struct tc_slice rest = tc_buf_slice(&t->raw);
+    while (rest.len > 0) {
+        int error = append_as_utf8(encoding, &rest, &t->bytes);
+        if (error == 0 || (error == EINVAL && !t->ended))
             break;
-        uint32_t low = 0;
-        if (i + 4 <= t->raw.len)
-            low = le ? (uint32_t)(d[i + 2] | d[i + 3] << 8) : (uint32_t)(d[i + 3] | d[i + 2] << 8);
-        if (c < 0xdc00 && low >= 0xdc00 && low <= 0xdfff) {
-            append_char(&t->bytes, 0x10000 + ((c - 0xd800) << 10) + (low - 0xdc00));
-            i += 2;
-        } else {
-            tc_buf_append_u8(&t->bytes, BROKEN);
-        }
-    }
-    if (t->ended && i < t->raw.len) {
         tc_buf_append_u8(&t->bytes, BROKEN);
-        i = t->raw.len;
+        rest = tc_slice_from(rest, rest.len < 2 ? rest.len : 2);
     }
-    t->raw.len -= i;
-    if (t->raw.len > 0)
-        memmove(t->raw.data, t->raw.data + i, t->raw.len);
+    if (rest.len > 0)
+        memmove(t->raw.data, rest.data, rest.len);
+    t->raw.len = rest.len;
 }
 
 /* ---- pieces */
