@@ -1,2 +1,4 @@
-tc_daemon(tercet LINK availability_tally daemon sigv4 curl m scrub_pass scrubber_moments engine_store engine_reference archiver_intake engine_archive engine_system env_posix schema catalog transfer core_reshape rpc proto base)
-target_include_directories(tercet PRIVATE ${PROJECT_SOURCE_DIR}/services)
+file(GLOB command_sources CONFIGURE_DEPENDS */*.c)
+tc_daemon(tercet SOURCES ${command_sources} LINK recovery admin apiclient availability_tally
+    archiver_intake daemon transfer core_reshape core_json m)
+target_include_directories(tercet PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/services)

@@ -22,8 +22,8 @@ import boto3
 
 PORT = int(os.environ.get("TERCET_BENCH_PORT", 18000))
 PERCENTS = (10, 20, 40, 60, 80)
-ANSWER = re.compile(r"(\d+) requests a second.*throttled (\d+), failed (\d+)")
-KIND = re.compile(r"^  (\S+) +\d+   median +([\d.]+) ms   1 in 100 +([\d.]+) ms", re.MULTILINE)
+ANSWER = re.compile(r"(\d+) requests per second.*throttled (\d+), failed (\d+)")
+KIND = re.compile(r"^  (\S+) +\d+   median +([\d.]+) ms   p99 +([\d.]+) ms", re.MULTILINE)
 
 Kinds = dict[str, tuple[float, float]]  # reads, updates: median and 99th percentile in ms
 

@@ -1,41 +1,29 @@
-/* `tercet archive`: what the archive holds of each table, how far it is behind, and since when the
- * table can be restored; and when each backup was last verified. */
+/* `tercet archive`: the size, lag and earliest restore point of each table's archive, and when
+ * each backup was last verified. */
+#include "admin/groups.h"
+#include "admin/records.h"
 #include "archive_backups.h"
 #include "cli/commands.h"
-#include "admin/groups.h"
 #include "cli/common/json.h"
+#include "cli/common/view.h"
 #include "proto/scrubber.pb-c.h"
-#include "admin/records.h"
 #include "rpc/unary.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-static const char usage[] =
-    "usage: tercet archive [options]   what the archive holds of each table\n"
-    "       tercet archive --delete-backup ID   delete a backup, even a system backup\n"
-    "\n"
-    "  OBJECTS   segments of log, and snapshots\n"
-    "  LOG, SNAPSHOTS   their bytes, compressed\n"
-    "  BEHIND    log entries that are committed and not archived yet\n"
-    "  SINCE     every second from then on can be restored; -: since the table was made\n"
-    "\n"
-    "  Sizes are those of each group's last full scrub; ?: there was none yet. Groups that were\n"
-    "  split, merged or dropped are not counted.\n"
-    "\n"
-    "  A second table lists every backup and point-in-time recovery window with the time of its\n"
-    "  last successful test restore. The exit status is 1 if one of them is damaged.\n\n";
+static struct { const char *delete_backup; } options;
 
 /* All groups of one table, or of one global index. */
 struct row {
     uint64_t table_id;
     uint64_t groups;
-    uint64_t scrubbed; /* of them */
+    uint64_t scrubbed; /* groups that have had a full scrub */
     uint64_t objects;
     uint64_t log_bytes;
     uint64_t snapshot_bytes;
-    uint64_t waste;
+    uint64_t garbage;
     uint64_t behind;
     uint64_t since_ms;
 };
@@ -60,7 +48,7 @@ static void add_leader(struct rows *r, const struct group *g) {
         row->behind += g->leader->commit - g->leader->archived;
 }
 
-/* The newest full scrub of a group that still has a leader. */
+/* Add the latest full scrub of a group, unless the group no longer exists. */
 static void add_scrub(struct rows *r, const struct groups *groups,
                       const Tercet__Pb__ScrubGroup *s) {
     const Tercet__Pb__ScrubArchive *a = s->archive;
@@ -71,7 +59,7 @@ static void add_scrub(struct rows *r, const struct groups *groups,
     row->objects += a->segments + a->snapshots;
     row->log_bytes += a->segment_bytes;
     row->snapshot_bytes += a->snapshot_bytes;
-    row->waste += a->waste;
+    row->garbage += a->waste;
     row->since_ms = a->restorable_ms > row->since_ms ? a->restorable_ms : row->since_ms;
 }
 
@@ -85,32 +73,36 @@ static void print_row(const struct row *r, const char *name) {
                archive_time_text(r->since_ms, since));
 }
 
-static void print_json(const struct row *r, const char *name, const struct restorables *restorables,
-                       bool first) {
-    printf("%s\n {\"table\":", first ? "" : ",");
-    json_text(name);
-    printf(",\"table_id\":%" PRIu64 ",\"groups\":%" PRIu64 ",\"scrubbed_groups\":%" PRIu64
-           ",\"objects\":%" PRIu64 ",\"log_bytes\":%" PRIu64 ",\"snapshot_bytes\":%" PRIu64
-           ",\"waste_objects\":%" PRIu64 ",\"entries_behind\":%" PRIu64
-           ",\"restorable_since_ms\":%" PRIu64,
-           r->table_id, r->groups, r->scrubbed, r->objects, r->log_bytes, r->snapshot_bytes,
-           r->waste, r->behind, r->since_ms);
+static void print_json(const struct row *r, const char *name,
+                       const struct restorables *restorables) {
+    emit_object(NULL);
+    emit_text("table", name);
+    emit_uint("table_id", r->table_id);
+    emit_uint("groups", r->groups);
+    emit_uint("scrubbed_groups", r->scrubbed);
+    emit_uint("objects", r->objects);
+    emit_uint("log_bytes", r->log_bytes);
+    emit_uint("snapshot_bytes", r->snapshot_bytes);
+    emit_uint("waste_objects", r->garbage);
+    emit_uint("entries_behind", r->behind);
+    emit_uint("restorable_since_ms", r->since_ms);
     restorables_print_json(restorables, r->table_id);
-    printf("}");
+    emit_end();
 }
 
-static Tercet__Pb__ScrubRunReply *last_scrubs(const struct cluster *c) {
-    struct tc_buf answer = {0};
+static Tercet__Pb__ScrubRunReply *request_last_scrubs(const struct cluster *c) {
+    struct tc_buf response = {0};
     tc_err err = c->scrubber[0] ? rpc_unary_wait(c->rpc, c->scrubber, "/tercet.Scrubber/Last",
-                                                 TC_SLICE_EMPTY, CLUSTER_DEADLINE_MS, &answer)
+                                                 TC_SLICE_EMPTY, CLUSTER_DEADLINE_MS, &response)
                                 : TC_EUNAVAILABLE;
     Tercet__Pb__ScrubRunReply *reply =
-        err == TC_OK ? tercet__pb__scrub_run_reply__unpack(NULL, answer.len, answer.data) : NULL;
-    tc_buf_deinit(&answer);
+        err == TC_OK ? tercet__pb__scrub_run_reply__unpack(NULL, response.len, response.data)
+                     : NULL;
+    tc_buf_deinit(&response);
     if (reply == NULL)
         fprintf(stderr,
-                "tercet: the scrubber, which knows the sizes, does not answer: %s; is it there "
-                "(`tercet local ps`, or --scrubber HOST:PORT)?\n",
+                "tercet: cannot get the archive sizes from the scrubber: %s. Check that it is "
+                "running (`tercet local ps`), or give its address with --scrubber HOST:PORT\n",
                 tc_err_text(err == TC_OK ? TC_ECORRUPT : err));
     return reply;
 }
@@ -121,43 +113,47 @@ static void print_deleted_tables(struct rows *rows, const struct restorables *re
         size_t before = rows->count;
         const struct row *row = row_of(rows, restorables->at[i].table_id);
         if (rows->count > before)
-            print_json(row, restorables->at[i].table, restorables, before == 0);
+            print_json(row, restorables->at[i].table, restorables);
     }
 }
 
-static void print_all(const struct cluster *c, const struct groups *g,
-                      const struct records *records, const struct restorables *restorables) {
-    Tercet__Pb__ScrubRunReply *scrubs = last_scrubs(c);
+static void print_all(const struct view *v, const struct restorables *restorables, bool json) {
+    const struct groups *g = &v->groups;
+    Tercet__Pb__ScrubRunReply *scrubs = request_last_scrubs(v->cluster);
     size_t max = g->count + (scrubs ? scrubs->n_groups : 0) + restorables->count + 1;
     struct rows rows = {.at = calloc(max, sizeof *rows.at)};
     for (size_t i = 0; rows.at && i < g->count; i++)
         add_leader(&rows, &g->at[i]);
     for (size_t i = 0; rows.at && scrubs && i < scrubs->n_groups; i++)
         add_scrub(&rows, g, scrubs->groups[i]);
-    printf(c->json ? "[" : "%-32s %8s %14s %14s %8s  %s\n", "TABLE", "OBJECTS", "LOG", "SNAPSHOTS",
-           "BEHIND", "SINCE");
+    if (json)
+        emit_array(NULL);
+    else
+        printf("%-32s %8s %14s %14s %8s  %s\n", "TABLE", "OBJECTS", "LOG", "SNAPSHOTS", "BEHIND",
+               "SINCE");
     for (size_t i = 0; rows.at && i < rows.count; i++) {
-        const char *name = records_table_name(records, rows.at[i].table_id);
-        if (c->json)
-            print_json(&rows.at[i], name, restorables, i == 0);
+        const char *name = records_table_name(&v->records, rows.at[i].table_id);
+        if (json)
+            print_json(&rows.at[i], name, restorables);
         else
             print_row(&rows.at[i], name);
     }
-    if (c->json)
+    if (json) {
         print_deleted_tables(&rows, restorables);
-    else
+        emit_end();
+    } else {
         restorables_print(restorables);
-    printf(c->json ? "\n]\n" : "");
+    }
     free(rows.at);
     if (scrubs)
         tercet__pb__scrub_run_reply__free_unpacked(scrubs, NULL);
 }
 
-static int report(const struct cluster *c, const struct groups *g, struct records *records) {
+static int report_archive(struct view *v, bool json) {
     struct restorables restorables;
     size_t damaged = 0;
-    tc_err err = restorables_read(records, &restorables);
-    print_all(c, g, records, &restorables);
+    tc_err err = restorables_read(&v->records, &restorables);
+    print_all(v, &restorables, json);
     for (size_t i = 0; i < restorables.count; i++)
         damaged += restorables.at[i].damage[0] != 0;
     fflush(stdout);
@@ -171,43 +167,48 @@ static int report(const struct cluster *c, const struct groups *g, struct record
     return err != TC_OK || damaged > 0;
 }
 
-static int run(struct cluster *c, const char *delete_backup) {
-    struct groups g;
-    struct records records;
-    int code = cluster_ask(c) == c->storage_count ? 0 : 1;
-    groups_of(c, &g);
-    tc_err err = records_open(&records, c, &g);
-    if (delete_backup == NULL) {
-        code |= report(c, &g, &records);
-    } else if (err == TC_OK) {
-        code = restorables_delete_backup(&records, delete_backup);
-    } else {
-        group_report_down(c, &g, SYSTEM_GID);
-        code = 1;
-    }
-    records_close(&records);
-    groups_free(&g);
+static int run_archive(const struct command_call *call) {
+    struct view v;
+    int code = 1;
+    cluster_choose_scrubber(call->cluster);
+    tc_err err = view_open(&v, call->cluster);
+    if (options.delete_backup == NULL)
+        code = report_archive(&v, call->json) | !v.all_responded;
+    else if (err == TC_OK)
+        code = restorables_delete_backup(&v.records, options.delete_backup);
+    else
+        report_group_down(v.cluster, &v.groups, SYSTEM_GID);
+    view_close(&v);
     return code;
 }
 
-int ctl_archive(int argc, char **argv) {
-    struct cluster c;
-    const char *delete_backup = NULL;
-    int i = 0, code = 2;
-    if (ctl_help_asked(argc, argv)) {
-        printf("%s%s", usage, cluster_help);
-        return 0;
-    }
-    if (!cluster_open(&c, &argc, argv))
-        return 1;
-    if (argc > 0 && ctl_option(argc, argv, &i, "--delete-backup", &delete_backup))
-        i++;
-    if (i < argc) {
-        fprintf(stderr, "%s%s", usage, cluster_help);
-    } else {
-        cluster_choose_scrubber(&c);
-        code = run(&c, delete_backup);
-    }
-    cluster_close(&c);
-    return code;
-}
+static const struct command_option archive_option_table[] = {
+    {"--delete-backup", .value = "ID", .text = &options.delete_backup,
+     .help = "Delete the backup with this id or ARN, even if it is a system backup."},
+    {0},
+};
+
+const struct command archive_command = {
+    .name = "archive",
+    .summary = "Show each table's archive, backups and earliest restore point.",
+    .usage = "archive [options]\n"
+             "archive --delete-backup ID [options]",
+    .description = "Show what the archive holds for each table. Sizes come from each group's last "
+                   "full scrub, and are shown as ? before the first one. Groups that were split, "
+                   "merged or dropped are not counted.\n"
+                   "\n"
+                   "  OBJECTS\tNumber of log segments and snapshots.\n"
+                   "  LOG\tCompressed size of the log segments, in bytes.\n"
+                   "  SNAPSHOTS\tCompressed size of the snapshots, in bytes.\n"
+                   "  BEHIND\tNumber of log entries that are committed but not archived yet.\n"
+                   "  SINCE\tEarliest restore point. A dash means the creation of the table.\n"
+                   "\n"
+                   "A second table lists every backup and point-in-time recovery window, with the "
+                   "time of its last successful test restore.",
+    .exit_status = "  0\tSuccess.\n"
+                   "  1\tA backup or recovery window is damaged, a storage node is unreachable, or "
+                   "the command failed.",
+    .options = archive_option_table,
+    .access = COMMAND_READS_CLUSTER,
+    .run = run_archive,
+};

@@ -19,7 +19,7 @@ const char *archive_time_text(uint64_t ms, char text[32]) {
 
 /* ---- reading */
 
-static const char *keep(struct records *records, struct tc_slice text) {
+static const char *copy_to_arena(struct records *records, struct tc_slice text) {
     char *copy = tc_arena_calloc(&records->arena, text.len + 1, 1);
     if (copy && text.len > 0)
         memcpy(copy, text.data, text.len);
@@ -45,11 +45,11 @@ static void add_backup(struct records *records, const struct system_record *r,
     if (b->table)
         list->at[list->count++] =
             (struct restorable){.table_id = b->table->table_id,
-                                .table = keep(records, tc_slice_str(b->table->name)),
-                                .backup = keep(records, tc_slice_str(b->name)),
-                                .backup_id = keep(records, r->name),
+                                .table = copy_to_arena(records, tc_slice_str(b->table->name)),
+                                .backup = copy_to_arena(records, tc_slice_str(b->name)),
+                                .backup_id = copy_to_arena(records, r->name),
                                 .state = backup_state(b),
-                                .damage = keep(records, tc_slice_str(b->damage)),
+                                .damage = copy_to_arena(records, tc_slice_str(b->damage)),
                                 .verified_ms = b->verified_ms};
     tercet__pb__backup_record__free_unpacked(b, NULL);
 }
@@ -63,7 +63,7 @@ static void add_check(struct records *records, const struct system_record *r,
         if (w->table_id != c->table_id)
             continue;
         w->state = c->damage[0] ? "DAMAGED" : "verified";
-        w->damage = keep(records, tc_slice_str(c->damage));
+        w->damage = copy_to_arena(records, tc_slice_str(c->damage));
         w->verified_ms = c->verified_ms;
     }
     tercet__pb__window_check__free_unpacked(c, NULL);
@@ -77,7 +77,7 @@ static void add_window(struct records *records, const struct system_record *r,
         return;
     if (d->recovery)
         list->at[list->count++] = (struct restorable){.table_id = d->table_id,
-                                                      .table = keep(records, r->name),
+                                                      .table = copy_to_arena(records, r->name),
                                                       .state = "untested",
                                                       .damage = ""};
     tercet__pb__table_descriptor__free_unpacked(d, NULL);
@@ -119,15 +119,14 @@ void restorables_print(const struct restorables *list) {
 }
 
 static void print_json_result(const struct restorable *r) {
-    printf("\"state\":\"%s\",\"verified_ms\":%" PRIu64 ",\"damage\":", r->state, r->verified_ms);
-    json_text(r->damage);
-    printf("}");
+    emit_text("state", r->state);
+    emit_uint("verified_ms", r->verified_ms);
+    emit_text("damage", r->damage);
 }
 
 void restorables_print_json(const struct restorables *list, uint64_t table_id) {
     const struct restorable *window = NULL;
-    const char *comma = "";
-    printf(",\"backups\":[");
+    emit_array("backups");
     for (size_t i = 0; i < list->count; i++) {
         const struct restorable *r = &list->at[i];
         if (r->table_id != table_id)
@@ -136,17 +135,20 @@ void restorables_print_json(const struct restorables *list, uint64_t table_id) {
             window = r;
             continue;
         }
-        printf("%s{\"name\":", comma);
-        json_text(r->backup);
-        printf(",\"id\":");
-        json_text(r->backup_id);
-        printf(",");
+        emit_object(NULL);
+        emit_text("name", r->backup);
+        emit_text("id", r->backup_id);
         print_json_result(r);
-        comma = ",";
+        emit_end();
     }
-    printf("],\"recovery_window\":%s", window ? "{" : "null");
-    if (window)
-        print_json_result(window);
+    emit_end();
+    if (window == NULL) {
+        emit_null("recovery_window");
+        return;
+    }
+    emit_object("recovery_window");
+    print_json_result(window);
+    emit_end();
 }
 
 /* ---- deleting */

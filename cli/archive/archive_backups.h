@@ -25,7 +25,7 @@ struct restorables {
 TC_MUST_USE tc_err restorables_read(struct records *records, struct restorables *ret_list);
 /* Print a table of all of them; nothing if there is none. */
 void restorables_print(const struct restorables *list);
-/* Print the JSON members "recovery_window" and "backups" of one table, each after a comma. */
+/* Add the members "backups" and "recovery_window" of one table to the open JSON object. */
 void restorables_print_json(const struct restorables *list, uint64_t table_id);
 /* Delete a backup of any type by its ARN or id. Returns the exit status. */
 int restorables_delete_backup(struct records *records, const char *arn);

@@ -1,13 +1,16 @@
-/* `tercet scrub`: compare every copy of every group with the others and with the archive, now. */
+/* `tercet scrub`: compare the replicas of every group with each other and with the archive. */
 #include "admin/cluster.h"
 #include "cli/commands.h"
 #include "cli/common/json.h"
+#include "proto/bytes.h"
 #include "recovery/recover_plan.h"
 #include "scrub_wait.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+static struct { uint64_t group_id; /* 0: all groups */ } options;
 
 static const char *state_name(Tercet__Pb__ScrubState s) {
     return s == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN     ? "clean"
@@ -47,49 +50,47 @@ static void print_group(const Tercet__Pb__ScrubGroup *g) {
     }
 }
 
-static void print_json_checks(const Tercet__Pb__ScrubGroup *g) {
+static void print_json_finding(const Tercet__Pb__ScrubFinding *f) {
+    emit_object(NULL);
+    emit_text("check", f->check);
+    emit_text("copy", f->copy);
+    emit_text("what", f->what);
+    emit_uint("page", f->page);
+    emit_bool("is_range", f->is_range);
+    emit_hex("key", proto_slice(f->key));
+    emit_hex("end", proto_slice(f->end));
+    emit_end();
+}
+
+static void print_json(const Tercet__Pb__ScrubGroup *g) {
+    emit_object(NULL);
+    emit_uint("gid", g->group_id);
+    emit_uint("table_id", g->table_id);
+    emit_uint("index", g->index);
+    emit_uint("archive_index", g->archive_index);
+    emit_uint("items", g->items);
+    emit_uint("pages", g->pages);
+    emit_array("checks");
     for (size_t i = 0; i < g->n_checks; i++) {
-        printf("%s{\"check\":\"%s\",\"state\":\"%s\",\"why\":", i ? "," : "", g->checks[i]->name,
-               state_name(g->checks[i]->state));
-        json_text(g->checks[i]->why);
-        printf("}");
+        emit_object(NULL);
+        emit_text("check", g->checks[i]->name);
+        emit_text("state", state_name(g->checks[i]->state));
+        emit_text("why", g->checks[i]->why);
+        emit_end();
     }
+    emit_end();
+    emit_array("findings");
+    for (size_t i = 0; i < g->n_findings; i++)
+        print_json_finding(g->findings[i]);
+    emit_end();
+    emit_end();
 }
 
-static void print_json_place(const Tercet__Pb__ScrubFinding *f) {
-    printf(",\"page\":%" PRIu64 ",\"is_range\":%s,\"key\":\"", f->page,
-           f->is_range ? "true" : "false");
-    print_hex(f->key);
-    printf("\",\"end\":\"");
-    print_hex(f->end);
-    printf("\"");
-}
-
-static void print_json(const Tercet__Pb__ScrubGroup *g, bool first) {
-    printf(
-        "%s\n {\"gid\":%" PRIu64 ",\"table_id\":%" PRIu64 ",\"index\":%" PRIu64
-        ",\"archive_index\":%" PRIu64 ",\"items\":%" PRIu64 ",\"pages\":%" PRIu64 ",\"checks\":[",
-        first ? "" : ",", g->group_id, g->table_id, g->index, g->archive_index, g->items, g->pages);
-    print_json_checks(g);
-    printf("],\"findings\":[");
-    for (size_t i = 0; i < g->n_findings; i++) {
-        const Tercet__Pb__ScrubFinding *f = g->findings[i];
-        printf("%s{\"check\":\"%s\",\"copy\":", i ? "," : "", f->check);
-        json_text(f->copy);
-        printf(",\"what\":");
-        json_text(f->what);
-        print_json_place(f);
-        printf("}");
-    }
-    printf("]}");
-}
-
-/* JSON output lists groups only, so there a failed test restore goes to the standard error output.
- */
-static bool print_restore(const struct cluster *c, const Tercet__Pb__ScrubRestore *r) {
+/* JSON output lists only groups, so a failed test restore then goes to standard error. */
+static bool print_restore(const Tercet__Pb__ScrubRestore *r, bool json) {
     bool clean = r->state == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN;
-    FILE *out = c->json ? stderr : stdout;
-    if (c->json && clean)
+    FILE *out = json ? stderr : stdout;
+    if (json && clean)
         return true;
     if (r->backup_id[0])
         fprintf(out, "backup %s (%s) of table %s\n", r->backup, r->backup_id, r->table);
@@ -105,23 +106,27 @@ static bool print_restore(const struct cluster *c, const Tercet__Pb__ScrubRestor
     return clean;
 }
 
-/* 0: every check of every group clean; 1: damage, or a check did not run. */
-static int print_reply(const struct cluster *c, const Tercet__Pb__ScrubRunReply *r) {
+/* Return 0 if all checks are clean, and 1 if damage was found or a check did not run. */
+static int print_reply(const Tercet__Pb__ScrubRunReply *r, bool json) {
+    if (json)
+        emit_array(NULL);
     bool clean = r->n_groups > 0 && r->problem[0] == 0;
     for (size_t i = 0; i < r->n_groups; i++) {
         for (size_t k = 0; k < r->groups[i]->n_checks; k++)
             clean &= r->groups[i]->checks[k]->state == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN;
-        if (c->json)
-            print_json(r->groups[i], i == 0);
+        if (json)
+            print_json(r->groups[i]);
         else
             print_group(r->groups[i]);
     }
+    if (json)
+        emit_end();
     for (size_t i = 0; i < r->n_restores; i++)
-        clean &= print_restore(c, r->restores[i]);
+        clean &= print_restore(r->restores[i], json);
     if (r->problem[0])
         fprintf(stderr,
-                "tercet: the scrub is incomplete: %s; start what is silent (`tercet nodes`), then "
-                "scrub again\n",
+                "tercet: the scrub is incomplete: %s. Start the unreachable nodes (`tercet "
+                "nodes`), then scrub again\n",
                 r->problem);
     else if (r->n_groups == 0)
         fprintf(stderr, "tercet: no such group; `tercet partitions` lists them\n");
@@ -131,9 +136,9 @@ static int print_reply(const struct cluster *c, const Tercet__Pb__ScrubRunReply 
 /* The catalog's groups that no storage node reports. The caller frees *ret_group_ids. */
 static size_t find_missing(struct cluster *c, uint64_t **ret_group_ids) {
     struct groups groups;
-    (void)cluster_ask(c);
+    (void)cluster_request_reports(c);
     groups_of(c, &groups);
-    size_t count = recover_gone(c, &groups, ret_group_ids);
+    size_t count = recover_find_missing(c, &groups, ret_group_ids);
     groups_free(&groups);
     return count;
 }
@@ -145,7 +150,8 @@ static size_t report_missing(struct cluster *c) {
     uint64_t *first = NULL, *second = NULL;
     size_t reported = 0;
     if (c->storage_count == 0) {
-        fprintf(stderr, "tercet: groups without any replica were not looked for; add --storage\n");
+        fprintf(stderr, "tercet: did not check for groups without any replica, because no storage "
+                        "node is known; add --storage\n");
         return 0;
     }
     size_t first_count = find_missing(c, &first);
@@ -166,17 +172,21 @@ static size_t report_missing(struct cluster *c) {
     return reported;
 }
 
-static int run_scrub(struct cluster *c, uint64_t group_id) {
-    struct tc_buf answer = {0};
+static int run_scrub(const struct command_call *call) {
+    struct cluster *c = call->cluster;
+    const uint64_t group_id = options.group_id;
+    if (c->scrubber[0] == '\0')
+        return command_usage_error(
+            call, "no scrubber is known; give its address with --scrubber HOST:PORT");
+    struct tc_buf response = {0};
     cluster_choose_scrubber(c);
-    tc_err err = scrub_wait(c, group_id, &answer);
+    tc_err err = scrub_wait(c, group_id, &response);
     Tercet__Pb__ScrubRunReply *reply =
-        err == TC_OK ? tercet__pb__scrub_run_reply__unpack(NULL, answer.len, answer.data) : NULL;
+        err == TC_OK ? tercet__pb__scrub_run_reply__unpack(NULL, response.len, response.data)
+                     : NULL;
     int code = 1;
     if (reply) {
-        printf("%s", c->json ? "[" : "");
-        code = print_reply(c, reply);
-        printf("%s", c->json ? "\n]\n" : "");
+        code = print_reply(reply, call->json);
         fflush(stdout);
         if (group_id == 0 && reply->problem[0] == 0 && report_missing(c) > 0)
             code = 1;
@@ -184,45 +194,30 @@ static int run_scrub(struct cluster *c, uint64_t group_id) {
         tercet__pb__scrub_run_reply__free_unpacked(reply, NULL);
     } else {
         fprintf(stderr,
-                "tercet: the scrubber at %s: %s; is it there (`tercet local ps`, or --scrubber "
-                "HOST:PORT)?\n",
+                "tercet: the request to the scrubber at %s failed: %s. Check that it is running "
+                "(`tercet local ps`), or give its address with --scrubber HOST:PORT\n",
                 c->scrubber, tc_err_text(err == TC_OK ? TC_ECORRUPT : err));
     }
-    tc_buf_deinit(&answer);
+    tc_buf_deinit(&response);
     return code;
 }
 
-static void usage(FILE *out) {
-    fprintf(out,
-            "usage: tercet scrub [options]   compare all copies with each other and the archive\n"
-            "                                and test-restore every backup and recovery window\n"
-            "  --group N         only this group\n%s"
-            "What it waits for is told meanwhile on the standard error output.\n"
-            "Exit status: 0 all checks clean; 1 damage found, or a check could not run.\n",
-            cluster_help);
-}
+static const struct command_option scrub_option_table[] = {
+    {"--group", .value = "GROUP", .number = &options.group_id, .max = UINT64_MAX,
+     .help = "Scrub only this group."},
+    {0},
+};
 
-int ctl_scrub(int argc, char **argv) {
-    struct cluster c;
-    const char *group_id = "0";
-    if (ctl_help_asked(argc, argv)) {
-        usage(stdout);
-        return 0;
-    }
-    if (!cluster_open(&c, &argc, argv))
-        return 1;
-    int i = 0;
-    while (i < argc && ctl_option(argc, argv, &i, "--group", &group_id))
-        i++;
-    char *end = NULL;
-    uint64_t number = strtoull(group_id, &end, 10);
-    int code = 2;
-    if (i < argc || end == group_id || *end)
-        usage(stderr);
-    else if (c.scrubber[0] == 0)
-        fprintf(stderr, "tercet: where is the scrubber? --scrubber HOST:PORT\n");
-    else
-        code = run_scrub(&c, number);
-    cluster_close(&c);
-    return code;
-}
+const struct command scrub_command = {
+    .name = "scrub",
+    .summary = "Check all replicas, the archive and the backups for damage.",
+    .usage = "scrub [--group GROUP] [options]",
+    .description =
+        "Compare the replicas of every group with each other and with the archive, and "
+        "test-restore every backup and recovery window. Progress is printed on standard error.",
+    .exit_status = "  0\tAll checks are clean.\n"
+                   "  1\tDamage was found, or a check could not run.",
+    .options = scrub_option_table,
+    .access = COMMAND_READS_CLUSTER,
+    .run = run_scrub,
+};

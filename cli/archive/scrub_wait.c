@@ -17,20 +17,20 @@ struct running {
     pthread_cond_t cond;
     bool done;
     tc_err err;
-    struct tc_buf answer;
+    struct tc_buf response;
 };
 
-static void answered(void *user, const struct rpc_reply *reply) {
+static void on_scrub_done(void *user, const struct rpc_reply *reply) {
     struct running *r = user;
     pthread_mutex_lock(&r->lock);
     r->done = true;
     r->err = reply->err;
-    tc_buf_append_slice(&r->answer, reply->payload);
+    tc_buf_append_slice(&r->response, reply->payload);
     pthread_cond_signal(&r->cond);
     pthread_mutex_unlock(&r->lock);
 }
 
-static tc_err start(const struct cluster *c, uint64_t group_id, struct running *r) {
+static tc_err start_scrub(const struct cluster *c, uint64_t group_id, struct running *r) {
     Tercet__Pb__ScrubRunRequest request = TERCET__PB__SCRUB_RUN_REQUEST__INIT;
     uint8_t packed[16];
     request.group_id = group_id;
@@ -38,11 +38,11 @@ static tc_err start(const struct cluster *c, uint64_t group_id, struct running *
     pthread_mutex_init(&r->lock, NULL);
     pthread_cond_init(&r->cond, NULL);
     return rpc_unary(c->rpc, c->scrubber, "/tercet.Scrubber/Run", tc_slice(packed, len),
-                     RUN_DEADLINE_MS, answered, r);
+                     RUN_DEADLINE_MS, on_scrub_done, r);
 }
 
-/* False: the scrub is over. */
-static bool wait_a_moment(struct running *r) {
+/* Wait up to POLL_MS for the scrub to finish. */
+static bool is_still_running(struct running *r) {
     struct timespec end;
     clock_gettime(CLOCK_REALTIME, &end);
     end.tv_nsec += POLL_MS * 1000000L;
@@ -57,7 +57,7 @@ static bool wait_a_moment(struct running *r) {
     return !done;
 }
 
-/* False: this scrubber cannot say. */
+/* Return false if the scrubber is too old to report its progress. */
 static bool print_progress(const struct cluster *c, struct scrub_reporter *t, uint64_t now_ms) {
     struct tc_buf packed = {0}, line = {0};
     tc_err err = rpc_unary_wait(c->rpc, c->scrubber, "/tercet.Scrubber/Progress", TC_SLICE_EMPTY,
@@ -75,18 +75,18 @@ static bool print_progress(const struct cluster *c, struct scrub_reporter *t, ui
     return err != TC_EUNSUPPORTED;
 }
 
-tc_err scrub_wait(const struct cluster *c, uint64_t group_id, struct tc_buf *ret_answer) {
+tc_err scrub_wait(const struct cluster *c, uint64_t group_id, struct tc_buf *ret_response) {
     struct running r = {.done = false};
-    struct scrub_reporter teller = {0};
-    bool tells = true;
-    tc_err err = start(c, group_id, &r);
-    for (uint64_t now_ms = POLL_MS; err == TC_OK && wait_a_moment(&r); now_ms += POLL_MS)
-        tells = tells && print_progress(c, &teller, now_ms);
+    struct scrub_reporter reporter = {0};
+    bool has_progress = true;
+    tc_err err = start_scrub(c, group_id, &r);
+    for (uint64_t now_ms = POLL_MS; err == TC_OK && is_still_running(&r); now_ms += POLL_MS)
+        has_progress = has_progress && print_progress(c, &reporter, now_ms);
     if (err == TC_OK) {
         err = r.err;
-        tc_buf_append_slice(ret_answer, tc_buf_slice(&r.answer));
+        tc_buf_append_slice(ret_response, tc_buf_slice(&r.response));
     }
-    tc_buf_deinit(&r.answer);
+    tc_buf_deinit(&r.response);
     pthread_cond_destroy(&r.cond);
     pthread_mutex_destroy(&r.lock);
     return err;

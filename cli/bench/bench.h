@@ -1,27 +1,28 @@
-/* bench: what the files of `tercet bench` share. */
+/* Declarations shared by the files of `tercet bench`. */
 #ifndef TC_CLI_BENCH_BENCH_H
 #define TC_CLI_BENCH_BENCH_H
 
+#include "apiclient/connection.h"
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/prng.h"
 
 #include <stdio.h>
 
-/* ---- bench_keys.c: which requests a workload consists of (YCSB, core workloads A to F). Pure. */
+/* ---- bench_keys.c: the request mix of YCSB's core workloads A to F. Pure. */
 
 enum bench_op {
     BENCH_READ,   /* GetItem, strongly consistent */
-    BENCH_UPDATE, /* PutItem over an item that is there */
-    BENCH_INSERT, /* PutItem of the next new one */
+    BENCH_UPDATE, /* PutItem of an existing item */
+    BENCH_INSERT, /* PutItem of a new item */
     BENCH_SCAN,   /* Query of the items of one partition key */
     BENCH_MODIFY, /* GetItem, then PutItem: counted as one */
     BENCH_OPS,
 };
 
 enum bench_distribution {
-    BENCH_ZIPFIAN, /* few are asked for often; they lie anywhere */
-    BENCH_LATEST,  /* the newest are asked for often */
+    BENCH_ZIPFIAN, /* a few popular items, scattered over the key space */
+    BENCH_LATEST,  /* the newest items are the most popular */
     BENCH_UNIFORM,
 };
 
@@ -33,22 +34,22 @@ struct bench_keys {
     struct tc_prng prng;
     uint32_t percent[BENCH_OPS];
     enum bench_distribution distribution;
-    uint64_t count; /* records, with those inserted since */
+    uint64_t count; /* number of records, including inserted ones */
     double zeta, alpha, eta, half_pow;
     uint64_t zeta_count;
 };
 
-/* False: there is no workload of this letter. */
+/* Return false if there is no workload with this letter. */
 bool bench_keys_init(struct bench_keys *k, char workload, uint64_t records, uint64_t seed);
 enum bench_op bench_keys_next(struct bench_keys *k, uint64_t *ret_record);
 
-/* ---- bench_load.c: many requests at a time */
+/* ---- bench_load.c: concurrent requests, without retries */
 
 enum {
-    BENCH_BUCKETS = 640, /* of latencies: 20 to a power of two, in microseconds */
+    BENCH_BUCKETS = 640, /* latency histogram in microseconds, 20 buckets per doubling */
 };
 
-/* What happened in one second, or in all of them. */
+/* The results of one second, or of a whole run. */
 struct bench_figures {
     uint64_t ok;
     uint64_t throttled;
@@ -57,39 +58,37 @@ struct bench_figures {
 };
 
 struct bench_target {
-    const char *endpoint; /* "http://127.0.0.1:8000" */
+    struct client_target api;
     const char *table;
-    const char *key_id;
-    const char *secret;
-    const char *region;
-    const char *ca; /* PEM file for https; NULL: the system's */
     uint32_t item_bytes;
 };
 
 struct bench_run {
     struct bench_target target;
-    struct bench_keys *keys; /* NULL: insert records 0 to `records` in turn */
+    struct bench_keys *keys; /* NULL: insert the initial records in order */
     uint64_t records;
     uint32_t connections;
     uint32_t seconds;
-    uint64_t rate; /* requests a second; 0: as many as come back */
-    /* After each second, and with what is left at the end. */
+    uint64_t rate; /* requests per second; 0: unlimited */
+    /* Called after each second, and once at the end with the remainder. */
     void (*second)(void *user, const struct bench_figures *f);
     void *user;
 };
 
-/* One request and its answer; TC_EUNAVAILABLE: nobody answers. */
+/* Send one request and wait for the response. Returns TC_EUNAVAILABLE, with the reason in
+ * ret_response, if there is none. */
 TC_MUST_USE tc_err bench_call(const struct bench_target *t, const char *operation,
-                              struct tc_slice body, long *ret_status, struct tc_buf *ret_answer);
-/* Errors: TC_EUNAVAILABLE, and why was told. */
+                              struct tc_slice body, long *ret_status, struct tc_buf *ret_response);
+/* Run the load. The first failed request is printed on standard error. */
 TC_MUST_USE tc_err bench_load(const struct bench_run *run);
 void bench_figures_add(struct bench_figures *sum, const struct bench_figures *f);
-/* How many of a kind were answered. */
+/* Return the number of successful requests of this kind. */
 uint64_t bench_count(const struct bench_figures *f, enum bench_op op);
-/* In milliseconds; share 0.99: of the slowest of a hundred. BENCH_OPS: of all kinds. */
+/* Return a latency quantile, such as 0.99, in milliseconds. BENCH_OPS selects all kinds of
+ * request. */
 double bench_latency_ms(const struct bench_figures *f, enum bench_op op, double share);
 
-/* ---- bench_plot.c: the run as a picture, SVG */
+/* ---- bench_plot.c: an SVG chart of the run */
 
 struct bench_second {
     double per_s, p50_ms, p99_ms;

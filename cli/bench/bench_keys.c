@@ -7,7 +7,7 @@
 
 static const double theta = 0.99;
 
-static double unit(struct tc_prng *p) {
+static double random_fraction(struct tc_prng *p) {
     return (double)(tc_prng_u64(p) >> 11) / 9007199254740992.0;
 }
 
@@ -22,9 +22,9 @@ static void zipf_init(struct bench_keys *k) {
     k->eta = (1 - pow(2.0 / (double)k->count, 1 - theta)) / (1 - two / k->zeta);
 }
 
-/* 0 most often. */
-static uint64_t zipf(struct bench_keys *k) {
-    double u = unit(&k->prng), at = u * k->zeta;
+/* Rank 0 is the most frequent. */
+static uint64_t zipf_rank(struct bench_keys *k) {
+    double u = random_fraction(&k->prng), at = u * k->zeta;
     if (at < 1)
         return 0;
     if (at < 1 + k->half_pow)
@@ -69,11 +69,11 @@ enum bench_op bench_keys_next(struct bench_keys *k, uint64_t *ret_record) {
     }
     switch (k->distribution) {
     case BENCH_ZIPFIAN:
-        rank = zipf(k);
+        rank = zipf_rank(k);
         *ret_record = tc_hash64(tc_slice(&rank, sizeof rank), 0) % k->count;
         break;
     case BENCH_LATEST:
-        *ret_record = k->count - 1 - zipf(k);
+        *ret_record = k->count - 1 - zipf_rank(k);
         break;
     case BENCH_UNIFORM:
         *ret_record = tc_prng_below(&k->prng, k->count);

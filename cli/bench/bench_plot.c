@@ -23,7 +23,7 @@ static double p99_ms(const struct bench_second *s) {
     return s->p99_ms;
 }
 
-/* Users' text is text. */
+/* Escape text for XML. */
 static void print_text(FILE *out, const char *text) {
     for (; *text; text++)
         if (*text == '<' || *text == '&')
@@ -35,12 +35,12 @@ static void print_text(FILE *out, const char *text) {
 /* ---- one panel: a linear axis from 0, or a logarithmic one over whole powers of ten */
 
 struct axis {
-    int y; /* of the panel's top */
+    int y; /* top edge of the panel */
     double low, high;
     bool log;
 };
 
-static double place(const struct axis *a, double value) {
+static double y_of(const struct axis *a, double value) {
     double share =
         a->log ? log10(fmax(value, a->low) / a->low) / log10(a->high / a->low) : value / a->high;
     return a->y + HEIGHT - BOTTOM - (HEIGHT - TOP - BOTTOM) * share;
@@ -56,13 +56,13 @@ static double round_up(double value) {
 }
 
 static void grid_line(FILE *out, const struct axis *a, double value) {
-    double at = place(a, value);
+    double at = y_of(a, value);
     fprintf(out, "<line x1='%d' x2='%d' y1='%.1f' y2='%.1f' stroke='#ddd'/>\n", LEFT, WIDTH - RIGHT,
             at, at);
     fprintf(out, "<text x='%d' y='%.1f' text-anchor='end'>%g</text>\n", LEFT - 6, at + 4, value);
 }
 
-static void frame(FILE *out, const struct axis *a, size_t count, const char *unit) {
+static void draw_frame(FILE *out, const struct axis *a, size_t count, const char *unit) {
     if (a->log)
         for (int i = 0; i <= (int)lround(log10(a->high / a->low)); i++)
             grid_line(out, a, a->low * pow(10, i));
@@ -74,12 +74,12 @@ static void frame(FILE *out, const struct axis *a, size_t count, const char *uni
             a->y + HEIGHT - 12, count);
 }
 
-static void curve(FILE *out, const struct axis *a, const struct bench_second *s, size_t count,
-                  value_of *of, const char *color, const char *name) {
+static void draw_curve(FILE *out, const struct axis *a, const struct bench_second *s, size_t count,
+                       value_of *of, const char *color, const char *name) {
     double at = 0;
     fprintf(out, "<polyline fill='none' stroke-width='1.5' stroke='%s' points='", color);
     for (size_t i = 0; i < count; i++) {
-        at = place(a, of(&s[i]));
+        at = y_of(a, of(&s[i]));
         fprintf(out, "%.1f,%.1f ", LEFT + (WIDTH - LEFT - RIGHT) * (double)(i + 1) / (double)count,
                 at);
     }
@@ -101,10 +101,10 @@ void bench_plot(FILE *out, const char *title, const struct bench_second *seconds
             WIDTH, 2 * HEIGHT + 20, LEFT);
     print_text(out, title);
     fprintf(out, "</text>\n");
-    frame(out, &rate, count, "requests per second");
-    curve(out, &rate, seconds, count, per_s, "#2a7f4f", "served");
-    frame(out, &slow, count, "milliseconds until the answer");
-    curve(out, &slow, seconds, count, p50_ms, "#2a7f4f", "median");
-    curve(out, &slow, seconds, count, p99_ms, "#d98c1f", "1 in 100");
+    draw_frame(out, &rate, count, "requests per second");
+    draw_curve(out, &rate, seconds, count, per_s, "#2a7f4f", "served");
+    draw_frame(out, &slow, count, "latency in milliseconds");
+    draw_curve(out, &slow, seconds, count, p50_ms, "#2a7f4f", "median");
+    draw_curve(out, &slow, seconds, count, p99_ms, "#d98c1f", "p99");
     fprintf(out, "</svg>\n");
 }

@@ -40,8 +40,8 @@ static bool is_same_name(const char *a, const char *b) {
     return *a == *b;
 }
 
-static const struct config_entry *find(const struct config_text *c, const char *section,
-                                       const char *name) {
+static const struct config_entry *find_option(const struct config_text *c, const char *section,
+                                              const char *name) {
     for (size_t i = c->count; i-- > 0;) {
         const struct config_entry *e = &c->entries[i];
         if (e->line.kind == DAEMON_CONFIG_OPTION && strcmp(e->section, section) == 0 &&
@@ -52,7 +52,8 @@ static const struct config_entry *find(const struct config_text *c, const char *
 }
 
 /* The last line of the section that is neither blank nor a comment. */
-static const struct config_entry *find_end(const struct config_text *c, const char *section) {
+static const struct config_entry *find_section_end(const struct config_text *c,
+                                                   const char *section) {
     for (size_t i = c->count; i-- > 0;)
         if (c->entries[i].line.kind != DAEMON_CONFIG_BLANK &&
             strcmp(c->entries[i].section, section) == 0)
@@ -61,14 +62,14 @@ static const struct config_entry *find_end(const struct config_text *c, const ch
 }
 
 const char *config_text_value(const struct config_text *c, const char *section, const char *name) {
-    const struct config_entry *e = find(c, section, name);
+    const struct config_entry *e = find_option(c, section, name);
     return e ? e->line.value : NULL;
 }
 
 const char *config_text_next_daemon(const struct config_text *c, size_t *position) {
     while (*position < c->count) {
         const struct config_entry *e = &c->entries[(*position)++];
-        if (e->section[0] && e == find(c, e->section, "node"))
+        if (e->section[0] && e == find_option(c, e->section, "node"))
             return e->section;
     }
     return NULL;
@@ -120,11 +121,11 @@ static bool only_adds_credentials(const struct config_entry *current,
 }
 
 /* The line that the result has for this option; NULL: none. */
-static const struct config_entry *choose(struct merge *m, const struct config_entry *option) {
+static const struct config_entry *choose_line(struct merge *m, const struct config_entry *option) {
     const char *section = option->section, *name = option->line.name;
-    const struct config_entry *current = find(&m->current, section, name);
-    const struct config_entry *next = find(&m->next, section, name);
-    const struct config_entry *base = find(&m->base, section, name);
+    const struct config_entry *current = find_option(&m->current, section, name);
+    const struct config_entry *next = find_option(&m->next, section, name);
+    const struct config_entry *base = find_option(&m->base, section, name);
     if (is_same_value(current, next) || is_same_value(base, next))
         return current;
     if (m->has_base ? is_same_value(current, base) : only_adds_credentials(current, next))
@@ -141,8 +142,8 @@ static const struct config_entry *choose(struct merge *m, const struct config_en
 static void add_missing_options(struct merge *m, const char *section) {
     for (size_t i = 0; i < m->next.count; i++) {
         const struct config_entry *e = &m->next.entries[i];
-        if (e == find(&m->next, section, e->line.name) &&
-            find(&m->current, section, e->line.name) == NULL && choose(m, e) != NULL)
+        if (e == find_option(&m->next, section, e->line.name) &&
+            find_option(&m->current, section, e->line.name) == NULL && choose_line(m, e) != NULL)
             append_line(m, e->text);
     }
 }
@@ -152,7 +153,7 @@ static void add_missing_sections(struct merge *m) {
     for (size_t i = 0; i < m->next.count; i++) {
         const struct config_entry *e = &m->next.entries[i];
         if (e->section[0] == '\0' || e->line.kind == DAEMON_CONFIG_BLANK ||
-            find_end(&m->current, e->section) || find_end(&m->base, e->section))
+            find_section_end(&m->current, e->section) || find_section_end(&m->base, e->section))
             continue;
         if (e->line.kind == DAEMON_CONFIG_SECTION)
             append_line(m, TC_SLICE_LIT("\n"));
@@ -170,10 +171,10 @@ static struct tc_slice updated_comment(const struct merge *m, struct tc_slice te
 
 static void merge_line(struct merge *m, const struct config_entry *e) {
     const struct config_entry *chosen =
-        e == find(&m->current, e->section, e->line.name) ? choose(m, e) : e;
+        e == find_option(&m->current, e->section, e->line.name) ? choose_line(m, e) : e;
     if (chosen)
         append_line(m, updated_comment(m, chosen->text));
-    if (e == find_end(&m->current, e->section))
+    if (e == find_section_end(&m->current, e->section))
         add_missing_options(m, e->section);
 }
 
@@ -184,7 +185,7 @@ void config_text_merge(const char *base, const char *next, const char *current,
     config_text_parse(base + daemon_config_bom_bytes(base), &m.base);
     config_text_parse(next + daemon_config_bom_bytes(next), &m.next);
     config_text_parse(current + daemon_config_bom_bytes(current), &m.current);
-    if (find_end(&m.current, "") == NULL)
+    if (find_section_end(&m.current, "") == NULL)
         add_missing_options(&m, "");
     for (size_t i = 0; i < m.current.count; i++)
         merge_line(&m, &m.current.entries[i]);

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static tc_err report(const char *verb, const char *path) {
+static tc_err report_errno(const char *verb, const char *path) {
     fprintf(stderr, "tercet: cannot %s %s: %s\n", verb, path, strerrordesc_np(errno));
     return TC_EIO;
 }
@@ -29,12 +29,14 @@ tc_err files_read(const char *directory, const char *name, struct tc_buf *ret_te
     tc_buf_clear(ret_text);
     FILE *f = fopen(path, "re");
     if (f == NULL)
-        return errno == ENOENT ? TC_ENOTFOUND : report("read", path);
+        return errno == ENOENT ? TC_ENOTFOUND : report_errno("read", path);
     size_t len = fread(tc_buf_reserve(ret_text, FILES_BYTES_MAX + 1), 1, FILES_BYTES_MAX + 1, f);
-    tc_err err = ferror(f) ? report("read", path) : TC_OK;
+    tc_err err = ferror(f) ? report_errno("read", path) : TC_OK;
     (void)fclose(f);
     if (len > FILES_BYTES_MAX) {
-        fprintf(stderr, "tercet: %s is longer than 1 MiB, so it is no configuration file\n", path);
+        fprintf(stderr,
+                "tercet: %s is longer than 1 MiB, which is too long for a configuration file\n",
+                path);
         return TC_ELIMIT;
     }
     ret_text->len = len;
@@ -67,12 +69,12 @@ tc_err files_replace(const char *directory, const char *name, struct tc_slice co
     snprintf(temporary, sizeof temporary, "%s/.new-XXXXXX", directory);
     int fd = mkostemp(temporary, O_CLOEXEC);
     if (fd < 0)
-        return report("write", path);
+        return report_errno("write", path);
     bool done = write_all(fd, content) &&
                 (owner == NULL ||
                  (fchown(fd, owner->user, owner->group) == 0 && fchmod(fd, owner->mode) == 0)) &&
                 fsync(fd) == 0 && rename(temporary, path) == 0 && sync_directory(directory);
-    tc_err err = done ? TC_OK : report("write", path);
+    tc_err err = done ? TC_OK : report_errno("write", path);
     close(fd);
     if (!done)
         (void)unlink(temporary);

@@ -1,8 +1,34 @@
-/* json: text for programs, on standard output. */
+/* The JSON writer for --json output. It adds commas, quotes and escapes.
+ *
+ * key names a member of the enclosing object; it is NULL for the outermost value and for array
+ * elements. The document goes to standard output when its outermost container is closed. Each
+ * object in an outer list begins a line, so that the output also suits grep. Threads: one. */
 #ifndef TC_CLI_COMMON_JSON_H
 #define TC_CLI_COMMON_JSON_H
 
-/* The text as a JSON string, quotes included. Bytes above 0x7f pass as they are (UTF-8). */
-void json_text(const char *text);
+#include "base/slice.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+void emit_object(const char *key);
+void emit_array(const char *key);
+/* Close the innermost object or array. */
+void emit_end(void);
+
+/* Bytes above 0x7f are written as they are. */
+void emit_text(const char *key, const char *text);
+void emit_hex(const char *key, struct tc_slice bytes);
+void emit_uint(const char *key, uint64_t value);
+/* UINT64_MAX, which means unknown, is written as null. */
+void emit_uint_or_null(const char *key, uint64_t value);
+void emit_int(const char *key, int64_t value);
+void emit_bool(const char *key, bool value);
+void emit_null(const char *key);
+/* Write a number with a fixed count of decimals, or null for NAN. */
+void emit_fixed(const char *key, double value, int decimals);
+/* Write a number with up to three decimals, or null for NAN. */
+void emit_rounded(const char *key, double value);
+void emit_uint_array(const char *key, const uint64_t *values, size_t count);
 
 #endif

@@ -1,6 +1,6 @@
 #include "progress.h"
 
-#include "cli/local/process.h"
+#include "admin/clock.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -39,23 +39,24 @@ struct progress_text progress_bytes(uint64_t n) {
 
 void progress_begin(struct progress *p, uint64_t count, uint64_t done) {
     p->terminal = isatty(STDERR_FILENO);
-    p->began_ms = p->last_ms = process_now_ms();
-    p->told_ms = p->terminal ? 0 : p->began_ms;
+    p->began_ms = p->last_ms = admin_now_ms();
+    p->printed_ms = p->terminal ? 0 : p->began_ms;
     p->first_count = p->last_count = count;
     p->first_done = done;
 }
 
 double progress_seconds(const struct progress *p) {
-    return (double)(process_now_ms() - p->began_ms) / 1e3;
+    return (double)(admin_now_ms() - p->began_ms) / 1e3;
 }
 
-static void put_left(char *to, size_t cap, const struct progress *p, uint64_t done, uint64_t now) {
+static void format_remaining(char *to, size_t cap, const struct progress *p, uint64_t done,
+                             uint64_t now) {
     const double took = (double)(now - p->began_ms) / 1e3;
     to[0] = 0;
-    if (done <= p->first_done || done >= p->whole || took < 1)
+    if (done <= p->first_done || done >= p->total || took < 1)
         return;
     uint64_t s =
-        (uint64_t)(took * (double)(p->whole - done) / (double)(done - p->first_done) + 0.5);
+        (uint64_t)(took * (double)(p->total - done) / (double)(done - p->first_done) + 0.5);
     if (s >= 3600)
         (void)snprintf(to, cap, ", %llu:%02llu:%02llu left", (unsigned long long)(s / 3600),
                        (unsigned long long)(s / 60 % 60), (unsigned long long)(s % 60));
@@ -64,20 +65,20 @@ static void put_left(char *to, size_t cap, const struct progress *p, uint64_t do
                        (unsigned long long)(s % 60));
 }
 
-void progress_tell(struct progress *p, uint64_t count, uint64_t done) {
-    const uint64_t now = process_now_ms();
+void progress_update(struct progress *p, uint64_t count, uint64_t done) {
+    const uint64_t now = admin_now_ms();
     char bar[BAR_WIDTH + 16] = "", left[48];
-    if (now - p->told_ms < (p->terminal ? BAR_MS : LINE_MS))
+    if (now - p->printed_ms < (p->terminal ? BAR_MS : LINE_MS))
         return;
-    p->told_ms = now;
+    p->printed_ms = now;
     if (now - p->last_ms >= 1000) {
         double rate = (double)(count - p->last_count) * 1e3 / (double)(now - p->last_ms);
         p->rate = p->rate > 0 ? 0.7 * p->rate + 0.3 * rate : rate;
         p->last_ms = now;
         p->last_count = count;
     }
-    if (p->whole > 0 && done <= p->whole) {
-        size_t full = (size_t)((double)done / (double)p->whole * BAR_WIDTH);
+    if (p->total > 0 && done <= p->total) {
+        size_t full = (size_t)((double)done / (double)p->total * BAR_WIDTH);
         size_t at = 0;
         if (p->terminal) {
             bar[at++] = '[';
@@ -88,17 +89,17 @@ void progress_tell(struct progress *p, uint64_t count, uint64_t done) {
             bar[at++] = ' ';
         }
         (void)snprintf(bar + at, sizeof bar - at, "%3.0f %%  ",
-                       100 * (double)done / (double)p->whole);
+                       100 * (double)done / (double)p->total);
     }
-    put_left(left, sizeof left, p, done, now);
-    fprintf(stderr, "%s%s %s%s %s, %s a second%s%s", p->terminal ? "\r" : "", p->verb, bar,
+    format_remaining(left, sizeof left, p, done, now);
+    fprintf(stderr, "%s%s %s%s %s, %s per second%s%s", p->terminal ? "\r" : "", p->verb, bar,
             progress_count(count).text, p->unit, progress_count((uint64_t)p->rate).text, left,
             p->terminal ? "\x1b[K" : "\n");
     (void)fflush(stderr);
 }
 
 void progress_clear(const struct progress *p) {
-    if (!p->terminal || !p->told_ms)
+    if (!p->terminal || !p->printed_ms)
         return;
     fprintf(stderr, "\r\x1b[K");
     (void)fflush(stderr);

@@ -1,7 +1,5 @@
-/* progress: how far a long command is. A bar on a terminal, else a line now and then.
- *
- * On standard error, so that results can be piped. Threads: one.
- */
+/* Progress of a long command: a bar on a terminal, and otherwise an occasional line. It goes to
+ * standard error, so that results can be piped. Threads: one. */
 #ifndef TC_CLI_COMMON_PROGRESS_H
 #define TC_CLI_COMMON_PROGRESS_H
 
@@ -11,24 +9,25 @@
 struct progress {
     const char *verb; /* "importing" */
     const char *unit; /* "rows" */
-    uint64_t whole;   /* of done; 0: not known */
+    uint64_t total;   /* the value of done at 100 %; 0 if unknown */
     /* private */
     bool terminal;
-    uint64_t began_ms, told_ms;
-    uint64_t first_count, first_done; /* of before: a resumed run does not claim them */
+    uint64_t began_ms, printed_ms;
+    uint64_t first_count, first_done; /* from an earlier run; excluded from the estimates */
     uint64_t last_count, last_ms;
     double rate;
 };
 
-/* count and done: what an earlier run has done. */
+/* count and done are what an earlier run has already completed. */
 void progress_begin(struct progress *p, uint64_t count, uint64_t done);
-/* As often as you like: count of units, done of whole. */
-void progress_tell(struct progress *p, uint64_t count, uint64_t done);
-/* Take the bar away, before anything else is printed. */
+/* Report count units processed, and done out of the total. Output is rate-limited, so this may
+ * be called often. */
+void progress_update(struct progress *p, uint64_t count, uint64_t done);
+/* Erase the bar. Call this before printing anything else. */
 void progress_clear(const struct progress *p);
 double progress_seconds(const struct progress *p);
 
-/* "1,234,567"; "12.3 MB". */
+/* Format a count as "1,234,567", or a size as "12.3 MB". */
 struct progress_text {
     char text[32];
 };

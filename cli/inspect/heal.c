@@ -1,10 +1,10 @@
-/* `tercet heal`: every group that has not three storage replicas, and what is being done about it.
- */
-#include "cli/commands.h"
+/* `tercet heal`: groups with fewer than three storage replicas, and the progress of their
+ * repair. */
+#include "admin/clock.h"
 #include "admin/groups.h"
-#include "cli/common/json.h"
-#include "cli/local/process.h"
 #include "admin/records.h"
+#include "cli/commands.h"
+#include "cli/common/json.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,26 +12,15 @@
 
 enum {
     ROUND_MS = 1000,
-    SAMPLES_MAX = 1024, /* groups whose pace is remembered */
+    SAMPLES_MAX = 1024, /* groups whose copy rate is tracked */
 };
 
-static const char usage[] =
-    "usage: tercet heal [--watch] [options]   groups that have not three storage replicas\n"
-    "\n"
-    "A group's leader replaces a silent member by itself: a log replica joins within seconds (the\n"
-    "group has three durable logs again), then a copy of the data makes it a storage replica.\n"
-    "\n"
-    "  STATE     learning  the tail of the log is copied to a new replica\n"
-    "            joining   it becomes a member\n"
-    "            log       a member with a log; its copy of the data has not begun\n"
-    "            copying   items are copied: DONE of TOTAL\n"
-    "            silent    a member does not answer; replaced after some seconds if a node can "
-    "take it\n"
-    "            leaderless  fewer than two members answer: start their nodes\n"
-    "\n"
-    "  --watch           again every second until all groups are whole\n";
+static struct {
+    bool watch;
+    bool json;
+} options;
 
-/* How far a copy was when we looked last. */
+/* The progress of a copy at the previous check. */
 struct sample {
     uint64_t group_id;
     uint64_t done;
@@ -46,7 +35,7 @@ struct watch {
 struct line {
     const struct group *group;
     const char *state;
-    uint32_t replica_id; /* of the replica that comes, or that is missed; 0: none */
+    uint32_t replica_id; /* the replica that is being added or is missing; 0: none */
     const char *node;
     uint64_t done;
     uint64_t total;
@@ -72,7 +61,8 @@ static const char *change_name(Tercet__Pb__ChangeState s) {
 }
 
 /* The node that holds the replica, whether it is a member yet or not. */
-static const char *holder(const struct cluster *c, const struct group *g, uint32_t replica_id) {
+static const char *node_of_replica(const struct cluster *c, const struct group *g,
+                                   uint32_t replica_id) {
     const Tercet__Pb__Member *m = group_replica(g, replica_id);
     for (size_t i = 0; m == NULL && i < c->storage_count; i++)
         for (size_t k = 0; c->reports[i] && k < c->reports[i]->n_replicas; k++) {
@@ -84,9 +74,11 @@ static const char *holder(const struct cluster *c, const struct group *g, uint32
     return m ? m->node : "?";
 }
 
-/* Remembers this sample; UINT64_MAX: it is the first, or nothing has moved. */
-static uint64_t eta_of(struct watch *w, uint64_t group_id, uint64_t done, uint64_t total) {
-    uint64_t now_ms = process_now_ms(), eta_s = UINT64_MAX;
+/* Record this sample and estimate the remaining time. Returns UINT64_MAX for the first sample,
+ * or if there was no progress. */
+static uint64_t estimate_remaining_s(struct watch *w, uint64_t group_id, uint64_t done,
+                                     uint64_t total) {
+    uint64_t now_ms = admin_now_ms(), eta_s = UINT64_MAX;
     struct sample *s = NULL;
     for (size_t i = 0; i < w->count && s == NULL; i++)
         if (w->samples[i].group_id == group_id)
@@ -105,26 +97,28 @@ static void describe_change(const struct cluster *c, struct watch *w, struct lin
     const Tercet__Pb__ChangeReplicaReply *change = l->group->leader->change;
     l->state = change_name(change->state);
     l->replica_id = change->replica_id;
-    l->node = holder(c, l->group, change->replica_id);
+    l->node = node_of_replica(c, l->group, change->replica_id);
     l->done = change->done;
     l->total = change->total;
-    l->eta_s = eta_of(w, l->group->group_id, change->done, change->total);
+    l->eta_s = estimate_remaining_s(w, l->group->group_id, change->done, change->total);
 }
 
-/* No change goes on: name the member that is missed. */
+/* No membership change is in progress, so name the member that is missing. */
 static void describe_members(struct line *l) {
     for (size_t i = 0; i < l->group->members->n_members; i++) {
         const Tercet__Pb__Member *m = l->group->members->members[i];
-        bool silent = group_silent_ms(l->group, m->replica_id) >= GROUPS_SILENT_MS;
-        if (l->replica_id != 0 || (!silent && m->role == TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE))
+        bool is_unreachable =
+            group_last_contact_ms(l->group, m->replica_id) >= GROUPS_UNREACHABLE_MS;
+        if (l->replica_id != 0 ||
+            (!is_unreachable && m->role == TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE))
             continue;
-        l->state = silent ? "silent" : "log";
+        l->state = is_unreachable ? "silent" : "log";
         l->replica_id = m->replica_id;
         l->node = m->node;
     }
 }
 
-static struct line describe(const struct cluster *c, struct watch *w, const struct group *g) {
+static struct line describe_group(const struct cluster *c, struct watch *w, const struct group *g) {
     struct line l = {.group = g, .state = "leaderless", .node = "", .eta_s = UINT64_MAX};
     if (g->leader == NULL)
         return l;
@@ -136,7 +130,7 @@ static struct line describe(const struct cluster *c, struct watch *w, const stru
     return l;
 }
 
-static bool whole(const struct group *g) {
+static bool is_fully_replicated(const struct group *g) {
     return g->leader && g->storage_count >= GROUPS_REPLICAS;
 }
 
@@ -150,102 +144,103 @@ static void print_text(const struct line *l, const struct records *r) {
            l->node, l->done, l->total, eta, l->group->storage_count, GROUPS_REPLICAS);
 }
 
-static void print_json(const struct line *l, const struct records *r, bool first) {
+static void print_json(const struct line *l, const struct records *r) {
     const struct group *g = l->group;
-    printf("%s\n {\"gid\":%" PRIu64 ",\"table_id\":%" PRIu64 ",\"table\":", first ? "" : ",",
-           g->group_id, g->table_id);
-    json_text(records_table_name(r, g->table_id));
-    printf(",\"state\":\"%s\",\"rid\":%" PRIu32 ",\"node\":", l->state, l->replica_id);
-    json_text(l->node);
-    printf(",\"done\":%" PRIu64 ",\"total\":%" PRIu64 ",\"eta_s\":", l->done, l->total);
-    if (l->eta_s == UINT64_MAX)
-        printf("null");
-    else
-        printf("%" PRIu64, l->eta_s);
-    printf(",\"storage_replicas\":%u,\"members\":[", g->storage_count);
+    emit_object(NULL);
+    emit_uint("gid", g->group_id);
+    emit_uint("table_id", g->table_id);
+    emit_text("table", records_table_name(r, g->table_id));
+    emit_text("state", l->state);
+    emit_uint("rid", l->replica_id);
+    emit_text("node", l->node);
+    emit_uint("done", l->done);
+    emit_uint("total", l->total);
+    emit_uint_or_null("eta_s", l->eta_s);
+    emit_uint("storage_replicas", g->storage_count);
+    emit_array("members");
     for (size_t i = 0; i < g->members->n_members; i++) {
         const Tercet__Pb__Member *m = g->members->members[i];
-        uint64_t silent_ms = group_silent_ms(g, m->replica_id);
-        printf("%s{\"rid\":%" PRIu32 ",\"node\":", i ? "," : "", m->replica_id);
-        json_text(m->node);
-        printf(",\"kind\":\"%s\",\"silent_ms\":",
-               m->role == TERCET__PB__MEMBER_ROLE__MEMBER_LOG ? "log" : "storage");
-        if (silent_ms == UINT64_MAX)
-            printf("null}");
-        else
-            printf("%" PRIu64 "}", silent_ms);
+        emit_object(NULL);
+        emit_uint("rid", m->replica_id);
+        emit_text("node", m->node);
+        emit_text("kind", m->role == TERCET__PB__MEMBER_ROLE__MEMBER_LOG ? "log" : "storage");
+        emit_uint_or_null("silent_ms", group_last_contact_ms(g, m->replica_id));
+        emit_end();
     }
-    printf("]}");
+    emit_end();
+    emit_end();
 }
 
 static void print_lines(const struct cluster *c, struct watch *w, const struct groups *g,
-                        const struct records *r, size_t broken) {
-    if (c->json)
-        printf("[");
+                        const struct records *r, size_t degraded) {
+    if (options.json)
+        emit_array(NULL);
     else if (g->count > 0)
-        printf("%zu of %zu groups have three storage replicas that answer\n", g->count - broken,
+        printf("%zu of %zu groups have three storage replicas that respond\n", g->count - degraded,
                g->count);
-    if (!c->json && broken)
+    if (!options.json && degraded)
         printf("%6s %-20s %-11s %4s %-14s %10s %10s %6s  %s\n", "GROUP", "TABLE", "STATE", "RID",
                "NODE", "DONE", "TOTAL", "ETA", "STORAGE");
-    bool first = true;
+
     for (size_t i = 0; i < g->count; i++) {
-        if (whole(&g->at[i]))
+        if (is_fully_replicated(&g->at[i]))
             continue;
-        struct line l = describe(c, w, &g->at[i]);
-        if (c->json)
-            print_json(&l, r, first);
+        struct line l = describe_group(c, w, &g->at[i]);
+        if (options.json)
+            print_json(&l, r);
         else
             print_text(&l, r);
-        first = false;
     }
-    printf(c->json ? "\n]\n" : "");
+    if (options.json)
+        emit_end();
     fflush(stdout);
 }
 
 static void print_drained_nodes(const struct cluster *c, const struct records *r) {
     for (size_t i = 0; i < c->storage_count; i++)
         if (c->reports[i] && records_draining(r, c->reports[i]->node))
-            printf("%s takes no replica, because it is being drained; `tercet drain %s --cancel` "
-                   "ends that\n",
+            printf("%s accepts no replicas because it is being drained; `tercet drain %s --cancel` "
+                   "stops the drain\n",
                    c->reports[i]->node, c->reports[i]->node);
     fflush(stdout);
 }
 
-/* A copy goes on somewhere: a second look tells its pace. */
+/* Sample the copies in progress, so that a second check can measure their rate. Returns false if
+ * there is none. */
 static bool remember_copies(struct watch *w, const struct groups *g) {
     bool any = false;
     for (size_t i = 0; i < g->count; i++) {
         const Tercet__Pb__ReplicaInfo *leader = g->at[i].leader;
         if (leader == NULL || leader->change == NULL || change_name(leader->change->state) == NULL)
             continue;
-        (void)eta_of(w, g->at[i].group_id, leader->change->done, leader->change->total);
+        (void)estimate_remaining_s(w, g->at[i].group_id, leader->change->done,
+                                   leader->change->total);
         any = true;
     }
     return any;
 }
 
-/* One look; true: every group is whole. */
-static bool check_groups(struct cluster *c, struct watch *w, bool pace) {
+/* Print the state once. Returns true if every group is fully replicated. */
+static bool check_groups(struct cluster *c, struct watch *w, bool measure_rate) {
     struct groups g;
     struct records r;
-    cluster_ask(c);
+    cluster_request_reports(c);
     groups_of(c, &g);
-    if (pace && remember_copies(w, &g)) {
-        process_sleep_ms(ROUND_MS);
+    if (measure_rate && remember_copies(w, &g)) {
+        admin_sleep_ms(ROUND_MS);
         groups_free(&g);
-        cluster_ask(c);
+        cluster_request_reports(c);
         groups_of(c, &g);
     }
-    size_t broken = 0;
+    size_t degraded = 0;
     for (size_t i = 0; i < g.count; i++)
-        broken += !whole(&g.at[i]);
-    TC_IGNORE(records_open(&r, c, &g)); /* only names come from there */
-    print_lines(c, w, &g, &r, broken);
-    if (broken > 0 && !c->json)
+        degraded += !is_fully_replicated(&g.at[i]);
+    TC_IGNORE(records_open(&r, c, &g)); /* the records only supply names and drain marks */
+    print_lines(c, w, &g, &r, degraded);
+    if (degraded > 0 && !options.json)
         print_drained_nodes(c, &r);
     records_close(&r);
-    bool all = broken == 0 && g.count > 0;
+    bool all = degraded == 0 && g.count > 0;
     if (g.count == 0)
         fprintf(stderr, "tercet: no storage node reports a group, so the cluster serves nothing; "
                         "`tercet status` shows why\n");
@@ -253,26 +248,44 @@ static bool check_groups(struct cluster *c, struct watch *w, bool pace) {
     return all;
 }
 
-int ctl_heal(int argc, char **argv) {
-    struct cluster c;
+static int run_heal(const struct command_call *call) {
     static struct watch w;
-    if (ctl_help_asked(argc, argv)) {
-        printf("%s%sExit status: 0 all groups are whole; 1 some are not.\n", usage, cluster_help);
-        return 0;
+    options.json = call->json;
+    bool is_healed = check_groups(call->cluster, &w, /* measure_rate= */ !options.watch);
+    while (options.watch && !is_healed) {
+        admin_sleep_ms(ROUND_MS);
+        is_healed = check_groups(call->cluster, &w, /* measure_rate= */ false);
     }
-    bool watch = ctl_flag(&argc, argv, "--watch");
-    if (!cluster_open(&c, &argc, argv))
-        return 1;
-    int code = 2;
-    if (argc > 0)
-        fprintf(stderr, "%s%s", usage, cluster_help);
-    else {
-        code = check_groups(&c, &w, !watch) ? 0 : 1;
-        while (watch && code != 0) {
-            process_sleep_ms(ROUND_MS);
-            code = check_groups(&c, &w, /* pace= */ false) ? 0 : 1;
-        }
-    }
-    cluster_close(&c);
-    return code;
+    return is_healed ? 0 : 1;
 }
+
+static const struct command_option heal_option_table[] = {
+    {"--watch", .flag = &options.watch,
+     .help = "Repeat every second until every group has three storage replicas."},
+    {0},
+};
+
+const struct command heal_command = {
+    .name = "heal",
+    .summary = "List groups with fewer than three storage replicas, and show repair progress.",
+    .usage = "heal [--watch] [options]",
+    .description =
+        "List the groups that have fewer than three storage replicas. This command only reports: a "
+        "group's leader replaces an unreachable member automatically. A log replica joins within "
+        "seconds, which gives the group three durable logs again. It becomes a storage replica "
+        "once it has a copy of the data.\n"
+        "\n"
+        "STATE is one of:\n"
+        "  learning\tThe end of the log is being copied to a new replica.\n"
+        "  joining\tThe new replica is becoming a member.\n"
+        "  log\tThe replica is a member with a log, and the copy of the data has not begun.\n"
+        "  copying\tItems are being copied; DONE and TOTAL show the progress.\n"
+        "  silent\tA member is unreachable. It is replaced after a few seconds if another node can "
+        "take the replica.\n"
+        "  leaderless\tFewer than two members respond. Start their nodes.",
+    .exit_status = "  0\tEvery group has three storage replicas.\n"
+                   "  1\tSome groups have fewer.",
+    .options = heal_option_table,
+    .access = COMMAND_READS_CLUSTER,
+    .run = run_heal,
+};

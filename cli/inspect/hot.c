@@ -1,34 +1,16 @@
-/* `tercet hot`: partitions that are asked for much of what one can give, and for which keys. */
-#include "core/heat/heat.h"
-#include "cli/commands.h"
+/* `tercet hot`: partitions that are near their throughput limit, and their most accessed keys. */
 #include "admin/groups.h"
-#include "hot_keys.h"
-#include "cli/common/json.h"
-#include "proto/bytes.h"
 #include "admin/records.h"
+#include "cli/commands.h"
+#include "cli/common/json.h"
+#include "cli/common/view.h"
+#include "core/heat/heat.h"
+#include "hot_keys.h"
+#include "proto/bytes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-static const char usage[] =
-    "usage: tercet hot [options]   partitions near their limit, and the keys they are asked for\n"
-    "       tercet hot TABLE[/INDEX] [options]   the keys that a table or global index is asked "
-    "for "
-    "most,\n"
-    "                             and those refused most for want of throughput. Its Contributor\n"
-    "                             Insights must be on\n"
-    "\n"
-    "  LOAD      what clients ask for, in percent of what one partition gives (1,000 write or "
-    "3,000\n"
-    "            read units a second); refused requests count\n"
-    "  REFUSED   requests since the replica was opened that found no capacity\n"
-    "  TOP KEY   asked for most often, with its share; partition key / sort key\n"
-    "  THEN      from 80 % on for ten seconds a partition is split where that halves its load. It "
-    "is\n"
-    "            left as it is when a single item is hot, or when the load moves on through the "
-    "keys\n"
-    "            (timestamps as sort keys): spread such writes over several partition keys\n\n";
 
 enum {
     SHOWN_PERMILLE = 100,
@@ -36,7 +18,7 @@ enum {
 
 /* ---- rows */
 
-static const char *then_text(const Tercet__Pb__ReplicaInfo *r) {
+static const char *action_text(const Tercet__Pb__ReplicaInfo *r) {
     static const char *const texts[] = {
         [HEAT_SPLITS + 1] = "is split",
         [HEAT_FRONT + 1] = "stays: the load moves on through the keys",
@@ -46,27 +28,26 @@ static const char *then_text(const Tercet__Pb__ReplicaInfo *r) {
     return text ? text : "";
 }
 
-static void print_row(const struct cluster *c, const struct records *records,
-                      const Tercet__Pb__ReplicaInfo *r, bool first) {
+static void print_row(const struct records *records, const Tercet__Pb__ReplicaInfo *r, bool json) {
     const char *name = records_table_name(records, r->partition->table_id);
     char key[GROUPS_KEY_TEXT_BYTES] = "";
     if (r->top_key.len)
         groups_key_text(proto_slice(r->top_key), key);
-    if (!c->json) {
+    if (!json) {
         printf("%-24s %7" PRIu64 " %5.0f%% %9" PRIu64 "  %3.0f%% %-32s %s\n", name,
                r->partition->group_id, r->load_permille / 10.0, r->throttled,
-               r->top_permille / 10.0, key, then_text(r));
+               r->top_permille / 10.0, key, action_text(r));
         return;
     }
-    printf("%s\n {\"table\":", first ? "" : ",");
-    json_text(name);
-    printf(",\"gid\":%" PRIu64 ",\"load_percent\":%.1f,\"refused\":%" PRIu64
-           ",\"top_percent\":%.1f,\"top_key\":",
-           r->partition->group_id, r->load_permille / 10.0, r->throttled, r->top_permille / 10.0);
-    json_text(key);
-    printf(",\"then\":");
-    json_text(then_text(r));
-    printf("}");
+    emit_object(NULL);
+    emit_text("table", name);
+    emit_uint("gid", r->partition->group_id);
+    emit_fixed("load_percent", r->load_permille / 10.0, 1);
+    emit_uint("refused", r->throttled);
+    emit_fixed("top_percent", r->top_permille / 10.0, 1);
+    emit_text("top_key", key);
+    emit_text("then", action_text(r));
+    emit_end();
 }
 
 static int by_load(const void *a, const void *b) {
@@ -75,8 +56,7 @@ static int by_load(const void *a, const void *b) {
     return (x->load_permille < y->load_permille) - (x->load_permille > y->load_permille);
 }
 
-static void print_all(const struct cluster *c, const struct groups *g,
-                      const struct records *records) {
+static void print_hot_partitions(const struct groups *g, const struct records *records, bool json) {
     const Tercet__Pb__ReplicaInfo **hot = calloc(g->count + 1, sizeof(void *));
     size_t count = 0;
     for (size_t i = 0; hot && i < g->count; i++)
@@ -84,17 +64,60 @@ static void print_all(const struct cluster *c, const struct groups *g,
             hot[count++] = g->at[i].busiest;
     if (count)
         qsort(hot, count, sizeof(void *), by_load);
-    printf(c->json ? "[" : "%-24s %7s %6s %9s  %-37s %s\n", "TABLE", "GROUP", "LOAD", "REFUSED",
-           "TOP KEY", "THEN");
+    if (json)
+        emit_array(NULL);
+    else
+        printf("%-24s %7s %6s %9s  %-37s %s\n", "TABLE", "GROUP", "LOAD", "THROTTLED", "TOP KEY",
+               "ACTION");
     for (size_t i = 0; i < count; i++)
-        print_row(c, records, hot[i], i == 0);
-    if (c->json)
-        printf("\n]\n");
+        print_row(records, hot[i], json);
+    if (json)
+        emit_end();
     else if (count == 0)
-        printf("none: every partition is asked for less than a tenth of what it can give\n");
+        printf("none: every partition is below 10 %% of its throughput limit\n");
     free(hot);
 }
 
-int ctl_hot(int argc, char **argv) {
-    return records_report_of(argc, argv, usage, print_all, hot_keys_print);
+static int run_hot(const struct command_call *call) {
+    struct view v;
+    tc_err err = view_open(&v, call->cluster);
+    int code = v.all_responded ? 0 : 1;
+    if (call->arg_count == 0)
+        print_hot_partitions(&v.groups, &v.records,
+                             call->json); /* needs the records only for names */
+    else if (err == TC_OK)
+        code = hot_keys_print(v.cluster, &v.records, call->args[0], call->json);
+    else
+        report_group_down(v.cluster, &v.groups, SYSTEM_GID);
+    view_close(&v);
+    return code;
 }
+
+const struct command hot_command = {
+    .name = "hot",
+    .summary = "Show the busiest partitions and their most accessed keys.",
+    .usage = "hot [options]\n"
+             "hot TABLE[/INDEX] [options]",
+    .description =
+        "List the partitions whose load is at least 10 % of their throughput limit.\n"
+        "\n"
+        "  LOAD\tRequested throughput, in percent of a partition's limit of 1,000 write units or "
+        "3,000 read units per second. Throttled requests are included.\n"
+        "  THROTTLED\tNumber of requests throttled since the replica was opened.\n"
+        "  TOP KEY\tThe most accessed key (partition key/sort key) and its share of the requests.\n"
+        "  ACTION\tWhether the partition is being split or stays as it is.\n"
+        "\n"
+        "A partition that stays at 80 % or more for ten seconds is split at the key that halves "
+        "its load. It is not split if a single item is hot, or if the load moves through the key "
+        "range, as it does with timestamps as sort keys. Spread such writes over several partition "
+        "keys.\n"
+        "\n"
+        "With TABLE or TABLE/INDEX, list the most accessed and most throttled keys of that table "
+        "or global index. This requires Contributor Insights to be enabled for it.",
+    .exit_status = "  0\tSuccess.\n"
+                   "  1\tA storage node is unreachable, the table does not exist, or its "
+                   "Contributor Insights are disabled.",
+    .args_max = 1,
+    .access = COMMAND_READS_CLUSTER,
+    .run = run_hot,
+};

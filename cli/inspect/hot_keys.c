@@ -1,24 +1,25 @@
 #include "hot_keys.h"
 
+#include "cli/common/json.h"
 #include "core/heat/heat_watch.h"
 #include "core/key/key.h"
-#include "cli/common/json.h"
 #include "proto/bytes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-/* What is asked about, out of the table's record. */
+/* The table or global index that is being reported on. */
 struct subject {
     const char *name; /* as it was given */
     uint64_t table_id;
     Tercet__Pb__InsightsMode mode;
-    enum item_type sort_type; /* 0: of an index, whose keys say their types */
+    bool json;
+    enum item_type sort_type; /* 0 for an index, whose keys include their types */
 };
 
 struct hot_key {
-    struct tc_slice key; /* of cluster.reports */
+    struct tc_slice key; /* points into cluster.reports */
     double per_s;
 };
 
@@ -28,7 +29,7 @@ struct hot_list {
     double per_s; /* of all keys */
 };
 
-/* ---- what is asked about */
+/* ---- finding the table or index */
 
 static Tercet__Pb__TableDescriptor *read_table(const struct records *r, struct tc_slice name) {
     for (size_t i = 0; i < r->tables.count; i++)
@@ -91,7 +92,7 @@ static void add_keys(struct hot_list *l, const Tercet__Pb__KeysInfo *info, bool 
             (struct hot_key){proto_slice(keys[i]->key), (double)keys[i]->requests / seconds};
 }
 
-static void sum_up(struct hot_list *l) {
+static void merge_and_rank(struct hot_list *l) {
     size_t kept = 0;
     if (l->count)
         qsort(l->keys, l->count, sizeof *l->keys, by_key);
@@ -107,17 +108,17 @@ static void sum_up(struct hot_list *l) {
         l->count = HEAT_WATCH_TOP_MAX;
 }
 
-static struct hot_list gather(const struct cluster *c, const struct subject *s, bool refused,
-                              bool items) {
+static struct hot_list collect_keys(const struct cluster *c, const struct subject *s,
+                                    bool throttled, bool items) {
     struct hot_list l = {0};
     for (size_t i = 0; i < c->storage_count; i++)
         for (size_t k = 0; c->reports[i] && k < c->reports[i]->n_replicas; k++) {
             const Tercet__Pb__ReplicaInfo *r = c->reports[i]->replicas[k];
-            const Tercet__Pb__KeysInfo *info = refused ? r->refused_keys : r->served_keys;
+            const Tercet__Pb__KeysInfo *info = throttled ? r->refused_keys : r->served_keys;
             if (info && r->partition && r->partition->table_id == s->table_id)
                 add_keys(&l, info, items);
         }
-    sum_up(&l);
+    merge_and_rank(&l);
     return l;
 }
 
@@ -136,9 +137,11 @@ static void print_keys(const struct subject *s, const struct hot_list *l, bool j
         double percent = l->per_s > 0 ? l->keys[i].per_s * 100 / l->per_s : 0;
         append_key(s, l->keys[i].key, &text);
         if (json) {
-            printf("%s\n  {\"key\":", i ? "," : "");
-            json_text((char *)text.data);
-            printf(",\"percent\":%.1f,\"per_second\":%.3f}", percent, l->keys[i].per_s);
+            emit_object(NULL);
+            emit_text("key", (char *)text.data);
+            emit_fixed("percent", percent, 1);
+            emit_fixed("per_second", l->keys[i].per_s, 3);
+            emit_end();
         } else {
             printf("%6.1f%% %10.2f  %s\n", percent, l->keys[i].per_s, (char *)text.data);
         }
@@ -146,14 +149,17 @@ static void print_keys(const struct subject *s, const struct hot_list *l, bool j
     }
 }
 
-static void print_list(const struct cluster *c, const struct subject *s, bool refused, bool items) {
-    struct hot_list l = gather(c, s, refused, items);
-    if (c->json) {
-        printf(",\n \"%s_%s\":[", refused ? "throttled" : "accessed", items ? "items" : "keys");
+static void print_list(const struct cluster *c, const struct subject *s, bool throttled,
+                       bool items) {
+    struct hot_list l = collect_keys(c, s, throttled, items);
+    if (s->json) {
+        static const char *const keys[2][2] = {{"accessed_keys", "accessed_items"},
+                                               {"throttled_keys", "throttled_items"}};
+        emit_array(keys[throttled][items]);
         print_keys(s, &l, /* json= */ true);
-        printf("]");
+        emit_end();
     } else if (l.count || !items) {
-        printf("\n%7s %10s  %s %s\n", "SHARE", "PER SECOND", refused ? "THROTTLED" : "ACCESSED",
+        printf("\n%7s %10s  %s %s\n", "SHARE", "PER SECOND", throttled ? "THROTTLED" : "ACCESSED",
                items ? "PARTITION KEY/SORT KEY" : "PARTITION KEY");
         print_keys(s, &l, /* json= */ false);
         if (l.count == 0)
@@ -173,19 +179,24 @@ static void print_limits(const struct cluster *c, const struct subject *s) {
             partition += r->throttled - r->throttled_by_node;
             node += r->throttled_by_node;
         }
-    if (c->json)
-        printf(",\n \"throttled_by\":{\"table\":%" PRIu64 ",\"partition\":%" PRIu64
-               ",\"node\":%" PRIu64 "}",
-               table, partition, node);
-    else if (table + partition + node > 0)
-        printf("\n%18s  THROTTLED SO FAR BY\n"
+    if (s->json) {
+        emit_object("throttled_by");
+        emit_uint("table", table);
+        emit_uint("partition", partition);
+        emit_uint("node", node);
+        emit_end();
+        return;
+    }
+    if (table + partition + node > 0)
+        printf("\n"
+               "%18s  THROTTLED SO FAR BY\n"
                "%18" PRIu64 "  the throughput of the table or of an index: raise it\n"
                "%18" PRIu64 "  the limit of a partition: spread hot keys\n"
-               "%18" PRIu64 "  a crowded node: add nodes\n",
+               "%18" PRIu64 "  an overloaded node: add nodes\n",
                "REQUESTS", table, partition, node);
 }
 
-static int print_off(const struct subject *s, const char *index) {
+static int report_insights_disabled(const struct subject *s, const char *index) {
     fprintf(stderr,
             "tercet: Contributor Insights of %s are off. To sample its keys from now on:\n"
             "  aws dynamodb update-contributor-insights --table-name %.*s%s%s "
@@ -196,29 +207,29 @@ static int print_off(const struct subject *s, const char *index) {
 
 static int print_subject(struct cluster *c, const struct subject *s) {
     bool all = s->mode != TERCET__PB__INSIGHTS_MODE__INSIGHTS_THROTTLED;
-    int code = cluster_ask_keys(c, s->table_id) == c->storage_count ? 0 : 1;
-    if (c->json) {
-        printf("{\"name\":");
-        json_text(s->name);
+    int code = cluster_request_key_reports(c, s->table_id) == c->storage_count ? 0 : 1;
+    if (s->json) {
+        emit_object(NULL);
+        emit_text("name", s->name);
     }
-    for (int refused = all ? 0 : 1; refused < 2; refused++)
+    for (int throttled = all ? 0 : 1; throttled < 2; throttled++)
         for (int items = 0; items < 2; items++)
-            print_list(c, s, refused, items);
+            print_list(c, s, throttled, items);
     print_limits(c, s);
-    if (c->json)
-        printf("}\n");
+    if (s->json)
+        emit_end();
     return code;
 }
 
-int hot_keys_print(struct cluster *c, const struct records *records, const char *name) {
-    struct subject s = {.name = name};
+int hot_keys_print(struct cluster *c, const struct records *records, const char *name, bool json) {
+    struct subject s = {.name = name, .json = json};
     struct tc_slice index = tc_slice_str(name), table = tc_slice_cut(&index, '/');
     Tercet__Pb__TableDescriptor *d = read_table(records, table);
     int code = 1;
     if (!find_subject(d, index, &s))
         fprintf(stderr, "tercet: there is no table or global index %s\n", name);
     else if (s.mode == TERCET__PB__INSIGHTS_MODE__INSIGHTS_OFF)
-        code = print_off(&s, (const char *)index.data);
+        code = report_insights_disabled(&s, (const char *)index.data);
     else
         code = print_subject(c, &s);
     if (d)

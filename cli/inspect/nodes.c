@@ -1,22 +1,17 @@
-/* `tercet nodes` and `tercet partitions`: what the storage nodes hold, as they say themselves. */
-#include "core/clocks/clocks.h"
-#include "cli/commands.h"
-#include "daemon/listen.h"
+/* `tercet nodes`: the state and contents of each storage node. */
 #include "admin/groups.h"
-#include "cli/common/json.h"
 #include "admin/records.h"
+#include "cli/commands.h"
+#include "cli/common/json.h"
+#include "cli/common/view.h"
+#include "core/clocks/clocks.h"
+#include "daemon/listen.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-static const char *role_name(uint32_t role) {
-    return role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER      ? "leader"
-           : role == TERCET__PB__REPLICA_ROLE__REPLICA_CANDIDATE ? "candidate"
-                                                                 : "follower";
-}
-
-/* What stands on a node, by kind, and what it leads. */
+/* The number of replicas on a node by kind, and the number of leaders among them. */
 struct tally {
     size_t kinds[GROUP_LEARNER + 1];
     size_t leads;
@@ -32,7 +27,8 @@ static struct tally tally_of(const Tercet__Pb__NodeInfoReply *r) {
     return t;
 }
 
-/* A node as the table shows it; a silent one as the directory's record has it. */
+/* One row of the output. For an unreachable node, the name and zone come from the node
+ * directory. */
 struct node_row {
     const char *addr;
     const char *node;
@@ -57,22 +53,25 @@ static bool clock_is_wrong(const Tercet__Pb__NodeInfoReply *r) {
     return r && r->clock_state >= CLOCKS_WRONG;
 }
 
-static void print_node_json(const struct node_row *n, bool first) {
+static void print_node_json(const struct node_row *n) {
     const Tercet__Pb__NodeInfoReply *r = n->report;
-    printf("%s\n {\"address\":\"%s\",\"answers\":%s,\"node\":", first ? "" : ",", n->addr,
-           r ? "true" : "false");
-    json_text(n->node);
-    printf(",\"zone\":");
-    json_text(n->zone);
-    printf(",\"state\":\"%s\",\"disk_drain\":", n->state);
-    json_text(r ? r->disk_drain : "");
-    printf(",\"clock_wrong\":%s,\"clock_ahead_ms\":%" PRId64, clock_is_wrong(r) ? "true" : "false",
-           r ? r->clock_off_ms : 0);
-    printf(",\"replicas\":%zu,\"storage\":%zu,\"log\":%zu,\"learners\":%zu,"
-           "\"leads\":%zu,\"wal_bytes\":%" PRIu64 ",\"disk_free_bytes\":%" PRIu64 "}",
-           r ? r->n_replicas : 0, n->tally.kinds[GROUP_STORAGE], n->tally.kinds[GROUP_LOG],
-           n->tally.kinds[GROUP_LEARNER], n->tally.leads, r ? r->wal_bytes : 0,
-           r ? r->disk_free_bytes : 0);
+    emit_object(NULL);
+    emit_text("address", n->addr);
+    emit_bool("answers", r != NULL);
+    emit_text("node", n->node);
+    emit_text("zone", n->zone);
+    emit_text("state", n->state);
+    emit_text("disk_drain", r ? r->disk_drain : "");
+    emit_bool("clock_wrong", clock_is_wrong(r));
+    emit_int("clock_ahead_ms", r ? r->clock_off_ms : 0);
+    emit_uint("replicas", r ? r->n_replicas : 0);
+    emit_uint("storage", n->tally.kinds[GROUP_STORAGE]);
+    emit_uint("log", n->tally.kinds[GROUP_LOG]);
+    emit_uint("learners", n->tally.kinds[GROUP_LEARNER]);
+    emit_uint("leads", n->tally.leads);
+    emit_uint("wal_bytes", r ? r->wal_bytes : 0);
+    emit_uint("disk_free_bytes", r ? r->disk_free_bytes : 0);
+    emit_end();
 }
 
 static void print_node(const struct node_row *n) {
@@ -83,49 +82,21 @@ static void print_node(const struct node_row *n) {
                n->tally.kinds[GROUP_LEARNER], n->tally.leads, (double)r->wal_bytes / 1e6,
                (double)r->disk_free_bytes / 1e9);
     else
-        printf("%-14s %-5s %-22s silent     does not answer\n", n->node[0] ? n->node : "?",
+        printf("%-14s %-5s %-22s silent     does not respond\n", n->node[0] ? n->node : "?",
                n->zone[0] ? n->zone : "?", n->addr);
 }
 
-/* False: *ret_code is the exit status. */
-static bool begin(struct cluster *c, int argc, char **argv, const char *usage, int *ret_code) {
-    bool help = ctl_help_asked(argc, argv);
-    bool open = !help && cluster_open(c, &argc, argv);
-    if (open && argc == 0)
-        return true;
-    *ret_code = help ? 0 : open ? 2 : 1;
-    if (help || open)
-        fprintf(help ? stdout : stderr, "%s%s", usage, cluster_help);
-    if (open)
-        cluster_close(c);
-    return false;
-}
-
-static const char nodes_usage[] =
-    "usage: tercet nodes [options]   the storage nodes, and what stands on each\n"
-    "\n"
-    "  STATE     up; draining (gives its replicas away: `tercet drain`, or its disk, which is told "
-    "below);\n"
-    "            slow (its disk: leads nothing, takes no new replica); full (takes no new "
-    "replica);\n"
-    "            silent (does not answer; leaders replace its replicas within seconds if another "
-    "node\n"
-    "            of its zone has room: `tercet heal`)\n"
-    "  A clock that is wrong is told below the table.\n"
-    "  STORAGE   replicas with log and data; LOG: with a log only; LEARNERS: on their way in\n\n";
-
-/* Nobody marked these: people are told why, and what to do. */
-static void print_disks(const struct cluster *c) {
-    for (size_t i = 0; i < c->storage_count && !c->json; i++) {
+/* These nodes drain without an operator's request, so explain why. */
+static void warn_of_failing_disks(const struct cluster *c) {
+    for (size_t i = 0; i < c->storage_count; i++) {
         const Tercet__Pb__NodeInfoReply *r = c->reports[i];
         if (r && r->disk_drain[0])
-            printf("%s drains itself: %s; replace the disk when it holds nothing\n", r->node,
-                   r->disk_drain);
+            printf("%s is draining automatically: %s; replace the disk once the node is empty\n",
+                   r->node, r->disk_drain);
     }
 }
 
-/* In the unit that people would take. */
-static void span_text(uint64_t ms, char to[32]) {
+static void format_duration(uint64_t ms, char to[32]) {
     static const struct {
         uint64_t ms;
         const char *name;
@@ -136,207 +107,104 @@ static void span_text(uint64_t ms, char to[32]) {
     snprintf(to, 32, "%.1f %s", (double)ms / (double)units[i].ms, units[i].name);
 }
 
-static void print_clocks(const struct cluster *c) {
-    for (size_t i = 0; i < c->storage_count && !c->json; i++) {
+static void warn_of_wrong_clocks(const struct cluster *c) {
+    for (size_t i = 0; i < c->storage_count; i++) {
         const Tercet__Pb__NodeInfoReply *r = c->reports[i];
         char span[32];
         if (!clock_is_wrong(r))
             continue;
-        span_text((uint64_t)llabs(r->clock_off_ms), span);
-        printf("the clock of %s is %s %s the other nodes': their time counts; look at its NTP "
-               "service (`chronyc tracking`)\n",
+        format_duration((uint64_t)llabs(r->clock_off_ms), span);
+        printf("the clock of %s is %s %s the other nodes' clocks, so their time is used instead; "
+               "check its NTP service (`chronyc tracking`)\n",
                r->node, span, r->clock_off_ms > 0 ? "ahead of" : "behind");
     }
 }
 
-/* Who may come in that nobody invited. */
-static void print_open(const struct cluster *c) {
+static void warn_of_open_access(const struct cluster *c) {
     const char *open = NULL;
     for (size_t i = 0; i < c->storage_count && !c->tls; i++)
         if (c->reports[i] && !daemon_listen_is_local(c->storage[i]))
             open = c->storage[i];
-    if (open && !c->json)
-        printf("daemons speak without TLS: whoever reaches %s may read, change and delete all "
-               "data; `tercet init` makes certificates\n",
+    if (open)
+        printf("the daemons do not use TLS, so anyone who can reach %s can read, change and delete "
+               "all data; `tercet init` creates certificates\n",
                open);
-    if (c->public_secret && !c->json)
-        printf("clients on other machines are let in with a secret that everybody knows: set "
+    if (c->public_secret)
+        printf("the routers accept clients from other machines with a publicly known secret; set "
                "--auth strict and --credentials-file for the routers\n");
 }
 
-/* "up" says that a node answers, not that it serves. */
-static void print_leaderless(const struct cluster *c, const struct groups *g) {
+/* The state "up" means that a node responds, not that its groups are available. */
+static void warn_of_leaderless_groups(const struct groups *g) {
     size_t count = 0;
     for (size_t i = 0; i < g->count; i++)
         count += g->at[i].leader == NULL;
-    if (count > 0 && !c->json)
-        printf("%zu of %zu groups have no leader now and serve nothing; `tercet heal` lists them\n",
+    if (count > 0)
+        printf("%zu of %zu groups have no leader and are unavailable; `tercet heal` lists them\n",
                count, g->count);
 }
 
-/* Other nodes remember it for a while, but the directory has let it go: it was drained, or its
- * replicas were replaced. */
-static bool is_former(const struct cluster *c, const struct records *r, size_t i) {
+/* Return true for a node that has left the node directory, because it was drained or its
+ * replicas were replaced. Other nodes still remember it for a while. */
+static bool was_removed(const struct cluster *c, const struct records *r, size_t i) {
     return c->reports[i] == NULL && r->directory && records_at_addr(r, c->storage[i]) == NULL;
 }
 
-/* How many do not answer. */
-static size_t print_nodes(struct cluster *c) {
-    struct groups g;
-    struct records r;
-    size_t printed = 0, silent = 0;
-    groups_of(c, &g);
-    TC_IGNORE(
-        records_open(&r, c, &g)); /* marks, and names of silent nodes; nothing depends on it */
-    if (c->json)
-        printf("[");
+static int run_nodes(const struct command_call *call) {
+    const struct cluster *c = call->cluster;
+    struct view v;
+    size_t unreachable = 0;
+    /* The records only supply drain marks and the names of unreachable nodes. */
+    TC_IGNORE(view_open(&v, call->cluster));
+    if (call->json)
+        emit_array(NULL);
     else
         printf("%-14s %-5s %-22s %-9s %8s %5s %8s %6s %9s %9s\n", "NODE", "ZONE", "ADDRESS",
                "STATE", "STORAGE", "LOG", "LEARNERS", "LEADS", "WAL MB", "FREE GB");
     for (size_t i = 0; i < c->storage_count; i++) {
-        struct node_row row = row_of(c, &r, i);
-        if (is_former(c, &r, i))
+        struct node_row row = row_of(c, &v.records, i);
+        if (was_removed(c, &v.records, i))
             continue;
-        silent += row.report == NULL;
-        if (c->json)
-            print_node_json(&row, printed++ == 0);
+        unreachable += row.report == NULL;
+        if (call->json)
+            print_node_json(&row);
         else
             print_node(&row);
     }
-    printf(c->json ? "\n]\n" : "");
-    print_disks(c);
-    print_clocks(c);
-    print_open(c);
-    print_leaderless(c, &g);
-    records_close(&r);
-    groups_free(&g);
-    return silent;
-}
-
-int ctl_nodes(int argc, char **argv) {
-    struct cluster c;
-    int code = 0;
-    if (!begin(&c, argc, argv, nodes_usage, &code))
-        return code;
-    (void)cluster_ask(&c);
-    code = print_nodes(&c) == 0 ? 0 : 1;
-    cluster_close(&c);
-    return code;
-}
-
-struct row {
-    const Tercet__Pb__NodeInfoReply *node;
-    const Tercet__Pb__ReplicaInfo *replica;
-};
-
-static int by_group(const void *a, const void *b) {
-    const struct row *x = a, *y = b;
-    uint64_t gx = x->replica->partition->group_id, gy = y->replica->partition->group_id;
-    if (gx != gy)
-        return gx < gy ? -1 : 1;
-    return strcmp(x->node->node, y->node->node);
-}
-
-/* The leader's silence of this replica, for people. */
-static void silence_text(const struct groups *g, const struct row *r, char text[24]) {
-    const struct group *group = groups_find(g, r->replica->partition->group_id);
-    uint64_t ms = group ? group_silent_ms(group, r->replica->replica_id) : UINT64_MAX;
-    if (group == NULL || group->leader == NULL)
-        snprintf(text, 24, "?");
-    else if (ms == UINT64_MAX)
-        snprintf(text, 24, "never");
-    else
-        snprintf(text, 24, "%.1f", (double)ms / 1000);
-}
-
-/* Whose groups these are; empty when the records do not answer. */
-static const char *name_of(const struct records *records, uint64_t table_id) {
-    return records->open ? records_table_name(records, table_id) : "";
-}
-
-static void print_replica_json(const struct row *r, const struct records *records,
-                               const char *silent, bool first) {
-    const Tercet__Pb__ReplicaInfo *i = r->replica;
-    char *end;
-    (void)strtod(silent, &end); /* a number, or a word for people */
-    printf("%s\n {\"table\":", first ? "" : ",");
-    json_text(name_of(records, i->partition->table_id));
-    printf(",\"gid\":%" PRIu64 ",\"table_id\":%" PRIu64 ",\"rid\":%" PRIu32
-           ",\"node\":\"%s\",\"role\":\"%s\",\"kind\":\"%s\",\"epoch\":%" PRIu64
-           ",\"last\":%" PRIu64 ",\"commit\":%" PRIu64 ",\"applied\":%" PRIu64
-           ",\"archived\":%" PRIu64 ",\"checkpoint\":%" PRIu64 ",\"items\":%" PRIu64
-           ",\"bytes\":%" PRIu64 ",\"silent_s\":",
-           i->partition->group_id, i->partition->table_id, i->replica_id, r->node->node,
-           role_name(i->role), group_kind_name(group_kind_of(i)), i->partition->epoch, i->last,
-           i->commit, i->applied, i->archived, i->checkpoint, i->item_count, i->item_bytes);
-    printf("%s,\"schema_version\":%" PRIu64 ",\"outbox\":%" PRIu64 ",\"state\":",
-           *end || end == silent ? "null" : silent, i->schema_version, i->outbox_count);
-    json_text(i->state);
-    printf("}");
-}
-
-static void print_replica(const struct row *r, const struct records *records, const char *silent) {
-    const Tercet__Pb__ReplicaInfo *i = r->replica;
-    printf("%6" PRIu64 " %8" PRIu64 " %4" PRIu32 " %-14s %-9s %-8s %6s %5" PRIu64 " %9" PRIu64
-           " %9" PRIu64 " %9" PRIu64 " %9" PRIu64 " %9" PRIu64 " %9" PRIu64 " %12" PRIu64
-           " %-8s %s\n",
-           i->partition->group_id, i->partition->table_id, i->replica_id, r->node->node,
-           role_name(i->role), group_kind_name(group_kind_of(i)), silent, i->partition->epoch,
-           i->last, i->commit, i->applied, i->archived, i->checkpoint, i->item_count, i->item_bytes,
-           i->state, name_of(records, i->partition->table_id));
-}
-
-static void print_rows(struct cluster *c, const struct row *rows, size_t count) {
-    struct groups g;
-    struct records records;
-    groups_of(c, &g);
-    TC_IGNORE(records_open(&records, c, &g)); /* names only; nothing depends on them */
-    if (c->json)
-        printf("[");
-    else
-        printf("%6s %8s %4s %-14s %-9s %-8s %6s %5s %9s %9s %9s %9s %9s %9s %12s %-8s %s\n",
-               "GROUP", "TABLE", "RID", "NODE", "ROLE", "KIND", "SILENT", "EPOCH", "LAST", "COMMIT",
-               "APPLIED", "ARCHIVED", "CHECKPT", "ITEMS", "BYTES", "STATE", "NAME");
-    for (size_t i = 0; i < count; i++) {
-        char silent[24];
-        silence_text(&g, &rows[i], silent);
-        if (c->json)
-            print_replica_json(&rows[i], &records, silent, i == 0);
-        else
-            print_replica(&rows[i], &records, silent);
+    if (call->json) {
+        emit_end();
+    } else {
+        warn_of_failing_disks(c);
+        warn_of_wrong_clocks(c);
+        warn_of_open_access(c);
+        warn_of_leaderless_groups(&v.groups);
     }
-    printf(c->json ? "\n]\n" : "");
-    records_close(&records);
-    groups_free(&g);
+    view_close(&v);
+    return unreachable == 0 ? 0 : 1;
 }
 
-static const char partitions_usage[] =
-    "usage: tercet partitions [options]   every replica of every group\n"
-    "\n"
-    "  KIND      storage (log and data; leads and serves), log (log only; counts for durability),\n"
-    "            learner (on its way in, counts for nothing yet)\n"
-    "  SILENT    seconds since the group's leader heard it; ?: no leader answers\n"
-    "  EPOCH     rises with every change of members or range\n"
-    "  NAME      of the table, or TABLE/INDEX for the partitions of a global index\n\n";
-
-int ctl_partitions(int argc, char **argv) {
-    struct cluster c;
-    int code = 0;
-    if (!begin(&c, argc, argv, partitions_usage, &code))
-        return code;
-    size_t answered = cluster_ask(&c), count = 0, at = 0;
-    for (size_t i = 0; i < c.storage_count; i++)
-        count += c.reports[i] ? c.reports[i]->n_replicas : 0;
-    struct row *rows = calloc(count + 1, sizeof *rows);
-    for (size_t i = 0; rows && i < c.storage_count; i++)
-        for (size_t k = 0; c.reports[i] && k < c.reports[i]->n_replicas; k++)
-            if (c.reports[i]->replicas[k]->partition)
-                rows[at++] = (struct row){c.reports[i], c.reports[i]->replicas[k]};
-    if (at)
-        qsort(rows, at, sizeof *rows, by_group);
-    print_rows(&c, rows, at);
-    free(rows);
-    code = answered == c.storage_count ? 0 : 1;
-    cluster_close(&c);
-    return code;
-}
+const struct command nodes_command = {
+    .name = "nodes",
+    .summary = "List the storage nodes with their state, replicas and free space.",
+    .usage = "nodes [options]",
+    .description = "List the storage nodes. Warnings about failing disks, wrong clocks and "
+                   "insecure access follow the table.\n"
+                   "\n"
+                   "  STORAGE\tNumber of replicas that have both the log and the data.\n"
+                   "  LOG\tNumber of replicas that have only the log.\n"
+                   "  LEARNERS\tNumber of replicas that are being added to a group.\n"
+                   "  LEADS\tNumber of groups that the node leads.\n"
+                   "\n"
+                   "STATE is one of:\n"
+                   "  up\tThe node responds normally.\n"
+                   "  draining\tIts replicas are moving to other nodes, because of `tercet drain` "
+                   "or a failing disk.\n"
+                   "  slow\tIts disk is slow, so it leads no groups and accepts no new replicas.\n"
+                   "  full\tIts disk is too full to accept new replicas.\n"
+                   "  silent\tThe node is unreachable. Its replicas are replaced within seconds if "
+                   "another node in its zone has room; see `tercet heal`.",
+    .exit_status = "  0\tEvery node responds.\n"
+                   "  1\tA node is unreachable.",
+    .access = COMMAND_READS_CLUSTER,
+    .run = run_nodes,
+};

@@ -1,11 +1,11 @@
-/* `tercet top`: tables and nodes by the capacity that they serve, from two looks at every replica.
- */
+/* `tercet top`: the throughput of tables and nodes, from successive samples of each replica's
+ * counters. */
+#include "admin/clock.h"
+#include "admin/groups.h"
+#include "admin/records.h"
 #include "base/map.h"
 #include "cli/commands.h"
-#include "admin/groups.h"
 #include "cli/common/json.h"
-#include "cli/local/process.h"
-#include "admin/records.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,26 +14,20 @@
 #include <unistd.h>
 
 enum {
-    INTERVAL_S = 2,
-    LINES = 24, /* of a terminal that does not say */
+
+    LINES = 24, /* assumed if the terminal's height is unknown */
     HEAD_LINES = 5,
 };
 
-static const char usage[] =
-    "usage: tercet top [--interval SECONDS] [--count N] [options]   tables and nodes by load\n"
-    "\n"
-    "  --interval S    between two looks (default 2)\n"
-    "  --count N       end after N of them; --json ends after one\n"
-    "\n"
-    "  READS, WRITES   capacity units a second, as the storage nodes served them\n"
-    "  REFUSED         requests a second that found a partition without capacity\n"
-    "  HOTTEST         the group that served most, and its share of its table\n"
-    "  LAG             log entries that the slowest replica has yet to take\n\n";
+static struct {
+    uint64_t interval_s;
+    uint64_t count; /* 0: not given */
+} options;
 
-/* ---- what happened between two looks */
+/* ---- load between two samples */
 
 struct load {
-    double reads, writes, refused; /* a second */
+    double reads, writes, throttled; /* per second */
 };
 
 struct row {
@@ -48,7 +42,8 @@ struct row {
 
 struct top {
     struct cluster *cluster;
-    struct tc_map before; /* of every replica: its counters at the last look */
+    bool json;
+    struct tc_map before; /* each replica's counters at the previous sample */
     uint64_t before_ms;
     struct load nodes[CLUSTER_NODES_MAX];
     struct row *rows;
@@ -63,8 +58,8 @@ struct counters {
     uint64_t read_mu, write_mu, throttled;
 };
 
-/* Counters begin anew when a replica is opened. */
-static double grown(uint64_t now, uint64_t before) {
+/* Counters restart from zero when a replica is opened. */
+static double counter_delta(uint64_t now, uint64_t before) {
     return (double)(now >= before ? now - before : now);
 }
 
@@ -74,9 +69,9 @@ static struct load load_of(struct top *t, size_t node, const Tercet__Pb__Replica
     struct counters *c = tc_map_get(&t->before, tc_slice(&key, sizeof key));
     struct load l = {0};
     if (c && seconds > 0) {
-        l.reads = grown(r->read_mu, c->read_mu) / 1000 / seconds;
-        l.writes = grown(r->write_mu, c->write_mu) / 1000 / seconds;
-        l.refused = grown(r->throttled, c->throttled) / seconds;
+        l.reads = counter_delta(r->read_mu, c->read_mu) / 1000 / seconds;
+        l.writes = counter_delta(r->write_mu, c->write_mu) / 1000 / seconds;
+        l.throttled = counter_delta(r->throttled, c->throttled) / seconds;
     }
     if (c == NULL) {
         c = calloc(1, sizeof *c);
@@ -91,7 +86,7 @@ static struct load load_of(struct top *t, size_t node, const Tercet__Pb__Replica
 static void add_load(struct load *to, struct load l) {
     to->reads += l.reads;
     to->writes += l.writes;
-    to->refused += l.refused;
+    to->throttled += l.throttled;
 }
 
 static int by_table(const void *a, const void *b) {
@@ -99,12 +94,12 @@ static int by_table(const void *a, const void *b) {
     return (x->table_id > y->table_id) - (x->table_id < y->table_id);
 }
 
-static double weight(const struct row *r) {
-    return r->load.reads + r->load.writes + r->load.refused;
+static double total_load(const struct row *r) {
+    return r->load.reads + r->load.writes + r->load.throttled;
 }
 
 static int by_load(const void *a, const void *b) {
-    double x = weight(a), y = weight(b);
+    double x = total_load(a), y = total_load(b);
     return x != y ? (x < y) - (x > y) : by_table(a, b);
 }
 
@@ -116,8 +111,8 @@ static void add_leader(struct row *row, const Tercet__Pb__ReplicaInfo *r) {
             row->lag = r->last - r->peers[i]->match;
 }
 
-/* One row a replica, then one a table. */
-static void gather(struct top *t, double seconds) {
+/* Build one row per replica, and then merge them into one row per table. */
+static void compute_rows(struct top *t, double seconds) {
     const struct cluster *c = t->cluster;
     size_t all = 0, kept = 0;
     for (size_t i = 0; i < c->storage_count; i++)
@@ -164,35 +159,46 @@ static void gather(struct top *t, double seconds) {
         qsort(t->rows, kept, sizeof *t->rows, by_load);
 }
 
-/* ---- telling it */
+/* ---- output */
+
+static void print_json_load(struct load load) {
+    emit_fixed("read_units", load.reads, 1);
+    emit_fixed("write_units", load.writes, 1);
+    emit_fixed("refused", load.throttled, 1);
+}
 
 static void print_json(const struct top *t, const struct records *records) {
     const struct cluster *c = t->cluster;
-    printf("{\"tables\":[");
-    for (size_t i = 0; i < t->count; i++) {
-        const struct row *r = &t->rows[i];
-        printf("%s\n {\"table\":", i ? "," : "");
-        json_text(records_table_name(records, r->table_id));
-        printf(",\"read_units\":%.1f,\"write_units\":%.1f,\"refused\":%.1f,\"items\":%" PRIu64
-               ",\"groups\":%zu,\"lag\":%" PRIu64 ",\"hottest_gid\":%" PRIu64
-               ",\"hottest_units\":%.1f}",
-               r->load.reads, r->load.writes, r->load.refused, r->items, r->groups, r->lag,
-               r->hottest, r->hottest_units);
+    emit_object(NULL);
+    emit_array("tables");
+    for (const struct row *r = t->rows; r < t->rows + t->count; r++) {
+        emit_object(NULL);
+        emit_text("table", records_table_name(records, r->table_id));
+        print_json_load(r->load);
+        emit_uint("items", r->items);
+        emit_uint("groups", r->groups);
+        emit_uint("lag", r->lag);
+        emit_uint("hottest_gid", r->hottest);
+        emit_fixed("hottest_units", r->hottest_units, 1);
+        emit_end();
     }
-    printf("],\n\"nodes\":[");
+    emit_end();
+    emit_array("nodes");
     for (size_t i = 0; i < c->storage_count; i++) {
-        printf("%s\n {\"address\":\"%s\",\"answers\":%s,\"node\":", i ? "," : "", c->storage[i],
-               c->reports[i] ? "true" : "false");
-        json_text(c->reports[i] ? c->reports[i]->node : "");
-        printf(",\"read_units\":%.1f,\"write_units\":%.1f,\"refused\":%.1f}", t->nodes[i].reads,
-               t->nodes[i].writes, t->nodes[i].refused);
+        emit_object(NULL);
+        emit_text("address", c->storage[i]);
+        emit_bool("answers", c->reports[i] != NULL);
+        emit_text("node", c->reports[i] ? c->reports[i]->node : "");
+        print_json_load(t->nodes[i]);
+        emit_end();
     }
-    printf("]}\n");
+    emit_end();
+    emit_end();
 }
 
 static void print_nodes(const struct top *t) {
     const struct cluster *c = t->cluster;
-    printf("%-32s %9s %9s %9s %7s\n", "NODE", "READS", "WRITES", "REFUSED", "LEADS");
+    printf("%-32s %9s %9s %9s %7s\n", "NODE", "READS", "WRITES", "THROTTLED", "LEADS");
     for (size_t i = 0; i < c->storage_count; i++) {
         const Tercet__Pb__NodeInfoReply *r = c->reports[i];
         size_t leads = 0;
@@ -200,10 +206,10 @@ static void print_nodes(const struct top *t) {
             leads += r->replicas[k]->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER;
         if (r)
             printf("%-32s %9.0f %9.0f %9.0f %7zu%s%s\n", r->node, t->nodes[i].reads,
-                   t->nodes[i].writes, t->nodes[i].refused, leads,
+                   t->nodes[i].writes, t->nodes[i].throttled, leads,
                    r->disk_slow ? "  slow disk" : "", r->disk_fill ? "  disk nearly full" : "");
         else
-            printf("%-32s does not answer\n", c->storage[i]);
+            printf("%-32s does not respond\n", c->storage[i]);
     }
 }
 
@@ -214,8 +220,8 @@ static void print_table(const struct row *r, const struct records *records) {
         (void)snprintf(hottest, sizeof hottest, "%" PRIu64 " (%.0f %%)", r->hottest,
                        100 * r->hottest_units / units);
     printf("%-32.32s %9.0f %9.0f %9.0f %7zu %10" PRIu64 " %8" PRIu64 "  %s\n",
-           records_table_name(records, r->table_id), r->load.reads, r->load.writes, r->load.refused,
-           r->groups, r->items, r->lag, hottest);
+           records_table_name(records, r->table_id), r->load.reads, r->load.writes,
+           r->load.throttled, r->groups, r->items, r->lag, hottest);
 }
 
 static size_t terminal_lines(void) {
@@ -230,9 +236,9 @@ static void print_text(const struct top *t, const struct records *records) {
     size_t used = t->cluster->storage_count + HEAD_LINES, lines = terminal_lines();
     size_t room = lines > used + 3 ? lines - used : 3;
     if (terminal)
-        printf("\033[H\033[J"); /* from the top of an empty screen */
+        printf("\033[H\033[J"); /* clear the screen */
     print_nodes(t);
-    printf("\n%-32s %9s %9s %9s %7s %10s %8s  %s\n", "TABLE", "READS", "WRITES", "REFUSED",
+    printf("\n%-32s %9s %9s %9s %7s %10s %8s  %s\n", "TABLE", "READS", "WRITES", "THROTTLED",
            "GROUPS", "ITEMS", "LAG", "HOTTEST");
     for (size_t i = 0; i < t->count && i < room; i++)
         print_table(&t->rows[i], records);
@@ -243,13 +249,13 @@ static void print_text(const struct top *t, const struct records *records) {
     fflush(stdout);
 }
 
-/* Tables come and go while it runs. */
-static void tell(struct top *t) {
+/* Read the table names again each time, because tables may be created and deleted meanwhile. */
+static void print_report(struct top *t) {
     struct groups g;
     struct records records;
     groups_of(t->cluster, &g);
     TC_IGNORE(records_open(&records, t->cluster, &g)); /* names only */
-    if (t->cluster->json)
+    if (t->json)
         print_json(t, &records);
     else
         print_text(t, &records);
@@ -257,44 +263,27 @@ static void tell(struct top *t) {
     groups_free(&g);
 }
 
-static int run(struct top *t, uint64_t interval_ms, uint64_t count) {
+static int sample_and_print(struct top *t, uint64_t interval_ms, uint64_t count) {
     for (uint64_t i = 0; count == 0 || i <= count; i++) {
-        uint64_t now_ms = process_now_ms();
-        if (cluster_ask(t->cluster) == 0) {
-            fprintf(stderr, "tercet: no storage node answers; `tercet nodes` tells more\n");
+        uint64_t now_ms = admin_now_ms();
+        if (cluster_request_reports(t->cluster) == 0) {
+            fprintf(stderr, "tercet: no storage node responds; run `tercet nodes` for details\n");
             return 1;
         }
-        gather(t, i ? (double)(now_ms - t->before_ms) / 1000 : 0);
+        compute_rows(t, i ? (double)(now_ms - t->before_ms) / 1000 : 0);
         t->before_ms = now_ms;
         if (i > 0)
-            tell(t);
+            print_report(t);
         if (count == 0 || i < count)
-            process_sleep_ms(interval_ms);
+            admin_sleep_ms(interval_ms);
     }
     return 0;
 }
 
-/* NULL: the default. 0: no number. */
-static uint64_t number_or(const char *text, uint64_t otherwise) {
-    return text ? ctl_group_id(text) : otherwise;
-}
-
-int ctl_top(int argc, char **argv) {
-    struct cluster c = {0};
-    struct top t = {.cluster = &c};
-    const char *interval = NULL, *count = NULL;
-    bool help = ctl_help_asked(argc, argv);
-    if (!help && !cluster_open(&c, &argc, argv))
-        return 1;
-    bool good = !help;
-    for (int i = 0; good && i < argc; i++)
-        good = ctl_option(argc, argv, &i, "--interval", &interval) ||
-               ctl_option(argc, argv, &i, "--count", &count);
-    uint64_t seconds = number_or(interval, INTERVAL_S), looks = number_or(count, c.json ? 1 : 0);
-    good = good && seconds > 0 && seconds <= 3600 && (count == NULL || looks > 0);
-    if (!good)
-        fprintf(help ? stdout : stderr, "%s%s", usage, cluster_help);
-    int code = good ? run(&t, seconds * 1000, looks) : help ? 0 : 2;
+static int run_top(const struct command_call *call) {
+    struct top t = {.cluster = call->cluster, .json = call->json};
+    uint64_t count = options.count == 0 && call->json ? 1 : options.count;
+    int code = sample_and_print(&t, options.interval_s * 1000, count);
     size_t at = 0;
     struct tc_slice key;
     void *value;
@@ -302,7 +291,32 @@ int ctl_top(int argc, char **argv) {
         free(value);
     tc_map_deinit(&t.before);
     free(t.rows);
-    if (!help)
-        cluster_close(&c);
+
     return code;
 }
+
+static const struct command_option top_option_table[] = {
+    {"--interval", .value = "SECONDS", .number = &options.interval_s, .min = 1, .max = 3600,
+     .fallback = "2", .help = "Time between updates."},
+    {"--count", .value = "N", .number = &options.count, .min = 1, .max = UINT64_MAX,
+     .help = "Exit after N updates. Default: unlimited, or 1 with --json."},
+    {0},
+};
+
+const struct command top_command = {
+    .name = "top",
+    .summary = "Show the live load of each table and storage node.",
+    .usage = "top [--interval SECONDS] [--count N] [options]",
+    .description = "Show the load of each storage node and table, and refresh it periodically.\n"
+                   "\n"
+                   "  READS, WRITES\tCapacity units per second that the storage nodes served.\n"
+                   "  THROTTLED\tRequests per second that were throttled because a partition had "
+                   "no capacity left.\n"
+                   "  LAG\tNumber of log entries by which the slowest replica is behind.\n"
+                   "  HOTTEST\tThe table's busiest group, and its share of the table's load.",
+    .exit_status = "  0\tSuccess.\n"
+                   "  1\tNo storage node responds.",
+    .options = top_option_table,
+    .access = COMMAND_READS_CLUSTER,
+    .run = run_top,
+};

@@ -1,22 +1,14 @@
 /* `tercet transactions`: items that are locked by transactions, the oldest first. */
-#include "cli/commands.h"
 #include "admin/groups.h"
-#include "cli/common/json.h"
-#include "proto/bytes.h"
 #include "admin/records.h"
+#include "cli/commands.h"
+#include "cli/common/json.h"
+#include "cli/common/view.h"
+#include "proto/bytes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-static const char usage[] =
-    "usage: tercet transactions [options]   items that are locked by transactions, the oldest "
-    "first\n"
-    "\n"
-    "  A lock lasts some milliseconds, or about 4 s if the router that made it has died. Until "
-    "then\n"
-    "  the item refuses writes. One that is older waits for a group that does not answer:\n"
-    "  docs/runbooks/stuck-transaction.md\n\n";
 
 struct row {
     const Tercet__Pb__ReplicaInfo *leader;
@@ -28,27 +20,25 @@ static int by_age(const void *a, const void *b) {
     return (x < y) - (x > y);
 }
 
-static void print_row(const struct cluster *c, const struct records *records, const struct row *r,
-                      bool first) {
+static void print_row(const struct records *records, const struct row *r, bool json) {
     const char *name = records_table_name(records, r->leader->partition->table_id);
     uint64_t group_id = r->leader->partition->group_id;
+    double age_s = (double)r->lock->age_ms / 1e3;
     char key[GROUPS_KEY_TEXT_BYTES];
     groups_key_text(proto_slice(r->lock->key), key);
-    if (!c->json) {
-        printf("%-24s %7" PRIu64 " %9.3f s  %s\n", name, group_id, (double)r->lock->age_ms / 1e3,
-               key);
+    if (!json) {
+        printf("%-24s %7" PRIu64 " %9.3f s  %s\n", name, group_id, age_s, key);
         return;
     }
-    printf("%s\n {\"table\":", first ? "" : ",");
-    json_text(name);
-    printf(",\"gid\":%" PRIu64 ",\"age_s\":%.3f,\"item\":", group_id,
-           (double)r->lock->age_ms / 1e3);
-    json_text(key);
-    printf("}");
+    emit_object(NULL);
+    emit_text("table", name);
+    emit_uint("gid", group_id);
+    emit_fixed("age_s", age_s, 3);
+    emit_text("item", key);
+    emit_end();
 }
 
-static void print_all(const struct cluster *c, const struct groups *g,
-                      const struct records *records) {
+static void print_locks(const struct groups *g, const struct records *records, bool json) {
     size_t count = 0, shown = 0;
     uint64_t all = 0;
     for (size_t i = 0; i < g->count; i++)
@@ -62,18 +52,39 @@ static void print_all(const struct cluster *c, const struct groups *g,
     }
     if (shown)
         qsort(rows, shown, sizeof *rows, by_age);
-    printf(c->json ? "[" : "%-24s %7s %11s  %s\n", "TABLE", "GROUP", "AGE", "ITEM");
+    if (json)
+        emit_array(NULL);
+    else
+        printf("%-24s %7s %11s  %s\n", "TABLE", "GROUP", "AGE", "ITEM");
     for (size_t i = 0; i < shown; i++)
-        print_row(c, records, &rows[i], i == 0);
-    if (c->json)
-        printf("\n]\n");
+        print_row(records, &rows[i], json);
+    if (json)
+        emit_end();
     else if (all == 0)
         printf("none: no item is locked\n");
     else if (all > shown)
-        printf("and %" PRIu64 " younger ones\n", all - shown);
+        printf("and %" PRIu64 " more recent locks\n", all - shown);
     free(rows);
 }
 
-int ctl_transactions(int argc, char **argv) {
-    return records_report(argc, argv, usage, print_all);
+static int run_transactions(const struct command_call *call) {
+    struct view v;
+    TC_IGNORE(view_open(&v, call->cluster)); /* the records only supply table names */
+    print_locks(&v.groups, &v.records, call->json);
+    view_close(&v);
+    return v.all_responded ? 0 : 1;
 }
+
+const struct command transactions_command = {
+    .name = "transactions",
+    .summary = "List the items that transactions have locked.",
+    .usage = "transactions [options]",
+    .description = "List the items that are locked by transactions, oldest first. A locked item "
+                   "rejects other writes. A lock normally lasts a few milliseconds, or about 4 "
+                   "seconds if the router that took it has died. An older lock is waiting for an "
+                   "unavailable group: see docs/runbooks/stuck-transaction.md.",
+    .exit_status = "  0\tSuccess.\n"
+                   "  1\tA storage node is unreachable.",
+    .access = COMMAND_READS_CLUSTER,
+    .run = run_transactions,
+};

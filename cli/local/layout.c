@@ -24,7 +24,7 @@ static void set_ports(const struct layout *l, struct layout_daemon *d, size_t sl
     d->admin_port = (uint16_t)(l->port + 200 + slot);
 }
 
-/* number: which of the zone's daemons of that kind, from 1. */
+/* number counts the zone's daemons of this kind, from 1. */
 static void add_daemon(struct layout *l, const char *kind, char zone, unsigned number) {
     TC_ASSERT(l->count < LAYOUT_DAEMONS_MAX);
     size_t slot = l->count;
@@ -37,7 +37,7 @@ static void add_daemon(struct layout *l, const char *kind, char zone, unsigned n
 }
 
 /* One port for each store. */
-static void spread_storage(struct layout *l) {
+static void assign_store_ports(struct layout *l) {
     uint16_t port = (uint16_t)(l->port + 300);
     for (size_t i = 0; i < l->count; i++) {
         if (strcmp(l->daemons[i].kind, "storage") != 0)
@@ -75,7 +75,7 @@ tc_err layout_init(struct layout *l) {
     TC_ASSERT(l->count <= BACKUP_SLOT);
     add_daemon(l, "backup", 'a', 1);
     if (l->store_threads > 1)
-        spread_storage(l);
+        assign_store_ports(l);
     return TC_OK;
 }
 
@@ -98,7 +98,7 @@ tc_err layout_save(const struct layout *l) {
     return TC_OK;
 }
 
-/* 0, which no layout accepts as a port, if text is not a number of that size. */
+/* Return 0, which is never a valid port, if text is not a 16-bit number. */
 static uint16_t parse_u16(const char *text) {
     char *end;
     unsigned long number = strtoul(text, &end, 10);
@@ -128,7 +128,8 @@ tc_err layout_load(struct layout *l) {
     return layout_init(l);
 }
 
-__attribute__((format(printf, 2, 3))) static void arg(struct layout_args *a, const char *fmt, ...) {
+__attribute__((format(printf, 2, 3))) static void append_arg(struct layout_args *a, const char *fmt,
+                                                             ...) {
     TC_ASSERT(a->count < LAYOUT_ARGS_MAX);
     char text[LAYOUT_PATH_BYTES_MAX + 64];
     va_list args;
@@ -146,8 +147,8 @@ const char *layout_router_host(const struct layout *l) {
 }
 
 /* "--storage", "127.0.0.1:8100,127.0.0.1:8101,..." for every daemon of that kind. */
-static void arg_list(struct layout_args *a, const struct layout *l, const char *option,
-                     const char *kind) {
+static void append_address_list(struct layout_args *a, const struct layout *l, const char *option,
+                                const char *kind) {
     char list[512] = "";
     size_t used = 0;
     for (size_t i = 0; i < l->count; i++) {
@@ -160,25 +161,25 @@ static void arg_list(struct layout_args *a, const struct layout *l, const char *
                                  http ? d->http_port : d->rpc_port);
         TC_ASSERT(used < sizeof list);
     }
-    arg(a, "%s", option);
-    arg(a, "%s", list);
+    append_arg(a, "%s", option);
+    append_arg(a, "%s", list);
 }
 
-static void args_common(const struct layout *l, const struct layout_daemon *d,
-                        struct layout_args *a) {
-    arg(a, "%s/tercet-%s", l->bin, d->kind);
-    arg(a, "--node");
-    arg(a, "%s", d->node);
-    arg(a, "--zone");
-    arg(a, "%c", d->zone);
-    arg(a, "--cluster");
-    arg(a, "local");
-    arg(a, "--data");
-    arg(a, "%s/%s", l->data, d->node);
-    arg(a, "--rpc-listen");
-    arg(a, "127.0.0.1:%u", d->rpc_port);
-    arg(a, "--admin-listen");
-    arg(a, "127.0.0.1:%u", d->admin_port);
+static void append_common_args(const struct layout *l, const struct layout_daemon *d,
+                               struct layout_args *a) {
+    append_arg(a, "%s/tercet-%s", l->bin, d->kind);
+    append_arg(a, "--node");
+    append_arg(a, "%s", d->node);
+    append_arg(a, "--zone");
+    append_arg(a, "%c", d->zone);
+    append_arg(a, "--cluster");
+    append_arg(a, "local");
+    append_arg(a, "--data");
+    append_arg(a, "%s/%s", l->data, d->node);
+    append_arg(a, "--rpc-listen");
+    append_arg(a, "127.0.0.1:%u", d->rpc_port);
+    append_arg(a, "--admin-listen");
+    append_arg(a, "127.0.0.1:%u", d->admin_port);
 }
 
 void layout_args(const struct layout *l, const struct layout_daemon *d, struct layout_args *out) {
@@ -193,28 +194,28 @@ void layout_args(const struct layout *l, const struct layout_daemon *d, struct l
         {"backup", "--storage", "storage"}, {"autoadmin", "--storage", "storage"},
         {"canary", "--routers", "router"},
     };
-    args_common(l, d, out);
+    append_common_args(l, d, out);
     for (size_t i = 0; i < sizeof links / sizeof links[0]; i++)
         if (strcmp(d->kind, links[i].kind) == 0)
-            arg_list(out, l, links[i].option, links[i].of);
+            append_address_list(out, l, links[i].option, links[i].of);
     if (strcmp(d->kind, "storage") == 0 && l->store_threads > 1) {
-        arg(out, "--store-threads");
-        arg(out, "%u", l->store_threads);
+        append_arg(out, "--store-threads");
+        append_arg(out, "%u", l->store_threads);
     }
     if (d->http_port != 0) {
-        arg(out, "--http-listen");
-        arg(out, "%s:%u", l->listen[0] ? l->listen : "127.0.0.1", d->http_port);
+        append_arg(out, "--http-listen");
+        append_arg(out, "%s:%u", l->listen[0] ? l->listen : "127.0.0.1", d->http_port);
     }
     bool backup = strcmp(d->kind, "backup") == 0;
     if (backup || strcmp(d->kind, "archiver") == 0 || strcmp(d->kind, "scrubber") == 0) {
-        arg(out, "--archive");
-        arg(out, "%s", l->archive);
+        append_arg(out, "--archive");
+        append_arg(out, "%s", l->archive);
     }
     /* Share the scrubber's default, where older clusters have their exports and import sources. */
     const char *buckets = getenv("TERCET_BUCKETS");
     if (backup && (buckets == NULL || buckets[0] == '\0')) {
-        arg(out, "--buckets");
-        arg(out, "dir:%s/scrubber-a/buckets", l->data);
+        append_arg(out, "--buckets");
+        append_arg(out, "dir:%s/scrubber-a/buckets", l->data);
     }
 }
 

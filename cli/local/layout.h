@@ -1,28 +1,27 @@
-/* layout: which daemons a local cluster consists of, and the address, folder and arguments of each.
+/* The daemons of a local cluster, with the address, directory and arguments of each.
  *
- * The layout is a function of (port, address, data folder, archive, storage nodes per zone, stores
- * in each):
- * nothing else about it is stored, so `tercet local up` after a reboot starts exactly what ran
- * before.
- * The second and further storage nodes of each zone come last, so that a cluster that grows keeps
- * the ports it has: storage-a, storage-b, storage-c, ..., storage-a2, storage-b2, storage-c2, ...
- * backup-a follows them and always has slot 27.
+ * The layout depends only on the port, listen address, data directory, archive, nodes per zone
+ * and stores per node. Nothing else is stored, so after a reboot `tercet local up` starts the
+ * same daemons as before.
+ *
+ * Each daemon has a slot. Additional storage nodes (storage-a2, storage-b2, ...) come after the
+ * other daemons, so that a growing cluster keeps its ports. backup-a always has slot 27.
  *
  *   HTTP   port, port + 1            routers a and b
- *   RPC    port + 100 + slot         every daemon, slot = its row below
+ *   RPC    port + 100 + slot         every daemon
  *   admin  port + 200 + slot         /livez /readyz /metrics /status
- *   RPC    from port + 300 on        storage nodes with several stores, a port for each store
- */
+ *   RPC    from port + 300 on        storage nodes with several stores, one port per store */
 #ifndef TC_CLI_LOCAL_LAYOUT_H
 #define TC_CLI_LOCAL_LAYOUT_H
 
+#include "admin/directory.h"
 #include "base/buf.h"
 #include "base/err.h"
 
 enum {
     LAYOUT_DAEMONS_MAX = 32,
     LAYOUT_ARGS_MAX = 64,
-    LAYOUT_PATH_BYTES_MAX = 1024,
+    LAYOUT_PATH_BYTES_MAX = DIRECTORY_PATH_BYTES_MAX,
     LAYOUT_NODES_PER_ZONE_MAX = 5,
     LAYOUT_STORE_THREADS_MAX = 6,
 };
@@ -39,16 +38,16 @@ struct layout_daemon {
 struct layout {
     uint16_t port;
     uint16_t nodes_per_zone;             /* storage nodes; 0 counts as 1 */
-    uint16_t store_threads;              /* stores in each of them; 0 counts as 1 */
+    uint16_t store_threads;              /* stores per storage node; 0 counts as 1 */
     char data[LAYOUT_PATH_BYTES_MAX];    /* absolute */
     char archive[LAYOUT_PATH_BYTES_MAX]; /* "dir:PATH" or "s3://bucket?endpoint=..." */
     char listen[64];                     /* where clients reach the routers; empty: 127.0.0.1 */
-    char bin[LAYOUT_PATH_BYTES_MAX];     /* folder of the tercet binaries */
+    char bin[LAYOUT_PATH_BYTES_MAX];     /* directory of the Tercet programs */
     struct layout_daemon daemons[LAYOUT_DAEMONS_MAX];
     size_t count;
 };
 
-/* argv of one daemon; strings live in text until it is deinitialised. */
+/* The arguments of one daemon. text owns the strings. */
 struct layout_args {
     struct tc_buf text;
     size_t offsets[LAYOUT_ARGS_MAX];
@@ -57,13 +56,13 @@ struct layout_args {
 
 /* Where a local cluster is unless --data names it: $TERCET_LOCAL_DIR, or ~/.local/share/tercet. */
 void layout_default_directory(char ret_path[LAYOUT_PATH_BYTES_MAX]);
-/* Fill daemons from port; data, archive and bin must be set. TC_EINVAL: the ports do not fit, or
- * there are too many nodes per zone, or stores in a node. */
+/* Compute daemons. port, data, archive and bin must be set. Returns TC_EINVAL if the ports are
+ * out of range, or if there are too many nodes per zone or stores per node. */
 TC_MUST_USE tc_err layout_init(struct layout *l);
 /* Write DIR/cluster.conf, atomically. */
 TC_MUST_USE tc_err layout_save(const struct layout *l);
-/* Read an existing DIR/cluster.conf. TC_ENOTFOUND: not a cluster folder. TC_EINVAL: it holds no
- * usable port. */
+/* Read DIR/cluster.conf. Errors: TC_ENOTFOUND if there is none, TC_EINVAL if it has no usable
+ * port. */
 TC_MUST_USE tc_err layout_load(struct layout *l);
 
 void layout_args(const struct layout *l, const struct layout_daemon *d, struct layout_args *out);

@@ -1,6 +1,9 @@
-/* `tercet local`: a three-zone cluster on one machine, every daemon its own process. */
+/* `tercet local`: a three-zone cluster on one machine, with each daemon in its own process. */
 #include "local.h"
+#include "admin/clock.h"
+#include "admin/directory.h"
 #include "cli/commands.h"
+#include "cli/common/json.h"
 #include "env/posix/posix.h"
 #include "local_lock.h"
 #include "process.h"
@@ -13,38 +16,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static const char help[] =
-    "usage: tercet local COMMAND [options]\n"
-    "\n"
-    "  up [--port N] [--data DIR] [--archive URL] [--nodes-per-zone N] [--store-threads N]\n"
-    "     [--listen ADDRESS] [--foreground] [--fresh]\n"
-    "                    start every daemon that is not running and wait until the cluster "
-    "answers\n"
-    "  down [--data DIR] stop them (leaders hand over first); the data stays\n"
-    "  ps [--json]       each daemon with node, zone, pid and ports\n"
-    "  start NODE, stop NODE, kill NODE\n"
-    "                    one daemon, e.g. storage-b; stop drains it, kill is SIGKILL\n"
-    "\n"
-    "  --port N          first HTTP port (default 8000; the second router listens on N + 1)\n"
-    "  --listen ADDRESS  where clients reach it (default 127.0.0.1; 0.0.0.0: from everywhere). "
-    "The\n"
-    "                    daemons speak to each other on 127.0.0.1\n"
-    "  --foreground      stay, start again what ends, and stop all when asked to end: for "
-    "containers\n"
-    "                    and service managers\n"
-    "  --data DIR        where the cluster lives (default: $TERCET_LOCAL_DIR, or\n"
-    "                    ~/.local/share/tercet)\n"
-    "  --archive URL     dir:PATH (default: DIR/archive) or s3://BUCKET/PREFIX?endpoint=URL\n"
-    "  --nodes-per-zone N  storage nodes in each of the three zones (default 1, at most 5): "
-    "storage-a,\n"
-    "                    storage-a2, ... Groups heal by themselves from 2 on. Larger than before: "
-    "the\n"
-    "                    cluster grows while it runs; who must know the new nodes is restarted\n"
-    "  --store-threads N  stores in each storage node (default 1, at most 6), for machines with "
-    "more\n"
-    "                    than a dozen cores. A running node takes it at its next start\n"
-    "  --fresh           delete the cluster's data first\n";
-
 struct local_options {
     const char *data;
     const char *port;
@@ -52,49 +23,12 @@ struct local_options {
     const char *nodes_per_zone;
     const char *store_threads;
     const char *listen;
-    const char *node;
     bool foreground;
     bool fresh;
     bool json;
 };
 
-static bool parse(int argc, char **argv, struct local_options *o) {
-    for (int i = 0; i < argc; i++) {
-        if (ctl_option(argc, argv, &i, "--data", &o->data) ||
-            ctl_option(argc, argv, &i, "--port", &o->port) ||
-            ctl_option(argc, argv, &i, "--archive", &o->archive) ||
-            ctl_option(argc, argv, &i, "--listen", &o->listen) ||
-            ctl_option(argc, argv, &i, "--nodes-per-zone", &o->nodes_per_zone) ||
-            ctl_option(argc, argv, &i, "--store-threads", &o->store_threads))
-            continue;
-        if (strcmp(argv[i], "--fresh") == 0)
-            o->fresh = true;
-        else if (strcmp(argv[i], "--foreground") == 0)
-            o->foreground = true;
-        else if (strcmp(argv[i], "--json") == 0)
-            o->json = true;
-        else if (argv[i][0] != '-' && o->node == NULL)
-            o->node = argv[i];
-        else {
-            fprintf(stderr, "tercet local: no option '%s'\n\n%s", argv[i], help);
-            return false;
-        }
-    }
-    return true;
-}
-
-bool local_make_dirs(const char *path) {
-    char part[LAYOUT_PATH_BYTES_MAX];
-    for (size_t i = 1; path[i - 1] != '\0' && i < sizeof part; i++) {
-        if (path[i] != '/' && path[i] != '\0')
-            continue;
-        memcpy(part, path, i);
-        part[i] = '\0';
-        if (mkdir(part, 0755) != 0 && errno != EEXIST)
-            return false;
-    }
-    return true;
-}
+static struct local_options options;
 
 bool local_resolve(const char *path, char ret[LAYOUT_PATH_BYTES_MAX]) {
     char *found = realpath(path, NULL); /* up to PATH_MAX */
@@ -111,8 +45,9 @@ static bool set_paths(struct layout *l, const char *wanted) {
         snprintf(data, sizeof data, "%s", wanted);
     else
         layout_default_directory(data);
-    if (!local_make_dirs(data) || !local_resolve(data, l->data)) {
-        fprintf(stderr, "tercet local: cannot make the folder %s: choose one with --data\n", data);
+    if (!directory_create_all(data) || !local_resolve(data, l->data)) {
+        fprintf(stderr,
+                "tercet local: cannot create the directory %s; choose another with --data\n", data);
         return false;
     }
     ssize_t len = readlink("/proc/self/exe", l->bin, sizeof l->bin - 1);
@@ -123,8 +58,8 @@ static bool set_paths(struct layout *l, const char *wanted) {
     return true;
 }
 
-/* A cluster may grow; making it smaller would take the last copies of what its nodes hold. what:
- * "storage nodes per zone". */
+/* A cluster may grow but not shrink, because the removed nodes could hold the last replicas of
+ * some data. what names the setting in the error. */
 static bool set_number(uint16_t *number, const char *text, uint16_t max, const char *option,
                        const char *what, bool fresh) {
     if (text == NULL)
@@ -137,8 +72,8 @@ static bool set_number(uint16_t *number, const char *text, uint16_t max, const c
     }
     if (count < *number && !fresh) {
         fprintf(stderr,
-                "tercet local: this cluster has %u %s and is not made smaller; "
-                "empty a node with `tercet drain NODE`, then stop it, or begin anew with --fresh\n",
+                "tercet local: this cluster has %u %s and cannot shrink. Empty a node with `tercet "
+                "drain NODE` and stop it, or start from scratch with --fresh\n",
                 *number, what);
         return false;
     }
@@ -182,8 +117,9 @@ static bool set_listen(struct layout *l, const struct local_options *o) {
     return true;
 }
 
-/* The stored layout, or a new one; options given on the command line win, unless it runs. */
-static bool load(struct layout *l, const struct local_options *o) {
+/* Load the stored layout or create a new one. Options override it, unless the cluster is
+ * running. */
+static bool load_layout(struct layout *l, const struct local_options *o) {
     l->port = 8000;
     snprintf(l->archive, sizeof l->archive, "dir:%.*s/archive", LAYOUT_PATH_BYTES_MAX - 16,
              l->data);
@@ -193,16 +129,16 @@ static bool load(struct layout *l, const struct local_options *o) {
         return false;
     if (o->archive)
         snprintf(l->archive, sizeof l->archive, "%s", o->archive);
-    if (err == TC_OK && !o->fresh && hold_running(&now) > 0 && hold_differs(&now, l))
+    if (err == TC_OK && !o->fresh && local_count_running(&now) > 0 && local_reject_changes(&now, l))
         return false;
     if (!set_nodes(l, o))
         return false;
     if (err == TC_OK && !o->fresh && l->store_threads != now.store_threads &&
-        hold_running(&now) > 0) {
+        local_count_running(&now) > 0) {
         fprintf(stderr,
-                "tercet local: --store-threads takes a cluster that stands still: `tercet "
-                "local down%s` first\n",
-                hold_data_option(l));
+                "tercet local: --store-threads cannot change while the cluster is running; run "
+                "`tercet local down%s` first\n",
+                local_data_option(l));
         return false;
     }
     if (err == TC_OK || err == TC_ENOTFOUND || o->port)
@@ -215,37 +151,59 @@ static bool load(struct layout *l, const struct local_options *o) {
     return err == TC_OK;
 }
 
-static int ps(const struct layout *l, bool json) {
-    int running = 0;
-    printf(json ? "[" : "%-12s %-10s %-4s %8s %6s %6s %6s  %s\n", "DAEMON", "NODE", "ZONE", "PID",
-           "HTTP", "RPC", "ADMIN", "SAYS");
-    for (size_t i = 0; i < l->count; i++) {
-        const struct layout_daemon *d = &l->daemons[i];
-        pid_t pid = process_find(l, d);
-        running += pid != 0;
-        if (json)
-            printf("%s\n {\"daemon\":\"tercet-%s\",\"node\":\"%s\",\"zone\":\"%c\",\"pid\":%d,"
-                   "\"running\":%s,\"http_port\":%u,\"rpc_port\":%u,\"admin_port\":%u,"
-                   "\"data\":\"%s/%s\",\"log\":\"%s/log/%s.log\"}",
-                   i ? "," : "", d->kind, d->node, d->zone, (int)pid, pid ? "true" : "false",
-                   d->http_port, d->rpc_port, d->admin_port, l->data, d->node, l->data, d->node);
-        else {
-            char says[PROCESS_SAYS_BYTES] = "not running";
-            if (pid != 0)
-                (void)process_ready(d->admin_port, says);
-            printf("%-12s %-10s %-4c %8d %6u %6u %6u  %s\n", d->kind, d->node, d->zone, (int)pid,
-                   d->http_port, d->rpc_port, d->admin_port, says);
-        }
-    }
-    printf(json ? "\n]\n" : "");
-    return running == (int)l->count ? 0 : 1;
+static void print_daemon_json(const struct layout *l, const struct layout_daemon *d, pid_t pid) {
+    char program[64], zone[] = {d->zone, '\0'}, data[LAYOUT_PATH_BYTES_MAX + 64],
+                      log[LAYOUT_PATH_BYTES_MAX + 64];
+    snprintf(program, sizeof program, "tercet-%s", d->kind);
+    snprintf(data, sizeof data, "%s/%s", l->data, d->node);
+    snprintf(log, sizeof log, "%s/log/%s.log", l->data, d->node);
+    emit_object(NULL);
+    emit_text("daemon", program);
+    emit_text("node", d->node);
+    emit_text("zone", zone);
+    emit_int("pid", pid);
+    emit_bool("running", pid != 0);
+    emit_uint("http_port", d->http_port);
+    emit_uint("rpc_port", d->rpc_port);
+    emit_uint("admin_port", d->admin_port);
+    emit_text("data", data);
+    emit_text("log", log);
+    emit_end();
 }
 
-static int up(const struct layout *l, const struct local_options *o) {
+static void print_daemon(const struct layout_daemon *d, pid_t pid) {
+    char state[PROCESS_REASON_BYTES] = "not running";
+    if (pid != 0)
+        (void)process_ready(d->admin_port, state);
+    printf("%-12s %-10s %-4c %8d %6u %6u %6u  %s\n", d->kind, d->node, d->zone, (int)pid,
+           d->http_port, d->rpc_port, d->admin_port, state);
+}
+
+static int list_daemons(const struct layout *l, bool json) {
+    size_t running = 0;
+    if (json)
+        emit_array(NULL);
+    else
+        printf("%-12s %-10s %-4s %8s %6s %6s %6s  %s\n", "DAEMON", "NODE", "ZONE", "PID", "HTTP",
+               "RPC", "ADMIN", "STATE");
+    for (size_t i = 0; i < l->count; i++) {
+        pid_t pid = process_find(l, &l->daemons[i]);
+        running += pid != 0;
+        if (json)
+            print_daemon_json(l, &l->daemons[i], pid);
+        else
+            print_daemon(&l->daemons[i], pid);
+    }
+    if (json)
+        emit_end();
+    return running == l->count ? 0 : 1;
+}
+
+static int start_cluster(const struct layout *l, const struct local_options *o) {
     int code = local_up(l, o->fresh);
     if (!o->foreground)
         return code;
-    if (code != 0 && !local_foreground_ends()) {
+    if (code != 0 && !local_foreground_is_stopping()) {
         (void)local_stop_all(l);
         return code;
     }
@@ -255,7 +213,8 @@ static int up(const struct layout *l, const struct local_options *o) {
 static int run_on_node(const struct layout *l, const char *verb, const char *node) {
     const struct layout_daemon *d = node ? layout_find(l, node) : NULL;
     if (d == NULL) {
-        fprintf(stderr, "tercet local %s: which node? `tercet local ps` lists them\n", verb);
+        fprintf(stderr, "tercet local %s: give the name of a node; `tercet local ps` lists them\n",
+                verb);
         return 2;
     }
     if (strcmp(verb, "start") == 0)
@@ -268,72 +227,120 @@ static int run_on_node(const struct layout *l, const char *verb, const char *nod
     return err == TC_OK ? 0 : 1;
 }
 
-/* Whoever runs the cluster in the foreground has its folder for as long, and would start again what
- * others stop. True: nothing is left to do. */
-static bool answer_foreground(const struct layout *l, const char *verb, int *ret_code) {
+/* A foreground process holds the directory's lock, and would restart any daemon that is stopped.
+ * If there is one, stop it for "down" and reject other verbs. Returns true if the command is
+ * finished. */
+static bool defer_to_foreground(const struct layout *l, const char *verb, int *ret_code) {
     long pid = local_foreground_pid(l), holder = 0;
     if (pid < 1 || posix_lock_holder(l->data, &holder) != TC_EBUSY || holder != pid)
         return false;
     if (strcmp(verb, "down") != 0) {
         fprintf(stderr,
-                "tercet local: process %ld runs this cluster in the foreground: stop it first, "
-                "there or by `tercet local down%s`\n",
-                pid, hold_data_option(l));
+                "tercet local: process %ld runs this cluster in the foreground; stop it first, in "
+                "its terminal or with `tercet local down%s`\n",
+                pid, local_data_option(l));
         *ret_code = 1;
         return true;
     }
     (void)kill((pid_t)pid, SIGTERM);
     while (posix_lock_holder(l->data, &holder) == TC_EBUSY && holder == pid)
-        process_sleep_ms(50);
+        admin_sleep_ms(50);
     *ret_code = 0;
     return true;
 }
 
-bool local_hold(struct layout *l, const char *data) {
+bool local_open_locked(struct layout *l, const char *data) {
     int code;
-    if (!set_paths(l, data) || answer_foreground(l, "change", &code) || !hold_cluster(l))
+    if (!set_paths(l, data) || defer_to_foreground(l, "change", &code) || !local_lock_cluster(l))
         return false;
     if (layout_load(l) == TC_OK && layout_init(l) == TC_OK)
         return true;
-    fprintf(stderr, "tercet: there is no cluster in %s: name its folder with --data\n", l->data);
+    fprintf(stderr, "tercet: there is no cluster in %s; give its directory with --data\n", l->data);
     return false;
 }
 
-bool local_hold_or_make(struct layout *l, const char *data, const char *port, const char *archive) {
+bool local_open_or_create(struct layout *l, const char *data, const char *port,
+                          const char *archive) {
     const struct local_options o = {.port = port, .archive = archive};
     int code;
-    return set_paths(l, data) && !answer_foreground(l, "change", &code) && hold_cluster(l) &&
-           load(l, &o) && local_prepare(l);
+    return set_paths(l, data) && !defer_to_foreground(l, "change", &code) &&
+           local_lock_cluster(l) && load_layout(l, &o) && local_prepare(l);
 }
 
-int ctl_local(int argc, char **argv) {
-    if (argc < 1 || ctl_help_asked(argc, argv)) {
-        fputs(help, argc < 1 ? stderr : stdout);
-        return argc < 1 ? 2 : 0;
-    }
-    struct local_options o = {0};
-    struct layout l = {0};
-    if (!parse(argc - 1, argv + 1, &o))
-        return 2;
-    bool looks = strcmp(argv[0], "ps") == 0;
-    int code = 0;
-    if (!set_paths(&l, o.data))
-        return 1;
-    if (!looks && answer_foreground(&l, argv[0], &code))
-        return code;
-    if (o.foreground)
-        local_foreground_begin();
-    if ((!looks && !hold_cluster(&l)) || !load(&l, &o))
-        return 1;
-    if (strcmp(argv[0], "up") == 0)
-        return up(&l, &o);
-    if (strcmp(argv[0], "down") == 0)
-        return local_stop_all(&l);
-    if (strcmp(argv[0], "ps") == 0)
-        return ps(&l, o.json);
-    if (strcmp(argv[0], "start") == 0 || strcmp(argv[0], "stop") == 0 ||
-        strcmp(argv[0], "kill") == 0)
-        return run_on_node(&l, argv[0], o.node);
-    fprintf(stderr, "tercet local: no command '%s'\n\n%s", argv[0], help);
-    return 2;
+static bool is_node_verb(const char *verb) {
+    return strcmp(verb, "start") == 0 || strcmp(verb, "stop") == 0 || strcmp(verb, "kill") == 0;
 }
+
+static int run_local(const struct command_call *call) {
+    const char *verb = call->args[0];
+    bool is_ps = strcmp(verb, "ps") == 0, is_up = strcmp(verb, "up") == 0;
+    struct layout l = {0};
+    int code = 0;
+    if (!is_ps && !is_up && !is_node_verb(verb) && strcmp(verb, "down") != 0)
+        return command_usage_error(call, "unknown subcommand '%s'", verb);
+    if (!set_paths(&l, options.data))
+        return 1;
+    if (!is_ps && defer_to_foreground(&l, verb, &code))
+        return code;
+    if (options.foreground)
+        local_foreground_begin();
+    if ((!is_ps && !local_lock_cluster(&l)) || !load_layout(&l, &options))
+        return 1;
+    if (is_up)
+        return start_cluster(&l, &options);
+    if (is_ps)
+        return list_daemons(&l, options.json);
+    if (is_node_verb(verb))
+        return run_on_node(&l, verb, call->arg_count > 1 ? call->args[1] : NULL);
+    return local_stop_all(&l);
+}
+
+static const struct command_option local_option_table[] = {
+    {"--data", .value = "DIR", .text = &options.data,
+     .help = "Directory of the cluster. Default: $TERCET_LOCAL_DIR, or ~/.local/share/tercet."},
+    {"--port", .value = "N", .text = &options.port,
+     .help = "HTTP port of the first router; the second router uses N + 1. Default: 8000."},
+    {"--listen", .value = "ADDRESS", .text = &options.listen,
+     .help = "Address on which the routers accept clients; 0.0.0.0 means all interfaces. The "
+             "daemons always use 127.0.0.1 among themselves. Default: 127.0.0.1."},
+    {"--archive", .value = "URL", .text = &options.archive,
+     .help = "Location of the archive: dir:PATH or s3://BUCKET/PREFIX?endpoint=URL. Default: "
+             "DIR/archive."},
+    {"--nodes-per-zone", .value = "N", .text = &options.nodes_per_zone,
+     .help = "Number of storage nodes in each zone, at most 5, named storage-a, storage-a2 and so "
+             "on. With 2 or more, groups heal automatically. A running cluster can grow; daemons "
+             "that need the new addresses are restarted. Default: 1."},
+    {"--store-threads", .value = "N", .text = &options.store_threads,
+     .help = "Number of stores in each storage node, at most 6, for machines with more than a "
+             "dozen cores. Stop the cluster before changing it. Default: 1."},
+    {"--foreground", .flag = &options.foreground,
+     .help = "Stay in the foreground, restart daemons that exit, and stop all of them on SIGTERM "
+             "or SIGINT. Use this in containers and service managers."},
+    {"--fresh", .flag = &options.fresh, .help = "Delete the cluster's data before starting."},
+    {"--json", .flag = &options.json, .help = "Print the output of ps as JSON."},
+    {0},
+};
+
+const struct command local_command = {
+    .name = "local",
+    .summary = "Start, stop and inspect a complete cluster on this machine.",
+    .usage = "local up [options]\n"
+             "local down [--data DIR]\n"
+             "local ps [--json] [--data DIR]\n"
+             "local start|stop|kill NODE [--data DIR]",
+    .description =
+        "Run a three-zone cluster on this machine, with each daemon in its own process.\n"
+        "\n"
+        "  up\tStart every daemon that is not running, and wait until the cluster is ready.\n"
+        "  down\tStop all daemons gracefully. The data is kept.\n"
+        "  ps\tList each daemon with its node name, zone, process id, ports and state.\n"
+        "  start NODE\tStart one daemon, such as storage-b.\n"
+        "  stop NODE\tStop one daemon gracefully. A storage node first transfers its leaderships.\n"
+        "  kill NODE\tKill one daemon with SIGKILL.",
+    .exit_status = "  0\tSuccess. For ps, every daemon is running.\n"
+                   "  1\tThe command failed. For ps, a daemon is not running.",
+    .options = local_option_table,
+    .args_min = 1,
+    .args_max = 2,
+    .run = run_local,
+};

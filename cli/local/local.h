@@ -1,4 +1,4 @@
-/* local: what the files of `tercet local` share. */
+/* Declarations shared by the files of `tercet local`. Errors go to standard error. */
 #ifndef TC_CLI_LOCAL_LOCAL_H
 #define TC_CLI_LOCAL_LOCAL_H
 
@@ -10,43 +10,41 @@ enum {
     DRAIN_TIMEOUT_MS = 10000,
 };
 
-/* The folder without links and dots. False: it is not there, or its path is too long. */
+/* Resolve a path like realpath. Returns false if it does not exist or is too long. */
 bool local_resolve(const char *path, char ret[LAYOUT_PATH_BYTES_MAX]);
-/* Like mkdir -p. */
-bool local_make_dirs(const char *path);
-/* The cluster that is there (data NULL: in the usual place), kept from other commands until this
- * process ends. False: why not was told. */
-bool local_hold(struct layout *l, const char *data);
-/* The same; where there is none, a new one with these options of `local up` (NULL: its defaults),
- * which also change one that stands still. */
-bool local_hold_or_make(struct layout *l, const char *data, const char *port, const char *archive);
+/* Load the existing cluster in data (NULL: the default directory), and lock it until this
+ * process exits. Returns false after printing an error. */
+bool local_open_locked(struct layout *l, const char *data);
+/* Like local_open_locked, but create the cluster if there is none. port and archive are the options
+ * of `tercet local up`, or NULL; they also change a stopped cluster. */
+bool local_open_or_create(struct layout *l, const char *data, const char *port,
+                          const char *archive);
 
-/* local_up.c: start every daemon that does not run and wait until the cluster answers. Exit status.
- * fresh: delete its data first. */
+/* Start every daemon that is not running, and wait until the cluster is ready. If fresh is set,
+ * delete its data first. Returns the exit status. */
 int local_up(const struct layout *l, bool fresh);
-/* The folders and cluster.conf. */
+/* Create the directories and write cluster.conf. */
 bool local_prepare(const struct layout *l);
-/* Those of `daemons` that do not run. Exit status. */
+/* Start those of the given daemons that are not running. Returns the exit status. */
 int local_start(const struct layout *l, const struct layout_daemon *daemons, size_t count);
 
-/* local_stop.c: exit status; 0: nothing runs any more. */
+/* Stop all daemons. Returns the exit status, which is 0 if none is left running. */
 int local_stop_all(const struct layout *l);
-/* The earlier a daemon's stage, the earlier it is stopped; those of stage 0 are on no request's
- * path. */
+/* Daemons of a lower stage are stopped first. Those of stage 0 do not take part in serving
+ * requests. */
 int local_stop_stage(const struct layout_daemon *d);
-/* Stop whatever runs here and delete all that a cluster made; nothing else in the folder. */
-bool local_begin_anew(const struct layout *l);
-/* Like rm -rf. */
-void local_remove_tree(const char *path);
+/* Stop the cluster and delete its files. Other files in the directory are kept. */
+bool local_delete_cluster(const struct layout *l);
 
-/* local_foreground.c: for containers and service managers. Call begin before anything is started:
- * from then on a request to end waits until it is looked at. */
+/* Enter foreground mode. Call this before starting any daemon: it blocks SIGTERM and SIGINT
+ * until they are checked for. */
 void local_foreground_begin(void);
-/* SIGTERM or SIGINT has come. */
-bool local_foreground_ends(void);
-/* Stay until then, start daemons that end by themselves again, and stop all. Exit status. */
+/* Return true if SIGTERM or SIGINT is pending. */
+bool local_foreground_is_stopping(void);
+/* Restart daemons that exit until SIGTERM or SIGINT arrives, and then stop all of them. Returns
+ * the exit status. */
 int local_foreground_run(const struct layout *l);
-/* The process that runs this cluster in the foreground; 0: none does. */
+/* Return the id of the process that runs this cluster in the foreground, or 0. */
 long local_foreground_pid(const struct layout *l);
 
 #endif

@@ -1,5 +1,6 @@
-/* `tercet local up --foreground`: the process stays, as the first one of a container must, and the
- * daemons are its children. */
+/* `tercet local up --foreground`: the process keeps running, as the first process of a container
+ * must, and the daemons are its children. */
+#include "admin/clock.h"
 #include "local.h"
 #include "process.h"
 
@@ -12,11 +13,11 @@
 #include <unistd.h>
 
 enum {
-    LOOK_S = 10,        /* signals tell sooner */
-    RESTART_MS = 10000, /* who ended sooner than that after its start waits */
+    POLL_S = 10,        /* polling interval; SIGCHLD wakes the process sooner */
+    RESTART_MS = 10000, /* minimum time between two starts of a daemon */
 };
 
-static void signals(sigset_t *set) {
+static void fill_signal_set(sigset_t *set) {
     sigemptyset(set);
     sigaddset(set, SIGTERM);
     sigaddset(set, SIGINT);
@@ -25,12 +26,12 @@ static void signals(sigset_t *set) {
 
 void local_foreground_begin(void) {
     sigset_t set;
-    signals(&set);
+    fill_signal_set(&set);
     (void)sigprocmask(SIG_BLOCK, &set, NULL);
-    (void)prctl(PR_SET_CHILD_SUBREAPER, 1); /* daemons come to us when their starter has ended */
+    (void)prctl(PR_SET_CHILD_SUBREAPER, 1); /* adopt the daemons when their parent exits */
 }
 
-bool local_foreground_ends(void) {
+bool local_foreground_is_stopping(void) {
     sigset_t set;
     return sigpending(&set) == 0 &&
            (sigismember(&set, SIGTERM) == 1 || sigismember(&set, SIGINT) == 1);
@@ -40,7 +41,8 @@ static void pid_path(const struct layout *l, char path[LAYOUT_PATH_BYTES_MAX + 3
     snprintf(path, LAYOUT_PATH_BYTES_MAX + 32, "%s/run/foreground.pid", l->data);
 }
 
-/* A number that was left by a container may be anybody's: ours has the lock, too. */
+/* A pid left over from a container may belong to any process, so callers also check that it
+ * holds the lock. */
 long local_foreground_pid(const struct layout *l) {
     char path[LAYOUT_PATH_BYTES_MAX + 32], text[32] = "";
     pid_path(l, path);
@@ -52,7 +54,7 @@ long local_foreground_pid(const struct layout *l) {
     return line ? strtol(text, NULL, 10) : 0;
 }
 
-static void note_pid(const struct layout *l) {
+static void write_pid_file(const struct layout *l) {
     char path[LAYOUT_PATH_BYTES_MAX + 32];
     pid_path(l, path);
     FILE *f = fopen(path, "w");
@@ -62,15 +64,15 @@ static void note_pid(const struct layout *l) {
     }
 }
 
-/* Every child that has ended; a container has nobody else to do it. */
-static void reap(void) {
+/* Reap all exited children, because a container has no init process to do so. */
+static void reap_children(void) {
     while (waitpid(-1, NULL, WNOHANG) > 0)
         continue;
 }
 
-/* False: one of them waits for its turn. */
-static bool restart(const struct layout *l, uint64_t started_ms[LAYOUT_DAEMONS_MAX]) {
-    uint64_t now_ms = process_now_ms();
+/* Restart the daemons that have exited. Returns false if one has to wait for RESTART_MS. */
+static bool restart_exited(const struct layout *l, uint64_t started_ms[LAYOUT_DAEMONS_MAX]) {
+    uint64_t now_ms = admin_now_ms();
     bool all = true;
     for (size_t i = 0; i < l->count; i++) {
         const struct layout_daemon *d = &l->daemons[i];
@@ -80,7 +82,7 @@ static bool restart(const struct layout *l, uint64_t started_ms[LAYOUT_DAEMONS_M
         if (now_ms < started_ms[i] + RESTART_MS)
             continue;
         started_ms[i] = now_ms;
-        fprintf(stderr, "tercet local: %s has ended and is started again; its log: %s/log/%s.log\n",
+        fprintf(stderr, "tercet local: %s has exited and is being restarted; see %s/log/%s.log\n",
                 d->node, l->data, d->node);
         if (local_start(l, d, 1) != 0)
             fprintf(stderr, "tercet local: %s cannot be started\n", d->node);
@@ -91,18 +93,18 @@ static bool restart(const struct layout *l, uint64_t started_ms[LAYOUT_DAEMONS_M
 int local_foreground_run(const struct layout *l) {
     uint64_t started_ms[LAYOUT_DAEMONS_MAX] = {0};
     sigset_t set;
-    signals(&set);
-    note_pid(l);
-    (void)fflush(stdout); /* whoever reads a container's log waits for it */
+    fill_signal_set(&set);
+    write_pid_file(l);
+    (void)fflush(stdout); /* make the greeting appear in a container's log */
     for (int sig = 0; sig != SIGTERM && sig != SIGINT;) {
-        reap();
-        const struct timespec wait = {.tv_sec = restart(l, started_ms) ? LOOK_S : 1};
+        reap_children();
+        const struct timespec wait = {.tv_sec = restart_exited(l, started_ms) ? POLL_S : 1};
         sig = sigtimedwait(&set, NULL, &wait);
     }
-    printf("Stopping: leaders hand over first; the data stays in %s\n", l->data);
+    printf("Stopping gracefully; the data is kept in %s\n", l->data);
     (void)fflush(stdout);
     int code = local_stop_all(l);
-    reap();
+    reap_children();
     char path[LAYOUT_PATH_BYTES_MAX + 32];
     pid_path(l, path);
     (void)unlink(path);

@@ -1,5 +1,5 @@
-/* hold: two `tercet local` commands never change one cluster at once, and a cluster that runs is
- * not given another configuration under its feet. */
+/* Keeps two `tercet local` commands from changing one cluster concurrently, and keeps a running
+ * cluster from being reconfigured. */
 #ifndef TC_CLI_LOCAL_LOCAL_LOCK_H
 #define TC_CLI_LOCAL_LOCAL_LOCK_H
 
@@ -7,14 +7,15 @@
 
 #include <stdbool.h>
 
-/* Keep the cluster's folder until this process ends. Waits for whoever has it, and says so. */
-bool hold_cluster(const struct layout *l);
-/* How many daemons of the cluster run. */
-size_t hold_running(const struct layout *l);
-/* The cluster runs as `now`; if `wanted` is another one, say what runs where and what to do: true.
- * More storage nodes are no other cluster. */
-bool hold_differs(const struct layout *now, const struct layout *wanted);
-/* " --data DIR" for commands that are printed; empty where DIR is the default. */
-const char *hold_data_option(const struct layout *l);
+/* Lock the cluster's directory until this process exits. If another process holds the lock,
+ * print a message and wait. */
+bool local_lock_cluster(const struct layout *l);
+/* Return the number of the cluster's daemons that are running. */
+size_t local_count_running(const struct layout *l);
+/* If wanted differs from the running layout now, print an error and return true. Additional
+ * storage nodes do not count as a difference. */
+bool local_reject_changes(const struct layout *now, const struct layout *wanted);
+/* Return " --data DIR" for use in a printed command, or "" if DIR is the default. */
+const char *local_data_option(const struct layout *l);
 
 #endif

@@ -1,6 +1,8 @@
 /* Starting a local cluster. */
-#include "local_lock.h"
+#include "admin/clock.h"
+#include "admin/directory.h"
 #include "local.h"
+#include "local_lock.h"
 #include "process.h"
 
 #include <signal.h>
@@ -8,8 +10,8 @@
 #include <stdlib.h>
 
 enum {
-    READY_TIMEOUT_MS = 300000, /* thousands of tables on a busy machine take their time */
-    READY_LOOK_MS = 5000,
+    READY_TIMEOUT_MS = 300000, /* thousands of tables can load slowly on a busy machine */
+    READY_CHECK_MS = 5000,
 };
 
 static bool ports_free(const struct layout *l) {
@@ -43,12 +45,12 @@ bool local_prepare(const struct layout *l) {
     static const char *const own[] = {"run", "log", "archive"};
     for (size_t i = 0; i < sizeof own / sizeof own[0]; i++) {
         snprintf(path, sizeof path, "%s/%s", l->data, own[i]);
-        if (!local_make_dirs(path))
+        if (!directory_create_all(path))
             return false;
     }
     for (size_t i = 0; i < l->count; i++) {
         snprintf(path, sizeof path, "%s/%s", l->data, l->daemons[i].node);
-        if (!local_make_dirs(path))
+        if (!directory_create_all(path))
             return false;
     }
     return layout_save(l) == TC_OK;
@@ -70,24 +72,25 @@ static int start_several(void *user) {
     return 0;
 }
 
-/* Those that do not run yet. In one session, since sessions wait for each other's turns; or else
- * one for each zone: one alone would get too little of a busy machine. */
+/* Start the daemons in one session if possible, because the scheduler makes sessions wait for
+ * each other. If the session's weight cannot be raised, use one session per zone: a single one
+ * would get too little CPU on a busy machine. */
 int local_start(const struct layout *l, const struct layout_daemon *daemons, size_t count) {
     struct start s = {.layout = l, .daemons = daemons, .count = count};
     size_t missing = 0;
     for (size_t i = 0; i < count; i++)
         missing += process_find(l, &daemons[i]) == 0;
-    int code = missing > 0 ? process_apart(start_several, &s, missing) : 0;
+    int code = missing > 0 ? process_run_in_session(start_several, &s, missing) : 0;
     if (code != PROCESS_DENIED)
         return code;
     code = 0;
     for (s.zone = 'a'; s.zone <= 'c' && code == 0; s.zone++)
-        code = process_apart(start_several, &s, /* sessions= */ 1);
+        code = process_run_in_session(start_several, &s, /* sessions= */ 1);
     return code;
 }
 
-/* One that has ended by itself, or NULL. */
-static const struct layout_daemon *ended(const struct layout *l) {
+/* Return a daemon that is not running, or NULL. */
+static const struct layout_daemon *find_exited(const struct layout *l) {
     for (size_t i = 0; i < l->count; i++)
         if (process_find(l, &l->daemons[i]) == 0)
             return &l->daemons[i];
@@ -95,32 +98,32 @@ static const struct layout_daemon *ended(const struct layout *l) {
 }
 
 static bool wait_ready(const struct layout *l) {
-    uint64_t began_ms = process_now_ms(), look_ms = began_ms + READY_LOOK_MS;
-    for (size_t i = 0; i < l->count && !local_foreground_ends();) {
+    uint64_t began_ms = admin_now_ms(), check_ms = began_ms + READY_CHECK_MS;
+    for (size_t i = 0; i < l->count && !local_foreground_is_stopping();) {
         const struct layout_daemon *d = &l->daemons[i];
         if (strcmp(d->kind, "router") != 0 || process_http_ok(d->admin_port, "/readyz")) {
             i++;
             continue;
         }
-        uint64_t now_ms = process_now_ms();
-        const struct layout_daemon *lost = now_ms > look_ms ? ended(l) : NULL;
+        uint64_t now_ms = admin_now_ms();
+        const struct layout_daemon *lost = now_ms > check_ms ? find_exited(l) : NULL;
         if (lost || now_ms > began_ms + READY_TIMEOUT_MS) {
             const char *node = lost ? lost->node : d->node;
-            fprintf(stderr, "tercet local: %s %s; its log: %s/log/%s.log\n", node,
-                    lost ? "has ended" : "is not ready", l->data, node);
+            fprintf(stderr, "tercet local: %s %s; see %s/log/%s.log\n", node,
+                    lost ? "has exited" : "is not ready", l->data, node);
             return false;
         }
-        if (now_ms > look_ms) {
-            look_ms = now_ms + READY_LOOK_MS;
-            fprintf(stderr, "tercet local: %s waits for its storage nodes (%llu s so far)\n",
+        if (now_ms > check_ms) {
+            check_ms = now_ms + READY_CHECK_MS;
+            fprintf(stderr, "tercet local: %s is waiting for its storage nodes (%llu s so far)\n",
                     d->node, (unsigned long long)(now_ms - began_ms) / 1000);
         }
-        process_sleep_ms(20);
+        admin_sleep_ms(20);
     }
     return true;
 }
 
-static void greet(const struct layout *l, uint64_t took_ms) {
+static void print_greeting(const struct layout *l, uint64_t took_ms) {
     printf("Tercet is up after %llu ms: %zu daemons in three zones, data in %s\n\n",
            (unsigned long long)took_ms, l->count, l->data);
     const char *host = layout_router_host(l);
@@ -133,16 +136,19 @@ static void greet(const struct layout *l, uint64_t took_ms) {
            "AWS_DEFAULT_REGION=us-east-1\n"
            "  aws dynamodb list-tables --endpoint-url http://%s:%u\n\n"
            "Daemons: %s/tercet local ps%s\nStop:    %s/tercet local down%s\n",
-           host, l->port, l->bin, hold_data_option(l), l->bin, hold_data_option(l));
+           host, l->port, l->bin, local_data_option(l), l->bin, local_data_option(l));
     if (l->listen[0] && strncmp(l->listen, "127.", 4) != 0 && getenv("TERCET_AUTH") == NULL)
-        printf("\nWhoever reaches %s:%u can read and write: the secret above is a public one. With "
-               "TERCET_AUTH=strict and\nTERCET_CREDENTIALS_FILE=FILE (lines KEY:SECRET) only your "
-               "keys are accepted.\n",
+        printf("\n"
+               "Anyone who can reach %s:%u can read and write, because the secret above is public. "
+               "To accept only\n"
+               "your own keys, set TERCET_AUTH=strict and TERCET_CREDENTIALS_FILE=FILE (one "
+               "KEY:SECRET per line).\n",
                l->listen, l->port);
 }
 
-/* The cluster has grown: autoadmin, the scrubber and the backup daemon get the storage nodes as
- * arguments. None of them is on a request's path. */
+/* Stop daemons whose arguments are outdated because the cluster has grown. Autoadmin, the
+ * scrubber and the backup daemon get the storage nodes as arguments, and none of them serves
+ * requests. */
 static void stop_outdated(const struct layout *l) {
     for (size_t i = 0; i < l->count; i++) {
         const struct layout_daemon *d = &l->daemons[i];
@@ -155,18 +161,20 @@ static void stop_outdated(const struct layout *l) {
     }
 }
 
-/* Whoever starts a cluster right after killing it need not wait until all of it is gone. */
-static void let_end(const struct layout *l) {
+/* Wait for daemons that are still exiting, so that a cluster can be started right after it was
+ * killed. */
+static void wait_for_exiting(const struct layout *l) {
     for (size_t i = 0; i < l->count; i++)
         if (process_is_ending(l, &l->daemons[i]))
-            TC_IGNORE(process_wait_gone(l, &l->daemons[i], DRAIN_TIMEOUT_MS)); /* its port tells */
+            /* The port check reports a failure. */
+            TC_IGNORE(process_wait_gone(l, &l->daemons[i], DRAIN_TIMEOUT_MS));
 }
 
 int local_up(const struct layout *l, bool fresh) {
-    uint64_t started_ms = process_now_ms();
-    if (fresh && !local_begin_anew(l))
+    uint64_t started_ms = admin_now_ms();
+    if (fresh && !local_delete_cluster(l))
         return 1;
-    let_end(l);
+    wait_for_exiting(l);
     if (!ports_free(l))
         return 1;
     if (!local_prepare(l)) {
@@ -176,6 +184,6 @@ int local_up(const struct layout *l, bool fresh) {
     stop_outdated(l);
     if (local_start(l, l->daemons, l->count) != 0 || !wait_ready(l))
         return 1;
-    greet(l, process_now_ms() - started_ms);
+    print_greeting(l, admin_now_ms() - started_ms);
     return 0;
 }

@@ -1,7 +1,9 @@
 #include "process.h"
 
+#include "admin/clock.h"
 #include "base/assert.h"
 #include "cli/commands.h"
+#include "cli/common/connect.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -28,7 +30,8 @@ static void pid_path(const struct layout *l, const struct layout_daemon *d, char
     snprintf(path, PATH_BYTES, "%s/run/%s.pid", l->data, d->node);
 }
 
-/* NUL-separated arguments, one more NUL behind them; 0: no such process. */
+/* Read a process's NUL-separated arguments, and append another NUL. Returns their length, or 0
+ * if there is no such process. */
 static size_t command_line(pid_t pid, char text[COMMAND_BYTES]) {
     char path[64];
     snprintf(path, sizeof path, "/proc/%d/cmdline", (int)pid);
@@ -41,9 +44,8 @@ static size_t command_line(pid_t pid, char text[COMMAND_BYTES]) {
     return len;
 }
 
-/* A process that was killed or ends holds its ports and files until it has had its turns, without
- * a command line for the last part. It is the daemon's if it has the name of one; a zombie holds
- * nothing. */
+/* An exiting process keeps its ports and files until the scheduler lets it finish, and near the
+ * end it has no command line. It is therefore recognized by its name. A zombie holds nothing. */
 static bool is_ending(pid_t pid) {
     char path[64], line[256], state = 'Z';
     unsigned long threads = 0, pending = 0, all = 0;
@@ -69,8 +71,8 @@ static bool is_ending(pid_t pid) {
     return named && (state != 'Z' || threads > 1) && (killed || command_line(pid, text) == 0);
 }
 
-/* Our command lines include the daemon's data folder. */
-static bool is_ours(pid_t pid, const struct layout *l, const struct layout_daemon *d) {
+/* A daemon's command line includes its data directory. */
+static bool is_daemon_process(pid_t pid, const struct layout *l, const struct layout_daemon *d) {
     char text[COMMAND_BYTES], want[PATH_BYTES];
     snprintf(want, sizeof want, "%s/%s", l->data, d->node);
     size_t len = command_line(pid, text);
@@ -91,7 +93,7 @@ pid_t process_find(const struct layout *l, const struct layout_daemon *d) {
     long pid = line ? strtol(text, NULL, 10) : 0;
     if (pid <= 1)
         return 0;
-    return is_ours((pid_t)pid, l, d) || is_ending((pid_t)pid) ? (pid_t)pid : 0;
+    return is_daemon_process((pid_t)pid, l, d) || is_ending((pid_t)pid) ? (pid_t)pid : 0;
 }
 
 bool process_is_ending(const struct layout *l, const struct layout_daemon *d) {
@@ -120,7 +122,8 @@ static tc_err write_pid(const struct layout *l, const struct layout_daemon *d, p
     return fclose(f) == 0 ? TC_OK : TC_EIO;
 }
 
-/* The weight of a session is a nice value, a factor of 1.25 each. The nearest to count. */
+/* Return the nice value that best matches the weight of count sessions. Each step is a factor of
+ * 1.25. */
 static int nice_of(size_t count) {
     int nice = 0;
     for (double weight = 1; weight * 1.118 < (double)count && nice > -20; weight *= 1.25)
@@ -128,31 +131,31 @@ static int nice_of(size_t count) {
     return nice;
 }
 
-/* Only the privileged may give a session more than one's weight. */
-static bool weigh(size_t sessions) {
+/* Raise this session's weight, which requires privileges. */
+static bool raise_session_weight(size_t sessions) {
     for (int tries = 0; tries < 20; tries++) {
         FILE *f = fopen("/proc/self/autogroup", "w");
         if (f == NULL)
-            return errno == ENOENT; /* a kernel that does not divide by sessions */
+            return errno == ENOENT; /* the kernel has no autogroups */
         fprintf(f, "%d", nice_of(sessions));
         if (fclose(f) == 0)
             return true;
         if (errno != EAGAIN)
             return false;
-        process_sleep_ms(50); /* it lets one change through in a while, from anybody */
+        admin_sleep_ms(50); /* the kernel rate-limits these changes system-wide */
     }
     return false;
 }
 
-/* Whom they wake waits until they are done or their time slice is: else each message is handled by
- * itself, for a switch of threads, although the next one is on its way. What inherits it may choose
- * otherwise, as the thread that writes the log does. */
-static void take_turns(void) {
+/* Under SCHED_BATCH a woken thread does not preempt the thread that woke it. Messages are then
+ * handled in batches, instead of costing a context switch each. A thread may override the
+ * inherited policy, as the log writer does. */
+static void use_batch_scheduling(void) {
     const struct sched_param none = {0};
-    (void)sched_setscheduler(0, SCHED_BATCH, &none); /* refused: it works as well, for more CPU */
+    (void)sched_setscheduler(0, SCHED_BATCH, &none); /* a failure only costs CPU */
 }
 
-int process_apart(int (*fn)(void *user), void *user, size_t sessions) {
+int process_run_in_session(int (*fn)(void *user), void *user, size_t sessions) {
     (void)fflush(NULL);
     pid_t child = fork();
     if (child < 0)
@@ -160,10 +163,10 @@ int process_apart(int (*fn)(void *user), void *user, size_t sessions) {
     if (child == 0) {
         sigset_t none;
         sigemptyset(&none);
-        (void)sigprocmask(SIG_SETMASK, &none, NULL); /* what waits in the foreground blocks some */
+        (void)sigprocmask(SIG_SETMASK, &none, NULL); /* foreground mode blocks some signals */
         (void)setsid();
-        take_turns();
-        int code = sessions <= 1 || weigh(sessions) ? fn(user) : PROCESS_DENIED;
+        use_batch_scheduling();
+        int code = sessions <= 1 || raise_session_weight(sessions) ? fn(user) : PROCESS_DENIED;
         (void)fflush(NULL);
         _exit(code);
     }
@@ -187,7 +190,8 @@ static void make_environment(const struct layout *l, char *variable, struct tc_b
     tc_buf_append(ret_list, (const void *)environ, (count + 1) * sizeof environ[0]);
 }
 
-static tc_err spawn(const char *log, char *const argv[], char *const envp[], pid_t *ret_pid) {
+static tc_err spawn_daemon(const char *log, char *const argv[], char *const envp[],
+                           pid_t *ret_pid) {
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attr;
     posix_spawn_file_actions_init(&files);
@@ -195,7 +199,7 @@ static tc_err spawn(const char *log, char *const argv[], char *const envp[], pid
     posix_spawn_file_actions_addopen(&files, 0, "/dev/null", O_RDONLY, 0);
     posix_spawn_file_actions_addopen(&files, 1, log, O_WRONLY | O_CREAT | O_APPEND, 0644);
     posix_spawn_file_actions_adddup2(&files, 1, 2);
-    posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETPGROUP); /* one of its own */
+    posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETPGROUP); /* a new process group */
     int rc = posix_spawn(ret_pid, argv[0], &files, &attr, argv, envp);
     posix_spawn_file_actions_destroy(&files);
     posix_spawnattr_destroy(&attr);
@@ -215,7 +219,7 @@ tc_err process_start(const struct layout *l, const struct layout_daemon *d) {
     char variable[VARIABLE_BYTES];
     struct tc_buf environment = {0};
     make_environment(l, variable, &environment);
-    tc_err err = spawn(log, argv, (char *const *)(void *)environment.data, &pid);
+    tc_err err = spawn_daemon(log, argv, (char *const *)(void *)environment.data, &pid);
     tc_buf_deinit(&environment);
     if (err == TC_OK)
         err = write_pid(l, d, pid);
@@ -232,16 +236,16 @@ tc_err process_signal(const struct layout *l, const struct layout_daemon *d, int
 
 tc_err process_wait_gone(const struct layout *l, const struct layout_daemon *d,
                          uint64_t timeout_ms) {
-    uint64_t until_ms = process_now_ms() + timeout_ms;
+    uint64_t until_ms = admin_now_ms() + timeout_ms;
     while (process_find(l, d) != 0) {
-        if (process_now_ms() >= until_ms)
+        if (admin_now_ms() >= until_ms)
             return TC_ETIMEOUT;
-        process_sleep_ms(20);
+        admin_sleep_ms(20);
     }
     return TC_OK;
 }
 
-static int dial(uint16_t port) {
+static int connect_to_port(uint16_t port) {
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0)
         return -1;
@@ -257,7 +261,7 @@ static int dial(uint16_t port) {
 }
 
 bool process_port_taken(uint16_t port) {
-    int fd = dial(port);
+    int fd = connect_to_port(port);
     if (fd >= 0)
         close(fd);
     return fd >= 0;
@@ -265,7 +269,7 @@ bool process_port_taken(uint16_t port) {
 
 bool process_http_get(uint16_t port, const char *path, struct tc_buf *body) {
     char request[256];
-    int fd = dial(port);
+    int fd = connect_to_port(port);
     tc_buf_clear(body);
     if (fd < 0)
         return false;
@@ -294,11 +298,11 @@ bool process_http_ok(uint16_t port, const char *path) {
     return ok;
 }
 
-bool process_ready(uint16_t port, char ret_says[PROCESS_SAYS_BYTES]) {
+bool process_ready(uint16_t port, char ret_reason[PROCESS_REASON_BYTES]) {
     struct tc_buf body = {0};
     bool ready = process_http_get(port, "/readyz", &body);
-    const char *text = body.len ? (const char *)body.data : "does not answer";
-    snprintf(ret_says, PROCESS_SAYS_BYTES, "%.*s", (int)strcspn(text, "\r\n"), text);
+    const char *text = body.len ? (const char *)body.data : "does not respond";
+    snprintf(ret_reason, PROCESS_REASON_BYTES, "%.*s", (int)strcspn(text, "\r\n"), text);
     tc_buf_deinit(&body);
     return ready;
 }
@@ -316,15 +320,4 @@ tc_err process_bin(const struct layout *l, const struct layout_daemon *d,
         return TC_ENOTFOUND;
     *strrchr(ret_bin, '/') = '\0';
     return TC_OK;
-}
-
-void process_sleep_ms(uint64_t ms) {
-    struct timespec t = {.tv_sec = (time_t)(ms / 1000), .tv_nsec = (long)(ms % 1000) * 1000000};
-    nanosleep(&t, NULL);
-}
-
-uint64_t process_now_ms(void) {
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
 }

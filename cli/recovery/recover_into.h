@@ -1,29 +1,24 @@
-/* restore: groups that no disk has any more come back from the archive. Works on the folder of a
- * storage node that does not run, and asks no daemon. */
+/* `tercet recover --into`: restore groups that have no replica left from the archive, into the data
+ * directory of a stopped storage node. No daemon is contacted. */
 #ifndef TC_CLI_RECOVERY_RECOVER_INTO_H
 #define TC_CLI_RECOVERY_RECOVER_INTO_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "cli/common/command.h"
+#include "recovery/reporter.h"
 
-enum {
-    RESTORE_GROUPS_MAX = 64,
-};
-
-struct restore_target {
-    const char *node; /* --into */
-    const char *data; /* the local cluster's folder, or all of the others: */
+struct recover_into_options {
+    const char *node;
+    const char *data; /* directory of a local cluster; used unless the next four are all set */
     const char *archive;
-    const char *folder; /* of the node's data: empty, or not there yet */
+    const char *directory;
     const char *zone;
     const char *address;
-    uint64_t group_ids[RESTORE_GROUPS_MAX]; /* --group: these alone, beside what the folder holds */
+    uint64_t group_ids[COMMAND_LIST_MAX]; /* if any are given, only these are restored */
     size_t group_id_count;
 };
 
-bool restore_option(struct restore_target *to, int argc, char **argv, int *i);
-/* The exit status. */
-int restore_run(const struct restore_target *to);
+/* Returns the exit status. */
+int recover_into(const struct recover_into_options *options,
+                 const struct recovery_reporter *reporter);
 
 #endif

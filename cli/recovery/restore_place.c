@@ -1,54 +1,55 @@
 #include "restore_place.h"
 
 #include "admin/cluster.h"
+#include "cli/common/connect.h"
+#include "cli/common/files.h"
+#include "cli/local/local.h"
+#include "cli/local/local_lock.h"
 #include "daemon/daemon.h"
 #include "engine/store/snapshot/import.h"
 #include "env/posix/posix.h"
-#include "cli/common/files.h"
-#include "cli/local/local_lock.h"
-#include "cli/local/local.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* What a storage node's configuration says of it. */
+/* The settings that a restore reads from the storage node's configuration. */
 #define PLACE_OPTIONS(X)                                                                           \
     X(STRING, archive, "", 0, 1024, "URL", "the cluster's archive")                                \
     X(ADDRS, rpc_advertise, "", 0, 1, "host:port", "where other storage nodes reach this one")
 DAEMON_OPTIONS(place_options, "Restore", PLACE_OPTIONS)
 
-/* ---- what is in a folder */
+/* ---- the contents of a data directory */
 
 struct content {
     size_t count;
-    bool unfinished; /* an earlier restore */
+    bool unfinished; /* an interrupted restore has left its state */
 };
 
 /* A new disk has "lost+found". */
-static void visit(void *user, const char *name) {
+static void count_entry(void *user, const char *name) {
     struct content *c = user;
     c->count += strcmp(name, "lost+found") != 0;
     c->unfinished |= strcmp(name, STORE_IMPORT_FOLDER) == 0;
 }
 
-static bool is_free(const char *folder, const char *node) {
+static bool is_empty_or_resumable(const char *directory, const char *node) {
     struct posix_fs fs;
     struct content c = {0};
     posix_fs_init(&fs);
-    tc_err err = tc_fs_list(&fs.fs, folder, visit, &c);
+    tc_err err = tc_fs_list(&fs.fs, directory, count_entry, &c);
     if (err == TC_ENOTFOUND || (err == TC_OK && (c.count == 0 || c.unfinished)))
         return true;
     if (err != TC_OK)
-        fprintf(stderr, "tercet restore: %s cannot be read: %s\n", folder, tc_err_text(err));
+        fprintf(stderr, "tercet restore: %s cannot be read: %s\n", directory, tc_err_text(err));
     else
         fprintf(stderr,
                 "tercet restore: %s holds data of %s, so nothing was done.\n"
-                "If a disk is left, start its node: `tercet recover` goes on with what it has, and "
-                "that may be more than the archive has.\n"
-                "To give its data up for good, move it away first:  mv '%s' '%s.lost'\n",
-                folder, node, folder, folder);
+                "If this disk survived, start its node and run `tercet recover`; the disk may have "
+                "newer data than the archive.\n"
+                "To discard its data, move it away first:  mv '%s' '%s.lost'\n",
+                directory, node, directory, directory);
     return false;
 }
 
@@ -60,8 +61,8 @@ static bool is_within(const char *archive, const char *data) {
            archive[4 + len] == '/';
 }
 
-/* Daemons run elsewhere than this command. */
-static const char *absolute(const char *archive, char to[LAYOUT_PATH_BYTES_MAX + 4]) {
+/* The daemons have a different working directory than this command. */
+static const char *make_absolute(const char *archive, char to[LAYOUT_PATH_BYTES_MAX + 4]) {
     char path[LAYOUT_PATH_BYTES_MAX];
     if (archive == NULL || strncmp(archive, "dir:", 4) != 0 || !local_resolve(archive + 4, path))
         return archive;
@@ -71,68 +72,63 @@ static const char *absolute(const char *archive, char to[LAYOUT_PATH_BYTES_MAX +
 
 static bool find_local(const struct restore_place_options *o, struct restore_place *ret) {
     struct layout l = {0};
-    char archive[LAYOUT_PATH_BYTES_MAX + 4], folder[LAYOUT_PATH_BYTES_MAX + 64];
+    char archive[LAYOUT_PATH_BYTES_MAX + 4], directory[LAYOUT_PATH_BYTES_MAX + 64];
     const struct layout_daemon *to = NULL;
-    if (!local_hold_or_make(&l, o->data, o->port, absolute(o->archive, archive)))
+    if (!local_open_or_create(&l, o->data, o->port, make_absolute(o->archive, archive)))
         return false;
-    if (hold_running(&l) > 0) {
-        fprintf(
-            stderr,
-            "tercet restore: this cluster runs (%zu daemons), so nothing was done. Single tables "
-            "are restored while it serves: RestoreTableToPointInTime.\n"
-            "If all its disks are lost, stop it first:  tercet local down%s\n",
-            hold_running(&l), hold_data_option(&l));
+    if (local_count_running(&l) > 0) {
+        fprintf(stderr,
+                "tercet restore: this cluster is running (%zu daemons), so nothing was done. To "
+                "restore a single table in a running cluster, use RestoreTableToPointInTime.\n"
+                "If all its disks are lost, stop it first:  tercet local down%s\n",
+                local_count_running(&l), local_data_option(&l));
         return false;
     }
     for (size_t i = 0; i < l.count; i++) {
         if (strcmp(l.daemons[i].kind, "storage") != 0)
             continue;
         to = to ? to : &l.daemons[i];
-        snprintf(folder, sizeof folder, "%s/%s", l.data, l.daemons[i].node);
-        if (!is_free(folder, l.daemons[i].node))
+        snprintf(directory, sizeof directory, "%s/%s", l.data, l.daemons[i].node);
+        if (!is_empty_or_resumable(directory, l.daemons[i].node))
             return false;
     }
     if (to == NULL)
         return false;
-    snprintf(ret->folder, sizeof ret->folder, "%s/%s", l.data, to->node);
+    snprintf(ret->directory, sizeof ret->directory, "%s/%s", l.data, to->node);
     snprintf(ret->node, sizeof ret->node, "%s", to->node);
     snprintf(ret->zone, sizeof ret->zone, "%c", to->zone);
     snprintf(ret->address, sizeof ret->address, "127.0.0.1:%u", to->rpc_port);
     snprintf(ret->archive, sizeof ret->archive, "%s", l.archive);
-    ret->is_alone = is_within(l.archive, l.data);
-    snprintf(ret->next, sizeof ret->next, "    tercet local up%s", hold_data_option(&l));
+    ret->is_archive_private = is_within(l.archive, l.data);
+    snprintf(ret->next, sizeof ret->next, "    tercet local up%s", local_data_option(&l));
     return true;
 }
 
-/* ---- a machine of several */
+/* ---- a machine of a multi-machine cluster */
 
-static bool is_silent(const char *config) {
+static bool is_cluster_stopped(const char *config) {
     struct cluster c;
-    char flag[] = "--config", path[4097];
-    char *argv[] = {flag, path, NULL};
-    int argc = 2;
-    snprintf(path, sizeof path, "%s", config);
-    if (!cluster_open(&c, &argc, argv))
+    if (!connect_cluster(&c, (struct cluster_options){.config = config}, COMMAND_READS_CLUSTER))
         return false;
-    size_t answered = cluster_ask(&c);
+    size_t responded = cluster_request_reports(&c);
     for (size_t i = 0; i < c.storage_count; i++)
         if (c.reports[i])
-            fprintf(stderr, "tercet restore: %s at %s answers\n", c.reports[i]->node, c.storage[i]);
-    if (answered > 0)
-        fprintf(
-            stderr,
-            "The cluster lives, so nothing was done: `tercet recover` goes on with the disks that "
-            "are left.\nIf all data is lost, stop the storage nodes on every machine first:  "
-            "systemctl stop tercet@storage\n");
+            fprintf(stderr, "tercet restore: %s is running at %s\n", c.reports[i]->node,
+                    c.storage[i]);
+    if (responded > 0)
+        fprintf(stderr, "The cluster is still running, so nothing was done. To continue with the "
+                        "surviving disks, use `tercet recover`.\n"
+                        "If all data is lost, stop the storage nodes on every machine first:  "
+                        "systemctl stop tercet@storage\n");
     cluster_close(&c);
-    return answered == 0;
+    return responded == 0;
 }
 
-/* Files that root makes could not be read by the daemon. */
-static bool become_owner(const char *folder) {
+/* The daemon could not read files that root creates. */
+static bool become_owner(const char *directory) {
     char parent[LAYOUT_PATH_BYTES_MAX + 64];
     struct stat is;
-    snprintf(parent, sizeof parent, "%s", folder);
+    snprintf(parent, sizeof parent, "%s", directory);
     if (geteuid() != 0)
         return true;
     if (stat(parent, &is) != 0) {
@@ -141,11 +137,11 @@ static bool become_owner(const char *folder) {
             return true;
         *slash = 0;
         if (stat(parent, &is) != 0)
-            return true; /* it is made, and told if that fails */
+            return true; /* the restore creates it, or reports why it cannot */
     }
     if (is.st_uid == 0 || (setegid(is.st_gid) == 0 && seteuid(is.st_uid) == 0))
         return true;
-    fprintf(stderr, "tercet restore: cannot go on as the owner of %s\n", parent);
+    fprintf(stderr, "tercet restore: cannot switch to the user that owns %s\n", parent);
     return false;
 }
 
@@ -153,8 +149,8 @@ static bool same_archive(const char *given, const char *configured, const char *
     if (given == NULL || strcmp(given, configured) == 0)
         return true;
     fprintf(stderr,
-            "tercet restore: this cluster would go on in another archive, %s, which lacks what "
-            "was before. Write `archive = %s` in %s on every machine first\n",
+            "tercet restore: the cluster is configured with a different archive (%s), which lacks "
+            "the restored history. First set `archive = %s` in %s on every machine\n",
             configured[0] ? configured : "none", given, config);
     return false;
 }
@@ -172,11 +168,11 @@ static bool read_config(const char *config, struct restore_place *ret) {
     if (!read)
         fprintf(stderr, "tercet restore: %.*s\n", TC_SLICE_ARGS(tc_buf_slice(&parser.problem)));
     else if (common.data[0] == 0 || common.node[0] == 0)
-        fprintf(stderr, "tercet restore: %s does not say data and node of a storage node\n",
+        fprintf(stderr, "tercet restore: %s does not set `data` and `node` for a storage node\n",
                 config);
     read = read && common.data[0] && common.node[0];
     if (read) {
-        snprintf(ret->folder, sizeof ret->folder, "%s", common.data);
+        snprintf(ret->directory, sizeof ret->directory, "%s", common.data);
         snprintf(ret->node, sizeof ret->node, "%s", common.node);
         snprintf(ret->zone, sizeof ret->zone, "%s", common.zone);
         snprintf(ret->archive, sizeof ret->archive, "%s", own.archive);
@@ -189,7 +185,8 @@ static bool read_config(const char *config, struct restore_place *ret) {
 
 static bool find_machine(const char *config, const char *archive, struct restore_place *ret) {
     if (!read_config(config, ret) || !same_archive(archive, ret->archive, config) ||
-        !is_silent(config) || !is_free(ret->folder, ret->node) || !become_owner(ret->folder))
+        !is_cluster_stopped(config) || !is_empty_or_resumable(ret->directory, ret->node) ||
+        !become_owner(ret->directory))
         return false;
     snprintf(ret->next, sizeof ret->next,
              "    systemctl start tercet@storage tercet@autoadmin tercet@memds tercet@router\n\n"

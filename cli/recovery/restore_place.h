@@ -1,8 +1,7 @@
-/* restore_place: into which storage node's folder a whole cluster is restored, and why not.
+/* Choose the storage node into which a cluster is restored.
  *
- * Nothing may be restored over a disk that holds data, nor beside a cluster that lives. Threads:
- * one.
- */
+ * A restore must never overwrite a disk that holds data, or run while the cluster does. Threads:
+ * one. */
 #ifndef TC_CLI_RECOVERY_RESTORE_PLACE_H
 #define TC_CLI_RECOVERY_RESTORE_PLACE_H
 
@@ -11,23 +10,25 @@
 #include <stdbool.h>
 
 struct restore_place_options {
-    const char *archive; /* NULL: the one that the cluster is configured with */
-    const char *data;    /* of a local cluster */
+    const char *archive; /* NULL: the cluster's configured archive */
+    const char *data;    /* directory of a local cluster */
     const char *port;
-    const char *config; /* of a machine of a cluster that `tercet init` made */
+    const char *config; /* tercet.conf of a machine that `tercet init` set up */
 };
 
 struct restore_place {
-    char archive[LAYOUT_PATH_BYTES_MAX]; /* the cluster goes on in it */
-    char folder[LAYOUT_PATH_BYTES_MAX + 64];
+    char archive[LAYOUT_PATH_BYTES_MAX]; /* the restored cluster keeps using it */
+    char directory[LAYOUT_PATH_BYTES_MAX + 64];
     char node[65];
     char zone[33];
     char address[320];
-    bool is_alone; /* the archive lies in the cluster's own folder: nobody else writes to it */
-    char next[LAYOUT_PATH_BYTES_MAX * 2 + 256]; /* what to do afterwards */
+    bool is_archive_private; /* the archive is in the cluster's directory, so no other cluster uses
+                                it */
+    char next[LAYOUT_PATH_BYTES_MAX * 2 + 256]; /* instructions for starting the cluster */
 };
 
-/* False: why not was told. As root it goes on as the user to whom the data belongs. */
+/* Return false after printing an error. If the process runs as root, it switches to the owner of
+ * the data directory. */
 bool restore_place_find(const struct restore_place_options *o, struct restore_place *ret);
 
 #endif

@@ -1,62 +1,26 @@
-/* `tercet drain`: mark a storage node so that autoadmin empties it. */
-#include "cli/commands.h"
+/* `tercet drain`: mark a storage node, so that autoadmin moves all its replicas elsewhere. */
+#include "admin/clock.h"
 #include "admin/groups.h"
-#include "cli/common/json.h"
-#include "cli/local/process.h"
 #include "admin/records.h"
+#include "cli/commands.h"
+#include "cli/common/json.h"
+#include "cli/common/view.h"
 
 #include <stdio.h>
 
-static const char usage[] =
-    "usage: tercet drain NODE [--watch] [options]   give all replicas of a storage node away\n"
-    "       tercet drain NODE --cancel [options]    take the mark back; what has moved stays "
-    "there\n"
-    "       tercet drain [options]                  which nodes are marked, and what they still "
-    "hold\n"
-    "\n"
-    "autoadmin hands over leadership first, then moves one replica after another to other nodes "
-    "of\n"
-    "the zone; clients notice nothing. The mark is a record: it outlives autoadmin and this "
-    "command.\n"
-    "A node that holds 0 replicas may be stopped for good: it is forgotten then.\n"
-    "\n"
-    "  --watch           wait until the node holds nothing\n"
-    "  --cancel          stop emptying it\n";
+static struct { bool watch, cancel; } options;
 
-struct drain {
-    struct cluster cluster;
-    struct groups groups;
-    struct records records;
-};
-
-static bool view_cluster(struct drain *d) {
-    cluster_ask(&d->cluster);
-    groups_of(&d->cluster, &d->groups);
-    tc_err err = records_open(&d->records, &d->cluster, &d->groups);
-    if (err != TC_OK) {
-        fprintf(stderr, "tercet: the system tables, where marks are kept, do not answer: %s\n",
-                tc_err_text(err));
-        group_report_down(&d->cluster, &d->groups, SYSTEM_GID);
-    }
-    return err == TC_OK;
-}
-
-static void look_away(struct drain *d) {
-    records_close(&d->records);
-    groups_free(&d->groups);
-}
-
-struct held {
+struct node_contents {
     size_t replicas;
     size_t leads;
-    bool answers;
+    bool responds;
 };
 
-static struct held held_by(const struct drain *d, const char *node) {
-    struct held h = {0};
-    size_t at = groups_node(&d->cluster, node);
-    const Tercet__Pb__NodeInfoReply *r = at == SIZE_MAX ? NULL : d->cluster.reports[at];
-    h.answers = r != NULL;
+static struct node_contents contents_of(const struct view *v, const char *node) {
+    struct node_contents h = {0};
+    size_t at = groups_node(v->cluster, node);
+    const Tercet__Pb__NodeInfoReply *r = at == SIZE_MAX ? NULL : v->cluster->reports[at];
+    h.responds = r != NULL;
     for (size_t k = 0; r && k < r->n_replicas; k++) {
         h.replicas++;
         h.leads += r->replicas[k]->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER;
@@ -64,109 +28,140 @@ static struct held held_by(const struct drain *d, const char *node) {
     return h;
 }
 
-static int list(struct drain *d) {
-    printf(d->cluster.json ? "[" : "%-14s %-9s %9s %6s\n", "NODE", "ANSWERS", "REPLICAS", "LEADS");
-    for (size_t i = 0; i < d->records.marks.count; i++) {
-        struct tc_slice name = d->records.marks.at[i].name;
+static int list_draining(struct view *v, bool json) {
+    if (json)
+        emit_array(NULL);
+    else
+        printf("%-14s %-9s %9s %6s\n", "NODE", "RESPONDS", "REPLICAS", "LEADS");
+    for (size_t i = 0; i < v->records.marks.count; i++) {
+        struct tc_slice name = v->records.marks.at[i].name;
         char node[SYSTEM_NAME_BYTES_MAX + 1];
         snprintf(node, sizeof node, "%.*s", (int)name.len, (const char *)name.data);
-        struct held h = held_by(d, node);
-        if (d->cluster.json) {
-            printf("%s\n {\"node\":", i ? "," : "");
-            json_text(node);
-            printf(",\"answers\":%s,\"replicas\":%zu,\"leads\":%zu}", h.answers ? "true" : "false",
-                   h.replicas, h.leads);
+        struct node_contents h = contents_of(v, node);
+        if (json) {
+            emit_object(NULL);
+            emit_text("node", node);
+            emit_bool("answers", h.responds);
+            emit_uint("replicas", h.replicas);
+            emit_uint("leads", h.leads);
+            emit_end();
         } else
-            printf("%-14s %-9s %9zu %6zu\n", node, h.answers ? "yes" : "no", h.replicas, h.leads);
+            printf("%-14s %-9s %9zu %6zu\n", node, h.responds ? "yes" : "no", h.replicas, h.leads);
     }
-    printf(d->cluster.json ? "\n]\n" : "");
+    if (json)
+        emit_end();
     return 0;
 }
 
-/* Another node of its zone that could take its replicas. */
-static bool has_neighbour(const struct drain *d, const char *node) {
-    size_t at = groups_node(&d->cluster, node);
+/* Return true if another node in the same zone could take this node's replicas. */
+static bool has_target_in_zone(const struct view *v, const char *node) {
+    size_t at = groups_node(v->cluster, node);
     if (at == SIZE_MAX)
         return true;
-    for (size_t i = 0; i < d->cluster.storage_count; i++)
-        if (i != at && d->cluster.reports[i] &&
-            strcmp(d->cluster.reports[i]->zone, d->cluster.reports[at]->zone) == 0 &&
-            !records_draining(&d->records, d->cluster.reports[i]->node))
+    for (size_t i = 0; i < v->cluster->storage_count; i++)
+        if (i != at && v->cluster->reports[i] &&
+            strcmp(v->cluster->reports[i]->zone, v->cluster->reports[at]->zone) == 0 &&
+            !records_draining(&v->records, v->cluster->reports[i]->node))
             return true;
     return false;
 }
 
-static bool known(const struct drain *d, const char *node) {
-    if (groups_node(&d->cluster, node) != SIZE_MAX || records_named(&d->records, node))
+static bool check_node_exists(const struct view *v, const char *node) {
+    if (groups_node(v->cluster, node) != SIZE_MAX || records_named(&v->records, node))
         return true;
     fprintf(stderr, "tercet drain: there is no storage node '%s'; `tercet nodes` lists them\n",
             node);
     return false;
 }
 
-static int mark(struct drain *d, const char *node, bool draining) {
-    tc_err err = records_mark(&d->records, node, draining);
+static int set_drain_mark(struct view *v, const char *node, bool draining) {
+    tc_err err = records_set_draining(&v->records, node, draining);
     if (err != TC_OK) {
-        fprintf(stderr, "tercet drain: the mark of %s could not be written: %s; try again\n", node,
-                tc_err_text(err));
+        fprintf(stderr, "tercet drain: could not update the drain mark of %s: %s; try again\n",
+                node, tc_err_text(err));
         return 1;
     }
-    struct held h = held_by(d, node);
+    struct node_contents h = contents_of(v, node);
     if (!draining)
         printf("%s is no longer being drained; it holds %zu replicas\n", node, h.replicas);
     else
-        printf("%s is being drained: %zu replicas to move, %zu of them lead. Do not remove it "
+        printf("%s is being drained: %zu replicas to move, %zu of them leaders. Do not remove it "
                "before `tercet drain %s --watch` has finished\n",
                node, h.replicas, h.leads, node);
-    if (draining && !has_neighbour(d, node))
-        fprintf(stderr,
-                "tercet drain: no other storage node of its zone answers, so nothing can move "
-                "while three zones live: add a node there\n");
+    if (draining && !has_target_in_zone(v, node))
+        fprintf(stderr, "tercet drain: no other storage node in this zone responds, so no replica "
+                        "can move while all three zones are up; add a node to the zone\n");
     return 0;
 }
 
-static int watch(struct drain *d, const char *node) {
+static int wait_until_empty(struct view *v, const char *node) {
     size_t before = SIZE_MAX;
     for (;;) {
-        cluster_ask(&d->cluster);
-        struct held h = held_by(d, node);
-        if (!h.answers) {
+        cluster_request_reports(v->cluster);
+        struct node_contents h = contents_of(v, node);
+        if (!h.responds) {
             fprintf(stderr,
-                    "tercet drain: %s does not answer; its replicas are replaced elsewhere: "
-                    "`tercet heal` shows how far\n",
+                    "tercet drain: %s is unreachable, so its replicas are being replaced on other "
+                    "nodes; `tercet heal` shows the progress\n",
                     node);
             return 1;
         }
         if (h.replicas != before) {
-            printf("%s holds %zu replicas, %zu of them lead\n", node, h.replicas, h.leads);
+            printf("%s holds %zu replicas, %zu of them leaders\n", node, h.replicas, h.leads);
             fflush(stdout);
         }
         if (h.replicas == 0)
             return 0;
         before = h.replicas;
-        process_sleep_ms(500);
+        admin_sleep_ms(500);
     }
 }
 
-int ctl_drain(int argc, char **argv) {
-    struct drain d = {0};
-    if (ctl_help_asked(argc, argv)) {
-        printf("%s%s", usage, cluster_help);
-        return 0;
-    }
-    bool cancel = ctl_flag(&argc, argv, "--cancel"), wait = ctl_flag(&argc, argv, "--watch");
-    if (!cluster_open_to_change(&d.cluster, &argc, argv))
-        return 1;
-    int code = 1;
-    if (argc > 1 || (argc == 1 && argv[0][0] == '-') || (argc == 0 && (cancel || wait))) {
-        fprintf(stderr, "%s%s", usage, cluster_help);
-        code = 2;
-    } else if (view_cluster(&d)) {
-        code = argc == 0 ? list(&d) : cancel || known(&d, argv[0]) ? mark(&d, argv[0], !cancel) : 2;
-    }
-    look_away(&d);
-    if (code == 0 && wait && !cancel && argc == 1)
-        code = watch(&d, argv[0]);
-    cluster_close(&d.cluster);
-    return code;
+static int run_drain(const struct command_call *call) {
+    const char *node = call->arg_count > 0 ? call->args[0] : NULL;
+    struct view v;
+    int code;
+    if (node == NULL && (options.cancel || options.watch))
+        return command_usage_error(call, "--watch and --cancel need a NODE");
+    if (!view_open_or_report(&v, call->cluster))
+        code = 1;
+    else if (node == NULL)
+        code = list_draining(&v, call->json);
+    else
+        code = options.cancel || check_node_exists(&v, node)
+                   ? set_drain_mark(&v, node, !options.cancel)
+                   : COMMAND_EXIT_USAGE;
+    view_close(&v);
+    return code == 0 && options.watch && !options.cancel ? wait_until_empty(&v, node) : code;
 }
+
+static const struct command_option drain_option_table[] = {
+    {"--watch", .flag = &options.watch, .help = "Wait until the node holds no replicas."},
+    {"--cancel", .flag = &options.cancel,
+     .help = "Stop the drain. Replicas that have already moved stay where they are."},
+    {0},
+};
+
+const struct command drain_command = {
+    .name = "drain",
+    .summary = "Move all replicas off a storage node, so that it can be removed.",
+    .usage = "drain NODE [--watch] [options]\n"
+             "drain NODE --cancel [options]\n"
+             "drain [options]",
+    .description = "Mark a storage node as draining. Autoadmin first transfers the node's "
+                   "leaderships, and then moves its replicas one at a time to other nodes in the "
+                   "same zone. Clients are not affected. The mark is stored in the system tables, "
+                   "so the drain continues after this command exits or autoadmin restarts.\n"
+                   "\n"
+                   "Once the node holds no replicas it can be stopped permanently, and the cluster "
+                   "then forgets it.\n"
+                   "\n"
+                   "Without NODE, list the draining nodes and what they still hold.",
+    .exit_status = "  0\tSuccess.\n"
+                   "  1\tThe mark could not be read or written, or the node became unreachable "
+                   "during --watch.",
+    .options = drain_option_table,
+    .args_max = 1,
+    .access = COMMAND_CHANGES_CLUSTER,
+    .run = run_drain,
+};

@@ -1,100 +1,102 @@
-/* `tercet merge`: two neighbouring groups of a table become one. */
+/* `tercet merge`: merge two adjacent groups of a table. */
+#include "admin/groups.h"
+#include "admin/records.h"
 #include "base/slice.h"
 #include "cli/commands.h"
-#include "admin/groups.h"
+#include "cli/common/view.h"
 #include "operations.h"
 #include "proto/bytes.h"
-#include "admin/records.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-static const char usage[] =
-    "usage: tercet merge LEFT RIGHT [--no-wait] [options]   make one group of two neighbours\n"
-    "\n"
-    "RIGHT begins where LEFT ends; given another one, this tells which does. The order is a "
-    "record\n"
-    "that autoadmin carries out: RIGHT's replicas move to LEFT's nodes first, where they differ,\n"
-    "while both serve; then RIGHT's requests wait until the merged group serves, which takes "
-    "longer\n"
-    "the larger both are. This command shows how far it is, `tercet orders` shows the rest.\n"
-    "Example: tercet merge 130 131\n";
+static struct { bool no_wait; } options;
 
 struct job {
-    struct cluster cluster;
-    struct groups groups;
-    struct records records;
+    struct view view;
     uint64_t group_ids[2];
 };
 
 static const Tercet__Pb__Partition *range_of(const struct job *j, uint64_t group_id) {
-    const struct group *g = groups_find(&j->groups, group_id);
+    const struct group *g = groups_find(&j->view.groups, group_id);
     return g && g->leader ? g->leader->partition : NULL;
 }
 
-static bool are_neighbours(const Tercet__Pb__Partition *a, const Tercet__Pb__Partition *b) {
+static bool are_adjacent(const Tercet__Pb__Partition *a, const Tercet__Pb__Partition *b) {
     return a->table_id == b->table_id && a->end.len > 0 &&
            tc_slice_eq(proto_slice(a->end), proto_slice(b->start));
 }
 
-/* Who begins where the left one ends, for the message. */
-static uint64_t right_of(const struct job *j, const Tercet__Pb__Partition *left) {
-    for (size_t i = 0; i < j->groups.count; i++) {
-        const struct group *g = &j->groups.at[i];
+/* Return the group that begins where left ends, or 0. */
+static uint64_t find_right_neighbor(const struct job *j, const Tercet__Pb__Partition *left) {
+    for (size_t i = 0; i < j->view.groups.count; i++) {
+        const struct group *g = &j->view.groups.at[i];
         const Tercet__Pb__ReplicaInfo *r = g->leader;
-        bool lives = r && r->split == NULL && r->merge == NULL && r->seal == NULL;
-        if (lives && are_neighbours(left, g->leader->partition))
+        bool is_active = r && r->split == NULL && r->merge == NULL && r->seal == NULL;
+        if (is_active && are_adjacent(left, g->leader->partition))
             return g->group_id;
     }
     return 0;
 }
 
-static int run_merge(struct job *j, bool wait) {
-    cluster_ask(&j->cluster);
-    groups_of(&j->cluster, &j->groups);
-    tc_err err = records_open(&j->records, &j->cluster, &j->groups);
+static int request_merge(struct job *j, struct cluster *c) {
+    tc_err err = view_open(&j->view, c);
     const Tercet__Pb__Partition *left = range_of(j, j->group_ids[0]),
                                 *right = range_of(j, j->group_ids[1]);
     if (err != TC_OK || left == NULL || right == NULL) {
-        fprintf(stderr,
-                "tercet merge: a group has no leader now; `tercet partitions` lists them\n");
+        fprintf(stderr, "tercet merge: one of the groups has no leader or does not exist; `tercet "
+                        "partitions` lists the groups\n");
         return 1;
     }
-    if (!are_neighbours(left, right)) {
+    if (!are_adjacent(left, right)) {
         fprintf(stderr, "tercet merge: group %" PRIu64 " does not begin where %" PRIu64 " ends",
                 j->group_ids[1], j->group_ids[0]);
-        uint64_t other = right_of(j, left);
+        uint64_t other = find_right_neighbor(j, left);
         fprintf(stderr, other ? "; group %" PRIu64 " does\n" : "; no group does\n", other);
         return 2;
     }
-    Tercet__Pb__ReshapeOrder order = TERCET__PB__RESHAPE_ORDER__INIT;
-    order.kind = TERCET__PB__RESHAPE_KIND__RESHAPE_MERGE;
-    order.parents = j->group_ids;
-    order.n_parents = 2;
-    order.table_id = left->table_id;
-    return orders_give(&j->records.catalog, &order, wait);
+    Tercet__Pb__ReshapeOrder request = TERCET__PB__RESHAPE_ORDER__INIT;
+    request.kind = TERCET__PB__RESHAPE_KIND__RESHAPE_MERGE;
+    request.parents = j->group_ids;
+    request.n_parents = 2;
+    request.table_id = left->table_id;
+    return operations_submit(&j->view.records.catalog, &request, !options.no_wait);
 }
 
-int ctl_merge(int argc, char **argv) {
-    struct job j = {0};
-    if (ctl_help_asked(argc, argv)) {
-        printf("%s%s", usage, cluster_help);
-        return 0;
-    }
-    bool wait = !ctl_flag(&argc, argv, "--no-wait");
-    if (!cluster_open(&j.cluster, &argc, argv))
-        return 1;
-    int code = 2;
-    if (argc == 2) {
-        j.group_ids[0] = ctl_group_id(argv[0]);
-        j.group_ids[1] = ctl_group_id(argv[1]);
-    }
+static int run_merge(const struct command_call *call) {
+    struct job j = {
+        .group_ids = {command_parse_id(call->args[0]), command_parse_id(call->args[1])}};
     if (j.group_ids[0] == 0 || j.group_ids[1] == 0)
-        fprintf(stderr, "%s%s", usage, cluster_help);
-    else
-        code = run_merge(&j, wait);
-    records_close(&j.records);
-    groups_free(&j.groups);
-    cluster_close(&j.cluster);
+        return command_usage_error(call, "LEFT and RIGHT must be group ids");
+    int code = request_merge(&j, call->cluster);
+    view_close(&j.view);
     return code;
 }
+
+static const struct command_option merge_option_table[] = {
+    {"--no-wait", .flag = &options.no_wait, .help = "Exit as soon as the request is stored."},
+    {0},
+};
+
+const struct command merge_command = {
+    .name = "merge",
+    .summary = "Merge two adjacent groups into one.",
+    .usage = "merge LEFT RIGHT [--no-wait] [options]",
+    .description = "Merge two groups of a table. The key range of RIGHT must begin where that of "
+                   "LEFT ends; if it does not, the error names the group that does.\n"
+                   "\n"
+                   "The request is stored in the system tables, and autoadmin carries it out. "
+                   "First the replicas of RIGHT move to the nodes of LEFT, while both groups keep "
+                   "serving. Then requests to RIGHT wait until the merged group is serving, which "
+                   "takes longer for larger groups. This command prints each step until then, and "
+                   "`tercet operations` shows the remaining steps.\n"
+                   "\n"
+                   "Example: tercet merge 130 131",
+    .exit_status = "  0\tThe groups were merged, or with --no-wait the request was stored.\n"
+                   "  1\tThe merge was rejected, or did not finish within 60 seconds.",
+    .options = merge_option_table,
+    .args_min = 2,
+    .args_max = 2,
+    .access = COMMAND_READS_CLUSTER,
+    .run = run_merge,
+};

@@ -1,10 +1,12 @@
-/* `tercet move` and `tercet transfer`: one replica elsewhere, one leadership elsewhere. */
-#include "cli/commands.h"
+/* `tercet move` moves a replica to another node, and `tercet transfer` moves a group's
+ * leadership. */
+#include "admin/clock.h"
 #include "admin/groups.h"
-#include "cli/common/json.h"
-#include "cli/local/process.h"
-#include "proto/bytes.h"
 #include "admin/records.h"
+#include "cli/commands.h"
+#include "cli/common/json.h"
+#include "cli/common/view.h"
+#include "proto/bytes.h"
 #include "rpc/unary.h"
 
 #include <inttypes.h>
@@ -14,31 +16,9 @@ enum {
     TRANSFER_WAIT_MS = 5000,
 };
 
-static const char move_usage[] =
-    "usage: tercet move GROUP FROM TO [options]   put FROM's replica of the group on the node TO\n"
-    "       tercet move GROUP --cancel [options]  take the order back, if it has not begun\n"
-    "       tercet move [options]                 the orders that wait\n"
-    "\n"
-    "The order is a record that autoadmin carries out: the new replica joins as a log replica, "
-    "takes a\n"
-    "copy of the data, and FROM's goes. `tercet heal --watch` shows how far it is.\n"
-    "Example: tercet move 104 storage-b storage-b2\n";
+static struct { bool cancel; } options;
 
-static const char transfer_usage[] =
-    "usage: tercet transfer GROUP [NODE] [options]   hand the group's leadership over\n"
-    "\n"
-    "To the replica on NODE, or to the one that is furthest; clients notice at most some ms. "
-    "autoadmin\n"
-    "spreads leaders evenly again when nothing else is to be done.\n"
-    "Example: tercet transfer 104 storage-c\n";
-
-struct view {
-    struct cluster cluster;
-    struct groups groups;
-    struct records records;
-};
-
-static const struct group *find_led(const struct view *v, uint64_t group_id) {
+static const struct group *find_group_with_leader(const struct view *v, uint64_t group_id) {
     const struct group *g = groups_find(&v->groups, group_id);
     if (g && g->leader)
         return g;
@@ -47,14 +27,15 @@ static const struct group *find_led(const struct view *v, uint64_t group_id) {
               : "tercet: no group %" PRIu64 "; `tercet partitions` lists them\n",
             group_id);
     if (g)
-        group_report_down(&v->cluster, &v->groups, group_id);
+        report_group_down(v->cluster, &v->groups, group_id);
     return NULL;
 }
 
 static const Tercet__Pb__Member *find_member(const struct group *g, const char *node) {
     const Tercet__Pb__Member *m = group_member_on(g, node);
     if (m == NULL) {
-        fprintf(stderr, "tercet: %s has no replica of group %" PRIu64 "; these have:", node,
+        fprintf(stderr,
+                "tercet: %s has no replica of group %" PRIu64 "; its replicas are on:", node,
                 g->group_id);
         for (size_t i = 0; i < g->members->n_members; i++)
             fprintf(stderr, " %s", g->members->members[i]->node);
@@ -63,160 +44,136 @@ static const Tercet__Pb__Member *find_member(const struct group *g, const char *
     return m;
 }
 
-/* Why the replica cannot stand there; NULL: it can. */
-static const char *refusal(const struct view *v, const struct group *g,
-                           const Tercet__Pb__Member *from, const char *to) {
-    size_t at = groups_node(&v->cluster, to);
+/* Return why the replica cannot move to that node, or NULL if it can. */
+static const char *why_not_eligible(const struct view *v, const struct group *g,
+                                    const Tercet__Pb__Member *from, const char *to) {
+    size_t at = groups_node(v->cluster, to);
     if (at == SIZE_MAX)
-        return "no storage node of that name answers; `tercet nodes` lists them";
+        return "no storage node of that name responds; `tercet nodes` lists them";
     if (group_member_on(g, to))
         return "it has a replica of this group already";
     if (records_draining(&v->records, to))
-        return "it is being drained; `tercet drain NODE --cancel` takes that back";
+        return "it is being drained; `tercet drain NODE --cancel` stops the drain";
     for (size_t i = 0; i < g->members->n_members; i++)
         if (g->members->members[i] != from &&
-            strcmp(g->members->members[i]->zone, v->cluster.reports[at]->zone) == 0)
-            return "another replica of this group stands in its zone, and no two may share one";
+            strcmp(g->members->members[i]->zone, v->cluster->reports[at]->zone) == 0)
+            return "its zone already has another replica of this group, and replicas must be in "
+                   "different zones";
     return NULL;
 }
 
-static int order(struct view *v, uint64_t group_id, const char *from, const char *to) {
-    const struct group *g = find_led(v, group_id);
+static int request_move(struct view *v, uint64_t group_id, const char *from, const char *to) {
+    const struct group *g = find_group_with_leader(v, group_id);
     const Tercet__Pb__Member *m = g ? find_member(g, from) : NULL;
     if (m == NULL)
         return 2;
-    const char *why = refusal(v, g, m, to);
+    const char *why = why_not_eligible(v, g, m, to);
     if (why) {
-        fprintf(stderr, "tercet move: not to %s: %s\n", to, why);
+        fprintf(stderr, "tercet move: cannot move the replica to %s: %s\n", to, why);
         return 2;
     }
-    tc_err err = records_order(&v->records, group_id, from, to);
+    tc_err err = records_request_move(&v->records, group_id, from, to);
     if (err != TC_OK) {
-        fprintf(stderr, "tercet move: the order could not be written: %s; try again\n",
+        fprintf(stderr, "tercet move: could not store the request: %s; try again\n",
                 tc_err_text(err));
         return 1;
     }
-    printf("ordered: group %" PRIu64
-           " (%s) from %s to %s; `tercet heal --watch` shows how far it is\n",
+    printf("requested: move group %" PRIu64
+           " (%s) from %s to %s; `tercet heal --watch` shows the progress\n",
            group_id, records_table_name(&v->records, g->table_id), from, to);
     return 0;
 }
 
-static int cancel(struct view *v, uint64_t group_id) {
-    tc_err err = records_order(&v->records, group_id, NULL, NULL);
+static int cancel_move(struct view *v, uint64_t group_id) {
+    tc_err err = records_request_move(&v->records, group_id, NULL, NULL);
     if (err == TC_OK)
-        printf("the order for group %" PRIu64 " is taken back\n", group_id);
+        printf("canceled the move of group %" PRIu64 "\n", group_id);
     else
         fprintf(stderr, "tercet move: group %" PRIu64 ": %s\n", group_id,
-                err == TC_ENOTFOUND ? "no order waits; it is done, or was never given"
+                err == TC_ENOTFOUND ? "no move is pending; it has finished or was never requested"
                                     : tc_err_text(err));
     return err == TC_OK ? 0 : 1;
 }
 
-static int list(const struct view *v) {
-    printf(v->cluster.json ? "[" : "%6s %-14s %-14s\n", "GROUP", "FROM", "TO");
-    bool first = true;
-    for (size_t i = 0; i < v->records.orders.count; i++) {
-        struct tc_slice data = v->records.orders.at[i].data;
+static int list_moves(const struct view *v, bool json) {
+    if (json)
+        emit_array(NULL);
+    else
+        printf("%6s %-14s %-14s\n", "GROUP", "FROM", "TO");
+    for (size_t i = 0; i < v->records.moves.count; i++) {
+        struct tc_slice data = v->records.moves.at[i].data;
         Tercet__Pb__MoveOrder *o = tercet__pb__move_order__unpack(NULL, data.len, data.data);
         if (o == NULL)
             continue;
-        if (v->cluster.json) {
-            printf("%s\n {\"gid\":%" PRIu64 ",\"from\":", first ? "" : ",", o->group_id);
-            json_text(o->from);
-            printf(",\"to\":");
-            json_text(o->to);
-            printf("}");
-        } else
+        if (json) {
+            emit_object(NULL);
+            emit_uint("gid", o->group_id);
+            emit_text("from", o->from);
+            emit_text("to", o->to);
+            emit_end();
+        } else {
             printf("%6" PRIu64 " %-14s %-14s\n", o->group_id, o->from, o->to);
-        first = false;
+        }
         tercet__pb__move_order__free_unpacked(o, NULL);
     }
-    printf(v->cluster.json ? "\n]\n" : "");
+    if (json)
+        emit_end();
     return 0;
 }
 
-/* False: the problem was told. */
-static bool view_cluster(struct view *v) {
-    cluster_ask(&v->cluster);
-    groups_of(&v->cluster, &v->groups);
-    tc_err err = records_open(&v->records, &v->cluster, &v->groups);
-    if (err != TC_OK) {
-        fprintf(stderr, "tercet: the system tables do not answer: %s\n", tc_err_text(err));
-        group_report_down(&v->cluster, &v->groups, SYSTEM_GID);
-    }
-    return err == TC_OK;
-}
-
-static void close_view(struct view *v) {
-    records_close(&v->records);
-    groups_free(&v->groups);
-    cluster_close(&v->cluster);
-}
-
-int ctl_move(int argc, char **argv) {
-    struct view v = {0};
-    if (ctl_help_asked(argc, argv)) {
-        printf("%s%s", move_usage, cluster_help);
-        return 0;
-    }
-    bool taken_back = ctl_flag(&argc, argv, "--cancel");
-    if (!cluster_open_to_change(&v.cluster, &argc, argv))
-        return 1;
-    uint64_t group_id = argc > 0 ? ctl_group_id(argv[0]) : 0;
-    int code = 1;
-    if (argc > 0 && (group_id == 0 || argc != (taken_back ? 1 : 3))) {
-        fprintf(stderr, "%s%s", move_usage, cluster_help);
-        code = 2;
-    } else if (view_cluster(&v)) {
-        code = argc == 0    ? list(&v)
-               : taken_back ? cancel(&v, group_id)
-                            : order(&v, group_id, argv[1], argv[2]);
-    }
-    close_view(&v);
+static int run_move(const struct command_call *call) {
+    uint64_t group_id = call->arg_count > 0 ? command_parse_id(call->args[0]) : 0;
+    if (call->arg_count > 0 && (group_id == 0 || call->arg_count != (options.cancel ? 1 : 3)))
+        return command_usage_error(call, "give a group id, followed by FROM and TO or by --cancel");
+    struct view v;
+    int code = !view_open_or_report(&v, call->cluster) ? 1
+               : call->arg_count == 0                  ? list_moves(&v, call->json)
+               : options.cancel                        ? cancel_move(&v, group_id)
+                                : request_move(&v, group_id, call->args[1], call->args[2]);
+    view_close(&v);
     return code;
 }
 
 /* ---- transfer */
 
-static tc_err ask_leader(const struct view *v, const struct group *g, uint32_t replica_id) {
+static tc_err request_transfer(const struct view *v, const struct group *g, uint32_t replica_id) {
     Tercet__Pb__TransferRequest request = TERCET__PB__TRANSFER_REQUEST__INIT;
     request.group_id = g->group_id;
     request.replica_id = replica_id;
-    struct tc_buf payload = {0}, answer = {0};
+    struct tc_buf payload = {0}, response = {0};
     proto_append(&payload, &request.base);
-    tc_err err = rpc_unary_wait(v->cluster.rpc, v->cluster.storage[g->leader_node],
+    tc_err err = rpc_unary_wait(v->cluster->rpc, v->cluster->storage[g->leader_node],
                                 "/tercet.Storage/Transfer", tc_buf_slice(&payload),
-                                CLUSTER_DEADLINE_MS, &answer);
+                                CLUSTER_DEADLINE_MS, &response);
     tc_buf_deinit(&payload);
-    tc_buf_deinit(&answer);
+    tc_buf_deinit(&response);
     return err;
 }
 
-/* Until somebody else says that it leads. */
+/* Wait until another replica reports that it is the leader. */
 static int wait_for_leader(struct view *v, uint64_t group_id, uint32_t old_replica_id) {
-    uint64_t until_ms = process_now_ms() + TRANSFER_WAIT_MS;
-    while (process_now_ms() < until_ms) {
+    uint64_t until_ms = admin_now_ms() + TRANSFER_WAIT_MS;
+    while (admin_now_ms() < until_ms) {
         groups_free(&v->groups);
-        cluster_ask(&v->cluster);
-        groups_of(&v->cluster, &v->groups);
+        cluster_request_reports(v->cluster);
+        groups_of(v->cluster, &v->groups);
         const struct group *g = groups_find(&v->groups, group_id);
         if (g && g->leader && g->leader->replica_id != old_replica_id) {
-            printf("%s leads group %" PRIu64 "\n", v->cluster.reports[g->leader_node]->node,
+            printf("%s leads group %" PRIu64 "\n", v->cluster->reports[g->leader_node]->node,
                    group_id);
             return 0;
         }
-        process_sleep_ms(20);
+        admin_sleep_ms(20);
     }
     fprintf(stderr,
-            "tercet transfer: nobody else leads group %" PRIu64 " after %d s: the others may lag; "
-            "`tercet partitions` shows them\n",
+            "tercet transfer: group %" PRIu64 " has no new leader after %d s. The other replicas "
+            "may be lagging; check `tercet partitions`\n",
             group_id, TRANSFER_WAIT_MS / 1000);
     return 1;
 }
 
-static int transfer(struct view *v, uint64_t group_id, const char *node) {
-    const struct group *g = find_led(v, group_id);
+static int transfer_leadership(struct view *v, uint64_t group_id, const char *node) {
+    const struct group *g = find_group_with_leader(v, group_id);
     const Tercet__Pb__Member *to = g && node ? find_member(g, node) : NULL;
     if (g == NULL || (node && to == NULL))
         return 2;
@@ -231,32 +188,67 @@ static int transfer(struct view *v, uint64_t group_id, const char *node) {
                 node, group_id);
         return 2;
     }
-    tc_err err = ask_leader(v, g, to ? to->replica_id : 0);
+    tc_err err = request_transfer(v, g, to ? to->replica_id : 0);
     if (err != TC_OK) {
-        fprintf(stderr, "tercet transfer: its leader says: %s\n", tc_err_text(err));
+        fprintf(stderr, "tercet transfer: the request to the leader failed: %s\n",
+                tc_err_text(err));
         return 1;
     }
     return wait_for_leader(v, group_id, old_replica_id);
 }
 
-int ctl_transfer(int argc, char **argv) {
-    struct view v = {0};
-    if (ctl_help_asked(argc, argv)) {
-        printf("%s%s", transfer_usage, cluster_help);
-        return 0;
-    }
-    if (!cluster_open_to_change(&v.cluster, &argc, argv))
-        return 1;
-    uint64_t group_id = argc > 0 ? ctl_group_id(argv[0]) : 0;
-    int code = 2;
-    if (group_id == 0 || argc > 2)
-        fprintf(stderr, "%s%s", transfer_usage, cluster_help);
-    else {
-        cluster_ask(&v.cluster);
-        groups_of(&v.cluster, &v.groups);
-        code = transfer(&v, group_id, argc == 2 ? argv[1] : NULL);
-    }
+static int run_transfer(const struct command_call *call) {
+    uint64_t group_id = command_parse_id(call->args[0]);
+    if (group_id == 0)
+        return command_usage_error(call, "'%s' is not a group id", call->args[0]);
+    struct view v = {.cluster = call->cluster};
+    cluster_request_reports(v.cluster);
+    groups_of(v.cluster, &v.groups);
+    int code = transfer_leadership(&v, group_id, call->arg_count == 2 ? call->args[1] : NULL);
     groups_free(&v.groups);
-    cluster_close(&v.cluster);
     return code;
 }
+
+static const struct command_option move_option_table[] = {
+    {"--cancel", .flag = &options.cancel, .help = "Cancel the group's move, if it has not begun."},
+    {0},
+};
+
+const struct command move_command = {
+    .name = "move",
+    .summary = "Move a group's replica from one storage node to another.",
+    .usage = "move GROUP FROM TO [options]\n"
+             "move GROUP --cancel [options]\n"
+             "move [options]",
+    .description = "Request that the group's replica on node FROM be moved to node TO. The request "
+                   "is stored in the system tables, and autoadmin carries it out: the new replica "
+                   "joins as a log replica and copies the data, and the old replica is removed. "
+                   "`tercet heal --watch` shows the progress.\n"
+                   "\n"
+                   "Without arguments, list the pending moves.\n"
+                   "\n"
+                   "Example: tercet move 104 storage-b storage-b2",
+    .exit_status = "  0\tSuccess.\n"
+                   "  1\tThe request could not be stored, or there is no move to cancel.",
+    .options = move_option_table,
+    .args_max = 3,
+    .access = COMMAND_CHANGES_CLUSTER,
+    .run = run_move,
+};
+
+const struct command transfer_command = {
+    .name = "transfer",
+    .summary = "Transfer a group's leadership to another of its replicas.",
+    .usage = "transfer GROUP [NODE] [options]",
+    .description = "Transfer the group's leadership to the replica on NODE, or to the most "
+                   "up-to-date replica. Requests are delayed by a few milliseconds at most. "
+                   "Autoadmin rebalances the leaders again when it has no other work.\n"
+                   "\n"
+                   "Example: tercet transfer 104 storage-c",
+    .exit_status = "  0\tThe leadership was transferred, or NODE was already the leader.\n"
+                   "  1\tThe transfer failed.",
+    .args_min = 1,
+    .args_max = 2,
+    .access = COMMAND_CHANGES_CLUSTER,
+    .run = run_transfer,
+};

@@ -1,14 +1,15 @@
-/* `tercet orders`, and how `tercet split` and `tercet merge` give one and watch it. */
+/* `tercet operations`, and the submission of requests for `tercet split` and `tercet merge`. */
 #include "operations.h"
 
-#include "catalog/order.h"
-#include "core/reshape/reshape.h"
-#include "cli/commands.h"
-#include "env/posix/posix.h"
+#include "admin/clock.h"
 #include "admin/groups.h"
-#include "cli/common/json.h"
-#include "cli/local/process.h"
 #include "admin/records.h"
+#include "catalog/order.h"
+#include "cli/commands.h"
+#include "cli/common/json.h"
+#include "cli/common/view.h"
+#include "core/reshape/reshape.h"
+#include "env/posix/posix.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,22 +17,11 @@
 
 enum {
     WAIT_MS = 60000,
-    AGAIN_MS = 50,
-    SLOW_MS = 60000, /* a step that takes longer wants a person's eye */
+    POLL_MS = 50,
+    SLOW_MS = 60000, /* a step that takes longer needs the operator's attention */
 };
 
-static const char usage[] =
-    "usage: tercet orders [--all] [options]   orders to split and merge groups that are under way\n"
-    "\n"
-    "Each is a record that autoadmin carries out; any autoadmin goes on where another one "
-    "stopped.\n"
-    "  asked      waits for its group's leader       making     the leader makes the new groups\n"
-    "  aligning   a merge: replicas move until both groups stand on the same nodes\n"
-    "  sealing    a merge: the right group stands still until the new one serves\n"
-    "  recording  the table's record is brought up to date\n"
-    "  retiring   done for clients; the old group's replicas go after 30 s\n"
-    "  refused    it can never be carried out; the text says why\n"
-    "With --all also those that ended within the last minutes.\n";
+static struct { bool all; } options;
 
 static const char *kind_of(const Tercet__Pb__ReshapeOrder *o) {
     return o->kind == TERCET__PB__RESHAPE_KIND__RESHAPE_MERGE ? "merge" : "split";
@@ -50,18 +40,18 @@ static void append_group_ids(char *out, size_t len, const uint64_t *group_ids, s
     }
 }
 
-/* ---- giving one */
+/* ---- submitting a request */
 
-static int print_result(const Tercet__Pb__ReshapeOrder *order, tc_err err) {
+static int print_result(const Tercet__Pb__ReshapeOrder *request, tc_err err) {
     if (err == TC_OK)
         return 0;
-    fprintf(stderr, "tercet %s: group %" PRIu64 ": %s\n", kind_of(order), order->parents[0],
-            err == TC_EBUSY ? "an order that concerns it is under way; `tercet orders` shows it"
+    fprintf(stderr, "tercet %s: group %" PRIu64 ": %s\n", kind_of(request), request->parents[0],
+            err == TC_EBUSY ? "another operation on it is in progress; `tercet operations` shows it"
                             : tc_err_text(err));
     return 1;
 }
 
-/* True: its clients need not wait any more, or never shall. */
+/* Print the outcome and return true if the new groups are serving or the request was rejected. */
 static bool is_settled(const Tercet__Pb__ReshapeOrder *o, int *ret_code) {
     char parents[64], children[64];
     enum reshape_step step = (enum reshape_step)o->step;
@@ -74,140 +64,150 @@ static bool is_settled(const Tercet__Pb__ReshapeOrder *o, int *ret_code) {
     }
     if (reshape_is_urgent(step))
         return false;
-    printf("%s of %s: %s serve and are on record\n", kind_of(o), parents, children);
+    printf("%s of %s: %s now serving and in the catalog\n", kind_of(o), parents, children);
     *ret_code = 0;
     return true;
 }
 
-static void report_step(const Tercet__Pb__ReshapeOrder *o, int *said) {
-    if (*said == (int)o->step)
+static void report_step(const Tercet__Pb__ReshapeOrder *o, int *last_step) {
+    if (*last_step == (int)o->step)
         return;
-    *said = (int)o->step;
+    *last_step = (int)o->step;
     printf("%s of %" PRIu64 ": %s\n", kind_of(o), o->parents[0], step_of(o));
     fflush(stdout);
 }
 
-static int watch(struct catalog *c, const Tercet__Pb__ReshapeOrder *order) {
-    uint64_t until_ms = process_now_ms() + WAIT_MS;
-    int said = -1, code = 1;
-    while (process_now_ms() < until_ms) {
+static int wait_for_operation(struct catalog *c, const Tercet__Pb__ReshapeOrder *request) {
+    uint64_t until_ms = admin_now_ms() + WAIT_MS;
+    int last_step = -1, code = 1;
+    while (admin_now_ms() < until_ms) {
         Tercet__Pb__ReshapeOrder *o = NULL;
-        tc_err err = catalog_order_read(c, order->parents[0], &o);
+        tc_err err = catalog_order_read(c, request->parents[0], &o);
         bool settled = err == TC_OK && o && is_settled(o, &code);
         if (o && !settled)
-            report_step(o, &said);
+            report_step(o, &last_step);
         if (o)
             tercet__pb__reshape_order__free_unpacked(o, NULL);
         if (settled)
             return code;
-        process_sleep_ms(AGAIN_MS);
+        admin_sleep_ms(POLL_MS);
     }
     fprintf(stderr,
-            "tercet %s: group %" PRIu64 " is not done after %d s; the order stays, `tercet orders` "
-            "shows what it waits for\n",
-            kind_of(order), order->parents[0], WAIT_MS / 1000);
+            "tercet %s: group %" PRIu64 " has not finished after %d s. The request remains active; "
+            "`tercet operations` shows what it is waiting for\n",
+            kind_of(request), request->parents[0], WAIT_MS / 1000);
     return 1;
 }
 
-int orders_give(struct catalog *c, const Tercet__Pb__ReshapeOrder *order, bool wait) {
-    int code = print_result(order, catalog_order_reshape(c, order));
+int operations_submit(struct catalog *c, const Tercet__Pb__ReshapeOrder *request, bool wait) {
+    int code = print_result(request, catalog_order_reshape(c, request));
     if (code == 0 && wait)
-        return watch(c, order);
+        return wait_for_operation(c, request);
     if (code == 0)
-        printf("ordered: %s of %" PRIu64 "; `tercet orders` shows how far it is\n", kind_of(order),
-               order->parents[0]);
+        printf("requested: %s of %" PRIu64 "; `tercet operations` shows the progress\n",
+               kind_of(request), request->parents[0]);
     return code;
 }
 
-/* ---- showing them */
+/* ---- listing */
 
 static double seconds_since(uint64_t ms) {
     uint64_t now = posix_wall_ms();
     return now > ms ? (double)(now - ms) / 1000 : 0;
 }
 
-static const char *advice(const Tercet__Pb__ReshapeOrder *o) {
+static const char *waiting_reason(const Tercet__Pb__ReshapeOrder *o) {
     if (o->waits[0])
         return o->waits;
     bool slow = seconds_since(o->step_ms) * 1000 > SLOW_MS;
     return slow && !catalog_order_closed(o) ? "is an autoadmin running? see its log" : "";
 }
 
-static void show_json(const Tercet__Pb__ReshapeOrder *o, const char *table, bool first) {
-    char parents[64], children[64];
-    append_group_ids(parents, sizeof parents, o->parents, o->n_parents);
-    append_group_ids(children, sizeof children, o->children, o->n_children);
-    printf("%s\n {\"kind\":\"%s\",\"parents\":[%s],\"children\":[%s],\"step\":\"%s\",\"table\":",
-           first ? "" : ",", kind_of(o), parents, children, step_of(o));
-    json_text(table);
-    printf(",\"step_s\":%.1f,\"age_s\":%.1f,\"waits\":", seconds_since(o->step_ms),
-           seconds_since(o->asked_ms));
-    json_text(advice(o));
-    printf("}");
+static void print_operation_json(const Tercet__Pb__ReshapeOrder *o, const char *table) {
+    emit_object(NULL);
+    emit_text("kind", kind_of(o));
+    emit_uint_array("parents", o->parents, o->n_parents);
+    emit_uint_array("children", o->children, o->n_children);
+    emit_text("step", step_of(o));
+    emit_text("table", table);
+    emit_fixed("step_s", seconds_since(o->step_ms), 1);
+    emit_fixed("age_s", seconds_since(o->asked_ms), 1);
+    emit_text("waits", waiting_reason(o));
+    emit_end();
 }
 
-static void show(const Tercet__Pb__ReshapeOrder *o, const char *table) {
+static void print_operation(const Tercet__Pb__ReshapeOrder *o, const char *table) {
     char parents[64], children[64];
     append_group_ids(parents, sizeof parents, o->parents, o->n_parents);
     append_group_ids(children, sizeof children, o->children, o->n_children);
     printf("%-6s %-12s %-12s %-18s %-10s %7.0fs  %s\n", kind_of(o), parents, children, table,
-           step_of(o), seconds_since(o->step_ms), advice(o));
+           step_of(o), seconds_since(o->step_ms), waiting_reason(o));
 }
 
-static tc_err list(struct records *r, bool all, bool json) {
-    struct catalog_records orders = {0};
-    TC_TRY(catalog_read(&r->catalog, SYSTEM_KIND_RESHAPE, &r->arena, &orders));
+static tc_err list_operations(struct records *r, bool all, bool json) {
+    struct catalog_records requests = {0};
+    TC_TRY(catalog_read(&r->catalog, SYSTEM_KIND_RESHAPE, &r->arena, &requests));
     if (json)
-        printf("[");
+        emit_array(NULL);
     else
         printf("%-6s %-12s %-12s %-18s %-10s %8s  %s\n", "KIND", "GROUP", "INTO", "TABLE", "STEP",
                "SINCE", "WAITS FOR");
-    bool first = true;
-    for (size_t i = 0; i < orders.count; i++) {
-        struct tc_slice data = orders.at[i].data;
+
+    for (size_t i = 0; i < requests.count; i++) {
+        struct tc_slice data = requests.at[i].data;
         Tercet__Pb__ReshapeOrder *o = tercet__pb__reshape_order__unpack(NULL, data.len, data.data);
         if (o && (all || !catalog_order_closed(o))) {
             const char *table = records_table_name(r, o->table_id);
             if (json)
-                show_json(o, table, first);
+                print_operation_json(o, table);
             else
-                show(o, table);
-            first = false;
+                print_operation(o, table);
         }
         if (o)
             tercet__pb__reshape_order__free_unpacked(o, NULL);
     }
     if (json)
-        printf("\n]\n");
+        emit_end();
     return TC_OK;
 }
 
-int ctl_orders(int argc, char **argv) {
-    struct cluster cluster;
-    struct groups groups = {0};
-    struct records records = {0};
-    if (ctl_help_asked(argc, argv)) {
-        printf("%s%s", usage, cluster_help);
-        return 0;
-    }
-    bool all = ctl_flag(&argc, argv, "--all");
-    if (!cluster_open(&cluster, &argc, argv))
-        return 1;
-    if (argc != 0) {
-        fprintf(stderr, "%s%s", usage, cluster_help);
-        cluster_close(&cluster);
-        return 2;
-    }
-    cluster_ask(&cluster);
-    groups_of(&cluster, &groups);
-    tc_err err = records_open(&records, &cluster, &groups);
+static int run_operations(const struct command_call *call) {
+    struct view v;
+    tc_err err = view_open(&v, call->cluster);
     if (err == TC_OK)
-        err = list(&records, all, cluster.json);
+        err = list_operations(&v.records, options.all, call->json);
     if (err != TC_OK)
-        fprintf(stderr, "tercet orders: the system's group does not answer: %s\n",
-                tc_err_text(err));
-    records_close(&records);
-    groups_free(&groups);
-    cluster_close(&cluster);
+        fprintf(stderr, "tercet operations: cannot read the system tables: %s\n", tc_err_text(err));
+    view_close(&v);
     return err == TC_OK ? 0 : 1;
 }
+
+static const struct command_option operations_option_table[] = {
+    {"--all", .flag = &options.all,
+     .help = "Include operations that ended within the last few minutes."},
+    {0},
+};
+
+const struct command operations_command = {
+    .name = "operations",
+    .summary = "List the splits and merges that are in progress.",
+    .usage = "operations [--all] [options]",
+    .description =
+        "List the splits and merges that are in progress. Each is a request in the system tables "
+        "that autoadmin carries out. If that autoadmin stops, another one resumes the work.\n"
+        "\n"
+        "STEP is one of:\n"
+        "  asked\tThe request is waiting for the group's leader.\n"
+        "  making\tThe leader is creating the new groups.\n"
+        "  aligning\tFor a merge, replicas are moving until both groups are on the same nodes.\n"
+        "  sealing\tFor a merge, the right group is paused until the new group is serving.\n"
+        "  recording\tThe table's catalog record is being updated.\n"
+        "  retiring\tThe new groups are serving. The old replicas are deleted after 30 seconds.\n"
+        "  refused\tThe request can never be carried out. The last column gives the reason.",
+    .exit_status = "  0\tSuccess.\n"
+                   "  1\tThe system tables could not be read.",
+    .options = operations_option_table,
+    .access = COMMAND_READS_CLUSTER,
+    .alias = "orders",
+    .run = run_operations,
+};

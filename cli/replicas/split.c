@@ -1,10 +1,11 @@
-/* `tercet split`: one group becomes two, at a key or in the middle of its hash range. */
+/* `tercet split`: split a group at a given key, or in the middle of its hash range. */
+#include "admin/groups.h"
+#include "admin/records.h"
 #include "base/reader.h"
 #include "catalog/order.h"
 #include "cli/commands.h"
-#include "admin/groups.h"
+#include "cli/common/view.h"
 #include "operations.h"
-#include "admin/records.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,32 +15,16 @@ enum {
     HASH_BYTES = 8,
 };
 
-static const char usage[] =
-    "usage: tercet split GROUP [--key HEX] [--no-wait] [options]   split the group into two before "
-    "a\n"
-    "                                                              storage key\n"
-    "\n"
-    "Without --key the group is split in the middle of its hash range, which halves a table whose\n"
-    "partition keys are many. A storage key begins with 8 bytes of hash; HEX may be these alone.\n"
-    "Both halves stay on the same nodes; no item crosses the network. Requests wait some ms.\n"
-    "The order is a record that autoadmin carries out. This command shows how far it is until "
-    "both\n"
-    "halves serve and are on record; `tercet orders` shows the rest, and whatever is under way.\n"
-    "Example: tercet split 104\n";
+static struct {
+    const char *key;
+    bool no_wait;
+} options;
 
 struct job {
-    struct cluster cluster;
-    struct groups groups;
-    struct records records;
+    struct view view;
     uint64_t group_id;
     struct tc_buf key;
 };
-
-static bool view_cluster(struct job *j) {
-    cluster_ask(&j->cluster);
-    groups_of(&j->cluster, &j->groups);
-    return records_open(&j->records, &j->cluster, &j->groups) == TC_OK;
-}
 
 static bool parse_hex(const char *text, struct tc_buf *out) {
     size_t len = strlen(text);
@@ -60,7 +45,7 @@ static uint64_t hash_of(ProtobufCBinaryData key, uint64_t none) {
     return key.len ? hash : none;
 }
 
-static bool middle(const Tercet__Pb__Partition *p, struct tc_buf *out) {
+static bool find_middle_key(const Tercet__Pb__Partition *p, struct tc_buf *out) {
     uint64_t from = hash_of(p->start, 0), to = hash_of(p->end, UINT64_MAX);
     uint64_t at = from + (to - from) / 2;
     for (int shift = 56; shift >= 0; shift -= 8)
@@ -68,59 +53,71 @@ static bool middle(const Tercet__Pb__Partition *p, struct tc_buf *out) {
     return at > from && at < to;
 }
 
-static int run_split(struct job *j, const char *hex, bool wait) {
-    const struct group *g = view_cluster(j) ? groups_find(&j->groups, j->group_id) : NULL;
+static int request_split(struct job *j, struct cluster *c, const char *hex) {
+    const struct group *g =
+        view_open(&j->view, c) == TC_OK ? groups_find(&j->view.groups, j->group_id) : NULL;
     if (g == NULL || g->leader == NULL) {
         fprintf(stderr,
                 "tercet split: group %" PRIu64
-                " has no leader now; `tercet partitions` lists them\n",
+                " has no leader or does not exist; `tercet partitions` lists the groups\n",
                 j->group_id);
         return 1;
     }
     if (j->group_id == SYSTEM_GID) {
-        fprintf(stderr, "tercet split: the system's group cannot be split\n");
+        fprintf(stderr, "tercet split: the system group cannot be split\n");
         return 2;
     }
-    if (hex ? !parse_hex(hex, &j->key) : !middle(g->leader->partition, &j->key)) {
+    if (hex ? !parse_hex(hex, &j->key) : !find_middle_key(g->leader->partition, &j->key)) {
         fprintf(stderr, "tercet split: %s\n",
-                hex ? "--key wants an even number of hexadecimal digits"
+                hex ? "--key takes an even number of hexadecimal digits"
                     : "the group's hash range cannot be halved; give --key");
         return 2;
     }
-    Tercet__Pb__ReshapeOrder order = TERCET__PB__RESHAPE_ORDER__INIT;
-    order.kind = TERCET__PB__RESHAPE_KIND__RESHAPE_SPLIT;
-    order.parents = &j->group_id;
-    order.n_parents = 1;
-    order.key = (ProtobufCBinaryData){.len = j->key.len, .data = j->key.data};
-    order.table_id = g->table_id;
-    return orders_give(&j->records.catalog, &order, wait);
+    Tercet__Pb__ReshapeOrder request = TERCET__PB__RESHAPE_ORDER__INIT;
+    request.kind = TERCET__PB__RESHAPE_KIND__RESHAPE_SPLIT;
+    request.parents = &j->group_id;
+    request.n_parents = 1;
+    request.key = (ProtobufCBinaryData){.len = j->key.len, .data = j->key.data};
+    request.table_id = g->table_id;
+    return operations_submit(&j->view.records.catalog, &request, !options.no_wait);
 }
 
-int ctl_split(int argc, char **argv) {
-    struct job j = {0};
-    if (ctl_help_asked(argc, argv)) {
-        printf("%s%s", usage, cluster_help);
-        return 0;
-    }
-    const char *hex = NULL;
-    bool wait = !ctl_flag(&argc, argv, "--no-wait");
-    for (int i = 0; i + 1 < argc; i++)
-        if (strcmp(argv[i], "--key") == 0) {
-            hex = argv[i + 1];
-            memmove(&argv[i], &argv[i + 2], (size_t)(argc - i - 2) * sizeof *argv);
-            argc -= 2;
-        }
-    if (!cluster_open(&j.cluster, &argc, argv))
-        return 1;
-    j.group_id = argc == 1 ? ctl_group_id(argv[0]) : 0;
-    int code = 2;
+static int run_split(const struct command_call *call) {
+    struct job j = {.group_id = command_parse_id(call->args[0])};
     if (j.group_id == 0)
-        fprintf(stderr, "%s%s", usage, cluster_help);
-    else
-        code = run_split(&j, hex, wait);
+        return command_usage_error(call, "'%s' is not a group id", call->args[0]);
+    int code = request_split(&j, call->cluster, options.key);
     tc_buf_deinit(&j.key);
-    records_close(&j.records);
-    groups_free(&j.groups);
-    cluster_close(&j.cluster);
+    view_close(&j.view);
     return code;
 }
+
+static const struct command_option split_option_table[] = {
+    {"--key", .value = "HEX", .text = &options.key,
+     .help = "Split before this storage key. A storage key begins with an 8-byte hash, which may "
+             "be given alone. Default: the middle of the group's hash range, which halves a table "
+             "that has many partition keys."},
+    {"--no-wait", .flag = &options.no_wait, .help = "Exit as soon as the request is stored."},
+    {0},
+};
+
+const struct command split_command = {
+    .name = "split",
+    .summary = "Split a group into two.",
+    .usage = "split GROUP [--key HEX] [--no-wait] [options]",
+    .description = "Split a group into two. Both halves stay on the same nodes, so no item crosses "
+                   "the network, and requests are delayed by only a few milliseconds.\n"
+                   "\n"
+                   "The request is stored in the system tables, and autoadmin carries it out. This "
+                   "command prints each step until both new groups are serving and are in the "
+                   "catalog. `tercet operations` shows the remaining steps.\n"
+                   "\n"
+                   "Example: tercet split 104",
+    .exit_status = "  0\tThe group was split, or with --no-wait the request was stored.\n"
+                   "  1\tThe split was rejected, or did not finish within 60 seconds.",
+    .options = split_option_table,
+    .args_min = 1,
+    .args_max = 1,
+    .access = COMMAND_READS_CLUSTER,
+    .run = run_split,
+};

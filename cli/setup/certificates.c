@@ -59,8 +59,8 @@ static tc_err load_authority(const char *directory, const char *key_name, struct
 }
 
 /* Write `before`, followed by the certificate or the key, whichever is not NULL. */
-static tc_err save(const char *directory, const char *name, struct tc_slice before,
-                   const struct pair *p) {
+static tc_err save_pem(const char *directory, const char *name, struct tc_slice before,
+                       const struct pair *p) {
     BIO *pem = BIO_new(BIO_s_mem());
     char *data = NULL;
     bool encoded = pem && BIO_write(pem, before.data, (int)before.len) == (int)before.len &&
@@ -75,16 +75,16 @@ static tc_err save(const char *directory, const char *name, struct tc_slice befo
 
 static tc_err save_cert(const char *directory, const char *name, struct tc_slice before,
                         X509 *cert) {
-    return save(directory, name, before, &(struct pair){.cert = cert});
+    return save_pem(directory, name, before, &(struct pair){.cert = cert});
 }
 
 static tc_err save_key(const char *directory, const char *name, EVP_PKEY *key) {
-    return save(directory, name, TC_SLICE_EMPTY, &(struct pair){.key = key});
+    return save_pem(directory, name, TC_SLICE_EMPTY, &(struct pair){.key = key});
 }
 
 /* ---- signing */
 
-static bool extend(X509 *cert, X509 *issuer, int nid, const char *value) {
+static bool add_extension(X509 *cert, X509 *issuer, int nid, const char *value) {
     X509V3_CTX context;
     X509V3_set_ctx_nodb(&context);
     X509V3_set_ctx(&context, issuer, cert, NULL, NULL, 0);
@@ -106,17 +106,17 @@ static bool set_serial(X509 *cert) {
 
 static bool add_extensions(X509 *cert, X509 *issuer, const char *names) {
     if (issuer == cert)
-        return extend(cert, issuer, NID_basic_constraints, "critical,CA:TRUE") &&
-               extend(cert, issuer, NID_key_usage, "critical,keyCertSign,cRLSign");
-    return extend(cert, issuer, NID_basic_constraints, "CA:FALSE") &&
-           extend(cert, issuer, NID_ext_key_usage, "serverAuth,clientAuth") &&
-           extend(cert, issuer, NID_authority_key_identifier, "keyid") &&
-           extend(cert, issuer, NID_subject_alt_name, names);
+        return add_extension(cert, issuer, NID_basic_constraints, "critical,CA:TRUE") &&
+               add_extension(cert, issuer, NID_key_usage, "critical,keyCertSign,cRLSign");
+    return add_extension(cert, issuer, NID_basic_constraints, "CA:FALSE") &&
+           add_extension(cert, issuer, NID_ext_key_usage, "serverAuth,clientAuth") &&
+           add_extension(cert, issuer, NID_authority_key_identifier, "keyid") &&
+           add_extension(cert, issuer, NID_subject_alt_name, names);
 }
 
 /* Create a key and its certificate. An authority is its own issuer and has no names. */
-static tc_err generate(struct pair *p, const struct pair *issuer, const char *subject,
-                       const char *names) {
+static tc_err generate_pair(struct pair *p, const struct pair *issuer, const char *subject,
+                            const char *names) {
     int days = issuer == p ? AUTHORITY_DAYS : CERTIFICATES_NODE_DAYS;
     p->key = EVP_EC_gen("P-256");
     p->cert = X509_new();
@@ -128,7 +128,7 @@ static tc_err generate(struct pair *p, const struct pair *issuer, const char *su
                                            (const unsigned char *)subject, -1, -1, 0) &&
                 X509_set_issuer_name(p->cert, X509_get_subject_name(issuer->cert)) &&
                 X509_set_pubkey(p->cert, p->key) &&
-                extend(p->cert, issuer->cert, NID_subject_key_identifier, "hash") &&
+                add_extension(p->cert, issuer->cert, NID_subject_key_identifier, "hash") &&
                 add_extensions(p->cert, issuer->cert, names) &&
                 X509_sign(p->cert, issuer->key, EVP_sha256()) != 0;
     if (!done)
@@ -142,7 +142,7 @@ static tc_err generate_authority(const char *cluster, struct pair *ret) {
     uint32_t random = 0;
     (void)RAND_bytes((unsigned char *)&random, sizeof random); /* or generate fails as well */
     snprintf(subject, sizeof subject, "Tercet %.32s authority %08x", cluster, random);
-    return generate(ret, ret, subject, /* names= */ NULL);
+    return generate_pair(ret, ret, subject, /* names= */ NULL);
 }
 
 tc_err certificates_create_authority(const char *directory, const char *cluster) {
@@ -182,7 +182,7 @@ tc_err certificates_issue(const char *directory, const char *to, const char *hos
     snprintf(subject, sizeof subject, "%.64s", host);
     tc_err err = load_authority(directory, "ca.key", &authority);
     if (err == TC_OK)
-        err = generate(&p, &authority, subject, names);
+        err = generate_pair(&p, &authority, subject, names);
     if (err == TC_OK)
         err = save_key(to, h->key, p.key);
     if (err == TC_OK)

@@ -6,28 +6,13 @@
 
 #include <stdio.h>
 
-static const char usage[] =
-    "usage: tercet certificates renew DIRECTORY [HOST]\n"
-    "       tercet certificates add-ca | switch-ca | remove-old-ca DIRECTORY\n"
-    "\n"
-    "Changes the files that `tercet init` wrote, and prints the commands that install them. The\n"
-    "cluster keeps serving. Each step can be repeated.\n"
-    "\n"
-    "  renew           new keys and certificates for one year, for one machine or for all\n"
-    "\n"
-    "To replace the certificate authority, finish these three steps one after the other:\n"
-    "\n"
-    "  add-ca          create a new authority, and trust it beside the old one\n"
-    "  switch-ca       give every machine a certificate of the new authority\n"
-    "  remove-old-ca   stop trusting the old authority\n";
-
 /* The machines from first to end. */
 struct selection {
     struct plan plan;
     size_t first, end;
 };
 
-static tc_err renew(const struct selection *s) {
+static tc_err renew_certificates(const struct selection *s) {
     char machine[PLAN_PATH_BYTES];
     for (size_t i = s->first; i < s->end; i++) {
         plan_machine_directory(&s->plan, i, machine);
@@ -66,7 +51,7 @@ static tc_err switch_ca(const struct selection *s) {
         return wrong_order("add-ca");
     if (state == CERTIFICATES_ADDED)
         TC_TRY(certificates_switch_authority(s->plan.directory));
-    return renew(s);
+    return renew_certificates(s);
 }
 
 static tc_err remove_old_ca(const struct selection *s) {
@@ -88,7 +73,7 @@ static const struct step {
     tc_err (*run)(const struct selection *s);
     const char *afterwards;
 } steps[] = {
-    {"renew", renew, ""},
+    {"renew", renew_certificates, ""},
     {"add-ca", add_ca,
      "\nGive the new ca.crt to every client as well, and then continue with `switch-ca`.\n"},
     {"switch-ca", switch_ca,
@@ -116,27 +101,49 @@ static const struct step *find_step(const char *name) {
     return NULL;
 }
 
-int ctl_certificates(int argc, char **argv) {
+static int run_certificates(const struct command_call *call) {
     static struct selection s;
-    if (ctl_help_asked(argc, argv)) {
-        fputs(usage, stdout);
-        return 0;
-    }
-    const struct step *step = argc >= 2 ? find_step(argv[0]) : NULL;
-    if (step == NULL || argc > (step->run == renew ? 3 : 2)) {
-        fputs(usage, stderr);
+    const char *directory = call->args[1], *host = call->arg_count == 3 ? call->args[2] : NULL;
+    const struct step *step = find_step(call->args[0]);
+    if (step == NULL)
+        return command_usage_error(call, "unknown subcommand '%s'", call->args[0]);
+    if (host && step->run != renew_certificates)
+        return command_usage_error(call, "only renew takes a HOST");
+    if (!plan_load_existing(directory, &s.plan))
         return 2;
-    }
-    if (!plan_load_existing(argv[1], &s.plan))
-        return 2;
-    s.first = argc == 3 ? plan_find(&s.plan, argv[2]) : 0;
+    s.first = host ? plan_find(&s.plan, host) : 0;
     if (s.first == SIZE_MAX) {
-        fprintf(stderr, "tercet certificates: %s has no machine %s\n", argv[1], argv[2]);
+        fprintf(stderr, "tercet certificates: %s has no machine %s\n", directory, host);
         return 2;
     }
-    s.end = argc == 3 ? s.first + 1 : s.plan.count;
+    s.end = host ? s.first + 1 : s.plan.count;
     if (step->run(&s) != TC_OK)
         return 1;
     print_commands(&s, step);
     return 0;
 }
+
+const struct command certificates_command = {
+    .name = "certificates",
+    .summary = "Renew the machines' certificates, or rotate their certificate authority.",
+    .usage = "certificates renew DIRECTORY [HOST]\n"
+             "certificates add-ca|switch-ca|remove-old-ca DIRECTORY",
+    .description =
+        "Update the files that `tercet init` wrote to DIRECTORY, and print the commands that "
+        "install them. The cluster keeps serving, and each step is safe to repeat.\n"
+        "\n"
+        "  renew\tIssue new keys and certificates, valid for one year, for HOST or for all "
+        "machines.\n"
+        "\n"
+        "To replace the certificate authority, complete these three steps in order:\n"
+        "\n"
+        "  add-ca\tCreate a new authority, and trust it alongside the old one.\n"
+        "  switch-ca\tGive every machine a certificate from the new authority.\n"
+        "  remove-old-ca\tStop trusting the old authority.",
+    .exit_status = "  0\tSuccess.\n"
+                   "  1\tA file could not be written, or an earlier step has not been completed.",
+    .args_min = 2,
+    .args_max = 3,
+    .allows_dash_args = true,
+    .run = run_certificates,
+};

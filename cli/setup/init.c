@@ -1,9 +1,9 @@
 /* `tercet init`: create or change the plan of a cluster, and write the files of its machines. */
+#include "admin/directory.h"
 #include "cli/commands.h"
-#include "objstore/credentials.h"
 #include "cli/common/files.h"
 #include "init_steps.h"
-#include "cli/local/local.h"
+#include "objstore/credentials.h"
 #include "transfer/bucket_list.h"
 
 #include <openssl/rand.h>
@@ -16,80 +16,17 @@ enum {
     URL_BYTES_MAX = 960, /* the daemons accept 1024, including the path of the credentials */
 };
 
-static const char usage[] =
-    "usage: tercet init DIRECTORY [ZONE=HOST]... [options]\n"
-    "\n"
-    "Writes a directory for each machine, with its certificate and its tercet.conf, and prints "
-    "the\n"
-    "commands that install and start it. DIRECTORY also holds the key of the certificate "
-    "authority\n"
-    "and the clients' access key, so keep it safe.\n"
-    "\n"
-    "A cluster needs three zones, for the three replicas of each item. HOST is the "
-    "address\n"
-    "or name at which clients and the other machines reach the machine.\n"
-    "\n"
-    "Run the command again to add or remove machines. It keeps your edits and its earlier "
-    "options.\n"
-    "\n"
-    "  --remove HOST            forget a machine that is lost or was drained (`tercet drain`)\n"
-    "  --cluster NAME           daemons of other clusters are rejected (default: tercet)\n"
-    "  --archive URL            s3://BUCKET/PREFIX?endpoint=URL, or dir:PATH on the first machine\n"
-    "                           (default: dir:/var/lib/tercet/archive)\n"
-    "  --s3-credentials FILE    in the format of ~/.aws/credentials, with the profile [default];\n"
-    "                           it is copied to the machines\n"
-    "  --buckets URL            where the buckets of exports and imports are: s3:?endpoint=URL or\n"
-    "                           dir:PATH (default: beside the archive)\n"
-    "  --allowed-buckets LIST   the buckets that exports and imports may use, separated by "
-    "commas,\n"
-    "                           or * for all (default: none on S3, all in a directory)\n"
-    "  --separate-roles         give routers and canaries restricted certificates and keys, as a "
-    "new\n"
-    "                           cluster does; release 3817545 cannot start with them\n"
-    "\n"
-    "Example: tercet init cluster a=10.0.0.1 b=10.0.0.2 c=10.0.0.3\n";
-
 struct arguments {
     const char *directory, *remove, *cluster, *archive, *s3_credentials, *buckets, *allowed_buckets;
-    const char *machines[PLAN_MACHINES_MAX];
+    char *const *machines;
     size_t machine_count;
     bool separate_roles;
 };
 
-static bool parse(int argc, char **argv, struct arguments *a) {
-    for (int i = 0; i < argc; i++) {
-        const char *removed = a->remove;
-        if (ctl_option(argc, argv, &i, "--remove", &a->remove)) {
-            if (removed == NULL)
-                continue;
-            fprintf(stderr, "tercet init: remove one machine at a time\n");
-            return false;
-        }
-        if (ctl_option(argc, argv, &i, "--cluster", &a->cluster) ||
-            ctl_option(argc, argv, &i, "--archive", &a->archive) ||
-            ctl_option(argc, argv, &i, "--s3-credentials", &a->s3_credentials) ||
-            ctl_option(argc, argv, &i, "--buckets", &a->buckets) ||
-            ctl_option(argc, argv, &i, "--allowed-buckets", &a->allowed_buckets))
-            continue;
-        if (strcmp(argv[i], "--separate-roles") == 0) {
-            a->separate_roles = true;
-            continue;
-        }
-        if (argv[i][0] == '-' || a->machine_count == PLAN_MACHINES_MAX) {
-            fprintf(stderr, "tercet init: unexpected argument '%s'\n\n%s", argv[i], usage);
-            return false;
-        }
-        if (a->directory == NULL)
-            a->directory = argv[i];
-        else
-            a->machines[a->machine_count++] = argv[i];
-    }
-    if (a->directory == NULL)
-        fputs(usage, stderr);
-    return a->directory != NULL;
-}
+static struct arguments options;
+static struct command_list removed_hosts;
 
-static bool require(bool holds, const char *message) {
+static bool check_or_report(bool holds, const char *message) {
     if (!holds)
         fprintf(stderr, "tercet init: %s\n", message);
     return holds;
@@ -107,15 +44,16 @@ static bool is_url(const char *url, const char *s3_start) {
 }
 
 static bool check_options(const struct arguments *a) {
-    return require(!a->cluster || plan_is_name(a->cluster, PLAN_NAME_BYTES - 1),
-                   "--cluster takes letters, digits and - . _") &&
-           require(!a->archive || is_url(a->archive, "s3://"),
-                   "--archive must be s3://BUCKET/PREFIX?endpoint=URL or dir:PATH") &&
-           require(!a->buckets || is_url(a->buckets, "s3:?"),
-                   "--buckets must be s3:?endpoint=URL or dir:PATH") &&
-           require(!a->allowed_buckets || (is_plain(a->allowed_buckets) &&
-                                           transfer_bucket_list_is_valid(a->allowed_buckets)),
-                   "--allowed-buckets takes * or S3 bucket names, separated by commas");
+    return check_or_report(!a->cluster || plan_is_name(a->cluster, PLAN_NAME_BYTES - 1),
+                           "--cluster takes letters, digits and - . _") &&
+           check_or_report(!a->archive || is_url(a->archive, "s3://"),
+                           "--archive must be s3://BUCKET/PREFIX?endpoint=URL or dir:PATH") &&
+           check_or_report(!a->buckets || is_url(a->buckets, "s3:?"),
+                           "--buckets must be s3:?endpoint=URL or dir:PATH") &&
+           check_or_report(!a->allowed_buckets ||
+                               (is_plain(a->allowed_buckets) &&
+                                transfer_bucket_list_is_valid(a->allowed_buckets)),
+                           "--allowed-buckets takes * or S3 bucket names, separated by commas");
 }
 
 /* The services' sandbox (ProtectHome, ProtectSystem) makes these read-only. */
@@ -179,10 +117,12 @@ static bool change_plan(const struct arguments *a, struct plan *p) {
     if (a->archive)
         snprintf(p->archive, sizeof p->archive, "%s", a->archive);
     set_buckets(a, is_new_cluster, p);
-    return require(!a->allowed_buckets || p->buckets[0], "--allowed-buckets needs --buckets") &&
-           require(plan_zone_count(p) >= PLAN_ZONES_MIN,
-                   "name machines in three zones at least, like a=10.0.0.1 b=10.0.0.2 c=10.0.0.3, "
-                   "because no two replicas of an item share a zone");
+    return check_or_report(!a->allowed_buckets || p->buckets[0],
+                           "--allowed-buckets needs --buckets") &&
+           check_or_report(
+               plan_zone_count(p) >= PLAN_ZONES_MIN,
+               "name machines in three zones at least, like a=10.0.0.1 b=10.0.0.2 c=10.0.0.3, "
+               "because no two replicas of an item share a zone");
 }
 
 /* Only the one profile is copied, because the file may also hold a person's other keys. */
@@ -201,7 +141,8 @@ static bool store_s3_credentials(const char *path, struct plan *p) {
                   key.secret);
     if (key.token[0])
         tc_buf_printf(&text, "aws_session_token = %s\n", key.token);
-    done = done && require(local_make_dirs(p->directory), "cannot create the directory") &&
+    done = done &&
+           check_or_report(directory_create_all(p->directory), "cannot create the directory") &&
            files_replace(p->directory, "s3-credentials", tc_buf_slice(&text), NULL) == TC_OK;
     tc_buf_deinit(&text);
     p->has_s3_credentials = true;
@@ -214,7 +155,7 @@ static bool make_key(char *key, const char *prefix, size_t count) {
     unsigned char bytes[SECRET_CHARS];
     if (key[0])
         return true;
-    if (!require(RAND_bytes(bytes, sizeof bytes) == 1, "OpenSSL has no random numbers"))
+    if (!check_or_report(RAND_bytes(bytes, sizeof bytes) == 1, "OpenSSL has no random numbers"))
         return false;
     char *end = stpcpy(key, prefix);
     for (size_t i = 0; i < count; i++)
@@ -240,21 +181,69 @@ static bool write_all(const struct plan *previous, const struct plan *p) {
     return done;
 }
 
-int ctl_init(int argc, char **argv) {
+static int run_init(const struct command_call *call) {
     static struct plan previous, p;
-    struct arguments a = {0};
-    if (ctl_help_asked(argc, argv)) {
-        fputs(usage, stdout);
-        return 0;
-    }
-    if (!parse(argc, argv, &a) || !check_options(&a) || !plan_load(a.directory, &previous))
-        return 2;
+    struct arguments *a = &options;
+    if (removed_hosts.count > 1)
+        return command_usage_error(call, "remove one machine at a time");
+    a->remove = removed_hosts.items[0];
+    a->directory = call->args[0];
+    a->machines = call->args + 1;
+    a->machine_count = call->arg_count - 1;
+    if (!check_options(a) || !plan_load(a->directory, &previous))
+        return COMMAND_EXIT_USAGE;
     p = previous;
-    if (!change_plan(&a, &p))
-        return 2;
+    if (!change_plan(a, &p))
+        return COMMAND_EXIT_USAGE;
     (void)umask(077); /* the directories hold secrets */
-    if (a.s3_credentials && !store_s3_credentials(a.s3_credentials, &p))
-        return 2;
-    return make_keys(&p, a.separate_roles || previous.count == 0) && write_all(&previous, &p) ? 0
-                                                                                              : 1;
+    if (a->s3_credentials && !store_s3_credentials(a->s3_credentials, &p))
+        return COMMAND_EXIT_USAGE;
+    return make_keys(&p, a->separate_roles || previous.count == 0) && write_all(&previous, &p) ? 0
+                                                                                               : 1;
 }
+
+static const struct command_option init_option_table[] = {
+    {"--remove", .value = "HOST", .list = &removed_hosts, .max = COMMAND_LIST_MAX,
+     .help = "Remove one machine that is lost or has been drained with `tercet drain`."},
+    {"--cluster", .value = "NAME", .text = &options.cluster,
+     .help = "Name of the cluster. Daemons of other clusters are rejected. Default: tercet."},
+    {"--archive", .value = "URL", .text = &options.archive,
+     .help = "Location of the archive: s3://BUCKET/PREFIX?endpoint=URL, or dir:PATH on the first "
+             "machine. Default: dir:/var/lib/tercet/archive."},
+    {"--s3-credentials", .value = "FILE", .text = &options.s3_credentials,
+     .help = "S3 credentials in the format of ~/.aws/credentials. The profile [default] is copied "
+             "to the machines."},
+    {"--buckets", .value = "URL", .text = &options.buckets,
+     .help = "Location of the buckets for exports and imports: s3:?endpoint=URL or dir:PATH. "
+             "Default: the archive's S3 endpoint, or a directory on the first machine."},
+    {"--allowed-buckets", .value = "LIST", .text = &options.allowed_buckets,
+     .help = "Comma-separated buckets that exports and imports may use, or * for all. Default: "
+             "none on S3, and all in a directory."},
+    {"--separate-roles", .flag = &options.separate_roles,
+     .help = "Give routers and canaries restricted certificates and keys, as a new cluster does. "
+             "Release 3817545 cannot start with them."},
+    {0},
+};
+
+const struct command init_command = {
+    .name = "init",
+    .summary = "Create the certificates and configuration for a multi-machine cluster.",
+    .usage = "init DIRECTORY [ZONE=HOST]... [options]",
+    .description = "Write a directory for each machine, with its certificates and its tercet.conf, "
+                   "and print the commands that install and start it. DIRECTORY also holds the key "
+                   "of the certificate authority and the clients' access key, so keep it safe.\n"
+                   "\n"
+                   "A cluster needs three zones, for the three replicas of each item. HOST is the "
+                   "address or name at which clients and the other machines reach the machine.\n"
+                   "\n"
+                   "Run the command again to add or remove machines. It keeps your edits and its "
+                   "earlier options.\n"
+                   "\n"
+                   "Example: tercet init cluster a=10.0.0.1 b=10.0.0.2 c=10.0.0.3",
+    .exit_status = "  0\tSuccess.\n"
+                   "  1\tA file could not be written.",
+    .options = init_option_table,
+    .args_min = 1,
+    .args_max = PLAN_MACHINES_MAX + 1,
+    .run = run_init,
+};

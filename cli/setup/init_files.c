@@ -1,9 +1,9 @@
 #include "init_files.h"
 
+#include "admin/directory.h"
 #include "certificates.h"
 #include "cli/common/files.h"
 #include "init_config.h"
-#include "cli/local/local.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,7 +21,7 @@ static void texts_deinit(struct texts *t) {
 }
 
 static tc_err make_directory(const char *path) {
-    if (local_make_dirs(path))
+    if (directory_create_all(path))
         return TC_OK;
     fprintf(stderr, "tercet init: cannot create the directory %s\n", path);
     return TC_EIO;

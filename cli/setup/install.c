@@ -2,11 +2,11 @@
  *
  * The files of the last call are kept in .installed. A file that differs from its copy there was
  * edited on the machine, and such edits are kept. */
-#include "cli/common/config_text.h"
+#include "admin/directory.h"
 #include "cli/commands.h"
+#include "cli/common/config_text.h"
 #include "cli/common/files.h"
 #include "install_changes.h"
-#include "cli/local/local.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -18,17 +18,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static const char usage[] =
-    "usage: tar -c -C DIRECTORY/HOST . | ssh root@HOST tercet install [options]\n"
-    "\n"
-    "Installs the files that `tercet init` wrote for this machine, so that the daemons can read\n"
-    "them and other users cannot. Settings that were edited on this machine are kept. No daemon "
-    "is\n"
-    "started or restarted.\n"
-    "\n"
-    "  --force          install even the files of another cluster or another machine\n"
-    "  --to DIRECTORY   default: /etc/tercet\n"
-    "  --user NAME      the user that the daemons run as (default: tercet)\n";
+static struct {
+    const char *to, *user;
+    bool force;
+} options;
 
 struct install {
     const char *to;
@@ -45,8 +38,8 @@ static bool is_equal(const struct tc_buf *a, const struct tc_buf *b) {
     return tc_slice_eq(tc_buf_slice(a), tc_buf_slice(b));
 }
 
-/* Routers accept access keys only from a file that nobody but its owner can read. */
-static tc_err put(const struct install *in, const char *name, const struct tc_buf *content) {
+/* Routers accept access keys only from a file that only its owner can read. */
+static tc_err write_file(const struct install *in, const char *name, const struct tc_buf *content) {
     struct files_owner owner = {geteuid(), in->group, 0640};
     if (strcmp(name, "credentials") == 0)
         owner = (struct files_owner){in->user, in->group, 0600};
@@ -61,7 +54,7 @@ static tc_err merge_config(struct install *in, const char *name, bool has_base) 
     config_text_merge(has_base ? files_text(&in->base) : NULL, files_text(&in->next),
                       files_text(&in->current), &in->merged, &in->conflicts);
     files_report_conflicts(in->to, name, &in->conflicts);
-    return put(in, name, &in->merged);
+    return write_file(in, name, &in->merged);
 }
 
 /* The list of daemons has no edits worth keeping. A renewal must take effect, but not on a machine
@@ -78,14 +71,14 @@ static bool has_same_authority(struct install *in) {
            strstr(files_text(&in->next), files_text(&in->current)) != NULL;
 }
 
-static tc_err put_beside(struct install *in, const char *name) {
+static tc_err write_as_new_file(struct install *in, const char *name) {
     char beside[300];
     snprintf(beside, sizeof beside, "%s.new", name);
     fprintf(stderr,
             "tercet: warning: %s/%s was edited here, so it is kept; merge %s into it by hand\n",
             in->to, name, beside);
-    TC_TRY(put(in, beside, &in->next));
-    return put(in, name, &in->current);
+    TC_TRY(write_file(in, beside, &in->next));
+    return write_file(in, name, &in->current);
 }
 
 /* An unchanged file is written as well, which repairs its owner and mode. */
@@ -93,19 +86,20 @@ static tc_err install_file(struct install *in, const char *name) {
     TC_TRY(files_read(in->incoming, name, &in->next));
     tc_err err = files_read(in->to, name, &in->current);
     if (err == TC_ENOTFOUND)
-        return put(in, name, &in->next);
+        return write_file(in, name, &in->next);
     TC_TRY(err);
     err = files_read(in->installed, name, &in->base);
     if (err != TC_OK && err != TC_ENOTFOUND)
         return err;
     bool has_base = err == TC_OK;
     if (is_equal(&in->current, &in->next) || (has_base && is_equal(&in->current, &in->base)))
-        return put(in, name, &in->next);
+        return write_file(in, name, &in->next);
     if (has_base && is_equal(&in->next, &in->base))
-        return put(in, name, &in->current);
+        return write_file(in, name, &in->current);
     if (strcmp(name, "tercet.conf") == 0)
         return merge_config(in, name, has_base);
-    return is_replaced_despite_edits(in, name) ? put(in, name, &in->next) : put_beside(in, name);
+    return is_replaced_despite_edits(in, name) ? write_file(in, name, &in->next)
+                                               : write_as_new_file(in, name);
 }
 
 static int is_visible(const struct dirent *entry) {
@@ -136,22 +130,22 @@ static tc_err install_and_report(struct install *in) {
     return err;
 }
 
-static bool fail(const char *what, const char *path) {
+static bool report_errno(const char *what, const char *path) {
     fprintf(stderr, "tercet install: cannot %s %s: %s\n", what, path, strerrordesc_np(errno));
     return false;
 }
 
-static bool unpack(const struct install *in) {
+static bool unpack_input(const struct install *in) {
     const char *const argv[] = {"tar",        "-x", "--no-same-owner", "--no-overwrite-dir", "-C",
                                 in->incoming, NULL};
     pid_t pid = 0;
     int status = 0;
-    local_remove_tree(in->incoming);
+    directory_remove_tree(in->incoming);
     if (mkdir(in->incoming, 0700) != 0)
-        return fail("create", in->incoming);
+        return report_errno("create", in->incoming);
     errno = posix_spawnp(&pid, "tar", NULL, NULL, (char *const *)(uintptr_t)argv, environ);
     if (errno != 0)
-        return fail("run", "tar");
+        return report_errno("run", "tar");
     if (waitpid(pid, &status, 0) == pid && status == 0 && files_exists(in->incoming, "tercet.conf"))
         return true;
     fprintf(stderr, "tercet install: the input is not a tar archive of a machine's directory, so "
@@ -159,35 +153,28 @@ static bool unpack(const struct install *in) {
     return false;
 }
 
-static bool install(struct install *in) {
+static bool install_archive(struct install *in) {
     snprintf(in->incoming, sizeof in->incoming, "%s/.incoming", in->to);
     snprintf(in->installed, sizeof in->installed, "%s/.installed", in->to);
-    if (!local_make_dirs(in->to) || chown(in->to, geteuid(), in->group) != 0 ||
+    if (!directory_create_all(in->to) || chown(in->to, geteuid(), in->group) != 0 ||
         chmod(in->to, 0750) != 0)
-        return fail("prepare", in->to);
-    if (!unpack(in) || (!in->force && !install_is_for_this_machine(in->installed, in->incoming)) ||
+        return report_errno("prepare", in->to);
+    if (!unpack_input(in) ||
+        (!in->force && !install_is_for_this_machine(in->installed, in->incoming)) ||
         install_and_report(in) != TC_OK)
         return false;
-    local_remove_tree(in->installed);
-    return rename(in->incoming, in->installed) == 0 || fail("rename", in->incoming);
+    directory_remove_tree(in->installed);
+    return rename(in->incoming, in->installed) == 0 || report_errno("rename", in->incoming);
 }
 
-int ctl_install(int argc, char **argv) {
-    struct install in = {.to = "/etc/tercet"};
-    const char *user = "tercet";
-    if (ctl_help_asked(argc, argv)) {
-        fputs(usage, stdout);
-        return 0;
-    }
-    in.force = ctl_flag(&argc, argv, "--force");
-    int i = 0;
-    while (i < argc && (ctl_option(argc, argv, &i, "--to", &in.to) ||
-                        ctl_option(argc, argv, &i, "--user", &user)))
-        i++;
-    if (i < argc || isatty(STDIN_FILENO) || strlen(in.to) >= LAYOUT_PATH_BYTES_MAX) {
-        fputs(usage, stderr);
-        return 2;
-    }
+static int run_install(const struct command_call *call) {
+    struct install in = {.to = options.to, .force = options.force};
+    const char *user = options.user;
+    if (isatty(STDIN_FILENO))
+        return command_usage_error(call,
+                                   "standard input must be a tar archive of a machine's directory");
+    if (strlen(in.to) >= DIRECTORY_PATH_BYTES_MAX)
+        return command_usage_error(call, "the path of --to is too long");
     const struct passwd *account = getpwnam(user);
     if (account == NULL) {
         fprintf(stderr, "tercet install: there is no user '%s'; install the package first\n", user);
@@ -195,10 +182,35 @@ int ctl_install(int argc, char **argv) {
     }
     in.user = account->pw_uid;
     in.group = account->pw_gid;
-    bool done = install(&in);
-    local_remove_tree(in.incoming);
+    bool done = install_archive(&in);
+    directory_remove_tree(in.incoming);
     struct tc_buf *buffers[] = {&in.base, &in.next, &in.current, &in.merged, &in.conflicts};
     for (size_t k = 0; k < sizeof buffers / sizeof buffers[0]; k++)
         tc_buf_deinit(buffers[k]);
     return done ? 0 : 1;
 }
+
+static const struct command_option install_option_table[] = {
+    {"--force", .flag = &options.force,
+     .help = "Install the files even if they belong to another cluster or another machine."},
+    {"--to", .value = "DIRECTORY", .text = &options.to, .fallback = "/etc/tercet",
+     .help = "Directory to install into."},
+    {"--user", .value = "NAME", .text = &options.user, .fallback = "tercet",
+     .help = "User that the daemons run as."},
+    {0},
+};
+
+const struct command install_command = {
+    .name = "install",
+    .summary = "Install the files from `tercet init` into /etc/tercet on this machine.",
+    .usage = "install [options] < ARCHIVE.tar",
+    .description = "Install the files that `tercet init` wrote for this machine, so that the "
+                   "daemons can read them and other users cannot. Settings that were edited on "
+                   "this machine are kept. No daemon is started or restarted.\n"
+                   "\n"
+                   "Example: tar -c -C DIRECTORY/HOST . | ssh root@HOST tercet install",
+    .exit_status = "  0\tSuccess.\n"
+                   "  1\tThe files were not installed.",
+    .options = install_option_table,
+    .run = run_install,
+};

@@ -49,7 +49,7 @@ static unsigned highest_number(const struct plan_machine *machines, size_t count
     return highest;
 }
 
-static void retire(struct plan *p, const struct plan_machine *m) {
+static void retire_machine(struct plan *p, const struct plan_machine *m) {
     size_t at = 0;
     while (at < p->retired_count && strcmp(p->retired[at].zone, m->zone) != 0)
         at++;
@@ -106,7 +106,7 @@ bool plan_remove(struct plan *p, const char *host) {
                 host);
         return false;
     }
-    retire(p, &p->machines[at]);
+    retire_machine(p, &p->machines[at]);
     memmove(&p->machines[at], &p->machines[at + 1], (--p->count - at) * sizeof p->machines[0]);
     return true;
 }
@@ -184,7 +184,7 @@ static bool load_machine(struct plan *p, struct daemon_config_line line) {
         return false;
     }
     if (strcmp(line.name, "retired") == 0)
-        retire(p, &m);
+        retire_machine(p, &m);
     else
         p->machines[p->count++] = m;
     return true;

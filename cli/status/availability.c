@@ -1,7 +1,8 @@
 /* `tercet availability`: the share of successful requests by table, from the archive. */
-#include "availability/tally/tally.h"
 #include "admin/cluster.h"
+#include "availability/tally/tally.h"
 #include "cli/commands.h"
+#include "cli/common/json.h"
 #include "env/posix/posix.h"
 #include "proto/bytes.h"
 #include "rpc/unary.h"
@@ -13,20 +14,13 @@
 #include <unistd.h>
 
 enum {
-    DAYS_DEFAULT = 7,
+
     DAYS_MAX = 3660,
     READ_MS = 300000,
     STRIP_CHARS = 48,
 };
 
-static const char usage[] =
-    "usage: tercet availability [TABLE] [--days N] [options]\n"
-    "\n"
-    "Shows the share of requests that succeeded, averaged over the five-minute windows that had\n"
-    "requests, as routers and canaries counted them. The objective is 99.99 %. With a table, it\n"
-    "shows each day, and each window that missed the objective. Times are in UTC.\n"
-    "\n"
-    "  --days N          today and the days before it (default: 7)\n";
+static struct { uint64_t days; } options;
 
 struct summary {
     uint64_t requests, failed, windows, missed_windows;
@@ -133,31 +127,39 @@ static void print_days(const struct entry *entries, size_t count) {
         }
 }
 
-/* availability_unpack has checked that the names need no escaping. */
 static void print_json(const struct entry *entries, size_t count) {
-    char text[32];
-    printf("[");
+    char text[32], day[11];
+    emit_array(NULL);
     for (const struct entry *e = entries; e < entries + count; e++) {
         struct summary s = {0};
         summary_add(&s, e->row);
-        printf(
-            "%s{\"table\":\"%s\",\"source\":\"%s\",\"day\":\"%.10s\",\"availability_percent\":%.8f,"
-            "\"requests\":%" PRIu64 ",\"failed\":%" PRIu64 ",\"windows\":%" PRIu64
-            ",\"missed_windows\":%" PRIu64 ",\"windows_with_failures\":[",
-            e == entries ? "" : ",\n", e->row->table, e->row->source, time_text(e->day, 0, text),
-            summary_percent(&s), s.requests, s.failed, s.windows, s.missed_windows);
+        snprintf(day, sizeof day, "%.10s", time_text(e->day, 0, text));
+        emit_object(NULL);
+        emit_text("table", e->row->table);
+        emit_text("source", e->row->source);
+        emit_text("day", day);
+        emit_fixed("availability_percent", summary_percent(&s), 8);
+        emit_uint("requests", s.requests);
+        emit_uint("failed", s.failed);
+        emit_uint("windows", s.windows);
+        emit_uint("missed_windows", s.missed_windows);
+        emit_array("windows_with_failures");
         for (size_t i = 0; i < e->row->n_windows; i++) {
             const Tercet__Pb__AvailabilityWindow *w = e->row->windows[i];
-            printf("%s{\"start\":\"%s\",\"requests\":%" PRIu64 ",\"failed\":%" PRIu64 "}",
-                   i ? "," : "", time_text(e->day, w->number, text), w->requests, w->failed);
+            emit_object(NULL);
+            emit_text("start", time_text(e->day, w->number, text));
+            emit_uint("requests", w->requests);
+            emit_uint("failed", w->failed);
+            emit_end();
         }
-        printf("]}");
+        emit_end();
+        emit_end();
     }
-    printf("]\n");
+    emit_end();
 }
 
-static void print(Tercet__Pb__AvailabilityDay *const *days, size_t day_count, const char *table,
-                  bool json) {
+static void print_report(Tercet__Pb__AvailabilityDay *const *days, size_t day_count,
+                         const char *table, bool json) {
     struct tc_buf list = {0};
     for (size_t i = 0; i < day_count; i++)
         for (size_t k = 0; days[i] && k < days[i]->n_rows; k++)
@@ -215,7 +217,14 @@ static tc_err read_day(const struct cluster *c, uint32_t day,
     return err;
 }
 
-static int run(const struct cluster *c, const char *table, size_t day_count) {
+static int run_availability(const struct command_call *call) {
+    struct cluster *c = call->cluster;
+    const char *table = call->arg_count > 0 ? call->args[0] : NULL;
+    const size_t day_count = (size_t)options.days;
+    cluster_choose_scrubber(c);
+    if (c->scrubber[0] == '\0')
+        return command_usage_error(
+            call, "no scrubber is known; give its address with --scrubber HOST:PORT");
     static Tercet__Pb__AvailabilityDay *days[DAYS_MAX];
     uint32_t today = (uint32_t)(posix_wall_ms() / 86400000);
     bool is_damaged = false, is_readable = true;
@@ -229,40 +238,32 @@ static int run(const struct cluster *c, const char *table, size_t day_count) {
     if (isatty(STDERR_FILENO))
         fputs("\033[K", stderr);
     if (is_readable)
-        print(days, day_count, table, c->json);
+        print_report(days, day_count, table, call->json);
     for (size_t i = 0; i < day_count; i++)
         if (days[i])
             tercet__pb__availability_day__free_unpacked(days[i], NULL);
     return is_readable && !is_damaged ? 0 : 1;
 }
 
-int ctl_availability(int argc, char **argv) {
-    struct cluster c;
-    const char *table = NULL, *days = NULL;
-    if (ctl_help_asked(argc, argv)) {
-        printf("%s%s", usage, cluster_help);
-        return 0;
-    }
-    if (!cluster_open(&c, &argc, argv))
-        return 1;
-    bool is_valid = true;
-    for (int i = 0; i < argc && is_valid; i++) {
-        if (ctl_option(argc, argv, &i, "--days", &days))
-            continue;
-        is_valid = table == NULL && strncmp(argv[i], "--", 2) != 0;
-        table = argv[i];
-    }
-    uint64_t day_count = days ? ctl_group_id(days) : DAYS_DEFAULT;
-    int code = 2;
-    cluster_choose_scrubber(&c);
-    if (!is_valid)
-        fprintf(stderr, "%s%s", usage, cluster_help);
-    else if (day_count == 0 || day_count > DAYS_MAX)
-        fprintf(stderr, "tercet availability: --days takes a number from 1 to %d\n", DAYS_MAX);
-    else if (c.scrubber[0] == '\0')
-        fprintf(stderr, "tercet availability: name a scrubber with --scrubber HOST:PORT\n");
-    else
-        code = run(&c, table, day_count);
-    cluster_close(&c);
-    return code;
-}
+static const struct command_option availability_option_table[] = {
+    {"--days", .value = "N", .number = &options.days, .min = 1, .max = DAYS_MAX, .fallback = "7",
+     .help = "Number of days to show, including today."},
+    {0},
+};
+
+const struct command availability_command = {
+    .name = "availability",
+    .summary = "Show the share of successful requests by table and day.",
+    .usage = "availability [TABLE] [--days N] [options]",
+    .description =
+        "Show the share of requests that succeeded, as counted by routers and canaries and "
+        "averaged over the five-minute windows that had requests. The objective is 99.99 %. With "
+        "TABLE, show each day, and each window that missed the objective. Times are in UTC.",
+    .exit_status = "  0\tSuccess.\n"
+                   "  1\tThe records could not be read, or some are damaged.",
+    .options = availability_option_table,
+    .args_max = 1,
+    .access = COMMAND_READS_CLUSTER,
+    .allows_dash_args = true,
+    .run = run_availability,
+};

@@ -1,7 +1,9 @@
 /* `tercet health [ADMIN_PORT]`: a health check that needs no curl in the image. */
+#include "admin/clock.h"
 #include "admin/cluster.h"
-#include "cli/common/config_text.h"
 #include "cli/commands.h"
+#include "cli/common/config_text.h"
+#include "cli/common/connect.h"
 #include "cli/common/files.h"
 #include "cli/local/process.h"
 
@@ -9,21 +11,10 @@
 #include <stdlib.h>
 
 enum {
-    CONTAINER_PORT = 7001, /* of a container that runs one daemon */
+    CONTAINER_PORT = 7001, /* admin port of a container that runs one daemon */
     GRACE_MS = 5000, /* when a cluster begins to serve, some daemons need a few seconds more */
     RETRY_MS = 200,
 };
-
-static const char usage[] =
-    "usage: tercet health [ADMIN_PORT]   whether a daemon on this machine is ready, or why not\n"
-    "\n"
-    "Without a port it checks the daemon at port 7001. If there is none, it checks every daemon "
-    "of\n"
-    "the local cluster, or of " CLUSTER_MACHINE_CONFIG
-    ". `tercet status` checks the whole cluster.\n"
-    "\n"
-    "A router is ready while storage leaders respond to it, and a storage node while its groups\n"
-    "have leaders. Exit status: 0 ready; 1 not ready.\n";
 
 struct tally {
     size_t checked, unready;
@@ -31,15 +22,15 @@ struct tally {
 };
 
 static void check_daemon(const char *node, uint16_t port, struct tally *t) {
-    char says[PROCESS_SAYS_BYTES];
+    char reason[PROCESS_REASON_BYTES];
     t->checked++;
-    while (!process_ready(port, says)) {
-        if (process_now_ms() >= t->grace_until_ms || !process_port_taken(port)) {
+    while (!process_ready(port, reason)) {
+        if (admin_now_ms() >= t->grace_until_ms || !process_port_taken(port)) {
             t->unready++;
-            printf("not ready: %s: %s\n", node, says);
+            printf("not ready: %s: %s\n", node, reason);
             return;
         }
-        process_sleep_ms(RETRY_MS);
+        admin_sleep_ms(RETRY_MS);
     }
 }
 
@@ -61,9 +52,9 @@ static void check_configured(struct tally *t) {
 }
 
 static struct tally check_machine(void) {
-    struct tally t = {.grace_until_ms = process_now_ms() + GRACE_MS};
+    struct tally t = {.grace_until_ms = admin_now_ms() + GRACE_MS};
     struct layout l = {0};
-    if (!cluster_find_local(&l))
+    if (!connect_find_local(&l))
         check_configured(&t);
     for (size_t i = 0; i < l.count; i++)
         check_daemon(l.daemons[i].node, l.daemons[i].admin_port, &t);
@@ -72,23 +63,35 @@ static struct tally check_machine(void) {
     return t;
 }
 
-int ctl_health(int argc, char **argv) {
-    if (ctl_help_asked(argc, argv)) {
-        fputs(usage, stdout);
-        return 0;
-    }
-    unsigned long port = argc == 1 ? strtoul(argv[0], NULL, 10) : CONTAINER_PORT;
-    if (argc > 1 || port == 0 || port > 65535) {
-        fputs(usage, stderr);
-        return 2;
-    }
-    if (argc == 0 && !process_port_taken(CONTAINER_PORT)) {
+static int run_health(const struct command_call *call) {
+    unsigned long port = call->arg_count == 1 ? strtoul(call->args[0], NULL, 10) : CONTAINER_PORT;
+    if (port == 0 || port > 65535)
+        return command_usage_error(call, "ADMIN_PORT must be a number from 1 to 65535");
+    if (call->arg_count == 0 && !process_port_taken(CONTAINER_PORT)) {
         struct tally t = check_machine();
         if (t.checked > 0)
             return t.unready == 0 ? 0 : 1;
     }
-    char says[PROCESS_SAYS_BYTES];
-    bool ready = process_ready((uint16_t)port, says);
-    printf("%s%s\n", ready ? "" : "not ready: ", says);
+    char reason[PROCESS_REASON_BYTES];
+    bool ready = process_ready((uint16_t)port, reason);
+    printf("%s%s\n", ready ? "" : "not ready: ", reason);
     return ready ? 0 : 1;
 }
+
+const struct command health_command = {
+    .name = "health",
+    .summary = "Check whether the daemons on this machine are ready.",
+    .usage = "health [ADMIN_PORT]",
+    .description =
+        "Check whether the daemon with this admin port is ready, and print the reason if it is "
+        "not. This command suits container health checks; `tercet status` checks the whole "
+        "cluster.\n"
+        "\n"
+        "Without a port, check the daemon at port 7001. If there is none, check every daemon of "
+        "the local cluster, or of /etc/tercet/tercet.conf. A router is ready while storage leaders "
+        "respond to it, and a storage node while its groups have leaders.",
+    .exit_status = "  0\tReady.\n"
+                   "  1\tNot ready.",
+    .args_max = 1,
+    .run = run_health,
+};

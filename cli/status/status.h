@@ -1,10 +1,9 @@
-/* status: what the files of `tercet status` share.
+/* Declarations shared by the files of `tercet status`.
  *
- *   status_gather.c   finds the daemons and asks each one for its report (proto/health.proto)
+ *   status_gather.c   finds the daemons and requests their reports (proto/health.proto)
  *   status_checks.c   turns the reports into findings; it does no I/O
  *   status_rules.c    the checks that need only one daemon's report
- *   status_print.c    prints the summary and the findings, as text or JSON
- */
+ *   status_print.c    prints the summary and the findings, as text or JSON */
 #ifndef TC_CLI_STATUS_STATUS_H
 #define TC_CLI_STATUS_STATUS_H
 
@@ -58,7 +57,8 @@ extern const char *const status_roles[];
 
 struct cluster;
 
-/* Blocks for a few seconds at most. False: the list of daemons is unusable, which was reported. */
+/* Collect the reports; blocks for a few seconds at most. Returns false after printing an error
+ * if the list of daemons is unusable. */
 bool status_gather(const struct cluster *c, struct status *ret_status);
 void status_check(struct status *s);
 void status_check_reports(struct status *s);

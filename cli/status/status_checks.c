@@ -77,7 +77,7 @@ struct status_range status_range(const struct status *s, const char *metric) {
 
 static void check_responds(struct status *s, const struct status_daemon *d) {
     static const struct status_advice
-        down = {"TercetDaemonDown", "Start the daemon, or read in its log why it has ended.",
+        down = {"TercetDaemonDown", "Start the daemon, or check its log for why it exited.",
                 "docs/runbooks/daemon-down.md"},
         node_down = {"TercetDaemonDown",
                      "Start the storage node, or replace its machine if it is lost.",
@@ -127,7 +127,8 @@ static void check_services(struct status *s) {
                     "docs/runbooks/failing-requests.md"},
         no_admin = {"TercetNoAutoadmin", "Check that an autoadmin reaches the storage nodes.",
                     "docs/runbooks/daemon-down.md"},
-        no_jobs = {"TercetNoJobRunner", "Start tercet-backup, or read in its log why it waits.",
+        no_jobs = {"TercetNoJobRunner",
+                   "Start tercet-backup, or check its log for why it is waiting.",
                    "docs/runbooks/job-stalled.md"};
     if (is_zero_everywhere(s, "tercet_router_serving"))
         status_add(s, true, &unserved, "no router reaches a storage leader, so nothing is served");
@@ -140,7 +141,7 @@ static void check_services(struct status *s) {
 
 static void check_ready(struct status *s, const struct status_daemon *d) {
     static const struct status_advice unready = {"TercetDaemonNotReady",
-                                                 "Remove the reason that the daemon names.",
+                                                 "Fix the cause that the daemon reports.",
                                                  "docs/runbooks/daemon-down.md"};
     if (d->report && !d->report->ready)
         status_add(s, true, &unready, "%s is not ready: %s", d->node, d->report->why_not_ready);
@@ -173,20 +174,21 @@ static void check_config(struct status *s, const struct status_daemon *d) {
         pending = {"", "Restart the daemon; restart storage nodes one at a time.",
                    "docs/operating/deployment.md"};
     if (d->report && d->report->config_problem[0])
-        status_add(s, true, &broken, "%s could not start again: %s", d->node,
-                   d->report->config_problem);
+        status_add(s, true, &broken, "%s would fail to restart with its current configuration: %s",
+                   d->node, d->report->config_problem);
     if (d->report && d->report->pending_options[0])
-        status_add(s, false, &pending, "%s has changed settings that are not in force: %s", d->node,
-                   d->report->pending_options);
+        status_add(s, false, &pending, "%s has changed settings that are not in effect: %s",
+                   d->node, d->report->pending_options);
 }
 
 /* ---- warnings */
 
 static void warn_of_single_instances(struct status *s) {
-    static const struct status_advice single = {"",
-                                                "Add a second one: `tercet init` does if archive "
-                                                "and buckets are on S3; in Compose, use --scale.",
-                                                "docs/operating/deployment.md"};
+    static const struct status_advice single = {
+        "",
+        "Add a second instance. `tercet init` does so if the archive and the buckets are on S3; in "
+        "Compose, use --scale.",
+        "docs/operating/deployment.md"};
     for (const char *const *role = status_roles; *role && s->is_complete && !s->is_local; role++)
         if (status_count(s, *role, NULL).expected == 1)
             status_add(s, false, &single, "there is only one %s, so it cannot fail over", *role);
@@ -214,7 +216,8 @@ static void warn_of_public_secret(struct status *s) {
         "docs/operating/deployment.md"};
     struct status_range r = status_range(s, "tercet_router_public_secret");
     if (r.max > 0)
-        status_add(s, false, &open, "%s admits other machines with a publicly known secret",
+        status_add(s, false, &open,
+                   "%s accepts clients from other machines with a publicly known secret",
                    r.max_node);
 }
 

@@ -1,19 +1,20 @@
 #include "status.h"
 
 #include "admin/cluster.h"
+#include "cli/common/files.h"
+#include "cli/local/layout.h"
 #include "daemon/config_line.h"
 #include "daemon/discovery.h"
 #include "daemon/rpc/health.h"
 #include "env/posix/posix.h"
-#include "cli/common/files.h"
 #include "rpc/unary.h"
 
 #include <stdio.h>
 
 /* ---- which daemons there should be */
 
-static struct status_daemon *add(struct status *s, const char *role, const char *node,
-                                 const char *zone, const char *address) {
+static struct status_daemon *add_daemon(struct status *s, const char *role, const char *node,
+                                        const char *zone, const char *address) {
     if (s->daemon_count == STATUS_DAEMONS_MAX) {
         fprintf(stderr, "tercet status: there are more than %d daemons\n", STATUS_DAEMONS_MAX);
         return NULL;
@@ -34,7 +35,7 @@ static bool add_local(struct status *s, const char *directory) {
     for (size_t i = 0; i < l.count; i++) {
         char address[32], zone[] = {l.daemons[i].zone, '\0'};
         snprintf(address, sizeof address, "127.0.0.1:%u", l.daemons[i].rpc_port);
-        if (add(s, l.daemons[i].kind, l.daemons[i].node, zone, address) == NULL)
+        if (add_daemon(s, l.daemons[i].kind, l.daemons[i].node, zone, address) == NULL)
             return false;
     }
     return true;
@@ -47,11 +48,12 @@ static bool add_instances(struct status *s, const struct status_daemon *service,
     struct daemon_discovered found = {0};
     tc_err err = daemon_discovery_resolve(name, &found, /* ret_why= */ NULL);
     if (err == TC_ENOTFOUND)
-        return is_optional || add(s, service->role, service->node, service->zone, name) != NULL;
+        return is_optional ||
+               add_daemon(s, service->role, service->node, service->zone, name) != NULL;
     if (err != TC_OK)
         fprintf(stderr, "tercet status: %s has more than %d addresses\n", name, DAEMON_ADDRS_MAX);
     for (size_t i = 0; i < found.count; i++)
-        if (add(s, service->role, service->node, service->zone, found.addresses[i]) == NULL)
+        if (add_daemon(s, service->role, service->node, service->zone, found.addresses[i]) == NULL)
             return false;
     return err == TC_OK;
 }
@@ -66,7 +68,7 @@ static bool add_line(struct status *s, const char *directory, const char *text, 
     if (fields >= 4 && daemon_discovery_name(d.address))
         return add_instances(s, &d, /* is_optional= */ strcmp(flag, "optional") == 0);
     if (fields >= 4)
-        return add(s, d.role, d.node, d.zone, d.address) != NULL;
+        return add_daemon(s, d.role, d.node, d.zone, d.address) != NULL;
     if (fields > 0)
         fprintf(stderr,
                 "tercet status: %s/daemons: expected ROLE NODE ZONE HOST:PORT, not '%.*s'\n",
@@ -74,7 +76,7 @@ static bool add_line(struct status *s, const char *directory, const char *text, 
     return fields <= 0;
 }
 
-/* The file `daemons` lies beside the configuration file. */
+/* The file `daemons` is in the same directory as the configuration file. */
 static bool add_listed(struct status *s, const char *config) {
     char directory[FILES_PATH_BYTES / 2] = ".";
     const char *slash = strrchr(config, '/');
@@ -102,7 +104,7 @@ static bool add_discovered(struct status *s, const struct cluster *c) {
         bool is_listed = false;
         for (size_t k = 0; k < s->daemon_count && !is_listed; k++)
             is_listed = strcmp(s->daemons[k].address, c->storage[i]) == 0;
-        if (!is_listed && add(s, "storage", c->storage[i], "", c->storage[i]) == NULL)
+        if (!is_listed && add_daemon(s, "storage", c->storage[i], "", c->storage[i]) == NULL)
             return false;
     }
     return true;
@@ -112,41 +114,41 @@ static bool add_discovered(struct status *s, const struct cluster *c) {
 
 struct round {
     pthread_mutex_t lock;
-    pthread_cond_t answered;
+    pthread_cond_t responded;
     size_t pending;
-    struct question {
+    struct request {
         struct round *round;
         struct status_daemon *daemon;
-    } questions[STATUS_DAEMONS_MAX];
+    } requests[STATUS_DAEMONS_MAX];
 };
 
-static void take_report(void *user, const struct rpc_reply *reply) {
-    const struct question *q = user;
+static void on_report(void *user, const struct rpc_reply *reply) {
+    const struct request *q = user;
     struct status_daemon *d = q->daemon;
     if (reply->err == TC_OK)
         d->report = tercet__pb__health_reply__unpack(NULL, reply->payload.len, reply->payload.data);
     d->err = reply->err == TC_OK && d->report == NULL ? TC_ECORRUPT : reply->err;
     pthread_mutex_lock(&q->round->lock);
     q->round->pending--;
-    pthread_cond_signal(&q->round->answered);
+    pthread_cond_signal(&q->round->responded);
     pthread_mutex_unlock(&q->round->lock);
 }
 
-/* All at once, so that unreachable machines cost one deadline together. */
-static void ask_all(struct rpc *rpc, struct status *s) {
+/* Send all requests concurrently, so that unreachable machines cost only one deadline in total. */
+static void request_reports(struct rpc *rpc, struct status *s) {
     struct round r = {.lock = PTHREAD_MUTEX_INITIALIZER,
-                      .answered = PTHREAD_COND_INITIALIZER,
+                      .responded = PTHREAD_COND_INITIALIZER,
                       .pending = s->daemon_count};
     for (size_t i = 0; i < s->daemon_count; i++) {
-        r.questions[i] = (struct question){&r, &s->daemons[i]};
+        r.requests[i] = (struct request){&r, &s->daemons[i]};
         tc_err err = rpc_unary(rpc, s->daemons[i].address, DAEMON_HEALTH_METHOD, TC_SLICE_EMPTY,
-                               CLUSTER_DEADLINE_MS, take_report, &r.questions[i]);
+                               CLUSTER_DEADLINE_MS, on_report, &r.requests[i]);
         if (err != TC_OK)
-            take_report(&r.questions[i], &(struct rpc_reply){.err = err});
+            on_report(&r.requests[i], &(struct rpc_reply){.err = err});
     }
     pthread_mutex_lock(&r.lock);
     while (r.pending > 0)
-        pthread_cond_wait(&r.answered, &r.lock);
+        pthread_cond_wait(&r.responded, &r.lock);
     pthread_mutex_unlock(&r.lock);
 }
 
@@ -183,7 +185,7 @@ bool status_gather(const struct cluster *c, struct status *ret_status) {
     if ((c->local_directory[0] && !add_local(s, c->local_directory)) ||
         (c->config && !add_listed(s, c->config)) || !add_discovered(s, c))
         return false;
-    ask_all(c->rpc, s);
+    request_reports(c->rpc, s);
     name_and_deduplicate(s);
     s->now_s = (double)posix_wall_ms() / 1000;
     return true;

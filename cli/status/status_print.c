@@ -97,7 +97,7 @@ static void print_age(const char *label, double seconds, const char *suffix, con
                suffix);
 }
 
-/* False: the figure is unknown, and that was printed. */
+/* Print the label. If the figure is unknown, print the placeholder and return false. */
 static bool begin_line(const char *label, double figure, const char *unknown) {
     print_label(label);
     printf("%s", isnan(figure) ? unknown : "");
@@ -162,71 +162,64 @@ static void print_text(const struct status *s, const struct summary *m) {
     if (s->finding_count > FINDINGS_SHOWN_MAX)
         printf("There are %zu more, which --json lists.\n", s->finding_count - FINDINGS_SHOWN_MAX);
     if (s->finding_count > 0)
-        printf("\nNext, for the first one: %s\nSee %s\n", s->findings[0].advice.action,
-               s->findings[0].advice.runbook);
+        printf("\n"
+               "To resolve the first one: %s\n"
+               "See %s\n",
+               s->findings[0].advice.action, s->findings[0].advice.runbook);
 }
 
 /* ---- JSON */
 
-static void json_field(const char *before, const char *key, const char *text) {
-    printf("%s\"%s\":", before, key);
-    json_text(text);
-}
-
-static void json_number(const char *key, double value) {
-    if (isnan(value))
-        printf(",\"%s\":null", key);
-    else
-        printf(",\"%s\":%.15g", key, round(value * 1000) / 1000);
-}
-
-static void json_findings(const struct status *s, const char *key, bool is_problem) {
-    printf(",\n\"%s\":[", key);
-    for (size_t i = 0, count = 0; i < s->finding_count; i++) {
+static void print_json_findings(const struct status *s, const char *key, bool is_problem) {
+    emit_array(key);
+    for (size_t i = 0; i < s->finding_count; i++) {
         const struct status_finding *f = &s->findings[i];
         if (f->is_problem != is_problem)
             continue;
-        json_field(count++ ? ",\n {" : "\n {", "text", f->text);
-        json_field(",", "alert", f->advice.alert);
-        json_field(",", "action", f->advice.action);
-        printf(",\"runbook\":\"%s\"}", f->advice.runbook);
+        emit_object(NULL);
+        emit_text("text", f->text);
+        emit_text("alert", f->advice.alert);
+        emit_text("action", f->advice.action);
+        emit_text("runbook", f->advice.runbook);
+        emit_end();
     }
-    printf("]");
+    emit_end();
 }
 
-static void json_daemons(const struct status *s) {
-    printf(",\n\"daemons\":[");
-    for (size_t i = 0; i < s->daemon_count; i++) {
-        const struct status_daemon *d = &s->daemons[i];
-        json_field(i ? ",\n {" : "\n {", "role", d->role);
-        json_field(",", "node", d->node);
-        json_field(",", "zone", d->zone);
-        json_field(",", "address", d->address);
-        json_field(",", "version", d->report ? d->report->version : "");
-        printf(",\"responds\":%s,\"ready\":%s}", d->report ? "true" : "false",
-               d->report && d->report->ready ? "true" : "false");
-    }
-    printf("]");
+static void print_json_daemon(const struct status_daemon *d) {
+    emit_object(NULL);
+    emit_text("role", d->role);
+    emit_text("node", d->node);
+    emit_text("zone", d->zone);
+    emit_text("address", d->address);
+    emit_text("version", d->report ? d->report->version : "");
+    emit_bool("responds", d->report != NULL);
+    emit_bool("ready", d->report && d->report->ready);
+    emit_end();
 }
 
 static void print_json(const struct status *s, const struct summary *m) {
-    json_field("{", "cluster", s->cluster);
-    printf(",\"healthy\":%s", status_problem_count(s) == 0 ? "true" : "false");
-    json_number("groups_with_leader", m->led_groups);
-    json_number("groups_lacking_replica", m->short_groups);
-    json_number("replicas_without_leader", m->leaderless_replicas);
-    json_number("restore_point_age_s", m->restore_point_age_s);
-    json_number("full_scrub_age_s", m->scrub_age_s);
-    json_number("test_restore_age_s", m->verification_age_s);
-    json_number("fullest_disk_percent", m->fullest_disk_percent);
-    json_number("largest_clock_offset_s", m->largest_clock_offset_s);
-    json_number("certificate_days", m->certificate_days);
-    json_number("jobs_running", m->jobs_running);
-    json_number("jobs_waiting", isnan(m->jobs_running) ? NAN : m->jobs_waiting);
-    json_findings(s, "problems", /* is_problem= */ true);
-    json_findings(s, "warnings", /* is_problem= */ false);
-    json_daemons(s);
-    printf("}\n");
+    emit_object(NULL);
+    emit_text("cluster", s->cluster);
+    emit_bool("healthy", status_problem_count(s) == 0);
+    emit_rounded("groups_with_leader", m->led_groups);
+    emit_rounded("groups_lacking_replica", m->short_groups);
+    emit_rounded("replicas_without_leader", m->leaderless_replicas);
+    emit_rounded("restore_point_age_s", m->restore_point_age_s);
+    emit_rounded("full_scrub_age_s", m->scrub_age_s);
+    emit_rounded("test_restore_age_s", m->verification_age_s);
+    emit_rounded("fullest_disk_percent", m->fullest_disk_percent);
+    emit_rounded("largest_clock_offset_s", m->largest_clock_offset_s);
+    emit_rounded("certificate_days", m->certificate_days);
+    emit_rounded("jobs_running", m->jobs_running);
+    emit_rounded("jobs_waiting", isnan(m->jobs_running) ? NAN : m->jobs_waiting);
+    print_json_findings(s, "problems", /* is_problem= */ true);
+    print_json_findings(s, "warnings", /* is_problem= */ false);
+    emit_array("daemons");
+    for (size_t i = 0; i < s->daemon_count; i++)
+        print_json_daemon(&s->daemons[i]);
+    emit_end();
+    emit_end();
 }
 
 void status_print(const struct status *s, bool json) {

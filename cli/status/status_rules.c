@@ -1,7 +1,7 @@
 /* The alert rules of docs/alerts that concern one daemon, evaluated on its report.
  *
- * A condition counts at once, where an alert waits for it to last. Error rates cover the last 10 to
- * 20 seconds, so that the status recovers soon after the cluster does. */
+ * A condition counts immediately, whereas an alert waits for it to persist. Error rates cover
+ * the last 10 to 20 seconds, so that the status recovers soon after the cluster does. */
 #include "status.h"
 
 #include "cli/common/samples.h"
@@ -38,7 +38,7 @@ struct rule {
 #define CHECK_ARCHIVE(alert)                                                                       \
     { alert, "Check that an archiver reaches the object store.", "docs/runbooks/archive-down.md" }
 #define READ_JOB_LOG(alert)                                                                        \
-    { alert, "Read the reason in that daemon's log.", "docs/runbooks/job-stalled.md" }
+    { alert, "Check that daemon's log for the cause.", "docs/runbooks/job-stalled.md" }
 
 /* Likely causes come before their consequences. */
 static const struct rule rules[] = {
@@ -46,7 +46,7 @@ static const struct rule rules[] = {
      GAUGE,
      2,
      "it has crashed # times within 30 minutes",
-     {"TercetDaemonRestarts", "Read in its log why it has ended.", "docs/runbooks/daemon-down.md"}},
+     {"TercetDaemonRestarts", "Check its log for why it exited.", "docs/runbooks/daemon-down.md"}},
     {"tercet_storage_replicas_diverged",
      GAUGE,
      0,
@@ -102,15 +102,16 @@ static const struct rule rules[] = {
      GAUGE,
      0,
      "# groups that it leads lack a replica",
-     {"TercetGroupsShort", "Watch `tercet heal --watch`.", "docs/runbooks/lost-node.md"}},
+     {"TercetGroupsShort", "Follow the repair with `tercet heal --watch`.",
+      "docs/runbooks/lost-node.md"}},
     {"tercet_autoadmin_groups_blocked",
      GAUGE,
      0,
-     "a group cannot heal by itself",
-     {"TercetGroupBlocked", "Read the reason in `tercet heal`.", "docs/runbooks/lost-node.md"}},
+     "a group cannot heal automatically",
+     {"TercetGroupBlocked", "Run `tercet heal` to see the cause.", "docs/runbooks/lost-node.md"}},
     {"tercet_autoadmin_heal_halted", GAUGE, 0, "a safety rule has stopped healing",
      FOLLOW("TercetHealingHalted", "lost-node")},
-    {"tercet_autoadmin_halted", GAUGE, 0, "a safety rule has stopped it",
+    {"tercet_autoadmin_halted", GAUGE, 0, "a safety rule has halted autoadmin",
      FOLLOW("TercetHealingHalted", "lost-node")},
     {"tercet_archiver_listings_refused_total", RECENT_INCREASE, 0,
      "the archive lacks objects that were stored", CHECK_ARCHIVE("TercetArchiveDoubted")},
@@ -174,17 +175,17 @@ static const struct rule rules[] = {
       "docs/runbooks/overloaded-node.md"}},
 };
 
-/* Of the counters whose labels contain both texts. */
-static double increase(const struct status_daemon *d, enum measure measure, const char *metric,
-                       const char *first, const char *second) {
+/* Return the increase of the counters whose labels contain both texts. */
+static double counter_increase(const struct status_daemon *d, enum measure measure,
+                               const char *metric, const char *first, const char *second) {
     const char *before =
         measure == HOUR_INCREASE ? d->report->counters_hour_ago : d->report->counters_recent;
     return samples_sum(d->report->metrics, metric, first, second) -
            samples_sum(before, metric, first, second);
 }
 
-static void report(struct status *s, const struct status_daemon *d, const struct rule *r,
-                   struct sample seen) {
+static void add_rule_finding(struct status *s, const struct status_daemon *d, const struct rule *r,
+                             struct sample seen) {
     char value[32] = "";
     size_t head = strcspn(r->text, "#");
     if (r->text[head])
@@ -197,11 +198,12 @@ static void report(struct status *s, const struct status_daemon *d, const struct
 static void apply_rule(struct status *s, const struct status_daemon *d, const struct rule *r) {
     const char *text = d->report->metrics;
     struct sample seen = {0};
-    if (r->measure != GAUGE && (seen.value = increase(d, r->measure, r->metric, "", "")) > r->limit)
-        report(s, d, r, seen);
+    if (r->measure != GAUGE &&
+        (seen.value = counter_increase(d, r->measure, r->metric, "", "")) > r->limit)
+        add_rule_finding(s, d, r, seen);
     while (r->measure == GAUGE && samples_next(&text, r->metric, &seen))
         if (seen.value > r->limit)
-            report(s, d, r, seen);
+            add_rule_finding(s, d, r, seen);
 }
 
 /* ---- rules with arithmetic */
@@ -259,10 +261,12 @@ static void check_latency(struct status *s, const struct status_daemon *d) {
     const char *metric = "tercet_router_request_seconds_bucket";
     double all = 0, fast = 0;
     for (size_t i = 0; i < sizeof operations / sizeof operations[0]; i++) {
-        double low = increase(d, RECENT_INCREASE, metric, operations[i], "le=\"0.268435456\"");
-        double high = increase(d, RECENT_INCREASE, metric, operations[i], "le=\"1.073741824\"");
+        double low =
+            counter_increase(d, RECENT_INCREASE, metric, operations[i], "le=\"0.268435456\"");
+        double high =
+            counter_increase(d, RECENT_INCREASE, metric, operations[i], "le=\"1.073741824\"");
         fast += low + (high - low) * (0.5 - 0.268435456) / (1.073741824 - 0.268435456);
-        all += increase(d, RECENT_INCREASE, metric, operations[i], "le=\"+Inf\"");
+        all += counter_increase(d, RECENT_INCREASE, metric, operations[i], "le=\"+Inf\"");
     }
     check_rate(s, d, all - fast, all, 0.01, "item requests took longer than 0.5 s", &slow);
 }
@@ -271,27 +275,28 @@ static void check_requests(struct status *s, const struct status_daemon *d) {
     static const struct status_advice errors = FOLLOW("TercetRouterErrors", "failing-requests"),
                                       canary = FOLLOW("TercetCanaryFails", "failing-requests");
     const char *probes = "tercet_canary_requests_total";
-    double probe_count = increase(d, RECENT_INCREASE, probes, "", "");
-    check_rate(s, d, increase(d, RECENT_INCREASE, "tercet_router_failed_total", "", ""),
-               increase(d, RECENT_INCREASE, "tercet_router_requests_total", "", ""), 0.01,
+    double probe_count = counter_increase(d, RECENT_INCREASE, probes, "", "");
+    check_rate(s, d, counter_increase(d, RECENT_INCREASE, "tercet_router_failed_total", "", ""),
+               counter_increase(d, RECENT_INCREASE, "tercet_router_requests_total", "", ""), 0.01,
                "requests failed with a server error", &errors);
-    check_rate(s, d, probe_count - increase(d, RECENT_INCREASE, probes, "outcome=\"ok\"", ""),
+    check_rate(s, d,
+               probe_count - counter_increase(d, RECENT_INCREASE, probes, "outcome=\"ok\"", ""),
                probe_count, 0.05, "probes of the routers failed", &canary);
     check_latency(s, d);
 }
 
-/* Any restart during a pass leaves groups unchecked until the next one, so this starts as a
- * warning. It is a problem if checks had failed to run an hour ago as well. */
+/* Any restart during a scrub run leaves groups unchecked until the next run, so this starts as a
+ * warning. It becomes a problem if checks had also failed to run an hour ago. */
 static void check_unscrubbed(struct status *s, const struct status_daemon *d) {
-    static const struct status_advice not_run = {"TercetScrubNotRun",
-                                                 "Run `tercet scrub`, or wait for the next pass.",
-                                                 "docs/runbooks/damaged-page.md"};
+    static const struct status_advice not_run = {
+        "TercetScrubNotRun", "Run `tercet scrub`, or wait for the next scrub run.",
+        "docs/runbooks/damaged-page.md"};
     double groups = samples_value(d->report->metrics, "tercet_scrubber_groups_not_run");
     bool has_lasted =
         samples_sum(d->report->counters_hour_ago, "tercet_scrubber_not_run_total", "", "") > 0;
     if (groups > 0)
-        status_add(s, has_lasted, &not_run, "%s: %.0f groups could not be checked in its last pass",
-                   d->node, groups);
+        status_add(s, has_lasted, &not_run,
+                   "%s: %.0f groups could not be checked in the last scrub run", d->node, groups);
 }
 
 static void warn_of_drains(struct status *s, const struct status_daemon *d) {

@@ -11,7 +11,7 @@ enum {
 
 static bool wait_to_retry(void *user, uint32_t delay_ms, const char *why) {
     (void)user;
-    const volatile int *stop = stop_asked();
+    const volatile int *stop = interrupt_install();
     const struct timespec delay = {.tv_sec = delay_ms / 1000,
                                    .tv_nsec = (long)(delay_ms % 1000) * 1000000};
     if (*stop)

@@ -1,12 +1,12 @@
-/* Scans of many segments at once, into one export. */
+/* Scans many segments of a table concurrently into one export. */
 #include "export.h"
 
 #include "base/assert.h"
 
 #include <stdio.h>
 
-/* What was read until now is whole, and written before the end. */
-static void give_up(struct export_run *run, const char *what, const char *why) {
+/* Print the first error and stop the scan. The pages read so far are still written. */
+static void fail_export(struct export_run *run, const char *what, const char *why) {
     if (run->failed)
         return;
     run->failed = true;
@@ -14,7 +14,7 @@ static void give_up(struct export_run *run, const char *what, const char *why) {
     fprintf(stderr, "tercet export: %s: %s\n", what, why);
 }
 
-static void send_next(struct export_segment *s) {
+static void request_next_page(struct export_segment *s) {
     struct tc_buf *b = &s->call.body;
     tc_buf_clear(b);
     tc_buf_printf(b,
@@ -33,7 +33,7 @@ static void send_next(struct export_segment *s) {
 
 /* ---- pages */
 
-static tc_err take_items(struct export_run *run, struct json_reader *r) {
+static tc_err add_items(struct export_run *run, struct json_reader *r) {
     struct json_diag diag;
     TC_TRY(json_array_begin(r));
     for (;;) {
@@ -48,11 +48,12 @@ static tc_err take_items(struct export_run *run, struct json_reader *r) {
     }
 }
 
-static tc_err take_page(struct export_segment *s) {
+static tc_err add_page(struct export_segment *s) {
     struct export_run *run = s->run;
     struct tc_slice key, items = TC_SLICE_EMPTY, next = TC_SLICE_EMPTY;
     tc_arena_reset(&run->arena);
-    struct json_reader r = json_reader(tc_buf_slice(&s->call.answer), &run->arena, JSON_DEPTH_MAX);
+    struct json_reader r =
+        json_reader(tc_buf_slice(&s->call.response), &run->arena, JSON_DEPTH_MAX);
     TC_TRY(json_object_begin(&r));
     for (;;) {
         bool more;
@@ -70,7 +71,7 @@ static tc_err take_page(struct export_segment *s) {
     if (items.len == 0)
         return TC_EINVAL;
     r = json_reader(items, &run->arena, JSON_DEPTH_MAX);
-    TC_TRY(take_items(run, &r));
+    TC_TRY(add_items(run, &r));
     tc_buf_clear(&s->next);
     tc_buf_append_slice(&s->next, next);
     s->done = next.len == 0;
@@ -83,20 +84,20 @@ static void write_file(struct export_run *run) {
         err = export_state_save(run);
     if (err == TC_OK)
         return;
-    give_up(run, "cannot write", transfer_place_why(run->place, err));
+    fail_export(run, "cannot write", transfer_place_why(run->place, err));
     run->broken = true;
 }
 
-static bool begin_next(struct export_run *run) {
+static bool start_next_segment(struct export_run *run) {
     while (run->next_segment < run->segment_count && run->segments[run->next_segment].done)
         run->next_segment++;
     if (run->next_segment == run->segment_count)
         return false;
-    send_next(&run->segments[run->next_segment++]);
+    request_next_page(&run->segments[run->next_segment++]);
     return true;
 }
 
-static void answered(struct client_call *call) {
+static void on_page(struct client_call *call) {
     struct export_segment *s = call->user;
     struct export_run *run = s->run;
     s->busy = false;
@@ -105,27 +106,27 @@ static void answered(struct client_call *call) {
         return;
     if (call->status != 200) {
         struct client_fault f = client_fault(call);
-        give_up(run, f.name[0] ? f.name : run->table.name, f.text);
+        fail_export(run, f.name[0] ? f.name : run->table.name, f.text);
         return;
     }
-    if (take_page(s) != TC_OK) {
-        give_up(run, run->table.name, "an answer is no page of a scan");
-        run->broken = true; /* part of it may have been taken */
+    if (add_page(s) != TC_OK) {
+        fail_export(run, run->table.name, "the response is not a valid Scan page");
+        run->broken = true; /* some of its items may have been added */
         return;
     }
     if (transfer_export_is_full(run->out))
         write_file(run);
 }
 
-/* ---- all */
+/* ---- the scan loop */
 
-static void go_on(struct export_run *run) {
+static void send_requests(struct export_run *run) {
     for (uint32_t i = 0; i < run->next_segment; i++) {
         struct export_segment *s = &run->segments[i];
         if (!s->busy && !s->done)
-            send_next(s);
+            request_next_page(s);
     }
-    while (run->running < run->connections && begin_next(run))
+    while (run->running < run->connections && start_next_segment(run))
         ;
 }
 
@@ -135,18 +136,18 @@ bool export_scan(struct export_run *run, const volatile int *stop) {
         s->run = run;
         s->index = i;
         s->call.operation = "Scan";
-        s->call.done = answered;
+        s->call.done = on_page;
         s->call.user = s;
     }
     while (!run->failed && !*stop) {
-        go_on(run);
+        send_requests(run);
         if (run->running == 0)
             break;
-        client_turn(run->client, 100);
+        client_poll(run->client, 100);
         uint64_t items = transfer_export_items(run->out, true);
-        progress_tell(&run->progress, items, items);
+        progress_update(&run->progress, items, items);
     }
-    /* Pages that are under way are read again by whoever goes on. */
+    /* Pages that are still in flight are read again when the export resumes. */
     if (!run->broken)
         write_file(run);
     for (uint32_t i = 0; i < run->segment_count; i++)

@@ -103,8 +103,8 @@ static tc_err read_member(struct export_run *run, struct json_reader *r, struct 
     return TC_OK;
 }
 
-static tc_err parse(struct export_run *run, struct tc_slice text, struct numbers *n,
-                    struct tc_buf *files) {
+static tc_err parse_state(struct export_run *run, struct tc_slice text, struct numbers *n,
+                          struct tc_buf *files) {
     struct json_reader r = json_reader(text, &run->arena, DEPTH_MAX);
     TC_TRY(json_object_begin(&r));
     for (;;) {
@@ -123,8 +123,8 @@ tc_err export_state_load(struct export_run *run, struct tc_buf *ret_files,
     struct numbers n = {0};
     tc_err err = transfer_place_read_all(run->place, run->state_name, STATE_BYTES_MAX, &text);
     if (err == TC_OK)
-        err = parse(run, tc_buf_slice(&text), &n, ret_files) == TC_OK && n.version == VERSION &&
-                      run->segment_count > 0 && run->id[0]
+        err = parse_state(run, tc_buf_slice(&text), &n, ret_files) == TC_OK &&
+                      n.version == VERSION && run->segment_count > 0 && run->id[0]
                   ? TC_OK
                   : TC_EINVAL;
     if (err == TC_OK) {

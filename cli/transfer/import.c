@@ -1,53 +1,35 @@
-/* `tercet import`: files into a table. */
+/* `tercet import`: load files into a table. */
 #include "import.h"
 
+#include "admin/clock.h"
 #include "base/assert.h"
 #include "cli/commands.h"
+#include "core/item/api_limits.h"
+#include "endpoint.h"
 #include "env/posix/posix.h"
-#include "cli/local/process.h"
 #include "interrupt.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-static const char usage[] =
-    "usage: tercet import FILE... --table NAME [options]\n"
-    "\n"
-    "  FILE: a file, a directory, s3://BUCKET/PREFIX[?endpoint=URL&...], or - for standard input.\n"
-    "  DynamoDB JSON ({\"Item\":{...}} a line) or CSV, plain, .gz or .zst; of an export its "
-    "folder,\n"
-    "  its data folder or its manifest-summary.json. After a stop the same command goes on.\n"
-    "\n"
-    "  --create KEY:TYPE[,KEY:TYPE]  make the table if it is not there; TYPE is S, N or B\n"
-    "  --format NAME        dynamodb-json or csv (default: by what the file begins with)\n"
-    "  --columns A,B,...    names of a CSV's columns, where no line of it has them\n"
-    "  --separator C        of a CSV (default: found by the header); \"tab\"\n"
-    "  --bad FILE           bad rows: file, line, cause (default TABLE.bad-rows.csv)\n"
-    "  --fresh              begin anew, though an import was stopped\n"
-    "  --endpoint URL       (default AWS_ENDPOINT_URL, or http://127.0.0.1:8000)\n"
-    "  --connections N      (default 16)\n"
-    "  --ca FILE            authority of an https endpoint\n"
-    "\n"
-    "  Credentials: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or those of `tercet local up`; "
-    "for\n"
-    "  a bucket also TERCET_S3_KEY_ID and TERCET_S3_SECRET. Exit status 1: rows were bad.\n";
-
 enum {
     CONNECTIONS_MAX = 256,
     COLUMNS_MAX = API_CSV_COLUMNS_MAX,
     SAVE_MS = 2000,
     PENDING_MAX = 50000,
-    NOTES_MAX = 20, /* of one run */
+    NOTES_MAX = 20, /* per run */
 };
 
 struct options {
     const char *table, *create, *format, *columns, *separator, *bad;
     struct client_target target;
-    uint32_t connections;
+    uint64_t connections;
     bool fresh;
     struct import_files files;
 };
+
+static struct options options;
 
 struct run {
     struct import_files *files;
@@ -58,14 +40,14 @@ struct run {
     struct tc_slice columns[COLUMNS_MAX];
     struct progress progress;
     struct import_at at; /* the last row that was read */
-    uint64_t rows;       /* read, of all files */
-    uint64_t bytes;      /* of the files before this one */
+    uint64_t rows;       /* rows read from all files */
+    uint64_t bytes;      /* size of the files before the current one */
     uint64_t saved_ms;
     int notes;
     const volatile int *stop;
 };
 
-static void note(void *user, uint64_t line, const char *text) {
+static void print_note(void *user, uint64_t line, const char *text) {
     struct run *r = user;
     if (r->notes++ >= NOTES_MAX)
         return;
@@ -76,17 +58,17 @@ static void note(void *user, uint64_t line, const char *text) {
     else
         fprintf(stderr, "%s: %s\n", label, text);
     if (r->notes == NOTES_MAX)
-        fprintf(stderr, "(no more of such notes)\n");
+        fprintf(stderr, "(further notes are suppressed)\n");
 }
 
-/* ---- how far it is */
+/* ---- saving progress */
 
-static bool save(struct run *r) {
+static bool save_progress(struct run *r) {
     const struct import_at next = {r->at.file, r->at.row + 1};
     const struct import_at mark = import_load_mark(r->load, next);
-    r->saved_ms = process_now_ms();
+    r->saved_ms = admin_now_ms();
     if (import_at_cmp(mark, r->state.mark) < 0)
-        return true; /* rows that an earlier run has done are being passed over */
+        return true; /* still skipping rows that an earlier run imported */
     uint64_t rows = r->rows;
     if (mark.file < r->files->count)
         rows = r->files->files[mark.file].rows_before + mark.row;
@@ -95,26 +77,26 @@ static bool save(struct run *r) {
     return import_state_save(&r->state, mark, rows, r->files) == TC_OK;
 }
 
-static bool save_in_time(struct run *r) {
+static bool save_if_due(struct run *r) {
     if (import_state_pending(&r->state) >= PENDING_MAX)
-        return import_load_drain(r->load) && save(r);
-    return process_now_ms() - r->saved_ms < SAVE_MS || save(r);
+        return import_load_drain(r->load) && save_progress(r);
+    return admin_now_ms() - r->saved_ms < SAVE_MS || save_progress(r);
 }
 
 /* ---- one file */
 
-static void bad(struct run *r, uint64_t line, const char *why) {
+static void add_bad_row(struct run *r, uint64_t line, const char *why) {
     import_state_bad(&r->state, r->at, line, why);
 }
 
-/* What no other try can change: the file itself is not as it ought to be. */
-static bool is_in_file(tc_err err) {
+/* Return true if the file itself is defective, so that a retry cannot help. */
+static bool is_file_defect(tc_err err) {
     return err == TC_ECORRUPT || err == TC_ETYPE || err == TC_ELIMIT;
 }
 
-/* Rows from r->at on, which are done up to `skip`. ret_ended: the file was read to its end. */
-static bool take_rows(struct run *r, struct transfer_rows *rows, struct transfer_source *source,
-                      uint64_t skip, bool *ret_ended) {
+/* Import the file's rows, except the first skip. Sets *ret_ended at the end of the file. */
+static bool import_rows(struct run *r, struct transfer_rows *rows, struct transfer_source *source,
+                        uint64_t skip, bool *ret_ended) {
     struct transfer_row row;
     uint64_t line = 0;
     while (!*r->stop) {
@@ -122,7 +104,7 @@ static bool take_rows(struct run *r, struct transfer_rows *rows, struct transfer
         *ret_ended = err == TC_EEND;
         if (*ret_ended)
             return true;
-        if (err != TC_OK && !transfer_rows_go_on(err) && !is_in_file(err)) {
+        if (err != TC_OK && !transfer_rows_go_on(err) && !is_file_defect(err)) {
             progress_clear(&r->progress);
             fprintf(stderr, "tercet import: %s: %s\n", r->files->files[r->at.file].label,
                     transfer_rows_why(rows));
@@ -137,29 +119,29 @@ static bool take_rows(struct run *r, struct transfer_rows *rows, struct transfer
             tc_buf_printf(&why, "the file cannot be read from here on: %s",
                           transfer_rows_why(rows));
             tc_buf_append_u8(&why, 0);
-            bad(r, line + 1, (const char *)why.data);
+            add_bad_row(r, line + 1, (const char *)why.data);
             tc_buf_deinit(&why);
             return true;
         }
         line = row.line;
         if (err != TC_OK)
-            bad(r, row.line, transfer_rows_why(rows));
+            add_bad_row(r, row.line, transfer_rows_why(rows));
         else if (!import_load_add(r->load, &row.record, r->at, row.line)) {
-            r->at.row--; /* it is not done */
+            r->at.row--; /* the row was not imported */
             r->rows--;
             return false;
         }
-        if (!save_in_time(r))
+        if (!save_if_due(r))
             return false;
         if (r->files->files[r->at.file].place)
-            progress_tell(&r->progress, r->rows, r->bytes + transfer_file_offset(source));
+            progress_update(&r->progress, r->rows, r->bytes + transfer_file_offset(source));
         else
-            progress_tell(&r->progress, r->rows, 0);
+            progress_update(&r->progress, r->rows, 0);
     }
     return true;
 }
 
-static bool take_file(struct run *r, uint64_t skip) {
+static bool import_one_file(struct run *r, uint64_t skip) {
     const struct import_file *f = &r->files->files[r->at.file];
     struct transfer_descriptor input;
     struct transfer_source *source = &input.source;
@@ -171,14 +153,14 @@ static bool take_file(struct run *r, uint64_t skip) {
     }
     struct transfer_rows *rows = transfer_rows_new(source, &r->config);
     bool ended = false;
-    bool ok = take_rows(r, rows, source, skip, &ended);
+    bool ok = import_rows(r, rows, source, skip, &ended);
     if (ended && f->items != TRANSFER_ITEMS_UNKNOWN && f->items != r->at.row) {
         char why[128];
         (void)snprintf(why, sizeof why, "the manifest has %llu items for this file, which has %llu",
                        (unsigned long long)f->items, (unsigned long long)r->at.row);
         r->at.row++;
         r->rows++;
-        bad(r, 0, why);
+        add_bad_row(r, 0, why);
     }
     transfer_rows_free(rows);
     if (f->place)
@@ -186,9 +168,9 @@ static bool take_file(struct run *r, uint64_t skip) {
     return ok;
 }
 
-/* ---- all of them */
+/* ---- all files */
 
-static bool take_files(struct run *r) {
+static bool import_all_files(struct run *r) {
     struct import_file *files = r->files->files;
     uint64_t skip = r->state.mark.row;
     r->rows = r->state.rows;
@@ -198,16 +180,16 @@ static bool take_files(struct run *r) {
     for (size_t i = r->state.mark.file; i < r->files->count; i++) {
         r->at = (struct import_at){i, 0};
         files[i].rows_before = r->rows - skip;
-        if (!take_file(r, skip) || *r->stop)
+        if (!import_one_file(r, skip) || *r->stop)
             return false;
         skip = 0;
         r->bytes += files[i].bytes;
     }
     r->at = (struct import_at){r->files->count, 0};
-    return import_load_drain(r->load) && save(r);
+    return import_load_drain(r->load) && save_progress(r);
 }
 
-static int conclude(struct run *r, const struct options *o, bool ok, uint64_t before) {
+static int print_outcome(struct run *r, const struct options *o, bool ok, uint64_t before) {
     const uint64_t bad_rows = r->state.bad;
     const double took = progress_seconds(&r->progress);
     const char *why = import_load_why(r->load);
@@ -215,14 +197,14 @@ static int conclude(struct run *r, const struct options *o, bool ok, uint64_t be
     if (!ok && why[0])
         fprintf(stderr, "tercet import: %s: %s\n", o->table, why);
     if (!ok || *r->stop) {
-        fprintf(stderr, "%s after %s rows%s\n", ok || *r->stop ? "stopped" : "given up",
+        fprintf(stderr, "%s after %s rows%s\n", ok || *r->stop ? "stopped" : "failed",
                 progress_count(r->state.rows).text,
-                r->files->has_input ? "" : "; the same command goes on from there");
-        return *r->stop ? STOP_STATUS : 1;
+                r->files->has_input ? "" : "; run the same command again to resume");
+        return *r->stop ? INTERRUPT_EXIT_STATUS : 1;
     }
     import_state_end(&r->state);
     printf(
-        "%s rows into %s in %.1f s, %s a second", progress_count(r->state.rows - bad_rows).text,
+        "%s rows into %s in %.1f s, %s per second", progress_count(r->state.rows - bad_rows).text,
         o->table, took,
         progress_count((uint64_t)((double)(r->state.rows - before) / (took > 0.001 ? took : 0.001)))
             .text);
@@ -232,34 +214,33 @@ static int conclude(struct run *r, const struct options *o, bool ok, uint64_t be
     return bad_rows > 0 ? 1 : 0;
 }
 
-static int run_all(struct run *r, struct client *client, const struct described *table,
-                   struct options *o) {
+static int import_into_table(struct run *r, struct client *client, const struct table_info *table,
+                             struct options *o) {
     if (import_state_open(&r->state, r->bad_path, table, r->files) != TC_OK)
         return 1;
     tc_err err = o->fresh ? TC_ENOTFOUND : import_state_load(&r->state);
     if (err == TC_ENOTFOUND) {
         import_state_begin(&r->state);
     } else if (err != TC_OK) {
-        fprintf(
-            stderr,
-            "tercet import: %s is of an import of other files that was stopped: finish that, or "
-            "begin with --fresh\n",
-            r->state.state_name);
+        fprintf(stderr,
+                "tercet import: %s belongs to an interrupted import of other files; finish that "
+                "import, or start over with --fresh\n",
+                r->state.state_name);
         return 1;
     } else {
-        fprintf(stderr, "going on after %s rows\n", progress_count(r->state.rows).text);
+        fprintf(stderr, "resuming after %s rows\n", progress_count(r->state.rows).text);
     }
     const uint64_t before = r->state.rows;
-    r->load = import_load_new(client, table, o->connections, &r->state);
+    r->load = import_load_new(client, table, (uint32_t)o->connections, &r->state);
     r->config.csv.attributes = table->attributes;
     r->config.csv.attribute_count = table->attribute_count;
     r->progress = (struct progress){
-        .verb = "importing", .unit = "rows", .whole = r->files->has_input ? 0 : r->files->bytes};
-    r->saved_ms = process_now_ms();
-    bool ok = take_files(r);
+        .verb = "importing", .unit = "rows", .total = r->files->has_input ? 0 : r->files->bytes};
+    r->saved_ms = admin_now_ms();
+    bool ok = import_all_files(r);
     if (*r->stop || !ok)
-        ok = import_load_drain(r->load) & save(r) & ok;
-    int status = conclude(r, o, ok, before);
+        ok = import_load_drain(r->load) & save_progress(r) & ok;
+    int status = print_outcome(r, o, ok, before);
     import_load_free(r->load);
     return status;
 }
@@ -274,7 +255,7 @@ static bool set_format(struct run *r, const struct options *o) {
     if (!o->format && !o->columns && !o->separator)
         r->config.format = TRANSFER_FORMAT_ANY;
     if (o->format && strcmp(format, "csv") != 0 && strcmp(format, "dynamodb-json") != 0) {
-        fprintf(stderr, "tercet import: %s is no format: dynamodb-json or csv\n", format);
+        fprintf(stderr, "tercet import: unknown format '%s'; use dynamodb-json or csv\n", format);
         return false;
     }
     if (o->separator) {
@@ -289,46 +270,46 @@ static bool set_format(struct run *r, const struct options *o) {
     while (rest.len > 0 && r->config.csv.name_count < COLUMNS_MAX)
         r->columns[r->config.csv.name_count++] = tc_slice_cut(&rest, ',');
     r->config.csv.names = r->config.csv.name_count > 0 ? r->columns : NULL;
-    r->config.csv.note = note;
+    r->config.csv.note = print_note;
     r->config.csv.user = r;
     return true;
 }
 
-static tc_err find_table(struct client *client, const struct options *o, struct described *table) {
-    tc_err err = described_get(client, o->table, table);
+static tc_err find_table(struct client *client, const struct options *o, struct table_info *table) {
+    tc_err err = table_info_get(client, o->table, table);
     if (err == TC_ENOTFOUND && o->create)
-        return described_create(client, o->table, o->create, table);
+        return table_info_create(client, o->table, o->create, table);
     if (err == TC_ENOTFOUND)
-        fprintf(stderr, "tercet import: there is no table %s: make it with --create KEY:TYPE\n",
+        fprintf(stderr, "tercet import: there is no table %s; create it with --create KEY:TYPE\n",
                 o->table);
-    if (err == TC_OK && o->create && !described_has_keys(table, o->create)) {
-        fprintf(stderr, "tercet import: there is a table %s, with other keys\n", o->table);
+    if (err == TC_OK && o->create && !table_info_has_keys(table, o->create)) {
+        fprintf(stderr, "tercet import: the table %s already exists with other keys\n", o->table);
         return TC_EINVAL;
     }
     return err;
 }
 
-static int open_all(struct options *o) {
-    struct run r = {.files = &o->files, .stop = stop_asked()};
-    struct described table = {0};
+static int open_and_import(struct options *o) {
+    struct run r = {.files = &o->files, .stop = interrupt_install()};
+    struct table_info table = {0};
     char bad_path[300];
     if (!set_format(&r, o))
         return 2;
     (void)snprintf(bad_path, sizeof bad_path, "%s" TRANSFER_BAD_SUFFIX, o->table);
     r.bad_path = o->bad ? o->bad : bad_path;
-    struct client *client = client_new(&o->target, o->connections);
+    struct client *client = client_new(&o->target, (uint32_t)o->connections);
     int status = 1;
     if (find_table(client, o, &table) == TC_OK)
-        status = run_all(&r, client, &table, o);
+        status = import_into_table(&r, client, &table, o);
     if (r.state.place)
         import_state_deinit(&r.state);
-    described_deinit(&table);
+    table_info_deinit(&table);
     client_free(client);
     return status;
 }
 
-static bool add_files(struct options *o, char **names, int count) {
-    static struct posix_clock clock; /* buckets use both as long as they are open */
+static bool add_files(struct options *o, char **names, size_t count) {
+    static struct posix_clock clock; /* an open bucket keeps pointers to both */
     static struct posix_fs fs;
     posix_clock_init(&clock);
     posix_fs_init(&fs);
@@ -336,61 +317,67 @@ static bool add_files(struct options *o, char **names, int count) {
                                         .clock = &clock.clock,
                                         .key_id = getenv("TERCET_S3_KEY_ID"),
                                         .secret = getenv("TERCET_S3_SECRET"),
-                                        .seed = process_now_ms()};
-    for (int i = 0; i < count; i++)
+                                        .seed = admin_now_ms()};
+    for (size_t i = 0; i < count; i++)
         if (!import_files_add(&o->files, names[i], &env))
             return false;
     return true;
 }
 
-/* What the options lack; NULL: nothing. */
-static const char *lacks(const struct options *o, int names) {
-    if (names == 0)
-        return "what is to be read? A file, a folder, a bucket, or - for standard input";
-    if (!o->table)
-        return "into which table? --table NAME";
-    if (!described_is_name(o->table))
-        return "--table: a name has 3 to 255 letters, digits, _ - and .";
-    if (o->connections < 1 || o->connections > CONNECTIONS_MAX)
-        return "--connections: a number from 1 to 256";
-    return NULL;
-}
-
-int ctl_import(int argc, char **argv) {
-    struct options o = {.connections = 16};
-    const char *connections = NULL;
-    int names = 0;
-    client_target_init(&o.target);
-    if (ctl_help_asked(argc, argv)) {
-        printf("%s", usage);
-        return 0;
-    }
-    o.fresh = ctl_flag(&argc, argv, "--fresh");
-    for (int i = 0; i < argc; i++) {
-        if (ctl_option(argc, argv, &i, "--table", &o.table) ||
-            ctl_option(argc, argv, &i, "--create", &o.create) ||
-            ctl_option(argc, argv, &i, "--format", &o.format) ||
-            ctl_option(argc, argv, &i, "--columns", &o.columns) ||
-            ctl_option(argc, argv, &i, "--separator", &o.separator) ||
-            ctl_option(argc, argv, &i, "--bad", &o.bad) ||
-            ctl_option(argc, argv, &i, "--endpoint", &o.target.endpoint) ||
-            ctl_option(argc, argv, &i, "--connections", &connections) ||
-            ctl_option(argc, argv, &i, "--ca", &o.target.ca))
-            continue;
-        if (argv[i][0] == '-' && argv[i][1]) {
-            fprintf(stderr, "tercet import: no option '%s'\n\n%s", argv[i], usage);
-            return 2;
-        }
-        argv[names++] = argv[i];
-    }
-    if (connections)
-        o.connections = (uint32_t)strtoul(connections, NULL, 10);
-    const char *missing = lacks(&o, names);
-    if (missing) {
-        fprintf(stderr, "tercet import: %s\n\n%s", missing, usage);
-        return 2;
-    }
-    int status = add_files(&o, argv, names) ? open_all(&o) : 1;
-    import_files_deinit(&o.files);
+static int run_import(const struct command_call *call) {
+    if (call->arg_count == 0)
+        return command_usage_error(call,
+                                   "give a file, a directory, a bucket, or - for standard input");
+    if (options.table == NULL)
+        return command_usage_error(call, "give the table with --table NAME");
+    if (!table_info_is_name(options.table))
+        return command_usage_error(call, "--table: a name has 3 to 255 letters, digits, _ - and .");
+    client_target_init(&options.target);
+    endpoint_apply_options(&options.target);
+    int status = add_files(&options, call->args, call->arg_count) ? open_and_import(&options) : 1;
+    import_files_deinit(&options.files);
     return status;
 }
+
+static const struct command_option import_option_table[] = {
+    {"--table", .value = "NAME", .text = &options.table, .help = "Table to write to."},
+    {"--create", .value = "KEY:TYPE[,KEY:TYPE]", .text = &options.create,
+     .help = "Create the table with this partition key and optional sort key, if it does not "
+             "exist. TYPE is S, N or B."},
+    {"--format", .value = "NAME", .text = &options.format,
+     .help = "File format: dynamodb-json or csv. Default: detected from the start of each file."},
+    {"--columns", .value = "A,B,...", .text = &options.columns,
+     .help = "Column names for CSV files that have no header line."},
+    {"--separator", .value = "C", .text = &options.separator,
+     .help = "CSV field separator: one character, or \"tab\". Default: detected from the header."},
+    {"--bad", .value = "FILE", .alias = "--bad-rows", .text = &options.bad,
+     .help = "File that lists each invalid row with its file, line and cause. Default: "
+             "TABLE.bad-rows.csv."},
+    {"--fresh", .flag = &options.fresh,
+     .help = "Start from the beginning instead of resuming an interrupted import."},
+    {"--connections", .value = "N", .number = &options.connections, .min = 1,
+     .max = CONNECTIONS_MAX, .fallback = "16", .help = "Number of concurrent requests."},
+    {0},
+};
+
+const struct command import_command = {
+    .name = "import",
+    .summary = "Import DynamoDB JSON or CSV files into a table.",
+    .usage = "import FILE... --table NAME [options]",
+    .description = "Write the items in the given files to a table. If the command is interrupted, "
+                   "run it again to resume.\n"
+                   "\n"
+                   "FILE is a file, a directory, s3://BUCKET/PREFIX[?endpoint=URL&...], or - for "
+                   "standard input. Files contain CSV, or DynamoDB JSON with one {\"Item\":{...}} "
+                   "per line, and may be compressed with gzip or zstd. To import an export, give "
+                   "its directory, its data directory or its manifest-summary.json.\n"
+                   "\n" ENDPOINT_CREDENTIALS_HELP
+                   " A bucket also needs TERCET_S3_KEY_ID and TERCET_S3_SECRET.",
+    .exit_status = "  0\tEvery row was imported.\n"
+                   "  1\tSome rows were invalid, or the import failed.",
+    .options = import_option_table,
+    .args_max = COMMAND_ARGS_UNLIMITED,
+    .shared_options = endpoint_option_table,
+    .can_be_interrupted = true,
+    .run = run_import,
+};

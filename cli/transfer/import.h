@@ -1,23 +1,23 @@
-/* import: what the files of `tercet import` share. */
+/* Declarations shared by the files of `tercet import`. */
 #ifndef TC_CLI_TRANSFER_IMPORT_H
 #define TC_CLI_TRANSFER_IMPORT_H
 
 #include "apiclient/client.h"
-#include "table_info.h"
 #include "cli/common/progress.h"
+#include "table_info.h"
 #include "transfer/find.h"
 #include "transfer/rows.h"
 
-/* ---- import_files.c: the files that the arguments mean */
+/* ---- import_files.c: expand the arguments into a list of files */
 
 struct import_file {
     struct transfer_place *place; /* NULL: standard input */
-    char *name;                   /* in the place */
-    char *label;                  /* for people */
+    char *name;                   /* relative to place */
+    char *label;                  /* the name used in messages */
     uint64_t bytes;
-    uint64_t items;               /* by its manifest, or TRANSFER_ITEMS_UNKNOWN */
-    char md5[TRANSFER_MD5_BYTES]; /* by its manifest; empty: unknown */
-    uint64_t rows_before;         /* in the files before this one; known once it is begun */
+    uint64_t items;               /* from the manifest, or TRANSFER_ITEMS_UNKNOWN */
+    char md5[TRANSFER_MD5_BYTES]; /* from the manifest; empty if unknown */
+    uint64_t rows_before;         /* rows in earlier files; set when this file is started */
 };
 
 struct import_files {
@@ -27,17 +27,19 @@ struct import_files {
     size_t place_count;
     uint64_t bytes;
     bool has_input;    /* standard input, which cannot be read again */
-    char *last_folder; /* of the last place: many files of one are common */
+    char *last_folder; /* path of the last place, reused for files in the same directory */
 };
 
-/* A file, a directory, s3://BUCKET/PREFIX, or - for standard input. False: why was told. */
+/* Add a file, a directory, s3://BUCKET/PREFIX, or - for standard input. Returns false after
+ * printing an error. */
 bool import_files_add(struct import_files *f, const char *argument,
                       const struct archive_url_env *env);
 void import_files_deinit(struct import_files *f);
 
-/* ---- import_state.c: how far it is, and which rows were bad */
+/* ---- import_state.c: progress and invalid rows */
 
-/* Rows are counted from 1 in each file. Of a mark: everything up to here is done. */
+/* A position in the input. Rows count from 1 in each file. The mark is the position up to which
+ * every row has been written or found invalid. */
 struct import_at {
     size_t file;
     uint64_t row;
@@ -51,50 +53,54 @@ static inline int import_at_cmp(struct import_at a, struct import_at b) {
 
 struct import_state {
     struct transfer_place *place; /* of the state file */
-    char state_name[512];         /* "": nothing is kept */
+    char state_name[512];         /* "" if progress is not saved */
     const char *bad_path;
-    int bad_fd;         /* negative: no row was bad yet */
-    uint64_t bad_bytes; /* of that file, up to the mark */
-    uint64_t bad;       /* rows up to the mark */
-    uint64_t rows;      /* all up to the mark */
+    int bad_fd;         /* negative until the first bad row is written */
+    uint64_t bad_bytes; /* size of the bad-row file up to the mark */
+    uint64_t bad;       /* bad rows up to the mark */
+    uint64_t rows;      /* all rows up to the mark */
     struct import_at mark;
-    uint64_t files_sum;    /* over names and sizes */
-    struct tc_buf pending; /* bad rows behind the mark */
-    struct tc_buf texts;   /* theirs, zero-ended */
+    uint64_t files_sum;    /* hash of the table id and the files' names and sizes */
+    struct tc_buf pending; /* bad rows after the mark */
+    struct tc_buf texts;   /* their NUL-terminated reasons */
 };
 
-/* bad_path: where bad rows go, borrowed; the state stands beside it. Errors are told. */
+/* bad_path names the bad-row file and is borrowed. The state file is in the same directory.
+ * Errors are printed. */
 TC_MUST_USE tc_err import_state_open(struct import_state *s, const char *bad_path,
-                                     const struct described *table, const struct import_files *f);
-/* Take up an import that was stopped. Errors: TC_ENOTFOUND, TC_EINVAL (of other files, or none) */
+                                     const struct table_info *table, const struct import_files *f);
+/* Load the state of an interrupted import. Errors: TC_ENOTFOUND if there is none, TC_EINVAL if
+ * it is invalid or belongs to other files. */
 TC_MUST_USE tc_err import_state_load(struct import_state *s);
-/* Nothing is left of an earlier one. */
+/* Begin a new import, discarding the progress and bad rows of an earlier one. */
 void import_state_begin(struct import_state *s);
 void import_state_bad(struct import_state *s, struct import_at at, uint64_t line, const char *why);
-/* How many bad rows wait for the mark. */
+/* Return the number of bad rows that have not been written yet. */
 size_t import_state_pending(const struct import_state *s);
-/* Everything up to mark is done, rows in all. Bad rows up to there are written, then the state.
- * The first few bad rows are told, and errors. */
+/* Advance the mark; rows is the total up to it. Writes the bad rows up to the mark, and then the
+ * state file. Errors and the first few bad rows are printed. */
 TC_MUST_USE tc_err import_state_save(struct import_state *s, struct import_at mark, uint64_t rows,
                                      const struct import_files *f);
-/* All is done: the state is removed. */
+/* Remove the state file of a finished import. */
 void import_state_end(struct import_state *s);
 void import_state_deinit(struct import_state *s);
 
-/* ---- import_load.c: rows into the table */
+/* ---- import_load.c: write rows to the table */
 
 struct import_load;
-/* state outlives it. */
-struct import_load *import_load_new(struct client *client, const struct described *table,
+/* state must outlive the loader. */
+struct import_load *import_load_new(struct client *client, const struct table_info *table,
                                     uint32_t connections, struct import_state *state);
 void import_load_free(struct import_load *l);
-/* Put an item, or delete one (a change without item); waits for room. A later row with the same key
- * is written later. False: the import cannot go on, which import_load_why tells. */
+/* Queue a put, or a delete for a change record without an item. Blocks until a batch is free.
+ * Rows with the same key are applied in order. Returns false if the import has failed;
+ * import_load_why has the reason. */
 bool import_load_add(struct import_load *l, const struct transfer_record *r, struct import_at at,
                      uint64_t line);
-/* Everything before `next` was added or is bad: how far all is done. */
+/* Return the position up to which all rows are finished, given that every row before next has
+ * been added or is bad. */
 struct import_at import_load_mark(const struct import_load *l, struct import_at next);
-/* Send what is there and wait for all answers. */
+/* Send the queued rows and wait for all responses. */
 bool import_load_drain(struct import_load *l);
 const char *import_load_why(const struct import_load *l);
 

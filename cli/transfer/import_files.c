@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-static char *copy(const char *text) {
+static char *copy_string(const char *text) {
     char *c = strdup(text);
     TC_ASSERT(c != NULL);
     return c;
@@ -34,19 +34,19 @@ static void add_place(struct import_files *f, struct transfer_place *place) {
     f->last_folder = NULL;
 }
 
-static bool fail(const char *what, const char *why) {
+static bool report_error(const char *what, const char *why) {
     fprintf(stderr, "tercet import: %s: %s\n", what, why);
     return false;
 }
 
-/* Take what lies in the place under the prefix. shown: how people call the place. */
-static bool take(struct import_files *f, struct transfer_place *place, const char *prefix,
-                 const char *shown, const char *argument) {
+/* Add the files under the prefix. shown is the place's name in messages. */
+static bool add_found_files(struct import_files *f, struct transfer_place *place,
+                            const char *prefix, const char *shown, const char *argument) {
     struct transfer_found found;
     add_place(f, place);
     bucket_retry_enable(place);
     if (transfer_find(place, prefix, &found) != TC_OK) {
-        fail(argument, found.why);
+        report_error(argument, found.why);
         transfer_found_deinit(&found);
         return false;
     }
@@ -56,8 +56,8 @@ static bool take(struct import_files *f, struct transfer_place *place, const cha
         tc_buf_printf(&label, "%s%s", shown, name);
         tc_buf_append_u8(&label, 0);
         add_file(f, (struct import_file){.place = place,
-                                         .name = copy(name),
-                                         .label = copy((const char *)label.data),
+                                         .name = copy_string(name),
+                                         .label = copy_string((const char *)label.data),
                                          .bytes = found.files[i].bytes,
                                          .items = found.files[i].items});
         memcpy(f->files[f->count - 1].md5, found.files[i].md5, sizeof found.files[i].md5);
@@ -70,8 +70,9 @@ static bool take(struct import_files *f, struct transfer_place *place, const cha
     return true;
 }
 
-/* An export is found from above its AWSDynamoDB/: what changed since another lies beside its
- * folder. How much of the path stands there; 0: it names no such part. */
+/* An export must be opened from the parent of AWSDynamoDB/, because incremental data is stored
+ * next to the export's own directory. Returns the length of that parent path, or 0 if there is
+ * none. */
 static size_t above_export(const char *path, size_t len) {
     const size_t n = strlen(TRANSFER_FOLDER);
     for (size_t at = len; at-- > 0;)
@@ -81,7 +82,7 @@ static size_t above_export(const char *path, size_t len) {
     return 0;
 }
 
-/* The bucket's folder is the place; what stands behind its slash begins the names. */
+/* The URL up to its last slash is the place, and the rest is a prefix of the file names. */
 static bool add_bucket(struct import_files *f, const char *argument,
                        const struct archive_url_env *env) {
     char url[2048], shown[1024], prefix[TRANSFER_NAME_BYTES_MAX + 1];
@@ -95,7 +96,7 @@ static bool add_bucket(struct import_files *f, const char *argument,
         slash = path;
     if (strlen(argument) >= sizeof url || path - slash >= sizeof prefix ||
         slash >= sizeof shown - 1)
-        return fail(argument, "it is too long");
+        return report_error(argument, "it is too long");
     (void)snprintf(prefix, sizeof prefix, "%.*s", (int)(path - slash), argument + slash);
     (void)snprintf(url, sizeof url, "%.*s%s", (int)slash, argument, argument + path);
     (void)snprintf(shown, sizeof shown, "%.*s%s", (int)slash, argument,
@@ -103,13 +104,15 @@ static bool add_bucket(struct import_files *f, const char *argument,
     struct transfer_place *place;
     tc_err err = transfer_place_open(url, false, env, &place);
     return err == TC_OK
-               ? take(f, place, prefix, shown, argument)
-               : fail(argument, err == TC_EINVAL ? "no such URL, or no credentials for the bucket"
-                                                 : tc_err_text(err));
+               ? add_found_files(f, place, prefix, shown, argument)
+               : report_error(argument,
+                              err == TC_EINVAL
+                                  ? "the URL is invalid, or there are no credentials for the bucket"
+                                  : tc_err_text(err));
 }
 
-/* path: of a directory, with a final slash. */
-static bool add_folder(struct import_files *f, const char *path, const char *argument) {
+/* path is a directory, with a final slash. */
+static bool add_directory(struct import_files *f, const char *path, const char *argument) {
     char root[PATH_MAX + 1], shown[PATH_MAX + 1];
     size_t len = strlen(path), above = above_export(path, len);
     const size_t same = above_export(argument, strlen(argument));
@@ -124,26 +127,26 @@ static bool add_folder(struct import_files *f, const char *path, const char *arg
         (void)snprintf(shown, sizeof shown, "%.*s", (int)same, argument);
     struct transfer_place *place;
     tc_err err = transfer_place_dir(root, false, &place);
-    return err == TC_OK ? take(f, place, path + above, shown, argument)
-                        : fail(argument, strerrordesc_np(errno));
+    return err == TC_OK ? add_found_files(f, place, path + above, shown, argument)
+                        : report_error(argument, strerrordesc_np(errno));
 }
 
-/* Whoever names a link means what it points to. */
+/* Symbolic links are followed. */
 static bool add_path(struct import_files *f, const char *argument) {
     char path[PATH_MAX + 1];
     struct stat st;
     if (!realpath(argument, path) || stat(path, &st) != 0)
-        return fail(argument, strerrordesc_np(errno));
+        return report_error(argument, strerrordesc_np(errno));
     char *name = strrchr(path, '/') + 1;
     if (S_ISDIR(st.st_mode)) {
         memcpy(path + strlen(path), "/", 2);
-        return add_folder(f, path, argument);
+        return add_directory(f, path, argument);
     }
     if (!S_ISREG(st.st_mode))
-        return fail(argument, "neither a file nor a directory; - reads standard input");
+        return report_error(argument, "neither a file nor a directory; - reads standard input");
     if (strcmp(name, TRANSFER_SUMMARY) == 0) {
         *name = 0;
-        return add_folder(f, path, argument);
+        return add_directory(f, path, argument);
     }
     char last[NAME_MAX + 1];
     (void)snprintf(last, sizeof last, "%s", name);
@@ -151,13 +154,13 @@ static bool add_path(struct import_files *f, const char *argument) {
     if (!f->last_folder || strcmp(f->last_folder, path) != 0) {
         struct transfer_place *place;
         if (transfer_place_dir(path, false, &place) != TC_OK)
-            return fail(argument, strerrordesc_np(errno));
+            return report_error(argument, strerrordesc_np(errno));
         add_place(f, place);
-        f->last_folder = copy(path);
+        f->last_folder = copy_string(path);
     }
     add_file(f, (struct import_file){.place = f->places[f->place_count - 1],
-                                     .name = copy(last),
-                                     .label = copy(argument),
+                                     .name = copy_string(last),
+                                     .label = copy_string(argument),
                                      .bytes = (uint64_t)st.st_size,
                                      .items = TRANSFER_ITEMS_UNKNOWN});
     return true;
@@ -169,10 +172,10 @@ bool import_files_add(struct import_files *f, const char *argument,
         return strncmp(argument, "s3://", 5) == 0 ? add_bucket(f, argument, env)
                                                   : add_path(f, argument);
     if (f->has_input)
-        return fail(argument, "standard input can be read once");
+        return report_error(argument, "standard input can be read only once");
     f->has_input = true;
-    add_file(f, (struct import_file){.name = copy("-"),
-                                     .label = copy("standard input"),
+    add_file(f, (struct import_file){.name = copy_string("-"),
+                                     .label = copy_string("standard input"),
                                      .items = TRANSFER_ITEMS_UNKNOWN});
     return true;
 }

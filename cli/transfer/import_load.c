@@ -1,4 +1,4 @@
-/* Rows into the table: BatchWriteItem, many at a time. */
+/* Writes rows to the table with concurrent BatchWriteItem requests. */
 #include "import.h"
 
 #include "base/assert.h"
@@ -12,17 +12,17 @@
 enum {
     ITEMS_MAX = API_BATCH_WRITE_MAX,
     TEXT_BYTES = 1024 * 1024,
-    AGAIN_MS = 20,
-    AGAIN_DOUBLINGS = 8,
+    RETRY_MS = 20,
+    RETRY_DOUBLINGS = 8,
 };
 
 struct item {
     struct batch *batch;
-    size_t at, len; /* of its request, in text */
+    size_t at, len; /* position of its request in batch.text */
     size_t key_at, key_len;
     struct import_at where;
     uint64_t line;
-    bool replaced; /* by a later row with the same key */
+    bool replaced; /* superseded by a later row with the same key */
 };
 
 struct batch {
@@ -33,9 +33,9 @@ struct batch {
     struct tc_buf text;
     struct tc_buf keys;
     bool busy;
-    bool one_by_one; /* the API refuses one of them, and does not say which */
-    size_t next;     /* then: the one that was sent */
-    unsigned again;  /* how often some came back */
+    bool one_by_one;  /* the batch was rejected, so its rows are sent singly */
+    size_t next;      /* with one_by_one, the row that is in flight */
+    unsigned retries; /* retries for unprocessed items */
     struct batch *next_idle;
 };
 
@@ -49,7 +49,7 @@ struct import_load {
     size_t batch_count;
     struct batch *idle;
     struct batch *filling;
-    struct tc_map under_way; /* storage key -> item */
+    struct tc_map in_flight; /* storage key -> item */
     struct tc_buf key;
     bool failed;
     char why[1200];
@@ -62,7 +62,7 @@ static void begin_body(const struct import_load *l, struct tc_buf *b) {
     tc_buf_printf(b, "{\"RequestItems\":{\"%s\":[", l->table);
 }
 
-static void send_all(struct batch *b) {
+static void send_batch(struct batch *b) {
     struct tc_buf *body = &b->call.body;
     bool any = false;
     begin_body(b->load, body);
@@ -77,15 +77,15 @@ static void send_all(struct batch *b) {
     tc_buf_append_str(body, "]}}");
     b->busy = true;
     b->one_by_one = false;
-    b->again = 0;
+    b->retries = 0;
     client_send(b->load->client, &b->call, 0);
 }
 
-static void release(struct batch *b) {
+static void release_batch(struct batch *b) {
     struct import_load *l = b->load;
     for (size_t i = 0; i < b->count; i++)
         if (!b->items[i].replaced)
-            tc_map_del(&l->under_way,
+            tc_map_del(&l->in_flight,
                        tc_slice(b->keys.data + b->items[i].key_at, b->items[i].key_len));
     b->count = 0;
     tc_buf_clear(&b->text);
@@ -99,7 +99,7 @@ static void send_next_one(struct batch *b) {
     while (b->next < b->count && b->items[b->next].replaced)
         b->next++;
     if (b->next == b->count) {
-        release(b);
+        release_batch(b);
         return;
     }
     begin_body(b->load, &b->call.body);
@@ -108,12 +108,12 @@ static void send_next_one(struct batch *b) {
     client_send(b->load->client, &b->call, 0);
 }
 
-/* ---- answers */
+/* ---- responses */
 
-/* The requests that the service had no capacity for, as it gives them back; empty: none. */
-static tc_err unprocessed(const struct client_call *call, struct tc_slice *ret) {
+/* Extract UnprocessedItems from the response. *ret is empty if there are none. */
+static tc_err read_unprocessed(const struct client_call *call, struct tc_slice *ret) {
     struct tc_arena arena = {0};
-    struct json_reader r = json_reader(tc_buf_slice(&call->answer), &arena, JSON_DEPTH_MAX);
+    struct json_reader r = json_reader(tc_buf_slice(&call->response), &arena, JSON_DEPTH_MAX);
     *ret = TC_SLICE_EMPTY;
     tc_err err = json_object_begin(&r);
     for (bool more = err == TC_OK; more;) {
@@ -135,7 +135,7 @@ static bool is_about_rows(const char *fault) {
            strcmp(fault, "ItemCollectionSizeLimitExceededException") == 0;
 }
 
-static void refused(struct batch *b) {
+static void on_rejected(struct batch *b) {
     struct import_load *l = b->load;
     const struct client_fault f = client_fault(&b->call);
     if (!is_about_rows(f.name)) {
@@ -153,32 +153,33 @@ static void refused(struct batch *b) {
     send_next_one(b);
 }
 
-static void answered(struct client_call *call) {
+static void on_batch_response(struct client_call *call) {
     struct batch *b = call->user;
     struct tc_slice rest;
     if (b->load->failed)
         return;
     if (call->status != 200) {
-        refused(b);
+        on_rejected(b);
         return;
     }
-    if (unprocessed(call, &rest) != TC_OK) {
+    if (read_unprocessed(call, &rest) != TC_OK) {
         b->load->failed = true;
-        (void)snprintf(b->load->why, sizeof b->load->why, "an answer is not the API's");
+        (void)snprintf(b->load->why, sizeof b->load->why,
+                       "the response is not a valid BatchWriteItem response");
         return;
     }
     if (rest.len > 0) {
-        unsigned doublings = b->again < AGAIN_DOUBLINGS ? b->again : AGAIN_DOUBLINGS;
-        b->again++;
+        unsigned doublings = b->retries < RETRY_DOUBLINGS ? b->retries : RETRY_DOUBLINGS;
+        b->retries++;
         tc_buf_clear(&call->body);
         tc_buf_append_str(&call->body, "{\"RequestItems\":");
         tc_buf_append_slice(&call->body, rest);
         tc_buf_append_str(&call->body, "}");
-        client_send(b->load->client, call, (uint64_t)AGAIN_MS << doublings);
+        client_send(b->load->client, call, (uint64_t)RETRY_MS << doublings);
         return;
     }
     if (!b->one_by_one) {
-        release(b);
+        release_batch(b);
         return;
     }
     b->next++;
@@ -191,8 +192,8 @@ static void make_key(struct import_load *l, struct tc_slice item) {
     tc_buf_clear(&l->key);
     for (size_t i = 0; i < l->key_count; i++) {
         struct item_value v;
-        bool there = item_get(item, l->keys[i].name, &v);
-        TC_ASSERT(there); /* transfer_rows has checked it */
+        bool exists = item_get(item, l->keys[i].name, &v);
+        TC_ASSERT(exists); /* transfer_rows has checked it */
         if (l->keys[i].key == TRANSFER_KEY_HASH)
             key_append_hash(&l->key, v);
         else
@@ -200,26 +201,26 @@ static void make_key(struct import_load *l, struct tc_slice item) {
     }
 }
 
-/* Which key it is stays in order: an earlier row of this batch is dropped, one that is under way is
- * waited for. */
-static bool make_way(struct import_load *l) {
+/* Keep the writes to one key in order: drop an earlier row in the same batch, and wait for one
+ * that is in flight. */
+static bool order_after_same_key(struct import_load *l) {
     struct item *same;
-    while ((same = tc_map_get(&l->under_way, tc_buf_slice(&l->key))) != NULL && !l->failed) {
+    while ((same = tc_map_get(&l->in_flight, tc_buf_slice(&l->key))) != NULL && !l->failed) {
         if (same->batch == l->filling) {
             same->replaced = true;
-            tc_map_del(&l->under_way, tc_buf_slice(&l->key));
+            tc_map_del(&l->in_flight, tc_buf_slice(&l->key));
             return true;
         }
-        client_turn(l->client, 100);
+        client_poll(l->client, 100);
     }
     return !l->failed;
 }
 
-static bool find_room(struct import_load *l) {
+static bool acquire_batch(struct import_load *l) {
     if (l->filling)
         return true;
     while (!l->idle && !l->failed)
-        client_turn(l->client, 100);
+        client_poll(l->client, 100);
     if (l->failed)
         return false;
     l->filling = l->idle;
@@ -230,14 +231,14 @@ static bool find_room(struct import_load *l) {
 static void send_filling(struct import_load *l) {
     struct batch *b = l->filling;
     l->filling = NULL;
-    send_all(b);
-    client_turn(l->client, 0);
+    send_batch(b);
+    client_poll(l->client, 0);
 }
 
 bool import_load_add(struct import_load *l, const struct transfer_record *r, struct import_at at,
                      uint64_t line) {
     make_key(l, r->is_change ? r->keys : r->item);
-    if (!find_room(l) || !make_way(l))
+    if (!acquire_batch(l) || !order_after_same_key(l))
         return false;
     struct batch *b = l->filling;
     struct item *i = &b->items[b->count++];
@@ -257,7 +258,7 @@ bool import_load_add(struct import_load *l, const struct transfer_record *r, str
     tc_buf_append_str(&b->text, "}}");
     i->len = b->text.len - i->at;
     tc_buf_append_slice(&b->keys, tc_buf_slice(&l->key));
-    tc_map_put(&l->under_way, tc_buf_slice(&l->key), i);
+    tc_map_put(&l->in_flight, tc_buf_slice(&l->key), i);
     if (b->count == ITEMS_MAX || b->text.len >= TEXT_BYTES)
         send_filling(l);
     return !l->failed;
@@ -279,17 +280,17 @@ bool import_load_drain(struct import_load *l) {
         send_filling(l);
     for (size_t i = 0; i < l->batch_count; i++)
         while (l->batches[i].busy && !l->failed)
-            client_turn(l->client, 100);
+            client_poll(l->client, 100);
     return !l->failed;
 }
 
-/* ---- life */
+/* ---- creating and freeing */
 
 const char *import_load_why(const struct import_load *l) {
     return l->why;
 }
 
-struct import_load *import_load_new(struct client *client, const struct described *table,
+struct import_load *import_load_new(struct client *client, const struct table_info *table,
                                     uint32_t connections, struct import_state *state) {
     struct import_load *l = calloc(1, sizeof *l);
     TC_ASSERT(l != NULL);
@@ -306,7 +307,7 @@ struct import_load *import_load_new(struct client *client, const struct describe
         struct batch *b = &l->batches[i];
         b->load = l;
         b->call.operation = "BatchWriteItem";
-        b->call.done = answered;
+        b->call.done = on_batch_response;
         b->call.user = b;
         b->next_idle = l->idle;
         l->idle = b;
@@ -320,7 +321,7 @@ void import_load_free(struct import_load *l) {
         tc_buf_deinit(&l->batches[i].text);
         tc_buf_deinit(&l->batches[i].keys);
     }
-    tc_map_deinit(&l->under_way);
+    tc_map_deinit(&l->in_flight);
     tc_buf_deinit(&l->key);
     free(l->batches);
     free(l);

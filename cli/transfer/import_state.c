@@ -1,5 +1,5 @@
-/* The state of an import and its file of bad rows. Both only know what is done for good: bad rows
- * are written when the mark has passed them, and then the state that counts them. */
+/* The state file and the bad-row file of an import. Both contain only final results: bad rows
+ * are written once the mark has passed them, and then the state that counts them. */
 #include "import.h"
 
 #include "base/assert.h"
@@ -16,7 +16,7 @@ enum {
     STATE_BYTES_MAX = 64 * 1024,
     DEPTH_MAX = 4,
     FILE_MODE = 0666,
-    TOLD_MAX = 5, /* bad rows that are told at once, too */
+    PRINTED_MAX = 5, /* bad rows that are also printed */
 };
 
 struct bad {
@@ -25,7 +25,7 @@ struct bad {
     size_t why_at;
 };
 
-static uint64_t sum_of(const struct described *table, const struct import_files *f) {
+static uint64_t hash_inputs(const struct table_info *table, const struct import_files *f) {
     struct tc_buf b = {0};
     tc_buf_append_slice(&b, table->id);
     for (size_t i = 0; i < f->count; i++)
@@ -36,10 +36,11 @@ static uint64_t sum_of(const struct described *table, const struct import_files 
 }
 
 tc_err import_state_open(struct import_state *s, const char *bad_path,
-                         const struct described *table, const struct import_files *f) {
+                         const struct table_info *table, const struct import_files *f) {
     const char *slash = strrchr(bad_path, '/');
     char folder[4096];
-    *s = (struct import_state){.bad_path = bad_path, .bad_fd = -1, .files_sum = sum_of(table, f)};
+    *s = (struct import_state){
+        .bad_path = bad_path, .bad_fd = -1, .files_sum = hash_inputs(table, f)};
     (void)snprintf(folder, sizeof folder, "%.*s", slash ? (int)(slash - bad_path) + 1 : 1,
                    slash ? bad_path : ".");
     if (!f->has_input)
@@ -52,7 +53,7 @@ tc_err import_state_open(struct import_state *s, const char *bad_path,
 
 /* ---- the state */
 
-static tc_err parse(struct import_state *s, struct tc_slice text) {
+static tc_err parse_state(struct import_state *s, struct tc_slice text) {
     struct tc_arena arena = {0};
     int64_t version = 0, sum_high = 0, sum_low = 0, file = 0, row = 0, rows = 0, bad = 0, bytes = 0;
     const struct {
@@ -95,7 +96,7 @@ tc_err import_state_load(struct import_state *s) {
         return TC_ENOTFOUND;
     tc_err err = transfer_place_read_all(s->place, s->state_name, STATE_BYTES_MAX, &text);
     if (err == TC_OK)
-        err = parse(s, tc_buf_slice(&text));
+        err = parse_state(s, tc_buf_slice(&text));
     tc_buf_deinit(&text);
     return err;
 }
@@ -103,7 +104,7 @@ tc_err import_state_load(struct import_state *s) {
 void import_state_begin(struct import_state *s) {
     s->mark = (struct import_at){0};
     s->bad = s->rows = s->bad_bytes = 0;
-    (void)unlink(s->bad_path); /* the first bad row shows faults */
+    (void)unlink(s->bad_path); /* writing the first bad row reports any failure */
 }
 
 /* ---- bad rows */
@@ -118,7 +119,7 @@ size_t import_state_pending(const struct import_state *s) {
     return s->pending.len / sizeof(struct bad);
 }
 
-static int by_place(const void *a, const void *b) {
+static int by_position(const void *a, const void *b) {
     return import_at_cmp(((const struct bad *)a)->at, ((const struct bad *)b)->at);
 }
 
@@ -132,19 +133,20 @@ static void put_cell(struct tc_buf *out, const char *text) {
     tc_buf_append_u8(out, '"');
 }
 
-/* Cut those off that the mark has passed, as lines of out; *ret_count of them. */
-static void take_passed(struct import_state *s, struct import_at mark, const struct import_files *f,
-                        struct tc_buf *out, uint64_t *ret_count) {
+/* Remove the pending bad rows up to the mark, append them to out as CSV, and count them in
+ * *ret_count. */
+static void flush_bad_rows(struct import_state *s, struct import_at mark,
+                           const struct import_files *f, struct tc_buf *out, uint64_t *ret_count) {
     struct bad *all = (struct bad *)(void *)s->pending.data;
     const size_t count = import_state_pending(s);
     size_t passed = 0;
     if (count > 0)
-        qsort(all, count, sizeof *all, by_place);
+        qsort(all, count, sizeof *all, by_position);
     while (passed < count && import_at_cmp(all[passed].at, mark) <= 0) {
         const struct bad *b = &all[passed++];
         const char *label = f->files[b->at.file].label;
         const char *why = (const char *)s->texts.data + b->why_at;
-        if (s->bad + passed <= TOLD_MAX)
+        if (s->bad + passed <= PRINTED_MAX)
             fprintf(stderr, "%s, line %llu: %s\n", label, (unsigned long long)b->line, why);
         put_cell(out, label);
         tc_buf_printf(out, ",%llu,", (unsigned long long)b->line);
@@ -159,11 +161,12 @@ static void take_passed(struct import_state *s, struct import_at mark, const str
     *ret_count = passed;
 }
 
-static bool write_bad(struct import_state *s, struct tc_slice lines) {
+static bool write_bad_rows(struct import_state *s, struct tc_slice lines) {
     static const char HEADER[] = "file,line,cause\r\n";
     if (s->bad_fd < 0) {
         s->bad_fd = open(s->bad_path, O_WRONLY | O_CREAT | O_CLOEXEC, FILE_MODE);
-        /* What a stopped import has written behind its state is found again. */
+        /* Drop rows that an interrupted import wrote after its last state; they will be found
+         * again. */
         if (s->bad_fd < 0 || ftruncate(s->bad_fd, (off_t)s->bad_bytes) != 0)
             return false;
         if (s->bad_bytes == 0 && pwrite(s->bad_fd, HEADER, sizeof HEADER - 1, 0) < 0)
@@ -203,8 +206,8 @@ tc_err import_state_save(struct import_state *s, struct import_at mark, uint64_t
                          const struct import_files *f) {
     struct tc_buf lines = {0};
     uint64_t count;
-    take_passed(s, mark, f, &lines, &count);
-    const bool written = count == 0 || write_bad(s, tc_buf_slice(&lines));
+    flush_bad_rows(s, mark, f, &lines, &count);
+    const bool written = count == 0 || write_bad_rows(s, tc_buf_slice(&lines));
     tc_buf_deinit(&lines);
     if (!written) {
         fprintf(stderr, "tercet import: %s: %s\n", s->bad_path, strerrordesc_np(errno));
@@ -218,7 +221,7 @@ tc_err import_state_save(struct import_state *s, struct import_at mark, uint64_t
 
 void import_state_end(struct import_state *s) {
     if (s->state_name[0])
-        TC_IGNORE(transfer_place_remove(s->place, s->state_name)); /* nothing hangs on it */
+        TC_IGNORE(transfer_place_remove(s->place, s->state_name)); /* a leftover file is harmless */
 }
 
 void import_state_deinit(struct import_state *s) {

@@ -3,19 +3,19 @@
 #include <signal.h>
 #include <string.h>
 
-static volatile int asked;
+static volatile int interrupted;
 
-static void ask(int sig) {
+static void on_signal(int sig) {
     (void)sig;
-    asked = 1;
+    interrupted = 1;
 }
 
-const volatile int *stop_asked(void) {
+const volatile int *interrupt_install(void) {
     struct sigaction a;
     memset(&a, 0, sizeof a);
-    a.sa_handler = ask;
+    a.sa_handler = on_signal;
     a.sa_flags = (int)SA_RESETHAND;
     (void)sigaction(SIGINT, &a, NULL);
     (void)sigaction(SIGTERM, &a, NULL);
-    return &asked;
+    return &interrupted;
 }

@@ -1,12 +1,12 @@
-/* stop: Ctrl-C and SIGTERM as a wish that a long command hears. A second one ends it at once. */
+/* Lets a long command stop cleanly on Ctrl-C or SIGTERM. A second signal ends it immediately. */
 #ifndef TC_CLI_TRANSFER_INTERRUPT_H
 #define TC_CLI_TRANSFER_INTERRUPT_H
 
 enum {
-    STOP_STATUS = 130, /* exit status of a command that was stopped, as shells have it */
+    INTERRUPT_EXIT_STATUS = 130, /* exit status of an interrupted command, as in shells */
 };
 
-/* From now on; not 0 once it was asked for. */
-const volatile int *stop_asked(void);
+/* Install the signal handlers. The returned flag becomes nonzero when a signal arrives. */
+const volatile int *interrupt_install(void);
 
 #endif

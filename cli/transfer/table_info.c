@@ -1,8 +1,8 @@
 #include "table_info.h"
 
+#include "admin/clock.h"
 #include "core/item/api_limits.h"
 #include "core/json/json.h"
-#include "cli/local/process.h"
 
 #include <stdio.h>
 
@@ -10,27 +10,27 @@ enum {
     DEPTH_MAX = 32,
     WAIT_MS = 100,
     KEYS_MAX = 2,
-    FIRST_PATIENCE_MS = 3000, /* of the first request: a wrong endpoint shows soon */
+    FIRST_PATIENCE_MS = 3000, /* short, so that a wrong endpoint is noticed quickly */
 };
 
-bool described_is_name(const char *name) {
+bool table_info_is_name(const char *name) {
     size_t len = strlen(name);
     return len >= API_NAME_BYTES_MIN && len <= API_NAME_BYTES_MAX &&
            strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-") == len;
 }
 
-void described_deinit(struct described *d) {
+void table_info_deinit(struct table_info *d) {
     tc_arena_deinit(&d->arena);
-    tc_buf_deinit(&d->answer);
-    *d = (struct described){0};
+    tc_buf_deinit(&d->response);
+    *d = (struct table_info){0};
 }
 
 /* ---- reading */
 
 /* [{"AttributeName":..., second:...}, ...] */
 static tc_err read_pairs(struct json_reader *r, const char *second,
-                         void (*take)(struct described *, struct tc_slice, struct tc_slice),
-                         struct described *d) {
+                         void (*store)(struct table_info *, struct tc_slice, struct tc_slice),
+                         struct table_info *d) {
     TC_TRY(json_array_begin(r));
     for (;;) {
         bool more;
@@ -49,28 +49,29 @@ static tc_err read_pairs(struct json_reader *r, const char *second,
             else if (tc_slice_eq(key, tc_slice_str(second)))
                 value = text;
         }
-        take(d, name, value);
+        store(d, name, value);
     }
 }
 
-static struct transfer_attribute *attribute(struct described *d, struct tc_slice name) {
+static struct transfer_attribute *find_or_add_attribute(struct table_info *d,
+                                                        struct tc_slice name) {
     for (size_t i = 0; i < d->attribute_count; i++)
         if (tc_slice_eq(d->attributes[i].name, name))
             return &d->attributes[i];
-    if (d->attribute_count == DESCRIBED_ATTRIBUTES_MAX)
-        return &d->attributes[DESCRIBED_ATTRIBUTES_MAX - 1]; /* more than a table can define */
+    if (d->attribute_count == TABLE_INFO_ATTRIBUTES_MAX)
+        return &d->attributes[TABLE_INFO_ATTRIBUTES_MAX - 1]; /* more than a table can define */
     d->attributes[d->attribute_count] = (struct transfer_attribute){.name = name, .type = ITEM_S};
     return &d->attributes[d->attribute_count++];
 }
 
-static void take_type(struct described *d, struct tc_slice name, struct tc_slice type) {
-    attribute(d, name)->type = tc_slice_eq(type, TC_SLICE_LIT("N"))   ? ITEM_N
-                               : tc_slice_eq(type, TC_SLICE_LIT("B")) ? ITEM_B
-                                                                      : ITEM_S;
+static void set_type(struct table_info *d, struct tc_slice name, struct tc_slice type) {
+    find_or_add_attribute(d, name)->type = tc_slice_eq(type, TC_SLICE_LIT("N"))   ? ITEM_N
+                                           : tc_slice_eq(type, TC_SLICE_LIT("B")) ? ITEM_B
+                                                                                  : ITEM_S;
 }
 
-static void take_key(struct described *d, struct tc_slice name, struct tc_slice role) {
-    attribute(d, name)->key =
+static void set_key_role(struct table_info *d, struct tc_slice name, struct tc_slice role) {
+    find_or_add_attribute(d, name)->key =
         tc_slice_eq(role, TC_SLICE_LIT("HASH")) ? TRANSFER_KEY_HASH : TRANSFER_KEY_RANGE;
 }
 
@@ -81,7 +82,7 @@ static tc_err read_count(struct json_reader *r, uint64_t *ret) {
     return TC_OK;
 }
 
-static tc_err read_table(struct json_reader *r, struct described *d) {
+static tc_err read_table(struct json_reader *r, struct table_info *d) {
     TC_TRY(json_object_begin(r));
     for (;;) {
         bool more;
@@ -90,9 +91,9 @@ static tc_err read_table(struct json_reader *r, struct described *d) {
         if (!more)
             return TC_OK;
         if (tc_slice_eq(key, TC_SLICE_LIT("AttributeDefinitions")))
-            TC_TRY(read_pairs(r, "AttributeType", take_type, d));
+            TC_TRY(read_pairs(r, "AttributeType", set_type, d));
         else if (tc_slice_eq(key, TC_SLICE_LIT("KeySchema")))
-            TC_TRY(read_pairs(r, "KeyType", take_key, d));
+            TC_TRY(read_pairs(r, "KeyType", set_key_role, d));
         else if (tc_slice_eq(key, TC_SLICE_LIT("TableArn")))
             TC_TRY(json_string(r, &d->arn));
         else if (tc_slice_eq(key, TC_SLICE_LIT("TableId")))
@@ -108,8 +109,8 @@ static tc_err read_table(struct json_reader *r, struct described *d) {
     }
 }
 
-static tc_err read_answer(struct described *d) {
-    struct json_reader r = json_reader(tc_buf_slice(&d->answer), &d->arena, DEPTH_MAX);
+static tc_err read_response(struct table_info *d) {
+    struct json_reader r = json_reader(tc_buf_slice(&d->response), &d->arena, DEPTH_MAX);
     bool more;
     struct tc_slice key;
     TC_TRY(json_object_begin(&r));
@@ -119,7 +120,7 @@ static tc_err read_answer(struct described *d) {
     return read_table(&r, d);
 }
 
-static void keys_first(struct described *d) {
+static void keys_first(struct table_info *d) {
     size_t at = 0;
     for (enum transfer_key k = TRANSFER_KEY_HASH; k <= TRANSFER_KEY_RANGE; k++)
         for (size_t i = at; i < d->attribute_count; i++)
@@ -130,9 +131,10 @@ static void keys_first(struct described *d) {
             }
 }
 
-/* ---- asking */
+/* ---- DescribeTable */
 
-static tc_err tell(const struct client *c, const struct client_call *call, const char *name) {
+static tc_err report_failure(const struct client *c, const struct client_call *call,
+                             const char *name) {
     struct client_fault f = client_fault(call);
     if (strcmp(f.name, "ResourceNotFoundException") == 0)
         return TC_ENOTFOUND;
@@ -141,20 +143,23 @@ static tc_err tell(const struct client *c, const struct client_call *call, const
     return TC_EUNAVAILABLE;
 }
 
-tc_err described_get(struct client *c, const char *name, struct described *ret) {
+tc_err table_info_get(struct client *c, const char *name, struct table_info *ret) {
     struct client_call call = {.operation = "DescribeTable", .patience_ms = FIRST_PATIENCE_MS};
     tc_buf_printf(&call.body, "{\"TableName\":\"%s\"}", name);
-    client_ask(c, &call);
-    tc_err err = call.status == 200 ? TC_OK : tell(c, &call, name);
+    client_send_and_wait(c, &call);
+    tc_err err = call.status == 200 ? TC_OK : report_failure(c, &call, name);
     if (err == TC_OK) {
-        described_deinit(ret);
+        table_info_deinit(ret);
         (void)snprintf(ret->name, sizeof ret->name, "%s", name);
-        tc_buf_append_slice(&ret->answer, tc_buf_slice(&call.answer));
-        err = read_answer(ret);
+        tc_buf_append_slice(&ret->response, tc_buf_slice(&call.response));
+        err = read_response(ret);
         keys_first(ret);
         if (err != TC_OK || ret->attribute_count == 0 ||
             ret->attributes[0].key == TRANSFER_KEY_NONE) {
-            fprintf(stderr, "tercet: %s: that is no answer of a DynamoDB API\n", name);
+            fprintf(stderr,
+                    "tercet: %s: the response is not a valid DescribeTable response; check "
+                    "--endpoint\n",
+                    name);
             err = TC_EINVAL;
         }
     }
@@ -162,7 +167,7 @@ tc_err described_get(struct client *c, const char *name, struct described *ret) 
     return err;
 }
 
-/* ---- making */
+/* ---- CreateTable */
 
 struct keys {
     struct tc_slice name[KEYS_MAX];
@@ -170,7 +175,7 @@ struct keys {
     size_t count;
 };
 
-/* Names may hold colons: the last one counts. */
+/* A name may contain colons, so the type follows the last one. */
 static bool parse_keys(const char *text, struct keys *k) {
     struct tc_slice rest = tc_slice_str(text);
     *k = (struct keys){0};
@@ -185,7 +190,7 @@ static bool parse_keys(const char *text, struct keys *k) {
     return k->count > 0;
 }
 
-bool described_has_keys(const struct described *d, const char *keys) {
+bool table_info_has_keys(const struct table_info *d, const char *keys) {
     struct keys k;
     if (!parse_keys(keys, &k))
         return false;
@@ -216,8 +221,8 @@ static void append_create(struct tc_buf *b, const char *name, const struct keys 
     tc_buf_append_str(b, "]}");
 }
 
-tc_err described_create(struct client *c, const char *name, const char *keys,
-                        struct described *ret) {
+tc_err table_info_create(struct client *c, const char *name, const char *keys,
+                         struct table_info *ret) {
     struct keys k;
     if (!parse_keys(keys, &k)) {
         fprintf(stderr, "tercet: %s: keys are NAME:TYPE[,NAME:TYPE], with S, N or B as type\n",
@@ -226,14 +231,14 @@ tc_err described_create(struct client *c, const char *name, const char *keys,
     }
     struct client_call call = {.operation = "CreateTable"};
     append_create(&call.body, name, &k);
-    client_ask(c, &call);
-    tc_err err = call.status == 200 ? TC_OK : tell(c, &call, name);
+    client_send_and_wait(c, &call);
+    tc_err err = call.status == 200 ? TC_OK : report_failure(c, &call, name);
     client_call_deinit(c, &call);
     if (err == TC_OK)
-        err = described_get(c, name, ret);
+        err = table_info_get(c, name, ret);
     while (err == TC_OK && !tc_slice_eq(ret->status, TC_SLICE_LIT("ACTIVE"))) {
-        process_sleep_ms(WAIT_MS);
-        err = described_get(c, name, ret);
+        admin_sleep_ms(WAIT_MS);
+        err = table_info_get(c, name, ret);
     }
     return err;
 }

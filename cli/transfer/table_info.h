@@ -1,38 +1,38 @@
-/* described: what the API says about a table, as exports and imports need it. */
+/* The parts of a DescribeTable response that exports and imports need. */
 #ifndef TC_CLI_TRANSFER_TABLE_INFO_H
 #define TC_CLI_TRANSFER_TABLE_INFO_H
 
-#include "base/arena.h"
 #include "apiclient/client.h"
+#include "base/arena.h"
 #include "transfer/csv.h"
 
 enum {
-    DESCRIBED_ATTRIBUTES_MAX = 64,
+    TABLE_INFO_ATTRIBUTES_MAX = 64,
 };
 
-struct described {
+struct table_info {
     char name[256];
-    struct tc_arena arena; /* holds the texts */
-    struct tc_buf answer;  /* so does this */
+    struct tc_arena arena;  /* the slices below point into this arena */
+    struct tc_buf response; /* or into this response */
     struct tc_slice arn;
     struct tc_slice id;
     struct tc_slice status;
-    uint64_t items; /* now and then counted */
+    uint64_t items; /* approximate, because it is updated periodically */
     uint64_t bytes;
-    struct transfer_attribute attributes[DESCRIBED_ATTRIBUTES_MAX]; /* the partition key first */
+    struct transfer_attribute attributes[TABLE_INFO_ATTRIBUTES_MAX]; /* the partition key first */
     size_t attribute_count;
 };
 
-/* May be one: then it needs no escapes. */
-bool described_is_name(const char *name);
-/* Ask. Errors: TC_ENOTFOUND, others; all are told on standard error, but TC_ENOTFOUND */
-TC_MUST_USE tc_err described_get(struct client *c, const char *name, struct described *ret);
-void described_deinit(struct described *d);
-/* Make a table of the keys "NAME:TYPE[,NAME:TYPE]" and wait until it can be used. Errors are told.
- */
-TC_MUST_USE tc_err described_create(struct client *c, const char *name, const char *keys,
-                                    struct described *ret);
-/* Does the table have these keys? */
-bool described_has_keys(const struct described *d, const char *keys);
+/* Return true for a valid table name. Such a name needs no JSON escaping. */
+bool table_info_is_name(const char *name);
+/* Call DescribeTable. Every error except TC_ENOTFOUND is printed on standard error. */
+TC_MUST_USE tc_err table_info_get(struct client *c, const char *name, struct table_info *ret);
+void table_info_deinit(struct table_info *d);
+/* Create a table with the keys "NAME:TYPE[,NAME:TYPE]", and wait until it is active. Errors are
+ * printed. */
+TC_MUST_USE tc_err table_info_create(struct client *c, const char *name, const char *keys,
+                                     struct table_info *ret);
+/* Return true if the table has exactly these keys. */
+bool table_info_has_keys(const struct table_info *d, const char *keys);
 
 #endif

@@ -1,61 +1,39 @@
-/* `tercet upgrade`: which versions run, which formats they write, and replacing one by another. */
+/* `tercet upgrade`: show versions and format levels, run a rolling upgrade, and finalize it. */
 #include "upgrade.h"
 
 #include "admin/cluster.h"
-#include "cli/commands.h"
-#include "engine/system/system.h"
 #include "admin/groups.h"
-#include "cli/common/json.h"
-#include "cli/local/local.h"
 #include "admin/records.h"
+#include "cli/commands.h"
+#include "cli/common/connect.h"
+#include "cli/common/json.h"
+#include "cli/common/view.h"
+#include "cli/local/local.h"
+#include "engine/system/system.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-static const char usage[] =
-    "usage: tercet upgrade status [options]     versions of the storage nodes; which formats are "
-    "written\n"
-    "       tercet upgrade run [--to DIR] [--data DIR]                  a local cluster\n"
-    "       tercet upgrade run --machines FOLDER --package NEW.deb --back OLD.deb\n"
-    "       tercet upgrade finalize [options]   let the newest formats be written; there is no way "
-    "back\n"
-    "                                           to a version that does not read them\n"
-    "\n"
-    "  run replaces one daemon after the other, or one machine after the other, while the cluster\n"
-    "  serves. Requests that fail, canaries that wait or read wrong data: all get their old "
-    "version "
-    "back.\n"
-    "\n"
-    "  --only NAMES      only these, e.g. storage-a,router or 10.0.0.1: a first one to look at for "
-    "a day\n"
-    "  --watch SECONDS   for each (default 5)\n"
-    "  --to DIR          the new programs (default: those beside this one)\n"
-    "  --back DIR        the old ones (default: where each daemon's program is)\n"
-    "  --machines FOLDER that `tercet init` wrote; each machine is reached as root, by ssh\n"
-    "  --package FILE    the new Debian package; --back is the old one\n"
-    "  --ssh COMMAND     e.g. 'ssh -i KEY'\n"
-    "  --ssh-timeout SECONDS   for installing and restarting one machine (default 600)\n"
-    "\n";
-
-struct upgrade {
-    struct cluster cluster;
-    struct groups groups;
-    struct records records;
-};
+static struct {
+    const char *to, *back, *only;
+    uint64_t watch_s;
+    struct upgrade_machines_options machines;
+} options;
 
 static uint32_t level_of(const Tercet__Pb__NodeInfoReply *r) {
     return r->format_level ? r->format_level : 1;
 }
 
-/* The lowest level that a node reads; 0: one does not answer, so it is not known. */
-static uint32_t readable(const struct upgrade *u, const char **ret_by) {
+/* Return the highest format level that every node can read, or 0 if a node is unreachable.
+ * *ret_by names the limiting node. */
+static uint32_t lowest_readable_level(const struct view *v, const char **ret_by) {
     uint32_t level = UINT32_MAX;
-    for (size_t i = 0; i < u->cluster.storage_count; i++) {
-        const Tercet__Pb__NodeInfoReply *r = u->cluster.reports[i];
+    for (size_t i = 0; i < v->cluster->storage_count; i++) {
+        const Tercet__Pb__NodeInfoReply *r = v->cluster->reports[i];
         if (r == NULL) {
-            *ret_by = u->cluster.storage[i];
+            *ret_by = v->cluster->storage[i];
             return 0;
         }
         if (level_of(r) < level) {
@@ -68,69 +46,75 @@ static uint32_t readable(const struct upgrade *u, const char **ret_by) {
 
 /* ---- status */
 
-static void print_node(const struct upgrade *u, size_t i) {
-    const Tercet__Pb__NodeInfoReply *r = u->cluster.reports[i];
-    const char *version = r && r->version[0] ? r->version : r ? "before 0.1.0" : "no answer";
-    if (u->cluster.json) {
-        printf("%s\n {\"address\":", i ? "," : "");
-        json_text(u->cluster.storage[i]);
-        printf(",\"answers\":%s,\"node\":", r ? "true" : "false");
-        json_text(r ? r->node : "");
-        printf(",\"version\":");
-        json_text(r ? r->version : "");
-        printf(",\"format_level\":%u}", r ? level_of(r) : 0);
-    } else {
-        printf("%-14s %-22s %-20s %6u\n", r ? r->node : "", u->cluster.storage[i], version,
+static void print_node(const struct view *v, size_t i, bool json) {
+    const Tercet__Pb__NodeInfoReply *r = v->cluster->reports[i];
+    const char *version = r && r->version[0] ? r->version : r ? "before 0.1.0" : "unreachable";
+    if (!json) {
+        printf("%-14s %-22s %-20s %6u\n", r ? r->node : "", v->cluster->storage[i], version,
                r ? level_of(r) : 0);
+        return;
     }
+    emit_object(NULL);
+    emit_text("address", v->cluster->storage[i]);
+    emit_bool("answers", r != NULL);
+    emit_text("node", r ? r->node : "");
+    emit_text("version", r ? r->version : "");
+    emit_uint("format_level", r ? level_of(r) : 0);
+    emit_end();
 }
 
-static void report_next(const struct upgrade *u) {
+static void print_next_step(const struct view *v) {
     const char *by = "";
-    uint32_t in_force = u->records.format_level, all = readable(u, &by);
-    printf("\nFormats up to level %u may be written. ", in_force);
+    uint32_t active = v->records.format_level, all = lowest_readable_level(v, &by);
+    printf("\nFormats up to level %u may be written. ", active);
     if (all == 0)
-        printf("%s does not answer: whether more can be is not known.\n", by);
-    else if (all > in_force)
-        printf("Every node reads level %u: `tercet upgrade finalize` lets it be written; until "
-               "then going back is possible.\n",
+        printf("%s is unreachable, so it is unknown whether the level can be raised.\n", by);
+    else if (all > active)
+        printf("Every node can read level %u. `tercet upgrade finalize` enables it; until then a "
+               "rollback is possible.\n",
                all);
     else
-        printf("No newer ones wait: going back to every version that reads this level is "
+        printf("No newer level is pending. A rollback to any version that reads this level is "
                "possible.\n");
 }
 
-static int status(const struct upgrade *u) {
-    if (u->cluster.json)
-        printf("{\"format_level\":%u,\"nodes\":[", u->records.format_level);
-    else
+static int print_status(const struct view *v, bool json) {
+    if (json) {
+        emit_object(NULL);
+        emit_uint("format_level", v->records.format_level);
+        emit_array("nodes");
+    } else {
         printf("%-14s %-22s %-20s %6s\n", "NODE", "ADDRESS", "VERSION", "READS");
-    for (size_t i = 0; i < u->cluster.storage_count; i++)
-        print_node(u, i);
-    if (u->cluster.json)
-        printf("]}\n");
-    else
-        report_next(u);
+    }
+    for (size_t i = 0; i < v->cluster->storage_count; i++)
+        print_node(v, i, json);
+    if (json) {
+        emit_end();
+        emit_end();
+    } else {
+        print_next_step(v);
+    }
     return 0;
 }
 
 /* ---- finalize */
 
-static int finalize(struct upgrade *u) {
+static int finalize_upgrade(struct view *v) {
     const char *by = "";
-    uint32_t in_force = u->records.format_level, all = readable(u, &by);
+    uint32_t active = v->records.format_level, all = lowest_readable_level(v, &by);
     if (all == 0) {
         fprintf(stderr,
-                "tercet upgrade: %s does not answer, and what it reads is not known: start it, or "
-                "`tercet drain` it if it is gone for good\n",
+                "tercet upgrade: %s is unreachable, so the formats that it can read are unknown. "
+                "Start it, or remove it with `tercet drain` if it is permanently lost\n",
                 by);
         return 1;
     }
-    if (all <= in_force) {
-        printf("Nothing to do: level %u is written, and %s reads no newer one.\n", in_force, by);
+    if (all <= active) {
+        printf("Nothing to do: level %u is in effect, and %s cannot read a newer one.\n", active,
+               by);
         return 0;
     }
-    tc_err err = records_set_level(&u->records, all);
+    tc_err err = records_set_level(&v->records, all);
     if (err != TC_OK) {
         fprintf(stderr, "tercet upgrade: the level could not be written: %s; try again\n",
                 tc_err_text(err));
@@ -140,28 +124,16 @@ static int finalize(struct upgrade *u) {
     return 0;
 }
 
-static int with_cluster(int argc, char **argv, bool changes) {
-    struct upgrade u = {0};
-    if (!(changes ? cluster_open_to_change(&u.cluster, &argc, argv)
-                  : cluster_open(&u.cluster, &argc, argv)))
-        return 1;
+static int run_on_cluster(const struct command_call *call) {
+    struct view v;
     int code = 1;
-    if (argc > 0) {
-        fprintf(stderr, "tercet upgrade: no option '%s'\n\n%s%s", argv[0], usage, cluster_help);
-        code = 2;
-    } else {
-        cluster_ask(&u.cluster);
-        groups_of(&u.cluster, &u.groups);
-        tc_err err = records_open(&u.records, &u.cluster, &u.groups);
-        if (err != TC_OK)
-            fprintf(stderr, "tercet upgrade: the cluster's records cannot be read: %s\n",
-                    tc_err_text(err));
-        else
-            code = changes ? finalize(&u) : status(&u);
-        records_close(&u.records);
-        groups_free(&u.groups);
-    }
-    cluster_close(&u.cluster);
+    tc_err err = view_open(&v, call->cluster);
+    if (err != TC_OK)
+        fprintf(stderr, "tercet upgrade: cannot read the system tables: %s\n", tc_err_text(err));
+    else
+        code = strcmp(call->args[0], "finalize") == 0 ? finalize_upgrade(&v)
+                                                      : print_status(&v, call->json);
+    view_close(&v);
     return code;
 }
 
@@ -176,12 +148,13 @@ static bool has_programs(const char *dir) {
     return false;
 }
 
-static int run_local(const char *data, const char *to, const struct upgrade_local_order *o) {
+static int upgrade_local_cluster(const char *data, const char *to,
+                                 const struct upgrade_local_options *o) {
     struct layout l = {0};
-    if (!local_hold(&l, data))
+    if (!local_open_locked(&l, data))
         return 1;
     if (to && !local_resolve(to, l.bin)) {
-        fprintf(stderr, "tercet upgrade: there is no folder %s\n", to);
+        fprintf(stderr, "tercet upgrade: there is no directory %s\n", to);
         return 2;
     }
     if (!has_programs(l.bin) || (o->back && !has_programs(o->back)))
@@ -189,58 +162,83 @@ static int run_local(const char *data, const char *to, const struct upgrade_loca
     return upgrade_local(&l, o);
 }
 
-/* 0: the value is invalid, which was reported. */
-static uint64_t parse_seconds(const char *option, const char *text, unsigned long max) {
-    char *end;
-    unsigned long seconds = strtoul(text, &end, 10);
-    if (*end == '\0' && seconds >= 1 && seconds <= max)
-        return seconds;
-    fprintf(stderr, "tercet upgrade run: %s takes seconds from 1 to %lu\n", option, max);
-    return 0;
+static int run_rolling_upgrade(const struct command_call *call) {
+    struct upgrade_machines_options *m = &options.machines;
+    if (m->directory == NULL && m->package == NULL)
+        return upgrade_local_cluster(
+            connect_options.data, options.to,
+            &(struct upgrade_local_options){options.watch_s, options.back, options.only});
+    m->watch_s = options.watch_s;
+    m->back = options.back;
+    m->only = options.only;
+    if (m->directory && m->package && m->back)
+        return upgrade_machines(m);
+    return command_usage_error(call, "upgrading machines requires --machines DIR, --package "
+                                     "NEW.deb and, for a rollback, --back OLD.deb");
 }
 
-static int run(int argc, char **argv) {
-    const char *to = NULL, *watch = "5", *data = NULL, *back = NULL, *only = NULL;
-    const char *ssh_timeout = "600";
-    struct upgrade_machines_order m = {.ssh = "ssh"};
-    for (int i = 0; i < argc; i++)
-        if (!ctl_option(argc, argv, &i, "--to", &to) &&
-            !ctl_option(argc, argv, &i, "--back", &back) &&
-            !ctl_option(argc, argv, &i, "--only", &only) &&
-            !ctl_option(argc, argv, &i, "--watch", &watch) &&
-            !ctl_option(argc, argv, &i, "--data", &data) &&
-            !ctl_option(argc, argv, &i, "--machines", &m.folder) &&
-            !ctl_option(argc, argv, &i, "--package", &m.package) &&
-            !ctl_option(argc, argv, &i, "--ssh-timeout", &ssh_timeout) &&
-            !ctl_option(argc, argv, &i, "--ssh", &m.ssh)) {
-            fprintf(stderr, "tercet upgrade run: no option '%s'\n\n%s", argv[i], usage);
-            return 2;
-        }
-    uint64_t watch_s = parse_seconds("--watch", watch, 3600);
-    m.ssh_timeout_s = parse_seconds("--ssh-timeout", ssh_timeout, 86400);
-    if (watch_s == 0 || m.ssh_timeout_s == 0)
-        return 2;
-    if (m.folder == NULL && m.package == NULL)
-        return run_local(data, to, &(struct upgrade_local_order){watch_s, back, only});
-    m.watch_s = watch_s;
-    m.back = back;
-    m.only = only;
-    if (m.folder && m.package && back)
-        return upgrade_machines(&m);
-    fprintf(stderr, "tercet upgrade run: machines need --machines FOLDER, --package NEW.deb and "
-                    "--back OLD.deb: without it there is no way back\n");
-    return 2;
+static int run_upgrade(const struct command_call *call) {
+    const char *verb = call->args[0];
+    bool is_run = strcmp(verb, "run") == 0, is_finalize = strcmp(verb, "finalize") == 0;
+    if (!is_run && !is_finalize && strcmp(verb, "status") != 0)
+        return command_usage_error(call, "unknown subcommand '%s'", verb);
+    if (!command_check_form(call, is_run ? COMMAND_SECOND_FORM : COMMAND_FIRST_FORM))
+        return COMMAND_EXIT_USAGE;
+    if (is_run)
+        return run_rolling_upgrade(call);
+    return connect_and_run(call, is_finalize ? COMMAND_CHANGES_CLUSTER : COMMAND_READS_CLUSTER,
+                           run_on_cluster);
 }
 
-int ctl_upgrade(int argc, char **argv) {
-    if (argc < 1 || ctl_help_asked(argc, argv)) {
-        fprintf(argc < 1 ? stderr : stdout, "%s%s", usage, cluster_help);
-        return argc < 1 ? 2 : 0;
-    }
-    if (strcmp(argv[0], "run") == 0)
-        return run(argc - 1, argv + 1);
-    if (strcmp(argv[0], "status") == 0 || strcmp(argv[0], "finalize") == 0)
-        return with_cluster(argc - 1, argv + 1, argv[0][0] == 'f');
-    fprintf(stderr, "tercet upgrade: no command '%s'\n\n%s", argv[0], usage);
-    return 2;
-}
+static const struct command_option upgrade_option_table[] = {
+    {"--only", .value = "NAMES", .text = &options.only, .form = COMMAND_SECOND_FORM,
+     .help =
+         "With run: upgrade only these comma-separated daemons or machines, such as "
+         "storage-a,router or 10.0.0.1. Use this to try a version on part of the cluster first."},
+    {"--watch", .value = "SECONDS", .number = &options.watch_s, .min = 1, .max = 3600,
+     .fallback = "5", .form = COMMAND_SECOND_FORM,
+     .help = "With run: how long to watch the cluster after each step."},
+    {"--to", .value = "DIR", .text = &options.to, .form = COMMAND_SECOND_FORM,
+     .help = "With run: directory of the new programs for a local cluster. Default: the directory "
+             "of this program."},
+    {"--back", .value = "PATH", .alias = "--rollback-to", .text = &options.back,
+     .form = COMMAND_SECOND_FORM,
+     .help = "With run: the old Debian package, or for a local cluster the directory of the old "
+             "programs. Default for a local cluster: where each daemon was started from."},
+    {"--machines", .value = "DIR", .text = &options.machines.directory, .form = COMMAND_SECOND_FORM,
+     .help = "With run: the directory that `tercet init` wrote. Each machine is reached as root "
+             "over ssh."},
+    {"--package", .value = "FILE", .text = &options.machines.package, .form = COMMAND_SECOND_FORM,
+     .help = "With run: the new Debian package."},
+    {"--ssh", .value = "COMMAND", .text = &options.machines.ssh, .fallback = "ssh",
+     .form = COMMAND_SECOND_FORM, .help = "With run: the ssh command, such as 'ssh -i KEY'."},
+    {"--ssh-timeout", .value = "SECONDS", .number = &options.machines.ssh_timeout_s, .min = 1,
+     .max = 86400, .fallback = "600", .form = COMMAND_SECOND_FORM,
+     .help = "With run: time limit for installing and restarting one machine."},
+    {0},
+};
+
+const struct command upgrade_command = {
+    .name = "upgrade",
+    .summary = "Upgrade the cluster without downtime, and finalize the upgrade.",
+    .usage = "upgrade status [options]\n"
+             "upgrade run [--to DIR] [--back DIR] [--data DIR]\n"
+             "upgrade run --machines DIR --package NEW.deb --back OLD.deb\n"
+             "upgrade finalize [options]",
+    .description =
+        "Upgrade a local cluster, or the machines that `tercet init` set up, while the cluster "
+        "keeps serving.\n"
+        "\n"
+        "  status\tShow the version of each storage node, and the format level that is in effect.\n"
+        "  run\tUpgrade one daemon or machine at a time, and watch the cluster after each. If "
+        "requests fail, or the canaries see slow responses or wrong data, roll everything back.\n"
+        "  finalize\tAllow the newest formats to be written. After this, the cluster cannot be "
+        "rolled back to a version that does not read them.",
+    .exit_status = "  0\tSuccess.\n"
+                   "  1\tThe command failed, or the upgrade was rolled back.",
+    .options = upgrade_option_table,
+    .args_min = 1,
+    .args_max = 1,
+    .access = COMMAND_CONNECTS_ITSELF,
+    .run = run_upgrade,
+};

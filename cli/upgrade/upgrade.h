@@ -1,4 +1,4 @@
-/* upgrade: what the files of `tercet upgrade` share. */
+/* Declarations shared by the files of `tercet upgrade`. */
 #ifndef TC_CLI_UPGRADE_UPGRADE_H
 #define TC_CLI_UPGRADE_UPGRADE_H
 
@@ -9,74 +9,73 @@ enum {
 };
 
 struct upgrade_figures {
-    double requests; /* that routers answered */
-    double failed;   /* of those, with a fault of the service */
-    double probes;   /* of canaries */
+    double requests; /* requests that the routers completed */
+    double failed;   /* those that failed with a server error */
+    double probes;   /* requests that the canaries sent */
     double probes_failed;
     double contradictions; /* reads that contradict an acknowledged write */
-    double answer_s;       /* of successful probes, together */
-    double answers;
+    double latency_s;      /* total latency of the successful probes */
+    double responses;
 };
 
-/* ---- upgrade_run.c: replace one part of a cluster after the other, watch, go back when it is
- * worse
- */
+/* ---- upgrade_run.c: upgrade one part at a time, and roll back if the cluster degrades */
 
 enum upgrade_state {
-    UPGRADE_WHOLE,   /* every daemon is ready, every group has its copies */
-    UPGRADE_NOT_YET, /* ret_why: what is missing */
-    UPGRADE_LOST,    /* and it will not come: what was replaced last has ended */
+    UPGRADE_HEALTHY, /* all daemons are ready and all groups fully replicated */
+    UPGRADE_NOT_YET, /* not healthy yet; ret_why has the reason */
+    UPGRADE_LOST,    /* the daemon that was upgraded last has exited */
 };
 
 /* What is upgraded: the daemons of a local cluster, or machines. */
 struct upgrade_target {
     void *user;
-    size_t count;         /* of parts, in the order in which they are replaced */
-    size_t figures_count; /* of sources of figures */
-    uint64_t look_ms;     /* between two looks while waiting */
+    size_t count;         /* number of parts, which are upgraded in order */
+    size_t figures_count; /* number of daemons that report metrics */
+    uint64_t poll_ms;     /* polling interval while waiting for health */
     const char *(*name)(void *user, size_t part);
-    /* Stop what runs there and start the new programs, or the old ones again. */
+    /* Restart a part with the new programs, or with the old ones if back is set. */
     bool (*replace)(void *user, size_t part, bool back, char ret_why[UPGRADE_REASON_BYTES]);
-    /* latest: the part replaced last, or SIZE_MAX. figures: one for each source; or NULL. */
-    enum upgrade_state (*look)(void *user, size_t latest, struct upgrade_figures *figures,
-                               char ret_why[UPGRADE_REASON_BYTES]);
+    /* Check the cluster's health. latest is the part that was upgraded last, or SIZE_MAX.
+     * figures has figures_count elements to add to, or is NULL. */
+    enum upgrade_state (*check)(void *user, size_t latest, struct upgrade_figures *figures,
+                                char ret_why[UPGRADE_REASON_BYTES]);
 };
 
-/* Exit status. */
+/* Returns the exit status. */
 int upgrade_run(const struct upgrade_target *t, uint64_t watch_s);
 
-/* ---- upgrade_local.c: a local cluster gets the programs of l->bin. Exit status. */
-struct upgrade_local_order {
-    uint64_t watch_s; /* each daemon, once it is replaced */
-    const char *back; /* folder of the old programs; NULL: where each daemon's own one is */
-    const char *only; /* names or kinds of daemons, apart by commas; NULL: all */
+/* ---- upgrade_local.c: upgrade a local cluster to the programs in l->bin */
+struct upgrade_local_options {
+    uint64_t watch_s; /* how long to watch after each daemon */
+    const char *back; /* directory of the old programs; NULL: where each one runs from */
+    const char *only; /* comma-separated names or kinds of daemons; NULL: all */
 };
-int upgrade_local(const struct layout *l, const struct upgrade_local_order *o);
+int upgrade_local(const struct layout *l, const struct upgrade_local_options *o);
 
-/* ---- upgrade_machines.c: the machines of `tercet init` get a package. Exit status. */
-struct upgrade_machines_order {
+/* ---- upgrade_machines.c: install a package on the machines of `tercet init` */
+struct upgrade_machines_options {
     uint64_t watch_s;
-    const char *folder; /* that `tercet init` wrote */
+    const char *directory; /* the directory that `tercet init` wrote */
     const char *package, *back;
-    const char *ssh; /* command that gets root@HOST and what to run there */
+    const char *ssh; /* run with the arguments root@HOST and a script */
     uint64_t ssh_timeout_s;
-    const char *only; /* hosts, apart by commas; NULL: all */
+    const char *only; /* comma-separated hosts; NULL: all */
 };
-int upgrade_machines(const struct upgrade_machines_order *o);
+int upgrade_machines(const struct upgrade_machines_options *o);
 
-/* Whether name is one of a list apart by commas; in no list are all. */
-bool upgrade_meant(const char *list, const char *name);
-/* Whether these metrics say that every group led there has its copies; true without such a line. */
-bool upgrade_copies_whole(const char *metrics);
+/* Return true if name is in the comma-separated list, or if list is NULL. */
+bool upgrade_is_selected(const char *list, const char *name);
+/* Return false if the metrics show that a group led by this daemon lacks a replica. */
+bool upgrade_is_fully_replicated(const char *metrics);
 
-/* ---- upgrade_watch.c: whether a cluster serves worse than it did */
+/* ---- upgrade_watch.c: detect whether the cluster has degraded */
 
-/* Add what one daemon's /metrics says. */
+/* Add the counters in one daemon's /metrics. */
 void upgrade_figures_add(struct upgrade_figures *f, const char *metrics);
-/* What passed between two looks at one daemon; one that began anew counts from zero. */
+/* Return the increase between two samples of one daemon. A restarted daemon counts from zero. */
 struct upgrade_figures upgrade_figures_since(const struct upgrade_figures *before,
                                              const struct upgrade_figures *now);
-/* Compare what passed in two spans of time. True: worse, and ret_why says in what. */
+/* Compare two periods. Returns true, with the reason in ret_why, if the second is worse. */
 bool upgrade_worse(const struct upgrade_figures *before, const struct upgrade_figures *now,
                    char ret_why[UPGRADE_REASON_BYTES]);
 

@@ -1,4 +1,4 @@
-/* The daemons of a local cluster as what `tercet upgrade run` replaces. */
+/* The upgrade target for the daemons of a local cluster. */
 #include "cli/local/local.h"
 #include "cli/local/process.h"
 #include "upgrade.h"
@@ -11,18 +11,19 @@
 
 struct target {
     const struct layout *layout;
-    size_t parts[LAYOUT_DAEMONS_MAX]; /* which daemon each part is */
+    size_t parts[LAYOUT_DAEMONS_MAX]; /* index of each part's daemon in the layout */
     char old_bin[LAYOUT_DAEMONS_MAX][LAYOUT_PATH_BYTES_MAX];
     bool without_backup; /* the release that runs has no tercet-backup */
-    uint32_t missing;    /* looks in a row in which the last one replaced was not there */
+    uint32_t missing;    /* consecutive checks that did not find the last upgraded daemon */
 };
 
 enum {
-    LOOK_MS = 100,
-    MISSING_MAX = 10, /* a program that is started by a script goes by other names at first */
+    POLL_MS = 100,
+    MISSING_MAX = 10, /* a daemon started by a script has another name at first */
 };
 
-/* Who is asked comes before who asks, and the canaries, which watch, last. */
+/* Servers are upgraded before their clients. The canaries come last, because they watch the
+ * upgrade. */
 static const char *const order[] = {"memds",  "gac",       "storage", "archiver", "scrubber",
                                     "backup", "autoadmin", "router",  "canary"};
 
@@ -30,7 +31,7 @@ static const struct layout_daemon *daemon_of(const struct target *t, size_t part
     return &t->layout->daemons[t->parts[part]];
 }
 
-static const char *name(void *user, size_t part) {
+static const char *part_name(void *user, size_t part) {
     return daemon_of(user, part)->node;
 }
 
@@ -50,7 +51,8 @@ static bool predates_backup(const struct layout *l) {
     char path[LAYOUT_PATH_BYTES_MAX + 64], bin[LAYOUT_PATH_BYTES_MAX];
     if (process_find(l, backup) != 0)
         return false;
-    snprintf(path, sizeof path, "%s/%s/jobs", l->data, backup->node); /* made at its first start */
+    /* Created at its first start. */
+    snprintf(path, sizeof path, "%s/%s/jobs", l->data, backup->node);
     return access(path, F_OK) != 0 ||
            (process_bin(l, layout_find(l, "scrubber-a"), bin) == TC_OK && !has_backup_program(bin));
 }
@@ -59,86 +61,86 @@ static bool is_absent(const struct target *t, const struct layout_daemon *d) {
     return t->without_backup && is_backup(d);
 }
 
-static bool replace(void *user, size_t part, bool back, char ret_why[UPGRADE_REASON_BYTES]) {
+static bool replace_part(void *user, size_t part, bool back, char ret_why[UPGRADE_REASON_BYTES]) {
     struct target *t = user;
     const struct layout_daemon *d = daemon_of(t, part);
     struct layout with = *t->layout;
     if (back)
         memcpy(with.bin, t->old_bin[part], sizeof with.bin);
-    TC_IGNORE(process_signal(&with, d, SIGTERM)); /* it may have ended by itself */
+    TC_IGNORE(process_signal(&with, d, SIGTERM)); /* it may have exited already */
     if (process_wait_gone(&with, d, DRAIN_TIMEOUT_MS) != TC_OK) {
-        TC_IGNORE(process_signal(&with, d, SIGKILL)); /* the wait below tells */
+        TC_IGNORE(process_signal(&with, d, SIGKILL)); /* the wait below detects a failure */
         TC_IGNORE(process_wait_gone(&with, d, DRAIN_TIMEOUT_MS));
     }
     if (is_backup(d))
         t->without_backup = !has_backup_program(with.bin);
     if (is_absent(t, d))
         return true; /* the scrubber of that release runs the jobs */
-    snprintf(ret_why, UPGRADE_REASON_BYTES, "%s does not start: log %.200s/log/%s.log", d->node,
+    snprintf(ret_why, UPGRADE_REASON_BYTES, "%s failed to start; see %.200s/log/%s.log", d->node,
              with.data, d->node);
     return local_start(&with, d, 1) == 0;
 }
 
-static bool is_whole(const struct layout_daemon *d, const char *metrics,
-                     char ret_why[UPGRADE_REASON_BYTES]) {
-    char says[PROCESS_SAYS_BYTES];
-    bool ready = process_ready(d->admin_port, says);
-    bool whole = ready && upgrade_copies_whole(metrics);
-    if (!whole)
+static bool is_healthy(const struct layout_daemon *d, const char *metrics,
+                       char ret_why[UPGRADE_REASON_BYTES]) {
+    char reason[PROCESS_REASON_BYTES];
+    bool ready = process_ready(d->admin_port, reason);
+    bool healthy = ready && upgrade_is_fully_replicated(metrics);
+    if (!healthy)
         snprintf(ret_why, UPGRADE_REASON_BYTES, "%s: %.200s", d->node,
-                 ready ? "groups that it leads lack copies" : says);
-    return whole;
+                 ready ? "groups that it leads lack replicas" : reason);
+    return healthy;
 }
 
-static enum upgrade_state look(void *user, size_t latest, struct upgrade_figures *figures,
-                               char ret_why[UPGRADE_REASON_BYTES]) {
+static enum upgrade_state check_health(void *user, size_t latest, struct upgrade_figures *figures,
+                                       char ret_why[UPGRADE_REASON_BYTES]) {
     struct target *t = user;
     struct tc_buf text = {0};
-    bool whole = true;
-    for (size_t i = 0; i < t->layout->count && (whole || figures); i++) {
+    bool healthy = true;
+    for (size_t i = 0; i < t->layout->count && (healthy || figures); i++) {
         const struct layout_daemon *d = &t->layout->daemons[i];
-        bool told = process_http_get(d->admin_port, "/metrics", &text);
-        const char *metrics = told ? (const char *)text.data : "";
+        bool responded = process_http_get(d->admin_port, "/metrics", &text);
+        const char *metrics = responded ? (const char *)text.data : "";
         if (figures)
             upgrade_figures_add(&figures[i], metrics);
-        whole = whole && (is_absent(t, d) || is_whole(d, metrics, ret_why));
+        healthy = healthy && (is_absent(t, d) || is_healthy(d, metrics, ret_why));
     }
     tc_buf_deinit(&text);
-    bool there = latest == SIZE_MAX || is_absent(t, daemon_of(t, latest)) ||
-                 process_find(t->layout, daemon_of(t, latest)) != 0;
-    t->missing = there ? 0 : t->missing + 1;
+    bool is_running = latest == SIZE_MAX || is_absent(t, daemon_of(t, latest)) ||
+                      process_find(t->layout, daemon_of(t, latest)) != 0;
+    t->missing = is_running ? 0 : t->missing + 1;
     if (t->missing > MISSING_MAX) {
-        snprintf(ret_why, UPGRADE_REASON_BYTES, "%s has ended", name(user, latest));
+        snprintf(ret_why, UPGRADE_REASON_BYTES, "%s has exited", part_name(user, latest));
         return UPGRADE_LOST;
     }
-    return whole && there ? UPGRADE_WHOLE : UPGRADE_NOT_YET;
+    return healthy && is_running ? UPGRADE_HEALTHY : UPGRADE_NOT_YET;
 }
 
-static bool find_way_back(struct target *t, size_t part, const char *back) {
+static bool find_old_program(struct target *t, size_t part, const char *back) {
     const struct layout_daemon *d = daemon_of(t, part);
     if (is_absent(t, d))
-        return true; /* going back only stops it */
+        return true; /* a rollback only stops it */
     if (back)
         snprintf(t->old_bin[part], sizeof t->old_bin[part], "%s", back);
     else if (process_bin(t->layout, d, t->old_bin[part]) != TC_OK) {
         fprintf(stderr,
-                "tercet upgrade: %s does not run, or its program was deleted, so there would be no "
-                "way back: `tercet local up` starts it; --back DIR names a folder with the old "
-                "programs\n",
+                "tercet upgrade: %s is not running or its program was deleted, so a rollback would "
+                "be impossible. Start it with `tercet local up`, or give the directory of the old "
+                "programs with --back DIR\n",
                 d->node);
         return false;
     }
     return true;
 }
 
-int upgrade_local(const struct layout *l, const struct upgrade_local_order *o) {
+int upgrade_local(const struct layout *l, const struct upgrade_local_options *o) {
     struct target *t = calloc(1, sizeof *t);
     struct upgrade_target target = {.user = t,
                                     .figures_count = l->count,
-                                    .look_ms = LOOK_MS,
-                                    .name = name,
-                                    .replace = replace,
-                                    .look = look};
+                                    .poll_ms = POLL_MS,
+                                    .name = part_name,
+                                    .replace = replace_part,
+                                    .check = check_health};
     int code = 1;
     bool fine = true;
     t->layout = l;
@@ -147,10 +149,10 @@ int upgrade_local(const struct layout *l, const struct upgrade_local_order *o) {
         for (size_t i = 0; i < l->count && fine; i++) {
             const struct layout_daemon *d = &l->daemons[i];
             if (strcmp(d->kind, order[k]) != 0 ||
-                !(upgrade_meant(o->only, d->node) || upgrade_meant(o->only, d->kind)))
+                !(upgrade_is_selected(o->only, d->node) || upgrade_is_selected(o->only, d->kind)))
                 continue;
             t->parts[target.count] = i;
-            fine = find_way_back(t, target.count++, o->back);
+            fine = find_old_program(t, target.count++, o->back);
         }
     if (fine && target.count == 0)
         fprintf(stderr, "tercet upgrade: no daemon is called '%s': `tercet local ps` lists them\n",

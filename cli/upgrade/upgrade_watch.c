@@ -4,20 +4,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A few failures are chance, and so is one slow answer. */
+/* Minimum counts, because a few failures or one slow response can happen by chance. */
 enum {
     FAILED_MIN = 5,
     PROBES_FAILED_MIN = 3,
-    ANSWERS_MIN = 5,
+    RESPONSES_MIN = 5,
 };
 
 static const double failed_share_more = 0.01;
 static const double probes_failed_share_more = 0.1;
-static const double answer_times = 3.0, answer_s_more = 0.02;
+static const double latency_times = 3.0, latency_s_more = 0.02;
 
 /* ---- reading /metrics */
 
-/* The value of a line of this metric, else 0; of a series with `label`, if that is not NULL. */
+/* Return the line's value if it belongs to this metric and has the label (NULL: any), and
+ * otherwise 0. */
 static double value_of(const char *line, size_t len, const char *name, const char *label) {
     size_t n = strlen(name);
     if (len <= n || memcmp(line, name, n) != 0 || (line[n] != ' ' && line[n] != '{'))
@@ -28,7 +29,7 @@ static double value_of(const char *line, size_t len, const char *name, const cha
     return space && (label == NULL || found) ? strtod(space, NULL) : 0;
 }
 
-bool upgrade_copies_whole(const char *metrics) {
+bool upgrade_is_fully_replicated(const char *metrics) {
     static const char line[] = "\ntercet_storage_groups_short ";
     const char *at = strstr(metrics, line);
     return at == NULL || strtod(at + sizeof line - 1, NULL) == 0;
@@ -44,59 +45,61 @@ void upgrade_figures_add(struct upgrade_figures *f, const char *metrics) {
         f->probes_failed +=
             probes - value_of(metrics, len, "tercet_canary_requests_total", "outcome=\"ok\"");
         f->contradictions += value_of(metrics, len, "tercet_canary_inconsistent_total", NULL);
-        f->answer_s += value_of(metrics, len, "tercet_canary_request_seconds_sum", NULL);
-        f->answers += value_of(metrics, len, "tercet_canary_request_seconds_count", NULL);
+        f->latency_s += value_of(metrics, len, "tercet_canary_request_seconds_sum", NULL);
+        f->responses += value_of(metrics, len, "tercet_canary_request_seconds_count", NULL);
         metrics += len + (metrics[len] != '\0');
     }
 }
 
-static double passed(double before, double now) {
+static double counter_delta(double before, double now) {
     return now >= before ? now - before : now;
 }
 
 struct upgrade_figures upgrade_figures_since(const struct upgrade_figures *before,
                                              const struct upgrade_figures *now) {
     return (struct upgrade_figures){
-        .requests = passed(before->requests, now->requests),
-        .failed = passed(before->failed, now->failed),
-        .probes = passed(before->probes, now->probes),
-        .probes_failed = passed(before->probes_failed, now->probes_failed),
-        .contradictions = passed(before->contradictions, now->contradictions),
-        .answer_s = passed(before->answer_s, now->answer_s),
-        .answers = passed(before->answers, now->answers),
+        .requests = counter_delta(before->requests, now->requests),
+        .failed = counter_delta(before->failed, now->failed),
+        .probes = counter_delta(before->probes, now->probes),
+        .probes_failed = counter_delta(before->probes_failed, now->probes_failed),
+        .contradictions = counter_delta(before->contradictions, now->contradictions),
+        .latency_s = counter_delta(before->latency_s, now->latency_s),
+        .responses = counter_delta(before->responses, now->responses),
     };
 }
 
-/* ---- judging */
+/* ---- comparing */
 
-static double share(double part, double whole) {
+static double ratio_of(double part, double whole) {
     return whole > 0 ? part / whole : 0;
 }
 
 bool upgrade_worse(const struct upgrade_figures *before, const struct upgrade_figures *now,
                    char ret_why[UPGRADE_REASON_BYTES]) {
-    double failed = share(now->failed, now->requests);
-    double probes = share(now->probes_failed, now->probes);
-    double answer_s = share(now->answer_s, now->answers);
-    double answer_before_s = share(before->answer_s, before->answers);
+    double failed = ratio_of(now->failed, now->requests);
+    double probes = ratio_of(now->probes_failed, now->probes);
+    double latency_s = ratio_of(now->latency_s, now->responses);
+    double latency_before_s = ratio_of(before->latency_s, before->responses);
     ret_why[0] = '\0';
     if (now->contradictions > 0)
         snprintf(ret_why, UPGRADE_REASON_BYTES, "%.0f reads contradict acknowledged writes",
                  now->contradictions);
     else if (now->probes_failed >= PROBES_FAILED_MIN &&
-             probes > share(before->probes_failed, before->probes) + probes_failed_share_more)
+             probes > ratio_of(before->probes_failed, before->probes) + probes_failed_share_more)
         snprintf(ret_why, UPGRADE_REASON_BYTES, "%.0f of %.0f requests of the canaries fail",
                  now->probes_failed, now->probes);
     else if (now->failed >= FAILED_MIN &&
-             failed > share(before->failed, before->requests) + failed_share_more)
+             failed > ratio_of(before->failed, before->requests) + failed_share_more)
         snprintf(ret_why, UPGRADE_REASON_BYTES, "%.0f of %.0f requests fail with a 5xx status",
                  now->failed, now->requests);
-    else if (now->answers * 4 < before->answers && before->answers >= 2 * ANSWERS_MIN)
-        snprintf(ret_why, UPGRADE_REASON_BYTES, "the canaries got %.0f answers, before %.0f",
-                 now->answers, before->answers);
-    else if (now->answers >= ANSWERS_MIN && before->answers >= ANSWERS_MIN &&
-             answer_s > answer_before_s * answer_times + answer_s_more)
-        snprintf(ret_why, UPGRADE_REASON_BYTES, "an answer takes %.0f ms, it took %.0f ms",
-                 answer_s * 1e3, answer_before_s * 1e3);
+    else if (now->responses * 4 < before->responses && before->responses >= 2 * RESPONSES_MIN)
+        snprintf(ret_why, UPGRADE_REASON_BYTES,
+                 "the canaries got %.0f responses, compared with %.0f before", now->responses,
+                 before->responses);
+    else if (now->responses >= RESPONSES_MIN && before->responses >= RESPONSES_MIN &&
+             latency_s > latency_before_s * latency_times + latency_s_more)
+        snprintf(ret_why, UPGRADE_REASON_BYTES,
+                 "a response takes %.0f ms, compared with %.0f ms before", latency_s * 1e3,
+                 latency_before_s * 1e3);
     return ret_why[0] != '\0';
 }

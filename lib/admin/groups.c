@@ -15,7 +15,7 @@ static int by_group_id(const void *a, const void *b) {
     return (gx > gy) - (gx < gy);
 }
 
-uint64_t group_silent_ms(const struct group *g, uint32_t replica_id) {
+uint64_t group_last_contact_ms(const struct group *g, uint32_t replica_id) {
     if (g->leader == NULL)
         return UINT64_MAX;
     if (g->leader->replica_id == replica_id || g->leader->n_peers == 0)
@@ -53,7 +53,7 @@ const char *group_kind_name(enum group_kind kind) {
     return kind == GROUP_LOG ? "log" : kind == GROUP_LEARNER ? "learner" : "storage";
 }
 
-static void take_report(struct group *g, const struct reported *r) {
+static void merge_report(struct group *g, const struct reported *r) {
     const Tercet__Pb__Partition *p = r->info->partition;
     if (g->members == NULL || p->epoch > g->members->epoch)
         g->members = p;
@@ -68,20 +68,20 @@ static void take_report(struct group *g, const struct reported *r) {
 
 static void count_storage(struct group *g) {
     if (g->leader)
-        g->members = g->leader->partition; /* it knows, and it is the one that acts */
+        g->members = g->leader->partition; /* the leader's membership is authoritative */
     for (size_t i = 0; i < g->members->n_members; i++) {
         const Tercet__Pb__Member *m = g->members->members[i];
         g->storage_count += m->role == TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE &&
-                            group_silent_ms(g, m->replica_id) < GROUPS_SILENT_MS;
+                            group_last_contact_ms(g, m->replica_id) < GROUPS_UNREACHABLE_MS;
     }
 }
 
-static void fold(const struct reported *all, size_t count, struct groups *g) {
+static void merge_reports(const struct reported *all, size_t count, struct groups *g) {
     for (size_t i = 0; i < count; i++) {
         const Tercet__Pb__Partition *p = all[i].info->partition;
         if (g->count == 0 || g->at[g->count - 1].group_id != p->group_id)
             g->at[g->count++] = (struct group){.group_id = p->group_id, .table_id = p->table_id};
-        take_report(&g->at[g->count - 1], &all[i]);
+        merge_report(&g->at[g->count - 1], &all[i]);
     }
     for (size_t i = 0; i < g->count; i++)
         count_storage(&g->at[i]);
@@ -100,7 +100,7 @@ void groups_of(const struct cluster *c, struct groups *ret_groups) {
                 all[at++] = (struct reported){c->reports[i]->replicas[k], i};
     if (at) {
         qsort(all, at, sizeof *all, by_group_id);
-        fold(all, at, ret_groups);
+        merge_reports(all, at, ret_groups);
     }
     free(all);
 }
@@ -139,45 +139,7 @@ const char *group_node_state(const Tercet__Pb__NodeInfoReply *report, bool marke
     return full || report->disk_fill > 0 ? "full" : "up";
 }
 
-/* The node that members of any group know at the address; the address itself if none does. */
-static const char *name_at(const struct groups *g, const char *addr) {
-    for (size_t i = 0; i < g->count; i++)
-        for (size_t k = 0; k < g->at[i].members->n_members; k++)
-            if (strcmp(g->at[i].members->members[k]->addr, addr) == 0)
-                return g->at[i].members->members[k]->node;
-    return addr;
-}
-
-void group_report_down(const struct cluster *c, const struct groups *g, uint64_t group_id) {
-    const struct group *group = groups_find(g, group_id);
-    size_t silent = 0;
-    for (size_t i = 0; i < c->storage_count; i++)
-        if (c->reports[i] == NULL)
-            fprintf(stderr, "%s%s", silent++ ? ", " : "tercet: storage nodes that do not answer: ",
-                    name_at(g, c->storage[i]));
-    if (silent)
-        fprintf(stderr, silent == c->storage_count
-                            ? "; start them, or look at --storage and --tls-*\n"
-                            : "; start them: a group serves while two of its three replicas do\n");
-    else if (group == NULL)
-        fprintf(stderr,
-                "tercet: all storage nodes answer, but none has group %" PRIu64
-                "; `tercet partitions` lists the groups, and autoadmin makes the first one\n",
-                group_id);
-    else if (group->leader == NULL)
-        fprintf(
-            stderr,
-            "tercet: all storage nodes answer, but group %" PRIu64
-            " has no leader: an election takes some seconds; if it lasts, the log of each of its "
-            "nodes says why\n",
-            group_id);
-    else
-        fprintf(stderr,
-                "tercet: all storage nodes answer, and group %" PRIu64 " has a leader: try again\n",
-                group_id);
-}
-
-static void add_byte(char text[GROUPS_KEY_TEXT_BYTES], uint8_t byte) {
+static void append_key_byte(char text[GROUPS_KEY_TEXT_BYTES], uint8_t byte) {
     size_t len = strlen(text);
     if (len + 5 < GROUPS_KEY_TEXT_BYTES)
         snprintf(text + len, GROUPS_KEY_TEXT_BYTES - len,
@@ -186,13 +148,13 @@ static void add_byte(char text[GROUPS_KEY_TEXT_BYTES], uint8_t byte) {
 
 void groups_key_text(struct tc_slice key, char text[GROUPS_KEY_TEXT_BYTES]) {
     text[0] = '\0';
-    size_t at = 9; /* behind the hash and the type */
+    size_t at = 9; /* skip the hash and the type */
     for (; at + 1 < key.len && (key.data[at] || key.data[at + 1]); at++) {
-        add_byte(text, key.data[at]);
+        append_key_byte(text, key.data[at]);
         at += key.data[at] == 0; /* 00 ff stands for 00 */
     }
     if (at + 2 < key.len)
-        add_byte(text, '/');
+        append_key_byte(text, '/');
     for (at += 2; at < key.len; at++)
-        add_byte(text, key.data[at]);
+        append_key_byte(text, key.data[at]);
 }

@@ -1,12 +1,12 @@
-/* groups: what the nodes' reports say about each group: who leads, which members answer, what goes
- * on. Borrows from cluster.reports; plain functions. */
+/* The state of each group, derived from the node reports: its leader and its reachable members.
+ * All pointers borrow from cluster.reports. No function does I/O. */
 #ifndef TC_ADMIN_GROUPS_H
 #define TC_ADMIN_GROUPS_H
 
 #include "admin/cluster.h"
 
 enum {
-    GROUPS_SILENT_MS = 1000, /* a member not heard for longer does not count */
+    GROUPS_UNREACHABLE_MS = 1000, /* a member is unreachable after this long without a message */
     GROUPS_REPLICAS = 3,
     GROUPS_KEY_TEXT_BYTES = 64,
 };
@@ -14,11 +14,11 @@ enum {
 struct group {
     uint64_t group_id;
     uint64_t table_id;
-    const Tercet__Pb__ReplicaInfo *leader;  /* NULL: none answers */
-    size_t leader_node;                     /* index of the cluster's storage list */
+    const Tercet__Pb__ReplicaInfo *leader;  /* NULL if no leader responds */
+    size_t leader_node;                     /* index into cluster.storage */
     const Tercet__Pb__Partition *members;   /* the newest membership reported */
-    const Tercet__Pb__ReplicaInfo *busiest; /* the replica that is asked for most */
-    unsigned storage_count;                 /* storage replicas that answer their leader */
+    const Tercet__Pb__ReplicaInfo *busiest; /* the replica with the highest load */
+    unsigned storage_count;                 /* storage replicas that the leader can reach */
 };
 
 struct groups {
@@ -32,28 +32,27 @@ enum group_kind {
     GROUP_LEARNER,
 };
 
-/* ret_groups is to be freed with groups_free. */
+/* Build the groups from the current reports. The caller calls groups_free. */
 void groups_of(const struct cluster *c, struct groups *ret_groups);
 void groups_free(struct groups *g);
 const struct group *groups_find(const struct groups *g, uint64_t group_id);
 
-/* What a reported replica is in its group. */
+/* Return the kind of a reported replica. A replica that is not a member is a learner. */
 enum group_kind group_kind_of(const Tercet__Pb__ReplicaInfo *r);
 const char *group_kind_name(enum group_kind kind);
-/* A storage key as people know it, cut where it is long. Numbers are shown by their bytes. */
+/* Format a storage key for display, truncated if it is long. Numbers appear as raw bytes. */
 void groups_key_text(struct tc_slice key, char text[GROUPS_KEY_TEXT_BYTES]);
-/* The leader's silence of a member in ms, 0 for itself; UINT64_MAX: never heard. */
-uint64_t group_silent_ms(const struct group *g, uint32_t replica_id);
-/* The member on that node, NULL: none. */
+/* Return the milliseconds since the leader last heard from a member: 0 for the leader itself,
+ * and UINT64_MAX if it never has or there is no leader. */
+uint64_t group_last_contact_ms(const struct group *g, uint32_t replica_id);
+/* Return the member on that node, or NULL. */
 const Tercet__Pb__Member *group_member_on(const struct group *g, const char *node);
 const Tercet__Pb__Member *group_replica(const struct group *g, uint32_t replica_id);
-/* On stderr: why the group serves nothing and what to do about it, from who answers and who does
- * not. */
-void group_report_down(const struct cluster *c, const struct groups *g, uint64_t group_id);
-/* The state that `tercet nodes` shows. report: NULL: it is silent; marked: by `tercet drain`; full:
- * the directory says so. Its disk may have it drained without a mark. */
+/* Return the state that `tercet nodes` shows. report is NULL for an unreachable node. marked
+ * means that `tercet drain` marked the node, and full that the node directory lists it as full.
+ * A node with a failing disk drains without being marked. */
 const char *group_node_state(const Tercet__Pb__NodeInfoReply *report, bool marked, bool full);
-/* The storage list's index of the node with that name; SIZE_MAX: none answers to it. */
+/* Return the index in cluster.storage of the responding node with that name, or SIZE_MAX. */
 size_t groups_node(const struct cluster *c, const char *node);
 
 #endif

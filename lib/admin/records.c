@@ -1,7 +1,5 @@
 #include "admin/records.h"
 
-#include "cli/commands.h"
-
 #include "env/posix/posix.h"
 #include "proto/bytes.h"
 
@@ -27,7 +25,8 @@ static void add_name(struct records *r, uint64_t table_id, const char *table, co
     r->names[r->name_count++] = (struct records_name){table_id, text};
 }
 
-/* Each group of a listing asks for one, and there may be thousands of both. */
+/* Build a sorted index of names, because a listing may look up thousands of groups among
+ * thousands of tables. */
 static void read_names(struct records *r) {
     size_t count = 0;
     Tercet__Pb__TableDescriptor **all = calloc(r->tables.count + 1, sizeof(void *));
@@ -57,7 +56,7 @@ static tc_err read_all(struct records *r) {
     TC_TRY(read_kind(r, SYSTEM_KIND_TABLE, &r->tables));
     read_names(r);
     TC_TRY(read_kind(r, SYSTEM_KIND_NODE, &r->marks));
-    TC_TRY(read_kind(r, SYSTEM_KIND_MOVE, &r->orders));
+    TC_TRY(read_kind(r, SYSTEM_KIND_MOVE, &r->moves));
     TC_TRY(read_kind(r, SYSTEM_KIND_DIRECTORY, &directory));
     TC_TRY(read_kind(r, SYSTEM_KIND_LEVEL, &levels));
     r->format_level = levels.count ? (uint32_t)levels.at[0].version : 1;
@@ -77,7 +76,7 @@ tc_err records_open(struct records *r, struct cluster *c, const struct groups *g
         r->addrs[i] = c->storage[i];
     TC_TRY(catalog_init(&r->catalog, c->rpc, r->addrs, c->storage_count));
     r->open = true;
-    if (system->leader) { /* else it is being handed over: the catalog looks for it */
+    if (system->leader) { /* otherwise the catalog searches for the leader */
         r->catalog.leader_index = system->leader_node;
         r->catalog.epoch = system->leader->partition->epoch;
     }
@@ -140,9 +139,9 @@ const Tercet__Pb__DirectoryNode *records_named(const struct records *r, const ch
     return NULL;
 }
 
-/* Write over the record that was read, or make it; conditional on nobody having been faster. */
-static tc_err put(struct records *r, const char *kind, const struct catalog_records *list,
-                  struct tc_slice name, const ProtobufCMessage *message) {
+/* Create or replace a record, provided that it has not changed since it was read. */
+static tc_err put_record(struct records *r, const char *kind, const struct catalog_records *list,
+                         struct tc_slice name, const ProtobufCMessage *message) {
     const struct system_record *old = find_record(list, name);
     uint64_t version = old ? old->version : 0;
     struct tc_buf data = {0};
@@ -153,15 +152,15 @@ static tc_err put(struct records *r, const char *kind, const struct catalog_reco
     return err;
 }
 
-static tc_err take_away(struct records *r, const char *kind, const struct catalog_records *list,
-                        struct tc_slice name) {
+static tc_err delete_record(struct records *r, const char *kind, const struct catalog_records *list,
+                            struct tc_slice name) {
     const struct system_record *old = find_record(list, name);
     return old ? catalog_delete(&r->catalog, kind, name, old->version) : TC_ENOTFOUND;
 }
 
-tc_err records_mark(struct records *r, const char *node, bool draining) {
+tc_err records_set_draining(struct records *r, const char *node, bool draining) {
     if (!draining) {
-        tc_err err = take_away(r, SYSTEM_KIND_NODE, &r->marks, tc_slice_str(node));
+        tc_err err = delete_record(r, SYSTEM_KIND_NODE, &r->marks, tc_slice_str(node));
         return err == TC_ENOTFOUND ? TC_OK : err;
     }
     if (records_draining(r, node))
@@ -169,7 +168,7 @@ tc_err records_mark(struct records *r, const char *node, bool draining) {
     Tercet__Pb__NodeMark mark = TERCET__PB__NODE_MARK__INIT;
     mark.draining = true;
     mark.since_ms = posix_wall_ms();
-    return put(r, SYSTEM_KIND_NODE, &r->marks, tc_slice_str(node), &mark.base);
+    return put_record(r, SYSTEM_KIND_NODE, &r->marks, tc_slice_str(node), &mark.base);
 }
 
 tc_err records_set_level(struct records *r, uint32_t level) {
@@ -178,55 +177,16 @@ tc_err records_set_level(struct records *r, uint32_t level) {
     return catalog_write(&r->catalog, &fresh, r->format_level > 1 ? r->format_level : 0);
 }
 
-tc_err records_order(struct records *r, uint64_t group_id, const char *from, const char *to) {
+tc_err records_request_move(struct records *r, uint64_t group_id, const char *from,
+                            const char *to) {
     char name[24];
     snprintf(name, sizeof name, "%020llu", (unsigned long long)group_id);
     if (to == NULL)
-        return take_away(r, SYSTEM_KIND_MOVE, &r->orders, tc_slice_str(name));
+        return delete_record(r, SYSTEM_KIND_MOVE, &r->moves, tc_slice_str(name));
     Tercet__Pb__MoveOrder order = TERCET__PB__MOVE_ORDER__INIT;
     order.group_id = group_id;
     order.from = (char *)(uintptr_t)from;
     order.to = (char *)(uintptr_t)to;
     order.asked_ms = posix_wall_ms();
-    return put(r, SYSTEM_KIND_MOVE, &r->orders, tc_slice_str(name), &order.base);
-}
-
-int records_report_of(int argc, char **argv, const char *usage,
-                      void (*print)(const struct cluster *c, const struct groups *g,
-                                    const struct records *records),
-                      int (*print_of)(struct cluster *c, const struct records *records,
-                                      const char *name)) {
-    struct cluster c;
-    struct groups g;
-    struct records records;
-    if (ctl_help_asked(argc, argv)) {
-        printf("%s%s", usage, cluster_help);
-        return 0;
-    }
-    if (!cluster_open(&c, &argc, argv))
-        return 1;
-    int code = 2;
-    if (argc > (print_of ? 1 : 0) || (argc == 1 && argv[0][0] == '-')) {
-        fprintf(stderr, "%s%s", usage, cluster_help);
-    } else {
-        code = cluster_ask(&c) == c.storage_count ? 0 : 1;
-        groups_of(&c, &g);
-        tc_err err = records_open(&records, &c, &g);
-        if (argc == 0)
-            print(&c, &g, &records); /* names only; nothing depends on them */
-        else if (err == TC_OK && print_of)
-            code = print_of(&c, &records, argv[0]);
-        else
-            group_report_down(&c, &g, SYSTEM_GID);
-        records_close(&records);
-        groups_free(&g);
-    }
-    cluster_close(&c);
-    return code;
-}
-
-int records_report(int argc, char **argv, const char *usage,
-                   void (*print)(const struct cluster *c, const struct groups *g,
-                                 const struct records *records)) {
-    return records_report_of(argc, argv, usage, print, /* print_of= */ NULL);
+    return put_record(r, SYSTEM_KIND_MOVE, &r->moves, tc_slice_str(name), &order.base);
 }

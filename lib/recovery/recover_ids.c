@@ -4,9 +4,10 @@
  * id could never be archived. The archive may be unreachable, so the counter skips far more ids
  * than a cluster allocates. The new value also depends on the Unix time in seconds, so that two
  * recoveries from the same old copy continue at different ids. */
-#include "cli/local/process.h"
+#include "admin/clock.h"
 #include "admin/records.h"
 #include "recovery/recover_plan.h"
+#include "recovery/reporter.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -30,8 +31,9 @@ static tc_err raise_counter(struct records *r, uint64_t *ret_next_id) {
     return catalog_write(&r->catalog, &fresh, old);
 }
 
-uint64_t recover_skip_ids(struct cluster *c, const struct groups *g) {
-    uint64_t until_ms = process_now_ms() + RAISE_PATIENCE_MS, next_id = 0;
+uint64_t recover_skip_ids(struct cluster *c, const struct groups *g,
+                          const struct recovery_reporter *reporter) {
+    uint64_t until_ms = admin_now_ms() + RAISE_PATIENCE_MS, next_id = 0;
     tc_err err;
     do {
         struct records r;
@@ -41,15 +43,11 @@ uint64_t recover_skip_ids(struct cluster *c, const struct groups *g) {
         records_close(&r);
         if (err == TC_OK)
             return next_id;
-        process_sleep_ms(RAISE_PAUSE_MS);
-    } while (process_now_ms() < until_ms);
-    fprintf(stderr,
-            "tercet recover: the id counter was not raised (%s). Run `tercet recover --skip-ids` "
-            "when the system group has a leader, before any table is created\n",
-            tc_err_text(err));
+        admin_sleep_ms(RAISE_PAUSE_MS);
+    } while (admin_now_ms() < until_ms);
+    recovery_error(reporter,
+                   "the id counter was not raised (%s). Run `tercet recover --skip-ids` when the "
+                   "system group has a leader, before any table is created",
+                   tc_err_text(err));
     return 0;
-}
-
-void recover_print_next_id(uint64_t next_id) {
-    printf("Table and group ids continue at %" PRIu64 "\n", next_id);
 }

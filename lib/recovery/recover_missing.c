@@ -1,4 +1,4 @@
-/* Groups that a table has on record and no node has any more. */
+/* Finds groups that the catalog lists but no storage node has. */
 #include "admin/records.h"
 #include "recovery/recover_plan.h"
 
@@ -26,7 +26,7 @@ static void list_if_gone(const struct groups *g, struct tc_slice data, struct tc
     tercet__pb__table_descriptor__free_unpacked(d, NULL);
 }
 
-size_t recover_gone(struct cluster *c, const struct groups *g, uint64_t **ret_group_ids) {
+size_t recover_find_missing(struct cluster *c, const struct groups *g, uint64_t **ret_group_ids) {
     struct records r = {0};
     struct tc_buf gone = {0};
     uint64_t system = SYSTEM_GID;

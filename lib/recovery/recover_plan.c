@@ -1,22 +1,23 @@
 #include "recovery/recover_plan.h"
 
+#include "admin/clock.h"
 #include "base/hash.h"
 #include "engine/store/members/lost_quorum_text.h"
-#include "cli/local/process.h"
 #include "proto/bytes.h"
+#include "recovery/reporter.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 enum {
-    ARCHIVE_PATIENCE_MS = 5000, /* for the answer where it ends */
+    ARCHIVE_PATIENCE_MS = 5000, /* how long to wait for the end of the archive to be known */
     ARCHIVE_PAUSE_MS = 100,
 };
 
 #define PLAN_SEED 0x7465726365740101u
 
-/* ---- who is there, and who was said to be lost */
+/* ---- surviving and lost members */
 
 const Tercet__Pb__NodeInfoReply *recover_report_of(const struct cluster *c, struct tc_slice store) {
     for (size_t i = 0; i < c->storage_count; i++)
@@ -60,7 +61,7 @@ bool recover_is_fenced(const Tercet__Pb__ReplicaInfo *r) {
     return r && strstr(r->state, "fenced: ") != NULL;
 }
 
-/* The member as the node that has its disk reports it; NULL: no node does, or it is fenced. */
+/* Return the member's replica as its node reports it, or NULL if it is unreachable or fenced. */
 static const Tercet__Pb__ReplicaInfo *replica_of(const struct cluster *c, uint64_t group_id,
                                                  const Tercet__Pb__Member *m, size_t *ret_node) {
     for (size_t i = 0; i < c->storage_count; i++) {
@@ -76,13 +77,13 @@ static const Tercet__Pb__ReplicaInfo *replica_of(const struct cluster *c, uint64
 
 bool recover_has_quorum(const struct cluster *c, uint64_t group_id,
                         const Tercet__Pb__Partition *p) {
-    size_t answering = 0, node = 0;
+    size_t responding = 0, node = 0;
     for (size_t i = 0; i < p->n_members; i++)
-        answering += replica_of(c, group_id, p->members[i], &node) != NULL;
-    return 2 * answering > p->n_members;
+        responding += replica_of(c, group_id, p->members[i], &node) != NULL;
+    return 2 * responding > p->n_members;
 }
 
-/* ---- the copy from which it goes on */
+/* ---- the best surviving replica */
 
 static bool is_newer(const Tercet__Pb__RecoverReply *a, const Tercet__Pb__RecoverReply *b) {
     if (b == NULL || a->last_ballot != b->last_ballot)
@@ -90,11 +91,11 @@ static bool is_newer(const Tercet__Pb__RecoverReply *a, const Tercet__Pb__Recove
     return a->last > b->last;
 }
 
-static void take_copy(struct cluster *c, struct recover_group *g, size_t node) {
+static void consider_replica(struct cluster *c, struct recover_group *g, size_t node) {
     Tercet__Pb__RecoverReply *reply = NULL;
     tc_err err = recover_call(c, g, node, /* order= */ NULL, &reply);
     if (err == TC_EUNSUPPORTED)
-        snprintf(g->why_not, sizeof g->why_not, "%s runs a version that cannot do it",
+        snprintf(g->why_not, sizeof g->why_not, "%s runs a version that does not support recovery",
                  c->reports[node]->node);
     if (reply == NULL)
         return;
@@ -108,13 +109,13 @@ static void take_copy(struct cluster *c, struct recover_group *g, size_t node) {
         tercet__pb__recover_reply__free_unpacked(reply, NULL);
 }
 
-/* Every whole copy that a node reports; the newest one knows who votes. */
-static void take_copies(struct cluster *c, struct recover_group *g) {
+/* Compare all intact replicas. The newest one also knows the current voters. */
+static void find_best_replica(struct cluster *c, struct recover_group *g) {
     for (size_t i = 0; i < c->storage_count; i++) {
         const Tercet__Pb__ReplicaInfo *r =
             c->reports[i] ? find_replica(c->reports[i], g->group->group_id) : NULL;
         if (r && (strcmp(r->state, "ok") == 0 || strncmp(r->state, "stalled", 7) == 0))
-            take_copy(c, g, i);
+            consider_replica(c, g, i);
     }
 }
 
@@ -123,8 +124,8 @@ static const Tercet__Pb__Partition *voters_of(const struct recover_group *g) {
     return known ? g->reply->voters : g->group->members;
 }
 
-static void sort_members(struct cluster *c, const struct recover_options *o,
-                         struct recover_group *g) {
+static void classify_members(struct cluster *c, const struct recover_options *o,
+                             struct recover_group *g) {
     const Tercet__Pb__Partition *p = voters_of(g);
     for (size_t i = 0; i < p->n_members; i++) {
         const Tercet__Pb__Member *m = p->members[i];
@@ -139,24 +140,24 @@ static void sort_members(struct cluster *c, const struct recover_options *o,
             g->lost[g->lost_count++] = m->replica_id;
         else if (g->why_not[0] == 0)
             snprintf(g->why_not, sizeof g->why_not,
-                     "%s does not answer: start it, or give its disk up with --lost %s", m->node,
-                     m->node);
+                     "%s is unreachable: start it, or declare its disk lost with --lost %s",
+                     m->node, m->node);
     }
     if (g->reply == NULL && g->why_not[0] == 0)
         snprintf(g->why_not, sizeof g->why_not,
-                 "no whole copy of it is left: bring it back from the archive, --into NODE --group "
-                 "%" PRIu64,
+                 "no intact replica is left: restore it from the archive with --into NODE --group "
+                 "%" PRIu64 "" PRIu64,
                  g->group->group_id);
 }
 
-/* ---- where the archive ends */
+/* ---- the end of the archive */
 
 static bool waits_for_archive(const struct recover_group *g) {
     return g->reply && g->reply->archive == TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_ASKED &&
            g->reply->waits[0] == 0;
 }
 
-static void ask_again(struct cluster *c, struct recover_group *g) {
+static void refresh_reply(struct cluster *c, struct recover_group *g) {
     Tercet__Pb__RecoverReply *reply = NULL;
     if (recover_call(c, g, g->node, /* order= */ NULL, &reply) != TC_OK)
         return;
@@ -165,13 +166,13 @@ static void ask_again(struct cluster *c, struct recover_group *g) {
 }
 
 static void wait_for_archive(struct cluster *c, struct recover_plan *p) {
-    uint64_t until_ms = process_now_ms() + ARCHIVE_PATIENCE_MS;
-    for (bool waits = true; waits && process_now_ms() < until_ms;) {
+    uint64_t until_ms = admin_now_ms() + ARCHIVE_PATIENCE_MS;
+    for (bool waits = true; waits && admin_now_ms() < until_ms;) {
         waits = false;
-        process_sleep_ms(ARCHIVE_PAUSE_MS);
+        admin_sleep_ms(ARCHIVE_PAUSE_MS);
         for (size_t i = 0; i < p->count; i++) {
             if (waits_for_archive(&p->at[i]))
-                ask_again(c, &p->at[i]);
+                refresh_reply(c, &p->at[i]);
             waits = waits || waits_for_archive(&p->at[i]);
         }
     }
@@ -187,19 +188,19 @@ static void check_archive(const struct recover_options *o, struct recover_group 
                  g->reply->waits);
     else
         snprintf(g->why_not, sizeof g->why_not,
-                 "%s: start the archiver, or do without what only the archive has with "
+                 "%s: start the archiver, or discard the entries that only the archive has with "
                  "--without-archive",
-                 g->reply->waits[0] ? g->reply->waits : "the archiver does not answer");
+                 g->reply->waits[0] ? g->reply->waits : "the archiver does not respond");
 }
 
-/* The archive has answered, and the copy cannot go on from what both have. */
-static void check_copy(const struct recover_options *o, struct recover_group *g) {
+/* Check whether the replica can continue from its own log together with the archive. */
+static void check_replica(const struct recover_options *o, struct recover_group *g) {
     if (g->reply == NULL || g->reply->archive != TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_END ||
         g->reply->waits[0] == 0 || g->why_not[0])
         return;
     if (strcmp(g->reply->waits, LOST_QUORUM_CONFLICT_TEXT) != 0)
         snprintf(g->why_not, sizeof g->why_not,
-                 "%s: bring it back from the archive, --into NODE --group %" PRIu64,
+                 "%s: restore it from the archive with --into NODE --group %" PRIu64 "" PRIu64,
                  g->reply->waits, g->group->group_id);
     else if (!o->without_archive)
         snprintf(g->why_not, sizeof g->why_not,
@@ -218,7 +219,7 @@ static void leave_archive_out(struct recover_group *g) {
 
 /* ---- the plan */
 
-static void add_id(struct tc_buf *b, const struct recover_group *g) {
+static void append_plan_facts(struct tc_buf *b, const struct recover_group *g) {
     tc_buf_append_u64(b, g->group->group_id);
     for (size_t i = 0; i < g->lost_count; i++)
         tc_buf_append_u32(b, g->lost[i]);
@@ -231,17 +232,17 @@ static void add_id(struct tc_buf *b, const struct recover_group *g) {
     tc_buf_append_u64(b, g->reply->archived_chain);
 }
 
-static uint64_t id_of(const struct recover_plan *p, const struct recover_options *o) {
+static uint64_t plan_id_of(const struct recover_plan *p, const struct recover_options *o) {
     struct tc_buf b = {0};
     tc_buf_append_u8(&b, o->without_archive);
     for (size_t i = 0; i < p->count; i++)
-        add_id(&b, &p->at[i]);
+        append_plan_facts(&b, &p->at[i]);
     uint64_t id = tc_hash64(tc_buf_slice(&b), PLAN_SEED) >> 32;
     tc_buf_deinit(&b);
     return id;
 }
 
-/* A name that is no member's is a typing error; a disk that somebody reaches is not lost. */
+/* Reject a name that belongs to no member, which is a typo, and a disk that is still reachable. */
 static bool check_lost(struct cluster *c, const struct recover_plan *p,
                        const struct recover_options *o) {
     for (size_t i = 0; i < o->lost_count; i++) {
@@ -257,27 +258,27 @@ static bool check_lost(struct cluster *c, const struct recover_plan *p,
         }
         const char *why = found == NULL ? "no group without a quorum has a member there"
                           : recover_report_of(c, proto_slice(found->store_uuid))
-                              ? "it answers, so its disk is not lost"
+                              ? "the node responds, so its disk is not lost"
                           : recover_is_reached(c, group_id, found)
                               ? "another storage node reaches it, so its disk is not lost"
                               : NULL;
         if (why) {
-            fprintf(stderr, "tercet recover: --lost %s: %s\n", o->lost[i], why);
+            recovery_error(o->reporter, "--lost %s: %s", o->lost[i], why);
             return false;
         }
     }
     return true;
 }
 
-/* Groups that nobody leads, and of whose voters too few answer. One that elects at this moment is
- * none of them. */
+/* Find the groups with too few responding voters. A group that is merely holding an election is
+ * not among them. */
 static void find_groups(struct cluster *c, const struct groups *g, struct recover_plan *p) {
     for (size_t i = 0; p->at && i < g->count; i++) {
         const struct group *group = &g->at[i];
         struct recover_group found = {.group = group, .node = SIZE_MAX};
         if (group->leader && recover_has_quorum(c, group->group_id, group->members))
             continue;
-        take_copies(c, &found);
+        find_best_replica(c, &found);
         if (!recover_has_quorum(c, group->group_id, voters_of(&found)))
             p->at[p->count++] = found;
         else if (found.reply)
@@ -292,15 +293,15 @@ bool recover_plan_make(struct cluster *c, const struct groups *g, const struct r
     if (!o->checked && !check_lost(c, ret_plan, o))
         return false;
     for (size_t i = 0; i < ret_plan->count; i++)
-        sort_members(c, o, &ret_plan->at[i]);
+        classify_members(c, o, &ret_plan->at[i]);
     wait_for_archive(c, ret_plan);
     for (size_t i = 0; i < ret_plan->count; i++) {
         check_archive(o, &ret_plan->at[i]);
-        check_copy(o, &ret_plan->at[i]);
+        check_replica(o, &ret_plan->at[i]);
         if (o->without_archive)
             leave_archive_out(&ret_plan->at[i]);
     }
-    ret_plan->id = id_of(ret_plan, o);
+    ret_plan->id = plan_id_of(ret_plan, o);
     return true;
 }
 

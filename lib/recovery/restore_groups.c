@@ -1,5 +1,6 @@
 #include "recovery/restore_groups.h"
 
+#include "admin/clock.h"
 #include "core/index/index_aux.h"
 #include "core/item/item.h"
 #include "engine/archive/tails.h"
@@ -7,7 +8,6 @@
 #include "engine/store/snapshot/import.h"
 #include "engine/system/system.h"
 #include "env/posix/posix.h"
-#include "cli/local/process.h"
 #include "proto/bytes.h"
 #include "recovery/restore_point.h"
 #include "schema/schema.h"
@@ -28,7 +28,7 @@ struct rows {
     struct reference *from;
     struct tc_buf key;
     bool counts;
-    struct restore_told *told;
+    struct restore_result *on_result;
 };
 
 static tc_err next_row(void *user, struct tc_slice *ret_key, struct tc_slice *ret_value) {
@@ -36,13 +36,13 @@ static tc_err next_row(void *user, struct tc_slice *ret_key, struct tc_slice *re
     TC_TRY(reference_next(r->from, &r->key, ret_value));
     *ret_key = tc_buf_slice(&r->key);
     if (r->counts && index_key_kind(*ret_key) == INDEX_KIND_ITEM) {
-        r->told->items++;
-        r->told->bytes += item_size_bytes(*ret_value);
+        r->on_result->items++;
+        r->on_result->bytes += item_size_bytes(*ret_value);
     }
     return TC_OK;
 }
 
-/* An earlier run has brought it: it is only counted. */
+/* Only count the rows of a group that an earlier run has restored. */
 static tc_err count_rows(struct rows *r) {
     struct tc_slice key, value;
     tc_err err = TC_OK;
@@ -51,9 +51,9 @@ static tc_err count_rows(struct rows *r) {
     return err == TC_EEND ? TC_OK : err;
 }
 
-static bool go_on(void *user, uint32_t ms) {
+static bool sleep_and_continue(void *user, uint32_t ms) {
     (void)user;
-    process_sleep_ms(ms);
+    admin_sleep_ms(ms);
     return true;
 }
 
@@ -88,9 +88,9 @@ static struct reference *new_group(const struct restore_groups *r, uint64_t grou
     return reference_new(r->fs, path, &opts, &from) == TC_OK ? from : NULL;
 }
 
-static struct reference *rebuild(const struct restore_groups *r, struct restore_told *t,
-                                 struct tc_buf *why) {
-    const struct pass_env env = {.pause = go_on,
+static struct reference *rebuild_group(const struct restore_groups *r, struct restore_result *t,
+                                       struct tc_buf *why) {
+    const struct pass_env env = {.pause = sleep_and_continue,
                                  .wall_ms = wall_ms,
                                  .fs = r->fs,
                                  .dir = r->dir,
@@ -101,7 +101,7 @@ static struct reference *rebuild(const struct restore_groups *r, struct restore_
     if (from == NULL)
         from = pass_rebuild_at(&env, t->group_id, r->at_ms, why);
     if (from && reference_times(from).write_ms > r->at_ms)
-        tc_buf_append_str(why, "its archive does not reach back so far");
+        tc_buf_append_str(why, "its archive does not reach back to the restore point");
     return from;
 }
 
@@ -113,10 +113,10 @@ static uint64_t time_floor_ns(const struct restore_groups *r, const struct refer
     return newest_ns > last_ns ? newest_ns : last_ns;
 }
 
-static tc_err import(struct restore_groups *r, const Tercet__Pb__Partition *p,
-                     struct reference *from, struct restore_told *t) {
-    struct rows rows = {.from = from, .told = t, .counts = r->counts};
-    tc_err err = r->goes_on ? r->goes_on(r->user, p, t->table, from) : TC_OK;
+static tc_err import_group(struct restore_groups *r, const Tercet__Pb__Partition *p,
+                           struct reference *from, struct restore_result *t) {
+    struct rows rows = {.from = from, .on_result = t, .counts = r->counts};
+    tc_err err = r->before_import ? r->before_import(r->user, p, t->table, from) : TC_OK;
     struct store_import in = {.partition = p,
                               .table = t->table,
                               .at = reference_mark(from),
@@ -125,31 +125,32 @@ static tc_err import(struct restore_groups *r, const Tercet__Pb__Partition *p,
                               .user = &rows};
     if (err == TC_OK)
         err = store_import(r->store, &in);
-    if (err == TC_EEXISTS && r->goes_on)
+    if (err == TC_EEXISTS && r->before_import)
         err = count_rows(&rows);
     tc_buf_deinit(&rows.key);
     return err;
 }
 
-/* The reference stays for the caller, who frees it; NULL: it was told why there is none. */
-static struct reference *bring(struct restore_groups *r, const Tercet__Pb__Partition *p,
-                               const char *table) {
+/* Return the group's reference replica, which the caller frees, or NULL after reporting a
+ * failure. */
+static struct reference *restore_group(struct restore_groups *r, const Tercet__Pb__Partition *p,
+                                       const char *table) {
     struct tc_buf why = {0};
-    struct restore_told t = {.group_id = p->group_id, .table = table};
-    struct reference *from = rebuild(r, &t, &why);
+    struct restore_result t = {.group_id = p->group_id, .table = table};
+    struct reference *from = rebuild_group(r, &t, &why);
     if (from && why.len == 0 && reference_is_sealed(from)) {
         t.sealed_ms = reference_times(from).seal_ms;
-        tc_buf_append_str(&why,
-                          "it was being split or merged, and what it became is not on record");
+        tc_buf_append_str(
+            &why, "it was being split or merged, and the new groups are not in the catalog");
     }
     if (why.len == 0 && r->is_wanted && !r->is_wanted(r->user, p->group_id))
-        return from; /* the system tables, to be read only */
-    tc_err err = why.len == 0 ? import(r, p, from, &t) : TC_OK;
+        return from; /* the system tables are only being read */
+    tc_err err = why.len == 0 ? import_group(r, p, from, &t) : TC_OK;
     if (err != TC_OK)
         tc_buf_append_str(&why, tc_err_text(err));
     tc_buf_append_u8(&why, 0);
     t.why = why.len > 1 ? (const char *)why.data : NULL;
-    r->told(r->user, &t);
+    r->on_result(r->user, &t);
     if (t.why) {
         reference_free(from);
         from = NULL;
@@ -158,16 +159,16 @@ static struct reference *bring(struct restore_groups *r, const Tercet__Pb__Parti
     return from;
 }
 
-static bool tell_lost(struct restore_groups *r, uint64_t group_id, const char *table,
-                      const char *why) {
-    const struct restore_told t = {.group_id = group_id, .table = table, .why = why};
-    r->told(r->user, &t);
+static bool report_lost(struct restore_groups *r, uint64_t group_id, const char *table,
+                        const char *why) {
+    const struct restore_result t = {.group_id = group_id, .table = table, .why = why};
+    r->on_result(r->user, &t);
     return false;
 }
 
-/* ---- what the system tables say */
+/* ---- the system tables */
 
-static void take_record(struct restore_groups *r, const struct system_record *record) {
+static void collect_record(struct restore_groups *r, const struct system_record *record) {
     void *message = NULL;
     struct tc_slice d = record->data;
     if (tc_slice_eq(record->kind, tc_slice_str(SYSTEM_KIND_PARTITION)))
@@ -185,29 +186,29 @@ static void take_record(struct restore_groups *r, const struct system_record *re
 static bool find_archive_end(struct restore_groups *r) {
     struct archive_manifest m = {0};
     tc_err err = archive_log_load(r->archive, r->tails, SYSTEM_GID, &m);
-    r->end_ms = err == TC_OK ? restore_moment_newest(&m) : 0;
+    r->end_ms = err == TC_OK ? restore_point_newest_write(&m) : 0;
     archive_manifest_deinit(&m);
     return err == TC_OK ||
-           tell_lost(r, SYSTEM_GID, "system",
-                     err == TC_ENOTFOUND ? "nothing of it is archived" : tc_err_text(err));
+           report_lost(r, SYSTEM_GID, "system",
+                       err == TC_ENOTFOUND ? "it has no archive" : tc_err_text(err));
 }
 
-static struct reference *bring_system(struct restore_groups *r) {
+static struct reference *restore_system_group(struct restore_groups *r) {
     Tercet__Pb__Partition system = TERCET__PB__PARTITION__INIT;
     system.group_id = SYSTEM_GID;
     system.table_id = SYSTEM_TABLE_ID;
-    return bring(r, &system, "system");
+    return restore_group(r, &system, "system");
 }
 
-bool restore_groups_bring_system(struct restore_groups *r) {
-    struct reference *from = bring_system(r);
+bool restore_groups_restore_system(struct restore_groups *r) {
+    struct reference *from = restore_system_group(r);
     bool restored = from != NULL;
     reference_free(from);
     return restored;
 }
 
 bool restore_groups_system(struct restore_groups *r) {
-    struct reference *from = find_archive_end(r) ? bring_system(r) : NULL;
+    struct reference *from = find_archive_end(r) ? restore_system_group(r) : NULL;
     if (from == NULL)
         return false;
     struct tc_buf key = {0};
@@ -215,7 +216,7 @@ bool restore_groups_system(struct restore_groups *r) {
     struct system_record record;
     while (reference_next(from, &key, &item) == TC_OK)
         if (system_decode(item, &record) == TC_OK)
-            take_record(r, &record);
+            collect_record(r, &record);
     tc_buf_deinit(&key);
     reference_free(from);
     return true;
@@ -255,36 +256,38 @@ static bool is_young(const struct restore_groups *r, const Tercet__Pb__TableDesc
     return r->may_be_new && (has_no_items || is_recent);
 }
 
-/* schema: what the groups keep besides items, as the table's record has it. */
-static bool bring_several(struct restore_groups *r, const char *table, const uint64_t *group_ids,
-                          size_t count, const struct tc_buf *schema) {
-    bool whole = true;
+/* schema is the table's index and expiry settings, which each group stores with its items. */
+static bool restore_partitions(struct restore_groups *r, const char *table,
+                               const uint64_t *group_ids, size_t count,
+                               const struct tc_buf *schema) {
+    bool complete = true;
     for (size_t i = 0; i < count; i++) {
         const Tercet__Pb__Partition *p = partition_of(r, group_ids[i]);
         if (r->is_wanted && !r->is_wanted(r->user, group_ids[i]))
             continue;
         if (p == NULL) {
-            whole = tell_lost(r, group_ids[i], table, "its range is not on record");
+            complete = report_lost(r, group_ids[i], table, "its key range is not in the catalog");
             continue;
         }
         Tercet__Pb__Partition with = *p;
         if (schema->len > 0)
             with.schema = proto_bytes(tc_buf_slice(schema));
-        struct reference *from = bring(r, &with, table);
-        whole = whole && from;
+        struct reference *from = restore_group(r, &with, table);
+        complete = complete && from;
         reference_free(from);
     }
-    return whole;
+    return complete;
 }
 
-bool restore_groups_bring(struct restore_groups *r, const Tercet__Pb__TableDescriptor *d) {
+bool restore_groups_restore_table(struct restore_groups *r, const Tercet__Pb__TableDescriptor *d) {
     struct tc_buf schema = {0};
     if (d->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING)
         return true;
     tc_err err = schema_append_table(d, &schema);
     r->counts = true;
     r->is_young = is_young(r, d, NULL);
-    bool whole = err == TC_OK && bring_several(r, d->name, d->group_ids, d->n_group_ids, &schema);
+    bool complete =
+        err == TC_OK && restore_partitions(r, d->name, d->group_ids, d->n_group_ids, &schema);
     r->counts = false;
     tc_buf_clear(&schema);
     if (err == TC_OK)
@@ -292,11 +295,11 @@ bool restore_groups_bring(struct restore_groups *r, const Tercet__Pb__TableDescr
     for (size_t i = 0; i < d->n_indexes && err == TC_OK; i++) {
         const Tercet__Pb__IndexDescriptor *x = d->indexes[i];
         r->is_young = is_young(r, d, x);
-        whole &= bring_several(r, d->name, x->group_ids, x->n_group_ids, &schema);
+        complete &= restore_partitions(r, d->name, x->group_ids, x->n_group_ids, &schema);
     }
     r->is_young = false;
     tc_buf_deinit(&schema);
-    return err == TC_OK ? whole : tell_lost(r, 0, d->name, "its record is damaged");
+    return err == TC_OK ? complete : report_lost(r, 0, d->name, "its record is damaged");
 }
 
 void restore_groups_deinit(struct restore_groups *r) {

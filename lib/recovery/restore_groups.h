@@ -1,8 +1,8 @@
-/* restore_groups: the groups that an archive holds, one after the other, into a store that serves
- * nobody yet. The system's own group comes first, for it says which others there are.
+/* Restore groups from an archive, one at a time, into a store that is not serving. The system
+ * group is read first, because it lists the others.
  *
- * Threads: one; blocks. Memory: one reference replica at a time, and the records of all tables.
- */
+ * Threads: one; calls block. Memory: one reference replica at a time, and the records of all
+ * tables. */
 #ifndef TC_RECOVERY_RESTORE_GROUPS_H
 #define TC_RECOVERY_RESTORE_GROUPS_H
 
@@ -14,21 +14,22 @@ struct archive_tails;
 struct reference;
 struct store;
 
-/* What became of one group. */
-struct restore_told {
+/* The result of restoring one group. */
+struct restore_result {
     uint64_t group_id;
     const char *table;
-    const char *why; /* it is not back; NULL: it is */
-    uint64_t items;  /* 0 in a global index, whose rows are its table's */
+    const char *why; /* why the group was not restored; NULL on success */
+    uint64_t items;  /* 0 for a global index, because its table counts the items */
     uint64_t bytes;
     bool is_new; /* it is empty, because it was too young to have an archive */
-    uint64_t
-        sealed_ms; /* why: a split or merge ended it then, and its successors are not on record */
+    /* Nonzero if the group was sealed at this time by a split or merge whose new groups are not in
+     * the system records. */
+    uint64_t sealed_ms;
 };
 
 struct restore_groups {
     struct objstore *archive;
-    struct archive_tails *tails; /* of its bundles */
+    struct archive_tails *tails; /* the log entries that are in the archive's bundles */
     struct tc_fs *fs;
     const char *dir; /* for scratch files; must exist */
     struct store *store;
@@ -37,15 +38,15 @@ struct restore_groups {
      * archive ends. Otherwise, and if this is false, it is lost. */
     bool may_be_new;
     uint64_t complete_ms; /* the archive is known to be complete up to then; 0: not known */
-    /* NULL: every group. */
+    /* Selects the groups to restore. NULL selects all. */
     bool (*is_wanted)(void *user, uint64_t group_id);
-    /* Before a group is brought: it may be given entries that are not in the archive yet. NULL:
-     * none. Errors end this group. */
-    tc_err (*goes_on)(void *user, const Tercet__Pb__Partition *p, const char *table,
-                      struct reference *from);
-    void (*told)(void *user, const struct restore_told *t);
+    /* Called before a group is written to the store, to apply entries that are not in the
+     * archive. An error fails this group. May be NULL. */
+    tc_err (*before_import)(void *user, const Tercet__Pb__Partition *p, const char *table,
+                            struct reference *from);
+    void (*on_result)(void *user, const struct restore_result *t);
     void *user;
-    /* What the system tables say, after restore_groups_system. */
+    /* The contents of the system tables, set by restore_groups_system. */
     struct tc_buf partitions; /* Tercet__Pb__Partition *[] */
     struct tc_buf tables;     /* Tercet__Pb__TableDescriptor *[] */
     uint64_t end_ms;          /* the newest archived write of the system group */
@@ -53,14 +54,16 @@ struct restore_groups {
     bool counts;              /* private: these groups hold items */
 };
 
-/* False: without them there is no more; told was called. */
+/* Read the system tables, and restore the system group if it is selected. Returns false after
+ * reporting the failure through on_result; no other group can be restored then. */
 bool restore_groups_system(struct restore_groups *r);
 /* Restore the system group later, if is_wanted rejected it during restore_groups_system. */
-bool restore_groups_bring_system(struct restore_groups *r);
+bool restore_groups_restore_system(struct restore_groups *r);
 size_t restore_groups_table_count(const struct restore_groups *r);
 const Tercet__Pb__TableDescriptor *restore_groups_table(const struct restore_groups *r, size_t i);
-/* All groups of the table and its global indexes. False: one is not back; the others are tried. */
-bool restore_groups_bring(struct restore_groups *r, const Tercet__Pb__TableDescriptor *d);
+/* Restore all groups of a table and its global indexes. Returns false if any group fails; the
+ * others are still attempted. */
+bool restore_groups_restore_table(struct restore_groups *r, const Tercet__Pb__TableDescriptor *d);
 void restore_groups_deinit(struct restore_groups *r);
 
 #endif

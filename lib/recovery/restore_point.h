@@ -1,24 +1,23 @@
-/* restore_moment: to which moment an archive can bring a cluster back, and whether one still writes
- * to it. Blocks; what is wrong is told on standard error. */
+/* Choose the point in time to which a cluster is restored, and check that no running cluster writes
+ * to its archive. Calls block, and return false after reporting an error. */
 #ifndef TC_RECOVERY_RESTORE_POINT_H
 #define TC_RECOVERY_RESTORE_POINT_H
 
 #include "engine/archive/tails.h"
+#include "recovery/offline_node.h"
 
-struct restore_moment {
+struct restore_point {
     uint64_t at_ms;
-    bool is_known; /* the archive has everything up to then, in all groups */
+    bool is_known; /* the archive is known to be complete up to at_ms, for all groups */
 };
 
-/* tails: of its bundles. until_ms: the operator's wish; 0: the last moment that is known to be
- * whole. False: there is none.
- */
-bool restore_moment_choose(struct objstore *archive, struct archive_tails *tails, const char *url,
-                           uint64_t until_ms, struct restore_moment *ret);
+/* until_ms is the requested time, or 0 for the latest recorded restore point. */
+bool restore_point_choose(const struct offline_node *n, uint64_t until_ms,
+                          struct restore_point *ret);
 /* Return false if a running cluster writes to the archive, or if the archive is empty or
  * unreadable. Takes some seconds unless all writes are old. */
-bool restore_moment_is_past(struct objstore *archive, struct archive_tails *tails, const char *url);
-/* The newest write of a group; 0: none. */
-uint64_t restore_moment_newest(const struct archive_manifest *m);
+bool restore_point_check_archive_idle(const struct offline_node *n);
+/* Return the time of a group's newest archived write, or 0 if there is none. */
+uint64_t restore_point_newest_write(const struct archive_manifest *m);
 
 #endif

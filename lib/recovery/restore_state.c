@@ -1,8 +1,8 @@
 #include "recovery/restore_state.h"
 
+#include "admin/directory.h"
 #include "base/assert.h"
 #include "engine/store/snapshot/import.h"
-#include "cli/local/local.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -21,7 +21,7 @@ static bool sync_dir(const char *path) {
     return done;
 }
 
-/* ---- the file: a line for each thing done */
+/* ---- the progress file, with one line per completed step */
 
 static void note_group(struct restore_state *s, uint64_t group_id, const struct restore_done *d) {
     struct restore_done *copy = malloc(sizeof *copy);
@@ -33,8 +33,8 @@ static void note_group(struct restore_state *s, uint64_t group_id, const struct 
     s->sum.newest_ms = d->newest_ms > s->sum.newest_ms ? d->newest_ms : s->sum.newest_ms;
 }
 
-/* A line that was being written when the run was stopped is none. */
-static void take_line(struct restore_state *s, const char *line) {
+/* An incomplete line from an interrupted run is ignored. */
+static void parse_progress_line(struct restore_state *s, const char *line) {
     struct restore_done d;
     uint64_t group_id = 0;
     char end = 0;
@@ -43,41 +43,41 @@ static void take_line(struct restore_state *s, const char *line) {
         end == '\n')
         note_group(s, group_id, &d);
     else if (sscanf(line, "moment %" SCNu64 "%c", &s->at_ms, &end) != 2 || end != '\n')
-        s->ends = s->ends || strcmp(line, "ends\n") == 0;
+        s->is_rewinding = s->is_rewinding || strcmp(line, "ends\n") == 0;
     if (strncmp(line, "archive ", 8) == 0)
         (void)snprintf(s->archive, sizeof s->archive, "%.*s", (int)strcspn(line + 8, "\n"),
                        line + 8);
 }
 
-static bool open_file(struct restore_state *s, const char *mode) {
+static bool open_progress_file(struct restore_state *s, const char *mode) {
     char path[TC_FS_PATH_MAX + 16];
     (void)snprintf(path, sizeof path, "%s/progress", s->dir);
     s->file = fopen(path, mode);
     return s->file != NULL;
 }
 
-static bool flush(const struct restore_state *s) {
+static bool sync_progress(const struct restore_state *s) {
     return fflush(s->file) == 0 && fdatasync(fileno(s->file)) == 0;
 }
 
-bool restore_state_open(const char *folder, struct restore_state *ret) {
+bool restore_state_open(const char *directory, struct restore_state *ret) {
     char line[RESTORE_ARCHIVE_BYTES + 16];
     *ret = (struct restore_state){0};
-    int len = snprintf(ret->dir, sizeof ret->dir, "%s/" STORE_IMPORT_FOLDER, folder);
+    int len = snprintf(ret->dir, sizeof ret->dir, "%s/" STORE_IMPORT_FOLDER, directory);
     if (len >= (int)sizeof ret->dir)
         return false;
-    if (!open_file(ret, "re"))
+    if (!open_progress_file(ret, "re"))
         return errno == ENOENT;
     while (fgets(line, sizeof line, ret->file))
-        take_line(ret, line);
+        parse_progress_line(ret, line);
     (void)fclose(ret->file);
     ret->file = NULL;
-    return ret->at_ms == 0 || open_file(ret, "ae");
+    return ret->at_ms == 0 || open_progress_file(ret, "ae");
 }
 
-/* ---- its life */
+/* ---- beginning and ending */
 
-static void forget(struct restore_state *s) {
+static void reset_state(struct restore_state *s) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
@@ -91,33 +91,34 @@ static void forget(struct restore_state *s) {
     s->file = NULL;
 }
 
-/* Whatever an earlier run wrote; the state goes last, for it says that all of this may go. */
-static void clear(const struct restore_state *s, const char *folder) {
+/* Delete what an earlier run wrote. The state goes last, because it marks the rest as safe to
+ * delete. */
+static void clear_directory(const struct restore_state *s, const char *directory) {
     char path[TC_FS_PATH_MAX + 300];
-    DIR *d = opendir(folder);
+    DIR *d = opendir(directory);
     for (struct dirent *e = d ? readdir(d) : NULL; e; e = readdir(d)) {
-        (void)snprintf(path, sizeof path, "%s/%s", folder, e->d_name);
+        (void)snprintf(path, sizeof path, "%s/%s", directory, e->d_name);
         if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0 &&
             strcmp(e->d_name, "lost+found") != 0 && strcmp(path, s->dir) != 0)
-            local_remove_tree(path);
+            directory_remove_tree(path);
     }
     if (d)
         (void)closedir(d);
-    local_remove_tree(s->dir);
+    directory_remove_tree(s->dir);
 }
 
-bool restore_state_begin(struct restore_state *s, const char *folder, const char *archive,
+bool restore_state_begin(struct restore_state *s, const char *directory, const char *archive,
                          uint64_t at_ms) {
-    forget(s);
+    reset_state(s);
     if (access(s->dir, F_OK) == 0)
-        clear(s, folder);
-    if (!local_make_dirs(s->dir) || !open_file(s, "we"))
+        clear_directory(s, directory);
+    if (!directory_create_all(s->dir) || !open_progress_file(s, "we"))
         return false;
     s->at_ms = at_ms;
-    s->ends = false;
+    s->is_rewinding = false;
     (void)snprintf(s->archive, sizeof s->archive, "%s", archive);
     fprintf(s->file, "archive %s\nmoment %" PRIu64 "\n", archive, at_ms);
-    return flush(s) && sync_dir(s->dir) && sync_dir(folder);
+    return sync_progress(s) && sync_dir(s->dir) && sync_dir(directory);
 }
 
 bool restore_state_add(struct restore_state *s, uint64_t group_id, const struct restore_done *d) {
@@ -128,38 +129,38 @@ bool restore_state_add(struct restore_state *s, uint64_t group_id, const struct 
 }
 
 bool restore_state_end(struct restore_state *s) {
-    if (!s->ends)
+    if (!s->is_rewinding)
         fprintf(s->file, "ends\n");
-    s->ends = true;
-    return flush(s);
+    s->is_rewinding = true;
+    return sync_progress(s);
 }
 
-bool restore_state_finish(struct restore_state *s, const char *folder) {
+bool restore_state_finish(struct restore_state *s, const char *directory) {
     char done[TC_FS_PATH_MAX + 16];
     (void)snprintf(done, sizeof done, "%s.done", s->dir);
-    local_remove_tree(done);
-    if (rename(s->dir, done) != 0 || !sync_dir(folder))
+    directory_remove_tree(done);
+    if (rename(s->dir, done) != 0 || !sync_dir(directory))
         return false;
-    local_remove_tree(done);
+    directory_remove_tree(done);
     return true;
 }
 
 void restore_state_close(struct restore_state *s) {
-    forget(s);
+    reset_state(s);
 }
 
-/* ---- lines */
+/* ---- timelines */
 
-static void line_path(const struct restore_state *s, uint64_t group_id, const char *end,
-                      char path[TC_FS_PATH_MAX + 64]) {
+static void timeline_path(const struct restore_state *s, uint64_t group_id, const char *end,
+                          char path[TC_FS_PATH_MAX + 64]) {
     (void)snprintf(path, TC_FS_PATH_MAX + 64, "%s/line-%" PRIu64 "%s", s->dir, group_id, end);
 }
 
-bool restore_state_save_line(const struct restore_state *s, uint64_t group_id,
-                             struct tc_slice object) {
+bool restore_state_save_timeline(const struct restore_state *s, uint64_t group_id,
+                                 struct tc_slice object) {
     char path[TC_FS_PATH_MAX + 64], fresh[TC_FS_PATH_MAX + 64];
-    line_path(s, group_id, "", path);
-    line_path(s, group_id, ".new", fresh);
+    timeline_path(s, group_id, "", path);
+    timeline_path(s, group_id, ".new", fresh);
     FILE *f = fopen(fresh, "we");
     if (f == NULL)
         return false;
@@ -168,15 +169,15 @@ bool restore_state_save_line(const struct restore_state *s, uint64_t group_id,
     return fclose(f) == 0 && written && rename(fresh, path) == 0 && sync_dir(s->dir);
 }
 
-bool restore_state_load_line(const struct restore_state *s, uint64_t group_id,
-                             struct tc_buf *ret_object) {
+bool restore_state_load_timeline(const struct restore_state *s, uint64_t group_id,
+                                 struct tc_buf *ret_object) {
     char path[TC_FS_PATH_MAX + 64], part[4096];
-    line_path(s, group_id, "", path);
+    timeline_path(s, group_id, "", path);
     FILE *f = fopen(path, "re");
     if (f == NULL)
         return false;
     for (size_t got; (got = fread(part, 1, sizeof part, f)) > 0;)
         tc_buf_append(ret_object, part, got);
-    bool whole = ferror(f) == 0;
-    return fclose(f) == 0 && whole;
+    bool complete = ferror(f) == 0;
+    return fclose(f) == 0 && complete;
 }

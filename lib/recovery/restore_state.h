@@ -1,8 +1,7 @@
-/* restore_state: how far a restore is, so that a stopped one goes on where it was. Lies in the
- * folder that is restored into, and is the reason why no storage node opens that before the end.
+/* The progress of a restore, which lets an interrupted one resume. It is stored in the target
+ * directory, and a storage node refuses to open the directory while it exists.
  *
- * Threads: one. Memory: a few words a group.
- */
+ * Threads: one. Memory: a few words per group. Functions return false if file I/O fails. */
 #ifndef TC_RECOVERY_RESTORE_STATE_H
 #define TC_RECOVERY_RESTORE_STATE_H
 
@@ -20,35 +19,35 @@ enum {
 struct restore_done {
     uint64_t items;
     uint64_t bytes;
-    uint64_t newest_ms; /* write in the archive */
+    uint64_t newest_ms; /* time of the newest archived write */
 };
 
 struct restore_state {
-    char dir[TC_FS_PATH_MAX]; /* of the state itself, and for scratch files */
+    char dir[TC_FS_PATH_MAX]; /* holds the progress file and scratch files */
     char archive[RESTORE_ARCHIVE_BYTES];
-    uint64_t at_ms;          /* 0: nothing has begun */
-    bool ends;               /* the archive follows: there is no way back to another moment */
+    uint64_t at_ms;          /* the restore point; 0 if no restore has begun */
+    bool is_rewinding;       /* the archive is being rewound, so the restore point is final */
     struct tc_map groups;    /* group_id -> struct restore_done */
-    struct restore_done sum; /* and the newest of all */
+    struct restore_done sum; /* totals over all groups; newest_ms is the maximum */
     FILE *file;
 };
 
-/* What an earlier run left in folder, or nothing; makes the folder. False: it cannot be read. */
-bool restore_state_open(const char *folder, struct restore_state *ret);
-/* Begin: of what was there before nothing is left, but for the state's folder itself. */
-bool restore_state_begin(struct restore_state *s, const char *folder, const char *archive,
+/* Load the progress that an earlier run left in the directory, if there is any. */
+bool restore_state_open(const char *directory, struct restore_state *ret);
+/* Begin a new restore, deleting everything that an earlier run wrote. */
+bool restore_state_begin(struct restore_state *s, const char *directory, const char *archive,
                          uint64_t at_ms);
 bool restore_state_add(struct restore_state *s, uint64_t group_id, const struct restore_done *d);
 bool restore_state_end(struct restore_state *s);
-/* It is done: storage nodes may open the folder. */
-bool restore_state_finish(struct restore_state *s, const char *folder);
+/* Remove the progress files, so that a storage node may open the directory. */
+bool restore_state_finish(struct restore_state *s, const char *directory);
 void restore_state_close(struct restore_state *s);
 
-/* The entries with which a group goes on, durable when true; load appends them, if there are any.
- */
-bool restore_state_save_line(const struct restore_state *s, uint64_t group_id,
-                             struct tc_slice object);
-bool restore_state_load_line(const struct restore_state *s, uint64_t group_id,
-                             struct tc_buf *ret_object);
+/* Durably save the first entries of a group's new timeline, or append them to ret_object.
+ * Loading returns false if none were saved. */
+bool restore_state_save_timeline(const struct restore_state *s, uint64_t group_id,
+                                 struct tc_slice object);
+bool restore_state_load_timeline(const struct restore_state *s, uint64_t group_id,
+                                 struct tc_buf *ret_object);
 
 #endif

@@ -64,7 +64,7 @@ const char *restore_time_text(uint64_t ms, char text[RESTORE_TIME_BYTES]) {
     time_t seconds = (time_t)(ms / 1000);
     struct tm tm;
     if (ms == 0 || gmtime_r(&seconds, &tm) == NULL)
-        return "not known";
+        return "unknown";
     size_t len = strftime(text, RESTORE_TIME_BYTES, "%Y-%m-%d %H:%M:%S", &tm);
     (void)snprintf(text + len, RESTORE_TIME_BYTES - len, ".%03u UTC", (unsigned)(ms % 1000));
     return text;

@@ -1,9 +1,9 @@
 #include "recovery/restore_timeline.h"
 
-#include "archiver/intake/intake.h"
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "core/paxos/paxos.h"
+#include "engine/archive/segment.h"
 #include "engine/reference/reference.h"
 #include "engine/system/system.h"
 #include "proto/bytes.h"
@@ -15,22 +15,18 @@
 
 #define ARENA_BYTES ((size_t)64 << 20)
 
-enum {
-    REPLICA_ID = 1, /* of nobody: the replica that goes on is called higher */
-};
+/* ---- creating the entries */
 
-/* ---- making */
-
-struct maker {
+struct timeline_builder {
     struct reference *from;
     uint64_t group_id;
     uint64_t ballot;
     struct tc_buf entries;
-    uint64_t first_ms; /* of the writes; 0: there are none */
+    uint64_t first_ms; /* time of the first write; 0 if there is none */
     uint64_t last_ms;
 };
 
-static tc_err add(struct maker *m, uint16_t type, struct tc_slice body) {
+static tc_err append_entry(struct timeline_builder *m, uint16_t type, struct tc_slice body) {
     struct paxos_mark at = reference_mark(m->from);
     struct paxos_entry e = {.index = at.index + 1,
                             .ballot = m->ballot,
@@ -48,7 +44,7 @@ static tc_err add(struct maker *m, uint16_t type, struct tc_slice body) {
     return reference_apply(m->from, &e, body);
 }
 
-static tc_err add_writes(struct maker *m, const struct restore_line *l) {
+static tc_err append_writes(struct timeline_builder *m, const struct restore_timeline *l) {
     tc_err err = TC_OK;
     for (size_t at = 0; at < l->mutation_count && err == TC_OK; at += ENTRY_MUTATIONS_MAX) {
         /* Hybrid time keeps rising, also after a scrub mark that is later than the restore point.
@@ -61,32 +57,33 @@ static tc_err add_writes(struct maker *m, const struct restore_line *l) {
         struct tc_buf body = {0};
         entry_write_encode(&w, l->mutations + at,
                            left < ENTRY_MUTATIONS_MAX ? left : ENTRY_MUTATIONS_MAX, &body);
-        err = add(m, PAXOS_WRITE, tc_buf_slice(&body));
+        err = append_entry(m, PAXOS_WRITE, tc_buf_slice(&body));
         tc_buf_deinit(&body);
     }
     return err;
 }
 
-/* Above all that its replicas ever promised. */
+/* Choose a ballot above every ballot that the group's replicas have promised. */
 static tc_err new_ballot(const Tercet__Pb__Partition *p, uint64_t before, uint64_t *ret_ballot) {
     uint64_t used = paxos_ballot_round(before) >> PAXOS_GENERATION_ROUND_BITS;
     uint64_t epochs = paxos_generation(p->epoch);
     uint64_t generation = (used > epochs ? used : epochs) + 1;
-    if (generation + 1 >= PAXOS_GENERATIONS_MAX) /* whoever goes on needs one more */
+    if (generation + 1 >= PAXOS_GENERATIONS_MAX) /* the restored replica needs one more */
         return TC_ELIMIT;
-    *ret_ballot = paxos_ballot(generation << PAXOS_GENERATION_ROUND_BITS | 1, REPLICA_ID);
+    *ret_ballot =
+        paxos_ballot(generation << PAXOS_GENERATION_ROUND_BITS | 1, RESTORE_TIMELINE_REPLICA_ID);
     return TC_OK;
 }
 
-tc_err restore_line_make(const struct restore_line *l, struct reference *from,
-                         struct tc_buf *ret_object) {
+tc_err restore_timeline_create(const struct restore_timeline *l, struct reference *from,
+                               struct tc_buf *ret_object) {
     const Tercet__Pb__Partition *p = l->partition;
     struct paxos_mark before = reference_mark(from);
-    struct maker m = {.from = from, .group_id = p->group_id};
+    struct timeline_builder m = {.from = from, .group_id = p->group_id};
     TC_TRY(new_ballot(p, before.ballot, &m.ballot));
-    tc_err err = add(&m, PAXOS_LEAD, TC_SLICE_EMPTY);
+    tc_err err = append_entry(&m, PAXOS_LEAD, TC_SLICE_EMPTY);
     if (err == TC_OK)
-        err = add_writes(&m, l);
+        err = append_writes(&m, l);
     struct paxos_mark after = reference_mark(from);
     const struct archive_segment s = {.group_id = p->group_id,
                                       .table_id = p->table_id,
@@ -106,7 +103,7 @@ tc_err restore_line_make(const struct restore_line *l, struct reference *from,
     return err;
 }
 
-tc_err restore_line_apply(struct tc_slice object, struct reference *from) {
+tc_err restore_timeline_apply(struct tc_slice object, struct reference *from) {
     struct tc_buf scratch = {0};
     struct archive_segment s;
     struct archive_entry e;
@@ -125,32 +122,7 @@ tc_err restore_line_apply(struct tc_slice object, struct reference *from) {
     return err;
 }
 
-/* ---- archiving */
-
-tc_err restore_line_offer(struct tc_slice object, struct intake *in, struct tc_buf *why) {
-    struct tc_buf scratch = {0};
-    struct intake_offer o = {.node = TC_SLICE_LIT("tercet restore"), .replica_id = REPLICA_ID};
-    struct intake_reply reply = {0};
-    struct archive_entry first;
-    tc_err err = archive_segment_decode(object, &scratch, &o.segment);
-    struct tc_slice entries = o.segment.entries;
-    if (err == TC_OK && archive_entry_next(&entries, &first)) {
-        o.forced_index = first.index;
-        o.forced_chain = first.chain;
-        err = intake_take(in, &o, &reply);
-        if (err != TC_OK)
-            tc_buf_append_str(why, intake_why(in, err));
-    }
-    if (err == TC_OK &&
-        (reply.archived != o.segment.last || reply.archived_chain != o.segment.chain_after)) {
-        tc_buf_append_str(why, reply.problem[0] ? reply.problem : "it has gone on otherwise");
-        err = TC_ECORRUPT;
-    }
-    tc_buf_deinit(&scratch);
-    return err;
-}
-
-/* ---- the system's records */
+/* ---- the system records */
 
 static tc_err add_change(struct restore_records *r, enum entry_op op, struct tc_slice key,
                          struct tc_slice item) {
@@ -164,7 +136,7 @@ static tc_err add_change(struct restore_records *r, enum entry_op op, struct tc_
     return m.key.data ? TC_OK : TC_ENOMEM;
 }
 
-static bool is_order(const struct system_record *s) {
+static bool is_operation_request(const struct system_record *s) {
     return tc_slice_eq(s->kind, TC_SLICE_LIT(SYSTEM_KIND_RESHAPE)) ||
            tc_slice_eq(s->kind, TC_SLICE_LIT(SYSTEM_KIND_MOVE));
 }
@@ -236,12 +208,12 @@ tc_err restore_records_make(struct reference *system, uint64_t first_free,
     while (err == TC_OK && (err = reference_next(system, &key, &item)) == TC_OK) {
         if (system_decode(item, &s) != TC_OK)
             continue;
-        if (is_order(&s) || is_reset_partition(&s, reset))
+        if (is_operation_request(&s) || is_reset_partition(&s, reset))
             err = add_change(ret, ENTRY_DELETE, tc_buf_slice(&key), TC_SLICE_EMPTY);
         if (tc_slice_eq(s.kind, TC_SLICE_LIT(SYSTEM_KIND_TABLE)))
             err = reset_table(ret, &s, reset);
         if (tc_slice_eq(s.kind, TC_SLICE_LIT(SYSTEM_KIND_COUNTER)) && s.version > first_free)
-            first_free = s.version; /* it only rises */
+            first_free = s.version; /* the counter never decreases */
     }
     tc_buf_deinit(&key);
     if (err != TC_EEND)

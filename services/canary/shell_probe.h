@@ -16,6 +16,7 @@
 #ifndef TC_SERVICES_CANARY_SHELL_PROBE_H
 #define TC_SERVICES_CANARY_SHELL_PROBE_H
 
+#include "apiclient/connection.h"
 #include "base/arena.h"
 #include "daemon/log.h"
 #include "daemon/worker.h"
@@ -50,7 +51,8 @@ struct probe {
     struct probe_config config;
     struct daemon_worker *worker;
     struct sigv4 *signer;
-    void *curl;
+    char url[PROBE_TEXT_BYTES_MAX];
+    struct client_connection connection;
     int64_t ahead_s; /* how far the router's clock is ahead; learned from a rejected signature */
     char table[64], key[PROBE_TEXT_BYTES_MAX];
     bool known; /* acked and tried are valid; set by the first read */

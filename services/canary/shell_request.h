@@ -1,4 +1,4 @@
-/* shell_request: one signed API request of a probe, over libcurl, without retries. */
+/* One signed API request of a probe. It is repeated only to correct for clock skew. */
 #ifndef TC_SERVICES_CANARY_SHELL_REQUEST_H
 #define TC_SERVICES_CANARY_SHELL_REQUEST_H
 
@@ -10,18 +10,18 @@ enum {
 
 struct request_result {
     const char *operation; /* "GetItem" */
-    char outcome[64]; /* "": fine; the API's exception, "timeout", "unreachable", "http", ... */
-    char text[PROBE_TEXT_BYTES_MAX]; /* the error's own words, without quotes */
+    char outcome[64];      /* "" on success; the exception's name, "timeout", "unreachable", ... */
+    char text[PROBE_TEXT_BYTES_MAX]; /* the error message, with quotes replaced */
     long http_status;
     uint64_t took_ns;
 };
 
 TC_MUST_USE tc_err request_open(struct probe *p);
 void request_close(struct probe *p);
-/* Send p->body; the answer's body is in p->answer. operation is a literal. */
+/* Send p->body, and store the response body in p->answer. operation must be a string literal. */
 struct request_result request_send(struct probe *p, const char *operation);
-/* Item.n.N of a GetItem's answer in p->answer; 0 without an item. TC_EINVAL: it is no such thing.
- */
+/* Read Item.n.N from the GetItem response in p->answer, or 0 if it has no item. Returns
+ * TC_EINVAL if the response is malformed. */
 TC_MUST_USE tc_err request_counter(struct probe *p, uint64_t *ret_value);
 
 #endif

@@ -154,7 +154,7 @@ def change():
     put(d.client(), ITEMS)
 
     told = a.tercet("nodes").stdout
-    assert "without TLS" not in told and "everybody knows" not in told, told
+    assert "without TLS" not in told and "publicly known" not in told, told
     b.stop(signal.SIGKILL)
     wait_for("the lost machine's replicas stand on the fourth one", 60, lambda: whole(a))
     drained = a.tercet("drain", "storage-b")
@@ -181,13 +181,13 @@ def lose():
     """docs/runbooks/lost-everything.md: every disk is lost, and the first machine has the archive."""
     a, b, c = three_machines()
     refused = a.tercet("restore")
-    assert refused.returncode == 1 and "The cluster lives" in refused.stderr, refused.stderr
+    assert refused.returncode == 1 and "The cluster is still running" in refused.stderr, refused.stderr
     time.sleep(12)  # the archive has all of it, and says so
     for m in (a, b, c):
         m.stop(signal.SIGKILL)
         subprocess.run(["find", m.root / "lib/tercet/storage", "-mindepth", "1", "-delete"], check=True)
     other = a.tercet("restore", "--archive", "dir:/elsewhere")
-    assert other.returncode == 1 and "another archive" in other.stderr, other.stderr
+    assert other.returncode == 1 and "a different archive" in other.stderr, other.stderr
     done = a.tercet("restore")
     print(done.stdout, done.stderr, flush=True)
     assert done.returncode == 0 and f"Restored 1 tables with {ITEMS} items" in done.stdout
@@ -255,7 +255,7 @@ def upgrade():
         return done
 
     taken_back = run("broken.deb", "--only", A)
-    assert "tercet@router.service failed" in taken_back.stdout and "The cluster runs as before" in taken_back.stdout
+    assert "tercet@router.service failed" in taken_back.stdout and "The cluster runs its old version again" in taken_back.stdout
     assert machines[0].bin == BIN
     assert run("new.deb").returncode == 0
     assert count(machines[1].client()) == ITEMS

@@ -7,7 +7,7 @@ def test_a_workload_from_nothing_to_a_picture(cluster, tmp_path):
     picture = tmp_path / "run.svg"
     args = ["bench", "f", "--endpoint", cluster.endpoints[0], "--table", "ycsb", "--records", "500", "--seconds", "2", "--connections", "4"]
     done = cluster.tercet(*args, "--plot", picture)
-    served, failed = re.search(r"workload f: (\d+) requests a second.*failed (\d+)", done.stdout).groups()
+    served, failed = re.search(r"workload f: (\d+) requests per second.*failed (\d+)", done.stdout).groups()
     assert int(served) > 10 and failed == "0", done.stdout
     kinds = dict(re.findall(r"^  (\S+) +(\d+)   median +[\d.]+ ms", done.stdout, re.M))
     assert set(kinds) == {"reads", "read-modify-writes"} and all(int(count) > 0 for count in kinds.values()), done.stdout

@@ -38,6 +38,6 @@ def test_a_cluster_that_lets_everybody_in_is_told():
         pytest.skip("network namespaces are not permitted here")
     with tempfile.TemporaryDirectory(prefix="tercet-test-") as work:
         done = subprocess.run([*SPACES, "sh", "-c", OPEN, "sh", BIN / "tercet", work], capture_output=True, text=True, timeout=120)
-        assert "let in with a secret that everybody knows" in done.stdout, done
+        assert "with a publicly known secret" in done.stdout, done
         log = (pathlib.Path(work) / "log/router-a.log").read_text()
         assert "the secret key is publicly known" in log and "client connections are not encrypted" in log

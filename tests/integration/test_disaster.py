@@ -108,7 +108,7 @@ def stop_restores(cluster):
         try:
             said, _ = run.communicate(timeout=tenths / 10)
             print(f"done in the run number {tenths}\n{said}")
-            assert run.returncode == 0 and (tenths < 4 or "going on" in said)
+            assert run.returncode == 0 and (tenths < 4 or "Resuming an earlier run" in said)
             return said
         except subprocess.TimeoutExpired:
             run.kill()
@@ -165,7 +165,7 @@ def test_everything_is_lost_under_load(default_age):
     before = settings(db)
     with Shop(cluster) as shop:
         time.sleep(8)
-        assert "this cluster runs" in restore(cluster).stderr
+        assert "this cluster is running" in restore(cluster).stderr
         time.sleep(12)
         assert 0.1 < cluster.metrics("scrubber-a")["tercet_scrubber_moment_seconds"] < LOST_MAX_S
         lost_ms = lose_everything(cluster)
@@ -252,7 +252,7 @@ def test_only_the_bucket_is_left(request, tmp_path, monkeypatch):
         def is_seen():
             tried = cluster.tercet(*beside, check=False)
             assert tried.returncode != 0, "a restore ran beside the living cluster"
-            return "a cluster lives that writes to" in tried.stderr
+            return "a running cluster is writing to" in tried.stderr
         wait_for("its first writes to be archived, and seen", 30, is_seen)
         with Shop(cluster, workers=1) as shop:
             time.sleep(12)

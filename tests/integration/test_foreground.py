@@ -42,7 +42,7 @@ def test_it_looks_after_its_daemons_and_ends_with_them(foreground):
     assert all(d["running"] for d in cluster.ps())
     cluster.tercet("local", "down", "--data", cluster.data)
     assert first.wait(30) == 0 and not any(d["running"] for d in cluster.ps())
-    assert "gac-a has ended and is started again" in first.stdout.read()
+    assert "gac-a has exited and is being restarted" in first.stdout.read()
 
     second = start()
     assert cluster.client().get_item(TableName="kept", Key={"pk": {"S": "a"}})["Item"] == {"pk": {"S": "a"}}

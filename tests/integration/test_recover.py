@@ -99,11 +99,11 @@ def test_two_of_three_disks_lost(archiving):
 
     code, plan, _ = recover(archiving)
     assert code == 1 and not plan["possible"]
-    assert all("does not answer" in g["why_not"] for g in plan["groups"])
+    assert all("is unreachable" in g["why_not"] for g in plan["groups"])
     code, plan, _ = recover(archiving, *LOST)
     assert code == 1 and plan["possible"], plan
     code, _, said = recover(archiving, *LOST, "--apply", "00000000")
-    assert code == 1 and "is not that of now" in said
+    assert code == 1 and "is not the current plan" in said
     assert recover(archiving, *LOST)[1]["plan"] == plan["plan"]  # nothing was changed by looking
 
     code, _, said = recover(archiving, *LOST, "--apply", plan["plan"])

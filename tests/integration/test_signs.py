@@ -49,7 +49,7 @@ def test_an_outage_is_told(own_cluster):
     assert http_get(port, "/livez") == "ok\n", "liveness must not hang on others"
     tables = own_cluster.tercet("tables", "--data", own_cluster.data, check=False)
     assert tables.returncode == 1 and "storage-b" in tables.stderr and "storage-c" in tables.stderr, tables.stderr
-    assert "groups have no leader now" in own_cluster.tercet("nodes", "--data", own_cluster.data, check=False).stdout
+    assert "groups have no leader and" in own_cluster.tercet("nodes", "--data", own_cluster.data, check=False).stdout
     own_cluster.one("start", "storage-b")
     wait_for("all is well again", 30, lambda: health(own_cluster, "router-a")[0] and health(own_cluster, "storage-a")[0])
     wait_for("the log says so", 20, lambda: 'msg="groups have a leader again"' in log_of(own_cluster, "storage-a"))

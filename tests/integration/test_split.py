@@ -174,7 +174,7 @@ def test_one_order_at_a_time(splitting):
     split(cluster, gid, "--no-wait")
     assert [(o["parents"], o["step"]) for o in orders(cluster)] == [([gid], "asked")]
     again = cluster.tercet("split", str(gid), "--data", cluster.data, check=False)
-    assert again.returncode == 1 and "an order that concerns it is under way" in again.stderr, again
+    assert again.returncode == 1 and "another operation on it is in progress" in again.stderr, again
     cluster.one("start", "autoadmin-a")
     wait_for("another autoadmin goes on with the order", 20, lambda: orders(cluster)[0]["step"] == "retiring")
     children = orders(cluster)[0]["children"]

@@ -46,7 +46,7 @@ def test_stores_share_a_process(two_stores):
     cluster.one("start", "storage-b")
     cluster.down()
     refused = cluster.tercet("local", "up", "--store-threads", "1", "--data", cluster.data, check=False)
-    assert refused.returncode == 1 and "is not made smaller" in refused.stderr
+    assert refused.returncode == 1 and "cannot shrink" in refused.stderr
     cluster.up()
     assert keys(cluster.client(), table) == written
     assert all(sum(replicas(cluster, n)) > 0 for n in cluster.nodes("storage"))

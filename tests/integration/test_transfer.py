@@ -198,7 +198,7 @@ def test_killed_and_gone_on(db, run, tmp_path, many):
         process.wait()
         assert least < state_of(state)["rows"] < ROWS, "it was too quick to be stopped"
     said = run("import", many, "--table", table, status=1)
-    assert "going on after" in said and f"{ROWS - ROWS // 1000:,} rows into" in said
+    assert "resuming after" in said and f"{ROWS - ROWS // 1000:,} rows into" in said
     with open(tmp_path / "t-killed.bad-rows.csv", newline="") as f:
         assert [int(b["line"]) for b in csv.DictReader(f)] == 3 * list(range(1, ROWS // 3, 1000))
     assert not state.exists()
@@ -216,7 +216,7 @@ def check_stopped_export(run, tmp_path, table):
     data = tmp_path / "out/AWSDynamoDB" / state_of(state)["export"] / "data"
     data.mkdir(parents=True, exist_ok=True)  # on a slow machine, the export was stopped before its first page
     (data / "written-and-not-in-the-state.json.gz").write_bytes(gzip.compress(b'{"Item":{"pk":{"S":"stray"}}}\n'))
-    assert "going on with export" in run("export", table, "--to", "out")
+    assert "resuming export" in run("export", table, "--to", "out")
     lines = [line for file in data.iterdir() for line in gzip.open(file, "rt")]
     assert len(lines) == len(set(lines)) == ROWS - ROWS // 1000
     assert not state.exists()

@@ -63,7 +63,7 @@ def test_daemons_are_replaced_while_an_application_writes(own_cluster, tmp_path)
     new = programs(tmp_path / "new")
     with Writer(own_cluster) as writer:
         done = upgrade(own_cluster, "--to", str(new), "--only", "storage,router,autoadmin-a")
-    assert "Going back stays possible" in done
+    assert "A rollback remains possible" in done
     assert {node for node, folder in folders(own_cluster).items() if folder == new} == {
         "storage-a", "storage-b", "storage-c", "router-a", "router-b", "autoadmin-a"}
     assert writer.written > 100
@@ -83,7 +83,7 @@ def wrong(_):
 
 
 def ending(_):
-    return {"archiver": "false"}, "archiver-a has ended"
+    return {"archiver": "false"}, "archiver-a has exited"
 
 
 @pytest.mark.parametrize("how", [slow, wrong, ending])
@@ -91,5 +91,5 @@ def test_a_broken_version_is_taken_back(own_cluster, tmp_path, how):
     broken, why = how(tmp_path)
     before = folders(own_cluster)
     done = upgrade(own_cluster, "--to", str(programs(tmp_path / "new", **broken)), "--only", ",".join(broken), watch=3)  # some dozen answers of the canaries
-    assert why in done and "The cluster runs as before" in done, done
+    assert why in done and "The cluster runs its old version again" in done, done
     assert folders(own_cluster) == before

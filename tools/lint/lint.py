@@ -29,6 +29,10 @@ LAYERS = {
     "scrub": ["engine", "objstore", "env", "core", "base", "proto"],
     "restore": ["scrub", "engine", "objstore", "env", "core", "base", "proto"],
     "availability": ["daemon", "rpc", "engine", "objstore", "base", "proto"],
+    "apiclient": ["sigv4", "env", "core", "base"],
+    "admin": ["catalog", "daemon", "rpc", "engine", "env", "core", "base", "proto"],
+    "recovery": ["admin", "restore", "scrub", "schema", "daemon", "rpc", "engine", "objstore", "env", "core", "base",
+                 "proto"],
     "route": ["daemon", "rpc", "engine", "core", "base", "proto"],
 }
 # Names a pure folder must not mention at all (lib/core).

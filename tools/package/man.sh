@@ -1,8 +1,9 @@
 #!/bin/sh
-# man.sh BIN TO: man pages of the programs in BIN, from what their --help says.
+# Generate the man pages of the programs in BIN from their --help.
+# Usage: man.sh BIN DESTINATION
 set -eu
 mkdir -p "$2/man1" "$2/man8"
-page() { # program, section
+page() { # program, section, destination
   summary=$("$1" --help | sed -n '1s/^[^:]*: //p')
   help2man --no-info --section "$2" --name "$summary" "$1" | gzip -9n >"$3/man$2/${1##*/}.$2.gz"
 }

@@ -1,4 +1,4 @@
-# Completion for tercet and its daemons: what the programs themselves say they take.
+# Bash completion for tercet and its daemons. The candidates come from the programs' own help.
 _tercet() {
   local program=$1 word=${COMP_WORDS[COMP_CWORD]} words
   if [[ ${program##*/} != tercet ]]; then
@@ -6,7 +6,9 @@ _tercet() {
   elif ((COMP_CWORD == 1)); then
     words=$("$program" --help 2>/dev/null | awk '/^  [a-z]/ { print $1 }')
   else
-    words=$("$program" "${COMP_WORDS[1]}" --help 2>/dev/null | grep -oE -- '--[a-z][a-z-]+|^  [a-z]+')
+    words=$("$program" "${COMP_WORDS[1]}" --help 2>/dev/null | awk '
+      /^  --/ { print $1 }
+      sub(/^(usage:|      ) tercet [a-z]+ /, "") && /^[a-z]/ { gsub(/\|/, " ", $1); print $1 }')
   fi
   mapfile -t COMPREPLY < <(compgen -W "$words" -- "$word")
   if [[ $word != -* ]]; then

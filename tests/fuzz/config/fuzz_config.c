@@ -1,8 +1,8 @@
 /* Three configuration files, separated by zero bytes, are merged. A merge without changes must keep
  * the operator's file byte for byte. The first text is also read as metrics. */
 #include "base/assert.h"
-#include "common/config_text.h"
-#include "common/samples.h"
+#include "cli/common/config_text.h"
+#include "cli/common/samples.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

@@ -97,7 +97,7 @@ static void set(struct easy *e, CURLoption option, va_list args) {
         break;
     case CURLOPT_PROXY: /* nothing of the kind is here */
     case CURLOPT_NOSIGNAL:
-    case CURLOPT_POST:
+    case CURLOPT_PROTOCOLS_STR:
         break;
     default:
         TC_ASSERT(!"an option of libcurl that nobody simulates");

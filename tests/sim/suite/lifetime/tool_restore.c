@@ -3,8 +3,8 @@
  * memory. */
 #include "base/assert.h"
 #include "cli/recovery/restore_place.h"
-#include "recovery/restore_state.h"
 #include "engine/store/snapshot/import.h"
+#include "recovery/restore_state.h"
 #include "sim/suite/wire.h"
 
 #include <stdlib.h>
@@ -15,7 +15,7 @@ static struct tc_map lines; /* group id -> struct tc_buf */
 bool restore_place_find(const struct restore_place_options *o, struct restore_place *ret) {
     (void)o;
     *ret = (struct restore_place){
-        .archive = "dir:archive", .folder = "d", .node = "storage-a", .zone = "a"};
+        .archive = "dir:archive", .directory = "d", .node = "storage-a", .zone = "a"};
     snprintf(ret->address, sizeof ret->address, "127.0.0.1:%u",
              wire_port(suite_now, suite_proc_find(suite_now, "storage-a")->id, 0));
     return true;
@@ -38,9 +38,9 @@ static void clear(const char *dir) {
     tc_buf_deinit(&names);
 }
 
-bool restore_state_open(const char *folder, struct restore_state *ret) {
+bool restore_state_open(const char *directory, struct restore_state *ret) {
     *ret = (struct restore_state){0};
-    snprintf(ret->dir, sizeof ret->dir, "%s/" STORE_IMPORT_FOLDER, folder);
+    snprintf(ret->dir, sizeof ret->dir, "%s/" STORE_IMPORT_FOLDER, directory);
     return true;
 }
 
@@ -58,15 +58,15 @@ void restore_state_close(struct restore_state *s) {
     s->sum = (struct restore_done){0};
 }
 
-bool restore_state_begin(struct restore_state *s, const char *folder, const char *archive,
+bool restore_state_begin(struct restore_state *s, const char *directory, const char *archive,
                          uint64_t at_ms) {
     struct sim_fs *disk = suite_proc_self()->fs;
     restore_state_close(s);
     sim_fs_wipe(disk);
     s->at_ms = at_ms;
-    s->ends = false;
+    s->is_rewinding = false;
     snprintf(s->archive, sizeof s->archive, "%s", archive);
-    return tc_fs_mkdir(sim_fs_fs(disk), folder) == TC_OK &&
+    return tc_fs_mkdir(sim_fs_fs(disk), directory) == TC_OK &&
 
            tc_fs_mkdir(sim_fs_fs(disk), s->dir) == TC_OK;
 }
@@ -80,18 +80,18 @@ bool restore_state_add(struct restore_state *s, uint64_t group_id, const struct 
 }
 
 bool restore_state_end(struct restore_state *s) {
-    s->ends = true;
+    s->is_rewinding = true;
     return true;
 }
 
-bool restore_state_finish(struct restore_state *s, const char *folder) {
+bool restore_state_finish(struct restore_state *s, const char *directory) {
     struct tc_fs *fs = sim_fs_fs(suite_proc_self()->fs);
     clear(s->dir);
-    return tc_fs_unlink(fs, s->dir) == TC_OK && tc_fs_sync_dir(fs, folder) == TC_OK;
+    return tc_fs_unlink(fs, s->dir) == TC_OK && tc_fs_sync_dir(fs, directory) == TC_OK;
 }
 
-bool restore_state_save_line(const struct restore_state *s, uint64_t group_id,
-                             struct tc_slice object) {
+bool restore_state_save_timeline(const struct restore_state *s, uint64_t group_id,
+                                 struct tc_slice object) {
     struct tc_buf *line = calloc(1, sizeof *line);
     (void)s;
     TC_ASSERT(line != NULL);
@@ -99,8 +99,8 @@ bool restore_state_save_line(const struct restore_state *s, uint64_t group_id,
     return tc_map_put(&lines, tc_map_u64_key(&group_id), line) == NULL;
 }
 
-bool restore_state_load_line(const struct restore_state *s, uint64_t group_id,
-                             struct tc_buf *ret_object) {
+bool restore_state_load_timeline(const struct restore_state *s, uint64_t group_id,
+                                 struct tc_buf *ret_object) {
     const struct tc_buf *line = tc_map_get(&lines, tc_map_u64_key(&group_id));
     (void)s;
     if (line)

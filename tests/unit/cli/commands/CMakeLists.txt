@@ -1,3 +1,5 @@
-set(ctl ${PROJECT_SOURCE_DIR}/cli)
-tc_test(ctl LINK base m SOURCES ${ctl}/layout.c ${ctl}/process.c ${ctl}/upgrade_watch.c ${ctl}/bench_keys.c ${ctl}/bench_plot.c)
-target_include_directories(test_ctl PRIVATE ${PROJECT_SOURCE_DIR})
+set(cli ${PROJECT_SOURCE_DIR}/cli)
+tc_test(cli_commands LINK admin base m SOURCES ${cli}/local/layout.c ${cli}/local/process.c
+    ${cli}/upgrade/upgrade_watch.c ${cli}/bench/bench_keys.c ${cli}/bench/bench_plot.c
+    ${cli}/common/command.c ${cli}/common/command_help.c)
+target_include_directories(test_cli_commands PRIVATE ${PROJECT_SOURCE_DIR})

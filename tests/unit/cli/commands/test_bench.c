@@ -1,4 +1,4 @@
-#include "bench/bench.h"
+#include "cli/bench/bench.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -18,7 +18,7 @@ enum {
 
 static uint32_t ops[BENCH_OPS], asked[2 * RECORDS + DRAWS];
 
-static void draw(char workload, enum bench_distribution distribution) {
+static void draw_requests(char workload, enum bench_distribution distribution) {
     struct bench_keys k;
     assert_true(bench_keys_init(&k, workload, RECORDS, 7));
     k.distribution = distribution;
@@ -33,29 +33,29 @@ static void draw(char workload, enum bench_distribution distribution) {
     }
 }
 
-static uint32_t most_asked(void) {
+static uint32_t highest_count(void) {
     uint32_t most = 0;
     for (int i = 0; i < RECORDS; i++)
         most = asked[i] > most ? asked[i] : most;
     return most;
 }
 
-void workloads_ask_as_they_say(void **state) {
+void workloads_have_their_request_mix(void **state) {
     (void)state;
-    draw('a', BENCH_ZIPFIAN);
+    draw_requests('a', BENCH_ZIPFIAN);
     assert_in_range(ops[BENCH_READ], DRAWS * 48 / 100, DRAWS * 52 / 100);
     assert_int_equal(ops[BENCH_READ] + ops[BENCH_UPDATE], DRAWS);
-    assert_in_range(most_asked(), DRAWS / 10, DRAWS / 5); /* 1 / zeta(1000, 0.99) and its like */
-    draw('a', BENCH_UNIFORM);
-    assert_in_range(most_asked(), DRAWS / RECORDS, DRAWS / RECORDS * 2);
-    draw('d', BENCH_LATEST); /* what was inserted last, not what was loaded */
+    assert_in_range(highest_count(), DRAWS / 10, DRAWS / 5); /* about 1 / zeta(1000, 0.99) */
+    draw_requests('a', BENCH_UNIFORM);
+    assert_in_range(highest_count(), DRAWS / RECORDS, DRAWS / RECORDS * 2);
+    draw_requests('d', BENCH_LATEST); /* favors the inserted records over the loaded ones */
     assert_in_range(ops[BENCH_INSERT], DRAWS * 4 / 100, DRAWS * 6 / 100);
-    assert_true(most_asked() < DRAWS / 50);
+    assert_true(highest_count() < DRAWS / 50);
     struct bench_keys k;
     assert_false(bench_keys_init(&k, 'x', RECORDS, 7));
 }
 
-void titles_are_text(void **state) {
+void titles_are_escaped(void **state) {
     (void)state;
     char *text = NULL;
     size_t len = 0;

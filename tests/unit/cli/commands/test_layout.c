@@ -1,5 +1,5 @@
-/* The layout of a local cluster: ports, arguments, and the file that brings it back. */
-#include "local/layout.h"
+/* The layout of a local cluster: ports, arguments, and saving and loading cluster.conf. */
+#include "cli/local/layout.h"
 #include "test_commands.h"
 
 #include <setjmp.h>
@@ -17,7 +17,7 @@ static struct layout layout_at(uint16_t port) {
         .port = port, .data = "/d", .archive = "dir:/d/archive", .bin = "/opt/tercet"};
 }
 
-static void ports_differ_and_lie_in_their_rows(void **state) {
+static void ports_are_unique_and_in_range(void **state) {
     (void)state;
     static const uint16_t ports[] = {1024, 8000, 65535 - 300};
     for (size_t p = 0; p < 3; p++) {
@@ -95,8 +95,8 @@ static void ports_that_do_not_fit(void **state) {
     }
 }
 
-/* The argument behind option, or NULL. */
-static const char *option(const struct layout_args *a, const char *name) {
+/* Return the argument that follows the option, or NULL. */
+static const char *option_value(const struct layout_args *a, const char *name) {
     for (size_t i = 0; i + 1 < a->count; i++)
         if (strcmp(layout_arg(a, i), name) == 0)
             return layout_arg(a, i + 1);
@@ -111,7 +111,7 @@ static void list_of(const struct layout *l, const char *kind, bool http, char *o
                                      http ? l->daemons[i].http_port : l->daemons[i].rpc_port);
 }
 
-static void arguments_name_the_others(void **state) {
+static void arguments_list_the_other_daemons(void **state) {
     (void)state;
     struct layout l = layout_at(8000);
     assert_int_equal(layout_init(&l), TC_OK);
@@ -130,10 +130,11 @@ static void arguments_name_the_others(void **state) {
         assert_non_null(d);
         layout_args(&l, d, &a);
         list_of(&l, rows[i].kind, rows[i].http, list, sizeof list);
-        assert_string_equal(option(&a, rows[i].option), list);
-        assert_string_equal(option(&a, "--node"), rows[i].node);
-        assert_true(option(&a, "--data") != NULL && option(&a, "--admin-listen") != NULL);
-        assert_int_equal(option(&a, "--http-listen") != NULL, d->http_port != 0);
+        assert_string_equal(option_value(&a, rows[i].option), list);
+        assert_string_equal(option_value(&a, "--node"), rows[i].node);
+        assert_true(option_value(&a, "--data") != NULL &&
+                    option_value(&a, "--admin-listen") != NULL);
+        assert_int_equal(option_value(&a, "--http-listen") != NULL, d->http_port != 0);
         layout_args_deinit(&a);
     }
 }
@@ -145,14 +146,14 @@ static void archive_is_passed_on(void **state) {
     struct layout_args a = {0};
     layout_args(&l, layout_find(&l, "archiver-a"), &a);
     assert_string_equal(layout_arg(&a, 0), "/opt/tercet/tercet-archiver");
-    assert_string_equal(option(&a, "--archive"), "dir:/d/archive");
-    assert_string_equal(option(&a, "--data"), "/d/archiver-a");
+    assert_string_equal(option_value(&a, "--archive"), "dir:/d/archive");
+    assert_string_equal(option_value(&a, "--data"), "/d/archiver-a");
     layout_args_deinit(&a);
 }
 
-static void write_conf(const char *folder, const char *text) {
+static void write_conf(const char *directory, const char *text) {
     char path[128];
-    snprintf(path, sizeof path, "%s/cluster.conf", folder);
+    snprintf(path, sizeof path, "%s/cluster.conf", directory);
     FILE *f = fopen(path, "w");
     assert_non_null(f);
     fputs(text, f);
@@ -161,11 +162,11 @@ static void write_conf(const char *folder, const char *text) {
 
 static void saved_and_loaded(void **state) {
     (void)state;
-    char folder[] = "/tmp/tercet-layout-XXXXXX", path[128];
-    assert_non_null(mkdtemp(folder));
+    char directory[] = "/tmp/tercet-layout-XXXXXX", path[128];
+    assert_non_null(mkdtemp(directory));
     struct layout l = layout_at(9100), again = {0};
-    snprintf(l.data, sizeof l.data, "%s", folder);
-    snprintf(again.data, sizeof again.data, "%s", folder);
+    snprintf(l.data, sizeof l.data, "%s", directory);
+    snprintf(again.data, sizeof again.data, "%s", directory);
     assert_int_equal(layout_load(&again), TC_ENOTFOUND);
     assert_int_equal(layout_init(&l), TC_OK);
     assert_int_equal(layout_save(&l), TC_OK);
@@ -176,30 +177,33 @@ static void saved_and_loaded(void **state) {
     static const char *const bad[] = {"", "port = 70000\n", "port = 9100x\n", "port = -1\n"};
     for (size_t i = 0; i < 4; i++) {
         struct layout broken = {0};
-        snprintf(broken.data, sizeof broken.data, "%s", folder);
-        write_conf(folder, bad[i]);
+        snprintf(broken.data, sizeof broken.data, "%s", directory);
+        write_conf(directory, bad[i]);
         assert_int_equal(layout_load(&broken), TC_EINVAL);
     }
-    snprintf(path, sizeof path, "%s/cluster.conf", folder);
+    snprintf(path, sizeof path, "%s/cluster.conf", directory);
     assert_int_equal(unlink(path), 0);
-    assert_int_equal(rmdir(folder), 0);
+    assert_int_equal(rmdir(directory), 0);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ports_differ_and_lie_in_their_rows),
+        cmocka_unit_test(ports_are_unique_and_in_range),
         cmocka_unit_test(several_stores_have_a_port_each),
         cmocka_unit_test(ports_that_do_not_fit),
         cmocka_unit_test(cluster_that_grows_keeps_its_ports),
-        cmocka_unit_test(arguments_name_the_others),
+        cmocka_unit_test(arguments_list_the_other_daemons),
         cmocka_unit_test(archive_is_passed_on),
         cmocka_unit_test(saved_and_loaded),
-        cmocka_unit_test(workloads_ask_as_they_say),
-        cmocka_unit_test(titles_are_text),
-        cmocka_unit_test(failures_are_told_from_chance),
+        cmocka_unit_test(workloads_have_their_request_mix),
+        cmocka_unit_test(titles_are_escaped),
+        cmocka_unit_test(a_few_failures_are_tolerated),
         cmocka_unit_test(metrics_are_summed),
-        cmocka_unit_test(a_session_is_shared_and_apart),
-        cmocka_unit_test(a_session_weighs_what_it_replaces),
+        cmocka_unit_test(options_and_arguments_can_be_mixed),
+        cmocka_unit_test(invalid_command_lines_are_rejected),
+        cmocka_unit_test(help_has_every_section),
+        cmocka_unit_test(daemons_share_a_new_session),
+        cmocka_unit_test(a_session_has_the_weight_of_its_daemons),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

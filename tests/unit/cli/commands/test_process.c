@@ -1,5 +1,5 @@
-/* Sessions of daemons: shared by those that are started together, never this terminal's. */
-#include "local/process.h"
+/* Daemons that are started together share a session, which is never the terminal's. */
+#include "cli/local/process.h"
 #include "test_commands.h"
 
 #include <setjmp.h>
@@ -17,8 +17,8 @@ struct seen {
     int out;
 };
 
-/* Runs in the session: tells it, and that of a process started from there. */
-static int tell(void *user) {
+/* Runs in the new session. Reports its id, and the session id of a child process. */
+static int report_session(void *user) {
     const struct seen *s = user;
     pid_t sids[2] = {getsid(0), 0};
     int inner[2];
@@ -35,21 +35,21 @@ static int tell(void *user) {
     return write(s->out, sids, sizeof sids) == (ssize_t)sizeof sids ? 7 : 1;
 }
 
-void a_session_is_shared_and_apart(void **state) {
+void daemons_share_a_new_session(void **state) {
     (void)state;
     int fds[2];
     assert_int_equal(pipe(fds), 0);
     struct seen s = {fds[1]};
     pid_t sids[2] = {0};
-    assert_int_equal(process_apart(tell, &s, /* sessions= */ 1), 7);
+    assert_int_equal(process_run_in_session(report_session, &s, /* sessions= */ 1), 7);
     assert_int_equal(read(fds[0], sids, sizeof sids), sizeof sids);
     assert_true(sids[0] > 0 && sids[0] == sids[1] && sids[0] != getsid(0));
     close(fds[0]);
     close(fds[1]);
 }
 
-/* 0: as heavy as 15, or a kernel that does not weigh sessions. */
-static int weighed(void *user) {
+/* Return 0 if the session has the weight of 15, or if the kernel has no autogroups. */
+static int check_session_weight(void *user) {
     char text[64] = "";
     (void)user;
     FILE *f = fopen("/proc/self/autogroup", "r");
@@ -60,8 +60,8 @@ static int weighed(void *user) {
     return line && strstr(line, " nice -12") ? 0 : 1;
 }
 
-void a_session_weighs_what_it_replaces(void **state) {
+void a_session_has_the_weight_of_its_daemons(void **state) {
     (void)state;
-    int code = process_apart(weighed, NULL, 15);
+    int code = process_run_in_session(check_session_weight, NULL, 15);
     assert_true(code == 0 || code == PROCESS_DENIED);
 }

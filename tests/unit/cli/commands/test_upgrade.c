@@ -1,4 +1,4 @@
-#include "upgrade/upgrade.h"
+#include "cli/upgrade/upgrade.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,15 +11,15 @@
 #include "test_commands.h"
 
 static const struct upgrade_figures usual = {
-    .requests = 1000, .probes = 60, .answers = 60, .answer_s = 0.12};
+    .requests = 1000, .probes = 60, .responses = 60, .latency_s = 0.12};
 
-/* NULL: not worse. */
+/* Return the reason for a rollback, or NULL. */
 static const char *verdict(struct upgrade_figures now) {
     static char why[UPGRADE_REASON_BYTES];
     return upgrade_worse(&usual, &now, why) ? why : NULL;
 }
 
-void failures_are_told_from_chance(void **state) {
+void a_few_failures_are_tolerated(void **state) {
     (void)state;
     struct upgrade_figures now = usual;
     assert_null(verdict(now));
@@ -34,13 +34,13 @@ void failures_are_told_from_chance(void **state) {
     now.contradictions = 1;
     assert_string_equal(verdict(now), "1 reads contradict acknowledged writes");
     now = usual;
-    now.answer_s = 0.6; /* 10 ms: nobody minds */
+    now.latency_s = 0.6; /* 10 ms is acceptable */
     assert_null(verdict(now));
-    now.answer_s = 6;
-    assert_string_equal(verdict(now), "an answer takes 100 ms, it took 2 ms");
+    now.latency_s = 6;
+    assert_string_equal(verdict(now), "a response takes 100 ms, compared with 2 ms before");
     now = usual;
-    now.answers = 3; /* the others still wait */
-    assert_string_equal(verdict(now), "the canaries got 3 answers, before 60");
+    now.responses = 3; /* the other probes are still waiting */
+    assert_string_equal(verdict(now), "the canaries got 3 responses, compared with 60 before");
 }
 
 void metrics_are_summed(void **state) {
@@ -52,7 +52,7 @@ void metrics_are_summed(void **state) {
                             "tercet_canary_request_seconds_sum{router=\"a\",op=\"put\"} 0.5\n"
                             "tercet_canary_request_seconds_count{router=\"a\",op=\"put\"} 7");
     upgrade_figures_add(&f, "tercet_router_failed_total 3\ntercet_router_failed_total_x 9\n");
-    assert_true(f.probes == 9 && f.probes_failed == 2 && f.answers == 7 && f.answer_s == 0.5);
+    assert_true(f.probes == 9 && f.probes_failed == 2 && f.responses == 7 && f.latency_s == 0.5);
     assert_true(f.failed == 3);
 
     struct upgrade_figures anew = {.probes = 4}, since = upgrade_figures_since(&f, &anew);

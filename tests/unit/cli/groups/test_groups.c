@@ -1,4 +1,4 @@
-/* What the operator's commands conclude from the nodes' reports. */
+/* The group state that commands derive from the node reports. */
 #include "admin/groups.h"
 
 #include <setjmp.h>
@@ -20,7 +20,8 @@ static Tercet__Pb__Member members[3], *member_list[3];
 static Tercet__Pb__PeerInfo peers[2], *peer_list[2];
 static char names[NODES][2] = {"a", "b", "c", "d"};
 
-/* Group 101 on a (leader, replica_id 1), b and c (a log replica); d holds what is not a member. */
+/* Group 101 has its leader on a (replica 1), a follower on b and a log replica on c. The replica
+ * on d is not a member. */
 static int setup(void **state) {
     (void)state;
     c = (struct cluster){.storage_count = NODES};
@@ -74,9 +75,9 @@ static void leader_members_and_kinds(void **state) {
     assert_int_equal(group_kind_of(&replicas[1]), GROUP_STORAGE);
     assert_int_equal(group_kind_of(&replicas[2]), GROUP_LOG);
     assert_int_equal(group_kind_of(&replicas[3]), GROUP_LEARNER);
-    assert_int_equal(group_silent_ms(group, 1), 0);
-    assert_int_equal(group_silent_ms(group, 3), 100);
-    assert_true(group_silent_ms(group, 9) == UINT64_MAX);
+    assert_int_equal(group_last_contact_ms(group, 1), 0);
+    assert_int_equal(group_last_contact_ms(group, 3), 100);
+    assert_true(group_last_contact_ms(group, 9) == UINT64_MAX);
     assert_ptr_equal(group_member_on(group, "b"), &members[1]);
     assert_null(group_member_on(group, "d"));
     assert_null(groups_find(&g, 102));
@@ -85,17 +86,17 @@ static void leader_members_and_kinds(void **state) {
     groups_free(&g);
 }
 
-static void silent_member_does_not_count(void **state) {
+static void unreachable_member_does_not_count(void **state) {
     (void)state;
     struct groups g;
-    peers[0].silent_ms = GROUPS_SILENT_MS;
+    peers[0].silent_ms = GROUPS_UNREACHABLE_MS;
     groups_of(&c, &g);
     assert_int_equal(g.at[0].storage_count, 1);
     groups_free(&g);
 }
 
-/* A leader that was cut off still says so; the one with the newer ballot counts, and its members.
- */
+/* A disconnected leader still reports that it leads. The leader with the newer ballot wins, and
+ * so does its membership. */
 static void of_two_leaders_the_newer_counts(void **state) {
     (void)state;
     struct groups g;
@@ -112,7 +113,7 @@ static void of_two_leaders_the_newer_counts(void **state) {
     }
 }
 
-static void without_a_leader_nothing_answers(void **state) {
+static void no_member_counts_without_a_leader(void **state) {
     (void)state;
     struct groups g;
     replicas[0].role = TERCET__PB__REPLICA_ROLE__REPLICA_FOLLOWER;
@@ -140,7 +141,7 @@ static void node_states(void **state) {
     assert_string_equal(group_node_state(r, false, false), "full");
     r->disk_slow = true;
     assert_string_equal(group_node_state(r, false, true), "slow");
-    r->disk_drain = why; /* nobody marked it */
+    r->disk_drain = why; /* without a drain mark */
     assert_string_equal(group_node_state(r, false, true), "draining");
 }
 
@@ -149,9 +150,9 @@ static void node_states(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         TEST(leader_members_and_kinds),
-        TEST(silent_member_does_not_count),
+        TEST(unreachable_member_does_not_count),
         TEST(of_two_leaders_the_newer_counts),
-        TEST(without_a_leader_nothing_answers),
+        TEST(no_member_counts_without_a_leader),
         TEST(node_states),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,3 +1,3 @@
-set(ctl ${PROJECT_SOURCE_DIR}/cli)
-tc_test(ctl_restore LINK scrub_pass engine_archive engine_reference engine_system core_entry core_key core_item env_sim SOURCES ${ctl}/../lib/recovery/restore_timeline.c ${ctl}/../lib/recovery/restore_time.c)
-target_include_directories(test_ctl_restore PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/services)
+tc_test(cli_restore LINK recovery archiver_intake core_entry core_key core_item env_sim
+    SOURCES ${PROJECT_SOURCE_DIR}/cli/recovery/restore_intake.c)
+target_include_directories(test_cli_restore PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/services)

@@ -1,6 +1,7 @@
 /* The parts of `tercet restore` that need no cluster. */
-#include "recovery/restore_timeline.h"
+#include "cli/recovery/restore_intake.h"
 #include "recovery/restore_time.h"
+#include "recovery/restore_timeline.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -24,7 +25,7 @@
 
 enum {
     GROUP = 7,
-    WRITES = 10, /* one a second */
+    WRITES = 10, /* one per second */
 };
 
 /* ---- times */
@@ -38,7 +39,7 @@ static void test_times(void **state) {
     char text[RESTORE_TIME_BYTES];
     (void)state;
     assert_int_equal(parse("2026-12-24T14:03:07"), 1798120987999);
-    assert_int_equal(parse("2026-12-24 14:03:07Z"), 1798120987999); /* all of that second */
+    assert_int_equal(parse("2026-12-24 14:03:07Z"), 1798120987999); /* the end of that second */
     assert_int_equal(parse("2026-12-24 14:03:07.25 UTC"), 1798120987250);
     assert_int_equal(parse("1798120987"), 1798120987999);
     assert_string_equal(restore_time_text(1798120987250, text), "2026-12-24 14:03:07.250 UTC");
@@ -57,7 +58,7 @@ static void test_times(void **state) {
         assert_int_equal(parse(WRONG[i]), 0);
 }
 
-/* ---- a group that is restored to a moment */
+/* ---- restoring a group to a point in time */
 
 struct world {
     struct sim_fs *sim;
@@ -69,7 +70,7 @@ struct world {
     uint32_t format_level; /* from 2 on, short runs are in bundles */
 };
 
-static bool go_on(void *user, uint32_t ms) {
+static bool always_continue(void *user, uint32_t ms) {
     (void)user;
     (void)ms;
     return true;
@@ -86,7 +87,7 @@ static void world_init(struct world *w) {
     OK(tc_fs_mkdir(sim_fs_fs(w->sim), "scratch"));
     OK(objstore_dir_new(sim_fs_fs(w->sim), "store", &w->store));
     w->intake = intake_new(w->store, /* compress= */ false);
-    w->env = (struct pass_env){.pause = go_on,
+    w->env = (struct pass_env){.pause = always_continue,
                                .wall_ms = wall_ms,
                                .fs = sim_fs_fs(w->sim),
                                .dir = "scratch",
@@ -101,7 +102,7 @@ static void world_deinit(struct world *w) {
     sim_fs_free(w->sim);
 }
 
-/* A leader's log, from `from` on: a write each second, its number as key. */
+/* Archive a leader's log, starting at `from`: one write per second, with its number as the key. */
 static void archive(struct world *w, uint64_t from, uint64_t count) {
     struct tc_buf entries = {0};
     struct paxos_mark before = w->last;
@@ -158,7 +159,7 @@ static struct reference *rebuild(struct world *w, uint64_t at_ms) {
     return r;
 }
 
-static void follow(uint32_t format_level) {
+static void check_rewind(uint32_t format_level) {
     struct world w;
     struct tc_buf object = {0}, why = {0};
     Tercet__Pb__Partition p = TERCET__PB__PARTITION__INIT;
@@ -170,24 +171,24 @@ static void follow(uint32_t format_level) {
     assert_int_equal(intake_counters(w.intake)->bundles, format_level == 2);
     struct reference *r = rebuild(&w, 7500);
     assert_int_equal(reference_item_count(r), 7);
-    const struct restore_line line = {.partition = &p, .table = "t", .at_ms = 7500};
-    OK(restore_line_make(&line, r, &object));
+    const struct restore_timeline line = {.partition = &p, .table = "t", .at_ms = 7500};
+    OK(restore_timeline_create(&line, r, &object));
     struct paxos_mark made = reference_mark(r);
     assert_int_equal(made.index, 8);
     reference_free(r);
 
-    /* An earlier run's entries lead to the same place. */
+    /* Applying an earlier run's entries gives the same result. */
     r = rebuild(&w, 7500);
-    OK(restore_line_apply(tc_buf_slice(&object), r));
+    OK(restore_timeline_apply(tc_buf_slice(&object), r));
     assert_int_equal(reference_mark(r).chain, made.chain);
-    assert_int_equal(restore_line_apply(tc_buf_slice(&object), r), TC_ECORRUPT);
+    assert_int_equal(restore_timeline_apply(tc_buf_slice(&object), r), TC_ECORRUPT);
     reference_free(r);
 
-    /* An archiver that was started anew, and the same offer twice. */
+    /* The archiver has restarted, and receives the same segment twice. */
     intake_free(w.intake);
     w.intake = intake_new(w.store, /* compress= */ false);
-    OK(restore_line_offer(tc_buf_slice(&object), w.intake, &why));
-    OK(restore_line_offer(tc_buf_slice(&object), w.intake, &why));
+    OK(restore_timeline_archive(tc_buf_slice(&object), w.intake, &why));
+    OK(restore_timeline_archive(tc_buf_slice(&object), w.intake, &why));
     r = rebuild(&w, UINT64_MAX);
     assert_int_equal(reference_item_count(r), 7);
     assert_int_equal(reference_mark(r).chain, made.chain);
@@ -199,7 +200,7 @@ static void follow(uint32_t format_level) {
     assert_int_equal(reference_item_count(r), 6);
     reference_free(r);
 
-    /* The cluster goes on. */
+    /* The restored cluster continues to write. */
     w.last = made;
     w.generation = 2;
     archive(&w, 20, 3);
@@ -211,17 +212,17 @@ static void follow(uint32_t format_level) {
     world_deinit(&w);
 }
 
-/* The moment lies in what only a bundle has, or in a segment. */
-static void test_the_archive_follows(void **state) {
+/* The restore point is either in a segment or in entries that only a bundle has. */
+static void test_archive_is_rewound(void **state) {
     (void)state;
-    follow(/* format_level= */ 1);
-    follow(/* format_level= */ 2);
+    check_rewind(/* format_level= */ 1);
+    check_rewind(/* format_level= */ 2);
 }
 
 /* ---- the system's records */
 
-static void put(struct reference *r, struct restore_line *line, const char *kind, const char *name,
-                uint64_t version) {
+static void put(struct reference *r, struct restore_timeline *line, const char *kind,
+                const char *name, uint64_t version) {
     struct tc_buf key = {0}, item = {0}, object = {0};
     const struct system_record s = {tc_slice_str(kind), tc_slice_str(name), version,
                                     TC_SLICE_EMPTY};
@@ -232,7 +233,7 @@ static void put(struct reference *r, struct restore_line *line, const char *kind
     line->mutations = &m;
     line->mutation_count = 1;
     uint64_t before_ns = reference_times(r).newest_ns;
-    OK(restore_line_make(line, r, &object));
+    OK(restore_timeline_create(line, r, &object));
     assert_true(reference_times(r).newest_ns > before_ns);
     line->mutations = NULL;
     tc_buf_deinit(&key);
@@ -258,7 +259,7 @@ static void test_records(void **state) {
     struct restore_records records;
     struct tc_buf object = {0};
     Tercet__Pb__Partition p = TERCET__PB__PARTITION__INIT;
-    struct restore_line line = {.partition = &p, .table = "system", .at_ms = 1};
+    struct restore_timeline line = {.partition = &p, .table = "system", .at_ms = 1};
     const struct reference_opts opts = {.group_id = SYSTEM_GID};
     p.group_id = SYSTEM_GID;
     world_init(&w);
@@ -270,10 +271,10 @@ static void test_records(void **state) {
     assert_int_equal(reference_item_count(r), 4);
 
     OK(restore_records_make(r, 300, (struct restore_reset){0},
-                            &records)); /* numbers of the time that is given up stay unused */
+                            &records)); /* ids from the discarded period stay unused */
     line.mutations = records.mutations;
     line.mutation_count = records.count;
-    OK(restore_line_make(&line, r, &object));
+    OK(restore_timeline_create(&line, r, &object));
     restore_records_free(&records);
     assert_int_equal(reference_item_count(r), 2);
     assert_int_equal(next_id(r), 300);
@@ -282,9 +283,9 @@ static void test_records(void **state) {
     assert_int_equal(records.count, 1);
     line.mutations = records.mutations;
     line.mutation_count = records.count;
-    OK(restore_line_make(&line, r, &object));
+    OK(restore_timeline_create(&line, r, &object));
     restore_records_free(&records);
-    assert_int_equal(next_id(r), 300); /* it never falls */
+    assert_int_equal(next_id(r), 300); /* the counter never decreases */
     reference_free(r);
     tc_buf_deinit(&object);
     world_deinit(&w);
@@ -292,7 +293,7 @@ static void test_records(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_times),
-                                       cmocka_unit_test(test_the_archive_follows),
+                                       cmocka_unit_test(test_archive_is_rewound),
                                        cmocka_unit_test(test_records)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

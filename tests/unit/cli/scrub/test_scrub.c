@@ -1,5 +1,5 @@
-/* What people are told while a scrub goes on, and at its end. */
-#include "archive/scrub_wait.h"
+/* The progress lines and the final advice of a scrub. */
+#include "cli/archive/scrub_wait.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -15,8 +15,9 @@ static char *text(const char *literal) {
 
 static struct scrub_reporter teller;
 
-/* The line that is told now; "": none. */
-static void told(const Tercet__Pb__ScrubProgressReply *p, uint64_t now_ms, const char *want) {
+/* Assert the line that is printed at this time; "" means none. */
+static void expect_line(const Tercet__Pb__ScrubProgressReply *p, uint64_t now_ms,
+                        const char *want) {
     struct tc_buf out = {0};
     scrub_report(&teller, p, now_ms, &out);
     tc_buf_append_u8(&out, 0);
@@ -24,47 +25,50 @@ static void told(const Tercet__Pb__ScrubProgressReply *p, uint64_t now_ms, const
     tc_buf_deinit(&out);
 }
 
-static void waiting_is_told_at_once_and_again(void **state) {
+static void a_wait_is_reported_immediately_and_repeated(void **state) {
     (void)state;
     Tercet__Pb__ScrubProgressReply p = TERCET__PB__SCRUB_PROGRESS_REPLY__INIT;
     teller = (struct scrub_reporter){0};
-    told(&p, 250, ""); /* not begun */
+    expect_line(&p, 250, ""); /* not begun */
     p.running = p.demanded = true;
     p.total = 17;
-    told(&p, 500, "tercet: the storage nodes are asked what they hold\n");
+    expect_line(&p, 500, "tercet: listing the groups on the storage nodes\n");
     p.group_id = 101;
-    told(&p, 750, ""); /* it gets on */
+    expect_line(&p, 750, ""); /* normal progress */
     p.waits_for = text("the archive to reach index 9 (it has 5)");
     p.wait_max_ms = 60000;
-    told(&p, 1000,
-         "tercet: group 101, 1 of 17: waits for the archive to reach index 9 (it has 5), 0 s so "
-         "far, 60 s at most\n");
+    expect_line(
+        &p, 1000,
+        "tercet: group 101, 1 of 17: waiting for the archive to reach index 9 (it has 5), 0 s so "
+        "far, 60 s at most\n");
     p.waited_ms = 4990;
-    told(&p, 5999, "");
-    told(&p, 6000,
-         "tercet: group 101, 1 of 17: waits for the archive to reach index 9 (it has 5), 4 s so "
-         "far, 60 s at most\n");
+    expect_line(&p, 5999, "");
+    expect_line(
+        &p, 6000,
+        "tercet: group 101, 1 of 17: waiting for the archive to reach index 9 (it has 5), 4 s so "
+        "far, 60 s at most\n");
     p.group_id = 102; /* the next one waits too */
     p.done = 1;
     p.waited_ms = 0;
     p.waits_for = text("rid 3 to apply index 9");
     p.wait_max_ms = 10000;
-    told(
-        &p, 6200,
-        "tercet: group 102, 2 of 17: waits for rid 3 to apply index 9, 0 s so far, 10 s at most\n");
+    expect_line(&p, 6200,
+                "tercet: group 102, 2 of 17: waiting for rid 3 to apply index 9, 0 s so far, 10 s "
+                "at most\n");
     p.waits_for = text("the archive to reach index 9 (it has 5)");
     p.wait_max_ms = 2000; /* and then for something else */
-    told(&p, 6250,
-         "tercet: group 102, 2 of 17: waits for the archive to reach index 9 (it has 5), 0 s so "
-         "far, 2 s at most\n");
+    expect_line(
+        &p, 6250,
+        "tercet: group 102, 2 of 17: waiting for the archive to reach index 9 (it has 5), 0 s so "
+        "far, 2 s at most\n");
     p.waits_for = text("");
     p.group_id = 103;
     p.done = 2;
-    told(&p, 6500, "");
-    told(&p, 11250, "tercet: group 103, 3 of 17\n");
+    expect_line(&p, 6500, "");
+    expect_line(&p, 11250, "tercet: group 103, 3 of 17\n");
     p.done = 17; /* a split made one more */
     p.demanded = false;
-    told(&p, 16250, "tercet: the scrubber's own pass comes first: group 103, 17 of 17\n");
+    expect_line(&p, 16250, "tercet: waiting for the scheduled scrub run: group 103, 17 of 17\n");
 }
 
 static bool has(const Tercet__Pb__ScrubRunReply *r, const char *part) {
@@ -96,7 +100,7 @@ static void the_end_says_what_to_do_next(void **state) {
     assert_true(has(&r, ""));
     checks[1].state = TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN;
     assert_true(has(&r, "2 of 2 groups were not compared with the archive (archived to 5, the mark "
-                        "is at 9): see whether the archivers run"));
+                        "is at 9). Check that the archivers are running"));
     assert_true(has(&r, "docs/runbooks/archive-down.md"));
     assert_false(has(&r, "tercet partitions"));
     checks[0].state = TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN;
@@ -104,12 +108,12 @@ static void the_end_says_what_to_do_next(void **state) {
     checks[0].state = TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED;
     assert_true(has(&r, "docs/runbooks/damaged-page.md"));
     checks[1].state = TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED;
-    assert_true(has(&r, "restore the object that is named"));
+    assert_true(has(&r, "restore the named object"));
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(waiting_is_told_at_once_and_again),
+        cmocka_unit_test(a_wait_is_reported_immediately_and_repeated),
         cmocka_unit_test(the_end_says_what_to_do_next),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

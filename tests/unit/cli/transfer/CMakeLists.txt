@@ -1,3 +1,3 @@
-set(ctl ${PROJECT_SOURCE_DIR}/cli)
-tc_test(ctl_transfer LINK transfer SOURCES ${ctl}/transfer/export_state.c ${ctl}/transfer/import_state.c)
-target_include_directories(test_ctl_transfer PRIVATE ${PROJECT_SOURCE_DIR})
+set(cli ${PROJECT_SOURCE_DIR}/cli)
+tc_test(cli_transfer LINK transfer apiclient SOURCES ${cli}/transfer/export_state.c ${cli}/transfer/import_state.c)
+target_include_directories(test_cli_transfer PRIVATE ${PROJECT_SOURCE_DIR})

@@ -1,5 +1,5 @@
-/* What a stopped export or import leaves behind: the states of a released version are read, and
- * written bit for bit; bad rows come in the order of the files. */
+/* The state files of interrupted exports and imports. Those of a released version must be read
+ * and written bit for bit, and bad rows must be listed in file order. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "transfer/export.h"
-#include "transfer/import.h"
+#include "cli/transfer/export.h"
+#include "cli/transfer/import.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -59,7 +59,7 @@ static void export_states(void **state) {
     assert_int_equal(transfer_export_resume(run.out, tc_buf_slice(&files), billed), TC_OK);
     assert_int_equal(export_state_save(&run), TC_OK);
     check_file("export-state-v1", "export-state-v1");
-    /* Another table of that name is no table to go on with. */
+    /* An export cannot be resumed on another table with the same name. */
     run.table.id = TC_SLICE_LIT("other");
     assert_int_equal(export_state_load(&run, &files, &billed), TC_EINVAL);
     for (uint32_t i = 0; i < run.segment_count; i++)
@@ -77,7 +77,7 @@ static void import_states(void **state) {
     struct import_file list[] = {{.name = names[0], .label = names[0], .bytes = 10},
                                  {.name = names[1], .label = names[1], .bytes = 20}};
     struct import_files files = {.files = list, .count = 2};
-    struct described table = {.name = "people", .id = TC_SLICE_LIT("800879ce")};
+    struct table_info table = {.name = "people", .id = TC_SLICE_LIT("800879ce")};
     struct import_state s, next;
     char bad[128];
     (void)snprintf(bad, sizeof bad, "%s/bad.csv", scratch);
@@ -109,7 +109,7 @@ static void import_states(void **state) {
     assert_null(memmem(text.data, text.len, "behind", 6));
     tc_buf_deinit(&text);
     import_state_deinit(&next);
-    /* Of other files it is no state. */
+    /* The state does not apply to other files. */
     list[0].bytes++;
     assert_int_equal(import_state_open(&next, bad, &table, &files), TC_OK);
     assert_int_equal(import_state_load(&next), TC_EINVAL);

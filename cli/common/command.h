@@ -1,0 +1,103 @@
+/* Declarations of commands and their options. One parser reads the arguments of every command from
+ * these tables, and --help is generated from them.
+ *
+ * An option's value follows it as "--name value" or "--name=value". Options and positional
+ * arguments may be mixed. If an option is repeated the last value counts, unless it is a list.
+ * Values point into argv. Threads: one. */
+#ifndef TC_CLI_COMMON_COMMAND_H
+#define TC_CLI_COMMON_COMMAND_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+enum {
+    COMMAND_EXIT_USAGE = 2,
+    COMMAND_LIST_MAX = 64,
+};
+
+#define COMMAND_ARGS_UNLIMITED SIZE_MAX
+
+struct command_list {
+    const char *items[COMMAND_LIST_MAX];
+    size_t count;
+};
+
+/* Some commands have a second form with options of its own, such as `tercet upgrade run`. */
+enum command_form {
+    COMMAND_FIRST_FORM,
+    COMMAND_SECOND_FORM,
+    COMMAND_BOTH_FORMS,
+};
+
+/* Exactly one of flag, text, number and list is set, and receives the value. */
+struct command_option {
+    const char *name;     /* "--days"; NULL ends a table */
+    const char *alias;    /* another accepted name, or NULL */
+    const char *value;    /* placeholder in the help, such as "N"; NULL for a flag */
+    const char *fallback; /* default value, parsed like a given one; NULL leaves the target alone */
+    const char *help;
+    bool *flag;
+    const char **text;
+    uint64_t *number;
+    struct command_list *list;
+    uint64_t min, max; /* range of a number; for a list, max is the most values */
+    enum command_form form;
+};
+
+/* Whether a command takes the options of connect.h, and whether it is connected before it runs. */
+enum command_access {
+    COMMAND_NO_CLUSTER,
+    COMMAND_READS_CLUSTER,
+    COMMAND_CHANGES_CLUSTER, /* the nodes must belong to --cluster, even if that is the default */
+    COMMAND_CONNECTS_ITSELF,
+};
+
+struct cluster;
+
+/* One parsed command line. */
+struct command_call {
+    const struct command *command;
+    char **args; /* the positional arguments */
+    size_t arg_count;
+    struct cluster *cluster; /* set if the command reads or changes a cluster */
+    bool json;
+    const char *option_of_form[COMMAND_BOTH_FORMS]; /* an option given that only this form has */
+};
+
+struct command {
+    const char *name;
+    const char *alias;       /* another accepted name, or NULL */
+    const char *summary;     /* one line for `tercet --help` */
+    const char *usage;       /* one line per form, without "tercet " */
+    const char *description; /* paragraphs and "  TERM\tdefinition" lines; the help wraps them */
+    const char *exit_status; /* the meanings of 0 and 1 */
+    const struct command_option *options;        /* may be NULL */
+    const struct command_option *shared_options; /* a table that several commands use, or NULL */
+    size_t args_min, args_max;
+    bool allows_dash_args;   /* a positional argument may begin with a single dash */
+    bool can_be_interrupted; /* it stops cleanly on Ctrl-C, with exit status 130 */
+    enum command_access access;
+    int (*run)(const struct command_call *call); /* returns the exit status */
+};
+
+/* Parse the arguments that follow the command's name; argv is reordered. connection is the table of
+ * connection options, or NULL. Returns false after printing a usage error. */
+bool command_parse(const struct command *command, const struct command_option *connection, int argc,
+                   char **argv, struct command_call *ret_call);
+bool command_wants_help(int argc, char **argv);
+void command_print_help(FILE *out, const struct command *command,
+                        const struct command_option *connection);
+
+/* Print the message and the command's usage on standard error. Returns COMMAND_EXIT_USAGE. */
+int command_usage_error(const struct command_call *call, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Return false after printing a usage error if an option of the other form was given. */
+bool command_check_form(const struct command_call *call, enum command_form form);
+/* Parse a positive decimal number, such as a group id. Returns 0 if text is not one. */
+uint64_t command_parse_id(const char *text);
+/* Print the "usage:" lines. */
+void command_print_usage(FILE *out, const struct command *command);
+
+#endif

@@ -1,0 +1,192 @@
+#include "connect.h"
+
+#include "cli/local/process.h"
+#include "cli/options.h"
+#include "daemon/listen.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define SERVICE_DIRECTORY "/var/lib/tercet/local" /* used by tercet-local.service */
+
+struct cluster_options connect_options;
+
+const struct command_option connect_option_table[] = {
+    {"--data", .value = "DIR", .text = &connect_options.data, .form = COMMAND_BOTH_FORMS,
+     .help = "Use the local cluster in this directory. Default: $TERCET_LOCAL_DIR, or "
+             "~/.local/share/tercet."},
+    {"--config", .value = "FILE", .text = &connect_options.config,
+     .help = "Use the cluster in this configuration file. Default, if there is no local "
+             "cluster: " CLUSTER_MACHINE_CONFIG "."},
+    {"--storage", .value = "LIST", .text = &connect_options.storage,
+     .help = "Connect to these storage nodes (HOST:PORT,...). The other nodes are discovered "
+             "through them."},
+    {"--scrubber", .value = "LIST", .text = &connect_options.scrubber,
+     .help = "Connect to these scrubbers (HOST:PORT,...)."},
+    {"--cluster", .value = "NAME", .text = &connect_options.name,
+     .help = "Name of the cluster. The command fails if a node belongs to another cluster. "
+             "Default: the name in the configuration file, or local."},
+    {"--tls-cert", .value = "FILE", .text = &connect_options.tls.cert_path,
+     .help = "Client certificate, if the daemons use TLS."},
+    {"--tls-key", .value = "FILE", .text = &connect_options.tls.key_path,
+     .help = "Private key of the client certificate."},
+    {"--tls-ca", .value = "FILE", .text = &connect_options.tls.ca_path,
+     .help = "Certificate authority of the cluster."},
+    {"--tls-server-name", .value = "NAME", .text = &connect_options.tls.server_name,
+     .help = "Name that the daemons' certificates must contain. Default: $TERCET_TLS_SERVER_NAME, "
+             "or the host being connected to."},
+    {"--json", .flag = &connect_options.json, .help = "Print reports as JSON."},
+    {0},
+};
+
+/* Take addresses, names and files from a configuration file. The strings are never freed. */
+static bool add_configured(struct cluster *c, struct cluster_options *o) {
+    static struct daemon_options parser;
+    static struct ctl_options found;
+    char program[] = "tercet", flag[] = "--config", path[4097];
+    char *argv[] = {program, flag, path, NULL};
+    snprintf(path, sizeof path, "%s", o->config);
+    daemon_options_add(&parser, ctl_options_table(), &found);
+    if (daemon_options_parse(&parser, 3, argv, NULL, NULL) != TC_OK) {
+        fprintf(stderr, "tercet: %.*s\n", TC_SLICE_ARGS(tc_buf_slice(&parser.problem)));
+        return false;
+    }
+    for (size_t i = 0; i < found.storage.count; i++)
+        cluster_add_storage(c, found.storage.items[i]);
+    for (size_t i = 0; i < found.scrubber.count; i++)
+        cluster_add_scrubbers(c, found.scrubber.items[i]);
+    c->config = o->config;
+    c->public_secret =
+        strcmp(found.auth, "local") == 0 && !daemon_listen_is_local(found.http_listen.items[0]);
+    o->name = o->name ? o->name : found.cluster;
+    if (o->tls.cert_path == NULL)
+        o->tls = (struct rpc_tls){.cert_path = found.tls_cert,
+                                  .key_path = found.tls_key,
+                                  .ca_path = found.tls_ca,
+                                  .server_name = o->tls.server_name};
+    if (o->tls.server_name == NULL)
+        o->tls.server_name = found.tls_server_name;
+    return true;
+}
+
+/* A local router reports this in its metrics. */
+static bool router_accepts_public_secret(uint16_t admin_port) {
+    struct tc_buf text = {0};
+    (void)process_http_get(admin_port, "/metrics", &text);
+    bool open = text.len && strstr((const char *)text.data, "\ntercet_router_public_secret 1");
+    tc_buf_deinit(&text);
+    return open;
+}
+
+bool connect_find_local(struct layout *ret_layout) {
+    layout_default_directory(ret_layout->data);
+    if (layout_load(ret_layout) == TC_OK)
+        return true;
+    snprintf(ret_layout->data, sizeof ret_layout->data, SERVICE_DIRECTORY);
+    if (access(CLUSTER_MACHINE_CONFIG, F_OK) != 0 && layout_load(ret_layout) == TC_OK)
+        return true;
+    *ret_layout = (struct layout){0};
+    layout_default_directory(ret_layout->data);
+    return false;
+}
+
+static void report_no_cluster(const char *directory, bool was_named) {
+    if (!was_named && access(CLUSTER_MACHINE_CONFIG, F_OK) != 0 && errno == EACCES)
+        fprintf(stderr, "tercet: this user cannot read " CLUSTER_MACHINE_CONFIG
+                        "; run the command as root\n");
+    else
+        fprintf(stderr,
+                "tercet: no local cluster in %s; start one with `tercet local up`, or name the "
+                "nodes with --storage.%s\n",
+                directory,
+                was_named ? ""
+                          : " To set up a cluster of several machines, see `tercet init --help`.");
+}
+
+/* Add the addresses in the local cluster's layout. Sets *ret_more if discovery can find others. */
+static bool add_local(struct cluster *c, const char *data, bool *ret_more) {
+    struct layout l = {0};
+    if (data)
+        snprintf(l.data, sizeof l.data, "%s", data);
+    if (data ? layout_load(&l) != TC_OK : !connect_find_local(&l)) {
+        report_no_cluster(l.data, data != NULL);
+        return false;
+    }
+    memcpy(c->local_directory, l.data, sizeof c->local_directory);
+    for (size_t i = 0; i < l.count; i++) {
+        const struct layout_daemon *d = &l.daemons[i];
+        char *to = NULL;
+        if (strcmp(d->kind, "storage") == 0 && c->storage_count < CLUSTER_NODES_MAX)
+            to = c->storage[c->storage_count++];
+        else if (strcmp(d->kind, "scrubber") == 0)
+            to = c->scrubbers[c->scrubber_count++];
+        else if (strcmp(d->kind, "router") == 0 && l.listen[0])
+            c->public_secret |= router_accepts_public_secret(d->admin_port);
+        if (to)
+            snprintf(to, CLUSTER_ADDR_BYTES_MAX, "127.0.0.1:%u", d->rpc_port);
+    }
+    *ret_more = l.store_threads > 1;
+    return true;
+}
+
+/* Use the addresses in the options, or else the local cluster, or else this machine's
+ * configuration file. */
+static bool find_nodes(struct cluster *c, struct cluster_options *o, bool *ret_more) {
+    struct layout l = {0};
+    *ret_more = true;
+    if (o->storage)
+        cluster_add_storage(c, o->storage);
+    if (o->scrubber)
+        cluster_add_scrubbers(c, o->scrubber);
+    if (o->storage || o->scrubber)
+        return true;
+    if (!o->data && !o->config && !connect_find_local(&l) &&
+        access(CLUSTER_MACHINE_CONFIG, R_OK) == 0)
+        o->config = CLUSTER_MACHINE_CONFIG;
+    return o->config ? add_configured(c, o) : add_local(c, o->data, ret_more);
+}
+
+static void exit_as_rejected(struct cluster *c, const char *addr) {
+    fprintf(stderr,
+            "tercet: %s rejected the request, so nothing was done. Either it does not belong to "
+            "the cluster '%s', or the role of --tls-cert does not allow this command. The node's "
+            "log gives the reason, and its `started` line has the cluster's name\n",
+            addr, c->name);
+    cluster_close(c);
+    exit(2);
+}
+
+bool connect_cluster(struct cluster *c, struct cluster_options options,
+                     enum command_access access) {
+    bool needs_discovery = false;
+    *c = (struct cluster){.scrubber = c->scrubbers[0], .on_rejected = exit_as_rejected};
+    if (options.tls.server_name == NULL)
+        options.tls.server_name = getenv("TERCET_TLS_SERVER_NAME");
+    if (!find_nodes(c, &options, &needs_discovery))
+        return false;
+    c->name = options.name ? options.name : "local";
+    c->tls = options.tls.cert_path && options.tls.cert_path[0];
+    struct rpc_config config = {.self = {c->name, "tercet", "tercet-tool", ""},
+                                .any_cluster =
+                                    options.name == NULL && access != COMMAND_CHANGES_CLUSTER,
+                                .tls = options.tls};
+    tc_err err = rpc_start(&config, &c->rpc);
+    if (err != TC_OK)
+        fprintf(stderr, "tercet: cannot start RPC: %s; check the --tls files\n", tc_err_text(err));
+    if (err == TC_OK && needs_discovery)
+        cluster_discover(c);
+    return err == TC_OK;
+}
+
+int connect_and_run(const struct command_call *call, enum command_access access,
+                    int (*run)(const struct command_call *call)) {
+    struct cluster cluster;
+    struct command_call connected = *call;
+    if (!connect_cluster(&cluster, connect_options, access))
+        return 1;
+    connected.cluster = &cluster;
+    int status = run(&connected);
+    cluster_close(&cluster);
+    return status;
+}

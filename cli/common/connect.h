@@ -1,0 +1,37 @@
+/* How commands find a cluster: from addresses in the options, a configuration file, or the
+ * directory of a local cluster. Failures are reported on standard error. */
+#ifndef TC_CLI_COMMON_CONNECT_H
+#define TC_CLI_COMMON_CONNECT_H
+
+#include "admin/cluster.h"
+#include "cli/local/layout.h"
+#include "command.h"
+
+#define CLUSTER_MACHINE_CONFIG "/etc/tercet/tercet.conf"
+
+/* NULL means that the option was not given. */
+struct cluster_options {
+    const char *data;
+    const char *config;
+    const char *storage;
+    const char *scrubber;
+    const char *name;
+    struct rpc_tls tls;
+    bool json;
+};
+
+/* The options that all commands for a running cluster share, and their parsed values. */
+extern const struct command_option connect_option_table[];
+extern struct cluster_options connect_options;
+
+/* Find the nodes and start RPC. If this returns true, the caller calls cluster_close. A node that
+ * later rejects the cluster's name or the certificate ends the process with exit status 2. */
+bool connect_cluster(struct cluster *c, struct cluster_options options, enum command_access access);
+/* Connect according to connect_options, call run and disconnect. Returns the exit status. */
+int connect_and_run(const struct command_call *call, enum command_access access,
+                    int (*run)(const struct command_call *call));
+/* Find the local cluster that commands use by default: the user's own or, if this machine has no
+ * configuration file, that of the service tercet-local. Returns false if there is none. */
+bool connect_find_local(struct layout *ret_layout);
+
+#endif

@@ -1,0 +1,147 @@
+#include "apiclient/connection.h"
+
+#include "base/assert.h"
+#include "core/json/json.h"
+#include "sigv4/sigv4.h"
+
+#include <curl/curl.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define CONTENT_TYPE "application/x-amz-json-1.0"
+
+enum {
+    FAULT_DEPTH = 16,
+};
+
+static size_t append_response(char *data, size_t size, size_t count, void *user) {
+    struct client_connection *c = user;
+    if (c->response->len + size * count > c->response_bytes_max)
+        return 0;
+    tc_buf_append(c->response, data, size * count);
+    return size * count;
+}
+
+tc_err client_connection_open(struct client_connection *c) {
+    TC_ASSERT(c->curl == NULL);
+    c->curl = curl_easy_init();
+    if (c->curl == NULL)
+        return TC_ENOMEM;
+    curl_easy_setopt(c->curl, CURLOPT_URL, c->target.endpoint);
+    curl_easy_setopt(c->curl, CURLOPT_WRITEFUNCTION, append_response);
+    curl_easy_setopt(c->curl, CURLOPT_WRITEDATA, c);
+    curl_easy_setopt(c->curl, CURLOPT_TIMEOUT_MS, (long)c->timeout_ms);
+    curl_easy_setopt(c->curl, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(c->curl, CURLOPT_PROTOCOLS_STR, "http,https");
+    if (c->target.ca)
+        curl_easy_setopt(c->curl, CURLOPT_CAINFO, c->target.ca);
+    return TC_OK;
+}
+
+void client_connection_close(struct client_connection *c) {
+    if (c->curl)
+        curl_easy_cleanup(c->curl);
+    curl_slist_free_all(c->headers);
+    c->curl = c->headers = NULL;
+}
+
+static void add_header(struct client_connection *c, const char *name, struct tc_slice value) {
+    struct tc_buf line = {0};
+    tc_buf_printf(&line, "%s:%s%.*s", name, value.len ? " " : "", TC_SLICE_ARGS(value));
+    tc_buf_append_u8(&line, 0);
+    c->headers = curl_slist_append(c->headers, (const char *)line.data);
+    TC_ASSERT(c->headers != NULL);
+    tc_buf_deinit(&line);
+}
+
+static struct tc_slice host_of(const char *endpoint) {
+    const char *scheme_end = strstr(endpoint, "://"),
+               *host = scheme_end ? scheme_end + 3 : endpoint;
+    return tc_slice(host, strcspn(host, "/"));
+}
+
+tc_err client_connection_prepare(struct client_connection *c, struct sigv4 *signer,
+                                 const char *operation, struct tc_slice body, uint64_t now_s) {
+    const struct client_target *t = &c->target;
+    char target[96];
+    (void)snprintf(target, sizeof target, "DynamoDB_20120810.%s", operation);
+    const struct sigv4_header headers[] = {
+        {TC_SLICE_LIT("host"), host_of(t->endpoint)},
+        {TC_SLICE_LIT("content-type"), TC_SLICE_LIT(CONTENT_TYPE)},
+        {TC_SLICE_LIT("x-amz-target"), tc_slice_str(target)},
+        {TC_SLICE_LIT("x-amz-security-token"), tc_slice_str(t->token ? t->token : "")},
+    };
+    const struct sigv4_request request = {.method = TC_SLICE_LIT("POST"),
+                                          .path = TC_SLICE_LIT("/"),
+                                          .headers = headers,
+                                          .header_count = t->token ? 4 : 3,
+                                          .body = body};
+    const struct sigv4_sign_params params = {
+        .request = &request,
+        .credentials = {tc_slice_str(t->key_id), tc_slice_str(t->secret)},
+        .region = tc_slice_str(t->region),
+        .service = TC_SLICE_LIT("dynamodb"),
+        .now_s = now_s};
+    struct sigv4_signature signature = {0};
+    tc_err err = sigv4_sign(signer, &params, &signature);
+
+    curl_slist_free_all(c->headers);
+    c->headers = NULL;
+    add_header(c, "Host", host_of(t->endpoint));
+    add_header(c, "Content-Type", TC_SLICE_LIT(CONTENT_TYPE));
+    add_header(c, "X-Amz-Target", tc_slice_str(target));
+    add_header(c, "X-Amz-Date", tc_slice_str(signature.amz_date));
+    add_header(c, "Authorization", tc_slice_str(signature.authorization));
+    if (t->token)
+        add_header(c, "X-Amz-Security-Token", tc_slice_str(t->token));
+    add_header(c, "Expect", TC_SLICE_LIT("")); /* do not wait for "100 Continue" */
+    tc_buf_clear(c->response);
+    curl_easy_setopt(c->curl, CURLOPT_HTTPHEADER, c->headers);
+    curl_easy_setopt(c->curl, CURLOPT_POSTFIELDS, (const char *)body.data);
+    curl_easy_setopt(c->curl, CURLOPT_POSTFIELDSIZE, (long)body.len);
+    return err;
+}
+
+struct client_fault client_fault_parse(struct tc_slice response) {
+    struct client_fault f = {"", ""};
+    struct tc_arena arena = {0};
+    struct json_reader r = json_reader(response, &arena, FAULT_DEPTH);
+    bool more = json_object_begin(&r) == TC_OK;
+    struct tc_slice key, text;
+    while (more && json_object_next(&r, &more, &key) == TC_OK && more) {
+        if (json_peek(&r) != JSON_STRING) {
+            if (json_skip(&r) != TC_OK)
+                break;
+            continue;
+        }
+        if (json_string(&r, &text) != TC_OK)
+            break;
+        if (tc_slice_eq(key, TC_SLICE_LIT("__type"))) {
+            const uint8_t *hash = memchr(text.data, '#', text.len);
+            struct tc_slice name =
+                hash ? tc_slice_from(text, (size_t)(hash - text.data) + 1) : text;
+            (void)snprintf(f.name, sizeof f.name, "%.*s", TC_SLICE_ARGS(name));
+        } else if (tc_slice_eq(key, TC_SLICE_LIT("message")) ||
+                   tc_slice_eq(key, TC_SLICE_LIT("Message"))) {
+            (void)snprintf(f.text, sizeof f.text, "%.*s", TC_SLICE_ARGS(text));
+        }
+    }
+    tc_arena_deinit(&arena);
+
+    return f;
+}
+
+static const char *getenv_or(const char *name, const char *otherwise) {
+    const char *value = getenv(name);
+    return value && value[0] ? value : otherwise;
+}
+
+void client_target_init(struct client_target *t) {
+    const char *region = getenv_or("AWS_DEFAULT_REGION", "us-east-1");
+    const char *endpoint = getenv_or("AWS_ENDPOINT_URL", "http://127.0.0.1:8000");
+    *t = (struct client_target){.endpoint = getenv_or("AWS_ENDPOINT_URL_DYNAMODB", endpoint),
+                                .region = getenv_or("AWS_REGION", region),
+                                .key_id = getenv_or("AWS_ACCESS_KEY_ID", "tercet"),
+                                .secret = getenv_or("AWS_SECRET_ACCESS_KEY", "tercet-local-secret"),
+                                .token = getenv_or("AWS_SESSION_TOKEN", NULL)};
+}

@@ -1,0 +1,54 @@
+/* One signed request to a DynamoDB API at a time, on a libcurl handle, without retries.
+ *
+ * The caller performs the request with curl_easy_perform or in a multi handle; client.h adds
+ * concurrency and retries. Threads: one per connection. */
+#ifndef TC_APICLIENT_CONNECTION_H
+#define TC_APICLIENT_CONNECTION_H
+
+#include "base/buf.h"
+#include "base/err.h"
+
+struct sigv4;
+
+/* Where requests go and how they are signed. The strings are borrowed. */
+struct client_target {
+    const char *endpoint; /* "http://127.0.0.1:8000" */
+    const char *region;
+    const char *ca; /* PEM file for HTTPS; NULL: the system's authorities */
+    const char *key_id;
+    const char *secret;
+    const char *token; /* session token, or NULL */
+};
+
+/* Read the environment variables of the AWS tools. The defaults suit `tercet local up`. */
+void client_target_init(struct client_target *t);
+
+/* The caller sets the fields above "curl" and then calls client_connection_open. */
+struct client_connection {
+    struct client_target target;
+    struct tc_buf *response;   /* receives the body of each response */
+    size_t response_bytes_max; /* a longer response fails with CURLE_WRITE_ERROR */
+    uint64_t timeout_ms;
+    void *curl;    /* the CURL handle; the caller may set further options */
+    void *headers; /* private */
+};
+
+/* c must not move while it is open. Errors: TC_ENOMEM */
+TC_MUST_USE tc_err client_connection_open(struct client_connection *c);
+/* Does nothing if c is not open. */
+void client_connection_close(struct client_connection *c);
+/* Sign a request as of the Unix time now_s, set it on the handle, and clear the response. body must
+ * stay valid until the request ends.
+ *   Errors   those of sigv4_sign; the request is then set without a signature */
+TC_MUST_USE tc_err client_connection_prepare(struct client_connection *c, struct sigv4 *signer,
+                                             const char *operation, struct tc_slice body,
+                                             uint64_t now_s);
+
+/* The error in a response. Missing parts are empty, and long ones are truncated. */
+struct client_fault {
+    char name[64]; /* "ResourceNotFoundException" */
+    char text[1024];
+};
+struct client_fault client_fault_parse(struct tc_slice response);
+
+#endif

@@ -1,0 +1,68 @@
+#include "recovery/offline_node.h"
+
+#include "daemon/folder.h"
+#include "engine/archive/tails.h"
+#include "engine/store/store.h"
+#include "objstore/url.h"
+#include "recovery/reporter.h"
+
+#include <stdlib.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+uint64_t offline_node_random(void *user) {
+    uint64_t bits = 0;
+    (void)user;
+    return getrandom(&bits, sizeof bits, 0) == (ssize_t)sizeof bits ? bits : posix_mono_ns();
+}
+
+bool offline_node_open_archive(struct offline_node *n, bool is_shared) {
+    posix_fs_init(&n->fs);
+    posix_clock_init(&n->clock);
+    struct archive_url_env env = {.fs = &n->fs.fs,
+                                  .clock = &n->clock.clock,
+                                  .key_id = getenv("TERCET_S3_KEY_ID"),
+                                  .secret = getenv("TERCET_S3_SECRET"),
+                                  .seed = offline_node_random(NULL),
+                                  .shared = is_shared};
+    tc_err err = archive_url_open(n->archive_url, &env, &n->archive);
+    if (err != TC_OK)
+        recovery_error(n->reporter, "the archive %s cannot be opened: %s", n->archive_url,
+                       tc_err_text(err));
+    else
+        n->tails = archive_tails_new(n->archive);
+    return err == TC_OK;
+}
+
+bool offline_node_lock(const struct offline_node *n) {
+    struct daemon_log *log = daemon_log_new(STDERR_FILENO, /* json= */ false, DAEMON_LOG_ERROR);
+    tc_err err = daemon_folder_own(log, n->directory);
+    daemon_log_free(log);
+    return err == TC_OK;
+}
+
+bool offline_node_open_store(struct offline_node *n) {
+    struct tc_buf diag = {0};
+    struct store_env env = {
+        .fs = &n->fs.fs, .clock = &n->clock.clock, .random = offline_node_random, .user = n};
+    struct store_options options = store_options_default();
+    options.node = n->name;
+    options.zone = n->zone;
+    options.addr = n->address;
+    tc_err err = store_open(&env, n->directory, &options, &diag, &n->store);
+    if (err != TC_OK)
+        recovery_error(n->reporter, "%s cannot be written: %s", n->directory, tc_err_text(err));
+    tc_buf_deinit(&diag);
+    return err == TC_OK;
+}
+
+void offline_node_close_store(struct offline_node *n) {
+    store_close(n->store);
+    n->store = NULL;
+}
+
+void offline_node_close(struct offline_node *n) {
+    offline_node_close_store(n);
+    archive_tails_free(n->tails);
+    objstore_free(n->archive);
+}

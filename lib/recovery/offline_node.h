@@ -1,0 +1,38 @@
+/* The data directory of a stopped storage node, and the archive from which groups are restored into
+ * it. Calls block, and return false after reporting an error. Threads: one. */
+#ifndef TC_RECOVERY_OFFLINE_NODE_H
+#define TC_RECOVERY_OFFLINE_NODE_H
+
+#include "env/posix/posix.h"
+#include "recovery/reporter.h"
+
+/* The caller zeroes the struct and sets the first six fields, which are borrowed. */
+struct offline_node {
+    const char *archive_url;
+    const char *directory;
+    const char *name;
+    const char *zone;
+    const char *address; /* where other storage nodes will reach this one */
+    const struct recovery_reporter *reporter;
+
+    struct posix_fs fs;
+    struct posix_clock clock;
+    struct objstore *archive;
+    struct archive_tails *tails; /* the log entries that are in the archive's bundles */
+    struct store *store;
+};
+
+/* Call this first. S3 credentials come from the URL, or from TERCET_S3_KEY_ID and TERCET_S3_SECRET.
+ * is_shared is passed on as archive_url_env.shared. */
+bool offline_node_open_archive(struct offline_node *n, bool is_shared);
+/* Lock the directory until this process exits. Failures are logged to standard error, in the words
+ * that a daemon uses. */
+bool offline_node_lock(const struct offline_node *n);
+bool offline_node_open_store(struct offline_node *n);
+void offline_node_close_store(struct offline_node *n);
+void offline_node_close(struct offline_node *n);
+
+/* Return 64 random bits. user is ignored. */
+uint64_t offline_node_random(void *user);
+
+#endif

@@ -1,0 +1,51 @@
+/* Restore a whole cluster from its archive, to one point in time, into the empty directory of one
+ * storage node (docs/runbooks/lost-everything.md). The other nodes heal from it once it runs.
+ *
+ * Only that directory is written until all groups have been restored. Then the archive is rewound
+ * to the restore point, and last the directory is released for the storage node. The next run
+ * resumes an interrupted one.
+ *
+ * Calls block, and return false after reporting an error. Threads: one.
+ */
+#ifndef TC_RECOVERY_RESTORE_CLUSTER_H
+#define TC_RECOVERY_RESTORE_CLUSTER_H
+
+#include "recovery/offline_node.h"
+#include "recovery/restore_groups.h"
+#include "recovery/restore_state.h"
+
+/* The caller zeroes the struct and sets the fields up to user. */
+struct cluster_restore {
+    struct offline_node node;
+    uint64_t until_ms;       /* the requested restore point; 0: the latest one */
+    bool allows_partial;     /* continue although some groups cannot be restored */
+    bool is_archive_private; /* no other cluster can be writing to the archive */
+    /* Append a segment of restore_timeline.h to its group's archive, or explain the error in why.
+     */
+    tc_err (*archive_segment)(void *user, struct tc_slice object, struct tc_buf *why);
+    void *user;
+
+    /* Results. state also has the restore point and the totals. */
+    struct restore_state state;
+    size_t lost_groups;
+    struct tc_buf incomplete; /* the names of the tables of those groups, separated by commas */
+    bool is_estimate;         /* the archive is not known to be complete up to the restore point */
+
+    /* private */
+    struct restore_groups groups;
+    uint64_t group_count;    /* 0 until the system tables have been read */
+    uint64_t newest_ms;      /* newest archived write of the group that is being restored */
+    uint64_t sealed_ms;      /* start of a split or merge that spans the restore point, or 0 */
+    struct tc_buf reset_ids; /* ids (uint64_t) of the internal tables that cannot be restored */
+    bool system_is_due;      /* the system group is restored last, when reset_ids is known */
+};
+
+/* Restore all groups and rewind the archive. */
+bool cluster_restore_run(struct cluster_restore *j);
+/* Release the directory for the storage node. The restore cannot be run again after this. */
+bool cluster_restore_finish(struct cluster_restore *j);
+/* Return the number of restored tables, not counting internal ones. */
+size_t cluster_restore_table_count(const struct cluster_restore *j);
+void cluster_restore_deinit(struct cluster_restore *j);
+
+#endif
