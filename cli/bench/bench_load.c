@@ -44,7 +44,7 @@ static uint64_t now_ns(void) {
     return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
 }
 
-/* ---- figures */
+/* ---- results */
 
 static uint32_t bucket_of(uint64_t ns) {
     double us = (double)ns / 1e3;

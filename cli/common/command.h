@@ -72,7 +72,7 @@ struct command {
     const char *summary;     /* one line for `tercet --help` */
     const char *usage;       /* one line per form, without "tercet " */
     const char *description; /* paragraphs and "  TERM\tdefinition" lines; the help wraps them */
-    const char *exit_status; /* the meanings of 0 and 1 */
+    const char *exit_status; /* definitions of 0 and 1, in the format of description */
     const struct command_option *options;        /* may be NULL */
     const struct command_option *shared_options; /* a table that several commands use, or NULL */
     size_t args_min, args_max;

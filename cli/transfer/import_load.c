@@ -124,7 +124,7 @@ static tc_err read_unprocessed(const struct client_call *call, struct tc_slice *
                                                                      : json_skip(&r);
         more = more && err == TC_OK;
     }
-    tc_arena_deinit(&arena); /* json_raw borrows from the answer only */
+    tc_arena_deinit(&arena); /* json_raw borrows only from the response */
     if (ret->len == 2)
         *ret = TC_SLICE_EMPTY; /* {} */
     return err;

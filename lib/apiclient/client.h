@@ -21,7 +21,7 @@ struct client_call {
     uint64_t patience_ms; /* 0: CLIENT_PATIENCE_MS */
     void (*done)(struct client_call *c);
     void *user;
-    long status; /* HTTP status; 0: no response, and the buffer below holds the reason */
+    long status; /* HTTP status, or 0 if no response came; response then holds the reason */
     struct tc_buf response;
     /* private */
     struct client_connection connection;

@@ -1,7 +1,7 @@
-/* `tercet recover`: groups that appear only while their parents are recovered.
+/* Finds groups that appear only while their parents are being recovered.
  *
- * A recovered log may end in a split or merge that the surviving replica had not applied. Applying
- * it creates groups with the parent's former members, most of which are lost. */
+ * A recovered log may end in a split or merge that the surviving replica had not applied.
+ * Applying it creates groups with the parent's former members, most of which are lost. */
 #include "recovery/recover_plan.h"
 
 static const Tercet__Pb__ReplicaInfo *find_child(const struct cluster *c, uint64_t group_id) {

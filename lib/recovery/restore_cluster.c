@@ -207,7 +207,7 @@ static bool restore_all_groups(struct cluster_restore *j) {
     return done;
 }
 
-/* ---- the steps */
+/* ---- the steps of a restore */
 
 static bool resume_or_begin(struct cluster_restore *j) {
     char text[RESTORE_TIME_BYTES];

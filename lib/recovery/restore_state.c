@@ -91,8 +91,8 @@ static void reset_state(struct restore_state *s) {
     s->file = NULL;
 }
 
-/* Delete what an earlier run wrote. The state goes last, because it marks the rest as safe to
- * delete. */
+/* Delete what an earlier run wrote. The state is deleted last, because it marks the rest as safe
+ * to delete. */
 static void clear_directory(const struct restore_state *s, const char *directory) {
     char path[TC_FS_PATH_MAX + 300];
     DIR *d = opendir(directory);
