@@ -200,5 +200,5 @@ void __wrap_daemon_wait(struct daemon *d) {
     struct suite_proc *p = suite_proc_self();
     while (!p->stop_asked)
         (void)suite_park(&p->stop_asked, UINT64_MAX);
-    d->ordered = true;
+    d->stop_signaled = true;
 }
