@@ -154,7 +154,7 @@ def change():
     put(d.client(), ITEMS)
 
     told = a.tercet("nodes").stdout
-    assert "without TLS" not in told and "publicly known" not in told, told
+    assert "do not use TLS" not in told and "publicly known" not in told, told
     b.stop(signal.SIGKILL)
     wait_for("the lost machine's replicas stand on the fourth one", 60, lambda: whole(a))
     drained = a.tercet("drain", "storage-b")

@@ -68,7 +68,7 @@ def test_settings_that_are_not_in_force_are_reported(cluster, config):
         return [w["text"] for w in json.loads(cluster.tercet("status", "--json", check=False).stdout)["warnings"] if "in effect" in w["text"]]
     assert not pending()
     config.write_text("[backup]\nworkers = 9\n")
-    assert pending() == ["backup-a has changed settings that are not in force: --workers"]
+    assert pending() == ["backup-a has changed settings that are not in effect: --workers"]
     config.write_text("[backup]\nworkers = many\n")
     assert any(p["text"].startswith("backup-a would fail to restart") for p in problems(cluster))
     config.write_text("")
