@@ -3,8 +3,8 @@
 #include "daemon/worker.h"
 #include "engine/archive/identity.h"
 #include "objstore/objstore.h"
-#include "scrub/pass/owner.h"
 #include "restore/moments/moments.h"
+#include "scrub/pass/owner.h"
 
 #include <inttypes.h>
 

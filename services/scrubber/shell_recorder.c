@@ -9,8 +9,8 @@
 #include "objstore/url.h"
 #include "proto/bytes.h"
 #include "proto/storage.pb-c.h"
-#include "scrub/pass/owner.h"
 #include "restore/moments/moments.h"
+#include "scrub/pass/owner.h"
 
 #include <inttypes.h>
 #include <stdio.h>
