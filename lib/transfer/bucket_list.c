@@ -4,7 +4,7 @@
 #include <string.h>
 
 enum {
-    NAME_BYTES = 65, /* one more than the longest valid name needs */
+    NAME_BYTES = 65, /* one byte extra, so that an overlong name stays invalid */
 };
 
 bool transfer_is_bucket(const char *name) {
@@ -12,7 +12,7 @@ bool transfer_is_bucket(const char *name) {
     return len >= 3 && len <= 63 && name[len] == 0 && name[0] != '.' && strstr(name, "..") == NULL;
 }
 
-/* Take the next name from the list. False: there is none. */
+/* Copy the next name and advance *list past it. Returns false at the end of the list. */
 static bool next_name(const char **list, char ret_name[NAME_BYTES]) {
     *list += strspn(*list, ", ");
     size_t len = strcspn(*list, ", ");

@@ -1,11 +1,11 @@
-/* bucket_list: bucket names, and allow-lists of them. A list separates its names by commas or
- * spaces, and "*" stands for every bucket. */
+/* bucket_list: validates bucket names and allow-lists of bucket names. Names in a list are
+ * separated by commas or spaces, and "*" matches every bucket. */
 #ifndef TC_TRANSFER_BUCKET_LIST_H
 #define TC_TRANSFER_BUCKET_LIST_H
 
 #include <stdbool.h>
 
-/* As S3 names buckets, so the name cannot lead out of a directory. */
+/* Return true if name follows S3's naming rules. Such a name cannot escape from a directory. */
 bool transfer_is_bucket(const char *name);
 bool transfer_bucket_list_is_valid(const char *list);
 bool transfer_bucket_list_has(const char *list, const char *bucket);

@@ -1,7 +1,7 @@
-/* transfer compression: gzip and Zstandard as streams, in both directions.
+/* transfer compression: streaming gzip and Zstandard compression and decompression.
  *
- * Threads: one. Memory: a window and a piece, whatever the stream holds: up to 128 MB where a
- * Zstandard frame asks for such a window, tens of kilobytes else.
+ * Threads: not thread-safe. Memory: one compression window and one input chunk, regardless of the
+ * stream's length. That is tens of kilobytes, or up to 128 MB if a Zstandard frame requires it.
  */
 #ifndef TC_TRANSFER_COMPRESSION_H
 #define TC_TRANSFER_COMPRESSION_H
@@ -13,29 +13,31 @@ enum transfer_codec {
     TRANSFER_PLAIN,
     TRANSFER_GZIP,
     TRANSFER_ZSTD,
-    TRANSFER_ANY, /* reading: what the first bytes show */
+    TRANSFER_ANY, /* decompression only: detect the codec from the first bytes */
 };
 
-/* Reading. Streams behind each other are one, as gzip and zstd have it. from is borrowed.
- * Errors of the returned source besides those of from:
- *   TC_ECORRUPT  damaged, cut off, or not of this codec; what came before has been given
- *   TC_ELIMIT    a Zstandard frame wants a larger window */
+/* Return a source that decompresses `from`, which is borrowed. Concatenated streams are read as
+ * one, as the gzip and zstd programs do.
+ * The returned source passes on the errors of `from`, and adds:
+ *    TC_ECORRUPT  the stream is corrupt, truncated or uses another codec; the data before that
+ *                 point has already been returned
+ *    TC_ELIMIT    a Zstandard frame needs a window larger than 128 MB */
 struct transfer_source *transfer_unpack_new(struct transfer_source *from,
                                             enum transfer_codec codec);
-/* What it is; with TRANSFER_ANY known after the first read. */
+/* Return the stream's codec. With TRANSFER_ANY, the codec is known only after the first read. */
 enum transfer_codec transfer_unpack_codec(const struct transfer_source *s);
 void transfer_unpack_free(struct transfer_source *s); /* NULL is a no-op */
 
-/* Writing. level 0: the codec's own default. */
+/* A compressor. Level 0 selects the codec's default compression level. */
 struct transfer_pack;
 struct transfer_pack *transfer_pack_new(enum transfer_codec codec, int level);
-/* Compress bytes behind those before; what is ready is appended to out. */
+/* Compress more bytes, and append any output that is ready to out. */
 void transfer_pack_add(struct transfer_pack *p, struct tc_slice bytes, struct tc_buf *out);
-/* End the stream. The next add begins another. */
+/* Finish the stream. The next call to transfer_pack_add starts a new one. */
 void transfer_pack_end(struct transfer_pack *p, struct tc_buf *out);
 void transfer_pack_free(struct transfer_pack *p);
 
-/* ".gz", ".zst", "" */
+/* Return the codec's file name suffix: ".gz", ".zst" or "". */
 const char *transfer_codec_suffix(enum transfer_codec codec);
 
 #endif

@@ -1,4 +1,4 @@
-/* Rows into items. */
+/* Converts CSV rows to items. */
 #include "transfer/csv_private.h"
 
 #include "base/assert.h"
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 enum {
-    VALUE_BYTES = 64, /* beside its cell's bytes: type, length, or all of a number */
+    VALUE_BYTES = 64, /* encoding overhead per cell: type and length, or an entire number */
 };
 
 struct transfer_csv *transfer_csv_new(struct transfer_text *text,
@@ -48,8 +48,10 @@ static tc_err put_binary(struct transfer_csv *c, struct tc_slice name, struct tc
     tc_buf_deinit(&bytes);
     return fault == JSON_BASE64_OK
                ? TC_OK
-               : csv__refuse(c, TC_EINVAL, "%s: \"%s\" is not base64, and the attribute is binary",
-                             csv__quote(name).text, csv__quote(text).text);
+               : csv__refuse(
+                     c, TC_EINVAL,
+                     "%s: \"%s\" is not valid base64; the table defines this attribute as binary",
+                     csv__quote(name).text, csv__quote(text).text);
 }
 
 static tc_err put_value(struct transfer_csv *c, const struct csv_column *column,
@@ -63,9 +65,11 @@ static tc_err put_value(struct transfer_csv *c, const struct csv_column *column,
     tc_err err = item_put_number(&c->values, csv__trim(cell));
     if (err == TC_OK)
         return TC_OK;
-    return csv__refuse(c, TC_EINVAL, "%s: \"%s\" is no number%s, and the attribute is one",
-                       csv__quote(column->name).text, csv__quote(cell).text,
-                       err == TC_ELIMIT ? " of up to 38 digits in range" : "");
+    return csv__refuse(
+        c, TC_EINVAL,
+        "%s: \"%s\" is not a valid number%s; the table defines this attribute as a number",
+        csv__quote(column->name).text, csv__quote(cell).text,
+        err == TC_ELIMIT ? " (more than 38 digits, or out of range)" : "");
 }
 
 static bool is_empty(const struct transfer_csv *c) {
@@ -76,15 +80,19 @@ static tc_err to_item(struct transfer_csv *c) {
     const size_t cells = csv__cell_count(c);
     for (size_t i = c->column_count; i < cells; i++)
         if (csv__cell(c, i).len > 0)
-            return csv__refuse(c, TC_EINVAL, "the row has %zu cells, and there are %zu columns",
+            return csv__refuse(c, TC_EINVAL,
+                               "the row has %zu cells, but there are %zu columns; check for a "
+                               "missing separator or an unquoted one inside a cell",
                                cells, c->column_count);
     if (cells < c->column_count)
-        return csv__refuse(c, TC_EINVAL, "the row has %zu cells, and there are %zu columns", cells,
-                           c->column_count);
+        return csv__refuse(c, TC_EINVAL,
+                           "the row has %zu cells, but there are %zu columns; check for a missing "
+                           "separator or an unquoted one inside a cell",
+                           cells, c->column_count);
     tc_buf_clear(&c->values);
     tc_buf_clear(&c->item);
     c->builder.count = 0;
-    /* The builder borrows values, which must not move while it grows. */
+    /* The builder points into `values`, so reserve enough space that it is never reallocated. */
     const uint8_t *values = tc_buf_reserve(&c->values, c->content.len + cells * VALUE_BYTES);
     for (size_t i = 0; i < c->column_count; i++) {
         const struct csv_column *column = &c->columns[i];
@@ -98,7 +106,7 @@ static tc_err to_item(struct transfer_csv *c) {
     }
     TC_ASSERT(c->values.data == values);
     if (item_builder_finish(&c->builder, &c->item) != TC_OK)
-        return csv__refuse(c, TC_EINVAL, "two columns have one name");
+        return csv__refuse(c, TC_EINVAL, "two columns have the same name; rename one of them");
     return TC_OK;
 }
 

@@ -1,4 +1,4 @@
-/* Lines into cells. */
+/* Splits CSV lines into cells. */
 #include "transfer/csv_private.h"
 
 #include <stdarg.h>
@@ -38,7 +38,7 @@ static tc_err hold_one(struct transfer_csv *c) {
     return TC_OK;
 }
 
-/* The line that stands `ahead` behind the next one. */
+/* Return the line that is `ahead` lines after the first unconsumed one. */
 static tc_err line_at(struct transfer_csv *c, size_t ahead, struct csv_line *ret) {
     while (held_count(c) <= c->next + ahead)
         TC_TRY(hold_one(c));
@@ -73,7 +73,7 @@ static size_t skip_spaces(struct tc_slice s, size_t at, uint8_t separator) {
     return at;
 }
 
-/* Take the rest of a quoted cell from *at on. False: the line ends inside of it. */
+/* Parse the rest of a quoted cell, starting at *at. Returns false if the line ends inside it. */
 static bool take_quoted(struct transfer_csv *c, struct tc_slice s, size_t *at) {
     for (;;) {
         struct tc_slice rest = tc_slice_from(s, *at);
@@ -90,8 +90,8 @@ static bool take_quoted(struct transfer_csv *c, struct tc_slice s, size_t *at) {
     }
 }
 
-/* Take one line; *quoted: it begins, or ends, inside a quoted cell. A quote that does not open a
- * cell stands for itself. */
+/* Parse one line into cells. *quoted says whether the line starts inside a quoted cell, and on
+ * return whether it ends inside one. A quote in the middle of an unquoted cell is literal. */
 static tc_err take_line(struct transfer_csv *c, struct tc_slice s, uint8_t separator,
                         bool *quoted) {
     for (size_t at = 0;; at++) {
@@ -109,8 +109,8 @@ static tc_err take_line(struct transfer_csv *c, struct tc_slice s, uint8_t separ
             at = skip_spaces(s, at, separator);
             if (at < s.len && s.data[at] != separator)
                 return csv__refuse(c, TC_EINVAL,
-                                   "text follows the closing quote of cell %zu: quotes inside a "
-                                   "quoted cell are doubled",
+                                   "unexpected text after the closing quote of cell %zu; write a "
+                                   "quote inside a quoted cell as two quotes",
                                    csv__cell_count(c));
         } else {
             if (c->spaced)
@@ -145,14 +145,15 @@ tc_err csv__row(struct transfer_csv *c, size_t ahead, uint8_t separator, size_t 
                 return csv__refuse(c, line.err, "%s", c->line_why);
         }
         if (err != TC_OK || line.err != TC_OK)
-            return csv__refuse(c, TC_EINVAL, "the quote of cell %zu is never closed",
+            return csv__refuse(c, TC_EINVAL,
+                               "the quote of cell %zu is never closed; add the closing quote",
                                csv__cell_count(c));
         const struct tc_slice text =
             line.len ? tc_slice(c->held.data + line.at, line.len) : TC_SLICE_EMPTY;
         TC_TRY(take_line(c, text, separator, &quoted));
         if (c->content.len > TRANSFER_ROW_BYTES_MAX)
             return csv__refuse(c, TC_ELIMIT,
-                               "the row is longer than %d bytes: is a quote never closed?",
+                               "the row is longer than %d bytes; check for a missing closing quote",
                                (int)TRANSFER_ROW_BYTES_MAX);
         if (!quoted) {
             *ret_lines = i + 1;

@@ -1,4 +1,5 @@
-/* Which separator, and which line names the columns: that of the table's key. */
+/* Detects the separator and the header. The header is the first line that names all of the table's
+ * key attributes. */
 #include "transfer/csv_private.h"
 
 #include "base/assert.h"
@@ -9,7 +10,7 @@
 
 static const uint8_t SEPARATORS[] = {',', ';', '\t', '|'};
 
-static void note(const struct transfer_csv *c, uint64_t line, const char *text) {
+static void report_note(const struct transfer_csv *c, uint64_t line, const char *text) {
     if (c->config.note)
         c->config.note(c->config.user, line, text);
 }
@@ -35,7 +36,7 @@ struct csv_quote csv__quote(struct tc_slice cell) {
     return q;
 }
 
-/* ---- finding */
+/* ---- finding the header */
 
 static bool has_cell(const struct transfer_csv *c, struct tc_slice name) {
     for (size_t i = 0; i < csv__cell_count(c); i++)
@@ -44,7 +45,7 @@ static bool has_cell(const struct transfer_csv *c, struct tc_slice name) {
     return false;
 }
 
-/* Does the row name every key column? */
+/* Return true if the current row names every key attribute. */
 static bool is_header(const struct transfer_csv *c) {
     bool any = false;
     for (size_t i = 0; i < c->config.attribute_count; i++) {
@@ -56,7 +57,7 @@ static bool is_header(const struct transfer_csv *c) {
     return any || c->config.attribute_count == 0;
 }
 
-/* Look for the header; the lines before it are consumed. TC_ENOTFOUND: there is none. */
+/* Find the header and consume the lines before it. Returns TC_ENOTFOUND if there is no header. */
 static tc_err find_header(struct transfer_csv *c) {
     for (size_t ahead = 0; ahead < TRANSFER_HEADER_LINES_MAX; ahead++)
         for (size_t i = 0; i < sizeof SEPARATORS; i++) {
@@ -76,7 +77,7 @@ static tc_err find_header(struct transfer_csv *c) {
     return TC_ENOTFOUND;
 }
 
-/* A column that differs from the key's name in case only, if there is one. */
+/* Find a cell that differs from `name` only in letter case. */
 static bool almost(const struct transfer_csv *c, struct tc_slice name, struct csv_quote *ret) {
     for (size_t i = 0; i < csv__cell_count(c); i++) {
         struct tc_slice cell = csv__trim(csv__cell(c, i));
@@ -105,8 +106,8 @@ static tc_err tell_missing(struct transfer_csv *c) {
                 almost(c, a->name, &found)) {
                 tc_buf_deinit(&keys);
                 return csv__refuse(c, TC_ETYPE,
-                                   "the column \"%s\" ought to be \"%.*s\", as the table's key is: "
-                                   "rename it",
+                                   "the column \"%s\" differs in letter case from the table's key "
+                                   "\"%.*s\"; rename the column",
                                    found.text, TC_SLICE_ARGS(a->name));
             }
         tc_buf_printf(&keys, "%s\"%.*s\"", keys.len ? " and " : "", TC_SLICE_ARGS(a->name));
@@ -115,7 +116,8 @@ static tc_err tell_missing(struct transfer_csv *c) {
     if (csv__row(c, 0, '\n', &lines, &number) == TC_OK)
         first = csv__quote(csv__cell(c, 0));
     csv__refuse(c, TC_ETYPE,
-                "no line names the table's key %.*s among its columns; the first line is: %s",
+                "found no header line that names the table's key %.*s; add a header or specify the "
+                "column names. The first line is: %s",
                 TC_SLICE_ARGS(tc_buf_slice(&keys)), first.text);
     tc_buf_deinit(&keys);
     return TC_ETYPE;
@@ -137,7 +139,7 @@ static void set_columns(struct transfer_csv *c, const struct tc_slice *names, si
     size_t bytes = 0;
     for (size_t i = 0; i < count; i++)
         bytes += names[i].len;
-    tc_buf_reserve(&c->names, bytes + 1); /* never moves again */
+    tc_buf_reserve(&c->names, bytes + 1); /* the column names point into this buffer */
     for (size_t i = 0; i < count; i++) {
         size_t at = c->names.len;
         tc_buf_append_slice(&c->names, names[i]);
@@ -157,18 +159,21 @@ static tc_err check_columns(struct transfer_csv *c, uint64_t line) {
     for (size_t i = 0; i < c->column_count; i++) {
         sorted[i] = c->columns[i].name;
         if (sorted[i].len > ITEM_NAME_BYTES_MAX)
-            err = csv__refuse(c, TC_ETYPE, "the name of column %zu is too long", i + 1);
+            err = csv__refuse(
+                c, TC_ETYPE, "the name of column %zu is too long for an attribute name; shorten it",
+                i + 1);
     }
     qsort(sorted, c->column_count, sizeof *sorted, by_name);
     for (size_t i = 1; i < c->column_count && err == TC_OK; i++)
         if (sorted[i].len > 0 && tc_slice_eq(sorted[i - 1], sorted[i]))
-            err = csv__refuse(c, TC_ETYPE, "line %llu: two columns are named \"%s\"",
+            err = csv__refuse(c, TC_ETYPE,
+                              "line %llu: two columns are named \"%s\"; rename one of them",
                               (unsigned long long)line, csv__quote(sorted[i]).text);
     free(sorted);
     return err;
 }
 
-/* "id, name, city": do all names but the first begin with a space? */
+/* Return true if every name but the first starts with a space, as in "id, name, city". */
 static bool is_spaced(const struct transfer_csv *c) {
     const size_t count = csv__cell_count(c);
     for (size_t i = 1; i < count; i++) {
@@ -199,19 +204,19 @@ static tc_err from_header(struct transfer_csv *c) {
     free(names);
     c->spaced = is_spaced(c);
     if (c->spaced)
-        note(c, number, "a space follows each separator and is left out of the cells");
+        report_note(c, number, "ignoring the space that follows each separator");
     csv__consume(c, lines);
     if (number > 1)
-        note(c, number, "the columns are named here; the lines above are passed over");
+        report_note(c, number, "using this line as the header and skipping the lines above it");
     for (size_t i = 0; i < count; i++)
         if (c->columns[i].name.len == 0) {
-            (void)snprintf(text, sizeof text, "column %zu has no name and is left out", i + 1);
-            note(c, number, text);
+            (void)snprintf(text, sizeof text, "column %zu has no name and is ignored", i + 1);
+            report_note(c, number, text);
         }
     return check_columns(c, number);
 }
 
-/* The separator is the one that gives as many cells as there are names. */
+/* Use the configured column names. Pick the separator that yields one cell for each name. */
 static tc_err from_names(struct transfer_csv *c) {
     size_t lines;
     uint64_t number;
@@ -232,10 +237,10 @@ static tc_err from_names(struct transfer_csv *c) {
 tc_err csv__begin(struct transfer_csv *c) {
     TC_TRY(c->config.names ? from_names(c) : from_header(c));
     if (!c->config.separator && c->separator != ',')
-        note(c, 0,
-             c->separator == ';'    ? "cells are separated by ;"
-             : c->separator == '\t' ? "cells are separated by tabs"
-                                    : "cells are separated by |");
+        report_note(c, 0,
+                    c->separator == ';'    ? "cells are separated by ;"
+                    : c->separator == '\t' ? "cells are separated by tabs"
+                                           : "cells are separated by |");
     c->begun = true;
     return TC_OK;
 }

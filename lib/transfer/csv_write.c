@@ -32,7 +32,7 @@ void transfer_columns_add(struct transfer_columns *c, struct tc_slice item) {
         transfer_columns_add_name(c, name);
 }
 
-/* Quoted where a reader could take it for something else. */
+/* Append a cell, quoting it if a reader could otherwise misparse it. */
 static void put_cell(struct tc_buf *out, struct tc_slice text) {
     bool quoted = text.len > 0 && (text.data[0] == ' ' || text.data[text.len - 1] == ' ');
     for (size_t i = 0; i < text.len && !quoted; i++)
@@ -50,7 +50,7 @@ static void put_cell(struct tc_buf *out, struct tc_slice text) {
     tc_buf_append_u8(out, '"');
 }
 
-/* {"N":"12"} -> 12 */
+/* Return the value inside a JSON scalar: 12 for {"N":"12"}. */
 static struct tc_slice inner_text(const struct tc_buf *json) {
     return tc_slice(json->data + 6, json->len - 8);
 }

@@ -7,7 +7,7 @@ enum {
     LINE_DEPTH = JSON_ITEM_DEPTH + 2,
 };
 
-/* Where an image stands in j->images, which moves while it grows. */
+/* An image's position in j->images. It is an offset because the buffer can be reallocated. */
 struct span {
     size_t at, len;
     bool there;
@@ -15,7 +15,7 @@ struct span {
 
 struct line {
     struct span item, keys, new_image, old_image;
-    bool any; /* of these */
+    bool any; /* at least one member has been read */
     bool has_time;
     uint64_t written_us;
 };
@@ -38,7 +38,7 @@ __attribute__((format(printf, 2, 3))) static tc_err refuse(struct transfer_json 
 static tc_err no_json(struct transfer_json *j, const struct json_reader *r) {
     if (r->err == TC_ELIMIT)
         return refuse(j, "the JSON is nested too deeply");
-    return refuse(j, "not JSON from byte %zu of the line on", r->error_offset + 1);
+    return refuse(j, "invalid JSON at byte %zu of the line", r->error_offset + 1);
 }
 
 /* ---- reading */
@@ -47,7 +47,7 @@ static tc_err read_image(struct transfer_json *j, struct json_reader *r, const c
                          struct span *ret) {
     struct json_diag diag = {0};
     if (ret->there)
-        return refuse(j, "%s stands there twice", name);
+        return refuse(j, "%s appears twice; remove one of them", name);
     ret->at = j->images.len;
     if (json_item_read(&j->reader, r, &j->images, &diag) != TC_OK)
         return diag.text[0] ? refuse(j, "%s: %s", name, diag.text) : no_json(j, r);
@@ -56,7 +56,8 @@ static tc_err read_image(struct transfer_json *j, struct json_reader *r, const c
     return TC_OK;
 }
 
-/* {"WriteTimestampMicros":{"N":"1680109764000000"}}: an attribute map like the others. */
+/* Parse the Metadata member, which has the form of an item:
+ * {"WriteTimestampMicros":{"N":"1680109764000000"}}. */
 static tc_err read_metadata(struct transfer_json *j, struct json_reader *r, struct line *l) {
     struct span span = {0};
     struct item_value v;
@@ -70,7 +71,9 @@ static tc_err read_metadata(struct transfer_json *j, struct json_reader *r, stru
     for (size_t i = 6; i + 2 < text.len && err == TC_OK; i++) {
         const uint8_t c = text.data[i];
         if (c < '0' || c > '9' || l->written_us > UINT64_MAX / 10 - 1)
-            err = refuse(j, "WriteTimestampMicros is no time");
+            err = refuse(
+                j,
+                "WriteTimestampMicros is not a valid timestamp; expected microseconds since 1970");
         else
             l->written_us = l->written_us * 10 + (uint64_t)(c - '0');
     }
@@ -79,7 +82,7 @@ static tc_err read_metadata(struct transfer_json *j, struct json_reader *r, stru
     return err;
 }
 
-/* TC_ETYPE: the first member is none that a line has. */
+/* Returns TC_ETYPE if the line's first member is unknown, so the line may be a bare item. */
 static tc_err read_member(struct transfer_json *j, struct json_reader *r, struct tc_slice key,
                           struct line *l) {
     static const struct {
@@ -99,7 +102,7 @@ static tc_err read_member(struct transfer_json *j, struct json_reader *r, struct
         return read_metadata(j, r, l);
     if (!l->any)
         return TC_ETYPE;
-    return refuse(j, "it has \"%.*s\", where {\"Item\":{...}} is wanted",
+    return refuse(j, "unexpected member \"%.*s\"; expected {\"Item\":{...}}",
                   (int)(key.len < 100 ? key.len : 100), (const char *)key.data);
 }
 
@@ -107,7 +110,7 @@ static tc_err read_line(struct transfer_json *j, struct tc_slice text, struct li
     struct json_reader r = json_reader(text, &j->arena, LINE_DEPTH);
     tc_err err = json_object_begin(&r);
     if (err == TC_ETYPE)
-        return refuse(j, "the line is no JSON object: one {\"Item\":{...}} a line is wanted");
+        return refuse(j, "the line is not a JSON object; expected one {\"Item\":{...}} per line");
     for (bool more = err == TC_OK; more;) {
         struct tc_slice key;
         err = json_object_next(&r, &more, &key);
@@ -122,7 +125,7 @@ static tc_err read_line(struct transfer_json *j, struct tc_slice text, struct li
     return err == TC_OK ? TC_OK : no_json(j, &r);
 }
 
-/* An item by itself. */
+/* Parse an item that has no {"Item":...} wrapper. */
 static tc_err read_bare(struct transfer_json *j, struct tc_slice text, struct line *l) {
     struct json_reader r = json_reader(text, &j->arena, LINE_DEPTH);
     TC_TRY(read_image(j, &r, "Item", &l->item));
@@ -145,9 +148,11 @@ tc_err transfer_json_read(struct transfer_json *j, struct tc_slice line,
         return err;
     const bool is_change = l.keys.there || l.has_time || l.new_image.there || l.old_image.there;
     if (is_change == l.item.there)
-        return refuse(j, is_change ? "it has an Item and a change to one" : "it has no Item");
+        return refuse(j, is_change ? "the line has both an Item and members of a change record; it "
+                                     "must have only one of the two"
+                                   : "the line has no Item; expected {\"Item\":{...}}");
     if (is_change && !(l.keys.there && l.has_time))
-        return refuse(j, "a change has Keys and Metadata, and this has not");
+        return refuse(j, "a change record must have both Keys and Metadata");
     *ret_record = (struct transfer_record){
         .is_change = is_change,
         .item = image(j, is_change ? &l.new_image : &l.item),

@@ -1,24 +1,27 @@
-/* transfer dynamodb_json: lines of DynamoDB's exports and imports <-> items (core/item).
+/* transfer dynamodb_json: converts between items (core/item) and the lines of DynamoDB's export and
+ * import files.
  *
- *   {"Item":{"id":{"S":"a"}}}
- *   {"Metadata":{"WriteTimestampMicros":{"N":"1"}},"Keys":{...},"NewImage":{...},"OldImage":{...}}
+ *    {"Item":{"id":{"S":"a"}}}
+ *    {"Metadata":{"WriteTimestampMicros":{"N":"1"}},"Keys":{...},"NewImage":{...},"OldImage":{...}}
  *
- * The second form is a change, of an incremental export: without NewImage the item was deleted.
- * Read is also {"id":{"S":"a"}}, an item by itself, as scans give them.
- * Threads: one. Memory: kept between calls; transfer_json_deinit frees.
+ * The second form is a change record of an incremental export. A change without NewImage is a
+ * deletion. The reader also accepts a bare item as returned by Scan, such as {"id":{"S":"a"}}.
+ *
+ * Threads: not thread-safe. Memory: buffers are reused between calls and released by
+ * transfer_json_deinit.
  */
 #ifndef TC_TRANSFER_DYNAMODB_JSON_H
 #define TC_TRANSFER_DYNAMODB_JSON_H
 
 #include "core/json/json_item.h"
 
-/* An item, or a change to one. Absent images are empty: no item is. */
+/* An item or a change record. An absent image is an empty slice; an encoded item is never empty. */
 struct transfer_record {
     bool is_change;
-    struct tc_slice item; /* of a change: the new image */
-    struct tc_slice keys; /* of a change: its primary key, as an item */
-    struct tc_slice old;  /* of a change: the old image */
-    uint64_t written_us;  /* of a change: when, Unix microseconds */
+    struct tc_slice item; /* the item, or the new image of a change */
+    struct tc_slice keys; /* changes only: the primary key, encoded as an item */
+    struct tc_slice old;  /* changes only: the old image */
+    uint64_t written_us;  /* changes only: time of the write, in Unix microseconds */
 };
 
 struct transfer_json {
@@ -28,14 +31,14 @@ struct transfer_json {
     char why[JSON_DIAG_TEXT_BYTES_MAX];
 };
 
-void transfer_json_deinit(struct transfer_json *j); /* a zeroed struct is ready */
+void transfer_json_deinit(struct transfer_json *j); /* a zeroed struct needs no initialization */
 
-/* Read one line. The record is valid until the next call.
- *   Errors   TC_EINVAL; j->why says what is wrong with it */
+/* Parse one line. The record is valid until the next call.
+ *    Errors   TC_EINVAL  the line is invalid; j->why says why */
 TC_MUST_USE tc_err transfer_json_read(struct transfer_json *j, struct tc_slice line,
                                       struct transfer_record *ret_record);
 
-/* Append the line of a record, with its end. */
+/* Append a record as one line, including the newline. */
 void transfer_json_write(struct tc_buf *out, const struct transfer_record *r);
 
 #endif

@@ -9,7 +9,7 @@
 
 enum {
     FILE_BYTES = 32 * 1024 * 1024,
-    GATHER_BYTES = 64 * 1024, /* that go to the compressor at once */
+    GATHER_BYTES = 64 * 1024, /* bytes buffered before each call to the compressor */
 };
 
 struct transfer_export {
@@ -21,10 +21,11 @@ struct transfer_export {
     struct transfer_pack *pack;
     struct tc_buf plain; /* not compressed yet */
     struct tc_buf file;
-    struct tc_buf items; /* CSV: each u32 length, bytes. The header is known when all are there */
+    /* CSV only: items as u32 length and bytes, held until all columns are known */
+    struct tc_buf items;
     struct transfer_columns columns;
-    uint64_t count, billed_bytes;         /* of the file */
-    uint64_t all_count, all_billed_bytes; /* of those written */
+    uint64_t count, billed_bytes;         /* of the current file */
+    uint64_t all_count, all_billed_bytes; /* of the files already written */
     struct tc_buf files;
 };
 
@@ -62,7 +63,7 @@ void transfer_export_free(struct transfer_export *e) {
 /* ---- names */
 
 struct name {
-    char text[TRANSFER_NAME_BYTES_MAX + 256]; /* in the place, which refuses what is too long */
+    char text[TRANSFER_NAME_BYTES_MAX + 256]; /* name in the place, which checks the length */
     char key[2 * TRANSFER_NAME_BYTES_MAX + 512];
 };
 
@@ -212,7 +213,7 @@ tc_err transfer_export_finish(struct transfer_export *e, struct transfer_summary
     transfer_summary_write(&text, summary);
     tc_err err = write_manifest(e, TRANSFER_SUMMARY, "manifest-summary.md5", tc_buf_slice(&text));
     tc_buf_deinit(&text);
-    summary->files_key = TC_SLICE_EMPTY; /* it was on this stack */
+    summary->files_key = TC_SLICE_EMPTY; /* it pointed to a local variable */
     return err;
 }
 

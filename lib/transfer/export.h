@@ -1,8 +1,11 @@
-/* transfer export: writes the folder of an export (layout.h) from items.
+/* transfer export: writes items to an export directory (see layout.h).
  *
- * Items gather in memory until the file is full; then, where it suits, the caller has it written.
- * What was written can be taken up again by another process: it needs the manifest's lines.
- * Threads: one. Memory: one file, twice for a moment; as CSV also its items.
+ * Items are buffered in memory. When the buffer is full, the caller flushes it to a data file at a
+ * convenient point. Another process can resume the export, given the manifest lines of the files
+ * written so far.
+ *
+ * Threads: not thread-safe. Memory: one data file, briefly two copies of it. A CSV export also
+ * buffers the file's items.
  */
 #ifndef TC_TRANSFER_EXPORT_H
 #define TC_TRANSFER_EXPORT_H
@@ -13,48 +16,50 @@
 
 struct transfer_export_config {
     struct transfer_place *place; /* borrowed */
-    const char *folder;           /* of the export's AWSDynamoDB/, in the place: "" or "some/" */
-    const char *bucket_folder;    /* what the place's own names stand behind in the bucket; "" */
-    const char *id;               /* of transfer_export_id */
+    const char *folder;        /* directory in the place that holds AWSDynamoDB/: "" or "some/" */
+    const char *bucket_folder; /* the place's key prefix within the bucket; may be "" */
+    const char *id;            /* from transfer_export_id */
     enum transfer_format format;
     enum transfer_codec codec;
-    int level; /* of compression; 0: the codec's default */
+    int level; /* compression level; 0: the codec's default */
     bool incremental;
-    size_t file_bytes;     /* about as large as a file becomes; 0: 32 MB */
-    uint64_t seed;         /* of the files' names: another wherever files are to stay */
+    size_t file_bytes;     /* approximate size of a data file; 0: 32 MB */
+    uint64_t seed;         /* seeds the file names; use a new one to avoid overwriting files */
     bool names_by_content; /* a data file's name also depends on its bytes */
-    /* CSV: columns that stand first, such as the keys; borrowed. */
+    /* CSV only: the columns to write first, such as the keys. Borrowed. */
     const struct tc_slice *first_columns;
     size_t first_column_count;
 };
 
 struct transfer_export;
 
-/* Strings are copied; folders have at most TRANSFER_NAME_BYTES_MAX bytes and a final slash. */
+/* The strings in config are copied. A non-empty directory name must end with a slash and have at
+ * most TRANSFER_NAME_BYTES_MAX bytes. */
 struct transfer_export *transfer_export_new(const struct transfer_export_config *config);
 void transfer_export_free(struct transfer_export *e); /* NULL is a no-op */
 
-/* Write _started. Errors of this and the next ones: those of transfer_place_write */
+/* Write the _started marker. This function, transfer_export_flush and transfer_export_finish return
+ * the errors of transfer_place_write. */
 TC_MUST_USE tc_err transfer_export_begin(struct transfer_export *e);
-/* Go on with an export of which these files are written: lines of its manifest-files.json.
- *   Errors   TC_EINVAL */
+/* Resume an export. `files` holds the manifest-files.json lines of the files already written.
+ *    Errors   TC_EINVAL  a line cannot be parsed */
 TC_MUST_USE tc_err transfer_export_resume(struct transfer_export *e, struct tc_slice files,
                                           uint64_t billed_bytes);
 
 void transfer_export_add(struct transfer_export *e, const struct transfer_record *r);
-/* Time for transfer_export_flush? */
+/* Return true if enough items are buffered that the caller should flush them. */
 bool transfer_export_is_full(const struct transfer_export *e);
-/* Write what was added as a file of its own; nothing was: no file. */
+/* Write the buffered items as one data file. Does nothing if no items are buffered. */
 TC_MUST_USE tc_err transfer_export_flush(struct transfer_export *e);
-/* Flush, and write the manifests. Counts, ids and keys in summary are filled in. */
+/* Flush, then write the manifests. Fills in the item count, billed size and format in summary. */
 TC_MUST_USE tc_err transfer_export_finish(struct transfer_export *e,
                                           struct transfer_summary *summary);
 
-/* Items in files that are written; with those in memory if gathered. */
+/* Return the number of items written to files, plus the buffered ones if `gathered` is set. */
 uint64_t transfer_export_items(const struct transfer_export *e, bool gathered);
-/* Their size by the API's arithmetic. */
+/* Return the size of the same items, computed by DynamoDB's item size rules. */
 uint64_t transfer_export_billed_bytes(const struct transfer_export *e, bool gathered);
-/* The lines for transfer_export_resume. */
+/* Return the manifest lines to pass to transfer_export_resume. */
 struct tc_slice transfer_export_files(const struct transfer_export *e);
 
 #endif

@@ -55,7 +55,7 @@ static bool ends_with(const char *text, const char *end) {
     return n >= m && strcmp(text + n - m, end) == 0;
 }
 
-/* What file managers and office programs leave in folders. */
+/* Return true for the files that file managers and office programs leave in directories. */
 static bool is_of_desktop(const char *last) {
     return strcmp(last, "desktop.ini") == 0 || strcmp(last, "Thumbs.db") == 0 ||
            strncmp(last, "~$", 2) == 0;
@@ -74,7 +74,7 @@ struct look {
     struct transfer_found all;
     struct tc_buf summary; /* name of the first manifest */
     size_t summaries;
-    size_t begun; /* exports: they have _started */
+    size_t begun; /* number of _started markers, one per export */
 };
 
 static void visit(void *user, const char *name, uint64_t bytes) {
@@ -88,10 +88,11 @@ static void visit(void *user, const char *name, uint64_t bytes) {
     }
 }
 
-/* ---- by the manifest */
+/* ---- files listed in a manifest */
 
-/* Keys of a manifest are those of the bucket that the export was made to: `there` is what stands
- * before AWSDynamoDB/ in them, `here` before it in this place. */
+/* Maps the keys in a manifest to names in this place. The keys refer to the bucket that the export
+ * was written to, and the export may have been copied since. The key prefix `there` is replaced by
+ * `here`. */
 struct moved {
     struct tc_slice there;
     struct tc_slice here;
@@ -101,14 +102,18 @@ static tc_err here_is(struct transfer_found *f, const struct moved *m, struct tc
                       struct tc_buf *ret_name) {
     tc_buf_clear(ret_name);
     if (!tc_slice_has_prefix(key, m->there) || memchr(key.data, 0, key.len))
-        return fail(f, TC_EINVAL, "the manifest names %.*s, which is no part of its export",
+        return fail(f, TC_EINVAL,
+                    "the manifest names %.*s, which is outside the export's directory; copy the "
+                    "export again",
                     TC_SLICE_ARGS(key));
     tc_buf_append_slice(ret_name, m->here);
     tc_buf_append_slice(ret_name, tc_slice_from(key, m->there.len));
     tc_buf_append_u8(ret_name, 0);
     if (!transfer_name_ok((const char *)ret_name->data))
-        return fail(f, TC_EINVAL, "the manifest names %.*s, which leads elsewhere",
-                    TC_SLICE_ARGS(key));
+        return fail(
+            f, TC_EINVAL,
+            "the manifest names %.*s, which is not a valid relative path; copy the export again",
+            TC_SLICE_ARGS(key));
     return TC_OK;
 }
 
@@ -131,7 +136,7 @@ static tc_err add_listed(struct transfer_found *f, const char *name, uint64_t by
     return TC_OK;
 }
 
-/* A list of files that has lost lines is still well formed; only the total shows the loss. */
+/* A file list that has lost lines is still well formed; only the total reveals the loss. */
 static tc_err check_total(struct transfer_found *f, const struct transfer_summary *s) {
     uint64_t total = 0;
     for (size_t i = 0; i < f->count; i++) {
@@ -161,11 +166,14 @@ static tc_err take_files(struct transfer_found *f, struct transfer_place *place,
         tc_arena_reset(&arena);
         err = transfer_data_file_read(line, &arena, &file);
         if (err != TC_OK)
-            err = fail(f, err, "%s has a line that names no file", TRANSFER_FILES);
+            err = fail(f, err,
+                       "%s has a line that is not a valid data file entry; copy the export again",
+                       TRANSFER_FILES);
         if (err == TC_OK)
             err = here_is(f, m, file.key, &name);
         if (err == TC_OK && f->count == TRANSFER_FILES_MAX)
-            err = fail(f, TC_ELIMIT, "more than %d files", (int)TRANSFER_FILES_MAX);
+            err = fail(f, TC_ELIMIT, "found more than %d files; split them into several imports",
+                       (int)TRANSFER_FILES_MAX);
         if (err == TC_OK) {
             err = transfer_place_size(place, (const char *)name.data, &bytes);
             if (err != TC_OK)
@@ -188,9 +196,10 @@ static tc_err by_manifest(struct transfer_found *f, struct transfer_place *place
     struct transfer_summary s;
     tc_err err = read_whole(f, place, summary_name, &text);
     if (err == TC_OK && transfer_summary_read(tc_buf_slice(&text), &arena, &s) != TC_OK)
-        err = fail(f, TC_EINVAL, "%s is no manifest of an export", summary_name);
+        err = fail(f, TC_EINVAL, "%s is not a valid export manifest; copy the export again",
+                   summary_name);
     if (err == TC_OK) {
-        /* .../AWSDynamoDB/ID/manifest-files.json: what both names end with is the export's. */
+        /* Both names end in AWSDynamoDB/ID/. Remove the common suffix to get the prefixes. */
         struct tc_slice here = tc_slice_str(summary_name), there = s.files_key;
         here.len -= strlen(TRANSFER_SUMMARY);
         there.len -= there.len < strlen(TRANSFER_FILES) ? there.len : strlen(TRANSFER_FILES);
@@ -214,7 +223,7 @@ static tc_err by_manifest(struct transfer_found *f, struct transfer_place *place
     return err;
 }
 
-/* ---- by the manifest beside a data directory */
+/* ---- a manifest next to the data directory */
 
 /* Return true if the prefix selects exactly one directory, and that directory is called "data".
  * ret_parent_len: how much of its files' names comes before "data/". */
@@ -243,7 +252,8 @@ static tc_err exists(struct transfer_found *f, struct transfer_place *place, con
     return fail(f, err, "%s: %s", name, transfer_place_why(place, err));
 }
 
-/* The listing has no manifest. Takes over the listing unless a manifest is found beside it. */
+/* Handle a listing without a manifest. Moves `all` into f, unless a manifest is found next to the
+ * listed directory. */
 static tc_err by_listing(struct transfer_found *f, struct transfer_place *place, const char *prefix,
                          struct transfer_found *all) {
     char name[TRANSFER_NAME_BYTES_MAX + sizeof TRANSFER_SUMMARY];
@@ -277,20 +287,22 @@ tc_err transfer_find(struct transfer_place *place, const char *prefix, struct tr
     if (err != TC_OK)
         err = fail(ret, err, "%s", transfer_place_why(place, err));
     else if (l.summaries > 1)
-        err = fail(ret, TC_EINVAL, "%zu exports lie there: name the folder of one, such as %.*s",
+        err = fail(ret, TC_EINVAL,
+                   "found %zu exports; specify the directory of one of them, such as %.*s",
                    l.summaries, (int)(l.summary.len - 1 - strlen(TRANSFER_SUMMARY)),
                    (const char *)l.summary.data);
     else if (l.summaries == 1)
         err = by_manifest(ret, place, (const char *)l.summary.data);
     else if (l.begun > 0)
-        err =
-            fail(ret, TC_EINVAL,
-                 "the export there is not whole: it has no %s. Its data folder gives what is there",
-                 TRANSFER_SUMMARY);
+        err = fail(ret, TC_EINVAL,
+                   "the export is incomplete: it has no %s. Wait for it to finish, or specify its "
+                   "data directory to import the files written so far",
+                   TRANSFER_SUMMARY);
     else if (l.all.count == 0)
-        err = fail(ret, TC_ENOTFOUND, "no files there");
+        err = fail(ret, TC_ENOTFOUND, "no files found; check the path or prefix");
     else if (l.all.count > TRANSFER_FILES_MAX)
-        err = fail(ret, TC_ELIMIT, "more than %d files", (int)TRANSFER_FILES_MAX);
+        err = fail(ret, TC_ELIMIT, "found more than %d files; split them into several imports",
+                   (int)TRANSFER_FILES_MAX);
     else
         err = by_listing(ret, place, prefix, &l.all);
     transfer_found_deinit(&l.all);

@@ -1,10 +1,12 @@
-/* transfer find: which files of a place an import consists of.
+/* transfer find: determines which files in a place belong to an import.
  *
- * Where a whole export lies under the prefix, its manifest says; it may have been copied elsewhere
- * since, with its folders. The manifest also applies when the prefix names only the export's data
- * directory and the manifest beside that directory is readable. Else all files under the prefix
- * count, but those beside an export's data (manifests, checksums), names that begin with a dot, and
- * what `tercet import` leaves beside files: TRANSFER_STATE_SUFFIX, TRANSFER_BAD_SUFFIX.
+ * If the prefix contains a complete export, its manifest lists the files. This also works after the
+ * export's directory tree has been copied elsewhere, and when the prefix names only the export's
+ * data directory and the manifest next to that directory is readable.
+ *
+ * Otherwise every file under the prefix is imported, except export metadata (manifests and
+ * checksums), names that start with a dot, and the files that `tercet import` itself creates
+ * (TRANSFER_STATE_SUFFIX and TRANSFER_BAD_SUFFIX).
  */
 #ifndef TC_TRANSFER_FIND_H
 #define TC_TRANSFER_FIND_H
@@ -21,12 +23,12 @@ enum {
 #define TRANSFER_BAD_SUFFIX    ".bad-rows.csv"
 
 struct transfer_found {
-    struct tc_buf names; /* zero-ended, one behind the other */
+    struct tc_buf names; /* concatenated NUL-terminated names */
     struct transfer_found_file {
         size_t name_at;
         uint64_t bytes;
-        uint64_t items;               /* by the manifest */
-        char md5[TRANSFER_MD5_BYTES]; /* by the manifest; empty: unknown */
+        uint64_t items;               /* from the manifest */
+        char md5[TRANSFER_MD5_BYTES]; /* from the manifest; empty: unknown */
     } * files;
     size_t count;
     uint64_t bytes;
@@ -35,10 +37,12 @@ struct transfer_found {
     char why[512];
 };
 
-/* Errors   TC_ENOTFOUND  no file there; one that the manifest names
- *          TC_EINVAL     several exports, one that is not whole, or a manifest that is none
- *          TC_ECORRUPT   the manifests contradict each other, or the data directory
- *          TC_ELIMIT     more than TRANSFER_FILES_MAX files; those of the place */
+/* Find the files to import. On failure, ret->why describes the error.
+ *    Errors   TC_ENOTFOUND  there are no files, or a file listed in the manifest is missing
+ *             TC_EINVAL     there are several exports, an incomplete one, or an invalid manifest
+ *             TC_ECORRUPT   the manifests disagree with each other or with the data directory
+ *             TC_ELIMIT     there are more than TRANSFER_FILES_MAX files
+ *             and the errors of the place */
 TC_MUST_USE tc_err transfer_find(struct transfer_place *place, const char *prefix,
                                  struct transfer_found *ret);
 static inline const char *transfer_found_name(const struct transfer_found *f, size_t i) {

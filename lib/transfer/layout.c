@@ -12,7 +12,7 @@ enum {
     DEPTH_MAX = 8,
 };
 
-/* ---- names and sums */
+/* ---- names and checksums */
 
 void transfer_export_id(uint64_t created_ms, uint32_t random, char ret_id[TRANSFER_ID_BYTES]) {
     (void)snprintf(ret_id, TRANSFER_ID_BYTES, "%014llu-%08x",
@@ -131,9 +131,9 @@ void transfer_summary_write(struct tc_buf *out, const struct transfer_summary *s
 
 struct field {
     const char *name;
-    struct tc_slice *text; /* one of the two */
+    struct tc_slice *text; /* exactly one of text and number is set */
     uint64_t *number;
-    bool *present; /* with number */
+    bool *present; /* required if number is set */
 };
 
 static tc_err read_field(struct json_reader *r, const struct field *f) {

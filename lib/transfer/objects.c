@@ -15,7 +15,7 @@ static struct tc_slice trim(struct tc_slice s) {
     return s;
 }
 
-/* The next line that is not blank. */
+/* Read the next line that is not blank. */
 static tc_err next_line(struct transfer_objects *o, struct transfer_line *line) {
     do {
         o->why = o->text->why;
@@ -34,7 +34,7 @@ static void hold(struct transfer_objects *o, const struct transfer_line *line) {
     o->number = line->number;
 }
 
-/* One byte further; keeps track of brackets and strings. True: an object ends with it. */
+/* Update the bracket and string state for one byte. Returns true if the byte ends an object. */
 static bool step(struct transfer_objects *o, uint8_t c) {
     if (o->escaped) {
         o->escaped = false;
@@ -51,8 +51,8 @@ static bool step(struct transfer_objects *o, uint8_t c) {
     return o->depth == 0;
 }
 
-/* Is the array that begins here that of {"Items":[...]}? No attribute of an item is one by itself.
- */
+/* Return true if the array that starts here is the value of "Items". It cannot be an attribute
+ * named Items, because an attribute's value is never a bare array. */
 static bool begins_items(const struct transfer_objects *o) {
     struct tc_slice s = tc_buf_slice(&o->object);
     for (int part = 0; part < 2; part++) {
@@ -71,12 +71,13 @@ static void begin_object(struct transfer_objects *o) {
     o->quoted = o->escaped = o->passes = o->too_long = false;
 }
 
-/* Take what is left of the line. TC_OK: an object is whole; TC_EBUSY: more is wanted. */
+/* Scan the rest of the line. Returns TC_OK when an object is complete, or TC_EBUSY if another line
+ * is needed. */
 static tc_err take_line(struct transfer_objects *o, uint64_t *ret_line) {
     while (o->at < o->line.len) {
         const uint8_t c = o->line.data[o->at++];
         if (o->depth == 0) {
-            if (c == ']' && o->in_items) { /* ,"Count":3} */
+            if (c == ']' && o->in_items) { /* skip the rest, such as ,"Count":3} */
                 begin_object(o);
                 o->depth = 1;
                 o->passes = true;
@@ -87,7 +88,7 @@ static tc_err take_line(struct transfer_objects *o, uint64_t *ret_line) {
             if (c != '{') {
                 o->at = o->line.len;
                 *ret_line = o->number;
-                o->why = "the line is no JSON object: one {\"Item\":{...}} a line is wanted";
+                o->why = "the line is not a JSON object; expected one {\"Item\":{...}} per line";
                 return TC_EINVAL;
             }
             begin_object(o);
@@ -111,7 +112,8 @@ static tc_err take_line(struct transfer_objects *o, uint64_t *ret_line) {
 
 static tc_err unended(struct transfer_objects *o) {
     begin_object(o);
-    o->why = "the object that begins here does not end";
+    o->why =
+        "the JSON object that starts on this line is never closed; check whether it was truncated";
     return TC_EINVAL;
 }
 
@@ -121,7 +123,7 @@ static tc_err next_of_document(struct transfer_objects *o, struct tc_slice *ret,
         struct transfer_line line = {0};
         tc_err err = take_line(o, ret_line);
         if (err == TC_OK && o->too_long) {
-            o->why = "the object is too long";
+            o->why = "the JSON object that starts on this line is too long to be an item";
             return TC_ELIMIT;
         }
         if (err == TC_OK)
@@ -138,8 +140,8 @@ static tc_err next_of_document(struct transfer_objects *o, struct tc_slice *ret,
             return err;
         }
         hold(o, &line);
-        /* Whoever writes objects over many lines indents what is inside: here another one begins,
-         * and the open one was cut off. */
+        /* Multi-line JSON indents an object's contents. A '{' in the first column therefore starts
+         * a new object, and the open one was truncated. */
         if (open && line.text.data[0] == '{') {
             o->again = true;
             return unended(o);
@@ -147,9 +149,9 @@ static tc_err next_of_document(struct transfer_objects *o, struct tc_slice *ret,
     }
 }
 
-/* ---- which of the two it is */
+/* ---- detecting the mode */
 
-/* Is the line that is held one whole object, and not a document's beginning? */
+/* Return true if the buffered line is exactly one object rather than the start of a document. */
 static bool is_whole(struct transfer_objects *o) {
     uint64_t line;
     const struct tc_slice text = trim(tc_slice(o->line.data, o->line.len - 1));
@@ -161,7 +163,7 @@ static bool is_whole(struct transfer_objects *o) {
     return whole;
 }
 
-/* A '}' before a '{': never within an object, but perhaps in a string. */
+/* Quick check for a '}' followed by a '{'. Within one object, that can occur only in a string. */
 static bool may_be_several(struct tc_slice text) {
     const uint8_t *end = text.data + text.len, *at = text.data;
     while (at < end && (at = memchr(at, '}', (size_t)(end - at))) != NULL) {
@@ -174,7 +176,7 @@ static bool may_be_several(struct tc_slice text) {
     return false;
 }
 
-/* Nothing but whole objects; then the line is held, and they are taken from it. */
+/* Return true if the line consists of several complete objects. The line is then buffered. */
 static bool holds_several(struct transfer_objects *o, const struct transfer_line *line) {
     uint64_t number;
     tc_err err;
@@ -191,7 +193,7 @@ static bool holds_several(struct transfer_objects *o, const struct transfer_line
     return o->several;
 }
 
-/* TC_EEND: that was the last one of the line. */
+/* Returns TC_EEND when the line has no more objects. */
 static tc_err next_of_several(struct transfer_objects *o, struct tc_slice *ret,
                               uint64_t *ret_line) {
     o->several = take_line(o, ret_line) == TC_OK;

@@ -1,9 +1,11 @@
-/* transfer objects: the JSON objects of a text, wherever their lines end.
+/* transfer objects: splits a text into JSON objects, which may span lines.
  *
- * Files for DynamoDB's import have one a line, or several behind each other; then a damaged line
- * costs itself only. A text whose first line is no whole object is read as a document: objects over
- * many lines, in an array, or as `aws dynamodb scan` prints them, in {"Items":[...],"Count":...}.
- * Threads: one. Memory: one object. A zeroed struct with text set is ready.
+ * DynamoDB's import files have one or more complete objects per line. In such a file, a corrupt
+ * line does not affect the other lines. If the first line is not a complete object, the text is
+ * read as a document instead. A document holds multi-line objects, an array of objects, or the
+ * output of `aws dynamodb scan`: {"Items":[...],"Count":...}.
+ *
+ * Threads: not thread-safe. Memory: one object. To initialize, zero the struct and set `text`.
  */
 #ifndef TC_TRANSFER_OBJECTS_H
 #define TC_TRANSFER_OBJECTS_H
@@ -19,24 +21,26 @@ struct transfer_objects {
         OBJECTS_LINES,
         OBJECTS_DOCUMENT,
     } mode;
-    struct tc_buf line; /* of a document, with its end */
+    struct tc_buf line; /* current line of a document, including its newline */
     size_t at;
     uint64_t number;
     struct tc_buf object;
-    unsigned depth; /* of brackets around `at`; 0: between objects */
+    unsigned depth; /* bracket nesting depth at `at`; 0: between objects */
     bool quoted, escaped;
-    bool in_items; /* of {"Items":[...]}; what follows them is passed over */
-    bool passes;   /* this object is such an end, or too long */
+    bool in_items; /* inside the array of {"Items":[...]} */
+    bool passes;   /* skipping the members that follow the Items array */
     bool too_long;
-    bool several; /* whole objects on the line that is held, one behind the other */
-    bool again;   /* the line is held, and decides anew what the text is */
+    bool several; /* the buffered line holds several complete objects */
+    bool again;   /* detect the mode again, starting at the buffered line */
 };
 
 void transfer_objects_deinit(struct transfer_objects *o);
 
-/* The next object, valid until the next call, and the line that it begins in.
- *   Errors   those of transfer_text_next; TC_EINVAL, TC_ELIMIT also for what is between objects, or
- *            for one that is too long or does not end. o->why says more */
+/* Return the next object and the number of the line on which it starts. The object is valid until
+ * the next call. On failure, o->why describes the error.
+ *    Errors   TC_EINVAL  there is stray text between objects, or an object is not closed
+ *             TC_ELIMIT  an object is too long
+ *             and the errors of transfer_text_next */
 TC_MUST_USE tc_err transfer_objects_next(struct transfer_objects *o, struct tc_slice *ret_object,
                                          uint64_t *ret_line);
 

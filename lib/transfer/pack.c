@@ -35,7 +35,7 @@ struct transfer_pack *transfer_pack_new(enum transfer_codec codec, int level) {
     return p;
 }
 
-/* Both take anything that is in memory: what fails here is a bug. */
+/* Both compressors accept any input, so a failure is a bug. */
 static void to_gzip(struct transfer_pack *p, struct tc_slice bytes, struct tc_buf *out, int flush) {
     p->gzip.next_in = (Bytef *)(uintptr_t)bytes.data;
     p->gzip.avail_in = (uInt)bytes.len;
@@ -62,7 +62,7 @@ static void to_zstd(struct transfer_pack *p, struct tc_slice bytes, struct tc_bu
 
 void transfer_pack_add(struct transfer_pack *p, struct tc_slice bytes, struct tc_buf *out) {
     while (bytes.len > 0) {
-        /* zlib counts in 32 bits. */
+        /* zlib's lengths are 32 bits wide. */
         struct tc_slice piece = tc_slice(bytes.data, bytes.len < 1 << 30 ? bytes.len : 1 << 30);
         bytes = tc_slice_from(bytes, piece.len);
         if (p->codec == TRANSFER_GZIP)

@@ -26,7 +26,7 @@ bool transfer_name_ok(const char *name) {
     }
 }
 
-/* ---- calls */
+/* ---- operations */
 
 static bool is_reserved(const struct transfer_place *p, const char *name) {
     return p->reserved[0] != 0 && strncmp(name, p->reserved, strlen(p->reserved)) == 0;
@@ -101,7 +101,7 @@ static const char *variable(const char *name) {
     return value && value[0] ? value : NULL;
 }
 
-/* Append endpoint and region where the URL does not name them. False: it is too long. */
+/* Append the endpoint and region if the URL lacks them. Returns false if the result is too long. */
 static bool complete(const char *where, char url[URL_BYTES_MAX]) {
     const char *query = strchr(where, '?');
     const char *region = variable("AWS_REGION");
@@ -148,7 +148,7 @@ struct file {
     size_t piece_bytes;
     struct tc_buf piece;
     size_t at;
-    uint64_t offset; /* of the next piece */
+    uint64_t offset; /* offset of the next chunk */
     bool has_size;
     uint64_t bytes;
     bool ended;
@@ -177,7 +177,7 @@ static tc_err check_md5(struct file *f) {
     return TC_ECORRUPT;
 }
 
-/* Asking a bucket for more than there is would cost a request more. */
+/* Fetch the size first, because reading past the end of an object costs an extra request. */
 static tc_err next_piece(struct file *f) {
     tc_err err = f->has_size ? TC_OK : transfer_place_size(f->place, f->name, &f->bytes);
     if (err != TC_OK)
@@ -194,7 +194,7 @@ static tc_err next_piece(struct file *f) {
     f->offset += f->piece.len;
     if (err != TC_OK && err != TC_EEND)
         return place_failed(f, err);
-    if (f->piece.len < len) { /* readers must not take this for the end of the file */
+    if (f->piece.len < len) { /* readers must not mistake this for the end of the file */
         (void)snprintf(f->why, sizeof f->why,
                        "the file is truncated: only %" PRIu64 " of its %" PRIu64
                        " bytes could be read",
@@ -218,7 +218,7 @@ static tc_err read_file(struct transfer_source *s, uint8_t *to, size_t cap, size
     return TC_OK;
 }
 
-static const char *why(struct transfer_source *s) {
+static const char *file_error_text(struct transfer_source *s) {
     return TC_CONTAINER(s, struct file, source)->why;
 }
 
@@ -226,7 +226,7 @@ struct transfer_source *transfer_file_new(struct transfer_place *place, const ch
                                           size_t piece_bytes) {
     struct file *f = calloc(1, sizeof *f);
     TC_ASSERT(f != NULL && strlen(name) < sizeof f->name);
-    f->source = (struct transfer_source){.read = read_file, .why = why};
+    f->source = (struct transfer_source){.read = read_file, .why = file_error_text};
     f->place = place;
     f->piece_bytes = piece_bytes ? piece_bytes : PIECE_BYTES;
     memcpy(f->name, name, strlen(name) + 1);

@@ -1,11 +1,13 @@
-/* transfer place: where the files of an import or export are: a directory, or an S3 bucket.
+/* transfer place: a place is the directory or S3 bucket that holds the files of an import or
+ * export.
  *
- * Files are the plain bytes that other programs see. Names are relative to the place, with '/'
- * between folders. A place never leads out of itself: names with "..", absolute ones and symbolic
- * links below its root are refused.
- * Threads: one at a time. Calls block. Memory: as much as is asked for; a listing holds its names.
- * Errors of every call besides those named: TC_EINVAL (name), TC_EIO, TC_EFULL, TC_EAUTH,
- * TC_EUNAVAILABLE, TC_ETIMEOUT. transfer_place_why says more.
+ * Files are stored as plain bytes, so that other programs can read them. Names are relative to the
+ * place and use '/' as the separator. No name can escape from the place: absolute names, names
+ * containing "..", and symbolic links below the root are rejected.
+ *
+ * Threads: one at a time; calls block. Memory: the bytes requested, or the names of a listing.
+ * Errors: besides those listed, every call can fail with TC_EINVAL (invalid name), TC_EIO,
+ * TC_EFULL, TC_EAUTH, TC_EUNAVAILABLE or TC_ETIMEOUT. transfer_place_why describes the error.
  */
 #ifndef TC_TRANSFER_PLACE_H
 #define TC_TRANSFER_PLACE_H
@@ -16,7 +18,7 @@
 
 enum {
     TRANSFER_NAME_BYTES_MAX = 1024,
-    TRANSFER_FILE_BYTES_MAX = OBJSTORE_OBJECT_BYTES_MAX, /* of one that is written */
+    TRANSFER_FILE_BYTES_MAX = OBJSTORE_OBJECT_BYTES_MAX, /* applies to writes only */
 };
 
 /* How a bucket retries a request after a transient failure (objstore_is_transient). The delay
@@ -35,7 +37,7 @@ struct transfer_place {
     /* Set by the owner, or empty. Names that begin with it fail with TC_EAUTH and are not listed.
      */
     char reserved[TRANSFER_NAME_BYTES_MAX + 1];
-    bool denied; /* the last call failed because of that */
+    bool denied; /* the last call failed because its name was reserved */
 };
 
 typedef void transfer_place_visit(void *user, const char *name, uint64_t size_bytes);
@@ -52,58 +54,59 @@ struct transfer_place_ops {
     void (*free)(struct transfer_place *p);
 };
 
-/* A directory. create: make it, and its parents, if it is not there.
- *   Errors   TC_ENOTFOUND, TC_EAUTH, TC_EIO (no directory); errno says why */
+/* Open a directory as a place. If `create` is set, create it and its parents when missing.
+ *    Errors   TC_ENOTFOUND, TC_EAUTH, TC_EIO (for example, not a directory); errno is set */
 TC_MUST_USE tc_err transfer_place_dir(const char *path, bool create,
                                       struct transfer_place **ret_place);
-/* A bucket. Takes the store over, which was opened as shared (objstore_s3_config). */
+/* Wrap a bucket as a place. Takes ownership of the store, which must have been opened with `shared`
+ * set (see objstore_s3_config). */
 struct transfer_place *transfer_place_store(struct objstore *store);
-/* s3://BUCKET[/FOLDER][?...] as archive_url_open has it, or a directory's path. Without endpoint=
- * it is the one of AWS_ENDPOINT_URL_S3, else Amazon's of the region. (AWS_ENDPOINT_URL names
- * Tercet here.)
- *   Errors   those of the two above and of archive_url_open */
+/* Open a directory path, or a URL of the form s3://BUCKET[/FOLDER][?...] (see archive_url_open). If
+ * the URL has no endpoint=, the endpoint is AWS_ENDPOINT_URL_S3 or else Amazon's endpoint for the
+ * region. AWS_ENDPOINT_URL is not used because it points to Tercet itself.
+ *    Errors   those of transfer_place_dir and archive_url_open */
 TC_MUST_USE tc_err transfer_place_open(const char *where, bool create,
                                        const struct archive_url_env *env,
                                        struct transfer_place **ret_place);
 
-/* Visit every file whose name begins with prefix, in the order of their bytes. Folders are none. */
+/* Visit every file whose name starts with prefix, in byte order. Directories are not visited. */
 TC_MUST_USE tc_err transfer_place_list(struct transfer_place *p, const char *prefix,
                                        transfer_place_visit *visit, void *user);
-/*   Errors   TC_ENOTFOUND */
+/* Return the size of a file. Errors: TC_ENOTFOUND */
 TC_MUST_USE tc_err transfer_place_size(struct transfer_place *p, const char *name,
                                        uint64_t *ret_bytes);
-/* Append up to len bytes from offset on: fewer only where the file ends.
- *   Errors   TC_ENOTFOUND */
+/* Append len bytes starting at offset, or fewer if the file ends first. Errors: TC_ENOTFOUND */
 TC_MUST_USE tc_err transfer_place_read(struct transfer_place *p, const char *name, uint64_t offset,
                                        size_t len, struct tc_buf *out);
-/* Append all of a small file. Errors: TC_ENOTFOUND; TC_ELIMIT  it has more than bytes_max */
+/* Append the entire contents of a small file.
+ *    Errors   TC_ENOTFOUND; TC_ELIMIT if the file is larger than bytes_max */
 TC_MUST_USE tc_err transfer_place_read_all(struct transfer_place *p, const char *name,
                                            size_t bytes_max, struct tc_buf *out);
-/* Write a whole file, in place of one that has the name: readers see the one or the other. Durable
- * when TC_OK. Errors: TC_ELIMIT (TRANSFER_FILE_BYTES_MAX) */
+/* Create or atomically replace a file. The file is durable when TC_OK is returned.
+ *    Errors   TC_ELIMIT  the file is larger than TRANSFER_FILE_BYTES_MAX */
 TC_MUST_USE tc_err transfer_place_write(struct transfer_place *p, const char *name,
                                         struct tc_slice bytes);
-/* TC_OK when it is not there. */
+/* Remove a file. Returns TC_OK if the file does not exist. */
 TC_MUST_USE tc_err transfer_place_remove(struct transfer_place *p, const char *name);
-/* What went wrong in the call that just failed with err. */
+/* Describe the failure of the last call, which returned err. */
 const char *transfer_place_why(struct transfer_place *p, tc_err err);
 static inline void transfer_place_free(struct transfer_place *p) { /* NULL is a no-op */
     if (p)
         p->ops->free(p);
 }
 
-/* Relative, with no empty, "." or ".." part, and not too long. */
+/* Return true if name is relative, is not too long, and has no empty, "." or ".." component. */
 bool transfer_name_ok(const char *name);
 
-/* A file as a stream, read in pieces of piece_bytes (0: 1 MB). The place is borrowed.
- *   Errors of the source   TC_ECORRUPT  the file ends before the size that it had at the first read
- *                          those of the place */
+/* Return a source that reads a file in chunks of piece_bytes (0: 1 MB). The place is borrowed. The
+ * source passes on the errors of the place, and returns TC_ECORRUPT if the file turns out shorter
+ * than it was at the first read. */
 struct transfer_source *transfer_file_new(struct transfer_place *place, const char *name,
                                           size_t piece_bytes);
-/* Before the first read: fail with TC_ECORRUPT at the end of the file unless its MD5 is this one
- * (base64, as in a manifest). An empty text disables the check. */
+/* Make the source fail with TC_ECORRUPT at the end of the file unless the file's MD5 equals md5
+ * (base64, as in a manifest). An empty string disables the check. Call before the first read. */
 void transfer_file_expect_md5(struct transfer_source *s, const char *md5);
-/* How far it was read. */
+/* Return the number of bytes that the source has returned so far. */
 uint64_t transfer_file_offset(const struct transfer_source *s);
 void transfer_file_free(struct transfer_source *s);
 

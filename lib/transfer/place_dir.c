@@ -1,5 +1,6 @@
-/* A directory as a place. Folders are opened one by one from the root on, without following links,
- * so that no name leads out of it, whatever others change meanwhile. */
+/* A place backed by a directory. Paths are opened one component at a time from the root, without
+ * following symbolic links. A name therefore cannot escape from the directory, even if another
+ * process changes the tree concurrently. */
 #include "transfer/place.h"
 
 #include "base/assert.h"
@@ -19,8 +20,8 @@
 
 enum {
     DEPTH_MAX = 64,
-    WRITE_TRIES = 3,    /* while other writers of the same name remove the temporary file */
-    FOLDER_MODE = 0777, /* less the umask */
+    WRITE_TRIES = 3,    /* a concurrent writer of the same name may remove our temporary file */
+    FOLDER_MODE = 0777, /* reduced by the umask */
     FILE_MODE = 0666,
 };
 
@@ -54,18 +55,23 @@ static tc_err by_errno(struct place_dir *d, const char *name) {
                  : e == EACCES || e == EPERM || e == EROFS  ? TC_EAUTH
                                                             : TC_EIO;
     if (e == ELOOP)
-        return fail(d, TC_EINVAL, "%s is a symbolic link, which is not followed", name);
+        return fail(
+            d, TC_EINVAL,
+            "%s is a symbolic link, which is not followed; replace it with what it points to",
+            name);
     return fail(d, err, "%s: %s", name, text ? text : "unknown error");
 }
 
-/* ---- names to files */
+/* ---- resolving names */
 
-/* Open the folder that name stands in; *ret_last: the part behind it. create: make what is missing.
- */
+/* Open the directory that contains `name`, and point *ret_last at the last component. If `create`
+ * is set, create missing directories. */
 static tc_err open_parent(struct place_dir *d, const char *name, bool create, int *ret_fd,
                           const char **ret_last) {
     if (!transfer_name_ok(name))
-        return fail(d, TC_EINVAL, "the name is empty, too long or leads elsewhere");
+        return fail(
+            d, TC_EINVAL,
+            "invalid file name: it is too long, or has an empty, \".\" or \"..\" component");
     int at = d->root;
     for (;;) {
         const char *slash = strchr(name, '/');
@@ -74,7 +80,7 @@ static tc_err open_parent(struct place_dir *d, const char *name, bool create, in
         char part[TRANSFER_NAME_BYTES_MAX + 1];
         (void)snprintf(part, sizeof part, "%.*s", (int)(slash - name), name);
         if (create && mkdirat(at, part, FOLDER_MODE) == 0)
-            (void)fsync(at); /* else the name is lost with the power; what follows tells faults */
+            (void)fsync(at); /* make the new directory durable; later calls report errors */
         int next = openat(at, part, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
         tc_err err = next < 0 ? by_errno(d, part) : TC_OK;
         if (at != d->root)
@@ -100,7 +106,7 @@ static void forget(struct place_dir *d) {
     d->open = -1;
 }
 
-/* The file, open until another is asked for. */
+/* Open a file for reading. It stays open until another file is accessed. */
 static tc_err open_file(struct place_dir *d, const char *name) {
     int parent = -1;
     const char *last = name;
@@ -116,7 +122,7 @@ static tc_err open_file(struct place_dir *d, const char *name) {
         return err;
     if (fstat(d->open, &st) != 0 || !S_ISREG(st.st_mode)) {
         forget(d);
-        return fail(d, TC_EINVAL, "%s is no plain file", name);
+        return fail(d, TC_EINVAL, "%s is not a regular file", name);
     }
     memcpy(d->open_name, name, strlen(name) + 1);
     return TC_OK;
@@ -125,8 +131,8 @@ static tc_err open_file(struct place_dir *d, const char *name) {
 /* ---- listing */
 
 struct found {
-    struct tc_buf names; /* each: u64 size, its bytes, a zero */
-    struct tc_buf order; /* size_t: where each begins */
+    struct tc_buf names; /* each entry: u64 size, name, NUL */
+    struct tc_buf order; /* array of size_t: the offset of each entry */
     const char *prefix;
 };
 
@@ -140,7 +146,7 @@ static tc_err list_one(struct place_dir *d, int folder, const char *name, const 
         return errno == ENOENT ? TC_OK : by_errno(d, path);
     const size_t len = strlen(path), wanted = strlen(f->prefix);
     if (S_ISDIR(st.st_mode)) {
-        /* Only where names can begin with the prefix. */
+        /* Skip directories that cannot contain a name with the prefix. */
         if (strncmp(path, f->prefix, len < wanted ? len : wanted) != 0 ||
             (len < wanted && f->prefix[len] != '/'))
             return TC_OK;
@@ -150,8 +156,9 @@ static tc_err list_one(struct place_dir *d, int folder, const char *name, const 
     if (strncmp(path, f->prefix, wanted) != 0 || strstr(name, TEMPORARY))
         return TC_OK;
     if (!S_ISREG(st.st_mode))
-        return fail(d, TC_EINVAL, "%s is %s, which is not followed", path,
-                    S_ISLNK(st.st_mode) ? "a symbolic link" : "no plain file");
+        return fail(d, TC_EINVAL,
+                    "%s is %s, which is not followed; remove it or replace it with a regular file",
+                    path, S_ISLNK(st.st_mode) ? "a symbolic link" : "a special file");
     const size_t at = f->names.len;
     tc_buf_append(&f->order, &at, sizeof at);
     tc_buf_append_u64(&f->names, (uint64_t)st.st_size);
@@ -159,7 +166,7 @@ static tc_err list_one(struct place_dir *d, int folder, const char *name, const 
     return TC_OK;
 }
 
-/* Takes fd over. */
+/* Takes ownership of fd. */
 static tc_err list_folder(struct place_dir *d, int fd, const char *path, struct found *f,
                           int depth) {
     DIR *dir = fdopendir(fd);
@@ -169,7 +176,7 @@ static tc_err list_folder(struct place_dir *d, int fd, const char *path, struct 
         return by_errno(d, path);
     }
     if (depth > DEPTH_MAX)
-        err = fail(d, TC_ELIMIT, "%s: too many folders inside each other", path);
+        err = fail(d, TC_ELIMIT, "%s: directories are nested too deeply", path);
     for (const struct dirent *e; err == TC_OK && (e = readdir(dir)) != NULL;) {
         char whole[TRANSFER_NAME_BYTES_MAX + 1];
         if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0)
@@ -191,8 +198,8 @@ static int by_text(const void *a, const void *b, void *names) {
     return strcmp((const char *)names + x + 8, (const char *)names + y + 8);
 }
 
-static tc_err list(struct transfer_place *p, const char *prefix, transfer_place_visit *visit,
-                   void *user) {
+static tc_err list_files(struct transfer_place *p, const char *prefix, transfer_place_visit *visit,
+                         void *user) {
     struct place_dir *d = self(p);
     struct found f = {.prefix = prefix};
     int root = openat(d->root, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -214,7 +221,7 @@ static tc_err list(struct transfer_place *p, const char *prefix, transfer_place_
 
 /* ---- reading */
 
-static tc_err size(struct transfer_place *p, const char *name, uint64_t *ret_bytes) {
+static tc_err get_file_size(struct transfer_place *p, const char *name, uint64_t *ret_bytes) {
     struct place_dir *d = self(p);
     struct stat st;
     TC_TRY(open_file(d, name));
@@ -263,7 +270,7 @@ static void remove_temporaries(int parent, const char *last) {
     for (const struct dirent *e; dir && (e = readdir(dir)) != NULL;)
         if (strncmp(e->d_name, last, len) == 0 &&
             strncmp(e->d_name + len, TEMPORARY, strlen(TEMPORARY)) == 0)
-            (void)unlinkat(parent, e->d_name, 0); /* a link is not followed */
+            (void)unlinkat(parent, e->d_name, 0); /* does not follow symbolic links */
     if (dir)
         closedir(dir);
     else if (fd >= 0)
@@ -324,9 +331,9 @@ static tc_err remove_file(struct transfer_place *p, const char *name) {
     return err;
 }
 
-/* ---- life */
+/* ---- opening and closing */
 
-static const char *why(struct transfer_place *p) {
+static const char *error_text(struct transfer_place *p) {
     return self(p)->why;
 }
 
@@ -340,19 +347,19 @@ static void make_folders(const char *path) {
     char part[4096];
     for (const char *at = path; (at = strchr(at + 1, '/')) != NULL;) {
         (void)snprintf(part, sizeof part, "%.*s", (int)(at - path), path);
-        (void)mkdir(part, FOLDER_MODE); /* what is wrong shows when it is opened */
+        (void)mkdir(part, FOLDER_MODE); /* the caller's open() reports any failure */
     }
     (void)mkdir(path, FOLDER_MODE);
 }
 
 tc_err transfer_place_dir(const char *path, bool create, struct transfer_place **ret_place) {
     static const struct transfer_place_ops OPS = {
-        .list = list,
-        .size = size,
+        .list = list_files,
+        .size = get_file_size,
         .read = read_range,
         .write = write_whole,
         .remove = remove_file,
-        .why = why,
+        .why = error_text,
         .free = free_place,
     };
     if (create)

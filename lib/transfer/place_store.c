@@ -1,4 +1,4 @@
-/* A bucket as a place. */
+/* A place backed by an S3 bucket. */
 #include "transfer/place.h"
 
 #include "base/assert.h"
@@ -37,7 +37,8 @@ static bool should_retry(struct place_store *s, tc_err err, uint64_t *waited_ms)
 }
 
 static tc_err bad_name(struct place_store *s) {
-    (void)snprintf(s->why, sizeof s->why, "the name is empty, too long or leads elsewhere");
+    (void)snprintf(s->why, sizeof s->why,
+                   "invalid file name: it is too long, or has an empty, \".\" or \"..\" component");
     s->place.transient = false;
     return TC_EINVAL;
 }
@@ -45,10 +46,10 @@ static tc_err bad_name(struct place_store *s) {
 struct listing {
     transfer_place_visit *visit;
     void *user;
-    struct tc_buf last; /* zero-ended */
+    struct tc_buf last; /* last key seen, NUL-terminated */
 };
 
-/* What ends with a slash stands for a folder in consoles. */
+/* Skip keys that end with a slash; S3 consoles create them to represent directories. */
 static void visit_key(void *user, const char *key, uint64_t size_bytes) {
     struct listing *l = user;
     size_t len = strlen(key);
@@ -58,8 +59,8 @@ static void visit_key(void *user, const char *key, uint64_t size_bytes) {
         l->visit(l->user, key, size_bytes);
 }
 
-static tc_err list(struct transfer_place *p, const char *prefix, transfer_place_visit *visit,
-                   void *user) {
+static tc_err list_objects(struct transfer_place *p, const char *prefix,
+                           transfer_place_visit *visit, void *user) {
     struct place_store *s = self(p);
     struct listing l = {.visit = visit, .user = user};
     struct tc_buf after = {0};
@@ -79,7 +80,7 @@ static tc_err list(struct transfer_place *p, const char *prefix, transfer_place_
     return err;
 }
 
-static tc_err size(struct transfer_place *p, const char *name, uint64_t *ret_bytes) {
+static tc_err get_object_size(struct transfer_place *p, const char *name, uint64_t *ret_bytes) {
     struct place_store *s = self(p);
     uint64_t waited_ms = 0;
     tc_err err;
@@ -103,7 +104,8 @@ static tc_err get_range(struct place_store *s, const char *name, uint64_t offset
     return err;
 }
 
-/* A store gives what was asked for or says that it ends before: then its size tells how much. */
+/* The object store fails with TC_EEND instead of returning a short read. In that case, fetch the
+ * object's size and read what exists. */
 static tc_err read_range(struct transfer_place *p, const char *name, uint64_t offset, size_t len,
                          struct tc_buf *out) {
     struct place_store *s = self(p);
@@ -113,7 +115,7 @@ static tc_err read_range(struct transfer_place *p, const char *name, uint64_t of
     tc_err err = get_range(s, name, offset, len, out);
     if (err != TC_EEND)
         return err;
-    TC_TRY(size(p, name, &bytes));
+    TC_TRY(get_object_size(p, name, &bytes));
     if (offset >= bytes)
         return TC_OK;
     if (bytes - offset < len)
@@ -145,7 +147,7 @@ static tc_err remove_file(struct transfer_place *p, const char *name) {
     return err;
 }
 
-static const char *why(struct transfer_place *p) {
+static const char *error_text(struct transfer_place *p) {
     return self(p)->why;
 }
 
@@ -156,12 +158,12 @@ static void free_place(struct transfer_place *p) {
 
 struct transfer_place *transfer_place_store(struct objstore *store) {
     static const struct transfer_place_ops OPS = {
-        .list = list,
-        .size = size,
+        .list = list_objects,
+        .size = get_object_size,
         .read = read_range,
         .write = write_whole,
         .remove = remove_file,
-        .why = why,
+        .why = error_text,
         .free = free_place,
     };
     struct place_store *s = calloc(1, sizeof *s);

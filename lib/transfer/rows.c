@@ -48,7 +48,7 @@ const char *transfer_rows_why(const struct transfer_rows *r) {
     return r->why;
 }
 
-/* ---- what an item must have */
+/* ---- item validation */
 
 static const char *type_name(enum item_type type) {
     return type == ITEM_N ? "N" : type == ITEM_B ? "B" : "S";
@@ -77,7 +77,7 @@ static tc_err check_attribute(struct tc_slice item, const struct transfer_attrib
                        "One or more parameter values are not valid. The AttributeValue for a key "
                        "attribute cannot contain an empty %s value. Key: %.*s",
                        v.type == ITEM_B ? "binary" : "string", name, (const char *)a->name.data);
-    /* How long an index's key may be depends on its place there: whoever writes the item knows. */
+    /* The size limit of an index key depends on its role in the index, so the writer checks it. */
     if (err == TC_ELIMIT && a->key == TRANSFER_KEY_NONE)
         return TC_OK;
     if (err == TC_ELIMIT)
@@ -110,7 +110,7 @@ static tc_err check(struct transfer_rows *r, const struct transfer_record *recor
 
 /* ---- rows */
 
-static void note(const struct transfer_rows *r, uint64_t line, const char *text) {
+static void report_note(const struct transfer_rows *r, uint64_t line, const char *text) {
     if (r->config.csv.note)
         r->config.csv.note(r->config.csv.user, line, text);
 }
@@ -119,7 +119,7 @@ static void begin(struct transfer_rows *r) {
     enum transfer_format format = r->config.format;
     const uint8_t first = transfer_text_peek(&r->text);
     if (first == 0 && r->text.failed == TC_OK)
-        note(r, 0, "there is nothing in it");
+        report_note(r, 0, "the file is empty");
     if (format == TRANSFER_FORMAT_ANY) {
         format = first == '{' || first == '[' ? TRANSFER_FORMAT_JSON : TRANSFER_FORMAT_CSV;
     }
@@ -148,7 +148,8 @@ tc_err transfer_rows_next(struct transfer_rows *r, struct transfer_row *ret_row)
     }
     if (r->text.windows_lines > 0 && !r->told_windows) {
         r->told_windows = true;
-        note(r, r->text.windows_first, "not UTF-8: such lines are read as Windows-1252");
+        report_note(r, r->text.windows_first,
+                    "the line is not UTF-8; all such lines are read as Windows-1252");
     }
     return err == TC_OK ? check(r, &ret_row->record) : err;
 }

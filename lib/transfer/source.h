@@ -1,6 +1,6 @@
-/* transfer source: bytes that come piece by piece, from a file, a bucket, a pipe or another source.
+/* transfer source: a byte stream read from a file, a bucket, a pipe or another source.
  *
- * Threads: one source belongs to one thread at a time. Memory: as each implementation says.
+ * Threads: a source is used by one thread at a time. Memory: depends on the implementation.
  */
 #ifndef TC_TRANSFER_SOURCE_H
 #define TC_TRANSFER_SOURCE_H
@@ -9,9 +9,10 @@
 #include "base/slice.h"
 
 struct transfer_source {
-    /* Read 1 to cap bytes (cap > 0), or none at the end, and none from then on. Errors stay. */
+    /* Read between 1 and cap bytes (cap > 0). At the end of the stream, this and every later call
+     * reads 0 bytes. After an error, every later call fails too. */
     tc_err (*read)(struct transfer_source *s, uint8_t *to, size_t cap, size_t *ret_len);
-    const char *(*why)(struct transfer_source *s); /* of the last error, for people; may be NULL */
+    const char *(*why)(struct transfer_source *s); /* last error's message; may be NULL */
 };
 
 TC_MUST_USE static inline tc_err transfer_source_read(struct transfer_source *s, uint8_t *to,
@@ -24,14 +25,14 @@ static inline const char *transfer_source_why(struct transfer_source *s, tc_err 
     return why[0] ? why : tc_err_text(err);
 }
 
-/* Bytes in memory, borrowed. */
+/* A source that reads borrowed bytes in memory. */
 struct transfer_memory {
     struct transfer_source source;
     struct tc_slice rest;
 };
 void transfer_memory_init(struct transfer_memory *m, struct tc_slice bytes);
 
-/* An open file, pipe or terminal; it stays open. Errors: TC_EIO */
+/* A source that reads an open file, pipe or terminal. It never closes fd. Errors: TC_EIO */
 struct transfer_descriptor {
     struct transfer_source source;
     int fd;

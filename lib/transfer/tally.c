@@ -9,10 +9,10 @@
 
 enum {
     KEYS_MAX = 1 << 18,
-    FAN_BITS = 4, /* of the key's hash select a scratch file, at each level */
+    FAN_BITS = 4, /* bits of the key hash that select a scratch file at each level */
     FAN = 1 << FAN_BITS,
     LEVELS = 64 / FAN_BITS,
-    CHUNK = 512, /* entries of one read or write */
+    CHUNK = 512, /* entries per read or write */
 };
 
 struct entry {
@@ -92,7 +92,7 @@ static tc_err append(const struct transfer_tally *t, struct spill *s, size_t fil
 }
 
 /* Move the hash table's entries to the scratch files. */
-static tc_err spill(struct transfer_tally *t, struct spill *s) {
+static tc_err spill_table(struct transfer_tally *t, struct spill *s) {
     if (s->level == LEVELS)
         return TC_ELIMIT; /* more than keys_max keys share 64 bits of their hash */
     struct entry(*chunks)[CHUNK] = malloc(FAN * sizeof *chunks);
@@ -126,7 +126,7 @@ static tc_err insert(struct transfer_tally *t, struct spill *s, const struct ent
         i = (i + 1) & mask;
     t->count += t->slots[i].key.lo == 0;
     t->slots[i] = *e;
-    return t->count < t->slot_count / 2 ? TC_OK : spill(t, s);
+    return t->count < t->slot_count / 2 ? TC_OK : spill_table(t, s);
 }
 
 tc_err transfer_tally_put(struct transfer_tally *t, struct tc_slice key, struct tc_slice item) {
@@ -163,7 +163,7 @@ static tc_err reduce(struct transfer_tally *t, struct spill *s) {
         clear(t);
         return TC_OK;
     }
-    tc_err err = spill(t, s);
+    tc_err err = spill_table(t, s);
     for (size_t file = 0; file < FAN && err == TC_OK; file++) {
         struct spill below = {.level = s->level + 1};
         err = load_file(t, s, file, &below);

@@ -18,7 +18,7 @@ struct transfer_checksum {
     uint64_t lo, hi;
 };
 
-/* Add an item whose key has not been added before. */
+/* Add an item to the checksum. Its key must not have been added before. */
 void transfer_checksum_add(struct transfer_checksum *c, struct tc_slice key, struct tc_slice item);
 static inline bool transfer_checksum_eq(const struct transfer_checksum *a,
                                         const struct transfer_checksum *b) {
@@ -32,10 +32,12 @@ struct transfer_tally;
 struct transfer_tally *transfer_tally_new(struct tc_fs *fs, const char *dir, size_t keys_max);
 void transfer_tally_free(struct transfer_tally *t); /* NULL is a no-op */
 
-/* Errors of both calls: those of the scratch files. After one, the tally can only be freed. */
+/* Record a put. This function and transfer_tally_finish fail if I/O on a scratch file fails. After
+ * an error, the tally can only be freed. */
 TC_MUST_USE tc_err transfer_tally_put(struct transfer_tally *t, struct tc_slice key,
                                       struct tc_slice item);
-/* Call once, after the last put. go_on, which may be NULL, is polled; false gives TC_ECLOSED. */
+/* Compute the checksum. Call once, after the last put. If go_on is not NULL, it is polled, and the
+ * call stops with TC_ECLOSED when it returns false. */
 TC_MUST_USE tc_err transfer_tally_finish(struct transfer_tally *t, bool (*go_on)(void *user),
                                          void *user, struct transfer_checksum *ret);
 

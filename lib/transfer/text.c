@@ -12,7 +12,7 @@ enum {
     LOOK_BYTES = 512,
 };
 
-/* No byte of UTF-8: stands for what UTF-16 cannot mean, so that its line is refused. */
+/* A byte that never occurs in UTF-8. It replaces invalid UTF-16, so that the line is rejected. */
 #define BROKEN 0xff
 
 void transfer_text_init(struct transfer_text *t, struct transfer_source *from,
@@ -77,7 +77,7 @@ static void from_utf16(struct transfer_text *t) {
     t->raw.len = rest.len;
 }
 
-/* ---- pieces */
+/* ---- buffering */
 
 static void compact(struct transfer_text *t) {
     if (t->at == 0)
@@ -90,7 +90,7 @@ static void compact(struct transfer_text *t) {
     t->at = 0;
 }
 
-/* One more piece behind those that are there, or the end. */
+/* Append one more chunk of the source to the buffer, or set t->ended. */
 static tc_err fill(struct transfer_text *t) {
     struct tc_buf *to = t->encoding == TRANSFER_UTF8 ? &t->bytes : &t->raw;
     size_t len = 0;
@@ -98,7 +98,7 @@ static tc_err fill(struct transfer_text *t) {
     tc_err err = transfer_source_read(t->from, tc_buf_reserve(to, PIECE_BYTES), PIECE_BYTES, &len);
     if (err != TC_OK) {
         (void)snprintf(t->why, sizeof t->why, "%s", transfer_source_why(t->from, err));
-        /* Here these two are told of lines, behind which it goes on. */
+        /* To our caller these two errors mean one bad line, but a source error is fatal. */
         t->failed = err == TC_EINVAL || err == TC_ELIMIT ? TC_ETYPE : err;
         return t->failed;
     }
@@ -115,7 +115,8 @@ static tc_err no_text(struct transfer_text *t, const char *why) {
     return TC_ETYPE;
 }
 
-/* UTF-16 without a mark shows by its zeros: files of data begin with ASCII. */
+/* Detect the encoding. Data files start with ASCII, so UTF-16 without a byte-order mark can be
+ * recognized by its zero bytes. */
 static enum transfer_encoding encoding_of(struct tc_slice s, size_t *ret_mark_bytes) {
     *ret_mark_bytes = 0;
     if (tc_slice_has_prefix(s, TC_SLICE_LIT("\xef\xbb\xbf"))) {
@@ -134,7 +135,7 @@ static enum transfer_encoding encoding_of(struct tc_slice s, size_t *ret_mark_by
     return TRANSFER_UTF8;
 }
 
-/* Programs, pictures and the like show by control characters that no text has. */
+/* Recognize executables, images and other binary files by their share of control characters. */
 static bool is_binary(struct tc_slice s) {
     size_t controls = 0, len = s.len < LOOK_BYTES ? s.len : LOOK_BYTES;
     for (size_t i = 0; i < len; i++)
@@ -142,30 +143,33 @@ static bool is_binary(struct tc_slice s) {
     return controls > 4 && controls * 8 > len;
 }
 
-#define NO_ION "this is Amazon Ion, which is not supported: export as DYNAMODB_JSON"
+#define NO_ION "the file is Amazon Ion, which is not supported; export as DYNAMODB_JSON"
 
-/* What people take for a file of text, by how it begins; NULL: it may be one. */
+/* Recognize by their magic numbers the formats that users mistake for importable text. Returns an
+ * error message, or NULL if the file may be text. */
 static const char *stranger(struct tc_slice s) {
     const struct {
         struct tc_slice head;
         const char *what;
     } STRANGERS[] = {
         {TC_SLICE_LIT("PK\x03\x04"),
-         "this is a zip archive or a workbook (.xlsx, .ods): save it as CSV"},
+         "the file is a zip archive or a workbook (.xlsx, .ods); extract it or save it as CSV"},
         {TC_SLICE_LIT("\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"),
-         "this is a workbook of old programs (.xls): save it as CSV"},
+         "the file is a legacy Excel workbook (.xls); save it as CSV"},
         {TC_SLICE_LIT("\xe0\x01\x00\xea"), NO_ION},
         {TC_SLICE_LIT("$ion_1_0"), NO_ION},
-        {TC_SLICE_LIT("\xff\xfe\x00\x00"), "this is UTF-32: save it as UTF-8"},
-        {TC_SLICE_LIT("\x1f\x8b"),
-         "this is compressed by gzip, and the import was told that it is not"},
+        {TC_SLICE_LIT("\xff\xfe\x00\x00"), "the file is UTF-32; save it as UTF-8"},
+        {TC_SLICE_LIT("\x1f\x8b"), "the file is compressed with gzip, which the import did not "
+                                   "expect; specify GZIP compression or decompress the file"},
         {TC_SLICE_LIT("\x28\xb5\x2f\xfd"),
-         "this is compressed by zstd, and the import was told that it is not"},
-        {TC_SLICE_LIT("BZh91AY&SY"), "this is compressed by bzip2: gzip and zstd can be read"},
+         "the file is compressed with zstd, which the import did not expect; specify ZSTD "
+         "compression or decompress the file"},
+        {TC_SLICE_LIT("BZh91AY&SY"),
+         "the file is compressed with bzip2, which is not supported; use gzip or zstd"},
         {TC_SLICE_LIT("\xfd"
                       "7zXZ"),
-         "this is compressed by xz: gzip and zstd can be read"},
-        {TC_SLICE_LIT("PAR1\x15"), "this is Parquet: save it as CSV"},
+         "the file is compressed with xz, which is not supported; use gzip or zstd"},
+        {TC_SLICE_LIT("PAR1\x15"), "the file is Parquet, which is not supported; save it as CSV"},
     };
     for (size_t i = 0; i < sizeof STRANGERS / sizeof *STRANGERS; i++)
         if (tc_slice_has_prefix(s, STRANGERS[i].head))
@@ -185,7 +189,8 @@ static tc_err begin(struct transfer_text *t) {
     t->encoding = encoding_of(s, &mark);
     t->at = mark;
     if (t->encoding == TRANSFER_UTF8)
-        return is_binary(s) ? no_text(t, "this is no text") : TC_OK;
+        return is_binary(s) ? no_text(t, "the file is not text; expected CSV or DynamoDB JSON")
+                            : TC_OK;
     tc_buf_append_slice(&t->raw, tc_slice_from(s, mark));
     t->at = t->bytes.len = 0;
     from_utf16(t);
@@ -199,7 +204,7 @@ uint8_t transfer_text_peek(struct transfer_text *t) {
         while (i == t->bytes.len) {
             if (t->ended || i - t->at > t->line_bytes_max)
                 return 0;
-            i -= t->at; /* fill moves what is there to the front */
+            i -= t->at; /* fill_buffer moves the unread bytes to the front */
             if (fill(t) != TC_OK)
                 return 0;
         }
@@ -210,7 +215,8 @@ uint8_t transfer_text_peek(struct transfer_text *t) {
 
 /* ---- lines */
 
-/* The next c from t->at on, or the end of what is there. *found remembers how far was looked. */
+/* Return the offset of the next c at or after t->at, or the buffer's length if there is none.
+ * *found caches how far the buffer has been searched. */
 static size_t seek(const struct transfer_text *t, size_t *found, uint8_t c) {
     size_t from = *found > t->at ? *found : t->at;
     const uint8_t *hit = NULL;
@@ -220,7 +226,7 @@ static size_t seek(const struct transfer_text *t, size_t *found, uint8_t c) {
     return *found;
 }
 
-/* Read until a whole line stands at t->at; what is longer than allowed is dropped on the way. */
+/* Read until a complete line starts at t->at. The contents of an overlong line are discarded. */
 static tc_err whole_line(struct transfer_text *t, size_t *ret_len, size_t *ret_end_len,
                          bool *ret_too_long) {
     *ret_too_long = false;
@@ -228,7 +234,7 @@ static tc_err whole_line(struct transfer_text *t, size_t *ret_len, size_t *ret_e
         size_t lf = seek(t, &t->lf, '\n'), cr = seek(t, &t->cr, '\r');
         size_t end = lf < cr ? lf : cr, len = t->bytes.len;
         *ret_too_long |= end - t->at > t->line_bytes_max;
-        /* The last CR that is there may be half of a CRLF. */
+        /* A CR at the end of the buffer may be the first half of a CRLF. */
         if (end < len && (end == lf || end + 1 < len || t->ended)) {
             *ret_len = end - t->at;
             *ret_end_len = end == cr && end + 1 == lf && lf < len ? 2 : 1;
@@ -256,7 +262,8 @@ static tc_err as_utf8(struct transfer_text *t, struct transfer_line *line) {
         line->text = tc_buf_slice(&t->converted);
         return TC_OK;
     }
-    (void)snprintf(t->why, sizeof t->why, "byte %zu of the line is not %s", at + 1,
+    (void)snprintf(t->why, sizeof t->why,
+                   "byte %zu of the line is not %s; correct it or save the file as UTF-8", at + 1,
                    t->encoding == TRANSFER_UTF8 ? "UTF-8" : "UTF-16");
     return TC_EINVAL;
 }

@@ -1,9 +1,11 @@
-/* transfer text: lines of UTF-8 out of files as people and programs save them.
+/* transfer text: reads a text file in any common encoding and returns its lines as UTF-8.
  *
- * Taken away: byte-order marks; line ends of any system (LF, CRLF, CR); the end mark of DOS.
- * UTF-16 is converted, with a mark or without. A line that is not UTF-8 is read as Windows-1252
- * where it can be that, and counted; a line that mixes both is damaged and no text.
- * Threads: one. Memory: one line and one piece of the source; transfer_text_deinit frees.
+ * Byte-order marks, line endings (LF, CRLF or CR) and the DOS end-of-file marker are removed.
+ * UTF-16 is converted, with or without a byte-order mark. A line that is not valid UTF-8 is read as
+ * Windows-1252 if possible, and counted. A line that mixes the two encodings is rejected.
+ *
+ * Threads: not thread-safe. Memory: one line and one chunk of the source, released by
+ * transfer_text_deinit.
  */
 #ifndef TC_TRANSFER_TEXT_H
 #define TC_TRANSFER_TEXT_H
@@ -12,7 +14,7 @@
 #include "transfer/source.h"
 
 enum {
-    TRANSFER_LINE_BYTES_MAX = 4 * 1024 * 1024, /* the longest item as JSON is shorter */
+    TRANSFER_LINE_BYTES_MAX = 4 * 1024 * 1024, /* enough for the largest item as JSON */
     TRANSFER_WHY_BYTES = 512,
 };
 
@@ -23,45 +25,48 @@ enum transfer_encoding {
 };
 
 struct transfer_line {
-    struct tc_slice text; /* UTF-8, without its end; until the next call */
-    struct tc_slice end;  /* "\n", "\r\n", "\r", or nothing at the end of the source */
-    uint64_t number;      /* from 1 */
+    struct tc_slice text; /* UTF-8 without the line ending; valid until the next call */
+    struct tc_slice end;  /* "\n", "\r\n" or "\r"; may be empty on the last line */
+    uint64_t number;      /* the first line is 1 */
 };
 
 struct transfer_text {
     struct transfer_source *from;
     size_t line_bytes_max;
     enum transfer_encoding encoding;
-    uint64_t lines;         /* so far */
-    uint64_t windows_lines; /* that were Windows-1252 */
-    uint64_t windows_first; /* number of the first; 0: none */
+    uint64_t lines;         /* lines read so far */
+    uint64_t windows_lines; /* lines that were read as Windows-1252 */
+    uint64_t windows_first; /* number of the first such line; 0: none */
     char why[TRANSFER_WHY_BYTES];
     /* private */
-    struct tc_buf raw; /* UTF-16 that is not converted yet */
+    struct tc_buf raw; /* UTF-16 input that has not been converted yet */
     struct tc_buf bytes;
     struct tc_buf converted;
-    size_t at, lf, cr; /* of bytes: the next line; nothing of the kind before these */
+    size_t at, lf, cr; /* offsets in bytes: the next line, and how far LF and CR were searched */
     bool begun;
     bool ended;
     tc_err failed;
 };
 
-/* line_bytes_max 0: TRANSFER_LINE_BYTES_MAX. from is borrowed. */
+/* If line_bytes_max is 0, the limit is TRANSFER_LINE_BYTES_MAX. `from` is borrowed. */
 void transfer_text_init(struct transfer_text *t, struct transfer_source *from,
                         size_t line_bytes_max);
 void transfer_text_deinit(struct transfer_text *t);
 
-/* The next line.
- *   Errors   TC_EEND    no more
- *            TC_EINVAL  this line is no text; TC_ELIMIT  it is too long. ret_line->number is set,
- *                       and the next call goes on behind it
- *            TC_ETYPE   this is no text file at all, or the source cannot give it (TC_EINVAL and
- *                       TC_ELIMIT of it); others of the source. These stay.
- *            t->why says more, without file and line. */
+/* Return the next line.
+ *    Errors   TC_EEND    there are no more lines
+ *             TC_EINVAL  the line's encoding is invalid
+ *             TC_ELIMIT  the line is too long
+ *             TC_ETYPE   the file is not text, or the source failed with TC_EINVAL or TC_ELIMIT
+ *             and the other errors of the source
+ * After TC_EINVAL or TC_ELIMIT, ret_line->number is set and the next call continues with the
+ * following line. All other errors are fatal: later calls return them too. t->why describes the
+ * error, without the file name and line number. */
 TC_MUST_USE tc_err transfer_text_next(struct transfer_text *t, struct transfer_line *ret_line);
 
-/* The first byte of the source that is no space, after a byte-order mark; 0: there is none, or the
- * source fails (transfer_text_next tells). To be called before the first line. */
+/* Return the first byte that is neither whitespace nor part of a byte-order mark. Returns 0 if
+ * there is none or if the source fails; transfer_text_next then reports the error. Call before
+ * reading the first line. */
 uint8_t transfer_text_peek(struct transfer_text *t);
 
 #endif

@@ -9,7 +9,7 @@
 
 enum {
     PIECE_BYTES = 128 * 1024,
-    GZIP_WINDOW = 15 + 16, /* the largest, with gzip's head */
+    GZIP_WINDOW = 15 + 16, /* the largest window; 16 selects the gzip header */
     ZSTD_WINDOW_LOG_MAX = 27,
 };
 
@@ -20,8 +20,8 @@ struct unpack {
     uint8_t *piece;
     size_t at, len;
     bool from_ended;
-    bool inside; /* a stream or frame has begun and not ended */
-    bool any;    /* one has ended */
+    bool inside; /* in the middle of a stream or frame */
+    bool any;    /* at least one gzip stream has ended */
     z_stream gzip;
     ZSTD_DCtx *zstd;
     tc_err failed;
@@ -38,7 +38,7 @@ static tc_err fail(struct unpack *u, tc_err err, const char *why) {
     return err;
 }
 
-/* More of what is compressed, if all of it was used. */
+/* Read more compressed input if the buffer is empty. */
 static tc_err refill(struct unpack *u) {
     if (u->at < u->len || u->from_ended)
         return TC_OK;
@@ -63,7 +63,7 @@ static tc_err recognise(struct unpack *u) {
     u->codec = TRANSFER_PLAIN;
     if (tc_slice_has_prefix(s, TC_SLICE_LIT("\x1f\x8b")))
         u->codec = TRANSFER_GZIP;
-    /* A frame, or one that readers skip. */
+    /* A regular or a skippable Zstandard frame. */
     if (tc_slice_has_prefix(s, TC_SLICE_LIT("\x28\xb5\x2f\xfd")) ||
         (s.len >= 4 && (s.data[0] & 0xf0) == 0x50 &&
          tc_slice_has_prefix(tc_slice_from(s, 1), TC_SLICE_LIT("\x2a\x4d\x18"))))
@@ -71,7 +71,7 @@ static tc_err recognise(struct unpack *u) {
     return TC_OK;
 }
 
-/* gzip pads files with zeros on some media, and skips them. */
+/* Skip zero padding, as gzip does. Returns true if that empties the buffer. */
 static bool only_zeros(struct unpack *u) {
     while (u->at < u->len && u->piece[u->at] == 0)
         u->at++;
@@ -101,9 +101,9 @@ static tc_err from_gzip(struct unpack *u, uint8_t *to, size_t cap, size_t *ret_l
         bool other = u->gzip.total_out == 0 && u->gzip.msg &&
                      strcmp(u->gzip.msg, "incorrect header check") == 0;
         fail(u, TC_ECORRUPT,
-             u->any && u->gzip.total_out == 0 ? "something else follows the gzip stream"
-             : other                          ? "this is not compressed by gzip"
-                                              : "the gzip stream is damaged");
+             u->any && u->gzip.total_out == 0 ? "unexpected data follows the gzip stream"
+             : other ? "the file is not compressed with gzip; check the import's compression type"
+                     : "the gzip stream is damaged; copy the file again");
         return *ret_len > 0 ? TC_OK : u->failed;
     }
     return TC_OK;
@@ -119,10 +119,11 @@ static tc_err from_zstd(struct unpack *u, uint8_t *to, size_t cap, size_t *ret_l
         const ZSTD_ErrorCode fault = ZSTD_getErrorCode(code);
         bool window = fault == ZSTD_error_frameParameter_windowTooLarge;
         fail(u, window ? TC_ELIMIT : TC_ECORRUPT,
-             window ? "the Zstandard frame wants a window of more than 128 MB"
+             window ? "the Zstandard frame needs a window of more than 128 MB; compress the file "
+                      "again with a smaller window"
              : !u->inside && fault == ZSTD_error_prefix_unknown
-                 ? "this is not compressed by zstd"
-                 : "the Zstandard stream is damaged");
+                 ? "the file is not compressed with zstd; check the import's compression type"
+                 : "the Zstandard stream is damaged; copy the file again");
         return *ret_len > 0 ? TC_OK : u->failed;
     }
     u->inside = code != 0;
@@ -150,18 +151,18 @@ static tc_err read_unpacked(struct transfer_source *s, uint8_t *to, size_t cap, 
         if (empty && !u->inside)
             return u->any || u->codec != TRANSFER_GZIP
                        ? TC_OK
-                       : fail(u, TC_ECORRUPT, "the file is empty, which no gzip file is");
+                       : fail(u, TC_ECORRUPT, "the file is empty, so it is not a valid gzip file");
         if (u->codec == TRANSFER_PLAIN)
             return from_plain(u, to, cap, ret_len);
         TC_TRY(u->codec == TRANSFER_GZIP ? from_gzip(u, to, cap, ret_len)
                                          : from_zstd(u, to, cap, ret_len));
         if (empty && *ret_len == 0 && u->inside && u->failed == TC_OK)
-            return fail(u, TC_ECORRUPT, "the compressed stream is cut off");
+            return fail(u, TC_ECORRUPT, "the compressed stream is truncated; copy the file again");
     }
     return TC_OK;
 }
 
-static const char *why(struct transfer_source *s) {
+static const char *unpack_error_text(struct transfer_source *s) {
     return self(s)->why;
 }
 
@@ -169,7 +170,7 @@ struct transfer_source *transfer_unpack_new(struct transfer_source *from,
                                             enum transfer_codec codec) {
     struct unpack *u = calloc(1, sizeof *u);
     TC_ASSERT(u != NULL);
-    *u = (struct unpack){.source = {.read = read_unpacked, .why = why},
+    *u = (struct unpack){.source = {.read = read_unpacked, .why = unpack_error_text},
                          .from = from,
                          .codec = codec,
                          .piece = malloc(PIECE_BYTES),

@@ -88,11 +88,11 @@ def test_csv(db, table, run, tmp_path):
 def test_bad_rows_are_told_and_good_ones_kept(db, run, tmp_path):
     (tmp_path / "list.csv").write_bytes("Stock 2024\r\nid;count;where\r\na;1;Köln\r\nb;x;\r\n;2;\r\nc;3\r\nc;4;last\r\nc;5;wins\r\n".encode("cp1252"))
     said = run("import", "list.csv", "--table", "t-bad-rows", "--create", "id:S,count:N", status=1)
-    assert "list.csv, line 2: the columns are named here" in said and "separated by ;" in said and "Windows-1252" in said
+    assert "list.csv, line 2: using this line as the header" in said and "separated by ;" in said and "Windows-1252" in said
     with open(tmp_path / "t-bad-rows.bad-rows.csv", newline="") as f:
         bad = list(csv.DictReader(f))
     assert [(b["file"], b["line"]) for b in bad] == [("list.csv", "4"), ("list.csv", "5"), ("list.csv", "6")]
-    assert '"x" is no number' in bad[0]["cause"] and "Missing the key id" in bad[1]["cause"] and "2 cells" in bad[2]["cause"]
+    assert '"x" is not a valid number' in bad[0]["cause"] and "Missing the key id" in bad[1]["cause"] and "2 cells" in bad[2]["cause"]
     got = db.scan(TableName="t-bad-rows")["Items"]
     assert {(i["id"]["S"], i["count"]["N"], i["where"]["S"]) for i in got} == {("a", "1", "Köln"), ("c", "4", "last"), ("c", "5", "wins")}
     # What only the API knows: it refuses a batch for one item, whose key of an index is too long.
@@ -158,7 +158,7 @@ def test_dumps_of_the_real_service(db, run, tmp_path):
     file = later.parent / "data" / "asdl123dasas.json.gz"
     file.write_bytes(file.read_bytes()[:-10])
     run("import", file, "--table", table, status=1)
-    assert "the compressed stream is cut off" in (tmp_path / "t-dump.bad-rows.csv").read_text()
+    assert "the compressed stream is truncated" in (tmp_path / "t-dump.bad-rows.csv").read_text()
     file.write_bytes(gzip.compress("".join(json.dumps(change(i)) + "\n" for i in range(10, 15)).encode()))
     run("import", later, "--table", table, status=1)
     assert "the file's MD5 checksum is" in (tmp_path / "t-dump.bad-rows.csv").read_text()

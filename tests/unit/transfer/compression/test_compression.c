@@ -26,7 +26,7 @@ static void pack(enum transfer_codec codec, const struct tc_buf *plain, struct t
     transfer_pack_free(p);
 }
 
-static const char *why; /* the last one failed */
+static const char *why; /* message of the last failure */
 
 static tc_err unpack(struct tc_slice packed, enum transfer_codec codec, struct tc_buf *out,
                      enum transfer_codec *ret_codec) {
@@ -65,7 +65,7 @@ static void there_and_back(void **state) {
             assert_true(tc_slice_eq(tc_buf_slice(&plain), tc_buf_slice(&out)));
             if (codec == TRANSFER_PLAIN)
                 continue;
-            /* Two behind each other are one. */
+            /* Two concatenated streams are read as one. */
             pack(codec, &plain, &packed);
             assert_int_equal(unpack(tc_buf_slice(&packed), codec, &out, &found), TC_OK);
             assert_int_equal(out.len, 2 * plain.len);
@@ -93,9 +93,11 @@ static void damaged(void **state) {
     }
     assert_int_equal(unpack(TC_SLICE_EMPTY, TRANSFER_GZIP, &out, &found), TC_ECORRUPT);
     assert_int_equal(unpack(TC_SLICE_LIT("text"), TRANSFER_GZIP, &out, &found), TC_ECORRUPT);
-    assert_string_equal(why, "this is not compressed by gzip");
+    assert_string_equal(
+        why, "the file is not compressed with gzip; check the import's compression type");
     assert_int_equal(unpack(TC_SLICE_LIT("text"), TRANSFER_ZSTD, &out, &found), TC_ECORRUPT);
-    assert_string_equal(why, "this is not compressed by zstd");
+    assert_string_equal(
+        why, "the file is not compressed with zstd; check the import's compression type");
     tc_buf_deinit(&plain);
     tc_buf_deinit(&packed);
     tc_buf_deinit(&out);

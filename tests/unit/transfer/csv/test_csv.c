@@ -26,7 +26,7 @@ static const struct transfer_attribute KEYS[] = {
     {LIT("raw"), ITEM_B, TRANSFER_KEY_NONE},
 };
 
-/* Rows as "LINE {json}", refused ones as "LINE why". */
+/* Format valid rows as "LINE {json}" and rejected rows as "LINE message". */
 static void read_with(const char *bytes, struct transfer_csv_config *config, struct tc_buf *out) {
     struct transfer_memory m;
     struct transfer_text t;
@@ -77,7 +77,7 @@ static void cells(void **state) {
           "\"text\":{\"S\":\"x, \\\"y\\\"\\r\\nz\"}}\n"
           "6 {\"at\":{\"N\":\"2\"},\"id\":{\"S\":\"b\"}}\n",
           "");
-    /* Spaces before a quote, a quote inside, numbers with spaces around. */
+    /* Spaces before a quote, a quote inside a cell, and spaces around numbers. */
     check("id,at,t\na, 1 ,5\" pipe\na, \"1\" ,\" x \"\n",
           "2 {\"at\":{\"N\":\"1\"},\"id\":{\"S\":\"a\"},\"t\":{\"S\":\"5\\\" pipe\"}}\n"
           "3 {\"at\":{\"N\":\"1\"},\"id\":{\"S\":\"a\"},\"t\":{\"S\":\" x \"}}\n",
@@ -92,39 +92,46 @@ static void separators(void **state) {
     check("id;at\na;1\n", "2 " A, "0: cells are separated by ;\n");
     check("id\tat\na\t1\n", "2 " A, "0: cells are separated by tabs\n");
     check("id|at\na|1\n", "2 " A, "0: cells are separated by |\n");
-    /* The table's key shows which it is, not how often it stands there. */
+    /* The separator is the one that reveals the table's key, not the most frequent one. */
     check("id;at;a,b,c,d\na;1;\n", "2 " A, "0: cells are separated by ;\n");
 }
 
 static void headers(void **state) {
     (void)state;
     check("My list, 2024\n\n id , at ,\na,1,\n", "4 " A,
-          "3: the columns are named here; the lines above are passed over\n");
+          "3: using this line as the header and skipping the lines above it\n");
     check("id, at, x\na, 1, y z \n",
           "2 {\"at\":{\"N\":\"1\"},\"id\":{\"S\":\"a\"},\"x\":{\"S\":\"y z \"}}\n",
-          "1: a space follows each separator and is left out of the cells\n");
-    check(",id,at\n0,a,1\n", "2 " A, "1: column 1 has no name and is left out\n");
-    check("ID,at\na,1\n", "the column \"ID\" ought to be \"id\", as the table's key is: rename it",
+          "1: ignoring the space that follows each separator\n");
+    check(",id,at\n0,a,1\n", "2 " A, "1: column 1 has no name and is ignored\n");
+    check("ID,at\na,1\n",
+          "the column \"ID\" differs in letter case from the table's key \"id\"; rename the column",
           "");
     check("a,1\nb,2\n",
-          "no line names the table's key \"id\" and \"at\" among its columns; the first line is: "
+          "found no header line that names the table's key \"id\" and \"at\"; add a header or "
+          "specify the column names. The first line is: "
           "a,1",
           "");
-    check("id,at,x,x\na,1,,\n", "line 1: two columns are named \"x\"", "");
+    check("id,at,x,x\na,1,,\n", "line 1: two columns are named \"x\"; rename one of them", "");
 }
 
 static void bad_rows(void **state) {
     (void)state;
     check("id,at\na,1\na\na,1,2\na,x\n\"a\"b,1\na,1\n",
-          "2 " A "3 the row has 1 cells, and there are 2 columns\n"
-          "4 the row has 3 cells, and there are 2 columns\n"
-          "5 at: \"x\" is no number, and the attribute is one\n"
-          "6 text follows the closing quote of cell 1: quotes inside a quoted cell are doubled\n"
+          "2 " A "3 the row has 1 cells, but there are 2 columns; check for a missing separator or "
+                 "an unquoted one inside a cell\n"
+          "4 the row has 3 cells, but there are 2 columns; check for a missing separator or an "
+          "unquoted one inside a cell\n"
+          "5 at: \"x\" is not a valid number; the table defines this attribute as a number\n"
+          "6 unexpected text after the closing quote of cell 1; write a quote inside a quoted cell "
+          "as two quotes\n"
           "7 " A,
           "");
-    /* A quote that is never closed costs its own line only. */
-    check("id,at\n\"a,1\na,1\na,1\n", "2 the quote of cell 1 is never closed\n3 " A "4 " A, "");
-    check("id,at,raw\na,1,*\n", "2 raw: \"*\" is not base64, and the attribute is binary\n", "");
+    /* An unclosed quote invalidates only its own line. */
+    check("id,at\n\"a,1\na,1\na,1\n",
+          "2 the quote of cell 1 is never closed; add the closing quote\n3 " A "4 " A, "");
+    check("id,at,raw\na,1,*\n",
+          "2 raw: \"*\" is not valid base64; the table defines this attribute as binary\n", "");
 }
 
 static void given_names(void **state) {

@@ -34,7 +34,7 @@ static void a_change(void **state) {
     (void)state;
     struct transfer_json j = {0};
     struct transfer_record r;
-    /* Members in any order, space between them. */
+    /* Members may come in any order, with whitespace between them. */
     const char *line = " { \"Keys\" : {\"id\":{\"S\":\"a\"}}, \"OldImage\":{\"id\":{\"S\":\"a\"}}, "
                        "\"Metadata\":{\"WriteTimestampMicros\":{\"N\":\"1680109764000000\"}}} ";
     assert_int_equal(transfer_json_read(&j, tc_slice_str(line), &r), TC_OK);
@@ -50,19 +50,21 @@ static void refused(void **state) {
     static const struct {
         const char *line, *why;
     } CASES[] = {
-        {"", "not JSON"},
-        {"[1]", "no JSON object"},
-        {"{\"Item\":{\"id\":{\"S\":\"a\"}}", "not JSON from byte 25"},
-        {"{\"Item\":{\"id\":{\"S\":\"a\"}}} x", "not JSON"},
+        {"", "invalid JSON"},
+        {"[1]", "not a JSON object"},
+        {"{\"Item\":{\"id\":{\"S\":\"a\"}}", "invalid JSON at byte 25"},
+        {"{\"Item\":{\"id\":{\"S\":\"a\"}}} x", "invalid JSON"},
         {"{\"Item\":{\"id\":{\"N\":\"x\"}}}", "cannot be converted to a numeric value"},
         {"{\"Item\":{\"id\":\"a\"}}", "Item: "},
-        {"{\"Item\":{},\"id\":{\"S\":\"a\"}}", "it has \"id\", where {\"Item\":{...}} is wanted"},
-        {"{}", "it has no Item"},
-        {"{\"Item\":{},\"Keys\":{\"id\":{\"S\":\"a\"}}}", "an Item and a change"},
+        {"{\"Item\":{},\"id\":{\"S\":\"a\"}}",
+         "unexpected member \"id\"; expected {\"Item\":{...}}"},
+        {"{}", "has no Item"},
+        {"{\"Item\":{},\"Keys\":{\"id\":{\"S\":\"a\"}}}", "both an Item and members of a change"},
         {"{\"Item\":{},\"Item\":{}}", "twice"},
-        {"{\"Keys\":{\"id\":{\"S\":\"a\"}}}", "a change has Keys and Metadata"},
+        {"{\"Keys\":{\"id\":{\"S\":\"a\"}}}", "must have both Keys and Metadata"},
         {"{\"Keys\":{},\"Metadata\":{}}", "no WriteTimestampMicros"},
-        {"{\"Keys\":{},\"Metadata\":{\"WriteTimestampMicros\":{\"N\":\"-1\"}}}", "no time"},
+        {"{\"Keys\":{},\"Metadata\":{\"WriteTimestampMicros\":{\"N\":\"-1\"}}}",
+         "not a valid timestamp"},
     };
     struct transfer_json j = {0};
     struct transfer_record r;

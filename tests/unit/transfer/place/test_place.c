@@ -52,12 +52,12 @@ static void files(void **state) {
     assert_int_equal(transfer_place_read(p, "a/b/c", 4, 100, &out), TC_OK);
     assert_int_equal(transfer_place_read(p, "a/b/c", 50, 100, &out), TC_OK);
     assert_true(tc_slice_eq(tc_buf_slice(&out), TC_SLICE_LIT("2345")));
-    /* What was open is not read after it was replaced. */
+    /* After a file is replaced, reads must not use the old file descriptor. */
     assert_int_equal(transfer_place_write(p, "a/b/c", TC_SLICE_LIT("new")), TC_OK);
     tc_buf_clear(&out);
     assert_int_equal(transfer_place_read(p, "a/b/c", 0, 100, &out), TC_OK);
     assert_true(tc_slice_eq(tc_buf_slice(&out), TC_SLICE_LIT("new")));
-    check_list(p, "", "a-b 0\na/b/c 3\na/b0 1\n"); /* as a bucket orders them */
+    check_list(p, "", "a-b 0\na/b/c 3\na/b0 1\n"); /* the same order as in a bucket */
     check_list(p, "a/b", "a/b/c 3\na/b0 1\n");
     check_list(p, "a/b/", "a/b/c 3\n");
     check_list(p, "x", "");
@@ -94,7 +94,7 @@ static void stays_inside(void **state) {
     assert_int_equal(transfer_place_read(p, "link", 0, 10, &out), TC_EINVAL);
     assert_non_null(strstr(transfer_place_why(p, TC_EINVAL), "link is a symbolic link"));
     assert_int_equal(transfer_place_list(p, "", visit, &out), TC_EINVAL);
-    /* A file in its place; what it pointed to stays as it is. */
+    /* Writing replaces the link with a file, and leaves the link's target unchanged. */
     assert_int_equal(transfer_place_write(p, "link", TC_SLICE_LIT("own")), TC_OK);
     struct stat st;
     assert_int_equal(stat(path("outside"), &st), 0);

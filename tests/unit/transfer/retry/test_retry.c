@@ -1,4 +1,4 @@
-/* A bucket that fails, and a file that is not what it should be. */
+/* Tests retries against a failing bucket, and the detection of truncated or corrupt files. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,13 +11,13 @@
 
 #define CONTENT "0123456789"
 
-/* One object, whatever its key. */
+/* A fake store that returns the same object for every key. */
 static struct fake {
     struct objstore store;
-    int failures; /* of the next requests */
+    int failures; /* number of upcoming requests that fail */
     tc_err err;
-    size_t readable; /* bytes that ranges reach */
-    uint64_t size;   /* that HEAD reports */
+    size_t readable; /* bytes that range requests can read */
+    uint64_t size;   /* size that HEAD reports */
     uint32_t delays[32];
     size_t delay_count, delays_max;
 } fake;
@@ -116,7 +116,7 @@ static void retries_end(void **state) {
     assert_true(p->transient);
     assert_int_equal(fake.delay_count, 9);
     assert_int_equal(fake.delays[8], 10000);
-    fake.delays_max = 10; /* the owner stops */
+    fake.delays_max = 10; /* the owner cancels after 10 delays */
     assert_int_equal(transfer_place_write(p, "file", TC_SLICE_EMPTY), TC_EUNAVAILABLE);
     assert_true(p->transient);
     fake.err = TC_EAUTH;
@@ -125,7 +125,7 @@ static void retries_end(void **state) {
     assert_int_equal(fake.delay_count, 10);
 }
 
-/* shrink: the object has 6 bytes after the first piece was read. */
+/* If `shrink` is set, the object shrinks to 6 bytes after the first chunk is read. */
 static tc_err read_file(struct transfer_place *p, const char *md5, bool shrink, const char *why) {
     struct transfer_source *s = transfer_file_new(p, "file", 4);
     uint8_t piece[4];

@@ -28,7 +28,7 @@ static struct transfer_rows_config config(void) {
                                          .csv = {.attributes = KEYS, .attribute_count = 2}};
 }
 
-/* Good rows as DynamoDB JSON, bad ones as "LINE why". */
+/* Format valid rows as DynamoDB JSON and rejected rows as "LINE message". */
 static tc_err read_all(struct transfer_source *s, struct tc_buf *out) {
     struct transfer_rows_config c = config();
     struct transfer_rows *rows = transfer_rows_new(s, &c);
@@ -65,7 +65,8 @@ static void formats(void **state) {
 
 static void documents(void **state) {
     (void)state;
-    /* jq's way; arrays; what `aws dynamodb scan` prints, also on one line, also twice. */
+    /* The output of jq; arrays; and the output of `aws dynamodb scan`, also on one line and
+     * repeated. */
     check("{\n  \"Item\": {\n    \"id\": {\n      \"S\": \"a{[\\\"\"\n    }\n  }\n}\n{\n  "
           "\"Item\": {\"id\": "
           "{\"S\": \"b\"}}\n}\n",
@@ -79,11 +80,12 @@ static void documents(void **state) {
     check(
         "{\"Items\":[{\"id\":{\"S\":\"a\"}}],\"Count\":1}\n{\"Items\":[{\"id\":{\"S\":\"b\"}}]}\n",
         ITEM("a") "\n" ITEM("b") "\n");
-    /* One line that was cut off does not take the others with it. */
+    /* A truncated line does not affect the other lines. */
     check("{\"Item\":{\"id\":{\"S\"\n" ITEM("b") "\n{\"Item\":\n" ITEM("c") "\n",
-          "1 the object that begins here does not end\n" ITEM(
-              "b") "\n3 not JSON from byte 9 of the line on\n" ITEM("c") "\n");
-    check("{\n  \"Item\": {\n", "1 the object that begins here does not end\n");
+          "1 the JSON object that starts on this line is never closed; check whether it was "
+          "truncated\n" ITEM("b") "\n3 invalid JSON at byte 9 of the line\n" ITEM("c") "\n");
+    check("{\n  \"Item\": {\n", "1 the JSON object that starts on this line is never closed; check "
+                                "whether it was truncated\n");
 }
 
 static void several_on_a_line(void **state) {
@@ -92,7 +94,7 @@ static void several_on_a_line(void **state) {
     check(ITEM("a") "\n" ITEM("b") ITEM("c"), abc);
     check(ITEM("a") "\n" ITEM("b") " " ITEM("c") " \n", abc);
     check(ITEM("a") "\n" ITEM("}{") "\n" ITEM("b") "{\"id\"\n" ITEM("c") "\n",
-          ITEM("a") "\n" ITEM("}{") "\n3 not JSON from byte 26 of the line on\n" ITEM("c") "\n");
+          ITEM("a") "\n" ITEM("}{") "\n3 invalid JSON at byte 26 of the line\n" ITEM("c") "\n");
 }
 
 static void bad_items(void **state) {
@@ -131,7 +133,7 @@ static void too_large(void **state) {
     tc_buf_deinit(&item);
 }
 
-/* ---- an export is found and read again, also where it was moved to */
+/* ---- finding and reading an export, also after it was moved */
 
 static void add_items(struct transfer_export *e, int from, int count) {
     struct transfer_json j = {0};
@@ -188,11 +190,11 @@ static void exports(void **state) {
         assert_int_equal(transfer_export_begin(e), TC_OK);
         (void)snprintf(path, sizeof path, "deep/AWSDynamoDB/%s/", id);
         assert_int_equal(transfer_find(p, path, &found), TC_EINVAL);
-        assert_non_null(strstr(found.why, "not whole"));
+        assert_non_null(strstr(found.why, "is incomplete"));
         add_items(e, 0, 100);
         assert_int_equal(transfer_export_flush(e), TC_OK);
         assert_int_equal(transfer_export_flush(e), TC_OK);
-        /* Another process goes on. */
+        /* Another process resumes the export. */
         add_items(e, 100, 7);
         c.seed = 2;
         struct transfer_export *next = transfer_export_new(&c);
@@ -216,7 +218,7 @@ static void exports(void **state) {
         transfer_place_free(moved);
     }
     assert_int_equal(transfer_find(p, "", &found), TC_EINVAL);
-    assert_non_null(strstr(found.why, "2 exports lie there"));
+    assert_non_null(strstr(found.why, "found 2 exports"));
     transfer_found_deinit(&found);
     transfer_place_free(p);
 }

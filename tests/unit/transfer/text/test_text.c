@@ -10,7 +10,7 @@
 #define LIT(text)                                                                                  \
     { (const uint8_t *)(text), sizeof(text) - 1 }
 
-/* Every way in which a source may cut the bytes must give the same lines. */
+/* The lines must be the same however the source splits the bytes into chunks. */
 struct pieces {
     struct transfer_source source;
     struct tc_slice rest;
@@ -27,7 +27,8 @@ static tc_err read_piece(struct transfer_source *s, uint8_t *to, size_t cap, siz
     return TC_OK;
 }
 
-/* Lines as "text" and their end as its letters, | between them; refused ones as !. */
+/* Format each line as its number, text and ending (as letters), separated by |. A rejected line is
+ * shown as !. */
 static void lines_of(struct tc_slice bytes, size_t piece, size_t max, struct tc_buf *out,
                      struct transfer_text *t) {
     struct pieces p = {.source = {.read = read_piece}, .rest = bytes, .piece = piece};
@@ -87,7 +88,7 @@ static void encodings(void **state) {
     CHECK("\xff\xfe"
           "a\0\n\0\0\xde"
           "b\0\n\0c",
-          "1:an|2:!|3:!|"); /* half a character; half of its bytes */
+          "1:an|2:!|3:!|"); /* an unpaired surrogate; an odd trailing byte */
 }
 
 static void windows_1252(void **state) {
@@ -101,7 +102,7 @@ static void windows_1252(void **state) {
     assert_int_equal(t.windows_first, 2);
     transfer_text_deinit(&t);
     tc_buf_deinit(&out);
-    /* Damaged UTF-8 is no Windows-1252, nor are bytes that mean nothing there. */
+    /* Neither corrupt UTF-8 nor bytes undefined in Windows-1252 are read as Windows-1252. */
     CHECK("K\xc3\xb6ln K\xf6ln\nb\n", "1:!|2:bn|");
     CHECK("\x81\nb\n", "1:!|2:bn|");
 }
@@ -124,8 +125,8 @@ static void not_text(void **state) {
     struct tc_buf out = {0};
     struct transfer_text t;
     lines_of(TC_SLICE_LIT("\x1f\x8b\x08 and so on"), 100, 0, &out, &t);
-    assert_string_equal(t.why,
-                        "this is compressed by gzip, and the import was told that it is not");
+    assert_string_equal(t.why, "the file is compressed with gzip, which the import did not expect; "
+                               "specify GZIP compression or decompress the file");
     transfer_text_deinit(&t);
     tc_buf_deinit(&out);
 }
@@ -135,7 +136,7 @@ static tc_err fail_limit(struct transfer_source *s, uint8_t *to, size_t cap, siz
     return TC_ELIMIT;
 }
 
-/* An error of the source is not one of a line, or readers would go on for ever. */
+/* A source error must not be reported as a bad line, or the reader would loop forever. */
 static void source_fails(void **state) {
     (void)state;
     struct transfer_source s = {.read = fail_limit};
