@@ -1,4 +1,4 @@
-/* Records of the system tables: what is asked of whoever leads group 1. */
+/* Builds the requests that read and write system records, and decodes the responses. */
 #include "catalog/catalog_private.h"
 
 #include "base/assert.h"
@@ -29,7 +29,7 @@ void catalog_deinit(struct catalog *s) {
     *s = (struct catalog){0};
 }
 
-/* Connections to addresses that stay are kept. */
+/* Reuses the connections to addresses that are in both lists. */
 tc_err catalog_move(struct catalog *s, const char *const *addrs, size_t addr_count) {
     struct catalog next;
     TC_TRY(catalog_init(&next, s->rpc, addrs, addr_count));
@@ -40,7 +40,7 @@ tc_err catalog_move(struct catalog *s, const char *const *addrs, size_t addr_cou
             if (s->peers[k] && strcmp(rpc_peer_target(s->peers[k]), addrs[i]) == 0) {
                 struct rpc_peer *fresh = next.peers[i];
                 next.peers[i] = s->peers[k];
-                s->peers[k] = fresh; /* goes with the old ones */
+                s->peers[k] = fresh; /* closed by catalog_deinit below */
                 next.leader_index = k == s->leader_index ? i : next.leader_index;
                 break;
             }
@@ -134,7 +134,7 @@ static tc_err add_page(struct tc_arena *arena, const Tercet__Pb__RangeReply *pag
     return TC_OK;
 }
 
-/* One page from the leader; *ret_page, NULL or not, is to be freed. */
+/* Read one page from the leader. The caller frees *ret_page, even after an error. */
 static tc_err read_page(struct catalog *s, Tercet__Pb__RangeRequest *request,
                         Tercet__Pb__RangeReply **ret_page) {
     struct catalog_question q = {TERCET__PB__FRAME_KIND__FRAME_RANGE, &request->base,

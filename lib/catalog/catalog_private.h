@@ -1,4 +1,4 @@
-/* catalog's own: one request of whoever leads group 1. */
+/* Internal to catalog: sends one request to the leader of group 1. */
 #ifndef TC_CATALOG_PRIVATE_H
 #define TC_CATALOG_PRIVATE_H
 
@@ -6,16 +6,16 @@
 #include "proto/storage.pb-c.h"
 
 struct catalog_question {
-    uint32_t kind; /* of the frame */
+    uint32_t kind; /* RPC frame kind */
     const ProtobufCMessage *message;
-    uint64_t *epoch; /* the message's field; set before every attempt */
+    uint64_t *epoch; /* points to the message's epoch field, which is set before each attempt */
     const ProtobufCMessageDescriptor *reply_type;
 };
 
-/* Ask until somebody answers, CATALOG_DEADLINE_MS at most; blocks. The message, and so its request
- * id, is the same in every attempt. *ret_reply is to be freed; NULL: none, or one that cannot be
- * read.
- *   Errors   the leader's; TC_EUNAVAILABLE, TC_EUNKNOWN  there was none in time */
+/* Send the request, retrying for up to CATALOG_DEADLINE_MS until the leader responds. Blocks. Every
+ * attempt carries the same request ID. The caller frees *ret_reply, which is NULL if there was no
+ * response or it could not be decoded.
+ *    Errors   the leader's error; TC_EUNAVAILABLE or TC_EUNKNOWN if no leader responded in time */
 TC_MUST_USE tc_err catalog__ask(struct catalog *s, const struct catalog_question *q,
                                 ProtobufCMessage **ret_reply);
 

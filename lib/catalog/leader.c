@@ -1,4 +1,4 @@
-/* Whoever leads group 1: found by asking, asked until it answers. */
+/* Finds the leader of group 1, and retries a request until the leader responds. */
 #include "catalog/catalog_private.h"
 
 #include "base/assert.h"
@@ -13,7 +13,7 @@ enum {
     PAUSE_NS = 30 * 1000 * 1000,
 };
 
-/* One request that a thread waits for; the reply's bytes are copied out of the callback. */
+/* A request that a thread is waiting for. The callback copies the response into it. */
 struct wait {
     pthread_mutex_t lock;
     pthread_cond_t done_cond;
@@ -51,7 +51,7 @@ static tc_err call(struct rpc_peer *peer, uint32_t kind, const ProtobufCMessage 
     return w.err;
 }
 
-/* Follow what a misdirected request learnt; without it, ask the next node. */
+/* Switch to the leader that the response names. If it names none, try the next node. */
 static void redirect(struct catalog *s, const Tercet__Pb__Partition *moved) {
     if (moved && moved->group_id == SYSTEM_GID) {
         s->epoch = moved->epoch;
@@ -63,7 +63,7 @@ static void redirect(struct catalog *s, const Tercet__Pb__Partition *moved) {
                     return;
                 }
     }
-    TC_ASSERT(s->addr_count > 0); /* the option demands one */
+    TC_ASSERT(s->addr_count > 0); /* checked by catalog_init */
     s->leader_index = (s->leader_index + 1) % s->addr_count;
 }
 

@@ -26,7 +26,8 @@ static bool names(const uint64_t *group_ids, size_t count, uint64_t group_id) {
     return false;
 }
 
-/* A child is a group like any other once the records name it. */
+/* Return true if an unfinished request involves the group. Once the child groups are in the
+ * catalog, they are ordinary groups and no longer count. */
 static bool concerns(const Tercet__Pb__ReshapeOrder *open, uint64_t group_id) {
     bool recorded = open->step == TERCET__PB__RESHAPE_STEP__RESHAPE_RETIRING;
     return names(open->parents, open->n_parents, group_id) ||
@@ -41,7 +42,8 @@ static bool in_the_way(const Tercet__Pb__ReshapeOrder *other,
     return any;
 }
 
-/* The version that the new record replaces, unless an open order is in the way. */
+/* Return TC_EBUSY if an unfinished request conflicts with `order`. Otherwise return the version of
+ * the record that the new one will replace. */
 static tc_err check_others(const struct catalog_records *all, const char *name,
                            const Tercet__Pb__ReshapeOrder *order, uint64_t *ret_version) {
     *ret_version = 0;

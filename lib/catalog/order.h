@@ -1,21 +1,22 @@
-/* catalog_order: how an order to split or merge groups is given; autoadmin carries it out
- * (lib/core/reshape). Blocking, as the rest of catalog. */
+/* catalog_order: submits and reads requests to split or merge groups. Autoadmin executes them
+ * (lib/core/reshape). Calls block, like all catalog calls. */
 #ifndef TC_CATALOG_ORDER_H
 #define TC_CATALOG_ORDER_H
 
 #include "catalog/catalog.h"
 #include "proto/system.pb-c.h"
 
-/* Write the order, at step ASKED; its time is set to now.
- *   Errors   TC_EBUSY  an open order concerns one of its groups, or one was given this moment
- *            and those of catalog_read and catalog_write */
+/* Record a split or merge request at step RESHAPE_ASKED, stamped with the current time.
+ *    Errors   TC_EBUSY  one of the groups is part of an unfinished or concurrent request
+ *             and the errors of catalog_read and catalog_write */
 TC_MUST_USE tc_err catalog_order_reshape(struct catalog *c, const Tercet__Pb__ReshapeOrder *order);
-/* The order of that group, to be freed; NULL with TC_OK: there is none (any more). */
+/* Read the split or merge request of a group. The caller frees *ret_order, which is NULL if the
+ * group has no request. */
 TC_MUST_USE tc_err catalog_order_read(struct catalog *c, uint64_t group_id,
                                       Tercet__Pb__ReshapeOrder **ret_order);
-/* Nothing more will be done for it. */
+/* Return true if the request has reached a final step. */
 bool catalog_order_closed(const Tercet__Pb__ReshapeOrder *order);
-/* A record's name: the group_id in 20 digits. */
+/* Format the name of a request's record: the group ID as 20 decimal digits. */
 void catalog_order_name(uint64_t group_id, char ret_name[24]);
 
 #endif

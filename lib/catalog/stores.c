@@ -10,7 +10,7 @@
 
 static const uint8_t nobody[ADDRBOOK_UUID_BYTES];
 
-/* What is no HOST:PORT is nobody's. */
+/* Ignores an address that is not of the form HOST:PORT. */
 static void add(struct catalog_stores *s, const uint8_t *id, const char *addr) {
     const char *colon = strrchr(addr, ':');
     if (s->count == CATALOG_ADDRS_MAX || colon == NULL || colon == addr ||
@@ -48,7 +48,7 @@ void catalog_stores_init(struct catalog_stores *s, struct rpc *rpc, const char *
     point(s);
 }
 
-/* ---- questions */
+/* ---- queries */
 
 static Tercet__Pb__AddressBook *ask_one(const struct catalog_stores *s, const char *addr) {
     struct tc_buf answer = {0};
@@ -60,7 +60,8 @@ static Tercet__Pb__AddressBook *ask_one(const struct catalog_stores *s, const ch
     return book;
 }
 
-/* Who answered last, then all others that are known, then the seeds: these may be out of date. */
+/* Query the node that responded last, then the other known nodes. The seeds come last because they
+ * may be out of date. */
 static Tercet__Pb__AddressBook *ask_any(struct catalog_stores *s) {
     uint64_t until_ns = posix_mono_ns() + STORES_PATIENCE_MS * UINT64_C(1000000);
     size_t all = s->count + s->seed_count;
@@ -78,10 +79,11 @@ static Tercet__Pb__AddressBook *ask_any(struct catalog_stores *s) {
 enum seed {
     SEED_SILENT,
     SEED_STORE,
-    SEED_OTHER, /* a memds: it tells of stores and is none */
+    SEED_OTHER, /* a memds, which knows about stores but is not one */
 };
 
-/* A seed may be another name of an address that is known: only its store tells. */
+/* Get a seed's store ID. The seed may be an alias of a known address, and only the ID shows that.
+ */
 static enum seed identify(struct catalog_stores *s, size_t seed) {
     struct tc_buf answer = {0};
     tc_err err = rpc_unary_wait(s->rpc, s->seeds[seed], "/tercet.Storage/NodeInfo", TC_SLICE_EMPTY,
@@ -99,7 +101,7 @@ static enum seed identify(struct catalog_stores *s, size_t seed) {
     return kind;
 }
 
-/* ---- the new list */
+/* ---- building the new list */
 
 static bool belongs(const Tercet__Pb__StoreAddress *m, struct addrbook_place *ret_place) {
     return (m->listed || (m->spoke_s != 0 && m->spoke_s <= STORES_SPOKE_S)) &&
@@ -142,7 +144,8 @@ static bool is_current(const Tercet__Pb__AddressBook *book, size_t i,
     return belongs(book->stores[i], ret_place) && !is_replaced(book, i, ret_place->addr);
 }
 
-/* Those that were there keep their order; a second store at one address is one that is gone. */
+/* Add the stores in the address book to `next`, keeping the order of known ones. A second store at
+ * the same address is stale and is skipped. Returns true if the node directory lists any store. */
 static bool take_book(const struct catalog_stores *old, const Tercet__Pb__AddressBook *book,
                       struct catalog_stores *next) {
     struct addrbook_place p;
@@ -174,7 +177,7 @@ static void take_seeds(struct catalog_stores *next, bool founded) {
     }
 }
 
-static bool same(const struct catalog_stores *a, const struct catalog_stores *b) {
+static bool have_same_addrs(const struct catalog_stores *a, const struct catalog_stores *b) {
     bool same = a->count == b->count;
     for (size_t i = 0; same && i < a->count; i++)
         same = strcmp(a->at[i].addr, b->at[i].addr) == 0;
@@ -188,7 +191,8 @@ static bool lists_any(const Tercet__Pb__AddressBook *book) {
     return false;
 }
 
-/* A memds knows who spoke, and not who belongs to the cluster: one of those tells. */
+/* A memds knows which nodes it has heard from, but not which belong to the cluster. Get the full
+ * address book from one of those nodes. */
 static Tercet__Pb__AddressBook *ask_store(const struct catalog_stores *s,
                                           Tercet__Pb__AddressBook *book_take) {
     Tercet__Pb__AddressBook *better = NULL;
@@ -213,7 +217,7 @@ bool catalog_stores_find(struct catalog_stores *s) {
     take_seeds(&next, take_book(s, book, &next));
     mark_seeds(&next);
     tercet__pb__address_book__free_unpacked(book, NULL);
-    bool changed = !same(s, &next);
+    bool changed = !have_same_addrs(s, &next);
     *s = next;
     point(s);
     return changed;

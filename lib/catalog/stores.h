@@ -1,12 +1,14 @@
-/* catalog_stores: the storage nodes of a cluster, found through one or two of them.
+/* catalog_stores: discovers the storage nodes of a cluster, starting from a few seed addresses.
  *
- * Whoever answers first tells all others (engine/addrbook/exchange.h): those that the directory of
- * nodes names, and those that spoke to anybody within STORES_SPOKE_S. So a new node is found
- * without being named to anybody, a node that moved is followed, and one that was taken away is
- * forgotten. Seeds that nobody knows are nodes too if they answer, or while there is no directory
- * yet. A memds may be a seed: it finds nodes that all moved.
+ * The first node that responds supplies its address book (engine/addrbook/exchange.h). The result
+ * holds the nodes listed in the node directory and the nodes that were heard from within the last
+ * STORES_SPOKE_S seconds. New, moved and removed nodes are therefore picked up automatically.
  *
- * Blocking calls of one thread. Memory: this struct.
+ * A seed that is not in the address book is included if it responds as a storage node, or if the
+ * node directory does not exist yet. A memds can be a seed too, which allows discovery after every
+ * storage node has changed its address.
+ *
+ * Calls block, and the struct is used by one thread. Memory: only this struct.
  */
 #ifndef TC_CATALOG_STORES_H
 #define TC_CATALOG_STORES_H
@@ -16,32 +18,33 @@
 
 enum {
     STORES_SPOKE_S = 30,
-    STORES_DEADLINE_MS = 800,  /* for one node to answer */
-    STORES_PATIENCE_MS = 2500, /* for any; the next time begins with another one */
+    STORES_DEADLINE_MS = 800,  /* timeout for one node */
+    STORES_PATIENCE_MS = 2500, /* timeout for all nodes; the next call starts at another node */
 };
 
 struct catalog_store {
-    uint8_t id[ADDRBOOK_UUID_BYTES]; /* zeros: nobody knows who answers there */
+    uint8_t id[ADDRBOOK_UUID_BYTES]; /* all zeros: the store at this address is unknown */
     char addr[ADDRBOOK_ADDR_BYTES];
-    bool seed; /* one of the seeds is it */
+    bool seed; /* this store is one of the seeds */
 };
 
 struct catalog_stores {
     struct rpc *rpc;
-    const char *const *seeds; /* the caller's */
+    const char *const *seeds; /* borrowed */
     size_t seed_count;
-    uint8_t seed_ids[CATALOG_ADDRS_MAX][ADDRBOOK_UUID_BYTES]; /* who answered there last */
+    uint8_t seed_ids[CATALOG_ADDRS_MAX][ADDRBOOK_UUID_BYTES]; /* store last seen at each seed */
     struct catalog_store at[CATALOG_ADDRS_MAX];
-    const char *addrs[CATALOG_ADDRS_MAX]; /* of at */
+    const char *addrs[CATALOG_ADDRS_MAX]; /* points to the addresses in `at` */
     size_t count;
-    size_t turn; /* who is asked first */
+    size_t turn; /* index of the node to query first */
 };
 
-/* Nobody is asked yet: the seeds are the nodes. */
+/* Initialize the node list to the seeds. Sends no requests. */
 void catalog_stores_init(struct catalog_stores *s, struct rpc *rpc, const char *const *seeds,
                          size_t seed_count);
-/* Ask again; STORES_PATIENCE_MS at most, but for seeds that nobody knows. Nodes keep their order;
- * true: addrs is another list than before. Without an answer everything stays as it was. */
+/* Refresh the node list, and return true if addrs changed. Known nodes keep their order. If no node
+ * responds, the list is unchanged. Takes at most STORES_PATIENCE_MS, plus the time needed to
+ * identify unknown seeds. */
 bool catalog_stores_find(struct catalog_stores *s);
 
 #endif

@@ -49,7 +49,7 @@ void route_stop(struct route *r) {
     pthread_mutex_lock(&r->lock);
     while (r->in_flight > 0)
         pthread_cond_wait(&r->idle, &r->lock);
-    r->closing = true; /* refreshes still under way end without starting more */
+    r->closing = true; /* refreshes in flight finish, but no new ones start */
     pthread_mutex_unlock(&r->lock);
 }
 
@@ -64,7 +64,7 @@ void route_free(struct route *r) {
         rpc_peer_close(r->peers[i].peer);
     rpc_peer_close(r->retired);
     for (struct route__due *d = r->due, *next; d; d = next) {
-        TC_ASSERT(d->call == NULL && d->find == NULL); /* only flushes wait any more */
+        TC_ASSERT(d->call == NULL && d->find == NULL); /* only flush timers can remain */
         next = d->next;
         free(d);
     }
@@ -88,7 +88,7 @@ bool route_ready(struct route *r) {
     pthread_mutex_lock(&r->lock);
     bool ready = r->ready;
     bool ask = !ready && !r->closing;
-    if (ask) /* where group 1 is; the answer makes us ready */
+    if (ask) /* locate group 1; the response sets r->ready */
         route__lookup_add(r, TC_SLICE_EMPTY, SYSTEM_TABLE_ID, TC_SLICE_EMPTY, false, NULL, NULL);
     pthread_mutex_unlock(&r->lock);
     if (ask)

@@ -1,9 +1,10 @@
-/* What memds answered: into the cache, and on with whoever waited for it. */
+/* Handles memds responses: updates the cache, then resumes the waiting finds and calls. */
 #include "route/route_private.h"
 
 #include "proto/bytes.h"
 
-/* The result for question at, or the one that it refers to. NULL: none, or nonsense. */
+/* Return the result of lookup number `at`, following a reference to an identical earlier result.
+ * Returns NULL if the result is missing or the reference is invalid. */
 static const Tercet__Pb__LookupResult *result_of(const Tercet__Pb__LookupReply *reply, size_t at) {
     const Tercet__Pb__LookupResult *result =
         reply && at < reply->n_results ? reply->results[at] : NULL;
@@ -26,7 +27,7 @@ static void learn(struct route *r, const struct route_lookup *l,
         route__doubt(r, l->bytes);
 }
 
-/* Most results say that an earlier one holds the same record. */
+/* Most results only refer to an earlier, identical one, and can be skipped. */
 static void learn_all(struct route *r, const struct route_batch *b,
                       const Tercet__Pb__LookupReply *reply) {
     struct tc_reader at = tc_reader(tc_buf_slice(&b->request));
@@ -37,14 +38,15 @@ static void learn_all(struct route *r, const struct route_batch *b,
     }
 }
 
-/* Lock held. */
+/* Requires route.lock. */
 static void leave(struct route *r, struct route_batch *asked) {
     asked->waiter_count--;
     if (!asked->sent)
         r->queue_waiters--;
 }
 
-/* Lock held. What c waited for, if it has come: true with its answer. */
+/* Return true, and set c->answer and c->found, if the call can stop waiting. Requires route.lock.
+ */
 static bool call_now(struct route *r, struct route_call *c, const struct route_batch *b,
                      const Tercet__Pb__LookupReply *reply, tc_err err) {
     const struct route_lookup l = {c->table_id, c->key, c->before};
@@ -54,7 +56,7 @@ static bool call_now(struct route *r, struct route_call *c, const struct route_b
         return c->found != NULL;
     const Tercet__Pb__LookupResult *result = result_of(reply, c->asked_at);
     c->answer = result ? tc_err_from_wire(result->err) : err;
-    if (result && result->partition.len) { /* the cache was flushed since it was learnt */
+    if (result && result->partition.len) { /* the cache was flushed in the meantime */
         route__partition_learn(r, &l, proto_slice(result->partition));
         c->found = route__partition_get(r, c->table_id, c->key, c->before);
     }
@@ -78,7 +80,8 @@ static struct route_call *take_calls(struct route *r, const struct route_batch *
     return taken;
 }
 
-/* Lock held. What f waited for, if it has come: true with its answer. */
+/* Return true, and set f->answer and f->found, if the find can stop waiting. Requires route.lock.
+ */
 static bool find_now(struct route *r, struct route_find *f, const struct route_batch *b,
                      const Tercet__Pb__LookupReply *reply, tc_err err) {
     if (f->asked != b) {
@@ -124,7 +127,7 @@ void route__answered(struct route *r, const struct route_batch *b,
     struct route_call *calls = take_calls(r, b, reply, err);
     struct route_find *finds = take_finds(r, b, reply, err);
     pthread_mutex_unlock(&r->lock);
-    while (finds) { /* each is its caller's again once it goes on */
+    while (finds) { /* read `next` first: a resumed find may be freed by its owner */
         struct route_find *f = finds;
         finds = f->next;
         route__find_answered(r, f, f->answer, f->found);

@@ -1,5 +1,5 @@
-/* A LookupRequest that grows by one question at a time. Packed by hand, since that happens with
- * every request of a client. */
+/* Builds a LookupRequest one lookup at a time. It is encoded by hand rather than by protobuf-c
+ * because every client request adds a lookup. */
 #include "route/route_private.h"
 
 #include "base/assert.h"
@@ -74,7 +74,7 @@ struct route_lookup route__batch_next(struct tc_reader *at) {
         case LOOKUP_BEFORE:
             l.before = tc_reader_u8(&in) != 0;
             break;
-        default: /* name or key, which ends it */
+        default: /* the name or key, which is always the last field */
             l.bytes = tc_reader_lenbytes(&in);
             TC_ASSERT(tc_reader_at_end(&in));
             return l;

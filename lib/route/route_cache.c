@@ -49,7 +49,7 @@ struct route_table *route__table_put(struct route *r, Tercet__Pb__TableDescripto
     struct tc_slice name = tc_slice_str(d->name);
     struct route_table *known = tc_map_get(&r->tables, name);
     if (known && known->descriptor->version >= d->version) {
-        tercet__pb__table_descriptor__free_unpacked(d, NULL); /* and name with it */
+        tercet__pb__table_descriptor__free_unpacked(d, NULL); /* invalidates `name` */
         __atomic_add_fetch(&known->refs, 1, __ATOMIC_RELAXED);
         return known;
     }
@@ -57,10 +57,10 @@ struct route_table *route__table_put(struct route *r, Tercet__Pb__TableDescripto
     TC_ASSERT(t != NULL);
     *t = (struct route_table){.refs = 1, .descriptor = d};
     if (known == NULL && r->tables.count >= ROUTE_TABLES_MAX)
-        return t; /* answered, but not kept */
+        return t; /* the cache is full: return the table without caching it */
     if (known)
         route__partitions_follow(r, known->descriptor, d);
-    t->refs++; /* the cache's own */
+    t->refs++; /* the cache's reference */
     route_table_unref(tc_map_put(&r->tables, name, t));
     return t;
 }
@@ -83,7 +83,7 @@ bool route__partition_holds(const Tercet__Pb__Partition *p, struct tc_slice key,
     return tc_slice_cmp(key, start) > 0 && (end.len == 0 || tc_slice_cmp(key, end) <= 0);
 }
 
-/* Index of the first partition whose start is above key. */
+/* Return the index of the first partition whose start key is greater than key. */
 static size_t upper_bound(const struct route__partitions *list, struct tc_slice key) {
     size_t lo = 0, hi = list->count;
     while (lo < hi) {
@@ -158,7 +158,8 @@ void route__partition_put(struct route *r, Tercet__Pb__Partition *pb) {
     size_t kept = 0, before = list->count;
     for (size_t i = 0; i < list->count; i++)
         if (overlap(list->at[i]->pb, pb) && !newer(pb, list->at[i]->pb)) {
-            tercet__pb__partition__free_unpacked(pb, NULL); /* what is known is as new */
+            /* The cached entry is at least as new. */
+            tercet__pb__partition__free_unpacked(pb, NULL);
             return;
         }
     for (size_t i = 0; i < list->count; i++) {

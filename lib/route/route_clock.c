@@ -1,9 +1,10 @@
-/* What time it is, by the word of memds, which has it from storage nodes. */
+/* Tracks the cluster time, which memds receives from the storage nodes and includes in responses.
+ */
 #include "route/route_private.h"
 
 enum {
     ASK_EVERY_MS = 1000,
-    FRESH_MS = 10000, /* then it is asked for, should no other question bring it */
+    FRESH_MS = 10000, /* query the time if no response has carried it for this long */
 };
 
 static int64_t mono_ms(void) {
@@ -21,7 +22,8 @@ void route__clock_learn(struct route *r, uint64_t wall_ms) {
     ask_later(r, FRESH_MS);
 }
 
-/* Whoever refuses everything for the time's sake uses nothing, and so would never hear it. */
+/* A router that rejects every request because of a clock error sends no lookups, and would never
+ * learn the correct time. Send a lookup just for the time. */
 static void ask_time(struct route *r) {
     if (daemon_now_ns() < __atomic_load_n(&r->clock_ask_ns, __ATOMIC_RELAXED))
         return;

@@ -1,5 +1,6 @@
-/* A cached table that memds does not know: it was dropped, or memds has yet to hear of it. The
- * system group knows. The table is used until then, and one question is under way at a time. */
+/* Handles a cached table that memds does not know. Either the table was deleted or memds has not
+ * learned of it yet, so the system group is consulted. The cached record stays in use meanwhile,
+ * and at most one check per table is in flight. */
 #include "route/route_private.h"
 
 #include "base/assert.h"
@@ -21,7 +22,7 @@ static void over(struct route_find *f, tc_err err, struct route_table *table) {
     route_table_unref(table);
     pthread_mutex_lock(&r->lock);
     struct route_table *t = tc_map_get(&r->tables, f->name);
-    if (t) /* it exists after all, or nobody could say */
+    if (t) /* the table still exists, or the check failed */
         t->doubted = false;
     pthread_mutex_unlock(&r->lock);
     free(d);
@@ -30,7 +31,7 @@ static void over(struct route_find *f, tc_err err, struct route_table *table) {
 static bool begin(struct route *r, struct tc_slice name) {
     pthread_mutex_lock(&r->lock);
     struct route_table *t = r->closing ? NULL : tc_map_get(&r->tables, name);
-    bool ask = t && !t->doubted && !route__table_changes(t); /* else each find asks for itself */
+    bool ask = t && !t->doubted && !route__table_changes(t); /* such finds skip the cache */
     if (ask) {
         t->doubted = true;
         route__begun(r, /* missed= */ false);

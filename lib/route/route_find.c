@@ -13,13 +13,14 @@ static void finish(struct route *r, struct route_find *f, tc_err err, struct rou
     route__finished(r);
 }
 
-/* One being deleted may have a successor of the same name already. */
+/* A table that is being deleted may already have been replaced by one with the same name. */
 bool route__table_changes(const struct route_table *t) {
     return t->descriptor->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING ||
            t->descriptor->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING;
 }
 
-/* Lock held. A reference if the record can be used at once; otherwise the find waits. */
+/* Return a reference to the cached record if it is usable, or NULL if the find must wait for memds.
+ * Requires route.lock. */
 static struct route_table *begin(struct route *r, struct route_find *f) {
     struct route_table *t = route__table_get(r, f->name), *unusable = NULL;
     if (t && route__table_changes(t)) {
@@ -50,14 +51,14 @@ void route_find(struct route *r, struct route_find *f) {
         f->done(f, TC_EUNAVAILABLE, NULL);
         return;
     }
-    route__lookup_flush(r); /* before the answer: after it, route may be freed */
+    route__lookup_flush(r); /* flush first: r may be freed as soon as the find completes */
     if (t)
         finish(r, f, TC_OK, t);
     else
         route__finished(r);
 }
 
-/* The bound keeps requests for tables that do not exist from becoming a load on group 1. */
+/* The rate limit keeps requests for nonexistent tables from overloading group 1. */
 static bool may_confirm(struct route *r) {
     uint64_t now_ns = daemon_now_ns();
     pthread_mutex_lock(&r->lock);
@@ -99,7 +100,7 @@ static void confirmed(struct route_call *c, tc_err err, const ProtobufCMessage *
     finish(r, f, err, table);
 }
 
-/* Ask group 1 itself: memds may learn of a table later than the client that created it. */
+/* Read the table from group 1, because a client can learn of its new table before memds does. */
 static void confirm(struct route *r, struct route_find *f) {
     struct route_call *c = calloc(1, sizeof *c);
     TC_ASSERT(c != NULL);

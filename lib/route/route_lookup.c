@@ -1,7 +1,7 @@
-/* Questions to memds: one for each use, hit or miss, sent as batches at an even pace. One for which
- * somebody waits leaves at once, unless another batch is under way, and takes along what has
- * gathered; the batches after it come later by as much. So neither how many questions memds gets
- * nor in how many messages depends on what is in the cache. */
+/* Sends lookups to memds. Every cache access, hit or miss, queues one lookup, and batches are sent
+ * at a fixed pace. If a request is waiting for a lookup and no batch is in flight, the queue is
+ * sent immediately, and later batches are delayed to compensate. As a result, neither the number of
+ * lookups nor the number of messages depends on the contents of the cache. */
 #include "route/route_private.h"
 
 #include "base/assert.h"
@@ -9,7 +9,7 @@
 
 #include <stdlib.h>
 
-/* The last queued batch, if there is room in it. */
+/* Return the last queued batch, or queue a new one if that is full. */
 static struct route_batch *filling(struct route *r) {
     struct route_batch *b = r->queue_last;
     if (b && b->count < ROUTE__LOOKUPS_PER_BATCH_MAX && b->request.len < ROUTE__BYTES_PER_BATCH_MAX)
@@ -68,7 +68,7 @@ void route__lookups_drop(struct route *r) {
         route__batch_free(pop(r));
 }
 
-/* When the next batch may leave; it need not wait longer than that for a use to send it. */
+/* Return the earliest time at which the next batch may be sent. */
 static uint64_t next_ns(const struct route *r) {
     if (r->queue_head->next != NULL || (r->queue_waiters > 0 && r->batches_in_flight == 0))
         return 0;
@@ -76,7 +76,7 @@ static uint64_t next_ns(const struct route *r) {
     return r->queue_waiters > 0 && paced_ns < r->refresh_ns ? paced_ns : r->refresh_ns;
 }
 
-/* Lock held. The retry thread flushes then, if nobody does before. */
+/* Make the retry thread flush the queue no later than at_ns. Requires route.lock. */
 static void arm(struct route *r, uint64_t at_ns) {
     if (r->armed_ns != 0 && r->armed_ns <= at_ns)
         return;
@@ -84,7 +84,8 @@ static void arm(struct route *r, uint64_t at_ns) {
     route__retry_flush(r, at_ns);
 }
 
-/* Whether a batch may leave now; if it is too early, the timer is set. Lock held. */
+/* Return true if a batch may be sent now. If it is too early, set the timer. Requires route.lock.
+ */
 static bool batch_is_due(struct route *r) {
     if (r->queue_head == NULL || r->closing || r->batches_in_flight >= ROUTE__BATCHES_IN_FLIGHT_MAX)
         return false;
@@ -106,8 +107,7 @@ static struct route_batch *take_batch(struct route *r) {
     struct route_batch *b = pop(r);
     Tercet__Pb__LookupRequest rest = TERCET__PB__LOOKUP_REQUEST__INIT;
     rest.once = true;
-    proto_append(&b->request,
-                 &rest.base); /* two parts of a message, one behind the other, are one */
+    proto_append(&b->request, &rest.base); /* protobuf merges concatenated messages */
     b->sent = true;
     r->batches_in_flight++;
     return b;
@@ -138,7 +138,7 @@ static void answered(void *user, const struct rpc_reply *reply) {
     bool again = has_untried && !r->closing;
     pthread_mutex_unlock(&r->lock);
     if (again) {
-        send_batch(r, b); /* the next memds node */
+        send_batch(r, b); /* try the next memds node */
         return;
     }
     finish_batch(r, b, pb, reply->err == TC_OK ? TC_ECORRUPT : TC_EUNAVAILABLE);

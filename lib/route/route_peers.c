@@ -2,7 +2,8 @@
 
 #include <stdio.h>
 
-/* lock held. A place for another address: a free one, or that of a node that moved away. */
+/* Return a free slot, or reuse the slot of a node that has long been idle and disconnected.
+ * Requires peers_lock. */
 static struct route__peer *make_room(struct route *r, uint64_t now_ns) {
     struct route__peer *oldest = NULL;
     if (r->peer_count < ROUTE__PEERS_MAX)
@@ -28,7 +29,7 @@ static struct route__peer *open_peer(struct route *r, const char *addr, uint64_t
     if (p == NULL)
         return NULL;
     if (rpc_peer_open(r->config.rpc, &config, &peer) != TC_OK)
-        return NULL; /* the place stays, and is taken again as the one used longest ago */
+        return NULL; /* the empty slot looks the oldest, so it is reused first */
     snprintf(p->addr, sizeof p->addr, "%s", addr);
     p->peer = peer;
     return p;
@@ -56,7 +57,7 @@ void route__peers_tidy(struct route *r) {
     pthread_mutex_unlock(&r->peers_lock);
     if (retired == NULL)
         return;
-    rpc_peer_close(retired); /* its callbacks may want the lock */
+    rpc_peer_close(retired); /* without the lock, because its callbacks may take it */
     pthread_mutex_lock(&r->peers_lock);
     r->retired = NULL;
     pthread_mutex_unlock(&r->peers_lock);

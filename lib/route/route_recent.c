@@ -1,7 +1,10 @@
-/* What this router wrote a moment ago. A follower learns of the last write when the next one or a
- * beat comes, so an eventually consistent read of just that goes to the leader: a client that stays
- * at one router finds what it wrote. A table of hashes, not of keys: a slot is overwritten by what
- * meets it, and a forgotten write only means that the read may be stale, as it may always be. */
+/* Tracks this router's recent writes. A follower learns that a write is committed only from the
+ * next write or heartbeat, so eventually consistent reads of recently written data go to the
+ * leader. A client that keeps using one router therefore normally reads its own writes.
+ *
+ * The table stores hashes, and a collision overwrites the slot. Forgetting a write is harmless: the
+ * read may then be stale, which eventual consistency allows.
+ */
 #include "route/route_private.h"
 
 #include "base/hash.h"
@@ -9,8 +12,8 @@
 #include <string.h>
 
 enum {
-    HASH_BYTES = 8,  /* of the partition key, at the beginning of a storage key */
-    STAMP_BITS = 24, /* of milliseconds: 4.6 hours; the upper bits of a slot are the hash's */
+    HASH_BYTES = 8,  /* length of the partition key hash that starts a storage key */
+    STAMP_BITS = 24, /* low bits of a slot: time in ms (wraps after 4.6 hours); the rest is hash */
 };
 
 #define STAMP_MASK ((1u << STAMP_BITS) - 1)

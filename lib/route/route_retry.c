@@ -1,4 +1,4 @@
-/* One thread that holds what is to be tried again later, in order of time. */
+/* The retry thread: keeps timers sorted by due time, and runs them. */
 #include "route/route_private.h"
 
 #include "base/assert.h"
@@ -9,7 +9,7 @@ static void post(struct route *r, struct route__due due) {
     struct route__due *d = malloc(sizeof *d);
     TC_ASSERT(d != NULL);
     *d = due;
-    /* Bounded by the requests in flight; the box is as large as their maximum. */
+    /* Cannot fail: the mailbox has room for the maximum number of requests in flight. */
     tc_err err = daemon_worker_post_reserved(r->retry, d);
     TC_ASSERT(err == TC_OK);
 }
@@ -22,7 +22,7 @@ void route__retry_find(struct route *r, struct route_find *f, uint64_t delay_ns)
     post(r, (struct route__due){.at_ns = daemon_now_ns() + delay_ns, .find = f});
 }
 
-/* With the lock held. */
+/* Requires route.lock. */
 void route__retry_flush(struct route *r, uint64_t at_ns) {
     post(r, (struct route__due){.at_ns = at_ns});
 }

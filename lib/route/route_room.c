@@ -1,5 +1,5 @@
-/* What leaves the cache: partitions of tables that are no more, and, beyond the bound, of tables
- * that were not used of late. */
+/* Cache eviction: removes the partitions of deleted tables and, when the cache is over its limit,
+ * those of tables that were not used recently. */
 #include "route/route_private.h"
 
 #include <stdlib.h>
@@ -37,8 +37,8 @@ void route__partitions_follow(struct route *r, const Tercet__Pb__TableDescriptor
             route__partitions_drop(r, old->indexes[i]->table_id);
 }
 
-/* One walk over the tables, until `most` are left: those that were not used since the last walk
- * go, the others are marked as not used. */
+/* Run one sweep of the clock algorithm, stopping when at most `most` partitions remain. Tables not
+ * used since the last sweep are evicted, and the others are marked as unused. */
 static void walk(struct route *r, uint64_t table_id, size_t most) {
     struct tc_slice key;
     size_t at = 0;
@@ -61,5 +61,5 @@ void route__partitions_make_room(struct route *r, uint64_t table_id) {
     if (r->partition_count <= max)
         return;
     walk(r, table_id, max - max / 4);
-    walk(r, table_id, max - max / 4); /* all were used: some go all the same */
+    walk(r, table_id, max - max / 4); /* needed if the first sweep found most tables in use */
 }

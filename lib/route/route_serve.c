@@ -1,4 +1,4 @@
-/* Whether storage serves what is asked through here. */
+/* Helpers for checking that storage nodes are serving this router's requests. */
 #include "proto/bytes.h"
 #include "route/route_private.h"
 
@@ -10,7 +10,7 @@ uint64_t route_served_ns(const struct route *r) {
     return __atomic_load_n(&r->served_ns, __ATOMIC_RELAXED);
 }
 
-/* The least key that an item of the partition could have. */
+/* Append the smallest key that an item in the partition can have. */
 static void first_key(const Tercet__Pb__Partition *p, struct tc_buf *out) {
     static const uint8_t least[9] = {0};
     if (p->start.len > 0)

@@ -1,4 +1,5 @@
-/* recovery: what a table's record says about restores. Pure, except that unpacking allocates. */
+/* recovery: queries on the restore and recovery state in a table record. Pure, except that
+ * unpacking allocates. */
 #ifndef TC_SCHEMA_RECOVERY_H
 #define TC_SCHEMA_RECOVERY_H
 

@@ -69,7 +69,8 @@ static bool add_index(struct index_schema *s, const Tercet__Pb__IndexDescriptor 
 }
 
 bool schema_has_index(const Tercet__Pb__TableDescriptor *d, const Tercet__Pb__IndexDescriptor *x) {
-    bool whole = d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING; /* made with the table */
+    /* The index is created with the table. */
+    bool whole = d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING;
     if (x->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING || (x->global && x->table_id == 0))
         return false;
     return !x->global || whole || x->backfilling ||
@@ -84,7 +85,7 @@ tc_err schema_of_table(const Tercet__Pb__TableDescriptor *d, struct index_schema
             return TC_EINVAL;
     if (d->ttl_enabled) {
         ret_schema->ttl = tc_slice_str(d->ttl_attribute);
-        ret_schema->ttl_tag = d->ttl_changed_ms; /* another one each time that it is enabled */
+        ret_schema->ttl_tag = d->ttl_changed_ms; /* changes each time TTL is enabled */
     }
     return TC_OK;
 }
@@ -107,7 +108,7 @@ tc_err schema_append_index(const Tercet__Pb__TableDescriptor *d, struct tc_buf *
     struct index_schema s;
     if (!take_base(d, INDEX_GLOBAL, &s))
         return TC_EINVAL;
-    s.version = 1; /* an index never changes what it is */
+    s.version = 1; /* an index's schema never changes */
     return index_schema_encode(&s, out);
 }
 

@@ -1,8 +1,10 @@
-/* schema: what a table's record says that groups are to keep besides items, as core/index has it.
+/* schema: converts a table record into the index schema (core/index) that storage groups use.
  *
- * The groups of a table know every local index, and every global one that is made and not on its
- * way out: one that is being created enters with its backfill. The groups of a global index know
- * that they are one, and the table's key. Names borrow from the record. Pure.
+ * The schema of a table's groups lists all local indexes and the global indexes that are not being
+ * deleted. A global index added to an existing table is listed once its backfill starts. The schema
+ * of a global index's groups holds only the table's key and the fact that they store an index.
+ *
+ * Pure. Names in a schema point into the record.
  */
 #ifndef TC_SCHEMA_H
 #define TC_SCHEMA_H
@@ -10,27 +12,29 @@
 #include "core/index/index.h"
 #include "proto/table.pb-c.h"
 
-/* Of the table's groups. Version 0 in the record stands for 1.
- *   Errors   TC_EINVAL  the record is beyond the limits, or no schema */
+/* Build the schema for the table's groups. Schema version 0 in the record means 1.
+ *    Errors   TC_EINVAL  the record exceeds a limit or has an invalid key definition */
 TC_MUST_USE tc_err schema_of_table(const Tercet__Pb__TableDescriptor *d,
                                    struct index_schema *ret_schema);
-/* The index as the router may read it: with its definition alone, known to groups or not.
- *   Errors   TC_EINVAL  as above */
+/* Build a schema that contains only this index, for the router's reads. The table's groups need not
+ * know the index yet.
+ *    Errors   TC_EINVAL  as for schema_of_table */
 TC_MUST_USE tc_err schema_of_index(const Tercet__Pb__TableDescriptor *d,
                                    const Tercet__Pb__IndexDescriptor *index,
                                    struct index_schema *ret_schema);
 
-/* Append the bytes for the table's groups; nothing when they keep nothing and never did. */
+/* Append the encoded schema for the table's groups. Appends nothing if the table has never had an
+ * index or a TTL attribute. */
 TC_MUST_USE tc_err schema_append_table(const Tercet__Pb__TableDescriptor *d, struct tc_buf *out);
-/* The same for the groups of a global index of the table. */
+/* Append the encoded schema for the groups of one of the table's global indexes. */
 TC_MUST_USE tc_err schema_append_index(const Tercet__Pb__TableDescriptor *d, struct tc_buf *out);
 
 /* Append the storage key of an item of the table.
- *   Errors   TC_EINVAL  a key attribute is missing, or of another type or size than it may have */
+ *    Errors   TC_EINVAL  a key attribute is missing, or has the wrong type or an invalid size */
 TC_MUST_USE tc_err schema_key_of_item(const Tercet__Pb__TableDescriptor *d, struct tc_slice item,
                                       struct tc_buf *out);
 
-/* Are the table's groups to know the index? */
+/* Return true if the index belongs in the schema of the table's groups. */
 bool schema_has_index(const Tercet__Pb__TableDescriptor *d,
                       const Tercet__Pb__IndexDescriptor *index);
 

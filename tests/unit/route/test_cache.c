@@ -1,4 +1,5 @@
-/* The router's cache of tables and partitions against a model that colours a row of key cells. */
+/* Compares the cache of tables and partitions with a model that divides the key space into cells
+ * and records the group of each. */
 #include "base/prng.h"
 #include "proto/bytes.h"
 #include "route/route_private.h"
@@ -15,7 +16,7 @@
 
 enum {
     TABLES = 3,
-    CELLS = 12, /* cell c holds the keys from byte c on, below byte c + 1; the first from "" */
+    CELLS = 12, /* cell c holds the keys in [c, c + 1); the first cell starts at "" */
 };
 
 struct cell {
@@ -103,7 +104,7 @@ static void partitions_follow_the_model(void **state) {
     }
 }
 
-/* A newer leader of the same group is learnt, an older one is not. */
+/* The cache accepts a newer leader of a group, but not an older one. */
 static void leaders_of_one_group(void **state) {
     (void)state;
     struct route r = {0};
@@ -147,7 +148,8 @@ static void newer_table_wins(void **state) {
     assert_int_equal(put_table(&r, "t", 1), 2);
     assert_int_equal(put_table(&r, "t", 3), 3);
     assert_int_equal(put_table(&r, "u", 1), 1);
-    assert_int_equal(held->descriptor->version, 2); /* whoever holds it keeps what it found */
+    /* An existing reference keeps the old version. */
+    assert_int_equal(held->descriptor->version, 2);
     route_table_unref(held);
     route__cache_clear(&r);
 }
@@ -170,7 +172,7 @@ static struct route_table *learn(struct route *r, Tercet__Pb__KeyAttribute **key
     return t;
 }
 
-/* Every reader of a descriptor relies on one key attribute or two. */
+/* Every user of a descriptor relies on it having one or two key attributes. */
 static void a_record_without_its_keys_is_damaged(void **state) {
     (void)state;
     struct route r = {0};
@@ -188,7 +190,7 @@ static void a_record_without_its_keys_is_damaged(void **state) {
     route__cache_clear(&r);
 }
 
-/* Beyond the bound a table is still answered, only not kept. */
+/* When the cache is full, a table is still returned but is not cached. */
 static void full_cache_still_answers(void **state) {
     (void)state;
     struct route r = {0};
@@ -199,11 +201,11 @@ static void full_cache_still_answers(void **state) {
     }
     assert_int_equal(r.tables.count, ROUTE_TABLES_MAX);
     assert_null(route__table_get(&r, tc_slice_str(name)));
-    assert_int_equal(put_table(&r, "t0", 2), 2); /* what is known is still kept up to date */
+    assert_int_equal(put_table(&r, "t0", 2), 2); /* cached tables are still updated */
     route__cache_clear(&r);
 }
 
-/* ---- what leaves the cache */
+/* ---- eviction */
 
 enum {
     BOUND = 100,
@@ -216,7 +218,7 @@ static void put_partition(struct route *r, uint64_t table_id, uint64_t epoch) {
     route__partition_put(r, route__partition_dup(&p));
 }
 
-/* Table 7 with global indexes under the ids given; 0: none. */
+/* Cache a table with global indexes that have the given table IDs; 0 means no index. */
 static void put_indexed(struct route *r, uint64_t table_id, uint64_t version, uint64_t first,
                         uint64_t second) {
     Tercet__Pb__TableDescriptor d = TERCET__PB__TABLE_DESCRIPTOR__INIT;
@@ -248,9 +250,9 @@ static void partitions_go_with_their_table(void **state) {
     put_indexed(&r, 7, 2, 9, 0); /* one index was dropped */
     assert_true(has(&r, 7) && !has(&r, 8) && has(&r, 9));
     struct route_partition *held = route__partition_get(&r, 7, TC_SLICE_LIT("k"), false);
-    put_indexed(&r, 6, 3, 0, 0); /* another table of its name */
+    put_indexed(&r, 6, 3, 0, 0); /* a new table with the same name */
     assert_true(has(&r, 6) && !has(&r, 7) && !has(&r, 9));
-    assert_int_equal(held->pb->group_id, 8); /* a call under way keeps what it found */
+    assert_int_equal(held->pb->group_id, 8); /* a call in flight keeps its partition */
     route__partition_unref(held);
     route__table_forget(&r, TC_SLICE_LIT("other"));
     assert_int_equal(r.partition_count, 1);
@@ -260,7 +262,7 @@ static void partitions_go_with_their_table(void **state) {
     route__cache_clear(&r);
 }
 
-/* A map of its own counts what is there. */
+/* Count the cached partitions independently of r->partition_count. */
 static size_t count_partitions(const struct route *r) {
     size_t at = 0, count = 0;
     struct tc_slice key;
@@ -278,8 +280,8 @@ static void partitions_have_a_bound(void **state) {
         put_partition(&r, id, 1);
     assert_int_equal(r.partition_count, BOUND);
     for (uint64_t id = 100; id < 100 + BOUND - 1; id++)
-        assert_true(has(&r, id)); /* just inside: all are there */
-    put_partition(&r, 150, 2);    /* news of one that is known makes none more */
+        assert_true(has(&r, id)); /* at the limit: nothing is evicted */
+    put_partition(&r, 150, 2);    /* updating a cached partition does not add one */
     assert_int_equal(r.partition_count, BOUND);
     put_partition(&r, 1000, 1);
     assert_in_range(r.partition_count, BOUND / 2, BOUND - BOUND / 4);

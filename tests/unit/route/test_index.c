@@ -1,4 +1,4 @@
-/* Rows of an index on their way to the group that holds them. */
+/* Tests the routing of index rows to their group. */
 #include "route/route_private.h"
 #include "test_route.h"
 
@@ -70,7 +70,7 @@ void rows_astride_are_given_back(void **state) {
     c.request.index.n_rows = 2;
     c.key = tc_slice_str(first);
     c.deadline_ns = daemon_now_ns() + UINT64_C(20000000000);
-    route_call(route, &c); /* within the call: nothing is sent anywhere */
+    route_call(route, &c); /* completes synchronously, without sending anything */
     assert_int_equal(a.count, 1);
     assert_int_equal(a.err, TC_EMOVED);
     route_free(route);

@@ -1,4 +1,4 @@
-/* What memds is asked, whatever the cache knows. */
+/* Tests that the lookups sent to memds do not depend on the contents of the cache. */
 #include "proto/bytes.h"
 #include "proto/common.pb-c.h"
 #include "test_route.h"
@@ -17,7 +17,8 @@ enum {
     REQUESTS = 400,
 };
 
-/* Four at a time. flush_every 0: the cache stays. Returns the questions that memds got. */
+/* Run requests four at a time, and return the number of lookups that memds received. If flush_every
+ * is 0, the cache is never flushed. */
 static uint64_t drive(struct world *w, size_t flush_every) {
     static struct client clients[4];
     uint64_t before = world_wait(w, &w->lookups, 0), done = world_wait(w, &w->done, 0);
@@ -30,7 +31,7 @@ static uint64_t drive(struct world *w, size_t flush_every) {
     }
     struct route_stats stats;
     route_stats(w->route, &stats);
-    /* The last refreshes leave by themselves. */
+    /* The timer sends the last refreshes. */
     uint64_t after = world_wait(w, &w->lookups, stats.lookups);
     assert_int_equal(after, stats.lookups);
     return after - before;
@@ -47,7 +48,7 @@ void memds_cannot_tell_whether_caches_are_cold(void **state) {
     route_stats(w.route, &cold);
     struct rpc_stats rpc;
     rpc_stats(w.rpc, &rpc);
-    if (rpc.timeouts == 0) { /* on a machine that stands still for long, some ask twice */
+    if (rpc.timeouts == 0) { /* a long stall of the machine causes retries */
         assert_int_equal(asked_warm, 2 * REQUESTS);
         assert_int_equal(asked_cold, 2 * REQUESTS);
     }
@@ -55,7 +56,8 @@ void memds_cannot_tell_whether_caches_are_cold(void **state) {
     world_end(&w);
 }
 
-/* Memds answers one message and then no more until the end; still nobody waits who need not. */
+/* Memds responds to one message and holds the rest. That response must release every request that
+ * it has the information for. */
 void one_answer_is_for_all_that_wait_for_it(void **state) {
     (void)state;
     struct world w;
@@ -63,7 +65,7 @@ void one_answer_is_for_all_that_wait_for_it(void **state) {
     struct rpc_stats rpc;
     uint64_t timeouts = 0, done = 0;
     world_begin(&w);
-    pthread_mutex_lock(&w.lock); /* the server stands still meanwhile */
+    pthread_mutex_lock(&w.lock); /* blocks the server */
     w.answers = 1;
     for (size_t i = 0; i < 12; i++) {
         clients[i] = (struct client){.world = &w};
@@ -76,7 +78,8 @@ void one_answer_is_for_all_that_wait_for_it(void **state) {
         rpc_stats(w.rpc, &rpc);
         pthread_mutex_lock(&w.lock);
         w.answers +=
-            rpc.timeouts > timeouts; /* the machine stood still: it may have been for nobody */
+            /* The machine stalled, so the response may have come too late. */
+            rpc.timeouts > timeouts;
         timeouts = rpc.timeouts;
         done = w.done;
     }
@@ -89,11 +92,11 @@ void one_answer_is_for_all_that_wait_for_it(void **state) {
         tc_buf_deinit(&h->answer);
     }
     pthread_mutex_unlock(&w.lock);
-    (void)world_wait(&w, &w.lookups, 12); /* each was asked for all the same */
+    (void)world_wait(&w, &w.lookups, 12); /* every lookup was still sent */
     world_end(&w);
 }
 
-/* What is packed by hand is what protobuf reads, and what is walked over again. */
+/* The hand-encoded request must decode correctly with both protobuf-c and route__batch_next. */
 void questions_are_packed_as_protobuf(void **state) {
     (void)state;
     static const uint8_t long_key[300] = {1};

@@ -1,4 +1,4 @@
-/* What a router remembers of its own writes, and for how long. */
+/* Tests which of its own writes a router remembers, and for how long. */
 #include "base/prng.h"
 #include "route/route_private.h"
 #include "test_route.h"
@@ -22,7 +22,7 @@ void own_writes_are_remembered_for_a_moment(void **state) {
     struct tc_slice key = TC_SLICE_LIT("8 bytes. key"), to = TC_SLICE_LIT("8 bytes.z");
     struct tc_slice other = TC_SLICE_LIT("8 others key");
     struct tc_prng p = tc_prng(1);
-    for (int i = 0; i < 1000; i++) { /* at any time of the clock, also where its stamp wraps */
+    for (int i = 0; i < 1000; i++) { /* at many clock values, including where the timestamp wraps */
         uint64_t now_ns = i % 2 ? tc_prng_u64(&p) >> 4 : (((uint64_t)i + 1) << 24) * MS - MS;
         uint64_t end_ns = now_ns - now_ns % MS + ROUTE__RECENT_MS * MS;
         recent = (struct route__recent){0};

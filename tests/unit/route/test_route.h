@@ -1,4 +1,4 @@
-/* Tests of route that main in test_cache.c runs too. */
+/* Route tests in other files, which main in test_cache.c runs. */
 #ifndef TC_TESTS_ROUTE_H
 #define TC_TESTS_ROUTE_H
 

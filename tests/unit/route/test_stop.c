@@ -1,5 +1,5 @@
-/* A request that comes while route stops (its HTTP loop is ended later than route) once met a retry
- * thread that was gone. Each must be answered once, whenever it comes. */
+/* Requests can arrive while route is stopping, because the HTTP loops stop later. Each must
+ * complete exactly once, and none may be left to a retry thread that has exited. */
 #include "route/route_private.h"
 #include "test_route.h"
 
@@ -14,11 +14,11 @@
 
 enum {
     CALLERS = 3,
-    UNDER_WAY = 8,    /* calls of each that are out when route is told to stop */
-    AFTERWARDS = 100, /* ... and that come later */
+    UNDER_WAY = 8,    /* calls per caller in flight when route_stop is called */
+    AFTERWARDS = 100, /* calls per caller after that */
 };
 
-/* Nothing listens there: each attempt fails and the call waits for its next in the retry thread. */
+/* Nothing listens on this port, so every attempt fails and the call waits in the retry thread. */
 static char nobody[] = "127.0.0.1:1";
 
 struct caller {
@@ -62,7 +62,7 @@ static void *caller_main(void *arg) {
     for (size_t i = 0; i < UNDER_WAY + AFTERWARDS; i++)
         if (__atomic_load_n(&l->answers[i], __ATOMIC_RELAXED) != 1)
             abort();
-    call(l, 0, 7); /* the retry thread is still there, but nobody would wait for it */
+    call(l, 0, 7); /* the retry thread still runs, but route_stop no longer waits for calls */
     call(l, 1, 8);
     return NULL;
 }

@@ -26,7 +26,7 @@ static void serve_lookup(struct world *w, struct rpc_conn *conn, const struct rp
     w->messages++;
     w->cpu_ns += cpu_ns() - before_ns;
     if (w->answers == 0) {
-        if (w->held_count == HELD_MAX) { /* never answered */
+        if (w->held_count == HELD_MAX) { /* this request never gets a response */
             tc_buf_deinit(&h.answer);
             return;
         }
@@ -53,7 +53,7 @@ static void on_frames(void *user, struct rpc_conn *conn, struct rpc_frames *fram
         const struct rpc_frame *f = &frames->frames[i];
         if (f->kind == TERCET__PB__FRAME_KIND__FRAME_LOOKUP)
             serve_lookup(w, conn, f);
-        else /* storage: an empty answer is a good one */
+        else /* storage: an empty response means success */
             rpc_conn_reply(conn, f->id, f->kind, next_result(w), TC_SLICE_EMPTY);
     }
     pthread_mutex_unlock(&w->lock);
@@ -119,12 +119,11 @@ void world_begin(struct world *w) {
 
 void world_end(struct world *w) {
     route_free(w->route);
-    rpc_stop(w->rpc); /* and the server with it */
+    rpc_stop(w->rpc); /* also stops the server */
     map_deinit(&w->map);
     pthread_mutex_destroy(&w->lock);
 }
 
-/* Comes true by itself; only a defect meets the end of patience. */
 uint64_t world_wait(struct world *w, const uint64_t *counter, uint64_t least) {
     uint64_t deadline_ns = daemon_now_ns() + PATIENCE_S * UINT64_C(1000000000), seen;
     do {
@@ -145,7 +144,7 @@ static void called(struct route_call *c, tc_err err, const ProtobufCMessage *rep
     TC_ASSERT(partition->start.len == 0 || partition->start.data[0] == client->key[0]);
     struct world *w = client->world;
     __atomic_store_n(&client->busy, false,
-                     __ATOMIC_RELEASE); /* it may be used again from here on */
+                     __ATOMIC_RELEASE); /* the client can be reused from here on */
     pthread_mutex_lock(&w->lock);
     w->done++;
     pthread_mutex_unlock(&w->lock);

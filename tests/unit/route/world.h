@@ -1,6 +1,6 @@
-/* One server that plays memds and storage, and a route that uses it: for tests and
- * bench/micro/route. Its callbacks and those of route run on other threads, where only TC_ASSERT
- * may fail. */
+/* A fixture for the route tests and bench/micro/route: one server that acts as both memds and
+ * storage, and a route connected to it. Callbacks run on other threads, so they must use TC_ASSERT
+ * rather than cmocka's assertions. */
 #ifndef TC_TESTS_ROUTE_WORLD_H
 #define TC_TESTS_ROUTE_WORLD_H
 
@@ -9,7 +9,7 @@
 #include "rpc/server.h"
 
 enum {
-    PARTITIONS = 8, /* of table 7; each holds the keys of one first byte */
+    PARTITIONS = 8, /* of table 7; each holds the keys with one first byte */
     HELD_MAX = 16,
     PATIENCE_S = 20,
 };
@@ -26,21 +26,21 @@ struct world {
     struct route *route;
     struct daemon_addrs memds;
     char addr[64];
-    pthread_mutex_t lock; /* over what follows */
+    pthread_mutex_t lock; /* guards the fields below */
     struct map map;
-    size_t answers;         /* memds gives so many and holds back the rest */
+    size_t answers;         /* memds sends this many responses and holds the rest */
     const tc_err *failures; /* storage responds with these first */
     size_t failure_count;
     struct held held[HELD_MAX];
     size_t held_count;
-    uint64_t lookups, messages, cpu_ns; /* that memds got, and its CPU for them without gRPC's */
-    uint64_t done;                      /* client requests */
+    uint64_t lookups, messages, cpu_ns; /* memds' load, and its CPU time excluding gRPC */
+    uint64_t done;                      /* completed client requests */
 };
 
-/* A client's request: the table, then an item of it. */
+/* A client request: finds the table, then reads one of its items. */
 struct client {
     struct world *world;
-    bool busy; /* atomic: until it is answered */
+    bool busy; /* atomic: true until the request completes */
     struct route_find find;
     struct route_call call;
     char key[8];
@@ -48,12 +48,12 @@ struct client {
 
 void world_begin(struct world *w);
 void world_end(struct world *w);
-/* Until a counter, which the lock guards, is so high; what it is then. Only a defect meets the end
- * of patience. */
+/* Wait until a counter guarded by w->lock reaches `least`, and return its value. The PATIENCE_S
+ * timeout expires only if there is a bug. */
 uint64_t world_wait(struct world *w, const uint64_t *counter, uint64_t least);
-/* Its n-th key; c is used again once it is not busy. */
+/* Start a request for the n-th key. c can be reused once it is no longer busy. */
 void world_request(struct client *c, struct world *w, size_t n);
-/* The second part alone, of c->key. */
+/* Send only the storage request, for c->key. */
 void world_call(struct client *c);
 
 #endif

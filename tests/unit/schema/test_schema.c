@@ -17,7 +17,8 @@ static char *text(const char *s) {
     return (char *)(uintptr_t)s;
 }
 
-/* Key id (S), at (N); local index by name (B), global index by name with x. */
+/* A table with keys id (S) and at (N), a local index on name (B), and a global index on name that
+ * projects x. */
 static Tercet__Pb__TableDescriptor table(void) {
     static const char *const names[3][2] = {{"id", "S"}, {"at", "N"}, {"name", "B"}};
     Tercet__Pb__TableDescriptor d = TERCET__PB__TABLE_DESCRIPTOR__INIT;
@@ -71,7 +72,7 @@ static void a_record_becomes_a_schema(void **state) {
     assert_int_equal(s.defs[1].table_id, 200);
     assert_int_equal(s.defs[1].projection, INDEX_INCLUDE);
     assert_true(tc_slice_eq(s.attributes[s.defs[1].attribute_at], TC_SLICE_LIT("x")));
-    assert_int_equal(s.ttl.len, 0); /* it is not enabled */
+    assert_int_equal(s.ttl.len, 0); /* TTL is not enabled */
     d.ttl_enabled = true;
     assert_int_equal(schema_of_table(&d, &s), TC_OK);
     assert_true(tc_slice_eq(s.ttl, TC_SLICE_LIT("gone_at")));
@@ -93,7 +94,7 @@ static void groups_know_an_index_from_its_backfill_until_it_goes(void **state) {
     indexes[1].backfilling = true;
     assert_true(schema_has_index(&d, &indexes[1]));
     indexes[1].backfilling = false;
-    d.status = TERCET__PB__TABLE_STATUS__TABLE_CREATING; /* it is made with its table */
+    d.status = TERCET__PB__TABLE_STATUS__TABLE_CREATING; /* the index is created with its table */
     assert_true(schema_has_index(&d, &indexes[1]));
     indexes[1].table_id = 0;
     assert_false(schema_has_index(&d, &indexes[1]));
@@ -110,7 +111,7 @@ static void a_table_that_keeps_items_only_has_no_schema(void **state) {
     d.schema_version = 0;
     assert_int_equal(schema_append_table(&d, &bytes), TC_OK);
     assert_int_equal(bytes.len, 0);
-    d.schema_version = 3; /* it had some: its groups must hear of the change */
+    d.schema_version = 3; /* the table had indexes, so its groups need the new schema */
     assert_int_equal(schema_append_table(&d, &bytes), TC_OK);
     assert_int_equal(index_schema_version(tc_buf_slice(&bytes)), 3);
     tc_buf_deinit(&bytes);
@@ -122,7 +123,7 @@ static void records_beyond_the_limits_are_refused(void **state) {
     struct tc_buf bytes = {0};
     indexes[0].id = 256;
     assert_int_equal(schema_append_table(&d, &bytes), TC_EINVAL);
-    indexes[0].id = 2; /* as the other one */
+    indexes[0].id = 2; /* duplicate ID */
     assert_int_equal(schema_append_table(&d, &bytes), TC_EINVAL);
     indexes[0].id = 1;
     keys[2].type = text("");

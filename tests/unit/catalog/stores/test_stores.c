@@ -1,4 +1,4 @@
-/* The list of storage nodes follows the address book, which a stub of the RPC call returns. */
+/* Tests that the list of storage nodes follows the address book. The RPC call is stubbed. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
