@@ -1,6 +1,6 @@
 #include "core/expr/expr_private.h"
 
-/* Few bindings are found faster by looking at each. */
+/* Up to this many bindings, a linear search is faster than a binary search. */
 enum {
     LINEAR_MAX = 8
 };
@@ -119,7 +119,8 @@ static struct expr_binding *find_binding(struct expr_bindings *b, struct tc_slic
     return NULL;
 }
 
-/* Take a binding. One large value under many mentions would make a program of any size. */
+/* Use a binding and count its size. Without this limit, many references to one large value could
+ * produce an arbitrarily large program. */
 static tc_err use(struct expr_parser *p, struct expr_binding *binding,
                   struct tc_slice *ret_target) {
     p->inlined_bytes += binding->target.len;

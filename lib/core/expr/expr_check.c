@@ -1,14 +1,14 @@
 #include "base/utf8.h"
 #include "core/expr/expr_private.h"
 
-/* Program bytes arrive from the network: every length, count, name, literal and nesting is checked
- * here once, so that evaluation may trust them. Counts need no maxima of their own: whatever is
- * counted takes bytes. */
+/* Validates programs, which arrive from the network. Every length, count, name, literal and nesting
+ * depth is checked here once, so that evaluation can trust them. Counts need no limits of their
+ * own, because every counted element occupies bytes of the program. */
 
 struct checker {
     struct tc_reader r;
     uint32_t depth;
-    bool update; /* operands compute values instead of sizes */
+    bool update; /* allow the operands of updates rather than size() */
 };
 
 static bool check_operand(struct checker *c);

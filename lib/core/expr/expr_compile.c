@@ -1,6 +1,6 @@
 #include "core/expr/expr_private.h"
 
-/* What holds no token at all. */
+/* Return true if the text contains no token. */
 static bool is_blank(struct tc_slice text) {
     for (size_t i = 0; i < text.len; i++) {
         uint8_t c = text.data[i];

@@ -125,7 +125,7 @@ static void emit_leaf(struct tc_buf *out, const struct expr_node *action) {
         emit_lenbytes(out, action->last->text);
 }
 
-/* The actions [from, end) share their first depth elements and differ in the next. */
+/* Emit the trie for the actions in [from, end), whose paths share their first `depth` elements. */
 static void emit_trie(struct tc_buf *out, struct expr_node *const *sorted, size_t from, size_t end,
                       uint32_t depth) {
     TC_ASSERT(from < end && depth < EXPR_PATH_ELEMENTS_MAX);

@@ -5,7 +5,8 @@
 #define NO_ATTRIBUTE                                                                               \
     "The provided expression refers to an attribute that does not exist in the item"
 
-/* Right-hand sides see the old item alone, so evaluation order cannot matter. */
+/* Evaluates the right-hand sides of SET. They read only the old item, so their order is irrelevant.
+ */
 
 tc_err expr__eval_fail(struct expr_eval *e, const char *text) {
     tc_buf_append_str(e->diag, text);
@@ -41,7 +42,7 @@ tc_err expr__add_numbers(struct expr_eval *e, struct item_value a, struct item_v
     return to_scratch(e, encoded, 2u + sum.len, ret_value);
 }
 
-/* The bytes of a list's elements, behind its count. */
+/* Return the encoded elements of a list, without the count. */
 static struct tc_slice elements(struct item_value list) {
     return item_value_iter(list).rest;
 }

@@ -22,7 +22,7 @@ struct key_conditions {
     size_t count;
 };
 
-/* Most texts about key conditions have no "Invalid KeyConditionExpression:" in front. */
+/* Most key condition errors lack the "Invalid KeyConditionExpression:" prefix. */
 static tc_err fail(struct expr_parser *p, const char *text) {
     tc_buf_append_str(p->diag, text);
     return TC_EINVAL;
@@ -83,7 +83,7 @@ static tc_err check_operands(struct expr_parser *p, const struct expr_node *node
     return fail(p, "Invalid condition in KeyConditionExpression: No key attribute specified");
 }
 
-/* :v < k reads k > :v. */
+/* Return the operator for swapped operands: :v < k is equivalent to k > :v. */
 static enum expr_op mirrored(enum expr_op op) {
     if (op == OP_LT || op == OP_LE)
         return op == OP_LT ? OP_GT : OP_GE;
@@ -129,7 +129,7 @@ tc_err expr_check_key_condition(const struct expr_node *condition, struct tc_buf
     return collect(&k, condition);
 }
 
-/* ---- against the schema ---------------------------------------------------------------------- */
+/* ---- matching the key schema ---------------------------------------------------------------- */
 
 static tc_err find_condition(struct key_conditions *k, struct tc_slice name,
                              struct key_condition *ret_condition) {
@@ -143,7 +143,7 @@ static tc_err find_condition(struct key_conditions *k, struct tc_slice name,
     return fail_about(k->p, "Query condition missed key schema element: ", name, "");
 }
 
-/* No key is longer, so nothing is found by such a value; key ranges count on it. */
+/* Reject a value that is longer than any key. The code that builds key ranges relies on this. */
 static tc_err check_length(struct expr_parser *p, struct item_value v, bool sort) {
     if (v.body.len <= (sort ? KEY_RANGE_BYTES_MAX : KEY_HASH_BYTES_MAX))
         return TC_OK;
@@ -184,8 +184,7 @@ static enum expr_sort_op sort_op(enum expr_op op) {
     return op == OP_BETWEEN ? EXPR_SORT_BETWEEN : EXPR_SORT_BEGINS_WITH;
 }
 
-/* The conditions in the schema's order: every hash attribute, then sort attributes from the left.
- */
+/* The conditions in schema order: all hash attributes, then the sort attributes from the left. */
 struct ordered {
     struct key_condition at[2 * EXPR_KEY_PARTS_MAX];
     size_t count;
@@ -210,7 +209,7 @@ static tc_err put_in_order(struct key_conditions *k, const struct expr_key_schem
     return TC_OK;
 }
 
-/* Only the last sort attribute that is named may be compared otherwise than for equality. */
+/* Only the last sort attribute in the condition may use an operator other than equality. */
 static tc_err match_schema(struct key_conditions *k, const struct expr_key_schema *schema,
                            struct expr_key_range *ret_range) {
     struct ordered o = {0};

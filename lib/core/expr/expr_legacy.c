@@ -2,7 +2,8 @@
 
 #include "core/expr/expr_private.h"
 
-/* Legacy parameters become the syntax trees that texts parse to; what follows is shared. */
+/* Builds from legacy parameters the same syntax trees that the parser builds from expressions. The
+ * later stages are shared. */
 
 static enum expr_op op_of(enum expr_compare compare) {
     static const enum expr_op ops[] = {
@@ -68,7 +69,7 @@ static tc_err new_comparison(struct expr_parser *p, const struct expr_legacy_con
     return TC_OK;
 }
 
-/* An attribute that is not there has nothing that it could lack. */
+/* Build NOT_CONTAINS, which also requires that the attribute exists. */
 static tc_err new_lack(struct expr_parser *p, struct tc_slice name, struct expr_node *contains,
                        struct expr_node **ret_node) {
     struct expr_node *exists;
@@ -107,7 +108,7 @@ static tc_err build_conditions(struct expr_parser *p, const struct expr_legacy_c
     return TC_OK;
 }
 
-/* Take back a program that storage would refuse. */
+/* Remove the program from out if it is too large for storage nodes to accept. */
 static tc_err check_size(struct tc_buf *out, size_t start, const char *text, struct tc_buf *diag) {
     if (out->len - start <= EXPR_PROGRAM_BYTES_MAX)
         return TC_OK;
@@ -153,7 +154,7 @@ tc_err expr_legacy_compile_key(const struct expr_legacy_conditions *c,
 
 /* ---- updates and names ----------------------------------------------------------------------- */
 
-/* list_append(if_not_exists(name, []), value) */
+/* Build list_append(if_not_exists(name, []), value). */
 static tc_err add_appended(struct expr_parser *p, const struct expr_legacy_update *u,
                            struct expr_node *action) {
     static const uint8_t empty_list[] = {ITEM_L, 1, 0};
@@ -208,7 +209,7 @@ static void swap(void *base, size_t a, size_t b) {
     at[b] = kept;
 }
 
-/* The children of list by name, as tries want them; all names differ. */
+/* Sort the children of list by name, as a trie requires. The names are distinct. */
 static tc_err sort_actions(struct expr_parser *p, struct expr_node *list) {
     p->sorted = tc_arena_alloc(p->ctx->scratch, list->count * sizeof(struct expr_node *));
     if (p->sorted == NULL)

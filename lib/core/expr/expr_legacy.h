@@ -1,15 +1,15 @@
-/* The API's legacy parameters (Expected, ScanFilter, QueryFilter, KeyConditions, AttributeUpdates,
- * AttributesToGet) as the same programs and key ranges that expressions compile to. Storage knows
- * no difference.
+/* Compiles DynamoDB's legacy parameters (Expected, ScanFilter, QueryFilter, KeyConditions,
+ * AttributeUpdates, AttributesToGet) to the same programs and key ranges as expressions. Storage
+ * nodes cannot tell the two apart.
  *
- * Pure. Names are those of top-level attributes, 1 to ITEM_NAME_BYTES_MAX bytes, and stand for
- * themselves: a dot is part of the name and no word is reserved. Values are encoded. Names and
- * values are borrowed for the call; scratch is used as by expr_compile. Neither the number of
- * conditions nor of values is bounded, only the bytes of the program.
+ * Pure. Names are literal top-level attribute names of 1 to ITEM_NAME_BYTES_MAX bytes: a dot is
+ * part of the name, and no word is reserved. Values are encoded. Names and values are borrowed for
+ * the call, and scratch is used as in expr_compile. Only the size of the program is limited, not
+ * the number of conditions or values.
  *
- * Errors everywhere below; out is as it was:
- *   TC_EINVAL  the parameters are at fault, diag has the client-facing text
- *   TC_ENOMEM  the arena's bound was reached; diag is untouched
+ * Errors of all functions (out is left unchanged):
+ *    TC_EINVAL  the parameters are invalid; diag has the message for the client
+ *    TC_ENOMEM  the arena is full; diag is unchanged
  */
 #ifndef TC_CORE_EXPR_LEGACY_H
 #define TC_CORE_EXPR_LEGACY_H
@@ -26,13 +26,13 @@ enum expr_compare {
     EXPR_COMPARE_BETWEEN,     /* two values, the lower one first */
     EXPR_COMPARE_IN,          /* any number of values */
     EXPR_COMPARE_NOT_NULL,    /* no value: the attribute exists */
-    EXPR_COMPARE_NULL,        /* no value: it does not */
-    EXPR_COMPARE_BEGINS_WITH, /* one value, as of all others */
+    EXPR_COMPARE_NULL,        /* no value: the attribute does not exist */
+    EXPR_COMPARE_BEGINS_WITH, /* one value, like all operators not noted otherwise */
     EXPR_COMPARE_CONTAINS,
-    EXPR_COMPARE_NOT_CONTAINS, /* of an attribute that exists */
+    EXPR_COMPARE_NOT_CONTAINS, /* false if the attribute does not exist */
 };
 
-/* The caller has checked that there are as many values as op takes. */
+/* The caller must have checked that `count` is the number of values that op takes. */
 struct expr_legacy_condition {
     struct tc_slice name;
     enum expr_compare op;
@@ -43,7 +43,7 @@ struct expr_legacy_condition {
 struct expr_legacy_conditions {
     const struct expr_legacy_condition *at;
     size_t count; /* at least 1 */
-    bool any;     /* one must hold; else all */
+    bool any;     /* true: OR the conditions; false: AND them */
 };
 
 /* Append a program of kind EXPR_CONDITION or EXPR_FILTER. */
@@ -51,8 +51,8 @@ TC_MUST_USE tc_err expr_legacy_compile(enum expr_kind kind, const struct expr_le
                                        struct tc_arena *scratch, struct tc_buf *out,
                                        struct tc_buf *diag);
 
-/* KeyConditions against the schema that is queried. Operators that no key condition can have are
- * refused as such. */
+/* Compile KeyConditions for the queried key schema. Rejects operators that are not allowed in a key
+ * condition. */
 TC_MUST_USE tc_err expr_legacy_compile_key(const struct expr_legacy_conditions *c,
                                            const struct expr_key_schema *schema,
                                            struct tc_arena *scratch,
@@ -61,7 +61,7 @@ TC_MUST_USE tc_err expr_legacy_compile_key(const struct expr_legacy_conditions *
 enum expr_legacy_action {
     EXPR_LEGACY_PUT = 1,
     EXPR_LEGACY_ADD,    /* a number, a set, or a list whose elements are appended */
-    EXPR_LEGACY_DELETE, /* a set; without a value the whole attribute */
+    EXPR_LEGACY_DELETE, /* removes set elements, or the attribute if there is no value */
 };
 
 struct expr_legacy_update {

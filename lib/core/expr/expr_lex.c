@@ -16,7 +16,7 @@ static bool is_space(uint8_t c) {
     return c == ' ' || c == '\t' || c == '\r' || c == '\n';
 }
 
-/* word is upper case. */
+/* Compare case-insensitively. `word` must be in upper case. */
 static bool same_word(struct tc_slice text, const char *word) {
     size_t len = strlen(word);
     if (text.len != len)
@@ -58,7 +58,7 @@ static const uint8_t *skip_word(const struct expr_parser *p, const uint8_t *at) 
     return at;
 }
 
-/* A whole UTF-8 character, so that error texts stay valid. */
+/* Skip an entire UTF-8 character, so that error messages that quote it remain valid UTF-8. */
 static const uint8_t *skip_character(const struct expr_parser *p, const uint8_t *at) {
     for (at++; at < p->end && (*at & 0xc0) == 0x80;)
         at++;
@@ -152,7 +152,7 @@ void expr__lex_start(struct expr_parser *p, struct tc_slice text) {
     expr__advance(p);
 }
 
-/* The API shows the text from the token before to the token after the one at fault. */
+/* Like DynamoDB, quote the offending token together with the tokens before and after it. */
 tc_err expr__syntax_error(struct expr_parser *p) {
     struct expr_tok next = lex(p);
     const uint8_t *from = p->prev.text.len ? p->prev.text.data : p->tok.text.data;

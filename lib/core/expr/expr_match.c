@@ -2,22 +2,22 @@
 
 #include "core/number/number.h"
 
-/* Prefix bytes are read once from front to back. Once an AND or OR is decided, the rest of it is
- * read with live = false, which looks nothing up. */
+/* Evaluates conditions in a single forward pass over the program. Once an AND or OR is decided, its
+ * remaining operands are read with live = false, which skips all attribute lookups. */
 
 struct operand {
     bool found;
     struct item_value value;
-    struct number number; /* backs the value of a size() */
+    struct number number; /* holds the result of size() */
 };
 
 struct match {
     struct tc_reader r;
     struct tc_slice item;
-    uint32_t depth; /* bounds the recursion even on bytes that were never checked */
+    uint32_t depth; /* limits recursion even if the program was never validated */
 };
 
-/* The API counts a string in UTF-16 units: two for what takes four bytes in UTF-8. */
+/* DynamoDB measures strings in UTF-16 code units, so a four-byte UTF-8 character counts as two. */
 static uint64_t utf16_units(struct tc_slice text) {
     uint64_t units = 0;
     for (size_t i = 0; i < text.len; i++)
@@ -67,12 +67,12 @@ static void read_operand(struct match *m, bool live, struct operand *ret_operand
 
 /* ---- comparisons ----------------------------------------------------------------------------- */
 
-/* Canonical encodings: equal values have equal bytes. */
+/* The encoding is canonical, so equal values have equal bytes. */
 static bool equal(const struct item_value *a, const struct item_value *b) {
     return a->type == b->type && tc_slice_eq(a->body, b->body);
 }
 
-/* Strings, numbers and binaries order within their type; nothing else does. */
+/* Only strings, numbers and binaries are ordered, and only against values of the same type. */
 static bool in_order(const struct operand *a, const struct operand *b, int *ret_order) {
     if (!a->found || !b->found || a->value.type != b->value.type)
         return false;

@@ -1,8 +1,12 @@
 #include "core/expr/expr_private.h"
 
-/* Precedence climbing by hand: OR, AND, NOT, comparison, operand. A bracket may hold a condition or
- * an operand, and only what follows tells which: (a) > b against (a > b) AND c. So brackets are
- * parsed as conditions that may turn out to be operands, and every use checks what it got. */
+/* A recursive descent parser for conditions. From lowest to highest precedence: OR, AND, NOT,
+ * comparison, operand.
+ *
+ * Parentheses can hold an operand, as in (a) > b, or a condition, as in (a > b) AND c, and only the
+ * following tokens show which. The parser therefore accepts both, and each use checks which kind of
+ * node it received.
+ */
 
 tc_err expr__enter(struct expr_parser *p) {
     if (++p->depth > EXPR_DEPTH_MAX)
@@ -40,7 +44,8 @@ static bool is_function(const struct expr_node *node) {
            node->op == OP_SIZE || node->op == OP_IF_NOT_EXISTS || node->op == OP_LIST_APPEND;
 }
 
-/* Functions are either by grammar; which of them stand where is checked after the syntax. */
+/* The grammar allows a function as either a condition or an operand. Validation checks later
+ * whether the particular function is allowed there. */
 static tc_err use_as_condition(struct expr_parser *p, const struct expr_node *node) {
     if (is_operand(node))
         return expr__syntax_error(p);
@@ -58,7 +63,8 @@ static tc_err use_as_operand(struct expr_parser *p, const struct expr_node *node
     return TC_OK;
 }
 
-/* After the closing bracket of (node). Outside updates a bracketed path may go on: (a.b).c */
+/* Parse the closing parenthesis of (node). Except in updates, a path may continue after it, as in
+ * (a.b).c */
 static tc_err close_parens(struct expr_parser *p, struct expr_node *node) {
     TC_TRY(expr__expect(p, TOK_RPAREN));
     p->depth--;
@@ -149,7 +155,7 @@ static tc_err parse_not(struct expr_parser *p, struct expr_node **ret_node) {
 
 typedef tc_err (*parse_fn)(struct expr_parser *p, struct expr_node **ret_node);
 
-/* part (token part)*: one node of all parts, so that long chains do not nest. */
+/* Parse `part (token part)*` into one flat node, so that long chains do not add nesting depth. */
 static tc_err parse_chain(struct expr_parser *p, enum expr_tok_kind token, enum expr_op op,
                           parse_fn part, struct expr_node **ret_node) {
     struct expr_node *child;

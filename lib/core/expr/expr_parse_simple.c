@@ -1,6 +1,5 @@
-/* What stands without an operator: paths, values and calls of functions.
- *
- * Conditions, projections and updates are all made of these, so each takes them from here. */
+/* Parses the terms that conditions, projections and updates share: paths, values and function
+ * calls. */
 #include "core/expr/expr_private.h"
 
 static tc_err add_elem(struct expr_parser *p, struct expr_node *path, struct expr_elem elem) {

@@ -8,7 +8,8 @@ static bool is_sum(const struct expr_node *node) {
 
 static tc_err parse_sum(struct expr_parser *p, struct expr_node **ret_node);
 
-/* A bracket at the start of a right-hand side may hold the whole sum or its first operand. */
+/* A parenthesis at the start of a right-hand side may enclose the entire sum or its first operand.
+ */
 static tc_err parse_first(struct expr_parser *p, struct expr_node **ret_node) {
     if (p->tok.kind != TOK_LPAREN)
         return expr__parse_operand(p, ret_node);

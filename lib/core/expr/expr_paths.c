@@ -20,7 +20,7 @@ bool expr__path_eq(const struct expr_node *a, const struct expr_node *b) {
 
 enum relation {
     APART,
-    OVERLAP,  /* one is the other, or lies within it */
+    OVERLAP,  /* the paths are equal, or one is a prefix of the other */
     CONFLICT, /* one needs a map where the other needs a list */
 };
 
@@ -36,7 +36,7 @@ static enum relation relate(const struct expr_node *a, const struct expr_node *b
     return x->is_index != y->is_index ? CONFLICT : APART;
 }
 
-/* Trie order: names before indexes, each ascending, a path before what lies within it. */
+/* Trie order: names before indexes, each ascending, and a path before its extensions. */
 static bool less(const void *base, size_t a, size_t b) {
     struct expr_node *const *at = base;
     const struct expr_elem *x = at[a]->first->elems;
@@ -73,7 +73,7 @@ static tc_err sort_paths(struct expr_parser *p, struct expr_node *list,
     return TC_OK;
 }
 
-/* The earliest pair of the text is the one to report, an overlap before any conflict. */
+/* Report the first offending pair in the expression. Overlaps take precedence over conflicts. */
 static tc_err fail_first_pair(struct expr_parser *p, const struct expr_node *list,
                               enum relation wanted) {
     for (const struct expr_node *two = list->first; two; two = two->next)
@@ -84,8 +84,8 @@ static tc_err fail_first_pair(struct expr_parser *p, const struct expr_node *lis
     return TC_OK;
 }
 
-/* In trie order any pair at odds makes some neighbours at odds, so one pass proves there is none.
- */
+/* If any two paths overlap or conflict, so do two adjacent paths in trie order. One pass over the
+ * sorted paths is therefore enough. */
 tc_err expr__check_paths(struct expr_parser *p, struct expr_node *list) {
     struct expr_node **sorted;
     TC_TRY(sort_paths(p, list, &sorted));

@@ -1,24 +1,24 @@
-/* What the files of core/expr share: tokens, the syntax tree, program bytes, texts.
+/* Internals of core/expr: tokens, the syntax tree, the program format and error messages.
  *
- * Program bytes after version and kind:
- *   condition  node
- *   update     trie, the leaves are actions
- *   projection trie, the leaves are OP_KEEP
+ * Program format, after the version and kind bytes:
+ *    condition   node
+ *    update      trie whose leaves are actions
+ *    projection  trie whose leaves are OP_KEEP
  *
- *   node   OP_AND, OP_OR  varint count, nodes        OP_NOT  node
- *          OP_EQ .. OP_GE operand operand            OP_BETWEEN operand x 3
- *          OP_IN          operand, varint count, operands
- *          OP_EXISTS, OP_NOT_EXISTS path             OP_TYPE operand, u8 enum item_type
- *          OP_BEGINS_WITH, OP_CONTAINS operand operand
- *   operand (right-hand sides too)
- *          OP_PATH path   OP_VALUE lenbytes value    OP_SIZE operand
- *          OP_PLUS, OP_MINUS, OP_LIST_APPEND operand operand
- *          OP_IF_NOT_EXISTS path operand
- *   path   u8 count, elements: varint len << 1, name bytes  or  varint index << 1 | 1
- *   trie   OP_MAP  varint count, children: lenbytes name, lenbytes trie; names ascend
- *          OP_LIST varint count, children: varint index, lenbytes trie; indexes ascend
- *          OP_SET operand   OP_REMOVE   OP_ADD, OP_DELETE lenbytes value   OP_KEEP
- *          The root is OP_MAP. Children carry their length so that walkers may skip them.
+ *    node   OP_AND, OP_OR  varint count, nodes        OP_NOT  node
+ *           OP_EQ .. OP_GE operand operand            OP_BETWEEN operand x 3
+ *           OP_IN          operand, varint count, operands
+ *           OP_EXISTS, OP_NOT_EXISTS path             OP_TYPE operand, u8 enum item_type
+ *           OP_BEGINS_WITH, OP_CONTAINS operand operand
+ *    operand (also the right-hand side of SET)
+ *           OP_PATH path   OP_VALUE lenbytes value    OP_SIZE operand
+ *           OP_PLUS, OP_MINUS, OP_LIST_APPEND operand operand
+ *           OP_IF_NOT_EXISTS path operand
+ *    path   u8 count, elements: varint len << 1, name bytes  or  varint index << 1 | 1
+ *    trie   OP_MAP  varint count, children: lenbytes name, lenbytes trie; sorted by name
+ *           OP_LIST varint count, children: varint index, lenbytes trie; sorted by index
+ *           OP_SET operand   OP_REMOVE   OP_ADD, OP_DELETE lenbytes value   OP_KEEP
+ *           The root is OP_MAP. Each child has a length prefix so that it can be skipped.
  */
 #ifndef TC_CORE_EXPR_PRIVATE_H
 #define TC_CORE_EXPR_PRIVATE_H
@@ -27,7 +27,7 @@
 #include "base/reader.h"
 #include "core/expr/expr.h"
 
-/* Values are program bytes: never renumber. */
+/* These values are part of the program format. Never renumber them. */
 enum expr_op {
     OP_NONE = 0,
     OP_AND = 1,
@@ -60,13 +60,14 @@ enum expr_op {
     OP_ADD = 68,
     OP_DELETE = 69,
     OP_KEEP = 70,
-    OP_UNKNOWN = 255, /* a function of no known name; never in a program */
+    OP_UNKNOWN = 255, /* an unknown function; never appears in a program */
 };
 
 enum {
     EXPR_LIST_INDEX_MAX = INT32_MAX,
     EXPR_HEADER_BYTES = 2,
-    /* Names and literals of a program; what a text of 4 KiB adds to them is far below 64 KiB. */
+    /* Limit on a program's names and literals. A 4 KiB expression adds far less than 64 KiB of
+     * opcodes to them. */
     EXPR_INLINED_BYTES_MAX = EXPR_PROGRAM_BYTES_MAX - 64 * 1024,
 };
 
@@ -113,18 +114,18 @@ struct expr_tok {
 
 struct expr_elem {
     struct expr_elem *next;
-    struct tc_slice text; /* name; the placeholder until resolved */
+    struct tc_slice text; /* the name, or its placeholder until resolved */
     uint32_t index;
     bool is_index;
     bool is_token; /* text is a placeholder, not resolved yet */
 };
 
-/* A condition, operand, right-hand side or action. Children: comparator and function operands in
- * order; an action has its path, then its value if any. */
+/* A condition, operand, right-hand side or action. The children of a comparison or function are its
+ * operands, in order. The children of an action are its path and then its value, if any. */
 struct expr_node {
     enum expr_op op;
     bool parens;
-    uint32_t count; /* of children */
+    uint32_t count; /* number of children */
     struct expr_node *first;
     struct expr_node *last;
     struct expr_node *next;
@@ -134,16 +135,17 @@ struct expr_node {
 
 struct expr_parser {
     enum expr_kind kind;
-    const uint8_t *at; /* behind tok */
+    const uint8_t *at; /* the first byte after tok */
     const uint8_t *end;
     struct expr_tok prev;
     struct expr_tok tok;
     struct expr_ctx *ctx;
     struct tc_buf *diag;
     uint32_t depth;
-    uint32_t operators_count; /* and functions; bounded by the text until it is checked */
-    uint64_t inlined_bytes;   /* substitutions so far, each time one is used */
-    /* Faults that syntax errors take precedence over; the first of each in the text. */
+    uint32_t operators_count; /* operators and functions; checked against the limit later */
+    uint64_t inlined_bytes;   /* total size of substitutions so far, counting each use */
+    /* Deferred errors, reported only if there is no syntax error. Each field records the first
+     * occurrence. */
     bool redundant_parens;
     struct tc_slice unknown_function;
     struct tc_slice misused_function;
@@ -151,22 +153,23 @@ struct expr_parser {
     struct tc_slice bad_index;
     enum expr_op sections_seen[4];
     enum expr_op repeated_section;
-    struct expr_node **sorted; /* actions in trie order, once their paths are checked */
+    struct expr_node **sorted; /* actions in trie order; set by expr__check_paths */
 };
 
 /* expr_lex.c */
 void expr__lex_start(struct expr_parser *p, struct tc_slice text);
 void expr__advance(struct expr_parser *p);
-/* Kind of the token after the current one. */
+/* Return the kind of the token after the current one. */
 enum expr_tok_kind expr__peek(const struct expr_parser *p);
-/* Advance over a token of this kind, or fail with a syntax error. */
+/* Consume a token of this kind, or fail with a syntax error. */
 TC_MUST_USE tc_err expr__expect(struct expr_parser *p, enum expr_tok_kind kind);
 tc_err expr__syntax_error(struct expr_parser *p);
 
 /* expr_reserved.c */
 bool expr__is_reserved(struct tc_slice word);
 
-/* expr_text.c: "Invalid <kind>Expression: <text>" to diag; all return TC_EINVAL. */
+/* expr_text.c: the expr__fail functions append "Invalid <kind>Expression: <text>" to diag and
+ * return TC_EINVAL. */
 const char *expr__kind_name(enum expr_kind kind);
 tc_err expr__fail(const struct expr_parser *p, const char *text);
 tc_err expr__fail_about(const struct expr_parser *p, const char *text, struct tc_slice about);
@@ -175,36 +178,38 @@ tc_err expr__fail_type(const struct expr_parser *p, const char *role, struct tc_
 tc_err expr__fail_count(const struct expr_parser *p, struct tc_slice op, uint32_t count);
 tc_err expr__fail_paths(const struct expr_parser *p, const char *how, const struct expr_node *one,
                         const struct expr_node *two);
-/* "[a, [1], b]" */
+/* Append a path in the form "[a, [1], b]". */
 void expr__append_path(struct tc_buf *out, const struct expr_node *path);
-/* "AttributeValue: {S:a}" */
+/* Append a value in the form "AttributeValue: {S:a}". */
 void expr__append_value(struct tc_buf *out, struct tc_slice encoded);
-/* "=", "AND", "begins_with" ... */
+/* Return an operator's spelling, such as "=", "AND" or "begins_with". */
 struct tc_slice expr__op_text(enum expr_op op);
 
 /* expr_parse.c, expr_parse_update.c */
 TC_MUST_USE tc_err expr__parse_condition(struct expr_parser *p, struct expr_node **ret_root);
-/* The paths of a projection or actions of an update, as children of an OP_NONE node. */
+/* Parse the paths of a projection, or the actions of an update, into children of an OP_NONE node.
+ */
 TC_MUST_USE tc_err expr__parse_projection(struct expr_parser *p, struct expr_node **ret_list);
 TC_MUST_USE tc_err expr__parse_update(struct expr_parser *p, struct expr_node **ret_list);
 TC_MUST_USE tc_err expr__enter(struct expr_parser *p);
 TC_MUST_USE tc_err expr__new_node(struct expr_parser *p, enum expr_op op,
                                   struct expr_node **ret_node);
 void expr__add_child(struct expr_node *parent, struct expr_node *child);
-/* Parse the operand of a function of this expression kind (brackets and all). */
+/* Parse a function's operand, including any parentheses around it. */
 TC_MUST_USE tc_err expr__parse_operand(struct expr_parser *p, struct expr_node **ret_node);
 
 /* expr_parse_simple.c */
 TC_MUST_USE tc_err expr__parse_path(struct expr_parser *p, struct expr_node **ret_path);
-/* More elements of a path: .name and [number], as many as follow. */
+/* Parse any further path elements of the form .name or [number]. */
 TC_MUST_USE tc_err expr__parse_path_rest(struct expr_parser *p, struct expr_node *path);
-/* What a name calls in this kind of expression; OP_UNKNOWN: nothing. */
+/* Return the function that `name` denotes in this kind of expression, or OP_UNKNOWN. */
 enum expr_op expr__function_op(enum expr_kind kind, struct tc_slice name);
-/* list_append stands alone on a right-hand side, not within a function or a sum. */
+/* Record a misuse if the operand is list_append. That function must be an entire right-hand side,
+ * not an operand of a function or a sum. */
 void expr__note_nested(struct expr_parser *p, const struct expr_node *operand);
-/* A bracketed list of operands, as children of a function or of IN. */
+/* Parse a parenthesized list of operands into children of a function call or IN. */
 TC_MUST_USE tc_err expr__parse_arguments(struct expr_parser *p, struct expr_node *call);
-/* A path, :value or function call. */
+/* Parse a path, a :value or a function call. */
 TC_MUST_USE tc_err expr__parse_simple(struct expr_parser *p, struct expr_node **ret_node);
 
 /* expr_bind.c */
@@ -212,21 +217,23 @@ TC_MUST_USE tc_err expr__resolve(struct expr_parser *p, struct expr_node *node);
 TC_MUST_USE tc_err expr__resolve_names(struct expr_parser *p, struct expr_node *node);
 TC_MUST_USE tc_err expr__resolve_values(struct expr_parser *p, struct expr_node *node);
 
-/* expr_validate.c, expr_validate_update.c: semantic checks of a parsed tree; resolves it. */
+/* expr_validate.c, expr_validate_update.c: check a parsed tree's semantics and resolve its
+ * placeholders. */
 TC_MUST_USE tc_err expr__validate_condition(struct expr_parser *p, struct expr_node *root);
 TC_MUST_USE tc_err expr__validate_projection(struct expr_parser *p, struct expr_node *list);
 TC_MUST_USE tc_err expr__validate_update(struct expr_parser *p, struct expr_node *list);
 TC_MUST_USE tc_err expr__check_faults(struct expr_parser *p);
-/* Type of a resolved literal or of a function's result; 0: known at evaluation only. */
+/* Return the type of a resolved literal or a function's result, or 0 if it is only known at run
+ * time. */
 enum item_type expr__static_type(const struct expr_node *node);
 
-/* "S" -> ITEM_S; 0: no such type. */
+/* Return the type with this name ("S" gives ITEM_S), or 0 if there is none. */
 enum item_type expr__type_named(struct tc_slice name);
 
 /* expr_paths.c */
 bool expr__elem_eq(const struct expr_elem *a, const struct expr_elem *b);
 bool expr__path_eq(const struct expr_node *a, const struct expr_node *b);
-/* No two paths of the actions may overlap or treat one place as both map and list; leaves the
+/* Check that no two paths overlap or use the same attribute as both a map and a list. Stores the
  * actions in trie order in p->sorted. */
 TC_MUST_USE tc_err expr__check_paths(struct expr_parser *p, struct expr_node *list);
 
@@ -234,9 +241,9 @@ TC_MUST_USE tc_err expr__check_paths(struct expr_parser *p, struct expr_node *li
 void expr__emit_header(struct tc_buf *out, enum expr_kind kind);
 void expr__emit_condition(struct tc_buf *out, const struct expr_node *root);
 void expr__emit_actions(struct tc_buf *out, struct expr_node *const *sorted, size_t count);
-/* Put a varint of the bytes from start on in front of them. */
+/* Prefix the bytes from offset `start` to the end with their length as a varint. */
 void expr__close_lenbytes(struct tc_buf *out, size_t start);
-/* Room for 10 bytes; answers how many were written. */
+/* Encode v as a varint and return its length. */
 size_t expr__varint(uint8_t ret_bytes[10], uint64_t v);
 void expr__insert(struct tc_buf *out, size_t start, const void *bytes, size_t len);
 
@@ -252,21 +259,21 @@ struct expr_children {
     enum expr_op of;
 };
 enum expr_op expr__read_op(struct tc_reader *r);
-/* Children of the trie's OP_MAP or OP_LIST. */
+/* Return an iterator over the children of an OP_MAP or OP_LIST trie. */
 struct expr_children expr__children(struct tc_slice trie);
 bool expr__next_child(struct expr_children *c, struct expr_child *ret_child);
 enum expr_op expr__trie_op(struct tc_slice trie);
 struct tc_slice expr__body(struct tc_slice program);
 enum expr_kind expr__kind(struct tc_slice program);
 bool expr__is_set(enum item_type type);
-/* Levels that v fills, as item.h counts them: 1 for a scalar, set or empty container. Looks max
- * levels deep. */
+/* Return v's nesting depth as item.h defines it: 1 for a scalar, a set or an empty container.
+ * Descends at most `max` levels. */
 uint32_t expr__nesting(struct item_value v, uint32_t max);
-/* Read a path and look it up. live false: only read. */
+/* Read a path and look it up in item. If `live` is false, only skip over the path. */
 bool expr__read_path(struct tc_reader *r, struct tc_slice item, bool live,
                      struct item_value *ret_value);
 
-/* expr_compile.c: size checks of a text and its first token */
+/* expr_compile.c: check the expression's size and read its first token. */
 TC_MUST_USE tc_err expr__start(struct expr_parser *p, struct tc_slice text);
 
 /* expr_sort.c */
@@ -274,18 +281,19 @@ typedef bool (*expr__less)(const void *base, size_t a, size_t b);
 typedef void (*expr__swap)(void *base, size_t a, size_t b);
 void expr__sort(void *base, size_t count, expr__less less, expr__swap swap);
 
-/* expr_set.c: canonical sets as sorted merges. Appends an encoded set; false: it came out empty
- * and nothing was appended. */
+/* expr_set.c: set operations that merge two sorted sets and append the encoded result.
+ * expr__set_difference appends nothing and returns false if the result is empty. */
 void expr__set_union(struct tc_buf *out, struct item_value a, struct item_value b);
 bool expr__set_difference(struct tc_buf *out, struct item_value a, struct item_value b);
-/* Wrap the bytes from start on as a container value of this type and element count. */
+/* Turn the bytes from offset `start` to the end into a container with this type and element count.
+ */
 void expr__wrap_container(struct tc_buf *out, size_t start, enum item_type type, uint64_t count);
 
 #define EXPR_TEXT_TOO_LARGE "Item size to update has exceeded the maximum allowed size"
 
 /* expr_eval.c: right-hand sides of SET */
 struct expr_eval {
-    struct tc_slice old_item; /* what paths read: the key, where there was no item */
+    struct tc_slice old_item; /* the item that paths refer to; the key if there was no item */
     struct tc_arena *scratch;
     struct tc_buf *diag;
     size_t out_start; /* where the new item begins in the out buffer */

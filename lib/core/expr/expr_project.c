@@ -1,6 +1,7 @@
 #include "core/expr/expr_private.h"
 
-/* Both the trie and the item are sorted: one merge, nothing is looked up. */
+/* Evaluates projections. The trie and the item are both sorted, so one merge pass replaces lookups.
+ */
 
 static bool project(struct tc_slice trie, struct item_value value, struct tc_buf *out);
 
@@ -43,7 +44,7 @@ static uint64_t project_elements(struct tc_slice trie, struct item_iter it, stru
     return count;
 }
 
-/* Append what trie names of value; false: nothing of it is there. */
+/* Append the parts of value that trie selects. Returns false if none of them exists. */
 static bool project(struct tc_slice trie, struct item_value value, struct tc_buf *out) {
     enum expr_op op = expr__trie_op(trie);
     size_t start = out->len;

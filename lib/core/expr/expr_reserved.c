@@ -1,11 +1,11 @@
 #include "core/expr/expr_private.h"
 
 enum {
-    RESERVED_BYTES = 15, /* the longest word and its zero */
+    RESERVED_BYTES = 15, /* the longest word and its NUL */
     RESERVED_COUNT = 573,
 };
 
-/* The 573 reserved words of the developer guide, ascending. */
+/* The 573 reserved words in DynamoDB's developer guide, in ascending order. */
 /* clang-format off */
 static const char reserved[][RESERVED_BYTES] = {
     "ABORT", "ABSOLUTE", "ACTION", "ADD", "AFTER", "AGENT", "AGGREGATE", "ALL", "ALLOCATE",
@@ -79,7 +79,7 @@ static const char reserved[][RESERVED_BYTES] = {
 
 _Static_assert(sizeof reserved / sizeof *reserved == RESERVED_COUNT, "the guide lists 573");
 
-/* Order of word, read as upper case, against an entry; word is shorter than RESERVED_BYTES. */
+/* Compare word, converted to upper case, with entry. word must be shorter than RESERVED_BYTES. */
 static int compare(struct tc_slice word, const char *entry) {
     for (size_t i = 0; i < word.len; i++) {
         uint8_t c = word.data[i];

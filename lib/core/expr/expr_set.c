@@ -9,7 +9,7 @@ void expr__wrap_container(struct tc_buf *out, size_t start, enum item_type type,
     expr__insert(out, start, head, len + number_len);
 }
 
-/* Elements of canonical sets ascend by tc_slice_cmp of their contents, numbers included. */
+/* The elements of a canonical set, including a number set, are sorted by tc_slice_cmp. */
 struct cursor {
     struct item_iter it;
     struct item_value at;
@@ -20,14 +20,14 @@ static void advance(struct cursor *c) {
     c->more = item_next(&c->it, NULL, &c->at);
 }
 
-static struct cursor cursor(struct item_value set) {
+static struct cursor open_cursor(struct item_value set) {
     TC_ASSERT(expr__is_set(set.type));
     struct cursor c = {.it = item_value_iter(set)};
     advance(&c);
     return c;
 }
 
-/* Order of the two heads; an exhausted side comes last. */
+/* Compare the current elements. An exhausted cursor sorts last. */
 static int order(const struct cursor *a, const struct cursor *b) {
     if (!a->more || !b->more)
         return (int)b->more - (int)a->more;
@@ -38,8 +38,8 @@ void expr__set_union(struct tc_buf *out, struct item_value a, struct item_value 
     TC_ASSERT(a.type == b.type);
     size_t start = out->len;
     uint64_t count = 0;
-    struct cursor x = cursor(a);
-    struct cursor y = cursor(b);
+    struct cursor x = open_cursor(a);
+    struct cursor y = open_cursor(b);
     for (; x.more || y.more; count++) {
         int o = order(&x, &y);
         item_put_element(out, a.type, o <= 0 ? x.at.body : y.at.body);
@@ -55,8 +55,8 @@ bool expr__set_difference(struct tc_buf *out, struct item_value a, struct item_v
     TC_ASSERT(a.type == b.type);
     size_t start = out->len;
     uint64_t count = 0;
-    struct cursor x = cursor(a);
-    struct cursor y = cursor(b);
+    struct cursor x = open_cursor(a);
+    struct cursor y = open_cursor(b);
     while (x.more) {
         int o = order(&x, &y);
         if (o < 0) {

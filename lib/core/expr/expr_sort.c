@@ -1,7 +1,7 @@
 #include "core/expr/expr_private.h"
 
-/* Shell sort with gaps shrinking by 2.25: no memory, no recursion, and sub-quadratic even on
- * hostile input. */
+/* Shell sort with gaps that shrink by a factor of 2.25. It needs no memory or recursion, and is
+ * subquadratic even on hostile input. */
 void expr__sort(void *base, size_t count, expr__less less, expr__swap swap) {
     TC_ASSERT(less != NULL && swap != NULL);
     size_t gap = count;

@@ -1,13 +1,13 @@
 #include "core/expr/expr_private.h"
 
-/* Which top-level attributes a program names. */
+/* Finds the top-level attributes that a program refers to. */
 
 struct search {
     struct tc_reader r;
     expr_visit_name visit;
     void *user;
-    bool nested; /* only paths of more than a name */
-    bool found;  /* visit said so */
+    bool nested; /* visit only paths with more than one element */
+    bool found;  /* visit has returned true */
 };
 
 static void search_path(struct search *s) {
@@ -22,7 +22,7 @@ static void search_path(struct search *s) {
     }
 }
 
-/* Operands nest in size() only. */
+/* In conditions, only size() has a nested operand. */
 static void search_operand(struct search *s) {
     enum expr_op op = expr__read_op(&s->r);
     while (op == OP_SIZE)
@@ -38,7 +38,7 @@ static void search_operands(struct search *s, uint64_t count) {
         search_operand(s);
 }
 
-/* One node without the nodes in it; answers how many those are. */
+/* Scan one node, excluding its child nodes, and return the number of children. */
 static uint64_t search_node(struct search *s) {
     enum expr_op op = expr__read_op(&s->r);
     if (op == OP_AND || op == OP_OR)
@@ -59,7 +59,7 @@ static uint64_t search_node(struct search *s) {
     return 0;
 }
 
-/* Prefix order: a count of the nodes still to come replaces recursion. */
+/* Nodes are in prefix order, so counting the remaining nodes avoids recursion. */
 static bool search_condition(struct search *s) {
     for (uint64_t left = 1; left > 0 && tc_reader_ok(&s->r) && !s->found;)
         left += search_node(s) - 1;
@@ -80,7 +80,7 @@ static bool search_trie(const struct search *s, struct tc_slice trie) {
     return false;
 }
 
-static bool search(struct tc_slice program, struct search *s) {
+static bool search_program(struct tc_slice program, struct search *s) {
     if (program.len == 0)
         return false;
     enum expr_kind kind = expr__kind(program);
@@ -93,12 +93,12 @@ static bool search(struct tc_slice program, struct search *s) {
 
 bool expr_visit_names(struct tc_slice program, expr_visit_name visit, void *user) {
     struct search s = {.visit = visit, .user = user};
-    return search(program, &s);
+    return search_program(program, &s);
 }
 
 bool expr_visit_nested(struct tc_slice program, expr_visit_name visit, void *user) {
     struct search s = {.visit = visit, .user = user, .nested = true};
-    return search(program, &s);
+    return search_program(program, &s);
 }
 
 static bool is_same(void *user, struct tc_slice name) {

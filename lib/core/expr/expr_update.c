@@ -5,8 +5,8 @@
     "Nesting Levels have exceeded supported limits: Attributes in the item have nested levels "    \
     "beyond supported limit"
 
-/* The new item is written in one pass: the trie of actions and the old item are both sorted, so
- * they merge. A place is an attribute, map entry or list element; actions decide what stands there.
+/* Applies updates. The trie of actions and the old item are both sorted, so the new item is written
+ * in one merge pass. A "place" is an attribute, map entry or list element that actions can change.
  */
 
 struct place {
@@ -29,7 +29,7 @@ static tc_err apply_set(struct expr_eval *e, struct tc_slice operand, struct pla
     if (at.depth - 1 + expr__nesting(value, ITEM_DEPTH_MAX) > ITEM_DEPTH_MAX)
         return expr__eval_fail(e, TOO_DEEP);
     item_put_value(out, value);
-    /* One large attribute may be set to many names: stop at once, not at the end. */
+    /* An update can copy one large attribute many times, so check the size after each action. */
     if (out->len - e->out_start > ITEM_ENCODED_BYTES_MAX)
         return expr__eval_fail(e, EXPR_TEXT_TOO_LARGE);
     return TC_OK;
@@ -87,7 +87,7 @@ static int entry_order(const struct entry *entry, bool more_children,
     return tc_slice_cmp(entry->name, child->name);
 }
 
-/* Append one entry's name, and behind it its value as the child leaves it. */
+/* Append an entry's name, followed by its value after applying the child's actions. */
 static tc_err apply_entry(struct expr_eval *e, const struct expr_child *child, struct place at,
                           struct tc_buf *out, uint64_t *count) {
     size_t start = out->len;
@@ -108,7 +108,7 @@ static void copy_entry(const struct entry *entry, struct tc_buf *out) {
     item_put_value(out, entry->value);
 }
 
-/* Append the entries of a map (or item) after the actions of trie, an OP_MAP. */
+/* Append the entries of a map or item after applying the actions in trie, which is an OP_MAP. */
 static tc_err apply_entries(struct expr_eval *e, struct tc_slice trie, struct item_iter it,
                             uint32_t depth, struct tc_buf *out, uint64_t *ret_count) {
     struct expr_children children = expr__children(trie);
@@ -142,7 +142,7 @@ static tc_err apply_element(struct expr_eval *e, const struct expr_child *child,
     return TC_OK;
 }
 
-/* Indexes count the old elements; those beyond the end append in their order. */
+/* Indexes refer to the old list. Actions beyond its end append elements, in index order. */
 static tc_err apply_elements(struct expr_eval *e, struct tc_slice trie, struct place list,
                              struct tc_buf *out, uint64_t *ret_count) {
     struct expr_children children = expr__children(trie);
@@ -183,7 +183,7 @@ static tc_err apply_container(struct expr_eval *e, struct tc_slice trie, struct 
     return TC_OK;
 }
 
-/* The recursion ends with the trie, whose depth expr_check has bounded. */
+/* The recursion is bounded by the trie's depth, which expr_check has limited. */
 static tc_err apply(struct expr_eval *e, struct tc_slice trie, struct place at, struct tc_buf *out,
                     bool *ret_present) {
     TC_ASSERT(trie.len > 0 && at.depth <= EXPR_PATH_ELEMENTS_MAX);
@@ -204,7 +204,8 @@ static tc_err apply(struct expr_eval *e, struct tc_slice trie, struct place at, 
 
 /* ---- the item -------------------------------------------------------------------------------- */
 
-/* Taking things out of an item that is not there leaves it so; anything else creates it. */
+/* Return true if all actions are REMOVE or DELETE. Such an update does not create a missing item.
+ */
 static bool only_takes_away(struct tc_slice trie) {
     enum expr_op op = expr__trie_op(trie);
     if (op != OP_MAP && op != OP_LIST)

@@ -1,7 +1,7 @@
 #include "core/expr/expr_private.h"
 
-/* The API reports faults by class, not by place: whole-expression classes first (in check_faults),
- * then per condition in the order of the text. */
+/* Errors are reported in DynamoDB's order: first those that concern the entire expression (see
+ * expr__check_faults), then those of each condition from left to right. */
 
 #define NEEDS_PATH "Operator or function requires a document path; operator or function: "
 
@@ -15,7 +15,7 @@ enum item_type expr__static_type(const struct expr_node *node) {
     return node->op == OP_SIZE ? ITEM_N : (enum item_type)0;
 }
 
-/* It is unknown to this kind of expression; another kind may have it. */
+/* Report a function that is unknown in this kind of expression, though it may exist in another. */
 static tc_err fail_function(struct expr_parser *p) {
     bool update = p->kind == EXPR_UPDATE;
     if (expr__function_op(update ? EXPR_CONDITION : EXPR_UPDATE, p->unknown_function) == OP_UNKNOWN)

@@ -1,6 +1,6 @@
 #include "core/expr/expr_private.h"
 
-/* Names of literal types as the texts about ADD and DELETE spell them. */
+/* Return a type's name as it is spelled in the error messages for ADD and DELETE. */
 static const char *long_type_name(enum item_type type) {
     switch (type) {
     case ITEM_S:
@@ -25,7 +25,7 @@ static const char *long_type_name(enum item_type type) {
     return NULL;
 }
 
-/* ADD takes numbers and sets, DELETE sets. */
+/* ADD accepts numbers and sets. DELETE accepts only sets. */
 static tc_err check_action_operand(struct expr_parser *p, const struct expr_node *action) {
     if (action->op != OP_ADD && action->op != OP_DELETE)
         return TC_OK;

@@ -42,7 +42,7 @@ bool expr__next_child(struct expr_children *c, struct expr_child *ret_child) {
     return true;
 }
 
-/* One step from the item (first element) or from the value reached so far. */
+/* Follow one path element, starting from the item if `first` is set and from *at otherwise. */
 static bool walk_step(struct tc_slice item, bool first, uint64_t tag, struct tc_slice name,
                       struct item_value *at) {
     if (tag & 1)

@@ -113,7 +113,8 @@ tc_err index_backfill_key_decode(struct tc_slice key, uint8_t *ret_id) {
     return TC_OK;
 }
 
-/* In a group of a global index the key behind the time is a row's, which no storage key bounds. */
+/* In a global index's group, the timestamp is followed by a row key, which can be longer than a
+ * storage key. */
 tc_err index_expiry_key_decode(struct tc_slice key, uint64_t *ret_seconds,
                                struct tc_slice *ret_base_key) {
     if (!has_head(key, INDEX_KIND_EXPIRY) || key.len <= HEAD_BYTES + SECONDS_BYTES ||
@@ -126,7 +127,7 @@ tc_err index_expiry_key_decode(struct tc_slice key, uint64_t *ret_seconds,
 }
 
 tc_err index_local_key_decode(struct tc_slice key, size_t *ret_head_bytes, uint8_t *ret_id) {
-    size_t at = HEAD_BYTES + 1; /* behind the type byte */
+    size_t at = HEAD_BYTES + 1; /* skip the type byte */
     if (index_key_kind(key) != INDEX_KIND_LOCAL)
         return TC_ECORRUPT;
     for (;;) {
@@ -271,7 +272,7 @@ void index_backfill_unite(struct tc_slice left, struct tc_slice right, struct tc
     if (index_backfill_decode(left, &l) != TC_OK || index_backfill_decode(right, &r) != TC_OK ||
         l.tag != r.tag)
         return;
-    /* The walk goes upwards: what the left one has not done begins the rest. */
+    /* A backfill scans in key order, so an unfinished left parent determines where to resume. */
     struct index_backfill both = l.done ? r : l;
     both.items = l.items + r.items;
     index_backfill_encode(&both, out);

@@ -1,4 +1,4 @@
-/* Derived mutations of one write. */
+/* Computes the derived mutations of one write. */
 #include "core/index/index_derive.h"
 
 #include "base/assert.h"
@@ -7,24 +7,24 @@
 #include "core/item/capacity.h"
 #include "core/number/number.h"
 
-/* One state of the item as an index shows it; key empty: it has no row. */
+/* The row that the old or new item has in one index. An empty key means that it has none. */
 struct view {
-    struct tc_slice key; /* in scratch */
-    struct tc_slice row; /* until the next index's */
+    struct tc_slice key; /* allocated in scratch */
+    struct tc_slice row; /* valid until the next index is processed */
 };
 
 struct derivation {
     const struct index_schema *s;
     const struct index_write *w;
     struct tc_arena *scratch;
-    struct tc_buf buf;     /* one key or value at a time, then kept in scratch */
-    struct tc_buf rows[2]; /* before and after */
+    struct tc_buf buf;     /* builds one key or value, which is then copied to scratch */
+    struct tc_buf rows[2]; /* the old and the new row */
     struct index_outbox outbox;
-    bool mark; /* a global index changes: the outbox row is written */
+    bool mark; /* a global index changes, so the outbox row must be written */
     struct index_derived *out;
 };
 
-/* What stands in buf, kept in scratch. */
+/* Copy the contents of d->buf to scratch, and clear the buffer. */
 static tc_err keep(struct derivation *d, struct tc_slice *ret) {
     const struct tc_slice kept = tc_arena_dup(d->scratch, tc_buf_slice(&d->buf));
     tc_buf_clear(&d->buf);
@@ -39,7 +39,7 @@ static void add(struct derivation *d, enum entry_op op, struct tc_slice key, str
     d->out->mutations[d->out->count++] = (struct entry_mutation){op, key, item};
 }
 
-/* ---- rows of indexes */
+/* ---- index rows */
 
 static tc_err view_of(struct derivation *d, const struct index_def *def, struct tc_slice item,
                       struct tc_buf *row, struct view *ret) {
@@ -65,7 +65,8 @@ static uint32_t units_of(uint64_t bytes) {
     return bytes ? (uint32_t)capacity_units(bytes, CAPACITY_WRITE_BYTES) : 0;
 }
 
-/* A row that stays where it is costs by the larger of both; one that moves, a delete and a put. */
+/* A row that keeps its key is charged by the larger of its old and new size. A row whose key
+ * changes is charged as a delete and a put. */
 static void charge(struct derivation *d, uint8_t id, const struct view *before,
                    const struct view *after) {
     const uint64_t was = row_bytes(before), is = row_bytes(after);
@@ -91,7 +92,7 @@ static tc_err change_local(struct derivation *d, const struct view *before,
     return TC_OK;
 }
 
-/* The key that the item has now is read from the item when the row is sent. */
+/* The new row key is not recorded; it is computed from the item when the row is sent. */
 static tc_err change_global(struct derivation *d, uint8_t id, const struct view *before,
                             const struct view *after) {
     d->mark = true;
@@ -113,7 +114,7 @@ static tc_err derive_index(struct derivation *d, const struct index_def *def) {
     return change_local(d, &before, &after);
 }
 
-/* ---- the other rows */
+/* ---- outbox, collection and expiry rows */
 
 static tc_err finish_outbox(struct derivation *d) {
     struct tc_slice key, value;
@@ -130,7 +131,7 @@ static tc_err finish_outbox(struct derivation *d) {
     return TC_OK;
 }
 
-/* The items of the table count too. */
+/* The collection's size includes the table's items as well as their local index rows. */
 static tc_err finish_collection(struct derivation *d) {
     const struct index_write *w = d->w;
     struct tc_slice key, value;
@@ -212,7 +213,7 @@ tc_err index_derive(const struct index_schema *s, const struct index_write *w,
     return err;
 }
 
-/* ---- the answer */
+/* ---- the response */
 
 void index_answer_encode(const struct index_derived *d, struct tc_buf *out) {
     tc_buf_append_varint(out, d->collection_bytes);

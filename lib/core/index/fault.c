@@ -1,10 +1,11 @@
-/* What a client must not write into a table with indexes, and how the service says so. */
+/* Validates an item against the table's indexes, and formats DynamoDB's error messages. */
 #include "core/index/index_private.h"
 
 #include "core/index/index_range.h"
 #include "core/key/key.h"
 
-/* One key attribute: absent is fine, the index is sparse then. Adds its length to *bytes. */
+/* Check one key attribute and add its length to *bytes. A missing attribute is valid, because
+ * indexes are sparse. */
 static enum index_fault_kind attr_fault(struct tc_slice item, struct tc_slice kept,
                                         const struct index_attr *attr, size_t *bytes,
                                         enum item_type *ret_type) {
@@ -70,8 +71,8 @@ static bool length_check(const struct index_def *d, struct tc_slice item, struct
     return fits;
 }
 
-/* What the item takes with its row in a local index; a row is no larger than its item, so that only
- * large items are looked at. */
+/* Check the combined size of the item and its row in a local index. A row is never larger than its
+ * item, so small items need no check. */
 static bool size_check(const struct index_schema *s, const struct index_def *d,
                        struct tc_slice item, uint64_t item_bytes, struct tc_slice base_key,
                        struct index_fault *ret) {
@@ -90,7 +91,7 @@ static bool size_check(const struct index_schema *s, const struct index_def *d,
     return fits;
 }
 
-/* Of several indexes that refuse the item the first by name is told, as by the service. */
+/* If several indexes reject the item, report the first one by name, as DynamoDB does. */
 static bool keys_check(const struct index_schema *s, struct tc_slice item, struct tc_slice kept,
                        struct index_fault *ret) {
     for (size_t i = 0; i < s->def_count; i++) {

@@ -1,18 +1,18 @@
-/* Secondary indexes and expiry times: which rows follow from an item
+/* Secondary indexes and TTL: computes the rows that are derived from an item
  * (docs/internals/protocols/index.md).
  *
- * A schema says what a group keeps besides items. Its bytes travel in the group's Partition, so it
- * is decoded from disk and network: everything is checked and bounded. The functions on rows are
- * pure and take checked items only. Decoded views borrow the bytes they were decoded from.
+ * A schema describes the derived rows that a group maintains. The encoded schema is part of the
+ * group's Partition record and is read from disk and network, so decoding validates everything. The
+ * row functions are pure and require validated items. Decoded structs point into the encoded bytes.
  *
- *   schema  u8 layout = 1 | varint version | u8 kind (1 table, 2 global index)
- *           | u8 key attribute count (1, 2) | attr* | lenbytes expiry attribute (empty: none)
- *           | varint expiry tag | u8 index count | index*
- *   attr    u8 type (S 1, N 2, B 3) | lenbytes name
- *   index   u8 id | u8 flags (1 global) | u8 projection | varint table id | lenbytes name
- *           | u8 hash count | attr* | u8 range count | attr* | u8 attribute count | lenbytes*
+ *    schema  u8 layout = 1 | varint version | u8 kind (1 table, 2 global index)
+ *            | u8 key attribute count (1, 2) | attr* | lenbytes expiry attribute (empty: none)
+ *            | varint expiry tag | u8 index count | index*
+ *    attr    u8 type (S 1, N 2, B 3) | lenbytes name
+ *    index   u8 id | u8 flags (1 global) | u8 projection | varint table id | lenbytes name
+ *            | u8 hash count | attr* | u8 range count | attr* | u8 attribute count | lenbytes*
  *
- * Limits: as the API has them: 5 local and 20 global indexes, 100 projected attributes in all.
+ * Limits, as in DynamoDB: 5 local indexes, 20 global indexes, 100 projected attributes in total.
  */
 #ifndef TC_CORE_INDEX_INDEX_H
 #define TC_CORE_INDEX_INDEX_H
@@ -24,12 +24,11 @@ enum {
     INDEX_LOCAL_MAX = 5,
     INDEX_GLOBAL_MAX = 20,
     INDEX_DEFS_MAX = INDEX_LOCAL_MAX + INDEX_GLOBAL_MAX,
-    INDEX_KEY_ATTRS_MAX =
-        API_INDEX_KEY_ATTRS_MAX, /* hash attributes, and as many range attributes */
+    INDEX_KEY_ATTRS_MAX = API_INDEX_KEY_ATTRS_MAX, /* hash attributes; the same for range */
     INDEX_ATTRIBUTES_MAX = 100,
     INDEX_NAME_BYTES_MAX = API_NAME_BYTES_MAX,
     INDEX_SCHEMA_BYTES_MAX = 96 * 1024,
-    INDEX_KEY_BYTES_MAX = 5180,   /* of a row: fits in a B-tree, with a time before it */
+    INDEX_KEY_BYTES_MAX = 5180, /* a row key; fits in the B-tree even with an expiry time prefix */
     INDEX_VERSION_SIZE_BYTES = 8, /* what the version adds to item_size_bytes of a row */
 };
 
@@ -50,70 +49,73 @@ struct index_attr {
 };
 
 struct index_def {
-    uint8_t id; /* 1.. within the table; what was dropped leaves its number free */
+    uint8_t id; /* from 1, unique in the table; a dropped index's ID can be reused */
     bool global;
-    uint64_t table_id;    /* of the partitions of a global index, never used before; local: 0 */
-    struct tc_slice name; /* for error texts */
-    struct index_attr hash[INDEX_KEY_ATTRS_MAX]; /* local: the table's own */
+    uint64_t table_id;    /* global: table ID of the index's partitions, never reused; local: 0 */
+    struct tc_slice name; /* for error messages */
+    struct index_attr hash[INDEX_KEY_ATTRS_MAX]; /* local index: the table's partition key */
     size_t hash_count;
     struct index_attr range[INDEX_KEY_ATTRS_MAX];
-    size_t range_count; /* local: 1 */
+    size_t range_count; /* always 1 for a local index */
     enum index_projection projection;
     size_t attribute_at; /* INCLUDE: schema.attributes[attribute_at ..] */
     size_t attribute_count;
 };
 
 struct index_schema {
-    uint64_t version; /* the higher one wins */
+    uint64_t version; /* a schema replaces one with a lower version */
     enum index_schema_kind kind;
     struct index_attr hash; /* the table's key */
     struct index_attr range;
     bool has_range;
     struct tc_slice ttl; /* attribute with the expiry time; empty: none */
-    uint64_t ttl_tag;    /* another number each time that it is enabled */
+    uint64_t ttl_tag;    /* changes each time TTL is enabled */
     struct index_def defs[INDEX_DEFS_MAX];
     size_t def_count;
     struct tc_slice attributes[INDEX_ATTRIBUTES_MAX];
-    size_t attribute_count; /* those of defs, one after the other */
+    size_t attribute_count; /* the projected attributes of all defs, concatenated */
 };
 
-/*   Errors   TC_EINVAL  not a schema within the limits; nothing is appended */
+/* Append the encoded schema.
+ *    Errors   TC_EINVAL  the schema is invalid or exceeds a limit; nothing is appended */
 TC_MUST_USE tc_err index_schema_encode(const struct index_schema *s, struct tc_buf *out);
-/*   Errors   TC_ECORRUPT  not such bytes; ret_schema is then undefined */
+/* Decode and validate a schema.
+ *    Errors   TC_ECORRUPT  the bytes are invalid; *ret_schema is then undefined */
 TC_MUST_USE tc_err index_schema_decode(struct tc_slice bytes, struct index_schema *ret_schema);
-/* The version alone; 0: bytes are none (empty, or not a schema's beginning). */
+/* Return the version of an encoded schema, or 0 if bytes is empty or does not start like a schema.
+ */
 uint64_t index_schema_version(struct tc_slice bytes);
 bool index_schema_has_local(const struct index_schema *s);
 bool index_schema_has_global(const struct index_schema *s);
-/* NULL: none. */
+/* Return the index with this ID, or NULL. */
 const struct index_def *index_schema_find(const struct index_schema *s, uint8_t id);
 
 /* ---- rows */
 
-/* Append the storage key of the item's row in that index. false: it has none, because a key
- * attribute is missing, of another type, empty, or too long; then nothing is appended.
- *   base_key   of the item in the table */
+/* Append the storage key of the item's row in an index. Returns false and appends nothing if the
+ * item has no row, because a key attribute is missing, has the wrong type, or is empty or too long.
+ *    base_key   the item's storage key in the table */
 bool index_row_key(const struct index_def *def, struct tc_slice item, struct tc_slice base_key,
                    struct tc_buf *out);
-/* Append the row itself: what is projected, always with the keys of table and index. */
+/* Append the index row: the projected attributes, plus the keys of the table and the index. */
 void index_row_item(const struct index_schema *s, const struct index_def *def, struct tc_slice item,
                     struct tc_buf *out);
-/* Append the storage key in the table, from the key attributes of an item or row. false: they are
- * not all there, or not such as keys may be; then nothing is appended. */
+/* Append the table's storage key for an item or index row. Returns false and appends nothing if a
+ * key attribute is missing or invalid. */
 bool index_base_key(const struct index_schema *s, struct tc_slice item, struct tc_buf *out);
 
-/* ---- the version of a row in a global index: an attribute with an empty name */
+/* ---- row versions in a global index, stored in an attribute with an empty name */
 
-/* Append row with this version; row empty: one that is gone. */
+/* Append row with a version added. An empty row produces a tombstone. */
 void index_version_put(struct tc_slice row, uint64_t hlc_ns, struct tc_buf *out);
-/* false: it has none. */
+/* Get the row's version. Returns false if it has none. */
 bool index_version_take(struct tc_slice row, uint64_t *ret_hlc_ns);
-/* Append the row without it: what clients see. */
+/* Append the row without its version, as clients see it. */
 void index_version_strip(struct tc_slice row, struct tc_buf *out);
-/* The row says only that it is gone. */
+/* Return true if the row only records a deletion. */
 bool index_version_is_tombstone(struct tc_slice row);
 
-/* ---- what a client must not write */
+/* ---- validating an item against the table's indexes */
 
 enum index_fault_kind {
     INDEX_FAULT_NONE,
@@ -121,24 +123,24 @@ enum index_fault_kind {
     INDEX_FAULT_EMPTY,
     INDEX_FAULT_HASH_LONG,  /* hash attributes together over 2048 bytes */
     INDEX_FAULT_RANGE_LONG, /* range attributes together over 1024 bytes */
-    INDEX_FAULT_KEY_LONG,   /* many zero bytes: the row's key does not fit in a B-tree */
+    INDEX_FAULT_KEY_LONG,   /* after escaping zero bytes, the row key is too long for the B-tree */
     INDEX_FAULT_ITEM_LONG,  /* item and its row in a local index together over ITEM_BYTES_MAX */
 };
 
 struct index_fault {
     enum index_fault_kind kind;
-    const struct index_def *def; /* of the schema that was checked against */
+    const struct index_def *def; /* points into the schema that was checked */
     const struct index_attr *attr;
-    enum item_type type; /* that it has instead */
-    size_t bytes;        /* of the attributes up to attr, where they are too long */
+    enum item_type type; /* the attribute's actual type */
+    size_t bytes;        /* length faults: total size of the attributes through attr */
 };
 
-/* May the item be written to the table? false: ret_fault says why not.
- *   kept   the item before an update, of which attributes that stay as they are were accepted
- *          before the index was made, perhaps; empty: all are checked */
+/* Return true if the item may be written to the table. Otherwise ret_fault gives the reason.
+ *    kept   the item before an update. Unchanged attributes are not checked, because they may have
+ *           been written before the index existed. If empty, all attributes are checked. */
 bool index_item_check(const struct index_schema *s, struct tc_slice item, struct tc_slice kept,
                       struct tc_slice base_key, struct index_fault *ret_fault);
-/* Append the service's text; updated: the item was made by an update expression. */
+/* Append DynamoDB's error message. Set `updated` if an update expression produced the item. */
 void index_fault_text(const struct index_fault *fault, bool updated, struct tc_buf *out);
 
 #endif

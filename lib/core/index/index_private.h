@@ -1,4 +1,5 @@
-/* Escaped values, shared by rows and ranges: type byte, bytes with 00 -> 00 FF, then 00 00. */
+/* The value encoding shared by row keys and ranges: a type byte, the bytes with 00 escaped as 00
+ * FF, and the terminator 00 00. */
 #ifndef TC_CORE_INDEX_PRIVATE_H
 #define TC_CORE_INDEX_PRIVATE_H
 
@@ -11,9 +12,10 @@ enum {
 };
 
 void index__append_escaped(struct tc_buf *out, struct item_value v);
-/* Without the end: what all values that begin with v begin with. */
+/* Omit the terminator, which gives the common prefix of all values that start with v. */
 void index__append_escaped_open(struct tc_buf *out, struct item_value v);
-/* hash | kind | escaped partition key, of a base key; false: it is none. */
+/* Append hash | kind | escaped partition key, taken from base_key. Returns false if base_key is
+ * invalid. */
 bool index__append_home(struct tc_buf *out, struct tc_slice base_key, uint8_t kind);
 
 #endif

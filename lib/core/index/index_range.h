@@ -1,9 +1,10 @@
-/* Ranges of rows of an index, for queries: building blocks, and key conditions as [start, end).
+/* Builds the key ranges [start, end) that index queries scan.
  *
- * A row's key begins with what index_append_hash gives, goes on with index_append_range for each
- * range attribute in order, and ends with the item's own key, so that equal index keys have one row
- * for each item. Order by bytes is order by value. Values must have the types of the index and be
- * checked (index_value_ok). Pure; appends to the caller's buffers only.
+ * A row's key consists of the prefix from index_append_hash, one index_append_range part for each
+ * range attribute, and finally the item's own key. The last part keeps rows with equal index keys
+ * distinct. Byte order equals value order. All values must have passed index_value_ok.
+ *
+ * Pure; only appends to the caller's buffers.
  */
 #ifndef TC_CORE_INDEX_RANGE_H
 #define TC_CORE_INDEX_RANGE_H
@@ -22,25 +23,25 @@ enum index_compare {
 };
 
 struct index_condition {
-    const struct item_value *hash; /* def->hash_count values, all by equality */
+    const struct item_value *hash; /* def->hash_count values, matched by equality */
     const struct item_value *equal;
-    size_t equal_count;         /* the first range attributes by equality */
-    enum index_compare compare; /* of the next one; INDEX_ANY where there is none */
+    size_t equal_count;         /* leading range attributes, matched by equality */
+    enum index_compare compare; /* applies to the next range attribute; INDEX_ANY if none */
     struct item_value low;      /* operand */
-    struct item_value high;     /* BETWEEN: the upper one */
+    struct item_value high;     /* upper bound of BETWEEN */
 };
 
-/* S, N or B, of the attribute's type, not empty. */
+/* Return true if v has the attribute's type (S, N or B) and is not empty. */
 bool index_value_ok(const struct index_attr *attr, struct item_value v);
-/* Common beginning of the rows with these hash values (def->hash_count of them). */
+/* Append the common prefix of all rows with these def->hash_count hash values. */
 void index_append_hash(const struct index_def *def, const struct item_value *values,
                        struct tc_buf *out);
-/* One more range value. */
+/* Append the next range value. */
 void index_append_range(struct item_value v, struct tc_buf *out);
-/* Beginning of all values that begin with v (S, B; may be empty). */
+/* Append the common prefix of all values that start with v, which is an S or B and may be empty. */
 void index_append_range_prefix(struct item_value v, struct tc_buf *out);
-/* Append the first key of the range and the first one behind it (empty: to the end of the index;
- * not for local ones). */
+/* Append the range [start, end) for a condition. An empty end means the end of the index, and
+ * occurs only for global indexes. */
 void index_range(const struct index_def *def, const struct index_condition *c, struct tc_buf *start,
                  struct tc_buf *end);
 

@@ -1,4 +1,4 @@
-/* Key conditions as ranges of rows. */
+/* Converts key conditions to ranges of index rows. */
 #include "core/index/index_range.h"
 
 #include "base/assert.h"
@@ -10,7 +10,7 @@ enum {
     HASH_SEED = 0, /* part of the stored format */
 };
 
-/* The rows of a global index lie by the hash of all hash values as they stand in the key. */
+/* Rows of a global index are ordered by a hash of all their encoded hash values. */
 static void append_global_hash(const struct index_def *def, const struct item_value *values,
                                struct tc_buf *out) {
     const size_t at = out->len;
@@ -34,7 +34,7 @@ void index_append_hash(const struct index_def *def, const struct item_value *val
     }
     const size_t at = out->len;
     key_append_hash(out, values[0]);
-    /* The kind goes between hash and partition key, the index behind both. */
+    /* Insert the kind between the hash and the partition key, and append the index ID. */
     tc_buf_append_u8(out, 0);
     memmove(out->data + at + INDEX__HASH_BYTES + 1, out->data + at + INDEX__HASH_BYTES,
             out->len - at - INDEX__HASH_BYTES - 1);
@@ -50,7 +50,7 @@ void index_append_range_prefix(struct item_value v, struct tc_buf *out) {
     index__append_escaped_open(out, v);
 }
 
-/* The bound that lies before all rows with v, or behind them. */
+/* Append the bound just before all rows with value v, or just after them if `behind` is set. */
 static void append_bound(struct tc_slice prefix, struct item_value v, bool behind,
                          struct tc_buf *out) {
     struct tc_buf key = {0};

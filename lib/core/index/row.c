@@ -1,4 +1,4 @@
-/* Which row an item has in an index. */
+/* Builds an item's row in an index. */
 #include "core/index/index_private.h"
 
 #include "base/assert.h"
@@ -7,7 +7,7 @@
 #include "core/key/key.h"
 
 enum {
-    BASE_HASHED = 0, /* stands where a type byte would */
+    BASE_HASHED = 0, /* takes the place of a type byte */
     LONG_SEED = 1,   /* part of the stored format */
 };
 
@@ -45,7 +45,7 @@ bool index_value_ok(const struct index_attr *attr, struct item_value v) {
     return v.type == attr->type && v.body.len > 0;
 }
 
-/* The values of count key attributes; false: not all are there as they must be. */
+/* Get the values of `count` key attributes. Returns false if one is missing or invalid. */
 static bool take_values(struct tc_slice item, const struct index_attr *attrs, size_t count,
                         size_t bytes_max, struct item_value *ret) {
     size_t bytes = 0;
@@ -57,7 +57,7 @@ static bool take_values(struct tc_slice item, const struct index_attr *attrs, si
     return bytes <= bytes_max;
 }
 
-/* The item's own key makes the row's unique. Where it does not fit, its hash does that. */
+/* Append the item's key to make the row key unique. If it does not fit, append its hash instead. */
 static void append_base(struct tc_buf *out, size_t from, struct tc_slice rest) {
     if (out->len - from + rest.len <= INDEX_KEY_BYTES_MAX) {
         tc_buf_append_slice(out, rest);
@@ -81,7 +81,7 @@ static bool append_row_key(const struct index_def *def, struct tc_slice item,
     index_append_hash(def, hash, out);
     for (size_t i = 0; i < def->range_count; i++)
         index_append_range(range[i], out);
-    /* A local row shares hash and partition key with its item. */
+    /* A local row's key already contains the item's hash and partition key. */
     append_base(out, from, tc_slice_from(base_key, def->global ? INDEX__HASH_BYTES : range_at));
     return out->len - from <= INDEX_KEY_BYTES_MAX;
 }
@@ -109,7 +109,7 @@ bool index_base_key(const struct index_schema *s, struct tc_slice item, struct t
     return true;
 }
 
-/* ---- what is projected */
+/* ---- projection */
 
 static bool among(const struct index_attr *attrs, size_t count, struct tc_slice name) {
     for (size_t i = 0; i < count; i++)

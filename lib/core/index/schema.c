@@ -1,4 +1,4 @@
-/* The bytes of a schema. */
+/* Encodes, decodes and validates schemas. */
 #include "core/index/index.h"
 
 #include "base/reader.h"
@@ -8,7 +8,7 @@ enum {
     FLAG_GLOBAL = 1,
 };
 
-/* ---- what a schema may be */
+/* ---- validation */
 
 static bool name_ok(struct tc_slice name) {
     return name.len > 0 && name.len <= INDEX_NAME_BYTES_MAX;
@@ -134,7 +134,7 @@ static void take_attr(struct tc_reader *r, struct index_attr *ret) {
 static size_t take_attrs(struct tc_reader *r, struct index_attr *ret) {
     const size_t count = tc_reader_u8(r);
     if (count > INDEX_KEY_ATTRS_MAX)
-        return count; /* refused by the check */
+        return count; /* validation rejects this count later */
     for (size_t i = 0; i < count; i++)
         take_attr(r, &ret[i]);
     return count;
@@ -158,7 +158,7 @@ static bool take_def(struct tc_reader *r, struct index_schema *s, struct index_d
     return tc_reader_ok(r);
 }
 
-/* Everything before the indexes. */
+/* Decode the fields that precede the indexes. */
 static bool take_head(struct tc_reader *r, struct index_schema *s) {
     if (tc_reader_u8(r) != LAYOUT)
         return false;
@@ -199,7 +199,7 @@ uint64_t index_schema_version(struct tc_slice bytes) {
     return tc_reader_ok(&r) ? version : 0;
 }
 
-/* ---- look-ups */
+/* ---- lookups */
 
 static bool has(const struct index_schema *s, bool global) {
     for (size_t i = 0; i < s->def_count; i++)

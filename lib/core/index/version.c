@@ -10,7 +10,7 @@ enum {
     ATTRIBUTE_BYTES = 1 + 1 + 1 + VERSION_BYTES,
 };
 
-/* Count and the bytes behind it. */
+/* Return the row's attribute count, and the bytes that follow it in *ret_rest. */
 static uint64_t head(struct tc_slice row, struct tc_slice *ret_rest) {
     struct tc_reader r = tc_reader(row);
     const uint64_t count = row.len ? tc_reader_varint(&r) : 0;

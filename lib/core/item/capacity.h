@@ -1,7 +1,7 @@
-/* capacity: the API's capacity units, by size.
+/* capacity: converts sizes to DynamoDB's capacity units.
  *
- * A write costs one unit for each begun kilobyte, a strongly consistent read one for each begun
- * four, an eventually consistent one half of that. Sizes are those of item_size_bytes.
+ * A write costs one unit per KB and a strongly consistent read one unit per 4 KB, rounded up. An
+ * eventually consistent read costs half as much. Sizes are computed by item_size_bytes.
  */
 #ifndef TC_CORE_CAPACITY_H
 #define TC_CORE_CAPACITY_H
@@ -14,7 +14,7 @@ enum {
     CAPACITY_UNIT_MU = 1000, /* milli-units */
 };
 
-/* At least one, also for nothing. */
+/* Round up to whole units. Even zero bytes cost one unit. */
 static inline uint64_t capacity_units(uint64_t bytes, uint64_t unit_bytes) {
     uint64_t units = (bytes + unit_bytes - 1) / unit_bytes;
     return units > 0 ? units : 1;

@@ -1,4 +1,4 @@
-/* Walking over checked bytes. */
+/* Iterators and accessors for checked items. */
 #include "core/item/item.h"
 
 #include "core/item/item_private.h"
@@ -94,7 +94,7 @@ bool item_next(struct item_iter *it, struct tc_slice *ret_name, struct item_valu
     return true;
 }
 
-/* Names are sorted, so the search stops at the first greater one. */
+/* Names are sorted, so the search stops at the first greater name. */
 static bool find_name(struct item_iter it, struct tc_slice name, struct item_value *ret_value) {
     struct tc_slice at;
     struct item_value v;

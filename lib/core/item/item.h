@@ -1,12 +1,14 @@
 /* Items and attribute values in Tercet's binary encoding (docs/internals/contracts.md, "Item
  * encoding").
  *
- * Pure; views borrow the encoded bytes. The encoding is canonical: two equal items have equal
- * bytes. item_check must accept bytes from disk or network once before the walkers are used on
- * them; walkers on checked bytes cannot fail. The level of a top attribute's value is 1, of what it
- * contains 2; no value may be deeper than ITEM_DEPTH_MAX.
+ * Pure; views point into the encoded bytes. The encoding is canonical, so equal items have equal
+ * bytes. Bytes from disk or network must pass item_check before any other function reads them. The
+ * iterators and accessors cannot fail on checked bytes.
  *
- * Limits (DynamoDB developer guide): 400 KB per item, 32 levels, names <= 64 KiB.
+ * The value of a top-level attribute is at nesting level 1, its elements are at level 2, and so on
+ * up to ITEM_DEPTH_MAX.
+ *
+ * Limits (from DynamoDB's developer guide): 400 KB per item, 32 levels, 64 KiB per name.
  */
 #ifndef TC_CORE_ITEM_H
 #define TC_CORE_ITEM_H
@@ -35,53 +37,54 @@ enum item_type {
     ITEM_BS = 10,
 };
 
-/* One value: its type and the bytes after the type byte (S, N, B: the content alone, without the
- * length; M, L, sets: from the count on; BOOL: one byte; NULL: empty). Elements of sets have no
- * type byte, so their encoded starts at the length. */
+/* A view of one value. `body` holds the content without its length for S, N and B; the count and
+ * the elements for M, L and sets; one byte for BOOL; and nothing for NULL. Set elements have no
+ * type byte, so their `encoded` starts at the length. */
 struct item_value {
     enum item_type type;
     struct tc_slice body;
-    struct tc_slice encoded; /* type byte to end, as it stands in the item */
+    struct tc_slice encoded; /* the entire encoded value, including the type byte */
 };
 
-/* Walks attributes of an item or map (named), or elements of a list or set (unnamed). */
+/* Iterates over the attributes of an item or map, or the elements of a list or set. */
 struct item_iter {
     struct tc_slice rest;
     uint64_t left;
     enum item_type of; /* ITEM_M, ITEM_L, ITEM_SS, ITEM_NS, ITEM_BS */
 };
 
-/* Whole check of untrusted bytes: structure, canonical order, UTF-8, numbers, depth.
- *   Errors  TC_ECORRUPT  anything else than the canonical bytes of one item (value)
- *           TC_ELIMIT    longer than ITEM_ENCODED_BYTES_MAX, or too deep
- */
+/* Fully validate untrusted bytes: structure, canonical order, UTF-8, numbers and depth.
+ *    Errors  TC_ECORRUPT  the bytes are not the canonical encoding of exactly one item (or value)
+ *            TC_ELIMIT    longer than ITEM_ENCODED_BYTES_MAX, or nested too deeply */
 TC_MUST_USE tc_err item_check(struct tc_slice item);
 TC_MUST_USE tc_err item_value_check(struct tc_slice encoded_value);
 
 struct item_iter item_iter(struct tc_slice item);
 struct item_iter item_value_iter(struct item_value v); /* M, L, SS, NS, BS */
-/* False at the end. ret_name is empty for lists and sets; NULL if not wanted. */
+/* Return false at the end. *ret_name is empty for lists and sets; ret_name may be NULL. */
 bool item_next(struct item_iter *it, struct tc_slice *ret_name, struct item_value *ret_value);
-/* Attribute by exact name. */
+/* Look up an attribute by its exact name. */
 bool item_get(struct tc_slice item, struct tc_slice name, struct item_value *ret_value);
 bool item_map_get(struct item_value map, struct tc_slice name, struct item_value *ret_value);
 bool item_list_get(struct item_value list, uint64_t index, struct item_value *ret_value);
-/* Elements of a list or set, attributes of a map. */
+/* Return the number of elements in a list, set or map. */
 uint64_t item_value_count(struct item_value v);
-/* Is content (a string's bytes, a number's bytes) an element of the set? */
+/* Return true if the set has an element with this content (the bytes of a string, number or
+ * binary). */
 bool item_set_has(struct item_value set, struct tc_slice content);
-/* Decode one encoded value that stands at the start of bytes (checked bytes). */
+/* Decode the value at the start of `encoded`, which must have been checked. */
 struct item_value item_value_at(struct tc_slice encoded);
 
-/* Sizes by the API's arithmetic, in bytes. */
+/* Return the size in bytes according to DynamoDB's item size rules. */
 uint64_t item_size_bytes(struct tc_slice item);
 uint64_t item_value_size_bytes(struct item_value v);
 
-/* "S", "NS", "BOOL" ... */
+/* Return the type's name in DynamoDB JSON, such as "S", "NS" or "BOOL". */
 const char *item_type_name(enum item_type type);
 
-/* Building: attributes may be added in any order; finish sorts, rejects duplicate names
- * (TC_EEXISTS) and appends the encoded item to out. The builder borrows names and values. */
+/* Builds an item from attributes added in any order. item_builder_finish sorts them, rejects
+ * duplicate names with TC_EEXISTS, and appends the encoded item to out. The builder borrows names
+ * and values. */
 struct item_builder {
     struct item_attr *attrs;
     size_t count;
@@ -91,22 +94,22 @@ struct item_attr {
     struct tc_slice name;
     struct tc_slice value; /* encoded value */
 };
-/* In place, by name; never worse than n log n, for names come from clients. */
+/* Sort by name, in place. The worst case is O(n log n), because clients control the names. */
 void item_sort_attrs(struct item_attr *attrs, size_t count);
 void item_builder_deinit(struct item_builder *b);
 void item_builder_add(struct item_builder *b, struct tc_slice name, struct tc_slice encoded_value);
 TC_MUST_USE tc_err item_builder_finish(struct item_builder *b, struct tc_buf *out);
 
-/* finish as a value of type M. */
+/* Like item_builder_finish, but append a value of type M. */
 TC_MUST_USE tc_err item_builder_finish_map(struct item_builder *b, struct tc_buf *out);
 
-/* Append a list, set or map whose count elements stand encoded, one after another and in canonical
- * order, in elements (which must not be part of out). */
+/* Append a list, set or map. `elements` holds its `count` encoded elements in canonical order, and
+ * must not point into out. */
 void item_put_container(struct tc_buf *out, enum item_type type, uint64_t count,
                         struct tc_slice elements);
-/* Append one element of a set (of: ITEM_SS, ITEM_NS, ITEM_BS) from its content. */
+/* Append one set element with this content. `of` is ITEM_SS, ITEM_NS or ITEM_BS. */
 void item_put_element(struct tc_buf *out, enum item_type of, struct tc_slice content);
-/* Append an encoded value that already exists. */
+/* Append a copy of an encoded value. */
 void item_put_value(struct tc_buf *out, struct item_value v);
 
 /* Encode scalars. */
@@ -114,10 +117,11 @@ void item_put_string(struct tc_buf *out, struct tc_slice text);
 void item_put_binary(struct tc_buf *out, struct tc_slice bytes);
 void item_put_bool(struct tc_buf *out, bool value);
 void item_put_null(struct tc_buf *out);
-/* Decimal text, e.g. "-12.5e3". TC_EINVAL: not a number; TC_ELIMIT: more than 38 digits or out of
- * range. Nothing is appended on failure. */
+/* Append a number given as decimal text, such as "-12.5e3". Nothing is appended on failure.
+ *    Errors  TC_EINVAL  not a number
+ *            TC_ELIMIT  more than 38 digits, or out of range */
 TC_MUST_USE tc_err item_put_number(struct tc_buf *out, struct tc_slice text);
-/* Canonical number bytes (core/number). */
+/* Append a number given in its canonical encoding (core/number). */
 void item_put_number_bytes(struct tc_buf *out, struct tc_slice number);
 
 #endif

@@ -73,7 +73,7 @@ void item_put_container(struct tc_buf *out, enum item_type type, uint64_t count,
     TC_DASSERT(count > 0 || elements.len == 0);
 }
 
-/* The attribute array as a tc_buf, which owns and grows it. */
+/* View the attribute array as a tc_buf, so that tc_buf can grow and free it. */
 static struct tc_buf attrs_memory(const struct item_builder *b) {
     return (struct tc_buf){.data = (uint8_t *)b->attrs,
                            .len = b->count * sizeof *b->attrs,

@@ -1,5 +1,5 @@
-/* Checks of untrusted bytes. Only the canonical form passes: minimal varints, sorted and unique
- * names and set elements, canonical numbers, exact lengths. */
+/* Validates untrusted bytes. Only the canonical form is accepted: minimal varints, sorted and
+ * unique names and set elements, canonical numbers and exact lengths. */
 #include "base/utf8.h"
 #include "core/item/item_private.h"
 #include "core/number/number.h"
@@ -58,7 +58,7 @@ static tc_err take_content(struct item_cursor *c, enum item_type scalar, struct 
     return take_lenbytes(c, ret);
 }
 
-/* count attributes, which must end where the cursor ends. */
+/* Check a count and that many attributes, which must end exactly at the cursor's end. */
 static tc_err check_attributes(struct item_cursor *c, unsigned level) {
     uint64_t count;
     TC_TRY(take_varint(c, &count));

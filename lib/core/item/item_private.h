@@ -1,4 +1,5 @@
-/* Cursors over item bytes: one that trusts them (walkers) and one that does not (checks). */
+/* A cursor over item bytes. The helpers here assert on malformed input, so they require checked
+ * bytes; item_check.c has its own helpers for untrusted ones. */
 #ifndef TC_CORE_ITEM_PRIVATE_H
 #define TC_CORE_ITEM_PRIVATE_H
 
@@ -18,7 +19,6 @@ static inline size_t item__left(const struct item_cursor *c) {
     return (size_t)(c->end - c->at);
 }
 
-/* Of checked bytes. */
 static inline uint64_t item__varint(struct item_cursor *c) {
     TC_ASSERT(c->at < c->end);
     uint64_t v = *c->at++;

@@ -1,10 +1,10 @@
-/* Sizes as the API counts them for the 400 KB limit and for capacity units. */
+/* Computes sizes as DynamoDB does for the 400 KB limit and for capacity units. */
 #include "core/item/item_private.h"
 #include "core/number/number.h"
 
 enum {
-    CONTAINER_BYTES = 3,         /* of a list or map, even an empty one */
-    CONTAINER_ELEMENT_BYTES = 1, /* of each element of a list or map */
+    CONTAINER_BYTES = 3,         /* overhead of a list or map, even an empty one */
+    CONTAINER_ELEMENT_BYTES = 1, /* overhead of each list or map element */
 };
 
 static uint64_t scalar_size(enum item_type type, struct tc_slice body) {

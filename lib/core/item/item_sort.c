@@ -1,5 +1,6 @@
-/* Order of names. Items have few attributes, mostly in order already: insertion sort serves those;
- * heap sort takes over where a hostile client could make insertion quadratic. */
+/* Sorts attributes by name. Most items have few attributes, often already sorted, so insertion sort
+ * is used for short arrays. Longer ones use heap sort, so that a client cannot force quadratic
+ * time. */
 #include "core/item/item_private.h"
 
 enum {

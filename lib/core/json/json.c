@@ -60,7 +60,7 @@ enum json_type json_peek(struct json_reader *r) {
     }
 }
 
-/* Stand on a value of the wanted type, or say why not. */
+/* Advance to the next value, and fail unless it has the wanted type. */
 static tc_err expect(struct json_reader *r, enum json_type wanted) {
     const enum json_type got = json_peek(r);
     if (got == wanted)
@@ -78,7 +78,7 @@ static tc_err open_container(struct json_reader *r, enum json_type type) {
     return TC_OK;
 }
 
-/* After '{' or '[', or after a value inside: is there another, or does the container close here? */
+/* Advance to the container's next member, or consume its closing bracket. */
 static tc_err next_member(struct json_reader *r, uint8_t close, bool *ret_more) {
     TC_ASSERT(r->depth > 0 || r->err != TC_OK);
     if (r->err != TC_OK)
@@ -121,7 +121,7 @@ static tc_err take_colon(struct json_reader *r) {
     return TC_OK;
 }
 
-/* Stand on the key that must follow '{' or ','. */
+/* Advance to the key that must follow '{' or ','. */
 static tc_err find_key(struct json_reader *r) {
     skip_space(r);
     if (r->at == r->end || *r->at != '"')

@@ -1,4 +1,4 @@
-/* Texts of refusals, in the words that clients of the API know. */
+/* Builds error messages in DynamoDB's wording. */
 #include "base/assert.h"
 #include "core/json/json_diag_private.h"
 

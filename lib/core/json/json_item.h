@@ -1,11 +1,12 @@
-/* DynamoDB JSON, both ways: {"a":{"S":"x"},"n":{"N":"1"}} <-> item encoding (core/item).
+/* Converts between DynamoDB JSON, such as {"a":{"S":"x"},"n":{"N":"1"}}, and the item encoding
+ * (core/item).
  *
- * Pure; one pass, no tree. Scratch memory is kept by struct json_item between calls so that the hot
- * path does not allocate; one per thread.
+ * Pure; one pass, no tree. struct json_item keeps its scratch memory between calls, so that the hot
+ * path does not allocate. Use one per thread.
  *
- * Errors come in the API's order: a SerializationException anywhere in the value wins over a
- * ValidationException found earlier. After a ValidationException the reader has consumed the whole
- * value unless it has failed itself (r->err), so the caller can continue with what follows.
+ * Errors have the same precedence as in DynamoDB: a SerializationException anywhere in the value
+ * overrides an earlier ValidationException. After a ValidationException, the entire value has been
+ * consumed and the caller can keep reading, unless the reader itself failed (r->err).
  */
 #ifndef TC_CORE_JSON_ITEM_H
 #define TC_CORE_JSON_ITEM_H
@@ -15,11 +16,12 @@
 
 enum {
     JSON_DIAG_TEXT_BYTES_MAX = 1024,
-    JSON_ITEM_DEPTH = 2 * (ITEM_DEPTH_MAX + 2), /* JSON depth that a legal item needs */
-    JSON_ITEM_ENTRIES_MAX = 1 << 20, /* of the open maps and sets; bounds the scratch memory */
+    JSON_ITEM_DEPTH = 2 * (ITEM_DEPTH_MAX + 2), /* enough JSON nesting for any valid item */
+    /* Total entries in open maps and sets; limits scratch memory. */
+    JSON_ITEM_ENTRIES_MAX = 1 << 20,
 };
 
-/* Which exception the client gets, and its message. */
+/* The exception that the client receives. */
 enum json_diag_kind {
     JSON_DIAG_NONE,
     JSON_DIAG_SERIALIZATION, /* SerializationException */
@@ -28,11 +30,12 @@ enum json_diag_kind {
 
 struct json_diag {
     enum json_diag_kind kind;
-    char text[JSON_DIAG_TEXT_BYTES_MAX]; /* NUL-terminated, cut at a character; may be empty when
-                                            the bytes are not JSON at all */
+    /* NUL-terminated, and truncated at a character boundary. May be empty if the input is not JSON
+     */
+    char text[JSON_DIAG_TEXT_BYTES_MAX];
 };
 
-/* Java's package of the shapes of the model. */
+/* The Java package that DynamoDB's error messages give for API shapes. */
 #define JSON_DIAG_MODEL "com.amazonaws.dynamodb.v20120810."
 
 /* A zeroed struct is ready for use. */
@@ -41,38 +44,38 @@ struct json_item {
      * it must check the size itself before it passes the value on: item_check rejects it. */
     size_t bytes_max;
     struct tc_buf spans;  /* stack of the entries of open maps and sets */
-    struct tc_buf copy;   /* body of a container while it is put in order */
+    struct tc_buf copy;   /* a container's body while it is being sorted */
     struct tc_buf sorted; /* views into copy */
     struct tc_buf *out;
     struct json_diag *diag;
-    size_t base; /* of this value in out */
+    size_t base; /* offset in out at which the current value starts */
     bool too_large;
 };
 
 void json_item_deinit(struct json_item *j);
 
 /* Read an attribute map and append it to out as an item.
- *   Errors  TC_EINVAL, TC_ELIMIT, TC_ETYPE, TC_ENOMEM with diag filled; out is as before
- */
+ *    Errors  TC_EINVAL, TC_ELIMIT, TC_ETYPE, TC_ENOMEM; diag is filled in and out is unchanged */
 TC_MUST_USE tc_err json_item_read(struct json_item *j, struct json_reader *r, struct tc_buf *out,
                                   struct json_diag *diag);
-/* One attribute value, {"S":"x"}, appended as an encoded value. */
+/* Read one attribute value, such as {"S":"x"}, and append its encoding. */
 TC_MUST_USE tc_err json_item_read_value(struct json_item *j, struct json_reader *r,
                                         struct tc_buf *out, struct json_diag *diag);
 
-/* Append DynamoDB JSON of checked bytes. */
+/* Append a checked item or value as DynamoDB JSON. */
 void json_item_write(struct tc_buf *out, struct tc_slice item);
 void json_item_write_value(struct tc_buf *out, struct item_value v);
 
-/* Fill diag with the SerializationException that the API gives when a member of the named Java
- * type ("String", "Boolean", "Integer", "Long", "List", "AttributeValue", ...) holds the value that
- * the reader stands before, which is of another type and stays unread.
- */
+/* Fill diag with DynamoDB's SerializationException for a value of the wrong JSON type. The value is
+ * the reader's next one, and is not consumed. `wanted` is the expected Java type, such as "String",
+ * "Boolean", "Integer", "Long", "List" or "AttributeValue". */
 void json_diag_type(struct json_diag *diag, const char *wanted, const struct json_reader *r);
-/* The same where a map is wanted; element: the Java type of what it maps to, "java.lang.String". */
+/* Like json_diag_type, when a map is expected. `element` is the Java type of the map's values, such
+ * as "java.lang.String". */
 void json_diag_map(struct json_diag *diag, const char *element, const struct json_reader *r);
-/* The same where a structure of the model is wanted. name: of its shape, NULL: the whole body.
- * member: it is a member of another structure, not an element of a list or map. */
+/* Like json_diag_type, when a structure is expected. `name` is the shape's name, or NULL for the
+ * request body. Set `member` if it is a member of another structure rather than an element of a
+ * list or map. */
 void json_diag_struct(struct json_diag *diag, const char *name, bool member,
                       const struct json_reader *r);
 

@@ -1,5 +1,5 @@
-/* Containers are read entry by entry in the client's order; their counts and their canonical order
- * are known at the end only. */
+/* Sorts the entries of containers. Entries are appended in the client's order, and their count and
+ * canonical order are known only at the end. */
 #include "base/assert.h"
 #include "core/json/json_item_private.h"
 
@@ -51,7 +51,7 @@ void json__entry(struct json_item *j, struct json_open *open, struct json_span s
     open->count++;
 }
 
-/* Views of the entries, sorted by key. */
+/* Return views of the entries, sorted by key. */
 static struct item_attr *sorted_entries(struct json_item *j, const struct json_open *open) {
     const struct json_span *s = spans_of(j, open);
     tc_buf_clear(&j->sorted);
@@ -65,7 +65,7 @@ static struct item_attr *sorted_entries(struct json_item *j, const struct json_o
     return attrs;
 }
 
-/* Leave the entries in order in j->copy. */
+/* Copy the entries to j->copy in sorted order. */
 static tc_err order_entries(struct json_item *j, const struct json_open *open) {
     const struct item_attr *attrs = sorted_entries(j, open);
     tc_buf_clear(&j->copy);

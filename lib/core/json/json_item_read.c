@@ -1,4 +1,4 @@
-/* DynamoDB JSON -> item encoding, one pass. */
+/* Converts DynamoDB JSON to the item encoding in one pass. */
 #include "core/json/json_item.h"
 
 #include "base/assert.h"
@@ -49,7 +49,7 @@ static enum item_type set_of(enum item_type element) {
     }
 }
 
-/* The datatype that a member's name means; 0: none, the API ignores it. */
+/* Return the data type that a member name denotes, or 0 for a member that DynamoDB ignores. */
 static enum item_type type_of(struct tc_slice name) {
     if (name.len == 1)
         return scalar_or_container(name.data[0]);
@@ -101,8 +101,8 @@ static void check_name(struct json_item *j, struct tc_slice name) {
                       TC_SLICE_EMPTY);
 }
 
-/* Attributes up to the closing brace, as a map's or an item's body; level is that of their values.
- */
+/* Read the attributes of a map or item, up to the closing brace. `level` is the nesting level of
+ * their values. */
 static tc_err read_attributes(struct json_item *j, struct json_reader *r, unsigned level,
                               struct json_open *open) {
     for (;;) {
@@ -165,7 +165,7 @@ static tc_err skip(struct json_item *j, struct json_reader *r) {
     return err == TC_OK ? TC_OK : json__refuse(j, r, "", err);
 }
 
-/* Members of {"S":"x"} up to the closing brace: exactly one must be a datatype that is not null. */
+/* Read the members of a value such as {"S":"x"}. Exactly one must be a non-null data type. */
 static tc_err read_members(struct json_item *j, struct json_reader *r, unsigned level) {
     unsigned seen_count = 0;
     for (;;) {
@@ -181,7 +181,8 @@ static tc_err read_members(struct json_item *j, struct json_reader *r, unsigned 
             TC_TRY(skip(j, r));
             continue;
         }
-        /* Of a second one only the faults are wanted, which are told before there being two. */
+        /* A second data type is parsed only for its errors, which take precedence over the error
+         * about multiple data types. */
         const size_t kept = j->out->len;
         TC_TRY(read_typed(j, r, type, level));
         if (++seen_count > 1)
@@ -194,7 +195,7 @@ static tc_err read_members(struct json_item *j, struct json_reader *r, unsigned 
     return TC_OK;
 }
 
-/* Recursion is bounded: deeper values are skipped, and json_skip has the reader's bound. */
+/* Recursion is bounded: values nested too deeply go to json_skip, which has the reader's limit. */
 static tc_err read_value(struct json_item *j, struct json_reader *r, unsigned level) {
     const enum json_type got = json_peek(r);
     if (level > ITEM_DEPTH_MAX || got == JSON_NULL) {

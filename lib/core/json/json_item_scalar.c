@@ -1,4 +1,4 @@
-/* S, N and B, alone and as elements of sets. */
+/* Reads S, N and B values, including set elements. */
 #include "base/assert.h"
 #include "core/json/json_diag_private.h"
 #include "core/json/json_item_private.h"
@@ -20,7 +20,7 @@ tc_err json__refuse(struct json_item *j, struct json_reader *r, const char *want
             json_diag_type(j->diag, wanted, r);
         return TC_EINVAL;
     }
-    if (err == TC_ELIMIT) /* the reader's depth bound, which is beyond the API's */
+    if (err == TC_ELIMIT) /* the reader's depth limit, which is higher than DynamoDB's */
         json__invalid(j, JSON_DEEP_TEXT, TC_SLICE_EMPTY);
     else
         json__diag_set(j->diag, JSON_DIAG_SERIALIZATION, "");
@@ -52,7 +52,7 @@ size_t json__put(struct json_item *j, enum item_type type, struct tc_slice conte
     return at;
 }
 
-/* A number that is refused is replaced by zero: the value will not be used. */
+/* An invalid number is replaced by zero, because the value will be discarded anyway. */
 static struct number parse_number(struct json_item *j, struct tc_slice text) {
     struct number n;
     enum number_fault fault;

@@ -1,4 +1,4 @@
-/* SS, NS and BS. */
+/* Reads SS, NS and BS values. */
 #include "base/assert.h"
 #include "core/json/json_diag_private.h"
 #include "core/json/json_item_private.h"
@@ -27,7 +27,8 @@ static const char *null_text(enum item_type set) {
     return INVALID "Binary sets may not contain null or empty values";
 }
 
-/* ["a", "a"] in the client's order; of binaries the service shows nothing: ["",""]. */
+/* Add the elements to the message in the client's order, as in ["a", "a"]. DynamoDB shows binary
+ * elements as empty strings: ["",""]. */
 static void add_elements(struct json_item *j, const struct json_open *open, bool binary) {
     const struct json_span *s = (const struct json_span *)(void *)(j->spans.data + open->spans_at);
     struct tc_buf text = {0};
@@ -66,7 +67,7 @@ static tc_err read_elements(struct json_item *j, struct json_reader *r, enum ite
         if (!more)
             return TC_OK;
         if (json_peek(r) == JSON_NULL) {
-            err = json_null(r); /* an n may begin something else */
+            err = json_null(r); /* the token starts with 'n' but may not be null */
             if (err != TC_OK)
                 return json__refuse(j, r, "List", err);
             json__invalid(j, null_text(set), TC_SLICE_EMPTY);

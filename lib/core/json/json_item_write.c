@@ -1,10 +1,10 @@
-/* Item encoding -> DynamoDB JSON. Bytes were checked, so the recursion is at most ITEM_DEPTH_MAX.
- */
+/* Converts the item encoding to DynamoDB JSON. The bytes have been checked, so the recursion depth
+ * is at most ITEM_DEPTH_MAX. */
 #include "base/assert.h"
 #include "core/json/json_item.h"
 #include "core/number/number.h"
 
-/* What stands before a value of each type. */
+/* The text that precedes a value of each type. */
 #define OPEN(type) [ITEM_##type] = TEXT("{\"" #type "\":")
 #define TEXT(text)                                                                                 \
     { (const uint8_t *)(text), sizeof(text) - 1 }

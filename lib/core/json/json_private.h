@@ -4,9 +4,9 @@
 
 #include "core/json/json.h"
 
-/* May any of eight bytes be a quote, a backslash or a control character? Each term sets the high
- * bit of the bytes it means (Mycroft's zero-byte test). A borrow, or a byte that is not ASCII, may
- * raise it in vain, which costs a slow step; nothing is ever hidden. */
+/* Return true if any of eight bytes may be a quote, a backslash or a control character. Each term
+ * sets the high bit of the matching bytes (Mycroft's zero-byte test). A false positive only costs a
+ * slow step, and there are no false negatives. */
 static inline bool json__special8(const uint8_t *at) {
     uint64_t w;
     memcpy(&w, at, sizeof w);
@@ -17,12 +17,12 @@ static inline bool json__special8(const uint8_t *at) {
     return ((quote | backslash | control) & ~w & (ones * 0x80)) != 0;
 }
 
-/* Make the reader failed (the first failure stays) and return its error. */
+/* Put the reader into the failed state, and return its first error. */
 tc_err json__fail(struct json_reader *r, tc_err err, const uint8_t *at);
-/* The reader stands on the opening quote. */
+/* The reader must be positioned at the opening quote. */
 TC_MUST_USE tc_err json__string(struct json_reader *r, struct tc_slice *ret_text);
 TC_MUST_USE tc_err json__string_skip(struct json_reader *r);
-/* json_object_next without the key. */
+/* Like json_object_next, but discard the key. */
 TC_MUST_USE tc_err json__object_next_skip(struct json_reader *r, bool *ret_more);
 
 #endif

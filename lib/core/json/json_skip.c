@@ -1,4 +1,4 @@
-/* Values that nobody wants, or that are read later. */
+/* Skips values that are not needed, or that will be parsed later. */
 #include "base/assert.h"
 #include "core/json/json.h"
 #include "core/json/json_private.h"

@@ -1,9 +1,10 @@
-/* Strings. One scan checks everything and finds the end; only strings with escapes are copied. */
+/* Reads strings. One scan validates the string and finds its end. Only strings with escapes are
+ * copied. */
 #include "base/assert.h"
 #include "base/utf8.h"
 #include "core/json/json_private.h"
 
-/* Does any of eight bytes need a look: special, or not ASCII? */
+/* Return true if any of eight bytes may be special or is not ASCII. */
 static inline bool needs_look8(const uint8_t *at) {
     return json__special8(at) || !tc_utf8_ascii8(at);
 }
@@ -26,8 +27,8 @@ static int hex4(const uint8_t *at) {
     return v;
 }
 
-/* The code point of the \u escape (or pair of them) whose first 'u' is at `at`.
- * ret_len: bytes after the backslash. -1: malformed, or half a surrogate pair. */
+/* Return the code point of the \u escape or surrogate pair whose first 'u' is at `at`, or -1 if it
+ * is malformed or an unpaired surrogate. *ret_len is its length after the first backslash. */
 static int unicode_escape(const uint8_t *at, const uint8_t *end, size_t *ret_len) {
     if (end - at < 5)
         return -1;
@@ -44,7 +45,7 @@ static int unicode_escape(const uint8_t *at, const uint8_t *end, size_t *ret_len
     return 0x10000 + ((first - 0xd800) << 10) + (second - 0xdc00);
 }
 
-/* Length after the backslash of the escape at `at`, 0 if malformed. */
+/* Return the length of the escape at `at`, excluding the backslash, or 0 if it is malformed. */
 static size_t escape_len(const uint8_t *at, const uint8_t *end) {
     if (at == end)
         return 0;
@@ -67,7 +68,7 @@ static size_t escape_len(const uint8_t *at, const uint8_t *end) {
     }
 }
 
-/* Check from after the opening quote on; ret_end is the closing quote. */
+/* Validate the string at the reader's position, and point *ret_end at its closing quote. */
 static tc_err scan(struct json_reader *r, const uint8_t **ret_end, bool *ret_escaped) {
     const uint8_t *at = r->at + 1;
     const uint8_t *const end = r->end;
@@ -129,11 +130,12 @@ static uint8_t simple_escape(uint8_t c) {
     case 't':
         return '\t';
     default:
-        return c; /* " \ / stand for themselves */
+        return c; /* ", \ and / are unchanged */
     }
 }
 
-/* Of scanned text; returns the end of what was written, never more than the source's length. */
+/* Unescape validated text and return the end of the output, which is never longer than the input.
+ */
 static uint8_t *unescape(const uint8_t *at, const uint8_t *end, uint8_t *to) {
     while (at < end) {
         const uint8_t *slash = memchr(at, '\\', (size_t)(end - at));

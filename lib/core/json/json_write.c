@@ -179,7 +179,7 @@ enum json_base64_fault json_base64_decode(struct tc_slice text, uint8_t *at, siz
         if (i % 4 != 0)
             at[len++] = (uint8_t)(bits >> (6 - 2 * (i % 4)));
     }
-    /* Bits that the last character holds beyond the last byte must be zero. */
+    /* The unused low bits of the last character must be zero. */
     const uint32_t unused = padding == 2 ? 15 : padding == 1 ? 3 : 0;
     if ((bits & unused) != 0)
         return JSON_BASE64_LAST;

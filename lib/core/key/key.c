@@ -29,7 +29,7 @@ tc_err key_range_check(struct item_value v) {
     return check(v, KEY_RANGE_BYTES_MAX);
 }
 
-/* Runs without a zero byte are copied whole. */
+/* Copies each run of nonzero bytes in one call. */
 static void append_escaped(struct tc_buf *out, struct tc_slice bytes) {
     while (bytes.len > 0) {
         const uint8_t *zero = memchr(bytes.data, 0, bytes.len);
@@ -69,8 +69,8 @@ void key_append_prefix_end(struct tc_buf *out, struct tc_slice prefix) {
     out->data[out->len - 1]++;
 }
 
-/* floor(index * 2^64 / count) by schoolbook division, for count < 2^32: the 96-bit dividend's upper
- * half is index * 2^32, its lower half zero. */
+/* Compute floor(index * 2^64 / count) by long division in two 32-bit steps. Requires count < 2^32.
+ */
 static uint64_t segment_start(uint32_t index, uint32_t count) {
     TC_ASSERT(index < count);
     const uint64_t upper = ((uint64_t)index << 32) / count;

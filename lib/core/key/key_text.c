@@ -1,4 +1,4 @@
-/* Storage keys for people. */
+/* Formats storage keys for display. */
 #include "core/key/key.h"
 
 #include "base/reader.h"
@@ -9,7 +9,7 @@ enum {
     HASH_BYTES = 8,
 };
 
-/* Those of Latin-1 take two bytes in UTF-8. */
+/* The C1 control characters (U+0080 to U+009F) take two bytes in UTF-8. */
 static bool is_control(const uint8_t *at, size_t len) {
     return (len == 1 && (*at < ' ' || *at == 0x7f)) || (len == 2 && *at == 0xc2 && at[1] < 0xa0);
 }
@@ -39,7 +39,7 @@ static void append_value(struct tc_buf *out, struct tc_slice value, enum item_ty
     }
 }
 
-/* A value with its type before it and 00 00 behind it, cut off rest. */
+/* Format and consume one value from *rest: a type byte, escaped bytes and the terminator 00 00. */
 static void append_typed(struct tc_buf *out, struct tc_slice *rest) {
     struct tc_buf value = {0};
     struct tc_reader r = tc_reader(*rest);
@@ -47,7 +47,7 @@ static void append_typed(struct tc_buf *out, struct tc_slice *rest) {
     while (r.rest.len > 0) {
         uint8_t byte = tc_reader_u8(&r);
         if (byte == 0 && r.rest.len > 0 && tc_reader_u8(&r) == 0)
-            break; /* 00 ff stands for 00 */
+            break; /* 00 ff is an escaped 00 */
         tc_buf_append_u8(&value, byte);
     }
     append_value(out, tc_buf_slice(&value), type);

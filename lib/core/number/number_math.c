@@ -1,9 +1,9 @@
-/* Exact decimal addition, and integers in and out. */
+/* Exact decimal addition, and conversions to and from integers. */
 #include "base/assert.h"
 #include "core/number/number_private.h"
 
-/* Digits by decimal position over the whole legal range: slot 0 is the last digit that the smallest
- * magnitude may have, the top slot catches a carry out of the largest. */
+/* Arithmetic uses one slot per decimal position across the entire valid range. Slot 0 is the last
+ * digit of the smallest magnitude, and the top slot holds a carry out of the largest. */
 enum {
     POSITION_MIN = NUMBER_EXPONENT_MIN - NUMBER_DIGITS_MAX + 1,
     SLOT_COUNT = NUMBER_EXPONENT_MAX + 1 - POSITION_MIN + 1,
@@ -29,7 +29,7 @@ static unsigned digit_at(const struct number_digits *d, int slot) {
     return i >= 0 && i < (int)d->count ? d->digit[i] : 0;
 }
 
-/* Order of |a| and |b|, both non-zero. */
+/* Compare |a| with |b|. Both must be nonzero. */
 static int compare_magnitude(const struct number_digits *a, const struct number_digits *b) {
     if (a->exponent != b->exponent)
         return a->exponent < b->exponent ? -1 : 1;
@@ -56,7 +56,7 @@ static void add_magnitudes(const struct number_digits *a, const struct number_di
     TC_ASSERT(carry == 0);
 }
 
-/* |a| - |b|, |a| >= |b|. */
+/* Compute |a| - |b|. Requires |a| >= |b|. */
 static void subtract_magnitudes(const struct number_digits *a, const struct number_digits *b,
                                 struct wide *w) {
     unsigned borrow = 0;
@@ -143,7 +143,7 @@ void number_from_u64(uint64_t v, struct number *ret_number) {
     TC_ASSERT(err == TC_OK);
 }
 
-/* |number| as an integer. */
+/* Convert the absolute value to an integer. */
 static tc_err to_magnitude(const struct number_digits *d, uint64_t *ret_value) {
     uint64_t v = 0;
     if (d->count > 0 && (d->exponent < 0 || d->exponent >= 20 || (int)d->count > d->exponent + 1))

@@ -13,11 +13,11 @@ struct number_digits {
     uint8_t digit[NUMBER_DIGITS_MAX];
 };
 
-/* Set the fault, if it is wanted; the error code that goes with it. */
+/* Set *ret_fault unless ret_fault is NULL, and return the matching error code. */
 tc_err number__fail(enum number_fault fault, enum number_fault *ret_fault);
-/* Checked bytes -> digits. */
+/* Decode a checked number. */
 void number__unpack(struct tc_slice bytes, struct number_digits *ret_digits);
-/* Digits -> canonical bytes. Errors: TC_ELIMIT, the exponent is out of range. */
+/* Encode a number. Returns TC_ELIMIT if the exponent is out of range. */
 TC_MUST_USE tc_err number__pack(const struct number_digits *d, struct number *ret_number,
                                 enum number_fault *ret_fault);
 

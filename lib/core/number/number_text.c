@@ -1,9 +1,9 @@
-/* Decimal text <-> number. */
+/* Parses and formats decimal text. */
 #include "base/assert.h"
 #include "core/number/number_private.h"
 
-/* Exponents are clamped here while they are read: far beyond any legal number, far from overflow
- * even after the position of the point is added (texts are shorter than 2^30). */
+/* Exponents are clamped to this value while parsing. It is far above any valid exponent, and adding
+ * the position of the point cannot overflow, because inputs are shorter than 2^30 bytes. */
 enum {
     EXPONENT_CLAMP = 1 << 30
 };
@@ -24,12 +24,12 @@ static bool at_digit(const struct cursor *c) {
     return c->at < c->end && *c->at >= '0' && *c->at <= '9';
 }
 
-/* What the mantissa amounts to: digits up to the last that is not zero, and where the point is. */
+/* A parsed mantissa: its significant digits and the position of the point. */
 struct mantissa {
     struct number_digits digits;
-    uint64_t seen_count;    /* digits of any kind */
-    uint64_t significant;   /* from the first non-zero digit on */
-    uint64_t kept;          /* significant without trailing zeros; may exceed what is stored */
+    uint64_t seen_count;    /* all digits, including leading zeros */
+    uint64_t significant;   /* digits from the first nonzero one */
+    uint64_t kept;          /* the same without trailing zeros; may exceed what is stored */
     uint64_t before_point;  /* significant digits before the point */
     uint64_t zeros_leading; /* zeros between the point and the first non-zero digit */
 };
@@ -57,7 +57,7 @@ static void read_mantissa(struct cursor *c, struct mantissa *m) {
         add_digit(m, (uint8_t)(*c->at - '0'), /* after_point= */ true);
 }
 
-/* False: an exponent mark without digits. */
+/* Returns false if the 'e' is not followed by digits. */
 static bool read_exponent(struct cursor *c, int64_t *ret_exponent) {
     if (!accept_char(c, 'e', 'E'))
         return true;
@@ -75,7 +75,7 @@ static bool read_exponent(struct cursor *c, int64_t *ret_exponent) {
     return true;
 }
 
-/* The API reports magnitude before precision. */
+/* Like DynamoDB, report a magnitude error before a precision error. */
 static tc_err finish(struct mantissa *m, int64_t exponent, struct number *ret_number,
                      enum number_fault *ret_fault) {
     if (m->kept == 0) {

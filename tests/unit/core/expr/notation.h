@@ -6,10 +6,10 @@
 
 #include "core/expr/expr.h"
 
-/* Append the encoded value, or the encoded item, of text. */
+/* Parse text in this notation, and append the encoded value or item. */
 void put_value(struct tc_buf *out, const char *text);
 void put_item(struct tc_buf *out, const char *text);
-/* The notation of an encoded item; empty: "none". */
+/* Append an encoded item in this notation, or "none" if it is empty. */
 void show_item(struct tc_buf *out, struct tc_slice item);
 
 /* Placeholders and buffers of one request. */
@@ -26,10 +26,11 @@ struct request {
     struct tc_buf out;
 };
 
-/* names "#a=a #b=b", values ":a=1 :b='x'"; separated by single spaces, none within. */
+/* names has the form "#a=a #b=b", and values ":a=1 :b='x'". Entries are separated by single spaces
+ * and must not contain any. */
 void request_init(struct request *r, const char *names, const char *values);
 void request_deinit(struct request *r);
-/* Compile into r->program, cleared first. */
+/* Compile text, replacing the contents of r->program. */
 tc_err request_compile(struct request *r, enum expr_kind kind, const char *text);
 const char *request_diag(struct request *r);
 

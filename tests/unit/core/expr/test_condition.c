@@ -1,4 +1,4 @@
-/* What each operator and function answers on one item. */
+/* Tests the result of each operator and function on one item. */
 #include "notation.h"
 
 #include <setjmp.h>
@@ -104,7 +104,7 @@ static const struct {
     {"contains(l, m.#x)", true},
     {"size(b) < :12", true},
     {"size(s) = :1", false},
-    {"size(u) BETWEEN :4 AND :4", true}, /* in UTF-16 units: \u00e4, a pair, x */
+    {"size(u) BETWEEN :4 AND :4", true}, /* UTF-16 units: \u00e4, a surrogate pair, x */
     {"size(ss) > :1", true},
     {"size(l) > :1", true},
     {"size(m) BETWEEN :1 AND :12", true},

@@ -1,4 +1,4 @@
-/* The texts clients see, word for word. */
+/* Tests the exact error messages that clients see. */
 #include "notation.h"
 
 #include <setjmp.h>
@@ -312,7 +312,7 @@ static void malformed_placeholders(void **state) {
     tc_buf_deinit(&large);
 }
 
-/* One legal value, mentioned so often that the program would not end. */
+/* One valid value is referenced so often that the program would exceed its size limit. */
 static void mentions_count_each_time(void **state) {
     (void)state;
     struct request r;
@@ -333,7 +333,7 @@ static void mentions_count_each_time(void **state) {
     request_deinit(&r);
 }
 
-/* More bindings than are searched one by one, given in descending order. */
+/* Use more bindings than the linear search handles, in descending order. */
 static void many_placeholders(void **state) {
     (void)state;
     enum {

@@ -1,4 +1,4 @@
-/* Key conditions against a schema: the range they mean, or the text that refuses them. */
+/* Tests key conditions against a schema: the resulting range, or the error message. */
 #include "notation.h"
 
 #include <setjmp.h>
@@ -162,7 +162,7 @@ static void composed_keys(void **state) {
     request_deinit(&r);
 }
 
-/* A key value as long as a key may be, and one byte longer: the ranges made of them rely on it. */
+/* Test a key value of the maximum length and one a byte longer. Key ranges rely on this check. */
 static void key_values_have_the_length_of_keys(void **state) {
     (void)state;
     static const struct {

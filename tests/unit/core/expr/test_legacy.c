@@ -1,4 +1,4 @@
-/* Legacy parameters as programs and key ranges. */
+/* Tests the compilation of legacy parameters to programs and key ranges. */
 #include "notation.h"
 
 #include "core/expr/expr_legacy.h"
@@ -42,7 +42,7 @@ static const struct {
     {"n", EXPR_COMPARE_IN, "1 12", true},
     {"n", EXPR_COMPARE_IN, "1", false},
     {"gone", EXPR_COMPARE_IN, "1", false},
-    {"z", EXPR_COMPARE_NOT_NULL, "", true}, /* the attribute is there, whatever it holds */
+    {"z", EXPR_COMPARE_NOT_NULL, "", true}, /* an attribute of type NULL exists */
     {"gone", EXPR_COMPARE_NOT_NULL, "", false},
     {"gone", EXPR_COMPARE_NULL, "", true},
     {"z", EXPR_COMPARE_NULL, "", false},
@@ -63,7 +63,7 @@ enum {
     VALUES_MAX = 8
 };
 
-/* Values of one condition and the bytes they live in. */
+/* The values of one condition, and the buffers that hold them. */
 struct values {
     struct tc_buf bytes;
     struct tc_slice at[VALUES_MAX];
@@ -131,7 +131,8 @@ static void all_or_any(void **state) {
     request_deinit(&r);
 }
 
-/* Only bytes bound them: more conditions and values than an expression may have. */
+/* Legacy parameters may have more conditions and values than an expression; only their size is
+ * limited. */
 static void many_conditions_and_values(void **state) {
     (void)state;
     enum {
@@ -159,7 +160,7 @@ static void many_conditions_and_values(void **state) {
     request_deinit(&r);
 }
 
-/* A program of 8 MiB passes, a longer one is refused and taken back. */
+/* A program of 8 MiB is accepted. A longer one is rejected and removed from the output. */
 static void programs_are_bounded(void **state) {
     (void)state;
     enum {
@@ -195,7 +196,7 @@ static void programs_are_bounded(void **state) {
 static const struct {
     enum expr_legacy_action action;
     const char *value; /* "": none */
-    const char *old;   /* of attribute a; "": not there */
+    const char *old;   /* old value of attribute a; "": absent */
     const char *wanted;
 } updates[] = {
     {EXPR_LEGACY_PUT, "1", "", "{a:1,k:'k'}"},
@@ -256,7 +257,7 @@ static void each_action(void **state) {
     request_deinit(&r);
 }
 
-/* Any order, many at once; one name twice is refused. */
+/* Many names in any order are accepted, but a duplicate is rejected. */
 static void names_are_sorted_and_unique(void **state) {
     (void)state;
     struct request r;

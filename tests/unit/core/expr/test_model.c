@@ -1,5 +1,5 @@
-/* Random conditions: the compiled program against a tree evaluator that knows none of the
- * encodings. Values of the model are small integers, short strings, and sets and lists of them. */
+/* Compares compiled random conditions with a model evaluator that uses none of the encodings. The
+ * model's values are small integers, short strings, and sets and lists of them. */
 #include "notation.h"
 
 #include "base/prng.h"
@@ -66,7 +66,7 @@ static void write_value(char *out, size_t size, const struct model_value *v) {
     }
 }
 
-/* ---- one evaluation: text and answer grow together ------------------------------------------- */
+/* ---- generating an expression together with its expected result ------------------------------ */
 
 struct generator {
     struct tc_prng *p;
@@ -103,7 +103,7 @@ static bool same(const struct model_value *a, const struct model_value *b) {
            memcmp(a->elements, b->elements, (size_t)a->count * sizeof(int)) == 0;
 }
 
-/* -2: they have no order. */
+/* Returns -2 if the values are not ordered. */
 static int order(const struct model_value *a, const struct model_value *b) {
     if (a->shape != b->shape || (a->shape != INTEGER && a->shape != TEXT))
         return -2;
@@ -193,7 +193,8 @@ static bool random_leaf(struct generator *g) {
     return compares(op, &a, &b);
 }
 
-/* Always bracketed where precedence could matter, except NOT of a leaf and chains of one kind. */
+/* Uses parentheses wherever precedence could matter, except for NOT of a leaf and chains of one
+ * operator. */
 static bool random_condition(struct generator *g, int depth) {
     uint64_t which = depth == 0 ? 3 : tc_prng_below(g->p, 4);
     if (which == 3)
@@ -245,7 +246,7 @@ static void write_literals(struct model *m, struct tc_prng *p, struct tc_buf *ou
     tc_buf_append_u8(out, 0);
 }
 
-/* True: the text was legal and the answers were compared. */
+/* Returns true if the expression was valid, so that the results were compared. */
 static bool one_round(struct tc_prng *p) {
     struct model m;
     struct tc_buf literals = {0};

@@ -1,4 +1,4 @@
-/* What updates and projections make of one item. */
+/* Tests the results of updates and projections on one item. */
 #include "notation.h"
 
 #include <setjmp.h>
@@ -169,7 +169,7 @@ static void the_empty_update_makes_sure_of_the_item(void **state) {
     request_deinit(&r);
 }
 
-/* A list of depth lists around 1. */
+/* Append the number 1 nested in `depth` lists. */
 static void put_nested(struct tc_buf *out, int depth) {
     char text[256] = "";
     for (int i = 0; i < depth; i++)
@@ -217,8 +217,8 @@ static void results_stay_legal_items(void **state) {
     tc_buf_deinit(&key);
 }
 
-/* Growth is stopped long before memory is: by doubling a list, and by one value under many names.
- */
+/* An update that doubles a list, or copies one value to many names, must be rejected long before it
+ * exhausts memory. */
 static void amplification_is_refused(void **state) {
     (void)state;
     struct request r;

@@ -28,8 +28,8 @@ struct cell {
 struct item_model {
     struct cell top[TOPS];
     struct cell map[KEYS];
-    struct cell list[LIST_MAX + INDEXES]; /* as long as there */
-    unsigned set;                         /* bit i: i + 1 is in it; 0: no set */
+    struct cell list[LIST_MAX + INDEXES]; /* ends at the first absent cell */
+    unsigned set;                         /* bit i: the set contains i + 1; 0: no set */
 };
 
 enum section {
@@ -164,7 +164,7 @@ static struct tc_buf *section(struct round *r, enum section s) {
     return &r->text[s];
 }
 
-/* Perhaps one action on one integer place; answers what stands there afterwards. */
+/* Randomly add one action on an integer, or none. Returns the expected new value. */
 static struct cell random_action(struct round *r, const char *path, struct cell old) {
     uint64_t kind = tc_prng_below(r->p, 8);
     if (kind > SET + ADD)

@@ -1,4 +1,4 @@
-/* One schema and items written as DynamoDB JSON. */
+/* Test fixtures: one schema, and items written as DynamoDB JSON. */
 #ifndef TESTS_INDEX_FIXTURE_H
 #define TESTS_INDEX_FIXTURE_H
 
@@ -11,9 +11,10 @@ struct text_item {
     struct tc_buf bytes;
 };
 struct tc_slice item_of(struct text_item *t, const char *json);
-/* pk S, sk N; local 1 on l N, keys only; global 9 on g S and h N with x; expiry time t. */
+/* A table with keys pk (S) and sk (N), and TTL attribute t. Local index 1 is on l (N) and projects
+ * keys only. Global index 9 is on g (S) and h (N), and projects x. */
 struct index_schema music(void);
-/* The item's storage key, checked, in place of what out held. */
+/* Replace the contents of out with the item's storage key, and check the key. */
 void base_key_of(const struct index_schema *s, struct tc_slice item, struct tc_buf *out);
 
 int range_tests(void);

@@ -1,4 +1,4 @@
-/* What a write derives. */
+/* Tests the mutations that are derived from a write. */
 #include "core/index/index_derive.h"
 
 #include "core/index/index_aux.h"
@@ -14,7 +14,7 @@
 
 #define KEYS "\"pk\":{\"S\":\"a\"},\"sk\":{\"N\":\"1\"}"
 
-/* One write and what came of it. */
+/* One write and its result. */
 struct trial {
     struct index_schema s;
     struct text_item before, after;
@@ -125,7 +125,8 @@ static void a_row_that_moves_is_a_delete_and_a_put(void **state) {
     end(&t);
 }
 
-/* The outbox row that a write with two global indexes derives; false: none. */
+/* Get the outbox row derived from a write to a table with two global indexes. Returns false if
+ * there is none. */
 static bool outbox_of(struct trial *t, const char *before, const char *after,
                       struct index_outbox *ret) {
     assert_int_equal(derive(t, before, after), TC_OK);
@@ -150,16 +151,16 @@ static void an_outbox_row_says_which_indexes_changed(void **state) {
     const char *moved = "{" KEYS ",\"g\":{\"S\":\"r\"},\"h\":{\"N\":\"1\"},\"x\":{\"S\":\"a\"}}";
     assert_true(outbox_of(&t, one, moved, &o));
     assert_true(index_outbox_concerns(&o, 9) && index_outbox_concerns(&o, 200));
-    assert_true(outbox_of(&t, one, other, &o)); /* x stands in the rows of 9 alone */
+    assert_true(outbox_of(&t, one, other, &o)); /* only index 9 projects x */
     assert_true(index_outbox_concerns(&o, 9) && !index_outbox_concerns(&o, 200));
     struct index_outbox waits = {.hlc_ns = 1};
     index_outbox_mark(&waits, 200);
     index_outbox_encode(&waits, &row);
     t.w.outbox = tc_buf_slice(&row);
-    assert_true(outbox_of(&t, one, other, &o)); /* what is pending already stays pending */
+    assert_true(outbox_of(&t, one, other, &o)); /* earlier pending changes are kept */
     assert_true(index_outbox_concerns(&o, 9) && index_outbox_concerns(&o, 200));
     assert_false(o.all || index_outbox_concerns(&o, 1));
-    waits.all = true; /* an older version's */
+    waits.all = true; /* as written by an older version */
     tc_buf_clear(&row);
     index_outbox_encode(&waits, &row);
     t.w.outbox = tc_buf_slice(&row);
@@ -212,7 +213,7 @@ static void a_collection_stops_growing_at_ten_gigabytes(void **state) {
     t.w.collection_bytes++;
     assert_int_equal(derive(&t, NULL, item), TC_ELIMIT);
     t.w.collection_bytes = INDEX_COLLECTION_BYTES_MAX + 2 * size;
-    assert_int_equal(derive(&t, item, NULL), TC_OK); /* what shrinks may */
+    assert_int_equal(derive(&t, item, NULL), TC_OK); /* a write that shrinks it is allowed */
     end(&t);
 }
 
@@ -228,7 +229,7 @@ static void a_full_outbox_throttles_what_changes_an_index(void **state) {
     struct tc_buf row = {0};
     index_outbox_encode(&o, &row);
     t.w.outbox = tc_buf_slice(&row);
-    assert_int_equal(derive(&t, NULL, shown), TC_OK); /* this item waits already */
+    assert_int_equal(derive(&t, NULL, shown), TC_OK); /* this item already has an outbox row */
     tc_buf_deinit(&row);
     end(&t);
 }
@@ -255,7 +256,7 @@ static void key_attributes_of_indexes_are_checked(void **state) {
     assert_int_equal(derive(&t, NULL, "{" KEYS ",\"l\":{\"S\":\"1\"}}"), TC_EINVAL);
     fault_is(&t, "The update expression attempted to update the secondary index key to "
                  "unsupported type");
-    /* What an update leaves alone was there before the index. */
+    /* Attributes that an update leaves unchanged may predate the index, and are not checked. */
     t.w.collection_bytes = 1000;
     assert_int_equal(derive(&t, "{" KEYS ",\"l\":{\"S\":\"1\"}}",
                             "{" KEYS ",\"l\":{\"S\":\"1\"},\"z\":{\"S\":\"1\"}}"),
@@ -306,7 +307,7 @@ static void an_allowed_violation_omits_only_the_violated_index(void **state) {
     end(&t);
 }
 
-/* An item and its row in a local index may take 400 KiB together; without a row, the item alone. */
+/* An item and its local index row may total 400 KiB. Without a row, the item may use all of it. */
 static void item_and_local_row_hold_400_kib(void **state) {
     (void)state;
     static char json[ITEM_BYTES_MAX + 200], z[ITEM_BYTES_MAX];

@@ -112,7 +112,7 @@ static void schema_is(const struct index_schema *s, tc_err want) {
 static void schemas_keep_their_limits(void **state) {
     (void)state;
     struct index_schema s = music();
-    s.defs[1].id = 1; /* twice */
+    s.defs[1].id = 1; /* duplicate ID */
     schema_is(&s, TC_EINVAL);
     s.defs[1].id = 0;
     schema_is(&s, TC_EINVAL);
@@ -133,7 +133,7 @@ static void schemas_keep_their_limits(void **state) {
     s.defs[1].range[0].type = ITEM_M;
     schema_is(&s, TC_EINVAL);
     s = music();
-    s.attribute_count = 0; /* INCLUDE of nothing */
+    s.attribute_count = 0; /* INCLUDE without attributes */
     schema_is(&s, TC_EINVAL);
 }
 
@@ -151,7 +151,7 @@ static void five_local_and_twenty_global_indexes_are_the_most(void **state) {
     }
     s.def_count = 25;
     schema_is(&s, TC_OK);
-    s.defs[5] = s.defs[4]; /* six local ones */
+    s.defs[5] = s.defs[4]; /* six local indexes */
     s.defs[5].id = 6;
     schema_is(&s, TC_EINVAL);
 }

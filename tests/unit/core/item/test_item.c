@@ -12,7 +12,7 @@ static void put_number(struct tc_buf *out, const char *text) {
     assert_int_equal(item_put_number(out, tc_slice_str(text)), TC_OK);
 }
 
-/* One attribute "x" with the value last appended to v. */
+/* Build an item with one attribute "x", whose value is in v. */
 static void item_of(struct tc_buf *item, const struct tc_buf *v) {
     struct item_builder b = {0};
     item_builder_add(&b, TC_SLICE_LIT("x"), tc_buf_slice(v));
@@ -76,7 +76,7 @@ static void sizes_to_the_byte(void **state) {
     item_put_bool(&v, true);
     item_of(&item, &v);
     assert_int_equal(item_size_bytes(tc_buf_slice(&item)), 2);
-    /* An empty list is 3; each element is itself and 1 more. */
+    /* An empty list takes 3 bytes, and each element adds its own size plus 1. */
     tc_buf_clear(&v);
     item_put_container(&v, ITEM_L, 0, TC_SLICE_EMPTY);
     item_of(&item, &v);
@@ -87,7 +87,7 @@ static void sizes_to_the_byte(void **state) {
     item_put_container(&v, ITEM_L, 2, tc_buf_slice(&elements));
     item_of(&item, &v);
     assert_int_equal(item_size_bytes(tc_buf_slice(&item)), 1 + 3 + (2 + 1) + (1 + 1));
-    /* A map adds its names; a set is the sum of its elements. */
+    /* A map also counts its names. A set's size is the sum of its elements. */
     struct item_builder b = {0};
     tc_buf_clear(&elements);
     item_put_null(&elements);
@@ -147,7 +147,7 @@ static void check_refuses_what_is_not_canonical(void **state) {
     REFUSES("\x01\x01\xff\x05");          /* name is not UTF-8 */
     REFUSES("\x01\x01x\x01\x02\xc0\x80"); /* overlong UTF-8 */
     REFUSES("\x02\x01y\x05\x01x\x05");    /* names out of order */
-    REFUSES("\x02\x01x\x05\x01x\x05");    /* equal names */
+    REFUSES("\x02\x01x\x05\x01x\x05");    /* duplicate names */
     REFUSES("\x01\x01x\x08\x01\x00");     /* empty set */
     REFUSES("\x01\x01x\x08\x05\x02\x01"
             "b\x01"
@@ -156,7 +156,7 @@ static void check_refuses_what_is_not_canonical(void **state) {
     REFUSES("\x01\x01x\x02\x01\x00");         /* number class without digits */
     REFUSES("\x01\x01x\x02\x03\xff\x82\x01"); /* number with a leading zero */
     REFUSES("\x01\x01x\x01\x05"
-            "ab"); /* shorter than it says */
+            "ab"); /* shorter than its length prefix */
 }
 
 static void walkers_find_elements(void **state) {

@@ -14,7 +14,7 @@ enum {
     DEPTH = 16
 };
 
-/* Whole text must be one value. */
+/* Parse text, which must consist of exactly one value. */
 static tc_err accept(struct tc_slice text, size_t *ret_error_offset) {
     struct tc_arena arena;
     tc_arena_init(&arena, 1 << 20);

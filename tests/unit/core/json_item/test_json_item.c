@@ -91,7 +91,7 @@ static const struct {
     {"{\"L\":[null]}", JSON_DIAG_VALIDATION, EMPTY},
     {"{\"S\":\"a\",\"N\":\"1\"}", JSON_DIAG_VALIDATION, MANY},
     {"{\"S\":\"a\",\"S\":\"b\"}", JSON_DIAG_VALIDATION, MANY},
-    /* What is wrong with a second datatype is told before there being two. */
+    /* An error in the second data type is reported instead of the error about two data types. */
     {"{\"S\":\"a\",\"N\":\"b\"}", JSON_DIAG_VALIDATION,
      "The parameter cannot be converted to a numeric value: b"},
     {"{\"S\":\"\",\"N\":\"\"}", JSON_DIAG_VALIDATION,
@@ -126,7 +126,7 @@ static const struct {
      "range"},
     {"{\"N\":\"123456789012345678901234567890123456789\"}", JSON_DIAG_VALIDATION,
      "Attempting to store more than 38 significant digits in a Number"},
-    /* A type error anywhere wins over an earlier invalid value. */
+    /* A type error anywhere takes precedence over an earlier invalid value. */
     {"{\"L\":[{\"N\":\"abc\"},{\"S\":1}]}", JSON_DIAG_SERIALIZATION,
      "NUMBER_VALUE cannot be converted to String"},
     {"{\"L\":[{\"N\":\"abc\"},{\"SS\":[]}]}", JSON_DIAG_VALIDATION,
@@ -181,7 +181,7 @@ static void nesting_is_bounded(void **state) {
     fixture_deinit(&f);
 }
 
-/* The caller continues after a ValidationException, so the reader must stand after the item. */
+/* The caller continues after a ValidationException, so the reader must have consumed the item. */
 static void an_oversized_item_is_read_to_its_end(void **state) {
     (void)state;
     static const struct {
@@ -236,7 +236,7 @@ static void size_and_names_are_bounded(void **state) {
     fixture_deinit(&f);
 }
 
-/* Random items, built in the client's order as JSON. */
+/* Generates random items as JSON, with attributes in arbitrary order. */
 struct maker {
     struct tc_prng p;
     struct tc_buf json;
@@ -374,7 +374,7 @@ static void items_round_trip(void **state) {
     fixture_deinit(&f);
 }
 
-/* A mutated item is refused, or it is the canonical form of another item. */
+/* A mutated item is either rejected or the canonical encoding of another item. */
 static void mutants_are_refused_or_canonical(void **state) {
     (void)state;
     struct fixture f = {0};
@@ -396,7 +396,7 @@ static void mutants_are_refused_or_canonical(void **state) {
             json_item_write(&text, tc_buf_slice(&mutant));
             tc_buf_clear(&f.out);
             const tc_err err = read_item(&f, tc_buf_slice(&text));
-            /* The API has no empty names, the encoding does. */
+            /* The encoding allows empty names, but the API does not. */
             if (err == TC_OK)
                 assert_true(tc_slice_eq(tc_buf_slice(&mutant), tc_buf_slice(&f.out)));
             accepted++;

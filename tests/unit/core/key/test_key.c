@@ -44,7 +44,8 @@ static void checks(void **state) {
     assert_int_equal(key_range_check(value(ITEM_BOOL, bytes, 1)), TC_ETYPE);
 }
 
-/* Keys of one partition value are contiguous and ordered by sort key; different values differ. */
+/* Keys with the same partition key are adjacent and ordered by sort key. Different values give
+ * different keys. */
 static void order(void **state) {
     (void)state;
     struct tc_prng p = tc_prng(3);
@@ -150,7 +151,7 @@ static void people_can_read_them(void **state) {
     key_of(&b, value(ITEM_B, "\0\x01", 2), value(ITEM_B, "\xab", 1));
     expect_text(tc_buf_slice(&b), ITEM_B, "0x0001/0xab");
     tc_buf_clear(&b);
-    tc_buf_append(&b, "hashhash\1a\0\0\1b\0\xff\0\0\3c", 20); /* values of an index, cut */
+    tc_buf_append(&b, "hashhash\1a\0\0\1b\0\xff\0\0\3c", 20); /* a truncated index key */
     expect_text(tc_buf_slice(&b), 0, "a/b\\x00/0x63");
     expect_text(tc_slice(b.data, 8), 0, "");
     expect_text(TC_SLICE_EMPTY, ITEM_S, "");

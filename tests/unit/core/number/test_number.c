@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-/* The reference: sign and one decimal digit per position from 10^130 down to 10^-170. */
+/* The reference model: a sign and one decimal digit per position from 10^130 down to 10^-170. */
 enum {
     TOP = 130,
     PLACES = 301
@@ -78,7 +78,7 @@ static struct reference sum(const struct reference *a, const struct reference *b
     return r;
 }
 
-/* Digits from the first that is not zero to the last. */
+/* Count the significant digits. */
 static int digit_count(const struct reference *r) {
     int first = -1;
     int last = -1;
@@ -220,7 +220,7 @@ static struct number random_number(struct tc_prng *p) {
     return parse(text);
 }
 
-/* The sum is exact, or refused for its digits. */
+/* The sum must be exact, or be rejected for having too many digits. */
 static void check_sum(tc_err err, const struct number *got, enum number_fault fault,
                       const struct reference *want) {
     if (digit_count(want) > NUMBER_DIGITS_MAX) {
@@ -310,7 +310,7 @@ static void rounded_up(void **state) {
     (void)state;
     static const struct {
         const char *text;
-        uint64_t wanted; /* 7: refused */
+        uint64_t wanted; /* 7 means rejected */
     } cases[] = {{"0", 0},
                  {"0.001", 1},
                  {"1700000000", 1700000000},
@@ -330,7 +330,7 @@ static void rounded_up(void **state) {
     }
 }
 
-/* What the check accepts must be exactly what parsing the printed text gives back. */
+/* Bytes that number_check accepts must be unchanged by printing and parsing. */
 static void check_accepts_canonical_only(void **state) {
     (void)state;
     struct tc_prng p = tc_prng(5);
