@@ -1,5 +1,5 @@
-/* Replays a fuzz corpus and seeded mutations of it without libFuzzer, so that every decoder meets
- * hostile bytes under the ordinary sanitizer build too. Usage: fuzz_x CORPUS_DIR */
+/* Replays a fuzz corpus, and seeded mutations of it, without libFuzzer. This exercises every
+ * decoder with hostile input in the ordinary sanitizer build too. Usage: fuzz_x CORPUS_DIR */
 #include "base/buf.h"
 #include "base/prng.h"
 

@@ -1,5 +1,6 @@
-/* The first line names an operation, the rest is its body. What decodes must be sound: items check,
- * bounds hold; what does not must say why. A body that is gzip is decoded as what it holds. */
+/* Fuzzes API request decoding. The first line of the input names an operation, and the rest is the
+ * request body, which is decompressed first if it is gzip. A decoded request must have valid items
+ * and respect all limits. A rejected one must have an error message. */
 #include "base/assert.h"
 #include "router/api/api_arn.h"
 #include "router/api/api_unbuilt.h"
@@ -13,7 +14,7 @@ enum {
     PLAIN_BYTES_MAX = 65536,
 };
 
-/* What the executor takes for granted of conditions: names, and values that are there. */
+/* Check what the executor assumes about conditions: their names and values are present. */
 static void check_conditions(const struct api_list *list) {
     const struct api_condition *c = list->items;
     for (size_t i = 0; i < list->count; i++) {
@@ -33,7 +34,7 @@ static void check_updates(const struct api_list *list) {
     }
 }
 
-/* What the executor takes for granted of tables: keys that are defined, tags, and their ARNs. */
+/* Check what the executor assumes about tables: defined keys, tags and their ARNs. */
 static void check_tags(const struct api_list *list) {
     const struct api_tag *t = list->items;
     TC_ASSERT(list->count <= API_TAGS_MAX);
@@ -63,7 +64,7 @@ static void check_tables(const struct api_op_info *op, const void *input) {
     }
 }
 
-/* What the executor takes for granted of restores and imports: a source, and keys of the table. */
+/* Check what the executor assumes about restores and imports: a source and a key schema. */
 static void check_recovery(const struct api_op_info *op, const void *input) {
     if (op->op == API_OP_RESTORE_POINT) {
         const struct api_restore *in = input;

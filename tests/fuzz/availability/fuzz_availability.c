@@ -1,4 +1,4 @@
-/* Whatever is accepted as counts of availability must give totals that are accepted again. */
+/* Any availability counts that are accepted must produce totals that are accepted too. */
 #include "availability/tally/tally.h"
 #include "base/assert.h"
 

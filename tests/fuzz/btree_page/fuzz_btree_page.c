@@ -1,5 +1,6 @@
-/* Whatever btree_page_check accepts can be searched, cut, thinned and rewritten without leaving the
- * page, and stays sound. Input shorter than a page is its start and its end, zeros between. */
+/* Any page that btree_page_check accepts must support search, split, deletion and rewriting without
+ * out-of-bounds access, and must stay valid. An input shorter than a page supplies its start and
+ * end, with zeros in between. */
 #include "base/assert.h"
 #include "base/prng.h"
 #include "engine/btree/page.h"
@@ -16,8 +17,8 @@ static void search_all(const struct btree_page *p) {
     }
 }
 
-/* Cells that overlap are not looked for by the check (the checksum vouches for that); a change then
- * stays inside the page but need not leave a sound one. */
+/* btree_page_check does not detect overlapping cells; it relies on the checksum. Changing such a
+ * page must stay in bounds, but may leave it invalid. */
 static bool overlaps(const struct btree_page *p) {
     static uint8_t taken[BTREE_PAGE_BYTES];
     memset(taken, 0, sizeof taken);

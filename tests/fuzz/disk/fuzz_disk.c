@@ -1,4 +1,4 @@
-/* The record of a suspect disk, from any bytes. */
+/* Decodes arbitrary bytes as the record of a suspect disk. */
 #include "base/assert.h"
 #include "core/disk/disk.h"
 

@@ -1,4 +1,4 @@
-/* Whatever the decoders of bodies accept, encodes again to the same. */
+/* Any entry body that decodes must encode to the same bytes. */
 #include "base/assert.h"
 #include "core/entry/entry.h"
 

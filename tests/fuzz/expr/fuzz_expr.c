@@ -1,5 +1,6 @@
-/* Expression texts: the first byte chooses the kind, the rest is the text. What compiles must pass
- * the program check and evaluate to a legal item; what fails must say why and leave nothing. */
+/* Fuzzes the expression compiler. The first byte selects the kind of expression, and the rest is
+ * its text. A compiled program must pass expr_check and produce valid items. A failed compilation
+ * must give a message and leave no output. */
 #include "base/assert.h"
 #include "core/expr/expr.h"
 

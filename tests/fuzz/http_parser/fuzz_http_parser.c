@@ -1,6 +1,6 @@
-/* A head, then a chunked body, cut in two at a place the input itself chooses: the halves must
- * decode to what the whole decodes to. The decoded body is unpacked as gzip, and packed and
- * unpacked again it must be the same. */
+/* Parses the input as an HTTP header and a chunked body. Decoding the body in two parts, split at
+ * an offset taken from the input, must give the same result as decoding it at once. The body is
+ * then decompressed as gzip, and must survive a compression round trip. */
 #include "base/assert.h"
 #include "router/http/http_gzip.h"
 #include "router/http/http_parser.h"

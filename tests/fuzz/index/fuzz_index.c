@@ -1,4 +1,4 @@
-/* Whatever the decoders accept, encodes again to the same. */
+/* Any index schema or auxiliary row that decodes must encode to the same bytes. */
 #include "base/assert.h"
 #include "core/index/index.h"
 #include "core/index/index_aux.h"
@@ -80,6 +80,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     fuzz_backfill(bytes);
     fuzz_keys(bytes);
     fuzz_answer(bytes);
-    TC_IGNORE(index_collection_decode(bytes, &ignored)); /* it only must not read beyond */
+    TC_IGNORE(index_collection_decode(bytes, &ignored)); /* checks only for out-of-bounds reads */
     return 0;
 }

@@ -1,5 +1,5 @@
-/* Any bytes as an item, a number or a storage key: what the checks accept, the walkers survive, and
- * it is the one encoding of its value. */
+/* Treats arbitrary bytes as an item, a number and a storage key. Accepted bytes must be safe to
+ * iterate over, and must be the canonical encoding of their value. */
 #include "base/assert.h"
 #include "base/utf8.h"
 #include "core/json/json_item.h"
@@ -20,7 +20,8 @@ static void check_item(struct tc_slice item) {
     if (json_item_read(&j, &r, &back, &diag) == TC_OK)
         TC_ASSERT(tc_slice_eq(tc_buf_slice(&back), item));
     else
-        TC_ASSERT(diag.kind == JSON_DIAG_VALIDATION); /* names that the API does not allow */
+        /* Attribute names that DynamoDB does not allow. */
+        TC_ASSERT(diag.kind == JSON_DIAG_VALIDATION);
     tc_buf_deinit(&text);
     tc_buf_deinit(&back);
     json_item_deinit(&j);

@@ -1,5 +1,5 @@
-/* Any bytes as JSON: the skipper and the item reader must agree on what is JSON, and what the item
- * reader makes must be canonical. */
+/* Parses arbitrary bytes as JSON. json_skip and the item reader must agree on whether they are
+ * valid JSON, and the item reader's output must be canonical. */
 #include "base/assert.h"
 #include "core/json/json_item.h"
 

@@ -1,6 +1,6 @@
-/* A sealed manifest and its runs. The input is the content of both without footers: u16 length of
- * the manifest, the manifest, and one object that stands for every run. Checksums and hashes are
- * repaired, so that mutations reach the decoders. */
+/* Fuzzes a sealed manifest and its runs. The input is a u16 manifest length, the manifest, and one
+ * object that is used for every run, all without footers. Checksums and hashes are repaired, so
+ * that mutations reach the decoders. */
 #include "base/assert.h"
 #include "base/hash.h"
 #include "engine/archive/manifest_private.h"
@@ -18,7 +18,7 @@ struct one_run {
     struct tc_buf object;
 };
 
-static tc_err get(struct objstore *o, const char *key, struct tc_buf *out) {
+static tc_err get_object(struct objstore *o, const char *key, struct tc_buf *out) {
     (void)key;
     tc_buf_append_slice(out, tc_buf_slice(&TC_CONTAINER(o, struct one_run, store)->object));
     return TC_OK;
@@ -34,7 +34,7 @@ static void repair_hashes(struct archive_manifest *root, struct tc_slice run) {
             root->runs[list].at[i].hash = tc_hash64(entries, list);
 }
 
-/* What was accepted is a valid manifest, and is stored again as it was read. */
+/* An accepted manifest must be valid, and storing it must reproduce what was read. */
 static void check_whole(const struct archive_manifest *m) {
     struct tc_buf object = {0};
     struct archive_manifest again = {0};
@@ -52,7 +52,7 @@ static void check_whole(const struct archive_manifest *m) {
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
-    static const struct objstore_ops OPS = {.get = get};
+    static const struct objstore_ops OPS = {.get = get_object};
     const struct archive_manifest none = {0};
     struct tc_reader r = tc_reader(tc_slice(data, size));
     struct tc_slice content = tc_reader_bytes(&r, tc_reader_u16(&r));

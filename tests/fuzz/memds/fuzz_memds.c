@@ -1,5 +1,5 @@
-/* Any bytes as a push, a lookup and a peer's answer: the map stays sound. The first byte chooses
- * how many bytes of the rest are the push. */
+/* Treats arbitrary bytes as a push, a lookup and a peer's response; the map must stay consistent.
+ * The first byte sets the length of the push. */
 #include "base/assert.h"
 #include "memds/map/map.h"
 
@@ -36,7 +36,7 @@ static void look_up(struct map *m, struct tc_slice bytes) {
     tc_buf_deinit(&out);
 }
 
-/* The same answer to every question: a round must end all the same. */
+/* Give the same response to every request. The sync round must still terminate. */
 static void answer(struct map *m, struct tc_slice bytes) {
     Tercet__Pb__SyncReply *reply = tercet__pb__sync_reply__unpack(NULL, bytes.len, bytes.data);
     struct perkle_sync round = {0};

@@ -1,4 +1,4 @@
-/* Whatever paxos_conf_decode accepts encodes again to the same bytes. */
+/* Anything that paxos_conf_decode accepts must encode to the same bytes. */
 #include "base/assert.h"
 #include "core/paxos/paxos.h"
 

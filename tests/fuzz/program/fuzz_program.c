@@ -1,5 +1,5 @@
-/* Program bytes off the network: whatever passes expr_check must evaluate within bounds, on an item
- * and on none, and yield legal items. */
+/* Fuzzes expression programs as received from the network. A program that passes expr_check must
+ * evaluate safely, with and without an item, and produce valid items. */
 #include "base/assert.h"
 #include "core/expr/expr.h"
 

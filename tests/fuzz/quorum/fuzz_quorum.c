@@ -1,4 +1,4 @@
-/* Whatever quorum_decode accepts is valid and encodes again to the same bytes. */
+/* Anything that quorum_decode accepts must be valid and encode to the same bytes. */
 #include "base/assert.h"
 #include "core/quorum/quorum.h"
 

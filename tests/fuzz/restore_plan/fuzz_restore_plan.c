@@ -1,5 +1,5 @@
-/* Restore plans: any bytes as an object, and any bytes as the message in an object with a valid
- * checksum. A plan that decodes is followed over an empty archive. */
+/* Decodes arbitrary bytes as a restore plan, both as the entire object and as the message in an
+ * object with a valid checksum. A plan that decodes is then run against an empty archive. */
 #include "base/assert.h"
 #include "engine/archive/plan.h"
 #include "env/sim/sim.h"

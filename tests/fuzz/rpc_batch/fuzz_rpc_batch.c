@@ -1,5 +1,5 @@
-/* Any bytes as a stream message: decode must stay inside them, and what decodes must survive a
- * second trip through the encoder. */
+/* Decodes arbitrary bytes as an RPC stream message. The decoder must stay in bounds, and decoded
+ * frames must survive a round trip through the encoder. */
 #include "base/assert.h"
 #include "rpc/batch_private.h"
 

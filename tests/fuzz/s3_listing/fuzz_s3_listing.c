@@ -1,5 +1,6 @@
-/* Any bytes as an answer of S3. What counts as a page is one: its keys rise, are below the prefix
- * asked for, and are as many as it counts; an answer is never both a page and an error. */
+/* Parses arbitrary bytes as an S3 response. In an accepted listing page, the keys must ascend,
+ * start with the requested prefix and match the key count. No response may parse as both a page and
+ * an error. */
 #include "base/assert.h"
 #include "objstore/s3_xml.h"
 

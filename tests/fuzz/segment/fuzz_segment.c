@@ -1,5 +1,5 @@
-/* Objects of the archive of any bytes: segments, bundles, manifests, snapshot parts and indexes.
- * The footer is made right, so that what stands behind its checksum is reached. */
+/* Decodes arbitrary bytes as archive objects: segments, bundles, manifests, snapshot parts and
+ * indexes. The footer's checksum is repaired, so that the input reaches the decoders. */
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "engine/archive/bundle.h"

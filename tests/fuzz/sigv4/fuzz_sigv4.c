@@ -1,6 +1,6 @@
-/* Input: the first line is the Authorization header, the second the query string, the rest one
- * header list ("name:value" lines). Nothing random may ever verify, and every refusal has a text.
- */
+/* Fuzzes SigV4 verification. The first line is the Authorization header, the second is the query
+ * string, and the rest are "name:value" header lines. No random input may verify, and every
+ * rejection must have a message. */
 #include "base/assert.h"
 #include "sigv4/sigv4.h"
 

@@ -1,5 +1,6 @@
-/* Beats and acknowledgements with a right checksum but any content, given to a support machine that
- * holds one slot: what was supported for a boot never shrinks while that boot is the newest. */
+/* Feeds heartbeats and acknowledgements with valid checksums but arbitrary content to a support
+ * state machine with one slot. The support granted to a boot must never shrink while that boot is
+ * the newest. */
 #include "base/assert.h"
 #include "engine/store/group/beat.h"
 
@@ -36,8 +37,8 @@ static void take_ack(struct support *s, Tercet__Pb__NodeBeatAck *m, uint64_t now
     TC_ASSERT(support_echo_ns(s, 1) <= now_ns);
 }
 
-/* Messages one after the other, each behind a byte with its length; the highest bit: an
- * acknowledgement. */
+/* The input is a sequence of messages, each preceded by a length byte. The high bit of that byte
+ * marks an acknowledgement. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct support *s = machine();
     uint64_t now_ns = 10000;

@@ -1,4 +1,5 @@
-/* Histories from any bytes: a merged history is valid again, and never goes back. */
+/* Decodes arbitrary bytes as histories. A merged history must be valid and must never go backward.
+ */
 #include "base/assert.h"
 #include "engine/store/members/history.h"
 

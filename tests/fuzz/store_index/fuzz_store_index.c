@@ -1,5 +1,5 @@
-/* Rows of a global index as another node sends them: what the check lets through is stored and read
- * again as it came, and its key is one that the group's own rows cannot be mistaken for. */
+/* Fuzzes global index rows as sent by another node. An accepted row must read back unchanged after
+ * it is stored, and its key must not collide with the group's own rows. */
 #include "base/assert.h"
 #include "core/index/index.h"
 #include "core/index/index_aux.h"
@@ -54,6 +54,6 @@ static void fuzz_request(const uint8_t *data, size_t size) {
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     uint64_t version = 0;
     fuzz_request(data, size);
-    TC_IGNORE(store__tombstone_decode(tc_slice(data, size), &version)); /* must not read beyond */
+    TC_IGNORE(store__tombstone_decode(tc_slice(data, size), &version)); /* must stay in bounds */
     return 0;
 }

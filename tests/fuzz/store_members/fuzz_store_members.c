@@ -1,5 +1,5 @@
-/* A directory as its file holds it, or a CONF entry's body with its members: what is accepted keeps
- * within the bounds that the store relies on. */
+/* Decodes arbitrary bytes as a directory file, and as a CONF entry's body with its members.
+ * Accepted input must be within the limits that the store relies on. */
 #include "base/assert.h"
 #include "engine/store/members/directory.h"
 #include "engine/store/members/members.h"

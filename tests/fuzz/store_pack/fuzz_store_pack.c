@@ -1,5 +1,5 @@
-/* A replication message in the fixed form, with a right checksum but any content: what is accepted
- * goes out again as it came. */
+/* Fuzzes fixed-format replication messages with valid checksums but arbitrary content. An accepted
+ * message must encode to the same bytes. */
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "engine/store/group/pack.h"

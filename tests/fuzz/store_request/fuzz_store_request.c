@@ -1,5 +1,5 @@
-/* An item request with any content, against no item and against its own item; and the small state
- * records that recovery decodes. */
+/* Evaluates an arbitrary item request, both without an existing item and with the request's own
+ * item. Also decodes the input as the small state records that recovery reads. */
 #include "base/assert.h"
 #include "core/item/item.h"
 #include "engine/store/group/log.h"

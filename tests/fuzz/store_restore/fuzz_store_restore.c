@@ -1,12 +1,12 @@
-/* A page of the archive as an archiver answers it: what is accepted keeps within the bounds that
- * the store and the core rely on. The first two bytes say which page was asked for. */
+/* Fuzzes an archiver's response with a page of the archive. An accepted page must be within the
+ * limits that the store and the core rely on. The first two bytes select the requested page. */
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "engine/store/archive/restore.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* So that what stands behind the checksums is reached. */
+/* Repair the checksums, so that the input reaches the code behind them. */
 static void make_sound(Tercet__Pb__SegmentReply *reply) {
     for (size_t i = 0; i < reply->n_entries; i++) {
         Tercet__Pb__LogEntry *e = reply->entries[i];

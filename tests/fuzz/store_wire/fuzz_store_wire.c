@@ -1,5 +1,5 @@
-/* A replication message with a right checksum but any content: what is accepted goes out again as
- * it came. */
+/* Fuzzes replication messages with valid checksums but arbitrary content. An accepted message must
+ * encode to the same bytes. */
 #include "base/assert.h"
 #include "engine/store/group/wire.h"
 

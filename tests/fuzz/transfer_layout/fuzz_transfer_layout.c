@@ -1,4 +1,4 @@
-/* Any bytes as the manifests of an export. */
+/* Parses arbitrary bytes as the manifests of an export. */
 #include "transfer/layout.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);

@@ -1,4 +1,5 @@
-/* Any bytes as a file to import: every row ends, is told or is a canonical item with its keys. */
+/* Imports arbitrary bytes as a file. Reading must terminate, and each row must either fail with a
+ * message or be a canonical item with its keys. */
 #include "base/assert.h"
 #include "transfer/rows.h"
 
@@ -23,7 +24,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     transfer_memory_init(&m, tc_slice(data, len));
     struct transfer_rows *rows = transfer_rows_new(&m.source, &config);
     while ((err = transfer_rows_next(rows, &row)) == TC_OK || transfer_rows_go_on(err)) {
-        TC_ASSERT(row.line > 0 && row.line >= line); /* a line may have many objects */
+        TC_ASSERT(row.line > 0 && row.line >= line); /* a line may hold several objects */
         line = row.line;
         if (err != TC_OK) {
             TC_ASSERT(transfer_rows_why(rows)[0]);

@@ -1,4 +1,4 @@
-/* Rows of transactions: whatever the decoders accept, encodes again to the same. */
+/* Any transaction row that decodes must encode to the same bytes. */
 #include "base/assert.h"
 #include "core/txn/txn.h"
 

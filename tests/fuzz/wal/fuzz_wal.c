@@ -1,4 +1,5 @@
-/* A segment file of any bytes: opening, reading, appending and opening again must hold together. */
+/* Uses arbitrary bytes as a WAL segment. Opening, reading, appending and reopening must give
+ * consistent results. */
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "engine/wal/format.h"
@@ -21,7 +22,7 @@ static void set32(uint8_t *p, uint32_t v) {
         p[i] = (uint8_t)(v >> (8 * i));
 }
 
-/* Make checksums right, so that what stands behind them is reached. */
+/* Repair the checksums, so that the input reaches the code behind them. */
 static void fix_checksums(uint8_t *bytes) {
     set32(bytes + 8, tc_crc32c(0, bytes + 12, WAL_SEGMENT_HEADER_BYTES - 12));
     for (size_t at = WAL_BLOCK_BYTES; at + WAL_HEADER_BYTES <= SEGMENT; at += 8) {
