@@ -49,16 +49,16 @@ tc_err catalog_move(struct catalog *s, const char *const *addrs, size_t addr_cou
     return TC_OK;
 }
 
-static tc_err item_request(struct catalog *s, Tercet__Pb__ItemRequest *request) {
+static tc_err send_item_request(struct catalog *s, Tercet__Pb__ItemRequest *request) {
     uint8_t id[16];
     if (getrandom(id, sizeof id, 0) != (ssize_t)sizeof id)
         return TC_EIO;
     request->request_id = (ProtobufCBinaryData){sizeof id, id};
     request->group_id = SYSTEM_GID;
-    struct catalog_question q = {TERCET__PB__FRAME_KIND__FRAME_ITEM, &request->base,
-                                 &request->epoch, &tercet__pb__item_reply__descriptor};
+    struct catalog_request q = {TERCET__PB__FRAME_KIND__FRAME_ITEM, &request->base, &request->epoch,
+                                &tercet__pb__item_reply__descriptor};
     ProtobufCMessage *reply;
-    tc_err err = catalog__ask(s, &q, &reply);
+    tc_err err = catalog__call_leader(s, &q, &reply);
     protobuf_c_message_free_unpacked(reply, NULL);
     request->request_id = (ProtobufCBinaryData){0};
     return err == TC_ECONDITION ? TC_ESTALE : err;
@@ -78,7 +78,7 @@ tc_err catalog_write(struct catalog *s, const struct system_record *r, uint64_t 
     request.key = (ProtobufCBinaryData){key.len, key.data};
     request.item = (ProtobufCBinaryData){item.len, item.data};
     request.condition = (ProtobufCBinaryData){condition.len, condition.data};
-    tc_err err = item_request(s, &request);
+    tc_err err = send_item_request(s, &request);
     tc_buf_deinit(&key);
     tc_buf_deinit(&item);
     tc_buf_deinit(&condition);
@@ -94,13 +94,13 @@ tc_err catalog_delete(struct catalog *s, const char *kind, struct tc_slice name,
     request.op = TERCET__PB__ITEM_OP__ITEM_DELETE;
     request.key = (ProtobufCBinaryData){key.len, key.data};
     request.condition = (ProtobufCBinaryData){condition.len, condition.data};
-    tc_err err = item_request(s, &request);
+    tc_err err = send_item_request(s, &request);
     tc_buf_deinit(&key);
     tc_buf_deinit(&condition);
     return err;
 }
 
-static bool grow(struct tc_arena *arena, struct catalog_records *r) {
+static bool grow_records(struct tc_arena *arena, struct catalog_records *r) {
     size_t cap = r->cap ? r->cap * 2 : 64;
     struct system_record *at = tc_arena_calloc(arena, cap, sizeof *at);
     if (at == NULL)
@@ -115,7 +115,7 @@ static bool grow(struct tc_arena *arena, struct catalog_records *r) {
 static tc_err add_record(struct tc_arena *arena, struct tc_slice item, struct catalog_records *r) {
     TC_TRY(item_check(item));
     struct tc_slice copy = tc_arena_dup(arena, item);
-    if (copy.data == NULL || (r->count == r->cap && !grow(arena, r)))
+    if (copy.data == NULL || (r->count == r->cap && !grow_records(arena, r)))
         return TC_ENOMEM;
     TC_TRY(system_decode(copy, &r->at[r->count]));
     r->count++;
@@ -137,10 +137,10 @@ static tc_err add_page(struct tc_arena *arena, const Tercet__Pb__RangeReply *pag
 /* Read one page from the leader. The caller frees *ret_page, even after an error. */
 static tc_err read_page(struct catalog *s, Tercet__Pb__RangeRequest *request,
                         Tercet__Pb__RangeReply **ret_page) {
-    struct catalog_question q = {TERCET__PB__FRAME_KIND__FRAME_RANGE, &request->base,
-                                 &request->epoch, &tercet__pb__range_reply__descriptor};
+    struct catalog_request q = {TERCET__PB__FRAME_KIND__FRAME_RANGE, &request->base,
+                                &request->epoch, &tercet__pb__range_reply__descriptor};
     ProtobufCMessage *reply;
-    tc_err err = catalog__ask(s, &q, &reply);
+    tc_err err = catalog__call_leader(s, &q, &reply);
     *ret_page = (Tercet__Pb__RangeReply *)reply;
     return err == TC_OK && *ret_page == NULL ? TC_ECORRUPT : err;
 }

@@ -5,7 +5,7 @@
 #include "catalog/catalog.h"
 #include "proto/storage.pb-c.h"
 
-struct catalog_question {
+struct catalog_request {
     uint32_t kind; /* RPC frame kind */
     const ProtobufCMessage *message;
     uint64_t *epoch; /* points to the message's epoch field, which is set before each attempt */
@@ -16,7 +16,7 @@ struct catalog_question {
  * attempt carries the same request ID. The caller frees *ret_reply, which is NULL if there was no
  * response or it could not be decoded.
  *    Errors   the leader's error; TC_EUNAVAILABLE or TC_EUNKNOWN if no leader responded in time */
-TC_MUST_USE tc_err catalog__ask(struct catalog *s, const struct catalog_question *q,
-                                ProtobufCMessage **ret_reply);
+TC_MUST_USE tc_err catalog__call_leader(struct catalog *s, const struct catalog_request *q,
+                                        ProtobufCMessage **ret_reply);
 
 #endif

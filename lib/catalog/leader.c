@@ -23,7 +23,7 @@ struct wait {
     struct tc_buf payload;
 };
 
-static void wake(void *user, const struct rpc_reply *reply) {
+static void on_response(void *user, const struct rpc_reply *reply) {
     struct wait *w = user;
     pthread_mutex_lock(&w->lock);
     w->err = reply->err;
@@ -35,11 +35,11 @@ static void wake(void *user, const struct rpc_reply *reply) {
     pthread_mutex_unlock(&w->lock);
 }
 
-static tc_err call(struct rpc_peer *peer, uint32_t kind, const ProtobufCMessage *message,
-                   struct tc_buf *ret_payload, bool *ret_from_peer) {
+static tc_err call_and_wait(struct rpc_peer *peer, uint32_t kind, const ProtobufCMessage *message,
+                            struct tc_buf *ret_payload, bool *ret_from_peer) {
     struct wait w = {.lock = PTHREAD_MUTEX_INITIALIZER, .done_cond = PTHREAD_COND_INITIALIZER};
     *ret_from_peer = false;
-    TC_TRY(rpc_peer_request_message(peer, kind, message, ATTEMPT_MS, wake, &w));
+    TC_TRY(rpc_peer_request_message(peer, kind, message, ATTEMPT_MS, on_response, &w));
     pthread_mutex_lock(&w.lock);
     while (!w.done)
         pthread_cond_wait(&w.done_cond, &w.lock);
@@ -52,7 +52,7 @@ static tc_err call(struct rpc_peer *peer, uint32_t kind, const ProtobufCMessage 
 }
 
 /* Switch to the leader that the response names. If it names none, try the next node. */
-static void redirect(struct catalog *s, const Tercet__Pb__Partition *moved) {
+static void switch_to_next_node(struct catalog *s, const Tercet__Pb__Partition *moved) {
     if (moved && moved->group_id == SYSTEM_GID) {
         s->epoch = moved->epoch;
         for (size_t i = 0; i < moved->n_members; i++)
@@ -72,7 +72,7 @@ static void pause_briefly(void) {
     nanosleep(&t, NULL);
 }
 
-static bool worth_another_try(tc_err err, uint64_t until_ns) {
+static bool should_retry(tc_err err, uint64_t until_ns) {
     enum tc_err_class class = tc_err_class(err);
     return class != TC_CLASS_NONE && posix_mono_ns() < until_ns;
 }
@@ -81,27 +81,27 @@ static uint64_t deadline_ns(void) {
     return posix_mono_ns() + (uint64_t)CATALOG_DEADLINE_MS * 1000000u;
 }
 
-static const Tercet__Pb__Partition *moved_of(const ProtobufCMessage *reply) {
+static const Tercet__Pb__Partition *routing_hint_of(const ProtobufCMessage *reply) {
     if (reply && reply->descriptor == &tercet__pb__item_reply__descriptor)
         return ((const Tercet__Pb__ItemReply *)reply)->moved;
     return reply ? ((const Tercet__Pb__RangeReply *)reply)->moved : NULL;
 }
 
-tc_err catalog__ask(struct catalog *s, const struct catalog_question *q,
-                    ProtobufCMessage **ret_reply) {
+tc_err catalog__call_leader(struct catalog *s, const struct catalog_request *q,
+                            ProtobufCMessage **ret_reply) {
     struct tc_buf payload = {0};
     uint64_t until_ns = deadline_ns();
     tc_err err;
     for (;;) {
         bool from_peer;
         *q->epoch = s->epoch;
-        err = call(s->peers[s->leader_index], q->kind, q->message, &payload, &from_peer);
+        err = call_and_wait(s->peers[s->leader_index], q->kind, q->message, &payload, &from_peer);
         *ret_reply = from_peer
                          ? protobuf_c_message_unpack(q->reply_type, NULL, payload.len, payload.data)
                          : NULL;
-        if (err == TC_OK || !worth_another_try(err, until_ns))
+        if (err == TC_OK || !should_retry(err, until_ns))
             break;
-        redirect(s, moved_of(*ret_reply));
+        switch_to_next_node(s, routing_hint_of(*ret_reply));
         protobuf_c_message_free_unpacked(*ret_reply, NULL);
         pause_briefly();
     }

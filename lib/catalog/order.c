@@ -19,7 +19,7 @@ bool catalog_order_closed(const Tercet__Pb__ReshapeOrder *order) {
     return reshape_is_closed((enum reshape_step)order->step);
 }
 
-static bool names(const uint64_t *group_ids, size_t count, uint64_t group_id) {
+static bool contains_group(const uint64_t *group_ids, size_t count, uint64_t group_id) {
     for (size_t i = 0; i < count; i++)
         if (group_ids[i] == group_id)
             return true;
@@ -28,30 +28,30 @@ static bool names(const uint64_t *group_ids, size_t count, uint64_t group_id) {
 
 /* Return true if an unfinished request involves the group. Once the child groups are in the
  * catalog, they are ordinary groups and no longer count. */
-static bool concerns(const Tercet__Pb__ReshapeOrder *open, uint64_t group_id) {
+static bool involves_group(const Tercet__Pb__ReshapeOrder *open, uint64_t group_id) {
     bool recorded = open->step == TERCET__PB__RESHAPE_STEP__RESHAPE_RETIRING;
-    return names(open->parents, open->n_parents, group_id) ||
-           (!recorded && names(open->children, open->n_children, group_id));
+    return contains_group(open->parents, open->n_parents, group_id) ||
+           (!recorded && contains_group(open->children, open->n_children, group_id));
 }
 
-static bool in_the_way(const Tercet__Pb__ReshapeOrder *other,
-                       const Tercet__Pb__ReshapeOrder *order) {
+static bool requests_conflict(const Tercet__Pb__ReshapeOrder *other,
+                              const Tercet__Pb__ReshapeOrder *order) {
     bool any = false;
     for (size_t i = 0; i < order->n_parents && !catalog_order_closed(other); i++)
-        any = any || concerns(other, order->parents[i]);
+        any = any || involves_group(other, order->parents[i]);
     return any;
 }
 
 /* Return TC_EBUSY if an unfinished request conflicts with `order`. Otherwise return the version of
  * the record that the new one will replace. */
-static tc_err check_others(const struct catalog_records *all, const char *name,
-                           const Tercet__Pb__ReshapeOrder *order, uint64_t *ret_version) {
+static tc_err check_conflicts(const struct catalog_records *all, const char *name,
+                              const Tercet__Pb__ReshapeOrder *order, uint64_t *ret_version) {
     *ret_version = 0;
     for (size_t i = 0; i < all->count; i++) {
         const struct system_record *r = &all->at[i];
         Tercet__Pb__ReshapeOrder *other =
             tercet__pb__reshape_order__unpack(NULL, r->data.len, r->data.data);
-        bool busy = other && in_the_way(other, order);
+        bool busy = other && requests_conflict(other, order);
         if (other)
             tercet__pb__reshape_order__free_unpacked(other, NULL);
         if (busy)
@@ -88,7 +88,7 @@ tc_err catalog_order_reshape(struct catalog *c, const Tercet__Pb__ReshapeOrder *
     catalog_order_name(order->parents[0], name);
     tc_err err = catalog_read(c, SYSTEM_KIND_RESHAPE, &arena, &all);
     if (err == TC_OK)
-        err = check_others(&all, name, order, &version);
+        err = check_conflicts(&all, name, order, &version);
     if (err == TC_OK)
         err = write_order(c, name, order, version);
     tc_arena_deinit(&arena);

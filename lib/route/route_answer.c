@@ -13,8 +13,8 @@ static const Tercet__Pb__LookupResult *result_of(const Tercet__Pb__LookupReply *
     return result->same <= at ? reply->results[result->same - 1] : NULL;
 }
 
-static void learn(struct route *r, const struct route_lookup *l,
-                  const Tercet__Pb__LookupResult *result) {
+static void cache_result(struct route *r, const struct route_lookup *l,
+                         const Tercet__Pb__LookupResult *result) {
     struct route_table *table = NULL;
     pthread_mutex_lock(&r->lock);
     if (l->table_id == 0 && result->table.len)
@@ -24,22 +24,22 @@ static void learn(struct route *r, const struct route_lookup *l,
     pthread_mutex_unlock(&r->lock);
     route_table_unref(table);
     if (l->table_id == 0 && tc_err_from_wire(result->err) == TC_ENOTFOUND)
-        route__doubt(r, l->bytes);
+        route__check_table_exists(r, l->bytes);
 }
 
 /* Most results only refer to an earlier, identical one, and can be skipped. */
-static void learn_all(struct route *r, const struct route_batch *b,
-                      const Tercet__Pb__LookupReply *reply) {
+static void cache_results(struct route *r, const struct route_batch *b,
+                          const Tercet__Pb__LookupReply *reply) {
     struct tc_reader at = tc_reader(tc_buf_slice(&b->request));
     for (size_t i = 0; i < b->count && i < reply->n_results; i++) {
         struct route_lookup l = route__batch_next(&at);
         if (reply->results[i]->same == 0)
-            learn(r, &l, reply->results[i]);
+            cache_result(r, &l, reply->results[i]);
     }
 }
 
 /* Requires route.lock. */
-static void leave(struct route *r, struct route_batch *asked) {
+static void remove_waiter(struct route *r, struct route_batch *asked) {
     asked->waiter_count--;
     if (!asked->sent)
         r->queue_waiters--;
@@ -47,8 +47,8 @@ static void leave(struct route *r, struct route_batch *asked) {
 
 /* Return true, and set c->answer and c->found, if the call can stop waiting. Requires route.lock.
  */
-static bool call_now(struct route *r, struct route_call *c, const struct route_batch *b,
-                     const Tercet__Pb__LookupReply *reply, tc_err err) {
+static bool try_resolve_call(struct route *r, struct route_call *c, const struct route_batch *b,
+                             const Tercet__Pb__LookupReply *reply, tc_err err) {
     const struct route_lookup l = {c->table_id, c->key, c->before};
     c->found = route__partition_get(r, c->table_id, c->key, c->before);
     c->answer = TC_OK;
@@ -63,16 +63,16 @@ static bool call_now(struct route *r, struct route_call *c, const struct route_b
     return true;
 }
 
-static struct route_call *take_calls(struct route *r, const struct route_batch *b,
-                                     const Tercet__Pb__LookupReply *reply, tc_err err) {
+static struct route_call *take_resolved_calls(struct route *r, const struct route_batch *b,
+                                              const Tercet__Pb__LookupReply *reply, tc_err err) {
     struct route_call *taken = NULL, **at = &r->calls;
     while (*at) {
         struct route_call *c = *at;
-        if (!call_now(r, c, b, reply, err)) {
+        if (!try_resolve_call(r, c, b, reply, err)) {
             at = &c->next;
             continue;
         }
-        leave(r, c->asked);
+        remove_waiter(r, c->asked);
         *at = c->next;
         c->next = taken;
         taken = c;
@@ -82,12 +82,12 @@ static struct route_call *take_calls(struct route *r, const struct route_batch *
 
 /* Return true, and set f->answer and f->found, if the find can stop waiting. Requires route.lock.
  */
-static bool find_now(struct route *r, struct route_find *f, const struct route_batch *b,
-                     const Tercet__Pb__LookupReply *reply, tc_err err) {
+static bool try_resolve_find(struct route *r, struct route_find *f, const struct route_batch *b,
+                             const Tercet__Pb__LookupReply *reply, tc_err err) {
     if (f->asked != b) {
         f->found = route__table_get(r, f->name);
         f->answer = TC_OK;
-        if (f->found && !route__table_changes(f->found))
+        if (f->found && !route__table_is_changing(f->found))
             return true;
         route_table_unref(f->found);
         return false;
@@ -102,16 +102,16 @@ static bool find_now(struct route *r, struct route_find *f, const struct route_b
     return true;
 }
 
-static struct route_find *take_finds(struct route *r, const struct route_batch *b,
-                                     const Tercet__Pb__LookupReply *reply, tc_err err) {
+static struct route_find *take_resolved_finds(struct route *r, const struct route_batch *b,
+                                              const Tercet__Pb__LookupReply *reply, tc_err err) {
     struct route_find *taken = NULL, **at = &r->finds;
     while (*at) {
         struct route_find *f = *at;
-        if (!find_now(r, f, b, reply, err)) {
+        if (!try_resolve_find(r, f, b, reply, err)) {
             at = &f->next;
             continue;
         }
-        leave(r, f->asked);
+        remove_waiter(r, f->asked);
         *at = f->next;
         f->next = taken;
         taken = f;
@@ -119,18 +119,18 @@ static struct route_find *take_finds(struct route *r, const struct route_batch *
     return taken;
 }
 
-void route__answered(struct route *r, const struct route_batch *b,
-                     const Tercet__Pb__LookupReply *reply, tc_err err) {
+void route__handle_lookup_response(struct route *r, const struct route_batch *b,
+                                   const Tercet__Pb__LookupReply *reply, tc_err err) {
     if (reply)
-        learn_all(r, b, reply);
+        cache_results(r, b, reply);
     pthread_mutex_lock(&r->lock);
-    struct route_call *calls = take_calls(r, b, reply, err);
-    struct route_find *finds = take_finds(r, b, reply, err);
+    struct route_call *calls = take_resolved_calls(r, b, reply, err);
+    struct route_find *finds = take_resolved_finds(r, b, reply, err);
     pthread_mutex_unlock(&r->lock);
     while (finds) { /* read `next` first: a resumed find may be freed by its owner */
         struct route_find *f = finds;
         finds = f->next;
-        route__find_answered(r, f, f->answer, f->found);
+        route__find_resume(r, f, f->answer, f->found);
     }
     while (calls) {
         struct route_call *c = calls;

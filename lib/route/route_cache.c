@@ -59,7 +59,7 @@ struct route_table *route__table_put(struct route *r, Tercet__Pb__TableDescripto
     if (known == NULL && r->tables.count >= ROUTE_TABLES_MAX)
         return t; /* the cache is full: return the table without caching it */
     if (known)
-        route__partitions_follow(r, known->descriptor, d);
+        route__partitions_drop_removed(r, known->descriptor, d);
     t->refs++; /* the cache's reference */
     route_table_unref(tc_map_put(&r->tables, name, t));
     return t;
@@ -68,7 +68,7 @@ struct route_table *route__table_put(struct route *r, Tercet__Pb__TableDescripto
 void route__table_forget(struct route *r, struct tc_slice name) {
     struct route_table *t = tc_map_del(&r->tables, name);
     if (t)
-        route__partitions_follow(r, t->descriptor, NULL);
+        route__partitions_drop_removed(r, t->descriptor, NULL);
     route_table_unref(t);
 }
 
@@ -114,7 +114,7 @@ struct route_partition *route__partition_get(struct route *r, uint64_t table_id,
     return NULL;
 }
 
-static bool newer(const Tercet__Pb__Partition *a, const Tercet__Pb__Partition *b) {
+static bool is_newer_partition(const Tercet__Pb__Partition *a, const Tercet__Pb__Partition *b) {
     if (a->epoch != b->epoch)
         return a->epoch > b->epoch;
     if (a->leader_round != b->leader_round)
@@ -122,14 +122,14 @@ static bool newer(const Tercet__Pb__Partition *a, const Tercet__Pb__Partition *b
     return tc_slice_cmp(proto_slice(a->moves), proto_slice(b->moves)) > 0;
 }
 
-static bool overlap(const Tercet__Pb__Partition *a, const Tercet__Pb__Partition *b) {
+static bool partitions_overlap(const Tercet__Pb__Partition *a, const Tercet__Pb__Partition *b) {
     struct tc_slice a_end = tc_slice(a->end.data, a->end.len);
     struct tc_slice b_end = tc_slice(b->end.data, b->end.len);
     return (b_end.len == 0 || tc_slice_cmp(tc_slice(a->start.data, a->start.len), b_end) < 0) &&
            (a_end.len == 0 || tc_slice_cmp(tc_slice(b->start.data, b->start.len), a_end) < 0);
 }
 
-static struct route__partitions *list_of(struct route *r, uint64_t table_id) {
+static struct route__partitions *get_or_create_partition_list(struct route *r, uint64_t table_id) {
     struct route__partitions *list = tc_map_get(&r->partitions, tc_map_u64_key(&table_id));
     if (list)
         return list;
@@ -139,7 +139,7 @@ static struct route__partitions *list_of(struct route *r, uint64_t table_id) {
     return list;
 }
 
-static void insert(struct route__partitions *list, struct route_partition *p) {
+static void insert_partition(struct route__partitions *list, struct route_partition *p) {
     if (list->count == list->cap) {
         list->cap = list->cap ? list->cap * 2 : 4;
         list->at = realloc(list->at, list->cap * sizeof(struct route_partition *));
@@ -154,16 +154,16 @@ static void insert(struct route__partitions *list, struct route_partition *p) {
 }
 
 void route__partition_put(struct route *r, Tercet__Pb__Partition *pb) {
-    struct route__partitions *list = list_of(r, pb->table_id);
+    struct route__partitions *list = get_or_create_partition_list(r, pb->table_id);
     size_t kept = 0, before = list->count;
     for (size_t i = 0; i < list->count; i++)
-        if (overlap(list->at[i]->pb, pb) && !newer(pb, list->at[i]->pb)) {
+        if (partitions_overlap(list->at[i]->pb, pb) && !is_newer_partition(pb, list->at[i]->pb)) {
             /* The cached entry is at least as new. */
             tercet__pb__partition__free_unpacked(pb, NULL);
             return;
         }
     for (size_t i = 0; i < list->count; i++) {
-        if (overlap(list->at[i]->pb, pb))
+        if (partitions_overlap(list->at[i]->pb, pb))
             route__partition_unref(list->at[i]);
         else
             list->at[kept++] = list->at[i];
@@ -172,13 +172,14 @@ void route__partition_put(struct route *r, Tercet__Pb__Partition *pb) {
     struct route_partition *p = calloc(1, sizeof *p);
     TC_ASSERT(p != NULL);
     *p = (struct route_partition){.refs = 1, .pb = pb};
-    insert(list, p);
+    insert_partition(list, p);
     r->partition_count = r->partition_count - before + list->count;
     route__partitions_make_room(r, pb->table_id);
     r->ready = r->ready || pb->table_id == SYSTEM_TABLE_ID;
 }
 
-static struct route_table *table_forget(struct route *r, const Tercet__Pb__TableRecord *record) {
+static struct route_table *evict_deleted_table(struct route *r,
+                                               const Tercet__Pb__TableRecord *record) {
     struct route_table *t = tc_map_get(&r->tables, tc_slice_str(record->name));
     if (t && t->descriptor->version < record->version)
         route__table_forget(r, tc_slice_str(record->name));
@@ -199,7 +200,7 @@ struct route_table *route__table_learn(struct route *r, struct tc_slice name,
     Tercet__Pb__TableDescriptor *d = NULL;
     if (!record->deleted)
         d = route_table_unpack(proto_slice(record->descriptor));
-    t = d ? route__table_put(r, d) : record->deleted ? table_forget(r, record) : NULL;
+    t = d ? route__table_put(r, d) : record->deleted ? evict_deleted_table(r, record) : NULL;
     if (t && t->descriptor->version == record->version) {
         tc_buf_clear(&t->packed);
         tc_buf_append_slice(&t->packed, packed);

@@ -7,16 +7,16 @@
 
 #include <stdlib.h>
 
-#define DOUBT_NS UINT64_C(5000000000)
+#define CHECK_TIMEOUT_NS UINT64_C(5000000000)
 
-struct doubt {
+struct existence_check {
     struct route *route;
     struct route_find find;
     uint8_t name[];
 };
 
-static void over(struct route_find *f, tc_err err, struct route_table *table) {
-    struct doubt *d = f->user;
+static void on_existence_checked(struct route_find *f, tc_err err, struct route_table *table) {
+    struct existence_check *d = f->user;
     struct route *r = d->route;
     (void)err;
     route_table_unref(table);
@@ -28,10 +28,10 @@ static void over(struct route_find *f, tc_err err, struct route_table *table) {
     free(d);
 }
 
-static bool begin(struct route *r, struct tc_slice name) {
+static bool begin_existence_check(struct route *r, struct tc_slice name) {
     pthread_mutex_lock(&r->lock);
     struct route_table *t = r->closing ? NULL : tc_map_get(&r->tables, name);
-    bool ask = t && !t->doubted && !route__table_changes(t); /* such finds skip the cache */
+    bool ask = t && !t->doubted && !route__table_is_changing(t); /* such finds skip the cache */
     if (ask) {
         t->doubted = true;
         route__begun(r, /* missed= */ false);
@@ -40,16 +40,16 @@ static bool begin(struct route *r, struct tc_slice name) {
     return ask;
 }
 
-void route__doubt(struct route *r, struct tc_slice name) {
-    if (!begin(r, name))
+void route__check_table_exists(struct route *r, struct tc_slice name) {
+    if (!begin_existence_check(r, name))
         return;
-    struct doubt *d = calloc(1, sizeof *d + name.len);
+    struct existence_check *d = calloc(1, sizeof *d + name.len);
     TC_ASSERT(d != NULL);
     memcpy(d->name, name.data, name.len);
     d->route = r;
     d->find = (struct route_find){.name = tc_slice(d->name, name.len),
-                                  .deadline_ns = daemon_now_ns() + DOUBT_NS,
-                                  .done = over,
+                                  .deadline_ns = daemon_now_ns() + CHECK_TIMEOUT_NS,
+                                  .done = on_existence_checked,
                                   .user = d};
     route__find_confirm(r, &d->find);
 }

@@ -5,7 +5,8 @@
 
 #include <stdlib.h>
 
-static void finish(struct route *r, struct route_find *f, tc_err err, struct route_table *table) {
+static void finish_find(struct route *r, struct route_find *f, tc_err err,
+                        struct route_table *table) {
     tc_buf_deinit(&f->scratch);
     free(f->call);
     f->call = NULL;
@@ -14,16 +15,16 @@ static void finish(struct route *r, struct route_find *f, tc_err err, struct rou
 }
 
 /* A table that is being deleted may already have been replaced by one with the same name. */
-bool route__table_changes(const struct route_table *t) {
+bool route__table_is_changing(const struct route_table *t) {
     return t->descriptor->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING ||
            t->descriptor->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING;
 }
 
 /* Return a reference to the cached record if it is usable, or NULL if the find must wait for memds.
  * Requires route.lock. */
-static struct route_table *begin(struct route *r, struct route_find *f) {
+static struct route_table *begin_find(struct route *r, struct route_find *f) {
     struct route_table *t = route__table_get(r, f->name), *unusable = NULL;
-    if (t && route__table_changes(t)) {
+    if (t && route__table_is_changing(t)) {
         unusable = t;
         t = NULL;
     }
@@ -35,25 +36,25 @@ static struct route_table *begin(struct route *r, struct route_find *f) {
     return t;
 }
 
-static void prepare(struct route_find *f) {
+static void reset_find(struct route_find *f) {
     f->confirming = false;
     f->scratch = (struct tc_buf){0};
     f->call = NULL;
 }
 
 void route_find(struct route *r, struct route_find *f) {
-    prepare(f);
+    reset_find(f);
     pthread_mutex_lock(&r->lock);
-    bool refused = r->closing;
-    struct route_table *t = refused ? NULL : begin(r, f);
+    bool rejected = r->closing;
+    struct route_table *t = rejected ? NULL : begin_find(r, f);
     pthread_mutex_unlock(&r->lock);
-    if (refused) {
+    if (rejected) {
         f->done(f, TC_EUNAVAILABLE, NULL);
         return;
     }
     route__lookup_flush(r); /* flush first: r may be freed as soon as the find completes */
     if (t)
-        finish(r, f, TC_OK, t);
+        finish_find(r, f, TC_OK, t);
     else
         route__finished(r);
 }
@@ -82,8 +83,9 @@ static Tercet__Pb__TableDescriptor *descriptor_of(const ProtobufCMessage *messag
     return route_table_unpack(record.data);
 }
 
-static void confirmed(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
-                      const Tercet__Pb__Partition *partition) {
+static void on_system_group_response(struct route_call *c, tc_err err,
+                                     const ProtobufCMessage *reply,
+                                     const Tercet__Pb__Partition *partition) {
     struct route_find *f = c->user;
     struct route *r = c->route;
     (void)partition;
@@ -97,11 +99,11 @@ static void confirmed(struct route_call *c, tc_err err, const ProtobufCMessage *
     pthread_mutex_unlock(&r->lock);
     if (err == TC_OK && table == NULL)
         err = TC_ENOTFOUND;
-    finish(r, f, err, table);
+    finish_find(r, f, err, table);
 }
 
 /* Read the table from group 1, because a client can learn of its new table before memds does. */
-static void confirm(struct route *r, struct route_find *f) {
+static void read_from_system_group(struct route *r, struct route_find *f) {
     struct route_call *c = calloc(1, sizeof *c);
     TC_ASSERT(c != NULL);
     f->call = c;
@@ -115,35 +117,35 @@ static void confirm(struct route *r, struct route_find *f) {
     c->table_id = SYSTEM_TABLE_ID;
     c->key = tc_buf_slice(&f->scratch);
     c->deadline_ns = f->deadline_ns;
-    c->done = confirmed;
+    c->done = on_system_group_response;
     c->user = f;
     route_call(r, c);
 }
 
 void route__find_confirm(struct route *r, struct route_find *f) {
     if (may_confirm(r))
-        confirm(r, f);
+        read_from_system_group(r, f);
     else
-        finish(r, f, TC_EUNAVAILABLE, NULL);
+        finish_find(r, f, TC_EUNAVAILABLE, NULL);
 }
 
 void route_find_newest(struct route *r, struct route_find *f) {
-    prepare(f);
+    reset_find(f);
     pthread_mutex_lock(&r->lock);
-    bool refused = r->closing;
-    if (!refused)
+    bool rejected = r->closing;
+    if (!rejected)
         route__begun(r, /* missed= */ false);
     pthread_mutex_unlock(&r->lock);
-    if (refused)
+    if (rejected)
         f->done(f, TC_EUNAVAILABLE, NULL);
     else
         route__find_confirm(r, f);
 }
 
-void route__find_answered(struct route *r, struct route_find *f, tc_err err,
-                          struct route_table *table) {
-    if (err == TC_OK && !route__table_changes(table)) {
-        finish(r, f, TC_OK, table);
+void route__find_resume(struct route *r, struct route_find *f, tc_err err,
+                        struct route_table *table) {
+    if (err == TC_OK && !route__table_is_changing(table)) {
+        finish_find(r, f, TC_OK, table);
         return;
     }
     route_table_unref(table);
@@ -152,10 +154,10 @@ void route__find_answered(struct route *r, struct route_find *f, tc_err err,
         return;
     }
     if ((err == TC_OK || err == TC_ENOTFOUND) && may_confirm(r)) {
-        confirm(r, f);
+        read_from_system_group(r, f);
         return;
     }
-    finish(r, f, err == TC_OK ? TC_ENOTFOUND : err, NULL);
+    finish_find(r, f, err == TC_OK ? TC_ENOTFOUND : err, NULL);
 }
 
 void route__find_retry(struct route *r, struct route_find *f) {

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 /* Return the last queued batch, or queue a new one if that is full. */
-static struct route_batch *filling(struct route *r) {
+static struct route_batch *get_open_batch(struct route *r) {
     struct route_batch *b = r->queue_last;
     if (b && b->count < ROUTE__LOOKUPS_PER_BATCH_MAX && b->request.len < ROUTE__BYTES_PER_BATCH_MAX)
         return b;
@@ -29,7 +29,7 @@ void route__lookup_add(struct route *r, struct tc_slice name, uint64_t table_id,
         r->stats.dropped++;
         return;
     }
-    struct route_batch *b = filling(r);
+    struct route_batch *b = get_open_batch(r);
     if (find) {
         find->asked = b;
         find->asked_at = b->count;
@@ -50,7 +50,7 @@ void route__lookup_add(struct route *r, struct tc_slice name, uint64_t table_id,
     r->stats.lookups++;
 }
 
-static struct route_batch *pop(struct route *r) {
+static struct route_batch *pop_batch(struct route *r) {
     struct route_batch *b = r->queue_head;
     r->queue_head = b->next;
     if (r->queue_head == NULL) {
@@ -65,11 +65,11 @@ static struct route_batch *pop(struct route *r) {
 void route__lookups_drop(struct route *r) {
     TC_ASSERT(r->finds == NULL && r->calls == NULL);
     while (r->queue_head)
-        route__batch_free(pop(r));
+        route__batch_free(pop_batch(r));
 }
 
 /* Return the earliest time at which the next batch may be sent. */
-static uint64_t next_ns(const struct route *r) {
+static uint64_t next_send_ns(const struct route *r) {
     if (r->queue_head->next != NULL || (r->queue_waiters > 0 && r->batches_in_flight == 0))
         return 0;
     uint64_t paced_ns = r->sent_ns + ROUTE__PACE_NS;
@@ -77,7 +77,7 @@ static uint64_t next_ns(const struct route *r) {
 }
 
 /* Make the retry thread flush the queue no later than at_ns. Requires route.lock. */
-static void arm(struct route *r, uint64_t at_ns) {
+static void arm_flush_timer(struct route *r, uint64_t at_ns) {
     if (r->armed_ns != 0 && r->armed_ns <= at_ns)
         return;
     r->armed_ns = at_ns;
@@ -89,9 +89,9 @@ static void arm(struct route *r, uint64_t at_ns) {
 static bool batch_is_due(struct route *r) {
     if (r->queue_head == NULL || r->closing || r->batches_in_flight >= ROUTE__BATCHES_IN_FLIGHT_MAX)
         return false;
-    uint64_t now_ns = daemon_now_ns(), at_ns = next_ns(r);
+    uint64_t now_ns = daemon_now_ns(), at_ns = next_send_ns(r);
     if (now_ns < at_ns) {
-        arm(r, r->queue_waiters > 0 ? at_ns : at_ns + ROUTE__BACKSTOP_NS);
+        arm_flush_timer(r, r->queue_waiters > 0 ? at_ns : at_ns + ROUTE__BACKSTOP_NS);
         return false;
     }
     uint64_t after_ns = (r->refresh_ns > now_ns ? r->refresh_ns : now_ns) + ROUTE__PACE_NS;
@@ -104,7 +104,7 @@ static bool batch_is_due(struct route *r) {
 static struct route_batch *take_batch(struct route *r) {
     if (!batch_is_due(r))
         return NULL;
-    struct route_batch *b = pop(r);
+    struct route_batch *b = pop_batch(r);
     Tercet__Pb__LookupRequest rest = TERCET__PB__LOOKUP_REQUEST__INIT;
     rest.once = true;
     proto_append(&b->request, &rest.base); /* protobuf merges concatenated messages */
@@ -120,12 +120,12 @@ static void finish_batch(struct route *r, struct route_batch *b,
     pthread_mutex_lock(&r->lock);
     r->batches_in_flight--;
     pthread_mutex_unlock(&r->lock);
-    route__answered(r, b, reply, err);
+    route__handle_lookup_response(r, b, reply, err);
     route__batch_free(b);
     route__lookup_flush(r);
 }
 
-static void answered(void *user, const struct rpc_reply *reply) {
+static void on_memds_response(void *user, const struct rpc_reply *reply) {
     struct route_batch *b = user;
     struct route *r = b->route;
     Tercet__Pb__LookupReply *pb = NULL;
@@ -152,7 +152,7 @@ static void send_batch(struct route *r, struct route_batch *b) {
     while (err != TC_OK && b->tries++ < memds->count) {
         size_t turn = __atomic_fetch_add(&r->memds_turn, 1, __ATOMIC_RELAXED) % memds->count;
         err = rpc_peer_request(memds->at[turn], TERCET__PB__FRAME_KIND__FRAME_LOOKUP,
-                               tc_buf_slice(&b->request), ROUTE__LOOKUP_MS, answered, b);
+                               tc_buf_slice(&b->request), ROUTE__LOOKUP_MS, on_memds_response, b);
     }
     daemon_peers_release(r->memds);
     if (err != TC_OK)

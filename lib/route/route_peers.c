@@ -4,7 +4,7 @@
 
 /* Return a free slot, or reuse the slot of a node that has long been idle and disconnected.
  * Requires peers_lock. */
-static struct route__peer *make_room(struct route *r, uint64_t now_ns) {
+static struct route__peer *allocate_peer_slot(struct route *r, uint64_t now_ns) {
     struct route__peer *oldest = NULL;
     if (r->peer_count < ROUTE__PEERS_MAX)
         return &r->peers[r->peer_count++];
@@ -25,7 +25,7 @@ static struct route__peer *make_room(struct route *r, uint64_t now_ns) {
 static struct route__peer *open_peer(struct route *r, const char *addr, uint64_t now_ns) {
     struct rpc_peer_config config = {.target = addr, .frames_max = 16384, .bytes_max = 64 << 20};
     struct rpc_peer *peer = NULL;
-    struct route__peer *p = strlen(addr) < sizeof p->addr ? make_room(r, now_ns) : NULL;
+    struct route__peer *p = strlen(addr) < sizeof p->addr ? allocate_peer_slot(r, now_ns) : NULL;
     if (p == NULL)
         return NULL;
     if (rpc_peer_open(r->config.rpc, &config, &peer) != TC_OK)
@@ -51,7 +51,7 @@ struct rpc_peer *route__peer(struct route *r, const char *addr) {
     return peer;
 }
 
-void route__peers_tidy(struct route *r) {
+void route__peers_close_retired(struct route *r) {
     pthread_mutex_lock(&r->peers_lock);
     struct rpc_peer *retired = r->retired;
     pthread_mutex_unlock(&r->peers_lock);

@@ -38,12 +38,12 @@ static uint64_t stamp_of(uint64_t now_ns) {
     return now_ns / 1000000u & STAMP_MASK;
 }
 
-static void note(struct route__recent *recent, uint64_t hash, uint64_t now_ns) {
+static void record_hash(struct route__recent *recent, uint64_t hash, uint64_t now_ns) {
     uint64_t *slot = &recent->slots[hash % ROUTE__RECENT_SLOTS];
     __atomic_store_n(slot, (hash & ~(uint64_t)STAMP_MASK) | stamp_of(now_ns), __ATOMIC_RELAXED);
 }
 
-static bool noted(const struct route__recent *recent, uint64_t hash, uint64_t now_ns) {
+static bool is_hash_recent(const struct route__recent *recent, uint64_t hash, uint64_t now_ns) {
     const uint64_t *at = &recent->slots[hash % ROUTE__RECENT_SLOTS];
     uint64_t slot = __atomic_load_n(at, __ATOMIC_RELAXED);
     uint64_t age_ms = (stamp_of(now_ns) - slot) & STAMP_MASK;
@@ -52,15 +52,15 @@ static bool noted(const struct route__recent *recent, uint64_t hash, uint64_t no
 
 void route__recent_wrote(struct route__recent *recent, uint64_t table_id, uint64_t group_id,
                          struct tc_slice key, uint64_t now_ns) {
-    note(recent, hash_of_item(table_id, key), now_ns);
+    record_hash(recent, hash_of_item(table_id, key), now_ns);
     if (key.len >= HASH_BYTES)
-        note(recent, hash_of_collection(table_id, key), now_ns);
-    note(recent, hash_of_group(group_id), now_ns);
-    note(recent, hash_of_table(table_id), now_ns);
+        record_hash(recent, hash_of_collection(table_id, key), now_ns);
+    record_hash(recent, hash_of_group(group_id), now_ns);
+    record_hash(recent, hash_of_table(table_id), now_ns);
 }
 
 bool route__recent_table(const struct route__recent *recent, uint64_t table_id, uint64_t now_ns) {
-    return noted(recent, hash_of_table(table_id), now_ns);
+    return is_hash_recent(recent, hash_of_table(table_id), now_ns);
 }
 
 bool route_wrote_lately(const struct route *r, uint64_t table_id) {
@@ -69,7 +69,7 @@ bool route_wrote_lately(const struct route *r, uint64_t table_id) {
 
 bool route__recent_item(const struct route__recent *recent, uint64_t table_id, struct tc_slice key,
                         uint64_t now_ns) {
-    return noted(recent, hash_of_item(table_id, key), now_ns);
+    return is_hash_recent(recent, hash_of_item(table_id, key), now_ns);
 }
 
 static bool is_one_collection(struct tc_slice start, struct tc_slice end) {
@@ -80,6 +80,6 @@ static bool is_one_collection(struct tc_slice start, struct tc_slice end) {
 bool route__recent_range(const struct route__recent *recent, uint64_t table_id, uint64_t group_id,
                          struct tc_slice start, struct tc_slice end, uint64_t now_ns) {
     if (is_one_collection(start, end))
-        return noted(recent, hash_of_collection(table_id, start), now_ns);
-    return noted(recent, hash_of_group(group_id), now_ns);
+        return is_hash_recent(recent, hash_of_collection(table_id, start), now_ns);
+    return is_hash_recent(recent, hash_of_group(group_id), now_ns);
 }

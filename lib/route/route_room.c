@@ -28,8 +28,8 @@ static bool has_table_id(const Tercet__Pb__TableDescriptor *d, uint64_t table_id
     return has;
 }
 
-void route__partitions_follow(struct route *r, const Tercet__Pb__TableDescriptor *old,
-                              const Tercet__Pb__TableDescriptor *now) {
+void route__partitions_drop_removed(struct route *r, const Tercet__Pb__TableDescriptor *old,
+                                    const Tercet__Pb__TableDescriptor *now) {
     if (!has_table_id(now, old->table_id))
         route__partitions_drop(r, old->table_id);
     for (size_t i = 0; i < old->n_indexes; i++)
@@ -39,7 +39,7 @@ void route__partitions_follow(struct route *r, const Tercet__Pb__TableDescriptor
 
 /* Run one sweep of the clock algorithm, stopping when at most `most` partitions remain. Tables not
  * used since the last sweep are evicted, and the others are marked as unused. */
-static void walk(struct route *r, uint64_t table_id, size_t most) {
+static void sweep_unused_tables(struct route *r, uint64_t table_id, size_t most) {
     struct tc_slice key;
     size_t at = 0;
     void *value;
@@ -60,6 +60,7 @@ void route__partitions_make_room(struct route *r, uint64_t table_id) {
     size_t max = r->config.partitions_max ? r->config.partitions_max : ROUTE_PARTITIONS_MAX;
     if (r->partition_count <= max)
         return;
-    walk(r, table_id, max - max / 4);
-    walk(r, table_id, max - max / 4); /* needed if the first sweep found most tables in use */
+    sweep_unused_tables(r, table_id, max - max / 4);
+    sweep_unused_tables(r, table_id,
+                        max - max / 4); /* needed if the first sweep found most tables in use */
 }

@@ -2,7 +2,7 @@
 
 #include "core/key/key.h"
 
-static bool take_attr(const Tercet__Pb__KeyAttribute *k, struct index_attr *ret) {
+static bool convert_key_attr(const Tercet__Pb__KeyAttribute *k, struct index_attr *ret) {
     ret->name = tc_slice_str(k->name);
     switch (k->type[0]) {
     case 'S':
@@ -19,21 +19,21 @@ static bool take_attr(const Tercet__Pb__KeyAttribute *k, struct index_attr *ret)
     }
 }
 
-static bool take_attrs(Tercet__Pb__KeyAttribute *const *keys, size_t count,
-                       struct index_attr ret[INDEX_KEY_ATTRS_MAX], size_t *ret_count) {
+static bool convert_key_attrs(Tercet__Pb__KeyAttribute *const *keys, size_t count,
+                              struct index_attr ret[INDEX_KEY_ATTRS_MAX], size_t *ret_count) {
     bool ok = count <= INDEX_KEY_ATTRS_MAX;
     for (size_t i = 0; ok && i < count; i++)
-        ok = take_attr(keys[i], &ret[i]);
+        ok = convert_key_attr(keys[i], &ret[i]);
     *ret_count = ok ? count : 0;
     return ok;
 }
 
-static bool take_base(const Tercet__Pb__TableDescriptor *d, enum index_schema_kind kind,
-                      struct index_schema *s) {
+static bool init_schema_keys(const Tercet__Pb__TableDescriptor *d, enum index_schema_kind kind,
+                             struct index_schema *s) {
     *s = (struct index_schema){.version = d->schema_version ? d->schema_version : 1, .kind = kind};
     s->has_range = d->n_keys == 2;
-    return d->n_keys >= 1 && d->n_keys <= 2 && take_attr(d->keys[0], &s->hash) &&
-           (!s->has_range || take_attr(d->keys[1], &s->range));
+    return d->n_keys >= 1 && d->n_keys <= 2 && convert_key_attr(d->keys[0], &s->hash) &&
+           (!s->has_range || convert_key_attr(d->keys[1], &s->range));
 }
 
 static enum index_projection projection_of(const Tercet__Pb__IndexDescriptor *x) {
@@ -63,22 +63,22 @@ static bool add_index(struct index_schema *s, const Tercet__Pb__IndexDescriptor 
                               .attribute_count = x->n_attributes};
     for (size_t i = 0; i < x->n_attributes; i++)
         s->attributes[s->attribute_count++] = tc_slice_str(x->attributes[i]);
-    return take_attrs(x->hash_keys, x->n_hash_keys, def->hash, &def->hash_count) &&
-           take_attrs(x->range_keys, x->n_range_keys, def->range, &def->range_count) &&
+    return convert_key_attrs(x->hash_keys, x->n_hash_keys, def->hash, &def->hash_count) &&
+           convert_key_attrs(x->range_keys, x->n_range_keys, def->range, &def->range_count) &&
            def->hash_count > 0;
 }
 
 bool schema_has_index(const Tercet__Pb__TableDescriptor *d, const Tercet__Pb__IndexDescriptor *x) {
     /* The index is created with the table. */
-    bool whole = d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING;
+    bool with_table = d->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING;
     if (x->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING || (x->global && x->table_id == 0))
         return false;
-    return !x->global || whole || x->backfilling ||
+    return !x->global || with_table || x->backfilling ||
            x->status != TERCET__PB__TABLE_STATUS__TABLE_CREATING;
 }
 
 tc_err schema_of_table(const Tercet__Pb__TableDescriptor *d, struct index_schema *ret_schema) {
-    if (!take_base(d, INDEX_TABLE, ret_schema))
+    if (!init_schema_keys(d, INDEX_TABLE, ret_schema))
         return TC_EINVAL;
     for (size_t i = 0; i < d->n_indexes; i++)
         if (schema_has_index(d, d->indexes[i]) && !add_index(ret_schema, d->indexes[i]))
@@ -92,7 +92,7 @@ tc_err schema_of_table(const Tercet__Pb__TableDescriptor *d, struct index_schema
 
 tc_err schema_of_index(const Tercet__Pb__TableDescriptor *d,
                        const Tercet__Pb__IndexDescriptor *index, struct index_schema *ret_schema) {
-    bool ok = take_base(d, INDEX_TABLE, ret_schema) && add_index(ret_schema, index);
+    bool ok = init_schema_keys(d, INDEX_TABLE, ret_schema) && add_index(ret_schema, index);
     return ok ? TC_OK : TC_EINVAL;
 }
 
@@ -106,7 +106,7 @@ tc_err schema_append_table(const Tercet__Pb__TableDescriptor *d, struct tc_buf *
 
 tc_err schema_append_index(const Tercet__Pb__TableDescriptor *d, struct tc_buf *out) {
     struct index_schema s;
-    if (!take_base(d, INDEX_GLOBAL, &s))
+    if (!init_schema_keys(d, INDEX_GLOBAL, &s))
         return TC_EINVAL;
     s.version = 1; /* an index's schema never changes */
     return index_schema_encode(&s, out);
@@ -117,7 +117,7 @@ tc_err schema_key_of_item(const Tercet__Pb__TableDescriptor *d, struct tc_slice 
     for (size_t i = 0; i < d->n_keys; i++) {
         struct index_attr attr;
         struct item_value v;
-        if (!take_attr(d->keys[i], &attr) || !item_get(item, attr.name, &v) ||
+        if (!convert_key_attr(d->keys[i], &attr) || !item_get(item, attr.name, &v) ||
             v.type != attr.type || (i ? key_range_check(v) : key_hash_check(v)) != TC_OK)
             return TC_EINVAL;
         if (i == 0)

@@ -48,7 +48,7 @@ static tc_err put_binary(struct transfer_csv *c, struct tc_slice name, struct tc
     tc_buf_deinit(&bytes);
     return fault == JSON_BASE64_OK
                ? TC_OK
-               : csv__refuse(
+               : csv__reject(
                      c, TC_EINVAL,
                      "%s: \"%s\" is not valid base64; the table defines this attribute as binary",
                      csv__quote(name).text, csv__quote(text).text);
@@ -65,27 +65,27 @@ static tc_err put_value(struct transfer_csv *c, const struct csv_column *column,
     tc_err err = item_put_number(&c->values, csv__trim(cell));
     if (err == TC_OK)
         return TC_OK;
-    return csv__refuse(
+    return csv__reject(
         c, TC_EINVAL,
         "%s: \"%s\" is not a valid number%s; the table defines this attribute as a number",
         csv__quote(column->name).text, csv__quote(cell).text,
         err == TC_ELIMIT ? " (more than 38 digits, or out of range)" : "");
 }
 
-static bool is_empty(const struct transfer_csv *c) {
+static bool row_is_empty(const struct transfer_csv *c) {
     return csv__trim(tc_buf_slice(&c->content)).len == 0;
 }
 
-static tc_err to_item(struct transfer_csv *c) {
+static tc_err row_to_item(struct transfer_csv *c) {
     const size_t cells = csv__cell_count(c);
     for (size_t i = c->column_count; i < cells; i++)
         if (csv__cell(c, i).len > 0)
-            return csv__refuse(c, TC_EINVAL,
+            return csv__reject(c, TC_EINVAL,
                                "the row has %zu cells, but there are %zu columns; check for a "
                                "missing separator or an unquoted one inside a cell",
                                cells, c->column_count);
     if (cells < c->column_count)
-        return csv__refuse(c, TC_EINVAL,
+        return csv__reject(c, TC_EINVAL,
                            "the row has %zu cells, but there are %zu columns; check for a missing "
                            "separator or an unquoted one inside a cell",
                            cells, c->column_count);
@@ -106,18 +106,18 @@ static tc_err to_item(struct transfer_csv *c) {
     }
     TC_ASSERT(c->values.data == values);
     if (item_builder_finish(&c->builder, &c->item) != TC_OK)
-        return csv__refuse(c, TC_EINVAL, "two columns have the same name; rename one of them");
+        return csv__reject(c, TC_EINVAL, "two columns have the same name; rename one of them");
     return TC_OK;
 }
 
 tc_err transfer_csv_next(struct transfer_csv *c, struct tc_slice *ret_item, uint64_t *ret_line) {
     size_t lines;
     if (c->failed == TC_OK && !c->begun)
-        c->failed = csv__begin(c);
+        c->failed = csv__read_header(c);
     do {
         if (c->failed != TC_OK)
             return c->failed;
-        tc_err err = csv__row(c, 0, c->separator, &lines, ret_line);
+        tc_err err = csv__parse_row(c, 0, c->separator, &lines, ret_line);
         if (err == TC_EINVAL || err == TC_ELIMIT) {
             csv__consume(c, 1);
             return err;
@@ -125,8 +125,8 @@ tc_err transfer_csv_next(struct transfer_csv *c, struct tc_slice *ret_item, uint
         c->failed = err;
         if (err == TC_OK)
             csv__consume(c, lines);
-    } while (c->failed != TC_OK || is_empty(c));
-    TC_TRY(to_item(c));
+    } while (c->failed != TC_OK || row_is_empty(c));
+    TC_TRY(row_to_item(c));
     *ret_item = tc_buf_slice(&c->item);
     return TC_OK;
 }

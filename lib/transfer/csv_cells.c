@@ -4,7 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-tc_err csv__refuse(struct transfer_csv *c, tc_err err, const char *fmt, ...) {
+tc_err csv__reject(struct transfer_csv *c, tc_err err, const char *fmt, ...) {
     va_list args;
     va_start(args, fmt);
     (void)vsnprintf(c->why, sizeof c->why, fmt, args);
@@ -18,7 +18,7 @@ static size_t held_count(const struct transfer_csv *c) {
     return c->lines.len / sizeof(struct csv_line);
 }
 
-static tc_err hold_one(struct transfer_csv *c) {
+static tc_err buffer_next_line(struct transfer_csv *c) {
     struct transfer_line line = {0};
     tc_err err = transfer_text_next(c->text, &line);
     if (err != TC_OK)
@@ -41,7 +41,7 @@ static tc_err hold_one(struct transfer_csv *c) {
 /* Return the line that is `ahead` lines after the first unconsumed one. */
 static tc_err line_at(struct transfer_csv *c, size_t ahead, struct csv_line *ret) {
     while (held_count(c) <= c->next + ahead)
-        TC_TRY(hold_one(c));
+        TC_TRY(buffer_next_line(c));
     memcpy(ret, c->lines.data + (c->next + ahead) * sizeof *ret, sizeof *ret);
     return TC_OK;
 }
@@ -74,7 +74,7 @@ static size_t skip_spaces(struct tc_slice s, size_t at, uint8_t separator) {
 }
 
 /* Parse the rest of a quoted cell, starting at *at. Returns false if the line ends inside it. */
-static bool take_quoted(struct transfer_csv *c, struct tc_slice s, size_t *at) {
+static bool parse_quoted_cell(struct transfer_csv *c, struct tc_slice s, size_t *at) {
     for (;;) {
         struct tc_slice rest = tc_slice_from(s, *at);
         const uint8_t *quote = rest.data && rest.len ? memchr(rest.data, '"', rest.len) : NULL;
@@ -92,8 +92,8 @@ static bool take_quoted(struct transfer_csv *c, struct tc_slice s, size_t *at) {
 
 /* Parse one line into cells. *quoted says whether the line starts inside a quoted cell, and on
  * return whether it ends inside one. A quote in the middle of an unquoted cell is literal. */
-static tc_err take_line(struct transfer_csv *c, struct tc_slice s, uint8_t separator,
-                        bool *quoted) {
+static tc_err split_line_into_cells(struct transfer_csv *c, struct tc_slice s, uint8_t separator,
+                                    bool *quoted) {
     for (size_t at = 0;; at++) {
         if (!*quoted) {
             open_cell(c);
@@ -103,12 +103,12 @@ static tc_err take_line(struct transfer_csv *c, struct tc_slice s, uint8_t separ
                 at = first + 1;
         }
         if (*quoted) {
-            if (!take_quoted(c, s, &at))
+            if (!parse_quoted_cell(c, s, &at))
                 return TC_OK;
             *quoted = false;
             at = skip_spaces(s, at, separator);
             if (at < s.len && s.data[at] != separator)
-                return csv__refuse(c, TC_EINVAL,
+                return csv__reject(c, TC_EINVAL,
                                    "unexpected text after the closing quote of cell %zu; write a "
                                    "quote inside a quoted cell as two quotes",
                                    csv__cell_count(c));
@@ -128,8 +128,8 @@ static tc_err take_line(struct transfer_csv *c, struct tc_slice s, uint8_t separ
     }
 }
 
-tc_err csv__row(struct transfer_csv *c, size_t ahead, uint8_t separator, size_t *ret_lines,
-                uint64_t *ret_number) {
+tc_err csv__parse_row(struct transfer_csv *c, size_t ahead, uint8_t separator, size_t *ret_lines,
+                      uint64_t *ret_number) {
     bool quoted = false;
     tc_buf_clear(&c->content);
     tc_buf_clear(&c->cells);
@@ -142,17 +142,17 @@ tc_err csv__row(struct transfer_csv *c, size_t ahead, uint8_t separator, size_t 
         if (i == 0) {
             *ret_number = line.number;
             if (line.err != TC_OK)
-                return csv__refuse(c, line.err, "%s", c->line_why);
+                return csv__reject(c, line.err, "%s", c->line_why);
         }
         if (err != TC_OK || line.err != TC_OK)
-            return csv__refuse(c, TC_EINVAL,
+            return csv__reject(c, TC_EINVAL,
                                "the quote of cell %zu is never closed; add the closing quote",
                                csv__cell_count(c));
         const struct tc_slice text =
             line.len ? tc_slice(c->held.data + line.at, line.len) : TC_SLICE_EMPTY;
-        TC_TRY(take_line(c, text, separator, &quoted));
+        TC_TRY(split_line_into_cells(c, text, separator, &quoted));
         if (c->content.len > TRANSFER_ROW_BYTES_MAX)
-            return csv__refuse(c, TC_ELIMIT,
+            return csv__reject(c, TC_ELIMIT,
                                "the row is longer than %d bytes; check for a missing closing quote",
                                (int)TRANSFER_ROW_BYTES_MAX);
         if (!quoted) {

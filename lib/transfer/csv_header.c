@@ -64,7 +64,7 @@ static tc_err find_header(struct transfer_csv *c) {
             size_t lines;
             uint64_t number;
             c->separator = c->config.separator ? (uint8_t)c->config.separator : SEPARATORS[i];
-            tc_err err = csv__row(c, ahead, c->separator, &lines, &number);
+            tc_err err = csv__parse_row(c, ahead, c->separator, &lines, &number);
             if (err == TC_EEND)
                 return ahead == 0 ? TC_EEND : TC_ENOTFOUND;
             if (err == TC_OK && is_header(c)) {
@@ -78,7 +78,8 @@ static tc_err find_header(struct transfer_csv *c) {
 }
 
 /* Find a cell that differs from `name` only in letter case. */
-static bool almost(const struct transfer_csv *c, struct tc_slice name, struct csv_quote *ret) {
+static bool find_case_mismatch(const struct transfer_csv *c, struct tc_slice name,
+                               struct csv_quote *ret) {
     for (size_t i = 0; i < csv__cell_count(c); i++) {
         struct tc_slice cell = csv__trim(csv__cell(c, i));
         if (cell.len != name.len || !cell.data || !name.data ||
@@ -91,7 +92,7 @@ static bool almost(const struct transfer_csv *c, struct tc_slice name, struct cs
     return false;
 }
 
-static tc_err tell_missing(struct transfer_csv *c) {
+static tc_err report_missing_header(struct transfer_csv *c) {
     struct tc_buf keys = {0};
     size_t lines;
     uint64_t number;
@@ -101,11 +102,12 @@ static tc_err tell_missing(struct transfer_csv *c) {
         if (a->key == TRANSFER_KEY_NONE)
             continue;
         for (size_t s = 0; s < sizeof SEPARATORS; s++)
-            if (csv__row(c, 0, c->config.separator ? (uint8_t)c->config.separator : SEPARATORS[s],
-                         &lines, &number) == TC_OK &&
-                almost(c, a->name, &found)) {
+            if (csv__parse_row(c, 0,
+                               c->config.separator ? (uint8_t)c->config.separator : SEPARATORS[s],
+                               &lines, &number) == TC_OK &&
+                find_case_mismatch(c, a->name, &found)) {
                 tc_buf_deinit(&keys);
-                return csv__refuse(c, TC_ETYPE,
+                return csv__reject(c, TC_ETYPE,
                                    "the column \"%s\" differs in letter case from the table's key "
                                    "\"%.*s\"; rename the column",
                                    found.text, TC_SLICE_ARGS(a->name));
@@ -113,9 +115,9 @@ static tc_err tell_missing(struct transfer_csv *c) {
         tc_buf_printf(&keys, "%s\"%.*s\"", keys.len ? " and " : "", TC_SLICE_ARGS(a->name));
     }
     struct csv_quote first = {""};
-    if (csv__row(c, 0, '\n', &lines, &number) == TC_OK)
+    if (csv__parse_row(c, 0, '\n', &lines, &number) == TC_OK)
         first = csv__quote(csv__cell(c, 0));
-    csv__refuse(c, TC_ETYPE,
+    csv__reject(c, TC_ETYPE,
                 "found no header line that names the table's key %.*s; add a header or specify the "
                 "column names. The first line is: %s",
                 TC_SLICE_ARGS(tc_buf_slice(&keys)), first.text);
@@ -125,7 +127,7 @@ static tc_err tell_missing(struct transfer_csv *c) {
 
 /* ---- columns */
 
-static enum item_type type_of(const struct transfer_csv *c, struct tc_slice name) {
+static enum item_type column_type(const struct transfer_csv *c, struct tc_slice name) {
     for (size_t i = 0; i < c->config.attribute_count; i++)
         if (tc_slice_eq(c->config.attributes[i].name, name))
             return c->config.attributes[i].type;
@@ -144,11 +146,11 @@ static void set_columns(struct transfer_csv *c, const struct tc_slice *names, si
         size_t at = c->names.len;
         tc_buf_append_slice(&c->names, names[i]);
         c->columns[i].name = tc_slice(c->names.data + at, names[i].len);
-        c->columns[i].type = type_of(c, names[i]);
+        c->columns[i].type = column_type(c, names[i]);
     }
 }
 
-static int by_name(const void *a, const void *b) {
+static int compare_names(const void *a, const void *b) {
     return tc_slice_cmp(*(const struct tc_slice *)a, *(const struct tc_slice *)b);
 }
 
@@ -159,14 +161,14 @@ static tc_err check_columns(struct transfer_csv *c, uint64_t line) {
     for (size_t i = 0; i < c->column_count; i++) {
         sorted[i] = c->columns[i].name;
         if (sorted[i].len > ITEM_NAME_BYTES_MAX)
-            err = csv__refuse(
+            err = csv__reject(
                 c, TC_ETYPE, "the name of column %zu is too long for an attribute name; shorten it",
                 i + 1);
     }
-    qsort(sorted, c->column_count, sizeof *sorted, by_name);
+    qsort(sorted, c->column_count, sizeof *sorted, compare_names);
     for (size_t i = 1; i < c->column_count && err == TC_OK; i++)
         if (sorted[i].len > 0 && tc_slice_eq(sorted[i - 1], sorted[i]))
-            err = csv__refuse(c, TC_ETYPE,
+            err = csv__reject(c, TC_ETYPE,
                               "line %llu: two columns are named \"%s\"; rename one of them",
                               (unsigned long long)line, csv__quote(sorted[i]).text);
     free(sorted);
@@ -184,15 +186,15 @@ static bool is_spaced(const struct transfer_csv *c) {
     return count > 1;
 }
 
-static tc_err from_header(struct transfer_csv *c) {
+static tc_err read_columns_from_header(struct transfer_csv *c) {
     size_t lines;
     uint64_t number;
     char text[128];
     tc_err err = find_header(c);
     if (err == TC_ENOTFOUND)
-        return tell_missing(c);
+        return report_missing_header(c);
     TC_TRY(err);
-    TC_TRY(csv__row(c, 0, c->separator, &lines, &number));
+    TC_TRY(csv__parse_row(c, 0, c->separator, &lines, &number));
     size_t count = csv__cell_count(c);
     struct tc_slice *names = calloc(count, sizeof *names);
     TC_ASSERT(names != NULL);
@@ -217,13 +219,13 @@ static tc_err from_header(struct transfer_csv *c) {
 }
 
 /* Use the configured column names. Pick the separator that yields one cell for each name. */
-static tc_err from_names(struct transfer_csv *c) {
+static tc_err use_configured_columns(struct transfer_csv *c) {
     size_t lines;
     uint64_t number;
     set_columns(c, c->config.names, c->config.name_count);
     c->separator = (uint8_t)c->config.separator;
     for (size_t i = 0; i < sizeof SEPARATORS && !c->separator; i++) {
-        tc_err err = csv__row(c, 0, SEPARATORS[i], &lines, &number);
+        tc_err err = csv__parse_row(c, 0, SEPARATORS[i], &lines, &number);
         if (err != TC_OK && err != TC_EINVAL && err != TC_ELIMIT)
             return err;
         if (err == TC_OK && csv__cell_count(c) == c->config.name_count)
@@ -234,8 +236,8 @@ static tc_err from_names(struct transfer_csv *c) {
     return check_columns(c, 0);
 }
 
-tc_err csv__begin(struct transfer_csv *c) {
-    TC_TRY(c->config.names ? from_names(c) : from_header(c));
+tc_err csv__read_header(struct transfer_csv *c) {
+    TC_TRY(c->config.names ? use_configured_columns(c) : read_columns_from_header(c));
     if (!c->config.separator && c->separator != ',')
         report_note(c, 0,
                     c->separator == ';'    ? "cells are separated by ;"

@@ -60,15 +60,15 @@ static inline struct tc_slice csv__cell(const struct transfer_csv *c, size_t i) 
  *    ret_lines  the number of lines that the row spans
  *    Errors     TC_EEND; TC_EINVAL and TC_ELIMIT (see c->why); fatal errors of transfer_text_next
  */
-TC_MUST_USE tc_err csv__row(struct transfer_csv *c, size_t ahead, uint8_t separator,
-                            size_t *ret_lines, uint64_t *ret_number);
+TC_MUST_USE tc_err csv__parse_row(struct transfer_csv *c, size_t ahead, uint8_t separator,
+                                  size_t *ret_lines, uint64_t *ret_number);
 void csv__consume(struct transfer_csv *c, size_t lines);
 
 /* Detect the separator and read the header, or use the configured column names.
- *    Errors   TC_ETYPE, and the errors of csv__row */
-TC_MUST_USE tc_err csv__begin(struct transfer_csv *c);
+ *    Errors   TC_ETYPE, and the errors of csv__parse_row */
+TC_MUST_USE tc_err csv__read_header(struct transfer_csv *c);
 
-__attribute__((format(printf, 3, 4))) tc_err csv__refuse(struct transfer_csv *c, tc_err err,
+__attribute__((format(printf, 3, 4))) tc_err csv__reject(struct transfer_csv *c, tc_err err,
                                                          const char *fmt, ...);
 /* A cell's text for use in a message: truncated, with control characters replaced by spaces. */
 struct csv_quote {

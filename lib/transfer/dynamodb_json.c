@@ -10,7 +10,7 @@ enum {
 /* An image's position in j->images. It is an offset because the buffer can be reallocated. */
 struct span {
     size_t at, len;
-    bool there;
+    bool present;
 };
 
 struct line {
@@ -26,8 +26,8 @@ void transfer_json_deinit(struct transfer_json *j) {
     tc_buf_deinit(&j->images);
 }
 
-__attribute__((format(printf, 2, 3))) static tc_err refuse(struct transfer_json *j, const char *fmt,
-                                                           ...) {
+__attribute__((format(printf, 2, 3))) static tc_err reject_line(struct transfer_json *j,
+                                                                const char *fmt, ...) {
     va_list args;
     va_start(args, fmt);
     (void)vsnprintf(j->why, sizeof j->why, fmt, args);
@@ -35,10 +35,10 @@ __attribute__((format(printf, 2, 3))) static tc_err refuse(struct transfer_json 
     return TC_EINVAL;
 }
 
-static tc_err no_json(struct transfer_json *j, const struct json_reader *r) {
+static tc_err reject_invalid_json(struct transfer_json *j, const struct json_reader *r) {
     if (r->err == TC_ELIMIT)
-        return refuse(j, "the JSON is nested too deeply");
-    return refuse(j, "invalid JSON at byte %zu of the line", r->error_offset + 1);
+        return reject_line(j, "the JSON is nested too deeply");
+    return reject_line(j, "invalid JSON at byte %zu of the line", r->error_offset + 1);
 }
 
 /* ---- reading */
@@ -46,13 +46,13 @@ static tc_err no_json(struct transfer_json *j, const struct json_reader *r) {
 static tc_err read_image(struct transfer_json *j, struct json_reader *r, const char *name,
                          struct span *ret) {
     struct json_diag diag = {0};
-    if (ret->there)
-        return refuse(j, "%s appears twice; remove one of them", name);
+    if (ret->present)
+        return reject_line(j, "%s appears twice; remove one of them", name);
     ret->at = j->images.len;
     if (json_item_read(&j->reader, r, &j->images, &diag) != TC_OK)
-        return diag.text[0] ? refuse(j, "%s: %s", name, diag.text) : no_json(j, r);
+        return diag.text[0] ? reject_line(j, "%s: %s", name, diag.text) : reject_invalid_json(j, r);
     ret->len = j->images.len - ret->at;
-    ret->there = true;
+    ret->present = true;
     return TC_OK;
 }
 
@@ -64,14 +64,14 @@ static tc_err read_metadata(struct transfer_json *j, struct json_reader *r, stru
     TC_TRY(read_image(j, r, "Metadata", &span));
     const struct tc_slice metadata = tc_slice(j->images.data + span.at, span.len);
     if (!item_get(metadata, TC_SLICE_LIT("WriteTimestampMicros"), &v) || v.type != ITEM_N)
-        return refuse(j, "Metadata has no WriteTimestampMicros");
+        return reject_line(j, "Metadata has no WriteTimestampMicros");
     struct tc_buf text = {0};
     json_item_write_value(&text, v); /* {"N":"..."} */
     tc_err err = TC_OK;
     for (size_t i = 6; i + 2 < text.len && err == TC_OK; i++) {
         const uint8_t c = text.data[i];
         if (c < '0' || c > '9' || l->written_us > UINT64_MAX / 10 - 1)
-            err = refuse(
+            err = reject_line(
                 j,
                 "WriteTimestampMicros is not a valid timestamp; expected microseconds since 1970");
         else
@@ -102,15 +102,16 @@ static tc_err read_member(struct transfer_json *j, struct json_reader *r, struct
         return read_metadata(j, r, l);
     if (!l->any)
         return TC_ETYPE;
-    return refuse(j, "unexpected member \"%.*s\"; expected {\"Item\":{...}}",
-                  (int)(key.len < 100 ? key.len : 100), (const char *)key.data);
+    return reject_line(j, "unexpected member \"%.*s\"; expected {\"Item\":{...}}",
+                       (int)(key.len < 100 ? key.len : 100), (const char *)key.data);
 }
 
 static tc_err read_line(struct transfer_json *j, struct tc_slice text, struct line *l) {
     struct json_reader r = json_reader(text, &j->arena, LINE_DEPTH);
     tc_err err = json_object_begin(&r);
     if (err == TC_ETYPE)
-        return refuse(j, "the line is not a JSON object; expected one {\"Item\":{...}} per line");
+        return reject_line(j,
+                           "the line is not a JSON object; expected one {\"Item\":{...}} per line");
     for (bool more = err == TC_OK; more;) {
         struct tc_slice key;
         err = json_object_next(&r, &more, &key);
@@ -122,18 +123,18 @@ static tc_err read_line(struct transfer_json *j, struct tc_slice text, struct li
     }
     if (err == TC_OK)
         err = json_end(&r);
-    return err == TC_OK ? TC_OK : no_json(j, &r);
+    return err == TC_OK ? TC_OK : reject_invalid_json(j, &r);
 }
 
 /* Parse an item that has no {"Item":...} wrapper. */
-static tc_err read_bare(struct transfer_json *j, struct tc_slice text, struct line *l) {
+static tc_err read_bare_item(struct transfer_json *j, struct tc_slice text, struct line *l) {
     struct json_reader r = json_reader(text, &j->arena, LINE_DEPTH);
     TC_TRY(read_image(j, &r, "Item", &l->item));
-    return json_end(&r) == TC_OK ? TC_OK : no_json(j, &r);
+    return json_end(&r) == TC_OK ? TC_OK : reject_invalid_json(j, &r);
 }
 
-static struct tc_slice image(const struct transfer_json *j, const struct span *s) {
-    return s->there ? tc_slice(j->images.data + s->at, s->len) : TC_SLICE_EMPTY;
+static struct tc_slice image_slice(const struct transfer_json *j, const struct span *s) {
+    return s->present ? tc_slice(j->images.data + s->at, s->len) : TC_SLICE_EMPTY;
 }
 
 tc_err transfer_json_read(struct transfer_json *j, struct tc_slice line,
@@ -143,21 +144,23 @@ tc_err transfer_json_read(struct transfer_json *j, struct tc_slice line,
     tc_buf_clear(&j->images);
     tc_err err = read_line(j, line, &l);
     if (err == TC_ETYPE)
-        err = read_bare(j, line, &l);
+        err = read_bare_item(j, line, &l);
     if (err != TC_OK)
         return err;
-    const bool is_change = l.keys.there || l.has_time || l.new_image.there || l.old_image.there;
-    if (is_change == l.item.there)
-        return refuse(j, is_change ? "the line has both an Item and members of a change record; it "
-                                     "must have only one of the two"
-                                   : "the line has no Item; expected {\"Item\":{...}}");
-    if (is_change && !(l.keys.there && l.has_time))
-        return refuse(j, "a change record must have both Keys and Metadata");
+    const bool is_change =
+        l.keys.present || l.has_time || l.new_image.present || l.old_image.present;
+    if (is_change == l.item.present)
+        return reject_line(j, is_change
+                                  ? "the line has both an Item and members of a change record; it "
+                                    "must have only one of the two"
+                                  : "the line has no Item; expected {\"Item\":{...}}");
+    if (is_change && !(l.keys.present && l.has_time))
+        return reject_line(j, "a change record must have both Keys and Metadata");
     *ret_record = (struct transfer_record){
         .is_change = is_change,
-        .item = image(j, is_change ? &l.new_image : &l.item),
-        .keys = image(j, &l.keys),
-        .old = image(j, &l.old_image),
+        .item = image_slice(j, is_change ? &l.new_image : &l.item),
+        .keys = image_slice(j, &l.keys),
+        .old = image_slice(j, &l.old_image),
         .written_us = l.written_us,
     };
     return TC_OK;

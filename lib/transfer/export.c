@@ -29,7 +29,7 @@ struct transfer_export {
     struct tc_buf files;
 };
 
-static void copy(char *to, size_t cap, const char *from) {
+static void copy_string(char *to, size_t cap, const char *from) {
     TC_ASSERT(strlen(from) < cap);
     memcpy(to, from, strlen(from) + 1);
 }
@@ -40,9 +40,9 @@ struct transfer_export *transfer_export_new(const struct transfer_export_config 
     e->config = *config;
     if (!e->config.file_bytes)
         e->config.file_bytes = FILE_BYTES;
-    copy(e->folder, sizeof e->folder, config->folder);
-    copy(e->bucket_folder, sizeof e->bucket_folder, config->bucket_folder);
-    copy(e->id, sizeof e->id, config->id);
+    copy_string(e->folder, sizeof e->folder, config->folder);
+    copy_string(e->bucket_folder, sizeof e->bucket_folder, config->bucket_folder);
+    copy_string(e->id, sizeof e->id, config->id);
     e->prng = tc_prng(config->seed);
     e->pack = transfer_pack_new(config->codec, config->level);
     return e;
@@ -67,17 +67,18 @@ struct name {
     char key[2 * TRANSFER_NAME_BYTES_MAX + 512];
 };
 
-static struct name name_of(const struct transfer_export *e, const char *folder, const char *name) {
+static struct name make_file_name(const struct transfer_export *e, const char *folder,
+                                  const char *name) {
     struct name n;
     (void)snprintf(n.text, sizeof n.text, "%s" TRANSFER_FOLDER "%s%s", e->folder, folder, name);
     (void)snprintf(n.key, sizeof n.key, "%s%s", e->bucket_folder, n.text);
     return n;
 }
 
-static struct name own_name(const struct transfer_export *e, const char *name) {
+static struct name export_file_name(const struct transfer_export *e, const char *name) {
     char folder[TRANSFER_ID_BYTES + 1];
     (void)snprintf(folder, sizeof folder, "%s/", e->id);
-    return name_of(e, folder, name);
+    return make_file_name(e, folder, name);
 }
 
 static struct name next_data_name(struct transfer_export *e) {
@@ -91,13 +92,14 @@ static struct name next_data_name(struct transfer_export *e) {
     (void)snprintf(file, sizeof file, "%s.%s%s", name,
                    e->config.format == TRANSFER_FORMAT_CSV ? "csv" : "json",
                    transfer_codec_suffix(e->config.codec));
-    return name_of(e, folder, file);
+    return make_file_name(e, folder, file);
 }
 
 /* ---- files */
 
 tc_err transfer_export_begin(struct transfer_export *e) {
-    return transfer_place_write(e->config.place, own_name(e, "_started").text, TC_SLICE_EMPTY);
+    return transfer_place_write(e->config.place, export_file_name(e, "_started").text,
+                                TC_SLICE_EMPTY);
 }
 
 tc_err transfer_export_resume(struct transfer_export *e, struct tc_slice files,
@@ -120,7 +122,7 @@ tc_err transfer_export_resume(struct transfer_export *e, struct tc_slice files,
     return TC_OK;
 }
 
-static void compress(struct transfer_export *e) {
+static void compress_pending(struct transfer_export *e) {
     transfer_pack_add(e->pack, tc_buf_slice(&e->plain), &e->file);
     tc_buf_clear(&e->plain);
 }
@@ -139,7 +141,7 @@ void transfer_export_add(struct transfer_export *e, const struct transfer_record
     }
     transfer_json_write(&e->plain, r);
     if (e->plain.len >= GATHER_BYTES)
-        compress(e);
+        compress_pending(e);
 }
 
 bool transfer_export_is_full(const struct transfer_export *e) {
@@ -155,7 +157,7 @@ static void write_csv(struct transfer_export *e) {
         transfer_csv_write_row(&e->plain, &e->columns, tc_slice(e->items.data + at, len));
         at += len;
         if (e->plain.len >= GATHER_BYTES)
-            compress(e);
+            compress_pending(e);
     }
     tc_buf_clear(&e->items);
     transfer_columns_clear(&e->columns);
@@ -165,7 +167,7 @@ static tc_err write_file(struct transfer_export *e) {
     char md5[TRANSFER_MD5_BYTES], etag[TRANSFER_ETAG_BYTES];
     if (e->config.format == TRANSFER_FORMAT_CSV && e->count > 0)
         write_csv(e);
-    compress(e);
+    compress_pending(e);
     transfer_pack_end(e->pack, &e->file);
     struct tc_slice bytes = tc_buf_slice(&e->file);
     if (e->config.names_by_content)
@@ -196,12 +198,13 @@ static tc_err write_manifest(struct transfer_export *e, const char *file, const 
                              struct tc_slice text) {
     char md5[TRANSFER_MD5_BYTES];
     transfer_md5(text, md5);
-    TC_TRY(transfer_place_write(e->config.place, own_name(e, sum_file).text, tc_slice_str(md5)));
-    return transfer_place_write(e->config.place, own_name(e, file).text, text);
+    TC_TRY(transfer_place_write(e->config.place, export_file_name(e, sum_file).text,
+                                tc_slice_str(md5)));
+    return transfer_place_write(e->config.place, export_file_name(e, file).text, text);
 }
 
 tc_err transfer_export_finish(struct transfer_export *e, struct transfer_summary *summary) {
-    struct name files = own_name(e, TRANSFER_FILES);
+    struct name files = export_file_name(e, TRANSFER_FILES);
     TC_TRY(e->files.len == 0 ? write_file(e) : transfer_export_flush(e));
     TC_TRY(write_manifest(e, TRANSFER_FILES, "manifest-files.md5", tc_buf_slice(&e->files)));
     summary->items = e->all_count;

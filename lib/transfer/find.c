@@ -15,8 +15,8 @@ enum {
     MANIFEST_BYTES_MAX = 256 * 1024 * 1024,
 };
 
-__attribute__((format(printf, 3, 4))) static tc_err fail(struct transfer_found *f, tc_err err,
-                                                         const char *fmt, ...) {
+__attribute__((format(printf, 3, 4))) static tc_err fail_find(struct transfer_found *f, tc_err err,
+                                                              const char *fmt, ...) {
     va_list args;
     va_start(args, fmt);
     (void)vsnprintf(f->why, sizeof f->why, fmt, args);
@@ -30,7 +30,8 @@ void transfer_found_deinit(struct transfer_found *f) {
     *f = (struct transfer_found){0};
 }
 
-static struct transfer_found_file *add(struct transfer_found *f, const char *name, uint64_t bytes) {
+static struct transfer_found_file *add_found_file(struct transfer_found *f, const char *name,
+                                                  uint64_t bytes) {
     if ((f->count & (f->count - 1)) == 0) {
         size_t cap = f->count ? f->count * 2 : 1;
         f->files = realloc(f->files, cap * sizeof *f->files);
@@ -56,35 +57,35 @@ static bool ends_with(const char *text, const char *end) {
 }
 
 /* Return true for the files that file managers and office programs leave in directories. */
-static bool is_of_desktop(const char *last) {
+static bool is_desktop_file(const char *last) {
     return strcmp(last, "desktop.ini") == 0 || strcmp(last, "Thumbs.db") == 0 ||
            strncmp(last, "~$", 2) == 0;
 }
 
-static bool is_beside(const char *name) {
+static bool is_auxiliary_file(const char *name) {
     const char *last = last_part(name);
     bool hidden = name[0] == '.' || strstr(name, "/.") != NULL;
-    return hidden || is_of_desktop(last) || strcmp(last, "_started") == 0 ||
+    return hidden || is_desktop_file(last) || strcmp(last, "_started") == 0 ||
            strcmp(last, "_SUCCESS") == 0 || strcmp(last, TRANSFER_FILES) == 0 ||
            ends_with(last, ".md5") || ends_with(last, ".checksum") ||
            ends_with(last, TRANSFER_STATE_SUFFIX) || ends_with(last, TRANSFER_BAD_SUFFIX);
 }
 
-struct look {
+struct listing_summary {
     struct transfer_found all;
     struct tc_buf summary; /* name of the first manifest */
     size_t summaries;
     size_t begun; /* number of _started markers, one per export */
 };
 
-static void visit(void *user, const char *name, uint64_t bytes) {
-    struct look *l = user;
+static void visit_listed_file(void *user, const char *name, uint64_t bytes) {
+    struct listing_summary *l = user;
     l->begun += strcmp(last_part(name), "_started") == 0;
     if (strcmp(last_part(name), TRANSFER_SUMMARY) == 0) {
         if (l->summaries++ == 0)
             tc_buf_append(&l->summary, name, strlen(name) + 1);
-    } else if (!is_beside(name) && l->all.count < TRANSFER_FILES_MAX + 1) {
-        (void)add(&l->all, name, bytes);
+    } else if (!is_auxiliary_file(name) && l->all.count < TRANSFER_FILES_MAX + 1) {
+        (void)add_found_file(&l->all, name, bytes);
     }
 }
 
@@ -93,42 +94,44 @@ static void visit(void *user, const char *name, uint64_t bytes) {
 /* Maps the keys in a manifest to names in this place. The keys refer to the bucket that the export
  * was written to, and the export may have been copied since. The key prefix `there` is replaced by
  * `here`. */
-struct moved {
+struct prefix_mapping {
     struct tc_slice there;
     struct tc_slice here;
 };
 
-static tc_err here_is(struct transfer_found *f, const struct moved *m, struct tc_slice key,
-                      struct tc_buf *ret_name) {
+static tc_err map_manifest_key(struct transfer_found *f, const struct prefix_mapping *m,
+                               struct tc_slice key, struct tc_buf *ret_name) {
     tc_buf_clear(ret_name);
     if (!tc_slice_has_prefix(key, m->there) || memchr(key.data, 0, key.len))
-        return fail(f, TC_EINVAL,
-                    "the manifest names %.*s, which is outside the export's directory; copy the "
-                    "export again",
-                    TC_SLICE_ARGS(key));
+        return fail_find(
+            f, TC_EINVAL,
+            "the manifest names %.*s, which is outside the export's directory; copy the "
+            "export again",
+            TC_SLICE_ARGS(key));
     tc_buf_append_slice(ret_name, m->here);
     tc_buf_append_slice(ret_name, tc_slice_from(key, m->there.len));
     tc_buf_append_u8(ret_name, 0);
     if (!transfer_name_ok((const char *)ret_name->data))
-        return fail(
+        return fail_find(
             f, TC_EINVAL,
             "the manifest names %.*s, which is not a valid relative path; copy the export again",
             TC_SLICE_ARGS(key));
     return TC_OK;
 }
 
-static tc_err read_whole(struct transfer_found *f, struct transfer_place *place, const char *name,
-                         struct tc_buf *out) {
+static tc_err read_manifest(struct transfer_found *f, struct transfer_place *place,
+                            const char *name, struct tc_buf *out) {
     tc_err err = transfer_place_read_all(place, name, MANIFEST_BYTES_MAX, out);
-    return err == TC_OK ? err : fail(f, err, "%s: %s", name, transfer_place_why(place, err));
+    return err == TC_OK ? err : fail_find(f, err, "%s: %s", name, transfer_place_why(place, err));
 }
 
 static tc_err add_listed(struct transfer_found *f, const char *name, uint64_t bytes,
                          const struct transfer_data_file *listed) {
     const struct tc_slice md5 = listed->md5;
     if (md5.len > 0 && (md5.len != TRANSFER_MD5_BYTES - 1 || memchr(md5.data, 0, md5.len)))
-        return fail(f, TC_ECORRUPT, "the manifest's md5Checksum for %s is not a base64 MD5", name);
-    struct transfer_found_file *file = add(f, name, bytes);
+        return fail_find(f, TC_ECORRUPT, "the manifest's md5Checksum for %s is not a base64 MD5",
+                         name);
+    struct transfer_found_file *file = add_found_file(f, name, bytes);
     if (listed->has_items)
         file->items = listed->items;
     if (md5.len > 0)
@@ -146,14 +149,14 @@ static tc_err check_total(struct transfer_found *f, const struct transfer_summar
     }
     if (!s->has_items || s->items == total)
         return TC_OK;
-    return fail(f, TC_ECORRUPT,
-                "%s records %" PRIu64 " items, but the files in %s add up to %" PRIu64
-                "; copy the export again",
-                TRANSFER_SUMMARY, s->items, TRANSFER_FILES, total);
+    return fail_find(f, TC_ECORRUPT,
+                     "%s records %" PRIu64 " items, but the files in %s add up to %" PRIu64
+                     "; copy the export again",
+                     TRANSFER_SUMMARY, s->items, TRANSFER_FILES, total);
 }
 
-static tc_err take_files(struct transfer_found *f, struct transfer_place *place,
-                         struct tc_slice lines, const struct moved *m) {
+static tc_err add_manifest_files(struct transfer_found *f, struct transfer_place *place,
+                                 struct tc_slice lines, const struct prefix_mapping *m) {
     struct tc_arena arena = {0};
     struct tc_buf name = {0};
     tc_err err = TC_OK;
@@ -166,19 +169,20 @@ static tc_err take_files(struct transfer_found *f, struct transfer_place *place,
         tc_arena_reset(&arena);
         err = transfer_data_file_read(line, &arena, &file);
         if (err != TC_OK)
-            err = fail(f, err,
-                       "%s has a line that is not a valid data file entry; copy the export again",
-                       TRANSFER_FILES);
+            err = fail_find(
+                f, err, "%s has a line that is not a valid data file entry; copy the export again",
+                TRANSFER_FILES);
         if (err == TC_OK)
-            err = here_is(f, m, file.key, &name);
+            err = map_manifest_key(f, m, file.key, &name);
         if (err == TC_OK && f->count == TRANSFER_FILES_MAX)
-            err = fail(f, TC_ELIMIT, "found more than %d files; split them into several imports",
-                       (int)TRANSFER_FILES_MAX);
+            err =
+                fail_find(f, TC_ELIMIT, "found more than %d files; split them into several imports",
+                          (int)TRANSFER_FILES_MAX);
         if (err == TC_OK) {
             err = transfer_place_size(place, (const char *)name.data, &bytes);
             if (err != TC_OK)
-                err = fail(f, err, "the manifest names %s: %s", (const char *)name.data,
-                           transfer_place_why(place, err));
+                err = fail_find(f, err, "the manifest names %s: %s", (const char *)name.data,
+                                transfer_place_why(place, err));
         }
         TC_ASSERT(err != TC_OK || name.data != NULL);
         if (err == TC_OK)
@@ -189,15 +193,15 @@ static tc_err take_files(struct transfer_found *f, struct transfer_place *place,
     return err;
 }
 
-static tc_err by_manifest(struct transfer_found *f, struct transfer_place *place,
-                          const char *summary_name) {
+static tc_err find_by_manifest(struct transfer_found *f, struct transfer_place *place,
+                               const char *summary_name) {
     struct tc_arena arena = {0};
     struct tc_buf text = {0}, files = {0}, name = {0};
     struct transfer_summary s;
-    tc_err err = read_whole(f, place, summary_name, &text);
+    tc_err err = read_manifest(f, place, summary_name, &text);
     if (err == TC_OK && transfer_summary_read(tc_buf_slice(&text), &arena, &s) != TC_OK)
-        err = fail(f, TC_EINVAL, "%s is not a valid export manifest; copy the export again",
-                   summary_name);
+        err = fail_find(f, TC_EINVAL, "%s is not a valid export manifest; copy the export again",
+                        summary_name);
     if (err == TC_OK) {
         /* Both names end in AWSDynamoDB/ID/. Remove the common suffix to get the prefixes. */
         struct tc_slice here = tc_slice_str(summary_name), there = s.files_key;
@@ -206,12 +210,12 @@ static tc_err by_manifest(struct transfer_found *f, struct transfer_place *place
         while (here.len > 0 && there.len > 0 &&
                here.data[here.len - 1] == there.data[there.len - 1])
             here.len--, there.len--;
-        const struct moved m = {.there = there, .here = here};
-        err = here_is(f, &m, s.files_key, &name);
+        const struct prefix_mapping m = {.there = there, .here = here};
+        err = map_manifest_key(f, &m, s.files_key, &name);
         if (err == TC_OK)
-            err = read_whole(f, place, (const char *)name.data, &files);
+            err = read_manifest(f, place, (const char *)name.data, &files);
         if (err == TC_OK)
-            err = take_files(f, place, tc_buf_slice(&files), &m);
+            err = add_manifest_files(f, place, tc_buf_slice(&files), &m);
         if (err == TC_OK)
             err = check_total(f, &s);
     }
@@ -242,69 +246,71 @@ static bool is_data_directory(const struct transfer_found *all, const char *pref
 }
 
 /* Credentials may be limited to the prefix, so a file that they may not read counts as absent. */
-static tc_err exists(struct transfer_found *f, struct transfer_place *place, const char *name,
-                     bool *ret_exists) {
+static tc_err check_file_exists(struct transfer_found *f, struct transfer_place *place,
+                                const char *name, bool *ret_exists) {
     uint64_t bytes = 0;
     tc_err err = transfer_place_size(place, name, &bytes);
     *ret_exists = err == TC_OK;
     if (err == TC_OK || err == TC_ENOTFOUND || err == TC_EAUTH || err == TC_EINVAL)
         return TC_OK;
-    return fail(f, err, "%s: %s", name, transfer_place_why(place, err));
+    return fail_find(f, err, "%s: %s", name, transfer_place_why(place, err));
 }
 
 /* Handle a listing without a manifest. Moves `all` into f, unless a manifest is found next to the
  * listed directory. */
-static tc_err by_listing(struct transfer_found *f, struct transfer_place *place, const char *prefix,
-                         struct transfer_found *all) {
+static tc_err find_by_listing(struct transfer_found *f, struct transfer_place *place,
+                              const char *prefix, struct transfer_found *all) {
     char name[TRANSFER_NAME_BYTES_MAX + sizeof TRANSFER_SUMMARY];
     const char *first = transfer_found_name(all, 0);
     size_t len = 0;
     bool has_summary = false;
     if (is_data_directory(all, prefix, &len)) {
         (void)snprintf(name, sizeof name, "%.*s_started", (int)len, first);
-        TC_TRY(exists(f, place, name, &all->unfinished));
+        TC_TRY(check_file_exists(f, place, name, &all->unfinished));
         (void)snprintf(name, sizeof name, "%.*s" TRANSFER_SUMMARY, (int)len, first);
-        TC_TRY(exists(f, place, name, &has_summary));
+        TC_TRY(check_file_exists(f, place, name, &has_summary));
     }
     if (!has_summary) {
         *f = *all;
         *all = (struct transfer_found){0};
         return TC_OK;
     }
-    TC_TRY(by_manifest(f, place, name));
+    TC_TRY(find_by_manifest(f, place, name));
     if (all->count <= f->count)
         return TC_OK;
-    return fail(f, TC_ECORRUPT,
-                "%.*s" DATA_DIRECTORY " has %zu files, but the export's manifest names %zu; remove "
-                "the other files, or copy the files to import to another directory",
-                (int)len, first, all->count, f->count);
+    return fail_find(f, TC_ECORRUPT,
+                     "%.*s" DATA_DIRECTORY
+                     " has %zu files, but the export's manifest names %zu; remove "
+                     "the other files, or copy the files to import to another directory",
+                     (int)len, first, all->count, f->count);
 }
 
 tc_err transfer_find(struct transfer_place *place, const char *prefix, struct transfer_found *ret) {
-    struct look l = {0};
+    struct listing_summary l = {0};
     *ret = (struct transfer_found){0};
-    tc_err err = transfer_place_list(place, prefix, visit, &l);
+    tc_err err = transfer_place_list(place, prefix, visit_listed_file, &l);
     if (err != TC_OK)
-        err = fail(ret, err, "%s", transfer_place_why(place, err));
+        err = fail_find(ret, err, "%s", transfer_place_why(place, err));
     else if (l.summaries > 1)
-        err = fail(ret, TC_EINVAL,
-                   "found %zu exports; specify the directory of one of them, such as %.*s",
-                   l.summaries, (int)(l.summary.len - 1 - strlen(TRANSFER_SUMMARY)),
-                   (const char *)l.summary.data);
+        err = fail_find(ret, TC_EINVAL,
+                        "found %zu exports; specify the directory of one of them, such as %.*s",
+                        l.summaries, (int)(l.summary.len - 1 - strlen(TRANSFER_SUMMARY)),
+                        (const char *)l.summary.data);
     else if (l.summaries == 1)
-        err = by_manifest(ret, place, (const char *)l.summary.data);
+        err = find_by_manifest(ret, place, (const char *)l.summary.data);
     else if (l.begun > 0)
-        err = fail(ret, TC_EINVAL,
-                   "the export is incomplete: it has no %s. Wait for it to finish, or specify its "
-                   "data directory to import the files written so far",
-                   TRANSFER_SUMMARY);
+        err = fail_find(
+            ret, TC_EINVAL,
+            "the export is incomplete: it has no %s. Wait for it to finish, or specify its "
+            "data directory to import the files written so far",
+            TRANSFER_SUMMARY);
     else if (l.all.count == 0)
-        err = fail(ret, TC_ENOTFOUND, "no files found; check the path or prefix");
+        err = fail_find(ret, TC_ENOTFOUND, "no files found; check the path or prefix");
     else if (l.all.count > TRANSFER_FILES_MAX)
-        err = fail(ret, TC_ELIMIT, "found more than %d files; split them into several imports",
-                   (int)TRANSFER_FILES_MAX);
+        err = fail_find(ret, TC_ELIMIT, "found more than %d files; split them into several imports",
+                        (int)TRANSFER_FILES_MAX);
     else
-        err = by_listing(ret, place, prefix, &l.all);
+        err = find_by_listing(ret, place, prefix, &l.all);
     transfer_found_deinit(&l.all);
     tc_buf_deinit(&l.summary);
     return err;

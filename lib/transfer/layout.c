@@ -34,21 +34,21 @@ void transfer_data_name(const uint8_t random[16], char ret_name[TRANSFER_DATA_NA
     ret_name[TRANSFER_DATA_NAME_BYTES - 1] = 0;
 }
 
-static void digest(const void *bytes, size_t len, uint8_t ret[MD5_BYTES]) {
+static void compute_md5(const void *bytes, size_t len, uint8_t ret[MD5_BYTES]) {
     unsigned n = 0;
     TC_ASSERT(EVP_Digest(bytes, len, ret, &n, EVP_md5(), NULL) == 1 && n == MD5_BYTES);
 }
 
 void transfer_md5(struct tc_slice bytes, char ret_text[TRANSFER_MD5_BYTES]) {
     uint8_t sum[MD5_BYTES];
-    digest(bytes.data, bytes.len, sum);
+    compute_md5(bytes.data, bytes.len, sum);
     TC_ASSERT(EVP_EncodeBlock((uint8_t *)ret_text, sum, MD5_BYTES) == TRANSFER_MD5_BYTES - 1);
 }
 
 void transfer_etag(struct tc_slice bytes, char ret_text[TRANSFER_ETAG_BYTES]) {
     uint8_t sum[MD5_BYTES];
-    digest(bytes.data, bytes.len, sum);
-    digest(sum, sizeof sum, sum);
+    compute_md5(bytes.data, bytes.len, sum);
+    compute_md5(sum, sizeof sum, sum);
     for (size_t i = 0; i < MD5_BYTES; i++)
         (void)snprintf(ret_text + 2 * i, 3, "%02x", sum[i]);
     memcpy(ret_text + 2 * MD5_BYTES, "-1", 3);

@@ -5,7 +5,7 @@ void transfer_objects_deinit(struct transfer_objects *o) {
     tc_buf_deinit(&o->object);
 }
 
-static struct tc_slice trim(struct tc_slice s) {
+static struct tc_slice trim_blanks(struct tc_slice s) {
     if (s.data == NULL)
         return s;
     while (s.len > 0 && (s.data[0] == ' ' || s.data[0] == '\t'))
@@ -20,13 +20,13 @@ static tc_err next_line(struct transfer_objects *o, struct transfer_line *line) 
     do {
         o->why = o->text->why;
         TC_TRY(transfer_text_next(o->text, line));
-    } while (trim(line->text).len == 0);
+    } while (trim_blanks(line->text).len == 0);
     return TC_OK;
 }
 
 /* ---- documents */
 
-static void hold(struct transfer_objects *o, const struct transfer_line *line) {
+static void buffer_line(struct transfer_objects *o, const struct transfer_line *line) {
     tc_buf_clear(&o->line);
     tc_buf_append_slice(&o->line, line->text);
     tc_buf_append_u8(&o->line, '\n');
@@ -35,7 +35,7 @@ static void hold(struct transfer_objects *o, const struct transfer_line *line) {
 }
 
 /* Update the bracket and string state for one byte. Returns true if the byte ends an object. */
-static bool step(struct transfer_objects *o, uint8_t c) {
+static bool scan_byte(struct transfer_objects *o, uint8_t c) {
     if (o->escaped) {
         o->escaped = false;
     } else if (o->quoted) {
@@ -68,19 +68,19 @@ static bool begins_items(const struct transfer_objects *o) {
 static void begin_object(struct transfer_objects *o) {
     tc_buf_clear(&o->object);
     o->depth = 0;
-    o->quoted = o->escaped = o->passes = o->too_long = false;
+    o->quoted = o->escaped = o->skipping = o->too_long = false;
 }
 
 /* Scan the rest of the line. Returns TC_OK when an object is complete, or TC_EBUSY if another line
  * is needed. */
-static tc_err take_line(struct transfer_objects *o, uint64_t *ret_line) {
+static tc_err scan_line(struct transfer_objects *o, uint64_t *ret_line) {
     while (o->at < o->line.len) {
         const uint8_t c = o->line.data[o->at++];
         if (o->depth == 0) {
             if (c == ']' && o->in_items) { /* skip the rest, such as ,"Count":3} */
                 begin_object(o);
                 o->depth = 1;
-                o->passes = true;
+                o->skipping = true;
                 o->in_items = false;
             }
             if (strchr(" \t\n,[]", c) && c != 0)
@@ -94,23 +94,23 @@ static tc_err take_line(struct transfer_objects *o, uint64_t *ret_line) {
             begin_object(o);
             *ret_line = o->number;
         }
-        if (c == '[' && o->depth == 1 && !o->quoted && !o->passes && begins_items(o)) {
+        if (c == '[' && o->depth == 1 && !o->quoted && !o->skipping && begins_items(o)) {
             begin_object(o);
             o->in_items = true;
             continue;
         }
-        o->too_long |= !o->passes && o->object.len >= o->text->line_bytes_max;
-        if (!o->passes && !o->too_long)
+        o->too_long |= !o->skipping && o->object.len >= o->text->line_bytes_max;
+        if (!o->skipping && !o->too_long)
             tc_buf_append_u8(&o->object, c);
-        if (!step(o, c))
+        if (!scan_byte(o, c))
             continue;
-        if (!o->passes)
+        if (!o->skipping)
             return TC_OK;
     }
     return TC_EBUSY;
 }
 
-static tc_err unended(struct transfer_objects *o) {
+static tc_err reject_unclosed_object(struct transfer_objects *o) {
     begin_object(o);
     o->why =
         "the JSON object that starts on this line is never closed; check whether it was truncated";
@@ -121,7 +121,7 @@ static tc_err next_of_document(struct transfer_objects *o, struct tc_slice *ret,
                                uint64_t *ret_line) {
     for (;;) {
         struct transfer_line line = {0};
-        tc_err err = take_line(o, ret_line);
+        tc_err err = scan_line(o, ret_line);
         if (err == TC_OK && o->too_long) {
             o->why = "the JSON object that starts on this line is too long to be an item";
             return TC_ELIMIT;
@@ -130,21 +130,21 @@ static tc_err next_of_document(struct transfer_objects *o, struct tc_slice *ret,
             *ret = tc_buf_slice(&o->object);
         if (err != TC_EBUSY)
             return err;
-        const bool open = o->depth > 0 && !o->passes;
+        const bool open = o->depth > 0 && !o->skipping;
         err = next_line(o, &line);
         if (err == TC_EEND && open)
-            return unended(o);
+            return reject_unclosed_object(o);
         if (err != TC_OK) {
             *ret_line = line.number;
             begin_object(o);
             return err;
         }
-        hold(o, &line);
+        buffer_line(o, &line);
         /* Multi-line JSON indents an object's contents. A '{' in the first column therefore starts
          * a new object, and the open one was truncated. */
         if (open && line.text.data[0] == '{') {
             o->again = true;
-            return unended(o);
+            return reject_unclosed_object(o);
         }
     }
 }
@@ -152,11 +152,12 @@ static tc_err next_of_document(struct transfer_objects *o, struct tc_slice *ret,
 /* ---- detecting the mode */
 
 /* Return true if the buffered line is exactly one object rather than the start of a document. */
-static bool is_whole(struct transfer_objects *o) {
+static bool is_single_object(struct transfer_objects *o) {
     uint64_t line;
-    const struct tc_slice text = trim(tc_slice(o->line.data, o->line.len - 1));
-    const bool whole = text.data[0] == '{' && take_line(o, &line) == TC_OK && !o->in_items &&
-                       trim(tc_slice(o->line.data + o->at, o->line.len - o->at - 1)).len == 0;
+    const struct tc_slice text = trim_blanks(tc_slice(o->line.data, o->line.len - 1));
+    const bool whole =
+        text.data[0] == '{' && scan_line(o, &line) == TC_OK && !o->in_items &&
+        trim_blanks(tc_slice(o->line.data + o->at, o->line.len - o->at - 1)).len == 0;
     o->at = 0;
     o->in_items = false;
     begin_object(o);
@@ -182,9 +183,9 @@ static bool holds_several(struct transfer_objects *o, const struct transfer_line
     tc_err err;
     if (!may_be_several(line->text))
         return false;
-    hold(o, line);
+    buffer_line(o, line);
     do
-        err = take_line(o, &number);
+        err = scan_line(o, &number);
     while (err == TC_OK && !o->in_items);
     o->several = err == TC_EBUSY && o->depth == 0;
     o->in_items = false;
@@ -196,7 +197,7 @@ static bool holds_several(struct transfer_objects *o, const struct transfer_line
 /* Returns TC_EEND when the line has no more objects. */
 static tc_err next_of_several(struct transfer_objects *o, struct tc_slice *ret,
                               uint64_t *ret_line) {
-    o->several = take_line(o, ret_line) == TC_OK;
+    o->several = scan_line(o, ret_line) == TC_OK;
     *ret = tc_buf_slice(&o->object);
     return o->several ? TC_OK : TC_EEND;
 }
@@ -224,10 +225,10 @@ tc_err transfer_objects_next(struct transfer_objects *o, struct tc_slice *ret_ob
         *ret_object = line.text;
         if (err != TC_OK)
             return err;
-        hold(o, &line);
+        buffer_line(o, &line);
     }
     o->again = false;
-    o->mode = is_whole(o) ? OBJECTS_LINES : OBJECTS_DOCUMENT;
+    o->mode = is_single_object(o) ? OBJECTS_LINES : OBJECTS_DOCUMENT;
     if (o->mode == OBJECTS_DOCUMENT)
         return next_of_document(o, ret_object, ret_line);
     *ret_line = o->number;

@@ -28,7 +28,7 @@ struct transfer_objects {
     unsigned depth; /* bracket nesting depth at `at`; 0: between objects */
     bool quoted, escaped;
     bool in_items; /* inside the array of {"Items":[...]} */
-    bool passes;   /* skipping the members that follow the Items array */
+    bool skipping; /* skipping the members that follow the Items array */
     bool too_long;
     bool several; /* the buffered line holds several complete objects */
     bool again;   /* detect the mode again, starting at the buffered line */

@@ -36,7 +36,8 @@ struct transfer_pack *transfer_pack_new(enum transfer_codec codec, int level) {
 }
 
 /* Both compressors accept any input, so a failure is a bug. */
-static void to_gzip(struct transfer_pack *p, struct tc_slice bytes, struct tc_buf *out, int flush) {
+static void compress_gzip(struct transfer_pack *p, struct tc_slice bytes, struct tc_buf *out,
+                          int flush) {
     p->gzip.next_in = (Bytef *)(uintptr_t)bytes.data;
     p->gzip.avail_in = (uInt)bytes.len;
     do {
@@ -48,8 +49,8 @@ static void to_gzip(struct transfer_pack *p, struct tc_slice bytes, struct tc_bu
     } while (p->gzip.avail_out == 0);
 }
 
-static void to_zstd(struct transfer_pack *p, struct tc_slice bytes, struct tc_buf *out,
-                    ZSTD_EndDirective end) {
+static void compress_zstd(struct transfer_pack *p, struct tc_slice bytes, struct tc_buf *out,
+                          ZSTD_EndDirective end) {
     ZSTD_inBuffer in = {bytes.data, bytes.len, 0};
     size_t left;
     do {
@@ -66,9 +67,9 @@ void transfer_pack_add(struct transfer_pack *p, struct tc_slice bytes, struct tc
         struct tc_slice piece = tc_slice(bytes.data, bytes.len < 1 << 30 ? bytes.len : 1 << 30);
         bytes = tc_slice_from(bytes, piece.len);
         if (p->codec == TRANSFER_GZIP)
-            to_gzip(p, piece, out, Z_NO_FLUSH);
+            compress_gzip(p, piece, out, Z_NO_FLUSH);
         else if (p->codec == TRANSFER_ZSTD)
-            to_zstd(p, piece, out, ZSTD_e_continue);
+            compress_zstd(p, piece, out, ZSTD_e_continue);
         else
             tc_buf_append_slice(out, piece);
     }
@@ -76,10 +77,10 @@ void transfer_pack_add(struct transfer_pack *p, struct tc_slice bytes, struct tc
 
 void transfer_pack_end(struct transfer_pack *p, struct tc_buf *out) {
     if (p->codec == TRANSFER_GZIP) {
-        to_gzip(p, TC_SLICE_EMPTY, out, Z_FINISH);
+        compress_gzip(p, TC_SLICE_EMPTY, out, Z_FINISH);
         TC_ASSERT(deflateReset(&p->gzip) == Z_OK);
     } else if (p->codec == TRANSFER_ZSTD) {
-        to_zstd(p, TC_SLICE_EMPTY, out, ZSTD_e_end);
+        compress_zstd(p, TC_SLICE_EMPTY, out, ZSTD_e_end);
     }
 }
 

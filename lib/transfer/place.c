@@ -32,7 +32,7 @@ static bool is_reserved(const struct transfer_place *p, const char *name) {
     return p->reserved[0] != 0 && strncmp(name, p->reserved, strlen(p->reserved)) == 0;
 }
 
-static tc_err admit(struct transfer_place *p, const char *name) {
+static tc_err check_not_reserved(struct transfer_place *p, const char *name) {
     p->denied = is_reserved(p, name);
     if (!p->denied)
         return TC_OK;
@@ -55,28 +55,28 @@ static void visit_unreserved(void *user, const char *name, uint64_t size_bytes) 
 tc_err transfer_place_list(struct transfer_place *p, const char *prefix,
                            transfer_place_visit *visit, void *user) {
     struct listing l = {p, visit, user};
-    TC_TRY(admit(p, prefix));
+    TC_TRY(check_not_reserved(p, prefix));
     return p->ops->list(p, prefix, visit_unreserved, &l);
 }
 
 tc_err transfer_place_size(struct transfer_place *p, const char *name, uint64_t *ret_bytes) {
-    TC_TRY(admit(p, name));
+    TC_TRY(check_not_reserved(p, name));
     return p->ops->size(p, name, ret_bytes);
 }
 
 tc_err transfer_place_read(struct transfer_place *p, const char *name, uint64_t offset, size_t len,
                            struct tc_buf *out) {
-    TC_TRY(admit(p, name));
+    TC_TRY(check_not_reserved(p, name));
     return p->ops->read(p, name, offset, len, out);
 }
 
 tc_err transfer_place_write(struct transfer_place *p, const char *name, struct tc_slice bytes) {
-    TC_TRY(admit(p, name));
+    TC_TRY(check_not_reserved(p, name));
     return p->ops->write(p, name, bytes);
 }
 
 tc_err transfer_place_remove(struct transfer_place *p, const char *name) {
-    TC_TRY(admit(p, name));
+    TC_TRY(check_not_reserved(p, name));
     return p->ops->remove(p, name);
 }
 
@@ -96,19 +96,19 @@ tc_err transfer_place_read_all(struct transfer_place *p, const char *name, size_
 
 /* ---- opening */
 
-static const char *variable(const char *name) {
+static const char *get_nonempty_env(const char *name) {
     const char *value = getenv(name);
     return value && value[0] ? value : NULL;
 }
 
 /* Append the endpoint and region if the URL lacks them. Returns false if the result is too long. */
-static bool complete(const char *where, char url[URL_BYTES_MAX]) {
+static bool complete_s3_url(const char *where, char url[URL_BYTES_MAX]) {
     const char *query = strchr(where, '?');
-    const char *region = variable("AWS_REGION");
-    const char *endpoint = variable("AWS_ENDPOINT_URL_S3");
+    const char *region = get_nonempty_env("AWS_REGION");
+    const char *endpoint = get_nonempty_env("AWS_ENDPOINT_URL_S3");
     char amazon[128], end[URL_BYTES_MAX / 2] = "";
     if (!region)
-        region = variable("AWS_DEFAULT_REGION");
+        region = get_nonempty_env("AWS_DEFAULT_REGION");
     if (!endpoint) {
         (void)snprintf(amazon, sizeof amazon, "https://s3.%s.amazonaws.com",
                        region ? region : "us-east-1");
@@ -130,7 +130,7 @@ tc_err transfer_place_open(const char *where, bool create, const struct archive_
     struct objstore *store;
     if (strncmp(where, "s3://", 5) != 0)
         return transfer_place_dir(where, create, ret_place);
-    if (!complete(where, url))
+    if (!complete_s3_url(where, url))
         return TC_EINVAL;
     struct archive_url_env shared = *env;
     shared.shared = true;

@@ -20,8 +20,8 @@
 
 enum {
     DEPTH_MAX = 64,
-    WRITE_TRIES = 3,    /* a concurrent writer of the same name may remove our temporary file */
-    FOLDER_MODE = 0777, /* reduced by the umask */
+    WRITE_TRIES = 3,       /* a concurrent writer of the same name may remove our temporary file */
+    DIRECTORY_MODE = 0777, /* reduced by the umask */
     FILE_MODE = 0666,
 };
 
@@ -34,12 +34,12 @@ struct place_dir {
     char why[512];
 };
 
-static struct place_dir *self(struct transfer_place *p) {
+static struct place_dir *to_place_dir(struct transfer_place *p) {
     return TC_CONTAINER(p, struct place_dir, place);
 }
 
-__attribute__((format(printf, 3, 4))) static tc_err fail(struct place_dir *d, tc_err err,
-                                                         const char *fmt, ...) {
+__attribute__((format(printf, 3, 4))) static tc_err fail_operation(struct place_dir *d, tc_err err,
+                                                                   const char *fmt, ...) {
     va_list args;
     va_start(args, fmt);
     (void)vsnprintf(d->why, sizeof d->why, fmt, args);
@@ -47,7 +47,7 @@ __attribute__((format(printf, 3, 4))) static tc_err fail(struct place_dir *d, tc
     return err;
 }
 
-static tc_err by_errno(struct place_dir *d, const char *name) {
+static tc_err fail_with_errno(struct place_dir *d, const char *name) {
     const int e = errno;
     const char *text = strerrordesc_np(e);
     tc_err err = e == ENOENT                                ? TC_ENOTFOUND
@@ -55,11 +55,11 @@ static tc_err by_errno(struct place_dir *d, const char *name) {
                  : e == EACCES || e == EPERM || e == EROFS  ? TC_EAUTH
                                                             : TC_EIO;
     if (e == ELOOP)
-        return fail(
+        return fail_operation(
             d, TC_EINVAL,
             "%s is a symbolic link, which is not followed; replace it with what it points to",
             name);
-    return fail(d, err, "%s: %s", name, text ? text : "unknown error");
+    return fail_operation(d, err, "%s: %s", name, text ? text : "unknown error");
 }
 
 /* ---- resolving names */
@@ -69,7 +69,7 @@ static tc_err by_errno(struct place_dir *d, const char *name) {
 static tc_err open_parent(struct place_dir *d, const char *name, bool create, int *ret_fd,
                           const char **ret_last) {
     if (!transfer_name_ok(name))
-        return fail(
+        return fail_operation(
             d, TC_EINVAL,
             "invalid file name: it is too long, or has an empty, \".\" or \"..\" component");
     int at = d->root;
@@ -79,10 +79,10 @@ static tc_err open_parent(struct place_dir *d, const char *name, bool create, in
             break;
         char part[TRANSFER_NAME_BYTES_MAX + 1];
         (void)snprintf(part, sizeof part, "%.*s", (int)(slash - name), name);
-        if (create && mkdirat(at, part, FOLDER_MODE) == 0)
+        if (create && mkdirat(at, part, DIRECTORY_MODE) == 0)
             (void)fsync(at); /* make the new directory durable; later calls report errors */
         int next = openat(at, part, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-        tc_err err = next < 0 ? by_errno(d, part) : TC_OK;
+        tc_err err = next < 0 ? fail_with_errno(d, part) : TC_OK;
         if (at != d->root)
             close(at);
         if (err != TC_OK)
@@ -100,7 +100,7 @@ static void close_parent(const struct place_dir *d, int fd) {
         close(fd);
 }
 
-static void forget(struct place_dir *d) {
+static void close_cached_file(struct place_dir *d) {
     if (d->open >= 0)
         close(d->open);
     d->open = -1;
@@ -113,16 +113,16 @@ static tc_err open_file(struct place_dir *d, const char *name) {
     struct stat st;
     if (d->open >= 0 && strcmp(name, d->open_name) == 0)
         return TC_OK;
-    forget(d);
+    close_cached_file(d);
     TC_TRY(open_parent(d, name, false, &parent, &last));
     d->open = openat(parent, last, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
-    tc_err err = d->open < 0 ? by_errno(d, name) : TC_OK;
+    tc_err err = d->open < 0 ? fail_with_errno(d, name) : TC_OK;
     close_parent(d, parent);
     if (err != TC_OK)
         return err;
     if (fstat(d->open, &st) != 0 || !S_ISREG(st.st_mode)) {
-        forget(d);
-        return fail(d, TC_EINVAL, "%s is not a regular file", name);
+        close_cached_file(d);
+        return fail_operation(d, TC_EINVAL, "%s is not a regular file", name);
     }
     memcpy(d->open_name, name, strlen(name) + 1);
     return TC_OK;
@@ -136,29 +136,30 @@ struct found {
     const char *prefix;
 };
 
-static tc_err list_folder(struct place_dir *d, int fd, const char *path, struct found *f,
-                          int depth);
+static tc_err list_directory(struct place_dir *d, int fd, const char *path, struct found *f,
+                             int depth);
 
-static tc_err list_one(struct place_dir *d, int folder, const char *name, const char *path,
-                       struct found *f, int depth) {
+static tc_err list_entry(struct place_dir *d, int directory, const char *name, const char *path,
+                         struct found *f, int depth) {
     struct stat st;
-    if (fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
-        return errno == ENOENT ? TC_OK : by_errno(d, path);
+    if (fstatat(directory, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+        return errno == ENOENT ? TC_OK : fail_with_errno(d, path);
     const size_t len = strlen(path), wanted = strlen(f->prefix);
     if (S_ISDIR(st.st_mode)) {
         /* Skip directories that cannot contain a name with the prefix. */
         if (strncmp(path, f->prefix, len < wanted ? len : wanted) != 0 ||
             (len < wanted && f->prefix[len] != '/'))
             return TC_OK;
-        int fd = openat(folder, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-        return fd < 0 ? by_errno(d, path) : list_folder(d, fd, path, f, depth + 1);
+        int fd = openat(directory, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+        return fd < 0 ? fail_with_errno(d, path) : list_directory(d, fd, path, f, depth + 1);
     }
     if (strncmp(path, f->prefix, wanted) != 0 || strstr(name, TEMPORARY))
         return TC_OK;
     if (!S_ISREG(st.st_mode))
-        return fail(d, TC_EINVAL,
-                    "%s is %s, which is not followed; remove it or replace it with a regular file",
-                    path, S_ISLNK(st.st_mode) ? "a symbolic link" : "a special file");
+        return fail_operation(
+            d, TC_EINVAL,
+            "%s is %s, which is not followed; remove it or replace it with a regular file", path,
+            S_ISLNK(st.st_mode) ? "a symbolic link" : "a special file");
     const size_t at = f->names.len;
     tc_buf_append(&f->order, &at, sizeof at);
     tc_buf_append_u64(&f->names, (uint64_t)st.st_size);
@@ -167,31 +168,32 @@ static tc_err list_one(struct place_dir *d, int folder, const char *name, const 
 }
 
 /* Takes ownership of fd. */
-static tc_err list_folder(struct place_dir *d, int fd, const char *path, struct found *f,
-                          int depth) {
+static tc_err list_directory(struct place_dir *d, int fd, const char *path, struct found *f,
+                             int depth) {
     DIR *dir = fdopendir(fd);
     tc_err err = TC_OK;
     if (dir == NULL) {
         close(fd);
-        return by_errno(d, path);
+        return fail_with_errno(d, path);
     }
     if (depth > DEPTH_MAX)
-        err = fail(d, TC_ELIMIT, "%s: directories are nested too deeply", path);
+        err = fail_operation(d, TC_ELIMIT, "%s: directories are nested too deeply", path);
     for (const struct dirent *e; err == TC_OK && (e = readdir(dir)) != NULL;) {
-        char whole[TRANSFER_NAME_BYTES_MAX + 1];
+        char entry_path[TRANSFER_NAME_BYTES_MAX + 1];
         if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0)
             continue;
-        int n = snprintf(whole, sizeof whole, "%s%s%s", path, path[0] ? "/" : "", e->d_name);
-        if (n < 0 || (size_t)n >= sizeof whole)
-            err = fail(d, TC_ELIMIT, "a name in %s is too long", path);
+        int n =
+            snprintf(entry_path, sizeof entry_path, "%s%s%s", path, path[0] ? "/" : "", e->d_name);
+        if (n < 0 || (size_t)n >= sizeof entry_path)
+            err = fail_operation(d, TC_ELIMIT, "a name in %s is too long", path);
         else
-            err = list_one(d, dirfd(dir), e->d_name, whole, f, depth);
+            err = list_entry(d, dirfd(dir), e->d_name, entry_path, f, depth);
     }
     closedir(dir);
     return err;
 }
 
-static int by_text(const void *a, const void *b, void *names) {
+static int compare_names(const void *a, const void *b, void *names) {
     size_t x, y;
     memcpy(&x, a, sizeof x);
     memcpy(&y, b, sizeof y);
@@ -200,13 +202,13 @@ static int by_text(const void *a, const void *b, void *names) {
 
 static tc_err list_files(struct transfer_place *p, const char *prefix, transfer_place_visit *visit,
                          void *user) {
-    struct place_dir *d = self(p);
+    struct place_dir *d = to_place_dir(p);
     struct found f = {.prefix = prefix};
     int root = openat(d->root, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    tc_err err = root < 0 ? by_errno(d, ".") : list_folder(d, root, "", &f, 0);
+    tc_err err = root < 0 ? fail_with_errno(d, ".") : list_directory(d, root, "", &f, 0);
     const size_t count = f.order.len / sizeof(size_t);
     if (err == TC_OK && count > 0)
-        qsort_r(f.order.data, count, sizeof(size_t), by_text, f.names.data);
+        qsort_r(f.order.data, count, sizeof(size_t), compare_names, f.names.data);
     for (size_t i = 0; i < count && err == TC_OK; i++) {
         size_t at;
         uint64_t bytes;
@@ -222,18 +224,18 @@ static tc_err list_files(struct transfer_place *p, const char *prefix, transfer_
 /* ---- reading */
 
 static tc_err get_file_size(struct transfer_place *p, const char *name, uint64_t *ret_bytes) {
-    struct place_dir *d = self(p);
+    struct place_dir *d = to_place_dir(p);
     struct stat st;
     TC_TRY(open_file(d, name));
     if (fstat(d->open, &st) != 0)
-        return by_errno(d, name);
+        return fail_with_errno(d, name);
     *ret_bytes = (uint64_t)st.st_size;
     return TC_OK;
 }
 
 static tc_err read_range(struct transfer_place *p, const char *name, uint64_t offset, size_t len,
                          struct tc_buf *out) {
-    struct place_dir *d = self(p);
+    struct place_dir *d = to_place_dir(p);
     TC_TRY(open_file(d, name));
     uint8_t *to = tc_buf_reserve(out, len);
     for (size_t done = 0; done < len;) {
@@ -241,7 +243,7 @@ static tc_err read_range(struct transfer_place *p, const char *name, uint64_t of
         if (n < 0 && errno == EINTR)
             continue;
         if (n < 0)
-            return by_errno(d, name);
+            return fail_with_errno(d, name);
         if (n == 0)
             break;
         done += (size_t)n;
@@ -256,10 +258,10 @@ static tc_err write_bytes(struct place_dir *d, int fd, const char *name, struct 
     for (size_t done = 0; done < bytes.len;) {
         ssize_t n = write(fd, bytes.data + done, bytes.len - done);
         if (n < 0 && errno != EINTR)
-            return by_errno(d, name);
+            return fail_with_errno(d, name);
         done += n > 0 ? (size_t)n : 0;
     }
-    return fsync(fd) == 0 ? TC_OK : by_errno(d, name);
+    return fsync(fd) == 0 ? TC_OK : fail_with_errno(d, name);
 }
 
 /* Remove the temporary files that killed or concurrent writers of this name have left. */
@@ -284,29 +286,29 @@ static tc_err write_once(struct place_dir *d, int parent, const char *name, cons
     char temporary[TRANSFER_NAME_BYTES_MAX + sizeof TEMPORARY + 16];
     uint32_t nonce;
     if (getrandom(&nonce, sizeof nonce, 0) != (ssize_t)sizeof nonce)
-        return by_errno(d, name);
+        return fail_with_errno(d, name);
     (void)snprintf(temporary, sizeof temporary, "%s" TEMPORARY "%08" PRIx32, last, nonce);
     int fd =
         openat(parent, temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, FILE_MODE);
     if (fd < 0)
-        return by_errno(d, name);
+        return fail_with_errno(d, name);
     tc_err err = write_bytes(d, fd, name, bytes);
     if (close(fd) != 0 && err == TC_OK)
-        err = by_errno(d, name);
+        err = fail_with_errno(d, name);
     if (err == TC_OK && (renameat(parent, temporary, parent, last) != 0 || fsync(parent) != 0))
-        err = by_errno(d, name);
+        err = fail_with_errno(d, name);
     if (err != TC_OK)
         (void)unlinkat(parent, temporary, 0);
     return err;
 }
 
-static tc_err write_whole(struct transfer_place *p, const char *name, struct tc_slice bytes) {
-    struct place_dir *d = self(p);
+static tc_err write_file(struct transfer_place *p, const char *name, struct tc_slice bytes) {
+    struct place_dir *d = to_place_dir(p);
     int parent = -1;
     const char *last = name;
     if (bytes.len > TRANSFER_FILE_BYTES_MAX)
-        return fail(d, TC_ELIMIT, "%s is too large", name);
-    forget(d);
+        return fail_operation(d, TC_ELIMIT, "%s is too large", name);
+    close_cached_file(d);
     TC_TRY(open_parent(d, name, true, &parent, &last));
     tc_err err = TC_ENOTFOUND;
     for (int tries = 0; tries < WRITE_TRIES && err == TC_ENOTFOUND; tries++)
@@ -318,15 +320,15 @@ static tc_err write_whole(struct transfer_place *p, const char *name, struct tc_
 }
 
 static tc_err remove_file(struct transfer_place *p, const char *name) {
-    struct place_dir *d = self(p);
+    struct place_dir *d = to_place_dir(p);
     int parent = -1;
     const char *last = name;
-    forget(d);
+    close_cached_file(d);
     tc_err err = open_parent(d, name, false, &parent, &last);
     if (err != TC_OK)
         return err == TC_ENOTFOUND ? TC_OK : err;
     if (unlinkat(parent, last, 0) != 0 && errno != ENOENT)
-        err = by_errno(d, name);
+        err = fail_with_errno(d, name);
     close_parent(d, parent);
     return err;
 }
@@ -334,22 +336,22 @@ static tc_err remove_file(struct transfer_place *p, const char *name) {
 /* ---- opening and closing */
 
 static const char *error_text(struct transfer_place *p) {
-    return self(p)->why;
+    return to_place_dir(p)->why;
 }
 
 static void free_place(struct transfer_place *p) {
-    forget(self(p));
-    close(self(p)->root);
-    free(self(p));
+    close_cached_file(to_place_dir(p));
+    close(to_place_dir(p)->root);
+    free(to_place_dir(p));
 }
 
-static void make_folders(const char *path) {
+static void make_directories(const char *path) {
     char part[4096];
     for (const char *at = path; (at = strchr(at + 1, '/')) != NULL;) {
         (void)snprintf(part, sizeof part, "%.*s", (int)(at - path), path);
-        (void)mkdir(part, FOLDER_MODE); /* the caller's open() reports any failure */
+        (void)mkdir(part, DIRECTORY_MODE); /* the caller's open() reports any failure */
     }
-    (void)mkdir(path, FOLDER_MODE);
+    (void)mkdir(path, DIRECTORY_MODE);
 }
 
 tc_err transfer_place_dir(const char *path, bool create, struct transfer_place **ret_place) {
@@ -357,13 +359,13 @@ tc_err transfer_place_dir(const char *path, bool create, struct transfer_place *
         .list = list_files,
         .size = get_file_size,
         .read = read_range,
-        .write = write_whole,
+        .write = write_file,
         .remove = remove_file,
         .why = error_text,
         .free = free_place,
     };
     if (create)
-        make_folders(path);
+        make_directories(path);
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0)
         return errno == ENOENT ? TC_ENOTFOUND : errno == EACCES ? TC_EAUTH : TC_EIO;

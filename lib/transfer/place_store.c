@@ -17,7 +17,7 @@ struct place_store {
     char why[512];
 };
 
-static struct place_store *self(struct transfer_place *p) {
+static struct place_store *to_place_store(struct transfer_place *p) {
     return TC_CONTAINER(p, struct place_store, place);
 }
 
@@ -36,7 +36,7 @@ static bool should_retry(struct place_store *s, tc_err err, uint64_t *waited_ms)
     return retry->wait(retry->user, (uint32_t)delay_ms, s->why);
 }
 
-static tc_err bad_name(struct place_store *s) {
+static tc_err reject_invalid_name(struct place_store *s) {
     (void)snprintf(s->why, sizeof s->why,
                    "invalid file name: it is too long, or has an empty, \".\" or \"..\" component");
     s->place.transient = false;
@@ -61,7 +61,7 @@ static void visit_key(void *user, const char *key, uint64_t size_bytes) {
 
 static tc_err list_objects(struct transfer_place *p, const char *prefix,
                            transfer_place_visit *visit, void *user) {
-    struct place_store *s = self(p);
+    struct place_store *s = to_place_store(p);
     struct listing l = {.visit = visit, .user = user};
     struct tc_buf after = {0};
     tc_err err = TC_OK;
@@ -81,11 +81,11 @@ static tc_err list_objects(struct transfer_place *p, const char *prefix,
 }
 
 static tc_err get_object_size(struct transfer_place *p, const char *name, uint64_t *ret_bytes) {
-    struct place_store *s = self(p);
+    struct place_store *s = to_place_store(p);
     uint64_t waited_ms = 0;
     tc_err err;
     if (!transfer_name_ok(name))
-        return bad_name(s);
+        return reject_invalid_name(s);
     do
         err = objstore_head(s->store, name, ret_bytes);
     while (should_retry(s, err, &waited_ms));
@@ -108,10 +108,10 @@ static tc_err get_range(struct place_store *s, const char *name, uint64_t offset
  * object's size and read what exists. */
 static tc_err read_range(struct transfer_place *p, const char *name, uint64_t offset, size_t len,
                          struct tc_buf *out) {
-    struct place_store *s = self(p);
+    struct place_store *s = to_place_store(p);
     uint64_t bytes;
     if (!transfer_name_ok(name))
-        return bad_name(s);
+        return reject_invalid_name(s);
     tc_err err = get_range(s, name, offset, len, out);
     if (err != TC_EEND)
         return err;
@@ -123,12 +123,12 @@ static tc_err read_range(struct transfer_place *p, const char *name, uint64_t of
     return get_range(s, name, offset, len, out);
 }
 
-static tc_err write_whole(struct transfer_place *p, const char *name, struct tc_slice bytes) {
-    struct place_store *s = self(p);
+static tc_err write_object(struct transfer_place *p, const char *name, struct tc_slice bytes) {
+    struct place_store *s = to_place_store(p);
     uint64_t waited_ms = 0;
     tc_err err;
     if (!transfer_name_ok(name))
-        return bad_name(s);
+        return reject_invalid_name(s);
     do
         err = objstore_put(s->store, name, bytes);
     while (should_retry(s, err, &waited_ms));
@@ -136,11 +136,11 @@ static tc_err write_whole(struct transfer_place *p, const char *name, struct tc_
 }
 
 static tc_err remove_file(struct transfer_place *p, const char *name) {
-    struct place_store *s = self(p);
+    struct place_store *s = to_place_store(p);
     uint64_t waited_ms = 0;
     tc_err err;
     if (!transfer_name_ok(name))
-        return bad_name(s);
+        return reject_invalid_name(s);
     do
         err = objstore_remove(s->store, name);
     while (should_retry(s, err, &waited_ms));
@@ -148,12 +148,12 @@ static tc_err remove_file(struct transfer_place *p, const char *name) {
 }
 
 static const char *error_text(struct transfer_place *p) {
-    return self(p)->why;
+    return to_place_store(p)->why;
 }
 
 static void free_place(struct transfer_place *p) {
-    objstore_free(self(p)->store);
-    free(self(p));
+    objstore_free(to_place_store(p)->store);
+    free(to_place_store(p));
 }
 
 struct transfer_place *transfer_place_store(struct objstore *store) {
@@ -161,7 +161,7 @@ struct transfer_place *transfer_place_store(struct objstore *store) {
         .list = list_objects,
         .size = get_object_size,
         .read = read_range,
-        .write = write_whole,
+        .write = write_object,
         .remove = remove_file,
         .why = error_text,
         .free = free_place,

@@ -16,7 +16,7 @@ struct transfer_rows {
     struct transfer_objects objects;
     struct transfer_json json;
     bool begun;
-    bool told_windows;
+    bool reported_windows_1252;
     const char *why;
     char own_why[TRANSFER_WHY_BYTES];
 };
@@ -98,7 +98,7 @@ tc_err transfer_item_check(struct tc_slice item, const struct transfer_attribute
     return TC_EINVAL;
 }
 
-static tc_err check(struct transfer_rows *r, const struct transfer_record *record) {
+static tc_err check_record(struct transfer_rows *r, const struct transfer_record *record) {
     const struct transfer_csv_config *c = &r->config.csv;
     struct tc_slice images[] = {record->item, record->keys, record->old};
     r->why = r->own_why;
@@ -115,7 +115,7 @@ static void report_note(const struct transfer_rows *r, uint64_t line, const char
         r->config.csv.note(r->config.csv.user, line, text);
 }
 
-static void begin(struct transfer_rows *r) {
+static void start_reading(struct transfer_rows *r) {
     enum transfer_format format = r->config.format;
     const uint8_t first = transfer_text_peek(&r->text);
     if (first == 0 && r->text.failed == TC_OK)
@@ -138,7 +138,7 @@ static tc_err next_json(struct transfer_rows *r, struct transfer_row *ret) {
 tc_err transfer_rows_next(struct transfer_rows *r, struct transfer_row *ret_row) {
     tc_err err;
     if (!r->begun)
-        begin(r);
+        start_reading(r);
     *ret_row = (struct transfer_row){0};
     if (r->csv) {
         err = transfer_csv_next(r->csv, &ret_row->record.item, &ret_row->line);
@@ -146,10 +146,10 @@ tc_err transfer_rows_next(struct transfer_rows *r, struct transfer_row *ret_row)
     } else {
         err = next_json(r, ret_row);
     }
-    if (r->text.windows_lines > 0 && !r->told_windows) {
-        r->told_windows = true;
+    if (r->text.windows_lines > 0 && !r->reported_windows_1252) {
+        r->reported_windows_1252 = true;
         report_note(r, r->text.windows_first,
                     "the line is not UTF-8; all such lines are read as Windows-1252");
     }
-    return err == TC_OK ? check(r, &ret_row->record) : err;
+    return err == TC_OK ? check_record(r, &ret_row->record) : err;
 }

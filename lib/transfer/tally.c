@@ -70,13 +70,13 @@ void transfer_tally_free(struct transfer_tally *t) {
     free(t);
 }
 
-static void clear(struct transfer_tally *t) {
+static void clear_table(struct transfer_tally *t) {
     memset(t->slots, 0, t->slot_count * sizeof *t->slots);
     t->count = 0;
 }
 
-static tc_err append(const struct transfer_tally *t, struct spill *s, size_t file,
-                     const struct entry *entries, size_t count) {
+static tc_err append_to_scratch_file(const struct transfer_tally *t, struct spill *s, size_t file,
+                                     const struct entry *entries, size_t count) {
     char path[TC_FS_PATH_MAX];
     if (count == 0)
         return TC_OK;
@@ -106,19 +106,19 @@ static tc_err spill_table(struct transfer_tally *t, struct spill *s) {
         const size_t file = (size_t)(e->key.hi >> (s->level * FAN_BITS)) % FAN;
         chunks[file][counts[file]++] = *e;
         if (counts[file] == CHUNK) {
-            err = append(t, s, file, chunks[file], CHUNK);
+            err = append_to_scratch_file(t, s, file, chunks[file], CHUNK);
             counts[file] = 0;
         }
     }
     for (size_t file = 0; file < FAN && err == TC_OK; file++)
-        err = append(t, s, file, chunks[file], counts[file]);
+        err = append_to_scratch_file(t, s, file, chunks[file], counts[file]);
     free(chunks);
     s->used = true;
-    clear(t);
+    clear_table(t);
     return err;
 }
 
-static tc_err insert(struct transfer_tally *t, struct spill *s, const struct entry *e) {
+static tc_err insert_entry(struct transfer_tally *t, struct spill *s, const struct entry *e) {
     const size_t mask = t->slot_count - 1;
     size_t i = (size_t)(e->key.lo >> 1) & mask;
     while (t->slots[i].key.lo != 0 &&
@@ -133,7 +133,7 @@ tc_err transfer_tally_put(struct transfer_tally *t, struct tc_slice key, struct 
     const struct btree_item_hash h = btree_item_hash(key, item);
     struct entry e = {.key = tc_hash128(key, 0), .item = {.lo = h.lo, .hi = h.hi}};
     e.key.lo |= 1;
-    return insert(t, &t->top, &e);
+    return insert_entry(t, &t->top, &e);
 }
 
 static tc_err load_file(struct transfer_tally *t, const struct spill *from, size_t file,
@@ -147,20 +147,20 @@ static tc_err load_file(struct transfer_tally *t, const struct spill *from, size
         TC_TRY(
             tc_file_read_at(from->files[file], at * sizeof *chunk, chunk, count * sizeof *chunk));
         for (size_t i = 0; i < count; i++)
-            TC_TRY(insert(t, to, &chunk[i]));
+            TC_TRY(insert_entry(t, to, &chunk[i]));
     }
     return TC_OK;
 }
 
 /* Add the entries in the hash table and in the level's files to the sum. Empties the hash table. */
-static tc_err reduce(struct transfer_tally *t, struct spill *s) {
+static tc_err reduce_level(struct transfer_tally *t, struct spill *s) {
     if (!s->used) {
         for (size_t i = 0; i < t->slot_count; i++) { /* free slots hold zeros */
             t->sum.lo += t->slots[i].item.lo;
             t->sum.hi += t->slots[i].item.hi;
         }
         t->sum.items += t->count;
-        clear(t);
+        clear_table(t);
         return TC_OK;
     }
     tc_err err = spill_table(t, s);
@@ -170,7 +170,7 @@ static tc_err reduce(struct transfer_tally *t, struct spill *s) {
         tc_file_close(s->files[file]);
         s->files[file] = NULL;
         if (err == TC_OK)
-            err = reduce(t, &below);
+            err = reduce_level(t, &below);
         close_files(&below);
     }
     return err;
@@ -180,7 +180,7 @@ tc_err transfer_tally_finish(struct transfer_tally *t, bool (*go_on)(void *user)
                              struct transfer_checksum *ret) {
     t->go_on = go_on;
     t->user = user;
-    TC_TRY(reduce(t, &t->top));
+    TC_TRY(reduce_level(t, &t->top));
     *ret = t->sum;
     return TC_OK;
 }

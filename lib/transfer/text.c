@@ -79,7 +79,7 @@ static void from_utf16(struct transfer_text *t) {
 
 /* ---- buffering */
 
-static void compact(struct transfer_text *t) {
+static void compact_buffer(struct transfer_text *t) {
     if (t->at == 0)
         return;
     t->bytes.len -= t->at;
@@ -91,10 +91,10 @@ static void compact(struct transfer_text *t) {
 }
 
 /* Append one more chunk of the source to the buffer, or set t->ended. */
-static tc_err fill(struct transfer_text *t) {
+static tc_err fill_buffer(struct transfer_text *t) {
     struct tc_buf *to = t->encoding == TRANSFER_UTF8 ? &t->bytes : &t->raw;
     size_t len = 0;
-    compact(t);
+    compact_buffer(t);
     tc_err err = transfer_source_read(t->from, tc_buf_reserve(to, PIECE_BYTES), PIECE_BYTES, &len);
     if (err != TC_OK) {
         (void)snprintf(t->why, sizeof t->why, "%s", transfer_source_why(t->from, err));
@@ -109,7 +109,7 @@ static tc_err fill(struct transfer_text *t) {
     return TC_OK;
 }
 
-static tc_err no_text(struct transfer_text *t, const char *why) {
+static tc_err reject_file(struct transfer_text *t, const char *why) {
     (void)snprintf(t->why, sizeof t->why, "%s", why);
     t->failed = TC_ETYPE;
     return TC_ETYPE;
@@ -117,7 +117,7 @@ static tc_err no_text(struct transfer_text *t, const char *why) {
 
 /* Detect the encoding. Data files start with ASCII, so UTF-16 without a byte-order mark can be
  * recognized by its zero bytes. */
-static enum transfer_encoding encoding_of(struct tc_slice s, size_t *ret_mark_bytes) {
+static enum transfer_encoding detect_encoding(struct tc_slice s, size_t *ret_mark_bytes) {
     *ret_mark_bytes = 0;
     if (tc_slice_has_prefix(s, TC_SLICE_LIT("\xef\xbb\xbf"))) {
         *ret_mark_bytes = 3;
@@ -147,11 +147,11 @@ static bool is_binary(struct tc_slice s) {
 
 /* Recognize by their magic numbers the formats that users mistake for importable text. Returns an
  * error message, or NULL if the file may be text. */
-static const char *stranger(struct tc_slice s) {
+static const char *describe_foreign_format(struct tc_slice s) {
     const struct {
         struct tc_slice head;
         const char *what;
-    } STRANGERS[] = {
+    } FORMATS[] = {
         {TC_SLICE_LIT("PK\x03\x04"),
          "the file is a zip archive or a workbook (.xlsx, .ods); extract it or save it as CSV"},
         {TC_SLICE_LIT("\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"),
@@ -171,25 +171,25 @@ static const char *stranger(struct tc_slice s) {
          "the file is compressed with xz, which is not supported; use gzip or zstd"},
         {TC_SLICE_LIT("PAR1\x15"), "the file is Parquet, which is not supported; save it as CSV"},
     };
-    for (size_t i = 0; i < sizeof STRANGERS / sizeof *STRANGERS; i++)
-        if (tc_slice_has_prefix(s, STRANGERS[i].head))
-            return STRANGERS[i].what;
+    for (size_t i = 0; i < sizeof FORMATS / sizeof *FORMATS; i++)
+        if (tc_slice_has_prefix(s, FORMATS[i].head))
+            return FORMATS[i].what;
     return NULL;
 }
 
-static tc_err begin(struct transfer_text *t) {
+static tc_err detect_file_type(struct transfer_text *t) {
     while (t->bytes.len < LOOK_BYTES && !t->ended)
-        TC_TRY(fill(t));
+        TC_TRY(fill_buffer(t));
     t->begun = true;
     struct tc_slice s = tc_buf_slice(&t->bytes);
-    const char *what = stranger(s);
+    const char *what = describe_foreign_format(s);
     if (what)
-        return no_text(t, what);
+        return reject_file(t, what);
     size_t mark;
-    t->encoding = encoding_of(s, &mark);
+    t->encoding = detect_encoding(s, &mark);
     t->at = mark;
     if (t->encoding == TRANSFER_UTF8)
-        return is_binary(s) ? no_text(t, "the file is not text; expected CSV or DynamoDB JSON")
+        return is_binary(s) ? reject_file(t, "the file is not text; expected CSV or DynamoDB JSON")
                             : TC_OK;
     tc_buf_append_slice(&t->raw, tc_slice_from(s, mark));
     t->at = t->bytes.len = 0;
@@ -198,14 +198,14 @@ static tc_err begin(struct transfer_text *t) {
 }
 
 uint8_t transfer_text_peek(struct transfer_text *t) {
-    if (t->failed != TC_OK || (!t->begun && begin(t) != TC_OK))
+    if (t->failed != TC_OK || (!t->begun && detect_file_type(t) != TC_OK))
         return 0;
     for (size_t i = t->at;; i++) {
         while (i == t->bytes.len) {
             if (t->ended || i - t->at > t->line_bytes_max)
                 return 0;
             i -= t->at; /* fill_buffer moves the unread bytes to the front */
-            if (fill(t) != TC_OK)
+            if (fill_buffer(t) != TC_OK)
                 return 0;
         }
         if (!strchr(" \t\r\n", t->bytes.data[i]) || t->bytes.data[i] == 0)
@@ -217,7 +217,7 @@ uint8_t transfer_text_peek(struct transfer_text *t) {
 
 /* Return the offset of the next c at or after t->at, or the buffer's length if there is none.
  * *found caches how far the buffer has been searched. */
-static size_t seek(const struct transfer_text *t, size_t *found, uint8_t c) {
+static size_t find_byte(const struct transfer_text *t, size_t *found, uint8_t c) {
     size_t from = *found > t->at ? *found : t->at;
     const uint8_t *hit = NULL;
     if (from < t->bytes.len)
@@ -227,11 +227,11 @@ static size_t seek(const struct transfer_text *t, size_t *found, uint8_t c) {
 }
 
 /* Read until a complete line starts at t->at. The contents of an overlong line are discarded. */
-static tc_err whole_line(struct transfer_text *t, size_t *ret_len, size_t *ret_end_len,
-                         bool *ret_too_long) {
+static tc_err buffer_complete_line(struct transfer_text *t, size_t *ret_len, size_t *ret_end_len,
+                                   bool *ret_too_long) {
     *ret_too_long = false;
     for (;;) {
-        size_t lf = seek(t, &t->lf, '\n'), cr = seek(t, &t->cr, '\r');
+        size_t lf = find_byte(t, &t->lf, '\n'), cr = find_byte(t, &t->cr, '\r');
         size_t end = lf < cr ? lf : cr, len = t->bytes.len;
         *ret_too_long |= end - t->at > t->line_bytes_max;
         /* A CR at the end of the buffer may be the first half of a CRLF. */
@@ -247,7 +247,7 @@ static tc_err whole_line(struct transfer_text *t, size_t *ret_len, size_t *ret_e
         }
         if (*ret_too_long)
             t->at = end;
-        TC_TRY(fill(t));
+        TC_TRY(fill_buffer(t));
     }
 }
 
@@ -274,8 +274,8 @@ tc_err transfer_text_next(struct transfer_text *t, struct transfer_line *ret_lin
     if (t->failed != TC_OK)
         return t->failed;
     if (!t->begun)
-        TC_TRY(begin(t));
-    TC_TRY(whole_line(t, &len, &end_len, &too_long));
+        TC_TRY(detect_file_type(t));
+    TC_TRY(buffer_complete_line(t, &len, &end_len, &too_long));
     const uint8_t *at = t->bytes.data + t->at;
     t->at += len + end_len;
     if (len == 1 && end_len == 0 && *at == DOS_END && !too_long)

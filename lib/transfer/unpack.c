@@ -28,34 +28,34 @@ struct unpack {
     const char *why;
 };
 
-static struct unpack *self(struct transfer_source *s) {
+static struct unpack *to_unpack(struct transfer_source *s) {
     return TC_CONTAINER(s, struct unpack, source);
 }
 
-static tc_err fail(struct unpack *u, tc_err err, const char *why) {
+static tc_err fail_stream(struct unpack *u, tc_err err, const char *why) {
     u->failed = err;
     u->why = why;
     return err;
 }
 
 /* Read more compressed input if the buffer is empty. */
-static tc_err refill(struct unpack *u) {
+static tc_err refill_input(struct unpack *u) {
     if (u->at < u->len || u->from_ended)
         return TC_OK;
     u->at = u->len = 0;
     tc_err err = transfer_source_read(u->from, u->piece, PIECE_BYTES, &u->len);
     if (err != TC_OK)
-        return fail(u, err, transfer_source_why(u->from, err));
+        return fail_stream(u, err, transfer_source_why(u->from, err));
     u->from_ended = u->len == 0;
     return TC_OK;
 }
 
-static tc_err recognise(struct unpack *u) {
+static tc_err detect_codec(struct unpack *u) {
     while (u->len < 4 && !u->from_ended) {
         size_t len = 0;
         tc_err err = transfer_source_read(u->from, u->piece + u->len, PIECE_BYTES - u->len, &len);
         if (err != TC_OK)
-            return fail(u, err, transfer_source_why(u->from, err));
+            return fail_stream(u, err, transfer_source_why(u->from, err));
         u->len += len;
         u->from_ended = len == 0;
     }
@@ -72,18 +72,18 @@ static tc_err recognise(struct unpack *u) {
 }
 
 /* Skip zero padding, as gzip does. Returns true if that empties the buffer. */
-static bool only_zeros(struct unpack *u) {
+static bool skip_zero_padding(struct unpack *u) {
     while (u->at < u->len && u->piece[u->at] == 0)
         u->at++;
     return u->at == u->len;
 }
 
-static tc_err from_gzip(struct unpack *u, uint8_t *to, size_t cap, size_t *ret_len) {
+static tc_err decompress_gzip(struct unpack *u, uint8_t *to, size_t cap, size_t *ret_len) {
     if (!u->inside) {
-        if (u->any && only_zeros(u))
+        if (u->any && skip_zero_padding(u))
             return TC_OK;
         if (inflateReset(&u->gzip) != Z_OK)
-            return fail(u, TC_ENOMEM, "");
+            return fail_stream(u, TC_ENOMEM, "");
         u->inside = true;
     }
     u->gzip.next_in = u->piece + u->at;
@@ -100,16 +100,17 @@ static tc_err from_gzip(struct unpack *u, uint8_t *to, size_t cap, size_t *ret_l
     } else if (code != Z_OK && code != Z_BUF_ERROR) {
         bool other = u->gzip.total_out == 0 && u->gzip.msg &&
                      strcmp(u->gzip.msg, "incorrect header check") == 0;
-        fail(u, TC_ECORRUPT,
-             u->any && u->gzip.total_out == 0 ? "unexpected data follows the gzip stream"
-             : other ? "the file is not compressed with gzip; check the import's compression type"
-                     : "the gzip stream is damaged; copy the file again");
+        fail_stream(
+            u, TC_ECORRUPT,
+            u->any && u->gzip.total_out == 0 ? "unexpected data follows the gzip stream"
+            : other ? "the file is not compressed with gzip; check the import's compression type"
+                    : "the gzip stream is damaged; copy the file again");
         return *ret_len > 0 ? TC_OK : u->failed;
     }
     return TC_OK;
 }
 
-static tc_err from_zstd(struct unpack *u, uint8_t *to, size_t cap, size_t *ret_len) {
+static tc_err decompress_zstd(struct unpack *u, uint8_t *to, size_t cap, size_t *ret_len) {
     ZSTD_inBuffer in = {u->piece, u->len, u->at};
     ZSTD_outBuffer out = {to, cap, 0};
     size_t code = ZSTD_decompressStream(u->zstd, &out, &in);
@@ -118,19 +119,20 @@ static tc_err from_zstd(struct unpack *u, uint8_t *to, size_t cap, size_t *ret_l
     if (ZSTD_isError(code)) {
         const ZSTD_ErrorCode fault = ZSTD_getErrorCode(code);
         bool window = fault == ZSTD_error_frameParameter_windowTooLarge;
-        fail(u, window ? TC_ELIMIT : TC_ECORRUPT,
-             window ? "the Zstandard frame needs a window of more than 128 MB; compress the file "
-                      "again with a smaller window"
-             : !u->inside && fault == ZSTD_error_prefix_unknown
-                 ? "the file is not compressed with zstd; check the import's compression type"
-                 : "the Zstandard stream is damaged; copy the file again");
+        fail_stream(
+            u, window ? TC_ELIMIT : TC_ECORRUPT,
+            window ? "the Zstandard frame needs a window of more than 128 MB; compress the file "
+                     "again with a smaller window"
+            : !u->inside && fault == ZSTD_error_prefix_unknown
+                ? "the file is not compressed with zstd; check the import's compression type"
+                : "the Zstandard stream is damaged; copy the file again");
         return *ret_len > 0 ? TC_OK : u->failed;
     }
     u->inside = code != 0;
     return TC_OK;
 }
 
-static tc_err from_plain(struct unpack *u, uint8_t *to, size_t cap, size_t *ret_len) {
+static tc_err copy_uncompressed(struct unpack *u, uint8_t *to, size_t cap, size_t *ret_len) {
     size_t len = u->len - u->at < cap ? u->len - u->at : cap;
     memcpy(to, u->piece + u->at, len);
     u->at += len;
@@ -139,31 +141,33 @@ static tc_err from_plain(struct unpack *u, uint8_t *to, size_t cap, size_t *ret_
 }
 
 static tc_err read_unpacked(struct transfer_source *s, uint8_t *to, size_t cap, size_t *ret_len) {
-    struct unpack *u = self(s);
+    struct unpack *u = to_unpack(s);
     *ret_len = 0;
     if (u->codec == TRANSFER_ANY && u->failed == TC_OK)
-        TC_TRY(recognise(u));
+        TC_TRY(detect_codec(u));
     while (*ret_len == 0) {
         if (u->failed != TC_OK)
             return u->failed;
-        TC_TRY(refill(u));
+        TC_TRY(refill_input(u));
         const bool empty = u->at == u->len;
         if (empty && !u->inside)
             return u->any || u->codec != TRANSFER_GZIP
                        ? TC_OK
-                       : fail(u, TC_ECORRUPT, "the file is empty, so it is not a valid gzip file");
+                       : fail_stream(u, TC_ECORRUPT,
+                                     "the file is empty, so it is not a valid gzip file");
         if (u->codec == TRANSFER_PLAIN)
-            return from_plain(u, to, cap, ret_len);
-        TC_TRY(u->codec == TRANSFER_GZIP ? from_gzip(u, to, cap, ret_len)
-                                         : from_zstd(u, to, cap, ret_len));
+            return copy_uncompressed(u, to, cap, ret_len);
+        TC_TRY(u->codec == TRANSFER_GZIP ? decompress_gzip(u, to, cap, ret_len)
+                                         : decompress_zstd(u, to, cap, ret_len));
         if (empty && *ret_len == 0 && u->inside && u->failed == TC_OK)
-            return fail(u, TC_ECORRUPT, "the compressed stream is truncated; copy the file again");
+            return fail_stream(u, TC_ECORRUPT,
+                               "the compressed stream is truncated; copy the file again");
     }
     return TC_OK;
 }
 
 static const char *unpack_error_text(struct transfer_source *s) {
-    return self(s)->why;
+    return to_unpack(s)->why;
 }
 
 struct transfer_source *transfer_unpack_new(struct transfer_source *from,
@@ -190,7 +194,7 @@ enum transfer_codec transfer_unpack_codec(const struct transfer_source *s) {
 void transfer_unpack_free(struct transfer_source *s) {
     if (s == NULL)
         return;
-    struct unpack *u = self(s);
+    struct unpack *u = to_unpack(s);
     (void)inflateEnd(&u->gzip);
     ZSTD_freeDCtx(u->zstd);
     free(u->piece);

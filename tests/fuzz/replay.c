@@ -17,7 +17,7 @@ enum {
     FILE_BYTES_MAX = 1 << 20,
 };
 
-static void mutate(struct tc_buf *b, struct tc_prng *p) {
+static void mutate_input(struct tc_buf *b, struct tc_prng *p) {
     for (uint64_t n = tc_prng_between(p, 1, 8); n > 0 && b->len > 0; n--) {
         size_t at = (size_t)tc_prng_below(p, b->len);
         switch (tc_prng_below(p, 3)) {
@@ -34,7 +34,7 @@ static void mutate(struct tc_buf *b, struct tc_prng *p) {
 }
 
 /* Exact-size heap copies let ASan see a read one byte past the end. */
-static void run(const struct tc_buf *b) {
+static void run_input(const struct tc_buf *b) {
     uint8_t *copy = malloc(b->len ? b->len : 1);
     if (copy == NULL)
         abort();
@@ -44,20 +44,20 @@ static void run(const struct tc_buf *b) {
     free(copy);
 }
 
-static int replay(const char *path, struct tc_prng *p) {
+static int replay_file(const char *path, struct tc_prng *p) {
     FILE *f = fopen(path, "rb");
     if (f == NULL)
         return 0;
     struct tc_buf seed = {0};
     seed.len = fread(tc_buf_reserve(&seed, FILE_BYTES_MAX), 1, FILE_BYTES_MAX, f);
     fclose(f);
-    run(&seed);
+    run_input(&seed);
     struct tc_buf mutant = {0};
     for (int i = 0; i < MUTANTS_PER_FILE; i++) {
         tc_buf_clear(&mutant);
         tc_buf_append(&mutant, seed.data, seed.len);
-        mutate(&mutant, p);
-        run(&mutant);
+        mutate_input(&mutant, p);
+        run_input(&mutant);
     }
     tc_buf_deinit(&mutant);
     tc_buf_deinit(&seed);
@@ -76,7 +76,7 @@ int main(int argc, char **argv) {
         char path[4096];
         snprintf(path, sizeof path, "%s/%s", argv[1], e->d_name);
         if (e->d_name[0] != '.')
-            files += replay(path, &p);
+            files += replay_file(path, &p);
     }
     closedir(dir);
     printf("%d corpus files, %d inputs each\n", files, MUTANTS_PER_FILE + 1);

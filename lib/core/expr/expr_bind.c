@@ -9,12 +9,12 @@ static const char *map_name(char sigil) {
     return sigil == '#' ? "ExpressionAttributeNames" : "ExpressionAttributeValues";
 }
 
-static bool less(const void *base, size_t a, size_t b) {
+static bool binding_less(const void *base, size_t a, size_t b) {
     const struct expr_binding *at = base;
     return tc_slice_cmp(at[a].token, at[b].token) < 0;
 }
 
-static void swap(void *base, size_t a, size_t b) {
+static void swap_bindings(void *base, size_t a, size_t b) {
     struct expr_binding *at = base;
     struct expr_binding kept = at[a];
     at[a] = at[b];
@@ -76,7 +76,7 @@ tc_err expr_bindings_prepare(struct expr_bindings *b, char sigil, struct tc_buf 
         return TC_EINVAL;
     }
     b->bytes = bytes;
-    expr__sort(b->at, b->count, less, swap);
+    expr__sort(b->at, b->count, binding_less, swap_bindings);
     for (size_t i = 1; i < b->count; i++)
         if (tc_slice_eq(b->at[i - 1].token, b->at[i].token))
             return fail_key(diag, sigil, "Duplicate", b->at[i].token);
@@ -121,8 +121,8 @@ static struct expr_binding *find_binding(struct expr_bindings *b, struct tc_slic
 
 /* Use a binding and count its size. Without this limit, many references to one large value could
  * produce an arbitrarily large program. */
-static tc_err use(struct expr_parser *p, struct expr_binding *binding,
-                  struct tc_slice *ret_target) {
+static tc_err use_binding(struct expr_parser *p, struct expr_binding *binding,
+                          struct tc_slice *ret_target) {
     p->inlined_bytes += binding->target.len;
     if (p->inlined_bytes > EXPR_INLINED_BYTES_MAX)
         return expr__fail(p, "Expression size has exceeded the maximum allowed size;");
@@ -141,7 +141,7 @@ static tc_err resolve_elems(struct expr_parser *p, struct expr_node *path) {
                                     "An expression attribute name used in the document path is not "
                                     "defined; attribute name: ",
                                     e->text);
-        TC_TRY(use(p, binding, &e->text));
+        TC_TRY(use_binding(p, binding, &e->text));
         e->is_token = false;
     }
     return TC_OK;
@@ -153,7 +153,7 @@ static tc_err resolve_value(struct expr_parser *p, struct expr_node *value) {
         return expr__fail_about(
             p, "An expression attribute value used in expression is not defined; attribute value: ",
             value->text);
-    return use(p, binding, &value->text);
+    return use_binding(p, binding, &value->text);
 }
 
 tc_err expr__resolve_names(struct expr_parser *p, struct expr_node *node) {

@@ -13,7 +13,7 @@ struct checker {
 
 static bool check_operand(struct checker *c);
 
-static bool enter(struct checker *c) {
+static bool enter_nesting_level(struct checker *c) {
     return ++c->depth <= EXPR_PROGRAM_DEPTH_MAX;
 }
 
@@ -62,7 +62,7 @@ static bool check_computed(struct checker *c, enum expr_op op) {
 
 static bool check_operand(struct checker *c) {
     struct item_value value;
-    if (!enter(c))
+    if (!enter_nesting_level(c))
         return false;
     enum expr_op op = expr__read_op(&c->r);
     bool good;
@@ -120,7 +120,7 @@ static bool check_condition_body(struct checker *c, enum expr_op op) {
 }
 
 static bool check_condition(struct checker *c) {
-    if (!enter(c))
+    if (!enter_nesting_level(c))
         return false;
     bool good = check_condition_body(c, expr__read_op(&c->r));
     c->depth--;
@@ -131,8 +131,8 @@ static bool check_condition(struct checker *c) {
 
 static bool check_trie(struct tc_slice trie, enum expr_kind kind, uint32_t depth);
 
-static bool ascends(const struct expr_child *before, const struct expr_child *child,
-                    enum expr_op of) {
+static bool children_ascend(const struct expr_child *before, const struct expr_child *child,
+                            enum expr_op of) {
     if (of == OP_MAP)
         return tc_slice_cmp(before->name, child->name) < 0;
     return before->index < child->index;
@@ -146,7 +146,7 @@ static bool check_children(struct tc_slice trie, enum expr_kind kind, uint32_t d
     if (children.left == 0)
         return false;
     while (expr__next_child(&children, &child)) {
-        if (!first && !ascends(&before, &child, children.of))
+        if (!first && !children_ascend(&before, &child, children.of))
             return false;
         if (children.of == OP_MAP ? !check_name(child.name) : child.index > EXPR_LIST_INDEX_MAX)
             return false;

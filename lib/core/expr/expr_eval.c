@@ -43,7 +43,7 @@ tc_err expr__add_numbers(struct expr_eval *e, struct item_value a, struct item_v
 }
 
 /* Return the encoded elements of a list, without the count. */
-static struct tc_slice elements(struct item_value list) {
+static struct tc_slice list_elements(struct item_value list) {
     return item_value_iter(list).rest;
 }
 
@@ -51,8 +51,8 @@ static tc_err append_lists(struct expr_eval *e, struct item_value a, struct item
                            struct item_value *ret_value) {
     if (a.type != ITEM_L || b.type != ITEM_L)
         return expr__eval_fail_type(e);
-    struct tc_slice first = elements(a);
-    struct tc_slice second = elements(b);
+    struct tc_slice first = list_elements(a);
+    struct tc_slice second = list_elements(b);
     if (first.len + second.len > ITEM_ENCODED_BYTES_MAX)
         return expr__eval_fail(e, EXPR_TEXT_TOO_LARGE);
     uint8_t number[10];

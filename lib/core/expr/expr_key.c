@@ -23,7 +23,7 @@ struct key_conditions {
 };
 
 /* Most key condition errors lack the "Invalid KeyConditionExpression:" prefix. */
-static tc_err fail(struct expr_parser *p, const char *text) {
+static tc_err fail_key_condition(struct expr_parser *p, const char *text) {
     tc_buf_append_str(p->diag, text);
     return TC_EINVAL;
 }
@@ -40,18 +40,18 @@ static bool is_supported(enum expr_op op) {
     return op == OP_EQ || (op >= OP_LT && op <= OP_BETWEEN) || op == OP_BEGINS_WITH;
 }
 
-static tc_err flatten(struct key_conditions *k, const struct expr_node *node) {
+static tc_err flatten_conjunction(struct key_conditions *k, const struct expr_node *node) {
     if (node->op != OP_AND) {
         if (!is_supported(node->op))
             return fail_about(k->p, "Invalid operator used in KeyConditionExpression: ",
                               expr__op_text(node->op), "");
         if (k->count == CONDITIONS_MAX)
-            return fail(k->p, "Conditions can be of length 1 or 2 only");
+            return fail_key_condition(k->p, "Conditions can be of length 1 or 2 only");
         k->nodes[k->count++] = node;
         return TC_OK;
     }
     for (const struct expr_node *child = node->first; child; child = child->next)
-        TC_TRY(flatten(k, child));
+        TC_TRY(flatten_conjunction(k, child));
     return TC_OK;
 }
 
@@ -67,24 +67,27 @@ static tc_err check_operands(struct expr_parser *p, const struct expr_node *node
     bool named = false;
     for (const struct expr_node *o = node->first; o; o = o->next) {
         if (o->op == OP_SIZE)
-            return fail(p, "KeyConditionExpressions cannot contain nested operations");
+            return fail_key_condition(p,
+                                      "KeyConditionExpressions cannot contain nested operations");
         if (o->op != OP_PATH)
             continue;
         if (named)
-            return fail(p, "Invalid condition in KeyConditionExpression: "
-                           "Multiple attribute names used in one condition");
+            return fail_key_condition(p, "Invalid condition in KeyConditionExpression: "
+                                         "Multiple attribute names used in one condition");
         if (o->count > 1)
-            return fail(p, "Invalid KeyConditionExpression: KeyConditionExpressions cannot have "
-                           "conditions on nested attributes");
+            return fail_key_condition(
+                p, "Invalid KeyConditionExpression: KeyConditionExpressions cannot have "
+                   "conditions on nested attributes");
         named = true;
     }
     if (named)
         return TC_OK;
-    return fail(p, "Invalid condition in KeyConditionExpression: No key attribute specified");
+    return fail_key_condition(
+        p, "Invalid condition in KeyConditionExpression: No key attribute specified");
 }
 
 /* Return the operator for swapped operands: :v < k is equivalent to k > :v. */
-static enum expr_op mirrored(enum expr_op op) {
+static enum expr_op mirror_operator(enum expr_op op) {
     if (op == OP_LT || op == OP_LE)
         return op == OP_LT ? OP_GT : OP_GE;
     if (op == OP_GT || op == OP_GE)
@@ -98,7 +101,7 @@ static struct key_condition read_condition(const struct expr_node *node) {
     const struct expr_node *low = path_first ? node->first->next : node->first;
     TC_ASSERT(path->op == OP_PATH && low->op == OP_VALUE);
     return (struct key_condition){
-        .op = path_first ? node->op : mirrored(node->op),
+        .op = path_first ? node->op : mirror_operator(node->op),
         .name = path->elems->text,
         .low = low->text,
         .high = node->op == OP_BETWEEN ? node->last->text : TC_SLICE_EMPTY,
@@ -109,13 +112,14 @@ static tc_err check_distinct_keys(struct key_conditions *k) {
     for (size_t i = 1; i < k->count; i++)
         for (size_t j = 0; j < i; j++)
             if (tc_slice_eq(read_condition(k->nodes[i]).name, read_condition(k->nodes[j]).name))
-                return fail(k->p, "Invalid KeyConditionExpression: KeyConditionExpressions must "
-                                  "only contain one condition per key");
+                return fail_key_condition(
+                    k->p, "Invalid KeyConditionExpression: KeyConditionExpressions must "
+                          "only contain one condition per key");
     return TC_OK;
 }
 
-static tc_err collect(struct key_conditions *k, const struct expr_node *root) {
-    TC_TRY(flatten(k, root));
+static tc_err collect_key_conditions(struct key_conditions *k, const struct expr_node *root) {
+    TC_TRY(flatten_conjunction(k, root));
     for (size_t i = 0; i < k->count; i++)
         TC_TRY(check_first_operand(k->p, k->nodes[i]));
     for (size_t i = 0; i < k->count; i++)
@@ -126,7 +130,7 @@ static tc_err collect(struct key_conditions *k, const struct expr_node *root) {
 tc_err expr_check_key_condition(const struct expr_node *condition, struct tc_buf *diag) {
     struct expr_parser p = {.kind = EXPR_KEY_CONDITION, .diag = diag};
     struct key_conditions k = {.p = &p};
-    return collect(&k, condition);
+    return collect_key_conditions(&k, condition);
 }
 
 /* ---- matching the key schema ---------------------------------------------------------------- */
@@ -147,18 +151,19 @@ static tc_err find_condition(struct key_conditions *k, struct tc_slice name,
 static tc_err check_length(struct expr_parser *p, struct item_value v, bool sort) {
     if (v.body.len <= (sort ? KEY_RANGE_BYTES_MAX : KEY_HASH_BYTES_MAX))
         return TC_OK;
-    return fail(p, sort ? "One or more parameter values were invalid: Aggregated size of all range "
-                          "keys has exceeded the size limit of 1024 bytes"
-                        : "One or more parameter values were invalid: Size of hashkey has exceeded "
-                          "the maximum size limit of2048 bytes");
+    return fail_key_condition(
+        p, sort ? "One or more parameter values were invalid: Aggregated size of all range "
+                  "keys has exceeded the size limit of 1024 bytes"
+                : "One or more parameter values were invalid: Size of hashkey has exceeded "
+                  "the maximum size limit of2048 bytes");
 }
 
 static tc_err check_value(struct expr_parser *p, const struct expr_key_attr *attr, bool sort,
                           struct tc_slice encoded) {
     struct item_value v = item_value_at(encoded);
     if (v.type != attr->type)
-        return fail(p, "One or more parameter values were invalid: "
-                       "Condition parameter type does not match schema type");
+        return fail_key_condition(p, "One or more parameter values were invalid: "
+                                     "Condition parameter type does not match schema type");
     if (v.body.len > 0)
         return check_length(p, v, sort);
     tc_buf_printf(p->diag,
@@ -199,7 +204,7 @@ static tc_err put_in_order(struct key_conditions *k, const struct expr_key_schem
     for (size_t i = 0; i < schema->hash_count; i++)
         TC_TRY(find_condition(k, schema->hash[i].name, &o->at[i]));
     if (k->count > schema->hash_count + schema->sort_count)
-        return fail(k->p, unsupported);
+        return fail_key_condition(k->p, unsupported);
     for (size_t i = schema->hash_count; i < k->count; i++)
         TC_TRY(find_condition(k, attr_at(schema, i)->name, &o->at[i]));
     o->count = k->count;
@@ -216,7 +221,7 @@ static tc_err match_schema(struct key_conditions *k, const struct expr_key_schem
     TC_TRY(put_in_order(k, schema, &o));
     for (size_t i = 0; i < o.count; i++)
         if (o.at[i].op != OP_EQ && (i < schema->hash_count || i + 1 < o.count))
-            return fail(k->p, unsupported);
+            return fail_key_condition(k->p, unsupported);
     *ret_range = (struct expr_key_range){0};
     for (size_t i = 0; i < schema->hash_count; i++)
         ret_range->hash[i] = o.at[i].low;
@@ -238,7 +243,7 @@ tc_err expr_match_key_condition(const struct expr_node *condition,
     TC_ASSERT(schema->sort_count <= EXPR_KEY_PARTS_MAX);
     struct expr_parser p = {.kind = EXPR_KEY_CONDITION, .diag = diag};
     struct key_conditions k = {.p = &p};
-    TC_TRY(collect(&k, condition));
+    TC_TRY(collect_key_conditions(&k, condition));
     bool composed = schema->hash_count > 1 || schema->sort_count > 1;
     if (k.count > 2 && !composed) {
         tc_buf_printf(diag,

@@ -70,8 +70,8 @@ static tc_err new_comparison(struct expr_parser *p, const struct expr_legacy_con
 }
 
 /* Build NOT_CONTAINS, which also requires that the attribute exists. */
-static tc_err new_lack(struct expr_parser *p, struct tc_slice name, struct expr_node *contains,
-                       struct expr_node **ret_node) {
+static tc_err new_not_contains(struct expr_parser *p, struct tc_slice name,
+                               struct expr_node *contains, struct expr_node **ret_node) {
     struct expr_node *exists;
     struct expr_node * not ;
     TC_TRY(expr__new_node(p, OP_EXISTS, &exists));
@@ -89,7 +89,7 @@ static tc_err new_condition(struct expr_parser *p, const struct expr_legacy_cond
     struct expr_node *node;
     TC_TRY(new_comparison(p, c, &node));
     if (c->op == EXPR_COMPARE_NOT_CONTAINS)
-        return new_lack(p, c->name, node, ret_node);
+        return new_not_contains(p, c->name, node, ret_node);
     *ret_node = node;
     return TC_OK;
 }
@@ -197,12 +197,12 @@ static struct tc_slice name_of(const struct expr_node *action) {
     return action->first->elems->text;
 }
 
-static bool less(const void *base, size_t a, size_t b) {
+static bool action_name_less(const void *base, size_t a, size_t b) {
     struct expr_node *const *at = base;
     return tc_slice_cmp(name_of(at[a]), name_of(at[b])) < 0;
 }
 
-static void swap(void *base, size_t a, size_t b) {
+static void swap_actions(void *base, size_t a, size_t b) {
     struct expr_node **at = base;
     struct expr_node *kept = at[a];
     at[a] = at[b];
@@ -217,7 +217,7 @@ static tc_err sort_actions(struct expr_parser *p, struct expr_node *list) {
     size_t count = 0;
     for (struct expr_node *action = list->first; action; action = action->next)
         p->sorted[count++] = action;
-    expr__sort(p->sorted, count, less, swap);
+    expr__sort(p->sorted, count, action_name_less, swap_actions);
     for (size_t i = 1; i < count; i++) {
         if (!tc_slice_eq(name_of(p->sorted[i - 1]), name_of(p->sorted[i])))
             continue;

@@ -99,7 +99,7 @@ static enum expr_tok_kind punctuation_kind(const struct expr_parser *p, const ui
     }
 }
 
-static struct expr_tok token(enum expr_tok_kind kind, const uint8_t *from, const uint8_t *to) {
+static struct expr_tok make_token(enum expr_tok_kind kind, const uint8_t *from, const uint8_t *to) {
     return (struct expr_tok){.kind = kind, .text = tc_slice(from, (size_t)(to - from))};
 }
 
@@ -107,54 +107,54 @@ static struct expr_tok lex_number(const struct expr_parser *p, const uint8_t *fr
     const uint8_t *at = from;
     while (at < p->end && is_digit(*at))
         at++;
-    return token(TOK_NUMBER, from, at);
+    return make_token(TOK_NUMBER, from, at);
 }
 
-static struct expr_tok lex(const struct expr_parser *p) {
+static struct expr_tok scan_token(const struct expr_parser *p) {
     const uint8_t *from = p->at;
     while (from < p->end && is_space(*from))
         from++;
     if (from == p->end)
-        return token(TOK_EOF, from, from);
+        return make_token(TOK_EOF, from, from);
     if (is_alpha(*from)) {
-        struct expr_tok word = token(TOK_IDENT, from, skip_word(p, from));
+        struct expr_tok word = make_token(TOK_IDENT, from, skip_word(p, from));
         word.kind = keyword_kind(p, word.text);
         return word;
     }
     if (*from == '#' || *from == ':') {
         const uint8_t *to = skip_word(p, from + 1);
         if (to > from + 1)
-            return token(*from == '#' ? TOK_NAME : TOK_VALUE, from, to);
+            return make_token(*from == '#' ? TOK_NAME : TOK_VALUE, from, to);
     }
     if (is_digit(*from))
         return lex_number(p, from);
     size_t len = 1;
     enum expr_tok_kind kind = punctuation_kind(p, from, &len);
-    return token(kind, from, kind == TOK_BAD ? skip_character(p, from) : from + len);
+    return make_token(kind, from, kind == TOK_BAD ? skip_character(p, from) : from + len);
 }
 
 void expr__advance(struct expr_parser *p) {
     p->prev = p->tok;
-    p->tok = lex(p);
+    p->tok = scan_token(p);
     p->at = p->tok.text.data + p->tok.text.len;
     TC_ASSERT(p->at <= p->end);
 }
 
 enum expr_tok_kind expr__peek(const struct expr_parser *p) {
-    return lex(p).kind;
+    return scan_token(p).kind;
 }
 
 void expr__lex_start(struct expr_parser *p, struct tc_slice text) {
     TC_ASSERT(text.len > 0 && text.len <= EXPR_TEXT_BYTES_MAX);
     p->at = text.data;
     p->end = tc_slice_end(text);
-    p->tok = token(TOK_EOF, text.data, text.data);
+    p->tok = make_token(TOK_EOF, text.data, text.data);
     expr__advance(p);
 }
 
 /* Like DynamoDB, quote the offending token together with the tokens before and after it. */
 tc_err expr__syntax_error(struct expr_parser *p) {
-    struct expr_tok next = lex(p);
+    struct expr_tok next = scan_token(p);
     const uint8_t *from = p->prev.text.len ? p->prev.text.data : p->tok.text.data;
     const uint8_t *to =
         next.text.len ? next.text.data + next.text.len : p->tok.text.data + p->tok.text.len;

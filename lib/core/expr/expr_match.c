@@ -68,7 +68,7 @@ static void read_operand(struct match *m, bool live, struct operand *ret_operand
 /* ---- comparisons ----------------------------------------------------------------------------- */
 
 /* The encoding is canonical, so equal values have equal bytes. */
-static bool equal(const struct item_value *a, const struct item_value *b) {
+static bool values_equal(const struct item_value *a, const struct item_value *b) {
     return a->type == b->type && tc_slice_eq(a->body, b->body);
 }
 
@@ -83,9 +83,9 @@ static bool in_order(const struct operand *a, const struct operand *b, int *ret_
     return true;
 }
 
-static bool compare(enum expr_op op, const struct operand *a, const struct operand *b) {
+static bool compare_operands(enum expr_op op, const struct operand *a, const struct operand *b) {
     int order;
-    bool same = a->found && b->found && equal(&a->value, &b->value);
+    bool same = a->found && b->found && values_equal(&a->value, &b->value);
     if (op == OP_EQ || op == OP_NE)
         return same == (op == OP_EQ);
     if (!in_order(a, b, &order))
@@ -121,12 +121,12 @@ static bool has_element(struct item_value container, const struct item_value *wa
     struct item_iter it = item_value_iter(container);
     struct item_value element;
     while (item_next(&it, NULL, &element))
-        if (equal(&element, wanted))
+        if (values_equal(&element, wanted))
             return true;
     return false;
 }
 
-static bool contains(const struct operand *a, const struct operand *b) {
+static bool operand_contains(const struct operand *a, const struct operand *b) {
     if (!a->found || !b->found)
         return false;
     enum item_type type = a->value.type;
@@ -161,7 +161,7 @@ static bool match_pair(struct match *m, bool live, enum expr_op op) {
         return false;
     if (op == OP_BEGINS_WITH)
         return begins_with(&a, &b);
-    return op == OP_CONTAINS ? contains(&a, &b) : compare(op, &a, &b);
+    return op == OP_CONTAINS ? operand_contains(&a, &b) : compare_operands(op, &a, &b);
 }
 
 static bool match_between(struct match *m, bool live) {
@@ -171,7 +171,7 @@ static bool match_between(struct match *m, bool live) {
     read_operand(m, live, &v);
     read_operand(m, live, &low);
     read_operand(m, live, &high);
-    return live && compare(OP_GE, &v, &low) && compare(OP_LE, &v, &high);
+    return live && compare_operands(OP_GE, &v, &low) && compare_operands(OP_LE, &v, &high);
 }
 
 static bool match_in(struct match *m, bool live) {
@@ -182,7 +182,7 @@ static bool match_in(struct match *m, bool live) {
     bool found = false;
     for (uint64_t i = 0; i < count && tc_reader_ok(&m->r); i++) {
         read_operand(m, live && !found, &one);
-        found = found || (live && compare(OP_EQ, &v, &one));
+        found = found || (live && compare_operands(OP_EQ, &v, &one));
     }
     return found;
 }

@@ -24,7 +24,7 @@ enum relation {
     CONFLICT, /* one needs a map where the other needs a list */
 };
 
-static enum relation relate(const struct expr_node *a, const struct expr_node *b) {
+static enum relation relate_paths(const struct expr_node *a, const struct expr_node *b) {
     const struct expr_elem *x = a->elems;
     const struct expr_elem *y = b->elems;
     while (x && y && expr__elem_eq(x, y)) {
@@ -37,7 +37,7 @@ static enum relation relate(const struct expr_node *a, const struct expr_node *b
 }
 
 /* Trie order: names before indexes, each ascending, and a path before its extensions. */
-static bool less(const void *base, size_t a, size_t b) {
+static bool path_less(const void *base, size_t a, size_t b) {
     struct expr_node *const *at = base;
     const struct expr_elem *x = at[a]->first->elems;
     const struct expr_elem *y = at[b]->first->elems;
@@ -52,7 +52,7 @@ static bool less(const void *base, size_t a, size_t b) {
     return x->is_index ? x->index < y->index : tc_slice_cmp(x->text, y->text) < 0;
 }
 
-static void swap(void *base, size_t a, size_t b) {
+static void swap_paths(void *base, size_t a, size_t b) {
     struct expr_node **at = base;
     struct expr_node *kept = at[a];
     at[a] = at[b];
@@ -68,7 +68,7 @@ static tc_err sort_paths(struct expr_parser *p, struct expr_node *list,
     for (struct expr_node *action = list->first; action; action = action->next)
         sorted[count++] = action;
     TC_ASSERT(count == list->count);
-    expr__sort(sorted, count, less, swap);
+    expr__sort(sorted, count, path_less, swap_paths);
     *ret_sorted = sorted;
     return TC_OK;
 }
@@ -78,7 +78,7 @@ static tc_err fail_first_pair(struct expr_parser *p, const struct expr_node *lis
                               enum relation wanted) {
     for (const struct expr_node *two = list->first; two; two = two->next)
         for (const struct expr_node *one = list->first; one != two; one = one->next)
-            if (relate(one->first, two->first) == wanted)
+            if (relate_paths(one->first, two->first) == wanted)
                 return expr__fail_paths(p, wanted == OVERLAP ? "overlap" : "conflict", one->first,
                                         two->first);
     return TC_OK;
@@ -91,7 +91,7 @@ tc_err expr__check_paths(struct expr_parser *p, struct expr_node *list) {
     TC_TRY(sort_paths(p, list, &sorted));
     bool apart = true;
     for (size_t i = 1; i < list->count && apart; i++)
-        apart = relate(sorted[i - 1]->first, sorted[i]->first) == APART;
+        apart = relate_paths(sorted[i - 1]->first, sorted[i]->first) == APART;
     p->sorted = sorted;
     if (apart)
         return TC_OK;

@@ -3,7 +3,7 @@
 /* Evaluates projections. The trie and the item are both sorted, so one merge pass replaces lookups.
  */
 
-static bool project(struct tc_slice trie, struct item_value value, struct tc_buf *out);
+static bool project_value(struct tc_slice trie, struct item_value value, struct tc_buf *out);
 
 static uint64_t project_entries(struct tc_slice trie, struct item_iter it, struct tc_buf *out) {
     struct expr_children children = expr__children(trie);
@@ -21,7 +21,7 @@ static uint64_t project_entries(struct tc_slice trie, struct item_iter it, struc
         size_t start = out->len;
         tc_buf_append_varint(out, name.len);
         tc_buf_append_slice(out, name);
-        if (project(child.trie, value, out))
+        if (project_value(child.trie, value, out))
             count++;
         else
             out->len = start;
@@ -38,14 +38,14 @@ static uint64_t project_elements(struct tc_slice trie, struct item_iter it, stru
     for (uint64_t i = 0; more && item_next(&it, NULL, &value); i++) {
         if (child.index != i)
             continue;
-        count += project(child.trie, value, out);
+        count += project_value(child.trie, value, out);
         more = expr__next_child(&children, &child);
     }
     return count;
 }
 
 /* Append the parts of value that trie selects. Returns false if none of them exists. */
-static bool project(struct tc_slice trie, struct item_value value, struct tc_buf *out) {
+static bool project_value(struct tc_slice trie, struct item_value value, struct tc_buf *out) {
     enum expr_op op = expr__trie_op(trie);
     size_t start = out->len;
     if (op != OP_MAP && op != OP_LIST) {

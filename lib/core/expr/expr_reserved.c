@@ -80,7 +80,7 @@ static const char reserved[][RESERVED_BYTES] = {
 _Static_assert(sizeof reserved / sizeof *reserved == RESERVED_COUNT, "the guide lists 573");
 
 /* Compare word, converted to upper case, with entry. word must be shorter than RESERVED_BYTES. */
-static int compare(struct tc_slice word, const char *entry) {
+static int compare_reserved_word(struct tc_slice word, const char *entry) {
     for (size_t i = 0; i < word.len; i++) {
         uint8_t c = word.data[i];
         int order = (c >= 'a' && c <= 'z' ? c - 0x20 : c) - entry[i];
@@ -97,7 +97,7 @@ bool expr__is_reserved(struct tc_slice word) {
     size_t high = RESERVED_COUNT;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        int order = compare(word, reserved[middle]);
+        int order = compare_reserved_word(word, reserved[middle]);
         if (order == 0)
             return true;
         if (order < 0)

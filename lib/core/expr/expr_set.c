@@ -16,19 +16,19 @@ struct cursor {
     bool more;
 };
 
-static void advance(struct cursor *c) {
+static void advance_cursor(struct cursor *c) {
     c->more = item_next(&c->it, NULL, &c->at);
 }
 
 static struct cursor open_cursor(struct item_value set) {
     TC_ASSERT(expr__is_set(set.type));
     struct cursor c = {.it = item_value_iter(set)};
-    advance(&c);
+    advance_cursor(&c);
     return c;
 }
 
 /* Compare the current elements. An exhausted cursor sorts last. */
-static int order(const struct cursor *a, const struct cursor *b) {
+static int compare_cursors(const struct cursor *a, const struct cursor *b) {
     if (!a->more || !b->more)
         return (int)b->more - (int)a->more;
     return tc_slice_cmp(a->at.body, b->at.body);
@@ -41,12 +41,12 @@ void expr__set_union(struct tc_buf *out, struct item_value a, struct item_value 
     struct cursor x = open_cursor(a);
     struct cursor y = open_cursor(b);
     for (; x.more || y.more; count++) {
-        int o = order(&x, &y);
+        int o = compare_cursors(&x, &y);
         item_put_element(out, a.type, o <= 0 ? x.at.body : y.at.body);
         if (o <= 0)
-            advance(&x);
+            advance_cursor(&x);
         if (o >= 0)
-            advance(&y);
+            advance_cursor(&y);
     }
     expr__wrap_container(out, start, a.type, count);
 }
@@ -58,15 +58,15 @@ bool expr__set_difference(struct tc_buf *out, struct item_value a, struct item_v
     struct cursor x = open_cursor(a);
     struct cursor y = open_cursor(b);
     while (x.more) {
-        int o = order(&x, &y);
+        int o = compare_cursors(&x, &y);
         if (o < 0) {
             item_put_element(out, a.type, x.at.body);
             count++;
         }
         if (o <= 0)
-            advance(&x);
+            advance_cursor(&x);
         if (o >= 0)
-            advance(&y);
+            advance_cursor(&y);
     }
     if (count > 0)
         expr__wrap_container(out, start, a.type, count);

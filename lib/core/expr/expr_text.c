@@ -18,37 +18,38 @@ const char *expr__kind_name(enum expr_kind kind) {
     return "Expression";
 }
 
-static void begin(const struct expr_parser *p, const char *text) {
+static void begin_error_message(const struct expr_parser *p, const char *text) {
     tc_buf_printf(p->diag, "Invalid %s: %s", expr__kind_name(p->kind), text);
 }
 
 tc_err expr__fail(const struct expr_parser *p, const char *text) {
-    begin(p, text);
+    begin_error_message(p, text);
     return TC_EINVAL;
 }
 
 tc_err expr__fail_about(const struct expr_parser *p, const char *text, struct tc_slice about) {
-    begin(p, text);
+    begin_error_message(p, text);
     tc_buf_append_slice(p->diag, about);
     return TC_EINVAL;
 }
 
 tc_err expr__fail_type(const struct expr_parser *p, const char *role, struct tc_slice op,
                        const char *type_name) {
-    begin(p, "Incorrect operand type for operator or function; ");
+    begin_error_message(p, "Incorrect operand type for operator or function; ");
     tc_buf_printf(p->diag, "%s: %.*s, operand type: %s", role, TC_SLICE_ARGS(op), type_name);
     return TC_EINVAL;
 }
 
 tc_err expr__fail_count(const struct expr_parser *p, struct tc_slice op, uint32_t count) {
-    begin(p, "Incorrect number of operands for operator or function; operator or function: ");
+    begin_error_message(
+        p, "Incorrect number of operands for operator or function; operator or function: ");
     tc_buf_printf(p->diag, "%.*s, number of operands: %u", TC_SLICE_ARGS(op), count);
     return TC_EINVAL;
 }
 
 tc_err expr__fail_paths(const struct expr_parser *p, const char *how, const struct expr_node *one,
                         const struct expr_node *two) {
-    begin(p, "Two document paths ");
+    begin_error_message(p, "Two document paths ");
     tc_buf_printf(p->diag, "%s with each other; must remove or rewrite one of these paths; ", how);
     tc_buf_append_str(p->diag, "path one: ");
     expr__append_path(p->diag, one);

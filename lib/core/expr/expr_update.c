@@ -15,8 +15,8 @@ struct place {
     uint32_t depth; /* 1: top-level attribute */
 };
 
-static tc_err apply(struct expr_eval *e, struct tc_slice trie, struct place at, struct tc_buf *out,
-                    bool *ret_present);
+static tc_err apply_trie(struct expr_eval *e, struct tc_slice trie, struct place at,
+                         struct tc_buf *out, bool *ret_present);
 
 /* ---- actions --------------------------------------------------------------------------------- */
 
@@ -94,7 +94,7 @@ static tc_err apply_entry(struct expr_eval *e, const struct expr_child *child, s
     bool present = true;
     tc_buf_append_varint(out, child->name.len);
     tc_buf_append_slice(out, child->name);
-    TC_TRY(apply(e, child->trie, at, out, &present));
+    TC_TRY(apply_trie(e, child->trie, at, out, &present));
     if (present)
         ++*count;
     else
@@ -137,7 +137,7 @@ static tc_err apply_entries(struct expr_eval *e, struct tc_slice trie, struct it
 static tc_err apply_element(struct expr_eval *e, const struct expr_child *child, struct place at,
                             struct tc_buf *out, uint64_t *count) {
     bool present = true;
-    TC_TRY(apply(e, child->trie, at, out, &present));
+    TC_TRY(apply_trie(e, child->trie, at, out, &present));
     *count += present;
     return TC_OK;
 }
@@ -184,8 +184,8 @@ static tc_err apply_container(struct expr_eval *e, struct tc_slice trie, struct 
 }
 
 /* The recursion is bounded by the trie's depth, which expr_check has limited. */
-static tc_err apply(struct expr_eval *e, struct tc_slice trie, struct place at, struct tc_buf *out,
-                    bool *ret_present) {
+static tc_err apply_trie(struct expr_eval *e, struct tc_slice trie, struct place at,
+                         struct tc_buf *out, bool *ret_present) {
     TC_ASSERT(trie.len > 0 && at.depth <= EXPR_PATH_ELEMENTS_MAX);
     struct tc_slice operand = tc_slice_from(trie, 1);
     enum expr_op op = expr__trie_op(trie);
@@ -206,14 +206,14 @@ static tc_err apply(struct expr_eval *e, struct tc_slice trie, struct place at, 
 
 /* Return true if all actions are REMOVE or DELETE. Such an update does not create a missing item.
  */
-static bool only_takes_away(struct tc_slice trie) {
+static bool only_removes(struct tc_slice trie) {
     enum expr_op op = expr__trie_op(trie);
     if (op != OP_MAP && op != OP_LIST)
         return op == OP_REMOVE || op == OP_DELETE;
     struct expr_children children = expr__children(trie);
     struct expr_child child;
     while (expr__next_child(&children, &child))
-        if (!only_takes_away(child.trie))
+        if (!only_removes(child.trie))
             return false;
     return true;
 }
@@ -241,7 +241,7 @@ tc_err expr_update(struct tc_slice program, struct tc_slice old_item, struct tc_
     struct expr_eval e = {
         .old_item = base, .scratch = scratch, .diag = diag, .out_start = out->len};
     struct tc_slice trie = expr__body(program);
-    if (old_item.len == 0 && only_takes_away(trie))
+    if (old_item.len == 0 && only_removes(trie))
         return TC_OK;
     size_t start = out->len;
     tc_err err = write_item(&e, trie, base, out);

@@ -25,7 +25,7 @@ struct derivation {
 };
 
 /* Copy the contents of d->buf to scratch, and clear the buffer. */
-static tc_err keep(struct derivation *d, struct tc_slice *ret) {
+static tc_err copy_to_scratch(struct derivation *d, struct tc_slice *ret) {
     const struct tc_slice kept = tc_arena_dup(d->scratch, tc_buf_slice(&d->buf));
     tc_buf_clear(&d->buf);
     if (kept.data == NULL)
@@ -34,7 +34,8 @@ static tc_err keep(struct derivation *d, struct tc_slice *ret) {
     return TC_OK;
 }
 
-static void add(struct derivation *d, enum entry_op op, struct tc_slice key, struct tc_slice item) {
+static void add_mutation(struct derivation *d, enum entry_op op, struct tc_slice key,
+                         struct tc_slice item) {
     TC_ASSERT(d->out->count < INDEX_MUTATIONS_MAX);
     d->out->mutations[d->out->count++] = (struct entry_mutation){op, key, item};
 }
@@ -46,7 +47,7 @@ static tc_err view_of(struct derivation *d, const struct index_def *def, struct 
     *ret = (struct view){0};
     if (item.len == 0 || !index_row_key(def, item, d->w->key, &d->buf))
         return TC_OK;
-    TC_TRY(keep(d, &ret->key));
+    TC_TRY(copy_to_scratch(d, &ret->key));
     if (def->projection == INDEX_ALL) {
         ret->row = item;
         return TC_OK;
@@ -67,8 +68,8 @@ static uint32_t units_of(uint64_t bytes) {
 
 /* A row that keeps its key is charged by the larger of its old and new size. A row whose key
  * changes is charged as a delete and a put. */
-static void charge(struct derivation *d, uint8_t id, const struct view *before,
-                   const struct view *after) {
+static void charge_index_units(struct derivation *d, uint8_t id, const struct view *before,
+                               const struct view *after) {
     const uint64_t was = row_bytes(before), is = row_bytes(after);
     const bool moved = !tc_slice_eq(before->key, after->key);
     const uint32_t units = moved ? units_of(was) + units_of(is) : units_of(was > is ? was : is);
@@ -79,7 +80,7 @@ static tc_err change_local(struct derivation *d, const struct view *before,
                            const struct view *after) {
     struct tc_slice row = after->row;
     if (before->key.len && !tc_slice_eq(before->key, after->key))
-        add(d, ENTRY_DELETE, before->key, TC_SLICE_EMPTY);
+        add_mutation(d, ENTRY_DELETE, before->key, TC_SLICE_EMPTY);
     d->out->collection_bytes += row_bytes(after);
     d->out->collection_bytes -= row_bytes(before);
     if (after->key.len == 0)
@@ -88,7 +89,7 @@ static tc_err change_local(struct derivation *d, const struct view *before,
         row = tc_arena_dup(d->scratch, row);
     if (row.data == NULL)
         return TC_ENOMEM;
-    add(d, ENTRY_PUT, after->key, row);
+    add_mutation(d, ENTRY_PUT, after->key, row);
     return TC_OK;
 }
 
@@ -108,7 +109,7 @@ static tc_err derive_index(struct derivation *d, const struct index_def *def) {
     TC_TRY(view_of(d, def, d->w->new_item, &d->rows[1], &after));
     if (tc_slice_eq(before.key, after.key) && tc_slice_eq(before.row, after.row))
         return TC_OK;
-    charge(d, def->id, &before, &after);
+    charge_index_units(d, def->id, &before, &after);
     if (def->global)
         return change_global(d, def->id, &before, &after);
     return change_local(d, &before, &after);
@@ -124,10 +125,10 @@ static tc_err finish_outbox(struct derivation *d) {
         return TC_ETHROTTLED;
     d->outbox.hlc_ns = d->w->hlc_ns;
     index_outbox_key(d->w->key, &d->buf);
-    TC_TRY(keep(d, &key));
+    TC_TRY(copy_to_scratch(d, &key));
     index_outbox_encode(&d->outbox, &d->buf);
-    TC_TRY(keep(d, &value));
-    add(d, ENTRY_PUT, key, value);
+    TC_TRY(copy_to_scratch(d, &value));
+    add_mutation(d, ENTRY_PUT, key, value);
     return TC_OK;
 }
 
@@ -143,14 +144,14 @@ static tc_err finish_collection(struct derivation *d) {
     if (*bytes > w->collection_bytes_max && *bytes > w->collection_bytes)
         return TC_ELIMIT;
     index_collection_key(w->key, &d->buf);
-    TC_TRY(keep(d, &key));
+    TC_TRY(copy_to_scratch(d, &key));
     if (*bytes == 0) {
-        add(d, ENTRY_DELETE, key, TC_SLICE_EMPTY);
+        add_mutation(d, ENTRY_DELETE, key, TC_SLICE_EMPTY);
         return TC_OK;
     }
     index_collection_value(*bytes, &d->buf);
-    TC_TRY(keep(d, &value));
-    add(d, ENTRY_PUT, key, value);
+    TC_TRY(copy_to_scratch(d, &value));
+    add_mutation(d, ENTRY_PUT, key, value);
     return TC_OK;
 }
 
@@ -163,12 +164,12 @@ bool index_expiry_of(const struct index_schema *s, struct tc_slice item, uint64_
 static tc_err add_expiry(struct derivation *d, enum entry_op op, uint64_t seconds) {
     struct tc_slice key, value = TC_SLICE_EMPTY;
     index_expiry_key(seconds, d->w->key, &d->buf);
-    TC_TRY(keep(d, &key));
+    TC_TRY(copy_to_scratch(d, &key));
     if (op == ENTRY_PUT) {
         index_expiry_value(&d->buf);
-        TC_TRY(keep(d, &value));
+        TC_TRY(copy_to_scratch(d, &value));
     }
-    add(d, op, key, value);
+    add_mutation(d, op, key, value);
     return TC_OK;
 }
 
@@ -183,7 +184,7 @@ static tc_err finish_expiry(struct derivation *d) {
     return has ? add_expiry(d, ENTRY_PUT, is) : TC_OK;
 }
 
-static tc_err derive(struct derivation *d) {
+static tc_err derive_mutations(struct derivation *d) {
     if (d->w->outbox.len > 0)
         TC_TRY(index_outbox_decode(d->w->outbox, &d->outbox));
     for (size_t i = 0; i < d->s->def_count; i++)
@@ -206,7 +207,7 @@ tc_err index_derive(const struct index_schema *s, const struct index_write *w,
     if (w->new_item.len && !w->allow_violations &&
         !index_item_check(s, w->new_item, kept, w->key, &ret_derived->fault))
         return TC_EINVAL;
-    tc_err err = derive(&d);
+    tc_err err = derive_mutations(&d);
     tc_buf_deinit(&d.buf);
     tc_buf_deinit(&d.rows[0]);
     tc_buf_deinit(&d.rows[1]);

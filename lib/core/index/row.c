@@ -111,7 +111,7 @@ bool index_base_key(const struct index_schema *s, struct tc_slice item, struct t
 
 /* ---- projection */
 
-static bool among(const struct index_attr *attrs, size_t count, struct tc_slice name) {
+static bool has_attr_named(const struct index_attr *attrs, size_t count, struct tc_slice name) {
     for (size_t i = 0; i < count; i++)
         if (tc_slice_eq(attrs[i].name, name))
             return true;
@@ -121,7 +121,8 @@ static bool among(const struct index_attr *attrs, size_t count, struct tc_slice 
 static bool is_projected(const struct index_schema *s, const struct index_def *d,
                          struct tc_slice name) {
     if (tc_slice_eq(name, s->hash.name) || (s->has_range && tc_slice_eq(name, s->range.name)) ||
-        among(d->hash, d->hash_count, name) || among(d->range, d->range_count, name))
+        has_attr_named(d->hash, d->hash_count, name) ||
+        has_attr_named(d->range, d->range_count, name))
         return true;
     for (size_t i = 0; i < d->attribute_count; i++)
         if (tc_slice_eq(s->attributes[d->attribute_at + i], name))

@@ -201,7 +201,7 @@ uint64_t index_schema_version(struct tc_slice bytes) {
 
 /* ---- lookups */
 
-static bool has(const struct index_schema *s, bool global) {
+static bool has_index_of_kind(const struct index_schema *s, bool global) {
     for (size_t i = 0; i < s->def_count; i++)
         if (s->defs[i].global == global)
             return true;
@@ -209,11 +209,11 @@ static bool has(const struct index_schema *s, bool global) {
 }
 
 bool index_schema_has_local(const struct index_schema *s) {
-    return s->kind == INDEX_TABLE && has(s, /* global= */ false);
+    return s->kind == INDEX_TABLE && has_index_of_kind(s, /* global= */ false);
 }
 
 bool index_schema_has_global(const struct index_schema *s) {
-    return s->kind == INDEX_TABLE && has(s, /* global= */ true);
+    return s->kind == INDEX_TABLE && has_index_of_kind(s, /* global= */ true);
 }
 
 const struct index_def *index_schema_find(const struct index_schema *s, uint8_t id) {

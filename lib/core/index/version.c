@@ -11,7 +11,7 @@ enum {
 };
 
 /* Return the row's attribute count, and the bytes that follow it in *ret_rest. */
-static uint64_t head(struct tc_slice row, struct tc_slice *ret_rest) {
+static uint64_t read_attribute_count(struct tc_slice row, struct tc_slice *ret_rest) {
     struct tc_reader r = tc_reader(row);
     const uint64_t count = row.len ? tc_reader_varint(&r) : 0;
     *ret_rest = r.rest;
@@ -25,7 +25,7 @@ static bool starts_with_version(struct tc_slice rest) {
 
 void index_version_put(struct tc_slice row, uint64_t hlc_ns, struct tc_buf *out) {
     struct tc_slice rest;
-    const uint64_t count = head(row, &rest);
+    const uint64_t count = read_attribute_count(row, &rest);
     TC_ASSERT(!starts_with_version(rest));
     tc_buf_append_varint(out, count + 1);
     tc_buf_append_u8(out, 0);
@@ -37,7 +37,7 @@ void index_version_put(struct tc_slice row, uint64_t hlc_ns, struct tc_buf *out)
 
 bool index_version_take(struct tc_slice row, uint64_t *ret_hlc_ns) {
     struct tc_slice rest;
-    if (head(row, &rest) == 0 || !starts_with_version(rest))
+    if (read_attribute_count(row, &rest) == 0 || !starts_with_version(rest))
         return false;
     struct tc_reader r = tc_reader(tc_slice_from(rest, ATTRIBUTE_BYTES - VERSION_BYTES));
     *ret_hlc_ns = tc_reader_u64be(&r);
@@ -46,7 +46,7 @@ bool index_version_take(struct tc_slice row, uint64_t *ret_hlc_ns) {
 
 void index_version_strip(struct tc_slice row, struct tc_buf *out) {
     struct tc_slice rest;
-    const uint64_t count = head(row, &rest);
+    const uint64_t count = read_attribute_count(row, &rest);
     if (count == 0 || !starts_with_version(rest)) {
         tc_buf_append_slice(out, row);
         return;
@@ -57,5 +57,6 @@ void index_version_strip(struct tc_slice row, struct tc_buf *out) {
 
 bool index_version_is_tombstone(struct tc_slice row) {
     struct tc_slice rest;
-    return head(row, &rest) == 1 && rest.len == ATTRIBUTE_BYTES && starts_with_version(rest);
+    return read_attribute_count(row, &rest) == 1 && rest.len == ATTRIBUTE_BYTES &&
+           starts_with_version(rest);
 }

@@ -36,14 +36,14 @@ struct item_value item_value_at(struct tc_slice encoded) {
     return item__value(&c);
 }
 
-static struct item_iter iter(struct tc_slice counted, enum item_type of) {
+static struct item_iter make_iter(struct tc_slice counted, enum item_type of) {
     struct item_cursor c = item__cursor(counted);
     const uint64_t count = item__varint(&c);
     return (struct item_iter){.rest = tc_slice(c.at, item__left(&c)), .left = count, .of = of};
 }
 
 struct item_iter item_iter(struct tc_slice item) {
-    return iter(item, ITEM_M);
+    return make_iter(item, ITEM_M);
 }
 
 static bool is_container(enum item_type type) {
@@ -52,7 +52,7 @@ static bool is_container(enum item_type type) {
 
 struct item_iter item_value_iter(struct item_value v) {
     TC_ASSERT(is_container(v.type));
-    return iter(v.body, v.type);
+    return make_iter(v.body, v.type);
 }
 
 uint64_t item_value_count(struct item_value v) {
@@ -67,7 +67,7 @@ static enum item_type element_type(enum item_type set) {
     return set == ITEM_NS ? ITEM_N : ITEM_B;
 }
 
-static struct item_value element(struct item_cursor *c, enum item_type set) {
+static struct item_value read_set_element(struct item_cursor *c, enum item_type set) {
     const uint8_t *const start = c->at;
     struct item_value v = {.type = element_type(set), .body = item__lenbytes(c)};
     v.encoded = tc_slice(start, (size_t)(c->at - start));
@@ -86,7 +86,7 @@ bool item_next(struct item_iter *it, struct tc_slice *ret_name, struct item_valu
     if (it->of == ITEM_M || it->of == ITEM_L)
         *ret_value = item__value(&c);
     else
-        *ret_value = element(&c, it->of);
+        *ret_value = read_set_element(&c, it->of);
     if (ret_name)
         *ret_name = name;
     it->left--;

@@ -61,7 +61,7 @@ enum json_type json_peek(struct json_reader *r) {
 }
 
 /* Advance to the next value, and fail unless it has the wanted type. */
-static tc_err expect(struct json_reader *r, enum json_type wanted) {
+static tc_err expect_type(struct json_reader *r, enum json_type wanted) {
     const enum json_type got = json_peek(r);
     if (got == wanted)
         return TC_OK;
@@ -69,7 +69,7 @@ static tc_err expect(struct json_reader *r, enum json_type wanted) {
 }
 
 static tc_err open_container(struct json_reader *r, enum json_type type) {
-    TC_TRY(expect(r, type));
+    TC_TRY(expect_type(r, type));
     if (r->depth == r->depth_max)
         return json__fail(r, TC_ELIMIT, r->at);
     r->at++;
@@ -156,7 +156,7 @@ tc_err json__object_next_skip(struct json_reader *r, bool *ret_more) {
 }
 
 tc_err json_string(struct json_reader *r, struct tc_slice *ret_text) {
-    TC_TRY(expect(r, JSON_STRING));
+    TC_TRY(expect_type(r, JSON_STRING));
     return json__string(r, ret_text);
 }
 
@@ -167,7 +167,7 @@ static const uint8_t *skip_digits(const uint8_t *at, const uint8_t *end) {
 }
 
 tc_err json_number(struct json_reader *r, struct tc_slice *ret_text) {
-    TC_TRY(expect(r, JSON_NUMBER));
+    TC_TRY(expect_type(r, JSON_NUMBER));
     const uint8_t *at = r->at;
     at += *at == '-';
     const uint8_t *digits = at;
@@ -214,7 +214,7 @@ tc_err json_integer(struct json_reader *r, int64_t min, int64_t max, int64_t *re
     return TC_OK;
 }
 
-static tc_err literal(struct json_reader *r, struct tc_slice word) {
+static tc_err read_literal(struct json_reader *r, struct tc_slice word) {
     if ((size_t)(r->end - r->at) < word.len || memcmp(r->at, word.data, word.len) != 0)
         return json__fail(r, TC_EINVAL, r->at);
     r->at += word.len;
@@ -224,10 +224,10 @@ static tc_err literal(struct json_reader *r, struct tc_slice word) {
 tc_err json_bool(struct json_reader *r, bool *ret_value) {
     const bool is_true = json_peek(r) == JSON_TRUE;
     if (is_true)
-        TC_TRY(literal(r, TC_SLICE_LIT("true")));
+        TC_TRY(read_literal(r, TC_SLICE_LIT("true")));
     else {
-        TC_TRY(expect(r, JSON_FALSE));
-        TC_TRY(literal(r, TC_SLICE_LIT("false")));
+        TC_TRY(expect_type(r, JSON_FALSE));
+        TC_TRY(read_literal(r, TC_SLICE_LIT("false")));
     }
     *ret_value = is_true;
     return TC_OK;
@@ -256,8 +256,8 @@ tc_err json_truth(struct json_reader *r, bool *ret_value) {
 }
 
 tc_err json_null(struct json_reader *r) {
-    TC_TRY(expect(r, JSON_NULL));
-    return literal(r, TC_SLICE_LIT("null"));
+    TC_TRY(expect_type(r, JSON_NULL));
+    return read_literal(r, TC_SLICE_LIT("null"));
 }
 
 tc_err json_end(struct json_reader *r) {

@@ -20,7 +20,7 @@ void json__diag_add(struct json_diag *d, struct tc_slice text) {
     d->text[used + len] = 0;
 }
 
-static bool is(const char *a, const char *b) {
+static bool strings_equal(const char *a, const char *b) {
     return strcmp(a, b) == 0;
 }
 
@@ -59,7 +59,8 @@ static const char *token_name(const struct json_reader *r) {
     return "NULL_VALUE";
 }
 
-static void say(struct json_diag *d, const char *before, const char *name, const char *after) {
+static void set_serialization_error(struct json_diag *d, const char *before, const char *name,
+                                    const char *after) {
     json__diag_set(d, JSON_DIAG_SERIALIZATION, before);
     json__diag_add(d, tc_slice_str(name));
     json__diag_add(d, tc_slice_str(after));
@@ -69,37 +70,40 @@ static void say(struct json_diag *d, const char *before, const char *name, const
 
 void json_diag_map(struct json_diag *diag, const char *element, const struct json_reader *r) {
     if (type_of(r) == JSON_ARRAY)
-        say(diag, UNRECOGNIZED "java.util.Map<java.lang.String, ", element, ">");
+        set_serialization_error(diag, UNRECOGNIZED "java.util.Map<java.lang.String, ", element,
+                                ">");
     else
-        say(diag, "Unexpected field type", "", "");
+        set_serialization_error(diag, "Unexpected field type", "", "");
 }
 
 void json_diag_struct(struct json_diag *diag, const char *name, bool member,
                       const struct json_reader *r) {
     if (type_of(r) == JSON_ARRAY && name == NULL)
-        say(diag, "Start of list found where not expected", "", "");
+        set_serialization_error(diag, "Start of list found where not expected", "", "");
     else if (type_of(r) == JSON_ARRAY)
-        say(diag, UNRECOGNIZED "class " JSON_DIAG_MODEL, name, "");
+        set_serialization_error(diag, UNRECOGNIZED "class " JSON_DIAG_MODEL, name, "");
     else
-        say(diag, member ? "Unexpected field type" : "Unexpected value type in payload", "", "");
+        set_serialization_error(
+            diag, member ? "Unexpected field type" : "Unexpected value type in payload", "", "");
 }
 
 void json_diag_type(struct json_diag *diag, const char *wanted, const struct json_reader *r) {
     const enum json_type got = type_of(r);
     if (got == JSON_OBJECT)
-        say(diag, "Start of structure or map found where not expected", "", "");
-    else if (is(wanted, "AttributeValue"))
+        set_serialization_error(diag, "Start of structure or map found where not expected", "", "");
+    else if (strings_equal(wanted, "AttributeValue"))
         json_diag_struct(diag, wanted, /* member= */ false, r);
-    else if (got == JSON_ARRAY && is(wanted, "Blob"))
-        say(diag, UNRECOGNIZED "class java.nio.ByteBuffer", "", "");
+    else if (got == JSON_ARRAY && strings_equal(wanted, "Blob"))
+        set_serialization_error(diag, UNRECOGNIZED "class java.nio.ByteBuffer", "", "");
     else if (got == JSON_ARRAY)
-        say(diag, UNRECOGNIZED "class java.lang.", wanted, "");
-    else if (is(wanted, "List"))
-        say(diag, "Unexpected field type", "", "");
-    else if (is(wanted, "Blob"))
-        say(diag, "only base-64-encoded strings are convertible to bytes", "", "");
-    else if (is(wanted, "Boolean") && got == JSON_STRING)
-        say(diag, "Unexpected token received from parser", "", "");
+        set_serialization_error(diag, UNRECOGNIZED "class java.lang.", wanted, "");
+    else if (strings_equal(wanted, "List"))
+        set_serialization_error(diag, "Unexpected field type", "", "");
+    else if (strings_equal(wanted, "Blob"))
+        set_serialization_error(diag, "only base-64-encoded strings are convertible to bytes", "",
+                                "");
+    else if (strings_equal(wanted, "Boolean") && got == JSON_STRING)
+        set_serialization_error(diag, "Unexpected token received from parser", "", "");
     else
-        say(diag, token_name(r), " cannot be converted to ", wanted);
+        set_serialization_error(diag, token_name(r), " cannot be converted to ", wanted);
 }

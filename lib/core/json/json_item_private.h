@@ -47,7 +47,7 @@ TC_MUST_USE tc_err json__close(struct json_item *j, struct json_open *open);
  * takes precedence. */
 void json__invalid(struct json_item *j, const char *text, struct tc_slice detail);
 /* Stop reading, because the value's JSON type is not `wanted` or the reader failed with err. */
-TC_MUST_USE tc_err json__refuse(struct json_item *j, struct json_reader *r, const char *wanted,
+TC_MUST_USE tc_err json__reject(struct json_item *j, struct json_reader *r, const char *wanted,
                                 tc_err err);
 
 /* Append the type byte (unless type is 0), the length and the content. Returns the content's

@@ -66,7 +66,7 @@ static tc_err read_bool(struct json_item *j, struct json_reader *r, enum item_ty
     bool value;
     const tc_err err = json_truth(r, &value);
     if (err != TC_OK)
-        return json__refuse(j, r, "Boolean", err);
+        return json__reject(j, r, "Boolean", err);
     tc_buf_append_u8(j->out, (uint8_t)type);
     if (type == ITEM_BOOL)
         tc_buf_append_u8(j->out, value);
@@ -79,14 +79,14 @@ static tc_err read_bool(struct json_item *j, struct json_reader *r, enum item_ty
 static tc_err read_list(struct json_item *j, struct json_reader *r, unsigned level) {
     tc_err err = json_array_begin(r);
     if (err != TC_OK)
-        return json__refuse(j, r, "List", err);
+        return json__reject(j, r, "List", err);
     tc_buf_append_u8(j->out, ITEM_L);
     struct json_open open = json__open(j, /* is_item= */ false);
     for (;; open.count++) {
         bool more = false;
         err = json_array_next(r, &more);
         if (err != TC_OK)
-            return json__refuse(j, r, "List", err);
+            return json__reject(j, r, "List", err);
         if (!more)
             return json__close(j, &open);
         TC_TRY(read_value(j, r, level + 1));
@@ -110,7 +110,7 @@ static tc_err read_attributes(struct json_item *j, struct json_reader *r, unsign
         struct tc_slice name;
         tc_err err = json_object_next(r, &more, &name);
         if (err != TC_OK)
-            return json__refuse(j, r, "Map", err);
+            return json__reject(j, r, "Map", err);
         if (!more)
             break;
         check_name(j, name);
@@ -130,7 +130,7 @@ static tc_err read_attributes(struct json_item *j, struct json_reader *r, unsign
 static tc_err read_map(struct json_item *j, struct json_reader *r, unsigned level) {
     const tc_err err = json_object_begin(r);
     if (err != TC_OK)
-        return json__refuse(j, r, "Map", err);
+        return json__reject(j, r, "Map", err);
     tc_buf_append_u8(j->out, ITEM_M);
     struct json_open open = json__open(j, /* is_item= */ false);
     return read_attributes(j, r, level + 1, &open);
@@ -160,9 +160,9 @@ static tc_err read_typed(struct json_item *j, struct json_reader *r, enum item_t
     return TC_EINTERNAL;
 }
 
-static tc_err skip(struct json_item *j, struct json_reader *r) {
+static tc_err skip_value(struct json_item *j, struct json_reader *r) {
     const tc_err err = json_skip(r);
-    return err == TC_OK ? TC_OK : json__refuse(j, r, "", err);
+    return err == TC_OK ? TC_OK : json__reject(j, r, "", err);
 }
 
 /* Read the members of a value such as {"S":"x"}. Exactly one must be a non-null data type. */
@@ -173,12 +173,12 @@ static tc_err read_members(struct json_item *j, struct json_reader *r, unsigned 
         struct tc_slice name;
         const tc_err err = json_object_next(r, &more, &name);
         if (err != TC_OK)
-            return json__refuse(j, r, "AttributeValue", err);
+            return json__reject(j, r, "AttributeValue", err);
         if (!more)
             break;
         const enum item_type type = type_of(name);
         if (type == 0 || json_peek(r) == JSON_NULL) {
-            TC_TRY(skip(j, r));
+            TC_TRY(skip_value(j, r));
             continue;
         }
         /* A second data type is parsed only for its errors, which take precedence over the error
@@ -201,18 +201,18 @@ static tc_err read_value(struct json_item *j, struct json_reader *r, unsigned le
     if (level > ITEM_DEPTH_MAX || got == JSON_NULL) {
         json__invalid(j, got == JSON_NULL ? EMPTY_TEXT : JSON_DEEP_TEXT, TC_SLICE_EMPTY);
         put_null(j);
-        return skip(j, r);
+        return skip_value(j, r);
     }
     const tc_err err = json_object_begin(r);
     if (err != TC_OK)
-        return json__refuse(j, r, "AttributeValue", err);
+        return json__reject(j, r, "AttributeValue", err);
     const size_t at = j->out->len;
     TC_TRY(read_members(j, r, level));
     (void)json__drop_excess(j, at);
     return TC_OK;
 }
 
-static void start(struct json_item *j, struct tc_buf *out, struct json_diag *diag) {
+static void start_read(struct json_item *j, struct tc_buf *out, struct json_diag *diag) {
     j->out = out;
     j->diag = diag;
     j->base = out->len;
@@ -222,7 +222,7 @@ static void start(struct json_item *j, struct tc_buf *out, struct json_diag *dia
     diag->text[0] = 0;
 }
 
-static tc_err finish(struct json_item *j, tc_err err) {
+static tc_err finish_read(struct json_item *j, tc_err err) {
     if (err == TC_OK && j->diag->kind != JSON_DIAG_NONE)
         err = j->too_large ? TC_ELIMIT : TC_EINVAL;
     if (err != TC_OK)
@@ -234,19 +234,19 @@ static tc_err finish(struct json_item *j, tc_err err) {
 static tc_err read_item(struct json_item *j, struct json_reader *r) {
     const tc_err err = json_object_begin(r);
     if (err != TC_OK)
-        return json__refuse(j, r, "Map", err);
+        return json__reject(j, r, "Map", err);
     struct json_open open = json__open(j, /* is_item= */ true);
     return read_attributes(j, r, /* level= */ 1, &open);
 }
 
 tc_err json_item_read(struct json_item *j, struct json_reader *r, struct tc_buf *out,
                       struct json_diag *diag) {
-    start(j, out, diag);
-    return finish(j, read_item(j, r));
+    start_read(j, out, diag);
+    return finish_read(j, read_item(j, r));
 }
 
 tc_err json_item_read_value(struct json_item *j, struct json_reader *r, struct tc_buf *out,
                             struct json_diag *diag) {
-    start(j, out, diag);
-    return finish(j, read_value(j, r, /* level= */ 1));
+    start_read(j, out, diag);
+    return finish_read(j, read_value(j, r, /* level= */ 1));
 }

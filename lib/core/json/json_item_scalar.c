@@ -11,7 +11,7 @@ void json__invalid(struct json_item *j, const char *text, struct tc_slice detail
     json__diag_add(j->diag, detail);
 }
 
-tc_err json__refuse(struct json_item *j, struct json_reader *r, const char *wanted, tc_err err) {
+tc_err json__reject(struct json_item *j, struct json_reader *r, const char *wanted, tc_err err) {
     TC_ASSERT(err != TC_OK);
     if (err == TC_ETYPE) {
         if (strcmp(wanted, "Map") == 0)
@@ -113,7 +113,7 @@ tc_err json__scalar(struct json_item *j, struct json_reader *r, enum item_type s
     struct tc_slice text;
     const tc_err err = json_string(r, &text);
     if (err != TC_OK)
-        return json__refuse(j, r, scalar == ITEM_B ? "Blob" : "String", err);
+        return json__reject(j, r, scalar == ITEM_B ? "Blob" : "String", err);
     const enum item_type type = typed ? scalar : (enum item_type)0;
     ret_span->at = j->out->len;
     if (scalar == ITEM_B)

@@ -63,13 +63,13 @@ static tc_err read_elements(struct json_item *j, struct json_reader *r, enum ite
         bool more = false;
         tc_err err = json_array_next(r, &more);
         if (err != TC_OK)
-            return json__refuse(j, r, "List", err);
+            return json__reject(j, r, "List", err);
         if (!more)
             return TC_OK;
         if (json_peek(r) == JSON_NULL) {
             err = json_null(r); /* the token starts with 'n' but may not be null */
             if (err != TC_OK)
-                return json__refuse(j, r, "List", err);
+                return json__reject(j, r, "List", err);
             json__invalid(j, null_text(set), TC_SLICE_EMPTY);
             continue;
         }
@@ -83,7 +83,7 @@ tc_err json__set(struct json_item *j, struct json_reader *r, enum item_type type
     TC_ASSERT(type >= ITEM_SS && type <= ITEM_BS);
     tc_err err = json_array_begin(r);
     if (err != TC_OK)
-        return json__refuse(j, r, "List", err);
+        return json__reject(j, r, "List", err);
     tc_buf_append_u8(j->out, (uint8_t)type);
     struct json_open open = json__open(j, /* is_item= */ false);
     TC_TRY(read_elements(j, r, type, &open));

@@ -5,11 +5,11 @@
 #include "core/json/json_private.h"
 
 /* Return true if any of eight bytes may be special or is not ASCII. */
-static inline bool needs_look8(const uint8_t *at) {
+static inline bool needs_slow_path8(const uint8_t *at) {
     return json__special8(at) || !tc_utf8_ascii8(at);
 }
 
-static int hex4(const uint8_t *at) {
+static int parse_hex4(const uint8_t *at) {
     int v = 0;
     for (int i = 0; i < 4; i++) {
         const uint8_t c = at[i];
@@ -32,13 +32,13 @@ static int hex4(const uint8_t *at) {
 static int unicode_escape(const uint8_t *at, const uint8_t *end, size_t *ret_len) {
     if (end - at < 5)
         return -1;
-    const int first = hex4(at + 1);
+    const int first = parse_hex4(at + 1);
     *ret_len = 5;
     if (first < 0xd800 || first > 0xdfff)
         return first;
     if (first >= 0xdc00 || end - at < 11 || at[5] != '\\' || at[6] != 'u')
         return -1;
-    const int second = hex4(at + 7);
+    const int second = parse_hex4(at + 7);
     if (second < 0xdc00 || second > 0xdfff)
         return -1;
     *ret_len = 11;
@@ -69,12 +69,12 @@ static size_t escape_len(const uint8_t *at, const uint8_t *end) {
 }
 
 /* Validate the string at the reader's position, and point *ret_end at its closing quote. */
-static tc_err scan(struct json_reader *r, const uint8_t **ret_end, bool *ret_escaped) {
+static tc_err scan_string(struct json_reader *r, const uint8_t **ret_end, bool *ret_escaped) {
     const uint8_t *at = r->at + 1;
     const uint8_t *const end = r->end;
     bool escaped = false;
     for (;;) {
-        while (end - at >= 8 && !needs_look8(at))
+        while (end - at >= 8 && !needs_slow_path8(at))
             at += 8;
         while (at < end && *at >= 0x20 && *at < 0x80 && *at != '"' && *at != '\\')
             at++;
@@ -136,7 +136,7 @@ static uint8_t simple_escape(uint8_t c) {
 
 /* Unescape validated text and return the end of the output, which is never longer than the input.
  */
-static uint8_t *unescape(const uint8_t *at, const uint8_t *end, uint8_t *to) {
+static uint8_t *unescape_string(const uint8_t *at, const uint8_t *end, uint8_t *to) {
     while (at < end) {
         const uint8_t *slash = memchr(at, '\\', (size_t)(end - at));
         const size_t run = (size_t)((slash ? slash : end) - at);
@@ -163,13 +163,13 @@ tc_err json__string(struct json_reader *r, struct tc_slice *ret_text) {
     TC_ASSERT(r->at < r->end && *r->at == '"');
     const uint8_t *quote = NULL;
     bool escaped = false;
-    TC_TRY(scan(r, &quote, &escaped));
+    TC_TRY(scan_string(r, &quote, &escaped));
     const uint8_t *const start = r->at + 1;
     if (escaped) {
         uint8_t *copy = tc_arena_alloc(r->arena, (size_t)(quote - start));
         if (copy == NULL)
             return json__fail(r, TC_ENOMEM, r->at);
-        *ret_text = tc_slice(copy, (size_t)(unescape(start, quote, copy) - copy));
+        *ret_text = tc_slice(copy, (size_t)(unescape_string(start, quote, copy) - copy));
     } else
         *ret_text = tc_slice(start, (size_t)(quote - start));
     r->at = quote + 1;
@@ -180,7 +180,7 @@ tc_err json__string_skip(struct json_reader *r) {
     TC_ASSERT(r->at < r->end && *r->at == '"');
     const uint8_t *quote = NULL;
     bool escaped = false;
-    TC_TRY(scan(r, &quote, &escaped));
+    TC_TRY(scan_string(r, &quote, &escaped));
     r->at = quote + 1;
     return TC_OK;
 }

@@ -13,7 +13,7 @@ static bool is_key_type(enum item_type type) {
     return type == ITEM_S || type == ITEM_N || type == ITEM_B;
 }
 
-static tc_err check(struct item_value v, size_t bytes_max) {
+static tc_err check_key_value(struct item_value v, size_t bytes_max) {
     if (!is_key_type(v.type))
         return TC_ETYPE;
     if (v.body.len == 0)
@@ -22,11 +22,11 @@ static tc_err check(struct item_value v, size_t bytes_max) {
 }
 
 tc_err key_hash_check(struct item_value v) {
-    return check(v, KEY_HASH_BYTES_MAX);
+    return check_key_value(v, KEY_HASH_BYTES_MAX);
 }
 
 tc_err key_range_check(struct item_value v) {
-    return check(v, KEY_RANGE_BYTES_MAX);
+    return check_key_value(v, KEY_RANGE_BYTES_MAX);
 }
 
 /* Copies each run of nonzero bytes in one call. */

@@ -91,8 +91,8 @@ static tc_err pack_wide(const struct wide *w, bool negative, struct number *ret_
     return TC_OK;
 }
 
-static tc_err add(const struct number_digits *a, const struct number_digits *b,
-                  struct number *ret_number, enum number_fault *ret_fault) {
+static tc_err add_digits(const struct number_digits *a, const struct number_digits *b,
+                         struct number *ret_number, enum number_fault *ret_fault) {
     if (ret_fault)
         *ret_fault = NUMBER_FAULT_NONE;
     if (a->count == 0 || b->count == 0)
@@ -117,7 +117,7 @@ tc_err number_add(struct tc_slice a, struct tc_slice b, struct number *ret_sum,
     struct number_digits y;
     number__unpack(a, &x);
     number__unpack(b, &y);
-    return add(&x, &y, ret_sum, ret_fault);
+    return add_digits(&x, &y, ret_sum, ret_fault);
 }
 
 tc_err number_subtract(struct tc_slice a, struct tc_slice b, struct number *ret_difference,
@@ -127,7 +127,7 @@ tc_err number_subtract(struct tc_slice a, struct tc_slice b, struct number *ret_
     number__unpack(a, &x);
     number__unpack(b, &y);
     y.negative = y.count > 0 && !y.negative;
-    return add(&x, &y, ret_difference, ret_fault);
+    return add_digits(&x, &y, ret_difference, ret_fault);
 }
 
 void number_from_u64(uint64_t v, struct number *ret_number) {

@@ -76,8 +76,8 @@ static bool read_exponent(struct cursor *c, int64_t *ret_exponent) {
 }
 
 /* Like DynamoDB, report a magnitude error before a precision error. */
-static tc_err finish(struct mantissa *m, int64_t exponent, struct number *ret_number,
-                     enum number_fault *ret_fault) {
+static tc_err finish_number(struct mantissa *m, int64_t exponent, struct number *ret_number,
+                            enum number_fault *ret_fault) {
     if (m->kept == 0) {
         m->digits.count = 0;
         return number__pack(&m->digits, ret_number, ret_fault);
@@ -109,7 +109,7 @@ tc_err number_parse(struct tc_slice text, struct number *ret_number, enum number
     int64_t exponent = 0;
     if (m.seen_count == 0 || !read_exponent(&c, &exponent) || c.at != c.end)
         return number__fail(NUMBER_FAULT_SYNTAX, ret_fault);
-    return finish(&m, exponent, ret_number, ret_fault);
+    return finish_number(&m, exponent, ret_number, ret_fault);
 }
 
 static uint8_t *put_zeros(uint8_t *at, int count) {

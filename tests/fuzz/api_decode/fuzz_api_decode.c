@@ -82,7 +82,7 @@ static void check_recovery(const struct api_op_info *op, const void *input) {
     }
 }
 
-static void check(const struct api_op_info *op, const void *input) {
+static void check_request(const struct api_op_info *op, const void *input) {
     check_tables(op, input);
     check_recovery(op, input);
     if (op->op == API_OP_PUT_ITEM) {
@@ -133,7 +133,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     const void *input = api_decode(&decoder, &known, body, &arena);
     TC_ASSERT((input == NULL) == (decoder.error != API_OK));
     if (input != NULL)
-        check(op, input);
+        check_request(op, input);
     tc_arena_deinit(&arena);
     tc_buf_deinit(&plain);
     return 0;

@@ -19,7 +19,7 @@ static void search_all(const struct btree_page *p) {
 
 /* btree_page_check does not detect overlapping cells; it relies on the checksum. Changing such a
  * page must stay in bounds, but may leave it invalid. */
-static bool overlaps(const struct btree_page *p) {
+static bool has_overlapping_cells(const struct btree_page *p) {
     static uint8_t taken[BTREE_PAGE_BYTES];
     memset(taken, 0, sizeof taken);
     for (uint32_t i = 0; i < p->count; i++) {
@@ -31,7 +31,7 @@ static bool overlaps(const struct btree_page *p) {
     return false;
 }
 
-static void change(struct btree_page *p) {
+static void modify_page(struct btree_page *p) {
     struct tc_prng rng = tc_prng(p->crc);
     uint8_t key[64];
     for (int n = 0; n < 40 && p->count > 1; n++) {
@@ -62,8 +62,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     if (btree_page_check(btree_page_of(page)) != NULL)
         return 0;
     search_all(btree_page_of(page));
-    if (overlaps(btree_page_of(page)))
+    if (has_overlapping_cells(btree_page_of(page)))
         return 0;
-    change(btree_page_of(page));
+    modify_page(btree_page_of(page));
     return 0;
 }

@@ -53,7 +53,7 @@ static void fixture_deinit(struct fixture *f) {
     tc_buf_deinit(&f->diag);
 }
 
-static void evaluate(struct fixture *f, enum expr_kind kind) {
+static void evaluate_program(struct fixture *f, enum expr_kind kind) {
     struct tc_slice item = tc_slice(item_bytes, sizeof item_bytes);
     struct tc_slice program = tc_buf_slice(&f->program);
     TC_ASSERT(expr_check(program, kind) == TC_OK);
@@ -90,7 +90,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     if (kind == EXPR_KEY_CONDITION) {
         compile_key(&f, text);
     } else if (expr_compile(kind, text, &f.ctx, &f.program, &f.diag) == TC_OK) {
-        evaluate(&f, kind);
+        evaluate_program(&f, kind);
     } else {
         TC_ASSERT(f.program.len == 0 && f.diag.len > 0);
     }

@@ -11,8 +11,8 @@ enum {
     BODY_BYTES_MAX = 4096,
 };
 
-static unsigned decode(struct tc_slice a, struct tc_slice b, struct tc_buf *out,
-                       struct http_chunked *c) {
+static unsigned decode_chunked_body(struct tc_slice a, struct tc_slice b, struct tc_buf *out,
+                                    struct http_chunked *c) {
     size_t used = 0;
     unsigned status = http_chunked_feed(c, a, BODY_BYTES_MAX, out, &used);
     if (status != 0 || c->state == HTTP_CHUNK_DONE)
@@ -21,7 +21,7 @@ static unsigned decode(struct tc_slice a, struct tc_slice b, struct tc_buf *out,
     return http_chunked_feed(c, b, BODY_BYTES_MAX, out, &used);
 }
 
-static void unpack(struct tc_slice body) {
+static void check_gzip_round_trip(struct tc_slice body) {
     struct tc_buf plain = {0}, packed = {0}, again = {0};
     tc_err err = http_gzip_unpack(body, BODY_BYTES_MAX, &plain);
     TC_ASSERT(plain.len <= BODY_BYTES_MAX);
@@ -51,12 +51,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     size_t cut = bytes.len ? bytes.data[bytes.len / 2] % (bytes.len + 1) : 0;
     struct tc_buf whole = {0}, halves = {0};
     struct http_chunked one = {0}, two = {0};
-    unsigned a = decode(bytes, TC_SLICE_EMPTY, &whole, &one);
-    unsigned b = decode(tc_slice(bytes.data, cut), tc_slice_from(bytes, cut), &halves, &two);
+    unsigned a = decode_chunked_body(bytes, TC_SLICE_EMPTY, &whole, &one);
+    unsigned b =
+        decode_chunked_body(tc_slice(bytes.data, cut), tc_slice_from(bytes, cut), &halves, &two);
     TC_ASSERT(a == b && whole.len <= BODY_BYTES_MAX);
     TC_ASSERT(tc_slice_eq(tc_buf_slice(&whole), tc_buf_slice(&halves)));
-    unpack(tc_buf_slice(&whole));
-    unpack(bytes);
+    check_gzip_round_trip(tc_buf_slice(&whole));
+    check_gzip_round_trip(bytes);
     tc_buf_deinit(&whole);
     tc_buf_deinit(&halves);
     return 0;

@@ -35,7 +35,7 @@ static void repair_hashes(struct archive_manifest *root, struct tc_slice run) {
 }
 
 /* An accepted manifest must be valid, and storing it must reproduce what was read. */
-static void check_whole(const struct archive_manifest *m) {
+static void check_manifest(const struct archive_manifest *m) {
     struct tc_buf object = {0};
     struct archive_manifest again = {0};
     archive_manifest_encode(m, &object);
@@ -68,7 +68,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     if (manifest__decode_root(tc_buf_slice(&object), &m) == TC_OK) {
         repair_hashes(&m, r.rest);
         if (manifest__read_runs(&run.store, &none, &m) == TC_OK)
-            check_whole(&m);
+            check_manifest(&m);
     }
     archive_manifest_deinit(&m);
     tc_buf_deinit(&object);

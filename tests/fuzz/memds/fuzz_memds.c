@@ -10,7 +10,7 @@ enum {
     RECORDS_MAX = 50
 };
 
-static void push(struct map *m, struct tc_slice bytes) {
+static void apply_push(struct map *m, struct tc_slice bytes) {
     Tercet__Pb__PushRequest *request =
         tercet__pb__push_request__unpack(NULL, bytes.len, bytes.data);
     struct map_counts counts = {0};
@@ -37,7 +37,7 @@ static void look_up(struct map *m, struct tc_slice bytes) {
 }
 
 /* Give the same response to every request. The sync round must still terminate. */
-static void answer(struct map *m, struct tc_slice bytes) {
+static void run_sync_round(struct map *m, struct tc_slice bytes) {
     Tercet__Pb__SyncReply *reply = tercet__pb__sync_reply__unpack(NULL, bytes.len, bytes.data);
     struct perkle_sync round = {0};
     struct tc_buf prefix = {0};
@@ -63,9 +63,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     const struct tc_slice all = tc_slice(data + 1, len - 1);
     const size_t split = data[0] < all.len ? data[0] : all.len;
     map_init(&m, RECORDS_MAX, (struct map_time){0, NOW_MS});
-    push(&m, tc_slice(all.data, split));
+    apply_push(&m, tc_slice(all.data, split));
     look_up(&m, tc_slice_from(all, split));
-    answer(&m, tc_slice_from(all, split));
+    run_sync_round(&m, tc_slice_from(all, split));
     TC_ASSERT(perkle_check(&m.tree));
     TC_ASSERT(perkle_count(&m.tree) <= RECORDS_MAX);
     map_deinit(&m);

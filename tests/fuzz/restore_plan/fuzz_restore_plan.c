@@ -8,7 +8,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void follow(const Tercet__Pb__RestorePlan *plan) {
+static void follow_plan(const Tercet__Pb__RestorePlan *plan) {
     struct sim_fs *fs = sim_fs_new(1);
     struct pass_env env = {.fs = sim_fs_fs(fs), .dir = "d"};
     struct lineage *m = NULL;
@@ -25,18 +25,18 @@ static void follow(const Tercet__Pb__RestorePlan *plan) {
     sim_fs_free(fs);
 }
 
-static void decode(struct tc_slice object) {
+static void decode_plan(struct tc_slice object) {
     Tercet__Pb__RestorePlan *plan = NULL;
     if (restore_plan_decode(object, &plan) == TC_OK)
-        follow(plan);
+        follow_plan(plan);
     restore_plan_free(plan);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct tc_buf object = {0};
-    decode(tc_slice(data, size));
+    decode_plan(tc_slice(data, size));
     if (archive_plan_encode(tc_slice(data, size), /* compress= */ false, &object) == TC_OK)
-        decode(tc_buf_slice(&object));
+        decode_plan(tc_buf_slice(&object));
     tc_buf_deinit(&object);
     return 0;
 }

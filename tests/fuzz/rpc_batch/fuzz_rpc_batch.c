@@ -5,14 +5,14 @@
 
 #include <stdlib.h>
 
-static void encode(const struct rpc_frame *frames, size_t count, struct tc_buf *out) {
+static void encode_frames(const struct rpc_frame *frames, size_t count, struct tc_buf *out) {
     for (size_t i = 0; i < count; i++) {
         struct rpc__payload p = rpc__payload_bytes(frames[i].payload);
         rpc__batch_append(out, &frames[i], &p);
     }
 }
 
-static void compare(const struct rpc_frame *a, const struct rpc_frame *b, size_t count) {
+static void compare_frames(const struct rpc_frame *a, const struct rpc_frame *b, size_t count) {
     for (size_t i = 0; i < count; i++) {
         TC_ASSERT(a[i].id == b[i].id && a[i].kind == b[i].kind && a[i].err == b[i].err);
         TC_ASSERT(a[i].reply == b[i].reply && a[i].deadline_ms == b[i].deadline_ms);
@@ -30,11 +30,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct rpc_frame *frames = calloc(2 * count + 1, sizeof *frames);
     struct tc_buf again = {0};
     if (rpc__batch_decode(message, frames, count) == TC_OK) {
-        encode(frames, count, &again);
+        encode_frames(frames, count, &again);
         TC_ASSERT(rpc__batch_count(tc_buf_slice(&again), &again_count) == TC_OK);
         TC_ASSERT(again_count == count);
         TC_ASSERT(rpc__batch_decode(tc_buf_slice(&again), frames + count, count) == TC_OK);
-        compare(frames, frames + count, count);
+        compare_frames(frames, frames + count, count);
     }
     tc_buf_deinit(&again);
     free(frames);

@@ -8,7 +8,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
-static struct tc_slice line(struct tc_slice *rest) {
+static struct tc_slice next_line(struct tc_slice *rest) {
     const uint8_t *at = rest->len ? memchr(rest->data, '\n', rest->len) : NULL;
     size_t len = at ? (size_t)(at - rest->data) : rest->len;
     struct tc_slice s = tc_slice(rest->data, len);
@@ -16,7 +16,8 @@ static struct tc_slice line(struct tc_slice *rest) {
     return s;
 }
 
-static bool secret(void *user, struct tc_slice key_id, size_t index, struct tc_slice *ret_secret) {
+static bool lookup_secret(void *user, struct tc_slice key_id, size_t index,
+                          struct tc_slice *ret_secret) {
     (void)user;
     (void)key_id;
     *ret_secret = TC_SLICE_LIT("a secret nobody signs with");
@@ -30,12 +31,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     struct tc_slice rest = tc_slice(data, len);
     if (s == NULL)
         s = sigv4_new();
-    struct tc_slice authorization = line(&rest);
-    struct tc_slice query = line(&rest);
+    struct tc_slice authorization = next_line(&rest);
+    struct tc_slice query = next_line(&rest);
     if (authorization.len)
         headers[count++] = (struct sigv4_header){TC_SLICE_LIT("Authorization"), authorization};
     while (rest.len && count < SIGV4_HEADER_COUNT_MAX) {
-        struct tc_slice value = line(&rest);
+        struct tc_slice value = next_line(&rest);
         size_t colon = 0;
         while (colon < value.len && value.data[colon] != ':')
             colon++;
@@ -48,8 +49,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
                               .headers = headers,
                               .header_count = count,
                               .body = authorization};
-    struct sigv4_verify_params p = {
-        .request = &r, .now_s = 1440938160, .service = TC_SLICE_LIT("dynamodb"), .secret = secret};
+    struct sigv4_verify_params p = {.request = &r,
+                                    .now_s = 1440938160,
+                                    .service = TC_SLICE_LIT("dynamodb"),
+                                    .secret = lookup_secret};
     enum sigv4_verdict verdict = sigv4_verify(s, &p, NULL);
     TC_ASSERT(verdict != SIGV4_OK);
     struct tc_buf text = {0};

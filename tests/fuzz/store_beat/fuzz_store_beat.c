@@ -9,7 +9,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static const uint8_t own[SUPPORT_UUID_BYTES] = "aaaaaaaaaaaaaaa";
 static const uint8_t peer[SUPPORT_UUID_BYTES] = "bbbbbbbbbbbbbbb";
 
-static struct support *machine(void) {
+static struct support *support_machine(void) {
     struct support_params params = {.boot = 3, .lease_ns = 1000, .beat_ns = 150, .suspect_ns = 500};
     struct support *s = NULL;
     memcpy(params.store, own, sizeof own);
@@ -40,7 +40,7 @@ static void take_ack(struct support *s, Tercet__Pb__NodeBeatAck *m, uint64_t now
 /* The input is a sequence of messages, each preceded by a length byte. The high bit of that byte
  * marks an acknowledgement. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
-    struct support *s = machine();
+    struct support *s = support_machine();
     uint64_t now_ns = 10000;
     for (size_t at = 0; at < size; now_ns += 100) {
         size_t len = data[at] & 0x7f;

@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static const uint8_t uuid[WIRE_UUID_BYTES];
 
-static void seal(uint8_t *bytes, size_t size, uint32_t ends) {
+static void repair_checksum(uint8_t *bytes, size_t size, uint32_t ends) {
     struct store_pack_head h;
     if (size < sizeof h)
         return;
@@ -47,7 +47,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     TC_ASSERT(bytes != NULL);
     if (size > 0)
         memcpy(bytes, data, size);
-    seal(bytes, size, ends);
+    repair_checksum(bytes, size, ends);
     if (store__pack_open(tc_slice(bytes, size), ends, &p) == TC_OK &&
         store__pack_take(&p, &in) == TC_OK) {
         round_trip(&in, p.head.group_id, ends);

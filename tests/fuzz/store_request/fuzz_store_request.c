@@ -8,7 +8,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void decide(const Tercet__Pb__ItemRequest *req, struct tc_slice old) {
+static void evaluate_request(const Tercet__Pb__ItemRequest *req, struct tc_slice old) {
     struct store_decision d = {0};
     struct tc_arena scratch = {.max_bytes = 1 << 20};
     if (req->op != TERCET__PB__ITEM_OP__ITEM_GET)
@@ -23,9 +23,9 @@ static void fuzz_request(const uint8_t *data, size_t size) {
     if (req == NULL)
         return;
     if (store__decide_check(req, &message) == TC_OK) {
-        decide(req, TC_SLICE_EMPTY);
+        evaluate_request(req, TC_SLICE_EMPTY);
         if (item_check(proto_slice(req->item)) == TC_OK)
-            decide(req, proto_slice(req->item));
+            evaluate_request(req, proto_slice(req->item));
     }
     tc_buf_deinit(&message);
     tercet__pb__item_request__free_unpacked(req, NULL);

@@ -7,7 +7,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 /* Repair the checksums, so that the input reaches the code behind them. */
-static void make_sound(Tercet__Pb__SegmentReply *reply) {
+static void repair_checksums(Tercet__Pb__SegmentReply *reply) {
     for (size_t i = 0; i < reply->n_entries; i++) {
         Tercet__Pb__LogEntry *e = reply->entries[i];
         if (e->flags & 2)
@@ -22,7 +22,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     Tercet__Pb__SegmentReply *reply = tercet__pb__segment_reply__unpack(NULL, size - 2, data + 2);
     if (reply == NULL)
         return 0;
-    make_sound(reply);
+    repair_checksums(reply);
     if (store__restore_check(reply, first, last) == TC_OK) {
         TC_ASSERT(reply->n_entries > 0 && reply->n_entries <= RESTORE_ENTRIES_MAX);
         for (size_t i = 0; i < reply->n_entries; i++) {

@@ -13,25 +13,25 @@ enum {
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static uint32_t get32(const uint8_t *p) {
+static uint32_t load_u32(const uint8_t *p) {
     return (uint32_t)p[0] | (uint32_t)p[1] << 8 | (uint32_t)p[2] << 16 | (uint32_t)p[3] << 24;
 }
 
-static void set32(uint8_t *p, uint32_t v) {
+static void store_u32(uint8_t *p, uint32_t v) {
     for (int i = 0; i < 4; i++)
         p[i] = (uint8_t)(v >> (8 * i));
 }
 
 /* Repair the checksums, so that the input reaches the code behind them. */
 static void fix_checksums(uint8_t *bytes) {
-    set32(bytes + 8, tc_crc32c(0, bytes + 12, WAL_SEGMENT_HEADER_BYTES - 12));
+    store_u32(bytes + 8, tc_crc32c(0, bytes + 12, WAL_SEGMENT_HEADER_BYTES - 12));
     for (size_t at = WAL_BLOCK_BYTES; at + WAL_HEADER_BYTES <= SEGMENT; at += 8) {
-        if (get32(bytes + at) != 0x43455254u)
+        if (load_u32(bytes + at) != 0x43455254u)
             continue;
-        uint32_t len = get32(bytes + at + 12);
+        uint32_t len = load_u32(bytes + at + 12);
         if (len <= SEGMENT - at - WAL_HEADER_BYTES)
-            set32(bytes + at + 8, tc_crc32c(0, bytes + at + WAL_HEADER_BYTES, len));
-        set32(bytes + at + 4, tc_crc32c(0, bytes + at + 8, WAL_HEADER_BYTES - 8));
+            store_u32(bytes + at + 8, tc_crc32c(0, bytes + at + WAL_HEADER_BYTES, len));
+        store_u32(bytes + at + 4, tc_crc32c(0, bytes + at + 8, WAL_HEADER_BYTES - 8));
     }
 }
 

@@ -28,7 +28,7 @@ struct model {
     struct cell cells[TABLES][CELLS];
 };
 
-static Tercet__Pb__Partition partition(uint64_t group_id, uint64_t table, uint8_t *bounds) {
+static Tercet__Pb__Partition make_partition(uint64_t group_id, uint64_t table, uint8_t *bounds) {
     Tercet__Pb__Partition p = TERCET__PB__PARTITION__INIT;
     p.group_id = group_id;
     p.table_id = table;
@@ -41,7 +41,7 @@ static bool is_newer(const Tercet__Pb__Partition *p, const struct cell *c) {
     return p->epoch > c->epoch || (p->epoch == c->epoch && p->leader_round > c->round);
 }
 
-static void forget(struct cell *row, uint64_t group_id) {
+static void forget_group(struct cell *row, uint64_t group_id) {
     for (size_t c = 0; c < CELLS; c++)
         if (row[c].group_id == group_id)
             row[c] = (struct cell){0};
@@ -54,31 +54,31 @@ static void model_put(struct model *m, const Tercet__Pb__Partition *p, const uin
             return;
     for (size_t c = bounds[0]; c < bounds[1]; c++) {
         if (row[c].group_id)
-            forget(row, row[c].group_id);
+            forget_group(row, row[c].group_id);
         row[c] = (struct cell){p->group_id, p->epoch, p->leader_round};
     }
 }
 
-static uint64_t cached(struct route *r, uint64_t table, struct tc_slice key, bool before) {
+static uint64_t cached_group_id(struct route *r, uint64_t table, struct tc_slice key, bool before) {
     struct route_partition *p = route__partition_get(r, table, key, before);
     uint64_t group_id = p ? p->pb->group_id : 0;
     route__partition_unref(p);
     return group_id;
 }
 
-static void compare(struct route *r, const struct model *m) {
+static void compare_with_model(struct route *r, const struct model *m) {
     for (size_t t = 0; t < TABLES; t++) {
         const struct cell *row = m->cells[t];
-        assert_int_equal(cached(r, t, TC_SLICE_EMPTY, false), row[0].group_id);
-        assert_int_equal(cached(r, t, TC_SLICE_EMPTY, true), row[CELLS - 1].group_id);
+        assert_int_equal(cached_group_id(r, t, TC_SLICE_EMPTY, false), row[0].group_id);
+        assert_int_equal(cached_group_id(r, t, TC_SLICE_EMPTY, true), row[CELLS - 1].group_id);
         for (uint8_t c = 0; c < CELLS; c++) {
             const uint8_t inside[2] = {c, 7};
-            assert_int_equal(cached(r, t, tc_slice(inside, 2), false), row[c].group_id);
-            assert_int_equal(cached(r, t, tc_slice(inside, 2), true), row[c].group_id);
+            assert_int_equal(cached_group_id(r, t, tc_slice(inside, 2), false), row[c].group_id);
+            assert_int_equal(cached_group_id(r, t, tc_slice(inside, 2), true), row[c].group_id);
             if (c == 0)
                 continue;
-            assert_int_equal(cached(r, t, tc_slice(&c, 1), false), row[c].group_id);
-            assert_int_equal(cached(r, t, tc_slice(&c, 1), true), row[c - 1].group_id);
+            assert_int_equal(cached_group_id(r, t, tc_slice(&c, 1), false), row[c].group_id);
+            assert_int_equal(cached_group_id(r, t, tc_slice(&c, 1), true), row[c - 1].group_id);
         }
     }
 }
@@ -93,12 +93,13 @@ static void partitions_follow_the_model(void **state) {
             uint8_t bounds[2];
             bounds[0] = (uint8_t)tc_prng_below(&prng, CELLS);
             bounds[1] = (uint8_t)tc_prng_between(&prng, bounds[0] + 1u, CELLS);
-            Tercet__Pb__Partition p = partition(group_id, tc_prng_below(&prng, TABLES), bounds);
+            Tercet__Pb__Partition p =
+                make_partition(group_id, tc_prng_below(&prng, TABLES), bounds);
             p.epoch = tc_prng_between(&prng, 1, 4 + group_id / 4);
             p.leader_round = tc_prng_below(&prng, 3);
             route__partition_put(&r, route__partition_dup(&p));
             model_put(&m, &p, bounds);
-            compare(&r, &m);
+            compare_with_model(&r, &m);
         }
         route__cache_clear(&r);
     }
@@ -109,7 +110,7 @@ static void leaders_of_one_group(void **state) {
     (void)state;
     struct route r = {0};
     uint8_t bounds[2] = {0, CELLS};
-    Tercet__Pb__Partition p = partition(5, SYSTEM_TABLE_ID, bounds);
+    Tercet__Pb__Partition p = make_partition(5, SYSTEM_TABLE_ID, bounds);
     static const uint64_t rounds[] = {3, 2, 4, 4}, expected[] = {3, 3, 4, 4};
     for (size_t i = 0; i < 4; i++) {
         p.epoch = 1;
@@ -154,7 +155,8 @@ static void newer_table_wins(void **state) {
     route__cache_clear(&r);
 }
 
-static struct route_table *learn(struct route *r, Tercet__Pb__KeyAttribute **keys, size_t count) {
+static struct route_table *learn_table(struct route *r, Tercet__Pb__KeyAttribute **keys,
+                                       size_t count) {
     Tercet__Pb__TableDescriptor d = TERCET__PB__TABLE_DESCRIPTOR__INIT;
     Tercet__Pb__TableRecord record = TERCET__PB__TABLE_RECORD__INIT;
     struct tc_buf bytes = {0}, packed = {0};
@@ -173,25 +175,25 @@ static struct route_table *learn(struct route *r, Tercet__Pb__KeyAttribute **key
 }
 
 /* Every user of a descriptor relies on it having one or two key attributes. */
-static void a_record_without_its_keys_is_damaged(void **state) {
+static void a_record_without_valid_keys_is_rejected(void **state) {
     (void)state;
     struct route r = {0};
     Tercet__Pb__KeyAttribute key = TERCET__PB__KEY_ATTRIBUTE__INIT, *keys[] = {&key, &key, &key};
     char name[] = "pk", type[] = "S", unknown[] = "M";
     key.name = name;
     key.type = unknown;
-    assert_null(learn(&r, keys, 1));
+    assert_null(learn_table(&r, keys, 1));
     key.type = type;
-    assert_null(learn(&r, keys, 0));
-    assert_null(learn(&r, keys, 3));
-    struct route_table *t = learn(&r, keys, 2);
+    assert_null(learn_table(&r, keys, 0));
+    assert_null(learn_table(&r, keys, 3));
+    struct route_table *t = learn_table(&r, keys, 2);
     assert_non_null(t);
     route_table_unref(t);
     route__cache_clear(&r);
 }
 
 /* When the cache is full, a table is still returned but is not cached. */
-static void full_cache_still_answers(void **state) {
+static void a_full_cache_still_returns_tables(void **state) {
     (void)state;
     struct route r = {0};
     char name[16];
@@ -213,7 +215,7 @@ enum {
 
 static void put_partition(struct route *r, uint64_t table_id, uint64_t epoch) {
     uint8_t bounds[2] = {0, CELLS};
-    Tercet__Pb__Partition p = partition(table_id + 1, table_id, bounds);
+    Tercet__Pb__Partition p = make_partition(table_id + 1, table_id, bounds);
     p.epoch = epoch;
     route__partition_put(r, route__partition_dup(&p));
 }
@@ -236,11 +238,11 @@ static void put_indexed(struct route *r, uint64_t table_id, uint64_t version, ui
     route_table_unref(route__table_put(r, (Tercet__Pb__TableDescriptor *)proto_dup(&d.base)));
 }
 
-static bool has(struct route *r, uint64_t table_id) {
-    return cached(r, table_id, TC_SLICE_LIT("k"), false) != 0;
+static bool has_partition(struct route *r, uint64_t table_id) {
+    return cached_group_id(r, table_id, TC_SLICE_LIT("k"), false) != 0;
 }
 
-static void partitions_go_with_their_table(void **state) {
+static void partitions_are_evicted_with_their_table(void **state) {
     (void)state;
     struct route r = {0};
     for (uint64_t id = 6; id <= 9; id++)
@@ -248,10 +250,10 @@ static void partitions_go_with_their_table(void **state) {
     put_indexed(&r, 7, 1, 8, 9);
     assert_int_equal(r.partition_count, 4);
     put_indexed(&r, 7, 2, 9, 0); /* one index was dropped */
-    assert_true(has(&r, 7) && !has(&r, 8) && has(&r, 9));
+    assert_true(has_partition(&r, 7) && !has_partition(&r, 8) && has_partition(&r, 9));
     struct route_partition *held = route__partition_get(&r, 7, TC_SLICE_LIT("k"), false);
     put_indexed(&r, 6, 3, 0, 0); /* a new table with the same name */
-    assert_true(has(&r, 6) && !has(&r, 7) && !has(&r, 9));
+    assert_true(has_partition(&r, 6) && !has_partition(&r, 7) && !has_partition(&r, 9));
     assert_int_equal(held->pb->group_id, 8); /* a call in flight keeps its partition */
     route__partition_unref(held);
     route__table_forget(&r, TC_SLICE_LIT("other"));
@@ -272,7 +274,7 @@ static size_t count_partitions(const struct route *r) {
     return count;
 }
 
-static void partitions_have_a_bound(void **state) {
+static void the_partition_count_is_limited(void **state) {
     (void)state;
     struct route r = {.config = {.partitions_max = BOUND}};
     put_partition(&r, SYSTEM_TABLE_ID, 1);
@@ -280,17 +282,17 @@ static void partitions_have_a_bound(void **state) {
         put_partition(&r, id, 1);
     assert_int_equal(r.partition_count, BOUND);
     for (uint64_t id = 100; id < 100 + BOUND - 1; id++)
-        assert_true(has(&r, id)); /* at the limit: nothing is evicted */
-    put_partition(&r, 150, 2);    /* updating a cached partition does not add one */
+        assert_true(has_partition(&r, id)); /* at the limit: nothing is evicted */
+    put_partition(&r, 150, 2);              /* updating a cached partition does not add one */
     assert_int_equal(r.partition_count, BOUND);
     put_partition(&r, 1000, 1);
     assert_in_range(r.partition_count, BOUND / 2, BOUND - BOUND / 4);
-    assert_true(has(&r, 1000) && has(&r, SYSTEM_TABLE_ID));
+    assert_true(has_partition(&r, 1000) && has_partition(&r, SYSTEM_TABLE_ID));
     for (uint64_t id = 2000; id < 2000 + 10 * BOUND; id++) {
         put_partition(&r, id, 1);
-        assert_true(r.partition_count <= BOUND && has(&r, id) && has(&r, 1000));
+        assert_true(r.partition_count <= BOUND && has_partition(&r, id) && has_partition(&r, 1000));
     }
-    assert_true(has(&r, SYSTEM_TABLE_ID));
+    assert_true(has_partition(&r, SYSTEM_TABLE_ID));
     assert_int_equal(count_partitions(&r), r.partition_count);
     route__cache_clear(&r);
     assert_int_equal(r.partition_count, 0);
@@ -301,17 +303,17 @@ int main(void) {
         cmocka_unit_test(partitions_follow_the_model),
         cmocka_unit_test(leaders_of_one_group),
         cmocka_unit_test(newer_table_wins),
-        cmocka_unit_test(a_record_without_its_keys_is_damaged),
-        cmocka_unit_test(full_cache_still_answers),
-        cmocka_unit_test(partitions_go_with_their_table),
-        cmocka_unit_test(partitions_have_a_bound),
+        cmocka_unit_test(a_record_without_valid_keys_is_rejected),
+        cmocka_unit_test(a_full_cache_still_returns_tables),
+        cmocka_unit_test(partitions_are_evicted_with_their_table),
+        cmocka_unit_test(the_partition_count_is_limited),
         cmocka_unit_test(calls_while_route_stops),
-        cmocka_unit_test(own_writes_are_remembered_for_a_moment),
-        cmocka_unit_test(rows_astride_are_given_back),
+        cmocka_unit_test(own_writes_are_remembered_briefly),
+        cmocka_unit_test(rows_that_span_partitions_fail_with_emoved),
         cmocka_unit_test(partition_end_is_reported),
-        cmocka_unit_test(memds_cannot_tell_whether_caches_are_cold),
-        cmocka_unit_test(one_answer_is_for_all_that_wait_for_it),
-        cmocka_unit_test(questions_are_packed_as_protobuf),
+        cmocka_unit_test(memds_load_is_the_same_for_cold_caches),
+        cmocka_unit_test(one_response_releases_all_its_waiters),
+        cmocka_unit_test(lookups_are_encoded_as_protobuf),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,8 +14,8 @@ struct answer {
     tc_err err;
 };
 
-static void answered(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
-                     const Tercet__Pb__Partition *partition) {
+static void on_call_done(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
+                         const Tercet__Pb__Partition *partition) {
     struct answer *a = c->user;
     (void)reply;
     (void)partition;
@@ -23,7 +23,7 @@ static void answered(struct route_call *c, tc_err err, const ProtobufCMessage *r
     a->err = err;
 }
 
-static Tercet__Pb__Partition *partition(char *start, char *end, uint64_t group_id) {
+static Tercet__Pb__Partition *make_partition(char *start, char *end, uint64_t group_id) {
     Tercet__Pb__Partition p = TERCET__PB__PARTITION__INIT;
     p.group_id = group_id;
     p.table_id = 7;
@@ -36,12 +36,12 @@ static Tercet__Pb__Partition *partition(char *start, char *end, uint64_t group_i
 static void put_both(struct route *r) {
     char none[] = "", middle[] = "m";
     pthread_mutex_lock(&r->lock);
-    route__partition_put(r, partition(none, middle, 1));
-    route__partition_put(r, partition(middle, none, 2));
+    route__partition_put(r, make_partition(none, middle, 1));
+    route__partition_put(r, make_partition(middle, none, 2));
     pthread_mutex_unlock(&r->lock);
 }
 
-static struct route *start(struct rpc **ret_rpc) {
+static struct route *start_route(struct rpc **ret_rpc) {
     static struct daemon_addrs addrs = {.items = {"127.0.0.1:1"}, .count = 1};
     struct rpc_config rpc = {.self = {.cluster = "test", .daemon = "t", .node = "n"}};
     struct route_config config = {.memds = &addrs, .zone = "a"};
@@ -52,15 +52,15 @@ static struct route *start(struct rpc **ret_rpc) {
     return route;
 }
 
-void rows_astride_are_given_back(void **state) {
+void rows_that_span_partitions_fail_with_emoved(void **state) {
     (void)state;
     struct rpc *rpc = NULL;
-    struct route *route = start(&rpc);
+    struct route *route = start_route(&rpc);
     put_both(route);
     char first[] = "a", last[] = "z";
     Tercet__Pb__IndexRow rows[2], *list[] = {&rows[0], &rows[1]};
     struct answer a = {0};
-    struct route_call c = {.kind = ROUTE_INDEX, .table_id = 7, .done = answered, .user = &a};
+    struct route_call c = {.kind = ROUTE_INDEX, .table_id = 7, .done = on_call_done, .user = &a};
     tercet__pb__index_row__init(&rows[0]);
     tercet__pb__index_row__init(&rows[1]);
     tercet__pb__index_request__init(&c.request.index);
@@ -80,7 +80,7 @@ void rows_astride_are_given_back(void **state) {
 void partition_end_is_reported(void **state) {
     (void)state;
     struct rpc *rpc = NULL;
-    struct route *route = start(&rpc);
+    struct route *route = start_route(&rpc);
     struct tc_buf end = {0};
     assert_false(route_partition_end(route, 7, TC_SLICE_LIT("a"), &end));
     put_both(route);

@@ -19,7 +19,7 @@ enum {
 
 /* Run requests four at a time, and return the number of lookups that memds received. If flush_every
  * is 0, the cache is never flushed. */
-static uint64_t drive(struct world *w, size_t flush_every) {
+static uint64_t run_requests(struct world *w, size_t flush_every) {
     static struct client clients[4];
     uint64_t before = world_wait(w, &w->lookups, 0), done = world_wait(w, &w->done, 0);
     for (size_t n = 0; n < REQUESTS; n += 4) {
@@ -37,14 +37,14 @@ static uint64_t drive(struct world *w, size_t flush_every) {
     return after - before;
 }
 
-void memds_cannot_tell_whether_caches_are_cold(void **state) {
+void memds_load_is_the_same_for_cold_caches(void **state) {
     (void)state;
     struct world w;
     struct route_stats warm, cold;
     world_begin(&w);
-    (void)drive(&w, 0);
+    (void)run_requests(&w, 0);
     route_stats(w.route, &warm);
-    uint64_t asked_warm = drive(&w, 0), asked_cold = drive(&w, /* flush_every= */ 20);
+    uint64_t asked_warm = run_requests(&w, 0), asked_cold = run_requests(&w, /* flush_every= */ 20);
     route_stats(w.route, &cold);
     struct rpc_stats rpc;
     rpc_stats(w.rpc, &rpc);
@@ -58,7 +58,7 @@ void memds_cannot_tell_whether_caches_are_cold(void **state) {
 
 /* Memds responds to one message and holds the rest. That response must release every request that
  * it has the information for. */
-void one_answer_is_for_all_that_wait_for_it(void **state) {
+void one_response_releases_all_its_waiters(void **state) {
     (void)state;
     struct world w;
     static struct client clients[12];
@@ -97,7 +97,7 @@ void one_answer_is_for_all_that_wait_for_it(void **state) {
 }
 
 /* The hand-encoded request must decode correctly with both protobuf-c and route__batch_next. */
-void questions_are_packed_as_protobuf(void **state) {
+void lookups_are_encoded_as_protobuf(void **state) {
     (void)state;
     static const uint8_t long_key[300] = {1};
     const struct route_lookup lookups[] = {

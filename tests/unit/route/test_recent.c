@@ -16,7 +16,7 @@ static bool scan_is_recent(const struct route__recent *recent, uint64_t group_id
     return route__recent_range(recent, 7, group_id, TC_SLICE_EMPTY, TC_SLICE_EMPTY, now_ns);
 }
 
-void own_writes_are_remembered_for_a_moment(void **state) {
+void own_writes_are_remembered_briefly(void **state) {
     (void)state;
     static struct route__recent recent;
     struct tc_slice key = TC_SLICE_LIT("8 bytes. key"), to = TC_SLICE_LIT("8 bytes.z");

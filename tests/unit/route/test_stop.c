@@ -14,23 +14,23 @@
 
 enum {
     CALLERS = 3,
-    UNDER_WAY = 8,    /* calls per caller in flight when route_stop is called */
+    IN_FLIGHT = 8,    /* calls per caller in flight when route_stop is called */
     AFTERWARDS = 100, /* calls per caller after that */
 };
 
 /* Nothing listens on this port, so every attempt fails and the call waits in the retry thread. */
-static char nobody[] = "127.0.0.1:1";
+static char closed_port[] = "127.0.0.1:1";
 
 struct caller {
     struct route *route;
-    struct route_call calls[UNDER_WAY + AFTERWARDS];
-    uint32_t answers[UNDER_WAY + AFTERWARDS]; /* atomic */
+    struct route_call calls[IN_FLIGHT + AFTERWARDS];
+    uint32_t answers[IN_FLIGHT + AFTERWARDS]; /* atomic */
     int sent;                                 /* atomic */
     int *stopped;                             /* atomic */
 };
 
-static void answered(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
-                     const Tercet__Pb__Partition *partition) {
+static void on_call_done(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
+                         const Tercet__Pb__Partition *partition) {
     (void)reply;
     (void)partition;
     if (err == TC_OK)
@@ -38,32 +38,32 @@ static void answered(struct route_call *c, tc_err err, const ProtobufCMessage *r
     __atomic_add_fetch((uint32_t *)c->user, 1, __ATOMIC_RELAXED);
 }
 
-static void call(struct caller *l, size_t i, uint64_t table_id) {
+static void send_call(struct caller *l, size_t i, uint64_t table_id) {
     struct route_call *c = &l->calls[i];
     c->kind = ROUTE_ITEM;
     tercet__pb__item_request__init(&c->request.item);
     c->table_id = table_id;
     c->key = TC_SLICE_LIT("key");
     c->deadline_ns = daemon_now_ns() + 200 * UINT64_C(1000000);
-    c->done = answered;
+    c->done = on_call_done;
     c->user = &l->answers[i];
     route_call(l->route, c);
 }
 
 static void *caller_main(void *arg) {
     struct caller *l = arg;
-    for (size_t i = 0; i < UNDER_WAY; i++)
-        call(l, i, i % 2 ? 7 : 8); /* 7 is cached, 8 waits for memds */
+    for (size_t i = 0; i < IN_FLIGHT; i++)
+        send_call(l, i, i % 2 ? 7 : 8); /* 7 is cached, 8 waits for memds */
     __atomic_store_n(&l->sent, 1, __ATOMIC_RELEASE);
-    for (size_t i = UNDER_WAY; i < UNDER_WAY + AFTERWARDS; i++)
-        call(l, i, i % 2 ? 7 : 8);
+    for (size_t i = IN_FLIGHT; i < IN_FLIGHT + AFTERWARDS; i++)
+        send_call(l, i, i % 2 ? 7 : 8);
     while (!__atomic_load_n(l->stopped, __ATOMIC_ACQUIRE))
         sched_yield();
-    for (size_t i = 0; i < UNDER_WAY + AFTERWARDS; i++)
+    for (size_t i = 0; i < IN_FLIGHT + AFTERWARDS; i++)
         if (__atomic_load_n(&l->answers[i], __ATOMIC_RELAXED) != 1)
             abort();
-    call(l, 0, 7); /* the retry thread still runs, but route_stop no longer waits for calls */
-    call(l, 1, 8);
+    send_call(l, 0, 7); /* the retry thread still runs, but route_stop no longer waits for calls */
+    send_call(l, 1, 8);
     return NULL;
 }
 
@@ -71,7 +71,7 @@ static void cache_a_partition(struct route *r) {
     Tercet__Pb__Member member = TERCET__PB__MEMBER__INIT, *members[] = {&member};
     Tercet__Pb__Partition p = TERCET__PB__PARTITION__INIT;
     member.replica_id = 1;
-    member.addr = nobody;
+    member.addr = closed_port;
     p.group_id = 70;
     p.table_id = 7;
     p.epoch = 1;

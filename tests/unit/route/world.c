@@ -136,8 +136,8 @@ uint64_t world_wait(struct world *w, const uint64_t *counter, uint64_t least) {
     return seen;
 }
 
-static void called(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
-                   const Tercet__Pb__Partition *partition) {
+static void on_call_done(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
+                         const Tercet__Pb__Partition *partition) {
     struct client *client = c->user;
     TC_ASSERT(err == TC_OK);
     TC_ASSERT(reply != NULL);
@@ -156,13 +156,13 @@ void world_call(struct client *c) {
                             .table_id = 7,
                             .key = tc_slice_str(c->key),
                             .deadline_ns = daemon_now_ns() + PATIENCE_S * UINT64_C(1000000000),
-                            .done = called,
+                            .done = on_call_done,
                             .user = c};
     tercet__pb__item_request__init(&c->call.request.item);
     route_call(c->world->route, &c->call);
 }
 
-static void found(struct route_find *f, tc_err err, struct route_table *table) {
+static void on_table_found(struct route_find *f, tc_err err, struct route_table *table) {
     TC_ASSERT(err == TC_OK);
     TC_ASSERT(table->descriptor->table_id == 7);
     route_table_unref(table);
@@ -175,7 +175,7 @@ void world_request(struct client *c, struct world *w, size_t n) {
     c->find =
         (struct route_find){.name = TC_SLICE_LIT("t"),
                             .deadline_ns = daemon_now_ns() + PATIENCE_S * UINT64_C(1000000000),
-                            .done = found,
+                            .done = on_table_found,
                             .user = c};
     route_find(w->route, &c->find);
 }

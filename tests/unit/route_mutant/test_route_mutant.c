@@ -14,8 +14,8 @@ struct write {
     tc_err result;
 };
 
-static void written(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
-                    const Tercet__Pb__Partition *partition) {
+static void on_write_done(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
+                          const Tercet__Pb__Partition *partition) {
     struct write *w = c->user;
     (void)reply;
     (void)partition;
@@ -38,7 +38,7 @@ static tc_err send_write(bool is_decision, const char *mutant, const tc_err *fai
                               .table_id = 7,
                               .key = TC_SLICE_LIT("a1"),
                               .deadline_ns = daemon_now_ns() + PATIENCE_S * UINT64_C(1000000000),
-                              .done = written,
+                              .done = on_write_done,
                               .user = &w};
     if (is_decision) {
         tercet__pb__txn_request__init(&call.request.txn);

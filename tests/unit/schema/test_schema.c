@@ -13,23 +13,23 @@ static Tercet__Pb__IndexDescriptor indexes[2];
 static Tercet__Pb__IndexDescriptor *list[2] = {&indexes[0], &indexes[1]};
 static char *extra[1] = {(char *)(uintptr_t) "x"};
 
-static char *text(const char *s) {
+static char *mutable_string(const char *s) {
     return (char *)(uintptr_t)s;
 }
 
 /* A table with keys id (S) and at (N), a local index on name (B), and a global index on name that
  * projects x. */
-static Tercet__Pb__TableDescriptor table(void) {
+static Tercet__Pb__TableDescriptor make_table(void) {
     static const char *const names[3][2] = {{"id", "S"}, {"at", "N"}, {"name", "B"}};
     Tercet__Pb__TableDescriptor d = TERCET__PB__TABLE_DESCRIPTOR__INIT;
     for (int i = 0; i < 3; i++) {
         tercet__pb__key_attribute__init(&keys[i]);
-        keys[i].name = text(names[i][0]);
-        keys[i].type = text(names[i][1]);
+        keys[i].name = mutable_string(names[i][0]);
+        keys[i].type = mutable_string(names[i][1]);
     }
     for (uint32_t i = 0; i < 2; i++) {
         tercet__pb__index_descriptor__init(&indexes[i]);
-        indexes[i].name = text(i ? "glo" : "loc");
+        indexes[i].name = mutable_string(i ? "glo" : "loc");
         indexes[i].id = i + 1;
         indexes[i].status = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;
     }
@@ -54,10 +54,10 @@ static Tercet__Pb__TableDescriptor table(void) {
 
 static void a_record_becomes_a_schema(void **state) {
     (void)state;
-    Tercet__Pb__TableDescriptor d = table();
+    Tercet__Pb__TableDescriptor d = make_table();
     struct tc_buf bytes = {0};
     struct index_schema s;
-    d.ttl_attribute = text("gone_at");
+    d.ttl_attribute = mutable_string("gone_at");
     d.ttl_changed_ms = 99;
     assert_int_equal(schema_append_table(&d, &bytes), TC_OK);
     assert_int_equal(index_schema_decode(tc_buf_slice(&bytes), &s), TC_OK);
@@ -85,9 +85,9 @@ static void a_record_becomes_a_schema(void **state) {
     tc_buf_deinit(&bytes);
 }
 
-static void groups_know_an_index_from_its_backfill_until_it_goes(void **state) {
+static void an_index_is_in_the_schema_from_backfill_to_deletion(void **state) {
     (void)state;
-    Tercet__Pb__TableDescriptor d = table();
+    Tercet__Pb__TableDescriptor d = make_table();
     assert_true(schema_has_index(&d, &indexes[1]));
     indexes[1].status = TERCET__PB__TABLE_STATUS__TABLE_CREATING;
     assert_false(schema_has_index(&d, &indexes[1]));
@@ -105,7 +105,7 @@ static void groups_know_an_index_from_its_backfill_until_it_goes(void **state) {
 
 static void a_table_that_keeps_items_only_has_no_schema(void **state) {
     (void)state;
-    Tercet__Pb__TableDescriptor d = table();
+    Tercet__Pb__TableDescriptor d = make_table();
     struct tc_buf bytes = {0};
     d.n_indexes = 0;
     d.schema_version = 0;
@@ -117,16 +117,16 @@ static void a_table_that_keeps_items_only_has_no_schema(void **state) {
     tc_buf_deinit(&bytes);
 }
 
-static void records_beyond_the_limits_are_refused(void **state) {
+static void records_beyond_the_limits_are_rejected(void **state) {
     (void)state;
-    Tercet__Pb__TableDescriptor d = table();
+    Tercet__Pb__TableDescriptor d = make_table();
     struct tc_buf bytes = {0};
     indexes[0].id = 256;
     assert_int_equal(schema_append_table(&d, &bytes), TC_EINVAL);
     indexes[0].id = 2; /* duplicate ID */
     assert_int_equal(schema_append_table(&d, &bytes), TC_EINVAL);
     indexes[0].id = 1;
-    keys[2].type = text("");
+    keys[2].type = mutable_string("");
     tc_buf_clear(&bytes);
     assert_int_equal(schema_append_table(&d, &bytes), TC_EINVAL);
     assert_int_equal(bytes.len, 0);
@@ -136,9 +136,9 @@ static void records_beyond_the_limits_are_refused(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_record_becomes_a_schema),
-        cmocka_unit_test(groups_know_an_index_from_its_backfill_until_it_goes),
+        cmocka_unit_test(an_index_is_in_the_schema_from_backfill_to_deletion),
         cmocka_unit_test(a_table_that_keeps_items_only_has_no_schema),
-        cmocka_unit_test(records_beyond_the_limits_are_refused),
+        cmocka_unit_test(records_beyond_the_limits_are_rejected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-static const char *parse(struct tc_buf *out, const char *at);
+static const char *parse_value(struct tc_buf *out, const char *at);
 
 static const char *parse_quoted(struct tc_slice *ret_text, const char *at) {
     assert_int_equal(*at, '\'');
@@ -34,7 +34,7 @@ static const char *parse_list(struct tc_buf *out, const char *at) {
     struct tc_buf elements = {0};
     uint64_t count = 0;
     for (at++; *at != ']'; count++) {
-        at = parse(&elements, at);
+        at = parse_value(&elements, at);
         at += *at == ',';
     }
     item_put_container(out, ITEM_L, count, tc_buf_slice(&elements));
@@ -49,7 +49,7 @@ static const char *parse_set(struct tc_buf *out, const char *at) {
     uint64_t count = 0;
     for (at++; *at != '>'; count++) {
         struct tc_buf one = {0};
-        at = parse(&one, at);
+        at = parse_value(&one, at);
         struct item_value v = item_value_at(tc_buf_slice(&one));
         type = v.type == ITEM_S ? ITEM_SS : v.type == ITEM_N ? ITEM_NS : ITEM_BS;
         item_put_element(&elements, type, v.body);
@@ -68,7 +68,7 @@ static const char *parse_map(struct tc_buf *out, const char *at, bool item) {
     for (at++; *at != '}'; count++) {
         const char *colon = strchr(at, ':');
         assert_non_null(colon);
-        const char *end = parse(&values[count], colon + 1);
+        const char *end = parse_value(&values[count], colon + 1);
         item_builder_add(&builder, tc_slice(at, (size_t)(colon - at)),
                          tc_buf_slice(&values[count]));
         at = end + (*end == ',');
@@ -95,7 +95,7 @@ static const char *parse_word(struct tc_buf *out, const char *at) {
     return end;
 }
 
-static const char *parse(struct tc_buf *out, const char *at) {
+static const char *parse_value(struct tc_buf *out, const char *at) {
     struct tc_slice text;
     struct tc_buf bytes = {0};
     switch (*at) {
@@ -120,14 +120,14 @@ static const char *parse(struct tc_buf *out, const char *at) {
 }
 
 void put_value(struct tc_buf *out, const char *text) {
-    assert_int_equal(*parse(out, text), 0);
+    assert_int_equal(*parse_value(out, text), 0);
 }
 
 void put_item(struct tc_buf *out, const char *text) {
     assert_int_equal(*parse_map(out, text, /* item= */ true), 0);
 }
 
-static void show(struct tc_buf *out, struct item_value v);
+static void show_value(struct tc_buf *out, struct item_value v);
 
 static void show_entries(struct tc_buf *out, struct item_iter it, const char *open,
                          const char *close) {
@@ -139,13 +139,13 @@ static void show_entries(struct tc_buf *out, struct item_iter it, const char *op
         tc_buf_append_str(out, separator);
         if (it.of == ITEM_M)
             tc_buf_printf(out, "%.*s:", TC_SLICE_ARGS(name));
-        show(out, v);
+        show_value(out, v);
         separator = ",";
     }
     tc_buf_append_str(out, close);
 }
 
-static void show(struct tc_buf *out, struct item_value v) {
+static void show_value(struct tc_buf *out, struct item_value v) {
     if (v.type == ITEM_S)
         tc_buf_printf(out, "'%.*s'", TC_SLICE_ARGS(v.body));
     else if (v.type == ITEM_N)
@@ -173,7 +173,7 @@ void show_item(struct tc_buf *out, struct tc_slice item) {
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
-static size_t split(const char *text, struct expr_binding *ret_bindings) {
+static size_t split_bindings(const char *text, struct expr_binding *ret_bindings) {
     size_t count = 0;
     while (*text) {
         size_t token = strcspn(text, "=");
@@ -188,8 +188,10 @@ static size_t split(const char *text, struct expr_binding *ret_bindings) {
 
 void request_init(struct request *r, const char *names, const char *values) {
     *r = (struct request){0};
-    r->name_table = (struct expr_bindings){.at = r->names, .count = split(names, r->names)};
-    r->value_table = (struct expr_bindings){.at = r->values, .count = split(values, r->values)};
+    r->name_table =
+        (struct expr_bindings){.at = r->names, .count = split_bindings(names, r->names)};
+    r->value_table =
+        (struct expr_bindings){.at = r->values, .count = split_bindings(values, r->values)};
     for (size_t i = 0; i < r->value_table.count; i++) {
         char text[512];
         snprintf(text, sizeof text, "%.*s", TC_SLICE_ARGS(r->values[i].target));

@@ -156,7 +156,7 @@ static void each_operator_and_function(void **state) {
     request_deinit(&r);
 }
 
-static void no_item_has_no_attributes(void **state) {
+static void a_missing_item_has_no_attributes(void **state) {
     (void)state;
     struct request r;
     request_init(&r, "", ":1=1");
@@ -173,7 +173,7 @@ static bool note_name(void *user, struct tc_slice name) {
     return false;
 }
 
-static void programs_know_what_they_reach_into(void **state) {
+static void nested_attribute_names_are_visited(void **state) {
     (void)state;
     static const struct {
         enum expr_kind kind;
@@ -198,7 +198,7 @@ static void programs_know_what_they_reach_into(void **state) {
     request_deinit(&r);
 }
 
-static void programs_know_what_they_touch(void **state) {
+static void referenced_attributes_are_found(void **state) {
     (void)state;
     struct request r;
     request_init(&r, "#n=name", ":1=1 :t='S' :s=<1>");
@@ -233,9 +233,9 @@ static void programs_know_what_they_touch(void **state) {
 int condition_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_operator_and_function),
-        cmocka_unit_test(no_item_has_no_attributes),
-        cmocka_unit_test(programs_know_what_they_touch),
-        cmocka_unit_test(programs_know_what_they_reach_into),
+        cmocka_unit_test(a_missing_item_has_no_attributes),
+        cmocka_unit_test(referenced_attributes_are_found),
+        cmocka_unit_test(nested_attribute_names_are_visited),
     };
     return cmocka_run_group_tests_name("expr conditions", tests, NULL, NULL);
 }

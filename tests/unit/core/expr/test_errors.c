@@ -228,19 +228,19 @@ static void check_all(enum expr_kind kind, const char *prefix, const struct fail
     request_deinit(&r);
 }
 
-static void texts_of_conditions(void **state) {
+static void condition_error_messages(void **state) {
     (void)state;
     size_t count = sizeof conditions / sizeof *conditions;
     check_all(EXPR_CONDITION, "ConditionExpression", conditions, count);
     check_all(EXPR_FILTER, "FilterExpression", conditions, count);
 }
 
-static void texts_of_updates(void **state) {
+static void update_error_messages(void **state) {
     (void)state;
     check_all(EXPR_UPDATE, "UpdateExpression", updates, sizeof updates / sizeof *updates);
 }
 
-static void texts_of_projections(void **state) {
+static void projection_error_messages(void **state) {
     (void)state;
     check_all(EXPR_PROJECTION, "ProjectionExpression", projections,
               sizeof projections / sizeof *projections);
@@ -313,7 +313,7 @@ static void malformed_placeholders(void **state) {
 }
 
 /* One valid value is referenced so often that the program would exceed its size limit. */
-static void mentions_count_each_time(void **state) {
+static void each_placeholder_use_counts_toward_the_size_limit(void **state) {
     (void)state;
     struct request r;
     struct tc_buf text = {0};
@@ -363,14 +363,14 @@ static void many_placeholders(void **state) {
     request_deinit(&r);
 }
 
-static void repeat(struct tc_buf *out, const char *first, const char *next, size_t count) {
+static void append_repeated(struct tc_buf *out, const char *first, const char *next, size_t count) {
     tc_buf_clear(out);
     tc_buf_append_str(out, first);
     for (size_t i = 1; i < count; i++)
         tc_buf_append_str(out, next);
 }
 
-static void limits_hold(void **state) {
+static void limits_are_enforced(void **state) {
     (void)state;
     struct request r;
     request_init(&r, "", ":1=1");
@@ -396,7 +396,7 @@ static void limits_hold(void **state) {
         {"a=:1", " ", "", 4094, false},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        repeat(&text, cases[i].first, cases[i].next, cases[i].count);
+        append_repeated(&text, cases[i].first, cases[i].next, cases[i].count);
         tc_buf_append_str(&text, cases[i].last);
         tc_buf_append_u8(&text, 0);
         tc_err err = request_compile(&r, EXPR_FILTER, (const char *)text.data);
@@ -411,7 +411,7 @@ static void limits_hold(void **state) {
     request_deinit(&r);
 }
 
-static void a_full_arena_is_no_fault_of_the_text(void **state) {
+static void a_full_arena_is_not_a_validation_error(void **state) {
     (void)state;
     struct request r;
     request_init(&r, "#a=a", ":1=1");
@@ -429,15 +429,15 @@ static void a_full_arena_is_no_fault_of_the_text(void **state) {
 
 int error_tests(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(texts_of_conditions),
-        cmocka_unit_test(texts_of_updates),
-        cmocka_unit_test(texts_of_projections),
+        cmocka_unit_test(condition_error_messages),
+        cmocka_unit_test(update_error_messages),
+        cmocka_unit_test(projection_error_messages),
         cmocka_unit_test(unused_placeholders),
         cmocka_unit_test(malformed_placeholders),
         cmocka_unit_test(many_placeholders),
-        cmocka_unit_test(mentions_count_each_time),
-        cmocka_unit_test(limits_hold),
-        cmocka_unit_test(a_full_arena_is_no_fault_of_the_text),
+        cmocka_unit_test(each_placeholder_use_counts_toward_the_size_limit),
+        cmocka_unit_test(limits_are_enforced),
+        cmocka_unit_test(a_full_arena_is_not_a_validation_error),
     };
     return cmocka_run_group_tests_name("expr errors", tests, NULL, NULL);
 }

@@ -135,7 +135,7 @@ static const struct {
      0, 0},
 };
 
-static void composed_keys(void **state) {
+static void multi_attribute_keys(void **state) {
     (void)state;
     struct request r;
     request_init(&r, "", ":s='s' :n=1 :n2=2");
@@ -163,7 +163,7 @@ static void composed_keys(void **state) {
 }
 
 /* Test a key value of the maximum length and one a byte longer. Key ranges rely on this check. */
-static void key_values_have_the_length_of_keys(void **state) {
+static void key_value_length_is_limited(void **state) {
     (void)state;
     static const struct {
         bool sort;
@@ -203,7 +203,7 @@ static void key_values_have_the_length_of_keys(void **state) {
 
 int key_tests(void) {
     const struct CMUnitTest tests[] = {cmocka_unit_test(key_conditions),
-                                       cmocka_unit_test(composed_keys),
-                                       cmocka_unit_test(key_values_have_the_length_of_keys)};
+                                       cmocka_unit_test(multi_attribute_keys),
+                                       cmocka_unit_test(key_value_length_is_limited)};
     return cmocka_run_group_tests_name("expr key conditions", tests, NULL, NULL);
 }

@@ -109,7 +109,7 @@ static void each_operator_on_one_item(void **state) {
     request_deinit(&r);
 }
 
-static void all_or_any(void **state) {
+static void conditions_combine_with_and_or_or(void **state) {
     (void)state;
     struct request r;
     struct tc_buf item = {0};
@@ -355,7 +355,7 @@ static void key_conditions(void **state) {
 int legacy_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_operator_on_one_item),
-        cmocka_unit_test(all_or_any),
+        cmocka_unit_test(conditions_combine_with_and_or_or),
         cmocka_unit_test(many_conditions_and_values),
         cmocka_unit_test(programs_are_bounded),
         cmocka_unit_test(each_action),

@@ -92,7 +92,7 @@ static struct model_value random_operand(struct generator *g) {
     return kind < 2 ? g->m->attributes[index] : g->m->literals[index];
 }
 
-static bool same(const struct model_value *a, const struct model_value *b) {
+static bool values_equal(const struct model_value *a, const struct model_value *b) {
     if (a->shape == ABSENT || a->shape != b->shape)
         return false;
     if (a->shape == INTEGER)
@@ -104,20 +104,20 @@ static bool same(const struct model_value *a, const struct model_value *b) {
 }
 
 /* Returns -2 if the values are not ordered. */
-static int order(const struct model_value *a, const struct model_value *b) {
+static int compare_values(const struct model_value *a, const struct model_value *b) {
     if (a->shape != b->shape || (a->shape != INTEGER && a->shape != TEXT))
         return -2;
     int o = a->shape == INTEGER ? a->number - b->number : strcmp(a->text, b->text);
     return (o > 0) - (o < 0);
 }
 
-static bool compares(int op, const struct model_value *a, const struct model_value *b) {
-    int o = order(a, b);
+static bool comparison_holds(int op, const struct model_value *a, const struct model_value *b) {
+    int o = compare_values(a, b);
     switch (op) {
     case 0:
-        return same(a, b);
+        return values_equal(a, b);
     case 1:
-        return !same(a, b);
+        return !values_equal(a, b);
     case 2:
         return o == -1;
     case 3:
@@ -166,7 +166,7 @@ static bool random_in(struct generator *g) {
     for (uint64_t i = 0; i < count; i++) {
         tc_buf_append_str(&g->text, i ? ", " : "");
         struct model_value b = random_operand(g);
-        found = found || same(&a, &b);
+        found = found || values_equal(&a, &b);
     }
     tc_buf_append_str(&g->text, ")");
     return found;
@@ -185,12 +185,12 @@ static bool random_leaf(struct generator *g) {
         struct model_value low = random_operand(g);
         tc_buf_append_str(&g->text, " AND ");
         struct model_value high = random_operand(g);
-        return compares(5, &a, &low) && compares(3, &a, &high);
+        return comparison_holds(5, &a, &low) && comparison_holds(3, &a, &high);
     }
     int op = (int)tc_prng_below(g->p, 6);
     tc_buf_append_str(&g->text, ops[op]);
     struct model_value b = random_operand(g);
-    return compares(op, &a, &b);
+    return comparison_holds(op, &a, &b);
 }
 
 /* Uses parentheses wherever precedence could matter, except for NOT of a leaf and chains of one

@@ -108,7 +108,8 @@ static void show_result(struct request *r, tc_err err, struct tc_buf *shown) {
     tc_buf_append_u8(shown, 0);
 }
 
-static tc_err run(struct request *r, const char *text, struct tc_slice old, struct tc_slice key) {
+static tc_err run_update(struct request *r, const char *text, struct tc_slice old,
+                         struct tc_slice key) {
     if (request_compile(r, EXPR_UPDATE, text) != TC_OK)
         fail_msg("%s: %s", text, request_diag(r));
     tc_buf_clear(&r->out);
@@ -133,7 +134,7 @@ static void each_action(void **state) {
         tc_buf_clear(&old);
         if (updates[i].old[0])
             put_item(&old, updates[i].old);
-        tc_err err = run(&r, updates[i].text, tc_buf_slice(&old), tc_buf_slice(&key));
+        tc_err err = run_update(&r, updates[i].text, tc_buf_slice(&old), tc_buf_slice(&key));
         show_result(&r, err, &shown);
         if (strcmp((const char *)shown.data, updates[i].wanted) != 0)
             fail_msg("%s of %s\n  gives  %s\n  wanted %s", updates[i].text, updates[i].old,
@@ -152,7 +153,7 @@ static void each_action(void **state) {
     request_deinit(&r);
 }
 
-static void the_empty_update_makes_sure_of_the_item(void **state) {
+static void an_empty_update_creates_a_missing_item(void **state) {
     (void)state;
     struct request r;
     request_init(&r, "", "");
@@ -191,7 +192,7 @@ static void results_stay_legal_items(void **state) {
         tc_buf_clear(&value);
         put_nested(&value, depth);
         r.values[0].target = tc_buf_slice(&value);
-        tc_err err = run(&r, "SET l[0][0] = :v", tc_buf_slice(&key), TC_SLICE_EMPTY);
+        tc_err err = run_update(&r, "SET l[0][0] = :v", tc_buf_slice(&key), TC_SLICE_EMPTY);
         assert_int_equal(err, depth + 3 <= 32 ? TC_OK : TC_EINVAL);
         if (err != TC_OK)
             assert_string_equal(request_diag(&r), "Nesting Levels have exceeded supported limits: "
@@ -207,8 +208,9 @@ static void results_stay_legal_items(void **state) {
     memset(text.data, 'x', text.len);
     item_put_string(&value, tc_buf_slice(&text));
     r.values[0].target = tc_buf_slice(&value);
-    assert_int_equal(run(&r, "SET a = :v", tc_buf_slice(&key), TC_SLICE_EMPTY), TC_OK);
-    assert_int_equal(run(&r, "SET a = :v, b = :v", tc_buf_slice(&key), TC_SLICE_EMPTY), TC_EINVAL);
+    assert_int_equal(run_update(&r, "SET a = :v", tc_buf_slice(&key), TC_SLICE_EMPTY), TC_OK);
+    assert_int_equal(run_update(&r, "SET a = :v, b = :v", tc_buf_slice(&key), TC_SLICE_EMPTY),
+                     TC_EINVAL);
     assert_string_equal(request_diag(&r),
                         "Item size to update has exceeded the maximum allowed size");
     request_deinit(&r);
@@ -219,7 +221,7 @@ static void results_stay_legal_items(void **state) {
 
 /* An update that doubles a list, or copies one value to many names, must be rejected long before it
  * exhausts memory. */
-static void amplification_is_refused(void **state) {
+static void amplification_is_rejected(void **state) {
     (void)state;
     struct request r;
     struct tc_buf item = {0};
@@ -236,12 +238,13 @@ static void amplification_is_refused(void **state) {
     request_init(&r, "", "");
     tc_arena_deinit(&r.scratch);
     tc_arena_init(&r.scratch, 64 << 20);
-    assert_int_equal(run(&r, "SET l = list_append(l, l)", tc_buf_slice(&item), TC_SLICE_EMPTY),
-                     TC_EINVAL);
+    assert_int_equal(
+        run_update(&r, "SET l = list_append(l, l)", tc_buf_slice(&item), TC_SLICE_EMPTY),
+        TC_EINVAL);
     assert_string_equal(request_diag(&r),
                         "Item size to update has exceeded the maximum allowed size");
-    assert_int_equal(run(&r, "SET a = l, b = l, c = l, d = l, e = l, f = l", tc_buf_slice(&item),
-                         TC_SLICE_EMPTY),
+    assert_int_equal(run_update(&r, "SET a = l, b = l, c = l, d = l, e = l, f = l",
+                                tc_buf_slice(&item), TC_SLICE_EMPTY),
                      TC_EINVAL);
     assert_string_equal(request_diag(&r),
                         "Item size to update has exceeded the maximum allowed size");
@@ -253,7 +256,7 @@ static void amplification_is_refused(void **state) {
     request_deinit(&r);
 }
 
-static void a_full_arena_leaves_nothing(void **state) {
+static void a_full_arena_leaves_no_output(void **state) {
     (void)state;
     struct request r;
     struct tc_buf item = {0};
@@ -330,8 +333,8 @@ static void updated_old_and_new(void **state) {
     struct tc_buf old = {0};
     struct tc_buf shown = {0};
     put_item(&old, whole);
-    assert_int_equal(run(&r, "SET b.y.p = :1, n = :1 REMOVE a DELETE s :sa ADD l[1] :1",
-                         tc_buf_slice(&old), TC_SLICE_EMPTY),
+    assert_int_equal(run_update(&r, "SET b.y.p = :1, n = :1 REMOVE a DELETE s :sa ADD l[1] :1",
+                                tc_buf_slice(&old), TC_SLICE_EMPTY),
                      TC_OK);
     struct tc_buf new = r.out;
     r.out = (struct tc_buf){0};
@@ -355,10 +358,10 @@ static void updated_old_and_new(void **state) {
 int update_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_action),
-        cmocka_unit_test(the_empty_update_makes_sure_of_the_item),
+        cmocka_unit_test(an_empty_update_creates_a_missing_item),
         cmocka_unit_test(results_stay_legal_items),
-        cmocka_unit_test(amplification_is_refused),
-        cmocka_unit_test(a_full_arena_leaves_nothing),
+        cmocka_unit_test(amplification_is_rejected),
+        cmocka_unit_test(a_full_arena_leaves_no_output),
         cmocka_unit_test(each_projection),
         cmocka_unit_test(updated_old_and_new),
     };

@@ -78,7 +78,7 @@ static void write_set(struct tc_buf *out, unsigned set) {
     tc_buf_append_str(out, ">");
 }
 
-static void encode(const struct item_model *m, struct tc_buf *ret_item) {
+static void encode_model(const struct item_model *m, struct tc_buf *ret_item) {
     struct tc_buf text = {0};
     const char *separator = "";
     tc_buf_append_str(&text, "{l:[");
@@ -158,7 +158,7 @@ static int random_right_side(struct round *r, struct tc_buf *out) {
 
 /* ---- actions --------------------------------------------------------------------------------- */
 
-static struct tc_buf *section(struct round *r, enum section s) {
+static struct tc_buf *section_buffer(struct round *r, enum section s) {
     static const char *const words[SECTIONS] = {" SET ", " REMOVE ", " ADD ", " DELETE "};
     tc_buf_append_str(&r->text[s], r->text[s].len ? ", " : words[s]);
     return &r->text[s];
@@ -169,7 +169,7 @@ static struct cell random_action(struct round *r, const char *path, struct cell 
     uint64_t kind = tc_prng_below(r->p, 8);
     if (kind > SET + ADD)
         return old;
-    struct tc_buf *out = section(r, (enum section)kind);
+    struct tc_buf *out = section_buffer(r, (enum section)kind);
     tc_buf_append_str(out, path);
     if (kind == REMOVE)
         return (struct cell){0};
@@ -197,7 +197,7 @@ static void random_set_action(struct round *r) {
     uint64_t kind = tc_prng_below(r->p, 3);
     if (kind == 0)
         return;
-    struct tc_buf *out = section(r, kind == 1 ? ADD : DELETE);
+    struct tc_buf *out = section_buffer(r, kind == 1 ? ADD : DELETE);
     tc_buf_append_str(out, "t :t");
     unsigned literal = 5; /* <1,3> */
     r->new.set = kind == 1 ? r->old.set | literal : r->old.set & ~literal;
@@ -225,8 +225,8 @@ static void join_sections(struct round *r, struct tc_buf *out) {
 static void check_round(struct round *r, struct request *q, const char *text) {
     struct tc_buf old = {0};
     struct tc_buf wanted = {0};
-    encode(&r->old, &old);
-    encode(&r->new, &wanted);
+    encode_model(&r->old, &old);
+    encode_model(&r->new, &wanted);
     if (request_compile(q, EXPR_UPDATE, text) != TC_OK)
         fail_msg("%s: %s", text, request_diag(q));
     tc_err err = expr_update(tc_buf_slice(&q->program), tc_buf_slice(&old), TC_SLICE_EMPTY,

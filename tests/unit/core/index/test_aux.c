@@ -60,7 +60,7 @@ static void kinds_have_ranges(void **state) {
     tc_buf_deinit(&key);
 }
 
-static void an_outbox_holds_64_keys_each_once(void **state) {
+static void an_outbox_row_holds_64_distinct_keys(void **state) {
     (void)state;
     struct index_outbox o = {.hlc_ns = 5}, got;
     static uint8_t keys[INDEX_OUTBOX_KEYS_MAX + 1];
@@ -87,8 +87,9 @@ static void an_outbox_holds_64_keys_each_once(void **state) {
     tc_buf_deinit(&out);
 }
 
-static struct index_backfill united(struct index_backfill left, struct index_backfill right,
-                                    bool *ret_any, struct tc_buf *out) {
+static struct index_backfill merge_backfills(struct index_backfill left,
+                                             struct index_backfill right, bool *ret_any,
+                                             struct tc_buf *out) {
     struct tc_buf l = {0}, r = {0};
     struct index_backfill b = {0};
     index_backfill_encode(&left, &l);
@@ -101,7 +102,7 @@ static struct index_backfill united(struct index_backfill left, struct index_bac
     return b;
 }
 
-static void two_backfills_go_on_where_less_is_done(void **state) {
+static void merged_backfills_resume_at_the_first_unfinished_key(void **state) {
     (void)state;
     const struct index_backfill at_a = {.tag = 3, .items = 2, .after = TC_SLICE_LIT("a")};
     const struct index_backfill at_m = {.tag = 3, .items = 5, .after = TC_SLICE_LIT("m")};
@@ -109,16 +110,16 @@ static void two_backfills_go_on_where_less_is_done(void **state) {
     const struct index_backfill other = {.tag = 4, .done = true};
     struct tc_buf out = {0};
     bool any = false;
-    struct index_backfill b = united(at_a, done, &any, &out);
+    struct index_backfill b = merge_backfills(at_a, done, &any, &out);
     assert_true(any && !b.done && tc_slice_eq(b.after, at_a.after));
     assert_int_equal(b.items, 11);
-    b = united(done, at_m, &any, &out);
+    b = merge_backfills(done, at_m, &any, &out);
     assert_true(any && !b.done && tc_slice_eq(b.after, at_m.after));
-    b = united(at_a, at_m, &any, &out);
+    b = merge_backfills(at_a, at_m, &any, &out);
     assert_true(any && tc_slice_eq(b.after, at_a.after));
-    b = united(done, done, &any, &out);
+    b = merge_backfills(done, done, &any, &out);
     assert_true(any && b.done);
-    (void)united(done, other, &any, &out);
+    (void)merge_backfills(done, other, &any, &out);
     assert_false(any);
     tc_buf_deinit(&out);
 }
@@ -127,8 +128,8 @@ int aux_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rows_without_a_hash_belong_to_their_item),
         cmocka_unit_test(kinds_have_ranges),
-        cmocka_unit_test(an_outbox_holds_64_keys_each_once),
-        cmocka_unit_test(two_backfills_go_on_where_less_is_done),
+        cmocka_unit_test(an_outbox_row_holds_64_distinct_keys),
+        cmocka_unit_test(merged_backfills_resume_at_the_first_unfinished_key),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,7 +24,7 @@ struct trial {
     struct index_derived d;
 };
 
-static tc_err derive(struct trial *t, const char *before, const char *after) {
+static tc_err derive_write(struct trial *t, const char *before, const char *after) {
     if (t->s.version == 0)
         t->s = music();
     t->w.old_item = before ? item_of(&t->before, before) : TC_SLICE_EMPTY;
@@ -37,7 +37,7 @@ static tc_err derive(struct trial *t, const char *before, const char *after) {
     return index_derive(&t->s, &t->w, &t->scratch, &t->d);
 }
 
-static void end(struct trial *t) {
+static void end_trial(struct trial *t) {
     tc_buf_deinit(&t->before.bytes);
     tc_buf_deinit(&t->after.bytes);
     tc_buf_deinit(&t->key);
@@ -61,20 +61,20 @@ static uint32_t units_of(const struct trial *t, uint8_t id) {
 static void an_item_without_index_attributes_only_grows_its_collection(void **state) {
     (void)state;
     struct trial t = {0};
-    assert_int_equal(derive(&t, NULL, "{" KEYS ",\"z\":{\"S\":\"1234\"}}"), TC_OK);
+    assert_int_equal(derive_write(&t, NULL, "{" KEYS ",\"z\":{\"S\":\"1234\"}}"), TC_OK);
     assert_int_equal(t.d.count, 1);
     assert_int_equal(count_of(&t, INDEX_KIND_COLLECTION, ENTRY_PUT), 1);
     assert_int_equal(t.d.unit_count, 0);
     assert_int_equal(t.d.collection_bytes, item_size_bytes(t.w.new_item));
-    end(&t);
+    end_trial(&t);
 }
 
 static void every_index_gets_its_row(void **state) {
     (void)state;
     struct trial t = {0};
-    assert_int_equal(derive(&t, NULL,
-                            "{" KEYS ",\"l\":{\"N\":\"5\"},\"g\":{\"S\":\"q\"},"
-                            "\"h\":{\"N\":\"1\"},\"t\":{\"N\":\"99\"}}"),
+    assert_int_equal(derive_write(&t, NULL,
+                                  "{" KEYS ",\"l\":{\"N\":\"5\"},\"g\":{\"S\":\"q\"},"
+                                  "\"h\":{\"N\":\"1\"},\"t\":{\"N\":\"99\"}}"),
                      TC_OK);
     assert_int_equal(t.d.count, 4);
     assert_int_equal(count_of(&t, INDEX_KIND_LOCAL, ENTRY_PUT), 1);
@@ -82,23 +82,24 @@ static void every_index_gets_its_row(void **state) {
     assert_int_equal(count_of(&t, INDEX_KIND_EXPIRY, ENTRY_PUT), 1);
     assert_int_equal(units_of(&t, 1), 1);
     assert_int_equal(units_of(&t, 9), 1);
-    end(&t);
+    end_trial(&t);
 }
 
-static void what_stays_equal_costs_nothing(void **state) {
+static void an_unchanged_row_costs_nothing(void **state) {
     (void)state;
     struct trial t = {0};
     t.w.collection_bytes = 1000;
-    assert_int_equal(derive(&t,
-                            "{" KEYS ",\"l\":{\"N\":\"5\"},\"g\":{\"S\":\"q\"},\"h\":{\"N\":\"1\"},"
-                            "\"t\":{\"N\":\"99\"},\"z\":{\"S\":\"a\"}}",
-                            "{" KEYS ",\"l\":{\"N\":\"5\"},\"g\":{\"S\":\"q\"},\"h\":{\"N\":\"1\"},"
-                            "\"t\":{\"N\":\"99\"},\"z\":{\"S\":\"b\"}}"),
-                     TC_OK);
+    assert_int_equal(
+        derive_write(&t,
+                     "{" KEYS ",\"l\":{\"N\":\"5\"},\"g\":{\"S\":\"q\"},\"h\":{\"N\":\"1\"},"
+                     "\"t\":{\"N\":\"99\"},\"z\":{\"S\":\"a\"}}",
+                     "{" KEYS ",\"l\":{\"N\":\"5\"},\"g\":{\"S\":\"q\"},\"h\":{\"N\":\"1\"},"
+                     "\"t\":{\"N\":\"99\"},\"z\":{\"S\":\"b\"}}"),
+        TC_OK);
     assert_int_equal(t.d.count, 0);
     assert_int_equal(t.d.unit_count, 0);
     assert_int_equal(t.d.collection_bytes, 1000);
-    end(&t);
+    end_trial(&t);
 }
 
 static void a_row_that_moves_is_a_delete_and_a_put(void **state) {
@@ -107,8 +108,8 @@ static void a_row_that_moves_is_a_delete_and_a_put(void **state) {
     struct index_outbox o;
     t.w.collection_bytes = 1000;
     assert_int_equal(
-        derive(&t, "{" KEYS ",\"l\":{\"N\":\"5\"},\"g\":{\"S\":\"q\"},\"h\":{\"N\":\"1\"}}",
-               "{" KEYS ",\"l\":{\"N\":\"6\"},\"g\":{\"S\":\"r\"},\"h\":{\"N\":\"1\"}}"),
+        derive_write(&t, "{" KEYS ",\"l\":{\"N\":\"5\"},\"g\":{\"S\":\"q\"},\"h\":{\"N\":\"1\"}}",
+                     "{" KEYS ",\"l\":{\"N\":\"6\"},\"g\":{\"S\":\"r\"},\"h\":{\"N\":\"1\"}}"),
         TC_OK);
     assert_int_equal(count_of(&t, INDEX_KIND_LOCAL, ENTRY_PUT), 1);
     assert_int_equal(count_of(&t, INDEX_KIND_LOCAL, ENTRY_DELETE), 1);
@@ -122,14 +123,14 @@ static void a_row_that_moves_is_a_delete_and_a_put(void **state) {
             assert_int_equal(o.hlc_ns, 1000);
         }
     assert_int_equal(count_of(&t, INDEX_KIND_OUTBOX, ENTRY_PUT), 1);
-    end(&t);
+    end_trial(&t);
 }
 
 /* Get the outbox row derived from a write to a table with two global indexes. Returns false if
  * there is none. */
 static bool outbox_of(struct trial *t, const char *before, const char *after,
                       struct index_outbox *ret) {
-    assert_int_equal(derive(t, before, after), TC_OK);
+    assert_int_equal(derive_write(t, before, after), TC_OK);
     for (size_t i = 0; i < t->d.count; i++)
         if (index_key_kind(t->d.mutations[i].key) == INDEX_KIND_OUTBOX)
             return index_outbox_decode(t->d.mutations[i].item, ret) == TC_OK;
@@ -166,22 +167,22 @@ static void an_outbox_row_says_which_indexes_changed(void **state) {
     t.w.outbox = tc_buf_slice(&row);
     assert_true(outbox_of(&t, one, other, &o) && o.all);
     tc_buf_deinit(&row);
-    end(&t);
+    end_trial(&t);
 }
 
 static void a_deleted_item_leaves_no_row(void **state) {
     (void)state;
     struct trial t = {0};
     const char *item = "{" KEYS ",\"l\":{\"N\":\"5\"},\"t\":{\"N\":\"99\"}}";
-    assert_int_equal(derive(&t, NULL, item), TC_OK);
+    assert_int_equal(derive_write(&t, NULL, item), TC_OK);
     t.w.collection_bytes = t.d.collection_bytes;
-    assert_int_equal(derive(&t, item, NULL), TC_OK);
+    assert_int_equal(derive_write(&t, item, NULL), TC_OK);
     assert_int_equal(t.d.count, 3);
     assert_int_equal(count_of(&t, INDEX_KIND_LOCAL, ENTRY_DELETE), 1);
     assert_int_equal(count_of(&t, INDEX_KIND_COLLECTION, ENTRY_DELETE), 1);
     assert_int_equal(count_of(&t, INDEX_KIND_EXPIRY, ENTRY_DELETE), 1);
     assert_int_equal(t.d.collection_bytes, 0);
-    end(&t);
+    end_trial(&t);
 }
 
 static void a_projected_change_costs_by_the_larger_row(void **state) {
@@ -196,42 +197,43 @@ static void a_projected_change_costs_by_the_larger_row(void **state) {
     snprintf(before, sizeof before, form, x);
     snprintf(after, sizeof after, form, y);
     t.w.collection_bytes = 5000;
-    assert_int_equal(derive(&t, before, after), TC_OK);
+    assert_int_equal(derive_write(&t, before, after), TC_OK);
     assert_int_equal(units_of(&t, 9), 3);
     assert_int_equal(units_of(&t, 1), 0);
-    end(&t);
+    end_trial(&t);
 }
 
 static void a_collection_stops_growing_at_ten_gigabytes(void **state) {
     (void)state;
     struct trial t = {0};
     const char *item = "{" KEYS ",\"z\":{\"S\":\"1234\"}}";
-    assert_int_equal(derive(&t, NULL, item), TC_OK);
+    assert_int_equal(derive_write(&t, NULL, item), TC_OK);
     const uint64_t size = t.d.collection_bytes;
     t.w.collection_bytes = INDEX_COLLECTION_BYTES_MAX - size;
-    assert_int_equal(derive(&t, NULL, item), TC_OK);
+    assert_int_equal(derive_write(&t, NULL, item), TC_OK);
     t.w.collection_bytes++;
-    assert_int_equal(derive(&t, NULL, item), TC_ELIMIT);
+    assert_int_equal(derive_write(&t, NULL, item), TC_ELIMIT);
     t.w.collection_bytes = INDEX_COLLECTION_BYTES_MAX + 2 * size;
-    assert_int_equal(derive(&t, item, NULL), TC_OK); /* a write that shrinks it is allowed */
-    end(&t);
+    assert_int_equal(derive_write(&t, item, NULL), TC_OK); /* a write that shrinks it is allowed */
+    end_trial(&t);
 }
 
-static void a_full_outbox_throttles_what_changes_an_index(void **state) {
+static void a_full_outbox_throttles_index_changes(void **state) {
     (void)state;
     struct trial t = {0};
     const char *plain = "{" KEYS ",\"z\":{\"S\":\"1\"}}";
     const char *shown = "{" KEYS ",\"g\":{\"S\":\"q\"},\"h\":{\"N\":\"1\"}}";
     t.w.outbox_full = true;
-    assert_int_equal(derive(&t, NULL, plain), TC_OK);
-    assert_int_equal(derive(&t, NULL, shown), TC_ETHROTTLED);
+    assert_int_equal(derive_write(&t, NULL, plain), TC_OK);
+    assert_int_equal(derive_write(&t, NULL, shown), TC_ETHROTTLED);
     struct index_outbox o = {.hlc_ns = 1};
     struct tc_buf row = {0};
     index_outbox_encode(&o, &row);
     t.w.outbox = tc_buf_slice(&row);
-    assert_int_equal(derive(&t, NULL, shown), TC_OK); /* this item already has an outbox row */
+    assert_int_equal(derive_write(&t, NULL, shown),
+                     TC_OK); /* this item already has an outbox row */
     tc_buf_deinit(&row);
-    end(&t);
+    end_trial(&t);
 }
 
 static void fault_is(struct trial *t, const char *want) {
@@ -245,23 +247,23 @@ static void fault_is(struct trial *t, const char *want) {
 static void key_attributes_of_indexes_are_checked(void **state) {
     (void)state;
     struct trial t = {0};
-    assert_int_equal(derive(&t, NULL, "{" KEYS ",\"g\":{\"N\":\"1\"}}"), TC_EINVAL);
+    assert_int_equal(derive_write(&t, NULL, "{" KEYS ",\"g\":{\"N\":\"1\"}}"), TC_EINVAL);
     fault_is(&t, "One or more parameter values were invalid: Type mismatch for Index Key g "
                  "Expected: S Actual: N IndexName: by-g");
-    assert_int_equal(derive(&t, NULL, "{" KEYS ",\"g\":{\"S\":\"\"}}"), TC_EINVAL);
+    assert_int_equal(derive_write(&t, NULL, "{" KEYS ",\"g\":{\"S\":\"\"}}"), TC_EINVAL);
     fault_is(&t, "One or more parameter values are not valid. A value specified for a secondary "
                  "index key is not supported. The AttributeValue for a key attribute cannot "
                  "contain an empty string value. IndexName: by-g, IndexKey: g");
     t.w.updated = true;
-    assert_int_equal(derive(&t, NULL, "{" KEYS ",\"l\":{\"S\":\"1\"}}"), TC_EINVAL);
+    assert_int_equal(derive_write(&t, NULL, "{" KEYS ",\"l\":{\"S\":\"1\"}}"), TC_EINVAL);
     fault_is(&t, "The update expression attempted to update the secondary index key to "
                  "unsupported type");
     /* Attributes that an update leaves unchanged may predate the index, and are not checked. */
     t.w.collection_bytes = 1000;
-    assert_int_equal(derive(&t, "{" KEYS ",\"l\":{\"S\":\"1\"}}",
-                            "{" KEYS ",\"l\":{\"S\":\"1\"},\"z\":{\"S\":\"1\"}}"),
+    assert_int_equal(derive_write(&t, "{" KEYS ",\"l\":{\"S\":\"1\"}}",
+                                  "{" KEYS ",\"l\":{\"S\":\"1\"},\"z\":{\"S\":\"1\"}}"),
                      TC_OK);
-    end(&t);
+    end_trial(&t);
 }
 
 static void hash_values_hold_2048_bytes(void **state) {
@@ -271,7 +273,7 @@ static void hash_values_hold_2048_bytes(void **state) {
     memset(g, 'g', 2049);
     for (size_t len = 2048; len <= 2049; len++) {
         snprintf(json, sizeof json, "{" KEYS ",\"g\":{\"S\":\"%.*s\"}}", (int)len, g);
-        assert_int_equal(derive(&t, NULL, json), len == 2048 ? TC_OK : TC_EINVAL);
+        assert_int_equal(derive_write(&t, NULL, json), len == 2048 ? TC_OK : TC_EINVAL);
     }
     assert_int_equal(t.d.fault.kind, INDEX_FAULT_HASH_LONG);
     fault_is(&t, "One or more parameter values were invalid: Size limit exceeded for Index Key g "
@@ -279,7 +281,7 @@ static void hash_values_hold_2048_bytes(void **state) {
     t.w.updated = true;
     fault_is(&t, "The update expression attempted to update the secondary index key beyond allowed "
                  "size limits");
-    end(&t);
+    end_trial(&t);
 }
 
 /* The item was written before the index existed, with a value that is too long for its key. */
@@ -290,21 +292,22 @@ static void an_item_with_an_oversized_index_key_can_be_updated_and_deleted(void 
     memset(g, 'g', 2049);
     snprintf(before, sizeof before, "{" KEYS ",\"g\":{\"S\":\"%s\"}}", g);
     snprintf(after, sizeof after, "{" KEYS ",\"g\":{\"S\":\"%s\"},\"z\":{\"N\":\"1\"}}", g);
-    assert_int_equal(derive(&t, before, after), TC_OK);
+    assert_int_equal(derive_write(&t, before, after), TC_OK);
     assert_int_equal(count_of(&t, INDEX_KIND_OUTBOX, ENTRY_PUT), 0);
-    assert_int_equal(derive(&t, before, NULL), TC_OK);
-    assert_int_equal(derive(&t, "{" KEYS "}", after), TC_EINVAL);
-    end(&t);
+    assert_int_equal(derive_write(&t, before, NULL), TC_OK);
+    assert_int_equal(derive_write(&t, "{" KEYS "}", after), TC_EINVAL);
+    end_trial(&t);
 }
 
 static void an_allowed_violation_omits_only_the_violated_index(void **state) {
     (void)state;
     struct trial t = {.w.allow_violations = true};
-    assert_int_equal(derive(&t, NULL, "{" KEYS ",\"l\":{\"N\":\"1\"},\"g\":{\"N\":\"1\"}}"), TC_OK);
+    assert_int_equal(derive_write(&t, NULL, "{" KEYS ",\"l\":{\"N\":\"1\"},\"g\":{\"N\":\"1\"}}"),
+                     TC_OK);
     assert_int_equal(count_of(&t, INDEX_KIND_LOCAL, ENTRY_PUT), 1);
     assert_int_equal(count_of(&t, INDEX_KIND_COLLECTION, ENTRY_PUT), 1);
     assert_int_equal(count_of(&t, INDEX_KIND_OUTBOX, ENTRY_PUT), 0);
-    end(&t);
+    end_trial(&t);
 }
 
 /* An item and its local index row may total 400 KiB. Without a row, the item may use all of it. */
@@ -324,20 +327,20 @@ static void item_and_local_row_hold_400_kib(void **state) {
         const int len = (int)(ITEM_BYTES_MAX - rest) + more;
         (void)snprintf(json, sizeof json, "{" KEYS ",\"l\":{\"N\":\"1\"},\"z\":{\"S\":\"%.*s\"}}",
                        len, z);
-        assert_int_equal(derive(&t, NULL, json), more ? TC_EINVAL : TC_OK);
+        assert_int_equal(derive_write(&t, NULL, json), more ? TC_EINVAL : TC_OK);
         (void)snprintf(json, sizeof json, "{" KEYS ",\"z\":{\"S\":\"%.*s\"}}", len, z);
-        assert_int_equal(derive(&t, NULL, json), TC_OK);
+        assert_int_equal(derive_write(&t, NULL, json), TC_OK);
     }
     (void)snprintf(json, sizeof json, "{" KEYS ",\"l\":{\"N\":\"1\"},\"z\":{\"S\":\"%.*s\"}}",
                    (int)(ITEM_BYTES_MAX - rest) + 1, z);
-    assert_int_equal(derive(&t, NULL, json), TC_EINVAL);
+    assert_int_equal(derive_write(&t, NULL, json), TC_EINVAL);
     fault_is(&t, "Item size has exceeded the maximum allowed size");
     tc_buf_deinit(&item.bytes);
     tc_buf_deinit(&row);
-    end(&t);
+    end_trial(&t);
 }
 
-static void answers_come_back_as_they_were(void **state) {
+static void responses_round_trip(void **state) {
     (void)state;
     struct index_derived d = {.collection_bytes = 1ull << 33, .unit_count = 2};
     d.units[0] = (struct index_units){1, 1};
@@ -359,19 +362,19 @@ int derive_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_item_without_index_attributes_only_grows_its_collection),
         cmocka_unit_test(every_index_gets_its_row),
-        cmocka_unit_test(what_stays_equal_costs_nothing),
+        cmocka_unit_test(an_unchanged_row_costs_nothing),
         cmocka_unit_test(a_row_that_moves_is_a_delete_and_a_put),
         cmocka_unit_test(an_outbox_row_says_which_indexes_changed),
         cmocka_unit_test(a_deleted_item_leaves_no_row),
         cmocka_unit_test(a_projected_change_costs_by_the_larger_row),
         cmocka_unit_test(a_collection_stops_growing_at_ten_gigabytes),
-        cmocka_unit_test(a_full_outbox_throttles_what_changes_an_index),
+        cmocka_unit_test(a_full_outbox_throttles_index_changes),
         cmocka_unit_test(key_attributes_of_indexes_are_checked),
         cmocka_unit_test(hash_values_hold_2048_bytes),
         cmocka_unit_test(an_item_with_an_oversized_index_key_can_be_updated_and_deleted),
         cmocka_unit_test(an_allowed_violation_omits_only_the_violated_index),
         cmocka_unit_test(item_and_local_row_hold_400_kib),
-        cmocka_unit_test(answers_come_back_as_they_were),
+        cmocka_unit_test(responses_round_trip),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

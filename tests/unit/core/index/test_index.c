@@ -70,7 +70,7 @@ static void json_equal(struct tc_slice item, const char *json) {
 
 /* ---- schema */
 
-static void a_schema_comes_back_as_it_was(void **state) {
+static void schemas_round_trip(void **state) {
     (void)state;
     struct index_schema s = music(), got;
     struct tc_buf out = {0}, again = {0};
@@ -91,7 +91,7 @@ static void a_schema_comes_back_as_it_was(void **state) {
     tc_buf_deinit(&again);
 }
 
-static void cut_or_longer_schemas_are_refused(void **state) {
+static void truncated_or_padded_schemas_are_rejected(void **state) {
     (void)state;
     struct index_schema s = music(), got;
     struct tc_buf out = {0};
@@ -109,7 +109,7 @@ static void schema_is(const struct index_schema *s, tc_err want) {
     tc_buf_deinit(&out);
 }
 
-static void schemas_keep_their_limits(void **state) {
+static void invalid_schemas_are_rejected(void **state) {
     (void)state;
     struct index_schema s = music();
     s.defs[1].id = 1; /* duplicate ID */
@@ -137,7 +137,7 @@ static void schemas_keep_their_limits(void **state) {
     schema_is(&s, TC_EINVAL);
 }
 
-static void five_local_and_twenty_global_indexes_are_the_most(void **state) {
+static void at_most_five_local_and_twenty_global_indexes(void **state) {
     (void)state;
     struct index_schema s = music();
     s.attribute_count = 0;
@@ -197,7 +197,7 @@ static void a_row_needs_every_key_attribute_with_its_type(void **state) {
     tc_buf_deinit(&t.bytes);
 }
 
-static void a_local_row_lies_with_its_item_collection(void **state) {
+static void a_local_row_is_stored_with_its_item_collection(void **state) {
     (void)state;
     const struct index_schema s = music();
     struct text_item t = {0};
@@ -254,7 +254,7 @@ static void long_keys_are_made_unique_by_a_hash(void **state) {
     tc_buf_deinit(&key);
 }
 
-static void versions_stand_beside_what_clients_see(void **state) {
+static void row_versions_are_hidden_from_clients(void **state) {
     (void)state;
     struct text_item t = {0};
     const struct tc_slice item = item_of(&t, "{\"a\":{\"S\":\"x\"}}");
@@ -282,14 +282,14 @@ static void versions_stand_beside_what_clients_see(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_schema_comes_back_as_it_was),
-        cmocka_unit_test(cut_or_longer_schemas_are_refused),
-        cmocka_unit_test(schemas_keep_their_limits),
-        cmocka_unit_test(five_local_and_twenty_global_indexes_are_the_most),
+        cmocka_unit_test(schemas_round_trip),
+        cmocka_unit_test(truncated_or_padded_schemas_are_rejected),
+        cmocka_unit_test(invalid_schemas_are_rejected),
+        cmocka_unit_test(at_most_five_local_and_twenty_global_indexes),
         cmocka_unit_test(a_row_needs_every_key_attribute_with_its_type),
-        cmocka_unit_test(a_local_row_lies_with_its_item_collection),
+        cmocka_unit_test(a_local_row_is_stored_with_its_item_collection),
         cmocka_unit_test(long_keys_are_made_unique_by_a_hash),
-        cmocka_unit_test(versions_stand_beside_what_clients_see),
+        cmocka_unit_test(row_versions_are_hidden_from_clients),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     failed += range_tests();

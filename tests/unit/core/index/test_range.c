@@ -12,19 +12,19 @@
 
 #include <cmocka.h>
 
-static struct item_value number(struct tc_buf *t, const char *text) {
+static struct item_value number_value(struct tc_buf *t, const char *text) {
     tc_buf_clear(t);
     assert_int_equal(item_put_number(t, tc_slice_str(text)), TC_OK);
     return item_value_at(tc_buf_slice(t));
 }
 
-static struct item_value string(struct tc_buf *t, struct tc_slice text) {
+static struct item_value string_value(struct tc_buf *t, struct tc_slice text) {
     tc_buf_clear(t);
     item_put_string(t, text);
     return item_value_at(tc_buf_slice(t));
 }
 
-static bool holds(enum index_compare how, int v, int low, int high) {
+static bool condition_holds(enum index_compare how, int v, int low, int high) {
     switch (how) {
     case INDEX_ANY:
         return true;
@@ -50,7 +50,7 @@ static void number_ranges_hold_what_they_say(const struct index_schema *s,
                                              const struct index_def *def) {
     struct text_item t = {0};
     struct tc_buf hash = {0}, low = {0}, high = {0};
-    const struct item_value hv = string(&hash, NAME("q"));
+    const struct item_value hv = string_value(&hash, NAME("q"));
     for (int v = -3; v <= 3; v++) {
         char json[256], text[16];
         snprintf(json, sizeof json,
@@ -66,12 +66,12 @@ static void number_ranges_hold_what_they_say(const struct index_schema *s,
                 struct tc_buf start = {0}, end = {0};
                 snprintf(text, sizeof text, "%d", at);
                 struct index_condition c = {.hash = &hv, .compare = (enum index_compare)how};
-                c.low = number(&low, text);
-                c.high = number(&high, "2");
+                c.low = number_value(&low, text);
+                c.high = number_value(&high, "2");
                 index_range(def, &c, &start, &end);
                 const bool in =
                     key_in_range(tc_buf_slice(&key), tc_buf_slice(&start), tc_buf_slice(&end));
-                assert_int_equal(in, holds(c.compare, v, at, 2));
+                assert_int_equal(in, condition_holds(c.compare, v, at, 2));
                 tc_buf_deinit(&start);
                 tc_buf_deinit(&end);
             }
@@ -85,29 +85,29 @@ static void number_ranges_hold_what_they_say(const struct index_schema *s,
     tc_buf_deinit(&high);
 }
 
-static void ranges_hold_what_they_say(void **state) {
+static void ranges_contain_exactly_the_matching_rows(void **state) {
     (void)state;
     const struct index_schema s = music();
     number_ranges_hold_what_they_say(&s, &s.defs[0]);
     number_ranges_hold_what_they_say(&s, &s.defs[1]);
 }
 
-static void a_prefix_holds_strings_with_zero_bytes(void **state) {
+static void a_prefix_matches_strings_with_zero_bytes(void **state) {
     (void)state;
     struct index_def def = music().defs[1];
     def.range[0].type = ITEM_S;
     struct tc_buf hash = {0}, prefix = {0}, sort = {0};
-    const struct item_value hv = string(&hash, NAME("q"));
+    const struct item_value hv = string_value(&hash, NAME("q"));
     const struct tc_slice sorts[] = {TC_SLICE_LIT("a"), TC_SLICE_LIT("a\0"), TC_SLICE_LIT("a\0b"),
                                      TC_SLICE_LIT("a\1"), TC_SLICE_LIT("b")};
     const bool in[] = {false, true, true, false, false};
     for (size_t i = 0; i < 5; i++) {
         struct tc_buf key = {0}, start = {0}, end = {0};
         index_append_hash(&def, &hv, &key);
-        index_append_range(string(&sort, sorts[i]), &key);
+        index_append_range(string_value(&sort, sorts[i]), &key);
         tc_buf_append_str(&key, "the item's own key");
         struct index_condition c = {.hash = &hv, .compare = INDEX_BEGINS_WITH};
-        c.low = string(&prefix, TC_SLICE_LIT("a\0"));
+        c.low = string_value(&prefix, TC_SLICE_LIT("a\0"));
         index_range(&def, &c, &start, &end);
         assert_int_equal(key_in_range(tc_buf_slice(&key), tc_buf_slice(&start), tc_buf_slice(&end)),
                          in[i]);
@@ -122,8 +122,8 @@ static void a_prefix_holds_strings_with_zero_bytes(void **state) {
 
 int range_tests(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ranges_hold_what_they_say),
-        cmocka_unit_test(a_prefix_holds_strings_with_zero_bytes),
+        cmocka_unit_test(ranges_contain_exactly_the_matching_rows),
+        cmocka_unit_test(a_prefix_matches_strings_with_zero_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,7 +22,7 @@ static void item_of(struct tc_buf *item, const struct tc_buf *v) {
     item_builder_deinit(&b);
 }
 
-static void builder_sorts_and_refuses_duplicates(void **state) {
+static void builder_sorts_and_rejects_duplicates(void **state) {
     (void)state;
     struct tc_prng p = tc_prng(2);
     for (int round = 0; round < 200; round++) {
@@ -60,7 +60,7 @@ static void builder_sorts_and_refuses_duplicates(void **state) {
     }
 }
 
-static void sizes_to_the_byte(void **state) {
+static void sizes_are_exact(void **state) {
     (void)state;
     struct tc_buf v = {0};
     struct tc_buf item = {0};
@@ -129,37 +129,37 @@ static void depth_is_bounded(void **state) {
     tc_buf_deinit(&v);
 }
 
-static void refuses(const char *bytes, size_t len) {
+static void expect_rejected(const char *bytes, size_t len) {
     assert_int_equal(item_check(tc_slice(bytes, len)), TC_ECORRUPT);
 }
 
-#define REFUSES(text) refuses(text, sizeof(text) - 1)
+#define EXPECT_REJECTED(text) expect_rejected(text, sizeof(text) - 1)
 
-static void check_refuses_what_is_not_canonical(void **state) {
+static void check_rejects_noncanonical_bytes(void **state) {
     (void)state;
     assert_int_equal(item_check(TC_SLICE_LIT("\x00")), TC_OK);
     assert_int_equal(item_check(TC_SLICE_LIT("\x01\x01x\x05")), TC_OK);
-    REFUSES("");
-    REFUSES("\x00\x00");                  /* trailing byte */
-    REFUSES("\x80\x00");                  /* count not minimal */
-    REFUSES("\x01\x01x\x0b");             /* unknown type */
-    REFUSES("\x01\x01x\x04\x02");         /* boolean 2 */
-    REFUSES("\x01\x01\xff\x05");          /* name is not UTF-8 */
-    REFUSES("\x01\x01x\x01\x02\xc0\x80"); /* overlong UTF-8 */
-    REFUSES("\x02\x01y\x05\x01x\x05");    /* names out of order */
-    REFUSES("\x02\x01x\x05\x01x\x05");    /* duplicate names */
-    REFUSES("\x01\x01x\x08\x01\x00");     /* empty set */
-    REFUSES("\x01\x01x\x08\x05\x02\x01"
-            "b\x01"
-            "a");                             /* elements out of order */
-    REFUSES("\x01\x01x\x07\x02\x00\x05");     /* list longer than its elements */
-    REFUSES("\x01\x01x\x02\x01\x00");         /* number class without digits */
-    REFUSES("\x01\x01x\x02\x03\xff\x82\x01"); /* number with a leading zero */
-    REFUSES("\x01\x01x\x01\x05"
-            "ab"); /* shorter than its length prefix */
+    EXPECT_REJECTED("");
+    EXPECT_REJECTED("\x00\x00");                  /* trailing byte */
+    EXPECT_REJECTED("\x80\x00");                  /* count not minimal */
+    EXPECT_REJECTED("\x01\x01x\x0b");             /* unknown type */
+    EXPECT_REJECTED("\x01\x01x\x04\x02");         /* boolean 2 */
+    EXPECT_REJECTED("\x01\x01\xff\x05");          /* name is not UTF-8 */
+    EXPECT_REJECTED("\x01\x01x\x01\x02\xc0\x80"); /* overlong UTF-8 */
+    EXPECT_REJECTED("\x02\x01y\x05\x01x\x05");    /* names out of order */
+    EXPECT_REJECTED("\x02\x01x\x05\x01x\x05");    /* duplicate names */
+    EXPECT_REJECTED("\x01\x01x\x08\x01\x00");     /* empty set */
+    EXPECT_REJECTED("\x01\x01x\x08\x05\x02\x01"
+                    "b\x01"
+                    "a");                             /* elements out of order */
+    EXPECT_REJECTED("\x01\x01x\x07\x02\x00\x05");     /* list longer than its elements */
+    EXPECT_REJECTED("\x01\x01x\x02\x01\x00");         /* number class without digits */
+    EXPECT_REJECTED("\x01\x01x\x02\x03\xff\x82\x01"); /* number with a leading zero */
+    EXPECT_REJECTED("\x01\x01x\x01\x05"
+                    "ab"); /* shorter than its length prefix */
 }
 
-static void walkers_find_elements(void **state) {
+static void accessors_find_elements(void **state) {
     (void)state;
     struct tc_buf elements = {0};
     struct tc_buf v = {0};
@@ -185,11 +185,11 @@ static void walkers_find_elements(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(builder_sorts_and_refuses_duplicates),
-        cmocka_unit_test(sizes_to_the_byte),
+        cmocka_unit_test(builder_sorts_and_rejects_duplicates),
+        cmocka_unit_test(sizes_are_exact),
         cmocka_unit_test(depth_is_bounded),
-        cmocka_unit_test(check_refuses_what_is_not_canonical),
-        cmocka_unit_test(walkers_find_elements),
+        cmocka_unit_test(check_rejects_noncanonical_bytes),
+        cmocka_unit_test(accessors_find_elements),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -15,7 +15,7 @@ enum {
 };
 
 /* Parse text, which must consist of exactly one value. */
-static tc_err accept(struct tc_slice text, size_t *ret_error_offset) {
+static tc_err parse_one_value(struct tc_slice text, size_t *ret_error_offset) {
     struct tc_arena arena;
     tc_arena_init(&arena, 1 << 20);
     struct json_reader r = json_reader(text, &arena, DEPTH);
@@ -47,11 +47,11 @@ static void accepts_json(void **state) {
     };
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         size_t at;
-        assert_int_equal(accept(tc_slice_str(texts[i]), &at), TC_OK);
+        assert_int_equal(parse_one_value(tc_slice_str(texts[i]), &at), TC_OK);
     }
 }
 
-static void refuses_what_is_not_json(void **state) {
+static void rejects_invalid_json(void **state) {
     (void)state;
     static const struct {
         const char *text;
@@ -95,12 +95,13 @@ static void refuses_what_is_not_json(void **state) {
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         size_t at = 99;
-        assert_int_equal(accept(tc_slice_str(cases[i].text), &at), TC_EINVAL);
+        assert_int_equal(parse_one_value(tc_slice_str(cases[i].text), &at), TC_EINVAL);
         if (at != cases[i].at)
             fail_msg("%s: error at %zu, not %zu", cases[i].text, at, cases[i].at);
     }
     size_t at;
-    assert_int_equal(accept(tc_slice_str("[[[[[[[[[[[[[[[[[]]]]]]]]]]]]]]]]]"), &at), TC_ELIMIT);
+    assert_int_equal(parse_one_value(tc_slice_str("[[[[[[[[[[[[[[[[[]]]]]]]]]]]]]]]]]"), &at),
+                     TC_ELIMIT);
     assert_int_equal(at, DEPTH);
 }
 
@@ -161,7 +162,7 @@ static void integers_have_bounds(void **state) {
     tc_arena_deinit(&arena);
 }
 
-static void a_full_arena_is_told(void **state) {
+static void a_full_arena_is_reported(void **state) {
     (void)state;
     struct tc_arena arena;
     tc_arena_init(&arena, 32);
@@ -308,10 +309,10 @@ static void base64_faults(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(accepts_json),
-        cmocka_unit_test(refuses_what_is_not_json),
+        cmocka_unit_test(rejects_invalid_json),
         cmocka_unit_test(pulls_values),
         cmocka_unit_test(integers_have_bounds),
-        cmocka_unit_test(a_full_arena_is_told),
+        cmocka_unit_test(a_full_arena_is_reported),
         cmocka_unit_test(strings_round_trip),
         cmocka_unit_test(numbers_and_names_are_written),
         cmocka_unit_test(base64_round_trips),

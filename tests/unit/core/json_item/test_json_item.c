@@ -135,7 +135,7 @@ static const struct {
      "Duplicate attribute name in a map"},
 };
 
-static void refusals_in_the_words_of_the_api(void **state) {
+static void error_messages_match_dynamodb(void **state) {
     (void)state;
     struct fixture f = {0};
     tc_buf_append_str(&f.out, "before");
@@ -152,7 +152,7 @@ static void refusals_in_the_words_of_the_api(void **state) {
     fixture_deinit(&f);
 }
 
-static void nest(struct tc_buf *json, int levels) {
+static void append_nested(struct tc_buf *json, int levels) {
     tc_buf_clear(json);
     tc_buf_append_str(json, "{\"a\":");
     for (int i = 1; i < levels; i++)
@@ -167,12 +167,12 @@ static void nesting_is_bounded(void **state) {
     (void)state;
     struct fixture f = {0};
     struct tc_buf json = {0};
-    nest(&json, ITEM_DEPTH_MAX);
+    append_nested(&json, ITEM_DEPTH_MAX);
     assert_int_equal(read_item(&f, tc_buf_slice(&json)), TC_OK);
     assert_int_equal(item_check(tc_buf_slice(&f.out)), TC_OK);
     static const int deep[] = {ITEM_DEPTH_MAX + 1, ITEM_DEPTH_MAX + 2, 100, 5000};
     for (size_t i = 0; i < 4; i++) {
-        nest(&json, deep[i]);
+        append_nested(&json, deep[i]);
         assert_int_not_equal(read_item(&f, tc_buf_slice(&json)), TC_OK);
         assert_int_equal(f.diag.kind, JSON_DIAG_VALIDATION);
         assert_non_null(strstr(f.diag.text, "Nesting Levels have exceeded supported limits"));
@@ -375,7 +375,7 @@ static void items_round_trip(void **state) {
 }
 
 /* A mutated item is either rejected or the canonical encoding of another item. */
-static void mutants_are_refused_or_canonical(void **state) {
+static void mutated_items_are_rejected_or_canonical(void **state) {
     (void)state;
     struct fixture f = {0};
     struct maker m = {.p = tc_prng(22)};
@@ -449,12 +449,12 @@ static void single_values(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(reads_every_type_in_canonical_order),
-        cmocka_unit_test(refusals_in_the_words_of_the_api),
+        cmocka_unit_test(error_messages_match_dynamodb),
         cmocka_unit_test(nesting_is_bounded),
         cmocka_unit_test(an_oversized_item_is_read_to_its_end),
         cmocka_unit_test(size_and_names_are_bounded),
         cmocka_unit_test(items_round_trip),
-        cmocka_unit_test(mutants_are_refused_or_canonical),
+        cmocka_unit_test(mutated_items_are_rejected_or_canonical),
         cmocka_unit_test(many_attributes_in_any_order),
         cmocka_unit_test(single_values),
     };

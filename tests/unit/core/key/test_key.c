@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-static struct item_value value(enum item_type type, const void *data, size_t len) {
+static struct item_value make_value(enum item_type type, const void *data, size_t len) {
     return (struct item_value){.type = type, .body = tc_slice(data, len)};
 }
 
@@ -18,10 +18,10 @@ static void key_of(struct tc_buf *out, struct item_value hash, struct item_value
     key_append_range(out, range);
 }
 
-static void layout(void **state) {
+static void key_layout(void **state) {
     (void)state;
     struct tc_buf b = {0};
-    key_of(&b, value(ITEM_B, "a\0b", 3), value(ITEM_S, "x\0", 2));
+    key_of(&b, make_value(ITEM_B, "a\0b", 3), make_value(ITEM_S, "x\0", 2));
     static const uint8_t tail[] = {3, 'a', 0, 0xff, 'b', 0, 0, 'x', 0};
     assert_int_equal(b.len, 8 + sizeof tail);
     assert_memory_equal(b.data + 8, tail, sizeof tail);
@@ -33,20 +33,21 @@ static void layout(void **state) {
     tc_buf_deinit(&b);
 }
 
-static void checks(void **state) {
+static void invalid_keys_are_rejected(void **state) {
     (void)state;
     static uint8_t bytes[KEY_HASH_BYTES_MAX + 1];
-    assert_int_equal(key_hash_check(value(ITEM_S, bytes, 0)), TC_EINVAL);
-    assert_int_equal(key_hash_check(value(ITEM_S, bytes, KEY_HASH_BYTES_MAX)), TC_OK);
-    assert_int_equal(key_hash_check(value(ITEM_S, bytes, KEY_HASH_BYTES_MAX + 1)), TC_ELIMIT);
-    assert_int_equal(key_range_check(value(ITEM_B, bytes, KEY_RANGE_BYTES_MAX)), TC_OK);
-    assert_int_equal(key_range_check(value(ITEM_B, bytes, KEY_RANGE_BYTES_MAX + 1)), TC_ELIMIT);
-    assert_int_equal(key_range_check(value(ITEM_BOOL, bytes, 1)), TC_ETYPE);
+    assert_int_equal(key_hash_check(make_value(ITEM_S, bytes, 0)), TC_EINVAL);
+    assert_int_equal(key_hash_check(make_value(ITEM_S, bytes, KEY_HASH_BYTES_MAX)), TC_OK);
+    assert_int_equal(key_hash_check(make_value(ITEM_S, bytes, KEY_HASH_BYTES_MAX + 1)), TC_ELIMIT);
+    assert_int_equal(key_range_check(make_value(ITEM_B, bytes, KEY_RANGE_BYTES_MAX)), TC_OK);
+    assert_int_equal(key_range_check(make_value(ITEM_B, bytes, KEY_RANGE_BYTES_MAX + 1)),
+                     TC_ELIMIT);
+    assert_int_equal(key_range_check(make_value(ITEM_BOOL, bytes, 1)), TC_ETYPE);
 }
 
 /* Keys with the same partition key are adjacent and ordered by sort key. Different values give
  * different keys. */
-static void order(void **state) {
+static void keys_sort_by_partition_and_sort_key(void **state) {
     (void)state;
     struct tc_prng p = tc_prng(3);
     struct tc_buf a = {0};
@@ -66,8 +67,8 @@ static void order(void **state) {
             }
         }
         const struct tc_slice range[2] = {tc_slice(s[0], sl[0]), tc_slice(s[1], sl[1])};
-        key_of(&a, value(ITEM_B, h[0], hl[0]), value(ITEM_B, s[0], sl[0]));
-        key_of(&b, value(ITEM_B, h[1], hl[1]), value(ITEM_B, s[1], sl[1]));
+        key_of(&a, make_value(ITEM_B, h[0], hl[0]), make_value(ITEM_B, s[0], sl[0]));
+        key_of(&b, make_value(ITEM_B, h[1], hl[1]), make_value(ITEM_B, s[1], sl[1]));
         const bool same_hash = tc_slice_eq(tc_slice(h[0], hl[0]), tc_slice(h[1], hl[1]));
         const int order = tc_slice_cmp(tc_buf_slice(&a), tc_buf_slice(&b));
         if (same_hash)
@@ -137,18 +138,18 @@ static void expect_text(struct tc_slice key, enum item_type sort_type, const cha
     tc_buf_deinit(&out);
 }
 
-static void people_can_read_them(void **state) {
+static void keys_are_formatted_for_display(void **state) {
     (void)state;
     struct tc_buf b = {0};
     struct number n;
     assert_int_equal(number_parse(TC_SLICE_LIT("-12.5"), &n, NULL), TC_OK);
-    struct item_value number = value(ITEM_N, n.bytes, n.len);
-    key_of(&b, value(ITEM_S, "Zo\xc3\xab\n\0\xff\xc2\x9b", 9), number);
+    struct item_value number = make_value(ITEM_N, n.bytes, n.len);
+    key_of(&b, make_value(ITEM_S, "Zo\xc3\xab\n\0\xff\xc2\x9b", 9), number);
     expect_text(tc_buf_slice(&b), ITEM_N, "Zo\xc3\xab\\x0a\\x00\\xff\\xc2\\x9b/-12.5");
-    key_of(&b, number, value(ITEM_S, "a/b", 3));
+    key_of(&b, number, make_value(ITEM_S, "a/b", 3));
     expect_text(tc_buf_slice(&b), ITEM_S, "-12.5/a/b");
     expect_text(tc_slice(b.data, b.len - 3), ITEM_S, "-12.5"); /* a partition key alone */
-    key_of(&b, value(ITEM_B, "\0\x01", 2), value(ITEM_B, "\xab", 1));
+    key_of(&b, make_value(ITEM_B, "\0\x01", 2), make_value(ITEM_B, "\xab", 1));
     expect_text(tc_buf_slice(&b), ITEM_B, "0x0001/0xab");
     tc_buf_clear(&b);
     tc_buf_append(&b, "hashhash\1a\0\0\1b\0\xff\0\0\3c", 20); /* a truncated index key */
@@ -160,12 +161,12 @@ static void people_can_read_them(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(layout),
-        cmocka_unit_test(checks),
-        cmocka_unit_test(order),
+        cmocka_unit_test(key_layout),
+        cmocka_unit_test(invalid_keys_are_rejected),
+        cmocka_unit_test(keys_sort_by_partition_and_sort_key),
         cmocka_unit_test(prefix_end),
         cmocka_unit_test(segments_tile_the_hash_space),
-        cmocka_unit_test(people_can_read_them),
+        cmocka_unit_test(keys_are_formatted_for_display),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -48,13 +48,13 @@ static int compare_magnitude(const struct reference *a, const struct reference *
     return 0;
 }
 
-static int compare(const struct reference *a, const struct reference *b) {
+static int compare_references(const struct reference *a, const struct reference *b) {
     if (a->sign != b->sign)
         return a->sign < b->sign ? -1 : 1;
     return a->sign * compare_magnitude(a, b);
 }
 
-static struct reference sum(const struct reference *a, const struct reference *b) {
+static struct reference add_references(const struct reference *a, const struct reference *b) {
     struct reference r = {.sign = a->sign};
     int carry = 0;
     if (a->sign == 0 || b->sign == 0)
@@ -91,14 +91,14 @@ static int digit_count(const struct reference *r) {
     return r->sign == 0 ? 0 : last - first + 1;
 }
 
-static struct number parse(const char *text) {
+static struct number parse_number(const char *text) {
     struct number n;
     assert_int_equal(number_parse(tc_slice_str(text), &n, NULL), TC_OK);
     assert_int_equal(number_check(number_slice(&n)), TC_OK);
     return n;
 }
 
-static const char *print(const struct number *n) {
+static const char *format_number(const struct number *n) {
     static char text[NUMBER_TEXT_BYTES_MAX + 1];
     struct tc_buf b = {0};
     number_append_text(&b, number_slice(n));
@@ -134,22 +134,22 @@ static void canonical_text(void **state) {
         {"1234567890.12345678901234567890", "1234567890.1234567890123456789"},
     };
     for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++) {
-        const struct number n = parse(pairs[i][0]);
-        assert_string_equal(print(&n), pairs[i][1]);
+        const struct number n = parse_number(pairs[i][0]);
+        assert_string_equal(format_number(&n), pairs[i][1]);
     }
 }
 
-static void extremes(void **state) {
+static void extreme_values(void **state) {
     (void)state;
-    struct number n = parse("-9.9999999999999999999999999999999999999E+125");
+    struct number n = parse_number("-9.9999999999999999999999999999999999999E+125");
     assert_int_equal(n.len, NUMBER_BYTES_MAX);
-    assert_int_equal(strlen(print(&n)), 127);
-    n = parse("-1.2345678901234567890123456789012345678E-130");
-    assert_int_equal(strlen(print(&n)), NUMBER_TEXT_BYTES_MAX);
+    assert_int_equal(strlen(format_number(&n)), 127);
+    n = parse_number("-1.2345678901234567890123456789012345678E-130");
+    assert_int_equal(strlen(format_number(&n)), NUMBER_TEXT_BYTES_MAX);
     assert_int_equal(number_size_bytes(number_slice(&n)), 21);
 }
 
-static void refusals(void **state) {
+static void invalid_numbers_are_rejected(void **state) {
     (void)state;
     static const struct {
         const char *text;
@@ -187,7 +187,7 @@ static void refusals(void **state) {
     }
 }
 
-static void sizes(void **state) {
+static void sizes_match_dynamodb(void **state) {
     (void)state;
     static const struct {
         const char *text;
@@ -197,7 +197,7 @@ static void sizes(void **state) {
                  {"-12.5", 4}, {"1.2", 3},    {"123.4", 4},  {"100.05", 4},
                  {"0.001", 2}, {"0.0123", 3}, {"1e-130", 2}, {"9.99e125", 3}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        const struct number n = parse(cases[i].text);
+        const struct number n = parse_number(cases[i].text);
         assert_int_equal(number_size_bytes(number_slice(&n)), cases[i].bytes);
     }
 }
@@ -217,7 +217,7 @@ static struct number random_number(struct tc_prng *p) {
     const int64_t span = narrow ? 2 : 80;
     const int64_t exponent = (int64_t)tc_prng_below(p, (uint64_t)(2 * span + 1)) - span;
     snprintf(text + len, sizeof text - len, "e%d", (int)exponent);
-    return parse(text);
+    return parse_number(text);
 }
 
 /* The sum must be exact, or be rejected for having too many digits. */
@@ -230,8 +230,8 @@ static void check_sum(tc_err err, const struct number *got, enum number_fault fa
     }
     assert_int_equal(err, TC_OK);
     assert_int_equal(number_check(number_slice(got)), TC_OK);
-    struct reference is = reference_of(print(got));
-    assert_int_equal(compare(&is, want), 0);
+    struct reference is = reference_of(format_number(got));
+    assert_int_equal(compare_references(&is, want), 0);
 }
 
 static void order_and_sums_match_reference(void **state) {
@@ -240,28 +240,28 @@ static void order_and_sums_match_reference(void **state) {
     for (int i = 0; i < 4000; i++) {
         const struct number a = random_number(&p);
         const struct number b = random_number(&p);
-        const struct reference x = reference_of(print(&a));
-        struct reference y = reference_of(print(&b));
+        const struct reference x = reference_of(format_number(&a));
+        struct reference y = reference_of(format_number(&b));
         const int order = tc_slice_cmp(number_slice(&a), number_slice(&b));
-        assert_int_equal((order > 0) - (order < 0), compare(&x, &y));
+        assert_int_equal((order > 0) - (order < 0), compare_references(&x, &y));
         struct number got;
         enum number_fault fault;
         tc_err err = number_add(number_slice(&a), number_slice(&b), &got, &fault);
-        struct reference want = sum(&x, &y);
+        struct reference want = add_references(&x, &y);
         check_sum(err, &got, fault, &want);
         err = number_subtract(number_slice(&a), number_slice(&b), &got, &fault);
         y.sign = -y.sign;
-        want = sum(&x, &y);
+        want = add_references(&x, &y);
         check_sum(err, &got, fault, &want);
     }
 }
 
 static void sums_out_of_range(void **state) {
     (void)state;
-    const struct number big = parse("9.9999999999999999999999999999999999999e125");
-    const struct number one = parse("1e125");
-    const struct number tiny = parse("1.1e-130");
-    const struct number tiny2 = parse("1e-130");
+    const struct number big = parse_number("9.9999999999999999999999999999999999999e125");
+    const struct number one = parse_number("1e125");
+    const struct number tiny = parse_number("1.1e-130");
+    const struct number tiny2 = parse_number("1e-130");
     struct number r = {.len = 3};
     enum number_fault fault;
     assert_int_equal(number_add(number_slice(&big), number_slice(&one), &r, &fault), TC_ELIMIT);
@@ -274,10 +274,10 @@ static void sums_out_of_range(void **state) {
     assert_int_equal(fault, NUMBER_FAULT_DIGITS);
     assert_int_equal(r.len, 3);
     assert_int_equal(number_subtract(number_slice(&big), number_slice(&big), &r, &fault), TC_OK);
-    assert_string_equal(print(&r), "0");
+    assert_string_equal(format_number(&r), "0");
 }
 
-static void integers(void **state) {
+static void integer_conversions(void **state) {
     (void)state;
     static const uint64_t values[] = {0, 1, 9, 10, 100, 12300, 1700000000, INT64_MAX, UINT64_MAX};
     for (size_t i = 0; i < sizeof values / sizeof *values; i++) {
@@ -286,27 +286,27 @@ static void integers(void **state) {
         uint64_t back = 5;
         number_from_u64(values[i], &n);
         snprintf(text, sizeof text, "%llu", (unsigned long long)values[i]);
-        assert_string_equal(print(&n), text);
+        assert_string_equal(format_number(&n), text);
         assert_int_equal(number_to_u64(number_slice(&n), &back), TC_OK);
         assert_true(back == values[i]);
     }
     uint64_t u;
     int64_t v = 0;
-    struct number n = parse("-9223372036854775808");
+    struct number n = parse_number("-9223372036854775808");
     assert_int_equal(number_to_i64(number_slice(&n), &v), TC_OK);
     assert_true(v == INT64_MIN);
     assert_int_equal(number_to_u64(number_slice(&n), &u), TC_ELIMIT);
-    n = parse("9223372036854775808");
+    n = parse_number("9223372036854775808");
     assert_int_equal(number_to_i64(number_slice(&n), &v), TC_ELIMIT);
-    n = parse("18446744073709551616");
+    n = parse_number("18446744073709551616");
     assert_int_equal(number_to_u64(number_slice(&n), &u), TC_ELIMIT);
-    n = parse("1.5");
+    n = parse_number("1.5");
     assert_int_equal(number_to_u64(number_slice(&n), &u), TC_ELIMIT);
-    n = parse("0.1");
+    n = parse_number("0.1");
     assert_int_equal(number_to_u64(number_slice(&n), &u), TC_ELIMIT);
 }
 
-static void rounded_up(void **state) {
+static void fractions_are_rounded_up(void **state) {
     (void)state;
     static const struct {
         const char *text;
@@ -322,7 +322,7 @@ static void rounded_up(void **state) {
                  {"1e40", 7},
                  {"-0.5", 7}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        struct number n = parse(cases[i].text);
+        struct number n = parse_number(cases[i].text);
         uint64_t got = 7;
         tc_err err = number_ceil_u64(number_slice(&n), &got);
         assert_int_equal(err, cases[i].wanted == 7 ? TC_ELIMIT : TC_OK);
@@ -360,13 +360,13 @@ static void check_accepts_canonical_only(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(canonical_text),
-        cmocka_unit_test(extremes),
-        cmocka_unit_test(refusals),
-        cmocka_unit_test(sizes),
+        cmocka_unit_test(extreme_values),
+        cmocka_unit_test(invalid_numbers_are_rejected),
+        cmocka_unit_test(sizes_match_dynamodb),
         cmocka_unit_test(order_and_sums_match_reference),
         cmocka_unit_test(sums_out_of_range),
-        cmocka_unit_test(integers),
-        cmocka_unit_test(rounded_up),
+        cmocka_unit_test(integer_conversions),
+        cmocka_unit_test(fractions_are_rounded_up),
         cmocka_unit_test(check_accepts_canonical_only),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,7 +15,7 @@
 
 static struct tc_buf notes;
 
-static void note(void *user, uint64_t line, const char *text) {
+static void record_note(void *user, uint64_t line, const char *text) {
     (void)user;
     tc_buf_printf(&notes, "%llu: %s\n", (unsigned long long)line, text);
 }
@@ -35,7 +35,7 @@ static void read_with(const char *bytes, struct transfer_csv_config *config, str
     tc_err err;
     transfer_memory_init(&m, tc_slice_str(bytes));
     transfer_text_init(&t, &m.source, 0);
-    config->note = note;
+    config->note = record_note;
     struct transfer_csv *c = transfer_csv_new(&t, config);
     tc_buf_clear(out);
     tc_buf_clear(&notes);
@@ -59,7 +59,7 @@ static void read_with(const char *bytes, struct transfer_csv_config *config, str
     transfer_text_deinit(&t);
 }
 
-static void check(const char *bytes, const char *wanted, const char *wanted_notes) {
+static void check_csv(const char *bytes, const char *wanted, const char *wanted_notes) {
     struct transfer_csv_config config = {.attributes = KEYS, .attribute_count = 3};
     struct tc_buf out = {0};
     read_with(bytes, &config, &out);
@@ -70,68 +70,70 @@ static void check(const char *bytes, const char *wanted, const char *wanted_note
 
 #define A "{\"at\":{\"N\":\"1\"},\"id\":{\"S\":\"a\"}}\n"
 
-static void cells(void **state) {
+static void cells_are_parsed(void **state) {
     (void)state;
-    check("id,at,text,raw\na,1,\"x, \"\"y\"\"\r\nz\",AAE=\n\n,,,\nb,2,,\n",
-          "2 {\"at\":{\"N\":\"1\"},\"id\":{\"S\":\"a\"},\"raw\":{\"B\":\"AAE=\"},"
-          "\"text\":{\"S\":\"x, \\\"y\\\"\\r\\nz\"}}\n"
-          "6 {\"at\":{\"N\":\"2\"},\"id\":{\"S\":\"b\"}}\n",
-          "");
+    check_csv("id,at,text,raw\na,1,\"x, \"\"y\"\"\r\nz\",AAE=\n\n,,,\nb,2,,\n",
+              "2 {\"at\":{\"N\":\"1\"},\"id\":{\"S\":\"a\"},\"raw\":{\"B\":\"AAE=\"},"
+              "\"text\":{\"S\":\"x, \\\"y\\\"\\r\\nz\"}}\n"
+              "6 {\"at\":{\"N\":\"2\"},\"id\":{\"S\":\"b\"}}\n",
+              "");
     /* Spaces before a quote, a quote inside a cell, and spaces around numbers. */
-    check("id,at,t\na, 1 ,5\" pipe\na, \"1\" ,\" x \"\n",
-          "2 {\"at\":{\"N\":\"1\"},\"id\":{\"S\":\"a\"},\"t\":{\"S\":\"5\\\" pipe\"}}\n"
-          "3 {\"at\":{\"N\":\"1\"},\"id\":{\"S\":\"a\"},\"t\":{\"S\":\" x \"}}\n",
-          "");
-    check("", "", "");
-    check("id,at\n", "", "");
+    check_csv("id,at,t\na, 1 ,5\" pipe\na, \"1\" ,\" x \"\n",
+              "2 {\"at\":{\"N\":\"1\"},\"id\":{\"S\":\"a\"},\"t\":{\"S\":\"5\\\" pipe\"}}\n"
+              "3 {\"at\":{\"N\":\"1\"},\"id\":{\"S\":\"a\"},\"t\":{\"S\":\" x \"}}\n",
+              "");
+    check_csv("", "", "");
+    check_csv("id,at\n", "", "");
 }
 
-static void separators(void **state) {
+static void separators_are_detected(void **state) {
     (void)state;
-    check("id,at\na,1\n", "2 " A, "");
-    check("id;at\na;1\n", "2 " A, "0: cells are separated by ;\n");
-    check("id\tat\na\t1\n", "2 " A, "0: cells are separated by tabs\n");
-    check("id|at\na|1\n", "2 " A, "0: cells are separated by |\n");
+    check_csv("id,at\na,1\n", "2 " A, "");
+    check_csv("id;at\na;1\n", "2 " A, "0: cells are separated by ;\n");
+    check_csv("id\tat\na\t1\n", "2 " A, "0: cells are separated by tabs\n");
+    check_csv("id|at\na|1\n", "2 " A, "0: cells are separated by |\n");
     /* The separator is the one that reveals the table's key, not the most frequent one. */
-    check("id;at;a,b,c,d\na;1;\n", "2 " A, "0: cells are separated by ;\n");
+    check_csv("id;at;a,b,c,d\na;1;\n", "2 " A, "0: cells are separated by ;\n");
 }
 
-static void headers(void **state) {
+static void headers_are_found(void **state) {
     (void)state;
-    check("My list, 2024\n\n id , at ,\na,1,\n", "4 " A,
-          "3: using this line as the header and skipping the lines above it\n");
-    check("id, at, x\na, 1, y z \n",
-          "2 {\"at\":{\"N\":\"1\"},\"id\":{\"S\":\"a\"},\"x\":{\"S\":\"y z \"}}\n",
-          "1: ignoring the space that follows each separator\n");
-    check(",id,at\n0,a,1\n", "2 " A, "1: column 1 has no name and is ignored\n");
-    check("ID,at\na,1\n",
-          "the column \"ID\" differs in letter case from the table's key \"id\"; rename the column",
-          "");
-    check("a,1\nb,2\n",
-          "found no header line that names the table's key \"id\" and \"at\"; add a header or "
-          "specify the column names. The first line is: "
-          "a,1",
-          "");
-    check("id,at,x,x\na,1,,\n", "line 1: two columns are named \"x\"; rename one of them", "");
+    check_csv("My list, 2024\n\n id , at ,\na,1,\n", "4 " A,
+              "3: using this line as the header and skipping the lines above it\n");
+    check_csv("id, at, x\na, 1, y z \n",
+              "2 {\"at\":{\"N\":\"1\"},\"id\":{\"S\":\"a\"},\"x\":{\"S\":\"y z \"}}\n",
+              "1: ignoring the space that follows each separator\n");
+    check_csv(",id,at\n0,a,1\n", "2 " A, "1: column 1 has no name and is ignored\n");
+    check_csv(
+        "ID,at\na,1\n",
+        "the column \"ID\" differs in letter case from the table's key \"id\"; rename the column",
+        "");
+    check_csv("a,1\nb,2\n",
+              "found no header line that names the table's key \"id\" and \"at\"; add a header or "
+              "specify the column names. The first line is: "
+              "a,1",
+              "");
+    check_csv("id,at,x,x\na,1,,\n", "line 1: two columns are named \"x\"; rename one of them", "");
 }
 
 static void bad_rows(void **state) {
     (void)state;
-    check("id,at\na,1\na\na,1,2\na,x\n\"a\"b,1\na,1\n",
-          "2 " A "3 the row has 1 cells, but there are 2 columns; check for a missing separator or "
-                 "an unquoted one inside a cell\n"
-          "4 the row has 3 cells, but there are 2 columns; check for a missing separator or an "
-          "unquoted one inside a cell\n"
-          "5 at: \"x\" is not a valid number; the table defines this attribute as a number\n"
-          "6 unexpected text after the closing quote of cell 1; write a quote inside a quoted cell "
-          "as two quotes\n"
-          "7 " A,
-          "");
+    check_csv(
+        "id,at\na,1\na\na,1,2\na,x\n\"a\"b,1\na,1\n",
+        "2 " A "3 the row has 1 cells, but there are 2 columns; check for a missing separator or "
+        "an unquoted one inside a cell\n"
+        "4 the row has 3 cells, but there are 2 columns; check for a missing separator or an "
+        "unquoted one inside a cell\n"
+        "5 at: \"x\" is not a valid number; the table defines this attribute as a number\n"
+        "6 unexpected text after the closing quote of cell 1; write a quote inside a quoted cell "
+        "as two quotes\n"
+        "7 " A,
+        "");
     /* An unclosed quote invalidates only its own line. */
-    check("id,at\n\"a,1\na,1\na,1\n",
-          "2 the quote of cell 1 is never closed; add the closing quote\n3 " A "4 " A, "");
-    check("id,at,raw\na,1,*\n",
-          "2 raw: \"*\" is not valid base64; the table defines this attribute as binary\n", "");
+    check_csv("id,at\n\"a,1\na,1\na,1\n",
+              "2 the quote of cell 1 is never closed; add the closing quote\n3 " A "4 " A, "");
+    check_csv("id,at,raw\na,1,*\n",
+              "2 raw: \"*\" is not valid base64; the table defines this attribute as binary\n", "");
 }
 
 static void given_names(void **state) {
@@ -148,7 +150,7 @@ static void given_names(void **state) {
     tc_buf_deinit(&out);
 }
 
-static void writes(void **state) {
+static void rows_are_written(void **state) {
     (void)state;
     static const char *const ITEMS[] = {
         "{\"id\":{\"S\":\"a, \\\"b\\\"\"},\"at\":{\"N\":\"1.50\"},\"ok\":{\"BOOL\":true}}",
@@ -182,8 +184,9 @@ static void writes(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(cells),    cmocka_unit_test(separators),  cmocka_unit_test(headers),
-        cmocka_unit_test(bad_rows), cmocka_unit_test(given_names), cmocka_unit_test(writes),
+        cmocka_unit_test(cells_are_parsed),  cmocka_unit_test(separators_are_detected),
+        cmocka_unit_test(headers_are_found), cmocka_unit_test(bad_rows),
+        cmocka_unit_test(given_names),       cmocka_unit_test(rows_are_written),
     };
     int failed = cmocka_run_group_tests_name("transfer csv", tests, NULL, NULL);
     tc_buf_deinit(&notes);

@@ -7,7 +7,7 @@
 
 #include "transfer/dynamodb_json.h"
 
-static void same(const char *line) {
+static void check_round_trip(const char *line) {
     struct transfer_json j = {0};
     struct transfer_record r;
     struct tc_buf out = {0};
@@ -19,15 +19,18 @@ static void same(const char *line) {
     transfer_json_deinit(&j);
 }
 
-static void lines(void **state) {
+static void lines_round_trip(void **state) {
     (void)state;
-    same("{\"Item\":{\"b\":{\"B\":\"AAE=\"},\"id\":{\"S\":\"\xc3\xa9\"},\"l\":{\"L\":[{\"NULL\":"
-         "true}]},"
-         "\"n\":{\"N\":\"-1.5\"}}}");
-    same("{\"Metadata\":{\"WriteTimestampMicros\":{\"N\":\"1680109764000000\"}},"
-         "\"Keys\":{\"id\":{\"S\":\"a\"}},\"NewImage\":{\"id\":{\"S\":\"a\"},\"x\":{\"N\":\"1\"}},"
-         "\"OldImage\":{\"id\":{\"S\":\"a\"}}}");
-    same("{\"Metadata\":{\"WriteTimestampMicros\":{\"N\":\"1\"}},\"Keys\":{\"id\":{\"S\":\"a\"}}}");
+    check_round_trip(
+        "{\"Item\":{\"b\":{\"B\":\"AAE=\"},\"id\":{\"S\":\"\xc3\xa9\"},\"l\":{\"L\":[{\"NULL\":"
+        "true}]},"
+        "\"n\":{\"N\":\"-1.5\"}}}");
+    check_round_trip(
+        "{\"Metadata\":{\"WriteTimestampMicros\":{\"N\":\"1680109764000000\"}},"
+        "\"Keys\":{\"id\":{\"S\":\"a\"}},\"NewImage\":{\"id\":{\"S\":\"a\"},\"x\":{\"N\":\"1\"}},"
+        "\"OldImage\":{\"id\":{\"S\":\"a\"}}}");
+    check_round_trip(
+        "{\"Metadata\":{\"WriteTimestampMicros\":{\"N\":\"1\"}},\"Keys\":{\"id\":{\"S\":\"a\"}}}");
 }
 
 static void a_change(void **state) {
@@ -45,7 +48,7 @@ static void a_change(void **state) {
     transfer_json_deinit(&j);
 }
 
-static void refused(void **state) {
+static void invalid_lines_are_rejected(void **state) {
     (void)state;
     static const struct {
         const char *line, *why;
@@ -78,9 +81,9 @@ static void refused(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(lines),
+        cmocka_unit_test(lines_round_trip),
         cmocka_unit_test(a_change),
-        cmocka_unit_test(refused),
+        cmocka_unit_test(invalid_lines_are_rejected),
     };
     return cmocka_run_group_tests_name("transfer dynamodb_json", tests, NULL, NULL);
 }

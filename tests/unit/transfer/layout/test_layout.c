@@ -7,7 +7,7 @@
 
 #include "transfer/layout.h"
 
-static void names(void **state) {
+static void names_and_checksums(void **state) {
     (void)state;
     char id[TRANSFER_ID_BYTES], name[TRANSFER_DATA_NAME_BYTES], md5[TRANSFER_MD5_BYTES],
         etag[TRANSFER_ETAG_BYTES];
@@ -39,7 +39,7 @@ static void data_files(void **state) {
     tc_arena_deinit(&arena);
 }
 
-static void summaries(void **state) {
+static void summaries_round_trip(void **state) {
     (void)state;
     struct tc_arena arena = {0};
     struct tc_buf out = {0};
@@ -85,9 +85,9 @@ static void summaries(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(names),
+        cmocka_unit_test(names_and_checksums),
         cmocka_unit_test(data_files),
-        cmocka_unit_test(summaries),
+        cmocka_unit_test(summaries_round_trip),
     };
     return cmocka_run_group_tests_name("transfer layout", tests, NULL, NULL);
 }

@@ -14,7 +14,7 @@
 
 static char root[64];
 
-static char *path(const char *name) {
+static char *temp_path(const char *name) {
     static char whole[256];
     (void)snprintf(whole, sizeof whole, "%s/%s", root, name);
     return whole;
@@ -22,23 +22,23 @@ static char *path(const char *name) {
 
 static struct transfer_place *open_root(void) {
     struct transfer_place *p;
-    assert_int_equal(transfer_place_dir(path("in/here"), true, &p), TC_OK);
+    assert_int_equal(transfer_place_dir(temp_path("in/here"), true, &p), TC_OK);
     return p;
 }
 
-static void visit(void *user, const char *name, uint64_t bytes) {
+static void record_listed_file(void *user, const char *name, uint64_t bytes) {
     tc_buf_printf(user, "%s %llu\n", name, (unsigned long long)bytes);
 }
 
 static void check_list(struct transfer_place *p, const char *prefix, const char *wanted) {
     struct tc_buf out = {0};
-    assert_int_equal(transfer_place_list(p, prefix, visit, &out), TC_OK);
+    assert_int_equal(transfer_place_list(p, prefix, record_listed_file, &out), TC_OK);
     tc_buf_append_u8(&out, 0);
     assert_string_equal((const char *)out.data, wanted);
     tc_buf_deinit(&out);
 }
 
-static void files(void **state) {
+static void files_are_written_listed_and_read(void **state) {
     (void)state;
     struct transfer_place *p = open_root();
     struct tc_buf out = {0};
@@ -69,7 +69,7 @@ static void files(void **state) {
     tc_buf_deinit(&out);
 }
 
-static void refuses(struct transfer_place *p, const char *name) {
+static void expect_rejected(struct transfer_place *p, const char *name) {
     struct tc_buf out = {0};
     assert_int_equal(transfer_place_read(p, name, 0, 10, &out), TC_EINVAL);
     assert_int_equal(transfer_place_write(p, name, TC_SLICE_EMPTY), TC_EINVAL);
@@ -77,47 +77,47 @@ static void refuses(struct transfer_place *p, const char *name) {
     tc_buf_deinit(&out);
 }
 
-static void stays_inside(void **state) {
+static void names_cannot_escape(void **state) {
     (void)state;
     struct transfer_place *p = open_root();
     struct tc_buf out = {0};
-    FILE *f = fopen(path("outside"), "w");
+    FILE *f = fopen(temp_path("outside"), "w");
     assert_non_null(f);
     (void)fclose(f);
-    refuses(p, "../outside");
-    refuses(p, "a/../../outside");
-    refuses(p, "/etc/passwd");
-    refuses(p, "");
-    refuses(p, "a//b");
-    refuses(p, "a/.");
-    assert_int_equal(symlink("../outside", path("in/here/link")), 0);
+    expect_rejected(p, "../outside");
+    expect_rejected(p, "a/../../outside");
+    expect_rejected(p, "/etc/passwd");
+    expect_rejected(p, "");
+    expect_rejected(p, "a//b");
+    expect_rejected(p, "a/.");
+    assert_int_equal(symlink("../outside", temp_path("in/here/link")), 0);
     assert_int_equal(transfer_place_read(p, "link", 0, 10, &out), TC_EINVAL);
     assert_non_null(strstr(transfer_place_why(p, TC_EINVAL), "link is a symbolic link"));
-    assert_int_equal(transfer_place_list(p, "", visit, &out), TC_EINVAL);
+    assert_int_equal(transfer_place_list(p, "", record_listed_file, &out), TC_EINVAL);
     /* Writing replaces the link with a file, and leaves the link's target unchanged. */
     assert_int_equal(transfer_place_write(p, "link", TC_SLICE_LIT("own")), TC_OK);
     struct stat st;
-    assert_int_equal(stat(path("outside"), &st), 0);
+    assert_int_equal(stat(temp_path("outside"), &st), 0);
     assert_int_equal(st.st_size, 0);
-    assert_int_equal(symlink("..", path("in/here/up")), 0);
+    assert_int_equal(symlink("..", temp_path("in/here/up")), 0);
     assert_int_not_equal(transfer_place_write(p, "up/x", TC_SLICE_EMPTY), TC_OK);
-    assert_int_not_equal(access(path("in/x"), F_OK), 0);
+    assert_int_not_equal(access(temp_path("in/x"), F_OK), 0);
     transfer_place_free(p);
     tc_buf_deinit(&out);
 }
 
-static void missing(void **state) {
+static void missing_directories(void **state) {
     (void)state;
     struct transfer_place *p;
-    assert_int_equal(transfer_place_dir(path("nowhere"), false, &p), TC_ENOTFOUND);
-    assert_int_equal(transfer_place_dir(path("outside"), false, &p), TC_EIO);
+    assert_int_equal(transfer_place_dir(temp_path("nowhere"), false, &p), TC_ENOTFOUND);
+    assert_int_equal(transfer_place_dir(temp_path("outside"), false, &p), TC_EIO);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(files),
-        cmocka_unit_test(stays_inside),
-        cmocka_unit_test(missing),
+        cmocka_unit_test(files_are_written_listed_and_read),
+        cmocka_unit_test(names_cannot_escape),
+        cmocka_unit_test(missing_directories),
     };
     (void)snprintf(root, sizeof root, "/tmp/tercet-place-XXXXXX");
     if (!mkdtemp(root))

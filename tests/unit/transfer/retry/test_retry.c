@@ -22,41 +22,41 @@ static struct fake {
     size_t delay_count, delays_max;
 } fake;
 
-static tc_err fault(void) {
+static tc_err inject_failure(void) {
     return fake.failures-- > 0 ? fake.err : TC_OK;
 }
 
-static tc_err put(struct objstore *o, const char *key, struct tc_slice bytes) {
+static tc_err fake_put(struct objstore *o, const char *key, struct tc_slice bytes) {
     (void)o, (void)key, (void)bytes;
-    return fault();
+    return inject_failure();
 }
 
 static tc_err get_range(struct objstore *o, const char *key, uint64_t offset, size_t len,
                         struct tc_buf *out) {
     (void)o, (void)key;
-    TC_TRY(fault());
+    TC_TRY(inject_failure());
     if (offset + len > fake.readable)
         return TC_EEND;
     tc_buf_append(out, &CONTENT[offset], len);
     return TC_OK;
 }
 
-static tc_err head(struct objstore *o, const char *key, uint64_t *ret_bytes) {
+static tc_err fake_head(struct objstore *o, const char *key, uint64_t *ret_bytes) {
     (void)o, (void)key;
     *ret_bytes = fake.size;
-    return fault();
+    return inject_failure();
 }
 
-static tc_err list(struct objstore *o, const char *prefix, const char *after, objstore_visit *visit,
-                   void *user, bool *ret_more) {
+static tc_err fake_list(struct objstore *o, const char *prefix, const char *after,
+                        objstore_visit *visit, void *user, bool *ret_more) {
     (void)o, (void)prefix, (void)after;
-    TC_TRY(fault());
+    TC_TRY(inject_failure());
     visit(user, "file", fake.size);
     *ret_more = false;
     return TC_OK;
 }
 
-static void keep(struct objstore *o) {
+static void fake_free(struct objstore *o) {
     (void)o;
 }
 
@@ -68,8 +68,11 @@ static bool note_delay(void *user, uint32_t delay_ms, const char *why) {
 }
 
 static int setup(void **state) {
-    static const struct objstore_ops OPS = {
-        .put = put, .get_range = get_range, .head = head, .list = list, .free = keep};
+    static const struct objstore_ops OPS = {.put = fake_put,
+                                            .get_range = get_range,
+                                            .head = fake_head,
+                                            .list = fake_list,
+                                            .free = fake_free};
     fake = (struct fake){
         .store = {&OPS}, .err = TC_EUNAVAILABLE, .readable = 10, .size = 10, .delays_max = 32};
     struct transfer_place *p = transfer_place_store(&fake.store);
@@ -83,7 +86,7 @@ static int teardown(void **state) {
     return 0;
 }
 
-static void count(void *user, const char *name, uint64_t bytes) {
+static void count_listed_file(void *user, const char *name, uint64_t bytes) {
     (void)name, (void)bytes;
     ++*(int *)user;
 }
@@ -101,7 +104,7 @@ static void every_request_is_retried(void **state) {
     fake.failures = 1;
     assert_int_equal(transfer_place_write(p, "file", TC_SLICE_EMPTY), TC_OK);
     fake.failures = 1;
-    assert_int_equal(transfer_place_list(p, "", count, &files), TC_OK);
+    assert_int_equal(transfer_place_list(p, "", count_listed_file, &files), TC_OK);
     assert_int_equal(files, 1);
     assert_false(p->transient);
     static const uint32_t EXPECTED[] = {100, 200, 400, 100, 100, 100, 0};

@@ -22,7 +22,7 @@ static const struct transfer_attribute KEYS[] = {
     {LIT("n"), ITEM_N, TRANSFER_KEY_NONE},
 };
 
-static struct transfer_rows_config config(void) {
+static struct transfer_rows_config make_config(void) {
     return (struct transfer_rows_config){.format = TRANSFER_FORMAT_ANY,
                                          .codec = TRANSFER_ANY,
                                          .csv = {.attributes = KEYS, .attribute_count = 2}};
@@ -30,7 +30,7 @@ static struct transfer_rows_config config(void) {
 
 /* Format valid rows as DynamoDB JSON and rejected rows as "LINE message". */
 static tc_err read_all(struct transfer_source *s, struct tc_buf *out) {
-    struct transfer_rows_config c = config();
+    struct transfer_rows_config c = make_config();
     struct transfer_rows *rows = transfer_rows_new(s, &c);
     struct transfer_row row;
     tc_err err;
@@ -43,7 +43,7 @@ static tc_err read_all(struct transfer_source *s, struct tc_buf *out) {
     return err;
 }
 
-static void check(const char *bytes, const char *wanted) {
+static void check_rows(const char *bytes, const char *wanted) {
     struct transfer_memory m;
     struct tc_buf out = {0};
     transfer_memory_init(&m, tc_slice_str(bytes));
@@ -55,51 +55,54 @@ static void check(const char *bytes, const char *wanted) {
 
 #define INVALID "One or more parameter values were invalid: "
 
-static void formats(void **state) {
+static void formats_are_detected(void **state) {
     (void)state;
-    check("id,n\na,1\n", "{\"Item\":{\"id\":{\"S\":\"a\"},\"n\":{\"N\":\"1\"}}}\n");
-    check("\n{\"Item\":{\"id\":{\"S\":\"a\"}}}\n \n", "{\"Item\":{\"id\":{\"S\":\"a\"}}}\n");
+    check_rows("id,n\na,1\n", "{\"Item\":{\"id\":{\"S\":\"a\"},\"n\":{\"N\":\"1\"}}}\n");
+    check_rows("\n{\"Item\":{\"id\":{\"S\":\"a\"}}}\n \n", "{\"Item\":{\"id\":{\"S\":\"a\"}}}\n");
 }
 
 #define ITEM(id) "{\"Item\":{\"id\":{\"S\":\"" id "\"}}}"
 
-static void documents(void **state) {
+static void documents_are_split_into_items(void **state) {
     (void)state;
     /* The output of jq; arrays; and the output of `aws dynamodb scan`, also on one line and
      * repeated. */
-    check("{\n  \"Item\": {\n    \"id\": {\n      \"S\": \"a{[\\\"\"\n    }\n  }\n}\n{\n  "
-          "\"Item\": {\"id\": "
-          "{\"S\": \"b\"}}\n}\n",
-          "{\"Item\":{\"id\":{\"S\":\"a{[\\\"\"}}}\n" ITEM("b") "\n");
-    check("[\n" ITEM("a") ",\n" ITEM("b") "\n]\n", ITEM("a") "\n" ITEM("b") "\n");
-    check("[" ITEM("a") "," ITEM("b") "]", ITEM("a") "\n" ITEM("b") "\n");
-    check("{\n    \"Items\": [\n        {\n            \"id\": {\"S\": \"a\"}\n        },\n"
-          "        {\"id\": {\"S\": \"b\"}}\n    ],\n    \"Count\": 2,\n    \"LastEvaluatedKey\": "
-          "{\"id\": {\"S\": \"b\"}}\n}\n",
-          ITEM("a") "\n" ITEM("b") "\n");
-    check(
+    check_rows("{\n  \"Item\": {\n    \"id\": {\n      \"S\": \"a{[\\\"\"\n    }\n  }\n}\n{\n  "
+               "\"Item\": {\"id\": "
+               "{\"S\": \"b\"}}\n}\n",
+               "{\"Item\":{\"id\":{\"S\":\"a{[\\\"\"}}}\n" ITEM("b") "\n");
+    check_rows("[\n" ITEM("a") ",\n" ITEM("b") "\n]\n", ITEM("a") "\n" ITEM("b") "\n");
+    check_rows("[" ITEM("a") "," ITEM("b") "]", ITEM("a") "\n" ITEM("b") "\n");
+    check_rows(
+        "{\n    \"Items\": [\n        {\n            \"id\": {\"S\": \"a\"}\n        },\n"
+        "        {\"id\": {\"S\": \"b\"}}\n    ],\n    \"Count\": 2,\n    \"LastEvaluatedKey\": "
+        "{\"id\": {\"S\": \"b\"}}\n}\n",
+        ITEM("a") "\n" ITEM("b") "\n");
+    check_rows(
         "{\"Items\":[{\"id\":{\"S\":\"a\"}}],\"Count\":1}\n{\"Items\":[{\"id\":{\"S\":\"b\"}}]}\n",
         ITEM("a") "\n" ITEM("b") "\n");
     /* A truncated line does not affect the other lines. */
-    check("{\"Item\":{\"id\":{\"S\"\n" ITEM("b") "\n{\"Item\":\n" ITEM("c") "\n",
-          "1 the JSON object that starts on this line is never closed; check whether it was "
-          "truncated\n" ITEM("b") "\n3 invalid JSON at byte 9 of the line\n" ITEM("c") "\n");
-    check("{\n  \"Item\": {\n", "1 the JSON object that starts on this line is never closed; check "
-                                "whether it was truncated\n");
+    check_rows("{\"Item\":{\"id\":{\"S\"\n" ITEM("b") "\n{\"Item\":\n" ITEM("c") "\n",
+               "1 the JSON object that starts on this line is never closed; check whether it was "
+               "truncated\n" ITEM("b") "\n3 invalid JSON at byte 9 of the line\n" ITEM("c") "\n");
+    check_rows("{\n  \"Item\": {\n",
+               "1 the JSON object that starts on this line is never closed; check "
+               "whether it was truncated\n");
 }
 
 static void several_on_a_line(void **state) {
     (void)state;
     const char *abc = ITEM("a") "\n" ITEM("b") "\n" ITEM("c") "\n";
-    check(ITEM("a") "\n" ITEM("b") ITEM("c"), abc);
-    check(ITEM("a") "\n" ITEM("b") " " ITEM("c") " \n", abc);
-    check(ITEM("a") "\n" ITEM("}{") "\n" ITEM("b") "{\"id\"\n" ITEM("c") "\n",
-          ITEM("a") "\n" ITEM("}{") "\n3 invalid JSON at byte 26 of the line\n" ITEM("c") "\n");
+    check_rows(ITEM("a") "\n" ITEM("b") ITEM("c"), abc);
+    check_rows(ITEM("a") "\n" ITEM("b") " " ITEM("c") " \n", abc);
+    check_rows(
+        ITEM("a") "\n" ITEM("}{") "\n" ITEM("b") "{\"id\"\n" ITEM("c") "\n",
+        ITEM("a") "\n" ITEM("}{") "\n3 invalid JSON at byte 26 of the line\n" ITEM("c") "\n");
 }
 
 static void bad_items(void **state) {
     (void)state;
-    check(
+    check_rows(
         "{\"Item\":{\"id\":{\"S\":\"a\"}}}\n{\"Item\":{\"x\":{\"S\":\"a\"}}}\n{\"Item\":{\"id\":{"
         "\"N\":\"1\"}}}\n"
         "{\"Item\":{\"id\":{\"S\":\"\"}}}\n{\"Item\":{\"id\":{\"S\":\"a\"},\"n\":{\"S\":\"1\"}}}\n",
@@ -170,7 +173,7 @@ static size_t count_items(struct transfer_place *p, const char *prefix, size_t f
     return lines;
 }
 
-static void exports(void **state) {
+static void exports_round_trip(void **state) {
     (void)state;
     struct transfer_place *p, *moved;
     struct transfer_found found;
@@ -223,7 +226,7 @@ static void exports(void **state) {
     transfer_place_free(p);
 }
 
-static void manifests_that_lead_elsewhere(void **state) {
+static void manifests_cannot_escape_the_export(void **state) {
     (void)state;
     struct transfer_place *p;
     struct transfer_found found;
@@ -254,13 +257,13 @@ static void manifests_that_lead_elsewhere(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(formats),
-        cmocka_unit_test(documents),
+        cmocka_unit_test(formats_are_detected),
+        cmocka_unit_test(documents_are_split_into_items),
         cmocka_unit_test(several_on_a_line),
         cmocka_unit_test(bad_items),
         cmocka_unit_test(too_large),
-        cmocka_unit_test(exports),
-        cmocka_unit_test(manifests_that_lead_elsewhere),
+        cmocka_unit_test(exports_round_trip),
+        cmocka_unit_test(manifests_cannot_escape_the_export),
     };
     (void)snprintf(root, sizeof root, "/tmp/tercet-rows-XXXXXX");
     if (!mkdtemp(root))

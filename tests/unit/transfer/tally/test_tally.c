@@ -19,7 +19,7 @@ static struct tc_slice bytes_of(const uint32_t *n) {
 }
 
 /* Compare with a model that remembers the last put of every key. */
-static void check(uint32_t key_count, uint32_t put_count, size_t keys_max) {
+static void check_against_model(uint32_t key_count, uint32_t put_count, size_t keys_max) {
     char dir[] = "/tmp/tercet-tally-XXXXXX";
     struct tc_prng prng = tc_prng(key_count);
     struct transfer_checksum expected = {0}, got;
@@ -43,14 +43,14 @@ static void check(uint32_t key_count, uint32_t put_count, size_t keys_max) {
 
 static void the_last_put_of_a_key_wins(void **state) {
     (void)state;
-    check(1, 0, 0);
-    check(1, 1000, 2);
-    check(500, 2000, 0);         /* in memory */
-    check(40000, 100000, 16384); /* one level of files, written in several chunks */
-    check(3000, 9000, 32);       /* several levels */
+    check_against_model(1, 0, 0);
+    check_against_model(1, 1000, 2);
+    check_against_model(500, 2000, 0);         /* in memory */
+    check_against_model(40000, 100000, 16384); /* one level of files, written in several chunks */
+    check_against_model(3000, 9000, 32);       /* several levels */
 }
 
-static bool stop(void *user) {
+static bool request_stop(void *user) {
     (void)user;
     return false;
 }
@@ -64,7 +64,7 @@ static void failures_are_reported(void **state) {
     struct transfer_tally *t = transfer_tally_new(&fs.fs, dir, 2);
     for (size_t i = 0; i < 2; i++)
         assert_int_equal(transfer_tally_put(t, bytes_of(&keys[i]), bytes_of(&keys[i])), TC_OK);
-    assert_int_equal(transfer_tally_finish(t, stop, NULL, &got), TC_ECLOSED);
+    assert_int_equal(transfer_tally_finish(t, request_stop, NULL, &got), TC_ECLOSED);
     transfer_tally_free(t);
     assert_int_equal(rmdir(dir), 0);
     t = transfer_tally_new(&fs.fs, dir, 2);

@@ -50,9 +50,9 @@ static void lines_of(struct tc_slice bytes, size_t piece, size_t max, struct tc_
     tc_buf_append_u8(out, 0);
 }
 
-#define CHECK(bytes, wanted) check(TC_SLICE_LIT(bytes), 0, wanted)
+#define CHECK(bytes, wanted) check_lines(TC_SLICE_LIT(bytes), 0, wanted)
 
-static void check(struct tc_slice bytes, size_t max, const char *wanted) {
+static void check_lines(struct tc_slice bytes, size_t max, const char *wanted) {
     struct tc_buf out = {0};
     struct transfer_text t;
     for (size_t piece = 1; piece < 9; piece++) {
@@ -74,7 +74,7 @@ static void line_ends(void **state) {
     CHECK("a\n\x1a", "1:an|");
 }
 
-static void encodings(void **state) {
+static void encodings_are_converted(void **state) {
     (void)state;
     CHECK("\xef\xbb\xbf"
           "a\n",
@@ -109,7 +109,7 @@ static void windows_1252(void **state) {
 
 static void too_long(void **state) {
     (void)state;
-    check(TC_SLICE_LIT("1234\n12345\n123456789\r\n1\n12345"), 4, "1:1234n|2:!|3:!|4:1n|5:!|");
+    check_lines(TC_SLICE_LIT("1234\n12345\n123456789\r\n1\n12345"), 4, "1:1234n|2:!|3:!|4:1n|5:!|");
 }
 
 static void not_text(void **state) {
@@ -148,7 +148,7 @@ static void source_fails(void **state) {
     transfer_text_deinit(&t);
 }
 
-static void peeks(void **state) {
+static void peek_returns_the_first_byte(void **state) {
     (void)state;
     static const struct {
         struct tc_slice bytes;
@@ -168,8 +168,9 @@ static void peeks(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(line_ends),    cmocka_unit_test(encodings), cmocka_unit_test(windows_1252),
-        cmocka_unit_test(too_long),     cmocka_unit_test(not_text),  cmocka_unit_test(peeks),
+        cmocka_unit_test(line_ends),    cmocka_unit_test(encodings_are_converted),
+        cmocka_unit_test(windows_1252), cmocka_unit_test(too_long),
+        cmocka_unit_test(not_text),     cmocka_unit_test(peek_returns_the_first_byte),
         cmocka_unit_test(source_fails),
     };
     return cmocka_run_group_tests_name("transfer text", tests, NULL, NULL);
