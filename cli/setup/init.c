@@ -4,7 +4,7 @@
 #include "cli/common/files.h"
 #include "init_steps.h"
 #include "objstore/credentials.h"
-#include "transfer/bucket_list.h"
+#include "transfer/io/bucket_list.h"
 
 #include <openssl/rand.h>
 #include <stdio.h>

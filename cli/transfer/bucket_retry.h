@@ -2,7 +2,7 @@
 #ifndef TC_CLI_TRANSFER_BUCKET_RETRY_H
 #define TC_CLI_TRANSFER_BUCKET_RETRY_H
 
-#include "transfer/place.h"
+#include "transfer/io/place.h"
 
 /* Retry each failed request for up to two minutes, and report every retry on standard error.
  * Ctrl-C ends the wait. */

@@ -4,7 +4,7 @@
 
 #include "apiclient/client.h"
 #include "base/arena.h"
-#include "transfer/csv.h"
+#include "transfer/format/csv.h"
 
 enum {
     TABLE_INFO_ATTRIBUTES_MAX = 64,

@@ -1,3 +1,7 @@
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(ZLIB REQUIRED)
-tc_library(transfer LINK engine_archive engine_btree core_json core_item core_key base OpenSSL::Crypto ZLIB::ZLIB zstd)
+# io/ reads and writes bytes, and format/ converts between bytes and items. The files in this
+# directory combine them into imports and exports.
+file(GLOB transfer_sources CONFIGURE_DEPENDS io/*.c format/*.c)
+tc_library(transfer SOURCES ${transfer_sources}
+    LINK engine_archive engine_btree core_json core_item core_key base OpenSSL::Crypto ZLIB::ZLIB zstd)

@@ -10,8 +10,8 @@
 #ifndef TC_TRANSFER_EXPORT_H
 #define TC_TRANSFER_EXPORT_H
 
+#include "transfer/io/place.h"
 #include "transfer/layout.h"
-#include "transfer/place.h"
 #include "transfer/rows.h"
 
 struct transfer_export_config {

@@ -11,8 +11,8 @@
 #ifndef TC_TRANSFER_FIND_H
 #define TC_TRANSFER_FIND_H
 
+#include "transfer/io/place.h"
 #include "transfer/layout.h"
-#include "transfer/place.h"
 
 enum {
     TRANSFER_FILES_MAX = 1000000,

@@ -12,10 +12,10 @@
 #ifndef TC_TRANSFER_ROWS_H
 #define TC_TRANSFER_ROWS_H
 
-#include "transfer/compression.h"
-#include "transfer/csv.h"
-#include "transfer/dynamodb_json.h"
-#include "transfer/objects.h"
+#include "transfer/format/csv.h"
+#include "transfer/format/dynamodb_json.h"
+#include "transfer/format/objects.h"
+#include "transfer/io/compression.h"
 
 enum transfer_format {
     TRANSFER_FORMAT_JSON, /* DYNAMODB_JSON */

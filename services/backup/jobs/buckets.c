@@ -2,7 +2,7 @@
  * own credentials, so the allow-list and the archive's location are enforced here. */
 #include "backup/jobs/jobs_private.h"
 #include "daemon/worker.h"
-#include "transfer/bucket_list.h"
+#include "transfer/io/bucket_list.h"
 
 #include <limits.h>
 #include <stdio.h>

@@ -9,7 +9,7 @@
 #include "env/posix/posix.h"
 #include "proto/recovery.pb-c.h"
 #include "restore/past/past.h"
-#include "transfer/place.h"
+#include "transfer/io/place.h"
 
 #include <pthread.h>
 

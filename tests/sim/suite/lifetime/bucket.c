@@ -2,7 +2,7 @@
  * would be on the real file system, and fails during an outage of the object store. */
 #include "base/assert.h"
 #include "sim/suite/suite.h"
-#include "transfer/place.h"
+#include "transfer/io/place.h"
 
 #include <stdlib.h>
 #include <string.h>

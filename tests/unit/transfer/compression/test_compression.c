@@ -6,7 +6,7 @@
 #include <cmocka.h>
 
 #include "base/prng.h"
-#include "transfer/compression.h"
+#include "transfer/io/compression.h"
 
 static void fill_test_data(struct tc_buf *plain, size_t len) {
     struct tc_prng p = tc_prng(len);

@@ -6,7 +6,7 @@
 #include <cmocka.h>
 
 #include "core/json/json_item.h"
-#include "transfer/csv.h"
+#include "transfer/format/csv.h"
 
 #include <stdio.h>
 

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "transfer/dynamodb_json.h"
+#include "transfer/format/dynamodb_json.h"
 
 static void check_round_trip(const char *line) {
     struct transfer_json j = {0};

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "transfer/place.h"
+#include "transfer/io/place.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
+#include "transfer/io/place.h"
 #include "transfer/layout.h"
-#include "transfer/place.h"
 
 #define CONTENT "0123456789"
 

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "transfer/text.h"
+#include "transfer/format/text.h"
 
 #define LIT(text)                                                                                  \
     { (const uint8_t *)(text), sizeof(text) - 1 }

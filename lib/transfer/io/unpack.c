@@ -1,4 +1,4 @@
-#include "transfer/compression.h"
+#include "transfer/io/compression.h"
 
 #include "base/assert.h"
 

@@ -9,12 +9,12 @@
  * Errors: besides those listed, every call can fail with TC_EINVAL (invalid name), TC_EIO,
  * TC_EFULL, TC_EAUTH, TC_EUNAVAILABLE or TC_ETIMEOUT. transfer_place_why describes the error.
  */
-#ifndef TC_TRANSFER_PLACE_H
-#define TC_TRANSFER_PLACE_H
+#ifndef TC_TRANSFER_IO_PLACE_H
+#define TC_TRANSFER_IO_PLACE_H
 
 #include "base/buf.h"
 #include "objstore/url.h"
-#include "transfer/source.h"
+#include "transfer/io/source.h"
 
 enum {
     TRANSFER_NAME_BYTES_MAX = 1024,

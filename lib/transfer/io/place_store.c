@@ -1,5 +1,5 @@
 /* A place backed by an S3 bucket. */
-#include "transfer/place.h"
+#include "transfer/io/place.h"
 
 #include "base/assert.h"
 

@@ -3,11 +3,11 @@
  * Threads: not thread-safe. Memory: one compression window and one input chunk, regardless of the
  * stream's length. That is tens of kilobytes, or up to 128 MB if a Zstandard frame requires it.
  */
-#ifndef TC_TRANSFER_COMPRESSION_H
-#define TC_TRANSFER_COMPRESSION_H
+#ifndef TC_TRANSFER_IO_COMPRESSION_H
+#define TC_TRANSFER_IO_COMPRESSION_H
 
 #include "base/buf.h"
-#include "transfer/source.h"
+#include "transfer/io/source.h"
 
 enum transfer_codec {
     TRANSFER_PLAIN,

@@ -1,5 +1,5 @@
 #include "core/json/json_item.h"
-#include "transfer/csv.h"
+#include "transfer/format/csv.h"
 
 void transfer_columns_deinit(struct transfer_columns *c) {
     tc_map_deinit(&c->seen);

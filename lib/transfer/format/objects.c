@@ -1,4 +1,4 @@
-#include "transfer/objects.h"
+#include "transfer/format/objects.h"
 
 void transfer_objects_deinit(struct transfer_objects *o) {
     tc_buf_deinit(&o->line);

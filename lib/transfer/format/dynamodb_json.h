@@ -10,8 +10,8 @@
  * Threads: not thread-safe. Memory: buffers are reused between calls and released by
  * transfer_json_deinit.
  */
-#ifndef TC_TRANSFER_DYNAMODB_JSON_H
-#define TC_TRANSFER_DYNAMODB_JSON_H
+#ifndef TC_TRANSFER_FORMAT_DYNAMODB_JSON_H
+#define TC_TRANSFER_FORMAT_DYNAMODB_JSON_H
 
 #include "core/json/json_item.h"
 

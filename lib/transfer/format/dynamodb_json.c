@@ -1,4 +1,4 @@
-#include "transfer/dynamodb_json.h"
+#include "transfer/format/dynamodb_json.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /* Internals of the CSV reader. csv_cells.c splits lines into cells, csv_header.c finds the header,
  * and csv.c builds items from rows. */
-#ifndef TC_TRANSFER_CSV_PRIVATE_H
-#define TC_TRANSFER_CSV_PRIVATE_H
+#ifndef TC_TRANSFER_FORMAT_CSV_PRIVATE_H
+#define TC_TRANSFER_FORMAT_CSV_PRIVATE_H
 
-#include "transfer/csv.h"
+#include "transfer/format/csv.h"
 
 /* A buffered line. Lines are buffered because they may be parsed again: if a row's quote is never
  * closed, parsing restarts at the row's second line. */

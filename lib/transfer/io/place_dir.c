@@ -1,7 +1,7 @@
 /* A place backed by a directory. Paths are opened one component at a time from the root, without
  * following symbolic links. A name therefore cannot escape from the directory, even if another
  * process changes the tree concurrently. */
-#include "transfer/place.h"
+#include "transfer/io/place.h"
 
 #include "base/assert.h"
 

@@ -1,4 +1,4 @@
-#include "transfer/source.h"
+#include "transfer/io/source.h"
 
 #include "base/assert.h"
 

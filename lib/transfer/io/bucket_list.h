@@ -1,7 +1,7 @@
 /* bucket_list: validates bucket names and allow-lists of bucket names. Names in a list are
  * separated by commas or spaces, and "*" matches every bucket. */
-#ifndef TC_TRANSFER_BUCKET_LIST_H
-#define TC_TRANSFER_BUCKET_LIST_H
+#ifndef TC_TRANSFER_IO_BUCKET_LIST_H
+#define TC_TRANSFER_IO_BUCKET_LIST_H
 
 #include <stdbool.h>
 

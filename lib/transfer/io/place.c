@@ -1,4 +1,4 @@
-#include "transfer/place.h"
+#include "transfer/io/place.h"
 
 #include "base/assert.h"
 #include "transfer/layout.h"

@@ -7,11 +7,11 @@
  * Threads: not thread-safe. Memory: one line and one chunk of the source, released by
  * transfer_text_deinit.
  */
-#ifndef TC_TRANSFER_TEXT_H
-#define TC_TRANSFER_TEXT_H
+#ifndef TC_TRANSFER_FORMAT_TEXT_H
+#define TC_TRANSFER_FORMAT_TEXT_H
 
 #include "base/buf.h"
-#include "transfer/source.h"
+#include "transfer/io/source.h"
 
 enum {
     TRANSFER_LINE_BYTES_MAX = 4 * 1024 * 1024, /* enough for the largest item as JSON */

@@ -1,4 +1,4 @@
-#include "transfer/bucket_list.h"
+#include "transfer/io/bucket_list.h"
 
 #include <stdio.h>
 #include <string.h>

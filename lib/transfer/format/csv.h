@@ -11,12 +11,12 @@
  * Threads: not thread-safe. Memory: one row and the first lines of the file, released by
  * transfer_csv_free.
  */
-#ifndef TC_TRANSFER_CSV_H
-#define TC_TRANSFER_CSV_H
+#ifndef TC_TRANSFER_FORMAT_CSV_H
+#define TC_TRANSFER_FORMAT_CSV_H
 
 #include "base/map.h"
 #include "core/item/item.h"
-#include "transfer/text.h"
+#include "transfer/format/text.h"
 
 enum {
     TRANSFER_ROW_BYTES_MAX = 1024 * 1024,

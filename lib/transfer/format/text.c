@@ -1,4 +1,4 @@
-#include "transfer/text.h"
+#include "transfer/format/text.h"
 
 #include "base/utf8.h"
 

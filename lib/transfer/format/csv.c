@@ -1,5 +1,5 @@
 /* Converts CSV rows to items. */
-#include "transfer/csv_private.h"
+#include "transfer/format/csv_private.h"
 
 #include "base/assert.h"
 #include "core/json/json.h"

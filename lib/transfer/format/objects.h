@@ -7,10 +7,10 @@
  *
  * Threads: not thread-safe. Memory: one object. To initialize, zero the struct and set `text`.
  */
-#ifndef TC_TRANSFER_OBJECTS_H
-#define TC_TRANSFER_OBJECTS_H
+#ifndef TC_TRANSFER_FORMAT_OBJECTS_H
+#define TC_TRANSFER_FORMAT_OBJECTS_H
 
-#include "transfer/text.h"
+#include "transfer/format/text.h"
 
 struct transfer_objects {
     struct transfer_text *text;

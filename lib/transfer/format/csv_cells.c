@@ -1,5 +1,5 @@
 /* Splits CSV lines into cells. */
-#include "transfer/csv_private.h"
+#include "transfer/format/csv_private.h"
 
 #include <stdarg.h>
 #include <stdio.h>

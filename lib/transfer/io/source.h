@@ -2,8 +2,8 @@
  *
  * Threads: a source is used by one thread at a time. Memory: depends on the implementation.
  */
-#ifndef TC_TRANSFER_SOURCE_H
-#define TC_TRANSFER_SOURCE_H
+#ifndef TC_TRANSFER_IO_SOURCE_H
+#define TC_TRANSFER_IO_SOURCE_H
 
 #include "base/err.h"
 #include "base/slice.h"

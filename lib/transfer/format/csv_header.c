@@ -1,6 +1,6 @@
 /* Detects the separator and the header. The header is the first line that names all of the table's
  * key attributes. */
-#include "transfer/csv_private.h"
+#include "transfer/format/csv_private.h"
 
 #include "base/assert.h"
 
