@@ -2,6 +2,8 @@
  * those of tables that were not used recently. */
 #include "route/route_private.h"
 
+#include "base/assert.h"
+
 #include <stdlib.h>
 
 void route__partitions_free(struct route__partitions *list) {
@@ -15,6 +17,7 @@ void route__partitions_drop(struct route *r, uint64_t table_id) {
     struct route__partitions *list = tc_map_del(&r->partitions, tc_map_u64_key(&table_id));
     if (list == NULL)
         return;
+    TC_ASSERT(r->partition_count >= list->count);
     r->partition_count -= list->count;
     route__partitions_free(list);
 }

@@ -57,6 +57,7 @@ static struct route_batch *pop_batch(struct route *r) {
         r->queue_tail = &r->queue_head;
         r->queue_last = NULL;
     }
+    TC_ASSERT(r->queue_count >= b->count && r->queue_waiters >= b->waiter_count);
     r->queue_count -= b->count;
     r->queue_waiters -= b->waiter_count;
     return b;
@@ -118,6 +119,7 @@ static void send_batch(struct route *r, struct route_batch *b);
 static void finish_batch(struct route *r, struct route_batch *b,
                          const Tercet__Pb__LookupReply *reply, tc_err err) {
     pthread_mutex_lock(&r->lock);
+    TC_ASSERT(b->sent && r->batches_in_flight > 0);
     r->batches_in_flight--;
     pthread_mutex_unlock(&r->lock);
     route__handle_lookup_response(r, b, reply, err);

@@ -1,6 +1,7 @@
 /* Handles memds responses: updates the cache, then resumes the waiting finds and calls. */
 #include "route/route_private.h"
 
+#include "base/assert.h"
 #include "proto/bytes.h"
 
 /* Return the result of lookup number `at`, following a reference to an identical earlier result.
@@ -40,6 +41,7 @@ static void cache_results(struct route *r, const struct route_batch *b,
 
 /* Requires route.lock. */
 static void remove_waiter(struct route *r, struct route_batch *asked) {
+    TC_ASSERT(asked->waiter_count > 0 && (asked->sent || r->queue_waiters > 0));
     asked->waiter_count--;
     if (!asked->sent)
         r->queue_waiters--;
