@@ -45,11 +45,11 @@ static void run_sync_round(struct map *m, struct tc_slice bytes) {
         return;
     perkle_sync_start(&round, &m->tree);
     for (int i = 0; i < 100 && perkle_sync_next(&round, &prefix); i++) {
-        struct map_word word = {.warm = false};
-        const tc_err err = map_take_sync(&round, tc_buf_slice(&prefix), reply, NOW_MS, &word);
-        TC_ASSERT(err == TC_OK || !word.warm);
+        struct map_peer_state peer = {.warm = false};
+        const tc_err err = map_merge_sync(&round, tc_buf_slice(&prefix), reply, NOW_MS, &peer);
+        TC_ASSERT(err == TC_OK || !peer.warm);
         if (err == TC_OK)
-            map_peer_heard(m, (struct map_time){0, NOW_MS}, word.told_ms_ago);
+            map_peer_synced(m, (struct map_time){0, NOW_MS}, peer.told_ms_ago);
     }
     perkle_sync_deinit(&round);
     tc_buf_deinit(&prefix);
