@@ -127,7 +127,7 @@ def test_a_damaged_source_leaves_no_table(bucket, db):
         bucket.objects.update({key: (content, "") for key, content in files.items() if content is not None})
         imports[name] = (begin_import(db, f"{home}/data/", name, "GZIP"), code, text)
     bucket.objects["truncated/a.gz"] = (gzip.compress(lines(numbered(range(1000))))[:-200], "")
-    imports["truncated"] = (begin_import(db, "truncated/", "truncated", "GZIP"), "InvalidInputFile", "cut off")
+    imports["truncated"] = (begin_import(db, "truncated/", "truncated", "GZIP"), "InvalidInputFile", "is truncated")
     for name, (arn, code, text) in imports.items():
         done = end_of_import(db, arn)
         assert (done["ImportStatus"], done.get("FailureCode")) == ("FAILED", code) and text in done["FailureMessage"], done
