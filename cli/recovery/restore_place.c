@@ -6,7 +6,7 @@
 #include "cli/local/local.h"
 #include "cli/local/local_lock.h"
 #include "daemon/daemon.h"
-#include "engine/store/snapshot/import.h"
+#include "engine/store/store_import.h"
 #include "env/posix/posix.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
 
 #include "admin/clock.h"
 #include "base/hash.h"
-#include "engine/store/members/lost_quorum_text.h"
+#include "engine/store/lost_quorum_text.h"
 #include "proto/bytes.h"
 #include "recovery/reporter.h"
 

@@ -5,7 +5,7 @@
 #include "core/item/item.h"
 #include "engine/archive/tails.h"
 #include "engine/reference/reference.h"
-#include "engine/store/snapshot/import.h"
+#include "engine/store/store_import.h"
 #include "engine/system/system.h"
 #include "env/posix/posix.h"
 #include "proto/bytes.h"

@@ -2,7 +2,7 @@
 
 #include "admin/directory.h"
 #include "base/assert.h"
-#include "engine/store/snapshot/import.h"
+#include "engine/store/store_import.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* Offers of committed log entries to the archivers, and their responses. */
 #include "base/assert.h"
 #include "base/hash.h"
-#include "engine/store/members/foreign_archive.h"
+#include "engine/store/foreign_archive.h"
 #include "shell.h"
 
 #include <stdlib.h>

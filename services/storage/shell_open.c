@@ -3,7 +3,7 @@
 #include "daemon/discovery.h"
 #include "daemon/folder.h"
 #include "daemon/process_metrics.h"
-#include "engine/store/snapshot/import.h"
+#include "engine/store/store_import.h"
 #include "shell.h"
 
 #include <signal.h>

@@ -8,9 +8,9 @@
 #include "core/index/index.h"
 #include "core/paxos/paxos.h"
 #include "engine/btree/btree.h"
-#include "engine/store/request/dedup.h"
-#include "engine/store/request/overlay.h"
-#include "engine/store/request/wait.h"
+#include "engine/store/replica/dedup.h"
+#include "engine/store/replica/overlay.h"
+#include "engine/store/replica/wait.h"
 
 #include "proto/storage.pb-c.h"
 

@@ -1,9 +1,9 @@
 /* The files `history` and `peers`, in a store that holds the golden identity and descriptor. */
 #include "golden.h"
 
-#include "engine/store/file.h"
-#include "engine/store/members/rollback.h"
-#include "engine/store/members/witness.h"
+#include "engine/store/rollback/peer_history.h"
+#include "engine/store/rollback/rollback.h"
+#include "engine/store/runtime/file.h"
 #include "env/sim/sim.h"
 
 enum {

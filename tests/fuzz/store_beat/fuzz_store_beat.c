@@ -2,7 +2,7 @@
  * state machine with one slot. The support granted to a boot must never shrink while that boot is
  * the newest. */
 #include "base/assert.h"
-#include "engine/store/group/beat.h"
+#include "engine/store/node/heartbeat.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,7 +1,7 @@
 /* Decodes arbitrary bytes as histories. A merged history must be valid and must never go backward.
  */
 #include "base/assert.h"
-#include "engine/store/members/history.h"
+#include "engine/store/rollback/history.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,8 +1,8 @@
 /* Decodes arbitrary bytes as a directory file, and as a CONF entry's body with its members.
  * Accepted input must be within the limits that the store relies on. */
 #include "base/assert.h"
-#include "engine/store/members/directory.h"
-#include "engine/store/members/members.h"
+#include "engine/store/cluster/directory.h"
+#include "engine/store/group/members.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

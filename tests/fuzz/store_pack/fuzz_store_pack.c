@@ -2,7 +2,7 @@
  * message must encode to the same bytes. */
 #include "base/assert.h"
 #include "base/crc32c.h"
-#include "engine/store/group/pack.h"
+#include "engine/store/runtime/pack.h"
 #include "proto/bytes.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* Fuzzes replication messages with valid checksums but arbitrary content. An accepted message must
  * encode to the same bytes. */
 #include "base/assert.h"
-#include "engine/store/group/wire.h"
+#include "engine/store/runtime/wire.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "base/probe.h"
-#include "engine/store/group/pack.h"
+#include "engine/store/runtime/pack.h"
 #include "proto/bytes.h"
 
 #include <stdlib.h>

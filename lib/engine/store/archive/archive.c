@@ -5,11 +5,11 @@
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "engine/store/archive/restore.h"
-#include "engine/store/due.h"
+#include "engine/store/cluster/directory.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
-#include "engine/store/members/directory.h"
-#include "engine/store/members/rollback.h"
+#include "engine/store/rollback/rollback.h"
+#include "engine/store/schedule/schedule.h"
 #include "engine/store/store_private.h"
 
 #include <stdio.h>

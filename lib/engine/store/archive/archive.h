@@ -4,8 +4,8 @@
  * the others offer chain hashes of ranges that the archiver wants compared. Everybody asks first
  * where the archive ends, because the manifest and not the replica knows.
  */
-#ifndef TC_ENGINE_STORE_ARCHIVE_H
-#define TC_ENGINE_STORE_ARCHIVE_H
+#ifndef TC_ENGINE_STORE_ARCHIVE_ARCHIVE_H
+#define TC_ENGINE_STORE_ARCHIVE_ARCHIVE_H
 
 #include "engine/store/store_private.h"
 

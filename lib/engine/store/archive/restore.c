@@ -4,9 +4,9 @@
 #include "base/crc32c.h"
 #include "base/mutant.h"
 #include "base/probe.h"
-#include "engine/store/due.h"
+#include "engine/store/archive/lost_quorum.h"
 #include "engine/store/group/group.h"
-#include "engine/store/members/lost_quorum.h"
+#include "engine/store/schedule/schedule.h"
 
 #include <inttypes.h>
 #include <stdio.h>

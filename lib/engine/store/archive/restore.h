@@ -12,8 +12,8 @@
  * refusals of the core from the commit index on, for the log may be another one since; so a group
  * that the archive cannot help waits, and says why.
  */
-#ifndef TC_ENGINE_STORE_RESTORE_H
-#define TC_ENGINE_STORE_RESTORE_H
+#ifndef TC_ENGINE_STORE_ARCHIVE_RESTORE_H
+#define TC_ENGINE_STORE_ARCHIVE_RESTORE_H
 
 #include "engine/store/store_private.h"
 

@@ -1,6 +1,6 @@
 /* store__apply: from committed log entries to the B-tree. */
-#ifndef TC_ENGINE_STORE_APPLY_H
-#define TC_ENGINE_STORE_APPLY_H
+#ifndef TC_ENGINE_STORE_GROUP_APPLY_H
+#define TC_ENGINE_STORE_GROUP_APPLY_H
 
 #include "engine/store/store_private.h"
 

@@ -3,8 +3,8 @@
  * Each step's output is performed at once: units are queued to the log, messages become effects
  * that wait for their units, committed entries are applied, and paxos hears of all that.
  */
-#ifndef TC_ENGINE_STORE_GROUP_H
-#define TC_ENGINE_STORE_GROUP_H
+#ifndef TC_ENGINE_STORE_GROUP_GROUP_H
+#define TC_ENGINE_STORE_GROUP_GROUP_H
 
 #include "engine/store/store_private.h"
 

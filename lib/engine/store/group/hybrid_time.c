@@ -3,9 +3,9 @@
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "base/reader.h"
-#include "engine/store/clock.h"
+#include "engine/store/cluster/clock.h"
+#include "engine/store/cluster/directory.h"
 #include "engine/store/group/apply.h"
-#include "engine/store/members/directory.h"
 #include "engine/store/replica/replica.h"
 
 #include <inttypes.h>

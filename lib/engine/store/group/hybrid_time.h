@@ -10,8 +10,8 @@
  * entry: it also covers proposals, times heard from other groups, and the bound in the descriptor,
  * which stands in where a stamp has no time.
  */
-#ifndef TC_ENGINE_STORE_HYBRID_TIME_H
-#define TC_ENGINE_STORE_HYBRID_TIME_H
+#ifndef TC_ENGINE_STORE_GROUP_HYBRID_TIME_H
+#define TC_ENGINE_STORE_GROUP_HYBRID_TIME_H
 
 #include "engine/store/store_private.h"
 

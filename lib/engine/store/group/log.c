@@ -4,11 +4,11 @@
 #include "base/crc32c.h"
 #include "base/probe.h"
 #include "base/reader.h"
-#include "engine/store/due.h"
 #include "engine/store/group/group.h"
-#include "engine/store/group/link.h"
-#include "engine/store/members/members.h"
+#include "engine/store/group/members.h"
 #include "engine/store/replica/replica.h"
+#include "engine/store/runtime/link.h"
+#include "engine/store/schedule/schedule.h"
 
 #include <inttypes.h>
 #include <stdio.h>

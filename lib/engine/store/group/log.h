@@ -1,6 +1,6 @@
 /* store__log: between paxos and the write-ahead log, for one replica. */
-#ifndef TC_ENGINE_STORE_LOG_H
-#define TC_ENGINE_STORE_LOG_H
+#ifndef TC_ENGINE_STORE_GROUP_LOG_H
+#define TC_ENGINE_STORE_GROUP_LOG_H
 
 #include "engine/store/store_private.h"
 

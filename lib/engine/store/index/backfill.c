@@ -7,9 +7,9 @@
 #include "core/index/index_derive.h"
 #include "engine/store/group/group.h"
 #include "engine/store/index/outbox.h"
+#include "engine/store/replica/read.h"
 #include "engine/store/replica/replica.h"
-#include "engine/store/request/newest.h"
-#include "engine/store/request/span.h"
+#include "engine/store/replica/span.h"
 
 enum {
     STORE_BACKFILL_EXPIRY = 0, /* the id of the task that writes expiry rows; others: of an index */

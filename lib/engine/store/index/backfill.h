@@ -11,8 +11,8 @@
  *
  * It stands behind requests: one batch at a time, with a pause as long as the batch took.
  */
-#ifndef TC_ENGINE_STORE_BACKFILL_H
-#define TC_ENGINE_STORE_BACKFILL_H
+#ifndef TC_ENGINE_STORE_INDEX_BACKFILL_H
+#define TC_ENGINE_STORE_INDEX_BACKFILL_H
 
 #include "core/index/index.h"
 #include "engine/store/index/delivery.h"

@@ -8,8 +8,8 @@
  *
  * Bounded: STORE_DELIVERIES_MAX at a time and STORE_DELIVERY_BYTES_OUT bytes of rows in this store.
  */
-#ifndef TC_ENGINE_STORE_DELIVERY_H
-#define TC_ENGINE_STORE_DELIVERY_H
+#ifndef TC_ENGINE_STORE_INDEX_DELIVERY_H
+#define TC_ENGINE_STORE_INDEX_DELIVERY_H
 
 #include "engine/store/store_private.h"
 

@@ -1,15 +1,15 @@
 #include "engine/store/index/expire.h"
 
 #include "core/index/index_aux.h"
-#include "engine/store/clock.h"
-#include "engine/store/due.h"
+#include "engine/store/cluster/clock.h"
 #include "engine/store/group/apply.h"
 #include "engine/store/group/group.h"
-#include "engine/store/index/leader_write.h"
 #include "engine/store/index/rows.h"
+#include "engine/store/replica/read.h"
 #include "engine/store/request/admit.h"
 #include "engine/store/request/derive.h"
-#include "engine/store/request/newest.h"
+#include "engine/store/request/leader_write.h"
+#include "engine/store/schedule/schedule.h"
 #include "engine/store/txn/txn.h"
 
 #define SECOND_NS 1000000000u

@@ -15,8 +15,8 @@
  * hybrid time, and options.tombstone_ms later by its monotonic clock what was gone before the
  * mark's second goes. So the rows of an idle group's last second stay until it writes again.
  */
-#ifndef TC_ENGINE_STORE_EXPIRE_H
-#define TC_ENGINE_STORE_EXPIRE_H
+#ifndef TC_ENGINE_STORE_INDEX_EXPIRE_H
+#define TC_ENGINE_STORE_INDEX_EXPIRE_H
 
 #include "engine/store/store_private.h"
 

@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "core/index/index_aux.h"
 #include "engine/store/index/outbox.h"
-#include "engine/store/request/answer.h"
+#include "engine/store/request/respond.h"
 
 #include <stdlib.h>
 

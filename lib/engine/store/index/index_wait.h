@@ -14,11 +14,11 @@
  * Invariant: every answer that was taken is given exactly once, at the end of the term at the
  * latest.
  */
-#ifndef TC_ENGINE_STORE_INDEX_WAIT_H
-#define TC_ENGINE_STORE_INDEX_WAIT_H
+#ifndef TC_ENGINE_STORE_INDEX_INDEX_WAIT_H
+#define TC_ENGINE_STORE_INDEX_INDEX_WAIT_H
 
 #include "engine/store/index/delivery.h"
-#include "engine/store/request/wait.h"
+#include "engine/store/replica/wait.h"
 
 enum {
     STORE_INDEX_WAITS_MAX = 256, /* answers of one group; beyond, they are given at once */

@@ -6,9 +6,9 @@
 #include "core/index/index_aux.h"
 #include "engine/store/group/apply.h"
 #include "engine/store/group/group.h"
-#include "engine/store/index/leader_write.h"
+#include "engine/store/replica/read.h"
 #include "engine/store/replica/replica.h"
-#include "engine/store/request/newest.h"
+#include "engine/store/request/leader_write.h"
 
 #include <stdlib.h>
 

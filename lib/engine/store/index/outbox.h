@@ -10,8 +10,8 @@
  * Invariant: an outbox row is deleted only after every row that follows from the state at its time,
  * or from a newer one, is committed in the index.
  */
-#ifndef TC_ENGINE_STORE_OUTBOX_H
-#define TC_ENGINE_STORE_OUTBOX_H
+#ifndef TC_ENGINE_STORE_INDEX_OUTBOX_H
+#define TC_ENGINE_STORE_INDEX_OUTBOX_H
 
 #include "engine/store/index/backfill.h"
 #include "engine/store/index/delivery.h"

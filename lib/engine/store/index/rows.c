@@ -10,10 +10,10 @@
 #include "core/key/key.h"
 #include "engine/store/group/apply.h"
 #include "engine/store/group/group.h"
+#include "engine/store/replica/read.h"
 #include "engine/store/request/admit.h"
-#include "engine/store/request/answer.h"
 #include "engine/store/request/load.h"
-#include "engine/store/request/newest.h"
+#include "engine/store/request/respond.h"
 #include "engine/store/reshape/split.h"
 #include "proto/bytes.h"
 

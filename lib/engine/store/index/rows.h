@@ -7,8 +7,8 @@
  * message lives that long, and none of an older state is sent once the newer one is applied in the
  * table's group.
  */
-#ifndef TC_ENGINE_STORE_ROWS_H
-#define TC_ENGINE_STORE_ROWS_H
+#ifndef TC_ENGINE_STORE_INDEX_ROWS_H
+#define TC_ENGINE_STORE_INDEX_ROWS_H
 
 #include "engine/store/store_private.h"
 

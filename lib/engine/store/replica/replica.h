@@ -4,8 +4,8 @@
  * gone; then a packed CreateReplicaRequest) and replica-<group_id>.tree. A descriptor of a gone
  * replica stays, because a replica_id must never come back without the promises it made.
  */
-#ifndef TC_ENGINE_STORE_REPLICA_H
-#define TC_ENGINE_STORE_REPLICA_H
+#ifndef TC_ENGINE_STORE_REPLICA_REPLICA_H
+#define TC_ENGINE_STORE_REPLICA_REPLICA_H
 
 #include "engine/store/store_private.h"
 

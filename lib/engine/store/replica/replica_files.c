@@ -1,8 +1,8 @@
 /* What a replica keeps in files of its own: its descriptor, its B-tree and the stamp's blob. */
 #include "base/reader.h"
 #include "core/quorum/quorum.h"
-#include "engine/store/file.h"
 #include "engine/store/replica/replica.h"
+#include "engine/store/runtime/file.h"
 
 #include <inttypes.h>
 #include <stdio.h>

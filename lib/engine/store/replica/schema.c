@@ -2,8 +2,8 @@
 
 #include "base/assert.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/members.h"
 #include "engine/store/index/expire.h"
-#include "engine/store/members/members.h"
 #include "engine/store/reshape/split.h"
 
 #include <inttypes.h>

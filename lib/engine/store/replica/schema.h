@@ -5,8 +5,8 @@
  * with the members as they are. The higher version wins everywhere; a driver without a schema says
  * nothing about it.
  */
-#ifndef TC_ENGINE_STORE_SCHEMA_H
-#define TC_ENGINE_STORE_SCHEMA_H
+#ifndef TC_ENGINE_STORE_REPLICA_SCHEMA_H
+#define TC_ENGINE_STORE_REPLICA_SCHEMA_H
 
 #include "core/index/index.h"
 #include "engine/store/store_private.h"

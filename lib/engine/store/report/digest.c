@@ -2,12 +2,12 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
-#include "engine/store/disk.h"
 #include "engine/store/group/group.h"
+#include "engine/store/heal/heal.h"
 #include "engine/store/index/outbox.h"
-#include "engine/store/members/heal.h"
 #include "engine/store/request/load.h"
 #include "engine/store/reshape/split.h"
+#include "engine/store/runtime/disk.h"
 
 enum {
     LOAD_STEP = 100, /* permille: less is no news */

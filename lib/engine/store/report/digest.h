@@ -1,7 +1,7 @@
 /* store__digest: all that a planner reads of this node's replicas as one number, so that it can ask
  * every few seconds and be told "as before" by a node that holds thousands of idle ones. */
-#ifndef TC_ENGINE_STORE_DIGEST_H
-#define TC_ENGINE_STORE_DIGEST_H
+#ifndef TC_ENGINE_STORE_REPORT_DIGEST_H
+#define TC_ENGINE_STORE_REPORT_DIGEST_H
 
 #include "engine/store/store_private.h"
 

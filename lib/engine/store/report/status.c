@@ -1,7 +1,7 @@
 /* The admin page: this node and its replicas as JSON, for people and tools. */
+#include "engine/store/cluster/directory.h"
 #include "engine/store/group/group.h"
-#include "engine/store/members/directory.h"
-#include "engine/store/members/heal.h"
+#include "engine/store/heal/heal.h"
 #include "engine/store/replica/replica.h"
 
 #include <inttypes.h>

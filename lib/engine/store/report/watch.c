@@ -1,8 +1,8 @@
 /* Which groups have no leader, counted where no leader is needed for it. */
-#include "engine/store/due.h"
 #include "engine/store/group/group.h"
-#include "engine/store/members/rollback.h"
 #include "engine/store/replica/replica.h"
+#include "engine/store/rollback/rollback.h"
+#include "engine/store/schedule/schedule.h"
 
 #include <inttypes.h>
 

@@ -3,15 +3,15 @@
 #include "base/mutant.h"
 #include "core/item/capacity.h"
 #include "core/key/key.h"
-#include "engine/store/disk.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/staleness.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/report/digest.h"
-#include "engine/store/request/crowd.h"
-#include "engine/store/request/insight.h"
+#include "engine/store/request/insights.h"
 #include "engine/store/request/load.h"
-#include "engine/store/request/staleness.h"
+#include "engine/store/request/overload.h"
 #include "engine/store/reshape/split.h"
+#include "engine/store/runtime/disk.h"
 
 enum {
     LOG_RESERVE_SEGMENTS = 2, /* for what is decided already, and for trimming */

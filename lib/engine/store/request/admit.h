@@ -1,6 +1,6 @@
 /* store__admit: whether a request may be served here and now. */
-#ifndef TC_ENGINE_STORE_ADMIT_H
-#define TC_ENGINE_STORE_ADMIT_H
+#ifndef TC_ENGINE_STORE_REQUEST_ADMIT_H
+#define TC_ENGINE_STORE_REQUEST_ADMIT_H
 
 #include "engine/store/store_private.h"
 

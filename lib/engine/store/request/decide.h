@@ -4,8 +4,8 @@
  * that is still in its pipeline. Requests come off the network: every program and item is checked
  * here before it is walked.
  */
-#ifndef TC_ENGINE_STORE_DECIDE_H
-#define TC_ENGINE_STORE_DECIDE_H
+#ifndef TC_ENGINE_STORE_REQUEST_DECIDE_H
+#define TC_ENGINE_STORE_REQUEST_DECIDE_H
 
 #include "base/arena.h"
 #include "core/entry/entry.h"

@@ -5,7 +5,7 @@
 #include "core/item/capacity.h"
 #include "core/key/key.h"
 #include "engine/store/index/outbox.h"
-#include "engine/store/request/newest.h"
+#include "engine/store/replica/read.h"
 
 static tc_err read_collection(struct replica *r, struct tc_slice key, struct store_derivation *d) {
     struct tc_buf at = {0};

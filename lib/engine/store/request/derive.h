@@ -2,8 +2,8 @@
  *
  * Everything lives in the store's scratch arena, which the caller resets before read.
  */
-#ifndef TC_ENGINE_STORE_DERIVE_H
-#define TC_ENGINE_STORE_DERIVE_H
+#ifndef TC_ENGINE_STORE_REQUEST_DERIVE_H
+#define TC_ENGINE_STORE_REQUEST_DERIVE_H
 
 #include "core/index/index_derive.h"
 #include "engine/store/store_private.h"

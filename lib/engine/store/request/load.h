@@ -6,8 +6,8 @@
  * sampled (core/heat). Once the load has lasted the answer is told: to whoever plans, who splits
  * the group there, and to people, if no split would help.
  */
-#ifndef TC_ENGINE_STORE_LOAD_H
-#define TC_ENGINE_STORE_LOAD_H
+#ifndef TC_ENGINE_STORE_REQUEST_LOAD_H
+#define TC_ENGINE_STORE_REQUEST_LOAD_H
 
 #include "core/heat/heat.h"
 #include "engine/store/store_private.h"

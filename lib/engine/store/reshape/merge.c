@@ -5,7 +5,7 @@
 #include "core/entry/entry.h"
 #include "engine/store/group/apply.h"
 #include "engine/store/group/group.h"
-#include "engine/store/members/heal.h"
+#include "engine/store/heal/heal.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/schema.h"
 #include "engine/store/reshape/split.h"

@@ -5,8 +5,8 @@
 #include "engine/store/group/group.h"
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/replica/replica.h"
+#include "engine/store/reshape/presplit.h"
 #include "engine/store/reshape/split.h"
-#include "engine/store/reshape/split_ahead.h"
 
 #include <stdlib.h>
 

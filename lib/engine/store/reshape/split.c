@@ -10,7 +10,7 @@
 #include "engine/store/group/group.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/schema.h"
-#include "engine/store/reshape/split_ahead.h"
+#include "engine/store/reshape/presplit.h"
 
 #include <inttypes.h>
 

@@ -10,8 +10,8 @@
  * replica takes no checkpoint beyond, so every start meets the entry again and finishes what a
  * crash cut short.
  */
-#ifndef TC_ENGINE_STORE_SPLIT_H
-#define TC_ENGINE_STORE_SPLIT_H
+#ifndef TC_ENGINE_STORE_RESHAPE_SPLIT_H
+#define TC_ENGINE_STORE_RESHAPE_SPLIT_H
 
 #include "engine/store/group/log.h"
 #include "engine/store/store_private.h"

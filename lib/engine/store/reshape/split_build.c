@@ -3,7 +3,7 @@
 #include "base/probe.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/hybrid_time.h"
-#include "engine/store/index/aux.h"
+#include "engine/store/replica/aux.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/reshape/split.h"
 #include "engine/store/reshape/split_rows.h"

@@ -7,7 +7,7 @@
 #include "base/mutant.h"
 #include "core/index/index_aux.h"
 #include "core/key/key.h"
-#include "engine/store/index/aux.h"
+#include "engine/store/replica/aux.h"
 #include "engine/store/replica/replica.h"
 #include "env/fs.h"
 

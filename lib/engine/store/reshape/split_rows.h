@@ -1,8 +1,8 @@
 /* store__split_rows: the rows of a child's B-tree, read from its parents' durable checkpoints by
  * the worker, a slice at a time so that other work of the store gets its turn.
  */
-#ifndef TC_ENGINE_STORE_SPLIT_ROWS_H
-#define TC_ENGINE_STORE_SPLIT_ROWS_H
+#ifndef TC_ENGINE_STORE_RESHAPE_SPLIT_ROWS_H
+#define TC_ENGINE_STORE_RESHAPE_SPLIT_ROWS_H
 
 #include "base/mutant.h"
 #include "core/index/index_aux.h"

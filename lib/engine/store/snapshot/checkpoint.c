@@ -3,11 +3,11 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "base/probe.h"
-#include "engine/store/due.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/reshape/split.h"
+#include "engine/store/schedule/schedule.h"
 
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 /* store__checkpoint: B-tree checkpoints as jobs of the worker. */
-#ifndef TC_ENGINE_STORE_CHECKPOINT_H
-#define TC_ENGINE_STORE_CHECKPOINT_H
+#ifndef TC_ENGINE_STORE_SNAPSHOT_CHECKPOINT_H
+#define TC_ENGINE_STORE_SNAPSHOT_CHECKPOINT_H
 
 #include "engine/store/store_private.h"
 

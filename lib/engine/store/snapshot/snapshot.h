@@ -10,8 +10,8 @@
  *
  * Disk work runs as jobs on the shell's worker, one at a time per copy.
  */
-#ifndef TC_ENGINE_STORE_SNAPSHOT_H
-#define TC_ENGINE_STORE_SNAPSHOT_H
+#ifndef TC_ENGINE_STORE_SNAPSHOT_SNAPSHOT_H
+#define TC_ENGINE_STORE_SNAPSHOT_SNAPSHOT_H
 
 #include "engine/store/store_private.h"
 

@@ -3,8 +3,8 @@
 #include "core/item/item.h"
 #include "engine/store/group/apply.h"
 #include "engine/store/group/group.h"
+#include "engine/store/replica/read.h"
 #include "engine/store/request/derive.h"
-#include "engine/store/request/newest.h"
 #include "engine/store/txn/txn.h"
 
 tc_err store__txn_entry(struct replica *r, struct txn_entry *ret_entry) {

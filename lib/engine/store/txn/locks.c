@@ -1,8 +1,8 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "core/key/key.h"
+#include "engine/store/replica/read.h"
 #include "engine/store/replica/replica.h"
-#include "engine/store/request/newest.h"
 #include "engine/store/txn/txn.h"
 
 #include <stdlib.h>

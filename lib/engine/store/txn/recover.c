@@ -7,8 +7,8 @@
 #include "core/key/key.h"
 #include "engine/store/group/apply.h"
 #include "engine/store/group/group.h"
-#include "engine/store/request/answer.h"
-#include "engine/store/request/newest.h"
+#include "engine/store/replica/read.h"
+#include "engine/store/request/respond.h"
 #include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
 

@@ -2,8 +2,8 @@
  * worked out from the locks, and only for a collection that is nearly full. */
 #include "base/mutant.h"
 #include "core/key/key.h"
+#include "engine/store/replica/read.h"
 #include "engine/store/request/derive.h"
-#include "engine/store/request/newest.h"
 #include "engine/store/txn/txn.h"
 
 enum {

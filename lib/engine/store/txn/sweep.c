@@ -5,8 +5,8 @@
 #include "base/reader.h"
 #include "core/entry/entry.h"
 #include "engine/store/group/apply.h"
-#include "engine/store/index/leader_write.h"
-#include "engine/store/request/newest.h"
+#include "engine/store/replica/read.h"
+#include "engine/store/request/leader_write.h"
 #include "engine/store/txn/txn.h"
 
 #include <string.h>

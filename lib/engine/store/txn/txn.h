@@ -7,8 +7,8 @@
  * A row that cannot be read is never taken for one that is not there: the answer is
  * TC_EUNAVAILABLE, and whoever asked does so again.
  */
-#ifndef TC_ENGINE_STORE_TXN_H
-#define TC_ENGINE_STORE_TXN_H
+#ifndef TC_ENGINE_STORE_TXN_TXN_H
+#define TC_ENGINE_STORE_TXN_TXN_H
 
 #include "core/txn/txn.h"
 #include "engine/store/store_private.h"

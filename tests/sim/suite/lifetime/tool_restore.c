@@ -3,7 +3,7 @@
  * memory. */
 #include "base/assert.h"
 #include "cli/recovery/restore_place.h"
-#include "engine/store/snapshot/import.h"
+#include "engine/store/store_import.h"
 #include "recovery/restore_state.h"
 #include "sim/suite/wire.h"
 

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "engine/store/members/history.h"
+#include "engine/store/rollback/history.h"
 
 /* h, continued by a run that writes so many records. */
 static struct history after(struct history h, uint64_t id, uint64_t records) {

@@ -2,7 +2,7 @@
 #include "index_fixture.h"
 
 #include "base/assert.h"
-#include "engine/store/clock.h"
+#include "engine/store/cluster/clock.h"
 
 #include <stdio.h>
 

@@ -6,7 +6,7 @@
 #include <cmocka.h>
 
 #include "base/prng.h"
-#include "engine/store/request/dedup.h"
+#include "engine/store/replica/dedup.h"
 
 enum {
     STEPS = 20000,

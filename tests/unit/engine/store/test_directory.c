@@ -1,7 +1,7 @@
 /* The directory of nodes that autoadmin sends, and that each store keeps. */
 #include "cluster.h"
 
-#include "engine/store/file.h"
+#include "engine/store/runtime/file.h"
 #include "engine/system/system.h"
 #include "env/fs.h"
 #include "proto/bytes.h"

@@ -2,7 +2,7 @@
 #include "cluster.h"
 
 #include "core/index/index.h"
-#include "engine/store/disk.h"
+#include "engine/store/runtime/disk.h"
 #include "env/fs.h"
 
 #include <stdio.h>

@@ -4,7 +4,7 @@
 #include "core/index/index_aux.h"
 #include "engine/store/group/apply.h"
 #include "engine/store/index/expire.h"
-#include "engine/store/index/leader_write.h"
+#include "engine/store/request/leader_write.h"
 #include "engine/store/store_private.h"
 
 #include <stdio.h>

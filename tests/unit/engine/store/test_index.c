@@ -6,7 +6,7 @@
 #include "core/index/index_derive.h"
 #include "core/index/index_range.h"
 #include "core/key/key.h"
-#include "engine/store/index/aux.h"
+#include "engine/store/replica/aux.h"
 #include "engine/store/store_private.h"
 #include "proto/bytes.h"
 

@@ -3,8 +3,8 @@
 #include "cluster.h"
 
 #include "base/crc32c.h"
-#include "engine/store/group/link.h"
-#include "engine/store/group/pack.h"
+#include "engine/store/runtime/link.h"
+#include "engine/store/runtime/pack.h"
 
 enum {
     GROUPS = 5,

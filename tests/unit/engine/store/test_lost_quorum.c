@@ -3,9 +3,9 @@
 
 #include "core/paxos/paxos.h"
 #include "engine/archive/identity.h"
-#include "engine/store/members/lost_quorum_text.h"
-#include "engine/store/members/rollback.h"
-#include "engine/store/snapshot/import.h"
+#include "engine/store/lost_quorum_text.h"
+#include "engine/store/rollback/rollback.h"
+#include "engine/store/store_import.h"
 #include "engine/store/store_private.h"
 
 #include <stdio.h>

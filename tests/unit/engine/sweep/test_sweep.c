@@ -3,7 +3,7 @@
  * opens. */
 #include "base/crc32c.h"
 #include "engine/btree/btree.h"
-#include "engine/store/file.h"
+#include "engine/store/runtime/file.h"
 #include "engine/wal/wal.h"
 #include "env/sim/sim.h"
 

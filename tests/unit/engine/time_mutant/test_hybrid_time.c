@@ -6,7 +6,7 @@
 #include "base/assert.h"
 #include "engine/store/group/group.h"
 #include "engine/store/replica/replica.h"
-#include "engine/store/snapshot/import.h"
+#include "engine/store/store_import.h"
 #include "env/fs.h"
 
 #define SECOND_NS UINT64_C(1000000000)

@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
-#include "engine/store/request/staleness.h"
+#include "engine/store/group/staleness.h"
 
 enum {
     LEFT = 20,

@@ -3,7 +3,7 @@
 
 #include "core/index/index_aux.h"
 #include "core/index/index_range.h"
-#include "engine/store/request/newest.h"
+#include "engine/store/replica/read.h"
 
 /* Lock one item of the indexed table. The attempt's lock key is allocated from `memory`. */
 static struct attempt prepare_item(Tercet__Pb__ItemOp op, const char *json,

@@ -1,0 +1,297 @@
+#include "engine/store/archive/lost_quorum.h"
+
+#include "base/assert.h"
+#include "base/probe.h"
+#include "core/entry/entry.h"
+#include "engine/archive/identity.h"
+#include "engine/store/archive/archive.h"
+#include "engine/store/archive/restore.h"
+#include "engine/store/group/group.h"
+#include "engine/store/group/log.h"
+#include "engine/store/group/members.h"
+#include "engine/store/lost_quorum_text.h"
+#include "engine/store/replica/replica.h"
+#include "engine/store/rollback/rollback.h"
+#include "engine/store/snapshot/snapshot.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    ARCHIVE_FRESH_MS = 30000, /* nobody archives while nobody leads; but an answer may be old */
+};
+
+/* ---- where the archive ends */
+
+static void ask_archive(struct replica *r) {
+    struct store_lost_quorum *q = r->lost_quorum;
+    uint64_t now_ns = store__now_ns(r->store);
+    bool fresh = q->known && now_ns < q->known_ns + (uint64_t)ARCHIVE_FRESH_MS * STORE_MS_NS;
+    if (q->asks != LOST_QUORUM_ANSWERED || fresh || !r->store->options.archive_required)
+        return;
+    q->known = false;
+    q->asks = LOST_QUORUM_WANTED;
+    r->archive.next_ns = 0;
+    store__archive_look(r, now_ns);
+}
+
+bool store__lost_quorum_asks(struct replica *r, Tercet__Pb__SegmentOffer *offer) {
+    struct store_lost_quorum *q = r->lost_quorum;
+    if (q == NULL || q->asks != LOST_QUORUM_WANTED)
+        return false;
+    q->asks = LOST_QUORUM_ASKED;
+    offer->read_first = offer->read_last = q->compared.index;
+    r->archive.reading = true;
+    return true;
+}
+
+static void take_end(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
+    struct store_lost_quorum *q = r->lost_quorum;
+    q->index = reply->archived;
+    q->chain = reply->archived_chain;
+    q->wall_ms = reply->archived_ms;
+    q->differs = false;
+    q->known = q->index <= r->status.last.index || r->status.last.index <= r->status.base.index ||
+               !store__rollback_doubts_archive(r);
+    if (q->known)
+        return;
+    q->compared = r->status.last;
+    q->asks = LOST_QUORUM_WANTED;
+    r->archive.next_ns = 0;
+    store__archive_look(r, store__now_ns(r->store));
+}
+
+bool store__lost_quorum_answered(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
+    struct store_lost_quorum *q = r->lost_quorum;
+    if (q == NULL || q->asks != LOST_QUORUM_ASKED)
+        return false;
+    q->asks = LOST_QUORUM_ANSWERED;
+    const struct paxos_mark compared = q->compared;
+    q->compared = (struct paxos_mark){0};
+    q->known_ns = store__now_ns(r->store);
+    if (reply == NULL) {
+        (void)snprintf(q->problem, sizeof q->problem, "the archiver does not answer");
+    } else if (strcmp(reply->problem, ARCHIVE_FOREIGN_TEXT) == 0) {
+        (void)snprintf(q->problem, sizeof q->problem, LOST_QUORUM_FOREIGN_TEXT);
+    } else if (compared.index == 0) {
+        take_end(r, reply);
+    } else if (store__restore_check(reply, compared.index, compared.index) == TC_OK) {
+        q->differs = reply->entries[0]->chain != compared.chain;
+        q->known = true;
+    } else {
+        (void)snprintf(q->problem, sizeof q->problem,
+                       "the archive cannot be compared with this log");
+    }
+    if (q->known)
+        q->problem[0] = 0;
+    return true;
+}
+
+/* Ordinarily, entries that contradict the archive were never committed. After a divergence they may
+ * be the only copy of acknowledged writes. The commit index cannot tell: a restart lowers it. */
+static bool conflicts(const struct replica *r) {
+    const struct store_lost_quorum *q = r->lost_quorum;
+    uint64_t chain = 0;
+    if (!q->known || !store__rollback_doubts_archive(r))
+        return false;
+    return q->differs || (store__archive_chain_at(r, q->index, &chain) && chain != q->chain &&
+                          q->index > r->status.base.index);
+}
+
+/* The archive has entries that this log lacks, or other ones in their place. */
+static bool archive_is_ahead(const struct replica *r) {
+    const struct store_lost_quorum *q = r->lost_quorum;
+    uint64_t chain = 0;
+    if (!q->known || q->index <= r->status.base.index || conflicts(r))
+        return false;
+    return !store__archive_chain_at(r, q->index, &chain) || chain != q->chain;
+}
+
+/* The others were lost before the log behind a snapshot had come, and the archive lacks it too: its
+ * own end is the newest place at which the group is whole. */
+static bool is_cut_off(const struct replica *r) {
+    const struct store_lost_quorum *q = r->lost_quorum;
+    return r->status.tail_missing && q->known && q->index < r->applied.index;
+}
+
+/* ---- what is here */
+
+static uint64_t write_ns(struct replica *r, const struct paxos_entry *e) {
+    struct tc_blob *body = NULL;
+    struct entry_write w = {.hlc_ns = 0};
+    if (e->type != PAXOS_WRITE || (e->flags & PAXOS_FAULTY) ||
+        store__log_body(r, e, &body) != TC_OK)
+        return 0;
+    if (entry_write_decode(tc_blob_slice(body), &w) != TC_OK)
+        w.hlc_ns = 0;
+    tc_blob_unref(body);
+    return w.hlc_ns;
+}
+
+/* Hybrid time rises along a log, so what is missing is newer than the newest write that is here. */
+static uint64_t newest_ns(struct replica *r) {
+    for (uint64_t at = r->status.last.index; at > r->status.base.index; at--) {
+        uint64_t hlc_ns = write_ns(r, paxos_entry_at(r->paxos, at));
+        if (hlc_ns != 0)
+            return hlc_ns;
+    }
+    return r->hlc_ns;
+}
+
+/* Of a quiet group its leader's node said with every beat that there is nothing newer. */
+static uint64_t quiet_ms(const struct replica *r, uint64_t now_ms) {
+    uint64_t said_ns = paxos_complete_ns(r->paxos), now_ns = store__now_ns(r->store);
+    if (said_ns == 0 || said_ns > now_ns)
+        return 0;
+    uint64_t ago_ms = (now_ns - said_ns) / STORE_MS_NS + 1;
+    return ago_ms < now_ms ? now_ms - ago_ms : 0;
+}
+
+static uint64_t complete_ms(struct replica *r) {
+    const struct store_lost_quorum *q = r->lost_quorum;
+    uint64_t now_ms = store__wall_ns(r->store) / STORE_MS_NS;
+    uint64_t said_ms = quiet_ms(r, now_ms);
+    uint64_t ms = archive_is_ahead(r) ? 0 : newest_ns(r) / STORE_MS_NS; /* else it may be void */
+    ms = q->known && !conflicts(r) && q->wall_ms > ms ? q->wall_ms : ms;
+    ms = ms < now_ms ? ms : now_ms; /* of a clock that ran ahead nothing is known */
+    return ms > said_ms ? ms : said_ms;
+}
+
+/* ---- the order */
+
+static void say(Tercet__Pb__RecoverReply *reply, struct tc_buf *text, const char *why) {
+    tc_buf_clear(text);
+    tc_buf_append_str(text, why);
+    tc_buf_append_u8(text, 0);
+    reply->waits = (char *)text->data;
+}
+
+/* The newest configuration still counts on one of them. */
+static bool needs_lost(const struct replica *r, const Tercet__Pb__RecoverRequest *req) {
+    for (size_t i = 0; i < req->n_lost; i++)
+        if (quorum_may_vote(paxos_config(r->paxos), req->lost[i]))
+            return true;
+    return false;
+}
+
+/* Those who are left have gone on, and the configuration without the lost ones is on disk. */
+static bool is_done(const struct replica *r, const Tercet__Pb__RecoverRequest *req) {
+    return !needs_lost(r, req) && store__group_leads(r) && r->status.config_settled &&
+           store__members_version(r) == paxos_config(r->paxos)->version;
+}
+
+static tc_err force(struct replica *r, const Tercet__Pb__RecoverRequest *req) {
+    const struct store_lost_quorum *q = r->lost_quorum;
+    struct tc_buf driver = {0};
+    struct paxos_event ev = {.type = PAXOS_EV_FORCE,
+                             .force = {.lost = req->lost, .lost_count = req->n_lost}};
+    store__members_driver(r, paxos_config(r->paxos), proto_slice(r->desc->partition->schema),
+                          &driver);
+    ev.force.driver = tc_buf_slice(&driver);
+    if (q->known && !req->without_archive)
+        ev.force.archived = (struct paxos_mark){.index = q->index, .chain = q->chain};
+    tc_err err = store__group_step(r, &ev);
+    if (err == TC_ENOTFOUND && !r->store->options.archive_required) {
+        store__snapshot_cut_off(r);
+        err = store__group_step(r, &ev);
+    }
+    tc_buf_deinit(&driver);
+    TC_TRACE(&r->store->env.trace, "g%llu is to go on without %zu members -> %s",
+             (unsigned long long)r->group_id, req->n_lost, tc_err_name(err));
+    return err;
+}
+
+static tc_err order(struct replica *r, const Tercet__Pb__RecoverRequest *req,
+                    Tercet__Pb__RecoverReply *reply, struct tc_buf *text) {
+    const struct store_lost_quorum *q = r->lost_quorum;
+    reply->state = TERCET__PB__RECOVER_STATE__RECOVER_WAITING;
+    if (is_done(r, req)) {
+        reply->state = TERCET__PB__RECOVER_STATE__RECOVER_DONE;
+        return TC_OK;
+    }
+    if (r->state != REPLICA_OK || r->fence != FENCE_NONE || (conflicts(r) && !req->without_archive))
+        return TC_EINVAL;
+    if (!q->known && r->store->options.archive_required && !req->without_archive) {
+        say(reply, text, q->problem[0] ? q->problem : "the archive is asked where it ends");
+        return TC_OK;
+    }
+    bool waits = r->status.role != PAXOS_FOLLOWER || !needs_lost(r, req); /* it elects by itself */
+    tc_err err = waits ? TC_EBUSY : force(r, req);
+    if (r->archive.restore_index != 0)
+        say(reply, text,
+            r->archive.problem[0] ? r->archive.problem : "entries are read from the archive");
+    else if (err == TC_EBUSY)
+        say(reply, text, "a leader was heard, or this replica has just started");
+    return err == TC_EBUSY ? TC_OK : err;
+}
+
+/* ---- control */
+
+static struct store_lost_quorum *state_of(struct replica *r) {
+    if (r->lost_quorum == NULL)
+        r->lost_quorum = calloc(1, sizeof *r->lost_quorum);
+    TC_ASSERT(r->lost_quorum != NULL);
+    return r->lost_quorum;
+}
+
+/* To be freed by the caller. */
+static Tercet__Pb__Partition *voters_of(const struct replica *r) {
+    struct tc_buf b = {0};
+    store__members_driver(r, paxos_config(r->paxos), TC_SLICE_EMPTY, &b);
+    Tercet__Pb__Partition *p = tercet__pb__partition__unpack(NULL, b.len, b.data);
+    TC_ASSERT(p != NULL);
+    tc_buf_deinit(&b);
+    return p;
+}
+
+static void fill(struct replica *r, Tercet__Pb__RecoverReply *reply) {
+    const struct store_lost_quorum *q = state_of(r);
+    reply->partition = store__group_partition(r);
+    reply->table = r->desc->table_name;
+    reply->last = r->status.last.index;
+    reply->last_ballot = r->status.last.ballot;
+    reply->last_chain = r->status.last.chain;
+    reply->commit = r->status.commit;
+    reply->archive = !r->store->options.archive_required ? TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_NONE
+                     : q->known                          ? TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_END
+                                                         : TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_ASKED;
+    reply->archived = q->index;
+    reply->archived_chain = q->chain;
+    reply->archive_ahead = archive_is_ahead(r);
+    reply->complete_ms = complete_ms(r);
+}
+
+static bool is_meant(const struct store *s, const Tercet__Pb__RecoverRequest *req) {
+    return tc_slice_eq(proto_slice(req->store_uuid), tc_slice(s->uuid, STORE_UUID_BYTES));
+}
+
+tc_err store_recover(struct store *s, const Tercet__Pb__RecoverRequest *req, struct tc_buf *out) {
+    struct replica *r = store__find(s, req->group_id);
+    Tercet__Pb__RecoverReply reply = TERCET__PB__RECOVER_REPLY__INIT;
+    struct tc_buf text = {0};
+    if (req->accept_rollback)
+        return is_meant(s, req) ? store__rollback_accept(s) : TC_ESTALE;
+    if (r == NULL)
+        return TC_ENOTFOUND;
+    if (r->paxos == NULL)
+        return TC_ECORRUPT;
+    if (req->n_lost > 0 && !is_meant(s, req))
+        return TC_ESTALE;
+    (void)state_of(r);
+    ask_archive(r);
+    tc_err err = req->n_lost > 0 ? order(r, req, &reply, &text) : TC_OK;
+    if (req->n_lost == 0 && r->lost_quorum->problem[0])
+        say(&reply, &text, r->lost_quorum->problem);
+    else if (req->n_lost == 0 && conflicts(r))
+        say(&reply, &text, LOST_QUORUM_CONFLICT_TEXT);
+    else if (req->n_lost == 0 && is_cut_off(r))
+        say(&reply, &text, "its newest writes are in no log and not in the archive");
+    if (err == TC_OK) {
+        fill(r, &reply);
+        reply.voters = voters_of(r);
+        proto_append(out, &reply.base);
+        tercet__pb__partition__free_unpacked(reply.voters, NULL);
+    }
+    tc_buf_deinit(&text);
+    return err;
+}

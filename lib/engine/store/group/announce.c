@@ -1,0 +1,98 @@
+/* What memds is told unasked: partitions that this node leads or nobody does, and tables. */
+#include "engine/store/group/group.h"
+#include "engine/store/group/tables.h"
+#include "engine/store/replica/replica.h"
+#include "engine/store/reshape/split.h"
+
+enum {
+    PUSH_PARTITIONS_MAX = 64,
+};
+
+/* ---- one group */
+
+Tercet__Pb__Partition *store__group_partition(struct replica *r) {
+    Tercet__Pb__Partition *p = r->desc->partition;
+    p->leader_replica_id = r->status.leader;
+    if (r->status.leader != 0)
+        p->leader_round = paxos_ballot_round(r->status.ballot);
+    return p;
+}
+
+bool store__group_announces(const struct replica *r) {
+    return store__group_leads(r) && !r->seal;
+}
+
+/* What belongs together is told together: its twin, and the right one in whose place it is now. */
+void store__group_announce(struct replica *r) {
+    if (!store__group_announces(r))
+        return;
+    Tercet__Pb__Partition *partitions[2] = {store__group_partition(r)};
+    struct replica *twin = store__split_twin(r);
+    Tercet__Pb__PushRequest push = TERCET__PB__PUSH_REQUEST__INIT;
+    push.partitions = partitions;
+    push.n_partitions = 1;
+    if (twin)
+        partitions[push.n_partitions++] = store__group_partition(twin);
+    if (r->desc->right_group_id && store__find(r->store, r->desc->right_group_id)) {
+        push.removed_group_ids = &r->desc->right_group_id;
+        push.n_removed_group_ids = 1;
+    }
+    store__push(r->store, &push);
+}
+
+/* ---- all of them */
+
+static void push(struct store *s, Tercet__Pb__Partition **partitions, size_t count) {
+    Tercet__Pb__PushRequest request = TERCET__PB__PUSH_REQUEST__INIT;
+    request.partitions = partitions;
+    request.n_partitions = count;
+    if (count > 0)
+        store__push(s, &request);
+}
+
+/* After a start of everything memds knows only groups that were led since, and nobody would ask for
+ * the others: those that are asked for look for a leader first (election.h). So each member tells
+ * where the group is. Round 0: whatever a leader said or will say is newer. */
+static bool is_leaderless(const struct replica *r) {
+    return r->paxos && !r->seal && r->status.role == PAXOS_FOLLOWER && r->status.leader == 0;
+}
+
+/* The partitions that this node leads among the next replicas, and those that nobody leads, many in
+ * one message. */
+static void push_partitions(struct store *s, size_t replicas) {
+    Tercet__Pb__Partition *told[PUSH_PARTITIONS_MAX], leaderless[PUSH_PARTITIONS_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < replicas; i++) {
+        struct replica *r = s->replicas[s->push_at++ % s->replica_count];
+        bool led = store__group_announces(r);
+        if (!led && !is_leaderless(r))
+            continue;
+        if (led && (r->desc->parent_group_id || r->desc->right_group_id)) {
+            store__group_announce(r); /* what must be told together with it goes with it */
+            continue;
+        }
+        told[count] = store__group_partition(r);
+        if (!led) {
+            leaderless[count] = *told[count];
+            leaderless[count].leader_round = 0;
+            told[count] = &leaderless[count];
+        }
+        if (++count == PUSH_PARTITIONS_MAX) {
+            push(s, told, count);
+            count = 0;
+        }
+    }
+    push(s, told, count);
+}
+
+void store_push_all(struct store *s) {
+    push_partitions(s, s->replica_count);
+    tc_buf_clear(&s->tables_at);
+    store__tables_push(store__find(s, STORE_SYSTEM_GID), SIZE_MAX);
+}
+
+void store_push_some(struct store *s) {
+    size_t count = s->replica_count < STORE_PUSH_COUNT ? s->replica_count : STORE_PUSH_COUNT;
+    push_partitions(s, count);
+    store__tables_push(store__find(s, STORE_SYSTEM_GID), STORE_PUSH_TABLES);
+}

@@ -1,0 +1,41 @@
+#include "engine/store/group/staleness.h"
+
+#include "base/mutant.h"
+
+#define FRESH_NS 1000000000u /* eventual reads lag at most this much */
+
+void store__staleness_note(struct replica *r) {
+    /* A new child of a split has applied ballot 0, which is also the ballot of "no leader". */
+    bool has_leader = r->status.ballot != 0 || TC_MUTANT("leaderless-child-serves-reads");
+    if (r->lag_index == 0 || r->applied.index < r->lag_index || !has_leader ||
+        r->applied.ballot != r->status.ballot)
+        return;
+    r->fresh_ns = r->lag_ns;
+    r->lag_index = 0;
+}
+
+void store__staleness_heard(struct replica *r, uint64_t commit) {
+    if (r->lag_index != 0)
+        return;
+    r->lag_index = commit;
+    r->lag_ns = store__now_ns(r->store);
+    store__staleness_note(r);
+}
+
+/* No other leader can have committed anything while this one's lease was valid. Its role alone
+ * proves nothing: a leader that is cut off keeps it for several leases if its group is quiet. */
+static bool held_lease_since(const struct replica *r, uint64_t since_ns) {
+    return r->status.serving &&
+           (paxos_knows_leader(r->paxos, since_ns) || TC_MUTANT("expired-leader-serves-reads"));
+}
+
+bool store__is_current(const struct replica *r) {
+    if (r->state != REPLICA_OK || r->fence != FENCE_NONE ||
+        !quorum_may_serve(paxos_config(r->paxos), r->replica_id))
+        return false;
+    uint64_t fresh_ns = r->fresh_ns, quiet_ns = paxos_fresh_ns(r->paxos);
+    if (quiet_ns > fresh_ns && r->applied.index >= r->status.commit)
+        fresh_ns = quiet_ns;
+    uint64_t now_ns = store__now_ns(r->store);
+    return now_ns < fresh_ns + FRESH_NS || held_lease_since(r, now_ns - FRESH_NS + 1);
+}

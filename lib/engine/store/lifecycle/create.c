@@ -1,0 +1,204 @@
+/* Replicas come and go: created by the control plane or a split, deleted, asked for again. */
+#include "base/assert.h"
+#include "engine/store/group/group.h"
+#include "engine/store/replica/replica.h"
+#include "engine/store/replica/schema.h"
+#include "engine/store/request/respond.h"
+#include "engine/store/reshape/split.h"
+#include "engine/store/rollback/rollback.h"
+#include "engine/store/runtime/disk.h"
+#include "engine/store/snapshot/learner.h"
+#include "env/fs.h"
+
+static void take_out(struct store *s, const struct replica *r) {
+    size_t at = 0;
+    while (s->replicas[at] != r)
+        at++;
+    memmove(&s->replicas[at], &s->replicas[at + 1],
+            (s->replica_count - at - 1) * sizeof(struct replica *));
+    s->replica_count--;
+    (void)tc_map_del(&s->by_group_id, tc_map_u64_key(&r->group_id));
+}
+
+static tc_err check_create(struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
+    if (req->partition == NULL || !store__replica_desc_sound(req, req->partition->group_id))
+        return TC_EINVAL;
+    if (store__find(s, req->partition->group_id))
+        return TC_EEXISTS;
+    if (s->replica_count >= s->options.replicas_max)
+        return TC_ELIMIT;
+    if (!store__schema_sound(proto_slice(req->partition->schema)))
+        return TC_EINVAL;
+    if (req->learner)
+        return store__learner_check(s, req);
+    for (size_t i = 0; i < req->partition->n_members; i++) {
+        const Tercet__Pb__Member *m = req->partition->members[i];
+        if (m->store_uuid.len != STORE_UUID_BYTES || strlen(m->addr) >= STORE_ADDR_BYTES_MAX)
+            return TC_EINVAL;
+        if (m->replica_id == req->replica_id &&
+            memcmp(m->store_uuid.data, s->uuid, STORE_UUID_BYTES) != 0)
+            return TC_EINVAL;
+    }
+    return TC_OK;
+}
+
+/* A replica that was here before under the same or a newer replica_id must not come back empty. */
+static tc_err check_gone(struct store *s, uint64_t group_id, uint32_t replica_id) {
+    bool live = false;
+    Tercet__Pb__CreateReplicaRequest *before = NULL;
+    tc_err err = store__replica_desc_load(s, group_id, &live, &before);
+    if (err == TC_ENOTFOUND)
+        return TC_OK;
+    TC_TRY(err);
+    bool refused = live || before->replica_id >= replica_id;
+    tercet__pb__create_replica_request__free_unpacked(before, NULL);
+    return refused ? TC_EEXISTS : TC_OK;
+}
+
+tc_err store__replica_make_child(struct store *s, Tercet__Pb__CreateReplicaRequest *desc_take,
+                                 bool may_begin, struct replica **ret_replica) {
+    struct replica *r = store__replica_new(s, desc_take);
+    r->state = REPLICA_BUILDING;
+    r->may_begin = may_begin;
+    tc_err err = store__replica_desc_save(s, r->desc);
+    if (err == TC_OK)
+        err = store__replica_start(r, (struct btree_stamp){0});
+    if (err != TC_OK) {
+        store__replica_free(r);
+        return err;
+    }
+    store__replica_insert(s, r);
+    *ret_replica = r;
+    return TC_OK;
+}
+
+static tc_err make_tree(struct replica *r) {
+    char path[TC_FS_PATH_MAX];
+    store__replica_tree_path(r->store, r->group_id, path, sizeof path);
+    tc_err err = tc_fs_unlink(r->store->env.fs, path); /* of a creation that a crash cut short */
+    if (err != TC_OK && err != TC_ENOTFOUND)
+        return err;
+    if (r->desc->learner) {
+        r->state = REPLICA_LOG;
+        return TC_OK;
+    }
+    struct btree_opts opts = store__replica_tree_opts(r, /* create= */ true);
+    return btree_open(r->store->env.fs, path, &opts, &r->tree);
+}
+
+/* A repeated request for a learner that is there already. */
+static bool is_repeat(const struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
+    const struct replica *r =
+        req->learner && req->partition ? store__find(s, req->partition->group_id) : NULL;
+    return r && r->fence == FENCE_NONE && r->replica_id == req->replica_id && r->desc->learner &&
+           r->state == REPLICA_LOG;
+}
+
+/* A store that was rolled back may have forgotten a whole replica, with its promises, so it takes
+ * only new replica ids. The request for one proves that the group has a leader without the old
+ * replica, which can then be deleted. */
+static tc_err replace_rolled_back(struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
+    const struct replica *r = req->partition ? store__find(s, req->partition->group_id) : NULL;
+    if (!req->learner)
+        return r == NULL && store__rollback_pending(s) ? TC_EBUSY : TC_OK;
+    if (r == NULL || r->fence != FENCE_ROLLED_BACK || r->replica_id >= req->replica_id)
+        return TC_OK;
+    TC_TRY(store__learner_check(s, req));
+    return store_delete_replica(s, r->group_id);
+}
+
+static tc_err create(struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
+    if (is_repeat(s, req))
+        return TC_OK;
+    TC_TRY(replace_rolled_back(s, req));
+    TC_TRY(check_create(s, req));
+    TC_TRY(store__disk_admit_replica(s));
+    TC_TRY(check_gone(s, req->partition->group_id, req->replica_id));
+    struct replica *r =
+        store__replica_new(s, (Tercet__Pb__CreateReplicaRequest *)proto_dup(&req->base));
+    struct btree_stamp stamp = {0};
+    tc_err err = make_tree(r);
+    if (err == TC_OK && r->tree)
+        stamp = btree_durable_stamp(r->tree);
+    if (err == TC_OK)
+        err = store__replica_start(r, stamp);
+    if (err == TC_OK)
+        err = store__replica_desc_save(s, r->desc);
+    if (err != TC_OK) {
+        store__replica_free(r);
+        return err;
+    }
+    store__replica_insert(s, r);
+    return TC_OK;
+}
+
+/* A disk that does not take this takes nothing else either. A store without groups writes nothing,
+ * and would go on telling everybody that it is well. */
+static tc_err checked(struct store *s, tc_err err, const char *what) {
+    if (err != TC_EIO)
+        return err;
+    store__fail_write(s, what);
+    return err;
+}
+
+tc_err store_create_replica(struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
+    return checked(s, create(s, req), "a new replica could not be written");
+}
+
+/* The leader was the last to vouch for the partition; a replica that merely moved away was not. */
+static void push_removed(struct replica *r) {
+    if (!store__group_leads(r))
+        return;
+    Tercet__Pb__PushRequest push = TERCET__PB__PUSH_REQUEST__INIT;
+    push.removed_group_ids = &r->group_id;
+    push.n_removed_group_ids = 1;
+    store__push(r->store, &push);
+}
+
+tc_err store_delete_replica(struct store *s, uint64_t group_id) {
+    struct replica *r = store__find(s, group_id);
+    if (r == NULL)
+        return TC_ENOTFOUND;
+    store__group_flush(r);
+    if (r->fence == FENCE_DIVERGED || (r->fence == FENCE_NONE && store__seal_needed(r)))
+        return TC_EBUSY;
+    r->unwanted = r->jobs_out > 0;
+    if (r->unwanted)
+        return TC_EBUSY;
+    TC_TRY(checked(s, store__replica_desc_bury(s, r->desc),
+                   "the descriptor of a deleted replica could not be written"));
+    push_removed(r);
+    store__answer_term_ended(r);
+    uint64_t lsn = 0;
+    tc_err err = wal_forget(s->wal, group_id, &lsn);
+    char path[TC_FS_PATH_MAX];
+    store__replica_tree_path(r->store, r->group_id, path, sizeof path);
+    take_out(s, r);
+    store__replica_free(r);
+    tc_err unlinked = tc_fs_unlink(s->env.fs, path);
+    if (unlinked != TC_OK && unlinked != TC_ENOTFOUND)
+        TC_TRACE(&s->env.trace, "tree of a deleted replica stays: %s", path);
+    return err == TC_ENOTFOUND ? TC_OK : err;
+}
+
+tc_err store_delete_request(struct store *s, const Tercet__Pb__DeleteReplicaRequest *req) {
+    const struct replica *r = store__find(s, req->group_id);
+    struct tc_slice uuid = proto_slice(req->store_uuid);
+    if (r && req->replica_id != 0 && req->replica_id != r->replica_id)
+        return TC_ESTALE;
+    if (uuid.len > 0 && !tc_slice_eq(uuid, tc_slice(s->uuid, STORE_UUID_BYTES)))
+        return TC_ESTALE;
+    if (r && req->retired && r->fence == FENCE_NONE && store__seal_unarchived(r))
+        return TC_EBUSY;
+    return store_delete_replica(s, req->group_id);
+}
+
+tc_err store_reinstall(struct store *s, uint64_t group_id) {
+    struct replica *r = store__find(s, group_id);
+    if (r == NULL)
+        return TC_ENOTFOUND;
+    if (r->state != REPLICA_OK)
+        return TC_EBUSY;
+    store__replica_damaged(r, "reinstall was asked for");
+    return TC_OK;
+}

@@ -1,0 +1,154 @@
+/* A store starts: every replica that a descriptor names. */
+#include "base/assert.h"
+#include "base/mutant.h"
+#include "base/probe.h"
+#include "engine/store/replica/replica.h"
+#include "engine/store/reshape/split.h"
+#include "engine/store/snapshot/learner.h"
+#include "env/fs.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct group_id_list {
+    uint64_t *group_ids;
+    size_t count;
+};
+
+static void group_id_list_add(struct group_id_list *list, uint64_t group_id) {
+    list->group_ids = realloc(list->group_ids, (list->count + 1) * sizeof *list->group_ids);
+    TC_ASSERT(list->group_ids != NULL);
+    list->group_ids[list->count++] = group_id;
+}
+
+/* ---- replicas that descriptors name */
+
+static void visit_name(void *user, const char *name) {
+    uint64_t group_id = 0;
+    int used = 0;
+    if (sscanf(name, "replica-%16" SCNx64 ".desc%n", &group_id, &used) != 1 || used == 0 ||
+        name[used] != 0)
+        return;
+    group_id_list_add(user, group_id);
+}
+
+/* A half that was made ahead of a split and is not finished: no child's own B-tree stands there. */
+static bool is_unfinished(const struct replica *r) {
+    return r->tree && r->desc->parent_group_id != 0 &&
+           btree_durable_stamp(r->tree).index < r->desc->base_index;
+}
+
+static void open_tree(struct replica *r) {
+    char path[TC_FS_PATH_MAX];
+    store__replica_tree_path(r->store, r->group_id, path, sizeof path);
+    struct btree_opts opts = store__replica_tree_opts(r, /* create= */ false);
+    tc_err err = btree_open(r->store->env.fs, path, &opts, &r->tree);
+    if (err == TC_OK && is_unfinished(r)) {
+        TC_PROBE("store: a start found half of a split that was not finished");
+        btree_close(r->tree);
+        r->tree = NULL;
+        err = tc_fs_unlink(r->store->env.fs, path) == TC_OK ? TC_ENOTFOUND : TC_EIO;
+    }
+    if (r->desc->learner && err != TC_OK)
+        r->state = REPLICA_LOG; /* no copy was put in place yet, or it is sent once more */
+    else if (err == TC_ENOTFOUND && r->desc->parent_group_id != 0)
+        r->state = REPLICA_BUILDING; /* a crash came before it was made from its parent's */
+    else if (err != TC_OK)
+        store__replica_damaged(r, err == TC_ENOTFOUND ? "the B-tree file is missing"
+                                                      : "the B-tree file cannot be opened");
+}
+
+static tc_err recover_one(struct store *s, uint64_t group_id) {
+    bool live = false;
+    Tercet__Pb__CreateReplicaRequest *desc = NULL;
+    TC_TRY(store__replica_desc_load(s, group_id, &live, &desc));
+    if (!live) {
+        tercet__pb__create_replica_request__free_unpacked(desc, NULL);
+        return TC_OK;
+    }
+    struct replica *r = store__replica_new(s, desc);
+    r->may_begin = TC_MUTANT(
+        "child-reuses-first-ballot"); /* a start takes the first ballot of a child once more */
+    open_tree(r);
+    struct btree_stamp stamp = {0};
+    if (r->tree)
+        stamp = btree_durable_stamp(r->tree);
+    store__replica_insert(s, r);
+    if (r->tree)
+        TC_TRY(store__learner_done(r)); /* the crash came after the swap */
+    return store__replica_start(r, stamp);
+}
+
+/* ---- B-trees that no descriptor names: halves of a split that never was */
+
+static void visit_tree(void *user, const char *name) {
+    uint64_t group_id = 0;
+    int used = 0; /* ".tree.load" too */
+    if (sscanf(name, "replica-%16" SCNx64 ".tree%n", &group_id, &used) == 1 && used > 0)
+        group_id_list_add(user, group_id);
+}
+
+static bool is_stray(struct store *s, uint64_t group_id) {
+    bool live = false;
+    Tercet__Pb__CreateReplicaRequest *desc = NULL;
+    if (store__find(s, group_id))
+        return false;
+    tc_err err = store__replica_desc_load(s, group_id, &live, &desc);
+    if (desc)
+        tercet__pb__create_replica_request__free_unpacked(desc, NULL);
+    return err == TC_ENOTFOUND;
+}
+
+static void remove_stray_trees(struct store *s) {
+    struct group_id_list list = {0};
+    char path[TC_FS_PATH_MAX - sizeof ".load"], load[TC_FS_PATH_MAX];
+    tc_err err = tc_fs_list(s->env.fs, s->dir, visit_tree, &list);
+    for (size_t i = 0; i < list.count && err == TC_OK; i++) {
+        if (!is_stray(s, list.group_ids[i]))
+            continue;
+        store__replica_tree_path(s, list.group_ids[i], path, sizeof path);
+        (void)snprintf(load, sizeof load, "%s.load", path);
+        TC_IGNORE(tc_fs_unlink(s->env.fs, path)); /* at the next start again */
+        TC_IGNORE(tc_fs_unlink(s->env.fs, load));
+    }
+    free(list.group_ids);
+}
+
+/* ---- groups in the log that no descriptor names: a deletion that a crash cut short */
+
+static void note_orphan(void *user, const struct wal_group *g) {
+    group_id_list_add(user, g->group_id);
+}
+
+static void forget_orphans(struct store *s) {
+    struct group_id_list list = {0};
+    uint64_t lsn = 0;
+    wal_each_group(s->wal, note_orphan, &list);
+    for (size_t i = 0; i < list.count; i++)
+        if (store__find(s, list.group_ids[i]) == NULL &&
+            wal_forget(s->wal, list.group_ids[i], &lsn) != TC_OK)
+            store__fail(s, "the log refused to forget a group");
+    free(list.group_ids);
+}
+
+/* ---- all of them */
+
+tc_err store__replica_recover_all(struct store *s, struct tc_buf *diag) {
+    struct group_id_list list = {0};
+    tc_err err = tc_fs_list(s->env.fs, s->dir, visit_name, &list);
+    for (size_t i = 0; i < list.count && err == TC_OK; i++) {
+        err = recover_one(s, list.group_ids[i]);
+        if (err != TC_OK && diag)
+            tc_buf_printf(diag, "replica of group %" PRIu64 ": %s", list.group_ids[i],
+                          tc_err_text(err));
+    }
+    free(list.group_ids);
+    if (err != TC_OK)
+        return err;
+    forget_orphans(s);
+    remove_stray_trees(s);
+    store__split_recovered(s);
+    return TC_OK;
+}

@@ -1,0 +1,43 @@
+#include "engine/store/node/memory.h"
+
+#include "base/probe.h"
+#include "engine/btree/pool.h"
+#include "engine/store/schedule/schedule.h"
+
+enum {
+    CHECKPOINTS_PER_TICK = 16,
+    SMALL_BYTES = 64 * BTREE_PAGE_BYTES, /* of one replica: it never waits with less */
+};
+
+void store__memory_tick(struct store *s, uint64_t now_ns) {
+    struct btree_pool_stats p = btree_pool_stats(s->trees);
+    uint64_t loose = p.dirty_bytes - p.frozen_bytes, asked = 0;
+    for (int n = 0; n < CHECKPOINTS_PER_TICK && loose > p.memory_bytes / 4 + asked; n++) {
+        uint64_t bytes = 0;
+        struct replica *r = btree_pool_heavy(s->trees, &bytes);
+        if (r == NULL)
+            return;
+        TC_PROBE("store: a checkpoint for want of memory");
+        asked += bytes;
+        r->checkpoint.wanted = true;
+        store__due_touch(r, now_ns);
+    }
+}
+
+struct store_memory store_memory(const struct store *s) {
+    struct btree_pool_stats p = btree_pool_stats(s->trees);
+    struct wal_space log = wal_space(s->wal);
+    return (struct store_memory){.budget_bytes = p.memory_bytes,
+                                 .page_bytes = p.clean_bytes + p.dirty_bytes,
+                                 .dirty_bytes = p.dirty_bytes,
+                                 .log_bytes = log.cached_bytes,
+                                 .open_trees = p.open_files};
+}
+
+bool store__memory_waits(const struct replica *r) {
+    struct btree_pool_stats p = btree_pool_stats(r->store->trees);
+    if (p.dirty_bytes < p.memory_bytes / 4 * 3 || btree_stats(r->tree).dirty_bytes < SMALL_BYTES)
+        return false;
+    TC_PROBE("store: the log is applied as fast as checkpoints are written");
+    return true;
+}

@@ -1,0 +1,279 @@
+/* The life of a store: from options and a directory to a running one, and its end. */
+#include "base/assert.h"
+#include "base/reader.h"
+#include "core/index/index_derive.h"
+#include "engine/btree/pool.h"
+#include "engine/store/cluster/addresses.h"
+#include "engine/store/cluster/clock.h"
+#include "engine/store/cluster/directory.h"
+#include "engine/store/index/delivery.h"
+#include "engine/store/node/heartbeat.h"
+#include "engine/store/replica/replica.h"
+#include "engine/store/request/respond.h"
+#include "engine/store/rollback/peer_history.h"
+#include "engine/store/rollback/rollback.h"
+#include "engine/store/runtime/call.h"
+#include "engine/store/runtime/disk.h"
+#include "engine/store/runtime/file.h"
+#include "engine/store/runtime/link.h"
+#include "engine/store/schedule/election.h"
+#include "engine/store/schedule/schedule.h"
+#include "engine/store/store_private.h"
+#include "engine/store/txn/txn.h"
+#include "env/fs.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+/* Fill in uuid, boot and opened_ns; count this start, on disk, before anything is said in its name.
+ * A directory that holds nothing yet is formatted.
+ *   Errors   TC_ECORRUPT  the file is damaged, or gone beside a log
+ *            TC_EIO, TC_EFULL */
+static TC_MUST_USE tc_err identity_load(struct store *s, const char *wal_dir);
+
+enum {
+    SEGMENT_BYTES_MIN = 4 << 20, /* two of the largest entries */
+    SEGMENTS_MIN = 8,
+};
+
+struct store_options store_options_default(void) {
+    return (struct store_options){
+        .node = "",
+        .zone = "",
+        .addr = "",
+        .segment_bytes = 64u << 20,
+        .wal_max_bytes = (uint64_t)4 << 30,
+        .wal_cache_bytes = 64u << 20,
+        .cache_bytes = 64u << 20,
+        .rest_ms = 60000,
+        .checkpoint_bytes = 64u << 20,
+        .checkpoint_ms = 60000,
+        .segment_age_ms = 5000,
+        .segment_offer_bytes = 4u << 20,
+        .archive_required = true,
+        .lease_ms = 1000,
+        .disk = disk_options_default(),
+        .suspect_dir = "",
+        .dead_ms = 2500,
+        .learner_orphan_ms = 10000,
+        .tombstone_ms = 15 * 60 * 1000,
+        .outbox_rows_max = 100000,
+        .index_wait_ms = 100,
+        .collection_bytes_max = INDEX_COLLECTION_BYTES_MAX,
+        .replicas_max = STORE_REPLICAS_MAX,
+    };
+}
+
+/* ---- open */
+
+static tc_err check_options(const struct store_options *o) {
+    bool sound = o->segment_bytes >= SEGMENT_BYTES_MIN && o->segment_bytes % 4096 == 0 &&
+                 o->wal_max_bytes / o->segment_bytes >= SEGMENTS_MIN && o->lease_ms >= 50 &&
+                 strlen(o->node) < STORE_NAME_BYTES_MAX && strlen(o->zone) < STORE_NAME_BYTES_MAX &&
+                 strlen(o->addr) < STORE_ADDR_BYTES_MAX && disk_options_sound(&o->disk) &&
+                 strlen(o->suspect_dir) < TC_FS_PATH_MAX / 2 && o->replicas_max > 0 &&
+                 o->rest_ms > 0 && o->replicas_max <= STORE_REPLICAS_MAX &&
+                 o->collection_bytes_max > 0;
+    return sound ? TC_OK : TC_EINVAL;
+}
+
+static tc_err open_log(struct store *s, const char *wal_dir, struct tc_buf *diag) {
+    struct wal_options o = wal_options_default();
+    memcpy(o.store_uuid, s->uuid, sizeof o.store_uuid);
+    o.segment_bytes = s->options.segment_bytes;
+    o.max_bytes = s->options.wal_max_bytes;
+    o.cache_max_bytes = s->options.wal_cache_bytes;
+    o.queue_max_bytes = o.segment_bytes / 2;
+    s->queue_max_bytes = o.queue_max_bytes / 4;
+    TC_TRY(wal_open(s->env.fs, wal_dir, &o, &s->wal));
+    const struct wal_report *report = wal_report(s->wal);
+    s->durable_lsn = report->durable_lsn;
+    if (report->identity_lost && diag)
+        tc_buf_append_str(diag, "the log is damaged where its records cannot be named");
+    return report->identity_lost ? TC_ECORRUPT : TC_OK;
+}
+
+static void copy_options(struct store *s, const struct store_options *o, const char *dir) {
+    s->options = *o;
+    (void)snprintf(s->dir, sizeof s->dir, "%s", dir);
+    (void)snprintf(s->node, sizeof s->node, "%s", o->node);
+    (void)snprintf(s->zone, sizeof s->zone, "%s", o->zone);
+    (void)snprintf(s->addr, sizeof s->addr, "%s", o->addr);
+    s->options.node = s->node;
+    s->options.zone = s->zone;
+    s->options.addr = s->addr;
+}
+
+static struct store *store_new(const struct store_env *env, const struct store_options *o,
+                               const char *dir) {
+    struct store *s = calloc(1, sizeof *s);
+    TC_ASSERT(s != NULL);
+    s->env = *env;
+    copy_options(s, o, dir);
+    tc_list_init(&s->effects_ready);
+    tc_list_init(&s->effects_held);
+    tc_list_init(&s->jobs);
+    tc_list_init(&s->slow_jobs);
+    tc_list_init(&s->flush_waiting);
+    tc_list_init(&s->calls);
+    tc_list_init(&s->txn_asks);
+    tc_list_init(&s->offers);
+    tc_list_init(&s->outboxes);
+    tc_list_init(&s->deliveries);
+    s->outbox_ns = UINT64_MAX;
+    fair_init(&s->crowd.fair);
+    store__due_init(s);
+    s->trees = btree_pool_new(
+        &(struct btree_pool_opts){.memory_bytes = o->cache_bytes, .files_max = o->files_max});
+    store__election_init(s);
+    s->directory = calloc(1, sizeof *s->directory);
+    tc_arena_init(&s->scratch, STORE_SCRATCH_BYTES_MAX);
+    s->room = paxos_room_new();
+    s->batch = calloc(1, sizeof *s->batch);
+    s->wire_out = calloc(1, sizeof *s->wire_out);
+    s->wire_in = calloc(1, sizeof *s->wire_in);
+    s->wire_entries = calloc(PAXOS_MSG_ENTRIES_MAX, sizeof *s->wire_entries);
+    TC_ASSERT(s->directory && s->batch && s->wire_out && s->wire_in && s->wire_entries);
+    return s;
+}
+
+static tc_err recover(struct store *s, struct tc_buf *diag) {
+    char wal_dir[TC_FS_PATH_MAX];
+    int len = snprintf(wal_dir, sizeof wal_dir, "%s/wal", s->dir);
+    if (len < 0 || (size_t)len >= sizeof wal_dir)
+        return TC_EINVAL;
+    TC_TRY(identity_load(s, wal_dir));
+    TC_TRY(store__beat_open(s));
+    TC_TRY(store__addresses_open(s));
+    store__disk_open(s);
+    TC_TRY(store__directory_load(s, diag));
+    TC_TRY(open_log(s, wal_dir, diag));
+    TC_TRY(store__replica_recover_all(s, diag));
+    TC_TRY(store__witness_open(s));
+    TC_TRY(store__rollback_open(s));
+    return s->failed ? TC_EIO : TC_OK;
+}
+
+tc_err store_open(const struct store_env *env, const char *dir, const struct store_options *options,
+                  struct tc_buf *diag, struct store **ret_store) {
+    if (check_options(options) != TC_OK || strlen(dir) >= 512) {
+        if (diag)
+            tc_buf_append_str(diag, "segment size, log size, lease or a name is out of range");
+        return TC_EINVAL;
+    }
+    struct store *s = store_new(env, options, dir);
+    tc_err err = recover(s, diag);
+    if (err != TC_OK) {
+        if (diag && diag->len == 0)
+            tc_buf_append_str(diag, tc_err_text(err));
+        store_close(s);
+        return err;
+    }
+    *ret_store = s;
+    return TC_OK;
+}
+
+void store_close(struct store *s) {
+    if (s == NULL)
+        return;
+    TC_ASSERT(s->batch == NULL || s->batch->wal == NULL);
+    store__jobs_cancel(s);
+    for (size_t i = 0; i < s->replica_count; i++) {
+        store__answer_term_ended(s->replicas[i]);
+        store__replica_free(s->replicas[i]);
+    }
+    free((void *)s->replicas);
+    btree_pool_free(s->trees);
+    store__due_deinit(s);
+    tc_buf_deinit(&s->tables_at);
+    store__beat_close(s);
+    paxos_room_free(s->room);
+    store__addresses_close(s);
+    store__witness_close(s);
+    store__rollback_close(s);
+    tc_map_deinit(&s->by_group_id);
+    store__effects_deinit(s);
+    store__links_free(s);
+    tc_buf_deinit(&s->body);
+    store__calls_deinit(s);
+    store__txn_asks_deinit(s);
+    store__deliveries_deinit(s);
+    store__directory_free(s);
+    tc_arena_deinit(&s->scratch);
+    wal_close(s->wal);
+    free(s->batch);
+    free(s->wire_out);
+    free(s->wire_in);
+    free(s->wire_entries);
+    free(s);
+}
+
+/* ---- identity */
+
+enum {
+    STORE_FILE_VERSION = 1,
+};
+
+#define STORE_FILE "store"
+
+static tc_err save_identity(struct store *s) {
+    struct tc_buf b = {0};
+    tc_buf_append_u8(&b, STORE_FILE_VERSION);
+    tc_buf_append(&b, s->uuid, sizeof s->uuid);
+    tc_buf_append_u64(&b, s->boot);
+    tc_err err = store__file_save(s->env.fs, s->dir, STORE_FILE, tc_buf_slice(&b));
+    tc_buf_deinit(&b);
+    return err;
+}
+
+tc_err store__raise_boot(struct store *s, uint64_t seen) {
+    s->boot = (seen > s->boot ? seen : s->boot) + 1;
+    TC_TRY(save_identity(s));
+    support_raise_boot(s->support, s->boot);
+    return TC_OK;
+}
+
+static tc_err decode_identity(struct store *s, struct tc_slice content) {
+    struct tc_reader r = tc_reader(content);
+    uint8_t version = tc_reader_u8(&r);
+    struct tc_slice uuid = tc_reader_bytes(&r, STORE_UUID_BYTES);
+    s->boot = tc_reader_u64(&r);
+    if (!tc_reader_at_end(&r) || version != STORE_FILE_VERSION)
+        return TC_ECORRUPT;
+    memcpy(s->uuid, uuid.data, sizeof s->uuid);
+    return TC_OK;
+}
+
+static void count_name(void *user, const char *name) {
+    (void)name;
+    (*(size_t *)user)++;
+}
+
+/* A new uuid is made for a directory without a log only: a log whose store file is gone belongs to
+ * a store that nobody can vouch for any more. */
+static tc_err format(struct store *s, const char *wal_dir) {
+    tc_err err = tc_fs_mkdir(s->env.fs, wal_dir);
+    if (err == TC_EEXISTS) {
+        size_t names = 0;
+        TC_TRY(tc_fs_list(s->env.fs, wal_dir, count_name, &names));
+        err = names > 0 ? TC_ECORRUPT : TC_OK;
+    }
+    TC_TRY(err);
+    store__random_id(s, s->uuid);
+    return tc_fs_sync_dir(s->env.fs, s->dir);
+}
+
+static tc_err identity_load(struct store *s, const char *wal_dir) {
+    struct tc_buf content = {0};
+    tc_err err = store__file_load(s->env.fs, s->dir, STORE_FILE, &content);
+    if (err == TC_OK)
+        err = decode_identity(s, tc_buf_slice(&content));
+    else if (err == TC_ENOTFOUND)
+        err = format(s, wal_dir);
+    tc_buf_deinit(&content);
+    TC_TRY(err);
+    s->boot++;
+    s->opened_ns = store__now_ns(s);
+    s->clock_id = s->options.clock_id ? s->options.clock_id : store__clock_id_of(s->uuid);
+    return save_identity(s);
+}

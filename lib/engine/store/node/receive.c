@@ -1,0 +1,141 @@
+/* What comes from other nodes about one group: only what a member sent from its store, to this
+ * replica on this store, is taken in. */
+#include "base/probe.h"
+#include "engine/store/group/group.h"
+#include "engine/store/group/members.h"
+#include "engine/store/group/staleness.h"
+#include "engine/store/rollback/peer_history.h"
+#include "engine/store/runtime/pack.h"
+#include "engine/store/snapshot/learner.h"
+#include "engine/store/snapshot/snapshot.h"
+
+/* The ends of a message, as its sender wrote them. */
+struct ends {
+    uint32_t from;
+    uint32_t to;
+    struct tc_slice from_store;
+    struct tc_slice to_store;
+};
+
+static bool addressed(const struct replica *r, const struct ends *e) {
+    const Tercet__Pb__Member *from = store__members_find(r, e->from);
+    return from && e->to == r->replica_id &&
+           tc_slice_eq(e->to_store, tc_slice(r->store->uuid, STORE_UUID_BYTES)) &&
+           tc_slice_eq(e->from_store, proto_slice(from->store_uuid));
+}
+
+/* The replica that is meant, if it takes messages at all. */
+static struct replica *find_member(const struct store *s, uint64_t group_id) {
+    struct replica *r = store__find(s, group_id);
+    return r && r->paxos && r->fence == FENCE_NONE ? r : NULL;
+}
+
+/* ---- messages of the protocol */
+
+/* A member that this replica's configuration does not name yet introduces itself. */
+static void meet(const struct store *s, struct replica *r, const Tercet__Pb__PaxosMessage *m) {
+    if (m->sender == NULL || m->sender->replica_id != m->from || store__members_find(r, m->from) ||
+        !tc_slice_eq(proto_slice(m->to_store), tc_slice(s->uuid, STORE_UUID_BYTES)) ||
+        !tc_slice_eq(proto_slice(m->from_store), proto_slice(m->sender->store_uuid)) ||
+        store__wire_crc(m) != m->crc)
+        return;
+    TC_PROBE("store: a member introduced itself");
+    store__members_learn(r, m->sender, /* logged= */ false);
+}
+
+/* What finds no room is sent again. The copy of a damaged entry may use the log's reserve, one at a
+ * time, because the damaged entry pins its segment until it is repaired. It leaves room for a state
+ * record. first_bytes is at least the size of the first entry's body. */
+static bool has_room(const struct store *s, uint32_t type, size_t entry_count, size_t first_bytes) {
+    if (entry_count == 0 || store__log_has_room(s))
+        return true;
+    return type == PAXOS_FETCHED && store__log_bytes_coming(s) == 0 &&
+           wal_fits_urgent(s->wal, first_bytes + WAL_STATE_BYTES_MAX);
+}
+
+static void receive(struct replica *r, const struct paxos_msg *msg) {
+    struct paxos_event ev = {.type = PAXOS_EV_RECEIVE, .msg = msg};
+    tc_err err = store__group_step(r, &ev);
+    if (err != TC_OK || msg->type != PAXOS_ACCEPT || msg->ballot != r->status.ballot)
+        return;
+    r->leader_heard_ns = store__now_ns(r->store);
+    store__staleness_heard(r, msg->commit);
+}
+
+static tc_err receive_packed(struct store *s, struct tc_slice bytes, uint32_t ends,
+                             struct ends *stores) {
+    struct store_packed p;
+    TC_TRY(store__pack_open(bytes, ends, &p));
+    struct replica *r = find_member(s, p.head.group_id);
+    stores->from = p.head.from;
+    stores->to = p.head.to;
+    if (r == NULL || !addressed(r, stores) ||
+        !has_room(s, p.head.type, p.head.entry_count, bytes.len))
+        return TC_ENOTFOUND;
+    TC_TRY(store__pack_take(&p, s->wire_in));
+    receive(r, &s->wire_in->msg);
+    store__wire_in_deinit(s->wire_in);
+    return TC_OK;
+}
+
+/* One that is damaged or of no use takes no other one with it. */
+static void receive_all(struct store *s, const Tercet__Pb__PaxosMessage *msg) {
+    struct ends stores = {0, 0, proto_slice(msg->from_store), proto_slice(msg->to_store)};
+    if (stores.from_store.len != WIRE_UUID_BYTES || stores.to_store.len != WIRE_UUID_BYTES) {
+        s->counters.messages_dropped += msg->n_packed;
+        return;
+    }
+    uint32_t ends = store__pack_ends(stores.from_store.data, stores.to_store.data);
+    for (size_t i = 0; i < msg->n_packed; i++)
+        if (receive_packed(s, proto_slice(msg->packed[i]), ends, &stores) == TC_OK)
+            s->counters.messages_in++;
+        else
+            s->counters.messages_dropped++;
+}
+
+void store_receive(struct store *s, const Tercet__Pb__PaxosMessage *msg) {
+    if (!store__witness_admits(s, proto_slice(msg->from_store))) {
+        s->counters.messages_dropped += msg->n_packed > 0 ? msg->n_packed : 1;
+        return;
+    }
+    if (msg->n_packed > 0) {
+        receive_all(s, msg);
+        return;
+    }
+    struct replica *r = find_member(s, msg->group_id);
+    struct ends ends = {msg->from, msg->to, proto_slice(msg->from_store),
+                        proto_slice(msg->to_store)};
+    size_t first_bytes = msg->n_entries > 0 ? msg->entries[0]->body.len : 0;
+    if (r)
+        meet(s, r, msg);
+    if (r == NULL || !addressed(r, &ends) || !has_room(s, msg->type, msg->n_entries, first_bytes) ||
+        store__wire_in_init(s->wire_in, msg) != TC_OK) {
+        s->counters.messages_dropped++;
+        return;
+    }
+    s->counters.messages_in++;
+    receive(r, &s->wire_in->msg);
+    store__wire_in_deinit(s->wire_in);
+}
+
+/* ---- chunks of whole copies, and what their receivers answer */
+
+static void receive_ack(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
+    if (c->snapshot_id != 0)
+        store__snapshot_acked(r, c);
+    else
+        store__snapshot_send_from(r, c->from, c->index);
+}
+
+void store_receive_chunk(struct store *s, const Tercet__Pb__SnapshotChunk *c) {
+    struct replica *r = find_member(s, c->group_id);
+    struct ends ends = {c->from, c->to, proto_slice(c->from_store), proto_slice(c->to_store)};
+    if (r == NULL || !addressed(r, &ends) || !store__witness_admits(s, ends.from_store))
+        s->counters.messages_dropped++;
+    else if (c->ack)
+        receive_ack(r, c);
+    else if (c->log_only)
+        store__learner_take_base(r, c);
+    else
+        store__snapshot_taken(r, c);
+}

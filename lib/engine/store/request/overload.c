@@ -1,0 +1,177 @@
+#include "engine/store/request/overload.h"
+
+#include "base/assert.h"
+#include "core/item/capacity.h"
+#include "engine/store/replica/replica.h"
+#include "engine/store/runtime/link.h"
+
+#include <stdlib.h>
+
+enum {
+    WRITE_COST = 3,  /* reads */
+    TOLD_MS = 2000,  /* a follower's node said so within that time */
+    BUSY_MS = 60000, /* over which a node's use is taken */
+};
+
+/* ---- admission */
+
+bool store__crowd_admits(struct replica *r) {
+    if (__builtin_expect(r->crowd == NULL, 1) || fair_meter_open(r->crowd, store__now_ns(r->store)))
+        return true;
+    r->store->counters.throttled_node++;
+    return false;
+}
+
+void store__crowd_charge(struct replica *r, uint64_t mu, bool write) {
+    if (r->crowd)
+        fair_meter_charge(r->crowd, write ? mu * WRITE_COST : mu, store__now_ns(r->store));
+}
+
+void store__crowd_free(struct replica *r) {
+    free(r->crowd);
+    r->crowd = NULL;
+}
+
+/* ---- how long requests wait */
+
+void store_still_waiting(struct store *s, uint64_t ns) {
+    struct store_crowd *c = &s->crowd;
+    c->busy_ns += ns > c->round_ns ? ns - c->round_ns : 0;
+    c->round_ns = ns;
+}
+
+void store_waited(struct store *s, uint64_t ns) {
+    struct store_crowd *c = &s->crowd;
+    store_still_waiting(s, ns);
+    c->round_ns = 0;
+    c->waited_ns = store__earlier(c->waited_ns, ns);
+}
+
+struct store_room store_room(const struct store *s) {
+    return (struct store_room){.share = s->crowd.fair.share,
+                               .kept = s->crowd.fair.kept,
+                               .busy = (uint32_t)(s->crowd.busy / 1000)};
+}
+
+uint32_t store__crowd_share(const struct store *s) {
+    return s->crowd.fair.share;
+}
+
+/* ---- the division */
+
+static uint64_t asked_mu(const struct replica *r) {
+    return r->use.read_mu + r->use.refused_reads * CAPACITY_UNIT_MU +
+           (r->use.write_mu + r->use.refused_writes * CAPACITY_UNIT_MU) * WRITE_COST;
+}
+
+static uint64_t promised_mu(const struct replica *r) {
+    return (r->promised_reads + (uint64_t)r->promised_writes * WRITE_COST) * CAPACITY_UNIT_MU;
+}
+
+/* The most crowded node that follows this group's writes. */
+static uint32_t followers_share(const struct replica *r, uint64_t now_ns) {
+    const Tercet__Pb__Partition *p = r->desc->partition;
+    uint32_t share = FAIR_ALL;
+    for (size_t i = 0; i < p->n_members; i++) {
+        const Tercet__Pb__Member *m = p->members[i];
+        const struct store_link *l = m->store_uuid.len == STORE_UUID_BYTES
+                                         ? store__link_find(r->store, m->store_uuid.data)
+                                         : NULL;
+        bool counts = l && l->share_ns && now_ns < l->share_ns + TOLD_MS * (uint64_t)STORE_MS_NS;
+        if (counts && l->share < share)
+            share = l->share;
+    }
+    return share;
+}
+
+/* Nobody asks for it: 0. */
+static uint64_t rate_mu(struct replica *r, uint64_t passed_ms) {
+    uint64_t mu = asked_mu(r);
+    if (mu == 0 || r->group_id == STORE_SYSTEM_GID)
+        return 0;
+    if (r->crowd == NULL)
+        r->crowd = calloc(1, sizeof *r->crowd);
+    TC_ASSERT(r->crowd != NULL);
+    return fair_meter_follow(r->crowd, mu, passed_ms);
+}
+
+/* The tables of the partitions at hand, numbered. */
+static uint32_t owner_of(struct tc_map *owners, uint64_t table_id) {
+    uintptr_t number = (uintptr_t)tc_map_get(owners, tc_map_u64_key(&table_id));
+    if (number == 0) {
+        number = owners->count + 1;
+        (void)tc_map_put(owners, tc_map_u64_key(&table_id), (void *)number);
+    }
+    return (uint32_t)(number - 1);
+}
+
+static void divide(struct store *s, uint64_t passed_ms, uint64_t now_ns) {
+    struct fair_part *parts = calloc(s->replica_count + 1, sizeof *parts);
+    struct replica **of = calloc(s->replica_count + 1, sizeof(struct replica *));
+    struct tc_map tables = {0};
+    size_t count = 0;
+    TC_ASSERT(parts != NULL && of != NULL);
+    for (size_t i = 0; i < s->replica_count; i++) {
+        struct replica *r = s->replicas[i];
+        uint64_t asked = rate_mu(r, passed_ms);
+        if (asked == 0)
+            continue;
+        of[count] = r;
+        parts[count++] =
+            (struct fair_part){.owner = owner_of(&tables, r->desc->partition->table_id),
+                               .share = r->use.write_mu ? followers_share(r, now_ns) : FAIR_ALL,
+                               .asked = asked,
+                               .promised = promised_mu(r)};
+    }
+    struct fair_owner *owners = calloc(tables.count + 1, sizeof *owners);
+    TC_ASSERT(owners != NULL);
+    fair_divide(&s->crowd.fair, owners, tables.count, parts, count);
+    for (size_t i = 0; i < count; i++)
+        fair_meter_allow(of[i]->crowd, parts[i].allowed, now_ns);
+    tc_map_deinit(&tables);
+    free(owners);
+    free((void *)of);
+    free(parts);
+}
+
+/* ---- the step */
+
+static bool a_follower_is_short(const struct store *s, uint64_t now_ns) {
+    size_t at = 0;
+    struct tc_slice key;
+    void *value;
+    while (tc_map_next(&s->links, &at, &key, &value)) {
+        const struct store_link *l = value;
+        if (l->share < FAIR_ALL && l->share_ns &&
+            now_ns < l->share_ns + TOLD_MS * (uint64_t)STORE_MS_NS)
+            return true;
+    }
+    return false;
+}
+
+static void note_use(struct store_crowd *c, uint64_t passed_ms) {
+    uint64_t permille = c->busy_ns / STORE_MS_NS * 1000 / passed_ms;
+    uint64_t weight = passed_ms < BUSY_MS ? passed_ms : BUSY_MS;
+    permille = permille < 1000 ? permille : 1000;
+    c->busy = (c->busy * (BUSY_MS - weight) + permille * 1000 * weight) / BUSY_MS;
+    c->busy_ns = 0;
+}
+
+void store__crowd_tick(struct store *s, uint64_t now_ns) {
+    struct store_crowd *c = &s->crowd;
+    uint64_t passed_ms = (now_ns - c->at_ns) / STORE_MS_NS;
+    if (passed_ms < FAIR_STEP_MS)
+        return;
+    /* If no work ended during the step, the store was idle or the same work lasted throughout. */
+    uint64_t waited_ms = (c->waited_ns == UINT64_MAX ? c->round_ns : c->waited_ns) / STORE_MS_NS;
+    c->at_ns = now_ns;
+    c->waited_ns = UINT64_MAX;
+    note_use(c, passed_ms);
+    fair_adjust(&c->fair, waited_ms);
+    bool was_short = c->is_short;
+    c->is_short = fair_is_short(&c->fair) || a_follower_is_short(s, now_ns);
+    if (c->is_short)
+        divide(s, passed_ms, now_ns);
+    for (size_t i = 0; was_short && !c->is_short && i < s->replica_count; i++)
+        store__crowd_free(s->replicas[i]);
+}

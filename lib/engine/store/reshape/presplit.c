@@ -1,0 +1,477 @@
+#include "engine/store/reshape/presplit.h"
+
+#include "base/assert.h"
+#include "base/mutant.h"
+#include "base/probe.h"
+#include "base/reader.h"
+#include "core/entry/entry.h"
+#include "core/index/index_aux.h"
+#include "engine/store/group/members.h"
+#include "engine/store/replica/aux.h"
+#include "engine/store/replica/replica.h"
+#include "engine/store/reshape/split.h"
+#include "engine/store/reshape/split_rows.h"
+#include "engine/store/schedule/schedule.h"
+#include "env/fs.h"
+
+#include <stdlib.h>
+
+enum {
+    CHANGED_BYTES_MAX = 64 << 20, /* keys to be repeated; with more the copy begins anew */
+    REPEAT_COUNT = 2000,          /* keys repeated in one tick */
+    DIRTY_BYTES_MAX = 8 << 20,    /* of a half, above which it is written */
+    FORGET_MS = 30000,            /* nobody has asked for it since */
+    ASK_MS = 250,                 /* between two questions to the same member */
+    ENOUGH_MS = 3000,             /* members behind the majority are waited for */
+};
+
+enum ahead_state {
+    AHEAD_SAVING,  /* waits for a checkpoint that is new enough to copy */
+    AHEAD_COPYING, /* the halves are at the worker */
+    AHEAD_FOLLOWS, /* what changed meanwhile is repeated; then every change is */
+};
+
+struct half {
+    uint64_t group_id;
+    struct btree *tree; /* NULL: not copied yet, or given */
+    struct store_aux aux;
+    struct btree_checkpoint *saving;
+    struct replica *child; /* it waits for this half */
+    bool given;
+};
+
+struct member {
+    uint32_t replica_id;
+    uint64_t asked_ns;
+    bool answered; /* it is ready, or never will be */
+    bool ready;
+};
+
+struct store_ahead {
+    struct store *store;
+    struct replica *r;
+    bool ending; /* as soon as its jobs are done: until then its files may still be written */
+    enum ahead_state state;
+    struct half halves[2];
+    struct tc_buf key;     /* the first one of the right half */
+    struct tc_buf changed; /* keys since the copied checkpoint, each with its length in front */
+    size_t repeated;       /* bytes of it */
+    uint64_t from_index;
+    uint64_t wanted_ns;
+    size_t jobs;
+    bool global;
+    struct member members[QUORUM_MEMBERS_MAX]; /* a leader's */
+    uint64_t enough_ns;
+};
+
+/* ---- its end */
+
+static void remove_file(const struct store_ahead *a, const struct half *h) {
+    char path[TC_FS_PATH_MAX];
+    store__replica_tree_path(a->store, h->group_id, path, sizeof path);
+    tc_err err = tc_fs_unlink(a->store->env.fs, path);
+    if (err != TC_OK && err != TC_ENOTFOUND)
+        TC_TRACE(&a->store->env.trace, "half of a split that was not made stays: %s", path);
+}
+
+static void end_when_idle(struct store_ahead *a) {
+    if (!a->ending || a->jobs > 0)
+        return;
+    a->r->ahead = NULL;
+    for (size_t i = 0; i < 2; i++) {
+        btree_close(a->halves[i].tree);
+        if (!a->halves[i].given)
+            remove_file(a, &a->halves[i]);
+    }
+    tc_buf_deinit(&a->key);
+    tc_buf_deinit(&a->changed);
+    free(a);
+}
+
+void store__ahead_drop(struct replica *r) {
+    struct store_ahead *a = r->ahead;
+    if (a == NULL)
+        return;
+    for (size_t i = 0; i < 2; i++)
+        if (a->halves[i].child)
+            a->halves[i].child->building = false; /* it is made from a checkpoint */
+    a->halves[0].child = a->halves[1].child = NULL;
+    a->ending = true;
+    end_when_idle(a);
+}
+
+static void give_up(struct store_ahead *a, const char *why) {
+    TC_PROBE("store: halves of a split were given up before it");
+    TC_TRACE(&a->store->env.trace, "g%lu halves are dropped: %s", (unsigned long)a->r->group_id,
+             why);
+    store__ahead_drop(a->r);
+}
+
+/* ---- following */
+
+/* Rows without a home of their own go where their item is; how far a backfill is, both halves know.
+ */
+static bool belongs(const struct store_ahead *a, size_t side, struct tc_slice key) {
+    if (store__split_loses(key))
+        return false;
+    if (tc_slice_cmp(key, index_key_after_homeless()) < 0)
+        key = index_key_home(key);
+    return key.len == 0 || (tc_slice_cmp(key, tc_buf_slice(&a->key)) < 0) == (side == 0);
+}
+
+static tc_err repeat(struct store_ahead *a, const struct entry_mutation *m) {
+    for (size_t i = 0; i < 2; i++) {
+        struct half *h = &a->halves[i];
+        if (h->tree && belongs(a, i, m->key))
+            TC_TRY(store__aux_apply_to(h->tree, &h->aux, a->global, m));
+    }
+    return TC_OK;
+}
+
+/* What the key has now: whatever happened to it since then is in that. */
+static tc_err repeat_key(struct store_ahead *a, struct tc_slice key) {
+    struct tc_slice value = TC_SLICE_EMPTY;
+    struct tc_buf copy = {0}; /* a slice of one tree does not outlive the use of another */
+    tc_err err = btree_get(a->r->tree, key, &value);
+    if (err != TC_OK && err != TC_ENOTFOUND)
+        return err;
+    tc_buf_append_slice(&copy, value);
+    struct entry_mutation m = {err == TC_OK ? ENTRY_PUT : ENTRY_DELETE, key, tc_buf_slice(&copy)};
+    err = repeat(a, &m);
+    tc_buf_deinit(&copy);
+    return err;
+}
+
+static tc_err repeat_some(struct store_ahead *a, size_t count) {
+    for (size_t i = 0; i < count && a->repeated < a->changed.len; i++) {
+        struct tc_reader r =
+            tc_reader(tc_slice(a->changed.data + a->repeated, a->changed.len - a->repeated));
+        struct tc_slice key = tc_reader_lenbytes(&r);
+        TC_ASSERT(tc_reader_ok(&r));
+        TC_TRY(repeat_key(a, key));
+        a->repeated = a->changed.len - r.rest.len;
+    }
+    if (a->repeated == a->changed.len) {
+        tc_buf_clear(&a->changed);
+        a->repeated = 0;
+    }
+    return TC_OK;
+}
+
+void store__ahead_applied(struct replica *r, const struct entry_mutation *m) {
+    struct store_ahead *a = r->ahead;
+    if (a->ending)
+        return;
+    if (a->state == AHEAD_FOLLOWS && a->changed.len == 0) {
+        if (TC_MUTANT("presplit-misses-later-writes") || repeat(a, m) == TC_OK)
+            return;
+        give_up(a, "a change could not be repeated");
+        return;
+    }
+    if (TC_MUTANT("presplit-misses-concurrent-writes") && a->state == AHEAD_COPYING)
+        return;
+    tc_buf_append_varint(&a->changed, m->key.len);
+    tc_buf_append_slice(&a->changed, m->key);
+    if (a->changed.len > CHANGED_BYTES_MAX)
+        give_up(a, "more changes than can be repeated");
+}
+
+/* ---- the copy */
+
+static void copied(struct store *s, struct store_job *j) {
+    struct split_rows *b = TC_CONTAINER(j, struct split_rows, job);
+    struct store_ahead *a = b->user;
+    struct half *h = &a->halves[b->side];
+    bool lives = !a->ending && !j->cancelled;
+    if (lives && b->err == TC_OK && !b->ended) {
+        if (h->child)
+            store__job_add(s, j->r, &b->job);
+        else
+            store__job_add_slow(s, j->r, &b->job);
+        return;
+    }
+    if (lives && b->err == TC_OK) {
+        b->opts.create = false;
+        b->err = btree_open(b->fs, b->path, &b->opts, &h->tree);
+        h->aux = b->aux;
+    }
+    tc_err err = b->err;
+    store__split_rows_free(b);
+    a->jobs--;
+    if (lives && err == TC_EIO)
+        store__fail_write(s, "half of a partition could not be written");
+    else if (lives && err != TC_OK)
+        give_up(a, tc_err_text(err));
+    else
+        end_when_idle(a);
+}
+
+static void copy(struct store_ahead *a, size_t side) {
+    struct replica *r = a->r;
+    const Tercet__Pb__Partition *p = r->desc->partition;
+    struct split_rows_to to = {.group_id = a->halves[side].group_id,
+                               .opts = store__replica_tree_opts(r, /* create= */ true),
+                               .start = side ? tc_buf_slice(&a->key) : proto_slice(p->start),
+                               .end = side ? proto_slice(p->end) : tc_buf_slice(&a->key),
+                               .global = a->global};
+    to.opts.group_id = to.group_id;
+    struct split_rows *b = store__split_rows_new(a->store, &to, r, NULL);
+    if (b == NULL) {
+        give_up(a, "too many snapshots are in use");
+        return;
+    }
+    b->user = a;
+    b->side = side;
+    b->job.done = copied;
+    a->jobs++;
+    store__job_add(a->store, r, &b->job);
+}
+
+/* ---- checkpoints of the halves */
+
+struct half_job {
+    struct store_job job; /* first: the job is freed through it */
+    struct store_ahead *ahead;
+    size_t side;
+    bool last; /* with the child's own stamp */
+    tc_err err;
+};
+
+static void save_run(struct store_job *j) {
+    struct half_job *h = TC_CONTAINER(j, struct half_job, job);
+    h->err = btree_checkpoint_write(h->ahead->halves[h->side].saving);
+}
+
+static void give(struct half *h) {
+    struct replica *c = h->child;
+    btree_set_user(h->tree, c);
+    c->tree = h->tree;
+    c->aux = h->aux;
+    c->building = false;
+    h->tree = NULL;
+    h->child = NULL;
+    h->given = true;
+    store__split_child_ready(c);
+}
+
+static void saved(struct store *s, struct store_job *j) {
+    struct half_job *job = TC_CONTAINER(j, struct half_job, job);
+    struct store_ahead *a = job->ahead;
+    struct half *h = &a->halves[job->side];
+    bool lives = !a->ending && !j->cancelled, last = job->last;
+    tc_err err = btree_checkpoint_end(h->tree, h->saving, j->cancelled ? TC_EIO : job->err);
+    h->saving = NULL;
+    free(job);
+    a->jobs--;
+    if (lives && err == TC_EIO) {
+        store__fail_write(s, "half of a partition could not be written");
+    } else if (lives && err != TC_OK) {
+        give_up(a, tc_err_text(err));
+    } else if (lives && last && h->child) {
+        give(h);
+    } else {
+        end_when_idle(a);
+    }
+}
+
+/* child: it gets the half as it is then; its log begins right behind. */
+static void save(struct store_ahead *a, size_t side, const struct replica *child) {
+    struct half *h = &a->halves[side];
+    struct tc_buf blob = {0};
+    struct paxos_mark none = {0};
+    struct btree_stamp stamp = {.index = 0};
+    if (child) {
+        const struct paxos_mark base = child->status.base;
+        const struct quorum_config *config = paxos_config_at(child->paxos, base.index);
+        TC_ASSERT(config != NULL);
+        store__replica_blob(&blob, &none, config, &h->aux, /* time_ns= */ 0);
+        stamp = (struct btree_stamp){
+            .index = base.index, .chain = base.chain, .blob = tc_buf_slice(&blob)};
+    }
+    tc_err err = btree_checkpoint_begin(h->tree, &stamp, &h->saving);
+    tc_buf_deinit(&blob);
+    if (err != TC_OK) {
+        give_up(a, tc_err_text(err));
+        return;
+    }
+    struct half_job *job = calloc(1, sizeof *job);
+    TC_ASSERT(job != NULL);
+    *job = (struct half_job){.ahead = a, .side = side, .last = child != NULL};
+    job->job.run = save_run;
+    job->job.done = saved;
+    a->jobs++;
+    store__job_add(a->store, a->r, &job->job);
+}
+
+static bool is_light(const struct half *h) {
+    return h->tree && btree_stats(h->tree).dirty_bytes <= 2 * DIRTY_BYTES_MAX;
+}
+
+bool store__ahead_is_ready(const struct replica *r) {
+    const struct store_ahead *a = r->ahead;
+    return a && !a->ending && a->state == AHEAD_FOLLOWS && a->changed.len == 0 &&
+           is_light(&a->halves[0]) && is_light(&a->halves[1]);
+}
+
+/* ---- in turns */
+
+static void look_after_halves(struct replica *r) {
+    for (size_t i = 0; r->ahead && !r->ahead->ending && i < 2; i++) {
+        struct half *h = &r->ahead->halves[i];
+        if (h->tree == NULL || h->saving)
+            continue;
+        if (h->child || btree_stats(h->tree).dirty_bytes > DIRTY_BYTES_MAX)
+            save(r->ahead, i, h->child);
+    }
+}
+
+static void begin_copy(struct replica *r) {
+    r->checkpoint.wanted = r->checkpoint.wanted || r->checkpoint.durable < r->ahead->from_index;
+    if (r->checkpoint.durable < r->ahead->from_index)
+        return;
+    r->ahead->state = AHEAD_COPYING;
+    for (size_t i = 0; r->ahead && !r->ahead->ending && i < 2; i++)
+        copy(r->ahead, i);
+}
+
+/* Its children have them, or made their own; or nobody wants them any more. */
+static bool is_over(const struct store_ahead *a, uint64_t now_ns) {
+    const struct replica *r = a->r;
+    if (r->unwanted)
+        return true;
+    if (r->status.seal_index == 0)
+        return now_ns > a->wanted_ns + (uint64_t)FORGET_MS * STORE_MS_NS;
+    return r->seal && (r->seal->done || r->seal->type != PAXOS_SPLIT);
+}
+
+void store__ahead_tick(struct replica *r, uint64_t now_ns) {
+    struct store_ahead *a = r->ahead;
+    if (a == NULL || a->ending)
+        return;
+    if (is_over(a, now_ns)) {
+        store__ahead_drop(r);
+        return;
+    }
+    if (a->state == AHEAD_SAVING)
+        begin_copy(r);
+    else if (a->state == AHEAD_COPYING && a->halves[0].tree && a->halves[1].tree)
+        a->state = AHEAD_FOLLOWS;
+    else if (a->state == AHEAD_FOLLOWS && repeat_some(a, REPEAT_COUNT) != TC_OK)
+        give_up(a, "a change could not be repeated");
+    if (r->ahead && r->ahead->state == AHEAD_FOLLOWS && a->changed.len == 0)
+        look_after_halves(r);
+}
+
+bool store__ahead_give(struct replica *r, struct replica *child) {
+    struct store_ahead *a = r->ahead;
+    if (a == NULL)
+        return false;
+    size_t side = a->halves[0].group_id == child->group_id ? 0 : 1;
+    if (a->halves[side].group_id != child->group_id || a->state == AHEAD_SAVING)
+        store__ahead_drop(r);
+    if (r->ahead == NULL)
+        return false;
+    if (a->ending) /* the child's file may still be written */
+        return true;
+    TC_PROBE("store: a child gets the half that was made ahead");
+    a->halves[side].child = child;
+    child->building = true;
+    return true;
+}
+
+/* ---- its begin */
+
+tc_err store__ahead_prepare(struct replica *r, struct tc_slice key, const uint64_t group_ids[2]) {
+    struct store_ahead *a = r->ahead;
+    if (r->state != REPLICA_OK || r->status.seal_index != 0 || (a && a->ending))
+        return TC_EBUSY;
+    if (a && (a->halves[0].group_id != group_ids[0] || a->halves[1].group_id != group_ids[1] ||
+              !tc_slice_eq(tc_buf_slice(&a->key), key))) {
+        store__ahead_drop(r); /* another order took the first one's place */
+        return TC_EBUSY;
+    }
+    if (a == NULL) {
+        a = calloc(1, sizeof *a);
+        TC_ASSERT(a != NULL);
+        *a =
+            (struct store_ahead){.store = r->store,
+                                 .r = r,
+                                 .halves = {{.group_id = group_ids[0]}, {.group_id = group_ids[1]}},
+                                 .from_index = r->applied.index,
+                                 .global = store__aux_is_global(r)};
+        tc_buf_append_slice(&a->key, key);
+        r->ahead = a;
+    }
+    a->wanted_ns = store__now_ns(r->store);
+    store__due_touch(r, a->wanted_ns);
+    return store__ahead_is_ready(r) ? TC_OK : TC_EBUSY;
+}
+
+/* ---- the other members */
+
+static struct member *member_of(struct store_ahead *a, uint32_t replica_id) {
+    size_t free_at = 0;
+    for (size_t i = 0; i < QUORUM_MEMBERS_MAX; i++) {
+        if (a->members[i].replica_id == replica_id)
+            return &a->members[i];
+        if (a->members[i].replica_id == 0 && a->members[free_at].replica_id != 0)
+            free_at = i;
+    }
+    a->members[free_at] = (struct member){.replica_id = replica_id};
+    return &a->members[free_at];
+}
+
+static void ask(struct replica *r, struct member *m, uint64_t now_ns) {
+    const Tercet__Pb__Member *to = store__members_find(r, m->replica_id);
+    const struct store_ahead *a = r->ahead;
+    if (to == NULL || now_ns < m->asked_ns + (uint64_t)ASK_MS * STORE_MS_NS)
+        return;
+    m->asked_ns = now_ns;
+    Tercet__Pb__SplitRequest req = TERCET__PB__SPLIT_REQUEST__INIT;
+    struct store_call call = {
+        .kind = STORE_CALL_HALVES, .group_id = r->group_id, .replica_id = m->replica_id};
+    uint64_t id = 0;
+    req.group_id = r->group_id;
+    req.key = proto_bytes(tc_buf_slice(&a->key));
+    req.left_group_id = a->halves[0].group_id;
+    req.right_group_id = a->halves[1].group_id;
+    req.ahead = true;
+    TC_IGNORE(store__call(r->store, &call, to->addr, &req.base, &id)); /* asked again */
+}
+
+/* A member that knows nothing of halves, or cannot make any, copies after the SPLIT. */
+void store__ahead_answered(struct replica *r, const struct store_call *c, tc_err err) {
+    if (r == NULL || r->ahead == NULL || r->ahead->ending)
+        return;
+    struct member *m = member_of(r->ahead, c->replica_id);
+    m->ready = err == TC_OK;
+    m->answered = err != TC_EBUSY && err != TC_ETIMEOUT && err != TC_EUNAVAILABLE;
+}
+
+tc_err store__ahead_gather(struct replica *r, struct tc_slice key, const uint64_t group_ids[2]) {
+    const struct quorum_config *config = paxos_config(r->paxos);
+    uint64_t now_ns = store__now_ns(r->store);
+    bool ready = store__ahead_prepare(r, key, group_ids) == TC_OK;
+    if (r->ahead == NULL || r->ahead->ending)
+        return TC_EBUSY;
+    uint32_t count = ready, answered = 1;
+    for (uint32_t i = 0; i < config->sets[0].count; i++) {
+        uint32_t replica_id = config->sets[0].members[i].replica_id;
+        if (replica_id == r->replica_id)
+            continue;
+        struct member *m = member_of(r->ahead, replica_id);
+        count += m->ready;
+        answered += m->answered;
+        if (!m->ready)
+            ask(r, m, now_ns);
+    }
+    if (!ready)
+        return TC_EBUSY;
+    bool enough = count > config->sets[0].count / 2;
+    if (!enough)
+        r->ahead->enough_ns = 0;
+    else if (r->ahead->enough_ns == 0)
+        r->ahead->enough_ns = now_ns;
+    bool waited = enough && now_ns >= r->ahead->enough_ns + (uint64_t)ENOUGH_MS * STORE_MS_NS;
+    return answered == config->sets[0].count || waited ? TC_OK : TC_EBUSY;
+}

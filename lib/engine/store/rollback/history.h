@@ -1,0 +1,60 @@
+/* store__history: how far one store has written its log, in a form that tells two copies of its
+ * data directory apart (docs/internals/protocols/rollback.md).
+ *
+ * A history is a list of runs. A run is one process of the store that appended log entries: a
+ * random id, and the range of log sequence numbers (lsn) that the process made durable. Two
+ * histories of one store are either prefixes of each other, or the store was started from an old
+ * copy and has written since.
+ *
+ * These functions do no I/O. The encoding is described in docs/internals/formats/store.md.
+ */
+#ifndef TC_ENGINE_STORE_ROLLBACK_HISTORY_H
+#define TC_ENGINE_STORE_ROLLBACK_HISTORY_H
+
+#include "base/buf.h"
+#include "base/reader.h"
+
+enum {
+    HISTORY_UUID_BYTES = 16,
+    HISTORY_RUNS_MAX = 8, /* the oldest run is dropped */
+};
+
+struct history_run {
+    uint64_t id;
+    uint64_t start_lsn; /* the run wrote (start_lsn, end_lsn] */
+    uint64_t end_lsn;
+};
+
+struct history {
+    uint8_t store[HISTORY_UUID_BYTES];
+    uint64_t boot; /* the highest boot number that the store is known to have used */
+    /* Raised by the store when it has handled a rollback; its runs then start again. */
+    uint32_t era;
+    uint32_t diverged; /* 1 + the newest era in which two copies both wrote; 0: none */
+    uint32_t resolved; /* the value of diverged that an operator has dealt with */
+    uint32_t run_count;
+    struct history_run runs[HISTORY_RUNS_MAX]; /* oldest first */
+};
+
+/* The bits of HISTORY_AHEAD and HISTORY_BEHIND combine to HISTORY_DIVERGED. */
+enum history_order {
+    HISTORY_EQUAL = 0,
+    HISTORY_AHEAD = 1,    /* the first history has writes that the second lacks */
+    HISTORY_BEHIND = 2,   /* the second has writes that the first lacks */
+    HISTORY_DIVERGED = 3, /* both */
+};
+
+/* Compare two histories of one store. A later era is ahead of every earlier one. */
+enum history_order store__history_compare(const struct history *a, const struct history *b);
+/* Add what other says about the same store to known. Returns true if known changed. */
+bool store__history_merge(struct history *known, const struct history *other);
+/* Append an empty run that starts at lsn. */
+void store__history_begin_run(struct history *h, uint64_t id, uint64_t lsn);
+/* The end of the newest run; 0 if there is none. */
+uint64_t store__history_end_lsn(const struct history *h);
+
+void store__history_encode(const struct history *h, struct tc_buf *out);
+/* Read one history. Returns false if the bytes are not a valid one; any input is allowed. */
+bool store__history_decode(struct tc_reader *r, struct history *ret_history);
+
+#endif

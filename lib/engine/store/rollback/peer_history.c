@@ -1,0 +1,237 @@
+#include "engine/store/rollback/peer_history.h"
+
+#include "base/assert.h"
+#include "base/crc32c.h"
+#include "base/mutant.h"
+#include "engine/store/rollback/history.h"
+#include "engine/store/rollback/rollback.h"
+#include "engine/store/runtime/file.h"
+
+#include <stdlib.h>
+
+enum {
+    PEERS_VERSION = 1,
+    PEERS_MAX = 512,
+    SAVE_MS = 1000,
+    SILENCE_LEASES = 3,
+    FLAG_ALL = 1,       /* the message has every history that its sender knows */
+    FLAG_WANTS_ALL = 2, /* the sender requests such a message */
+    CRC_BYTES = 4,
+};
+
+#define PEERS_FILE "peers"
+
+struct peer_history {
+    struct history history;
+    uint64_t heard_ns; /* of its newest heartbeat or acknowledgement; 0: none in this process */
+    bool has_all;      /* it has sent all its histories since it was last silent */
+    bool wants_all;    /* it requested all of this store's */
+    bool trusted;      /* admitted without them: a store in its first boot has no older copy */
+    size_t turn;       /* index of the history that is passed on to it next */
+};
+
+struct store_witness {
+    struct tc_buf peers; /* struct peer_history[] */
+    struct tc_buf field;
+    bool dirty;
+    bool saving;
+    uint64_t save_ns; /* no save starts before */
+};
+
+static size_t peer_count(const struct store_witness *w) {
+    return w->peers.len / sizeof(struct peer_history);
+}
+
+static struct peer_history *peer_at(const struct store_witness *w, size_t i) {
+    return (struct peer_history *)(void *)w->peers.data + i;
+}
+
+static struct peer_history *find_peer(const struct store_witness *w, const uint8_t *store) {
+    for (size_t i = 0; i < peer_count(w); i++)
+        if (memcmp(peer_at(w, i)->history.store, store, HISTORY_UUID_BYTES) == 0)
+            return peer_at(w, i);
+    return NULL;
+}
+
+/* A full table drops the store that was heard least recently. Valid until the next call. */
+static struct peer_history *add_peer(struct store *s, const uint8_t *store) {
+    struct store_witness *w = s->witness;
+    struct peer_history *p = find_peer(w, store);
+    if (p)
+        return p;
+    if (peer_count(w) < PEERS_MAX) {
+        (void)tc_buf_extend(&w->peers, sizeof *p);
+        p = peer_at(w, peer_count(w) - 1);
+    } else {
+        p = peer_at(w, 0);
+        for (size_t i = 1; i < PEERS_MAX; i++)
+            if (peer_at(w, i)->heard_ns < p->heard_ns)
+                p = peer_at(w, i);
+    }
+    *p = (struct peer_history){.trusted = s->boot == 1};
+    memcpy(p->history.store, store, HISTORY_UUID_BYTES);
+    return p;
+}
+
+/* ---- the file */
+
+tc_err store__witness_open(struct store *s) {
+    struct tc_buf content = {0};
+    struct history h;
+    s->witness = calloc(1, sizeof *s->witness);
+    TC_ASSERT(s->witness != NULL);
+    tc_err err = store__file_load(s->env.fs, s->dir, PEERS_FILE, &content);
+    struct tc_reader r = tc_reader(tc_buf_slice(&content));
+    if (err == TC_OK && tc_reader_u8(&r) == PEERS_VERSION &&
+        !TC_MUTANT("peer-histories-not-durable"))
+        while (store__history_decode(&r, &h))
+            add_peer(s, h.store)->history = h;
+    tc_buf_deinit(&content);
+    return err == TC_ENOTFOUND || err == TC_ECORRUPT ? TC_OK : err;
+}
+
+void store__witness_close(struct store *s) {
+    if (s->witness == NULL)
+        return;
+    tc_buf_deinit(&s->witness->peers);
+    tc_buf_deinit(&s->witness->field);
+    free(s->witness);
+    s->witness = NULL;
+}
+
+struct save_job {
+    struct store_job job;
+    struct tc_fs *fs;
+    const char *dir;
+    struct tc_buf content;
+    tc_err err;
+};
+
+static void save_run(struct store_job *job) {
+    struct save_job *j = TC_CONTAINER(job, struct save_job, job);
+    j->err = store__file_save(j->fs, j->dir, PEERS_FILE, tc_buf_slice(&j->content));
+}
+
+static void save_done(struct store *s, struct store_job *job) {
+    struct save_job *j = TC_CONTAINER(job, struct save_job, job);
+    s->witness->saving = false;
+    s->witness->dirty = s->witness->dirty || j->err != TC_OK;
+    tc_buf_deinit(&j->content);
+    free(j);
+}
+
+void store__witness_tick(struct store *s, uint64_t now_ns) {
+    struct store_witness *w = s->witness;
+    if (!w->dirty || w->saving || now_ns < w->save_ns)
+        return;
+    struct save_job *j = calloc(1, sizeof *j);
+    TC_ASSERT(j != NULL);
+    *j = (struct save_job){
+        .job = {.run = save_run, .done = save_done}, .fs = s->env.fs, .dir = s->dir};
+    tc_buf_append_u8(&j->content, PEERS_VERSION);
+    for (size_t i = 0; i < peer_count(w); i++)
+        store__history_encode(&peer_at(w, i)->history, &j->content);
+    w->dirty = false;
+    w->saving = true;
+    w->save_ns = now_ns + (uint64_t)SAVE_MS * STORE_MS_NS;
+    store__job_add(s, /* r= */ NULL, &j->job);
+}
+
+/* ---- the exchange */
+
+static bool is_silent(const struct store *s, const struct peer_history *p) {
+    uint64_t limit_ns = s->options.lease_ms * STORE_MS_NS * SILENCE_LEASES;
+    return p->heard_ns != 0 && store__now_ns(s) > p->heard_ns + limit_ns;
+}
+
+static bool is_unresolved(const struct history *h) {
+    return h->diverged > h->resolved;
+}
+
+bool store__witness_admits(const struct store *s, struct tc_slice from) {
+    if (from.len != HISTORY_UUID_BYTES)
+        return false;
+    const struct peer_history *p = find_peer(s->witness, from.data);
+    if (p == NULL)
+        return s->boot == 1;
+    return (p->has_all || p->trusted) && !is_silent(s, p);
+}
+
+ProtobufCBinaryData store__witness_pack(struct store *s, const uint8_t *to) {
+    struct store_witness *w = s->witness;
+    struct peer_history *receiver = add_peer(s, to);
+    bool all = receiver->wants_all, wants = !receiver->has_all || is_silent(s, receiver);
+    size_t turn = receiver->turn++ % peer_count(w);
+    receiver->wants_all = false;
+    tc_buf_clear(&w->field);
+    tc_buf_append_u8(&w->field, (uint8_t)((all ? FLAG_ALL : 0) | (wants ? FLAG_WANTS_ALL : 0)));
+    store__history_encode(store__rollback_history(s), &w->field);
+    for (size_t i = 0; i < peer_count(w); i++) {
+        const struct peer_history *p = peer_at(w, i);
+        bool relayed =
+            (all || i == turn || is_unresolved(&p->history)) && !TC_MUTANT("history-not-relayed");
+        if (p == receiver || relayed)
+            store__history_encode(&p->history, &w->field);
+    }
+    tc_buf_append_u32(&w->field, tc_crc32c(0, w->field.data, w->field.len));
+    return proto_bytes(tc_buf_slice(&w->field));
+}
+
+static void take_history(struct store *s, const struct history *h) {
+    if (memcmp(h->store, s->uuid, sizeof h->store) == 0) {
+        store__rollback_check(s, h);
+        return;
+    }
+    struct history *known = &add_peer(s, h->store)->history;
+    uint32_t diverged_before = known->diverged;
+    if (store__history_merge(known, h))
+        s->witness->dirty = true;
+    if (known->diverged > diverged_before && is_unresolved(known))
+        store__rollback_diverged(s, known->store);
+}
+
+/* Returns false if the field is invalid. Histories before an invalid one still count. */
+static bool take_field(struct store *s, struct tc_slice field, uint8_t *ret_flags) {
+    struct history h;
+    if (field.len <= CRC_BYTES)
+        return false;
+    size_t len = field.len - CRC_BYTES;
+    struct tc_reader crc = tc_reader(tc_slice(field.data + len, CRC_BYTES));
+    if (tc_reader_u32(&crc) != tc_crc32c(0, field.data, len))
+        return false;
+    struct tc_reader r = tc_reader(tc_slice(field.data, len));
+    *ret_flags = tc_reader_u8(&r);
+    while (!tc_reader_at_end(&r)) {
+        if (!store__history_decode(&r, &h))
+            return false;
+        take_history(s, &h);
+    }
+    return true;
+}
+
+void store__witness_receive(struct store *s, const uint8_t *from, struct tc_slice field) {
+    uint8_t flags = FLAG_ALL; /* an older release knows no histories */
+    if (field.len > 0 && !take_field(s, field, &flags))
+        return;
+    struct peer_history *p = add_peer(s, from);
+    if (is_silent(s, p))
+        p->has_all = p->trusted = false;
+    p->heard_ns = store__now_ns(s);
+    p->has_all = p->has_all || (flags & FLAG_ALL);
+    p->wants_all = flags & FLAG_WANTS_ALL;
+}
+
+bool store__witness_saw_divergence(const struct store *s) {
+    struct store_witness *w = s->witness;
+    for (size_t i = 0; i < peer_count(w); i++)
+        if (peer_at(w, i)->history.diverged != 0)
+            return true;
+    return false;
+}
+
+void store__witness_resolve(struct store *s) {
+    struct store_witness *w = s->witness;
+    for (size_t i = 0; i < peer_count(w); i++)
+        peer_at(w, i)->history.resolved = peer_at(w, i)->history.diverged;
+    w->dirty = true;
+}

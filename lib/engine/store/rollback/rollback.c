@@ -1,0 +1,408 @@
+#include "engine/store/rollback/rollback.h"
+
+#include "base/assert.h"
+#include "base/mutant.h"
+#include "base/probe.h"
+#include "core/paxos/archive_end.h"
+#include "engine/archive/identity.h"
+#include "engine/store/archive/archive.h"
+#include "engine/store/foreign_archive.h"
+#include "engine/store/group/group.h"
+#include "engine/store/rollback/peer_history.h"
+#include "engine/store/runtime/file.h"
+#include "engine/store/schedule/schedule.h"
+
+#include <stdlib.h>
+
+enum {
+    HISTORY_VERSION = 1,
+    SAVE_RETRY_MS = 1000,
+    HOLD_LEASES = 3, /* after a start, groups that lag the archive elect first for so long */
+    HOLD_CHECK_MS = 50,
+    ASK_EVERY_MS = 20,        /* of all replicas */
+    ASK_ROUND_PAUSE_MS = 500, /* after each pass over all replicas */
+};
+
+#define HISTORY_FILE "history"
+#define RUNBOOK      " hint=\"see docs/runbooks/rolled-back.md\""
+
+struct store_rollback {
+    struct history history;
+    bool running;       /* the newest run is this process's, and grows with the log */
+    uint64_t start_lsn; /* where this process's run starts */
+    bool dirty;         /* the file lacks the end of the newest run, or an archive_follows */
+    uint64_t save_ns;   /* no save is retried before */
+    bool asking;        /* some replica may be rolled back */
+    size_t ask_at;      /* index of the replica whose members are asked next */
+    uint32_t ask_round;
+    uint64_t ask_ns;
+    bool hold; /* see store__rollback_before_step */
+    uint64_t hold_check_ns;
+};
+
+static void notify(const struct store *s, const char *text) {
+    TC_TRACE(&s->env.trace, "%s", text);
+    if (s->env.notice)
+        s->env.notice(s->env.user, text);
+}
+
+static bool saw_divergence(const struct store *s) {
+    return s->rollback->history.diverged != 0 || store__witness_saw_divergence(s);
+}
+
+/* ---- the file */
+
+static tc_err save(struct store *s, const struct history *h, bool running) {
+    struct tc_buf b = {0};
+    tc_buf_append_u8(&b, HISTORY_VERSION);
+    tc_buf_append_u8(&b, running);
+    store__history_encode(h, &b);
+    const bool diverged = saw_divergence(s);
+    for (size_t i = 0; i < s->replica_count; i++) {
+        const struct replica *r = s->replicas[i];
+        if (r->fence == FENCE_NONE && !(diverged && r->archive_follows))
+            continue;
+        tc_buf_append_varint(&b, r->group_id);
+        tc_buf_append_varint(&b, r->replica_id);
+        tc_buf_append_u8(&b, (uint8_t)r->fence);
+    }
+    tc_err err = store__file_save(s->env.fs, s->dir, HISTORY_FILE, tc_buf_slice(&b));
+    tc_buf_deinit(&b);
+    return err;
+}
+
+static void load_fences(struct store *s, struct tc_reader *reader) {
+    while (tc_reader_ok(reader) && !tc_reader_at_end(reader) &&
+           !TC_MUTANT("restart-clears-fences")) {
+        struct replica *r = store__find(s, tc_reader_varint(reader));
+        uint64_t replica_id = tc_reader_varint(reader);
+        uint8_t fence = tc_reader_u8(reader);
+        if (r == NULL || r->replica_id != replica_id)
+            continue; /* it was replaced or deleted since */
+        r->archive_follows = fence == FENCE_NONE && tc_reader_ok(reader);
+        if (r->archive_follows)
+            continue;
+        r->fence = fence == FENCE_ROLLED_BACK ? FENCE_ROLLED_BACK : FENCE_DIVERGED;
+        s->rollback->asking = true;
+    }
+}
+
+/* The previous process's run ends where the log ends. No run ends beyond that, even if the log
+ * alone was replaced by an old copy. */
+static void load(struct store *s, struct tc_slice content) {
+    struct store_rollback *b = s->rollback;
+    struct tc_reader reader = tc_reader(content);
+    struct history h;
+    uint8_t version = tc_reader_u8(&reader);
+    bool was_running = tc_reader_u8(&reader) != 0;
+    if (version != HISTORY_VERSION || !store__history_decode(&reader, &h) ||
+        memcmp(h.store, s->uuid, sizeof h.store) != 0)
+        return;
+    while (h.run_count > 0 && h.runs[h.run_count - 1].start_lsn > s->durable_lsn)
+        h.run_count--;
+    if (h.run_count > 0 && (was_running || store__history_end_lsn(&h) > s->durable_lsn)) {
+        h.runs[h.run_count - 1].end_lsn = s->durable_lsn;
+        b->dirty = true;
+    }
+    b->history = h;
+    load_fences(s, &reader);
+}
+
+tc_err store__rollback_open(struct store *s) {
+    struct tc_buf content = {0};
+    s->rollback = calloc(1, sizeof *s->rollback);
+    TC_ASSERT(s->rollback != NULL);
+    memcpy(s->rollback->history.store, s->uuid, sizeof s->uuid);
+    s->rollback->start_lsn = s->durable_lsn;
+    tc_err err = store__file_load(s->env.fs, s->dir, HISTORY_FILE, &content);
+    if (err == TC_OK)
+        load(s, tc_buf_slice(&content));
+    tc_buf_deinit(&content);
+    if (s->rollback->asking)
+        notify(s, "what=\"replicas are still fenced after a rollback\"" RUNBOOK);
+    return err == TC_ENOTFOUND || err == TC_ECORRUPT ? TC_OK : err;
+}
+
+void store__rollback_close(struct store *s) {
+    free(s->rollback);
+    s->rollback = NULL;
+}
+
+/* ---- the history */
+
+const struct history *store__rollback_history(struct store *s) {
+    struct history *h = &s->rollback->history;
+    h->boot = s->boot;
+    if (s->rollback->running)
+        h->runs[h->run_count - 1].end_lsn = s->durable_lsn;
+    return h;
+}
+
+/* A run starts with the first appended entry, so that an old copy which only started and stopped
+ * has not diverged. Peers learn of a run only after the file has it. */
+static void save_runs(struct store *s, uint64_t now_ns) {
+    struct store_rollback *b = s->rollback;
+    bool begins = s->appended && !b->running;
+    if ((!begins && !b->dirty) || now_ns < b->save_ns)
+        return;
+    struct history next = *store__rollback_history(s);
+    if (begins)
+        store__history_begin_run(&next, s->env.random(s->env.user), b->start_lsn);
+    if (save(s, &next, b->running || begins) != TC_OK) {
+        b->save_ns = now_ns + (uint64_t)SAVE_RETRY_MS * STORE_MS_NS;
+        return;
+    }
+    b->history = next;
+    b->running = b->running || begins;
+    b->dirty = false;
+}
+
+/* ---- fences */
+
+static void set_fence(struct replica *r, enum replica_fence fence) {
+    r->fence = fence;
+    r->absent_members = 0;
+    r->archive_follows = false;
+    r->unproven_index = 0;
+    if (r->paxos == NULL)
+        return;
+    store__due_touch(r, store__now_ns(r->store));
+    if (fence != FENCE_NONE)
+        (void)store__group_resign(r, /* leaves= */ true);
+}
+
+/* The new boot number ends the leases of quiet groups in both directions, and makes peers accept
+ * the heartbeats of a store whose boot number went back. */
+static tc_err commit_fences(struct store *s, uint64_t boot_seen) {
+    tc_err err = save(s, store__rollback_history(s), s->rollback->running);
+    if (err == TC_OK)
+        err = store__raise_boot(s, boot_seen);
+    if (err != TC_OK)
+        store__fail(s, "the list of fenced replicas could not be saved");
+    return err == TC_OK ? TC_OK : TC_EIO;
+}
+
+static const char diverged_text[] =
+    "what=\"groups have diverged: a store voted after it was started from an old copy of its data "
+    "directory. Their replicas are fenced, and kept until an operator chooses a side\"" RUNBOOK;
+
+static const char rolled_back_text[] =
+    "what=\"this store was started from an old copy of its data directory. Its replicas are fenced "
+    "until their leaders have replaced them\"" RUNBOOK;
+
+/* How this store's history relates to a reported one. Without runs, the log's end decides: the
+ * data may be older than the file, or the file may have been damaged. */
+static enum history_order own_order(struct store *s, const struct history *reported) {
+    const struct history *own = store__rollback_history(s);
+    enum history_order order = store__history_compare(own, reported);
+    if (own->era < reported->era)
+        return s->appended ? HISTORY_DIVERGED : HISTORY_BEHIND;
+    if (own->run_count == 0 && store__history_end_lsn(reported) <= s->rollback->start_lsn)
+        return HISTORY_EQUAL;
+    if (order == HISTORY_BEHIND && s->appended && !s->rollback->running)
+        return HISTORY_DIVERGED; /* the run of this process is not in the history yet */
+    return order;
+}
+
+void store__rollback_check(struct store *s, const struct history *reported) {
+    struct store_rollback *b = s->rollback;
+    struct history *own = &b->history;
+    enum history_order order = own_order(s, reported);
+    bool accused = reported->diverged > own->diverged;
+    own->diverged = accused ? reported->diverged : own->diverged;
+    own->resolved = reported->resolved > own->resolved ? reported->resolved : own->resolved;
+    if ((!(order & HISTORY_BEHIND) && !accused && reported->boot <= s->boot) ||
+        TC_MUTANT("rollback-evidence-ignored"))
+        return;
+    own->era = (reported->era > own->era ? reported->era : own->era) + 1;
+    if (order == HISTORY_DIVERGED && !accused)
+        own->diverged = own->era;
+    bool diverged = own->diverged > own->resolved && (accused || order == HISTORY_DIVERGED);
+    own->run_count = 0;
+    b->running = s->appended = false;
+    b->start_lsn = s->durable_lsn;
+    b->asking = true;
+    TC_PROBE("store: a store found that it was rolled back");
+    for (size_t i = 0; i < s->replica_count; i++)
+        if (s->replicas[i]->fence != FENCE_DIVERGED)
+            set_fence(s->replicas[i], diverged ? FENCE_DIVERGED : FENCE_ROLLED_BACK);
+    notify(s, diverged ? diverged_text : rolled_back_text);
+    TC_IGNORE(commit_fences(s, reported->boot)); /* a failure stops the store */
+}
+
+static bool has_member(const struct replica *r, const uint8_t *store) {
+    for (size_t i = 0; i < r->members.count; i++)
+        if (tc_slice_eq(proto_slice(r->members.items[i]->store_uuid),
+                        tc_slice(store, STORE_UUID_BYTES)))
+            return true;
+    return false;
+}
+
+void store__rollback_diverged(struct store *s, const uint8_t *store) {
+    bool any = false;
+    for (size_t i = 0; i < s->replica_count && !TC_MUTANT("follow-rolled-back-leader"); i++)
+        if (has_member(s->replicas[i], store)) {
+            set_fence(s->replicas[i], FENCE_DIVERGED);
+            any = true;
+        }
+    if (!any)
+        return;
+    TC_PROBE("store: groups with a diverged member are fenced");
+    notify(s, diverged_text);
+    TC_IGNORE(commit_fences(s, 0)); /* a failure stops the store */
+}
+
+tc_err store__rollback_accept(struct store *s) {
+    bool any = false;
+    for (size_t i = 0; i < s->replica_count; i++)
+        if (s->replicas[i]->fence != FENCE_NONE) {
+            set_fence(s->replicas[i], FENCE_NONE);
+            any = true;
+        }
+    if (!any)
+        return TC_OK;
+    s->rollback->history.resolved = s->rollback->history.diverged;
+    store__witness_resolve(s);
+    notify(s, "what=\"an operator has accepted this store's data: its replicas vote again\"");
+    return commit_fences(s, 0);
+}
+
+bool store__rollback_doubts_archive(const struct replica *r) {
+    return !r->archive_follows && saw_divergence(r->store);
+}
+
+bool store__rollback_pending(const struct store *s) {
+    for (size_t i = 0; i < s->replica_count && s->rollback->asking; i++)
+        if (s->replicas[i]->fence == FENCE_ROLLED_BACK)
+            return true;
+    return false;
+}
+
+/* ---- groups that were deleted, split or merged after the copy was made */
+
+static void ask_member(struct replica *r, uint32_t round) {
+    const Tercet__Pb__Partition *p = r->desc->partition;
+    const Tercet__Pb__Member *m = p->n_members > 0 ? p->members[round % p->n_members] : NULL;
+    if (m == NULL || m->replica_id == r->replica_id)
+        return;
+    Tercet__Pb__ReplicaAliveRequest req = TERCET__PB__REPLICA_ALIVE_REQUEST__INIT;
+    struct store_call call = {
+        .kind = STORE_CALL_HOLDS, .group_id = r->group_id, .replica_id = m->replica_id};
+    uint64_t id = 0;
+    req.group_id = r->group_id;
+    req.replica_id = m->replica_id;
+    req.store_uuid = m->store_uuid;
+    TC_IGNORE(store__call(r->store, &call, m->addr, &req.base, &id)); /* asked again later */
+}
+
+static void ask_members(struct store *s, uint64_t now_ns) {
+    struct store_rollback *b = s->rollback;
+    if (!b->asking || now_ns < b->ask_ns)
+        return;
+    while (b->ask_at < s->replica_count && s->replicas[b->ask_at]->fence != FENCE_ROLLED_BACK)
+        b->ask_at++;
+    if (b->ask_at < s->replica_count) {
+        ask_member(s->replicas[b->ask_at++], b->ask_round);
+        b->ask_ns = now_ns + (uint64_t)ASK_EVERY_MS * STORE_MS_NS;
+        return;
+    }
+    b->asking = store__rollback_pending(s);
+    b->ask_at = 0;
+    b->ask_round++;
+    b->ask_ns = now_ns + (uint64_t)ASK_ROUND_PAUSE_MS * STORE_MS_NS;
+}
+
+void store__rollback_member_answered(struct replica *r, uint32_t replica_id,
+                                     struct tc_slice reply) {
+    Tercet__Pb__ReplicaAliveReply *m =
+        tercet__pb__replica_alive_reply__unpack(NULL, reply.len, reply.data);
+    bool absent = m && m->absent && !m->rolled_back, all = true;
+    if (m)
+        tercet__pb__replica_alive_reply__free_unpacked(m, NULL);
+    const Tercet__Pb__Partition *p = r->desc->partition;
+    if (!absent || r->fence != FENCE_ROLLED_BACK || p->n_members > QUORUM_VOTERS_MAX)
+        return;
+    for (size_t i = 0; i < p->n_members; i++) {
+        if (p->members[i]->replica_id == replica_id || p->members[i]->replica_id == r->replica_id)
+            r->absent_members |= 1u << i;
+        all = all && (r->absent_members & 1u << i);
+    }
+    r->excluded = r->excluded || all;
+}
+
+/* ---- the archive as a witness */
+
+/* A group that is behind the archive shows that this store or a peer is an old copy. An election in
+ * any other group would make that copy diverge, and an operator would have to step in. */
+static void update_hold(struct store *s, uint64_t now_ns) {
+    struct store_rollback *b = s->rollback;
+    bool starting = now_ns < s->opened_ns + s->options.lease_ms * STORE_MS_NS * HOLD_LEASES;
+    if ((!starting && !b->hold) || now_ns < b->hold_check_ns)
+        return;
+    b->hold_check_ns = now_ns + (uint64_t)HOLD_CHECK_MS * STORE_MS_NS;
+    b->hold = false;
+    for (size_t i = 0; i < s->replica_count && !b->hold; i++) {
+        const struct replica *r = s->replicas[i];
+        if (r->paxos && r->fence == FENCE_NONE && paxos_lags_archive(r->paxos))
+            b->hold =
+                paxos_awaits_voter(r->paxos) || (starting && !paxos_knows_leader(r->paxos, now_ns));
+    }
+}
+
+/* A learner is left out: the archived index that it catches up with may predate the divergence. */
+static void note_archive_progress(struct replica *r) {
+    if (r->archive_follows || r->fence != FENCE_NONE)
+        return;
+    if (r->unproven_index == 0 && quorum_may_vote(paxos_config(r->paxos), r->replica_id))
+        r->unproven_index = r->status.last.index;
+    r->archive_follows = r->unproven_index != 0 && r->status.archived > r->unproven_index;
+    if (r->archive_follows && saw_divergence(r->store))
+        r->store->rollback->dirty = true;
+}
+
+void store__rollback_before_step(struct replica *r) {
+    struct store_rollback *b = r->store->rollback;
+    if (b == NULL)
+        return; /* the store is being opened */
+    note_archive_progress(r);
+    b->hold = b->hold || paxos_awaits_voter(r->paxos);
+    paxos_hold_campaigns(r->paxos, b->hold);
+}
+
+void store__rollback_tick(struct store *s, uint64_t now_ns) {
+    save_runs(s, now_ns);
+    ask_members(s, now_ns);
+    update_hold(s, now_ns);
+}
+
+void store_archive_foreign(struct store *s, uint64_t group_id) {
+    struct replica *r = store__find(s, group_id);
+    if (r == NULL || r->paxos == NULL)
+        return;
+    paxos_set_archive_end(r->paxos, 0);
+    r->lacks_archived = false;
+}
+
+/* A leader under its lease holds every committed entry, and only those are archived. The exception
+ * is an archive that `tercet recover --without-archive` left out; the leader's offers replace its
+ * end. */
+void store__rollback_archive_end(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
+    uint64_t chain = 0;
+    if (strcmp(reply->problem, ARCHIVE_FOREIGN_TEXT) == 0)
+        store_archive_foreign(r->store, r->group_id);
+    if (reply->problem[0] != 0)
+        return;
+    paxos_set_archive_end(r->paxos, TC_MUTANT("elect-below-archive") ? 0 : reply->archived);
+    bool held =
+        reply->archived <= r->status.base.index ||
+        (store__archive_chain_at(r, reply->archived, &chain) && chain == reply->archived_chain);
+    r->lacks_archived =
+        !held && paxos_forced(r->paxos).index == 0 && store__group_may_read(r) == TC_OK;
+}
+
+void store__rollback_watch(struct replica *r, struct store_watch *w) {
+    w->rolled_back += r->fence == FENCE_ROLLED_BACK;
+    w->diverged += r->fence == FENCE_DIVERGED;
+    w->behind_archive += r->paxos && (paxos_behind_archive(r->paxos) ||
+                                      (r->lacks_archived && store__group_leads(r)));
+}

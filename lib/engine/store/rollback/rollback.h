@@ -1,0 +1,49 @@
+/* store__rollback: this store's own history, and the fence around replicas that must not vote
+ * because a data directory was replaced by an old copy (docs/internals/protocols/rollback.md).
+ *
+ * A fenced replica sends and receives no replication messages and serves no requests. A replica
+ * that was rolled back counts as absent, so the leader of its group replaces it under a new replica
+ * id, as after a lost disk. A replica of a diverged group is kept until an operator decides.
+ *
+ * The file `history` keeps the history and the list of fenced replicas.
+ */
+#ifndef TC_ENGINE_STORE_ROLLBACK_ROLLBACK_H
+#define TC_ENGINE_STORE_ROLLBACK_ROLLBACK_H
+
+#include "engine/store/rollback/history.h"
+#include "engine/store/runtime/call.h"
+#include "engine/store/store_private.h"
+
+/* Load the file and restore the fences; call when the log and the replicas are open.
+ *   Errors   TC_EIO */
+TC_MUST_USE tc_err store__rollback_open(struct store *s);
+void store__rollback_close(struct store *s);
+void store__rollback_tick(struct store *s, uint64_t now_ns);
+
+/* This store's history up to the durable end of its log. */
+const struct history *store__rollback_history(struct store *s);
+/* A peer reports this history of this store: fence all replicas if it shows a rollback. */
+void store__rollback_check(struct store *s, const struct history *reported);
+/* Two copies of another store have both written: fence the groups that it is a member of. */
+void store__rollback_diverged(struct store *s, const uint8_t *store);
+/* Remove all fences, at an operator's request.
+ *   Errors   TC_EIO  the change could not be saved; the store has failed */
+TC_MUST_USE tc_err store__rollback_accept(struct store *s);
+/* Return true if the archive may hold the other side of a divergence in r's group: the store has
+ * learned of one, and the archive has taken no new entry of this log since. */
+bool store__rollback_doubts_archive(const struct replica *r);
+/* Return true if any replica is still fenced because this store was rolled back. */
+bool store__rollback_pending(const struct store *s);
+
+/* Another member's store has answered whether it holds the group of the rolled-back replica r.
+ * When no other member does, the group was deleted or has moved, and r is deleted too. */
+void store__rollback_member_answered(struct replica *r, uint32_t replica_id, struct tc_slice reply);
+/* The archiver has reported where the archive of r's group ends. */
+void store__rollback_archive_end(struct replica *r, const Tercet__Pb__SegmentReply *reply);
+/* Call before each step of r: holds its campaigns back while another group of this store waits for
+ * entries that only the archive and an absent member have. */
+void store__rollback_before_step(struct replica *r);
+/* Count r in w if it is fenced, or if its group lacks entries that the archive has. */
+void store__rollback_watch(struct replica *r, struct store_watch *w);
+
+#endif

@@ -1,0 +1,153 @@
+#include "engine/store/schedule/election.h"
+
+#include "base/assert.h"
+#include "base/mutant.h"
+#include "base/probe.h"
+#include "core/support/support.h"
+#include "engine/store/schedule/schedule.h"
+
+void store__election_init(struct store *s) {
+    tc_list_init(&s->elections.waiting);
+    tc_list_init(&s->elections.looking);
+    s->elections.seats = ELECTION_SEATS_FIRST;
+}
+
+/* ---- one replica */
+
+static void take_place(struct replica *r, bool first) {
+    struct store_elections *e = &r->store->elections;
+    r->election = ELECTION_WAITS;
+    r->election_first = first;
+    if (first)
+        tc_list_push_front(&e->waiting, &r->election_link);
+    else
+        tc_list_push_back(&e->waiting, &r->election_link);
+}
+
+void store__election_wait(struct replica *r) {
+    store__election_leave(r);
+    take_place(r, /* first= */ false);
+}
+
+void store__election_pause(struct replica *r, uint64_t now_ns) {
+    if (r->election != ELECTION_NONE)
+        return;
+    uint64_t lease_ns = r->store->options.lease_ms * STORE_MS_NS;
+    uint64_t spread =
+        (r->group_id + r->replica_id) * 0x9e3779b97f4a7c15u % (lease_ns / 4); /* else all vie */
+    r->election = ELECTION_PAUSES;
+    r->election_ns = now_ns + lease_ns + spread;
+    r->deadline_ns = 0; /* as its machine will say */
+    store__due_set(r);
+}
+
+void store__election_leave(struct replica *r) {
+    if (r->election == ELECTION_LOOKS)
+        r->store->elections.looking_count--;
+    r->election = ELECTION_NONE;
+    tc_list_remove(&r->election_link);
+}
+
+void store__election_wanted(struct replica *r) {
+    bool behind = r->election == ELECTION_WAITS && !r->election_first;
+    if (r->election != ELECTION_PAUSES && !behind)
+        return;
+    TC_PROBE("store: a group that is asked for looks for its leader first");
+    if (r->heap_at)
+        store__due_heap_remove(&r->store->due, r);
+    store__election_leave(r);
+    take_place(r, /* first= */ true);
+}
+
+/* ---- turns */
+
+static uint64_t patience_ns(const struct store *s) {
+    return 3 * s->options.lease_ms * STORE_MS_NS / 2;
+}
+
+/* It leads, or hears who does, or has no say any more. */
+static bool found(const struct replica *r, uint64_t now_ns) {
+    if (r->status.role == PAXOS_FOLLOWER)
+        return r->status.leader != 0 && r->deadline_ns > now_ns;
+    return r->status.role == PAXOS_EXCLUDED || r->status.serving;
+}
+
+static void end_turns(struct store *s, uint64_t now_ns) {
+    struct store_elections *e = &s->elections;
+    struct tc_list *at = e->looking.next;
+    while (at != &e->looking) {
+        struct replica *r = TC_CONTAINER(at, struct replica, election_link);
+        at = at->next;
+        bool late = now_ns >= r->election_ns + patience_ns(s);
+        if (found(r, now_ns)) {
+            store__election_leave(r);
+            r->election_lost = false;
+            e->seats += e->seats < ELECTION_SEATS_MAX;
+        } else if (late) {
+            store__election_leave(r);
+            r->election_lost = true;
+            if (e->slowed_ns + patience_ns(s) > now_ns)
+                continue;
+            TC_PROBE("store: elections take long, fewer go on at a time");
+            e->slowed_ns = now_ns;
+            e->seats = e->seats / 2 > ELECTION_SEATS_MIN ? e->seats / 2 : ELECTION_SEATS_MIN;
+        }
+    }
+}
+
+/* Not one whose beats were heard and ended. */
+static bool may_answer(const struct store *s, const uint8_t *store, uint64_t now_ns) {
+    uint32_t slot = support_find(s->support, store);
+    uint64_t boot = slot ? support_boot(s->support, slot) : 0;
+    return boot == 0 || support_hears(s->support, slot, boot, now_ns);
+}
+
+/* Enough members could answer; without them it would only sit there. */
+static bool may_succeed(const struct replica *r, uint64_t now_ns) {
+    const struct quorum_config *c = paxos_config(r->paxos);
+    uint32_t replica_ids[QUORUM_VOTERS_MAX];
+    size_t count = 0;
+    for (size_t set = 0; set < 2; set++)
+        for (uint32_t i = 0; i < c->sets[set].count && count < QUORUM_VOTERS_MAX; i++) {
+            const struct quorum_member *m = &c->sets[set].members[i];
+            if (m->replica_id == r->replica_id || may_answer(r->store, m->store, now_ns))
+                replica_ids[count++] = m->replica_id;
+        }
+    return quorum_has(c, replica_ids, count);
+}
+
+/* Its turn has come: it takes a seat, if it still needs one. */
+static void begin(struct replica *r, uint64_t now_ns) {
+    struct store_elections *e = &r->store->elections;
+    store__election_leave(r);
+    if (paxos_rests(r->paxos, now_ns)) {
+        TC_PROBE("store: a group's leader was heard again before its turn came");
+        r->deadline_ns = UINT64_MAX;
+        return;
+    }
+    if (!may_succeed(r, now_ns)) {
+        r->deadline_ns = now_ns + (uint64_t)ELECTION_AGAIN_MS * STORE_MS_NS;
+        store__due_set(r);
+        return;
+    }
+    r->election = ELECTION_LOOKS;
+    r->election_ns = r->deadline_ns = now_ns;
+    tc_list_push_back(&e->looking, &r->election_link);
+    e->looking_count++;
+    store__due_touch(r, now_ns);
+}
+
+void store__election_tick(struct store *s, uint64_t now_ns) {
+    struct store_elections *e = &s->elections;
+    end_turns(s, now_ns);
+    size_t seats = store__due_has_time(s) ? e->seats : ELECTION_SEATS_MIN;
+    size_t turns = ELECTION_SEATS_MAX;
+    if (TC_MUTANT("leader-search-unpaced"))
+        seats = turns = s->replica_count; /* all at once */
+    for (size_t n = 0; n < turns && !tc_list_empty(&e->waiting); n++) {
+        struct replica *r = TC_CONTAINER(e->waiting.next, struct replica, election_link);
+        if (e->looking_count >= seats + (r->election_first ? ELECTION_SEATS_WANTED : 0))
+            return;
+        begin(r, now_ns);
+    }
+}

@@ -1,0 +1,184 @@
+/* Items that a table begins with, many in one entry: of a restore or an import, whose table serves
+ * nobody yet. They cost no capacity, and wait whenever this node has better things to do. */
+#include "base/hash.h"
+#include "base/mutant.h"
+#include "core/item/item.h"
+#include "core/key/key.h"
+#include "engine/store/group/group.h"
+#include "engine/store/replica/replica.h"
+#include "engine/store/replica/span.h"
+#include "engine/store/request/admit.h"
+#include "engine/store/request/overload.h"
+#include "engine/store/request/respond.h"
+#include "engine/store/schedule/schedule.h"
+#include "engine/store/txn/txn.h"
+#include "proto/bytes.h"
+
+enum {
+    OUTBOX_ROWS_MAX = 10000,        /* its indexes are behind: more has time */
+    CROWDED_RATE = 5000000,         /* bytes a second that a node takes while it refuses clients */
+    SERVING_RATE = 4000000,         /* ... while clients ask it, who are not to notice */
+    BUSY_RATE = 20000000,           /* ... while its threads wait for a CPU */
+    SERVING_MS = 50,                /* since the last one of them asked */
+    ITEM_COST = 1000,               /* bytes that an item counts for, besides its own */
+    PAGE_BYTES = 2 << 20,           /* of items, with their ITEM_COST, in one page of a checksum */
+    SERVING_PAGE_BYTES = 128 << 10, /* the same while clients send requests to this node */
+};
+
+static bool is_serving(const struct store *s) {
+    return s->asked_ns != 0 && store__now_ns(s) < s->asked_ns + SERVING_MS * (uint64_t)STORE_MS_NS;
+}
+
+/* However busy the node is, a small table is there at once, and a large one some time. */
+static bool has_turn(const struct replica *r, size_t count) {
+    const struct store *s = r->store;
+    if (r->aux.outbox_count > OUTBOX_ROWS_MAX || (is_serving(s) && count > STORE_FILL_SERVING))
+        return false;
+    return (store__crowd_share(s) == FAIR_ALL && store__due_has_time(s) && !is_serving(s)) ||
+           store__now_ns(s) >= s->fill_ns;
+}
+
+/* The next ones may come when these were paid for. */
+static void charge(struct store *s, const Tercet__Pb__FillRequest *req) {
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < req->n_items; i++)
+        bytes += req->keys[i].len + req->items[i].len + ITEM_COST;
+    uint64_t rate = store__crowd_share(s) < FAIR_ALL ? CROWDED_RATE : BUSY_RATE;
+    if (is_serving(s) && rate > SERVING_RATE)
+        rate = SERVING_RATE;
+    s->fill_ns = store__now_ns(s) + bytes * 1000 * STORE_MS_NS / rate;
+}
+
+static tc_err admit(struct replica *r, const Tercet__Pb__FillRequest *req) {
+    const Tercet__Pb__Partition *p = r->desc->partition;
+    if (req->n_keys != req->n_items || req->n_keys == 0 || req->n_keys > STORE_FILL_MAX ||
+        r->group_id == STORE_SYSTEM_GID)
+        return TC_EINVAL;
+    for (size_t i = 0; i < req->n_keys; i++) {
+        struct tc_slice key = proto_slice(req->keys[i]);
+        if (key.len <= 8 || !key_in_range(key, proto_slice(p->start), proto_slice(p->end)) ||
+            item_check(proto_slice(req->items[i])) != TC_OK)
+            return TC_EINVAL;
+    }
+    TC_TRY(store__admit_room(r, /* deletes= */ false));
+    return has_turn(r, req->n_keys) ? TC_OK : TC_EBUSY;
+}
+
+/* The source table may hold items that a client could not write now: an index was added after them,
+ * or the restore overrides the indexes. `forced` lifts the limit of item collections; has_turn
+ * bounds the outbox. */
+static tc_err add_items(struct txn_entry *e, const Tercet__Pb__FillRequest *req) {
+    struct tc_buf message = {0};
+    tc_err err = TC_OK;
+    e->allow_violations = !TC_MUTANT("restore-drops-violating-items");
+    for (size_t i = 0; i < req->n_keys && err == TC_OK; i++) {
+        err = store__txn_entry_item(
+            e, proto_slice(req->keys[i]), proto_slice(req->items[i]),
+            /* updated= */ false, /* forced= */ !TC_MUTANT("restore-limits-collections"), &message);
+        if (err == TC_EINVAL && TC_MUTANT("restore-drops-violating-items"))
+            err = TC_OK;
+    }
+    tc_buf_deinit(&message);
+    return err;
+}
+
+/* A ticket fences the Fill requests of a worker that has been replaced
+ * (docs/internals/protocols/jobs.md). It is kept only in the leader's memory, so a new term
+ * invalidates it too. */
+static uint64_t issue_ticket(struct replica *r) {
+    const uint64_t state[] = {r->term_ballot, r->fill_ticket, store__now_ns(r->store)};
+    r->fill_ballot = r->term_ballot;
+    r->fill_ticket = tc_hash64(tc_slice(state, sizeof state), r->group_id) | 1;
+    return r->fill_ticket;
+}
+
+static tc_err check_ticket(struct replica *r, uint64_t ticket) {
+    if (ticket == 0) { /* a scrubber of release 3817545 has taken the job over */
+        r->fill_ballot = 0;
+        return TC_OK;
+    }
+    bool current = ticket == r->fill_ticket && r->fill_ballot == r->term_ballot;
+    return current || TC_MUTANT("fill-from-replaced-worker") ? TC_OK : TC_ESTALE;
+}
+
+void store_fill(struct store *s, uint64_t token, const Tercet__Pb__FillRequest *req) {
+    struct replica *r = store__find(s, req->group_id);
+    Tercet__Pb__FillReply reply = TERCET__PB__FILL_REPLY__INIT;
+    struct txn_entry e;
+    uint64_t index = 0;
+    tc_err err = r && r->paxos ? store__group_may_read(r) : TC_ENOTFOUND;
+    if (err == TC_OK && req->new_ticket) {
+        reply.ticket = issue_ticket(r);
+        store__reply(s, token, TC_OK, &reply.base);
+        return;
+    }
+    if (err == TC_OK)
+        err = check_ticket(r, req->ticket);
+    if (err == TC_OK)
+        err = admit(r, req);
+    if (err == TC_OK)
+        err = store__txn_entry(r, &e);
+    if (err == TC_OK)
+        err = add_items(&e, req);
+    if (err == TC_OK && e.count > 0)
+        err = store__txn_entry_propose(&e, &index);
+    if (err == TC_OK)
+        charge(s, req);
+    if (err == TC_OK)
+        store__answer_at(r, token, index, /* proposed= */ true, &reply.base);
+    else
+        store__reply(s, token, err, NULL);
+}
+
+/* ---- the checksum of what was stored */
+
+/* ret_next: the page's last key, if more items may follow. */
+static tc_err sum_page(struct replica *r, struct tc_slice after,
+                       Tercet__Pb__FillChecksumReply *reply, struct tc_buf *ret_next) {
+    const uint64_t bytes_max = is_serving(r->store) ? SERVING_PAGE_BYTES : PAGE_BYTES;
+    const Tercet__Pb__Partition *p = r->desc->partition;
+    struct store_span span = {
+        .start = proto_slice(p->start), .end = proto_slice(p->end), .after = after};
+    struct btree_cursor c;
+    struct tc_slice item;
+    uint64_t bytes = 0;
+    btree_cursor_init(&c, r->tree);
+    tc_err err = store__span_first(&span, &c);
+    while (err == TC_OK && (err = btree_cursor_value(&c, &item)) == TC_OK) {
+        const struct btree_item_hash h = btree_item_hash(tc_buf_slice(&c.key), item);
+        reply->items++;
+        reply->sum_lo += h.lo;
+        reply->sum_hi += h.hi;
+        bytes += item.len + ITEM_COST;
+        if (bytes >= bytes_max) {
+            tc_buf_append_slice(ret_next, tc_buf_slice(&c.key));
+            break;
+        }
+        err = store__span_next(&span, &c);
+    }
+    btree_cursor_deinit(&c);
+    store__span_deinit(&span);
+    return err == TC_EEND ? TC_OK : err;
+}
+
+tc_err store_fill_checksum(struct store *s, const Tercet__Pb__FillChecksumRequest *req,
+                           struct tc_buf *out) {
+    struct replica *r = store__find(s, req->group_id);
+    if (r == NULL || r->paxos == NULL)
+        return TC_ENOTFOUND;
+    if (r->state != REPLICA_OK)
+        return TC_ENOTLEADER;
+    TC_TRY(store__group_may_read(r));
+    if (r->seal)
+        return TC_EMOVED;
+    Tercet__Pb__FillChecksumReply reply = TERCET__PB__FILL_CHECKSUM_REPLY__INIT;
+    struct tc_buf next = {0};
+    tc_err err = sum_page(r, proto_slice(req->after), &reply, &next);
+    reply.next = proto_bytes(tc_buf_slice(&next));
+    if (err == TC_OK)
+        proto_append(out, &reply.base);
+    else if (err == TC_ECORRUPT || err == TC_EIO)
+        store__replica_damaged(r, "an item or its page is damaged");
+    tc_buf_deinit(&next);
+    return err;
+}
