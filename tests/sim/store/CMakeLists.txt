@@ -3,7 +3,7 @@
 # fault in mutants.txt must be caught. Neither is installed.
 file(GLOB sim_store_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c)
 file(GLOB engine_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/engine/store/*.c
-    ${PROJECT_SOURCE_DIR}/lib/engine/store/*/*.c
+    ${PROJECT_SOURCE_DIR}/lib/engine/store/*/*.c ${PROJECT_SOURCE_DIR}/lib/core/txn/recovery.c
     ${PROJECT_SOURCE_DIR}/lib/engine/btree/*.c ${PROJECT_SOURCE_DIR}/lib/engine/wal/*.c)
 set(sim_store_links sim_kit engine_reference env_sim)
 set(store_links proto engine_system engine_addrbook engine_btree engine_wal core_heal core_heat core_fair core_paxos core_quorum core_expr

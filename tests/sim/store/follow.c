@@ -191,7 +191,7 @@ static bool is_filled(struct world *w, uint32_t group) {
 static bool is_expired(struct world *w, uint32_t group) {
     for (uint32_t i = 0; i < w->groups[group].count; i++) {
         const struct replica *r = replica_of(w, group, i);
-        if (r && r->status.serving && r->expire.next_s > WORLD_WALL_S + HOUR_S / 2)
+        if (r && r->status.serving && r->index.expire.next_s > WORLD_WALL_S + HOUR_S / 2)
             return true;
     }
     return false;
@@ -227,7 +227,7 @@ static void check(struct world *w, uint32_t group, const struct world_node *n, s
                               .start = proto_slice(r->desc->partition->start),
                               .end = proto_slice(r->desc->partition->end)};
     struct store_aux_local locals =
-        r->aux.local_count ? r->aux.locals[0] : (struct store_aux_local){0};
+        r->data.aux.local_count ? r->data.aux.locals[0] : (struct store_aux_local){0};
     btree_cursor_init(&c, r->tree);
     tc_err err = btree_cursor_seek(&c, BTREE_GE, TC_SLICE_EMPTY);
     while (err == TC_OK) {
@@ -244,9 +244,9 @@ static void check(struct world *w, uint32_t group, const struct world_node *n, s
         world_fail(w, "group %u cannot be read: %s", group, tc_err_name(err));
     else if (!index_rows_check(&rows))
         world_fail(w, "group %u: %s", group, rows.problem);
-    else if (rows.auxiliary != r->aux.count)
+    else if (rows.auxiliary != r->data.aux.count)
         world_fail(w, "group %u has %lu auxiliary rows and counts %lu", group,
-                   (unsigned long)rows.auxiliary, (unsigned long)r->aux.count);
+                   (unsigned long)rows.auxiliary, (unsigned long)r->data.aux.count);
     else if (rows.locals != locals.count || rows.local_bytes != locals.bytes)
         world_fail(w, "group %u has %lu rows of its local index and counts %lu", group,
                    (unsigned long)rows.locals, (unsigned long)locals.count);

@@ -123,7 +123,7 @@ void world_node_start(struct world_node *n) {
         open_failed(n, err, &diag);
     } else {
         w->restart_count += n->life > 1;
-        n->forgot = n->forgot || (n->rotten && n->store->durable_lsn < n->durable_lsn);
+        n->forgot = n->forgot || (n->rotten && n->store->runtime.durable_lsn < n->durable_lsn);
         learn_uuid(n);
         set_format_level(n);
         world_push(w, TICK_MIN_NS, EVENT_TICK, n->id, n->life, NULL);
@@ -153,7 +153,7 @@ void world_node_stop(struct world_node *n, bool power, uint64_t delay_ns) {
     world_node_set_clock(n);
     world_work_end(n);
     add_counters(n);
-    n->durable_lsn = n->store->durable_lsn;
+    n->durable_lsn = n->store->runtime.durable_lsn;
     store_close(n->store);
     n->store = NULL;
     n->life++;

@@ -17,7 +17,5 @@ bool store__archive_waits(const struct replica *r);
 /* Fill in what shows which archive is this cluster's: its identity, and an archived position of
  * the system group's log. */
 void store__archive_identify(const struct store *s, Tercet__Pb__NodeInfoReply *reply);
-/* The chain hash at index, if this log still knows it. */
-bool store__archive_chain_at(const struct replica *r, uint64_t index, uint64_t *ret_chain);
 
 #endif

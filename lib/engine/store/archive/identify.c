@@ -1,6 +1,7 @@
 /* What a node reports so that other daemons can tell whether an archive is its cluster's. */
 #include "engine/store/archive/archive.h"
 #include "engine/store/cluster/directory.h"
+#include "engine/store/group/log.h"
 #include "engine/store/replica/replica.h"
 
 void store__archive_identify(const struct store *s, Tercet__Pb__NodeInfoReply *reply) {

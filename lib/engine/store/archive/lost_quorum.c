@@ -1,7 +1,6 @@
 #include "engine/store/archive/lost_quorum.h"
 
 #include "base/assert.h"
-#include "base/probe.h"
 #include "core/entry/entry.h"
 #include "engine/archive/identity.h"
 #include "engine/store/archive/archive.h"
@@ -10,7 +9,6 @@
 #include "engine/store/group/log.h"
 #include "engine/store/group/members.h"
 #include "engine/store/lost_quorum_text.h"
-#include "engine/store/replica/replica.h"
 #include "engine/store/rollback/rollback.h"
 #include "engine/store/snapshot/snapshot.h"
 
@@ -24,7 +22,7 @@ enum {
 /* ---- where the archive ends */
 
 static void ask_archive(struct replica *r) {
-    struct store_lost_quorum *q = r->lost_quorum;
+    struct store_lost_quorum *q = r->archive.lost_quorum;
     uint64_t now_ns = store__now_ns(r->store);
     bool fresh = q->known && now_ns < q->known_ns + (uint64_t)ARCHIVE_FRESH_MS * STORE_MS_NS;
     if (q->asks != LOST_QUORUM_ANSWERED || fresh || !r->store->options.archive_required)
@@ -36,7 +34,7 @@ static void ask_archive(struct replica *r) {
 }
 
 bool store__lost_quorum_asks(struct replica *r, Tercet__Pb__SegmentOffer *offer) {
-    struct store_lost_quorum *q = r->lost_quorum;
+    struct store_lost_quorum *q = r->archive.lost_quorum;
     if (q == NULL || q->asks != LOST_QUORUM_WANTED)
         return false;
     q->asks = LOST_QUORUM_ASKED;
@@ -46,7 +44,7 @@ bool store__lost_quorum_asks(struct replica *r, Tercet__Pb__SegmentOffer *offer)
 }
 
 static void take_end(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
-    struct store_lost_quorum *q = r->lost_quorum;
+    struct store_lost_quorum *q = r->archive.lost_quorum;
     q->index = reply->archived;
     q->chain = reply->archived_chain;
     q->wall_ms = reply->archived_ms;
@@ -62,7 +60,7 @@ static void take_end(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
 }
 
 bool store__lost_quorum_answered(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
-    struct store_lost_quorum *q = r->lost_quorum;
+    struct store_lost_quorum *q = r->archive.lost_quorum;
     if (q == NULL || q->asks != LOST_QUORUM_ASKED)
         return false;
     q->asks = LOST_QUORUM_ANSWERED;
@@ -90,7 +88,7 @@ bool store__lost_quorum_answered(struct replica *r, const Tercet__Pb__SegmentRep
 /* Ordinarily, entries that contradict the archive were never committed. After a divergence they may
  * be the only copy of acknowledged writes. The commit index cannot tell: a restart lowers it. */
 static bool conflicts(const struct replica *r) {
-    const struct store_lost_quorum *q = r->lost_quorum;
+    const struct store_lost_quorum *q = r->archive.lost_quorum;
     uint64_t chain = 0;
     if (!q->known || !store__rollback_doubts_archive(r))
         return false;
@@ -100,7 +98,7 @@ static bool conflicts(const struct replica *r) {
 
 /* The archive has entries that this log lacks, or other ones in their place. */
 static bool archive_is_ahead(const struct replica *r) {
-    const struct store_lost_quorum *q = r->lost_quorum;
+    const struct store_lost_quorum *q = r->archive.lost_quorum;
     uint64_t chain = 0;
     if (!q->known || q->index <= r->status.base.index || conflicts(r))
         return false;
@@ -110,8 +108,8 @@ static bool archive_is_ahead(const struct replica *r) {
 /* The others were lost before the log behind a snapshot had come, and the archive lacks it too: its
  * own end is the newest place at which the group is whole. */
 static bool is_cut_off(const struct replica *r) {
-    const struct store_lost_quorum *q = r->lost_quorum;
-    return r->status.tail_missing && q->known && q->index < r->applied.index;
+    const struct store_lost_quorum *q = r->archive.lost_quorum;
+    return r->status.tail_missing && q->known && q->index < r->data.applied.index;
 }
 
 /* ---- what is here */
@@ -135,7 +133,7 @@ static uint64_t newest_ns(struct replica *r) {
         if (hlc_ns != 0)
             return hlc_ns;
     }
-    return r->hlc_ns;
+    return r->group.time.hlc_ns;
 }
 
 /* Of a quiet group its leader's node said with every beat that there is nothing newer. */
@@ -148,7 +146,7 @@ static uint64_t quiet_ms(const struct replica *r, uint64_t now_ms) {
 }
 
 static uint64_t complete_ms(struct replica *r) {
-    const struct store_lost_quorum *q = r->lost_quorum;
+    const struct store_lost_quorum *q = r->archive.lost_quorum;
     uint64_t now_ms = store__wall_ns(r->store) / STORE_MS_NS;
     uint64_t said_ms = quiet_ms(r, now_ms);
     uint64_t ms = archive_is_ahead(r) ? 0 : newest_ns(r) / STORE_MS_NS; /* else it may be void */
@@ -181,7 +179,7 @@ static bool is_done(const struct replica *r, const Tercet__Pb__RecoverRequest *r
 }
 
 static tc_err force(struct replica *r, const Tercet__Pb__RecoverRequest *req) {
-    const struct store_lost_quorum *q = r->lost_quorum;
+    const struct store_lost_quorum *q = r->archive.lost_quorum;
     struct tc_buf driver = {0};
     struct paxos_event ev = {.type = PAXOS_EV_FORCE,
                              .force = {.lost = req->lost, .lost_count = req->n_lost}};
@@ -203,7 +201,7 @@ static tc_err force(struct replica *r, const Tercet__Pb__RecoverRequest *req) {
 
 static tc_err order(struct replica *r, const Tercet__Pb__RecoverRequest *req,
                     Tercet__Pb__RecoverReply *reply, struct tc_buf *text) {
-    const struct store_lost_quorum *q = r->lost_quorum;
+    const struct store_lost_quorum *q = r->archive.lost_quorum;
     reply->state = TERCET__PB__RECOVER_STATE__RECOVER_WAITING;
     if (is_done(r, req)) {
         reply->state = TERCET__PB__RECOVER_STATE__RECOVER_DONE;
@@ -228,10 +226,10 @@ static tc_err order(struct replica *r, const Tercet__Pb__RecoverRequest *req,
 /* ---- control */
 
 static struct store_lost_quorum *state_of(struct replica *r) {
-    if (r->lost_quorum == NULL)
-        r->lost_quorum = calloc(1, sizeof *r->lost_quorum);
-    TC_ASSERT(r->lost_quorum != NULL);
-    return r->lost_quorum;
+    if (r->archive.lost_quorum == NULL)
+        r->archive.lost_quorum = calloc(1, sizeof *r->archive.lost_quorum);
+    TC_ASSERT(r->archive.lost_quorum != NULL);
+    return r->archive.lost_quorum;
 }
 
 /* To be freed by the caller. */
@@ -280,8 +278,8 @@ tc_err store_recover(struct store *s, const Tercet__Pb__RecoverRequest *req, str
     (void)state_of(r);
     ask_archive(r);
     tc_err err = req->n_lost > 0 ? order(r, req, &reply, &text) : TC_OK;
-    if (req->n_lost == 0 && r->lost_quorum->problem[0])
-        say(&reply, &text, r->lost_quorum->problem);
+    if (req->n_lost == 0 && r->archive.lost_quorum->problem[0])
+        say(&reply, &text, r->archive.lost_quorum->problem);
     else if (req->n_lost == 0 && conflicts(r))
         say(&reply, &text, LOST_QUORUM_CONFLICT_TEXT);
     else if (req->n_lost == 0 && is_cut_off(r))

@@ -6,6 +6,7 @@
 #include "base/probe.h"
 #include "engine/store/archive/lost_quorum.h"
 #include "engine/store/group/group.h"
+#include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
 
 #include <inttypes.h>
@@ -28,7 +29,7 @@ void store__restore_wanted(struct replica *r, uint64_t index) {
     TC_PROBE("store: archived entries are wanted");
     r->archive.restore_index = index;
     r->archive.restore_from = r->status.commit + 1;
-    r->archive.refused_count = 0;
+    r->archive.rejected_pages = 0;
     r->archive.restore_ns = 0;
     r->archive.next_ns = 0;
     if (!r->store->options.archive_required)
@@ -109,14 +110,14 @@ static void take_page(struct replica *r, const Tercet__Pb__SegmentReply *reply) 
         wait_for(r, "what it gives is damaged");
     } else if (give(r, reply) != TC_OK) {
         TC_PROBE("store: a page of the archive did not continue the log");
-        if (++r->archive.refused_count % RESTORE_REFUSED_MAX == 0)
+        if (++r->archive.rejected_pages % RESTORE_REFUSED_MAX == 0)
             r->archive.restore_from = r->status.commit + 1;
         wait_for(r, "what it gives does not continue this group's log");
     } else {
         TC_PROBE("store: a page of the archive was taken");
         r->store->counters.restored += reply->n_entries;
         r->archive.restore_from = first + reply->n_entries;
-        r->archive.refused_count = 0;
+        r->archive.rejected_pages = 0;
         r->archive.next_ns = 0; /* the next one at once */
         store__due_touch(r, store__now_ns(r->store));
         (void)is_over(r);

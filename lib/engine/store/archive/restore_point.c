@@ -1,7 +1,6 @@
 /* Up to when the archive has all that is in this node's logs. The scrubber makes of all nodes'
  * answers a moment to which a whole cluster can be restored (services/scrubber/shell_recorder.h).
  */
-#include "engine/store/archive/archive.h"
 #include "engine/store/cluster/clock.h"
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/log.h"
@@ -43,13 +42,13 @@ static uint64_t first_waiting(const struct replica *r) {
 
 static uint64_t until_ms(struct replica *r, uint64_t now_ms) {
     uint64_t first = first_waiting(r);
-    if (first == 0 || first != r->archive.until_index) {
+    if (first == 0 || first != r->archive.pending_index) {
         const struct paxos_entry *e = first ? paxos_entry_at(r->paxos, first) : NULL;
         uint64_t ms = e && changes_something(e) ? time_of(r, e) : 0;
-        r->archive.until_index = first;
-        r->archive.until_ms = ms ? ms - 1 : now_ms - UNDATED_MS;
+        r->archive.pending_index = first;
+        r->archive.pending_ms = ms ? ms - 1 : now_ms - UNDATED_MS;
     }
-    return first ? r->archive.until_ms : now_ms;
+    return first ? r->archive.pending_ms : now_ms;
 }
 
 uint64_t store_archived_until_ms(struct store *s) {

@@ -4,8 +4,9 @@
 #include "base/probe.h"
 #include "engine/addrbook/exchange.h"
 #include "engine/store/cluster/directory.h"
-#include "engine/store/heal/heal.h"
+#include "engine/store/runtime/call.h"
 #include "engine/store/runtime/file.h"
+#include "engine/store/runtime/runtime.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,8 +14,6 @@
 static TC_MUST_USE tc_err addresses_save(struct store *s);
 /* What became of an address that was heard or told. */
 static void addresses_note(struct store *s, enum addrbook_verdict verdict);
-/* Everything that is kept in memory; what is led here goes to memds again. */
-static void addresses_correct_store(struct store *s);
 /* Two processes say to be one store: people must hear of it, now and then. */
 static void addresses_report_twins(struct store *s, const char *believed, const char *refused);
 
@@ -29,7 +28,8 @@ enum {
 static tc_err addresses_save(struct store *s) {
     struct tc_buf b = {0};
     tc_buf_append_u8(&b, ADDRESSES_VERSION);
-    addrbook_pack(&s->addresses->book, /* now_ns= */ UINT64_MAX, &b); /* nobody is live on a disk */
+    addrbook_pack(&s->cluster.addresses->book, /* now_ns= */ UINT64_MAX,
+                  &b); /* nobody is live on a disk */
     tc_err err = store__file_save(s->env.fs, s->dir, ADDRESSES_FILE, tc_buf_slice(&b));
     tc_buf_deinit(&b);
     return err;
@@ -43,7 +43,7 @@ static Tercet__Pb__AddressBook *decode(struct tc_slice content) {
 
 /* What it says of others is told; where this store itself was last goes to elsewhere. */
 static void take_file(struct store *s, const Tercet__Pb__AddressBook *book) {
-    struct store_addresses *a = s->addresses;
+    struct store_addresses *a = s->cluster.addresses;
     struct addrbook_place p;
     for (size_t i = 0; i < book->n_stores; i++) {
         if (!addrbook_place_of(book->stores[i], &p))
@@ -73,7 +73,7 @@ static tc_err load(struct store *s) {
 tc_err store__addresses_open(struct store *s) {
     struct store_addresses *a = calloc(1, sizeof *a);
     TC_ASSERT(a != NULL);
-    s->addresses = a;
+    s->cluster.addresses = a;
     addrbook_init(&a->book, s->options.lease_ms * STORE_MS_NS);
     if (!addrbook_place_set(&a->self, tc_slice(s->uuid, sizeof s->uuid), s->addr, 0))
         return TC_OK; /* it has none, and asks nobody */
@@ -86,34 +86,34 @@ tc_err store__addresses_open(struct store *s) {
 }
 
 void store__addresses_close(struct store *s) {
-    if (s->addresses == NULL)
+    if (s->cluster.addresses == NULL)
         return;
-    addrbook_deinit(&s->addresses->book);
-    free(s->addresses);
-    s->addresses = NULL;
+    addrbook_deinit(&s->cluster.addresses->book);
+    free(s->cluster.addresses);
+    s->cluster.addresses = NULL;
 }
 
 /* ---- who is where */
 
 const char *store__addresses_find(const struct store *s, struct tc_slice uuid) {
-    const struct addrbook_entry *e = addrbook_find(&s->addresses->book, uuid);
+    const struct addrbook_entry *e = addrbook_find(&s->cluster.addresses->book, uuid);
     return e ? e->place.addr : NULL;
 }
 
 static void addresses_note(struct store *s, enum addrbook_verdict verdict) {
     if (verdict == ADDRBOOK_NEWS)
-        s->addresses->moved = s->addresses->dirty = true;
+        s->cluster.addresses->moved = s->cluster.addresses->dirty = true;
 }
 
 void store__addresses_learn(struct store *s, struct tc_slice uuid, const char *addr, bool newer) {
     struct addrbook_place p;
     if (addrbook_place_set(&p, uuid, addr, 0) && !store__addresses_own(s, &p) &&
-        (newer || addrbook_find(&s->addresses->book, uuid) == NULL))
-        addresses_note(s, addrbook_reported(&s->addresses->book, &p, 0, store__now_ns(s)));
+        (newer || addrbook_find(&s->cluster.addresses->book, uuid) == NULL))
+        addresses_note(s, addrbook_reported(&s->cluster.addresses->book, &p, 0, store__now_ns(s)));
 }
 
 bool store__addresses_heard(struct store *s, const Tercet__Pb__NodeBeat *beat) {
-    struct addrbook *book = &s->addresses->book;
+    struct addrbook *book = &s->cluster.addresses->book;
     struct addrbook_place p;
     uint64_t since = beat->addr_since <= beat->boot ? beat->addr_since : 0;
     if (!addrbook_place_set(&p, proto_slice(beat->from_store), beat->addr, since))
@@ -138,17 +138,13 @@ void store__addresses_correct(const struct store *s, ProtobufCBinaryData uuid, c
     TC_ASSERT(*addr != NULL);
 }
 
-static void correct_member(const struct store *s, Tercet__Pb__Member *m) {
-    store__addresses_correct(s, m->store_uuid, &m->addr);
-}
-
 /* Every node that knows the same addresses of the same members comes to the same number, and to a
  * higher one with each move. */
 static uint64_t moves_of(const struct store *s, const Tercet__Pb__Partition *p) {
     uint64_t moves = 0;
     for (size_t i = 0; i < p->n_members; i++) {
         const struct addrbook_entry *e =
-            addrbook_find(&s->addresses->book, proto_slice(p->members[i]->store_uuid));
+            addrbook_find(&s->cluster.addresses->book, proto_slice(p->members[i]->store_uuid));
         moves += e && e->place.since > 1 ? e->place.since - 1 : 0;
     }
     return moves;
@@ -157,7 +153,7 @@ static uint64_t moves_of(const struct store *s, const Tercet__Pb__Partition *p) 
 void store__addresses_correct_partition(const struct store *s, Tercet__Pb__Partition *p) {
     struct tc_buf moves = {0};
     for (size_t i = 0; i < p->n_members; i++)
-        correct_member(s, p->members[i]);
+        store__addresses_correct(s, p->members[i]->store_uuid, &p->members[i]->addr);
     uint64_t count = moves_of(s, p);
     if (count > 0)
         tc_buf_append_u64be(&moves, count);
@@ -165,33 +161,15 @@ void store__addresses_correct_partition(const struct store *s, Tercet__Pb__Parti
     p->moves = (ProtobufCBinaryData){.len = moves.len, .data = moves.data};
 }
 
-static void correct_replica(struct replica *r) {
-    store__addresses_correct_partition(r->store, r->desc->partition);
-    for (size_t i = 0; i < r->members.count; i++)
-        correct_member(r->store, r->members.items[i]);
-    if (r->heal && r->heal->newcomer)
-        correct_member(r->store, r->heal->newcomer);
-}
-
 void store__addresses_list(struct store *s) {
-    struct addrbook *book = &s->addresses->book;
-    const Tercet__Pb__Directory *d = s->directory->pb;
+    struct addrbook *book = &s->cluster.addresses->book;
+    const Tercet__Pb__Directory *d = s->cluster.directory->pb;
     for (size_t i = 0; i < addrbook_count(book); i++) {
         const struct addrbook_entry *e = addrbook_at(book, i);
         addrbook_list(book, tc_slice(e->place.store, sizeof e->place.store), false);
     }
     for (size_t i = 0; d && i < d->n_nodes; i++)
         addrbook_list(book, proto_slice(d->nodes[i]->store_uuid), true);
-}
-
-static void addresses_correct_store(struct store *s) {
-    const Tercet__Pb__Directory *d = s->directory->pb;
-    s->addresses->moved = false;
-    for (size_t i = 0; i < s->replica_count; i++)
-        correct_replica(s->replicas[i]);
-    for (size_t i = 0; d && i < d->n_nodes; i++)
-        store__addresses_correct(s, d->nodes[i]->store_uuid, &d->nodes[i]->addr);
-    store_push_all(s);
 }
 
 /* ---- Questions to others: who is where, and whether somebody else is this store. */
@@ -208,9 +186,9 @@ enum {
 
 static void addresses_report_twins(struct store *s, const char *here, const char *there) {
     uint64_t now_ns = store__now_ns(s);
-    if (now_ns < s->addresses->report_ns)
+    if (now_ns < s->cluster.addresses->report_ns)
         return;
-    s->addresses->report_ns = now_ns + (uint64_t)TELL_MS * STORE_MS_NS;
+    s->cluster.addresses->report_ns = now_ns + (uint64_t)TELL_MS * STORE_MS_NS;
     char text[2 * STORE_ADDR_BYTES_MAX + 160];
     TC_PROBE("store: two processes say to be one store");
     (void)snprintf(text, sizeof text,
@@ -225,7 +203,7 @@ static void addresses_report_twins(struct store *s, const char *here, const char
 
 /* Seeds and known stores in turn, so that many of these do not keep it from those. */
 static const char *next_target(struct store *s) {
-    struct store_addresses *a = s->addresses;
+    struct store_addresses *a = s->cluster.addresses;
     size_t seeds = s->options.seed_count, known = addrbook_count(&a->book), turn = a->turn++;
     if (seeds > 0 && (turn % 2 == 0 || known < 2))
         return s->options.seeds[turn / 2 % seeds];
@@ -234,7 +212,7 @@ static const char *next_target(struct store *s) {
 }
 
 static void ask_addresses(struct store *s) {
-    struct addrbook_place self = s->addresses->self;
+    struct addrbook_place self = s->cluster.addresses->self;
     struct store_call call = {.kind = STORE_CALL_ADDRESSES};
     Tercet__Pb__AddressBook book = TERCET__PB__ADDRESS_BOOK__INIT;
     Tercet__Pb__StoreAddress store = TERCET__PB__STORE_ADDRESS__INIT, *one = &store;
@@ -248,7 +226,7 @@ static void ask_addresses(struct store *s) {
 }
 
 static void ask_elsewhere(struct store *s, uint64_t now_ns) {
-    struct store_addresses *a = s->addresses;
+    struct store_addresses *a = s->cluster.addresses;
     struct store_call call = {.kind = STORE_CALL_TWIN};
     Tercet__Pb__NodeInfoRequest req = TERCET__PB__NODE_INFO_REQUEST__INIT;
     uint64_t id;
@@ -261,7 +239,7 @@ static void ask_elsewhere(struct store *s, uint64_t now_ns) {
 /* Somebody says where this store lives. Who restored its folder from a copy counts on from there.
  */
 static void take_own(struct store *s, const struct addrbook_place *p, bool live) {
-    struct store_addresses *a = s->addresses;
+    struct store_addresses *a = s->cluster.addresses;
     if (strcmp(p->addr, a->self.addr) == 0)
         return;
     if (live) {
@@ -287,7 +265,7 @@ static void take_answer(struct store *s, struct tc_slice payload) {
             take_own(s, &p, book->stores[i]->live);
         else
             addresses_note(s,
-                           addrbook_reported(&s->addresses->book, &p,
+                           addrbook_reported(&s->cluster.addresses->book, &p,
                                              addrbook_spoke_ns(book->stores[i], now_ns), now_ns));
     }
     tercet__pb__address_book__free_unpacked(book, NULL);
@@ -296,7 +274,7 @@ static void take_answer(struct store *s, struct tc_slice payload) {
 /* This very process may have been asked, by another name of its address: it is as old as this one
  * was in the meantime. */
 static void take_twin(struct store *s, const Tercet__Pb__NodeInfoReply *info) {
-    uint64_t now_ns = store__now_ns(s), asked_ns = s->addresses->asked_ns;
+    uint64_t now_ns = store__now_ns(s), asked_ns = s->cluster.addresses->asked_ns;
     uint64_t age_ms = (now_ns - s->opened_ns) / STORE_MS_NS + 1;
     uint64_t asked_ms = asked_ns > s->opened_ns ? (asked_ns - s->opened_ns) / STORE_MS_NS : 0;
     if (!tc_slice_eq(proto_slice(info->store_uuid), tc_slice(s->uuid, sizeof s->uuid)) ||
@@ -306,7 +284,7 @@ static void take_twin(struct store *s, const Tercet__Pb__NodeInfoReply *info) {
         store__fail(s, "another process is this store already, so this one uses a copy of its "
                        "folder: delete the copy");
     else
-        addresses_report_twins(s, s->addr, s->addresses->asked);
+        addresses_report_twins(s, s->addr, s->cluster.addresses->asked);
 }
 
 void store__addresses_called(struct store *s, const struct store_call *c, tc_err err,
@@ -326,7 +304,7 @@ void store__addresses_called(struct store *s, const struct store_call *c, tc_err
 }
 
 void store_addresses(struct store *s, const Tercet__Pb__AddressBook *asked, struct tc_buf *out) {
-    struct store_addresses *a = s->addresses;
+    struct store_addresses *a = s->cluster.addresses;
     uint64_t now_ns = store__now_ns(s);
     struct addrbook_place p;
     if (a->self.addr[0])
@@ -346,9 +324,8 @@ void store_addresses(struct store *s, const Tercet__Pb__AddressBook *asked, stru
 /* ---- time */
 
 void store__addresses_tick(struct store *s, uint64_t now_ns) {
-    struct store_addresses *a = s->addresses;
-    if (a->moved)
-        addresses_correct_store(s);
+    struct store_addresses *a = s->cluster.addresses;
+
     if (a->elsewhere[0])
         ask_elsewhere(s, now_ns);
     if (a->dirty && now_ns >= a->save_ns) {
@@ -363,7 +340,7 @@ void store__addresses_tick(struct store *s, uint64_t now_ns) {
 }
 
 uint64_t store__addresses_deadline_ns(const struct store *s) {
-    const struct store_addresses *a = s->addresses;
+    const struct store_addresses *a = s->cluster.addresses;
     if (a->moved || a->elsewhere[0])
         return 0;
     return a->self.addr[0] ? a->ask_ns : UINT64_MAX;

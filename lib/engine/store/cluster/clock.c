@@ -2,10 +2,9 @@
 
 #include "base/hash.h"
 #include "base/mutant.h"
-#include "base/probe.h"
 #include "core/support/support.h"
 #include "engine/store/cluster/addresses.h"
-#include "engine/store/replica/replica.h"
+#include "engine/store/runtime/runtime.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,19 +12,17 @@
 #include <time.h>
 
 enum {
-    KEEP_EVERY_MS = 20, /* a file written and synced each time */
-    WAIT_MS = 2000,     /* after a start, for clocks that could settle a disagreement */
+    WAIT_MS = 2000, /* after a start, for clocks that could settle a disagreement */
     TELL_EVERY_S = 600,
     TEXT_MAX = 32,
 };
 
-#define SECOND_NS 1000000000
-#define CLOCK_ID  0x80000000 /* no slot of a peer is so high */
+#define CLOCK_ID 0x80000000 /* no slot of a peer is so high */
 
 /* The stores of a process read one clock, and it counts once. The number stays when the process
  * starts again, or its clock would count twice for a while. */
 uint32_t store_clock_id(const struct store *s) {
-    return s->clock_id;
+    return s->cluster.clock_id;
 }
 
 uint32_t store__clock_id_of(const uint8_t *uuid) {
@@ -42,15 +39,16 @@ static bool has_majority(const struct store *s) {
 /* Only ticks and acknowledgements change the answer, so it cannot change between the choice of an
  * entry's time and its proposal. */
 bool store__clock_waited_since(const struct store *s, uint64_t since_ns) {
-    return s->clock_now_ns >= since_ns + (uint64_t)WAIT_MS * STORE_MS_NS;
+    return s->cluster.clock_now_ns >= since_ns + (uint64_t)WAIT_MS * STORE_MS_NS;
 }
 
 static void update_known(struct store *s) {
-    if (s->clock_known || !clocks_answered(&s->clocks))
+    if (s->cluster.clock_known || !clocks_answered(&s->clocks))
         return;
-    bool waited = s->clock_answered_ns != 0 && store__clock_waited_since(s, s->clock_answered_ns);
-    s->clock_known = has_majority(s) || support_all_answered(s->support) || waited ||
-                     TC_MUTANT("trust-first-clock");
+    bool waited = s->cluster.first_clock_ack_ns != 0 &&
+                  store__clock_waited_since(s, s->cluster.first_clock_ack_ns);
+    s->cluster.clock_known = has_majority(s) || support_all_answered(s->support) || waited ||
+                             TC_MUTANT("trust-first-clock");
 }
 
 void store__clock_hear(struct store *s, const uint8_t *peer, uint64_t sent_ns,
@@ -60,37 +58,23 @@ void store__clock_hear(struct store *s, const uint8_t *peer, uint64_t sent_ns,
     uint32_t slot = support_find(s->support, peer);
     if (slot == 0)
         return;
-    bool own = ack->clock_id == s->clock_id, silent = own || TC_MUTANT("trust-wrong-clock");
+    bool own = ack->clock_id == s->cluster.clock_id, silent = own || TC_MUTANT("trust-wrong-clock");
     uint32_t id = ack->clock_id ? ack->clock_id | CLOCK_ID : slot;
     const char *addr = store__addresses_find(s, tc_slice(peer, STORE_UUID_BYTES));
     clocks_hear(&s->clocks, id, sent_ns, store__now_ns(s), silent ? 0 : ack->wall_ns);
     clocks_locate(&s->clocks, id, addr ? tc_hash64(tc_slice_str(addr), 0) : 0);
-    if (!own && s->clock_answered_ns == 0)
-        s->clock_answered_ns = store__now_ns(s);
+    if (!own && s->cluster.first_clock_ack_ns == 0)
+        s->cluster.first_clock_ack_ns = store__now_ns(s);
     update_known(s);
 }
 
 bool store__clock_known(const struct store *s) {
-    return s->clock_known || !support_has_peers(s->support);
+    return s->cluster.clock_known || !support_has_peers(s->support);
 }
 
 struct store_clock store_clock(const struct store *s) {
     struct clocks_verdict v = clocks_judge(&s->clocks, store__now_ns(s), store__own_wall_ns(s));
     return (struct store_clock){.state = v.state, .off_ns = v.off_ns};
-}
-
-/* Far enough for a billion writes that take the smallest step. */
-void store__clock_keep(struct replica *r, uint64_t now_ns) {
-    struct store *s = r->store;
-    uint64_t kept_ns = r->desc->hlc_ns;
-    if (r->state == REPLICA_BUILDING || r->hlc_ns <= kept_ns || now_ns < s->clock_keep_ns ||
-        !store__clock_known(s) || r->hlc_ns <= store__wall_ns(s) + SECOND_NS)
-        return;
-    TC_PROBE("store: a log that was dragged ahead is remembered as such");
-    s->clock_keep_ns = now_ns + (uint64_t)KEEP_EVERY_MS * STORE_MS_NS;
-    r->desc->hlc_ns = r->hlc_ns + SECOND_NS;
-    if (store__replica_desc_save(s, r->desc) != TC_OK)
-        r->desc->hlc_ns = kept_ns;
 }
 
 uint64_t store__clock_told_ms(const struct store *s) {
@@ -100,10 +84,10 @@ uint64_t store__clock_told_ms(const struct store *s) {
 /* ---- telling */
 
 static void time_text(uint64_t wall_ns, char to[TEXT_MAX]) {
-    time_t seconds = (time_t)(wall_ns / SECOND_NS);
+    time_t seconds = (time_t)(wall_ns / STORE_SECOND_NS);
     struct tm tm;
     if (gmtime_r(&seconds, &tm) == NULL || strftime(to, TEXT_MAX, "%Y-%m-%dT%H:%M:%SZ", &tm) == 0)
-        (void)snprintf(to, TEXT_MAX, "%" PRIu64, wall_ns / SECOND_NS);
+        (void)snprintf(to, TEXT_MAX, "%" PRIu64, wall_ns / STORE_SECOND_NS);
 }
 
 static void notice_clock(const struct store *s, const char *what) {
@@ -112,9 +96,7 @@ static void notice_clock(const struct store *s, const char *what) {
     time_text(store__wall_ns(s), others);
     (void)snprintf(text, sizeof text, "what=\"%s\" own_clock=%s cluster_time=%s", what, own,
                    others);
-    TC_TRACE(&s->env.trace, "%s", text);
-    if (s->env.notice)
-        s->env.notice(s->env.user, text);
+    store__notify(s, text);
 }
 
 static bool is_bad(enum clocks_state state) {
@@ -122,22 +104,28 @@ static bool is_bad(enum clocks_state state) {
 }
 
 void store__clock_tick(struct store *s, uint64_t now_ns) {
-    s->clock_now_ns = now_ns;
+    s->cluster.clock_now_ns = now_ns;
     update_known(s);
-    if (now_ns < s->clock_tick_ns)
+    if (now_ns < s->cluster.clock_tick_ns)
         return;
-    s->clock_tick_ns = now_ns + SECOND_NS;
-    enum clocks_state before = s->clock_state, is = store_clock(s).state;
-    s->clock_state = is;
+    s->cluster.clock_tick_ns = now_ns + STORE_SECOND_NS;
+    enum clocks_state before = s->cluster.clock_state, is = store_clock(s).state;
+    s->cluster.clock_state = is;
     if (is_bad(before) && !is_bad(is))
         notice_clock(s, "the clock of this node is right again");
-    if (!is_bad(is) || (is == before && now_ns < s->clock_report_ns))
+    if (!is_bad(is) || (is == before && now_ns < s->cluster.clock_report_ns))
         return;
-    s->clock_report_ns = now_ns + (uint64_t)TELL_EVERY_S * SECOND_NS;
+    s->cluster.clock_report_ns = now_ns + (uint64_t)TELL_EVERY_S * STORE_SECOND_NS;
     notice_clock(
         s, is == CLOCKS_WRONG
                ? "the clock of this node is wrong, the other nodes' time counts: look at its NTP "
                  "service (chronyc tracking)"
                : "this node's clock and the other one's differ, the earlier one counts: look at "
                  "the NTP service of both (chronyc tracking)");
+}
+
+void store__push(struct store *s, const Tercet__Pb__PushRequest *msg) {
+    Tercet__Pb__PushRequest timed = *msg;
+    timed.wall_ms = store__clock_told_ms(s);
+    store__push_send(s, &timed);
 }

@@ -25,10 +25,9 @@ bool store__clock_waited_since(const struct store *s, uint64_t since_ns);
  * an empty disk, or just one has and says another time: an earlier one would do here, but not
  * everywhere. */
 uint64_t store__clock_told_ms(const struct store *s);
-/* A log that a wrong clock dragged ahead goes on above that, also after a start that finds no entry
- * of that time any more: the descriptor keeps it. */
-void store__clock_keep(struct replica *r, uint64_t now_ns);
 /* Tell when the own clock turned out to be wrong, and when it is right again. */
 void store__clock_tick(struct store *s, uint64_t now_ns);
+/* Queue a push to memds, stamped with the cluster time. */
+void store__push(struct store *s, const Tercet__Pb__PushRequest *msg);
 
 #endif

@@ -113,14 +113,14 @@ static void adopt(struct store *s, Tercet__Pb__Directory *pb_take) {
                                   .load = n->replicas};
         if (n->store_uuid.len == sizeof to->uuid)
             memcpy(to->uuid, n->store_uuid.data, sizeof to->uuid);
-        size_t old = find_node(s->directory, proto_slice(n->store_uuid));
-        next.avoid_until_ns[i] = old != SIZE_MAX ? s->directory->avoid_until_ns[old] : 0;
+        size_t old = find_node(s->cluster.directory, proto_slice(n->store_uuid));
+        next.avoid_until_ns[i] = old != SIZE_MAX ? s->cluster.directory->avoid_until_ns[old] : 0;
     }
     for (size_t i = 0; i < count; i++)
         if (pb_take->nodes[i]->store_uuid.len == STORE_UUID_BYTES)
             learn(s, pb_take->nodes[i]);
-    clear(s->directory);
-    *s->directory = next;
+    clear(s->cluster.directory);
+    *s->cluster.directory = next;
     store__addresses_list(s);
 }
 
@@ -152,15 +152,15 @@ tc_err store__directory_load(struct store *s, struct tc_buf *diag) {
 }
 
 void store__directory_free(struct store *s) {
-    if (s->directory == NULL)
+    if (s->cluster.directory == NULL)
         return;
-    clear(s->directory);
-    free(s->directory);
-    s->directory = NULL;
+    clear(s->cluster.directory);
+    free(s->cluster.directory);
+    s->cluster.directory = NULL;
 }
 
 tc_err store_set_directory(struct store *s, const Tercet__Pb__Directory *d) {
-    const Tercet__Pb__Directory *known = s->directory->pb;
+    const Tercet__Pb__Directory *known = s->cluster.directory->pb;
     if (!sound(d))
         return TC_EINVAL;
     if (known && d->version < known->version)
@@ -185,7 +185,7 @@ tc_err store_set_directory(struct store *s, const Tercet__Pb__Directory *d) {
 
 const struct heal_store *store__directory_look(struct store *s, uint64_t now_ns,
                                                size_t *ret_count) {
-    struct store_directory *d = s->directory;
+    struct store_directory *d = s->cluster.directory;
     *ret_count = d->pb ? d->pb->n_nodes : 0;
     for (size_t i = 0; i < *ret_count; i++)
         d->stores[i].avoid = now_ns < d->avoid_until_ns[i];
@@ -194,42 +194,44 @@ const struct heal_store *store__directory_look(struct store *s, uint64_t now_ns,
 
 const Tercet__Pb__DirectoryNode *store__directory_find(const struct store *s,
                                                        struct tc_slice store_uuid) {
-    size_t at = find_node(s->directory, store_uuid);
-    return at == SIZE_MAX ? NULL : s->directory->pb->nodes[at];
+    size_t at = find_node(s->cluster.directory, store_uuid);
+    return at == SIZE_MAX ? NULL : s->cluster.directory->pb->nodes[at];
 }
 
 bool store__directory_is_local(const struct store *s, struct tc_slice store_uuid) {
-    const struct store_directory *d = s->directory;
+    const struct store_directory *d = s->cluster.directory;
     size_t own = find_node(d, tc_slice(s->uuid, STORE_UUID_BYTES)), at = find_node(d, store_uuid);
     return own != SIZE_MAX && at != SIZE_MAX && d->stores[own].process == d->stores[at].process;
 }
 
 void store__directory_avoid(struct store *s, struct tc_slice store_uuid, uint64_t until_ns) {
-    size_t at = find_node(s->directory, store_uuid);
+    size_t at = find_node(s->cluster.directory, store_uuid);
     if (at != SIZE_MAX)
-        s->directory->avoid_until_ns[at] = until_ns;
+        s->cluster.directory->avoid_until_ns[at] = until_ns;
 }
 
 void store__directory_placed(struct store *s, struct tc_slice store_uuid) {
-    size_t at = find_node(s->directory, store_uuid);
+    size_t at = find_node(s->cluster.directory, store_uuid);
     if (at != SIZE_MAX)
-        s->directory->stores[at].load++;
+        s->cluster.directory->stores[at].load++;
 }
 
 bool store__directory_known(const struct store *s) {
-    return s->directory->pb != NULL;
+    return s->cluster.directory->pb != NULL;
 }
 
 uint64_t store__directory_cluster_id(const struct store *s) {
-    return s->directory->pb ? s->directory->pb->cluster_id : 0;
+    return s->cluster.directory->pb ? s->cluster.directory->pb->cluster_id : 0;
 }
 
 uint32_t store__directory_level(const struct store *s) {
-    return s->directory->pb && s->directory->pb->format_level ? s->directory->pb->format_level : 1;
+    return s->cluster.directory->pb && s->cluster.directory->pb->format_level
+               ? s->cluster.directory->pb->format_level
+               : 1;
 }
 
 uint32_t store__directory_copies_max(const struct store *s) {
-    uint32_t wanted = s->directory->pb ? s->directory->pb->heals_per_node : 0;
+    uint32_t wanted = s->cluster.directory->pb ? s->cluster.directory->pb->heals_per_node : 0;
     if (wanted == 0)
         return COPIES_MAX_DEFAULT;
     return wanted < COPIES_MAX_LIMIT ? wanted : COPIES_MAX_LIMIT;

@@ -1,8 +1,9 @@
 /* What memds is told unasked: partitions that this node leads or nobody does, and tables. */
+#include "engine/store/cluster/clock.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/seal.h"
 #include "engine/store/group/tables.h"
 #include "engine/store/replica/replica.h"
-#include "engine/store/reshape/split.h"
 
 enum {
     PUSH_PARTITIONS_MAX = 64,
@@ -19,7 +20,7 @@ Tercet__Pb__Partition *store__group_partition(struct replica *r) {
 }
 
 bool store__group_announces(const struct replica *r) {
-    return store__group_leads(r) && !r->seal;
+    return store__group_leads(r) && !r->group.seal;
 }
 
 /* What belongs together is told together: its twin, and the right one in whose place it is now. */
@@ -54,7 +55,7 @@ static void push(struct store *s, Tercet__Pb__Partition **partitions, size_t cou
  * the others: those that are asked for look for a leader first (election.h). So each member tells
  * where the group is. Round 0: whatever a leader said or will say is newer. */
 static bool is_leaderless(const struct replica *r) {
-    return r->paxos && !r->seal && r->status.role == PAXOS_FOLLOWER && r->status.leader == 0;
+    return r->paxos && !r->group.seal && r->status.role == PAXOS_FOLLOWER && r->status.leader == 0;
 }
 
 /* The partitions that this node leads among the next replicas, and those that nobody leads, many in
@@ -63,7 +64,7 @@ static void push_partitions(struct store *s, size_t replicas) {
     Tercet__Pb__Partition *told[PUSH_PARTITIONS_MAX], leaderless[PUSH_PARTITIONS_MAX];
     size_t count = 0;
     for (size_t i = 0; i < replicas; i++) {
-        struct replica *r = s->replicas[s->push_at++ % s->replica_count];
+        struct replica *r = s->replicas[s->group.push_at++ % s->replica_count];
         bool led = store__group_announces(r);
         if (!led && !is_leaderless(r))
             continue;
@@ -87,7 +88,7 @@ static void push_partitions(struct store *s, size_t replicas) {
 
 void store_push_all(struct store *s) {
     push_partitions(s, s->replica_count);
-    tc_buf_clear(&s->tables_at);
+    tc_buf_clear(&s->group.tables_at);
     store__tables_push(store__find(s, STORE_SYSTEM_GID), SIZE_MAX);
 }
 

@@ -3,20 +3,15 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/probe.h"
-#include "engine/store/archive/restore.h"
+#include "core/support/support.h"
 #include "engine/store/group/apply.h"
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/log.h"
 #include "engine/store/group/members.h"
 #include "engine/store/group/staleness.h"
-#include "engine/store/heal/heal.h"
-#include "engine/store/index/expire.h"
+#include "engine/store/replica/overlay.h"
 #include "engine/store/replica/replica.h"
-#include "engine/store/request/respond.h"
-#include "engine/store/rollback/rollback.h"
 #include "engine/store/schedule/schedule.h"
-#include "engine/store/snapshot/learner.h"
-#include "engine/store/snapshot/snapshot.h"
 
 #include <stdlib.h>
 
@@ -32,8 +27,9 @@ enum {
 
 struct paxos_options store__group_timers(const struct store *s) {
     uint64_t lease_ns = s->options.lease_ms * STORE_MS_NS;
-    uint64_t batch_bytes =
-        s->queue_max_bytes < MESSAGE_BYTES_MAX ? s->queue_max_bytes : MESSAGE_BYTES_MAX;
+    uint64_t batch_bytes = s->runtime.queue_max_bytes < MESSAGE_BYTES_MAX
+                               ? s->runtime.queue_max_bytes
+                               : MESSAGE_BYTES_MAX;
     return (struct paxos_options){.lease_ns = lease_ns,
                                   .beat_ns = lease_ns * 15 / 100,
                                   .suspect_ns = lease_ns / 2,
@@ -48,22 +44,17 @@ struct paxos_options store__group_timers(const struct store *s) {
 static void follow_role(struct replica *r) {
     bool leads = r->status.role == PAXOS_LEADER;
     uint64_t term = leads ? r->status.ballot : 0;
-    if (term != r->term_ballot) {
-        if (r->term_ballot != 0) {
-            store__answer_term_ended(r);
-            r->term_ended_ns = store__now_ns(r->store);
-        }
-        store__heal_reset(r);
-        store__expire_reset(r);
-        r->term_ballot = term;
-        r->term_ns = store__now_ns(r->store);
-        r->blocked = false;
-        r->announced = false;
-        r->archive.asked = false;
-        r->archive.offered = false;
+    if (term != r->group.term_ballot) {
+        r->store->hooks->term_changing(r);
+        if (r->group.term_ballot != 0)
+            r->group.term_ended_ns = store__now_ns(r->store);
+        r->group.term_ballot = term;
+        r->group.term_ns = store__now_ns(r->store);
+        r->group.blocked = false;
+        r->group.announced = false;
     }
-    if (!r->announced && r->status.serving) {
-        r->announced = true;
+    if (!r->group.announced && r->status.serving) {
+        r->group.announced = true;
         store__group_announce(r);
     }
 }
@@ -71,9 +62,9 @@ static void follow_role(struct replica *r) {
 /* A ballot of its own that it had not used before: who should lead was asked anew. */
 static void note_campaign(struct replica *r) {
     bool own = r->status.role == PAXOS_CANDIDATE || r->status.role == PAXOS_LEADER;
-    if (!own || r->status.ballot <= r->campaign_ballot)
+    if (!own || r->status.ballot <= r->group.campaign_ballot)
         return;
-    r->campaign_ballot = r->status.ballot;
+    r->group.campaign_ballot = r->status.ballot;
     if (r->status.by_choice)
         r->store->counters.elections_by_choice++;
     else
@@ -82,30 +73,28 @@ static void note_campaign(struct replica *r) {
 
 static tc_err step_paxos(struct replica *r, struct paxos_event *ev, struct paxos_out *out) {
     ev->now_ns = store__now_ns(r->store);
-    store__rollback_before_step(r);
+    r->store->hooks->before_step(r);
     tc_err err = paxos_step(r->paxos, ev, out);
     TC_DASSERT(paxos_check(r->paxos));
     r->status = paxos_status(r->paxos);
-    r->deadline_ns = out->deadline_ns;
+    r->schedule.deadline_ns = out->deadline_ns;
     store__due_set(r);
     store__due_touch(r, ev->now_ns);
-    if (out->apply_index > r->committed)
-        r->committed = out->apply_index;
+    if (out->apply_index > r->group.committed)
+        r->group.committed = out->apply_index;
     store__members_logged(r, out->appends, out->append_count);
     store__members_logged(r, out->repairs, out->repair_count);
     if (out->append_count > 0 && r->fence == FENCE_NONE)
-        r->store->appended = true;
+        r->store->group.appended = true;
     store__log_unit(r, out);
     store__log_sends(r, out);
-    for (size_t i = 0; i < out->snapshot_count; i++)
-        store__heal_below_base(r, out->snapshots[i]);
-    if (out->restore_index != 0)
-        store__restore_wanted(r, out->restore_index);
-    if (out->base_changed && !r->restarting)
+    if (out->snapshot_count > 0 || out->restore_index != 0)
+        r->store->hooks->log_gap_found(r, out);
+    if (out->base_changed && !r->group.log.restarting)
         store__log_base(r);
     if (out->role_changed)
         note_campaign(r);
-    if (out->role_changed || r->term_ballot != 0)
+    if (out->role_changed || r->group.term_ballot != 0)
         follow_role(r);
     return err;
 }
@@ -124,18 +113,19 @@ static void settle(struct replica *r) {
     for (int round = 0; round < SETTLE_ROUNDS_MAX; round++) {
         store__apply_note(r);
         store__apply(r);
-        uint64_t known = r->applied.index < r->committed ? r->applied.index : r->committed;
-        if (r->state != REPLICA_OK || known <= r->reported)
+        uint64_t known =
+            r->data.applied.index < r->group.committed ? r->data.applied.index : r->group.committed;
+        if (r->state != REPLICA_OK || known <= r->group.reported)
             break;
-        r->reported = known;
+        r->group.reported = known;
         report_index(r, PAXOS_EV_APPLIED, known);
     }
-    if (r->applied.index < r->committed)
-        r->store->due.behind = true;
-    if (r->blocked && r->applied.index >= r->status.last.index)
-        r->blocked = false;
+    if (r->data.applied.index < r->group.committed)
+        r->store->schedule.behind = true;
+    if (r->group.blocked && r->data.applied.index >= r->status.last.index)
+        r->group.blocked = false;
     store__staleness_note(r);
-    store__answer_applied(r);
+    r->store->hooks->apply_finished(r);
     if (r->state != REPLICA_OK && r->status.role == PAXOS_LEADER)
         (void)store__group_resign(r, /* leaves= */ true);
 }
@@ -149,8 +139,8 @@ tc_err store__group_step(struct replica *r, struct paxos_event *ev) {
 }
 
 void store__group_continue(struct replica *r) {
-    bool applies = r->state == REPLICA_OK && !r->stalled;
-    if ((applies || r->status.log_only) && r->applied.index < r->committed)
+    bool applies = r->state == REPLICA_OK && !r->data.stalled;
+    if ((applies || r->status.log_only) && r->data.applied.index < r->group.committed)
         settle(r);
 }
 
@@ -169,26 +159,26 @@ void store__group_durable(struct replica *r) {
 static void proposals_refused(struct replica *r) {
     TC_PROBE("store: proposals refused after they had an index");
     uint64_t first = r->status.last.index + 1;
-    store__answer_refused_from(r, first);
-    store_overlay_clear(&r->overlay);
-    r->blocked = true;
+    r->store->hooks->proposals_rejected(r, first);
+    store_overlay_clear(&r->data.overlay);
+    r->group.blocked = true;
 }
 
 void store__group_drop_proposals(struct replica *r) {
-    struct store_proposals *q = r->proposals;
+    struct store_proposals *q = r->group.proposals;
     if (q == NULL)
         return;
-    tc_list_remove(&r->flush_link);
+    tc_list_remove(&r->group.flush_link);
     for (size_t i = 0; i < q->count; i++)
         tc_blob_unref(q->items[i].body);
-    TC_ASSERT(r->store->proposed_bytes >= q->bytes);
-    r->store->proposed_bytes -= q->bytes;
+    TC_ASSERT(r->store->runtime.proposed_bytes >= q->bytes);
+    r->store->runtime.proposed_bytes -= q->bytes;
     q->count = 0;
     q->bytes = 0;
 }
 
 void store__group_flush(struct replica *r) {
-    struct store_proposals *q = r->proposals;
+    struct store_proposals *q = r->group.proposals;
     if (q == NULL || q->count == 0)
         return;
     struct paxos_event ev = {.type = PAXOS_EV_PROPOSE, .propose = {q->items, q->count}};
@@ -203,8 +193,8 @@ void store__group_flush(struct replica *r) {
 }
 
 static bool pipeline_full(const struct replica *r) {
-    uint64_t queued = r->proposals ? r->proposals->count : 0;
-    return r->status.last.index + queued - r->applied.index >= STORE_PIPELINE_COUNT_MAX ||
+    uint64_t queued = r->group.proposals ? r->group.proposals->count : 0;
+    return r->status.last.index + queued - r->data.applied.index >= STORE_PIPELINE_COUNT_MAX ||
            r->status.last.index - r->status.base.index + queued >=
                PAXOS_LOG_COUNT_MAX - PAXOS_PROPOSALS_MAX;
 }
@@ -217,24 +207,24 @@ tc_err store__group_propose(struct replica *r, enum paxos_entry_type type, struc
         return TC_EMOVED;
     if (body->len > PAXOS_BODY_BYTES_MAX)
         return TC_ELIMIT; /* alone: paxos would refuse all that it came with */
-    if (r->blocked || pipeline_full(r) || !store__hybrid_time_allows(r, (uint16_t)type))
+    if (r->group.blocked || pipeline_full(r) || !store__hybrid_time_allows(r, (uint16_t)type))
         return TC_EBUSY;
-    if (r->proposals && r->proposals->count == PAXOS_PROPOSALS_MAX) {
+    if (r->group.proposals && r->group.proposals->count == PAXOS_PROPOSALS_MAX) {
         store__group_flush(r);
-        if (!store__group_leads(r) || r->blocked)
+        if (!store__group_leads(r) || r->group.blocked)
             return TC_EBUSY;
     }
-    if (r->proposals == NULL)
-        r->proposals = calloc(1, sizeof *r->proposals);
-    struct store_proposals *q = r->proposals;
+    if (r->group.proposals == NULL)
+        r->group.proposals = calloc(1, sizeof *r->group.proposals);
+    struct store_proposals *q = r->group.proposals;
     TC_ASSERT(q != NULL);
     if (q->count == 0)
-        tc_list_push_back(&r->store->flush_waiting, &r->flush_link);
+        tc_list_push_back(&r->store->group.flush_waiting, &r->group.flush_link);
     *ret_index = r->status.last.index + 1 + q->count;
     q->items[q->count++] = (struct paxos_proposal){
         .type = type, .body = tc_blob_ref(body), .body_crc = tc_crc32c(0, body->data, body->len)};
     q->bytes += WAL_HEADER_BYTES + body->len;
-    r->store->proposed_bytes += WAL_HEADER_BYTES + body->len;
+    r->store->runtime.proposed_bytes += WAL_HEADER_BYTES + body->len;
     return TC_OK;
 }
 
@@ -255,11 +245,11 @@ tc_err store__group_may_read(struct replica *r) {
 }
 
 void store__group_hand_over(struct replica *r, uint64_t now_ns) {
-    if (!r->hand_over || now_ns < r->hand_over_ns)
+    if (!r->group.log.hand_over || now_ns < r->group.log.hand_over_ns)
         return;
     TC_PROBE("store: a leader that cannot read its log hands over");
-    r->hand_over = false;
-    r->hand_over_ns = now_ns + HAND_OVER_PAUSE_NS;
+    r->group.log.hand_over = false;
+    r->group.log.hand_over_ns = now_ns + HAND_OVER_PAUSE_NS;
     (void)store__group_resign(r, /* leaves= */ false);
 }
 
@@ -267,4 +257,32 @@ bool store__group_resign(struct replica *r, bool leaves) {
     struct paxos_event ev = {.type = PAXOS_EV_RESIGN, .resign.leaves = leaves};
     struct paxos_out out;
     return r->paxos && r->status.role == PAXOS_LEADER && step_paxos(r, &ev, &out) == TC_OK;
+}
+
+/* ---- all groups of the store */
+
+void store__flush(struct store *s) {
+    while (!tc_list_empty(&s->group.flush_waiting))
+        store__group_flush(
+            TC_CONTAINER(s->group.flush_waiting.next, struct replica, group.flush_link));
+}
+
+void store__check_clocks(struct store *s) {
+    uint64_t mono_ns = store__now_ns(s), wall_ns = store__own_wall_ns(s);
+    uint64_t mono_moved_ns = mono_ns - s->group.clock_mono_ns,
+             wall_moved_ns = wall_ns - s->group.clock_wall_ns;
+    uint64_t apart_ns = wall_moved_ns > mono_moved_ns ? wall_moved_ns - mono_moved_ns
+                                                      : mono_moved_ns - wall_moved_ns;
+    bool first = s->group.clock_mono_ns == 0;
+    s->group.clock_mono_ns = mono_ns;
+    s->group.clock_wall_ns = wall_ns;
+    if (first || apart_ns < s->options.lease_ms * STORE_MS_NS / 4)
+        return;
+    TC_PROBE("store: the clocks moved apart");
+    support_void(s->support, mono_ns);
+    for (size_t i = 0; i < s->replica_count; i++) {
+        struct paxos_event ev = {.type = PAXOS_EV_CLOCK_JUMP};
+        if (s->replicas[i]->paxos)
+            (void)store__group_step(s->replicas[i], &ev);
+    }
 }

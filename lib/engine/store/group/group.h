@@ -39,6 +39,12 @@ void store__group_hand_over(struct replica *r, uint64_t now_ns);
  * leaves, step down. False: it does not lead, or nobody can be asked now. */
 bool store__group_resign(struct replica *r, bool leaves);
 
+/* Pass the queued proposals of every group to Paxos. */
+void store__flush(struct store *s);
+/* Invalidate all leases if the wall clock and the monotonic clock have moved apart, as they do
+ * after a virtual machine was paused. Call it before relying on a lease. */
+void store__check_clocks(struct store *s);
+
 /* ---- announce.c */
 
 /* The newest partition, with the leader hint filled in; borrowed until the next input. */
@@ -47,5 +53,12 @@ Tercet__Pb__Partition *store__group_partition(struct replica *r);
 bool store__group_announces(const struct replica *r);
 /* Tell memds, if this replica leads. */
 void store__group_announce(struct replica *r);
+
+/* ---- schema_change.c */
+
+/* Put it in force unless a newer one is.
+ *   Errors  TC_EBUSY       proposed, or another change of the group goes on: ask again
+ *           TC_ENOTLEADER; TC_EMOVED  sealed */
+TC_MUST_USE tc_err store__schema_raise(struct replica *r, struct tc_slice schema);
 
 #endif

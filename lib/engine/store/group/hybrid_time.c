@@ -5,13 +5,14 @@
 #include "base/reader.h"
 #include "engine/store/cluster/clock.h"
 #include "engine/store/cluster/directory.h"
-#include "engine/store/group/apply.h"
 #include "engine/store/replica/replica.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
 enum {
+    AHEAD_MS = 1000,      /* of the own clock: more is a wrong clock, whose times must not spread */
+    KEEP_EVERY_MS = 20,   /* a file written and synced each time */
     STAMP_TIME_LEVEL = 3, /* the format level from which stamps hold the time */
 };
 
@@ -47,7 +48,7 @@ static bool has_local_quorum(const struct replica *r) {
 static bool knows_time(const struct replica *r) {
     if (store__clock_known(r->store))
         return true;
-    return r->term_ballot != 0 && store__clock_waited_since(r->store, r->term_ns) &&
+    return r->group.term_ballot != 0 && store__clock_waited_since(r->store, r->group.term_ns) &&
            has_local_quorum(r);
 }
 
@@ -67,14 +68,14 @@ uint64_t store__hybrid_time_now(const struct replica *r) {
 static void report_regression(struct replica *r, uint64_t index, uint64_t time_ns) {
     char text[320];
     r->store->counters.time_regressions++;
-    if (r->reported_regression || r->store->env.notice == NULL)
+    if (r->group.time.reported_regression || r->store->env.notice == NULL)
         return;
-    r->reported_regression = true;
+    r->group.time.reported_regression = true;
     (void)snprintf(text, sizeof text,
                    "what=\"a log entry is not later than the one before it; a restore to a time "
                    "between the two may be inexact, so restore to a later time\" gid=%" PRIu64
                    " index=%" PRIu64 " time_ns=%" PRIu64 " previous_ns=%" PRIu64,
-                   r->group_id, index, time_ns, r->applied_time_ns);
+                   r->group_id, index, time_ns, r->group.time.applied_ns);
     r->store->env.notice(r->store->env.user, text);
 }
 
@@ -83,14 +84,14 @@ void store__hybrid_time_applied(struct replica *r, const struct paxos_entry *e,
     if (!has_time(e->type))
         return;
     uint64_t time_ns = store__hybrid_time_of(e->type, body);
-    if (time_ns > r->applied_time_ns)
+    if (time_ns > r->group.time.applied_ns)
         store__hybrid_time_reset(r, time_ns);
     else
         report_regression(r, e->index, time_ns);
 }
 
 void store__hybrid_time_reset(struct replica *r, uint64_t applied_time_ns) {
-    r->applied_time_ns = applied_time_ns;
+    r->group.time.applied_ns = applied_time_ns;
     store__apply_learn_time(r, applied_time_ns);
 }
 
@@ -98,12 +99,12 @@ void store__hybrid_time_reset(struct replica *r, uint64_t applied_time_ns) {
 
 void store__hybrid_time_recover(struct replica *r, const struct paxos_entry *entries,
                                 size_t count) {
-    if (r->noted < r->applied.index)
+    if (r->group.ids_loaded < r->data.applied.index)
         return; /* the log ends below the B-tree, so its newest entry is not the B-tree's */
-    for (size_t i = count; i > 0 && r->applied_time_ns == 0; i--) {
+    for (size_t i = count; i > 0 && r->group.time.applied_ns == 0; i--) {
         const struct paxos_entry *e = &entries[i - 1];
         struct tc_blob *body = NULL;
-        if (e->index > r->applied.index || !has_time(e->type))
+        if (e->index > r->data.applied.index || !has_time(e->type))
             continue;
         if ((e->flags & PAXOS_FAULTY) ||
             wal_read(r->store->wal, r->group_id, e->index, &body) != TC_OK)
@@ -131,4 +132,38 @@ tc_err store__hybrid_time_inherit(struct replica *r, const Tercet__Pb__SnapshotC
     else
         r->desc->hlc_ns = kept_ns;
     return err;
+}
+
+/* Far enough for a billion writes that take the smallest step. */
+void store__hybrid_time_persist(struct replica *r, uint64_t now_ns) {
+    struct store *s = r->store;
+    uint64_t kept_ns = r->desc->hlc_ns;
+    if (r->state == REPLICA_BUILDING || r->group.time.hlc_ns <= kept_ns ||
+        now_ns < s->group.persist_time_ns || !store__clock_known(s) ||
+        r->group.time.hlc_ns <= store__wall_ns(s) + STORE_SECOND_NS)
+        return;
+    TC_PROBE("store: a log that was dragged ahead is remembered as such");
+    s->group.persist_time_ns = now_ns + (uint64_t)KEEP_EVERY_MS * STORE_MS_NS;
+    r->desc->hlc_ns = r->group.time.hlc_ns + STORE_SECOND_NS;
+    if (store__replica_desc_save(s, r->desc) != TC_OK)
+        r->desc->hlc_ns = kept_ns;
+}
+
+void store__apply_learn_time(struct replica *r, uint64_t hlc_ns) {
+    if (hlc_ns > r->group.time.hlc_ns)
+        r->group.time.hlc_ns = hlc_ns;
+}
+
+void store__apply_hear_time(struct replica *r, uint64_t hlc_ns) {
+    uint64_t wall_ns = store__hybrid_time_now(r);
+    if (hlc_ns <= wall_ns + AHEAD_MS * (uint64_t)STORE_MS_NS)
+        store__apply_learn_time(r, hlc_ns);
+}
+
+uint64_t store__apply_hlc_ns(struct replica *r) {
+    uint64_t wall_ns = store__hybrid_time_now(r);
+    r->group.time.hlc_ns = wall_ns > r->group.time.hlc_ns || TC_MUTANT("entry-ignores-log-time")
+                               ? wall_ns
+                               : r->group.time.hlc_ns + 1;
+    return r->group.time.hlc_ns;
 }

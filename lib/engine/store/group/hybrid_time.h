@@ -37,5 +37,15 @@ uint64_t store__hybrid_time_for_stamp(const struct store *s, uint64_t time_ns);
  *   Errors   TC_EIO, TC_EFULL */
 TC_MUST_USE tc_err store__hybrid_time_inherit(struct replica *r,
                                               const Tercet__Pb__SnapshotChunk *first);
+/* A log that a wrong clock dragged ahead goes on above that, also after a start that finds no entry
+ * of that time any more: the descriptor keeps it. */
+void store__hybrid_time_persist(struct replica *r, uint64_t now_ns);
+/* Time in this log goes on above hlc_ns. */
+void store__apply_learn_time(struct replica *r, uint64_t hlc_ns);
+/* The same, of a time that another group told; one that is far ahead of the clocks is not believed.
+ * So what follows from an entry of another group has a later time. */
+void store__apply_hear_time(struct replica *r, uint64_t hlc_ns);
+/* Hybrid logical time for a new entry: wall time, but above everything in the log so far. */
+uint64_t store__apply_hlc_ns(struct replica *r);
 
 #endif

@@ -8,6 +8,8 @@
 #include "engine/store/group/members.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/runtime/link.h"
+#include "engine/store/runtime/runtime.h"
+#include "engine/store/runtime/wire.h"
 #include "engine/store/schedule/schedule.h"
 
 #include <inttypes.h>
@@ -27,7 +29,7 @@ enum {
  * so what paxos already decided always finds room. */
 static uint64_t append(struct replica *r, const struct wal_record *rec, struct tc_blob *body) {
     struct store *s = r->store;
-    uint64_t lsn = s->durable_lsn;
+    uint64_t lsn = s->runtime.durable_lsn;
     tc_err err = wal_append(s->wal, rec, body, /* urgent= */ true, &lsn);
     if (err != TC_OK) {
         store__fail(s, "the log refused a record");
@@ -70,12 +72,13 @@ static uint64_t append_hardstate(struct replica *r, uint64_t promised) {
 /* ---- units */
 
 static void unit_push(struct replica *r, struct store_unit unit) {
-    if (r->unit_count == r->unit_cap) {
-        r->unit_cap = r->unit_cap ? 2 * r->unit_cap : 16;
-        r->units = realloc(r->units, r->unit_cap * sizeof *r->units);
-        TC_ASSERT(r->units != NULL);
+    if (r->group.log.unit_count == r->group.log.unit_cap) {
+        r->group.log.unit_cap = r->group.log.unit_cap ? 2 * r->group.log.unit_cap : 16;
+        r->group.log.units =
+            realloc(r->group.log.units, r->group.log.unit_cap * sizeof *r->group.log.units);
+        TC_ASSERT(r->group.log.units != NULL);
     }
-    r->units[r->unit_count++] = unit;
+    r->group.log.units[r->group.log.unit_count++] = unit;
 }
 
 void store__log_unit(struct replica *r, const struct paxos_out *out) {
@@ -94,14 +97,16 @@ void store__log_unit(struct replica *r, const struct paxos_out *out) {
 
 uint64_t store__log_durable_seq(struct replica *r) {
     size_t covered = 0;
-    while (covered < r->unit_count && r->units[covered].lsn <= r->store->durable_lsn)
+    while (covered < r->group.log.unit_count &&
+           r->group.log.units[covered].lsn <= r->store->runtime.durable_lsn)
         covered++;
     if (covered == 0)
         return 0;
-    r->durable_seq = r->units[covered - 1].seq;
-    r->unit_count -= covered;
-    memmove(r->units, r->units + covered, r->unit_count * sizeof *r->units);
-    return r->durable_seq;
+    r->group.log.durable_seq = r->group.log.units[covered - 1].seq;
+    r->group.log.unit_count -= covered;
+    memmove(r->group.log.units, r->group.log.units + covered,
+            r->group.log.unit_count * sizeof *r->group.log.units);
+    return r->group.log.durable_seq;
 }
 
 /* ---- the log's base */
@@ -139,8 +144,8 @@ void store__log_base(struct replica *r) {
     const struct quorum_config *config = paxos_config_at(r->paxos, base.mark.index);
     TC_ASSERT(config != NULL);
     base.config = *config;
-    r->trim.index = base.mark.index;
-    r->trim.lsn = log_base_append(r, &base);
+    r->group.log.trim.index = base.mark.index;
+    r->group.log.trim.lsn = log_base_append(r, &base);
 }
 
 void store__log_restart(struct replica *r, const struct paxos_mark *mark,
@@ -151,14 +156,14 @@ void store__log_restart(struct replica *r, const struct paxos_mark *mark,
     struct wal_group g;
     if (wal_group(s->wal, r->group_id, &g) && g.last_idx > 0)
         wal_trim(s->wal, r->group_id, g.last_idx);
-    r->trim.index = 0;
+    r->group.log.trim.index = 0;
 }
 
 void store__log_trimmed(struct replica *r) {
-    if (r->trim.index == 0 || r->trim.lsn > r->store->durable_lsn)
+    if (r->group.log.trim.index == 0 || r->group.log.trim.lsn > r->store->runtime.durable_lsn)
         return;
-    wal_trim(r->store->wal, r->group_id, r->trim.index);
-    r->trim.index = 0;
+    wal_trim(r->store->wal, r->group_id, r->group.log.trim.index);
+    r->group.log.trim.index = 0;
 }
 
 /* ---- lost replicas */
@@ -198,9 +203,9 @@ void store__log_release_lost(struct replica *r) {
 
 /* The lsn that covers every unit up to seq; 0 when all of them are durable. */
 static uint64_t lsn_of(const struct replica *r, uint64_t seq) {
-    for (size_t i = r->unit_count; i > 0; i--)
-        if (r->units[i - 1].seq <= seq)
-            return r->units[i - 1].lsn;
+    for (size_t i = r->group.log.unit_count; i > 0; i--)
+        if (r->group.log.units[i - 1].seq <= seq)
+            return r->group.log.units[i - 1].lsn;
     return 0;
 }
 
@@ -225,7 +230,7 @@ static bool load_entries(struct replica *r, const struct paxos_msg *msg, struct 
  * know where to answer. Acknowledgements go to who is known, and entries too as long as every
  * member answers: one that was away while all others were replaced has heard of none of them. */
 static bool introduces(const struct replica *r, const struct paxos_msg *msg) {
-    bool busy = msg->type == PAXOS_ACCEPTED || (msg->entry_count > 0 && !r->is_short);
+    bool busy = msg->type == PAXOS_ACCEPTED || (msg->entry_count > 0 && !r->group.degraded);
     return !busy && paxos_config(r->paxos)->version > 1;
 }
 
@@ -240,18 +245,18 @@ static void send_alone(const struct replica *r, const struct paxos_msg *msg,
         store__members_self(r, &self);
         ends.sender = &self;
     }
-    store__wire_out_init(s->wire_out, &ends, msg);
-    store__send(s, STORE_SEND, to->addr, after_lsn, &s->wire_out->pb.base);
-    store__wire_out_deinit(s->wire_out);
+    store__wire_out_init(s->group.wire_out, &ends, msg);
+    store__send(s, STORE_SEND, to->addr, after_lsn, &s->group.wire_out->pb.base);
+    store__wire_out_deinit(s->group.wire_out);
 }
 
 static void send(struct replica *r, const struct paxos_send *out, const Tercet__Pb__Member *to) {
     struct store *s = r->store;
     struct paxos_msg msg = out->msg;
     TC_ASSERT(msg.entry_count <= PAXOS_MSG_ENTRIES_MAX);
-    if (!load_entries(r, &out->msg, s->wire_entries))
+    if (!load_entries(r, &out->msg, s->group.wire_entries))
         return; /* paxos sends again; a damaged entry is repaired from elsewhere meanwhile */
-    msg.entries = s->wire_entries;
+    msg.entries = s->group.wire_entries;
     uint64_t after_lsn = lsn_of(r, out->after_seq);
     bool introduced = introduces(r, &msg);
     struct store_link *link = store__link_find(s, to->store_uuid.data);
@@ -260,7 +265,7 @@ static void send(struct replica *r, const struct paxos_send *out, const Tercet__
     else
         send_alone(r, &msg, to, after_lsn, introduced);
     for (size_t i = 0; i < msg.entry_count; i++)
-        tc_blob_unref(s->wire_entries[i].body);
+        tc_blob_unref(s->group.wire_entries[i].body);
 }
 
 void store__log_sends(struct replica *r, const struct paxos_out *out) {
@@ -287,9 +292,9 @@ static tc_err read_body(const struct replica *r, const struct paxos_entry *e,
 }
 
 static void note_unreadable(struct replica *r, const struct paxos_entry *e, tc_err err) {
-    r->hand_over = true; /* another replica can read what this one cannot */
+    r->group.log.hand_over = true; /* another replica can read what this one cannot */
     if (err == TC_ECORRUPT && !(e->flags & PAXOS_FAULTY))
-        r->unread_index = e->index;
+        r->group.log.unreadable_index = e->index;
     store__due_touch(r, store__now_ns(r->store));
 }
 
@@ -309,11 +314,11 @@ tc_err store__log_body(struct replica *r, const struct paxos_entry *e, struct tc
 }
 
 void store__log_unread(struct replica *r) {
-    uint64_t index = r->unread_index;
+    uint64_t index = r->group.log.unreadable_index;
     if (index == 0)
         return;
     TC_PROBE("store: log rot found while running");
-    r->unread_index = 0;
+    r->group.log.unreadable_index = 0;
     r->store->counters.log_rot++;
     char text[96];
     (void)snprintf(text, sizeof text, "log entry %" PRIu64 " is unreadable; peers are asked for it",
@@ -332,9 +337,17 @@ void store__log_find_unread(struct replica *r) {
         const struct paxos_entry *known = paxos_entry_at(r->paxos, i);
         if (known && !(known->flags & PAXOS_FAULTY) &&
             wal_entry(r->store->wal, r->group_id, i, &e) && e.faulty) {
-            r->unread_index = i;
+            r->group.log.unreadable_index = i;
             store__due_touch(r, store__now_ns(r->store));
             return;
         }
     }
+}
+
+bool store__archive_chain_at(const struct replica *r, uint64_t index, uint64_t *ret_chain) {
+    const struct paxos_entry *e = paxos_entry_at(r->paxos, index);
+    if (e == NULL && index != r->status.base.index)
+        return false;
+    *ret_chain = e ? e->chain : r->status.base.chain;
+    return true;
 }

@@ -46,5 +46,7 @@ TC_MUST_USE tc_err store__log_body(struct replica *r, const struct paxos_entry *
 void store__log_unread(struct replica *r);
 /* Look for an entry that the log found damaged by itself. */
 void store__log_find_unread(struct replica *r);
+/* The chain hash at index, if this log still knows it. */
+bool store__archive_chain_at(const struct replica *r, uint64_t index, uint64_t *ret_chain);
 
 #endif

@@ -6,6 +6,7 @@
 #include "engine/store/group/group.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/schema.h"
+#include "engine/store/runtime/runtime.h"
 
 #include <stdlib.h>
 
@@ -28,14 +29,14 @@ static void member_free(Tercet__Pb__Member *m) {
 
 static size_t find_index(const struct replica *r, uint32_t replica_id) {
     size_t at = 0;
-    while (at < r->members.count && r->members.items[at]->replica_id != replica_id)
+    while (at < r->group.members.count && r->group.members.items[at]->replica_id != replica_id)
         at++;
     return at;
 }
 
 const Tercet__Pb__Member *store__members_find(const struct replica *r, uint32_t replica_id) {
     size_t at = find_index(r, replica_id);
-    return at < r->members.count ? r->members.items[at] : NULL;
+    return at < r->group.members.count ? r->group.members.items[at] : NULL;
 }
 
 bool store__members_sound(const Tercet__Pb__Member *m) {
@@ -61,13 +62,14 @@ static void forget_at(struct store_members *l, size_t at) {
 static void make_room(struct replica *r) {
     const struct quorum_config *c = r->paxos ? paxos_config(r->paxos) : NULL;
     size_t at = 0;
-    while (at + 1 < r->members.count && c && quorum_may_vote(c, r->members.items[at]->replica_id))
+    while (at + 1 < r->group.members.count && c &&
+           quorum_may_vote(c, r->group.members.items[at]->replica_id))
         at++;
-    forget_at(&r->members, at);
+    forget_at(&r->group.members, at);
 }
 
 void store__members_learn(struct replica *r, const Tercet__Pb__Member *m, bool logged) {
-    struct store_members *l = &r->members;
+    struct store_members *l = &r->group.members;
     size_t at = find_index(r, m->replica_id);
     if (!store__members_sound(m) || (at < l->count && !logged))
         return;
@@ -95,10 +97,10 @@ void store__members_init(struct replica *r) {
 }
 
 void store__members_deinit(struct replica *r) {
-    while (r->members.count > 0)
-        forget_at(&r->members, r->members.count - 1);
-    free(r->members.items);
-    r->members.items = NULL;
+    while (r->group.members.count > 0)
+        forget_at(&r->group.members, r->group.members.count - 1);
+    free(r->group.members.items);
+    r->group.members.items = NULL;
 }
 
 void store__members_self(const struct replica *r, Tercet__Pb__Member *m) {
@@ -143,8 +145,8 @@ void store__members_driver(const struct replica *r, const struct quorum_config *
     p.schema = proto_bytes(schema);
     for (uint32_t i = 0; i < replica_ids.count; i++) {
         size_t at = find_index(r, replica_ids.replica_ids[i]);
-        if (at < r->members.count)
-            members[p.n_members++] = r->members.items[at];
+        if (at < r->group.members.count)
+            members[p.n_members++] = r->group.members.items[at];
     }
     proto_append(out, &p.base);
 }

@@ -7,18 +7,18 @@
 void store__staleness_note(struct replica *r) {
     /* A new child of a split has applied ballot 0, which is also the ballot of "no leader". */
     bool has_leader = r->status.ballot != 0 || TC_MUTANT("leaderless-child-serves-reads");
-    if (r->lag_index == 0 || r->applied.index < r->lag_index || !has_leader ||
-        r->applied.ballot != r->status.ballot)
+    if (r->group.staleness.lag_index == 0 || r->data.applied.index < r->group.staleness.lag_index ||
+        !has_leader || r->data.applied.ballot != r->status.ballot)
         return;
-    r->fresh_ns = r->lag_ns;
-    r->lag_index = 0;
+    r->group.staleness.fresh_ns = r->group.staleness.lag_ns;
+    r->group.staleness.lag_index = 0;
 }
 
 void store__staleness_heard(struct replica *r, uint64_t commit) {
-    if (r->lag_index != 0)
+    if (r->group.staleness.lag_index != 0)
         return;
-    r->lag_index = commit;
-    r->lag_ns = store__now_ns(r->store);
+    r->group.staleness.lag_index = commit;
+    r->group.staleness.lag_ns = store__now_ns(r->store);
     store__staleness_note(r);
 }
 
@@ -33,8 +33,8 @@ bool store__is_current(const struct replica *r) {
     if (r->state != REPLICA_OK || r->fence != FENCE_NONE ||
         !quorum_may_serve(paxos_config(r->paxos), r->replica_id))
         return false;
-    uint64_t fresh_ns = r->fresh_ns, quiet_ns = paxos_fresh_ns(r->paxos);
-    if (quiet_ns > fresh_ns && r->applied.index >= r->status.commit)
+    uint64_t fresh_ns = r->group.staleness.fresh_ns, quiet_ns = paxos_fresh_ns(r->paxos);
+    if (quiet_ns > fresh_ns && r->data.applied.index >= r->status.commit)
         fresh_ns = quiet_ns;
     uint64_t now_ns = store__now_ns(r->store);
     return now_ns < fresh_ns + FRESH_NS || held_lease_since(r, now_ns - FRESH_NS + 1);

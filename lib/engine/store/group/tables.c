@@ -2,9 +2,9 @@
 
 #include "core/item/item.h"
 #include "core/key/key.h"
+#include "engine/store/cluster/clock.h"
 #include "engine/store/group/group.h"
 #include "engine/system/system.h"
-
 #include "proto/table.pb-c.h"
 
 #include <stdio.h>
@@ -57,7 +57,7 @@ void store__tables_changing(struct replica *r, const struct entry_mutation *m) {
 void store__tables_push(struct replica *r, size_t count) {
     if (r == NULL || !store__group_leads(r))
         return;
-    struct tc_buf *at = &r->store->tables_at;
+    struct tc_buf *at = &r->store->group.tables_at;
     struct tc_buf start = {0}, end = {0};
     struct btree_cursor c;
     system_kind_range(SYSTEM_KIND_TABLE, &start, &end);

@@ -4,7 +4,6 @@
 #include "engine/store/group/group.h"
 #include "engine/store/group/members.h"
 #include "engine/store/heal/heal.h"
-#include "engine/store/snapshot/snapshot.h"
 
 static void answer(struct tc_buf *out, const Tercet__Pb__ChangeReplicaReply *reply) {
     proto_append(out, &reply->base);
@@ -76,7 +75,7 @@ static bool another_is_silent(const struct replica *r, uint32_t remove_replica_i
 /* Nothing of the kind goes on: may it begin? */
 static tc_err begin_change(struct replica *r, const Tercet__Pb__ChangeReplicaRequest *req) {
     const struct quorum_config *c = paxos_config(r->paxos);
-    if (!r->status.config_settled || (r->heal && r->heal->newcomer) ||
+    if (!r->status.config_settled || (r->heal.work && r->heal.work->newcomer) ||
         another_is_silent(r, req->remove_replica_id))
         return TC_EBUSY;
     if (req->remove_replica_id != 0 && !quorum_find(c, req->remove_replica_id))
@@ -99,7 +98,7 @@ tc_err store_change_replica(struct store *s, const Tercet__Pb__ChangeReplicaRequ
     TC_TRY(check_change(req));
     TC_TRY(find_leader(s, req->group_id, out, &r));
     struct tc_slice uuid = proto_slice(req->add->store_uuid);
-    const struct store_heal *h = r->heal;
+    const struct store_heal *h = r->heal.work;
     bool same = h && h->newcomer && tc_slice_eq(proto_slice(h->newcomer->store_uuid), uuid);
     const struct quorum_member *m = same ? NULL : member_on(paxos_config(r->paxos), uuid);
     if (m && m->role == QUORUM_STORAGE && r->status.config_settled) {
@@ -146,18 +145,4 @@ tc_err store_transfer(struct store *s, const Tercet__Pb__TransferRequest *req, s
     reply.replica_id = req->replica_id;
     answer(out, &reply);
     return TC_OK;
-}
-
-void store_heal_counts(const struct store *s, struct store_heal_counts *ret) {
-    *ret = (struct store_heal_counts){0};
-    for (size_t i = 0; i < s->replica_count; i++) {
-        const struct replica *r = s->replicas[i];
-        Tercet__Pb__ChangeReplicaReply reply = TERCET__PB__CHANGE_REPLICA_REPLY__INIT;
-        ret->log_replicas += r->state == REPLICA_LOG;
-        if (r->paxos == NULL || !store__group_leads(r))
-            continue;
-        store__heal_progress(r, &reply);
-        ret->running += reply.state != TERCET__PB__CHANGE_STATE__CHANGE_NONE;
-        ret->short_groups += r->live_logs < STORE_DURABLE_LOGS;
-    }
 }

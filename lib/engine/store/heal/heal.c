@@ -7,7 +7,8 @@
 #include "engine/store/cluster/directory.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/members.h"
-#include "engine/store/reshape/split.h"
+#include "engine/store/group/seal.h"
+#include "engine/store/runtime/call.h"
 #include "engine/store/snapshot/learner.h"
 #include "engine/store/snapshot/snapshot.h"
 
@@ -42,37 +43,37 @@ static uint64_t heal_after_ms(const struct replica *r, uint64_t ms) {
 /* ---- life */
 
 static struct store_heal *heal_of(struct replica *r) {
-    if (r->heal == NULL)
-        r->heal = calloc(1, sizeof *r->heal);
-    TC_ASSERT(r->heal != NULL);
-    return r->heal;
+    if (r->heal.work == NULL)
+        r->heal.work = calloc(1, sizeof *r->heal.work);
+    TC_ASSERT(r->heal.work != NULL);
+    return r->heal.work;
 }
 
 static void note_short(struct replica *r, bool is_short) {
-    if (is_short && !r->is_short)
-        r->store->due.shorts++;
-    if (!is_short && r->is_short)
-        r->store->due.shorts--;
-    r->is_short = is_short;
+    if (is_short && !r->group.degraded)
+        r->store->schedule.degraded_count++;
+    if (!is_short && r->group.degraded)
+        r->store->schedule.degraded_count--;
+    r->group.degraded = is_short;
 }
 
 bool store__heal_is_calm(const struct replica *r) {
-    return !r->restive && (r->heal == NULL || r->heal->newcomer == NULL);
+    return !r->heal.suspecting && (r->heal.work == NULL || r->heal.work->newcomer == NULL);
 }
 
 void store__heal_reset(struct replica *r) {
     note_short(r, false);
-    r->restive = false;
-    if (r->heal == NULL)
+    r->heal.suspecting = false;
+    if (r->heal.work == NULL)
         return;
-    heal_forget(r->heal);
-    *r->heal = (struct store_heal){0};
+    heal_forget(r->heal.work);
+    *r->heal.work = (struct store_heal){0};
 }
 
 void store__heal_free(struct replica *r) {
     store__heal_reset(r);
-    free(r->heal);
-    r->heal = NULL;
+    free(r->heal.work);
+    r->heal.work = NULL;
 }
 
 /* ---- what the leader knows */
@@ -82,28 +83,6 @@ static uint32_t copies_into(const struct store *s, struct tc_slice uuid) {
     uint32_t count = 0;
     for (size_t i = 0; i < s->replica_count; i++)
         count += store__snapshot_sends_into(s->replicas[i], uuid);
-    return count;
-}
-
-size_t store__heal_peers(const struct replica *r, uint64_t now_ns,
-                         struct heal_peer peers[HEAL_PEERS_MAX]) {
-    struct paxos_peer_status status[HEAL_PEERS_MAX];
-    size_t count = paxos_peers(r->paxos, status, HEAL_PEERS_MAX);
-    const struct store_heal *h = r->heal;
-    for (size_t i = 0; i < count; i++) {
-        const struct paxos_peer_status *p = &status[i];
-        bool asked = h && h->asked_replica_id == p->replica_id && now_ns < h->opinion_until_ns;
-        peers[i] = (struct heal_peer){
-            .replica_id = p->replica_id,
-            .learner = p->learner,
-            .has_tree = p->has_tree,
-            .below_base = p->below_base,
-            .match = p->match,
-            .silent_ns = now_ns > p->heard_ns ? now_ns - p->heard_ns : 0,
-            .opinion = asked ? h->opinion : HEAL_UNASKED,
-            .copying = store__snapshot_sends_to(r, p->replica_id),
-        };
-    }
     return count;
 }
 
@@ -128,7 +107,8 @@ static void carry_out(struct replica *r, const struct heal_action *a, uint64_t n
         heal_confirm(r, a->replica_id, a->via);
         break;
     case HEAL_LEARN:
-        TC_IGNORE(store__heal_begin(r, r->store->directory->pb->nodes[a->store], a->replica_id,
+        TC_IGNORE(store__heal_begin(r, r->store->cluster.directory->pb->nodes[a->store],
+                                    a->replica_id,
                                     /* wished= */ false)); /* the next look tries again */
         break;
     case HEAL_JOINT:
@@ -162,7 +142,7 @@ static struct heal_input heal_view(struct replica *r, struct heal_peer peers[HEA
         .peer_count = (uint32_t)peer_count,
         .stores = stores,
         .store_count = (uint32_t)store_count,
-        .change = r->heal ? r->heal->change : (struct heal_change){0},
+        .change = r->heal.work ? r->heal.work->change : (struct heal_change){0},
         .copies_max = store__directory_copies_max(r->store),
         .dead_ns = dead_ms > 0 ? dead_ms * STORE_MS_NS : UINT64_MAX,
         .patience_ns = (uint64_t)PATIENCE_MS * STORE_MS_NS,
@@ -172,14 +152,14 @@ static struct heal_input heal_view(struct replica *r, struct heal_peer peers[HEA
 /* While it is open whether a silent member comes back, a second too late counts. */
 static void note_members(struct replica *r, const struct heal_input *in) {
     uint64_t silent_ns = 0;
-    bool whole = r->live_logs >= STORE_DURABLE_LOGS && in->settled;
+    bool whole = r->heal.live_logs >= STORE_DURABLE_LOGS && in->settled;
     for (uint32_t i = 0; i < in->peer_count; i++)
         if (in->peers[i].silent_ns > silent_ns)
             silent_ns = in->peers[i].silent_ns;
     for (uint32_t i = 0; i < in->config->sets[0].count; i++)
         whole = whole && in->config->sets[0].members[i].role != QUORUM_LOG;
-    r->restive = silent_ns > r->store->options.lease_ms * STORE_MS_NS / 2 &&
-                 silent_ns < in->dead_ns + (uint64_t)RESTIVE_MS * STORE_MS_NS;
+    r->heal.suspecting = silent_ns > r->store->options.lease_ms * STORE_MS_NS / 2 &&
+                         silent_ns < in->dead_ns + (uint64_t)RESTIVE_MS * STORE_MS_NS;
     note_short(r, !whole);
 }
 
@@ -189,7 +169,7 @@ void store__heal_tick(struct replica *r, uint64_t now_ns) {
         return;
     heal_note_joined(r);
     struct heal_input in = heal_view(r, peers, now_ns);
-    r->live_logs = heal_live_logs(&in);
+    r->heal.live_logs = heal_live_logs(&in);
     note_members(r, &in);
     if (store__seal_keeps_members(r))
         return;
@@ -237,17 +217,17 @@ static tc_err ask_create(struct replica *r, const Tercet__Pb__DirectoryNode *nod
     req.config_version = store__members_version(r);
     struct store_call call = {
         .kind = STORE_CALL_CREATE, .group_id = r->group_id, .replica_id = replica_id};
-    tc_err err = store__call(r->store, &call, node->addr, &req.base, &r->heal->create_call);
-    r->heal->base_index = base.index;
+    tc_err err = store__call(r->store, &call, node->addr, &req.base, &r->heal.work->create_call);
+    r->heal.work->base_index = base.index;
     tc_buf_deinit(&encoded);
     return err;
 }
 
 static uint32_t replica_id_highest(const struct replica *r) {
-    uint32_t highest = r->heal->replica_id_highest;
-    for (size_t i = 0; i < r->members.count; i++)
-        if (r->members.items[i]->replica_id > highest)
-            highest = r->members.items[i]->replica_id;
+    uint32_t highest = r->heal.work->replica_id_highest;
+    for (size_t i = 0; i < r->group.members.count; i++)
+        if (r->group.members.items[i]->replica_id > highest)
+            highest = r->group.members.items[i]->replica_id;
     return highest;
 }
 
@@ -291,7 +271,7 @@ static void take_back(struct store *s, uint64_t group_id, const Tercet__Pb__Memb
 
 /* The learner, if there is one, is not wanted any more. */
 static void heal_give_up(struct replica *r, bool avoid) {
-    struct store_heal *h = r->heal;
+    struct store_heal *h = r->heal.work;
     struct paxos_event ev = {.type = PAXOS_EV_UNLEARN, .target = h->change.replica_id};
     TC_IGNORE(store__group_step(r, &ev)); /* who does not lead any more feeds nobody */
     if (h->newcomer == NULL)
@@ -304,12 +284,12 @@ static void heal_give_up(struct replica *r, bool avoid) {
 }
 
 void store__heal_abandon(struct replica *r) {
-    if (r->heal && r->heal->newcomer && r->status.config_settled)
+    if (r->heal.work && r->heal.work->newcomer && r->status.config_settled)
         heal_give_up(r, /* avoid= */ false);
 }
 
 static tc_err learn(struct replica *r) {
-    struct store_heal *h = r->heal;
+    struct store_heal *h = r->heal.work;
     struct paxos_event ev = {.type = PAXOS_EV_LEARN, .target = h->change.replica_id};
     store__members_learn(r, h->newcomer, /* logged= */ true);
     h->change.created = true;
@@ -318,7 +298,7 @@ static tc_err learn(struct replica *r) {
 
 void store__heal_created(struct store *s, struct replica *r, const struct store_call *c,
                          tc_err err) {
-    struct store_heal *h = r ? r->heal : NULL;
+    struct store_heal *h = r ? r->heal.work : NULL;
     (void)s;
     if (h == NULL || h->create_call != c->id || h->change.replica_id != c->replica_id)
         return; /* of a term that ended: what was made deletes itself */
@@ -331,39 +311,6 @@ void store__heal_created(struct store *s, struct replica *r, const struct store_
     TC_TRACE(&r->store->env.trace, "replica %u cannot be made on %s: %s -> another store",
              c->replica_id, h->newcomer->node, tc_err_name(err));
     heal_give_up(r, /* avoid= */ true);
-}
-
-/* ---- how far it is */
-
-void store__heal_progress(const struct replica *r, Tercet__Pb__ChangeReplicaReply *ret) {
-    const struct store_heal *h = r->heal;
-    const struct quorum_config *c = paxos_config(r->paxos);
-    if (h && h->newcomer) {
-        struct paxos_peer_status status[HEAL_PEERS_MAX];
-        size_t count = paxos_peers(r->paxos, status, HEAL_PEERS_MAX);
-        ret->replica_id = h->change.replica_id;
-        ret->state = quorum_find(c, ret->replica_id) ? TERCET__PB__CHANGE_STATE__CHANGE_JOINT
-                                                     : TERCET__PB__CHANGE_STATE__CHANGE_LEARNING;
-        ret->total = r->status.commit - h->base_index;
-        for (size_t i = 0; i < count; i++)
-            if (status[i].replica_id == ret->replica_id && status[i].match > h->base_index)
-                ret->done = status[i].match - h->base_index;
-        return;
-    }
-    if (quorum_is_joint(c)) {
-        ret->state = TERCET__PB__CHANGE_STATE__CHANGE_JOINT;
-        return;
-    }
-    for (uint32_t i = 0; i < c->sets[0].count; i++) {
-        const struct quorum_member *m = &c->sets[0].members[i];
-        if (m->role != QUORUM_LOG)
-            continue;
-        ret->replica_id = m->replica_id;
-        ret->state = store__snapshot_progress(r, m->replica_id, &ret->done, &ret->total)
-                         ? TERCET__PB__CHANGE_STATE__CHANGE_COPYING
-                         : TERCET__PB__CHANGE_STATE__CHANGE_LOG;
-        return;
-    }
 }
 
 /* ---- Who counts: newcomers join, log replicas become storage replicas where they stand, and for
@@ -387,7 +334,7 @@ static void configure(struct replica *r, const struct quorum_config *next) {
 }
 
 static void heal_join(struct replica *r) {
-    const struct store_heal *h = r->heal;
+    const struct store_heal *h = r->heal.work;
     struct quorum_config next;
     struct quorum_member m = {.replica_id = h->change.replica_id, .role = QUORUM_LOG};
     TC_ASSERT(h->newcomer && h->newcomer->store_uuid.len == sizeof m.store);
@@ -412,7 +359,7 @@ static void heal_promote(struct replica *r, uint32_t replica_id) {
 
 /* The newcomer of the change is a member of a settled configuration. */
 static void heal_note_joined(struct replica *r) {
-    struct store_heal *h = r->heal;
+    struct store_heal *h = r->heal.work;
     if (h == NULL || h->newcomer == NULL || !r->status.config_settled ||
         !quorum_find(paxos_config(r->paxos), h->change.replica_id))
         return;
@@ -479,7 +426,7 @@ static void heal_confirm(struct replica *r, uint32_t replica_id, uint32_t via) {
 
 void store__heal_confirmed(struct replica *r, const struct store_call *c, tc_err err,
                            enum heal_opinion opinion) {
-    struct store_heal *h = r->heal;
+    struct store_heal *h = r->heal.work;
     if (h == NULL || h->asked_replica_id != c->replica_id || err != TC_OK)
         return;
     if (opinion == HEAL_REACHED)

@@ -6,9 +6,12 @@
 #include "core/index/index_aux.h"
 #include "core/index/index_derive.h"
 #include "engine/store/group/group.h"
+#include "engine/store/index/delivery.h"
 #include "engine/store/index/outbox.h"
+#include "engine/store/replica/overlay.h"
 #include "engine/store/replica/read.h"
 #include "engine/store/replica/replica.h"
+#include "engine/store/replica/schema.h"
 #include "engine/store/replica/span.h"
 
 enum {
@@ -37,11 +40,11 @@ static TC_MUST_USE tc_err backfill_step(struct store_outbox *o, struct backfill_
 static bool is_marked(struct store_outbox *o, const struct backfill_task *t) {
     struct store_backfill *b = &o->backfill;
     if (TC_MUTANT("backfill-before-apply") &&
-        o->r->applied_hlc_ns > 0) /* before what is under way is applied */
+        o->r->group.time.last_write_ns > 0) /* before what is under way is applied */
         return true;
     if (b->mark_index == 0 && backfill_mark(o, t) != TC_OK)
         return false;
-    return o->r->applied.index >= b->mark_index;
+    return o->r->data.applied.index >= b->mark_index;
 }
 
 static void pause(struct store_outbox *o) {
@@ -61,7 +64,7 @@ uint64_t store__backfill_serve(struct store_outbox *o, uint64_t now_ns) {
     struct store_backfill *b = &o->backfill;
     struct backfill_task *t = backfill_current(o);
     uint64_t again_ns = now_ns + STORE_OUTBOX_AGAIN_MS * STORE_MS_NS;
-    if (t && t->end_index > 0 && o->r->applied.index >= t->end_index) {
+    if (t && t->end_index > 0 && o->r->data.applied.index >= t->end_index) {
         t->settled_ns = t->settled_ns ? t->settled_ns : now_ns + settle_ns(t);
         if (now_ns < t->settled_ns)
             return t->settled_ns;
@@ -87,7 +90,7 @@ uint64_t store__backfill_serve(struct store_outbox *o, uint64_t now_ns) {
 }
 
 void store__backfill_delivered(struct replica *r, const struct delivery *d) {
-    struct store_outbox *o = r->outbox;
+    struct store_outbox *o = r->index.outbox;
     if (o == NULL || o->backfill.out != d)
         return;
     struct store_backfill *b = &o->backfill;
@@ -143,7 +146,7 @@ static uint64_t expiry_tag(const struct index_schema *schema) {
 }
 
 void store__backfill_begin(struct store_outbox *o) {
-    const struct index_schema *schema = o->r->schema;
+    const struct index_schema *schema = o->r->data.schema;
     if (schema->ttl.len > 0)
         add_task(o, STORE_BACKFILL_EXPIRY, expiry_tag(schema));
     for (size_t i = 0; i < schema->def_count; i++)
@@ -184,7 +187,7 @@ bool store__backfill_unmarked(const struct store_outbox *o) {
         open = open || (b->tasks[i].id != STORE_BACKFILL_EXPIRY && !b->tasks[i].done);
     if (TC_MUTANT("backfill-before-apply")) /* they leave */
         return false;
-    open = open && (b->mark_index == 0 || o->r->applied.index < b->mark_index);
+    open = open && (b->mark_index == 0 || o->r->data.applied.index < b->mark_index);
     if (open)
         TC_PROBE("index: the outbox waited for the mark of a backfill");
     return open;
@@ -304,11 +307,11 @@ static bool visit_index(struct store_outbox *o, const struct backfill_task *t, s
                         struct tc_slice item, void *user) {
     struct delivery *d = user;
     struct tc_buf row_key = {0};
-    const struct index_def *def = index_schema_find(o->r->schema, t->id);
-    uint64_t version = o->r->applied_hlc_ns;
+    const struct index_def *def = index_schema_find(o->r->data.schema, t->id);
+    uint64_t version = o->r->group.time.last_write_ns;
     if (TC_MUTANT("backfill-before-apply")) /* ... as if it were, too */
-        version = o->r->hlc_ns;
-    store__outbox_add_row(d, o->r->schema, def, item, key, version, &row_key);
+        version = o->r->group.time.hlc_ns;
+    store__outbox_add_row(d, o->r->data.schema, def, item, key, version, &row_key);
     tc_buf_deinit(&row_key);
     return !store__delivery_full(d);
 }
@@ -344,9 +347,9 @@ static bool visit_expiry(struct store_outbox *o, const struct backfill_task *t, 
     struct store_overlay_hit hit;
     uint64_t seconds = 0;
     (void)t;
-    if (store_overlay_get(&o->r->overlay, key, &hit))
+    if (store_overlay_get(&o->r->data.overlay, key, &hit))
         item = hit.item;
-    if (!index_expiry_of(o->r->schema, item, &seconds))
+    if (!index_expiry_of(o->r->data.schema, item, &seconds))
         return true;
     index_expiry_key(seconds, key, &e->bytes);
     e->ends[e->count++] = e->bytes.len;

@@ -1,9 +1,10 @@
 #include "engine/store/index/delivery.h"
 
 #include "base/assert.h"
-#include "engine/store/group/apply.h"
+#include "engine/store/group/hybrid_time.h"
 #include "engine/store/index/backfill.h"
 #include "engine/store/index/outbox.h"
+#include "engine/store/runtime/runtime.h"
 #include "proto/bytes.h"
 
 #include <stdlib.h>
@@ -19,7 +20,7 @@ struct delivery *store__delivery_new(const struct replica *r, enum delivery_kind
     TC_ASSERT(d != NULL);
     tc_list_init(&d->link);
     d->group_id = r->group_id;
-    d->term = r->term_ballot;
+    d->term = r->group.term_ballot;
     d->kind = kind;
     return d;
 }
@@ -84,7 +85,8 @@ struct tc_slice store__delivery_owner_key(const struct delivery *d, size_t owner
 /* ---- leaving */
 
 bool store__delivery_may_start(const struct store *s) {
-    return s->delivery_count < STORE_DELIVERIES_MAX && s->delivery_bytes < STORE_DELIVERY_BYTES_OUT;
+    return s->index.delivery_count < STORE_DELIVERIES_MAX &&
+           s->index.delivery_bytes < STORE_DELIVERY_BYTES_OUT;
 }
 
 static int compare(const void *a, const void *b) {
@@ -136,10 +138,10 @@ static void send(struct store *s, const struct delivery *d, size_t call) {
 void store__delivery_start(struct store *s, struct delivery *d) {
     TC_ASSERT(d->row_count > 0);
     order(d);
-    d->id = ++s->next_delivery;
-    tc_list_push_back(&s->deliveries, &d->link);
-    s->delivery_count++;
-    s->delivery_bytes += d->bytes.len;
+    d->id = ++s->index.next_delivery;
+    tc_list_push_back(&s->index.deliveries, &d->link);
+    s->index.delivery_count++;
+    s->index.delivery_bytes += d->bytes.len;
     for (size_t at = 0; at < d->row_count && d->call_count < STORE_DELIVERY_CALLS_MAX;) {
         uint32_t count = run_length(d, at);
         d->calls[d->call_count++] = (struct delivery_call){.first = (uint32_t)at, .count = count};
@@ -157,7 +159,7 @@ void store__delivery_start(struct store *s, struct delivery *d) {
 /* ---- answers */
 
 static struct delivery *find_delivery(const struct store *s, uint64_t id) {
-    for (struct tc_list *at = s->deliveries.next; at != &s->deliveries; at = at->next) {
+    for (struct tc_list *at = s->index.deliveries.next; at != &s->index.deliveries; at = at->next) {
         struct delivery *d = TC_CONTAINER(at, struct delivery, link);
         if (d->id == id)
             return d;
@@ -179,8 +181,8 @@ static void note(struct delivery *d, const struct delivery_call *c, const tc_err
 
 static void take_out(struct store *s, struct delivery *d) {
     tc_list_remove(&d->link);
-    s->delivery_count--;
-    s->delivery_bytes -= d->bytes.len;
+    s->index.delivery_count--;
+    s->index.delivery_bytes -= d->bytes.len;
 }
 
 static void conclude(struct store *s, struct delivery *d) {
@@ -215,7 +217,7 @@ void store_index_done(struct store *s, uint64_t token, const tc_err *errs, size_
 }
 
 void store__deliveries_deinit(struct store *s) {
-    for (struct tc_list *n = tc_list_pop_front(&s->deliveries); n;
-         n = tc_list_pop_front(&s->deliveries))
+    for (struct tc_list *n = tc_list_pop_front(&s->index.deliveries); n;
+         n = tc_list_pop_front(&s->index.deliveries))
         store__delivery_free(TC_CONTAINER(n, struct delivery, link));
 }

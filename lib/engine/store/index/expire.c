@@ -2,17 +2,17 @@
 
 #include "core/index/index_aux.h"
 #include "engine/store/cluster/clock.h"
-#include "engine/store/group/apply.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/hybrid_time.h"
 #include "engine/store/index/rows.h"
+#include "engine/store/replica/overlay.h"
 #include "engine/store/replica/read.h"
+#include "engine/store/replica/schema.h"
 #include "engine/store/request/admit.h"
 #include "engine/store/request/derive.h"
 #include "engine/store/request/leader_write.h"
 #include "engine/store/schedule/schedule.h"
 #include "engine/store/txn/txn.h"
-
-#define SECOND_NS 1000000000u
 
 /* ---- one row */
 
@@ -62,7 +62,7 @@ static tc_err expire(struct replica *r, struct tc_slice row_key, struct tc_slice
         return TC_OK; /* at the next look */
     TC_TRY(store__derive_read(r, key, &d));
     TC_TRY(store__newest(r, key, &item, &pending));
-    bool due = index_expiry_of(r->schema, item, &at_s) && at_s == seconds;
+    bool due = index_expiry_of(r->data.schema, item, &at_s) && at_s == seconds;
     if (d && due)
         return delete_item(r, d, key, item);
     struct entry_mutation m = {.op = ENTRY_DELETE, .key = row_key};
@@ -72,7 +72,7 @@ static tc_err expire(struct replica *r, struct tc_slice row_key, struct tc_slice
 /* More is left, or it was refused: not before a moment has passed. */
 static void pause(struct replica *r, uint64_t now_ns, tc_err err) {
     uint64_t pause_ms = err == TC_OK ? STORE_EXPIRE_PAUSE_MS : STORE_EXPIRE_REFUSED_MS;
-    r->expire.retry_ns = now_ns + pause_ms * STORE_MS_NS;
+    r->index.expire.retry_ns = now_ns + pause_ms * STORE_MS_NS;
     store__due_touch(r, now_ns);
 }
 
@@ -102,7 +102,7 @@ static tc_err expire_row(struct batch *b, const struct btree_cursor *c) {
     b->more = true;
     if (b->looked++ == STORE_EXPIRE_BATCH)
         return TC_EEND;
-    if (store_overlay_deletes(&b->r->overlay, row_key))
+    if (store_overlay_deletes(&b->r->data.overlay, row_key))
         return TC_OK; /* it is going already */
     return b->gone ? drop_tombstone(b->r, row_key, key) : expire(b->r, row_key, key, seconds);
 }
@@ -144,7 +144,7 @@ static tc_err collect(struct replica *r, struct sweep *w) {
         w->more = true;
         if (w->count == STORE_EXPIRE_BATCH)
             break;
-        if (!store_overlay_deletes(&r->overlay, tc_buf_slice(&c.key))) {
+        if (!store_overlay_deletes(&r->data.overlay, tc_buf_slice(&c.key))) {
             tc_buf_append_slice(&w->keys, tc_buf_slice(&c.key));
             w->ends[w->count++] = w->keys.len;
         }
@@ -170,18 +170,19 @@ static tc_err sweep(struct replica *r, bool *ret_more) {
 }
 
 static bool may_sweep(const struct replica *r, uint64_t now_ns) {
-    return store__derives(r) && r->schema->ttl.len == 0 && now_ns >= r->expire.retry_ns &&
-           r->expire.next_s != UINT64_MAX && store__group_leads(r);
+    return store__derives(r) && r->data.schema->ttl.len == 0 &&
+           now_ns >= r->index.expire.retry_ns && r->index.expire.next_s != UINT64_MAX &&
+           store__group_leads(r);
 }
 
 /* A write that was decided before may leave one more row: applying it makes next_s finite again. */
 static void tick_sweep(struct replica *r, uint64_t now_ns) {
     bool more = false;
-    tc_err err = r->aux.count > 0 ? store__admit_write(r, /* deletes= */ true) : TC_OK;
-    if (err == TC_OK && r->aux.count > 0)
+    tc_err err = r->data.aux.count > 0 ? store__admit_write(r, /* deletes= */ true) : TC_OK;
+    if (err == TC_OK && r->data.aux.count > 0)
         err = sweep(r, &more);
     if (err == TC_OK && !more) {
-        r->expire.next_s = UINT64_MAX;
+        r->index.expire.next_s = UINT64_MAX;
         return;
     }
     pause(r, now_ns, err);
@@ -190,37 +191,37 @@ static void tick_sweep(struct replica *r, uint64_t now_ns) {
 /* ---- when */
 
 static bool may_expire(struct replica *r, uint64_t now_ns) {
-    return store__derives(r) && r->schema->ttl.len > 0 && now_ns >= r->expire.retry_ns &&
-           r->expire.next_s <= store__wall_ns(r->store) / SECOND_NS &&
+    return store__derives(r) && r->data.schema->ttl.len > 0 && now_ns >= r->index.expire.retry_ns &&
+           r->index.expire.next_s <= store__wall_ns(r->store) / STORE_SECOND_NS &&
            store__clock_known(r->store) && store__group_leads(r);
 }
 
 static void set_mark(struct replica *r, uint64_t now_ns) {
-    r->expire.mark_ns = now_ns;
-    r->expire.mark_s = r->hlc_ns / SECOND_NS;
+    r->index.expire.mark_ns = now_ns;
+    r->index.expire.mark_s = r->group.time.hlc_ns / STORE_SECOND_NS;
     /* A clock dragged this log ahead, and its time stands still since: a new second begins, so that
      * what is gone from now on is told from what was before. */
-    if (r->hlc_ns > store__wall_ns(r->store))
-        store__apply_learn_time(r, (r->expire.mark_s + 1) * SECOND_NS);
+    if (r->group.time.hlc_ns > store__wall_ns(r->store))
+        store__apply_learn_time(r, (r->index.expire.mark_s + 1) * STORE_SECOND_NS);
 }
 
 /* What was gone in a second before the mark's is due now. */
 static bool may_drop_tombstones(struct replica *r, uint64_t now_ns) {
     uint64_t gone_ns = r->store->options.tombstone_ms * STORE_MS_NS;
-    if (r->schema == NULL || r->schema->kind != INDEX_GLOBAL || now_ns < r->expire.retry_ns ||
-        !store__group_leads(r))
+    if (r->data.schema == NULL || r->data.schema->kind != INDEX_GLOBAL ||
+        now_ns < r->index.expire.retry_ns || !store__group_leads(r))
         return false;
-    if (r->expire.mark_ns == 0)
+    if (r->index.expire.mark_ns == 0)
         set_mark(r, now_ns);
-    return now_ns >= r->expire.mark_ns + gone_ns;
+    return now_ns >= r->index.expire.mark_ns + gone_ns;
 }
 
 static void tick_tombstones(struct replica *r, uint64_t now_ns) {
     struct batch b = {.r = r, .next_s = UINT64_MAX, .gone = true};
     /* A group that had no write when it was marked: nothing was gone before that. */
-    bool any = r->aux.count > 0 && r->expire.mark_s > 0;
+    bool any = r->data.aux.count > 0 && r->index.expire.mark_s > 0;
     if (any)
-        b.now_s = r->expire.mark_s - 1;
+        b.now_s = r->index.expire.mark_s - 1;
     tc_err err = any ? store__admit_write(r, /* deletes= */ true) : TC_OK;
     if (err == TC_OK && any)
         err = expire_batch(&b);
@@ -232,22 +233,35 @@ static void tick_tombstones(struct replica *r, uint64_t now_ns) {
 }
 
 static void tick_items(struct replica *r, uint64_t now_ns) {
-    struct batch b = {.r = r, .now_s = store__wall_ns(r->store) / SECOND_NS, .next_s = UINT64_MAX};
+    struct batch b = {
+        .r = r, .now_s = store__wall_ns(r->store) / STORE_SECOND_NS, .next_s = UINT64_MAX};
     tc_err err = store__admit_write(r, /* deletes= */ true);
     if (err == TC_OK)
         err = expire_batch(&b);
     if (err == TC_OK && !b.more)
-        r->expire.next_s = b.next_s;
+        r->index.expire.next_s = b.next_s;
     else
         pause(r, now_ns, err);
 }
 
 void store__expire_tick(struct replica *r, uint64_t now_ns) {
-    store__clock_keep(r, now_ns);
+    if (r->data.schema_reloaded)
+        store__expire_reset(r);
+    r->data.schema_reloaded = false;
+    store__hybrid_time_persist(r, now_ns);
     if (may_drop_tombstones(r, now_ns))
         tick_tombstones(r, now_ns);
     if (may_sweep(r, now_ns))
         tick_sweep(r, now_ns);
     if (may_expire(r, now_ns))
         tick_items(r, now_ns);
+}
+
+void store__expire_applied(struct replica *r, const struct entry_mutation *m) {
+    struct tc_slice key;
+    uint64_t seconds = 0;
+    if (m->op == ENTRY_PUT && index_key_kind(m->key) == INDEX_KIND_EXPIRY &&
+        index_expiry_key_decode(m->key, &seconds, &key) == TC_OK &&
+        seconds < r->index.expire.next_s)
+        r->index.expire.next_s = seconds;
 }

@@ -29,15 +29,12 @@ enum {
 
 /* One look; cheap where nothing is due. */
 void store__expire_tick(struct replica *r, uint64_t now_ns);
-/* An expiry row was put. */
-static inline void store__expire_note(struct replica *r, uint64_t seconds) {
-    if (seconds < r->expire.next_s)
-        r->expire.next_s = seconds;
-}
 /* What was proposed may not happen, or the rows are others: look anew. */
 static inline void store__expire_reset(struct replica *r) {
-    r->expire.next_s = 0;
-    r->expire.mark_ns = 0;
+    r->index.expire.next_s = 0;
+    r->index.expire.mark_ns = 0;
 }
+/* Call after a mutation was applied: a new expiry row may be due before all known ones. */
+void store__expire_applied(struct replica *r, const struct entry_mutation *m);
 
 #endif

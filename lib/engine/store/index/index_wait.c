@@ -2,7 +2,9 @@
 
 #include "base/assert.h"
 #include "core/index/index_aux.h"
+#include "engine/store/index/delivery.h"
 #include "engine/store/index/outbox.h"
+#include "engine/store/replica/wait.h"
 #include "engine/store/request/respond.h"
 
 #include <stdlib.h>
@@ -48,11 +50,12 @@ static bool find_row(const struct entry_write *w, struct tc_slice *ret_key) {
 
 bool store__index_waits_add(struct replica *r, struct store_wait *wait) {
     struct store *s = r->store;
-    struct store_index_waits *waits = r->outbox ? &r->outbox->waits : NULL;
+    struct store_index_waits *waits = r->index.outbox ? &r->index.outbox->waits : NULL;
     struct entry_write w;
     struct tc_slice key;
-    if (waits == NULL || r->outbox->term == 0 || waits->behind || s->options.index_wait_ms == 0 ||
-        waits->count >= STORE_INDEX_WAITS_MAX || r->aux.outbox_count == 0)
+    if (waits == NULL || r->index.outbox->term == 0 || waits->behind ||
+        s->options.index_wait_ms == 0 || waits->count >= STORE_INDEX_WAITS_MAX ||
+        r->data.aux.outbox_count == 0)
         return false;
     if (entry_write_decode(tc_blob_slice(wait->body), &w) != TC_OK || !find_row(&w, &key))
         return false;

@@ -4,10 +4,15 @@
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "core/index/index_aux.h"
-#include "engine/store/group/apply.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/hybrid_time.h"
+#include "engine/store/index/backfill.h"
+#include "engine/store/index/delivery.h"
+#include "engine/store/index/index_wait.h"
+#include "engine/store/replica/overlay.h"
 #include "engine/store/replica/read.h"
 #include "engine/store/replica/replica.h"
+#include "engine/store/replica/schema.h"
 #include "engine/store/request/leader_write.h"
 
 #include <stdlib.h>
@@ -22,8 +27,8 @@ static void outbox_delete_paid(struct replica *r, const struct delivery *d);
 /* ---- terms */
 
 static void sleep_until(struct store *s, uint64_t at_ns) {
-    if (at_ns < s->outbox_ns)
-        s->outbox_ns = at_ns;
+    if (at_ns < s->index.outbox_ns)
+        s->index.outbox_ns = at_ns;
 }
 
 void store__outbox_wake(struct store *s) {
@@ -33,12 +38,12 @@ void store__outbox_wake(struct store *s) {
 static void enlist(struct store_outbox *o) {
     struct store *s = o->r->store;
     if (tc_list_empty(&o->link))
-        tc_list_push_back(&s->outboxes, &o->link);
+        tc_list_push_back(&s->index.outboxes, &o->link);
     sleep_until(s, store__now_ns(s));
 }
 
 static bool has_work(const struct store_outbox *o) {
-    return o->r->aux.outbox_count > 0 || store__backfill_busy(o);
+    return o->r->data.aux.outbox_count > 0 || store__backfill_busy(o);
 }
 
 static void end_term(struct store_outbox *o) {
@@ -53,11 +58,11 @@ static void end_term(struct store_outbox *o) {
 
 static void begin_term(struct store_outbox *o) {
     struct replica *r = o->r;
-    if (o->term != r->term_ballot && r->aux.outbox_count > 0)
+    if (o->term != r->group.term_ballot && r->data.aux.outbox_count > 0)
         TC_PROBE("index: a leader found rows that are pending since another one");
     end_term(o);
-    o->term = r->term_ballot;
-    o->schema_version = r->schema->version;
+    o->term = r->group.term_ballot;
+    o->schema_version = r->data.schema->version;
     o->wait_ns = 0;
     o->refusals = 0;
     o->oldest_ns = o->round_ns = 0;
@@ -68,52 +73,52 @@ static void begin_term(struct store_outbox *o) {
 }
 
 static bool outbox_leads(const struct store_outbox *o) {
-    return o->term != 0 && o->term == o->r->term_ballot && store__group_leads(o->r);
+    return o->term != 0 && o->term == o->r->group.term_ballot && store__group_leads(o->r);
 }
 
 /* The term was begun with the schema that is in force: else what is to be filled is not known yet.
  */
 static bool knows_schema(const struct store_outbox *o) {
-    return o->r->schema && o->schema_version == o->r->schema->version;
+    return o->r->data.schema && o->schema_version == o->r->data.schema->version;
 }
 
 static bool is_wanted(const struct replica *r) {
-    const struct index_schema *schema = r->schema;
+    const struct index_schema *schema = r->data.schema;
     return schema && schema->kind == INDEX_TABLE &&
            (index_schema_has_global(schema) || schema->ttl.len > 0);
 }
 
 void store__outbox_upkeep(struct replica *r) {
-    struct store_outbox *o = r->outbox;
-    bool wanted = store__group_leads(r) && !r->seal && is_wanted(r);
+    struct store_outbox *o = r->index.outbox;
+    bool wanted = store__group_leads(r) && !r->group.seal && is_wanted(r);
     if (!wanted) {
         if (o)
             store__outbox_free(r);
         return;
     }
     if (o == NULL) {
-        o = r->outbox = calloc(1, sizeof *o);
+        o = r->index.outbox = calloc(1, sizeof *o);
         TC_ASSERT(o != NULL);
         o->r = r;
         tc_list_init(&o->link);
         store__index_waits_init(&o->waits);
     }
-    if (!outbox_leads(o) || o->schema_version != r->schema->version)
+    if (!outbox_leads(o) || o->schema_version != r->data.schema->version)
         begin_term(o);
 }
 
 void store__outbox_free(struct replica *r) {
-    struct store_outbox *o = r->outbox;
+    struct store_outbox *o = r->index.outbox;
     if (o == NULL)
         return;
     end_term(o);
     tc_buf_deinit(&o->after);
     free(o);
-    r->outbox = NULL;
+    r->index.outbox = NULL;
 }
 
 void store__outbox_applied(struct replica *r) {
-    struct store_outbox *o = r->outbox;
+    struct store_outbox *o = r->index.outbox;
     if (o->term == 0 || !has_work(o))
         return;
     if (o->refusals == 0)
@@ -127,10 +132,10 @@ void store__outbox_applied(struct replica *r) {
 static uint64_t take_turn(struct store_outbox *o, uint64_t now_ns) {
     struct store *s = o->r->store;
     uint64_t next_ns = store__index_waits_tick(s, &o->waits, now_ns);
-    tc_list_push_back(&s->outboxes, &o->link);
+    tc_list_push_back(&s->index.outboxes, &o->link);
     if (!knows_schema(o))
         return store__earlier(next_ns, now_ns + STORE_OUTBOX_AGAIN_MS * STORE_MS_NS);
-    if (o->r->aux.outbox_count > 0)
+    if (o->r->data.aux.outbox_count > 0)
         next_ns = store__earlier(next_ns, outbox_serve(o, now_ns));
     if (outbox_leads(o) && store__backfill_busy(o))
         next_ns = store__earlier(next_ns, store__backfill_serve(o, now_ns));
@@ -138,14 +143,14 @@ static uint64_t take_turn(struct store_outbox *o, uint64_t now_ns) {
 }
 
 void store__outbox_tick(struct store *s, uint64_t now_ns) {
-    if (now_ns < s->outbox_ns)
+    if (now_ns < s->index.outbox_ns)
         return;
     uint64_t next_ns = UINT64_MAX;
     size_t turns = 0;
-    for (struct tc_list *at = s->outboxes.next; at != &s->outboxes; at = at->next)
+    for (struct tc_list *at = s->index.outboxes.next; at != &s->index.outboxes; at = at->next)
         turns++;
     for (; turns > 0; turns--) {
-        struct tc_list *at = tc_list_pop_front(&s->outboxes);
+        struct tc_list *at = tc_list_pop_front(&s->index.outboxes);
         struct store_outbox *o = TC_CONTAINER(at, struct store_outbox, link);
         if (outbox_leads(o) && has_work(o))
             next_ns = store__earlier(next_ns, take_turn(o, now_ns));
@@ -153,22 +158,19 @@ void store__outbox_tick(struct store *s, uint64_t now_ns) {
             store__index_waits_end(s,
                                    &o->waits); /* comes again with an outbox row, or with a term */
     }
-    s->outbox_ns = next_ns;
+    s->index.outbox_ns = next_ns;
 }
 
 /* ---- how much it is */
 
-bool store__outbox_full(const struct replica *r) {
-    return r->aux.outbox_count >= r->store->options.outbox_rows_max;
-}
-
 void store_outbox_counts(const struct store *s, struct store_outbox_counts *ret) {
     uint64_t oldest_ns = 0, wall_ns = store__wall_ns(s);
     *ret = (struct store_outbox_counts){0};
-    for (const struct tc_list *at = s->outboxes.next; at != &s->outboxes; at = at->next) {
+    for (const struct tc_list *at = s->index.outboxes.next; at != &s->index.outboxes;
+         at = at->next) {
         const struct store_outbox *o = TC_CONTAINER(at, struct store_outbox, link);
         uint64_t ns = store__outbox_oldest_ns(o);
-        ret->rows += o->r->aux.outbox_count;
+        ret->rows += o->r->data.aux.outbox_count;
         if (ns > 0 && (oldest_ns == 0 || ns < oldest_ns))
             oldest_ns = ns;
     }
@@ -177,7 +179,7 @@ void store_outbox_counts(const struct store *s, struct store_outbox_counts *ret)
 }
 
 uint64_t store__outbox_oldest_ns(const struct store_outbox *o) {
-    if (o->r->aux.outbox_count == 0)
+    if (o->r->data.aux.outbox_count == 0)
         return 0;
     return o->oldest_ns ? o->oldest_ns : o->round_ns;
 }
@@ -222,7 +224,7 @@ static void note_strangers(const struct index_schema *schema, const struct index
 /* One outbox row. value is copied: reading the item ends the cursor's loan. */
 static tc_err add_pending(struct store_outbox *o, struct delivery *d, struct tc_slice key,
                           struct tc_slice value, struct tc_buf *copy) {
-    const struct index_schema *schema = o->r->schema;
+    const struct index_schema *schema = o->r->data.schema;
     struct index_outbox pending;
     struct tc_slice base_key, item;
     tc_buf_clear(copy);
@@ -245,7 +247,7 @@ static tc_err add_pending(struct store_outbox *o, struct delivery *d, struct tc_
 static tc_err add_at(struct store_outbox *o, struct delivery *d, struct btree_cursor *c,
                      struct tc_buf *copy) {
     struct tc_slice key = tc_buf_slice(&c->key), value;
-    if (store_overlay_deletes(&o->r->overlay, key))
+    if (store_overlay_deletes(&o->r->data.overlay, key))
         return TC_OK; /* it was paid, and is on its way out */
     TC_TRY(btree_cursor_value(c, &value));
     return add_pending(o, d, key, value, copy);
@@ -364,7 +366,7 @@ static bool is_unchanged(struct replica *r, struct tc_slice key, uint64_t hlc_ns
     struct index_outbox pending;
     if (TC_MUTANT("outbox-deletes-changed-row")) /* whatever stands there is deleted */
         return true;
-    bool same = !store_overlay_get(&r->overlay, key, &hit) &&
+    bool same = !store_overlay_get(&r->data.overlay, key, &hit) &&
                 btree_get(r->tree, key, &value) == TC_OK &&
                 index_outbox_decode(value, &pending) == TC_OK && pending.hlc_ns == hlc_ns;
     if (!same)
@@ -388,7 +390,7 @@ static void outbox_delete_paid(struct replica *r, const struct delivery *d) {
 }
 
 void store__outbox_delivered(struct replica *r, const struct delivery *d) {
-    struct store_outbox *o = r->outbox;
+    struct store_outbox *o = r->index.outbox;
     if (o == NULL || o->out != d)
         return;
     struct store *s = r->store;

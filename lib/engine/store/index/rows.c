@@ -7,20 +7,21 @@
 #include "core/entry/entry.h"
 #include "core/index/index.h"
 #include "core/index/index_aux.h"
-#include "core/key/key.h"
 #include "engine/store/group/apply.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/hybrid_time.h"
+#include "engine/store/group/seal.h"
 #include "engine/store/replica/read.h"
+#include "engine/store/replica/schema.h"
 #include "engine/store/request/admit.h"
 #include "engine/store/request/load.h"
 #include "engine/store/request/respond.h"
-#include "engine/store/reshape/split.h"
+#include "engine/store/runtime/runtime.h"
 #include "proto/bytes.h"
 
 enum {
     MUTATIONS_PER_ROW = 2, /* the row, and when it may be dropped */
     TOMBSTONE_LAYOUT = 2,
-    SECOND_NS = 1000000000,
 };
 
 _Static_assert(STORE_INDEX_ROWS_MAX *MUTATIONS_PER_ROW <= ENTRY_MUTATIONS_MAX,
@@ -86,7 +87,7 @@ tc_err store__rows_check(const Tercet__Pb__IndexRequest *req) {
 static tc_err admit(struct replica *r, const Tercet__Pb__IndexRequest *req) {
     TC_TRY(store__admit_route(r, req->epoch, proto_slice(req->rows[0]->key)));
     TC_TRY(store__admit_route(r, req->epoch, proto_slice(req->rows[req->n_rows - 1]->key)));
-    if (r->schema == NULL || r->schema->kind != INDEX_GLOBAL)
+    if (r->data.schema == NULL || r->data.schema->kind != INDEX_GLOBAL)
         return TC_EINVAL;
     tc_err err = store__admit_write(r, /* deletes= */ false);
     for (size_t i = 0; i < req->n_rows; i++)
@@ -112,7 +113,7 @@ static tc_err keep(struct rows_op *op, struct tc_buf *buf, struct tc_slice *ret)
  * when its time has come, for its version is another one. */
 static tc_err add_gone(struct rows_op *op, const Tercet__Pb__IndexRow *row, struct tc_buf *buf) {
     struct tc_slice key, value;
-    index_expiry_key(op->hlc_ns / SECOND_NS, proto_slice(row->key), buf);
+    index_expiry_key(op->hlc_ns / STORE_SECOND_NS, proto_slice(row->key), buf);
     TC_TRY(keep(op, buf, &key));
     store__tombstone_encode(row->version, buf);
     TC_TRY(keep(op, buf, &value));
@@ -193,13 +194,13 @@ static void propose(struct rows_op *op, uint64_t token) {
 /* All rows are old. If what makes one old is not certain yet, neither is the answer: the entry may
  * still be lost, and the sender would then have forgotten the row. */
 static void answer_old(struct rows_op *op, uint64_t token) {
-    if (op->seen_index > op->r->applied.index) {
+    if (op->seen_index > op->r->data.applied.index) {
         TC_PROBE("index: an answer waited for what made its rows old");
         store__answer_later_rows(op->r, token, op->seen_index);
         return;
     }
     Tercet__Pb__IndexReply reply = TERCET__PB__INDEX_REPLY__INIT;
-    reply.hlc_ns = op->r->applied_hlc_ns;
+    reply.hlc_ns = op->r->group.time.last_write_ns;
     store__reply(op->r->store, token, TC_OK, &reply.base);
 }
 

@@ -1,12 +1,14 @@
 /* Replicas come and go: created by the control plane or a split, deleted, asked for again. */
-#include "base/assert.h"
+#include "engine/store/cluster/clock.h"
 #include "engine/store/group/group.h"
+#include "engine/store/lifecycle/lifecycle.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/schema.h"
-#include "engine/store/request/respond.h"
 #include "engine/store/reshape/split.h"
 #include "engine/store/rollback/rollback.h"
 #include "engine/store/runtime/disk.h"
+#include "engine/store/runtime/runtime.h"
+#include "engine/store/serve/complete.h"
 #include "engine/store/snapshot/learner.h"
 #include "env/fs.h"
 
@@ -59,7 +61,7 @@ tc_err store__replica_make_child(struct store *s, Tercet__Pb__CreateReplicaReque
                                  bool may_begin, struct replica **ret_replica) {
     struct replica *r = store__replica_new(s, desc_take);
     r->state = REPLICA_BUILDING;
-    r->may_begin = may_begin;
+    r->reshape.may_begin = may_begin;
     tc_err err = store__replica_desc_save(s, r->desc);
     if (err == TC_OK)
         err = store__replica_start(r, (struct btree_stamp){0});
@@ -162,8 +164,8 @@ tc_err store_delete_replica(struct store *s, uint64_t group_id) {
     store__group_flush(r);
     if (r->fence == FENCE_DIVERGED || (r->fence == FENCE_NONE && store__seal_needed(r)))
         return TC_EBUSY;
-    r->unwanted = r->jobs_out > 0;
-    if (r->unwanted)
+    r->data.delete_pending = r->jobs_out > 0;
+    if (r->data.delete_pending)
         return TC_EBUSY;
     TC_TRY(checked(s, store__replica_desc_bury(s, r->desc),
                    "the descriptor of a deleted replica could not be written"));

@@ -1,13 +1,10 @@
-#include "engine/store/store_import.h"
-
-#include "base/assert.h"
 #include "core/heal/heal.h"
-#include "engine/store/group/members.h"
+#include "engine/store/lifecycle/lifecycle.h"
 #include "engine/store/replica/aux.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/schema.h"
-
-#include <stdio.h>
+#include "engine/store/store_import.h"
+#include "env/fs.h"
 
 /* Above all that the lost replicas were called. */
 static tc_err new_replica_id(const struct store *s, const struct store_import *in,

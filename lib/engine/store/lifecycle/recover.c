@@ -2,8 +2,10 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "engine/store/lifecycle/lifecycle.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/reshape/split.h"
+#include "engine/store/runtime/runtime.h"
 #include "engine/store/snapshot/learner.h"
 #include "env/fs.h"
 
@@ -69,7 +71,7 @@ static tc_err recover_one(struct store *s, uint64_t group_id) {
         return TC_OK;
     }
     struct replica *r = store__replica_new(s, desc);
-    r->may_begin = TC_MUTANT(
+    r->reshape.may_begin = TC_MUTANT(
         "child-reuses-first-ballot"); /* a start takes the first ballot of a child once more */
     open_tree(r);
     struct btree_stamp stamp = {0};

@@ -7,10 +7,11 @@
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/log.h"
 #include "engine/store/group/members.h"
+#include "engine/store/lifecycle/lifecycle.h"
 #include "engine/store/replica/aux.h"
+#include "engine/store/replica/dedup.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/reshape/split.h"
-#include "engine/store/store_private.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -26,39 +27,6 @@ static void recover_entries_free(struct paxos_entry *entries, size_t count);
 /* Request ids of entries that the B-tree already holds (up to r->noted), as far back as somebody
  * may still repeat one; and the highest hybrid time among them. */
 static void recover_ids(struct replica *r, const struct paxos_entry *entries, size_t count);
-
-/* ---- its first configuration */
-
-/* The first configuration of a group is the one its members were created with. */
-static tc_err config_of(const Tercet__Pb__Partition *p, struct quorum_config *ret) {
-    struct quorum_config c = {.version = 1};
-    if (p->n_members > QUORUM_MEMBERS_MAX)
-        return TC_EINVAL;
-    c.sets[0].count = (uint32_t)p->n_members;
-    for (size_t i = 0; i < p->n_members; i++) {
-        struct quorum_member *m = &c.sets[0].members[i];
-        m->replica_id = p->members[i]->replica_id;
-        m->role = p->members[i]->role == TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE ? QUORUM_STORAGE
-                                                                                 : QUORUM_LOG;
-        if (p->members[i]->store_uuid.len != QUORUM_UUID_BYTES)
-            return TC_EINVAL;
-        memcpy(m->store, p->members[i]->store_uuid.data, QUORUM_UUID_BYTES);
-        size_t zone = strlen(p->members[i]->zone);
-        memcpy(m->zone, p->members[i]->zone,
-               zone < QUORUM_ZONE_BYTES_MAX ? zone : QUORUM_ZONE_BYTES_MAX);
-    }
-    if (!quorum_valid(&c))
-        return TC_EINVAL;
-    *ret = c;
-    return TC_OK;
-}
-
-tc_err store__replica_first_config(const Tercet__Pb__CreateReplicaRequest *desc,
-                                   struct quorum_config *ret_config) {
-    if (desc->base_config.len > 0)
-        return quorum_decode(proto_slice(desc->base_config), ret_config);
-    return config_of(desc->partition, ret_config);
-}
 
 /* ---- where its log begins */
 
@@ -95,7 +63,7 @@ static bool log_holds(const struct replica *r, const struct paxos_mark *at) {
 }
 
 static void count_locals(struct replica *r) {
-    if (r->tree && r->aux.uncounted && store__aux_recount(r) != TC_OK)
+    if (r->tree && r->data.aux.uncounted && store__aux_recount(r) != TC_OK)
         store__replica_damaged(r, "a page of rows that are counted is damaged");
 }
 
@@ -104,12 +72,12 @@ static void finish_install(struct replica *r, struct btree_stamp stamp, struct s
     struct paxos_mark mark;
     struct quorum_config config;
     if (stamp.index == 0 ||
-        store__replica_blob_decode(stamp.blob, &mark, &config, &r->aux) != TC_OK)
+        store__replica_blob_decode(stamp.blob, &mark, &config, &r->data.aux) != TC_OK)
         return;
-    if (r->aux.outbox_count > 0)
+    if (r->data.aux.outbox_count > 0)
         TC_PROBE("index: a start found rows that are pending in its checkpoint");
     if (TC_MUTANT("restart-forgets-outbox")) /* and nobody tells that there are any */
-        r->aux.outbox_count = 0;
+        r->data.aux.outbox_count = 0;
     count_locals(r);
     if (mark.index <= base->mark.index || log_holds(r, &mark))
         return;
@@ -131,7 +99,7 @@ static tc_err make_paxos(struct replica *r, const struct paxos_recovery *recover
         .trace = &s->env.trace,
         .recovery = recovery,
         .support = s->support,
-        .room = s->room,
+        .room = s->group.room,
     };
     return paxos_new(&params, &r->paxos);
 }
@@ -151,7 +119,7 @@ static tc_err find_base(struct replica *r, struct btree_stamp stamp, struct stor
     if (r->tree && stamp.index < ret_base->mark.index)
         store__replica_damaged(r, "the B-tree is older than the log's base");
     bool trusted = r->tree && r->state == REPLICA_OK;
-    r->applied =
+    r->data.applied =
         trusted ? (struct paxos_mark){stamp.index, stamp.ballot, stamp.chain} : ret_base->mark;
     store__hybrid_time_reset(r, trusted ? store__replica_blob_time(stamp.blob) : 0);
     return TC_OK;
@@ -169,24 +137,24 @@ static tc_err start(struct replica *r, struct btree_stamp stamp) {
                                       .config = &base.config,
                                       .entries = entries,
                                       .entry_count = count,
-                                      .checkpoint_index = r->applied.index,
-                                      .checkpoint_chain = r->applied.chain,
+                                      .checkpoint_index = r->data.applied.index,
+                                      .checkpoint_chain = r->data.applied.chain,
                                       .archived = base.mark.index,
                                       .log_only =
                                           r->state == REPLICA_LOG || r->state == REPLICA_BUILDING,
-                                      .newborn = r->may_begin};
+                                      .newborn = r->reshape.may_begin};
     store__members_logged(r, entries, count);
     tc_err err = make_paxos(r, &recovery);
     if (err == TC_OK) {
         /* Not beyond what is certain: a log that does not hold its checkpoint's place may end in
          * entries that were never chosen. */
-        r->committed = r->noted = paxos_status(r->paxos).commit;
+        r->group.committed = r->group.ids_loaded = paxos_status(r->paxos).commit;
         recover_ids(r, entries, count);
         store__hybrid_time_recover(r, entries, count);
     }
     recover_entries_free(entries, count);
-    r->reported = r->applied.index;
-    r->checkpoint.durable = r->checkpoint.reported = r->applied.index;
+    r->group.reported = r->data.applied.index;
+    r->data.checkpoint.durable = r->data.checkpoint.reported = r->data.applied.index;
     return err;
 }
 
@@ -202,8 +170,8 @@ tc_err store__replica_start(struct replica *r, struct btree_stamp stamp) {
         r->paxos = NULL;
         r->state = REPLICA_LOST;
         store__log_trim_released(r);
-        (void)snprintf(r->damage, sizeof r->damage, "its part of the log is damaged");
-        store__replica_notice(r, r->damage, /* bad= */ NULL);
+        (void)snprintf(r->data.damage, sizeof r->data.damage, "its part of the log is damaged");
+        store__replica_notice(r, r->data.damage, /* bad= */ NULL);
         return TC_OK;
     }
     TC_TRY(err);
@@ -211,8 +179,6 @@ tc_err store__replica_start(struct replica *r, struct btree_stamp stamp) {
     (void)store__group_step(r, &tick);
     return TC_OK;
 }
-
-/* ---- recover_log */
 
 /* ---- entries */
 
@@ -316,16 +282,17 @@ static void recover_ids(struct replica *r, const struct paxos_entry *entries, si
     struct entry_lookback back = {0};
     for (size_t i = count; i > 0; i--) {
         uint64_t hlc_ns = 0;
-        if (entries[i - 1].index > r->noted ||
+        if (entries[i - 1].index > r->group.ids_loaded ||
             !read_id(r, &entries[i - 1], &recent[found], &hlc_ns))
             continue;
-        if (hlc_ns > r->hlc_ns)
-            r->hlc_ns = hlc_ns;
+        if (hlc_ns > r->group.time.hlc_ns)
+            r->group.time.hlc_ns = hlc_ns;
         if (!entry_lookback_takes(&back, hlc_ns))
             break;
         found++;
     }
     while (found-- > 0)
-        store_dedup_add(&r->dedup, recent[found].id, recent[found].index, store__now_ns(r->store));
+        store_dedup_add(&r->data.dedup, recent[found].id, recent[found].index,
+                        store__now_ns(r->store));
     free(recent);
 }

@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "base/crc32c.h"
-#include "base/probe.h"
+#include "core/support/support.h"
 #include "engine/store/cluster/addresses.h"
 #include "engine/store/cluster/clock.h"
 #include "engine/store/group/group.h"
@@ -10,9 +10,8 @@
 #include "engine/store/rollback/peer_history.h"
 #include "engine/store/runtime/disk.h"
 #include "engine/store/runtime/link.h"
+#include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
-
-#include <stdlib.h>
 
 /* ---- life */
 
@@ -98,7 +97,7 @@ static void send_beat(struct store *s, const struct support_beat *b) {
     m.sent_ns = b->sent_ns;
     m.partial = b->partial;
     m.addr = s->addr;
-    m.addr_since = s->addresses->self.since;
+    m.addr_since = s->cluster.addresses->self.since;
     m.understands = STORE_UNDERSTANDS_PACKED;
     m.histories = store__witness_pack(s, b->to);
     tc_arena_reset(&s->scratch);
@@ -123,7 +122,7 @@ static void send_ack(struct store *s, const struct support_ack *a) {
     m.wall_ns = store__own_wall_ns(s);
     m.wall_crc = store__beat_ack_wall_crc(&m);
     m.share = store__crowd_share(s);
-    m.clock_id = s->clock_id;
+    m.clock_id = s->cluster.clock_id;
     m.histories = store__witness_pack(s, a->to);
     store__send(s, STORE_SEND_BEAT_ACK, addr, 0, &m.base);
 }

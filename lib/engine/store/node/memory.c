@@ -6,7 +6,6 @@
 
 enum {
     CHECKPOINTS_PER_TICK = 16,
-    SMALL_BYTES = 64 * BTREE_PAGE_BYTES, /* of one replica: it never waits with less */
 };
 
 void store__memory_tick(struct store *s, uint64_t now_ns) {
@@ -19,7 +18,7 @@ void store__memory_tick(struct store *s, uint64_t now_ns) {
             return;
         TC_PROBE("store: a checkpoint for want of memory");
         asked += bytes;
-        r->checkpoint.wanted = true;
+        r->data.checkpoint.wanted = true;
         store__due_touch(r, now_ns);
     }
 }
@@ -32,12 +31,4 @@ struct store_memory store_memory(const struct store *s) {
                                  .dirty_bytes = p.dirty_bytes,
                                  .log_bytes = log.cached_bytes,
                                  .open_trees = p.open_files};
-}
-
-bool store__memory_waits(const struct replica *r) {
-    struct btree_pool_stats p = btree_pool_stats(r->store->trees);
-    if (p.dirty_bytes < p.memory_bytes / 4 * 3 || btree_stats(r->tree).dirty_bytes < SMALL_BYTES)
-        return false;
-    TC_PROBE("store: the log is applied as fast as checkpoints are written");
-    return true;
 }

@@ -12,7 +12,5 @@
 
 /* Ask for checkpoints, if need be. Part of the store's upkeep. */
 void store__memory_tick(struct store *s, uint64_t now_ns);
-/* This replica must not make more pages dirty now. */
-bool store__memory_waits(const struct replica *r);
 
 #endif

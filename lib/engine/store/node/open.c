@@ -1,35 +1,29 @@
 /* The life of a store: from options and a directory to a running one, and its end. */
 #include "base/assert.h"
-#include "base/reader.h"
 #include "core/index/index_derive.h"
 #include "engine/btree/pool.h"
 #include "engine/store/cluster/addresses.h"
 #include "engine/store/cluster/clock.h"
 #include "engine/store/cluster/directory.h"
 #include "engine/store/index/delivery.h"
+#include "engine/store/lifecycle/lifecycle.h"
 #include "engine/store/node/heartbeat.h"
-#include "engine/store/replica/replica.h"
-#include "engine/store/request/respond.h"
+#include "engine/store/node/node.h"
 #include "engine/store/rollback/peer_history.h"
 #include "engine/store/rollback/rollback.h"
 #include "engine/store/runtime/call.h"
 #include "engine/store/runtime/disk.h"
-#include "engine/store/runtime/file.h"
 #include "engine/store/runtime/link.h"
+#include "engine/store/runtime/runtime.h"
+#include "engine/store/runtime/wire.h"
 #include "engine/store/schedule/election.h"
 #include "engine/store/schedule/schedule.h"
-#include "engine/store/store_private.h"
-#include "engine/store/txn/txn.h"
+#include "engine/store/serve/complete.h"
+#include "engine/store/txn/query.h"
 #include "env/fs.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-
-/* Fill in uuid, boot and opened_ns; count this start, on disk, before anything is said in its name.
- * A directory that holds nothing yet is formatted.
- *   Errors   TC_ECORRUPT  the file is damaged, or gone beside a log
- *            TC_EIO, TC_EFULL */
-static TC_MUST_USE tc_err identity_load(struct store *s, const char *wal_dir);
 
 enum {
     SEGMENT_BYTES_MIN = 4 << 20, /* two of the largest entries */
@@ -84,10 +78,10 @@ static tc_err open_log(struct store *s, const char *wal_dir, struct tc_buf *diag
     o.max_bytes = s->options.wal_max_bytes;
     o.cache_max_bytes = s->options.wal_cache_bytes;
     o.queue_max_bytes = o.segment_bytes / 2;
-    s->queue_max_bytes = o.queue_max_bytes / 4;
+    s->runtime.queue_max_bytes = o.queue_max_bytes / 4;
     TC_TRY(wal_open(s->env.fs, wal_dir, &o, &s->wal));
     const struct wal_report *report = wal_report(s->wal);
-    s->durable_lsn = report->durable_lsn;
+    s->runtime.durable_lsn = report->durable_lsn;
     if (report->identity_lost && diag)
         tc_buf_append_str(diag, "the log is damaged where its records cannot be named");
     return report->identity_lost ? TC_ECORRUPT : TC_OK;
@@ -109,31 +103,33 @@ static struct store *store_new(const struct store_env *env, const struct store_o
     struct store *s = calloc(1, sizeof *s);
     TC_ASSERT(s != NULL);
     s->env = *env;
+    s->hooks = store__hooks();
     copy_options(s, o, dir);
-    tc_list_init(&s->effects_ready);
-    tc_list_init(&s->effects_held);
-    tc_list_init(&s->jobs);
-    tc_list_init(&s->slow_jobs);
-    tc_list_init(&s->flush_waiting);
-    tc_list_init(&s->calls);
-    tc_list_init(&s->txn_asks);
-    tc_list_init(&s->offers);
-    tc_list_init(&s->outboxes);
-    tc_list_init(&s->deliveries);
-    s->outbox_ns = UINT64_MAX;
-    fair_init(&s->crowd.fair);
+    tc_list_init(&s->runtime.effects_ready);
+    tc_list_init(&s->runtime.effects_held);
+    tc_list_init(&s->runtime.jobs);
+    tc_list_init(&s->runtime.slow_jobs);
+    tc_list_init(&s->group.flush_waiting);
+    tc_list_init(&s->runtime.calls);
+    tc_list_init(&s->txn.queries);
+    tc_list_init(&s->archive.offers);
+    tc_list_init(&s->index.outboxes);
+    tc_list_init(&s->index.deliveries);
+    s->index.outbox_ns = UINT64_MAX;
+    fair_init(&s->request.overload.fair);
     store__due_init(s);
     s->trees = btree_pool_new(
         &(struct btree_pool_opts){.memory_bytes = o->cache_bytes, .files_max = o->files_max});
     store__election_init(s);
-    s->directory = calloc(1, sizeof *s->directory);
+    s->cluster.directory = calloc(1, sizeof *s->cluster.directory);
     tc_arena_init(&s->scratch, STORE_SCRATCH_BYTES_MAX);
-    s->room = paxos_room_new();
-    s->batch = calloc(1, sizeof *s->batch);
-    s->wire_out = calloc(1, sizeof *s->wire_out);
-    s->wire_in = calloc(1, sizeof *s->wire_in);
-    s->wire_entries = calloc(PAXOS_MSG_ENTRIES_MAX, sizeof *s->wire_entries);
-    TC_ASSERT(s->directory && s->batch && s->wire_out && s->wire_in && s->wire_entries);
+    s->group.room = paxos_room_new();
+    s->runtime.batch = calloc(1, sizeof *s->runtime.batch);
+    s->group.wire_out = calloc(1, sizeof *s->group.wire_out);
+    s->group.wire_in = calloc(1, sizeof *s->group.wire_in);
+    s->group.wire_entries = calloc(PAXOS_MSG_ENTRIES_MAX, sizeof *s->group.wire_entries);
+    TC_ASSERT(s->cluster.directory && s->runtime.batch && s->group.wire_out && s->group.wire_in &&
+              s->group.wire_entries);
     return s;
 }
 
@@ -142,7 +138,8 @@ static tc_err recover(struct store *s, struct tc_buf *diag) {
     int len = snprintf(wal_dir, sizeof wal_dir, "%s/wal", s->dir);
     if (len < 0 || (size_t)len >= sizeof wal_dir)
         return TC_EINVAL;
-    TC_TRY(identity_load(s, wal_dir));
+    TC_TRY(store__identity_load(s, wal_dir));
+    s->cluster.clock_id = s->options.clock_id ? s->options.clock_id : store__clock_id_of(s->uuid);
     TC_TRY(store__beat_open(s));
     TC_TRY(store__addresses_open(s));
     store__disk_open(s);
@@ -151,7 +148,7 @@ static tc_err recover(struct store *s, struct tc_buf *diag) {
     TC_TRY(store__replica_recover_all(s, diag));
     TC_TRY(store__witness_open(s));
     TC_TRY(store__rollback_open(s));
-    return s->failed ? TC_EIO : TC_OK;
+    return s->runtime.failed ? TC_EIO : TC_OK;
 }
 
 tc_err store_open(const struct store_env *env, const char *dir, const struct store_options *options,
@@ -176,7 +173,7 @@ tc_err store_open(const struct store_env *env, const char *dir, const struct sto
 void store_close(struct store *s) {
     if (s == NULL)
         return;
-    TC_ASSERT(s->batch == NULL || s->batch->wal == NULL);
+    TC_ASSERT(s->runtime.batch == NULL || s->runtime.batch->wal == NULL);
     store__jobs_cancel(s);
     for (size_t i = 0; i < s->replica_count; i++) {
         store__answer_term_ended(s->replicas[i]);
@@ -185,95 +182,25 @@ void store_close(struct store *s) {
     free((void *)s->replicas);
     btree_pool_free(s->trees);
     store__due_deinit(s);
-    tc_buf_deinit(&s->tables_at);
+    tc_buf_deinit(&s->group.tables_at);
     store__beat_close(s);
-    paxos_room_free(s->room);
+    paxos_room_free(s->group.room);
     store__addresses_close(s);
     store__witness_close(s);
     store__rollback_close(s);
     tc_map_deinit(&s->by_group_id);
     store__effects_deinit(s);
     store__links_free(s);
-    tc_buf_deinit(&s->body);
+    tc_buf_deinit(&s->serve.body);
     store__calls_deinit(s);
     store__txn_asks_deinit(s);
     store__deliveries_deinit(s);
     store__directory_free(s);
     tc_arena_deinit(&s->scratch);
     wal_close(s->wal);
-    free(s->batch);
-    free(s->wire_out);
-    free(s->wire_in);
-    free(s->wire_entries);
+    free(s->runtime.batch);
+    free(s->group.wire_out);
+    free(s->group.wire_in);
+    free(s->group.wire_entries);
     free(s);
-}
-
-/* ---- identity */
-
-enum {
-    STORE_FILE_VERSION = 1,
-};
-
-#define STORE_FILE "store"
-
-static tc_err save_identity(struct store *s) {
-    struct tc_buf b = {0};
-    tc_buf_append_u8(&b, STORE_FILE_VERSION);
-    tc_buf_append(&b, s->uuid, sizeof s->uuid);
-    tc_buf_append_u64(&b, s->boot);
-    tc_err err = store__file_save(s->env.fs, s->dir, STORE_FILE, tc_buf_slice(&b));
-    tc_buf_deinit(&b);
-    return err;
-}
-
-tc_err store__raise_boot(struct store *s, uint64_t seen) {
-    s->boot = (seen > s->boot ? seen : s->boot) + 1;
-    TC_TRY(save_identity(s));
-    support_raise_boot(s->support, s->boot);
-    return TC_OK;
-}
-
-static tc_err decode_identity(struct store *s, struct tc_slice content) {
-    struct tc_reader r = tc_reader(content);
-    uint8_t version = tc_reader_u8(&r);
-    struct tc_slice uuid = tc_reader_bytes(&r, STORE_UUID_BYTES);
-    s->boot = tc_reader_u64(&r);
-    if (!tc_reader_at_end(&r) || version != STORE_FILE_VERSION)
-        return TC_ECORRUPT;
-    memcpy(s->uuid, uuid.data, sizeof s->uuid);
-    return TC_OK;
-}
-
-static void count_name(void *user, const char *name) {
-    (void)name;
-    (*(size_t *)user)++;
-}
-
-/* A new uuid is made for a directory without a log only: a log whose store file is gone belongs to
- * a store that nobody can vouch for any more. */
-static tc_err format(struct store *s, const char *wal_dir) {
-    tc_err err = tc_fs_mkdir(s->env.fs, wal_dir);
-    if (err == TC_EEXISTS) {
-        size_t names = 0;
-        TC_TRY(tc_fs_list(s->env.fs, wal_dir, count_name, &names));
-        err = names > 0 ? TC_ECORRUPT : TC_OK;
-    }
-    TC_TRY(err);
-    store__random_id(s, s->uuid);
-    return tc_fs_sync_dir(s->env.fs, s->dir);
-}
-
-static tc_err identity_load(struct store *s, const char *wal_dir) {
-    struct tc_buf content = {0};
-    tc_err err = store__file_load(s->env.fs, s->dir, STORE_FILE, &content);
-    if (err == TC_OK)
-        err = decode_identity(s, tc_buf_slice(&content));
-    else if (err == TC_ENOTFOUND)
-        err = format(s, wal_dir);
-    tc_buf_deinit(&content);
-    TC_TRY(err);
-    s->boot++;
-    s->opened_ns = store__now_ns(s);
-    s->clock_id = s->options.clock_id ? s->options.clock_id : store__clock_id_of(s->uuid);
-    return save_identity(s);
 }

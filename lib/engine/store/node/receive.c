@@ -4,8 +4,11 @@
 #include "engine/store/group/group.h"
 #include "engine/store/group/members.h"
 #include "engine/store/group/staleness.h"
+#include "engine/store/heal/heal.h"
 #include "engine/store/rollback/peer_history.h"
 #include "engine/store/runtime/pack.h"
+#include "engine/store/runtime/runtime.h"
+#include "engine/store/runtime/wire.h"
 #include "engine/store/snapshot/learner.h"
 #include "engine/store/snapshot/snapshot.h"
 
@@ -58,7 +61,7 @@ static void receive(struct replica *r, const struct paxos_msg *msg) {
     tc_err err = store__group_step(r, &ev);
     if (err != TC_OK || msg->type != PAXOS_ACCEPT || msg->ballot != r->status.ballot)
         return;
-    r->leader_heard_ns = store__now_ns(r->store);
+    r->group.leader_heard_ns = store__now_ns(r->store);
     store__staleness_heard(r, msg->commit);
 }
 
@@ -72,9 +75,9 @@ static tc_err receive_packed(struct store *s, struct tc_slice bytes, uint32_t en
     if (r == NULL || !addressed(r, stores) ||
         !has_room(s, p.head.type, p.head.entry_count, bytes.len))
         return TC_ENOTFOUND;
-    TC_TRY(store__pack_take(&p, s->wire_in));
-    receive(r, &s->wire_in->msg);
-    store__wire_in_deinit(s->wire_in);
+    TC_TRY(store__pack_take(&p, s->group.wire_in));
+    receive(r, &s->group.wire_in->msg);
+    store__wire_in_deinit(s->group.wire_in);
     return TC_OK;
 }
 
@@ -109,22 +112,22 @@ void store_receive(struct store *s, const Tercet__Pb__PaxosMessage *msg) {
     if (r)
         meet(s, r, msg);
     if (r == NULL || !addressed(r, &ends) || !has_room(s, msg->type, msg->n_entries, first_bytes) ||
-        store__wire_in_init(s->wire_in, msg) != TC_OK) {
+        store__wire_in_init(s->group.wire_in, msg) != TC_OK) {
         s->counters.messages_dropped++;
         return;
     }
     s->counters.messages_in++;
-    receive(r, &s->wire_in->msg);
-    store__wire_in_deinit(s->wire_in);
+    receive(r, &s->group.wire_in->msg);
+    store__wire_in_deinit(s->group.wire_in);
 }
 
 /* ---- chunks of whole copies, and what their receivers answer */
 
 static void receive_ack(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
-    if (c->snapshot_id != 0)
-        store__snapshot_acked(r, c);
-    else
+    if (c->snapshot_id == 0)
         store__snapshot_send_from(r, c->from, c->index);
+    else if (store__snapshot_acked(r, c))
+        store__heal_copy_refused(r);
 }
 
 void store_receive_chunk(struct store *s, const Tercet__Pb__SnapshotChunk *c) {

@@ -8,7 +8,10 @@
 #include "engine/store/index/expire.h"
 #include "engine/store/index/outbox.h"
 #include "engine/store/node/memory.h"
+#include "engine/store/node/node.h"
+#include "engine/store/replica/dedup.h"
 #include "engine/store/runtime/disk.h"
+#include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
 #include "engine/store/snapshot/checkpoint.h"
 #include "engine/store/snapshot/snapshot.h"
@@ -36,8 +39,8 @@ static uint64_t lower(uint64_t a, uint64_t b) {
 static uint64_t trim_target(const struct replica *r) {
     uint64_t at = paxos_trim_max(r->paxos);
     if (!r->status.log_only)
-        at = lower(at, r->checkpoint.durable);
-    uint64_t oldest = store_dedup_oldest_index(&r->dedup);
+        at = lower(at, r->data.checkpoint.durable);
+    uint64_t oldest = store_dedup_oldest_index(&r->data.dedup);
     at = lower(at, oldest > 0 ? oldest - 1 : 0);
     return lower(at, store__snapshot_log_floor(r));
 }
@@ -45,7 +48,7 @@ static uint64_t trim_target(const struct replica *r) {
 static void trim(struct replica *r, bool pressure) {
     uint64_t target = trim_target(r);
     uint64_t least = pressure ? 1 : TRIM_ENTRIES_MIN;
-    if (r->trim.index || target < r->status.base.index + least)
+    if (r->group.log.trim.index || target < r->status.base.index + least)
         return;
     struct paxos_event ev = {.type = PAXOS_EV_TRIM, .index = target};
     (void)store__group_step(r, &ev);
@@ -53,7 +56,7 @@ static void trim(struct replica *r, bool pressure) {
 
 /* Without an archive the applied log counts as archived. */
 static void assume_archived(struct replica *r) {
-    uint64_t known = lower(r->reported, r->status.commit);
+    uint64_t known = lower(r->group.reported, r->status.commit);
     bool archive = r->store->options.archive_required && !TC_MUTANT("trim-on-local-checkpoint");
     if (archive || known <= r->status.archived)
         return;
@@ -64,7 +67,7 @@ static void assume_archived(struct replica *r) {
 void store__upkeep_replica(struct replica *r, uint64_t now_ns) {
     if (r->paxos == NULL)
         return;
-    store_dedup_expire(&r->dedup, now_ns);
+    store_dedup_expire(&r->data.dedup, now_ns);
     store__checkpoint_maybe(r, now_ns);
     store__checkpoint_report(r);
     assume_archived(r);
@@ -92,16 +95,16 @@ static void prepare_done(struct store *s, struct store_job *j) {
     if (j->cancelled)
         wal_prepare_run(p->prepare); /* the log wants it back complete */
     tc_err err = wal_prepare_done(s->wal, p->prepare);
-    s->preparing = false;
+    s->upkeep.preparing = false;
     if (err == TC_EIO && !j->cancelled)
         store__fail_write(s, "a log segment could not be made");
     if (err != TC_OK)
-        s->prepare_ns = store__now_ns(s) + (uint64_t)PREPARE_AGAIN_MS * STORE_MS_NS;
+        s->upkeep.prepare_ns = store__now_ns(s) + (uint64_t)PREPARE_AGAIN_MS * STORE_MS_NS;
     free(p);
 }
 
 static void prepare_segment(struct store *s) {
-    bool due = !s->preparing && store__now_ns(s) >= s->prepare_ns;
+    bool due = !s->upkeep.preparing && store__now_ns(s) >= s->upkeep.prepare_ns;
     struct wal_prepare *prepare = due ? wal_prepare_take(s->wal) : NULL;
     if (prepare == NULL)
         return;
@@ -110,7 +113,7 @@ static void prepare_segment(struct store *s) {
     p->job.run = prepare_run;
     p->job.done = prepare_done;
     p->prepare = prepare;
-    s->preparing = true;
+    s->upkeep.preparing = true;
     store__job_add(s, NULL, &p->job);
 }
 
@@ -140,9 +143,9 @@ static bool mostly_dead(const struct store *s) {
 /* The log runs full: have the groups in its oldest segment checkpoint, and carry what they must
  * keep there forward. */
 static void relieve(struct store *s, uint64_t now_ns) {
-    if (now_ns < s->relieve_ns)
+    if (now_ns < s->upkeep.reclaim_ns)
         return;
-    s->relieve_ns = now_ns + (uint64_t)RELIEVE_EVERY_MS * STORE_MS_NS;
+    s->upkeep.reclaim_ns = now_ns + (uint64_t)RELIEVE_EVERY_MS * STORE_MS_NS;
     uint64_t group_ids[OLDEST_GROUPS_MAX];
     size_t count = wal_oldest_groups(s->wal, group_ids, OLDEST_GROUPS_MAX);
     for (size_t i = 0; i < count; i++) {
@@ -151,7 +154,7 @@ static void relieve(struct store *s, uint64_t now_ns) {
             continue;
         if (r->state == REPLICA_LOST)
             store__log_release_lost(r);
-        r->checkpoint.wanted = true;
+        r->data.checkpoint.wanted = true;
         store__due_touch(r, now_ns);
     }
     if (!mostly_dead(s))
@@ -166,14 +169,14 @@ static void relieve(struct store *s, uint64_t now_ns) {
 /* ---- memory of idle replicas */
 
 static void rest(struct replica *r) {
-    if (r->proposals && r->proposals->count == 0) {
-        free(r->proposals);
-        r->proposals = NULL;
+    if (r->group.proposals && r->group.proposals->count == 0) {
+        free(r->group.proposals);
+        r->group.proposals = NULL;
     }
-    if (r->unit_count == 0) {
-        free(r->units);
-        r->units = NULL;
-        r->unit_cap = 0;
+    if (r->group.log.unit_count == 0) {
+        free(r->group.log.units);
+        r->group.log.units = NULL;
+        r->group.log.unit_cap = 0;
     }
     if (r->tree && r->jobs_out == 0 && r->state == REPLICA_OK)
         btree_rest(r->tree);
@@ -183,23 +186,24 @@ static void rest(struct replica *r) {
  * a time, and gives back what it did not use since. */
 static void rest_some(struct store *s, uint64_t now_ns) {
     size_t count = s->replica_count;
-    for (size_t i = 0; i < count && s->rest_ns <= now_ns; i++) {
-        rest(s->replicas[s->rest_at++ % count]);
-        s->rest_ns += s->options.rest_ms * STORE_MS_NS / count;
+    for (size_t i = 0; i < count && s->upkeep.release_ns <= now_ns; i++) {
+        rest(s->replicas[s->upkeep.release_at++ % count]);
+        s->upkeep.release_ns += s->options.rest_ms * STORE_MS_NS / count;
     }
-    if (s->rest_ns < now_ns)
-        s->rest_ns = now_ns;
+    if (s->upkeep.release_ns < now_ns)
+        s->upkeep.release_ns = now_ns;
 }
 
 void store__upkeep(struct store *s, uint64_t now_ns) {
-    if (now_ns < s->upkeep_ns)
+    if (now_ns < s->upkeep.next_ns)
         return;
-    s->upkeep_ns = now_ns + (uint64_t)UPKEEP_EVERY_MS * STORE_MS_NS;
+    s->upkeep.next_ns = now_ns + (uint64_t)UPKEEP_EVERY_MS * STORE_MS_NS;
     rest_some(s, now_ns);
     store__memory_tick(s, now_ns);
     prepare_segment(s);
     store__jobs_tick(s);
-    store__disk_tick(s, now_ns);
+    if (store__disk_tick(s, now_ns))
+        store__drain_bad_disk(s, now_ns);
     if (wal_space(s->wal).pressure)
         relieve(s, now_ns);
 }

@@ -2,12 +2,10 @@
 
 #include "core/index/index.h"
 #include "core/index/index_aux.h"
-#include "engine/store/index/expire.h"
-
-_Static_assert((int)STORE_AUX_LOCALS_MAX == (int)INDEX_LOCAL_MAX, "every local index has a count");
+#include "engine/store/replica/schema.h"
 
 bool store__aux_is_global(const struct replica *r) {
-    return r->schema && r->schema->kind == INDEX_GLOBAL;
+    return r->data.schema && r->data.schema->kind == INDEX_GLOBAL;
 }
 
 static bool counts(bool global, struct tc_slice key, struct tc_slice value) {
@@ -61,8 +59,8 @@ static void remove_row(struct store_aux *a, struct tc_slice key, size_t value_by
 tc_err store__aux_recount(struct replica *r) {
     struct btree_cursor c;
     struct tc_slice value;
-    r->aux.uncounted = false;
-    if (r->schema == NULL || !index_schema_has_local(r->schema))
+    r->data.aux.uncounted = false;
+    if (r->data.schema == NULL || !index_schema_has_local(r->data.schema))
         return TC_OK;
     btree_cursor_init(&c, r->tree);
     tc_err err = btree_cursor_seek(&c, BTREE_GE, TC_SLICE_EMPTY);
@@ -71,18 +69,10 @@ tc_err store__aux_recount(struct replica *r) {
             continue;
         err = btree_cursor_value(&c, &value);
         if (err == TC_OK)
-            count_local(&r->aux, tc_buf_slice(&c.key), value.len);
+            count_local(&r->data.aux, tc_buf_slice(&c.key), value.len);
     }
     btree_cursor_deinit(&c);
     return err == TC_EEND ? TC_OK : err;
-}
-
-static void note_expiry(struct replica *r, const struct entry_mutation *m) {
-    struct tc_slice key;
-    uint64_t seconds = 0;
-    if (m->op == ENTRY_PUT && index_key_kind(m->key) == INDEX_KIND_EXPIRY &&
-        index_expiry_key_decode(m->key, &seconds, &key) == TC_OK)
-        store__expire_note(r, seconds);
 }
 
 tc_err store__aux_apply_to(struct btree *tree, struct store_aux *aux, bool global,
@@ -109,7 +99,5 @@ tc_err store__aux_apply_to(struct btree *tree, struct store_aux *aux, bool globa
 }
 
 tc_err store__aux_apply(struct replica *r, const struct entry_mutation *m) {
-    TC_TRY(store__aux_apply_to(r->tree, &r->aux, store__aux_is_global(r), m));
-    note_expiry(r, m);
-    return TC_OK;
+    return store__aux_apply_to(r->tree, &r->data.aux, store__aux_is_global(r), m);
 }

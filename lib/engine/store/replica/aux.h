@@ -13,7 +13,7 @@ void store__aux_add(struct store_aux *a, bool global, struct tc_slice key, struc
 bool store__aux_is_global(const struct replica *r);
 /* A mutation may change the count: cheap, for every mutation. */
 static inline bool store__aux_concerns(const struct replica *r, struct tc_slice key) {
-    return __builtin_expect((key.len > 8 && key.data[8] >= 0x10) || r->schema != NULL, 0);
+    return __builtin_expect((key.len > 8 && key.data[8] >= 0x10) || r->data.schema != NULL, 0);
 }
 /* Count the rows of local indexes anew, by reading the whole B-tree: once, for a stamp of an older
  * version that does not say. Errors: those of reading; the counts are then too small. */

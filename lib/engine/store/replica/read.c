@@ -1,5 +1,6 @@
 #include "engine/store/replica/read.h"
 
+#include "engine/store/replica/overlay.h"
 #include "engine/store/replica/replica.h"
 
 tc_err store__newest_applied(struct replica *r, struct tc_slice key, struct tc_slice *ret_value) {
@@ -15,7 +16,7 @@ tc_err store__newest_applied(struct replica *r, struct tc_slice key, struct tc_s
 tc_err store__newest(struct replica *r, struct tc_slice key, struct tc_slice *ret_value,
                      uint64_t *ret_index) {
     struct store_overlay_hit hit;
-    if (!store_overlay_get(&r->overlay, key, &hit))
+    if (!store_overlay_get(&r->data.overlay, key, &hit))
         return store__newest_applied(r, key, ret_value);
     if (hit.index > *ret_index)
         *ret_index = hit.index;

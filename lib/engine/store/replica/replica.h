@@ -13,9 +13,6 @@ enum {
     STORE_SYSTEM_GID = 1,
 };
 
-/* Open every replica that a descriptor names, in ascending group_id; forget log records of others.
- *   Errors   TC_EIO, TC_ECORRUPT (a descriptor is damaged), with a line in diag */
-TC_MUST_USE tc_err store__replica_recover_all(struct store *s, struct tc_buf *diag);
 /* The descriptor of a group, live or gone.
  *   Errors   TC_ENOTFOUND, TC_ECORRUPT, TC_EIO */
 TC_MUST_USE tc_err store__replica_desc_load(struct store *s, uint64_t group_id, bool *ret_live,
@@ -32,17 +29,6 @@ bool store__replica_desc_sound(const Tercet__Pb__CreateReplicaRequest *desc, uin
 /* The configuration at the place where its log began. Errors: TC_EINVAL, TC_ECORRUPT. */
 TC_MUST_USE tc_err store__replica_first_config(const Tercet__Pb__CreateReplicaRequest *desc,
                                                struct quorum_config *ret_config);
-/* A child of a split or merge, without a B-tree yet (REPLICA_BUILDING). Durable when TC_OK;
- * consumes desc. may_begin: this process proposed the entry and has not used the child's first
- * ballot. Errors   TC_EFULL, TC_EIO */
-TC_MUST_USE tc_err store__replica_make_child(struct store *s,
-                                             Tercet__Pb__CreateReplicaRequest *desc_take,
-                                             bool may_begin, struct replica **ret_replica);
-struct replica *store__replica_new(struct store *s, Tercet__Pb__CreateReplicaRequest *desc_take);
-/* Enter it into the store's tables. */
-void store__replica_insert(struct store *s, struct replica *r);
-/* Free a replica's memory and close its files. */
-void store__replica_free(struct replica *r);
 /* There is no B-tree yet, as is to be expected: ask for a snapshot. */
 void store__replica_wants_copy(struct replica *r, const char *why);
 /* The B-tree is not to be trusted any more: stop serving and leading, and ask for a snapshot. */
@@ -68,7 +54,7 @@ TC_MUST_USE tc_err store__replica_blob_decode(struct tc_slice blob, struct paxos
                                               struct store_aux *ret_aux);
 void store__replica_tree_path(const struct store *s, uint64_t group_id, char *path, size_t cap);
 struct btree_opts store__replica_tree_opts(const struct replica *r, bool create);
-/* Paxos over what log and tree hold; the log part of recovery. */
-TC_MUST_USE tc_err store__replica_start(struct replica *r, struct btree_stamp stamp);
+/* Replace a heap-allocated bytes field of a descriptor with a copy of `from`. */
+void store__split_set_bytes(ProtobufCBinaryData *to, struct tc_slice from);
 
 #endif

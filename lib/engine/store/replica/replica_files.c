@@ -1,4 +1,5 @@
 /* What a replica keeps in files of its own: its descriptor, its B-tree and the stamp's blob. */
+#include "base/assert.h"
 #include "base/reader.h"
 #include "core/quorum/quorum.h"
 #include "engine/store/replica/replica.h"
@@ -6,6 +7,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 enum {
     DESC_LIVE = 1,
@@ -173,4 +175,45 @@ tc_err store__replica_blob_decode(struct tc_slice blob, struct paxos_mark *ret_b
     *ret_base = base;
     *ret_aux = aux;
     return TC_OK;
+}
+
+/* The first configuration of a group is the one its members were created with. */
+static tc_err config_of(const Tercet__Pb__Partition *p, struct quorum_config *ret) {
+    struct quorum_config c = {.version = 1};
+    if (p->n_members > QUORUM_MEMBERS_MAX)
+        return TC_EINVAL;
+    c.sets[0].count = (uint32_t)p->n_members;
+    for (size_t i = 0; i < p->n_members; i++) {
+        struct quorum_member *m = &c.sets[0].members[i];
+        m->replica_id = p->members[i]->replica_id;
+        m->role = p->members[i]->role == TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE ? QUORUM_STORAGE
+                                                                                 : QUORUM_LOG;
+        if (p->members[i]->store_uuid.len != QUORUM_UUID_BYTES)
+            return TC_EINVAL;
+        memcpy(m->store, p->members[i]->store_uuid.data, QUORUM_UUID_BYTES);
+        size_t zone = strlen(p->members[i]->zone);
+        memcpy(m->zone, p->members[i]->zone,
+               zone < QUORUM_ZONE_BYTES_MAX ? zone : QUORUM_ZONE_BYTES_MAX);
+    }
+    if (!quorum_valid(&c))
+        return TC_EINVAL;
+    *ret = c;
+    return TC_OK;
+}
+
+tc_err store__replica_first_config(const Tercet__Pb__CreateReplicaRequest *desc,
+                                   struct quorum_config *ret_config) {
+    if (desc->base_config.len > 0)
+        return quorum_decode(proto_slice(desc->base_config), ret_config);
+    return config_of(desc->partition, ret_config);
+}
+
+void store__split_set_bytes(ProtobufCBinaryData *to, struct tc_slice from) {
+    free(to->data);
+    *to = (ProtobufCBinaryData){.len = from.len};
+    if (from.len == 0)
+        return;
+    to->data = malloc(from.len);
+    TC_ASSERT(to->data != NULL);
+    memcpy(to->data, from.data, from.len);
 }

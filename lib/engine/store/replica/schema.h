@@ -18,10 +18,6 @@ void store__schema_free(struct replica *r);
 bool store__schema_sound(struct tc_slice schema);
 /* Give to the newer one of both schemas. */
 void store__schema_keep_newer(Tercet__Pb__Partition *to, struct tc_slice schema);
-/* Put it in force unless a newer one is.
- *   Errors  TC_EBUSY       proposed, or another change of the group goes on: ask again
- *           TC_ENOTLEADER; TC_EMOVED  sealed */
-TC_MUST_USE tc_err store__schema_raise(struct replica *r, struct tc_slice schema);
 /* The group may be split at key only between two hashes. */
 bool store__schema_splits_at_hashes(const struct replica *r);
 

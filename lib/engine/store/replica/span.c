@@ -1,12 +1,7 @@
 #include "engine/store/replica/span.h"
 
-#include "base/assert.h"
 #include "core/index/index_aux.h"
 #include "core/key/key.h"
-
-enum {
-    HASH_BYTES = 8,
-};
 
 void store__span_deinit(struct store_span *s) {
     tc_buf_deinit(&s->jump);
@@ -16,7 +11,7 @@ void store__span_deinit(struct store_span *s) {
 
 static void jump_to_kind(struct store_span *s, struct tc_slice key, uint8_t kind) {
     tc_buf_clear(&s->jump);
-    tc_buf_append(&s->jump, key.data, HASH_BYTES);
+    tc_buf_append(&s->jump, key.data, STORE_KEY_HASH_BYTES);
     if (kind)
         tc_buf_append_u8(&s->jump, kind);
 }
@@ -24,7 +19,7 @@ static void jump_to_kind(struct store_span *s, struct tc_slice key, uint8_t kind
 /* Nothing has a higher hash: jump stays empty, which no seek can be about. */
 static void jump_behind_hash(struct store_span *s, struct tc_slice key) {
     tc_buf_clear(&s->jump);
-    key_append_prefix_end(&s->jump, tc_slice(key.data, HASH_BYTES));
+    key_append_prefix_end(&s->jump, tc_slice(key.data, STORE_KEY_HASH_BYTES));
 }
 
 /* Past auxiliary rows; false: this is an item. */
@@ -77,7 +72,7 @@ static bool past_others(struct store_span *s, struct tc_slice key) {
     size_t head_bytes = 0;
     uint8_t id = 0;
     const enum index_kind kind = index_key_kind(key);
-    if (key.len < HASH_BYTES) {
+    if (key.len < STORE_KEY_HASH_BYTES) {
         past_hashless(s, key);
         return true;
     }

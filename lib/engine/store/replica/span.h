@@ -6,7 +6,7 @@
 #ifndef TC_ENGINE_STORE_REPLICA_SPAN_H
 #define TC_ENGINE_STORE_REPLICA_SPAN_H
 
-#include "engine/btree/btree.h"
+#include "engine/store/store_private.h"
 
 struct store_span {
     struct tc_slice start;

@@ -5,6 +5,7 @@
 #include "engine/store/cluster/directory.h"
 #include "engine/store/group/group.h"
 #include "engine/store/heal/heal.h"
+#include "engine/store/index/backfill.h"
 #include "engine/store/index/outbox.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/report/digest.h"
@@ -30,7 +31,7 @@ struct leader_info {
 
 static void fill_outbox(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
                         struct leader_info *l) {
-    const struct store_outbox *o = r->outbox;
+    const struct store_outbox *o = r->index.outbox;
     uint64_t oldest_ns = store__outbox_oldest_ns(o), wall_ns = store__wall_ns(r->store);
     if (oldest_ns > 0 && oldest_ns < wall_ns)
         info->outbox_age_ms = (wall_ns - oldest_ns) / STORE_MS_NS;
@@ -65,7 +66,7 @@ static void fill_leader(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
     }
     info->peers = l->pointers;
     info->n_peers = count;
-    if (r->outbox)
+    if (r->index.outbox)
         fill_outbox(r, info, l);
     store__txn_fill(r, &l->txn, info);
 }
@@ -83,15 +84,15 @@ struct info_parts {
 
 static void fill_locals(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
                         struct info_parts *parts) {
-    for (size_t i = 0; i < r->aux.local_count; i++) {
+    for (size_t i = 0; i < r->data.aux.local_count; i++) {
         Tercet__Pb__LocalCount *l = parts->local_pointers[i] = &parts->locals[i];
         tercet__pb__local_count__init(l);
-        l->id = r->aux.locals[i].id;
-        l->items = r->aux.locals[i].count;
-        l->bytes = r->aux.locals[i].bytes;
+        l->id = r->data.aux.locals[i].id;
+        l->items = r->data.aux.locals[i].count;
+        l->bytes = r->data.aux.locals[i].bytes;
     }
     info->locals = parts->local_pointers;
-    info->n_locals = r->aux.local_count;
+    info->n_locals = r->data.aux.local_count;
 }
 
 static void fill_state(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
@@ -106,10 +107,10 @@ static void fill_state(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
     info->archive_waits = store__archive_waits(r);
     info->last = r->status.last.index;
     info->commit = r->status.commit;
-    info->applied = r->applied.index;
+    info->applied = r->data.applied.index;
     info->archived = r->status.archived;
     info->base_index = r->status.base.index;
-    info->checkpoint = r->checkpoint.durable;
+    info->checkpoint = r->data.checkpoint.durable;
 }
 
 /* What a split or merge made of it, and what it was made of. */
@@ -128,12 +129,12 @@ static void fill_reshape(struct replica *r, Tercet__Pb__ReplicaInfo *info,
 static void fill_items(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
                        struct info_parts *parts) {
     info->schema_version = index_schema_version(proto_slice(r->desc->partition->schema));
-    info->outbox_count = r->aux.outbox_count;
+    info->outbox_count = r->data.aux.outbox_count;
     fill_locals(r, info, parts);
     if (r->tree) {
         struct btree_stats stats = btree_stats(r->tree);
-        info->item_count = stats.item_count - r->aux.count;
-        info->item_bytes = stats.item_bytes - r->aux.bytes;
+        info->item_count = stats.item_count - r->data.aux.count;
+        info->item_bytes = stats.item_bytes - r->data.aux.bytes;
     }
 }
 
@@ -156,12 +157,13 @@ static void fill_load(const struct replica *r, Tercet__Pb__ReplicaInfo *info) {
         info->top_permille = top.permille;
     }
     uint64_t now_ns = store__now_ns(r->store);
-    if (r->asked.warm_ns != 0)
-        info->warm_ago_ms = 1 + (now_ns - r->asked.warm_ns) / STORE_MS_NS;
-    if (r->term_ballot == 0)
+    if (r->request.demand.warm_ns != 0)
+        info->warm_ago_ms = 1 + (now_ns - r->request.demand.warm_ns) / STORE_MS_NS;
+    if (r->group.term_ballot == 0)
         return;
-    uint64_t warm_ns = r->asked.warm_ns > r->term_ns ? r->asked.warm_ns : r->term_ns;
-    info->term_ms = 1 + (now_ns - r->term_ns) / STORE_MS_NS;
+    uint64_t warm_ns =
+        r->request.demand.warm_ns > r->group.term_ns ? r->request.demand.warm_ns : r->group.term_ns;
+    info->term_ms = 1 + (now_ns - r->group.term_ns) / STORE_MS_NS;
     info->cold_ms = (now_ns - warm_ns) / STORE_MS_NS;
 }
 
@@ -170,14 +172,14 @@ static void fill_replica(struct replica *r, Tercet__Pb__ReplicaInfo *info,
     tercet__pb__replica_info__init(info);
     info->partition = store__group_partition(r);
     info->replica_id = r->replica_id;
-    info->over_rate = r->over_rate && !store__load_is_rising(r); /* no blind split before */
-    info->read_mu = r->use.read_mu;
-    info->write_mu = r->use.write_mu;
-    info->throttled = r->use.refused_reads + r->use.refused_writes;
-    info->throttled_by_node = r->use.refused_by_node;
-    info->throttled_by_table = r->use.refused_by_table;
-    info->log_bytes = r->checkpoint.log_bytes;
-    info->here_ms = (store__now_ns(r->store) - r->made_ns) / STORE_MS_NS;
+    info->over_rate = r->request.over_rate && !store__load_is_rising(r); /* no blind split before */
+    info->read_mu = r->request.use.read_mu;
+    info->write_mu = r->request.use.write_mu;
+    info->throttled = r->request.use.throttled_reads + r->request.use.throttled_writes;
+    info->throttled_by_node = r->request.use.throttled_by_node;
+    info->throttled_by_table = r->request.use.throttled_by_table;
+    info->log_bytes = r->data.checkpoint.log_bytes;
+    info->here_ms = (store__now_ns(r->store) - r->data.opened_ns) / STORE_MS_NS;
     fill_load(r, info);
     fill_state(r, info, &parts->state);
     fill_reshape(r, info, parts);
@@ -214,26 +216,29 @@ static void pack(struct replica *r, bool tells_keys, struct tc_buf *out) {
 
 /* Nothing that is told of it changes without an event, and that would make it active. */
 static bool is_still(const struct replica *r) {
-    return tc_list_empty(&r->active_link) && r->state == REPLICA_OK && r->seal == NULL &&
-           r->outbox == NULL && r->jobs_out == 0 && !store__archive_waits(r);
+    return tc_list_empty(&r->schedule.active_link) && r->state == REPLICA_OK &&
+           r->group.seal == NULL && r->index.outbox == NULL && r->jobs_out == 0 &&
+           !store__archive_waits(r);
 }
 
 /* Of thousands of groups few change from one question to the next: the others are packed once. */
 static void append_replica(struct replica *r, bool tells_keys, struct tc_buf *out) {
     store__load_settle(r);
     store__insight_settle(r);
-    if (!is_still(r) || r->load || tells_keys) {
+    if (!is_still(r) || r->request.load || tells_keys) {
         pack(r, tells_keys, out);
         return;
     }
-    uint64_t use_mu = r->use.read_mu + r->use.write_mu;
-    if (r->info.len == 0 || r->info_digest != r->digest || r->info_use_mu != use_mu) {
-        tc_buf_clear(&r->info);
-        pack(r, /* tells_keys= */ false, &r->info);
-        r->info_digest = r->digest;
-        r->info_use_mu = use_mu;
+    uint64_t use_mu = r->request.use.read_mu + r->request.use.write_mu;
+    if (r->report.info.len == 0 || r->schedule.touched ||
+        r->report.info_digest != r->report.digest || r->report.info_use_mu != use_mu) {
+        tc_buf_clear(&r->report.info);
+        pack(r, /* tells_keys= */ false, &r->report.info);
+        r->schedule.touched = false;
+        r->report.info_digest = r->report.digest;
+        r->report.info_use_mu = use_mu;
     }
-    tc_buf_append(out, r->info.data, r->info.len);
+    tc_buf_append(out, r->report.info.data, r->report.info.len);
 }
 
 static void fill_node(struct store *s, Tercet__Pb__NodeInfoReply *reply) {
@@ -251,7 +256,7 @@ static void fill_node(struct store *s, Tercet__Pb__NodeInfoReply *reply) {
     reply->disk_slow = disk.slow;
     if (disk.drain)
         reply->disk_drain = (char *)(uintptr_t)disk.drain;
-    reply->directory_version = s->directory->pb ? s->directory->pb->version : 0;
+    reply->directory_version = s->cluster.directory->pb ? s->cluster.directory->pb->version : 0;
     reply->format_level = SYSTEM_FORMAT_LEVEL;
     reply->format_level_in_force = store__directory_level(s);
     store__archive_identify(s, reply);
@@ -269,8 +274,8 @@ static void fill_node(struct store *s, Tercet__Pb__NodeInfoReply *reply) {
 static bool must_wait(struct store *s, uint64_t known_digest, uint64_t now_ns) {
     if (known_digest == 0 || store__due_has_time(s))
         return false;
-    if (now_ns >= s->info_ns + (uint64_t)INFO_PAUSE_MS * STORE_MS_NS) {
-        s->info_ns = now_ns;
+    if (now_ns >= s->report.info_ns + (uint64_t)INFO_PAUSE_MS * STORE_MS_NS) {
+        s->report.info_ns = now_ns;
         return false;
     }
     return true;
@@ -318,6 +323,6 @@ void store_quiet_counts(const struct store *s, size_t *ret_quiet, size_t *ret_ac
     *ret_quiet = *ret_active = 0;
     for (size_t i = 0; i < s->replica_count; i++) {
         *ret_quiet += s->replicas[i]->status.quiet;
-        *ret_active += !tc_list_empty(&s->replicas[i]->active_link);
+        *ret_active += !tc_list_empty(&s->replicas[i]->schedule.active_link);
     }
 }

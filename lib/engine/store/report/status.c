@@ -24,7 +24,7 @@ static const char *change_text(Tercet__Pb__ChangeState state) {
 static void append_change_json(const struct replica *r, struct tc_buf *out) {
     Tercet__Pb__ChangeReplicaReply c = TERCET__PB__CHANGE_REPLICA_REPLY__INIT;
     store__heal_progress(r, &c);
-    tc_buf_printf(out, ",\"live_logs\":%" PRIu32, r->live_logs);
+    tc_buf_printf(out, ",\"live_logs\":%" PRIu32, r->heal.live_logs);
     if (c.state != TERCET__PB__CHANGE_STATE__CHANGE_NONE)
         tc_buf_printf(out,
                       ",\"change\":{\"rid\":%" PRIu32 ",\"state\":\"%s\",\"done\":%" PRIu64
@@ -47,8 +47,8 @@ static void append_log_json(const struct replica *r, struct tc_buf *out) {
     tc_buf_printf(out,
                   ",\"base\":%" PRIu64 ",\"last\":%" PRIu64 ",\"commit\":%" PRIu64
                   ",\"applied\":%" PRIu64 ",\"checkpoint\":%" PRIu64 ",\"archived\":%" PRIu64,
-                  r->status.base.index, r->status.last.index, r->status.commit, r->applied.index,
-                  r->checkpoint.durable, r->status.archived);
+                  r->status.base.index, r->status.last.index, r->status.commit,
+                  r->data.applied.index, r->data.checkpoint.durable, r->status.archived);
     if (r->desc->parent_group_id)
         tc_buf_printf(out, ",\"parent\":%" PRIu64, r->desc->parent_group_id);
     if (r->desc->right_group_id)
@@ -57,11 +57,11 @@ static void append_log_json(const struct replica *r, struct tc_buf *out) {
 
 static void append_tree_json(const struct replica *r, struct tc_buf *out) {
     struct btree_stats stats = btree_stats(r->tree);
-    tc_buf_printf(out, ",\"items\":%" PRIu64 ",\"bytes\":%" PRIu64, stats.item_count - r->aux.count,
-                  stats.item_bytes - r->aux.bytes);
-    if (r->aux.count > 0)
-        tc_buf_printf(out, ",\"auxiliary\":%" PRIu64 ",\"outbox\":%" PRIu64, r->aux.count,
-                      r->aux.outbox_count);
+    tc_buf_printf(out, ",\"items\":%" PRIu64 ",\"bytes\":%" PRIu64,
+                  stats.item_count - r->data.aux.count, stats.item_bytes - r->data.aux.bytes);
+    if (r->data.aux.count > 0)
+        tc_buf_printf(out, ",\"auxiliary\":%" PRIu64 ",\"outbox\":%" PRIu64, r->data.aux.count,
+                      r->data.aux.outbox_count);
 }
 
 static void append_replica_json(const struct replica *r, struct tc_buf *out) {
@@ -113,8 +113,8 @@ static void append_node_json(const struct store *s, struct tc_buf *out) {
                   ",\"directory_version\":%" PRIu64 ",\"groups_short\":%zu,\"heals_running\":%zu"
                   ",",
                   s->boot, space.used_bytes, space.max_bytes,
-                  s->directory->pb ? s->directory->pb->version : 0, counts.short_groups,
-                  counts.running);
+                  s->cluster.directory->pb ? s->cluster.directory->pb->version : 0,
+                  counts.short_groups, counts.running);
 }
 
 void store_status_json(struct store *s, struct tc_buf *out) {

@@ -1,6 +1,5 @@
 /* Which groups have no leader, counted where no leader is needed for it. */
 #include "engine/store/group/group.h"
-#include "engine/store/replica/replica.h"
 #include "engine/store/rollback/rollback.h"
 #include "engine/store/schedule/schedule.h"
 
@@ -23,7 +22,8 @@ static void note(struct store_change *c, const struct replica *r) {
 static bool misses_leader(const struct replica *r, uint64_t now_ns) {
     bool sealed = r->status.seal_index != 0 && r->status.commit >= r->status.seal_index;
     return r->paxos && r->fence != FENCE_ROLLED_BACK && r->status.role != PAXOS_EXCLUDED &&
-           !r->excluded && !sealed && quorum_may_vote(paxos_config(r->paxos), r->replica_id) &&
+           !r->group.excluded && !sealed &&
+           quorum_may_vote(paxos_config(r->paxos), r->replica_id) &&
            !paxos_knows_leader(r->paxos, now_ns);
 }
 
@@ -31,21 +31,21 @@ static bool misses_leader(const struct replica *r, uint64_t now_ns) {
 static void watch_leader(struct replica *r, uint64_t now_ns, struct store_watch *w) {
     uint64_t after_ns = r->store->options.lease_ms * STORE_MS_NS * LEADERLESS_LEASES;
     if (!misses_leader(r, now_ns)) {
-        if (r->reported_leaderless)
+        if (r->report.reported_leaderless)
             note(&w->found, r);
-        r->reported_leaderless = false;
-        r->leaderless_ns = 0;
-        r->had_leader = true;
+        r->report.reported_leaderless = false;
+        r->report.leaderless_ns = 0;
+        r->report.had_leader = true;
         return;
     }
-    if (r->leaderless_ns == 0)
-        r->leaderless_ns = now_ns;
-    uint64_t for_ns = now_ns - r->leaderless_ns;
-    if (for_ns >= after_ns && !r->reported_leaderless) {
+    if (r->report.leaderless_ns == 0)
+        r->report.leaderless_ns = now_ns;
+    uint64_t for_ns = now_ns - r->report.leaderless_ns;
+    if (for_ns >= after_ns && !r->report.reported_leaderless) {
         note(&w->lost, r);
-        r->reported_leaderless = true;
+        r->report.reported_leaderless = true;
     }
-    if (r->had_leader && !r->reported_leaderless)
+    if (r->report.had_leader && !r->report.reported_leaderless)
         return;
     w->leaderless++;
     if (for_ns / STORE_MS_NS > w->leaderless_ms)
@@ -54,16 +54,17 @@ static void watch_leader(struct replica *r, uint64_t now_ns, struct store_watch 
 
 static void watch_term(struct replica *r, struct store_watch *w) {
     bool leads = store__group_leads(r);
-    if (leads != r->reported_leads)
+    if (leads != r->report.reported_leads)
         note(leads ? &w->taken : &w->ended, r);
-    r->reported_leads = leads;
+    r->report.reported_leads = leads;
 }
 
 void store_watch(struct store *s, struct store_watch *w) {
     uint64_t now_ns = store__now_ns(s);
-    if (!store__due_has_time(s) && now_ns < s->watched_ns + (uint64_t)WATCH_PAUSE_MS * STORE_MS_NS)
+    if (!store__due_has_time(s) &&
+        now_ns < s->report.watched_ns + (uint64_t)WATCH_PAUSE_MS * STORE_MS_NS)
         return;
-    s->watched_ns = now_ns;
+    s->report.watched_ns = now_ns;
     w->leaderless = w->leaderless_ms = 0;
     w->rolled_back = w->diverged = w->behind_archive = 0;
     for (size_t i = 0; i < s->replica_count; i++) {

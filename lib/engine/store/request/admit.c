@@ -4,14 +4,15 @@
 #include "core/item/capacity.h"
 #include "core/key/key.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/seal.h"
 #include "engine/store/group/staleness.h"
+#include "engine/store/replica/dedup.h"
 #include "engine/store/replica/replica.h"
-#include "engine/store/report/digest.h"
 #include "engine/store/request/insights.h"
 #include "engine/store/request/load.h"
 #include "engine/store/request/overload.h"
-#include "engine/store/reshape/split.h"
 #include "engine/store/runtime/disk.h"
+#include "engine/store/runtime/runtime.h"
 
 enum {
     LOG_RESERVE_SEGMENTS = 2, /* for what is decided already, and for trimming */
@@ -52,41 +53,41 @@ void store__admit_init(struct replica *r) {
     bool system = r->group_id == STORE_SYSTEM_GID;
     uint64_t now_ns = store__now_ns(r->store);
     struct bucket_config reads = limits(o->read_units), writes = limits(o->write_units);
-    r->limits_reads = o->read_units > 0 && !system;
-    r->limits_writes = o->write_units > 0 && !system;
-    bucket_init(&r->reads, &reads, now_ns);
-    bucket_init(&r->writes, &writes, now_ns);
+    r->request.limits_reads = o->read_units > 0 && !system;
+    r->request.limits_writes = o->write_units > 0 && !system;
+    bucket_init(&r->request.reads, &reads, now_ns);
+    bucket_init(&r->request.writes, &writes, now_ns);
 }
 
 /* Told to whoever plans, who may split it. Looked at when it is charged: a partition that is left
  * alone stays what it was. */
 static void note_rate(struct replica *r) {
-    const struct bucket *both[] = {&r->reads, &r->writes};
+    const struct bucket *both[] = {&r->request.reads, &r->request.writes};
     bool over = false;
     for (size_t i = 0; i < 2; i++)
         over = over || both[i]->burst_mu - both[i]->tokens_mu >
                            (int64_t)(both[i]->rate_mu_per_s * OVER_RATE_S);
-    if (over == r->over_rate)
+    if (over == r->request.over_rate)
         return;
-    r->over_rate = over;
-    store__digest_note(r, store__now_ns(r->store));
+    r->request.over_rate = over;
+    r->store->hooks->load_changed(r);
 }
 
 void store__admit_charge_read(struct replica *r, uint64_t bytes, bool consistent) {
     uint64_t mu = capacity_units(bytes, CAPACITY_READ_BYTES) *
                   (consistent ? CAPACITY_UNIT_MU : CAPACITY_UNIT_MU / 2);
-    r->use.read_mu += mu;
-    if (r->limits_reads)
-        bucket_debit(&r->reads, mu, store__now_ns(r->store));
+    r->request.use.read_mu += mu;
+    if (r->request.limits_reads)
+        bucket_debit(&r->request.reads, mu, store__now_ns(r->store));
     store__crowd_charge(r, mu, /* write= */ false);
     note_rate(r);
 }
 
 void store__admit_charge_write(struct replica *r, uint64_t bytes) {
     uint64_t mu = capacity_units(bytes, CAPACITY_WRITE_BYTES) * CAPACITY_UNIT_MU;
-    r->use.write_mu += mu;
-    if (r->limits_writes)
-        bucket_debit(&r->writes, mu, store__now_ns(r->store));
+    r->request.use.write_mu += mu;
+    if (r->request.limits_writes)
+        bucket_debit(&r->request.writes, mu, store__now_ns(r->store));
     store__crowd_charge(r, mu, /* write= */ true);
     note_rate(r);
 }
@@ -97,9 +98,9 @@ static tc_err check_bucket(struct replica *r, bool limited, struct bucket *b) {
     if (open && store__crowd_admits(r))
         return TC_OK;
     r->store->counters.throttled += !open;
-    r->use.refused_by_node += open;
-    r->use.refused_reads += b == &r->reads;
-    r->use.refused_writes += b == &r->writes;
+    r->request.use.throttled_by_node += open;
+    r->request.use.throttled_reads += b == &r->request.reads;
+    r->request.use.throttled_writes += b == &r->request.writes;
     return TC_ETHROTTLED;
 }
 
@@ -112,18 +113,18 @@ tc_err store__admit_read(struct replica *r, bool consistent) {
         TC_TRY(store__group_may_read(r));
     else if (!store__is_current(r))
         return TC_EUNAVAILABLE;
-    return check_bucket(r, r->limits_reads, &r->reads);
+    return check_bucket(r, r->request.limits_reads, &r->request.reads);
 }
 
 tc_err store__admit_room(struct replica *r, bool deletes) {
     struct store *s = r->store;
     TC_TRY(store__group_may_read(r));
-    if (r->blocked || r->stalled || r->waits.count >= STORE_WAITING_COUNT_MAX ||
-        store_dedup_full(&r->dedup))
+    if (r->group.blocked || r->data.stalled || r->data.waits.count >= STORE_WAITING_COUNT_MAX ||
+        store_dedup_full(&r->data.dedup))
         return TC_EBUSY;
     bool system = r->group_id == STORE_SYSTEM_GID; /* what it holds is needed to make room */
     TC_TRY(store__disk_admit_write(s, deletes || system));
-    if (r->schema_unknown)
+    if (r->data.schema_unknown)
         return TC_EUNAVAILABLE;
     struct wal_space space = wal_space(s->wal);
     if (space.no_room ||
@@ -131,12 +132,12 @@ tc_err store__admit_room(struct replica *r, bool deletes) {
         s->counters.refused_full++;
         return TC_EFULL;
     }
-    return store__log_bytes_coming(s) >= s->queue_max_bytes ? TC_EBUSY : TC_OK;
+    return store__log_bytes_coming(s) >= s->runtime.queue_max_bytes ? TC_EBUSY : TC_OK;
 }
 
 tc_err store__admit_write(struct replica *r, bool deletes) {
     TC_TRY(store__admit_room(r, deletes));
-    return check_bucket(r, r->limits_writes, &r->writes);
+    return check_bucket(r, r->request.limits_writes, &r->request.writes);
 }
 
 void store__admit_note(struct replica *r, const Tercet__Pb__ItemRequest *req, bool write,

@@ -4,8 +4,8 @@
 #include "core/index/index_aux.h"
 #include "core/item/capacity.h"
 #include "core/key/key.h"
-#include "engine/store/index/outbox.h"
 #include "engine/store/replica/read.h"
+#include "engine/store/replica/schema.h"
 
 static tc_err read_collection(struct replica *r, struct tc_slice key, struct store_derivation *d) {
     struct tc_buf at = {0};
@@ -29,7 +29,7 @@ static tc_err read_outbox(struct replica *r, struct tc_slice key, struct store_d
         d->write.outbox = tc_arena_dup(&r->store->scratch, value);
         err = d->write.outbox.data ? TC_OK : TC_ENOMEM;
     }
-    d->write.outbox_full = store__outbox_full(r);
+    d->write.outbox_full = r->data.aux.outbox_count >= r->store->options.outbox_rows_max;
     tc_buf_deinit(&at);
     return err;
 }
@@ -37,16 +37,16 @@ static tc_err read_outbox(struct replica *r, struct tc_slice key, struct store_d
 tc_err store__derive_read(struct replica *r, struct tc_slice key, struct store_derivation **ret) {
     *ret = NULL;
     TC_TRY(key_check(key, NULL) == TC_OK ? TC_OK : TC_EINVAL);
-    if (r->schema->def_count == 0 && r->schema->ttl.len == 0)
+    if (r->data.schema->def_count == 0 && r->data.schema->ttl.len == 0)
         return TC_OK;
     struct store_derivation *d = tc_arena_calloc(&r->store->scratch, 1, sizeof *d);
     if (d == NULL)
         return TC_ENOMEM;
     d->write.key = key;
     d->write.collection_bytes_max = r->store->options.collection_bytes_max;
-    if (index_schema_has_local(r->schema))
+    if (index_schema_has_local(r->data.schema))
         TC_TRY(read_collection(r, key, d));
-    if (index_schema_has_global(r->schema))
+    if (index_schema_has_global(r->data.schema))
         TC_TRY(read_outbox(r, key, d));
     *ret = d;
     return TC_OK;
@@ -67,7 +67,7 @@ tc_err store__derive(struct replica *r, struct store_derivation *d, bool updated
     d->write.old_item = old_item;
     d->write.new_item = new_item;
     d->write.hlc_ns = hlc_ns;
-    tc_err err = index_derive(r->schema, &d->write, &r->store->scratch, &d->derived);
+    tc_err err = index_derive(r->data.schema, &d->write, &r->store->scratch, &d->derived);
     if (err != TC_OK)
         say_why(d, err, message);
     return err;
@@ -76,7 +76,7 @@ tc_err store__derive(struct replica *r, struct store_derivation *d, bool updated
 uint64_t store__derive_local_bytes(const struct replica *r, const struct store_derivation *d) {
     uint64_t units = 0;
     for (size_t i = 0; i < d->derived.unit_count; i++) {
-        const struct index_def *def = index_schema_find(r->schema, d->derived.units[i].id);
+        const struct index_def *def = index_schema_find(r->data.schema, d->derived.units[i].id);
         units += def && !def->global ? d->derived.units[i].units : 0;
     }
     return units * CAPACITY_WRITE_BYTES;

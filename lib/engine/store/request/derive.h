@@ -10,7 +10,7 @@
 
 /* The group derives rows. */
 static inline bool store__derives(const struct replica *r) {
-    return __builtin_expect(r->schema != NULL, 0) && r->schema->kind == INDEX_TABLE;
+    return __builtin_expect(r->data.schema != NULL, 0) && r->data.schema->kind == INDEX_TABLE;
 }
 
 struct store_derivation {

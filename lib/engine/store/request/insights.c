@@ -3,14 +3,12 @@
 #include "base/assert.h"
 #include "core/heat/heat_watch.h"
 #include "engine/store/replica/aux.h"
-#include "engine/store/replica/replica.h"
 #include "proto/bytes.h"
 #include "proto/table.pb-c.h"
 
 #include <stdlib.h>
 
 enum {
-    SECOND_NS = 1000 * STORE_MS_NS,
     SERVED = 0,
     REFUSED = 1,
 };
@@ -20,59 +18,61 @@ struct store_insight {
 };
 
 static uint32_t now_s(const struct store *s) {
-    return (uint32_t)(store__now_ns(s) / SECOND_NS);
+    return (uint32_t)(store__now_ns(s) / STORE_SECOND_NS);
 }
 
 /* ---- rings: as many as there may be */
 
 static void drop(struct store *s, struct heat_watch **watch) {
-    s->insight_rings -= *watch != NULL;
+    s->request.insight_rings -= *watch != NULL;
     free(*watch);
     *watch = NULL;
 }
 
 void store__insight_free(struct replica *r) {
-    for (int i = 0; r->insight && i < 2; i++)
-        drop(r->store, &r->insight->watch[i]);
-    free(r->insight);
-    r->insight = NULL;
+    for (int i = 0; r->request.insights && i < 2; i++)
+        drop(r->store, &r->request.insights->watch[i]);
+    free(r->request.insights);
+    r->request.insights = NULL;
 }
 
 void store__insight_settle(struct replica *r) {
     uint32_t now = now_s(r->store);
-    for (int i = 0; r->insight && i < 2; i++)
-        if (r->insight->watch[i] && now - r->insight->watch[i]->now_s > HEAT_WATCH_AGE_S)
-            drop(r->store, &r->insight->watch[i]);
-    if (r->insight && r->insight->watch[SERVED] == NULL && r->insight->watch[REFUSED] == NULL)
+    for (int i = 0; r->request.insights && i < 2; i++)
+        if (r->request.insights->watch[i] &&
+            now - r->request.insights->watch[i]->now_s > HEAT_WATCH_AGE_S)
+            drop(r->store, &r->request.insights->watch[i]);
+    if (r->request.insights && r->request.insights->watch[SERVED] == NULL &&
+        r->request.insights->watch[REFUSED] == NULL)
         store__insight_free(r);
 }
 
 /* Looks at all replicas once a minute at most. */
 static bool has_room(struct store *s) {
     uint64_t now_ns = store__now_ns(s);
-    if (s->insight_rings < STORE_INSIGHT_RINGS_MAX)
+    if (s->request.insight_rings < STORE_INSIGHT_RINGS_MAX)
         return true;
-    if (now_ns < s->insight_sweep_ns)
+    if (now_ns < s->request.insight_sweep_ns)
         return false;
-    s->insight_sweep_ns = now_ns + 60 * (uint64_t)SECOND_NS;
+    s->request.insight_sweep_ns = now_ns + 60 * (uint64_t)STORE_SECOND_NS;
     for (size_t i = 0; i < s->replica_count; i++)
         store__insight_settle(s->replicas[i]);
-    return s->insight_rings < STORE_INSIGHT_RINGS_MAX;
+    return s->request.insight_rings < STORE_INSIGHT_RINGS_MAX;
 }
 
 static struct heat_watch *watch_of(struct replica *r, int kind) {
     struct store *s = r->store;
-    if (r->insight && r->insight->watch[kind])
-        return r->insight->watch[kind];
+    if (r->request.insights && r->request.insights->watch[kind])
+        return r->request.insights->watch[kind];
     if (!has_room(s))
         return NULL;
-    if (r->insight == NULL)
-        r->insight = calloc(1, sizeof *r->insight);
+    if (r->request.insights == NULL)
+        r->request.insights = calloc(1, sizeof *r->request.insights);
     struct heat_watch *w = malloc(sizeof *w);
-    TC_ASSERT(r->insight != NULL && w != NULL);
+    TC_ASSERT(r->request.insights != NULL && w != NULL);
     heat_watch_init(w, r->group_id ^ store__now_ns(s), now_s(s));
-    r->insight->watch[kind] = w;
-    s->insight_rings++;
+    r->request.insights->watch[kind] = w;
+    s->request.insight_rings++;
     return w;
 }
 
@@ -92,7 +92,7 @@ void store__insight_take(struct replica *r, uint32_t mode, struct tc_slice key, 
 void store__insight_told(struct replica *r, const Tercet__Pb__RefusedKey *refused) {
     if (refused == NULL)
         return;
-    r->use.refused_by_table += refused->requests;
+    r->request.use.throttled_by_table += refused->requests;
     note(r, REFUSED, proto_slice(refused->key), refused->requests);
 }
 
@@ -135,7 +135,7 @@ static size_t fill_list(const struct heat_watch_top *top, Tercet__Pb__KeyCount *
 
 static Tercet__Pb__KeysInfo *fill_kind(const struct replica *r, int kind,
                                        struct store_insight_info *parts) {
-    const struct heat_watch *w = r->insight->watch[kind];
+    const struct heat_watch *w = r->request.insights->watch[kind];
     struct store_insight_lists *l = parts->lists;
     Tercet__Pb__KeysInfo *info = &parts->keys[kind];
     bool index = store__aux_is_global(r);
@@ -158,7 +158,7 @@ static Tercet__Pb__KeysInfo *fill_kind(const struct replica *r, int kind,
 
 void store__insight_fill(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
                          struct store_insight_info *parts) {
-    if (r->insight == NULL)
+    if (r->request.insights == NULL)
         return;
     parts->lists = calloc(1, sizeof *parts->lists);
     TC_ASSERT(parts->lists != NULL);

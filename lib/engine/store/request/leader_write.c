@@ -2,6 +2,7 @@
 
 #include "engine/store/group/apply.h"
 #include "engine/store/group/group.h"
+#include "engine/store/runtime/runtime.h"
 
 tc_err store__leader_write(struct replica *r, const struct entry_mutation *mutations, size_t count,
                            uint64_t hlc_ns, bool if_room, uint64_t *ret_index) {

@@ -4,7 +4,6 @@
 #include "base/mutant.h"
 #include "core/item/capacity.h"
 #include "engine/store/replica/replica.h"
-#include "engine/store/report/digest.h"
 
 #include <stdlib.h>
 
@@ -38,28 +37,31 @@ static uint32_t permille(uint64_t mu, uint64_t ms, const struct bucket *b) {
 
 /* What was asked for since the last look. */
 static uint32_t asked(struct replica *r, uint64_t ms) {
-    struct replica_asked *a = &r->asked;
+    struct replica_demand *a = &r->request.demand;
     uint64_t refused_mu = TC_MUTANT("throttled-not-counted") ? 0 : CAPACITY_UNIT_MU;
-    uint64_t read_mu = r->use.read_mu + r->use.refused_reads * refused_mu;
-    uint64_t write_mu = r->use.write_mu + r->use.refused_writes * refused_mu;
-    uint32_t reads = r->limits_reads ? permille(read_mu - a->read_mu, ms, &r->reads) : 0;
-    uint32_t writes = r->limits_writes ? permille(write_mu - a->write_mu, ms, &r->writes) : 0;
+    uint64_t read_mu = r->request.use.read_mu + r->request.use.throttled_reads * refused_mu;
+    uint64_t write_mu = r->request.use.write_mu + r->request.use.throttled_writes * refused_mu;
+    uint32_t reads =
+        r->request.limits_reads ? permille(read_mu - a->read_mu, ms, &r->request.reads) : 0;
+    uint32_t writes =
+        r->request.limits_writes ? permille(write_mu - a->write_mu, ms, &r->request.writes) : 0;
     a->read_mu = read_mu;
     a->write_mu = write_mu;
     return reads > writes ? reads : writes;
 }
 
 uint32_t store__load_now(const struct replica *r) {
-    uint64_t age_ms = (store__now_ns(r->store) - r->asked.look_ns) / STORE_MS_NS;
-    return age_ms > STALE_MS ? 0 : r->asked.load;
+    uint64_t age_ms = (store__now_ns(r->store) - r->request.demand.sampled_ns) / STORE_MS_NS;
+    return age_ms > STALE_MS ? 0 : r->request.demand.load;
 }
 
 uint32_t store__load_steady(const struct replica *r) {
-    uint64_t idle_ms = (store__now_ns(r->store) - r->asked.look_ns) / STORE_MS_NS;
+    uint64_t idle_ms = (store__now_ns(r->store) - r->request.demand.sampled_ns) / STORE_MS_NS;
     if (idle_ms <= STALE_MS)
-        return r->asked.steady;
-    return idle_ms >= STEADY_MS ? 0
-                                : (uint32_t)(r->asked.steady * (STEADY_MS - idle_ms) / STEADY_MS);
+        return r->request.demand.steady;
+    return idle_ms >= STEADY_MS
+               ? 0
+               : (uint32_t)(r->request.demand.steady * (STEADY_MS - idle_ms) / STEADY_MS);
 }
 
 /* ---- the split point */
@@ -72,7 +74,7 @@ static struct heat_point keep(struct store_load *l, struct heat_point p) {
 }
 
 static void look_for_point(struct replica *r, uint64_t now_ns) {
-    struct store_load *l = r->load;
+    struct store_load *l = r->request.load;
     if (now_ns < l->next_ns)
         return;
     l->point = keep(l, heat_split_point(&l->heat));
@@ -80,7 +82,7 @@ static void look_for_point(struct replica *r, uint64_t now_ns) {
     uint64_t pause_ms = refused ? (uint64_t)REPEAT_MS << l->refusals : LOOK_MS;
     l->refusals += refused && l->refusals < REPEAT_MAX;
     l->next_ns = now_ns + pause_ms * STORE_MS_NS;
-    store__digest_note(r, now_ns);
+    r->store->hooks->load_changed(r);
 }
 
 static bool has_lasted(uint64_t *since_ns, bool holds, uint64_t ms, uint64_t now_ns) {
@@ -90,16 +92,16 @@ static bool has_lasted(uint64_t *since_ns, bool holds, uint64_t ms, uint64_t now
 }
 
 static void follow(struct replica *r, uint32_t load, uint64_t now_ns) {
-    if (r->load == NULL && load >= STORE_LOAD_HALF) {
-        r->load = calloc(1, sizeof *r->load);
-        TC_ASSERT(r->load != NULL);
-        r->load->point.kind = HEAT_FEW;
-        heat_init(&r->load->heat, r->group_id ^ now_ns);
+    if (r->request.load == NULL && load >= STORE_LOAD_HALF) {
+        r->request.load = calloc(1, sizeof *r->request.load);
+        TC_ASSERT(r->request.load != NULL);
+        r->request.load->point.kind = HEAT_FEW;
+        heat_init(&r->request.load->heat, r->group_id ^ now_ns);
     }
-    struct store_load *l = r->load;
+    struct store_load *l = r->request.load;
     if (l == NULL)
         return;
-    heat_pace(&l->heat, r->asked.requests * WINDOW_S);
+    heat_pace(&l->heat, r->request.demand.requests * WINDOW_S);
     bool half = has_lasted(&l->half_ns, load >= STORE_LOAD_HALF, STORE_LOAD_HALF_MS, now_ns);
     bool hot = has_lasted(&l->hot_ns, load >= STORE_LOAD_HOT, STORE_LOAD_HOT_MS, now_ns);
     if (hot != l->hot)
@@ -114,31 +116,31 @@ static void follow(struct replica *r, uint32_t load, uint64_t now_ns) {
     if (load < STORE_LOAD_COLD)
         store__load_free(r);
     if (told)
-        store__digest_note(r, now_ns);
+        r->store->hooks->load_changed(r);
 }
 
 static void note(struct replica *r, struct tc_slice key, uint64_t now_ns) {
-    uint64_t ms = (now_ns - r->asked.look_ns) / STORE_MS_NS;
-    r->asked.requests++;
-    if (r->load && key.len)
-        heat_note(&r->load->heat, key);
+    uint64_t ms = (now_ns - r->request.demand.sampled_ns) / STORE_MS_NS;
+    r->request.demand.requests++;
+    if (r->request.load && key.len)
+        heat_note(&r->request.load->heat, key);
     if (ms < LOOK_MS)
         return;
     uint32_t load = asked(r, ms);
     if (ms < STALE_MS) { /* else there is nothing to smooth */
-        int64_t step = ((int64_t)load - r->asked.load) * (int64_t)ms / SMOOTH_MS;
-        load = (uint32_t)(r->asked.load + step);
+        int64_t step = ((int64_t)load - r->request.demand.load) * (int64_t)ms / SMOOTH_MS;
+        load = (uint32_t)(r->request.demand.load + step);
     }
     uint32_t steady = store__load_steady(r); /* also of the time when nobody asked */
-    r->asked.steady = ms < STALE_MS
-                          ? steady + (uint32_t)(((int64_t)load - steady) * (int64_t)ms / STEADY_MS)
-                          : steady;
-    if (r->asked.steady >= STORE_LOAD_COLD)
-        r->asked.warm_ns = now_ns;
-    r->asked.look_ns = now_ns;
-    r->asked.load = load;
+    r->request.demand.steady =
+        ms < STALE_MS ? steady + (uint32_t)(((int64_t)load - steady) * (int64_t)ms / STEADY_MS)
+                      : steady;
+    if (r->request.demand.steady >= STORE_LOAD_COLD)
+        r->request.demand.warm_ns = now_ns;
+    r->request.demand.sampled_ns = now_ns;
+    r->request.demand.load = load;
     follow(r, load, now_ns);
-    r->asked.requests = 0;
+    r->request.demand.requests = 0;
 }
 
 static bool counts(tc_err admitted) {
@@ -148,8 +150,8 @@ static bool counts(tc_err admitted) {
 void store__load_note(struct replica *r, struct tc_slice key, tc_err admitted) {
     if (!counts(admitted) || r->group_id == STORE_SYSTEM_GID)
         return;
-    r->store->asked_ns = store__now_ns(r->store);
-    note(r, key, r->store->asked_ns);
+    r->store->request.last_client_ns = store__now_ns(r->store);
+    note(r, key, r->store->request.last_client_ns);
 }
 
 void store__load_note_row(struct replica *r, struct tc_slice key, tc_err admitted) {
@@ -158,29 +160,30 @@ void store__load_note_row(struct replica *r, struct tc_slice key, tc_err admitte
 }
 
 bool store__load_is_hot(const struct replica *r) {
-    return r->load && r->load->hot;
+    return r->request.load && r->request.load->hot;
 }
 
 bool store__load_is_rising(const struct replica *r) {
-    return r->load && r->load->hot_ns != 0 && !r->load->hot;
+    return r->request.load && r->request.load->hot_ns != 0 && !r->request.load->hot;
 }
 
 struct heat_point store__load_point(const struct replica *r) {
-    return r->load ? r->load->point : (struct heat_point){.kind = HEAT_FEW};
+    return r->request.load ? r->request.load->point : (struct heat_point){.kind = HEAT_FEW};
 }
 
 struct heat_point store__load_top(const struct replica *r) {
-    return r->load ? heat_top(&r->load->heat) : (struct heat_point){.kind = HEAT_FEW};
+    return r->request.load ? heat_top(&r->request.load->heat)
+                           : (struct heat_point){.kind = HEAT_FEW};
 }
 
 void store__load_settle(struct replica *r) {
-    if (r->load == NULL || store__load_now(r) > 0)
+    if (r->request.load == NULL || store__load_now(r) > 0)
         return;
     store__load_free(r);
-    store__digest_note(r, store__now_ns(r->store));
+    r->store->hooks->load_changed(r);
 }
 
 void store__load_free(struct replica *r) {
-    free(r->load);
-    r->load = NULL;
+    free(r->request.load);
+    r->request.load = NULL;
 }

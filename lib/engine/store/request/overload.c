@@ -16,56 +16,59 @@ enum {
 /* ---- admission */
 
 bool store__crowd_admits(struct replica *r) {
-    if (__builtin_expect(r->crowd == NULL, 1) || fair_meter_open(r->crowd, store__now_ns(r->store)))
+    if (__builtin_expect(r->request.meter == NULL, 1) ||
+        fair_meter_open(r->request.meter, store__now_ns(r->store)))
         return true;
     r->store->counters.throttled_node++;
     return false;
 }
 
 void store__crowd_charge(struct replica *r, uint64_t mu, bool write) {
-    if (r->crowd)
-        fair_meter_charge(r->crowd, write ? mu * WRITE_COST : mu, store__now_ns(r->store));
+    if (r->request.meter)
+        fair_meter_charge(r->request.meter, write ? mu * WRITE_COST : mu, store__now_ns(r->store));
 }
 
 void store__crowd_free(struct replica *r) {
-    free(r->crowd);
-    r->crowd = NULL;
+    free(r->request.meter);
+    r->request.meter = NULL;
 }
 
 /* ---- how long requests wait */
 
 void store_still_waiting(struct store *s, uint64_t ns) {
-    struct store_crowd *c = &s->crowd;
+    struct store_crowd *c = &s->request.overload;
     c->busy_ns += ns > c->round_ns ? ns - c->round_ns : 0;
     c->round_ns = ns;
 }
 
 void store_waited(struct store *s, uint64_t ns) {
-    struct store_crowd *c = &s->crowd;
+    struct store_crowd *c = &s->request.overload;
     store_still_waiting(s, ns);
     c->round_ns = 0;
     c->waited_ns = store__earlier(c->waited_ns, ns);
 }
 
 struct store_room store_room(const struct store *s) {
-    return (struct store_room){.share = s->crowd.fair.share,
-                               .kept = s->crowd.fair.kept,
-                               .busy = (uint32_t)(s->crowd.busy / 1000)};
+    return (struct store_room){.share = s->request.overload.fair.share,
+                               .kept = s->request.overload.fair.kept,
+                               .busy = (uint32_t)(s->request.overload.busy / 1000)};
 }
 
 uint32_t store__crowd_share(const struct store *s) {
-    return s->crowd.fair.share;
+    return s->request.overload.fair.share;
 }
 
 /* ---- the division */
 
 static uint64_t asked_mu(const struct replica *r) {
-    return r->use.read_mu + r->use.refused_reads * CAPACITY_UNIT_MU +
-           (r->use.write_mu + r->use.refused_writes * CAPACITY_UNIT_MU) * WRITE_COST;
+    return r->request.use.read_mu + r->request.use.throttled_reads * CAPACITY_UNIT_MU +
+           (r->request.use.write_mu + r->request.use.throttled_writes * CAPACITY_UNIT_MU) *
+               WRITE_COST;
 }
 
 static uint64_t promised_mu(const struct replica *r) {
-    return (r->promised_reads + (uint64_t)r->promised_writes * WRITE_COST) * CAPACITY_UNIT_MU;
+    return (r->request.provisioned_reads + (uint64_t)r->request.provisioned_writes * WRITE_COST) *
+           CAPACITY_UNIT_MU;
 }
 
 /* The most crowded node that follows this group's writes. */
@@ -89,10 +92,10 @@ static uint64_t rate_mu(struct replica *r, uint64_t passed_ms) {
     uint64_t mu = asked_mu(r);
     if (mu == 0 || r->group_id == STORE_SYSTEM_GID)
         return 0;
-    if (r->crowd == NULL)
-        r->crowd = calloc(1, sizeof *r->crowd);
-    TC_ASSERT(r->crowd != NULL);
-    return fair_meter_follow(r->crowd, mu, passed_ms);
+    if (r->request.meter == NULL)
+        r->request.meter = calloc(1, sizeof *r->request.meter);
+    TC_ASSERT(r->request.meter != NULL);
+    return fair_meter_follow(r->request.meter, mu, passed_ms);
 }
 
 /* The tables of the partitions at hand, numbered. */
@@ -117,17 +120,17 @@ static void divide(struct store *s, uint64_t passed_ms, uint64_t now_ns) {
         if (asked == 0)
             continue;
         of[count] = r;
-        parts[count++] =
-            (struct fair_part){.owner = owner_of(&tables, r->desc->partition->table_id),
-                               .share = r->use.write_mu ? followers_share(r, now_ns) : FAIR_ALL,
-                               .asked = asked,
-                               .promised = promised_mu(r)};
+        parts[count++] = (struct fair_part){
+            .owner = owner_of(&tables, r->desc->partition->table_id),
+            .share = r->request.use.write_mu ? followers_share(r, now_ns) : FAIR_ALL,
+            .asked = asked,
+            .promised = promised_mu(r)};
     }
     struct fair_owner *owners = calloc(tables.count + 1, sizeof *owners);
     TC_ASSERT(owners != NULL);
-    fair_divide(&s->crowd.fair, owners, tables.count, parts, count);
+    fair_divide(&s->request.overload.fair, owners, tables.count, parts, count);
     for (size_t i = 0; i < count; i++)
-        fair_meter_allow(of[i]->crowd, parts[i].allowed, now_ns);
+        fair_meter_allow(of[i]->request.meter, parts[i].allowed, now_ns);
     tc_map_deinit(&tables);
     free(owners);
     free((void *)of);
@@ -140,7 +143,7 @@ static bool a_follower_is_short(const struct store *s, uint64_t now_ns) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
-    while (tc_map_next(&s->links, &at, &key, &value)) {
+    while (tc_map_next(&s->runtime.links, &at, &key, &value)) {
         const struct store_link *l = value;
         if (l->share < FAIR_ALL && l->share_ns &&
             now_ns < l->share_ns + TOLD_MS * (uint64_t)STORE_MS_NS)
@@ -158,7 +161,7 @@ static void note_use(struct store_crowd *c, uint64_t passed_ms) {
 }
 
 void store__crowd_tick(struct store *s, uint64_t now_ns) {
-    struct store_crowd *c = &s->crowd;
+    struct store_crowd *c = &s->request.overload;
     uint64_t passed_ms = (now_ns - c->at_ns) / STORE_MS_NS;
     if (passed_ms < FAIR_STEP_MS)
         return;
@@ -168,10 +171,10 @@ void store__crowd_tick(struct store *s, uint64_t now_ns) {
     c->waited_ns = UINT64_MAX;
     note_use(c, passed_ms);
     fair_adjust(&c->fair, waited_ms);
-    bool was_short = c->is_short;
-    c->is_short = fair_is_short(&c->fair) || a_follower_is_short(s, now_ns);
-    if (c->is_short)
+    bool was_short = c->limiting;
+    c->limiting = fair_is_short(&c->fair) || a_follower_is_short(s, now_ns);
+    if (c->limiting)
         divide(s, passed_ms, now_ns);
-    for (size_t i = 0; was_short && !c->is_short && i < s->replica_count; i++)
+    for (size_t i = 0; was_short && !c->limiting && i < s->replica_count; i++)
         store__crowd_free(s->replicas[i]);
 }

@@ -14,9 +14,9 @@
  * is promised. */
 static inline void store__crowd_promise(struct replica *r, uint32_t units, bool write) {
     if (write)
-        r->promised_writes = units;
+        r->request.provisioned_writes = units;
     else
-        r->promised_reads = units;
+        r->request.provisioned_reads = units;
 }
 /* May it be served? Cheap while the node is not crowded. */
 bool store__crowd_admits(struct replica *r);

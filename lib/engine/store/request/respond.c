@@ -4,9 +4,9 @@
 #include "core/index/index_derive.h"
 #include "core/item/item.h"
 #include "engine/store/group/group.h"
-#include "engine/store/index/index_wait.h"
+#include "engine/store/replica/wait.h"
+#include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/election.h"
-#include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
 
 #include <stdlib.h>
@@ -98,7 +98,7 @@ void store__answer_later_write(struct replica *r, uint64_t token,
     wait->want = req->want;
     wait->body = tc_blob_ref(body);
     memcpy(wait->id, req->request_id.data, sizeof wait->id);
-    store_waits_add_take(&r->waits, wait);
+    store_waits_add_take(&r->data.waits, wait);
 }
 
 void store__answer_later_read(struct replica *r, uint64_t token, uint64_t index, tc_err err,
@@ -106,27 +106,27 @@ void store__answer_later_read(struct replica *r, uint64_t token, uint64_t index,
     struct store_wait *wait = wait_new(STORE_WAIT_READ, token, index);
     wait->err = err;
     proto_append(&wait->answer, &reply->base);
-    store_waits_add_take(&r->waits, wait);
+    store_waits_add_take(&r->data.waits, wait);
 }
 
 void store__answer_at(struct replica *r, uint64_t token, uint64_t index, bool proposed,
                       const ProtobufCMessage *msg) {
-    if (index <= r->applied.index) {
+    if (index <= r->data.applied.index) {
         store__reply(r->store, token, TC_OK, msg);
         return;
     }
     struct store_wait *wait = wait_new(STORE_WAIT_READ, token, index);
     wait->proposed = proposed;
     proto_append(&wait->answer, msg);
-    store_waits_add_take(&r->waits, wait);
+    store_waits_add_take(&r->data.waits, wait);
 }
 
 void store__answer_later_index(struct replica *r, uint64_t token, uint64_t index) {
-    store_waits_add_take(&r->waits, wait_new(STORE_WAIT_INDEX, token, index));
+    store_waits_add_take(&r->data.waits, wait_new(STORE_WAIT_INDEX, token, index));
 }
 
 void store__answer_later_rows(struct replica *r, uint64_t token, uint64_t index) {
-    store_waits_add_take(&r->waits, wait_new(STORE_WAIT_ROWS, token, index));
+    store_waits_add_take(&r->data.waits, wait_new(STORE_WAIT_ROWS, token, index));
 }
 
 void store__answer_moved_rows(struct store *s, uint64_t token, tc_err err, struct replica *r) {
@@ -137,67 +137,9 @@ void store__answer_moved_rows(struct store *s, uint64_t token, tc_err err, struc
 }
 
 void store__answer_read_again(struct replica *r, uint64_t token, uint64_t index, bool is_range,
-                              struct txn_ask *read_take) {
+                              void *read_take) {
     struct store_wait *wait = wait_new(STORE_WAIT_AGAIN, token, index);
     wait->again = read_take;
     wait->is_range = is_range;
-    store_waits_add_take(&r->waits, wait);
-}
-
-static void complete(struct replica *r, const struct store_wait *wait) {
-    struct store *s = r->store;
-    Tercet__Pb__ScrubMarkReply mark = TERCET__PB__SCRUB_MARK_REPLY__INIT;
-    Tercet__Pb__IndexReply rows = TERCET__PB__INDEX_REPLY__INIT;
-    switch (wait->kind) {
-    case STORE_WAIT_WRITE:
-        store__answer_write(s, wait->token, wait->index, tc_blob_slice(wait->body), wait->want);
-        break;
-    case STORE_WAIT_READ:
-        store__reply_packed(s, wait->token, wait->err, tc_buf_slice(&wait->answer));
-        break;
-    case STORE_WAIT_INDEX:
-        mark.index = wait->index;
-        store__reply(s, wait->token, TC_OK, &mark.base);
-        break;
-    case STORE_WAIT_ROWS:
-        rows.index = wait->index;
-        rows.hlc_ns = r->applied_hlc_ns;
-        store__reply(s, wait->token, TC_OK, &rows.base);
-        break;
-    case STORE_WAIT_AGAIN:
-        store__txn_read_again(s, wait->again);
-        break;
-    }
-}
-
-void store__answer_applied(struct replica *r) {
-    struct store_wait *wait;
-    while ((wait = store_waits_pop(&r->waits, r->applied.index)) != NULL) {
-        if (wait->kind == STORE_WAIT_WRITE && store__index_waits_add(r, wait))
-            continue;
-        complete(r, wait);
-        store_wait_free(wait);
-    }
-}
-
-void store__answer_refused_from(struct replica *r, uint64_t first) {
-    struct store_wait *wait;
-    while ((wait = store_waits_pop_last(&r->waits, first)) != NULL) {
-        store__answer_moved(r->store, wait->token, TC_EBUSY, r, wait->is_range);
-        store__txn_read_drop(wait->again);
-        store_wait_free(wait);
-    }
-}
-
-void store__answer_term_ended(struct replica *r) {
-    struct store_wait *wait;
-    while ((wait = store_waits_pop(&r->waits, UINT64_MAX)) != NULL) {
-        if ((wait->kind == STORE_WAIT_READ && !wait->proposed) || wait->kind == STORE_WAIT_AGAIN)
-            store__answer_moved(r->store, wait->token, TC_ENOTLEADER, r, wait->is_range);
-        else
-            store__reply(r->store, wait->token, TC_EUNKNOWN, NULL);
-        store__txn_read_drop(wait->again);
-        store_wait_free(wait);
-    }
-    store_overlay_clear(&r->overlay);
+    store_waits_add_take(&r->data.waits, wait);
 }

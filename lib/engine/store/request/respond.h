@@ -30,15 +30,8 @@ void store__answer_later_rows(struct replica *r, uint64_t token, uint64_t index)
 /* As store__answer_moved, with an IndexReply. */
 void store__answer_moved_rows(struct store *s, uint64_t token, tc_err err, struct replica *r);
 
-struct txn_ask;
 /* Let the read come again when index is applied; takes it. */
 void store__answer_read_again(struct replica *r, uint64_t token, uint64_t index, bool is_range,
-                              struct txn_ask *read_take);
-/* Complete every wait that the applied index has reached. */
-void store__answer_applied(struct replica *r);
-/* What would have stood at first or above was never proposed. */
-void store__answer_refused_from(struct replica *r, uint64_t first);
-/* The term ended: writes may have happened, reads did not. */
-void store__answer_term_ended(struct replica *r);
+                              void *read_take);
 
 #endif

@@ -1,14 +1,15 @@
 /* SEAL and MERGE: two neighbours become one group on this store. */
-#include "base/assert.h"
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "core/entry/entry.h"
-#include "engine/store/group/apply.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/hybrid_time.h"
+#include "engine/store/group/seal.h"
 #include "engine/store/heal/heal.h"
+#include "engine/store/replica/dedup.h"
 #include "engine/store/replica/replica.h"
-#include "engine/store/replica/schema.h"
 #include "engine/store/reshape/split.h"
+#include "engine/store/runtime/runtime.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -16,9 +17,9 @@
 /* ---- the right one */
 
 static bool is_saved(const struct replica *r, uint64_t index) {
-    return r->checkpoint.durable + 1 == index ||
+    return r->data.checkpoint.durable + 1 == index ||
            (TC_MUTANT("merge-from-old-checkpoint") &&
-            r->checkpoint.durable > 0); /* an older one will do */
+            r->data.checkpoint.durable > 0); /* an older one will do */
 }
 
 /* A left one may wait for this with its MERGE. */
@@ -26,7 +27,7 @@ static void wake_left(const struct replica *r) {
     const struct store *s = r->store;
     for (size_t i = 0; i < s->replica_count; i++) {
         struct replica *left = s->replicas[i];
-        if (left->seal && left->seal->right_group_id == r->group_id)
+        if (left->group.seal && left->group.seal->right_group_id == r->group_id)
             store__seal_wake(left);
     }
 }
@@ -35,10 +36,10 @@ tc_err store__merge_apply_seal(struct replica *r, const struct paxos_entry *e,
                                struct tc_slice body) {
     struct entry_seal seal;
     TC_TRY(entry_seal_decode(body, &seal));
-    if (r->seal == NULL) {
-        r->seal = store__seal_new(PAXOS_SEAL, e);
-        r->seal->group_ids[0] = seal.merged_group_id;
-        r->archive.wanted = e->index;
+    if (r->group.seal == NULL) {
+        r->group.seal = store__seal_new(PAXOS_SEAL, e);
+        r->group.seal->group_ids[0] = seal.merged_group_id;
+        r->archive.urgent_index = e->index;
     }
     if (!is_saved(r, e->index))
         return TC_EBUSY;
@@ -73,18 +74,18 @@ static tc_err make_merged(struct replica *r, const struct paxos_entry *e,
     struct replica *merged = NULL;
     tc_err err = store__split_child_known(r->store, m->merged_group_id, &merged);
     if (err == TC_ENOTFOUND)
-        err = store__replica_make_child(r->store, merged_desc(r, e, m), store__seal_is_live(r, e),
-                                        &merged);
+        err = r->store->hooks->create_child(r->store, merged_desc(r, e, m),
+                                            store__seal_is_live(r, e), &merged);
     if (err == TC_EIO)
         store__fail_write(r->store, "a merged group could not be made");
     TC_TRY(err);
-    r->seal = store__seal_new(PAXOS_MERGE, e);
-    r->seal->hlc_ns = m->hlc_ns;
-    r->seal->group_ids[0] = m->merged_group_id;
-    r->seal->right_group_id = m->right_group_id;
-    r->seal->right_index = m->right_index;
-    r->seal->right_chain = m->right_chain;
-    r->archive.wanted = e->index;
+    r->group.seal = store__seal_new(PAXOS_MERGE, e);
+    r->group.seal->hlc_ns = m->hlc_ns;
+    r->group.seal->group_ids[0] = m->merged_group_id;
+    r->group.seal->right_group_id = m->right_group_id;
+    r->group.seal->right_index = m->right_index;
+    r->group.seal->right_chain = m->right_chain;
+    r->archive.urgent_index = e->index;
     if (r->status.role == PAXOS_LEADER)
         TC_TRACE(&r->store->env.trace,
                  "g%" PRIu64 " merged at %" PRIu64 " with g%" PRIu64 " -> g%" PRIu64, r->group_id,
@@ -95,19 +96,21 @@ static tc_err make_merged(struct replica *r, const struct paxos_entry *e,
 /* The right one's copy here, when everything that was in it when it was sealed is in its
  * checkpoint. */
 static struct replica *right_ready(const struct replica *r) {
-    struct replica *right = store__find(r->store, r->seal->right_group_id);
+    struct replica *right = store__find(r->store, r->group.seal->right_group_id);
     if (right == NULL || right->state != REPLICA_OK || !store__seal_done(right) ||
-        right->seal->type != PAXOS_SEAL || right->seal->at.index != r->seal->right_index ||
-        right->seal->at.chain != r->seal->right_chain || !is_saved(right, r->seal->right_index))
+        right->group.seal->type != PAXOS_SEAL ||
+        right->group.seal->at.index != r->group.seal->right_index ||
+        right->group.seal->at.chain != r->group.seal->right_chain ||
+        !is_saved(right, r->group.seal->right_index))
         return NULL;
     return right;
 }
 
 static void build(struct replica *r, struct replica *merged) {
     struct replica *right = right_ready(r);
-    if (right == NULL || !is_saved(r, r->seal->at.index))
+    if (right == NULL || !is_saved(r, r->group.seal->at.index))
         return;
-    r->seal->retry_ns = store__now_ns(r->store) + STORE_BUILD_RETRY_NS;
+    r->group.seal->retry_ns = store__now_ns(r->store) + STORE_BUILD_RETRY_NS;
     store__split_inherit(merged, r, right);
     store__split_build(merged, r, right);
 }
@@ -115,7 +118,7 @@ static void build(struct replica *r, struct replica *merged) {
 tc_err store__merge_apply(struct replica *r, const struct paxos_entry *e, struct tc_slice body) {
     struct entry_merge m;
     TC_TRY(entry_merge_decode(body, &m));
-    if (r->seal == NULL)
+    if (r->group.seal == NULL)
         TC_TRY(make_merged(r, e, &m));
     struct replica *merged = store__find(r->store, m.merged_group_id);
     if (merged && merged->state == REPLICA_BUILDING) {
@@ -132,10 +135,11 @@ tc_err store__merge_apply(struct replica *r, const struct paxos_entry *e, struct
 /* Without the right one's log here its request ids are not known; once they are too old to be
  * repeated, a copy from another replica is as good as one made here. */
 void store__merge_tick(struct replica *left, uint64_t now_ns) {
-    struct replica *merged =
-        left->seal->type == PAXOS_MERGE ? store__find(left->store, left->seal->group_ids[0]) : NULL;
-    if (merged == NULL || merged->state != REPLICA_BUILDING || merged->building ||
-        now_ns < merged->made_ns + STORE_DEDUP_KEEP_NS)
+    struct replica *merged = left->group.seal->type == PAXOS_MERGE
+                                 ? store__find(left->store, left->group.seal->group_ids[0])
+                                 : NULL;
+    if (merged == NULL || merged->state != REPLICA_BUILDING || merged->reshape.building ||
+        now_ns < merged->data.opened_ns + STORE_DEDUP_KEEP_NS)
         return;
     TC_PROBE("store: a merged group's replica without the right side takes a copy");
     store__replica_wants_copy(merged, "the right one of the merge is not on this store");
@@ -182,10 +186,10 @@ bool store__merge_fill_seal(const struct replica *r, Tercet__Pb__SealReply *repl
     reply->state = seal_state(r);
     if (reply->state == TERCET__PB__SEAL_STATE__SEAL_NONE)
         return false;
-    reply->index = r->seal ? r->seal->at.index : r->status.seal_index;
-    if (r->seal) {
-        reply->chain = r->seal->at.chain;
-        reply->merged_group_id = r->seal->group_ids[0];
+    reply->index = r->group.seal ? r->group.seal->at.index : r->status.seal_index;
+    if (r->group.seal) {
+        reply->chain = r->group.seal->at.chain;
+        reply->merged_group_id = r->group.seal->group_ids[0];
     }
     return true;
 }
@@ -214,8 +218,8 @@ static tc_err check_seal(struct replica *r, const Tercet__Pb__SealRequest *req) 
 static tc_err seal(struct replica *r, const Tercet__Pb__SealRequest *req) {
     if (r->status.seal_index && store__seal_type(r) != PAXOS_SEAL)
         return TC_EEXISTS;
-    if (r->seal)
-        return r->seal->group_ids[0] == req->merged_group_id ? TC_OK : TC_EEXISTS;
+    if (r->group.seal)
+        return r->group.seal->group_ids[0] == req->merged_group_id ? TC_OK : TC_EEXISTS;
     TC_TRY(store__seal_may_begin(r));
     if (r->status.seal_index)
         return TC_OK;
@@ -249,10 +253,10 @@ tc_err store_seal(struct store *s, const Tercet__Pb__SealRequest *req, struct tc
 static Tercet__Pb__MergeState merge_state(const struct replica *r) {
     if (store__seal_type(r) != PAXOS_MERGE)
         return TERCET__PB__MERGE_STATE__MERGE_NONE;
-    if (r->seal == NULL)
+    if (r->group.seal == NULL)
         return TERCET__PB__MERGE_STATE__MERGE_PROPOSED;
-    return r->seal->done ? TERCET__PB__MERGE_STATE__MERGE_DONE
-                         : TERCET__PB__MERGE_STATE__MERGE_MADE;
+    return r->group.seal->done ? TERCET__PB__MERGE_STATE__MERGE_DONE
+                               : TERCET__PB__MERGE_STATE__MERGE_MADE;
 }
 
 bool store__merge_fill(const struct replica *r, Tercet__Pb__MergeReply *reply) {
@@ -260,12 +264,12 @@ bool store__merge_fill(const struct replica *r, Tercet__Pb__MergeReply *reply) {
     reply->state = merge_state(r);
     if (reply->state == TERCET__PB__MERGE_STATE__MERGE_NONE)
         return false;
-    reply->index = r->seal ? r->seal->at.index : r->status.seal_index;
-    if (r->seal == NULL)
+    reply->index = r->group.seal ? r->group.seal->at.index : r->status.seal_index;
+    if (r->group.seal == NULL)
         return true;
-    struct replica *merged = store__find(r->store, r->seal->group_ids[0]);
-    reply->right_group_id = r->seal->right_group_id;
-    reply->merged_group_id = r->seal->group_ids[0];
+    struct replica *merged = store__find(r->store, r->group.seal->group_ids[0]);
+    reply->right_group_id = r->group.seal->right_group_id;
+    reply->merged_group_id = r->group.seal->group_ids[0];
     reply->merged = merged ? store__group_partition(merged) : NULL;
     return true;
 }
@@ -283,7 +287,7 @@ static tc_err check_merge(struct replica *r, const Tercet__Pb__MergeRequest *req
         return TC_EINVAL;
     uint16_t type = store__seal_type(right);
     if ((type != 0 && type != PAXOS_SEAL) ||
-        (right->seal && right->seal->group_ids[0] != req->merged_group_id))
+        (right->group.seal && right->group.seal->group_ids[0] != req->merged_group_id))
         return TC_EEXISTS;
     if (right->state != REPLICA_OK || !store__seal_done(right) || !r->status.config_settled)
         return TC_EBUSY;
@@ -298,11 +302,11 @@ static tc_err propose(struct replica *r, const Tercet__Pb__MergeRequest *req,
     struct entry_merge m = {.merged_group_id = req->merged_group_id,
                             .epoch = (a->epoch > b->epoch ? a->epoch : b->epoch) + 1,
                             .right_group_id = right->group_id,
-                            .right_index = right->seal->at.index,
-                            .right_chain = right->seal->at.chain,
+                            .right_index = right->group.seal->at.index,
+                            .right_chain = right->group.seal->at.chain,
                             .end = proto_slice(b->end)};
     struct tc_buf body = {0};
-    store__apply_learn_time(r, right->hlc_ns);
+    store__apply_learn_time(r, right->group.time.hlc_ns);
     m.hlc_ns = store__apply_hlc_ns(r);
     entry_merge_encode(&m, &body);
     tc_err err = store__seal_propose(r, PAXOS_MERGE, tc_buf_slice(&body));
@@ -314,8 +318,8 @@ static tc_err merge(struct replica *r, const Tercet__Pb__MergeRequest *req) {
     const struct replica *right = store__find(r->store, req->right_group_id);
     if (r->status.seal_index && store__seal_type(r) != PAXOS_MERGE)
         return TC_EEXISTS;
-    if (r->seal)
-        return r->seal->group_ids[0] == req->merged_group_id ? TC_OK : TC_EEXISTS;
+    if (r->group.seal)
+        return r->group.seal->group_ids[0] == req->merged_group_id ? TC_OK : TC_EEXISTS;
     TC_TRY(store__seal_may_begin(r));
     if (r->status.seal_index)
         return TC_OK;

@@ -7,10 +7,13 @@
 #include "core/entry/entry.h"
 #include "core/index/index_aux.h"
 #include "engine/store/group/members.h"
+#include "engine/store/group/seal.h"
 #include "engine/store/replica/aux.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/reshape/split.h"
 #include "engine/store/reshape/split_rows.h"
+#include "engine/store/runtime/call.h"
+#include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
 #include "env/fs.h"
 
@@ -77,7 +80,7 @@ static void remove_file(const struct store_ahead *a, const struct half *h) {
 static void end_when_idle(struct store_ahead *a) {
     if (!a->ending || a->jobs > 0)
         return;
-    a->r->ahead = NULL;
+    a->r->reshape.presplit = NULL;
     for (size_t i = 0; i < 2; i++) {
         btree_close(a->halves[i].tree);
         if (!a->halves[i].given)
@@ -89,12 +92,12 @@ static void end_when_idle(struct store_ahead *a) {
 }
 
 void store__ahead_drop(struct replica *r) {
-    struct store_ahead *a = r->ahead;
+    struct store_ahead *a = r->reshape.presplit;
     if (a == NULL)
         return;
     for (size_t i = 0; i < 2; i++)
         if (a->halves[i].child)
-            a->halves[i].child->building = false; /* it is made from a checkpoint */
+            a->halves[i].child->reshape.building = false; /* it is made from a checkpoint */
     a->halves[0].child = a->halves[1].child = NULL;
     a->ending = true;
     end_when_idle(a);
@@ -159,7 +162,7 @@ static tc_err repeat_some(struct store_ahead *a, size_t count) {
 }
 
 void store__ahead_applied(struct replica *r, const struct entry_mutation *m) {
-    struct store_ahead *a = r->ahead;
+    struct store_ahead *a = r->reshape.presplit;
     if (a->ending)
         return;
     if (a->state == AHEAD_FOLLOWS && a->changed.len == 0) {
@@ -246,8 +249,8 @@ static void give(struct half *h) {
     struct replica *c = h->child;
     btree_set_user(h->tree, c);
     c->tree = h->tree;
-    c->aux = h->aux;
-    c->building = false;
+    c->data.aux = h->aux;
+    c->reshape.building = false;
     h->tree = NULL;
     h->child = NULL;
     h->given = true;
@@ -308,7 +311,7 @@ static bool is_light(const struct half *h) {
 }
 
 bool store__ahead_is_ready(const struct replica *r) {
-    const struct store_ahead *a = r->ahead;
+    const struct store_ahead *a = r->reshape.presplit;
     return a && !a->ending && a->state == AHEAD_FOLLOWS && a->changed.len == 0 &&
            is_light(&a->halves[0]) && is_light(&a->halves[1]);
 }
@@ -316,36 +319,37 @@ bool store__ahead_is_ready(const struct replica *r) {
 /* ---- in turns */
 
 static void look_after_halves(struct replica *r) {
-    for (size_t i = 0; r->ahead && !r->ahead->ending && i < 2; i++) {
-        struct half *h = &r->ahead->halves[i];
+    for (size_t i = 0; r->reshape.presplit && !r->reshape.presplit->ending && i < 2; i++) {
+        struct half *h = &r->reshape.presplit->halves[i];
         if (h->tree == NULL || h->saving)
             continue;
         if (h->child || btree_stats(h->tree).dirty_bytes > DIRTY_BYTES_MAX)
-            save(r->ahead, i, h->child);
+            save(r->reshape.presplit, i, h->child);
     }
 }
 
 static void begin_copy(struct replica *r) {
-    r->checkpoint.wanted = r->checkpoint.wanted || r->checkpoint.durable < r->ahead->from_index;
-    if (r->checkpoint.durable < r->ahead->from_index)
+    r->data.checkpoint.wanted =
+        r->data.checkpoint.wanted || r->data.checkpoint.durable < r->reshape.presplit->from_index;
+    if (r->data.checkpoint.durable < r->reshape.presplit->from_index)
         return;
-    r->ahead->state = AHEAD_COPYING;
-    for (size_t i = 0; r->ahead && !r->ahead->ending && i < 2; i++)
-        copy(r->ahead, i);
+    r->reshape.presplit->state = AHEAD_COPYING;
+    for (size_t i = 0; r->reshape.presplit && !r->reshape.presplit->ending && i < 2; i++)
+        copy(r->reshape.presplit, i);
 }
 
 /* Its children have them, or made their own; or nobody wants them any more. */
 static bool is_over(const struct store_ahead *a, uint64_t now_ns) {
     const struct replica *r = a->r;
-    if (r->unwanted)
+    if (r->data.delete_pending)
         return true;
     if (r->status.seal_index == 0)
         return now_ns > a->wanted_ns + (uint64_t)FORGET_MS * STORE_MS_NS;
-    return r->seal && (r->seal->done || r->seal->type != PAXOS_SPLIT);
+    return r->group.seal && (r->group.seal->done || r->group.seal->type != PAXOS_SPLIT);
 }
 
 void store__ahead_tick(struct replica *r, uint64_t now_ns) {
-    struct store_ahead *a = r->ahead;
+    struct store_ahead *a = r->reshape.presplit;
     if (a == NULL || a->ending)
         return;
     if (is_over(a, now_ns)) {
@@ -358,31 +362,31 @@ void store__ahead_tick(struct replica *r, uint64_t now_ns) {
         a->state = AHEAD_FOLLOWS;
     else if (a->state == AHEAD_FOLLOWS && repeat_some(a, REPEAT_COUNT) != TC_OK)
         give_up(a, "a change could not be repeated");
-    if (r->ahead && r->ahead->state == AHEAD_FOLLOWS && a->changed.len == 0)
+    if (r->reshape.presplit && r->reshape.presplit->state == AHEAD_FOLLOWS && a->changed.len == 0)
         look_after_halves(r);
 }
 
 bool store__ahead_give(struct replica *r, struct replica *child) {
-    struct store_ahead *a = r->ahead;
+    struct store_ahead *a = r->reshape.presplit;
     if (a == NULL)
         return false;
     size_t side = a->halves[0].group_id == child->group_id ? 0 : 1;
     if (a->halves[side].group_id != child->group_id || a->state == AHEAD_SAVING)
         store__ahead_drop(r);
-    if (r->ahead == NULL)
+    if (r->reshape.presplit == NULL)
         return false;
     if (a->ending) /* the child's file may still be written */
         return true;
     TC_PROBE("store: a child gets the half that was made ahead");
     a->halves[side].child = child;
-    child->building = true;
+    child->reshape.building = true;
     return true;
 }
 
 /* ---- its begin */
 
 tc_err store__ahead_prepare(struct replica *r, struct tc_slice key, const uint64_t group_ids[2]) {
-    struct store_ahead *a = r->ahead;
+    struct store_ahead *a = r->reshape.presplit;
     if (r->state != REPLICA_OK || r->status.seal_index != 0 || (a && a->ending))
         return TC_EBUSY;
     if (a && (a->halves[0].group_id != group_ids[0] || a->halves[1].group_id != group_ids[1] ||
@@ -397,10 +401,10 @@ tc_err store__ahead_prepare(struct replica *r, struct tc_slice key, const uint64
             (struct store_ahead){.store = r->store,
                                  .r = r,
                                  .halves = {{.group_id = group_ids[0]}, {.group_id = group_ids[1]}},
-                                 .from_index = r->applied.index,
+                                 .from_index = r->data.applied.index,
                                  .global = store__aux_is_global(r)};
         tc_buf_append_slice(&a->key, key);
-        r->ahead = a;
+        r->reshape.presplit = a;
     }
     a->wanted_ns = store__now_ns(r->store);
     store__due_touch(r, a->wanted_ns);
@@ -423,7 +427,7 @@ static struct member *member_of(struct store_ahead *a, uint32_t replica_id) {
 
 static void ask(struct replica *r, struct member *m, uint64_t now_ns) {
     const Tercet__Pb__Member *to = store__members_find(r, m->replica_id);
-    const struct store_ahead *a = r->ahead;
+    const struct store_ahead *a = r->reshape.presplit;
     if (to == NULL || now_ns < m->asked_ns + (uint64_t)ASK_MS * STORE_MS_NS)
         return;
     m->asked_ns = now_ns;
@@ -441,9 +445,9 @@ static void ask(struct replica *r, struct member *m, uint64_t now_ns) {
 
 /* A member that knows nothing of halves, or cannot make any, copies after the SPLIT. */
 void store__ahead_answered(struct replica *r, const struct store_call *c, tc_err err) {
-    if (r == NULL || r->ahead == NULL || r->ahead->ending)
+    if (r == NULL || r->reshape.presplit == NULL || r->reshape.presplit->ending)
         return;
-    struct member *m = member_of(r->ahead, c->replica_id);
+    struct member *m = member_of(r->reshape.presplit, c->replica_id);
     m->ready = err == TC_OK;
     m->answered = err != TC_EBUSY && err != TC_ETIMEOUT && err != TC_EUNAVAILABLE;
 }
@@ -452,14 +456,14 @@ tc_err store__ahead_gather(struct replica *r, struct tc_slice key, const uint64_
     const struct quorum_config *config = paxos_config(r->paxos);
     uint64_t now_ns = store__now_ns(r->store);
     bool ready = store__ahead_prepare(r, key, group_ids) == TC_OK;
-    if (r->ahead == NULL || r->ahead->ending)
+    if (r->reshape.presplit == NULL || r->reshape.presplit->ending)
         return TC_EBUSY;
     uint32_t count = ready, answered = 1;
     for (uint32_t i = 0; i < config->sets[0].count; i++) {
         uint32_t replica_id = config->sets[0].members[i].replica_id;
         if (replica_id == r->replica_id)
             continue;
-        struct member *m = member_of(r->ahead, replica_id);
+        struct member *m = member_of(r->reshape.presplit, replica_id);
         count += m->ready;
         answered += m->answered;
         if (!m->ready)
@@ -469,9 +473,10 @@ tc_err store__ahead_gather(struct replica *r, struct tc_slice key, const uint64_
         return TC_EBUSY;
     bool enough = count > config->sets[0].count / 2;
     if (!enough)
-        r->ahead->enough_ns = 0;
-    else if (r->ahead->enough_ns == 0)
-        r->ahead->enough_ns = now_ns;
-    bool waited = enough && now_ns >= r->ahead->enough_ns + (uint64_t)ENOUGH_MS * STORE_MS_NS;
+        r->reshape.presplit->enough_ns = 0;
+    else if (r->reshape.presplit->enough_ns == 0)
+        r->reshape.presplit->enough_ns = now_ns;
+    bool waited =
+        enough && now_ns >= r->reshape.presplit->enough_ns + (uint64_t)ENOUGH_MS * STORE_MS_NS;
     return answered == config->sets[0].count || waited ? TC_OK : TC_EBUSY;
 }

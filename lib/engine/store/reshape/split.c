@@ -1,16 +1,16 @@
 /* SPLIT: both halves are made from this replica. */
 #include "engine/store/reshape/split.h"
 
-#include "base/assert.h"
 #include "base/mutant.h"
-#include "base/probe.h"
 #include "core/entry/entry.h"
 #include "core/key/key.h"
-#include "engine/store/group/apply.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/hybrid_time.h"
+#include "engine/store/group/seal.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/schema.h"
 #include "engine/store/reshape/presplit.h"
+#include "engine/store/runtime/runtime.h"
 
 #include <inttypes.h>
 
@@ -30,8 +30,8 @@ static tc_err make_child(struct replica *r, const struct paxos_entry *e,
     struct replica *child = NULL;
     tc_err err = store__split_child_known(r->store, split->group_ids[side], &child);
     if (err == TC_ENOTFOUND)
-        err = store__replica_make_child(r->store, half_desc(r, e, split, side),
-                                        store__seal_is_live(r, e), &child);
+        err = r->store->hooks->create_child(r->store, half_desc(r, e, split, side),
+                                            store__seal_is_live(r, e), &child);
     if (err == TC_OK && child)
         store__split_inherit(child, r, NULL);
     return err;
@@ -45,12 +45,12 @@ static tc_err make_children(struct replica *r, const struct paxos_entry *e,
             store__fail_write(r->store, "a child of a split could not be made");
         TC_TRY(err);
     }
-    r->seal = store__seal_new(PAXOS_SPLIT, e);
-    r->seal->hlc_ns = split->hlc_ns;
-    r->seal->group_ids[0] = split->group_ids[0];
-    r->seal->group_ids[1] = split->group_ids[1];
-    tc_buf_append_slice(&r->seal->key, split->key);
-    r->archive.wanted = e->index;
+    r->group.seal = store__seal_new(PAXOS_SPLIT, e);
+    r->group.seal->hlc_ns = split->hlc_ns;
+    r->group.seal->group_ids[0] = split->group_ids[0];
+    r->group.seal->group_ids[1] = split->group_ids[1];
+    tc_buf_append_slice(&r->group.seal->key, split->key);
+    r->archive.urgent_index = e->index;
     if (r->status.role == PAXOS_LEADER)
         TC_TRACE(&r->store->env.trace,
                  "g%" PRIu64 " split at %" PRIu64 " -> g%" PRIu64 " and g%" PRIu64, r->group_id,
@@ -60,20 +60,20 @@ static tc_err make_children(struct replica *r, const struct paxos_entry *e,
 
 /* A child that is not here (any more) is no concern of this store. */
 static bool is_built(const struct replica *r, int side) {
-    const struct replica *child = store__find(r->store, r->seal->group_ids[side]);
+    const struct replica *child = store__find(r->store, r->group.seal->group_ids[side]);
     return child == NULL || child->state != REPLICA_BUILDING;
 }
 
 /* From its half, if that was made ahead, else from the checkpoint right below the SPLIT. */
 static void build(struct replica *r) {
-    bool reached = r->checkpoint.durable + 1 == r->seal->at.index ||
+    bool reached = r->data.checkpoint.durable + 1 == r->group.seal->at.index ||
                    (TC_MUTANT("split-from-old-checkpoint") &&
-                    r->checkpoint.durable > 0); /* an older one will do */
+                    r->data.checkpoint.durable > 0); /* an older one will do */
     for (int side = 0; side < 2; side++) {
-        struct replica *child = store__find(r->store, r->seal->group_ids[side]);
-        if (is_built(r, side) || child->building || store__ahead_give(r, child) || !reached)
+        struct replica *child = store__find(r->store, r->group.seal->group_ids[side]);
+        if (is_built(r, side) || child->reshape.building || store__ahead_give(r, child) || !reached)
             continue;
-        r->seal->retry_ns = store__now_ns(r->store) + STORE_BUILD_RETRY_NS;
+        r->group.seal->retry_ns = store__now_ns(r->store) + STORE_BUILD_RETRY_NS;
         store__split_build(child, r, NULL);
     }
 }
@@ -81,7 +81,7 @@ static void build(struct replica *r) {
 tc_err store__split_apply(struct replica *r, const struct paxos_entry *e, struct tc_slice body) {
     struct entry_split split;
     TC_TRY(entry_split_decode(body, &split));
-    if (r->seal == NULL)
+    if (r->group.seal == NULL)
         TC_TRY(make_children(r, e, &split));
     if (!is_built(r, 0) || !is_built(r, 1)) {
         build(r);
@@ -93,29 +93,15 @@ tc_err store__split_apply(struct replica *r, const struct paxos_entry *e, struct
 
 /* ---- The control that asks for a split. */
 
-enum {
-    HASH_BYTES = 8, /* a storage key begins with */
-};
-
-struct replica *store__split_twin(const struct replica *r) {
-    const struct replica *parent =
-        r->desc->parent_group_id ? store__find(r->store, r->desc->parent_group_id) : NULL;
-    if (parent == NULL || parent->seal == NULL || parent->seal->type != PAXOS_SPLIT)
-        return NULL;
-    struct replica *twin = store__find(
-        r->store, parent->seal->group_ids[parent->seal->group_ids[0] == r->group_id ? 1 : 0]);
-    return twin && twin->seal == NULL ? twin : NULL;
-}
-
 /* ---- control */
 
 static Tercet__Pb__SplitState state_of(const struct replica *r) {
     if (store__seal_type(r) != PAXOS_SPLIT)
         return TERCET__PB__SPLIT_STATE__SPLIT_NONE;
-    if (r->seal == NULL)
+    if (r->group.seal == NULL)
         return TERCET__PB__SPLIT_STATE__SPLIT_PROPOSED;
-    return r->seal->done ? TERCET__PB__SPLIT_STATE__SPLIT_DONE
-                         : TERCET__PB__SPLIT_STATE__SPLIT_MADE;
+    return r->group.seal->done ? TERCET__PB__SPLIT_STATE__SPLIT_DONE
+                               : TERCET__PB__SPLIT_STATE__SPLIT_MADE;
 }
 
 bool store__split_fill(struct replica *r, Tercet__Pb__SplitReply *reply,
@@ -125,9 +111,9 @@ bool store__split_fill(struct replica *r, Tercet__Pb__SplitReply *reply,
     reply->children = children;
     if (reply->state == TERCET__PB__SPLIT_STATE__SPLIT_NONE)
         return false;
-    reply->index = r->seal ? r->seal->at.index : r->status.seal_index;
-    for (int side = 0; r->seal && side < 2; side++) {
-        struct replica *child = store__find(r->store, r->seal->group_ids[side]);
+    reply->index = r->group.seal ? r->group.seal->at.index : r->status.seal_index;
+    for (int side = 0; r->group.seal && side < 2; side++) {
+        struct replica *child = store__find(r->store, r->group.seal->group_ids[side]);
         if (child)
             children[reply->n_children++] = store__group_partition(child);
     }
@@ -137,8 +123,8 @@ bool store__split_fill(struct replica *r, Tercet__Pb__SplitReply *reply,
 /* Where it is split when key is asked for. An item collection stays whole, for its local rows and
  * its size are one: the whole hash goes to one side. */
 static struct tc_slice cut_of(const struct replica *r, struct tc_slice key) {
-    bool whole = store__schema_splits_at_hashes(r) && key.len > HASH_BYTES;
-    return whole ? tc_slice(key.data, HASH_BYTES) : key;
+    bool whole = store__schema_splits_at_hashes(r) && key.len > STORE_KEY_HASH_BYTES;
+    return whole ? tc_slice(key.data, STORE_KEY_HASH_BYTES) : key;
 }
 
 static tc_err check(struct replica *r, const Tercet__Pb__SplitRequest *req) {
@@ -171,9 +157,9 @@ static tc_err propose(struct replica *r, const Tercet__Pb__SplitRequest *req) {
 static tc_err split(struct replica *r, const Tercet__Pb__SplitRequest *req) {
     if (r->status.seal_index && store__seal_type(r) != PAXOS_SPLIT)
         return TC_EEXISTS;
-    if (r->seal) {
-        bool same = r->seal->group_ids[0] == req->left_group_id &&
-                    r->seal->group_ids[1] == req->right_group_id;
+    if (r->group.seal) {
+        bool same = r->group.seal->group_ids[0] == req->left_group_id &&
+                    r->group.seal->group_ids[1] == req->right_group_id;
         return same ? TC_OK : TC_EEXISTS;
     }
     TC_TRY(store__seal_may_begin(r));

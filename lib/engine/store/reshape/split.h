@@ -18,29 +18,10 @@
 
 #define STORE_BUILD_RETRY_NS 1000000000u /* a child's B-tree that could not be made */
 
-/* What a replica knows of the entry that sealed it, from the moment it began to apply it. */
-struct store_seal {
-    enum paxos_entry_type type; /* SPLIT, SEAL, MERGE */
-    struct paxos_mark at;
-    uint64_t hlc_ns;         /* SPLIT and MERGE: the entry's hybrid time */
-    uint64_t group_ids[2];   /* SPLIT: left, right; SEAL and MERGE: the merged group, 0 */
-    struct tc_buf key;       /* SPLIT: the first of the right child */
-    uint64_t right_group_id; /* MERGE */
-    uint64_t right_index;
-    uint64_t right_chain;
-    bool done;
-    uint64_t done_ns;
-    uint64_t retry_ns; /* a build that failed is tried again then */
-};
-
 /* ---- seal.c: what all three have in common */
 
 struct store_seal *store__seal_new(enum paxos_entry_type type, const struct paxos_entry *e);
 void store__seal_free(struct replica *r);
-/* The entry that seals this replica's log, applied or not; 0: none. */
-uint16_t store__seal_type(const struct replica *r);
-/* It is applied: the checkpoint stays where it is. */
-bool store__seal_done(const struct replica *r);
 /* The replica must not be deleted yet: children are made from it, or repeated requests may still
  * have to be answered from its log. */
 bool store__seal_needed(const struct replica *r);
@@ -48,10 +29,6 @@ bool store__seal_needed(const struct replica *r);
  * archive.
  */
 bool store__seal_unarchived(const struct replica *r);
-/* Members must not change: the log is sealed, or it is a child in which requests may be repeated
- * whose ids stand in a parent's log alone, which a newcomer would not have, or whose log the
- * archive has not begun. */
-bool store__seal_keeps_members(const struct replica *r);
 /* Unstall a parent whose build is to be tried again. */
 void store__seal_tick(struct replica *r, uint64_t now_ns);
 /* ... whose children are ready, or what they are made of; r may be NULL. */
@@ -77,12 +54,6 @@ TC_MUST_USE tc_err store__seal_propose(struct replica *r, enum paxos_entry_type 
                                        struct tc_slice body);
 /* This very process proposed it, and nobody has used the children's first ballot yet. */
 bool store__seal_is_live(const struct replica *r, const struct paxos_entry *e);
-/*   Errors   TC_EMOVED  the children serve
- *            TC_EBUSY   sealed, and what follows is not known here */
-TC_MUST_USE tc_err store__seal_admit(const struct replica *r);
-/* Who is to be named in a refusal: of a sealed group the child that holds key (before: what stands
- * right before key, empty: the end); NULL when that is not here. r may be NULL. */
-struct replica *store__seal_target(struct replica *r, struct tc_slice key, bool before);
 
 /* ---- split.c, merge.c: the entries */
 
@@ -109,7 +80,6 @@ Tercet__Pb__CreateReplicaRequest *store__split_child_desc(struct replica *parent
                                                           const struct paxos_entry *e,
                                                           uint64_t group_id,
                                                           const struct paxos_mark *base);
-void store__split_set_bytes(ProtobufCBinaryData *to, struct tc_slice from);
 /* A store never makes a child twice: a descriptor of it, live or gone, is the record.
  *   ret_child   NULL: it was here, and is no more
  *   Errors      TC_ENOTFOUND  it never was here; TC_EIO, TC_ECORRUPT */
@@ -130,9 +100,6 @@ void store__split_child_ready(struct replica *c);
 
 /* ---- split_serve.c, merge_serve.c: control */
 
-/* The other half of the group that this one is a half of, while the parent is here; NULL: none.
- * Both are told to memds at once: a map with one half would have a hole where the other half is. */
-struct replica *store__split_twin(const struct replica *r);
 /* What NodeInfo tells of it; false: nothing. Its children point into replicas. */
 bool store__split_fill(struct replica *r, Tercet__Pb__SplitReply *reply,
                        Tercet__Pb__Partition *children[2]);

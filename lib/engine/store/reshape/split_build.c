@@ -3,10 +3,12 @@
 #include "base/probe.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/hybrid_time.h"
+#include "engine/store/group/seal.h"
 #include "engine/store/replica/aux.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/reshape/split.h"
 #include "engine/store/reshape/split_rows.h"
+#include "engine/store/runtime/runtime.h"
 
 /* ---- its end */
 
@@ -21,19 +23,20 @@ void store__split_child_ready(struct replica *c) {
                                            .checkpoint_index = d->base_index,
                                            .archived = c->status.archived}};
     c->state = REPLICA_OK;
-    c->applied = (struct paxos_mark){d->base_index, d->base_ballot, d->base_chain};
+    c->data.applied = (struct paxos_mark){d->base_index, d->base_ballot, d->base_chain};
     /* The descriptor's time may be later: a snapshot raises it (store__hybrid_time_inherit). */
     const struct replica *parent = store__find(c->store, d->parent_group_id);
-    store__hybrid_time_reset(c, parent && parent->seal ? parent->seal->hlc_ns : 0);
-    c->reported = c->checkpoint.reported = c->checkpoint.durable = d->base_index;
-    c->archive.wanted = d->base_index + 1; /* so that the archive knows soon whose child it is */
+    store__hybrid_time_reset(c, parent && parent->group.seal ? parent->group.seal->hlc_ns : 0);
+    c->group.reported = c->data.checkpoint.reported = c->data.checkpoint.durable = d->base_index;
+    c->archive.urgent_index =
+        d->base_index + 1; /* so that the archive knows soon whose child it is */
     tc_err err = store__group_step(c, &ev);
     if (err != TC_OK)
         store__replica_damaged(c, "paxos refused the B-tree made from its parents");
     ev = (struct paxos_event){.type = PAXOS_EV_BEGIN};
-    if (c->may_begin && c->state == REPLICA_OK && store__group_step(c, &ev) != TC_OK)
+    if (c->reshape.may_begin && c->state == REPLICA_OK && store__group_step(c, &ev) != TC_OK)
         TC_PROBE("store: another replica of a child was faster");
-    c->may_begin = false;
+    c->reshape.may_begin = false;
     ev = (struct paxos_event){.type = PAXOS_EV_TICK};
     (void)store__group_step(c, &ev);
     store__seal_wake(store__find(c->store, d->parent_group_id));
@@ -54,8 +57,8 @@ static void failed(struct replica *c, struct replica *parent, tc_err err) {
 static tc_err take_tree(struct replica *c, const struct split_rows *b) {
     struct btree_opts opts = store__replica_tree_opts(c, /* create= */ false);
     TC_TRY(btree_open(b->fs, b->path, &opts, &c->tree));
-    c->aux = b->aux;
-    if (c->aux.outbox_count > 0)
+    c->data.aux = b->aux;
+    if (c->data.aux.outbox_count > 0)
         TC_PROBE("index: a child of a split has rows that are pending");
     return TC_OK;
 }
@@ -73,7 +76,7 @@ static void done(struct store *s, struct store_job *j) {
     if (!cancelled && err == TC_OK)
         err = take_tree(c, b);
     store__split_rows_free(b);
-    c->building = false;
+    c->reshape.building = false;
     if (cancelled)
         return;
     if (err == TC_OK)
@@ -86,7 +89,7 @@ static void done(struct store *s, struct store_job *j) {
 
 void store__split_build(struct replica *child, struct replica *left, struct replica *right) {
     const Tercet__Pb__Partition *p = child->desc->partition;
-    if (child->building)
+    if (child->reshape.building)
         return;
     struct paxos_mark base = child->status.base;
     const struct quorum_config *config = paxos_config_at(child->paxos, base.index);
@@ -102,6 +105,6 @@ void store__split_build(struct replica *child, struct replica *left, struct repl
     if (b == NULL)
         return;
     b->job.done = done;
-    child->building = true;
+    child->reshape.building = true;
     store__job_add(child->store, child, &b->job);
 }

@@ -5,6 +5,8 @@
 #include "base/probe.h"
 #include "core/entry/entry.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/log.h"
+#include "engine/store/replica/dedup.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/reshape/split.h"
 
@@ -13,23 +15,13 @@
 tc_err store__split_child_base(struct replica *r, struct store_base *ret_base,
                                uint64_t *ret_promised) {
     const Tercet__Pb__CreateReplicaRequest *desc = r->desc;
-    r->hlc_ns = desc->hlc_ns;
+    r->group.time.hlc_ns = desc->hlc_ns;
     if (desc->parent_group_id == 0)
         return TC_OK;
     TC_TRY(quorum_decode(proto_slice(desc->base_config), &ret_base->config));
     ret_base->mark = (struct paxos_mark){desc->base_index, desc->base_ballot, desc->base_chain};
     *ret_promised = desc->begin_ballot;
     return TC_OK;
-}
-
-void store__split_set_bytes(ProtobufCBinaryData *to, struct tc_slice from) {
-    free(to->data);
-    *to = (ProtobufCBinaryData){.len = from.len};
-    if (from.len == 0)
-        return;
-    to->data = malloc(from.len);
-    TC_ASSERT(to->data != NULL);
-    memcpy(to->data, from.data, from.len);
 }
 
 static Tercet__Pb__CreateReplicaRequest *desc_copy(const struct replica *r) {
@@ -83,7 +75,7 @@ tc_err store__split_child_known(struct store *s, uint64_t group_id, struct repli
 }
 
 static bool has_inherited(const struct replica *child) {
-    return store_dedup_oldest_index(&child->dedup) <= child->desc->base_index;
+    return store_dedup_oldest_index(&child->data.dedup) <= child->desc->base_index;
 }
 
 /* Where the parent's log ends for its child. */
@@ -100,11 +92,11 @@ void store__split_inherit(struct replica *child, const struct replica *left,
     struct store_dedup older = {0}, others = {0};
     if (has_inherited(child))
         return;
-    store_dedup_copy(&left->dedup, end_of(child, left), left->group_id, &older);
+    store_dedup_copy(&left->data.dedup, end_of(child, left), left->group_id, &older);
     if (right && !TC_MUTANT("merge-drops-request-ids"))
-        store_dedup_copy(&right->dedup, end_of(child, right), right->group_id, &others);
+        store_dedup_copy(&right->data.dedup, end_of(child, right), right->group_id, &others);
     store_dedup_unite_take(&older, &others);
-    store_dedup_prepend_take(&child->dedup, &older);
+    store_dedup_prepend_take(&child->data.dedup, &older);
 }
 
 /* ---- at start */
@@ -141,7 +133,7 @@ static void collect(const struct replica *child, struct replica *parent, struct 
     struct store_dedup own = {0};
     uint64_t last = end_of(child, parent);
     if (parent->desc->parent_group_id)
-        store_dedup_copy(&parent->dedup, parent->desc->base_index, parent->group_id, ids);
+        store_dedup_copy(&parent->data.dedup, parent->desc->base_index, parent->group_id, ids);
     for (uint64_t at = first_recent(parent, last); at <= last; at++)
         (void)read_entry(parent, paxos_entry_at(parent->paxos, at), &own);
     store_dedup_copy(&own, last, parent->group_id, ids);
@@ -162,13 +154,13 @@ static void inherit_from_log(struct replica *child, struct replica *left, struct
     if (is_whole(child, right) && !TC_MUTANT("merge-drops-request-ids"))
         collect(child, right, &others);
     store_dedup_unite_take(&older, &others);
-    store_dedup_prepend_take(&child->dedup, &older);
+    store_dedup_prepend_take(&child->data.dedup, &older);
 }
 
 /* Deliberate fault 40: a start takes the first ballot of a child once more. */
 static void begin_again(struct replica *child) {
     struct paxos_event ev = {.type = PAXOS_EV_BEGIN};
-    if (child->may_begin && child->state == REPLICA_OK)
+    if (child->reshape.may_begin && child->state == REPLICA_OK)
         TC_IGNORE(store__group_step(child, &ev));
 }
 

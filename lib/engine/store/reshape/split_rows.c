@@ -9,7 +9,7 @@
 #include "core/key/key.h"
 #include "engine/store/replica/aux.h"
 #include "engine/store/replica/replica.h"
-#include "env/fs.h"
+#include "engine/store/runtime/runtime.h"
 
 #include <stdlib.h>
 

@@ -6,7 +6,7 @@
 
 #include "base/mutant.h"
 #include "core/index/index_aux.h"
-#include "engine/store/store_private.h"
+#include "engine/store/runtime/runtime.h"
 
 enum {
     SPLIT_SOURCES_MAX = 2,

@@ -1,5 +1,7 @@
 #include "engine/store/rollback/history.h"
 
+#include "base/reader.h"
+
 #include <string.h>
 
 uint64_t store__history_end_lsn(const struct history *h) {

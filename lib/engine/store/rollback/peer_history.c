@@ -3,9 +3,11 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/mutant.h"
+#include "base/reader.h"
 #include "engine/store/rollback/history.h"
 #include "engine/store/rollback/rollback.h"
 #include "engine/store/runtime/file.h"
+#include "engine/store/runtime/runtime.h"
 
 #include <stdlib.h>
 
@@ -55,7 +57,7 @@ static struct peer_history *find_peer(const struct store_witness *w, const uint8
 
 /* A full table drops the store that was heard least recently. Valid until the next call. */
 static struct peer_history *add_peer(struct store *s, const uint8_t *store) {
-    struct store_witness *w = s->witness;
+    struct store_witness *w = s->rollback.peers;
     struct peer_history *p = find_peer(w, store);
     if (p)
         return p;
@@ -78,8 +80,8 @@ static struct peer_history *add_peer(struct store *s, const uint8_t *store) {
 tc_err store__witness_open(struct store *s) {
     struct tc_buf content = {0};
     struct history h;
-    s->witness = calloc(1, sizeof *s->witness);
-    TC_ASSERT(s->witness != NULL);
+    s->rollback.peers = calloc(1, sizeof *s->rollback.peers);
+    TC_ASSERT(s->rollback.peers != NULL);
     tc_err err = store__file_load(s->env.fs, s->dir, PEERS_FILE, &content);
     struct tc_reader r = tc_reader(tc_buf_slice(&content));
     if (err == TC_OK && tc_reader_u8(&r) == PEERS_VERSION &&
@@ -91,12 +93,12 @@ tc_err store__witness_open(struct store *s) {
 }
 
 void store__witness_close(struct store *s) {
-    if (s->witness == NULL)
+    if (s->rollback.peers == NULL)
         return;
-    tc_buf_deinit(&s->witness->peers);
-    tc_buf_deinit(&s->witness->field);
-    free(s->witness);
-    s->witness = NULL;
+    tc_buf_deinit(&s->rollback.peers->peers);
+    tc_buf_deinit(&s->rollback.peers->field);
+    free(s->rollback.peers);
+    s->rollback.peers = NULL;
 }
 
 struct save_job {
@@ -114,14 +116,14 @@ static void save_run(struct store_job *job) {
 
 static void save_done(struct store *s, struct store_job *job) {
     struct save_job *j = TC_CONTAINER(job, struct save_job, job);
-    s->witness->saving = false;
-    s->witness->dirty = s->witness->dirty || j->err != TC_OK;
+    s->rollback.peers->saving = false;
+    s->rollback.peers->dirty = s->rollback.peers->dirty || j->err != TC_OK;
     tc_buf_deinit(&j->content);
     free(j);
 }
 
 void store__witness_tick(struct store *s, uint64_t now_ns) {
-    struct store_witness *w = s->witness;
+    struct store_witness *w = s->rollback.peers;
     if (!w->dirty || w->saving || now_ns < w->save_ns)
         return;
     struct save_job *j = calloc(1, sizeof *j);
@@ -151,14 +153,14 @@ static bool is_unresolved(const struct history *h) {
 bool store__witness_admits(const struct store *s, struct tc_slice from) {
     if (from.len != HISTORY_UUID_BYTES)
         return false;
-    const struct peer_history *p = find_peer(s->witness, from.data);
+    const struct peer_history *p = find_peer(s->rollback.peers, from.data);
     if (p == NULL)
         return s->boot == 1;
     return (p->has_all || p->trusted) && !is_silent(s, p);
 }
 
 ProtobufCBinaryData store__witness_pack(struct store *s, const uint8_t *to) {
-    struct store_witness *w = s->witness;
+    struct store_witness *w = s->rollback.peers;
     struct peer_history *receiver = add_peer(s, to);
     bool all = receiver->wants_all, wants = !receiver->has_all || is_silent(s, receiver);
     size_t turn = receiver->turn++ % peer_count(w);
@@ -185,7 +187,7 @@ static void take_history(struct store *s, const struct history *h) {
     struct history *known = &add_peer(s, h->store)->history;
     uint32_t diverged_before = known->diverged;
     if (store__history_merge(known, h))
-        s->witness->dirty = true;
+        s->rollback.peers->dirty = true;
     if (known->diverged > diverged_before && is_unresolved(known))
         store__rollback_diverged(s, known->store);
 }
@@ -222,7 +224,7 @@ void store__witness_receive(struct store *s, const uint8_t *from, struct tc_slic
 }
 
 bool store__witness_saw_divergence(const struct store *s) {
-    struct store_witness *w = s->witness;
+    struct store_witness *w = s->rollback.peers;
     for (size_t i = 0; i < peer_count(w); i++)
         if (peer_at(w, i)->history.diverged != 0)
             return true;
@@ -230,7 +232,7 @@ bool store__witness_saw_divergence(const struct store *s) {
 }
 
 void store__witness_resolve(struct store *s) {
-    struct store_witness *w = s->witness;
+    struct store_witness *w = s->rollback.peers;
     for (size_t i = 0; i < peer_count(w); i++)
         peer_at(w, i)->history.resolved = peer_at(w, i)->history.diverged;
     w->dirty = true;

@@ -3,13 +3,17 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "base/reader.h"
 #include "core/paxos/archive_end.h"
 #include "engine/archive/identity.h"
-#include "engine/store/archive/archive.h"
 #include "engine/store/foreign_archive.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/log.h"
+#include "engine/store/rollback/history.h"
 #include "engine/store/rollback/peer_history.h"
+#include "engine/store/runtime/call.h"
 #include "engine/store/runtime/file.h"
+#include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
 
 #include <stdlib.h>
@@ -40,14 +44,8 @@ struct store_rollback {
     uint64_t hold_check_ns;
 };
 
-static void notify(const struct store *s, const char *text) {
-    TC_TRACE(&s->env.trace, "%s", text);
-    if (s->env.notice)
-        s->env.notice(s->env.user, text);
-}
-
 static bool saw_divergence(const struct store *s) {
-    return s->rollback->history.diverged != 0 || store__witness_saw_divergence(s);
+    return s->rollback.own->history.diverged != 0 || store__witness_saw_divergence(s);
 }
 
 /* ---- the file */
@@ -60,7 +58,7 @@ static tc_err save(struct store *s, const struct history *h, bool running) {
     const bool diverged = saw_divergence(s);
     for (size_t i = 0; i < s->replica_count; i++) {
         const struct replica *r = s->replicas[i];
-        if (r->fence == FENCE_NONE && !(diverged && r->archive_follows))
+        if (r->fence == FENCE_NONE && !(diverged && r->rollback.archive_follows))
             continue;
         tc_buf_append_varint(&b, r->group_id);
         tc_buf_append_varint(&b, r->replica_id);
@@ -79,18 +77,18 @@ static void load_fences(struct store *s, struct tc_reader *reader) {
         uint8_t fence = tc_reader_u8(reader);
         if (r == NULL || r->replica_id != replica_id)
             continue; /* it was replaced or deleted since */
-        r->archive_follows = fence == FENCE_NONE && tc_reader_ok(reader);
-        if (r->archive_follows)
+        r->rollback.archive_follows = fence == FENCE_NONE && tc_reader_ok(reader);
+        if (r->rollback.archive_follows)
             continue;
         r->fence = fence == FENCE_ROLLED_BACK ? FENCE_ROLLED_BACK : FENCE_DIVERGED;
-        s->rollback->asking = true;
+        s->rollback.own->asking = true;
     }
 }
 
 /* The previous process's run ends where the log ends. No run ends beyond that, even if the log
  * alone was replaced by an old copy. */
 static void load(struct store *s, struct tc_slice content) {
-    struct store_rollback *b = s->rollback;
+    struct store_rollback *b = s->rollback.own;
     struct tc_reader reader = tc_reader(content);
     struct history h;
     uint8_t version = tc_reader_u8(&reader);
@@ -98,10 +96,10 @@ static void load(struct store *s, struct tc_slice content) {
     if (version != HISTORY_VERSION || !store__history_decode(&reader, &h) ||
         memcmp(h.store, s->uuid, sizeof h.store) != 0)
         return;
-    while (h.run_count > 0 && h.runs[h.run_count - 1].start_lsn > s->durable_lsn)
+    while (h.run_count > 0 && h.runs[h.run_count - 1].start_lsn > s->runtime.durable_lsn)
         h.run_count--;
-    if (h.run_count > 0 && (was_running || store__history_end_lsn(&h) > s->durable_lsn)) {
-        h.runs[h.run_count - 1].end_lsn = s->durable_lsn;
+    if (h.run_count > 0 && (was_running || store__history_end_lsn(&h) > s->runtime.durable_lsn)) {
+        h.runs[h.run_count - 1].end_lsn = s->runtime.durable_lsn;
         b->dirty = true;
     }
     b->history = h;
@@ -110,39 +108,39 @@ static void load(struct store *s, struct tc_slice content) {
 
 tc_err store__rollback_open(struct store *s) {
     struct tc_buf content = {0};
-    s->rollback = calloc(1, sizeof *s->rollback);
-    TC_ASSERT(s->rollback != NULL);
-    memcpy(s->rollback->history.store, s->uuid, sizeof s->uuid);
-    s->rollback->start_lsn = s->durable_lsn;
+    s->rollback.own = calloc(1, sizeof *s->rollback.own);
+    TC_ASSERT(s->rollback.own != NULL);
+    memcpy(s->rollback.own->history.store, s->uuid, sizeof s->uuid);
+    s->rollback.own->start_lsn = s->runtime.durable_lsn;
     tc_err err = store__file_load(s->env.fs, s->dir, HISTORY_FILE, &content);
     if (err == TC_OK)
         load(s, tc_buf_slice(&content));
     tc_buf_deinit(&content);
-    if (s->rollback->asking)
-        notify(s, "what=\"replicas are still fenced after a rollback\"" RUNBOOK);
+    if (s->rollback.own->asking)
+        store__notify(s, "what=\"replicas are still fenced after a rollback\"" RUNBOOK);
     return err == TC_ENOTFOUND || err == TC_ECORRUPT ? TC_OK : err;
 }
 
 void store__rollback_close(struct store *s) {
-    free(s->rollback);
-    s->rollback = NULL;
+    free(s->rollback.own);
+    s->rollback.own = NULL;
 }
 
 /* ---- the history */
 
 const struct history *store__rollback_history(struct store *s) {
-    struct history *h = &s->rollback->history;
+    struct history *h = &s->rollback.own->history;
     h->boot = s->boot;
-    if (s->rollback->running)
-        h->runs[h->run_count - 1].end_lsn = s->durable_lsn;
+    if (s->rollback.own->running)
+        h->runs[h->run_count - 1].end_lsn = s->runtime.durable_lsn;
     return h;
 }
 
 /* A run starts with the first appended entry, so that an old copy which only started and stopped
  * has not diverged. Peers learn of a run only after the file has it. */
 static void save_runs(struct store *s, uint64_t now_ns) {
-    struct store_rollback *b = s->rollback;
-    bool begins = s->appended && !b->running;
+    struct store_rollback *b = s->rollback.own;
+    bool begins = s->group.appended && !b->running;
     if ((!begins && !b->dirty) || now_ns < b->save_ns)
         return;
     struct history next = *store__rollback_history(s);
@@ -161,9 +159,9 @@ static void save_runs(struct store *s, uint64_t now_ns) {
 
 static void set_fence(struct replica *r, enum replica_fence fence) {
     r->fence = fence;
-    r->absent_members = 0;
-    r->archive_follows = false;
-    r->unproven_index = 0;
+    r->rollback.absent_members = 0;
+    r->rollback.archive_follows = false;
+    r->rollback.unproven_index = 0;
     if (r->paxos == NULL)
         return;
     store__due_touch(r, store__now_ns(r->store));
@@ -174,7 +172,7 @@ static void set_fence(struct replica *r, enum replica_fence fence) {
 /* The new boot number ends the leases of quiet groups in both directions, and makes peers accept
  * the heartbeats of a store whose boot number went back. */
 static tc_err commit_fences(struct store *s, uint64_t boot_seen) {
-    tc_err err = save(s, store__rollback_history(s), s->rollback->running);
+    tc_err err = save(s, store__rollback_history(s), s->rollback.own->running);
     if (err == TC_OK)
         err = store__raise_boot(s, boot_seen);
     if (err != TC_OK)
@@ -196,16 +194,16 @@ static enum history_order own_order(struct store *s, const struct history *repor
     const struct history *own = store__rollback_history(s);
     enum history_order order = store__history_compare(own, reported);
     if (own->era < reported->era)
-        return s->appended ? HISTORY_DIVERGED : HISTORY_BEHIND;
-    if (own->run_count == 0 && store__history_end_lsn(reported) <= s->rollback->start_lsn)
+        return s->group.appended ? HISTORY_DIVERGED : HISTORY_BEHIND;
+    if (own->run_count == 0 && store__history_end_lsn(reported) <= s->rollback.own->start_lsn)
         return HISTORY_EQUAL;
-    if (order == HISTORY_BEHIND && s->appended && !s->rollback->running)
+    if (order == HISTORY_BEHIND && s->group.appended && !s->rollback.own->running)
         return HISTORY_DIVERGED; /* the run of this process is not in the history yet */
     return order;
 }
 
 void store__rollback_check(struct store *s, const struct history *reported) {
-    struct store_rollback *b = s->rollback;
+    struct store_rollback *b = s->rollback.own;
     struct history *own = &b->history;
     enum history_order order = own_order(s, reported);
     bool accused = reported->diverged > own->diverged;
@@ -219,20 +217,20 @@ void store__rollback_check(struct store *s, const struct history *reported) {
         own->diverged = own->era;
     bool diverged = own->diverged > own->resolved && (accused || order == HISTORY_DIVERGED);
     own->run_count = 0;
-    b->running = s->appended = false;
-    b->start_lsn = s->durable_lsn;
+    b->running = s->group.appended = false;
+    b->start_lsn = s->runtime.durable_lsn;
     b->asking = true;
     TC_PROBE("store: a store found that it was rolled back");
     for (size_t i = 0; i < s->replica_count; i++)
         if (s->replicas[i]->fence != FENCE_DIVERGED)
             set_fence(s->replicas[i], diverged ? FENCE_DIVERGED : FENCE_ROLLED_BACK);
-    notify(s, diverged ? diverged_text : rolled_back_text);
+    store__notify(s, diverged ? diverged_text : rolled_back_text);
     TC_IGNORE(commit_fences(s, reported->boot)); /* a failure stops the store */
 }
 
 static bool has_member(const struct replica *r, const uint8_t *store) {
-    for (size_t i = 0; i < r->members.count; i++)
-        if (tc_slice_eq(proto_slice(r->members.items[i]->store_uuid),
+    for (size_t i = 0; i < r->group.members.count; i++)
+        if (tc_slice_eq(proto_slice(r->group.members.items[i]->store_uuid),
                         tc_slice(store, STORE_UUID_BYTES)))
             return true;
     return false;
@@ -248,7 +246,7 @@ void store__rollback_diverged(struct store *s, const uint8_t *store) {
     if (!any)
         return;
     TC_PROBE("store: groups with a diverged member are fenced");
-    notify(s, diverged_text);
+    store__notify(s, diverged_text);
     TC_IGNORE(commit_fences(s, 0)); /* a failure stops the store */
 }
 
@@ -261,18 +259,19 @@ tc_err store__rollback_accept(struct store *s) {
         }
     if (!any)
         return TC_OK;
-    s->rollback->history.resolved = s->rollback->history.diverged;
+    s->rollback.own->history.resolved = s->rollback.own->history.diverged;
     store__witness_resolve(s);
-    notify(s, "what=\"an operator has accepted this store's data: its replicas vote again\"");
+    store__notify(s,
+                  "what=\"an operator has accepted this store's data: its replicas vote again\"");
     return commit_fences(s, 0);
 }
 
 bool store__rollback_doubts_archive(const struct replica *r) {
-    return !r->archive_follows && saw_divergence(r->store);
+    return !r->rollback.archive_follows && saw_divergence(r->store);
 }
 
 bool store__rollback_pending(const struct store *s) {
-    for (size_t i = 0; i < s->replica_count && s->rollback->asking; i++)
+    for (size_t i = 0; i < s->replica_count && s->rollback.own->asking; i++)
         if (s->replicas[i]->fence == FENCE_ROLLED_BACK)
             return true;
     return false;
@@ -296,7 +295,7 @@ static void ask_member(struct replica *r, uint32_t round) {
 }
 
 static void ask_members(struct store *s, uint64_t now_ns) {
-    struct store_rollback *b = s->rollback;
+    struct store_rollback *b = s->rollback.own;
     if (!b->asking || now_ns < b->ask_ns)
         return;
     while (b->ask_at < s->replica_count && s->replicas[b->ask_at]->fence != FENCE_ROLLED_BACK)
@@ -324,10 +323,10 @@ void store__rollback_member_answered(struct replica *r, uint32_t replica_id,
         return;
     for (size_t i = 0; i < p->n_members; i++) {
         if (p->members[i]->replica_id == replica_id || p->members[i]->replica_id == r->replica_id)
-            r->absent_members |= 1u << i;
-        all = all && (r->absent_members & 1u << i);
+            r->rollback.absent_members |= 1u << i;
+        all = all && (r->rollback.absent_members & 1u << i);
     }
-    r->excluded = r->excluded || all;
+    r->group.excluded = r->group.excluded || all;
 }
 
 /* ---- the archive as a witness */
@@ -335,7 +334,7 @@ void store__rollback_member_answered(struct replica *r, uint32_t replica_id,
 /* A group that is behind the archive shows that this store or a peer is an old copy. An election in
  * any other group would make that copy diverge, and an operator would have to step in. */
 static void update_hold(struct store *s, uint64_t now_ns) {
-    struct store_rollback *b = s->rollback;
+    struct store_rollback *b = s->rollback.own;
     bool starting = now_ns < s->opened_ns + s->options.lease_ms * STORE_MS_NS * HOLD_LEASES;
     if ((!starting && !b->hold) || now_ns < b->hold_check_ns)
         return;
@@ -351,17 +350,18 @@ static void update_hold(struct store *s, uint64_t now_ns) {
 
 /* A learner is left out: the archived index that it catches up with may predate the divergence. */
 static void note_archive_progress(struct replica *r) {
-    if (r->archive_follows || r->fence != FENCE_NONE)
+    if (r->rollback.archive_follows || r->fence != FENCE_NONE)
         return;
-    if (r->unproven_index == 0 && quorum_may_vote(paxos_config(r->paxos), r->replica_id))
-        r->unproven_index = r->status.last.index;
-    r->archive_follows = r->unproven_index != 0 && r->status.archived > r->unproven_index;
-    if (r->archive_follows && saw_divergence(r->store))
-        r->store->rollback->dirty = true;
+    if (r->rollback.unproven_index == 0 && quorum_may_vote(paxos_config(r->paxos), r->replica_id))
+        r->rollback.unproven_index = r->status.last.index;
+    r->rollback.archive_follows =
+        r->rollback.unproven_index != 0 && r->status.archived > r->rollback.unproven_index;
+    if (r->rollback.archive_follows && saw_divergence(r->store))
+        r->store->rollback.own->dirty = true;
 }
 
 void store__rollback_before_step(struct replica *r) {
-    struct store_rollback *b = r->store->rollback;
+    struct store_rollback *b = r->store->rollback.own;
     if (b == NULL)
         return; /* the store is being opened */
     note_archive_progress(r);
@@ -380,7 +380,7 @@ void store_archive_foreign(struct store *s, uint64_t group_id) {
     if (r == NULL || r->paxos == NULL)
         return;
     paxos_set_archive_end(r->paxos, 0);
-    r->lacks_archived = false;
+    r->rollback.lacks_archived = false;
 }
 
 /* A leader under its lease holds every committed entry, and only those are archived. The exception
@@ -396,7 +396,7 @@ void store__rollback_archive_end(struct replica *r, const Tercet__Pb__SegmentRep
     bool held =
         reply->archived <= r->status.base.index ||
         (store__archive_chain_at(r, reply->archived, &chain) && chain == reply->archived_chain);
-    r->lacks_archived =
+    r->rollback.lacks_archived =
         !held && paxos_forced(r->paxos).index == 0 && store__group_may_read(r) == TC_OK;
 }
 
@@ -404,5 +404,5 @@ void store__rollback_watch(struct replica *r, struct store_watch *w) {
     w->rolled_back += r->fence == FENCE_ROLLED_BACK;
     w->diverged += r->fence == FENCE_DIVERGED;
     w->behind_archive += r->paxos && (paxos_behind_archive(r->paxos) ||
-                                      (r->lacks_archived && store__group_leads(r)));
+                                      (r->rollback.lacks_archived && store__group_leads(r)));
 }

@@ -40,5 +40,7 @@ struct store_call {
 TC_MUST_USE tc_err store__call(struct store *s, const struct store_call *call, const char *addr,
                                const ProtobufCMessage *msg, uint64_t *ret_id);
 void store__calls_deinit(struct store *s);
+/* Remove the outstanding call with this id and return it, or NULL. The caller frees it. */
+struct store_call *store__call_take(struct store *s, uint64_t id);
 
 #endif

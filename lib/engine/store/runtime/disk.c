@@ -1,10 +1,9 @@
 #include "engine/store/runtime/disk.h"
 
-#include "base/assert.h"
 #include "base/mutant.h"
 #include "base/probe.h"
-#include "engine/store/group/group.h"
 #include "engine/store/runtime/file.h"
+#include "engine/store/runtime/runtime.h"
 #include "env/fs.h"
 
 #include <inttypes.h>
@@ -12,20 +11,10 @@
 
 enum {
     DISK_EVERY_MS = 1000,
-    GIVE_COUNT_MAX = 256, /* leaderships given away a tick */
     STARVED_EVERY_MS = 20,
 };
 
-/* A leadership that comes back at once had no better place: it stays this long. */
-#define DISK_GIVE_PAUSE_NS UINT64_C(60000000000)
-
 #define MARK_BESIDE "suspect"
-
-static void notice(const struct store *s, const char *text) {
-    TC_TRACE(&s->env.trace, "%s", text);
-    if (s->env.notice)
-        s->env.notice(s->env.user, text);
-}
 
 /* ---- marks */
 
@@ -39,20 +28,20 @@ static void load_mark(struct store *s, const char *dir, const char *name) {
     struct tc_buf record = {0};
     tc_err err = store__file_load(s->env.fs, dir, name, &record);
     if (err == TC_OK)
-        err = disk_record_decode(&s->disk, tc_buf_slice(&record));
+        err = disk_record_decode(&s->runtime.disk, tc_buf_slice(&record));
     if (err == TC_ECORRUPT)
-        disk_error(&s->disk, store__wall_ns(s));
+        disk_error(&s->runtime.disk, store__wall_ns(s));
     tc_buf_deinit(&record);
 }
 
 void store__disk_open(struct store *s) {
     char name[64];
     mark_name(s, name, sizeof name);
-    disk_init(&s->disk, &s->options.disk);
+    disk_init(&s->runtime.disk, &s->options.disk);
     load_mark(s, s->dir, MARK_BESIDE);
     if (s->options.suspect_dir[0])
         load_mark(s, s->options.suspect_dir, name);
-    size_t errors = disk_errors(&s->disk, store__wall_ns(s));
+    size_t errors = disk_errors(&s->runtime.disk, store__wall_ns(s));
     if (errors == 0)
         return;
     TC_PROBE("store: opened on a suspect disk");
@@ -60,17 +49,17 @@ void store__disk_open(struct store *s) {
     (void)snprintf(text, sizeof text,
                    "the disk failed %zu times within a day: the whole log is read and verified",
                    errors);
-    notice(s, text);
+    store__notify(s, text);
 }
 
 void store__disk_failed(struct store *s, const char *what) {
     char name[64], text[192];
     uint8_t record[DISK_RECORD_BYTES_MAX];
-    if (s->disk_failed)
+    if (s->runtime.disk_failed)
         return;
-    s->disk_failed = true;
-    disk_error(&s->disk, store__wall_ns(s));
-    struct tc_slice content = tc_slice(record, disk_record_encode(&s->disk, record));
+    s->runtime.disk_failed = true;
+    disk_error(&s->runtime.disk, store__wall_ns(s));
+    struct tc_slice content = tc_slice(record, disk_record_encode(&s->runtime.disk, record));
     mark_name(s, name, sizeof name);
     tc_err off = TC_ENOTFOUND;
     if (s->options.suspect_dir[0])
@@ -79,7 +68,7 @@ void store__disk_failed(struct store *s, const char *what) {
     (void)snprintf(text, sizeof text,
                    "the disk failed: what=\"%s\" mark_elsewhere=%s mark_beside=%s", what,
                    tc_err_name(off), tc_err_name(beside));
-    notice(s, text);
+    store__notify(s, text);
 }
 
 /* ---- time */
@@ -87,100 +76,75 @@ void store__disk_failed(struct store *s, const char *what) {
 /* Known to STARVED_EVERY_MS at the begin of a write, so that short ones cost no look. */
 void store__disk_write_began(struct store *s) {
     uint64_t now_ns = store__now_ns(s);
-    disk_write_began(&s->disk, now_ns);
+    disk_write_began(&s->runtime.disk, now_ns);
     if (s->env.starved_ns == NULL ||
-        now_ns < s->starved_at_ns + (uint64_t)STARVED_EVERY_MS * STORE_MS_NS)
+        now_ns < s->runtime.starved_at_ns + (uint64_t)STARVED_EVERY_MS * STORE_MS_NS)
         return;
-    s->starved_at_ns = now_ns;
-    s->starved_ns = s->env.starved_ns(s->env.user);
+    s->runtime.starved_at_ns = now_ns;
+    s->runtime.starved_ns = s->env.starved_ns(s->env.user);
 }
 
 /* The part of the current write's time that is not the disk's fault: its threads waited for a CPU,
  * or its completion waited behind requests. */
 static uint64_t starved_ns(const struct store *s, uint64_t now_ns) {
     const struct store_env *env = &s->env;
-    if (disk_outstanding_ns(&s->disk, now_ns) < s->disk.options.slow_write_ns)
+    if (disk_outstanding_ns(&s->runtime.disk, now_ns) < s->runtime.disk.options.slow_write_ns)
         return 0;
-    return (env->starved_ns ? env->starved_ns(env->user) - s->starved_ns : 0) +
+    return (env->starved_ns ? env->starved_ns(env->user) - s->runtime.starved_ns : 0) +
            (env->since_batch_written_ns ? env->since_batch_written_ns(env->user) : 0);
 }
 
 void store__disk_write_ended(struct store *s) {
     uint64_t now_ns = store__now_ns(s);
-    disk_write_ended(&s->disk, now_ns, starved_ns(s, now_ns));
+    disk_write_ended(&s->runtime.disk, now_ns, starved_ns(s, now_ns));
 }
 
 /* ---- verdict */
 
 static void look_at_space(struct store *s) {
     struct tc_fs_space space = {0};
-    enum disk_fill before = s->disk.fill;
+    enum disk_fill before = s->runtime.disk.fill;
     if (tc_fs_space(s->env.fs, s->dir, &space) != TC_OK)
         return;
     if (TC_MUTANT("disk-stays-full") && before == DISK_NO_WRITES)
         return; /* a full disk is full for ever */
-    disk_space(&s->disk, space.total_bytes, space.free_bytes);
-    if (s->disk.fill == before)
+    disk_space(&s->runtime.disk, space.total_bytes, space.free_bytes);
+    if (s->runtime.disk.fill == before)
         return;
     char text[128];
     (void)snprintf(text, sizeof text, "the disk is %" PRIu64 ".%" PRIu64 " %% full: now \"%s\"",
-                   s->disk.used_permille / 10, s->disk.used_permille % 10,
-                   disk_fill_name(s->disk.fill));
-    notice(s, text);
-}
-
-static bool give_away(struct replica *r, uint64_t now_ns) {
-    if (r->paxos == NULL || r->status.role != PAXOS_LEADER || now_ns < r->disk_stay_ns)
-        return false;
-    store__group_flush(r);
-    if (!store__group_resign(r, /* leaves= */ false))
-        return false;
-    TC_PROBE("store: a leadership is given away because of the disk");
-    r->disk_stay_ns = now_ns + DISK_GIVE_PAUSE_NS;
-    r->store->counters.disk_leaders_given++;
-    return true;
-}
-
-/* Thousands of elections at once would do more harm than the disk: busy groups go first. */
-static void give_leaders_away(struct store *s, uint64_t now_ns) {
-    size_t given = 0;
-    struct tc_list *at = s->due.active.next;
-    while (at != &s->due.active && given < GIVE_COUNT_MAX) {
-        struct replica *r = TC_CONTAINER(at, struct replica, active_link);
-        at = at->next;
-        given += give_away(r, now_ns);
-    }
-    for (size_t i = 0; i < s->replica_count && given < GIVE_COUNT_MAX; i++)
-        given += give_away(s->replicas[i], now_ns);
+                   s->runtime.disk.used_permille / 10, s->runtime.disk.used_permille % 10,
+                   disk_fill_name(s->runtime.disk.fill));
+    store__notify(s, text);
 }
 
 bool store__disk_hangs(const struct store *s, uint64_t now_ns) {
-    uint64_t out_ns = disk_outstanding_ns(&s->disk, now_ns);
+    uint64_t out_ns = disk_outstanding_ns(&s->runtime.disk, now_ns);
     uint64_t limit_ns = s->options.lease_ms * STORE_MS_NS;
     return out_ns > limit_ns && out_ns > limit_ns + starved_ns(s, now_ns);
 }
 
-void store__disk_tick(struct store *s, uint64_t now_ns) {
-    if (now_ns < s->disk_tick_ns)
-        return;
-    s->disk_tick_ns = now_ns + (uint64_t)DISK_EVERY_MS * STORE_MS_NS;
-    bool slow = s->disk.slow;
+bool store__disk_tick(struct store *s, uint64_t now_ns) {
+    if (now_ns < s->runtime.disk_tick_ns)
+        return false;
+    s->runtime.disk_tick_ns = now_ns + (uint64_t)DISK_EVERY_MS * STORE_MS_NS;
+    bool slow = s->runtime.disk.slow;
     look_at_space(s);
-    disk_tick(&s->disk, now_ns, starved_ns(s, now_ns));
-    if (slow != s->disk.slow)
-        notice(s,
-               slow ? "the disk is quick again" : "the disk is slow: leaderships are given away");
-    if (!disk_may_lead(&s->disk, now_ns, store__wall_ns(s)) || store__disk_hangs(s, now_ns))
-        give_leaders_away(s, now_ns);
+    disk_tick(&s->runtime.disk, now_ns, starved_ns(s, now_ns));
+    if (slow != s->runtime.disk.slow)
+        store__notify(s, slow ? "the disk is quick again"
+                              : "the disk is slow: leaderships are given away");
+    return !disk_may_lead(&s->runtime.disk, now_ns, store__wall_ns(s)) ||
+           store__disk_hangs(s, now_ns);
 }
 
 tc_err store__disk_admit_replica(struct store *s) {
-    bool takes = disk_takes_replicas(&s->disk, store__now_ns(s), store__wall_ns(s));
+    bool takes = disk_takes_replicas(&s->runtime.disk, store__now_ns(s), store__wall_ns(s));
     return takes || TC_MUTANT("bad-disk-accepts-replicas") ? TC_OK : TC_EFULL;
 }
 
 tc_err store__disk_admit_write(struct store *s, bool deletes) {
-    if (deletes || disk_takes_writes(&s->disk) || TC_MUTANT("full-disk-accepts-writes"))
+    if (deletes || disk_takes_writes(&s->runtime.disk) || TC_MUTANT("full-disk-accepts-writes"))
         return TC_OK;
     TC_PROBE("store: a full disk refuses a write");
     s->counters.refused_disk++;
@@ -190,11 +154,11 @@ tc_err store__disk_admit_write(struct store *s, bool deletes) {
 struct store_disk store_disk(const struct store *s) {
     uint64_t now_ns = store__now_ns(s), wall_ns = store__wall_ns(s);
     return (struct store_disk){
-        .fill = s->disk.fill,
-        .used_permille = s->disk.used_permille,
-        .slow = s->disk.slow,
-        .outstanding_ns = disk_outstanding_ns(&s->disk, now_ns),
-        .errors = disk_errors(&s->disk, wall_ns),
-        .drain = disk_drain(&s->disk, now_ns, wall_ns),
+        .fill = s->runtime.disk.fill,
+        .used_permille = s->runtime.disk.used_permille,
+        .slow = s->runtime.disk.slow,
+        .outstanding_ns = disk_outstanding_ns(&s->runtime.disk, now_ns),
+        .errors = disk_errors(&s->runtime.disk, wall_ns),
+        .drain = disk_drain(&s->runtime.disk, now_ns, wall_ns),
     };
 }

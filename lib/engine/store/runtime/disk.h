@@ -19,14 +19,14 @@ void store__disk_write_ended(struct store *s);
 /* The disk failed a write or sync: remember it where the next start finds it. Whatever else
  * fails before the process has exited belongs to the same failure. */
 void store__disk_failed(struct store *s, const char *what);
-/* Look at space and slowness about once a second; give leaderships away when the verdict says so.
- */
-void store__disk_tick(struct store *s, uint64_t now_ns);
 /* A log write has been out for longer than a leader may wait for one. */
 bool store__disk_hangs(const struct store *s, uint64_t now_ns);
 /* TC_EFULL when no replica may be added. */
 TC_MUST_USE tc_err store__disk_admit_replica(struct store *s);
 /* TC_EFULL when a write that can make the store grow is refused. */
 TC_MUST_USE tc_err store__disk_admit_write(struct store *s, bool deletes);
+/* Check free space and latency, about once per second. Returns true if the check found that this
+ * store should transfer its leaderships. */
+TC_MUST_USE bool store__disk_tick(struct store *s, uint64_t now_ns);
 
 #endif

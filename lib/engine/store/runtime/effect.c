@@ -1,7 +1,7 @@
 /* Effects on their way out: held until the log covers them, then ready in the order they came. */
 #include "base/assert.h"
-#include "engine/store/cluster/clock.h"
 #include "engine/store/runtime/link.h"
+#include "engine/store/runtime/runtime.h"
 #include "proto/bytes.h"
 
 #include <stdio.h>
@@ -23,8 +23,8 @@ void store_effect_free(struct store_effect *e) {
 }
 
 static void enqueue(struct store *s, struct store_effect *e) {
-    bool ready = e->after_lsn <= s->durable_lsn;
-    tc_list_push_back(ready ? &s->effects_ready : &s->effects_held, &e->link);
+    bool ready = e->after_lsn <= s->runtime.durable_lsn;
+    tc_list_push_back(ready ? &s->runtime.effects_ready : &s->runtime.effects_held, &e->link);
 }
 
 void store__reply(struct store *s, uint64_t token, tc_err err, const ProtobufCMessage *msg) {
@@ -64,11 +64,9 @@ struct store_effect *store__send_begin(struct store *s, const char *addr, uint64
     return e;
 }
 
-void store__push(struct store *s, const Tercet__Pb__PushRequest *msg) {
+void store__push_send(struct store *s, const Tercet__Pb__PushRequest *msg) {
     struct store_effect *e = effect_new(STORE_PUSH);
-    Tercet__Pb__PushRequest timed = *msg;
-    timed.wall_ms = store__clock_told_ms(s);
-    proto_append(&e->payload, &timed.base);
+    proto_append(&e->payload, &msg->base);
     enqueue(s, e);
 }
 
@@ -99,13 +97,13 @@ void store__call_send(struct store *s, const struct store_effect *call) {
 }
 
 void store__effects_release(struct store *s) {
-    struct tc_list *at = s->effects_held.next;
-    while (at != &s->effects_held) {
+    struct tc_list *at = s->runtime.effects_held.next;
+    while (at != &s->runtime.effects_held) {
         struct tc_list *next = at->next;
         struct store_effect *e = TC_CONTAINER(at, struct store_effect, link);
-        if (e->after_lsn <= s->durable_lsn) {
+        if (e->after_lsn <= s->runtime.durable_lsn) {
             tc_list_remove(at);
-            tc_list_push_back(&s->effects_ready, at);
+            tc_list_push_back(&s->runtime.effects_ready, at);
             store__link_ready(e);
         }
         at = next;
@@ -113,9 +111,9 @@ void store__effects_release(struct store *s) {
 }
 
 struct store_effect *store_effect_next(struct store *s) {
-    if (s->failed)
+    if (s->runtime.failed)
         return NULL; /* it cannot vouch for anything any more */
-    struct tc_list *node = tc_list_pop_front(&s->effects_ready);
+    struct tc_list *node = tc_list_pop_front(&s->runtime.effects_ready);
     if (node == NULL)
         return NULL;
     struct store_effect *e = TC_CONTAINER(node, struct store_effect, link);
@@ -124,7 +122,7 @@ struct store_effect *store_effect_next(struct store *s) {
 }
 
 void store__effects_deinit(struct store *s) {
-    struct tc_list *lists[2] = {&s->effects_ready, &s->effects_held};
+    struct tc_list *lists[2] = {&s->runtime.effects_ready, &s->runtime.effects_held};
     for (size_t i = 0; i < 2; i++)
         for (struct tc_list *n = tc_list_pop_front(lists[i]); n; n = tc_list_pop_front(lists[i]))
             store_effect_free(TC_CONTAINER(n, struct store_effect, link));

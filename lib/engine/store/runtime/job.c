@@ -1,6 +1,6 @@
 /* Work for the shell's worker thread. */
 #include "base/assert.h"
-#include "engine/store/store_private.h"
+#include "engine/store/runtime/runtime.h"
 
 void store__job_add(struct store *s, struct replica *r, struct store_job *j) {
     TC_ASSERT(j->run != NULL && j->done != NULL);
@@ -8,30 +8,30 @@ void store__job_add(struct store *s, struct replica *r, struct store_job *j) {
     if (r)
         r->jobs_out++;
     tc_list_init(&j->link);
-    tc_list_push_back(&s->jobs, &j->link);
-    s->job_count++;
+    tc_list_push_back(&s->runtime.jobs, &j->link);
+    s->runtime.job_count++;
 }
 
 void store__job_add_slow(struct store *s, struct replica *r, struct store_job *j) {
     store__job_add(s, r, j);
     tc_list_remove(&j->link);
-    s->job_count--;
-    tc_list_push_back(&s->slow_jobs, &j->link);
+    s->runtime.job_count--;
+    tc_list_push_back(&s->runtime.slow_jobs, &j->link);
 }
 
 void store__jobs_tick(struct store *s) {
-    struct tc_list *node = tc_list_pop_front(&s->slow_jobs);
+    struct tc_list *node = tc_list_pop_front(&s->runtime.slow_jobs);
     if (node == NULL)
         return;
-    tc_list_push_back(&s->jobs, node);
-    s->job_count++;
+    tc_list_push_back(&s->runtime.jobs, node);
+    s->runtime.job_count++;
 }
 
 struct store_job *store_job_take(struct store *s) {
-    struct tc_list *node = tc_list_pop_front(&s->jobs);
+    struct tc_list *node = tc_list_pop_front(&s->runtime.jobs);
     if (node == NULL)
         return NULL;
-    s->job_count--;
+    s->runtime.job_count--;
     return TC_CONTAINER(node, struct store_job, link);
 }
 
@@ -48,7 +48,7 @@ void store_job_done(struct store *s, struct store_job *j) {
 }
 
 void store__jobs_cancel(struct store *s) {
-    while (!tc_list_empty(&s->slow_jobs))
+    while (!tc_list_empty(&s->runtime.slow_jobs))
         store__jobs_tick(s);
     for (struct store_job *j = store_job_take(s); j; j = store_job_take(s)) {
         j->cancelled = true;

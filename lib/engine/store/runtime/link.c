@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "engine/store/runtime/pack.h"
+#include "engine/store/runtime/runtime.h"
 
 #include <stdlib.h>
 
@@ -19,22 +20,22 @@ static struct tc_slice key_of(const uint8_t *uuid) {
 
 void store__link_heard(struct store *s, const Tercet__Pb__NodeBeat *beat) {
     const uint8_t *uuid = beat->from_store.data;
-    struct store_link *l = tc_map_get(&s->links, key_of(uuid));
+    struct store_link *l = tc_map_get(&s->runtime.links, key_of(uuid));
     bool understands = beat->understands & STORE_UNDERSTANDS_PACKED;
     if (l)
         l->understands = understands;
-    if (l || !understands || s->links.count >= LINKS_MAX)
+    if (l || !understands || s->runtime.links.count >= LINKS_MAX)
         return;
     l = calloc(1, sizeof *l);
     TC_ASSERT(l != NULL);
     memcpy(l->store, uuid, sizeof l->store);
     l->understands = true;
     l->ends = store__pack_ends(s->uuid, uuid);
-    (void)tc_map_put(&s->links, key_of(uuid), l);
+    (void)tc_map_put(&s->runtime.links, key_of(uuid), l);
 }
 
 struct store_link *store__link_find(const struct store *s, const uint8_t *uuid) {
-    struct store_link *l = tc_map_get(&s->links, key_of(uuid));
+    struct store_link *l = tc_map_get(&s->runtime.links, key_of(uuid));
     return l && l->understands ? l : NULL;
 }
 
@@ -42,9 +43,9 @@ void store__links_free(struct store *s) {
     size_t at = 0;
     struct tc_slice key;
     void *link;
-    while (tc_map_next(&s->links, &at, &key, &link))
+    while (tc_map_next(&s->runtime.links, &at, &key, &link))
         free(link);
-    tc_map_deinit(&s->links);
+    tc_map_deinit(&s->runtime.links);
 }
 
 /* ---- joining */
@@ -53,13 +54,13 @@ static bool joins(const struct store *s, const struct store_effect *e, const cha
                   uint64_t after_lsn) {
     if (e == NULL || e->payload.len >= JOINED_BYTES_MAX || strcmp(e->addr, addr) != 0)
         return false;
-    bool waits = after_lsn > s->durable_lsn;
-    return !waits || (after_lsn > s->taken_lsn) == (e->after_lsn > s->taken_lsn);
+    bool waits = after_lsn > s->runtime.durable_lsn;
+    return !waits || (after_lsn > s->runtime.taken_lsn) == (e->after_lsn > s->runtime.taken_lsn);
 }
 
 static struct store_effect *effect_for(struct store *s, struct store_link *l, const char *addr,
                                        uint64_t after_lsn) {
-    struct store_effect **at = after_lsn > s->durable_lsn ? &l->waits : &l->open;
+    struct store_effect **at = after_lsn > s->runtime.durable_lsn ? &l->waits : &l->open;
     if (joins(s, *at, addr, after_lsn))
         return *at;
     *at = store__send_begin(s, addr, after_lsn);

@@ -7,21 +7,21 @@
 #include "engine/store/schedule/schedule.h"
 
 void store__election_init(struct store *s) {
-    tc_list_init(&s->elections.waiting);
-    tc_list_init(&s->elections.looking);
-    s->elections.seats = ELECTION_SEATS_FIRST;
+    tc_list_init(&s->schedule.elections.waiting);
+    tc_list_init(&s->schedule.elections.searching);
+    s->schedule.elections.slots = ELECTION_SEATS_FIRST;
 }
 
 /* ---- one replica */
 
 static void take_place(struct replica *r, bool first) {
-    struct store_elections *e = &r->store->elections;
-    r->election = ELECTION_WAITS;
-    r->election_first = first;
+    struct store_elections *e = &r->store->schedule.elections;
+    r->schedule.election = ELECTION_WAITS;
+    r->schedule.election_urgent = first;
     if (first)
-        tc_list_push_front(&e->waiting, &r->election_link);
+        tc_list_push_front(&e->waiting, &r->schedule.election_link);
     else
-        tc_list_push_back(&e->waiting, &r->election_link);
+        tc_list_push_back(&e->waiting, &r->schedule.election_link);
 }
 
 void store__election_wait(struct replica *r) {
@@ -30,31 +30,31 @@ void store__election_wait(struct replica *r) {
 }
 
 void store__election_pause(struct replica *r, uint64_t now_ns) {
-    if (r->election != ELECTION_NONE)
+    if (r->schedule.election != ELECTION_NONE)
         return;
     uint64_t lease_ns = r->store->options.lease_ms * STORE_MS_NS;
     uint64_t spread =
         (r->group_id + r->replica_id) * 0x9e3779b97f4a7c15u % (lease_ns / 4); /* else all vie */
-    r->election = ELECTION_PAUSES;
-    r->election_ns = now_ns + lease_ns + spread;
-    r->deadline_ns = 0; /* as its machine will say */
+    r->schedule.election = ELECTION_PAUSES;
+    r->schedule.election_ns = now_ns + lease_ns + spread;
+    r->schedule.deadline_ns = 0; /* as its machine will say */
     store__due_set(r);
 }
 
 void store__election_leave(struct replica *r) {
-    if (r->election == ELECTION_LOOKS)
-        r->store->elections.looking_count--;
-    r->election = ELECTION_NONE;
-    tc_list_remove(&r->election_link);
+    if (r->schedule.election == ELECTION_LOOKS)
+        r->store->schedule.elections.searching_count--;
+    r->schedule.election = ELECTION_NONE;
+    tc_list_remove(&r->schedule.election_link);
 }
 
 void store__election_wanted(struct replica *r) {
-    bool behind = r->election == ELECTION_WAITS && !r->election_first;
-    if (r->election != ELECTION_PAUSES && !behind)
+    bool behind = r->schedule.election == ELECTION_WAITS && !r->schedule.election_urgent;
+    if (r->schedule.election != ELECTION_PAUSES && !behind)
         return;
     TC_PROBE("store: a group that is asked for looks for its leader first");
-    if (r->heap_at)
-        store__due_heap_remove(&r->store->due, r);
+    if (r->schedule.heap_at)
+        store__due_heap_remove(&r->store->schedule, r);
     store__election_leave(r);
     take_place(r, /* first= */ true);
 }
@@ -68,29 +68,29 @@ static uint64_t patience_ns(const struct store *s) {
 /* It leads, or hears who does, or has no say any more. */
 static bool found(const struct replica *r, uint64_t now_ns) {
     if (r->status.role == PAXOS_FOLLOWER)
-        return r->status.leader != 0 && r->deadline_ns > now_ns;
+        return r->status.leader != 0 && r->schedule.deadline_ns > now_ns;
     return r->status.role == PAXOS_EXCLUDED || r->status.serving;
 }
 
 static void end_turns(struct store *s, uint64_t now_ns) {
-    struct store_elections *e = &s->elections;
-    struct tc_list *at = e->looking.next;
-    while (at != &e->looking) {
-        struct replica *r = TC_CONTAINER(at, struct replica, election_link);
+    struct store_elections *e = &s->schedule.elections;
+    struct tc_list *at = e->searching.next;
+    while (at != &e->searching) {
+        struct replica *r = TC_CONTAINER(at, struct replica, schedule.election_link);
         at = at->next;
-        bool late = now_ns >= r->election_ns + patience_ns(s);
+        bool late = now_ns >= r->schedule.election_ns + patience_ns(s);
         if (found(r, now_ns)) {
             store__election_leave(r);
-            r->election_lost = false;
-            e->seats += e->seats < ELECTION_SEATS_MAX;
+            r->schedule.election_lost = false;
+            e->slots += e->slots < ELECTION_SEATS_MAX;
         } else if (late) {
             store__election_leave(r);
-            r->election_lost = true;
+            r->schedule.election_lost = true;
             if (e->slowed_ns + patience_ns(s) > now_ns)
                 continue;
             TC_PROBE("store: elections take long, fewer go on at a time");
             e->slowed_ns = now_ns;
-            e->seats = e->seats / 2 > ELECTION_SEATS_MIN ? e->seats / 2 : ELECTION_SEATS_MIN;
+            e->slots = e->slots / 2 > ELECTION_SEATS_MIN ? e->slots / 2 : ELECTION_SEATS_MIN;
         }
     }
 }
@@ -118,35 +118,35 @@ static bool may_succeed(const struct replica *r, uint64_t now_ns) {
 
 /* Its turn has come: it takes a seat, if it still needs one. */
 static void begin(struct replica *r, uint64_t now_ns) {
-    struct store_elections *e = &r->store->elections;
+    struct store_elections *e = &r->store->schedule.elections;
     store__election_leave(r);
     if (paxos_rests(r->paxos, now_ns)) {
         TC_PROBE("store: a group's leader was heard again before its turn came");
-        r->deadline_ns = UINT64_MAX;
+        r->schedule.deadline_ns = UINT64_MAX;
         return;
     }
     if (!may_succeed(r, now_ns)) {
-        r->deadline_ns = now_ns + (uint64_t)ELECTION_AGAIN_MS * STORE_MS_NS;
+        r->schedule.deadline_ns = now_ns + (uint64_t)ELECTION_AGAIN_MS * STORE_MS_NS;
         store__due_set(r);
         return;
     }
-    r->election = ELECTION_LOOKS;
-    r->election_ns = r->deadline_ns = now_ns;
-    tc_list_push_back(&e->looking, &r->election_link);
-    e->looking_count++;
+    r->schedule.election = ELECTION_LOOKS;
+    r->schedule.election_ns = r->schedule.deadline_ns = now_ns;
+    tc_list_push_back(&e->searching, &r->schedule.election_link);
+    e->searching_count++;
     store__due_touch(r, now_ns);
 }
 
 void store__election_tick(struct store *s, uint64_t now_ns) {
-    struct store_elections *e = &s->elections;
+    struct store_elections *e = &s->schedule.elections;
     end_turns(s, now_ns);
-    size_t seats = store__due_has_time(s) ? e->seats : ELECTION_SEATS_MIN;
+    size_t seats = store__due_has_time(s) ? e->slots : ELECTION_SEATS_MIN;
     size_t turns = ELECTION_SEATS_MAX;
     if (TC_MUTANT("leader-search-unpaced"))
         seats = turns = s->replica_count; /* all at once */
     for (size_t n = 0; n < turns && !tc_list_empty(&e->waiting); n++) {
-        struct replica *r = TC_CONTAINER(e->waiting.next, struct replica, election_link);
-        if (e->looking_count >= seats + (r->election_first ? ELECTION_SEATS_WANTED : 0))
+        struct replica *r = TC_CONTAINER(e->waiting.next, struct replica, schedule.election_link);
+        if (e->searching_count >= seats + (r->schedule.election_urgent ? ELECTION_SEATS_WANTED : 0))
             return;
         begin(r, now_ns);
     }

@@ -37,7 +37,8 @@ void store__election_wanted(struct replica *r);
 void store__election_leave(struct replica *r);
 /* It still has to look for a leader, and has not done so in vain. */
 static inline bool store__election_is_ahead(const struct replica *r) {
-    return (r->election == ELECTION_PAUSES || r->election == ELECTION_WAITS) && !r->election_lost;
+    return (r->schedule.election == ELECTION_PAUSES || r->schedule.election == ELECTION_WAITS) &&
+           !r->schedule.election_lost;
 }
 /* Give the turns that are free. */
 void store__election_tick(struct store *s, uint64_t now_ns);

@@ -38,8 +38,6 @@ void store__due_touch(struct replica *r, uint64_t now_ns);
 void store__due_drop(struct replica *r);
 /* Every replica must look again soon (PAXOS_EV_TICK). */
 void store__due_all(struct store *s);
-/* Look at who is due. */
-void store__due_tick(struct store *s, uint64_t now_ns);
 /* False on a busy machine, or with a backlog: work for groups that nobody uses must wait. */
 bool store__due_has_time(const struct store *s);
 /* When somebody is. */
@@ -48,6 +46,8 @@ uint64_t store__due_deadline_ns(const struct store *s);
 /* The replica's machine named its deadline: r->deadline_ns. UINT64_MAX: it waits for nothing. */
 void store__due_set(struct replica *r);
 /* Take it out; it is in the heap. */
-void store__due_heap_remove(struct store_due *d, struct replica *r);
+void store__due_heap_remove(struct store_schedule *d, struct replica *r);
+/* Measure how long the store waited for a CPU, for store__due_has_time. Call it in every tick. */
+void store__due_measure_cpu(struct store *s, uint64_t now_ns);
 
 #endif

@@ -2,10 +2,11 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
-#include "engine/store/group/apply.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/hybrid_time.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/request/respond.h"
+#include "engine/store/runtime/runtime.h"
 
 #include <stdlib.h>
 
@@ -56,18 +57,18 @@ static void kept_sums(const struct scrub_mark *mark, struct btree_sums *ret_sums
 }
 
 void store__scrub_free(struct replica *r) {
-    for (size_t i = 0; r->marks && i < STORE_SCRUB_MARKS_MAX; i++)
-        free(r->marks[i].sums);
-    free(r->marks);
-    r->marks = NULL;
+    for (size_t i = 0; r->scrub.marks && i < STORE_SCRUB_MARKS_MAX; i++)
+        free(r->scrub.marks[i].sums);
+    free(r->scrub.marks);
+    r->scrub.marks = NULL;
 }
 
 tc_err store__scrub_remember(struct replica *r, const struct paxos_entry *e) {
     TC_TRY(btree_wake(r->tree));
-    if (r->marks == NULL)
-        r->marks = calloc(STORE_SCRUB_MARKS_MAX, sizeof *r->marks);
-    TC_ASSERT(r->marks != NULL);
-    struct scrub_mark *mark = &r->marks[r->mark_next++ % STORE_SCRUB_MARKS_MAX];
+    if (r->scrub.marks == NULL)
+        r->scrub.marks = calloc(STORE_SCRUB_MARKS_MAX, sizeof *r->scrub.marks);
+    TC_ASSERT(r->scrub.marks != NULL);
+    struct scrub_mark *mark = &r->scrub.marks[r->scrub.mark_next++ % STORE_SCRUB_MARKS_MAX];
     mark->index = e->index;
     mark->chain = e->chain;
     mark->item_count = btree_stats(r->tree).item_count;
@@ -79,7 +80,7 @@ tc_err store__scrub_remember(struct replica *r, const struct paxos_entry *e) {
 
 void store_scrub_mark(struct store *s, uint64_t token, uint64_t group_id) {
     struct replica *r = store__find(s, group_id);
-    if (r == NULL || r->waits.count >= STORE_WAITING_COUNT_MAX) {
+    if (r == NULL || r->data.waits.count >= STORE_WAITING_COUNT_MAX) {
         store__reply(s, token, r ? TC_EBUSY : TC_ENOTFOUND, NULL);
         return;
     }
@@ -97,9 +98,9 @@ void store_scrub_mark(struct store *s, uint64_t token, uint64_t group_id) {
 }
 
 static const struct scrub_mark *find_mark(const struct replica *r, uint64_t index) {
-    for (size_t i = 0; r->marks && i < STORE_SCRUB_MARKS_MAX; i++)
-        if (r->marks[i].index == index)
-            return &r->marks[i];
+    for (size_t i = 0; r->scrub.marks && i < STORE_SCRUB_MARKS_MAX; i++)
+        if (r->scrub.marks[i].index == index)
+            return &r->scrub.marks[i];
     return NULL;
 }
 
@@ -109,7 +110,7 @@ tc_err store_scrub_vector(struct store *s, uint64_t group_id, uint64_t index, st
         return TC_ENOTFOUND;
     const struct scrub_mark *mark = find_mark(r, index);
     if (mark == NULL)
-        return r->applied.index < index ? TC_EBUSY : TC_ENOTFOUND;
+        return r->data.applied.index < index ? TC_EBUSY : TC_ENOTFOUND;
     Tercet__Pb__ScrubVectorReply reply = TERCET__PB__SCRUB_VECTOR_REPLY__INIT;
     struct btree_sums sums;
     kept_sums(mark, &sums);
@@ -189,7 +190,8 @@ static void notice_bad(const struct replica *r, const Tercet__Pb__ScrubPagesRepl
 /* A step at a time, with rests: the disk and its thread are there for clients. */
 static void pages_done(struct store *s, struct store_job *j) {
     struct pages_job *p = TC_CONTAINER(j, struct pages_job, job);
-    if (p->err == TC_OK && !j->cancelled && j->r->state == REPLICA_OK && !j->r->unwanted) {
+    if (p->err == TC_OK && !j->cancelled && j->r->state == REPLICA_OK &&
+        !j->r->data.delete_pending) {
         store__job_add_slow(s, j->r, j);
         return;
     }
@@ -249,7 +251,7 @@ static void note_key(void *user, struct tc_slice key, const struct btree_item_ha
 
 static void pack_bucket(const struct replica *r, const struct bucket_keys *b, struct tc_buf *out) {
     Tercet__Pb__ScrubBucketReply reply = TERCET__PB__SCRUB_BUCKET_REPLY__INIT;
-    reply.index = r->applied.index;
+    reply.index = r->data.applied.index;
     reply.n_keys = reply.n_hashes = b->count;
     reply.hashes = (uint64_t *)(void *)b->hashes.data;
     reply.keys = calloc(b->count + 1, sizeof *reply.keys);

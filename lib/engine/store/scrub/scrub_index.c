@@ -5,8 +5,8 @@
 #include "core/index/index_aux.h"
 #include "engine/store/group/group.h"
 #include "engine/store/replica/replica.h"
+#include "engine/store/replica/schema.h"
 #include "engine/store/replica/span.h"
-#include "engine/store/scrub/scrub.h"
 #include "proto/bytes.h"
 
 #include <stdlib.h>
@@ -73,7 +73,7 @@ static tc_err walk(struct replica *r, const struct index_def *def, struct tc_sli
         if (err != TC_OK)
             break;
         if (def)
-            add_item(s, r->schema, def, tc_buf_slice(&c.key), value);
+            add_item(s, r->data.schema, def, tc_buf_slice(&c.key), value);
         else
             add_stored(s, tc_buf_slice(&c.key), value);
         bytes += value.len;
@@ -97,14 +97,14 @@ static void pack(const struct replica *r, struct sums *s, const struct tc_buf *n
     reply.sums = s->sums;
     reply.n_sums = BTREE_BUCKET_COUNT;
     reply.rows = s->rows;
-    reply.outbox_count = r->aux.outbox_count;
+    reply.outbox_count = r->data.aux.outbox_count;
     reply.next = proto_bytes(tc_buf_slice(next));
-    reply.index = r->applied.index;
+    reply.index = r->data.applied.index;
     reply.keys = s->at;
     reply.n_keys = s->count;
     reply.hashes = s->hashes;
     reply.n_hashes = s->count;
-    reply.table = r->schema->kind == INDEX_TABLE;
+    reply.table = r->data.schema->kind == INDEX_TABLE;
     proto_append(out, &reply.base);
 }
 
@@ -112,14 +112,14 @@ static tc_err admit(struct replica *r, const Tercet__Pb__ScrubIndexRequest *req,
                     const struct index_def **ret_def) {
     if (r == NULL)
         return TC_ENOTFOUND;
-    if (store__group_may_read(r) != TC_OK || r->seal)
+    if (store__group_may_read(r) != TC_OK || r->group.seal)
         return TC_EBUSY;
-    if (r->schema == NULL || req->bucket > BTREE_BUCKET_COUNT || req->id > UINT8_MAX)
+    if (r->data.schema == NULL || req->bucket > BTREE_BUCKET_COUNT || req->id > UINT8_MAX)
         return TC_EINVAL;
     *ret_def = NULL;
-    if (r->schema->kind == INDEX_GLOBAL)
+    if (r->data.schema->kind == INDEX_GLOBAL)
         return TC_OK;
-    *ret_def = index_schema_find(r->schema, (uint8_t)req->id);
+    *ret_def = index_schema_find(r->data.schema, (uint8_t)req->id);
     return *ret_def && (*ret_def)->global ? TC_OK : TC_EINVAL;
 }
 

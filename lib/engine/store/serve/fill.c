@@ -10,6 +10,7 @@
 #include "engine/store/request/admit.h"
 #include "engine/store/request/overload.h"
 #include "engine/store/request/respond.h"
+#include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
 #include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
@@ -26,16 +27,17 @@ enum {
 };
 
 static bool is_serving(const struct store *s) {
-    return s->asked_ns != 0 && store__now_ns(s) < s->asked_ns + SERVING_MS * (uint64_t)STORE_MS_NS;
+    return s->request.last_client_ns != 0 &&
+           store__now_ns(s) < s->request.last_client_ns + SERVING_MS * (uint64_t)STORE_MS_NS;
 }
 
 /* However busy the node is, a small table is there at once, and a large one some time. */
 static bool has_turn(const struct replica *r, size_t count) {
     const struct store *s = r->store;
-    if (r->aux.outbox_count > OUTBOX_ROWS_MAX || (is_serving(s) && count > STORE_FILL_SERVING))
+    if (r->data.aux.outbox_count > OUTBOX_ROWS_MAX || (is_serving(s) && count > STORE_FILL_SERVING))
         return false;
     return (store__crowd_share(s) == FAIR_ALL && store__due_has_time(s) && !is_serving(s)) ||
-           store__now_ns(s) >= s->fill_ns;
+           store__now_ns(s) >= s->serve.fill_ns;
 }
 
 /* The next ones may come when these were paid for. */
@@ -46,7 +48,7 @@ static void charge(struct store *s, const Tercet__Pb__FillRequest *req) {
     uint64_t rate = store__crowd_share(s) < FAIR_ALL ? CROWDED_RATE : BUSY_RATE;
     if (is_serving(s) && rate > SERVING_RATE)
         rate = SERVING_RATE;
-    s->fill_ns = store__now_ns(s) + bytes * 1000 * STORE_MS_NS / rate;
+    s->serve.fill_ns = store__now_ns(s) + bytes * 1000 * STORE_MS_NS / rate;
 }
 
 static tc_err admit(struct replica *r, const Tercet__Pb__FillRequest *req) {
@@ -86,18 +88,18 @@ static tc_err add_items(struct txn_entry *e, const Tercet__Pb__FillRequest *req)
  * (docs/internals/protocols/jobs.md). It is kept only in the leader's memory, so a new term
  * invalidates it too. */
 static uint64_t issue_ticket(struct replica *r) {
-    const uint64_t state[] = {r->term_ballot, r->fill_ticket, store__now_ns(r->store)};
-    r->fill_ballot = r->term_ballot;
-    r->fill_ticket = tc_hash64(tc_slice(state, sizeof state), r->group_id) | 1;
-    return r->fill_ticket;
+    const uint64_t state[] = {r->group.term_ballot, r->serve.fill_ticket, store__now_ns(r->store)};
+    r->serve.fill_ballot = r->group.term_ballot;
+    r->serve.fill_ticket = tc_hash64(tc_slice(state, sizeof state), r->group_id) | 1;
+    return r->serve.fill_ticket;
 }
 
 static tc_err check_ticket(struct replica *r, uint64_t ticket) {
     if (ticket == 0) { /* a scrubber of release 3817545 has taken the job over */
-        r->fill_ballot = 0;
+        r->serve.fill_ballot = 0;
         return TC_OK;
     }
-    bool current = ticket == r->fill_ticket && r->fill_ballot == r->term_ballot;
+    bool current = ticket == r->serve.fill_ticket && r->serve.fill_ballot == r->group.term_ballot;
     return current || TC_MUTANT("fill-from-replaced-worker") ? TC_OK : TC_ESTALE;
 }
 
@@ -169,7 +171,7 @@ tc_err store_fill_checksum(struct store *s, const Tercet__Pb__FillChecksumReques
     if (r->state != REPLICA_OK)
         return TC_ENOTLEADER;
     TC_TRY(store__group_may_read(r));
-    if (r->seal)
+    if (r->group.seal)
         return TC_EMOVED;
     Tercet__Pb__FillChecksumReply reply = TERCET__PB__FILL_CHECKSUM_REPLY__INIT;
     struct tc_buf next = {0};

@@ -1,17 +1,20 @@
 /* Requests on one item: reads at once, writes into the leader's pipeline. */
 #include "core/item/item.h"
-#include "base/assert.h"
 #include "core/expr/expr.h"
-#include "core/key/key.h"
 #include "engine/store/group/apply.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/hybrid_time.h"
+#include "engine/store/group/seal.h"
 #include "engine/store/replica/aux.h"
+#include "engine/store/replica/dedup.h"
 #include "engine/store/replica/read.h"
-#include "engine/store/replica/replica.h"
+#include "engine/store/replica/wait.h"
 #include "engine/store/request/admit.h"
+#include "engine/store/request/decide.h"
 #include "engine/store/request/derive.h"
 #include "engine/store/request/respond.h"
-#include "engine/store/reshape/split.h"
+#include "engine/store/runtime/runtime.h"
+#include "engine/store/serve/locked_read.h"
 #include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
 
@@ -38,7 +41,7 @@ static void answer_get(struct store *s, struct replica *r, uint64_t token,
     Tercet__Pb__ItemReply reply = TERCET__PB__ITEM_REPLY__INIT;
     struct tc_buf projected = {0};
     reply.found = item.len > 0;
-    reply.index = r->applied.index;
+    reply.index = r->data.applied.index;
     if (reply.found) {
         reply.new_bytes = (uint32_t)item_size_bytes(item);
         if (req->projection.len) {
@@ -68,14 +71,15 @@ static void get(struct store *s, struct replica *r, uint64_t token,
 
 /* A request id that was seen before is answered from its entry, or joins it while it is pending. */
 static bool repeated(struct write_op *op) {
-    const struct store_wait *pending = store_waits_find(&op->r->waits, op->req->request_id.data);
+    const struct store_wait *pending =
+        store_waits_find(&op->r->data.waits, op->req->request_id.data);
     if (pending) {
         store__answer_later_write(op->r, op->token, op->req, pending->index, pending->body);
         op->s->counters.repeats++;
         return true;
     }
     uint64_t group_id = 0,
-             index = store_dedup_find(&op->r->dedup, op->req->request_id.data, &group_id);
+             index = store_dedup_find(&op->r->data.dedup, op->req->request_id.data, &group_id);
     if (index == 0)
         return false;
     struct tc_blob *body = NULL;
@@ -114,7 +118,7 @@ static void refuse_write(struct write_op *op, tc_err err) {
     tc_buf_append_u8(&op->decision.message, 0);
     reply.message = (char *)op->decision.message.data;
     op->s->counters.conditions_failed += err == TC_ECONDITION;
-    if (op->seen_index > op->r->applied.index)
+    if (op->seen_index > op->r->data.applied.index)
         store__answer_later_read(op->r, op->token, op->seen_index, err, &reply);
     else
         store__reply(op->s, op->token, err, &reply.base);
@@ -122,9 +126,9 @@ static void refuse_write(struct write_op *op, tc_err err) {
 
 static struct tc_blob *encode_with(struct store *s, const struct entry_write *w,
                                    const struct entry_mutation *m, size_t count) {
-    tc_buf_clear(&s->body);
-    entry_write_encode(w, m, count, &s->body);
-    return tc_blob_dup(tc_buf_slice(&s->body));
+    tc_buf_clear(&s->serve.body);
+    entry_write_encode(w, m, count, &s->serve.body);
+    return tc_blob_dup(tc_buf_slice(&s->serve.body));
 }
 
 /* The item's own mutation, then those that follow from it. */
@@ -135,7 +139,7 @@ static struct tc_blob *encode_derived(const struct write_op *op, struct entry_wr
     struct tc_buf answer = {0};
     m[0] = *own;
     memcpy(&m[1], d->mutations, d->count * sizeof m[0]);
-    if (d->unit_count > 0 || index_schema_has_local(op->r->schema))
+    if (d->unit_count > 0 || index_schema_has_local(op->r->data.schema))
         index_answer_encode(d, &answer);
     w->answer = tc_buf_slice(&answer);
     struct tc_blob *blob = encode_with(op->s, w, m, 1 + d->count);

@@ -6,19 +6,17 @@
 #include "core/expr/expr.h"
 #include "core/index/index.h"
 #include "core/item/capacity.h"
-#include "core/key/key.h"
-#include "engine/store/group/group.h"
+#include "engine/store/group/seal.h"
 #include "engine/store/replica/aux.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/span.h"
 #include "engine/store/request/admit.h"
-#include "engine/store/request/decide.h"
 #include "engine/store/request/insights.h"
 #include "engine/store/request/load.h"
 #include "engine/store/request/overload.h"
 #include "engine/store/request/respond.h"
-#include "engine/store/reshape/split.h"
-#include "engine/store/store.h"
+#include "engine/store/runtime/runtime.h"
+#include "engine/store/serve/locked_read.h"
 #include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
 #include "proto/storage.pb-c.h"
@@ -88,7 +86,7 @@ static bool add_fetched(struct walk *w, struct tc_slice key, struct tc_slice row
     uint64_t size_bytes = item_size_bytes(row);
     tc_buf_clear(&w->base);
     *ret_err = TC_ECORRUPT; /* they stand in one entry: where there is a row, there is an item */
-    if (!index_base_key(w->r->schema, row, &w->base))
+    if (!index_base_key(w->r->data.schema, row, &w->base))
         return false;
     *ret_err = btree_get(w->r->tree, tc_buf_slice(&w->base), &item);
     if (*ret_err == TC_ENOTFOUND)
@@ -158,7 +156,7 @@ static void answer(struct store *s, struct replica *r, uint64_t token,
     reply.count = page->count;
     reply.scanned = page->scanned;
     reply.bytes = page->bytes;
-    reply.index = r->applied.index;
+    reply.index = r->data.applied.index;
     reply.more = page->more;
     reply.at_end = page->at_end;
     if (page->scanned > 0)
@@ -174,8 +172,8 @@ static void answer(struct store *s, struct replica *r, uint64_t token,
 static bool is_sound(const struct replica *r, const Tercet__Pb__RangeRequest *req) {
     if (!req->auxiliary)
         return true;
-    const struct index_def *def = r->schema && req->index_id <= UINT8_MAX
-                                      ? index_schema_find(r->schema, (uint8_t)req->index_id)
+    const struct index_def *def = r->data.schema && req->index_id <= UINT8_MAX
+                                      ? index_schema_find(r->data.schema, (uint8_t)req->index_id)
                                       : NULL;
     return def != NULL && !def->global;
 }

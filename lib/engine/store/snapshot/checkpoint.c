@@ -5,8 +5,9 @@
 #include "base/probe.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/hybrid_time.h"
+#include "engine/store/group/seal.h"
 #include "engine/store/replica/replica.h"
-#include "engine/store/reshape/split.h"
+#include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
 
 #include <stdlib.h>
@@ -30,10 +31,11 @@ static void write_checkpoint(struct store_job *j) {
 }
 
 void store__checkpoint_report(struct replica *r) {
-    uint64_t known = r->checkpoint.durable < r->reported ? r->checkpoint.durable : r->reported;
-    if (r->paxos == NULL || known <= r->checkpoint.reported)
+    uint64_t known = r->data.checkpoint.durable < r->group.reported ? r->data.checkpoint.durable
+                                                                    : r->group.reported;
+    if (r->paxos == NULL || known <= r->data.checkpoint.reported)
         return;
-    r->checkpoint.reported = known;
+    r->data.checkpoint.reported = known;
     struct paxos_event ev = {.type = PAXOS_EV_CHECKPOINT, .index = known};
     (void)store__group_step(r, &ev);
 }
@@ -42,16 +44,16 @@ static void done(struct store *s, struct store_job *j) {
     struct checkpoint_job *c = TC_CONTAINER(j, struct checkpoint_job, job);
     struct replica *r = j->r;
     tc_err err = btree_checkpoint_end(r->tree, c->checkpoint, j->cancelled ? TC_EIO : c->err);
-    r->checkpoint.running = false;
+    r->data.checkpoint.running = false;
     if (err == TC_OK) {
-        r->checkpoint.durable = c->index;
-        r->stalled = false;
+        r->data.checkpoint.durable = c->index;
+        r->data.stalled = false;
         s->counters.checkpoints++;
         store__checkpoint_report(r);
         store__group_continue(r);
     } else if (err == TC_EFULL) {
-        r->checkpoint.wanted = true;
-        r->checkpoint.retry_ns = store__now_ns(s) + (uint64_t)FULL_PAUSE_MS * STORE_MS_NS;
+        r->data.checkpoint.wanted = true;
+        r->data.checkpoint.retry_ns = store__now_ns(s) + (uint64_t)FULL_PAUSE_MS * STORE_MS_NS;
     } else if (!j->cancelled) {
         store__fail_write(s, "a checkpoint could not be written");
     }
@@ -60,15 +62,15 @@ static void done(struct store *s, struct store_job *j) {
 
 static tc_err begin(struct replica *r, struct checkpoint_job *c) {
     struct tc_buf blob = {0};
-    const struct quorum_config *config = paxos_config_at(r->paxos, r->applied.index);
+    const struct quorum_config *config = paxos_config_at(r->paxos, r->data.applied.index);
     struct paxos_mark none = {0};
-    store__replica_blob(&blob, &none, config ? config : paxos_config(r->paxos), &r->aux,
-                        store__hybrid_time_for_stamp(r->store, r->applied_time_ns));
-    struct btree_stamp stamp = {.index = r->applied.index,
-                                .ballot = r->applied.ballot,
-                                .chain = r->applied.chain,
+    store__replica_blob(&blob, &none, config ? config : paxos_config(r->paxos), &r->data.aux,
+                        store__hybrid_time_for_stamp(r->store, r->group.time.applied_ns));
+    struct btree_stamp stamp = {.index = r->data.applied.index,
+                                .ballot = r->data.applied.ballot,
+                                .chain = r->data.applied.chain,
                                 .blob = tc_buf_slice(&blob)};
-    c->index = r->applied.index;
+    c->index = r->data.applied.index;
     tc_err err = btree_checkpoint_begin(r->tree, &stamp, &c->checkpoint);
     tc_buf_deinit(&blob);
     return err;
@@ -78,28 +80,28 @@ static bool checkpoint_is_due(const struct replica *r, uint64_t now_ns) {
     const struct store_options *o = &r->store->options;
     if (store__seal_done(r))
         return false; /* it stays right below the entry that seals, so that every start meets it */
-    if (r->applied.index == r->checkpoint.durable || now_ns < r->checkpoint.retry_ns)
+    if (r->data.applied.index == r->data.checkpoint.durable || now_ns < r->data.checkpoint.retry_ns)
         return false;
-    if (r->checkpoint.wanted || r->checkpoint.log_bytes >= o->checkpoint_bytes)
+    if (r->data.checkpoint.wanted || r->data.checkpoint.log_bytes >= o->checkpoint_bytes)
         return true;
-    if (now_ns < r->checkpoint.last_ns + o->checkpoint_ms * STORE_MS_NS)
+    if (now_ns < r->data.checkpoint.last_ns + o->checkpoint_ms * STORE_MS_NS)
         return false;
     /* A replica whose log ends in an entry or two gains next to nothing. After a start there may be
      * thousands of them, so they take turns. */
-    return r->checkpoint.log_bytes >= o->checkpoint_bytes / FEW_BYTES_SHARE ||
-           (now_ns >= r->store->few_checkpoint_ns && store__due_has_time(r->store));
+    return r->data.checkpoint.log_bytes >= o->checkpoint_bytes / FEW_BYTES_SHARE ||
+           (now_ns >= r->store->snapshot.small_checkpoint_ns && store__due_has_time(r->store));
 }
 
 /* A checkpoint at the very entry that could not be applied is there, so memory was not what it
  * lacked: it wanted room on the disk, and there may be some by now. */
 static void apply_again(struct replica *r, uint64_t now_ns) {
-    bool seals = r->seal != NULL; /* it has clocks of its own */
-    if (!r->stalled || seals || r->store->failed || r->checkpoint.running ||
-        r->applied.index != r->checkpoint.durable || now_ns < r->checkpoint.retry_ns)
+    bool seals = r->group.seal != NULL; /* it has clocks of its own */
+    if (!r->data.stalled || seals || r->store->runtime.failed || r->data.checkpoint.running ||
+        r->data.applied.index != r->data.checkpoint.durable || now_ns < r->data.checkpoint.retry_ns)
         return;
     TC_PROBE("store: an entry that found no room on the disk is applied again");
-    r->checkpoint.retry_ns = now_ns + (uint64_t)FULL_PAUSE_MS * STORE_MS_NS;
-    r->stalled = false;
+    r->data.checkpoint.retry_ns = now_ns + (uint64_t)FULL_PAUSE_MS * STORE_MS_NS;
+    r->data.stalled = false;
     struct paxos_event tick = {.type = PAXOS_EV_TICK};
     (void)store__group_step(r, &tick);
 }
@@ -108,8 +110,8 @@ void store__checkpoint_maybe(struct replica *r, uint64_t now_ns) {
     struct store *s = r->store;
     if (r->state == REPLICA_OK && !TC_MUTANT("no-apply-retry-after-full-disk"))
         apply_again(r, now_ns);
-    if (r->state != REPLICA_OK || r->checkpoint.running || s->job_count >= STORE_JOBS_COUNT_MAX ||
-        !checkpoint_is_due(r, now_ns))
+    if (r->state != REPLICA_OK || r->data.checkpoint.running ||
+        s->runtime.job_count >= STORE_JOBS_COUNT_MAX || !checkpoint_is_due(r, now_ns))
         return;
     struct checkpoint_job *c = calloc(1, sizeof *c);
     TC_ASSERT(c != NULL);
@@ -124,10 +126,10 @@ void store__checkpoint_maybe(struct replica *r, uint64_t now_ns) {
             store__replica_damaged(r, "its B-tree cannot be read for a checkpoint");
         return;
     }
-    r->checkpoint.running = true;
-    r->checkpoint.wanted = false;
-    r->checkpoint.last_ns = now_ns;
-    r->checkpoint.log_bytes = 0;
-    s->few_checkpoint_ns = now_ns + (uint64_t)FEW_EVERY_MS * STORE_MS_NS;
+    r->data.checkpoint.running = true;
+    r->data.checkpoint.wanted = false;
+    r->data.checkpoint.last_ns = now_ns;
+    r->data.checkpoint.log_bytes = 0;
+    s->snapshot.small_checkpoint_ns = now_ns + (uint64_t)FEW_EVERY_MS * STORE_MS_NS;
     store__job_add(s, r, &c->job);
 }

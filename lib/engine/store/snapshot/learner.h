@@ -14,8 +14,6 @@
 /* A request to create a learner, checked. Errors: TC_EINVAL. */
 TC_MUST_USE tc_err store__learner_check(const struct store *s,
                                         const Tercet__Pb__CreateReplicaRequest *req);
-/* Follow what is committed; does nothing where a B-tree is. */
-void store__learner_follow(struct replica *r);
 /* To a log replica or learner whose log ends below this one's base: begin anew from there. */
 void store__learner_send_base(struct replica *r, uint32_t to);
 /* Such a message arrived. */
@@ -23,11 +21,5 @@ void store__learner_take_base(struct replica *r, const Tercet__Pb__SnapshotChunk
 /* A B-tree is in place now: from here on it is expected.
  *   Errors   TC_EIO, TC_EFULL: the descriptor was not changed */
 TC_MUST_USE tc_err store__learner_done(struct replica *r);
-/* A packed Partition, as another node has applied it. */
-void store__learner_looked_up(struct replica *r, struct tc_slice partition);
-/* Delete the replica if nobody needs it any more: r may be gone afterwards. A removed replica hears
- * so. One that hears no leader for long asks the nodes of the directory: who removed it may be gone
- * by now, and a learner is forgotten once a leader says that its log does not name it. */
-void store__learner_sweep(struct replica *r, uint64_t now_ns);
 
 #endif

@@ -25,7 +25,8 @@ enum {
 void store__snapshot_send(struct replica *r, uint32_t to);
 /* ... that reaches at least index: takes a checkpoint first if need be. */
 void store__snapshot_send_from(struct replica *r, uint32_t to, uint64_t index);
-void store__snapshot_acked(struct replica *r, const Tercet__Pb__SnapshotChunk *ack);
+/* Process the acknowledgment of a chunk. Returns true if the receiver rejected the snapshot. */
+TC_MUST_USE bool store__snapshot_acked(struct replica *r, const Tercet__Pb__SnapshotChunk *ack);
 /* Where the log of a receiver is to begin: as low as the archive and repeated requests may need it,
  * at most at index, as high as this log still reaches. */
 struct paxos_mark store__snapshot_base(const struct replica *r, uint64_t index);

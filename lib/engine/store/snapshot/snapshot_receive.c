@@ -11,12 +11,12 @@
 #include "engine/store/group/log.h"
 #include "engine/store/group/members.h"
 #include "engine/store/replica/aux.h"
+#include "engine/store/replica/overlay.h"
 #include "engine/store/replica/replica.h"
-#include "engine/store/reshape/presplit.h"
+#include "engine/store/runtime/runtime.h"
 #include "engine/store/snapshot/checkpoint.h"
 #include "engine/store/snapshot/learner.h"
 #include "engine/store/snapshot/snapshot.h"
-#include "engine/store/store_private.h"
 #include "env/fs.h"
 
 #include <stdlib.h>
@@ -87,7 +87,7 @@ static void take_base(struct replica *r, const Tercet__Pb__SnapshotChunk *c);
 /* ---- chunks */
 
 static bool wanted(const struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
-    bool behind = c->index > r->applied.index && c->index > r->status.last.index;
+    bool behind = c->index > r->data.applied.index && c->index > r->status.last.index;
     struct paxos_mark at = {c->index, c->ballot, c->chain};
     return r->paxos && c->index >= r->status.base.index && c->base_index <= c->index &&
            paxos_may_install(r->paxos, &at) &&
@@ -99,7 +99,7 @@ static bool wanted(const struct replica *r, const Tercet__Pb__SnapshotChunk *c) 
 static bool busy(const struct store *s) {
     uint32_t count = 0;
     for (size_t i = 0; i < s->replica_count; i++)
-        count += s->replicas[i]->take != NULL;
+        count += s->replicas[i]->snapshot.incoming != NULL;
     return count >= store__directory_copies_max(s);
 }
 
@@ -138,9 +138,9 @@ static bool may_begin(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
 void store__snapshot_taken(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
     if (tc_crc32c(0, c->data.data, c->data.len) != c->crc)
         return;
-    if (c->seq == 0 && r->take == NULL && !may_begin(r, c))
+    if (c->seq == 0 && r->snapshot.incoming == NULL && !may_begin(r, c))
         return;
-    const struct snapshot_take *take = r->take;
+    const struct snapshot_take *take = r->snapshot.incoming;
     if (take == NULL || take->id != c->snapshot_id || take->next_seq != c->seq || take->full ||
         take->failed || take->jobs_out >= STORE_SEND_WINDOW_COUNT)
         return; /* the sender's patience ends and it starts over */
@@ -150,19 +150,20 @@ void store__snapshot_taken(struct replica *r, const Tercet__Pb__SnapshotChunk *c
 /* ---- time */
 
 uint64_t store__snapshot_take_floor(const struct replica *r) {
-    return r->take ? r->take->at.index : UINT64_MAX;
+    return r->snapshot.incoming ? r->snapshot.incoming->at.index : UINT64_MAX;
 }
 
 static void snapshot_take_tick(struct replica *r, uint64_t now_ns) {
-    if (r->take == NULL && r->state == REPLICA_DAMAGED && now_ns >= r->ask_ns) {
-        r->ask_ns = now_ns + (uint64_t)SNAPSHOT_ASK_MS * STORE_MS_NS;
+    if (r->snapshot.incoming == NULL && r->state == REPLICA_DAMAGED &&
+        now_ns >= r->snapshot.request_ns) {
+        r->snapshot.request_ns = now_ns + (uint64_t)SNAPSHOT_ASK_MS * STORE_MS_NS;
         ask_snapshot(r, r->status.leader);
     }
-    if (r->take == NULL)
+    if (r->snapshot.incoming == NULL)
         return;
     take_swap(r);
-    if (r->take->jobs_out == 0 && !r->take->full &&
-        now_ns > r->take->progress_ns + (uint64_t)SNAPSHOT_PATIENCE_MS * STORE_MS_NS)
+    if (r->snapshot.incoming->jobs_out == 0 && !r->snapshot.incoming->full &&
+        now_ns > r->snapshot.incoming->progress_ns + (uint64_t)SNAPSHOT_PATIENCE_MS * STORE_MS_NS)
         take_give_up(r, "no more chunks came");
 }
 
@@ -202,29 +203,30 @@ static tc_err take_begin(struct replica *r, const Tercet__Pb__SnapshotChunk *c) 
     if (c->partition)
         take->partition = (Tercet__Pb__Partition *)proto_dup(&c->partition->base);
     take->config_version = c->config_version;
-    r->take = take;
+    r->snapshot.incoming = take;
     r->state = REPLICA_INSTALLING;
     if (!TC_MUTANT("presplit-survives-snapshot"))
-        store__ahead_drop(r); /* they follow what is applied, and lack what this copy brings */
+        r->store->hooks->tree_invalidated(
+            r); /* they follow what is applied, and lack what this copy brings */
     return TC_OK;
 }
 
 static void take_free(struct replica *r) {
-    if (r->take && r->take->load)
-        btree_load_abort(r->take->load);
-    if (r->take && r->take->partition)
-        tercet__pb__partition__free_unpacked(r->take->partition, NULL);
-    free(r->take);
-    r->take = NULL;
+    if (r->snapshot.incoming && r->snapshot.incoming->load)
+        btree_load_abort(r->snapshot.incoming->load);
+    if (r->snapshot.incoming && r->snapshot.incoming->partition)
+        tercet__pb__partition__free_unpacked(r->snapshot.incoming->partition, NULL);
+    free(r->snapshot.incoming);
+    r->snapshot.incoming = NULL;
 }
 
 static void take_give_up(struct replica *r, const char *why) {
     TC_TRACE(&r->store->env.trace, "snapshot coming in: %s -> given up", why);
     TC_PROBE("store: snapshot given up by its receiver");
-    r->take->failed = true;
-    if (r->take->jobs_out > 0)
+    r->snapshot.incoming->failed = true;
+    if (r->snapshot.incoming->jobs_out > 0)
         return; /* the last job that comes back ends it */
-    enum replica_state was = r->take->was;
+    enum replica_state was = r->snapshot.incoming->was;
     take_free(r);
     r->state = was == REPLICA_OK && r->tree == NULL ? REPLICA_DAMAGED : was;
 }
@@ -234,11 +236,11 @@ static void take_give_up(struct replica *r, const char *why) {
 static struct take_job *take_job_new(struct replica *r) {
     struct take_job *t = calloc(1, sizeof *t);
     TC_ASSERT(t != NULL);
-    t->take = r->take;
+    t->take = r->snapshot.incoming;
     t->fs = r->store->env.fs;
     t->opts = store__replica_tree_opts(r, /* create= */ true);
     store__replica_tree_path(r->store, r->group_id, t->path, sizeof t->path);
-    r->take->jobs_out++;
+    r->snapshot.incoming->jobs_out++;
     return t;
 }
 
@@ -290,7 +292,7 @@ static void take_answer(struct replica *r, uint32_t to, uint64_t id, uint32_t se
 static void add_done(struct store *s, struct store_job *j) {
     struct take_job *t = TC_CONTAINER(j, struct take_job, job);
     struct replica *r = j->r;
-    struct snapshot_take *take = r->take;
+    struct snapshot_take *take = r->snapshot.incoming;
     (void)s;
     take->jobs_out--;
     if (j->cancelled || take->failed || t->err != TC_OK) {
@@ -305,8 +307,8 @@ static void add_done(struct store *s, struct store_job *j) {
 }
 
 static void take_load(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
-    r->take->next_seq++;
-    r->take->progress_ns = store__now_ns(r->store);
+    r->snapshot.incoming->next_seq++;
+    r->snapshot.incoming->progress_ns = store__now_ns(r->store);
     struct take_job *t = take_job_new(r);
     t->job.run = add_run;
     t->job.done = add_done;
@@ -334,18 +336,18 @@ static bool holds(const struct replica *r, const struct paxos_mark *at) {
 /* The log begins at base, under a B-tree that is durable up to checkpoint.reported. */
 static void begin_log(struct replica *r, const struct paxos_mark *base,
                       const struct quorum_config *config, uint64_t archived) {
-    r->restarting = base->index > r->status.base.index && !holds(r, base);
-    if (r->restarting)
+    r->group.log.restarting = base->index > r->status.base.index && !holds(r, base);
+    if (r->group.log.restarting)
         store__log_restart(r, base, config);
     struct btree_stamp tree = btree_durable_stamp(r->tree);
     struct paxos_event ev = {.type = PAXOS_EV_INSTALLED,
                              .installed = {.base = *base,
                                            .config = config,
-                                           .checkpoint_index = r->checkpoint.reported,
+                                           .checkpoint_index = r->data.checkpoint.reported,
                                            .checkpoint_chain = tree.chain,
                                            .archived = archived}};
     tc_err err = store__group_step(r, &ev);
-    r->restarting = false;
+    r->group.log.restarting = false;
     if (err != TC_OK)
         store__replica_damaged(r, "paxos refused the snapshot");
 }
@@ -355,12 +357,12 @@ static void begin_log(struct replica *r, const struct paxos_mark *base,
  * does not hold that either, it begins anew and its tail is sent. */
 static void report_paxos(struct replica *r, const struct snapshot_take *take) {
     struct paxos_mark base = holds(r, &take->at) ? r->status.base : take->base;
-    r->reported = r->checkpoint.reported = take->at.index;
+    r->group.reported = r->data.checkpoint.reported = take->at.index;
     begin_log(r, &base, &take->config, take->archived);
 }
 
 static bool take_lacks_log(const struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
-    return r->paxos && r->state == REPLICA_OK && c->index <= r->applied.index &&
+    return r->paxos && r->state == REPLICA_OK && c->index <= r->data.applied.index &&
            c->base_index <= c->index && c->base_index <= c->archived &&
            (c->base_index > r->status.last.index ||
             (r->status.faulty_count > 0 && c->base_index > r->status.base.index));
@@ -369,24 +371,24 @@ static bool take_lacks_log(const struct replica *r, const Tercet__Pb__SnapshotCh
 static void take_base(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
     struct quorum_config config;
     struct paxos_mark base = {c->base_index, c->base_ballot, c->base_chain};
-    if (base.index > r->checkpoint.durable) {
-        r->checkpoint.wanted = true; /* the copy is offered again */
+    if (base.index > r->data.checkpoint.durable) {
+        r->data.checkpoint.wanted = true; /* the copy is offered again */
         return;
     }
-    if ((base.index == r->applied.index && base.chain != r->applied.chain) ||
+    if ((base.index == r->data.applied.index && base.chain != r->data.applied.chain) ||
         (base.index <= r->status.commit && !holds(r, &base)) ||
         quorum_decode(tc_slice(c->config.data, c->config.len), &config) != TC_OK)
         return;
     TC_PROBE("store: a log was given a new base under its B-tree");
-    r->reported = r->checkpoint.reported = r->checkpoint.durable;
+    r->group.reported = r->data.checkpoint.reported = r->data.checkpoint.durable;
     begin_log(r, &base, &config, c->archived);
 }
 
 void store__snapshot_cut_off(struct replica *r) {
-    struct paxos_mark end = r->applied;
+    struct paxos_mark end = r->data.applied;
     struct quorum_config config = *paxos_config(r->paxos);
     TC_PROBE("store: a log begins where the B-tree of the last copy ends");
-    r->reported = r->checkpoint.reported = end.index;
+    r->group.reported = r->data.checkpoint.reported = end.index;
     begin_log(r, &end, &config, /* archived= */ end.index);
 }
 
@@ -402,18 +404,18 @@ static void keep_members(struct replica *r, const struct snapshot_take *take) {
 }
 
 static void installed(struct replica *r) {
-    struct snapshot_take take = *r->take;
+    struct snapshot_take take = *r->snapshot.incoming;
     keep_members(r, &take);
     take_free(r);
     r->state = REPLICA_OK;
-    r->damage[0] = 0;
-    r->stalled = false;
-    r->applied = take.at;
+    r->data.damage[0] = 0;
+    r->data.stalled = false;
+    r->data.applied = take.at;
     store__hybrid_time_reset(r, take.time_ns);
-    r->aux = take.aux;
-    r->checkpoint.durable = take.at.index;
-    r->checkpoint.log_bytes = 0;
-    store_overlay_clear(&r->overlay);
+    r->data.aux = take.aux;
+    r->data.checkpoint.durable = take.at.index;
+    r->data.checkpoint.log_bytes = 0;
+    store_overlay_clear(&r->data.overlay);
     r->store->counters.snapshots_installed++;
     TC_TRACE(&r->store->env.trace, "snapshot installed at %llu -> replica goes on",
              (unsigned long long)take.at.index);
@@ -442,7 +444,7 @@ static void swap_run(struct store_job *j) {
 static void swap_done(struct store *s, struct store_job *j) {
     struct take_job *t = TC_CONTAINER(j, struct take_job, job);
     struct replica *r = j->r;
-    r->take->jobs_out--;
+    r->snapshot.incoming->jobs_out--;
     tc_err err = j->cancelled ? TC_ECLOSED : t->err;
     struct btree_opts opts = store__replica_tree_opts(r, /* create= */ false);
     if (!j->cancelled && err == TC_OK)
@@ -455,10 +457,10 @@ static void swap_done(struct store *s, struct store_job *j) {
 }
 
 static void take_swap(struct replica *r) {
-    if (!r->take || !r->take->full)
+    if (!r->snapshot.incoming || !r->snapshot.incoming->full)
         return;
     store__snapshot_sends_drop(r);
-    if (r->take->jobs_out > 0 || r->jobs_out > 0)
+    if (r->snapshot.incoming->jobs_out > 0 || r->jobs_out > 0)
         return;
     btree_close(r->tree);
     r->tree = NULL;

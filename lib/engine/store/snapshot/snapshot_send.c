@@ -4,12 +4,11 @@
 #include "base/hash.h"
 #include "base/mutant.h"
 #include "base/probe.h"
-#include "engine/store/group/group.h"
 #include "engine/store/group/members.h"
-#include "engine/store/heal/heal.h"
+#include "engine/store/replica/dedup.h"
 #include "engine/store/replica/replica.h"
+#include "engine/store/runtime/runtime.h"
 #include "engine/store/snapshot/snapshot.h"
-#include "engine/store/store_private.h"
 
 #include <stdlib.h>
 
@@ -42,7 +41,7 @@ static void sending_fill(struct snapshot_send *send);
 /* ---- lists */
 
 static struct snapshot_send *find_send(const struct replica *r, uint32_t to) {
-    struct snapshot_send *send = r->sends;
+    struct snapshot_send *send = r->snapshot.sends;
     while (send && send->to != to)
         send = send->next;
     return send;
@@ -55,7 +54,7 @@ static void sending_free(struct snapshot_send *send) {
 }
 
 static void sending_drop(struct snapshot_send *send) {
-    struct snapshot_send **at = &send->r->sends;
+    struct snapshot_send **at = &send->r->snapshot.sends;
     while (*at != send)
         at = &(*at)->next;
     *at = send->next;
@@ -65,13 +64,13 @@ static void sending_drop(struct snapshot_send *send) {
 }
 
 void store__snapshot_sends_drop(struct replica *r) {
-    while (r->sends)
-        sending_drop(r->sends);
+    while (r->snapshot.sends)
+        sending_drop(r->snapshot.sends);
 }
 
 uint64_t store__snapshot_log_floor(const struct replica *r) {
     uint64_t floor = store__snapshot_take_floor(r);
-    for (const struct snapshot_send *send = r->sends; send; send = send->next)
+    for (const struct snapshot_send *send = r->snapshot.sends; send; send = send->next)
         if (send->base.index < floor)
             floor = send->base.index;
     return floor;
@@ -81,7 +80,7 @@ uint64_t store__snapshot_log_floor(const struct replica *r) {
 
 struct paxos_mark store__snapshot_base(const struct replica *r, uint64_t index) {
     uint64_t at = index;
-    uint64_t oldest = store_dedup_oldest_index(&r->dedup);
+    uint64_t oldest = store_dedup_oldest_index(&r->data.dedup);
     if (at > r->status.archived)
         at = r->status.archived;
     if (oldest <= at)
@@ -108,8 +107,8 @@ static void start(struct replica *r, uint32_t to) {
     quorum_encode(config, &send->config);
     send->archived = r->status.archived;
     send->progress_ns = store__now_ns(r->store);
-    send->next = r->sends;
-    r->sends = send;
+    send->next = r->snapshot.sends;
+    r->snapshot.sends = send;
     TC_TRACE(&r->store->env.trace, "replica %u is too far behind -> snapshot", to);
     sending_fill(send);
 }
@@ -128,14 +127,14 @@ static void drop_useless(struct replica *r, uint32_t to, uint64_t index) {
 void store__snapshot_send_from(struct replica *r, uint32_t to, uint64_t index) {
     size_t count = 0;
     drop_useless(r, to, index);
-    for (const struct snapshot_send *send = r->sends; send; send = send->next)
+    for (const struct snapshot_send *send = r->snapshot.sends; send; send = send->next)
         count++;
     if (r->state != REPLICA_OK || count >= SNAPSHOT_SENDS_MAX || find_send(r, to) ||
         store__members_find(r, to) == NULL)
         return;
     uint64_t floor = index > r->status.base.index ? index : r->status.base.index;
-    if (r->checkpoint.durable == 0 || r->checkpoint.durable < floor)
-        r->checkpoint.wanted = true; /* asked again soon, by paxos or by the receiver */
+    if (r->data.checkpoint.durable == 0 || r->data.checkpoint.durable < floor)
+        r->data.checkpoint.wanted = true; /* asked again soon, by paxos or by the receiver */
     else
         start(r, to);
 }
@@ -146,29 +145,29 @@ void store__snapshot_send(struct replica *r, uint32_t to) {
 
 /* ---- progress and end */
 
-void store__snapshot_acked(struct replica *r, const Tercet__Pb__SnapshotChunk *ack) {
+bool store__snapshot_acked(struct replica *r, const Tercet__Pb__SnapshotChunk *ack) {
     struct snapshot_send *send = find_send(r, ack->from);
     if (send == NULL || send->id != ack->snapshot_id || ack->seq != send->acked_count ||
         ack->seq >= send->next_seq)
-        return;
+        return false;
     if (ack->err != TC_OK) {
         sending_drop(send);
-        if (ack->err != TC_EEXISTS) /* the receiver had all of it but where its log begins */
-            store__heal_copy_refused(r);
-        return;
+        /* TC_EEXISTS: the receiver needed only the new base of its log. */
+        return ack->err != TC_EEXISTS;
     }
     send->acked_count++;
     send->progress_ns = store__now_ns(r->store);
     if (send->ended && send->acked_count == send->next_seq) {
         r->store->counters.snapshots_sent++;
         sending_drop(send);
-        return;
+        return false;
     }
     sending_fill(send);
+    return false;
 }
 
 void store__snapshot_sends_tick(struct replica *r, uint64_t now_ns) {
-    for (struct snapshot_send *send = r->sends, *next; send; send = next) {
+    for (struct snapshot_send *send = r->snapshot.sends, *next; send; send = next) {
         next = send->next;
         if (now_ns > send->progress_ns + (uint64_t)SNAPSHOT_PATIENCE_MS * STORE_MS_NS)
             sending_drop(send);
@@ -183,7 +182,7 @@ bool store__snapshot_sends_to(const struct replica *r, uint32_t to) {
 
 uint32_t store__snapshot_sends_into(const struct replica *r, struct tc_slice store_uuid) {
     uint32_t count = 0;
-    for (const struct snapshot_send *send = r->sends; send; send = send->next) {
+    for (const struct snapshot_send *send = r->snapshot.sends; send; send = send->next) {
         const Tercet__Pb__Member *m = store__members_find(r, send->to);
         count += m && tc_slice_eq(proto_slice(m->store_uuid), store_uuid);
     }
@@ -270,7 +269,7 @@ static void post_chunk(struct snapshot_send *send, const struct fill_job *f) {
         chunk.config_version = store__members_version(send->r);
         chunk.applied_time_ns =
             TC_MUTANT("snapshot-without-time") ? 0 : store__replica_blob_time(stamp.blob);
-        chunk.hlc_ns = TC_MUTANT("snapshot-without-time") ? 0 : send->r->hlc_ns;
+        chunk.hlc_ns = TC_MUTANT("snapshot-without-time") ? 0 : send->r->group.time.hlc_ns;
     }
     send->item_count += f->item_count;
     send->r->store->counters.copy_bytes_out += f->data.len;

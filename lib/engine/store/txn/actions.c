@@ -1,17 +1,14 @@
 /* What the actions of a transaction do to a group's items: locked until the home has decided, or
  * written with the decision. */
-#include "base/assert.h"
 #include "base/mutant.h"
 #include "core/expr/expr.h"
 #include "core/item/item.h"
-#include "engine/store/cluster/directory.h"
-#include "engine/store/group/group.h"
 #include "engine/store/replica/read.h"
 #include "engine/store/request/admit.h"
+#include "engine/store/request/decide.h"
 #include "engine/store/request/derive.h"
-#include "engine/store/request/respond.h"
-#include "engine/store/reshape/split.h"
 #include "engine/store/txn/step.h"
+#include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
 
 /* ---- one action */

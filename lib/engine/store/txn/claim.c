@@ -3,6 +3,7 @@
 #include "engine/store/request/admit.h"
 #include "engine/store/request/load.h"
 #include "engine/store/txn/step.h"
+#include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
 
 /* A claim counts as a write so that a busy partition is split, but it is never throttled: the token

@@ -1,8 +1,8 @@
 /* One entry with the items of a transaction, and the rows that follow from them. */
-#include "base/assert.h"
 #include "core/item/item.h"
 #include "engine/store/group/apply.h"
 #include "engine/store/group/group.h"
+#include "engine/store/group/hybrid_time.h"
 #include "engine/store/replica/read.h"
 #include "engine/store/request/derive.h"
 #include "engine/store/txn/txn.h"
@@ -40,7 +40,7 @@ tc_err store__txn_entry_row(struct txn_entry *e, enum entry_op op, struct tc_buf
 static void see_earlier(const struct txn_entry *e, struct store_derivation *d,
                         struct tc_slice key) {
     struct tc_buf at = {0};
-    if (!index_schema_has_local(e->r->schema))
+    if (!index_schema_has_local(e->r->data.schema))
         return;
     index_collection_key(key, &at);
     for (size_t i = e->count; i > 0; i--)

@@ -1,6 +1,5 @@
-#include "core/txn/txn.h"
-
 #include "base/mutant.h"
+#include "core/txn/txn.h"
 #include "engine/store/txn/txn.h"
 
 /* Write a prepared item. An index that was added since the item was prepared cannot reject it. */
@@ -32,7 +31,7 @@ tc_err store__txn_finish(struct replica *r, const uint8_t txid[TXN_ID_BYTES],
         return err;
     if (err == TC_ENOTFOUND || memcmp(lock.txid, txid, TXN_ID_BYTES) != 0 ||
         (!any && lock.lock != part->lock)) {
-        *ret_index = e.seen_index > r->applied.index ? e.seen_index : 0;
+        *ret_index = e.seen_index > r->data.applied.index ? e.seen_index : 0;
         return TC_OK; /* resolved already, or another one's */
     }
     struct tc_slice item = tc_arena_dup(&r->store->scratch, lock.item);

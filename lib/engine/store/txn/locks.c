@@ -1,15 +1,10 @@
 #include "base/assert.h"
 #include "base/mutant.h"
-#include "core/key/key.h"
 #include "engine/store/replica/read.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/txn/txn.h"
 
 #include <stdlib.h>
-
-enum {
-    STALE_MS = 3000, /* a lock is asked about */
-};
 
 static void clear_locks(struct store_txn *t) {
     size_t at = 0;
@@ -21,11 +16,10 @@ static void clear_locks(struct store_txn *t) {
 }
 
 void store__txn_lock(struct replica *r, struct tc_slice key) {
-    struct txn_note *note = calloc(1, sizeof *note);
+    struct txn_recovery_lock *note = calloc(1, sizeof *note);
     TC_ASSERT(note != NULL);
-    note->since_ns = store__now_ns(r->store);
-    note->ask_ns = note->since_ns + STALE_MS * (uint64_t)STORE_MS_NS;
-    free(tc_map_put(&r->txn->locks, key, note));
+    *note = txn_recovery_new_lock(store__now_ns(r->store));
+    free(tc_map_put(&r->txn.leader->locks, key, note));
 }
 
 /* All rows of this kind that are applied: a leader serves only when everything before it is. */
@@ -49,40 +43,36 @@ static bool load_locks(struct replica *r) {
 }
 
 static void begin_term(struct replica *r) {
-    struct store_txn *t = r->txn;
+    struct store_txn *t = r->txn.leader;
     if (t == NULL) {
-        t = r->txn = calloc(1, sizeof *t);
+        t = r->txn.leader = calloc(1, sizeof *t);
         TC_ASSERT(t != NULL);
     }
     clear_locks(t);
-    t->term = r->term_ballot;
+    t->term = r->group.term_ballot;
     t->watch.on = false;
-    memset(t->marks, 0, sizeof t->marks);
-    tc_buf_clear(&t->confirmed);
-    t->confirmed_count = 0;
-    tc_map_deinit(&t->gone);
-    txn_passes_begin(&t->passes, r->group_id, t->term, r->term_ns);
-    t->locks_known = r->aux.count == 0 || TC_MUTANT("leader-forgets-locks");
+    (void)txn_recovery_step(&t->recovery,
+                            &(struct txn_recovery_event){.type = TXN_RECOVERY_EV_TERM});
+    txn_passes_begin(&t->passes, r->group_id, t->term, r->group.term_ns);
+    t->locks_known = r->data.aux.count == 0 || TC_MUTANT("leader-forgets-locks");
 }
 
 struct store_txn *store__txn_state(struct replica *r) {
-    if (r->txn == NULL || r->txn->term != r->term_ballot)
+    if (r->txn.leader == NULL || r->txn.leader->term != r->group.term_ballot)
         begin_term(r);
-    if (!r->txn->locks_known && r->state == REPLICA_OK)
-        r->txn->locks_known = load_locks(r);
-    return r->txn;
+    if (!r->txn.leader->locks_known && r->state == REPLICA_OK)
+        r->txn.leader->locks_known = load_locks(r);
+    return r->txn.leader;
 }
 
 void store__txn_free(struct replica *r) {
-    if (r->txn == NULL)
+    if (r->txn.leader == NULL)
         return;
-    clear_locks(r->txn);
-    txn_passes_deinit(&r->txn->passes);
-    tc_buf_deinit(&r->txn->swept_to);
-    tc_buf_deinit(&r->txn->confirmed);
-    tc_map_deinit(&r->txn->gone);
-    free(r->txn);
-    r->txn = NULL;
+    clear_locks(r->txn.leader);
+    txn_passes_deinit(&r->txn.leader->passes);
+    txn_recovery_deinit(&r->txn.leader->recovery);
+    free(r->txn.leader);
+    r->txn.leader = NULL;
 }
 
 tc_err store__txn_find(struct replica *r, struct tc_slice key, struct txn_lock *ret_lock,
@@ -100,7 +90,7 @@ tc_err store__txn_find(struct replica *r, struct tc_slice key, struct txn_lock *
     tc_buf_deinit(&at);
     if (index > *ret_index)
         *ret_index = index;
-    if (err == TC_OK && value.len == 0 && index <= r->applied.index)
+    if (err == TC_OK && value.len == 0 && index <= r->data.applied.index)
         free(tc_map_del(&t->locks, key));
     if (value.len == 0 && (err == TC_OK || TC_MUTANT("unreadable-lock-is-resolved")))
         return TC_ENOTFOUND;
@@ -123,14 +113,14 @@ enum txn_sight store__txn_look(struct replica *r, struct tc_slice key, struct tx
     if (err == TC_OK && ret_lock->writes)
         return TXN_SIGHT_LOCKED;
     /* Also when somebody only checks the item now: a lock before that one may have written it. */
-    return *ret_index > r->applied.index && !TC_MUTANT("read-before-resolve-applied")
+    return *ret_index > r->data.applied.index && !TC_MUTANT("read-before-resolve-applied")
                ? TXN_SIGHT_PENDING
                : TXN_SIGHT_CLEAR;
 }
 
 void store__txn_applied(struct replica *r, const struct entry_mutation *m, uint64_t index) {
-    struct store_txn *t = r->txn;
-    if (index_key_kind(m->key) == INDEX_KIND_LOCK && t->term == r->term_ballot) {
+    struct store_txn *t = r->txn.leader;
+    if (index_key_kind(m->key) == INDEX_KIND_LOCK && t->term == r->group.term_ballot) {
         struct tc_slice key = index_key_home(m->key);
         struct txn_lock lock;
         uint64_t newest = 0;

@@ -1,16 +1,10 @@
 /* What the home keeps of transactions that were committed, for those who ask. */
-#include "base/assert.h"
 #include "base/mutant.h"
-#include "core/expr/expr.h"
 #include "core/item/item.h"
-#include "engine/store/cluster/directory.h"
-#include "engine/store/group/group.h"
 #include "engine/store/replica/read.h"
 #include "engine/store/replica/replica.h"
-#include "engine/store/request/admit.h"
-#include "engine/store/request/respond.h"
-#include "engine/store/reshape/split.h"
 #include "engine/store/txn/step.h"
+#include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
 
 tc_err store__txn_find_outcome(struct txn_op *op, struct txn_outcome *ret) {
@@ -29,7 +23,7 @@ static tc_err find_token(struct txn_op *op, struct txn_outcome *ret) {
     struct btree_cursor c;
     struct tc_buf from = {0};
     struct tc_slice value;
-    if (op->r->aux.count == 0)
+    if (op->r->data.aux.count == 0)
         return TC_ENOTFOUND;
     index_outcome_key(op->req->token.data, TC_SLICE_EMPTY, &from);
     btree_cursor_init(&c, op->r->tree);

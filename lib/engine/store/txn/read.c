@@ -1,15 +1,11 @@
 /* Reads of several items at one moment. */
 #include "engine/store/replica/read.h"
-#include "base/assert.h"
 #include "base/mutant.h"
 #include "core/expr/expr.h"
 #include "core/item/item.h"
-#include "engine/store/cluster/directory.h"
-#include "engine/store/group/group.h"
 #include "engine/store/request/admit.h"
-#include "engine/store/request/respond.h"
-#include "engine/store/reshape/split.h"
 #include "engine/store/txn/step.h"
+#include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
 
 static bool is_written(struct txn_op *op, struct tc_slice key) {
@@ -39,7 +35,7 @@ void store__txn_read(struct txn_op *op) {
     uint64_t bytes = 0;
     if (!w->on) {
         w->on = true;
-        w->floor = op->r->applied.index;
+        w->floor = op->r->data.applied.index;
     }
     for (size_t i = 0; i < op->req->n_actions && err == TC_OK; i++) {
         struct tc_slice key = proto_slice(op->req->actions[i]->key), item = TC_SLICE_EMPTY;
@@ -60,7 +56,7 @@ void store__txn_read(struct txn_op *op) {
         return;
     }
     op->entry.seen_index = 0; /* it read what is applied */
-    op->reply.index = op->r->applied.index;
+    op->reply.index = op->r->data.applied.index;
     store__txn_fill_pass(op);
     op->reply.n_items = op->req->n_actions;
     store__txn_answer(

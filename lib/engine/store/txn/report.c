@@ -1,12 +1,11 @@
 /* What is told of transactions: how many items are locked here, and which for longest. */
 #include "engine/store/group/group.h"
-#include "engine/store/store_figures.h"
 #include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
 
 bool store__txn_has_locks(const struct replica *r) {
-    return r->txn && r->txn->term == r->term_ballot && r->txn->locks.count > 0 &&
-           store__group_leads(r);
+    return r->txn.leader && r->txn.leader->term == r->group.term_ballot &&
+           r->txn.leader->locks.count > 0 && store__group_leads(r);
 }
 
 void store_txn_counts(const struct store *s, struct store_txn_counts *ret) {
@@ -18,8 +17,8 @@ void store_txn_counts(const struct store *s, struct store_txn_counts *ret) {
         void *value;
         if (!store__txn_has_locks(s->replicas[i]))
             continue;
-        while (tc_map_next(&s->replicas[i]->txn->locks, &at, &key, &value)) {
-            uint64_t age_ns = now_ns - ((const struct txn_note *)value)->since_ns;
+        while (tc_map_next(&s->replicas[i]->txn.leader->locks, &at, &key, &value)) {
+            uint64_t age_ns = now_ns - ((const struct txn_recovery_lock *)value)->since_ns;
             ret->locks++;
             ret->age_ns = age_ns > ret->age_ns ? age_ns : ret->age_ns;
         }
@@ -49,12 +48,12 @@ void store__txn_fill(const struct replica *r, struct txn_report *report,
     if (!store__txn_has_locks(r))
         return;
     uint64_t now_ns = store__now_ns(r->store);
-    while (tc_map_next(&r->txn->locks, &at, &key, &value))
+    while (tc_map_next(&r->txn.leader->locks, &at, &key, &value))
         insert(report->rows, &count, key,
-               (now_ns - ((const struct txn_note *)value)->since_ns) / STORE_MS_NS);
+               (now_ns - ((const struct txn_recovery_lock *)value)->since_ns) / STORE_MS_NS);
     for (size_t i = 0; i < count; i++)
         report->list[i] = &report->rows[i];
-    info->txn_lock_count = (uint32_t)r->txn->locks.count;
+    info->txn_lock_count = (uint32_t)r->txn.leader->locks.count;
     info->txn_locks = report->list;
     info->n_txn_locks = count;
 }

@@ -39,7 +39,7 @@ static tc_err reserve_item(struct replica *r, const struct txn_entry *e, struct 
     TC_TRY(txn_lock_decode(tc_arena_dup(memory, value), &lock));
     w.new_item = lock.item;
     TC_TRY(store__newest(r, key, &w.old_item, &d->seen_index));
-    if (!lock.writes || index_derive(r->schema, &w, memory, &after) != TC_OK ||
+    if (!lock.writes || index_derive(r->data.schema, &w, memory, &after) != TC_OK ||
         after.collection_bytes <= w.collection_bytes)
         return TC_OK;
     uint64_t growth = after.collection_bytes - w.collection_bytes;
@@ -50,10 +50,10 @@ static tc_err reserve_item(struct replica *r, const struct txn_entry *e, struct 
 
 tc_err store__txn_reserve(struct replica *r, const struct txn_entry *e,
                           struct store_derivation *d) {
-    if (r->txn == NULL || !index_schema_has_local(r->schema) ||
+    if (r->txn.leader == NULL || !index_schema_has_local(r->data.schema) ||
         TC_MUTANT("prepared-growth-not-reserved"))
         return TC_OK;
-    uint64_t items = r->txn->locks.count + (e ? e->count : 0) + 1;
+    uint64_t items = r->txn.leader->locks.count + (e ? e->count : 0) + 1;
     if (d->write.collection_bytes + items * GROWTH_BYTES_MAX <= d->write.collection_bytes_max)
         return TC_OK;
     struct tc_slice collection = d->write.key, key;
@@ -61,7 +61,7 @@ tc_err store__txn_reserve(struct replica *r, const struct txn_entry *e,
     size_t at = 0;
     void *note;
     tc_err err = key_check(d->write.key, &collection.len);
-    while (err == TC_OK && tc_map_next(&r->txn->locks, &at, &key, &note)) {
+    while (err == TC_OK && tc_map_next(&r->txn.leader->locks, &at, &key, &note)) {
         if (tc_slice_has_prefix(key, collection))
             err = reserve_item(r, e, key, &memory, d);
         tc_arena_reset(&memory);

@@ -1,16 +1,15 @@
 /* The steps of a transaction, as a group's leader is asked for them. */
-#include "base/assert.h"
 #include "base/mutant.h"
-#include "core/expr/expr.h"
 #include "core/item/item.h"
 #include "engine/store/cluster/directory.h"
-#include "engine/store/group/apply.h"
 #include "engine/store/group/group.h"
-#include "engine/store/replica/read.h"
+#include "engine/store/group/hybrid_time.h"
+#include "engine/store/group/seal.h"
 #include "engine/store/request/admit.h"
+#include "engine/store/request/decide.h"
 #include "engine/store/request/respond.h"
-#include "engine/store/reshape/split.h"
 #include "engine/store/txn/step.h"
+#include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
 
 /* ---- answers */

@@ -10,6 +10,7 @@
 #ifndef TC_ENGINE_STORE_TXN_TXN_H
 #define TC_ENGINE_STORE_TXN_TXN_H
 
+#include "core/txn/recovery.h"
 #include "core/txn/txn.h"
 #include "engine/store/store_private.h"
 
@@ -17,38 +18,20 @@ enum {
     STORE_TXN_LEVEL = 2,       /* of formats, from which on there are transactions */
     STORE_TXN_CLAIM_LEVEL = 3, /* format level from which tokens are claimed */
     STORE_TXN_BUCKETS = 256,
-    STORE_TXN_SHOWN_MAX = 16,       /* locks that a leader tells of */
-    STORE_TXN_OUTCOME_MINUTES = 10, /* minimum retention of an outcome */
-    STORE_TXN_CLAIM_MINUTES = 11,   /* longer, because a claim is written before the commit */
-    STORE_TXN_MARKS = STORE_TXN_CLAIM_MINUTES + 1,
-};
-
-/* A lock as its leader knows it. */
-struct txn_note {
-    uint64_t since_ns;
-    uint64_t ask_ns;  /* its home is asked from then on */
-    bool asked;       /* its home is being asked what became of it */
-    uint32_t missing; /* how often in a row there was no home */
+    STORE_TXN_SHOWN_MAX = 16, /* locks that a leader tells of */
 };
 
 struct store_txn {
     uint64_t term;
     struct txn_passes passes;
-    struct tc_map locks; /* base key -> struct txn_note; a row may be gone already */
+    struct tc_map locks; /* base key -> struct txn_recovery_lock; a row may be gone already */
     bool locks_known;    /* false: the rows could not be read, so any key may be locked */
     struct txn_watch {
         bool on;
         uint64_t floor; /* what changed up to this index is not known */
         uint64_t last[STORE_TXN_BUCKETS];
     } watch;
-    uint64_t tick_ns;
-    uint64_t mark_ns;
-    uint64_t swept_ns;
-    struct tc_buf swept_to;          /* the next outcome row; empty: from the beginning */
-    uint64_t marks[STORE_TXN_MARKS]; /* hybrid time at each minute of the term, the newest first */
-    struct tc_buf confirmed;         /* rows to be forgotten: u32 length and key of each */
-    size_t confirmed_count;
-    struct tc_map gone; /* outcome row -> how often in a row a table of its locks was gone */
+    struct txn_recovery recovery;
 };
 
 /* ---- locks.c */
@@ -64,7 +47,7 @@ TC_MUST_USE tc_err store__txn_find(struct replica *r, struct tc_slice key,
                                    struct txn_lock *ret_lock, uint64_t *ret_index);
 /* The key is locked by a transaction, or may be: for every write that is none. Cheap. */
 static inline bool store__txn_may_lock(const struct replica *r) {
-    return __builtin_expect(r->txn != NULL || r->aux.count > 0, 0);
+    return __builtin_expect(r->txn.leader != NULL || r->data.aux.count > 0, 0);
 }
 bool store__txn_is_locked(struct replica *r, struct tc_slice key);
 /* What a read meets that must see every answered write. */
@@ -134,27 +117,14 @@ struct txn_report {
 void store__txn_fill(const struct replica *r, struct txn_report *report,
                      Tercet__Pb__ReplicaInfo *info);
 
-/* ---- sweep.c: old outcomes are forgotten */
+/* ---- recover.c: the driver of the recovery state machine (core/txn/recovery.h) */
 
-void store__txn_sweep(struct replica *r, uint64_t now_ns);
-/* All locks of the outcome in this row are resolved. gone: ... of those whose table is there. */
-void store__txn_confirmed(struct replica *r, struct tc_slice row_key, bool gone);
-
-/* ---- recover.c: what a dead coordinator left */
-
-/* Then store__txn_confirmed; not now if too much is being asked. */
-void store__txn_ask_parts(struct replica *r, struct tc_slice row_key, const struct txn_outcome *o);
-void store__txn_tick(struct replica *r, uint64_t now_ns);
-/* A strongly consistent read meets items that a transaction may have written: true: it is served
- * when that is known. */
-bool store__txn_defers_item(struct replica *r, uint64_t token, const Tercet__Pb__ItemRequest *req);
-bool store__txn_defers_range(struct replica *r, uint64_t token,
-                             const Tercet__Pb__RangeRequest *req);
 struct txn_ask;
-/* Takes what store__answer_read_again was given. */
-void store__txn_read_again(struct store *s, struct txn_ask *ask_take);
-/* It was answered otherwise; NULL is a no-op. */
-void store__txn_read_drop(struct txn_ask *ask_take);
-void store__txn_asks_deinit(struct store *s);
+/* Query old locks and delete expired outcomes, if the replica leads. */
+void store__txn_tick(struct replica *r, uint64_t now_ns);
+/* Process a response to a recovery query, and free the query after its last response. `r` is NULL
+ * if the term that sent the query has ended. */
+void store__txn_recovery_response(struct store *s, struct replica *r, struct txn_ask *a, tc_err err,
+                                  const Tercet__Pb__TxnReply *reply);
 
 #endif

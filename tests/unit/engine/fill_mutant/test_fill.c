@@ -87,7 +87,7 @@ static void items_that_violate_an_index_are_stored(void **state) {
     fill_violating(c, &sent);
     read_sum(c, &stored);
     assert_memory_equal(&stored, &sent, sizeof sent);
-    assert_int_equal(store__find(c->nodes[0].store, GID)->aux.outbox_count, 1);
+    assert_int_equal(store__find(c->nodes[0].store, GID)->data.aux.outbox_count, 1);
 }
 
 static void the_checksum_shows_dropped_items(void **state) {
@@ -126,7 +126,8 @@ static void the_checksum_is_paged_and_comes_from_the_leader(void **state) {
         assert_int_equal(fill(c, json, &sent), TC_OK);
     }
     struct store *leader = c->nodes[index_leader(c, GID)].store;
-    leader->asked_ns = store__now_ns(leader); /* pages are small while clients are served */
+    leader->request.last_client_ns =
+        store__now_ns(leader); /* pages are small while clients are served */
     assert_true(read_sum(c, &stored) > 1);
     assert_memory_equal(&stored, &sent, sizeof sent);
     Tercet__Pb__FillChecksumRequest req = TERCET__PB__FILL_CHECKSUM_REQUEST__INIT;
@@ -146,7 +147,7 @@ static uint64_t new_ticket(struct cluster *c) {
     req.new_ticket = true;
     store_fill(leader, token, &req);
     assert_int_equal(cluster_wait(c, token)->err, TC_OK);
-    return store__find(leader, GID)->fill_ticket;
+    return store__find(leader, GID)->serve.fill_ticket;
 }
 
 static void only_the_newest_ticket_is_accepted(void **state) {

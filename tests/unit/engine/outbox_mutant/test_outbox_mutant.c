@@ -14,7 +14,7 @@ static uint64_t pending_after_refusals(struct cluster *c) {
     c->on_rows = refuse;
     index_put(c, GID, ITEM("a", "1", "5", ",\"g\":{\"S\":\"q\"}"));
     cluster_run(c, 1000);
-    return store__find(c->nodes[index_leader(c, GID)].store, GID)->aux.outbox_count;
+    return store__find(c->nodes[index_leader(c, GID)].store, GID)->data.aux.outbox_count;
 }
 
 static void refused_rows_stay_pending(void **state) {

@@ -192,11 +192,11 @@ void index_check_rows(struct cluster *c, uint64_t group_id, uint64_t items) {
         if (!index_rows_check(&rows))
             fail_msg("node %d group %d: %s", n, (int)group_id, rows.problem);
         assert_int_equal(rows.items, items);
-        assert_int_equal(r->aux.count, rows.auxiliary);
-        assert_true(r->aux.local_count <= 1); /* none where no row ever was */
-        assert_int_equal(r->aux.locals[0].count, rows.locals);
-        assert_int_equal(r->aux.locals[0].bytes, rows.local_bytes);
-        assert_int_equal(btree_stats(r->tree).item_count - r->aux.count, items);
+        assert_int_equal(r->data.aux.count, rows.auxiliary);
+        assert_true(r->data.aux.local_count <= 1); /* none where no row ever was */
+        assert_int_equal(r->data.aux.locals[0].count, rows.locals);
+        assert_int_equal(r->data.aux.locals[0].bytes, rows.local_bytes);
+        assert_int_equal(btree_stats(r->tree).item_count - r->data.aux.count, items);
         index_rows_deinit(&rows);
     }
 }

@@ -79,7 +79,7 @@ static void no_item_goes_early_by_a_wrong_clock(void **state) {
 }
 
 static uint64_t hlc_ns(struct cluster *c) {
-    return store__find(c->nodes[index_leader(c, GID)].store, GID)->hlc_ns;
+    return store__find(c->nodes[index_leader(c, GID)].store, GID)->group.time.hlc_ns;
 }
 
 /* All clocks are ten years ahead, and then they are not: what the log has seen stays the order, and

@@ -2,7 +2,7 @@
 #include "index_fixture.h"
 
 #include "core/index/index_aux.h"
-#include "engine/store/group/apply.h"
+#include "engine/store/group/hybrid_time.h"
 #include "engine/store/index/expire.h"
 #include "engine/store/request/leader_write.h"
 #include "engine/store/store_private.h"
@@ -84,7 +84,7 @@ static void another_leader_goes_on_with_expiry(void **state) {
     index_check_rows(c, GID, 0);
     assert_int_equal(expired(c), 150);
     const struct replica *r = store__find(c->nodes[0].store, GID);
-    assert_int_equal(r->aux.count, 2); /* of the backfills; the collection is gone too */
+    assert_int_equal(r->data.aux.count, 2); /* of the backfills; the collection is gone too */
 }
 
 /* ---- disabled */
@@ -116,7 +116,7 @@ static void rows_of_an_older_version_are_completed(void **state) {
     put_text_timed(c, "1", wall_s(c) + 90, ".5");
     put_text_timed(c, "2", wall_s(c) + 90, "");
     struct replica *r = store__find(c->nodes[index_leader(c, GID)].store, GID);
-    struct index_backfill mark = {.done = true, .tag = r->schema->ttl_tag, .items = 2};
+    struct index_backfill mark = {.done = true, .tag = r->data.schema->ttl_tag, .items = 2};
     struct btree_cursor cursor;
     struct tc_buf from = {0}, to = {0}, key = {0}, value = {0};
     uint64_t index = 0;

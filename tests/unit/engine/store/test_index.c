@@ -24,7 +24,7 @@ static void rows_follow_items(void **state) {
     cluster_run(c, 2000);
     index_check_rows(c, GID, 3);
     const struct replica *r = store__find(c->nodes[0].store, GID);
-    assert_int_equal(r->aux.outbox_count, 1);
+    assert_int_equal(r->data.aux.outbox_count, 1);
 }
 
 static void answers_say_what_indexes_cost(void **state) {
@@ -284,11 +284,11 @@ static void rows_go_where_their_items_go(void **state) {
     assert_int_equal(right->desc->partition->start.len, 8);
     assert_memory_equal(right->desc->partition->start.data, cut.data, 8);
     const struct replica *left = store__find(c->nodes[0].store, LEFT);
-    uint64_t left_items = btree_stats(left->tree).item_count - left->aux.count;
+    uint64_t left_items = btree_stats(left->tree).item_count - left->data.aux.count;
     assert_true(left_items > 0 && left_items < 24 && left_items % 3 == 0);
     index_check_rows(c, LEFT, left_items);
     index_check_rows(c, RIGHT, 24 - left_items);
-    assert_int_equal(left->aux.outbox_count, left_items);
+    assert_int_equal(left->data.aux.outbox_count, left_items);
     merge(c);
     cluster_run(c, 2000);
     index_check_rows(c, MERGED, 24);
@@ -318,12 +318,12 @@ static void rows_of_local_indexes_are_counted_anew(void **state) {
     cluster_run(c, 2000);
     for (int n = 0; n < NODES; n++) {
         struct replica *r = store__find(c->nodes[n].store, GID);
-        assert_int_equal(r->aux.local_count, 1);
-        memset(r->aux.locals, 0, sizeof r->aux.locals);
-        r->aux.local_count = 0;
-        r->aux.uncounted = true;
+        assert_int_equal(r->data.aux.local_count, 1);
+        memset(r->data.aux.locals, 0, sizeof r->data.aux.locals);
+        r->data.aux.local_count = 0;
+        r->data.aux.uncounted = true;
         assert_int_equal(store__aux_recount(r), TC_OK);
-        assert_false(r->aux.uncounted);
+        assert_false(r->data.aux.uncounted);
     }
     index_check_rows(c, GID, 24);
 }

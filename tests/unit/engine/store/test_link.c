@@ -5,6 +5,7 @@
 #include "base/crc32c.h"
 #include "engine/store/runtime/link.h"
 #include "engine/store/runtime/pack.h"
+#include "engine/store/runtime/runtime.h"
 
 enum {
     GROUPS = 5,
@@ -74,23 +75,23 @@ static void messages_wait_for_the_log(void **state) {
     start(&c);
     struct store *s = c.nodes[0].store;
     hear(s, STORE_UNDERSTANDS_PACKED);
-    uint64_t durable = s->durable_lsn;
-    s->taken_lsn = durable + 2;
+    uint64_t durable = s->runtime.durable_lsn;
+    s->runtime.taken_lsn = durable + 2;
     say(s, FIRST_GID, durable + 1);
     say(s, FIRST_GID + 1, durable + 2);
     say(s, FIRST_GID + 2, durable + 3); /* of the next write */
     assert_int_equal(next(s), 0);
-    s->durable_lsn = durable + 1;
+    s->runtime.durable_lsn = durable + 1;
     store__effects_release(s);
     assert_int_equal(next(s), 0);
-    s->durable_lsn = durable + 2;
+    s->runtime.durable_lsn = durable + 2;
     store__effects_release(s);
     say(s, FIRST_GID + 3, 0); /* rides along */
     assert_int_equal(next(s), 3);
-    s->durable_lsn = durable + 3;
+    s->runtime.durable_lsn = durable + 3;
     store__effects_release(s);
     assert_int_equal(next(s), 1);
-    s->durable_lsn = durable;
+    s->runtime.durable_lsn = durable;
     cluster_deinit(&c);
 }
 

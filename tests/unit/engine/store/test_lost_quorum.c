@@ -163,7 +163,7 @@ static void a_snapshot_without_its_log_leaves_the_archive(void **state) {
     end.archived = 5;
     int keep = lose_behind_a_snapshot(c, lost, /* has_archive= */ true);
     struct store *s = c->nodes[keep].store;
-    s->due.starving = true; /* a busy machine asks the archive too */
+    s->schedule.starving = true; /* a busy machine asks the archive too */
     for (int i = 0; i < 10; i++) {
         while (store_segment_next(s, &offer, &group_id) == TC_OK)
             store_archived(s, group_id, &end);
@@ -359,7 +359,7 @@ static void an_imported_group_serves_after_the_next_start(void **state) {
     const Tercet__Pb__ReplicaInfo *r = info->replicas[0];
     assert_int_equal(r->role, TERCET__PB__REPLICA_ROLE__REPLICA_LEADER);
     assert_int_equal(r->item_count, 10);
-    assert_true(store__find(c->nodes[SPARE].store, GID)->hlc_ns >= ahead_ns);
+    assert_true(store__find(c->nodes[SPARE].store, GID)->group.time.hlc_ns >= ahead_ns);
     assert_true(r->commit > 900 && r->partition->epoch > p.epoch && r->replica_id > 3);
     tercet__pb__node_info_reply__free_unpacked(info, NULL);
     for (int i = 0; i < rows.end; i++)

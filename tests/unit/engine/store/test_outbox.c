@@ -176,7 +176,7 @@ static void gone_rows_are_dropped_after_their_time(void **state) {
     cluster_run(c, 3 * TOMBSTONE_MS);
     assert_int_equal(stands(c), 0);
     const struct replica *r = store__find(c->nodes[0].store, INDEX_GID);
-    assert_int_equal(r->aux.count, 0);
+    assert_int_equal(r->data.aux.count, 0);
 }
 
 /* A mark set before the first write has no second before it. */
@@ -211,7 +211,7 @@ static void answer_rows(struct cluster *c, struct node *n, const struct store_ef
 }
 
 static uint64_t pending(struct cluster *c) {
-    return store__find(c->nodes[index_leader(c, GID)].store, GID)->aux.outbox_count;
+    return store__find(c->nodes[index_leader(c, GID)].store, GID)->data.aux.outbox_count;
 }
 
 static void rows_are_sent_until_they_are_there(void **state) {

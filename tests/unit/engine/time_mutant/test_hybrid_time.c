@@ -36,13 +36,13 @@ static struct replica *replica_on(struct cluster *c, int n) {
 }
 
 static uint64_t log_time_ns(struct cluster *c) {
-    return replica_on(c, cluster_wait_leader(c))->applied_time_ns;
+    return replica_on(c, cluster_wait_leader(c))->group.time.applied_ns;
 }
 
 /* Write an item and return the hybrid time of its entry. */
 static uint64_t write_time_ns(struct cluster *c) {
     cluster_put(c, 2, "value");
-    return replica_on(c, cluster_leader(c))->applied_hlc_ns;
+    return replica_on(c, cluster_leader(c))->group.time.last_write_ns;
 }
 
 static uint64_t true_time_ns(struct cluster *c) {
@@ -72,7 +72,7 @@ static uint64_t write_and_trim(struct cluster *c) {
     for (int i = 0; i < 300; i++)
         cluster_put(c, i, "some value");
     uint64_t time_ns = write_time_ns(c);
-    uint64_t index = replica_on(c, cluster_leader(c))->applied.index;
+    uint64_t index = replica_on(c, cluster_leader(c))->data.applied.index;
     cluster_run(c, 35000);
     for (int n = 0; n < NODES; n++) {
         struct paxos_event trim = {.type = PAXOS_EV_TRIM, .index = index};
@@ -238,8 +238,8 @@ static void a_child_that_is_built_again_starts_at_the_time_of_the_split(void **s
     cluster_run(c, 5000);
     assert_int_equal(store_counters(c->nodes[n].store)->snapshots_installed, 0);
     assert_int_equal(store_counters(c->nodes[n].store)->time_regressions, 0);
-    assert_int_equal(store__find(c->nodes[n].store, GID + 1)->applied_time_ns,
-                     store__find(c->nodes[leader].store, GID + 1)->applied_time_ns);
+    assert_int_equal(store__find(c->nodes[n].store, GID + 1)->group.time.applied_ns,
+                     store__find(c->nodes[leader].store, GID + 1)->group.time.applied_ns);
     cluster_deinit(c);
 }
 
@@ -270,7 +270,7 @@ static bool is_current_alone(const char *mutant) {
         err = scrub_mark(c, 0, p.group_id);
     }
     assert_int_equal(err, TC_OK);
-    bool current = store__find(c->nodes[0].store, p.group_id)->applied_time_ns >= started_ns;
+    bool current = store__find(c->nodes[0].store, p.group_id)->group.time.applied_ns >= started_ns;
     cluster_deinit(c);
     return current;
 }

@@ -86,8 +86,8 @@ static bool child_without_leader_is_current(const char *mutant) {
     cluster_start(c, follower);
     struct replica *child = store__find(c->nodes[follower].store, LEFT);
     assert_true(child->state == REPLICA_OK && child->status.ballot == 0);
-    assert_int_equal(child->applied.index, child->desc->base_index);
-    store__staleness_heard(child, child->applied.index);
+    assert_int_equal(child->data.applied.index, child->desc->base_index);
+    store__staleness_heard(child, child->data.applied.index);
     bool current = store__is_current(child);
     cluster_deinit(c);
     return current;

@@ -33,7 +33,7 @@ bool claim_outlasts_the_idempotency_window(void) {
     run(10 * MINUTE_MS + 40000);
     bool holds = !claim(2, 2, /* write= */ false);
     run(3 * MINUTE_MS);
-    assert_int_equal(store__find(cluster.nodes[leader()].store, GID)->aux.count, 0);
+    assert_int_equal(store__find(cluster.nodes[leader()].store, GID)->data.aux.count, 0);
     assert_true(claim(2, 2, /* write= */ true));
     return holds;
 }

@@ -241,7 +241,7 @@ static void each_fault_breaks_its_rule(void **state) {
 /* ---- outcomes go */
 
 static uint64_t outcomes(void) {
-    return store__find(cluster.nodes[leader()].store, GID)->aux.count;
+    return store__find(cluster.nodes[leader()].store, GID)->data.aux.count;
 }
 
 static void outcome_goes_although_a_table_was_deleted(void **state) {

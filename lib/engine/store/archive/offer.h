@@ -1,0 +1,22 @@
+/* Builds offers for the archiver. The pack functions append a packed SegmentOffer to `out` and
+ * return true, or return false if there is nothing to offer. */
+#ifndef TC_ENGINE_STORE_ARCHIVE_OFFER_H
+#define TC_ENGINE_STORE_ARCHIVE_OFFER_H
+
+#include "engine/store/store_private.h"
+
+/* A leader's committed entries above the archive's end, as many as an offer holds. */
+bool store__offer_pack_entries(struct replica *r, struct tc_buf *out);
+/* Chain hashes of the range that the archiver wants compared; it is not wanted any more then. */
+bool store__offer_pack_verify(struct replica *r, struct tc_buf *out);
+/* The wish for entries that only the archive has. */
+bool store__offer_pack_read(struct replica *r, uint64_t now_ns, struct tc_buf *out);
+/* The question where the archive ends. */
+bool store__offer_pack_question(struct replica *r, struct tc_buf *out);
+
+/* Return true if the format level lets the archiver bundle the entries of many groups. */
+bool store__offer_has_bundles(const struct replica *r);
+/* Return true if a scrub, split or merge waits for committed entries to be archived. */
+bool store__offer_is_awaited(const struct replica *r);
+
+#endif

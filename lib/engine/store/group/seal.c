@@ -1,0 +1,69 @@
+#include "engine/store/group/seal.h"
+
+#include "base/mutant.h"
+#include "engine/store/replica/dedup.h"
+
+uint16_t store__seal_type(const struct replica *r) {
+    if (r->group.seal)
+        return (uint16_t)r->group.seal->type;
+    const struct paxos_entry *e =
+        r->paxos && r->status.seal_index ? paxos_entry_at(r->paxos, r->status.seal_index) : NULL;
+    return e ? e->type : 0;
+}
+
+bool store__seal_done(const struct replica *r) {
+    return r->group.seal && r->group.seal->done && r->data.applied.index >= r->group.seal->at.index;
+}
+
+/* A newcomer could lead, and does not know whose child the group is: the archive would not take its
+ * log from it, unless it has the beginning. */
+static bool lineage_unknown(const struct replica *r) {
+    return r->desc->parent_group_id != 0 && r->store->options.archive_required &&
+           r->status.archived <= r->desc->base_index;
+}
+
+bool store__seal_keeps_members(const struct replica *r) {
+    bool inherited = r->desc->parent_group_id != 0 &&
+                     store_dedup_oldest_index(&r->data.dedup) <= r->desc->base_index;
+    return r->status.seal_index != 0 || inherited || lineage_unknown(r);
+}
+
+/* The right one of a merge serves nobody: what comes after it may write already. */
+static tc_err admit_right(const struct replica *r) {
+    if (TC_MUTANT("serve-after-seal"))
+        return TC_OK;
+    return store__find(r->store, r->group.seal->group_ids[0]) ? TC_EMOVED : TC_EBUSY;
+}
+
+tc_err store__seal_admit(const struct replica *r) {
+    if (TC_MUTANT("parent-serves-after-split"))
+        return TC_OK;
+    if (r->group.seal)
+        return r->group.seal->type == PAXOS_SEAL ? admit_right(r) : TC_EMOVED;
+    bool leads = r->status.role == PAXOS_LEADER;
+    return leads && r->status.seal_index ? TC_EBUSY : TC_OK;
+}
+
+/* The child left of key: key itself, or everything below it, belongs to the left one. */
+static bool is_left(const struct store_seal *split, struct tc_slice key, bool before) {
+    int order = tc_slice_cmp(key, tc_buf_slice(&split->key));
+    return before ? key.len > 0 && order <= 0 : order < 0;
+}
+
+struct replica *store__seal_target(struct replica *r, struct tc_slice key, bool before) {
+    if (r == NULL || r->group.seal == NULL)
+        return r;
+    bool right = r->group.seal->type == PAXOS_SPLIT && !is_left(r->group.seal, key, before);
+    return store__find(r->store, r->group.seal->group_ids[right ? 1 : 0]);
+}
+
+struct replica *store__split_twin(const struct replica *r) {
+    const struct replica *parent =
+        r->desc->parent_group_id ? store__find(r->store, r->desc->parent_group_id) : NULL;
+    if (parent == NULL || parent->group.seal == NULL || parent->group.seal->type != PAXOS_SPLIT)
+        return NULL;
+    struct replica *twin = store__find(
+        r->store,
+        parent->group.seal->group_ids[parent->group.seal->group_ids[0] == r->group_id ? 1 : 0]);
+    return twin && twin->group.seal == NULL ? twin : NULL;
+}

@@ -1,0 +1,106 @@
+/* Finds replicas that no longer belong to their group, and deletes them. */
+#include "base/probe.h"
+#include "engine/store/cluster/directory.h"
+#include "engine/store/group/group.h"
+#include "engine/store/group/members.h"
+#include "engine/store/lifecycle/lifecycle.h"
+#include "engine/store/runtime/call.h"
+#include "engine/store/schedule/election.h"
+
+enum {
+    LOOKUP_EVERY_MS = 1000, /* of one replica */
+    LOOKUPS_EVERY_MS = 20,  /* of all */
+};
+
+static bool is_alone(const struct replica *r, uint64_t now_ns) {
+    return now_ns > r->group.leader_heard_ns + r->store->options.learner_orphan_ms * STORE_MS_NS;
+}
+
+/* With leader_replica_id only from a leader under its lease, whose log holds no change on its way:
+ * what it does not name will never be. */
+tc_err store_get_partition(struct store *s, uint64_t group_id, struct tc_buf *out) {
+    struct replica *r = store__find(s, group_id);
+    if (r == NULL)
+        return TC_ENOTFOUND;
+    bool certain = store__group_may_read(r) == TC_OK && r->status.config_settled;
+    Tercet__Pb__Partition p = *store__group_partition(r);
+    p.leader_replica_id = certain ? r->replica_id : 0;
+    proto_append(out, &p.base);
+    return TC_OK;
+}
+
+/* The replica_id alone does not tell: one that was never logged may be given to another store
+ * later. */
+static bool is_me(const struct replica *r, const Tercet__Pb__Member *m) {
+    return m->replica_id == r->replica_id &&
+           tc_slice_eq(proto_slice(m->store_uuid), tc_slice(r->store->uuid, STORE_UUID_BYTES));
+}
+
+/* What another node has applied is committed, and a replica_id never comes back. Whether a learner
+ * is named by a change that may still be committed, in its own log or in another one's, only a
+ * leader knows: silence alone is no reason to go, for such a change may need this very replica. */
+void store__learner_looked_up(struct replica *r, struct tc_slice partition) {
+    Tercet__Pb__Partition *p = tercet__pb__partition__unpack(NULL, partition.len, partition.data);
+    if (p == NULL)
+        return;
+    uint64_t epoch = r->desc->partition->epoch;
+    bool learner = r->state == REPLICA_LOG && is_alone(r, store__now_ns(r->store));
+    bool named = !store__members_all_sound(p, r->group_id) || p->epoch < epoch ||
+                 (p->epoch == epoch && !(learner && p->leader_replica_id != 0));
+    for (size_t i = 0; i < p->n_members; i++)
+        named = named || is_me(r, p->members[i]);
+    if (!named && learner)
+        TC_PROBE("store: a forgotten learner deletes itself");
+    r->group.excluded = r->group.excluded || !named;
+    tercet__pb__partition__free_unpacked(p, NULL);
+}
+
+static void look_up(struct replica *r, uint64_t now_ns) {
+    struct store *s = r->store;
+    const Tercet__Pb__Directory *d = s->cluster.directory->pb;
+    Tercet__Pb__GetPartitionRequest req = TERCET__PB__GET_PARTITION_REQUEST__INIT;
+    struct store_call call = {
+        .kind = STORE_CALL_LOOKUP, .group_id = r->group_id, .replica_id = r->replica_id};
+    uint64_t id = 0;
+    if (now_ns < r->lifecycle.lookup_ns || now_ns < s->lifecycle.lookup_ns || d == NULL ||
+        d->n_nodes == 0)
+        return;
+    r->lifecycle.lookup_ns = now_ns + (uint64_t)LOOKUP_EVERY_MS * STORE_MS_NS;
+    s->lifecycle.lookup_ns = now_ns + (uint64_t)LOOKUPS_EVERY_MS * STORE_MS_NS;
+    const Tercet__Pb__DirectoryNode *n =
+        d->nodes[(r->group_id + r->lifecycle.lookups++) % d->n_nodes];
+    req.group_id = r->group_id;
+    if (strcmp(n->addr, s->addr) != 0)
+        TC_IGNORE(store__call(s, &call, n->addr, &req.base, &id)); /* the next one is asked later */
+}
+
+static bool is_over(struct replica *r, uint64_t now_ns) {
+    uint64_t quiet_ns = r->paxos ? paxos_fresh_ns(r->paxos) : 0;
+    if (r->paxos && r->status.role == PAXOS_LEADER)
+        r->group.leader_heard_ns = now_ns;
+    if (quiet_ns > r->group.leader_heard_ns)
+        r->group.leader_heard_ns = quiet_ns; /* its leader's node spoke for it */
+    if (store__election_is_ahead(r))
+        r->group.leader_heard_ns = now_ns; /* it has not looked for a leader yet */
+    if (is_alone(r, now_ns))
+        look_up(r, now_ns);
+    if (r->jobs_out > 0)
+        return false;
+    if (r->group.excluded || (r->paxos && r->status.role == PAXOS_EXCLUDED)) {
+        TC_PROBE("store: a removed replica deletes itself");
+        return true;
+    }
+    return false;
+}
+
+void store__learner_sweep(struct replica *r, uint64_t now_ns) {
+    struct store *s = r->store;
+    if (!is_over(r, now_ns))
+        return;
+    uint64_t group_id = r->group_id;
+    uint32_t replica_id = r->replica_id;
+    tc_err err = store_delete_replica(s, group_id);
+    TC_TRACE(&s->env.trace, "replica %u of group %llu is of no use any more -> deleted: %s",
+             replica_id, (unsigned long long)group_id, tc_err_name(err));
+    s->counters.replicas_left += err == TC_OK;
+}

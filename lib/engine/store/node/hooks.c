@@ -1,0 +1,81 @@
+/* Routes the events of the lower layers (runtime/hooks.h) to the higher ones. */
+#include "engine/store/archive/restore.h"
+#include "engine/store/heal/heal.h"
+#include "engine/store/index/expire.h"
+#include "engine/store/index/outbox.h"
+#include "engine/store/lifecycle/lifecycle.h"
+#include "engine/store/node/node.h"
+#include "engine/store/replica/aux.h"
+#include "engine/store/report/digest.h"
+#include "engine/store/reshape/presplit.h"
+#include "engine/store/reshape/split.h"
+#include "engine/store/rollback/rollback.h"
+#include "engine/store/scrub/scrub.h"
+#include "engine/store/serve/complete.h"
+#include "engine/store/txn/txn.h"
+
+static void on_log_gap_found(struct replica *r, const struct paxos_out *out) {
+    for (size_t i = 0; i < out->snapshot_count; i++)
+        store__heal_below_base(r, out->snapshots[i]);
+    if (out->restore_index != 0)
+        store__restore_wanted(r, out->restore_index);
+}
+
+static void on_term_changing(struct replica *r) {
+    if (r->group.term_ballot != 0)
+        store__answer_term_ended(r);
+    store__heal_reset(r);
+    store__expire_reset(r);
+    r->archive.end_known = false;
+    r->archive.offered = false;
+}
+
+static void on_mutation_applied(struct replica *r, const struct entry_mutation *m) {
+    if (store__aux_concerns(r, m->key))
+        store__expire_applied(r, m);
+    if (r->reshape.presplit)
+        store__ahead_applied(r, m);
+}
+
+static void on_write_applied(struct replica *r, const struct entry_write *w, uint64_t index) {
+    struct entry_mutation m;
+    if (r->txn.leader)
+        for (struct entry_iter it = entry_iter(w); entry_next(&it, &m);)
+            store__txn_applied(r, &m, index);
+    if (r->index.outbox)
+        store__outbox_applied(r);
+}
+
+static tc_err apply_scrub(struct replica *r, const struct paxos_entry *e, struct tc_slice body) {
+    uint64_t hlc_ns = 0;
+    TC_TRY(entry_scrub_decode(body, &hlc_ns));
+    TC_TRY(store__scrub_remember(r, e));
+    r->archive.urgent_index = e->index;
+    return TC_OK;
+}
+
+static tc_err apply_control_entry(struct replica *r, const struct paxos_entry *e,
+                                  struct tc_slice body) {
+    return e->type == PAXOS_SCRUB ? apply_scrub(r, e, body) : store__seal_apply(r, e, body);
+}
+
+static void on_load_changed(struct replica *r) {
+    store__digest_note(r, store__now_ns(r->store));
+}
+
+const struct store_hooks *store__hooks(void) {
+    static const struct store_hooks hooks = {
+        .tree_invalidated = store__ahead_drop,
+        .before_step = store__rollback_before_step,
+        .log_gap_found = on_log_gap_found,
+        .term_changing = on_term_changing,
+        .proposals_rejected = store__answer_refused_from,
+        .mutation_applied = on_mutation_applied,
+        .write_applied = on_write_applied,
+        .apply_control_entry = apply_control_entry,
+        .apply_finished = store__answer_applied,
+        .create_child = store__replica_make_child,
+        .load_changed = on_load_changed,
+    };
+    return &hooks;
+}

@@ -1,0 +1,22 @@
+/* State that the node submodule keeps in struct replica or struct store. */
+#ifndef TC_ENGINE_STORE_NODE_STATE_H
+#define TC_ENGINE_STORE_NODE_STATE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct replica_drain {
+    uint64_t disk_stay_ns; /* earliest time for another leadership transfer caused by the disk */
+};
+
+struct store_upkeep {
+    uint64_t next_ns;  /* time of the next upkeep */
+    size_t release_at; /* index of the replica that releases its idle memory at release_ns */
+    uint64_t release_ns;
+    uint64_t reclaim_ns; /* earliest time to reclaim space in a full log again */
+    uint64_t prepare_ns; /* earliest time to create a log segment */
+    bool preparing;      /* a log segment is being created */
+};
+
+#endif

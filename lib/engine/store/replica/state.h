@@ -1,0 +1,56 @@
+/* State that the replica submodule keeps in struct replica or struct store. */
+#ifndef TC_ENGINE_STORE_REPLICA_STATE_H
+#define TC_ENGINE_STORE_REPLICA_STATE_H
+
+#include "core/index/index.h"
+#include "core/paxos/paxos.h"
+#include "engine/store/replica/dedup.h"
+#include "engine/store/replica/overlay.h"
+#include "engine/store/replica/wait.h"
+
+enum {
+    STORE_AUX_LOCALS_MAX =
+        INDEX_LOCAL_MAX, /* local indexes per table; they are fixed at its creation */
+};
+
+/* Counts of the B-tree rows that are not client items; see aux.h. */
+struct store_aux {
+    uint64_t count;
+    uint64_t bytes; /* keys and values */
+    uint64_t outbox_count;
+    struct store_aux_local { /* one per local index, in order of first appearance */
+        uint8_t id;
+        uint64_t count;
+        uint64_t bytes;
+    } locals[STORE_AUX_LOCALS_MAX];
+    size_t local_count;
+    bool uncounted; /* `locals` is unknown because an older release wrote the stamp */
+};
+
+struct replica_checkpoint {
+    bool running;
+    bool wanted;        /* write one as soon as possible */
+    uint64_t retry_ns;  /* earliest retry after the disk was full */
+    uint64_t last_ns;   /* when the previous one began */
+    uint64_t log_bytes; /* log bytes applied since then */
+    uint64_t durable;   /* log index of the newest durable checkpoint */
+    uint64_t reported;  /* the index that was reported to Paxos */
+};
+
+struct replica_data {
+    struct paxos_mark applied; /* last entry applied to the B-tree */
+    struct store_aux aux;      /* as of applied.index */
+    struct replica_checkpoint checkpoint;
+    struct store_overlay overlay;
+    struct store_dedup dedup;
+    struct store_waits waits;
+    struct index_schema *schema; /* NULL if there is none; borrows from the descriptor */
+    bool schema_unknown;         /* this release cannot decode the schema */
+    bool schema_reloaded;        /* set by store__schema_load, cleared by store__expire_tick */
+    bool stalled;                /* applying waits for a checkpoint to free memory */
+    char damage[128];            /* description of the damage, for operators */
+    uint64_t opened_ns;          /* when this process created or opened the replica */
+    bool delete_pending; /* deletion waits for the replica's jobs, so they should end early */
+};
+
+#endif

@@ -1,0 +1,25 @@
+/* State that the report submodule keeps in struct replica or struct store. */
+#ifndef TC_ENGINE_STORE_REPORT_STATE_H
+#define TC_ENGINE_STORE_REPORT_STATE_H
+
+#include "base/buf.h"
+#include <stdbool.h>
+
+struct replica_report {
+    uint64_t digest;      /* this replica's term of store_report.digest_sum */
+    struct tc_buf info;   /* cached packed ReplicaInfo of an idle replica */
+    uint64_t info_digest; /* digest and consumed capacity when it was cached */
+    uint64_t info_use_mu;
+    uint64_t leaderless_ns; /* since when no leader is known; 0: one is known */
+    bool had_leader;        /* a leader was known at some time in this process */
+    bool reported_leaderless;
+    bool reported_leads;
+};
+
+struct store_report {
+    uint64_t digest_sum;
+    uint64_t watched_ns; /* time of the last store_watch scan */
+    uint64_t info_ns;    /* when a busy node last sent its full NodeInfo */
+};
+
+#endif

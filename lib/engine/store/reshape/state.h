@@ -1,0 +1,16 @@
+/* State that the reshape submodule keeps in struct replica or struct store. */
+#ifndef TC_ENGINE_STORE_RESHAPE_STATE_H
+#define TC_ENGINE_STORE_RESHAPE_STATE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct replica_reshape {
+    struct store_ahead *presplit; /* halves built before a split; NULL: none */
+    uint64_t seal_index; /* index and ballot of a sealing entry that this process proposed */
+    uint64_t seal_ballot;
+    bool building;  /* child only: the worker is building its B-tree */
+    bool may_begin; /* child only: this process may use the group's first ballot, once */
+};
+
+#endif

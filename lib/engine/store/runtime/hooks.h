@@ -1,0 +1,44 @@
+/* The only calls from a lower layer of the store to a higher one. node/hooks.c implements them.
+ *
+ * Each hook reports an event that must be handled before the caller continues. For anything else,
+ * return a result or set a flag that the higher layer reads in its tick. */
+#ifndef TC_ENGINE_STORE_RUNTIME_HOOKS_H
+#define TC_ENGINE_STORE_RUNTIME_HOOKS_H
+
+#include "core/paxos/paxos.h"
+#include "proto/storage.pb-c.h"
+
+struct entry_mutation;
+struct entry_write;
+struct replica;
+struct store;
+
+struct store_hooks {
+    /* The B-tree was found damaged, or a snapshot is about to replace it. */
+    void (*tree_invalidated)(struct replica *r);
+    /* Paxos is about to process an event. */
+    void (*before_step)(struct replica *r);
+    /* A step found that a follower needs a snapshot, or that this replica needs archived entries.
+     */
+    void (*log_gap_found)(struct replica *r, const struct paxos_out *out);
+    /* A term of this replica begins or ends. The replica still holds the previous term's ballot. */
+    void (*term_changing)(struct replica *r);
+    /* Paxos rejected the proposals that had been given the indexes from `first` on. */
+    void (*proposals_rejected)(struct replica *r, uint64_t first);
+    /* One mutation of a WRITE entry was applied to the B-tree. */
+    void (*mutation_applied)(struct replica *r, const struct entry_mutation *m);
+    /* All mutations of the WRITE entry at `index` were applied. */
+    void (*write_applied)(struct replica *r, const struct entry_write *w, uint64_t index);
+    /* Apply a SCRUB, SPLIT, SEAL or MERGE entry. TC_EBUSY: call again later. */
+    tc_err (*apply_control_entry)(struct replica *r, const struct paxos_entry *e,
+                                  struct tc_slice body);
+    /* The replica has applied what it can for now, and waiting requests can be completed. */
+    void (*apply_finished)(struct replica *r);
+    /* Create the child of a split or merge; see store__replica_make_child. */
+    tc_err (*create_child)(struct store *s, Tercet__Pb__CreateReplicaRequest *desc_take,
+                           bool may_begin, struct replica **ret_replica);
+    /* The load that the replica reports to the control plane has changed. */
+    void (*load_changed)(struct replica *r);
+};
+
+#endif

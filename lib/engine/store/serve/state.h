@@ -1,0 +1,18 @@
+/* State that the serve submodule keeps in struct replica or struct store. */
+#ifndef TC_ENGINE_STORE_SERVE_STATE_H
+#define TC_ENGINE_STORE_SERVE_STATE_H
+
+#include "base/buf.h"
+
+struct replica_serve {
+    uint64_t fill_ticket; /* latest ticket issued for a bulk load (fill.c); 0: none */
+    uint64_t fill_ballot; /* the term in which that ticket is valid */
+};
+
+struct store_serve {
+    struct tc_buf body;                 /* scratch space for encoding a write */
+    const struct txn_ask *retried_read; /* the deferred read that is running again, or NULL */
+    uint64_t fill_ns; /* earliest time at which a busy node accepts the next bulk load batch */
+};
+
+#endif

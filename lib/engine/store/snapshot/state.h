@@ -1,0 +1,17 @@
+/* State that the snapshot submodule keeps in struct replica or struct store. */
+#ifndef TC_ENGINE_STORE_SNAPSHOT_STATE_H
+#define TC_ENGINE_STORE_SNAPSHOT_STATE_H
+
+#include <stdint.h>
+
+struct replica_snapshot {
+    struct snapshot_send *sends;    /* linked list, one per receiving replica */
+    struct snapshot_take *incoming; /* NULL unless a snapshot is being received */
+    uint64_t request_ns;            /* when a damaged replica next requests a snapshot */
+};
+
+struct store_snapshot {
+    uint64_t small_checkpoint_ns; /* earliest time for a checkpoint of few entries */
+};
+
+#endif

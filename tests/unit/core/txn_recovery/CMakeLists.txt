@@ -1,0 +1,1 @@
+tc_test(core_txn_recovery LINK core_txn)
