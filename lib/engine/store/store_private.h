@@ -44,6 +44,13 @@ enum {
 #define STORE_MS_NS     1000000u
 #define STORE_SECOND_NS 1000000000u
 
+/* In an invariant check: return the text of the condition if it does not hold. */
+#define STORE_REQUIRE(condition)                                                                   \
+    do {                                                                                           \
+        if (!(condition))                                                                          \
+            return #condition;                                                                     \
+    } while (0)
+
 enum replica_state {
     REPLICA_OK,
     REPLICA_DAMAGED,    /* the B-tree cannot be trusted; waiting for a snapshot */

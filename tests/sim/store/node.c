@@ -185,6 +185,11 @@ void world_node_pump(struct world_node *n) {
     store_end_round(n->store); /* what failed at once is an input */
     world_work_take(n);
     world_effects_take(n);
+    uint64_t group_id = 0;
+    const char *violated = store_check(n->store, &group_id);
+    if (violated)
+        world_fail(n->w, "node %u, group %llu: invariant violated: %s", n->id,
+                   (unsigned long long)group_id, violated);
     if (store_failed(n->store))
         process_ends(n);
     else

@@ -127,4 +127,9 @@ void store__txn_tick(struct replica *r, uint64_t now_ns);
 void store__txn_recovery_response(struct store *s, struct replica *r, struct txn_ask *a, tc_err err,
                                   const Tercet__Pb__TxnReply *reply);
 
+/* ---- check.c: each returns the violated invariant, or NULL */
+
+const char *store__txn_check(const struct replica *r);
+const char *store__txn_check_queries(const struct store *s);
+
 #endif

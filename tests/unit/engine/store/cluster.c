@@ -261,7 +261,11 @@ void cluster_refuse_rows(struct node *n, const struct store_effect *e, tc_err er
 
 void cluster_drain(struct cluster *c, struct node *n) {
     struct store_effect *e;
+    uint64_t group_id = 0;
     store_end_round(n->store);
+    const char *violated = store_check(n->store, &group_id);
+    if (violated)
+        fail_msg("group %llu: invariant violated: %s", (unsigned long long)group_id, violated);
     while ((e = store_effect_next(n->store)) != NULL) {
         if (e->type == STORE_REPLY)
             keep_reply(c, e);
