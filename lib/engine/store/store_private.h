@@ -156,7 +156,7 @@ static inline void store__random_id(const struct store *s, uint8_t id[STORE_UUID
         memcpy(id + i, &bits, sizeof bits);
     }
 }
-static inline uint64_t store__earlier(uint64_t a_ns, uint64_t b_ns) {
+static inline uint64_t store__min_ns(uint64_t a_ns, uint64_t b_ns) {
     return a_ns < b_ns ? a_ns : b_ns;
 }
 

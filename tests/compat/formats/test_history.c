@@ -41,7 +41,7 @@ static void check_store(struct store *s) {
     assert_int_equal(store__find(s, GID)->fence, FENCE_ROLLED_BACK);
 
     struct history h;
-    struct tc_reader r = tc_reader(proto_slice(store__witness_pack(s, peer.store)));
+    struct tc_reader r = tc_reader(proto_slice(store__peer_history_pack(s, peer.store)));
     (void)tc_reader_u8(&r);
     assert_true(store__history_decode(&r, &h) && h.era == own->era);
     assert_true(store__history_decode(&r, &h) && h.boot == peer.boot);

@@ -21,8 +21,8 @@ static void take_beat(struct support *s, Tercet__Pb__NodeBeat *m, uint64_t now_n
     struct support_beat b;
     struct support_ack ack;
     uint64_t boot = support_boot(s, 1), until_ns = support_until_ns(s, 1, boot);
-    m->crc = store__beat_crc(m);
-    if (store__beat_decode(m, &b) != TC_OK || support_recv_beat(s, now_ns, &b, &ack) != TC_OK)
+    m->crc = store__heartbeat_crc(m);
+    if (store__heartbeat_decode(m, &b) != TC_OK || support_recv_beat(s, now_ns, &b, &ack) != TC_OK)
         return;
     TC_ASSERT(support_boot(s, 1) >= boot);
     TC_ASSERT(support_boot(s, 1) > boot || support_until_ns(s, 1, boot) >= until_ns);
@@ -31,8 +31,8 @@ static void take_beat(struct support *s, Tercet__Pb__NodeBeat *m, uint64_t now_n
 
 static void take_ack(struct support *s, Tercet__Pb__NodeBeatAck *m, uint64_t now_ns) {
     struct support_ack a;
-    m->crc = store__beat_ack_crc(m);
-    if (store__beat_ack_decode(m, &a) == TC_OK)
+    m->crc = store__heartbeat_ack_crc(m);
+    if (store__heartbeat_ack_decode(m, &a) == TC_OK)
         support_recv_ack(s, now_ns, &a);
     TC_ASSERT(support_echo_ns(s, 1) <= now_ns);
 }

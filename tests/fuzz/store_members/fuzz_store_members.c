@@ -27,7 +27,7 @@ static void try_members(struct tc_slice body) {
     Tercet__Pb__Partition *p = tercet__pb__partition__unpack(NULL, driver.len, driver.data);
     if (p == NULL)
         return;
-    if (store__members_all_sound(p, p->group_id))
+    if (store__members_all_valid(p, p->group_id))
         for (size_t i = 0; i < p->n_members; i++)
             TC_ASSERT(p->members[i]->replica_id != 0 && p->members[i]->replica_id < QUORUM_RID_MAX);
     tercet__pb__partition__free_unpacked(p, NULL);

@@ -398,17 +398,17 @@ static void next(struct suite *s, void *arg) {
 
 /* ---- the second table */
 
-bool __real_store__crowd_admits(struct replica *r);
-bool __wrap_store__crowd_admits(struct replica *r);
+bool __real_store__overload_admits(struct replica *r);
+bool __wrap_store__overload_admits(struct replica *r);
 
 /* In a third of the seeds its nodes throttle it now and then, as crowded ones do: also the repeat
  * of a request that has taken hold. */
-bool __wrap_store__crowd_admits(struct replica *r) {
+bool __wrap_store__overload_admits(struct replica *r) {
     struct suite *s = suite_now;
     if (bank.open && !s->calm && s->seed % 3 == 0 && strcmp(r->desc->table_name, "bank") == 0 &&
         suite_below(s, 4) == 0)
         return false;
-    return __real_store__crowd_admits(r);
+    return __real_store__overload_admits(r);
 }
 
 static void opened(struct suite *s) {

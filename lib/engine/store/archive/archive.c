@@ -14,15 +14,15 @@
 
 /* The archive's end is not in this log. If that is because members were given up, the next offer
  * begins at the last place that both are known to share, and says so. */
-static void archive_forked(struct replica *r, const Tercet__Pb__SegmentReply *reply);
+static void detect_abandoned_timeline(struct replica *r, const Tercet__Pb__SegmentReply *reply);
 enum {
     OFFER_PAUSE_MS = 200, /* between two looks at one group */
     LOST_DOUBLINGS = 6,   /* of that pause while offers fail: 12.8 s */
-    ASK_AGAIN_MS = 1000,
-    ASK_PAUSE_MS = 5000,  /* between two questions of a follower */
-    ASK_GREW_MS = 30000,  /* ... when bundles let the archive grow every few seconds */
-    ASK_SPREAD = 64,      /* seconds over which many groups' rare questions are spread */
-    ASK_IDLE_MS = 600000, /* ... when the last answer had nothing to compare */
+    QUERY_RETRY_MS = 1000,
+    QUERY_PAUSE_MS = 5000,    /* between two questions of a follower */
+    QUERY_BUNDLED_MS = 30000, /* ... when bundles let the archive grow every few seconds */
+    QUERY_SPREAD_S = 64,      /* seconds over which many groups' rare questions are spread */
+    QUERY_IDLE_MS = 600000,   /* ... when the last answer had nothing to compare */
     LEADS_MAX = 64,
 };
 
@@ -30,7 +30,7 @@ enum {
 
 /* All that is not archived only says who led: that can wait for the next write. After a start it is
  * all that thousands of groups have to say. */
-static bool only_leads(const struct replica *r) {
+static bool only_lead_entries_pending(const struct replica *r) {
     bool begins = r->archive.archived <= r->desc->base_index; /* the archive must know of it */
     if (begins || r->group.committed > r->archive.archived + LEADS_MAX)
         return r->group.committed <= r->archive.archived;
@@ -44,7 +44,7 @@ static bool only_leads(const struct replica *r) {
 
 bool store__archive_waits(const struct replica *r) {
     return r->store->options.archive_required && r->status.role == PAXOS_LEADER &&
-           (!store__group_leads(r) || !only_leads(r));
+           (!store__group_leads(r) || !only_lead_entries_pending(r));
 }
 
 static uint64_t offer_age_ns(const struct replica *r) {
@@ -57,7 +57,7 @@ static uint64_t offer_age_ns(const struct replica *r) {
 /* Old enough, many enough, or awaited by a scrub. */
 static bool segment_due(struct replica *r, uint64_t now_ns) {
     const struct store_options *o = &r->store->options;
-    if (r->archive.archived >= r->archive.urgent_index && only_leads(r)) {
+    if (r->archive.archived >= r->archive.urgent_index && only_lead_entries_pending(r)) {
         r->archive.since_ns = 0;
         return false;
     }
@@ -76,15 +76,15 @@ static bool segment_due(struct replica *r, uint64_t now_ns) {
 }
 
 /* A follower asks what it is to compare: soon after the archive grew, rarely otherwise. */
-static bool ask_due(struct replica *r, uint64_t now_ns) {
-    uint64_t soon_ms = store__offer_has_bundles(r) ? ASK_GREW_MS : ASK_PAUSE_MS;
+static bool query_due(struct replica *r, uint64_t now_ns) {
+    uint64_t soon_ms = store__offer_has_bundles(r) ? QUERY_BUNDLED_MS : QUERY_PAUSE_MS;
     uint64_t soon_ns = now_ns + soon_ms * STORE_MS_NS;
     if (r->status.archived > r->archive.archived && r->archive.query_ns > soon_ns)
         r->archive.query_ns = soon_ns;
     return !r->archive.end_known || now_ns >= r->archive.query_ns;
 }
 
-static bool offer(struct replica *r, uint64_t now_ns, struct tc_buf *out) {
+static bool build_next_offer(struct replica *r, uint64_t now_ns, struct tc_buf *out) {
     if (r->paxos == NULL || r->archive.offered || now_ns < r->archive.next_ns)
         return false;
     r->archive.next_ns = now_ns + (uint64_t)OFFER_PAUSE_MS * STORE_MS_NS;
@@ -93,22 +93,22 @@ static bool offer(struct replica *r, uint64_t now_ns, struct tc_buf *out) {
     if (store__offer_pack_read(r, now_ns,
                                out)) /* the group waits for it, however busy the store is */
         return true;
-    if (!store__due_has_time(r->store) && (!leads || only_leads(r)))
+    if (!store__schedule_has_spare_time(r->store) && (!leads || only_lead_entries_pending(r)))
         return false;
     if (r->archive.end_known && r->archive.verify_first && store__offer_pack_verify(r, out))
         return true;
     if (r->archive.end_known && leads)
         return segment_due(r, now_ns) && store__offer_pack_entries(r, out);
-    if (!ask_due(r, now_ns))
+    if (!query_due(r, now_ns))
         return false;
-    r->archive.query_ns = now_ns + (uint64_t)ASK_PAUSE_MS * STORE_MS_NS;
-    return store__offer_pack_question(r, out);
+    r->archive.query_ns = now_ns + (uint64_t)QUERY_PAUSE_MS * STORE_MS_NS;
+    return store__offer_pack_query(r, out);
 }
 
 /* An entry that was committed by late_ns stands for all that wait: once it is archived, the newest
  * one takes its place. So the age is that of an entry which truly waits. */
-static void mark_late(struct replica *r, uint64_t now_ns) {
-    bool waits = store__group_leads(r) && !only_leads(r);
+static void update_archive_lag(struct replica *r, uint64_t now_ns) {
+    bool waits = store__group_leads(r) && !only_lead_entries_pending(r);
     if (!waits)
         r->archive.late_ns = 0;
     else if (r->archive.late_ns == 0 || r->archive.archived >= r->archive.late_index) {
@@ -127,8 +127,8 @@ uint64_t store_archive_late_ns(const struct store *s) {
     return oldest_ns < now_ns ? now_ns - oldest_ns : 0;
 }
 
-void store__archive_look(struct replica *r, uint64_t now_ns) {
-    mark_late(r, now_ns);
+void store__archive_schedule(struct replica *r, uint64_t now_ns) {
+    update_archive_lag(r, now_ns);
     if (!r->archive.offered && now_ns >= r->archive.next_ns && tc_list_empty(&r->archive.link))
         tc_list_push_back(&r->store->archive.offers, &r->archive.link);
 }
@@ -138,7 +138,7 @@ tc_err store_segment_next(struct store *s, struct tc_buf *out, uint64_t *ret_gro
     while (!tc_list_empty(&s->archive.offers)) {
         struct replica *r = TC_CONTAINER(s->archive.offers.next, struct replica, archive.link);
         tc_list_remove(&r->archive.link);
-        if (!offer(r, now_ns, out))
+        if (!build_next_offer(r, now_ns, out))
             continue;
         r->archive.offered = true;
         *ret_group_id = r->group_id;
@@ -160,7 +160,7 @@ static bool same_log(const struct replica *r, const Tercet__Pb__SegmentReply *re
     if (reply->archived == 0 && r->desc->parent_group_id == 0)
         return true;
     return reply->archived <= r->group.committed &&
-           store__archive_chain_at(r, reply->archived, &chain) && chain == reply->archived_chain;
+           store__log_chain_at(r, reply->archived, &chain) && chain == reply->archived_chain;
 }
 
 static void note_problem(struct replica *r, const Tercet__Pb__SegmentReply *reply, bool same) {
@@ -173,24 +173,25 @@ static void note_problem(struct replica *r, const Tercet__Pb__SegmentReply *repl
 }
 
 /* How far the archive has this log by now. */
-static void take_end(struct replica *r, uint64_t archived, uint64_t now_ns) {
+static void record_archive_end(struct replica *r, uint64_t archived, uint64_t now_ns) {
     if (archived > r->archive.archived) {
         r->archive.since_ns = now_ns;
         r->archive.next_ns = 0; /* there may be more: the next offer need not pause */
-        store__due_touch(r, now_ns);
+        store__schedule_touch(r, now_ns);
     }
     r->archive.archived = archived;
 }
 
 /* What it wants compared; without anything, the next question has time. */
-static void take_wish(struct replica *r, const Tercet__Pb__SegmentReply *reply, uint64_t now_ns) {
+static void record_verify_request(struct replica *r, const Tercet__Pb__SegmentReply *reply,
+                                  uint64_t now_ns) {
     if (reply->n_verify > 0) {
         r->archive.verify_first = reply->verify[0]->first;
         r->archive.verify_last = reply->verify[0]->last;
-        store__due_touch(r, now_ns);
+        store__schedule_touch(r, now_ns);
     } else if (r->status.archived <= reply->archived) {
         r->archive.query_ns =
-            now_ns + (ASK_IDLE_MS + r->group_id % ASK_SPREAD * 1000) * STORE_MS_NS;
+            now_ns + (QUERY_IDLE_MS + r->group_id % QUERY_SPREAD_S * 1000) * STORE_MS_NS;
     }
 }
 
@@ -205,7 +206,7 @@ static void reject_end(struct replica *r, const Tercet__Pb__SegmentReply *reply)
         (struct paxos_mark){.index = reply->archived, .chain = reply->archived_chain};
 }
 
-static void take_answer(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
+static void process_response(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
     uint64_t now_ns = store__now_ns(r->store);
     store__rollback_archive_end(r, reply);
     bool same = same_log(r, reply);
@@ -214,13 +215,13 @@ static void take_answer(struct replica *r, const Tercet__Pb__SegmentReply *reply
     if (!same) {
         /* Often only ahead of what this replica knows to be committed: ask again. */
         TC_PROBE("store: the archive's end is not in this log");
-        r->archive.next_ns = now_ns + (uint64_t)ASK_AGAIN_MS * STORE_MS_NS;
-        archive_forked(r, reply);
+        r->archive.next_ns = now_ns + (uint64_t)QUERY_RETRY_MS * STORE_MS_NS;
+        detect_abandoned_timeline(r, reply);
         reject_end(r, reply);
         return;
     }
-    take_end(r, reply->archived, now_ns);
-    take_wish(r, reply, now_ns);
+    record_archive_end(r, reply->archived, now_ns);
+    record_verify_request(r, reply, now_ns);
     if (reply->archived > r->status.archived) {
         struct paxos_event ev = {.type = PAXOS_EV_ARCHIVED, .index = reply->archived};
         (void)store__group_step(r, &ev);
@@ -234,9 +235,9 @@ void store_archived(struct store *s, uint64_t group_id, const Tercet__Pb__Segmen
     r->archive.offered = false;
     r->archive.lost_count = 0;
     if (r->archive.reading)
-        store__restore_answered(r, reply);
+        store__restore_response(r, reply);
     else
-        take_answer(r, reply);
+        process_response(r, reply);
 }
 
 /* Thousands of groups that offer the same again and again would keep an archiver from its feet. */
@@ -253,7 +254,7 @@ void store_archive_lost(struct store *s, uint64_t group_id) {
     r->archive.offered = false;
     r->archive.end_known = false;
     if (r->archive.reading)
-        store__restore_answered(r, /* reply= */ NULL);
+        store__restore_response(r, /* reply= */ NULL);
     r->archive.next_ns = store__now_ns(s) + lost_pause_ns(r);
 }
 
@@ -261,7 +262,7 @@ void store_archive_lost(struct store *s, uint64_t group_id) {
 
 /* Only who leads for certain speaks for the group: one that was replaced may lack what is archived.
  * The archiver looks too, for an offer may arrive late. */
-static void archive_forked(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
+static void detect_abandoned_timeline(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
     struct paxos_mark forced = paxos_forced(r->paxos);
     if (forced.index == 0 || forced.index > r->group.committed ||
         reply->archived < r->status.archived || store__group_may_read(r) != TC_OK)

@@ -10,7 +10,7 @@
 #include "engine/store/store_private.h"
 
 /* The replica may have something to offer: store_segment_next looks at it. */
-void store__archive_look(struct replica *r, uint64_t now_ns);
+void store__archive_schedule(struct replica *r, uint64_t now_ns);
 /* This leader has committed writes that are not in the archive yet, or cannot rule that out because
  * it is taking over or handing over. */
 bool store__archive_waits(const struct replica *r);

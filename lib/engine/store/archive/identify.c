@@ -8,6 +8,6 @@ void store__archive_identify(const struct store *s, Tercet__Pb__NodeInfoReply *r
     const struct replica *r = store__find(s, STORE_SYSTEM_GID);
     reply->cluster_id = store__directory_cluster_id(s);
     if (r != NULL && r->paxos != NULL && s->options.archive_required &&
-        store__archive_chain_at(r, r->status.archived, &reply->system_archived_chain))
+        store__log_chain_at(r, r->status.archived, &reply->system_archived_chain))
         reply->system_archived = r->status.archived;
 }

@@ -21,29 +21,29 @@ enum {
 
 /* ---- where the archive ends */
 
-static void ask_archive(struct replica *r) {
+static void query_archive_end(struct replica *r) {
     struct store_lost_quorum *q = r->archive.lost_quorum;
     uint64_t now_ns = store__now_ns(r->store);
     bool fresh = q->known && now_ns < q->known_ns + (uint64_t)ARCHIVE_FRESH_MS * STORE_MS_NS;
-    if (q->asks != LOST_QUORUM_ANSWERED || fresh || !r->store->options.archive_required)
+    if (q->asks != LOST_QUORUM_IDLE || fresh || !r->store->options.archive_required)
         return;
     q->known = false;
-    q->asks = LOST_QUORUM_WANTED;
+    q->asks = LOST_QUORUM_PENDING;
     r->archive.next_ns = 0;
-    store__archive_look(r, now_ns);
+    store__archive_schedule(r, now_ns);
 }
 
-bool store__lost_quorum_asks(struct replica *r, Tercet__Pb__SegmentOffer *offer) {
+bool store__lost_quorum_fill_offer(struct replica *r, Tercet__Pb__SegmentOffer *offer) {
     struct store_lost_quorum *q = r->archive.lost_quorum;
-    if (q == NULL || q->asks != LOST_QUORUM_WANTED)
+    if (q == NULL || q->asks != LOST_QUORUM_PENDING)
         return false;
-    q->asks = LOST_QUORUM_ASKED;
+    q->asks = LOST_QUORUM_SENT;
     offer->read_first = offer->read_last = q->compared.index;
     r->archive.reading = true;
     return true;
 }
 
-static void take_end(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
+static void record_archive_end(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
     struct store_lost_quorum *q = r->archive.lost_quorum;
     q->index = reply->archived;
     q->chain = reply->archived_chain;
@@ -54,16 +54,16 @@ static void take_end(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
     if (q->known)
         return;
     q->compared = r->status.last;
-    q->asks = LOST_QUORUM_WANTED;
+    q->asks = LOST_QUORUM_PENDING;
     r->archive.next_ns = 0;
-    store__archive_look(r, store__now_ns(r->store));
+    store__archive_schedule(r, store__now_ns(r->store));
 }
 
-bool store__lost_quorum_answered(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
+bool store__lost_quorum_response(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
     struct store_lost_quorum *q = r->archive.lost_quorum;
-    if (q == NULL || q->asks != LOST_QUORUM_ASKED)
+    if (q == NULL || q->asks != LOST_QUORUM_SENT)
         return false;
-    q->asks = LOST_QUORUM_ANSWERED;
+    q->asks = LOST_QUORUM_IDLE;
     const struct paxos_mark compared = q->compared;
     q->compared = (struct paxos_mark){0};
     q->known_ns = store__now_ns(r->store);
@@ -72,7 +72,7 @@ bool store__lost_quorum_answered(struct replica *r, const Tercet__Pb__SegmentRep
     } else if (strcmp(reply->problem, ARCHIVE_FOREIGN_TEXT) == 0) {
         (void)snprintf(q->problem, sizeof q->problem, LOST_QUORUM_FOREIGN_TEXT);
     } else if (compared.index == 0) {
-        take_end(r, reply);
+        record_archive_end(r, reply);
     } else if (store__restore_check(reply, compared.index, compared.index) == TC_OK) {
         q->differs = reply->entries[0]->chain != compared.chain;
         q->known = true;
@@ -87,12 +87,12 @@ bool store__lost_quorum_answered(struct replica *r, const Tercet__Pb__SegmentRep
 
 /* Ordinarily, entries that contradict the archive were never committed. After a divergence they may
  * be the only copy of acknowledged writes. The commit index cannot tell: a restart lowers it. */
-static bool conflicts(const struct replica *r) {
+static bool conflicts_with_archive(const struct replica *r) {
     const struct store_lost_quorum *q = r->archive.lost_quorum;
     uint64_t chain = 0;
     if (!q->known || !store__rollback_doubts_archive(r))
         return false;
-    return q->differs || (store__archive_chain_at(r, q->index, &chain) && chain != q->chain &&
+    return q->differs || (store__log_chain_at(r, q->index, &chain) && chain != q->chain &&
                           q->index > r->status.base.index);
 }
 
@@ -100,9 +100,9 @@ static bool conflicts(const struct replica *r) {
 static bool archive_is_ahead(const struct replica *r) {
     const struct store_lost_quorum *q = r->archive.lost_quorum;
     uint64_t chain = 0;
-    if (!q->known || q->index <= r->status.base.index || conflicts(r))
+    if (!q->known || q->index <= r->status.base.index || conflicts_with_archive(r))
         return false;
-    return !store__archive_chain_at(r, q->index, &chain) || chain != q->chain;
+    return !store__log_chain_at(r, q->index, &chain) || chain != q->chain;
 }
 
 /* The others were lost before the log behind a snapshot had come, and the archive lacks it too: its
@@ -127,7 +127,7 @@ static uint64_t write_ns(struct replica *r, const struct paxos_entry *e) {
 }
 
 /* Hybrid time rises along a log, so what is missing is newer than the newest write that is here. */
-static uint64_t newest_ns(struct replica *r) {
+static uint64_t last_write_ns(struct replica *r) {
     for (uint64_t at = r->status.last.index; at > r->status.base.index; at--) {
         uint64_t hlc_ns = write_ns(r, paxos_entry_at(r->paxos, at));
         if (hlc_ns != 0)
@@ -149,15 +149,16 @@ static uint64_t complete_ms(struct replica *r) {
     const struct store_lost_quorum *q = r->archive.lost_quorum;
     uint64_t now_ms = store__wall_ns(r->store) / STORE_MS_NS;
     uint64_t said_ms = quiet_ms(r, now_ms);
-    uint64_t ms = archive_is_ahead(r) ? 0 : newest_ns(r) / STORE_MS_NS; /* else it may be void */
-    ms = q->known && !conflicts(r) && q->wall_ms > ms ? q->wall_ms : ms;
+    uint64_t ms =
+        archive_is_ahead(r) ? 0 : last_write_ns(r) / STORE_MS_NS; /* else it may be void */
+    ms = q->known && !conflicts_with_archive(r) && q->wall_ms > ms ? q->wall_ms : ms;
     ms = ms < now_ms ? ms : now_ms; /* of a clock that ran ahead nothing is known */
     return ms > said_ms ? ms : said_ms;
 }
 
 /* ---- the order */
 
-static void say(Tercet__Pb__RecoverReply *reply, struct tc_buf *text, const char *why) {
+static void set_wait_reason(Tercet__Pb__RecoverReply *reply, struct tc_buf *text, const char *why) {
     tc_buf_clear(text);
     tc_buf_append_str(text, why);
     tc_buf_append_u8(text, 0);
@@ -165,7 +166,7 @@ static void say(Tercet__Pb__RecoverReply *reply, struct tc_buf *text, const char
 }
 
 /* The newest configuration still counts on one of them. */
-static bool needs_lost(const struct replica *r, const Tercet__Pb__RecoverRequest *req) {
+static bool needs_lost_member(const struct replica *r, const Tercet__Pb__RecoverRequest *req) {
     for (size_t i = 0; i < req->n_lost; i++)
         if (quorum_may_vote(paxos_config(r->paxos), req->lost[i]))
             return true;
@@ -173,17 +174,17 @@ static bool needs_lost(const struct replica *r, const Tercet__Pb__RecoverRequest
 }
 
 /* Those who are left have gone on, and the configuration without the lost ones is on disk. */
-static bool is_done(const struct replica *r, const Tercet__Pb__RecoverRequest *req) {
-    return !needs_lost(r, req) && store__group_leads(r) && r->status.config_settled &&
+static bool recovery_is_done(const struct replica *r, const Tercet__Pb__RecoverRequest *req) {
+    return !needs_lost_member(r, req) && store__group_leads(r) && r->status.config_settled &&
            store__members_version(r) == paxos_config(r->paxos)->version;
 }
 
-static tc_err force(struct replica *r, const Tercet__Pb__RecoverRequest *req) {
+static tc_err force_configuration(struct replica *r, const Tercet__Pb__RecoverRequest *req) {
     const struct store_lost_quorum *q = r->archive.lost_quorum;
     struct tc_buf driver = {0};
     struct paxos_event ev = {.type = PAXOS_EV_FORCE,
                              .force = {.lost = req->lost, .lost_count = req->n_lost}};
-    store__members_driver(r, paxos_config(r->paxos), proto_slice(r->desc->partition->schema),
+    store__members_encode(r, paxos_config(r->paxos), proto_slice(r->desc->partition->schema),
                           &driver);
     ev.force.driver = tc_buf_slice(&driver);
     if (q->known && !req->without_archive)
@@ -199,33 +200,37 @@ static tc_err force(struct replica *r, const Tercet__Pb__RecoverRequest *req) {
     return err;
 }
 
-static tc_err order(struct replica *r, const Tercet__Pb__RecoverRequest *req,
-                    Tercet__Pb__RecoverReply *reply, struct tc_buf *text) {
+static tc_err run_recovery(struct replica *r, const Tercet__Pb__RecoverRequest *req,
+                           Tercet__Pb__RecoverReply *reply, struct tc_buf *text) {
     const struct store_lost_quorum *q = r->archive.lost_quorum;
     reply->state = TERCET__PB__RECOVER_STATE__RECOVER_WAITING;
-    if (is_done(r, req)) {
+    if (recovery_is_done(r, req)) {
         reply->state = TERCET__PB__RECOVER_STATE__RECOVER_DONE;
         return TC_OK;
     }
-    if (r->state != REPLICA_OK || r->fence != FENCE_NONE || (conflicts(r) && !req->without_archive))
+    if (r->state != REPLICA_OK || r->fence != FENCE_NONE ||
+        (conflicts_with_archive(r) && !req->without_archive))
         return TC_EINVAL;
     if (!q->known && r->store->options.archive_required && !req->without_archive) {
-        say(reply, text, q->problem[0] ? q->problem : "the archive is asked where it ends");
+        set_wait_reason(reply, text,
+                        q->problem[0] ? q->problem : "the archive is asked where it ends");
         return TC_OK;
     }
-    bool waits = r->status.role != PAXOS_FOLLOWER || !needs_lost(r, req); /* it elects by itself */
-    tc_err err = waits ? TC_EBUSY : force(r, req);
+    bool waits =
+        r->status.role != PAXOS_FOLLOWER || !needs_lost_member(r, req); /* it elects by itself */
+    tc_err err = waits ? TC_EBUSY : force_configuration(r, req);
     if (r->archive.restore_index != 0)
-        say(reply, text,
-            r->archive.problem[0] ? r->archive.problem : "entries are read from the archive");
+        set_wait_reason(reply, text,
+                        r->archive.problem[0] ? r->archive.problem
+                                              : "entries are read from the archive");
     else if (err == TC_EBUSY)
-        say(reply, text, "a leader was heard, or this replica has just started");
+        set_wait_reason(reply, text, "a leader was heard, or this replica has just started");
     return err == TC_EBUSY ? TC_OK : err;
 }
 
 /* ---- control */
 
-static struct store_lost_quorum *state_of(struct replica *r) {
+static struct store_lost_quorum *get_recovery_state(struct replica *r) {
     if (r->archive.lost_quorum == NULL)
         r->archive.lost_quorum = calloc(1, sizeof *r->archive.lost_quorum);
     TC_ASSERT(r->archive.lost_quorum != NULL);
@@ -235,15 +240,15 @@ static struct store_lost_quorum *state_of(struct replica *r) {
 /* To be freed by the caller. */
 static Tercet__Pb__Partition *voters_of(const struct replica *r) {
     struct tc_buf b = {0};
-    store__members_driver(r, paxos_config(r->paxos), TC_SLICE_EMPTY, &b);
+    store__members_encode(r, paxos_config(r->paxos), TC_SLICE_EMPTY, &b);
     Tercet__Pb__Partition *p = tercet__pb__partition__unpack(NULL, b.len, b.data);
     TC_ASSERT(p != NULL);
     tc_buf_deinit(&b);
     return p;
 }
 
-static void fill(struct replica *r, Tercet__Pb__RecoverReply *reply) {
-    const struct store_lost_quorum *q = state_of(r);
+static void fill_response(struct replica *r, Tercet__Pb__RecoverReply *reply) {
+    const struct store_lost_quorum *q = get_recovery_state(r);
     reply->partition = store__group_partition(r);
     reply->table = r->desc->table_name;
     reply->last = r->status.last.index;
@@ -259,7 +264,7 @@ static void fill(struct replica *r, Tercet__Pb__RecoverReply *reply) {
     reply->complete_ms = complete_ms(r);
 }
 
-static bool is_meant(const struct store *s, const Tercet__Pb__RecoverRequest *req) {
+static bool targets_this_store(const struct store *s, const Tercet__Pb__RecoverRequest *req) {
     return tc_slice_eq(proto_slice(req->store_uuid), tc_slice(s->uuid, STORE_UUID_BYTES));
 }
 
@@ -268,24 +273,24 @@ tc_err store_recover(struct store *s, const Tercet__Pb__RecoverRequest *req, str
     Tercet__Pb__RecoverReply reply = TERCET__PB__RECOVER_REPLY__INIT;
     struct tc_buf text = {0};
     if (req->accept_rollback)
-        return is_meant(s, req) ? store__rollback_accept(s) : TC_ESTALE;
+        return targets_this_store(s, req) ? store__rollback_accept(s) : TC_ESTALE;
     if (r == NULL)
         return TC_ENOTFOUND;
     if (r->paxos == NULL)
         return TC_ECORRUPT;
-    if (req->n_lost > 0 && !is_meant(s, req))
+    if (req->n_lost > 0 && !targets_this_store(s, req))
         return TC_ESTALE;
-    (void)state_of(r);
-    ask_archive(r);
-    tc_err err = req->n_lost > 0 ? order(r, req, &reply, &text) : TC_OK;
+    (void)get_recovery_state(r);
+    query_archive_end(r);
+    tc_err err = req->n_lost > 0 ? run_recovery(r, req, &reply, &text) : TC_OK;
     if (req->n_lost == 0 && r->archive.lost_quorum->problem[0])
-        say(&reply, &text, r->archive.lost_quorum->problem);
-    else if (req->n_lost == 0 && conflicts(r))
-        say(&reply, &text, LOST_QUORUM_CONFLICT_TEXT);
+        set_wait_reason(&reply, &text, r->archive.lost_quorum->problem);
+    else if (req->n_lost == 0 && conflicts_with_archive(r))
+        set_wait_reason(&reply, &text, LOST_QUORUM_CONFLICT_TEXT);
     else if (req->n_lost == 0 && is_cut_off(r))
-        say(&reply, &text, "its newest writes are in no log and not in the archive");
+        set_wait_reason(&reply, &text, "its newest writes are in no log and not in the archive");
     if (err == TC_OK) {
-        fill(r, &reply);
+        fill_response(r, &reply);
         reply.voters = voters_of(r);
         proto_append(out, &reply.base);
         tercet__pb__partition__free_unpacked(reply.voters, NULL);

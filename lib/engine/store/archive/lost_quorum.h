@@ -10,15 +10,15 @@
 
 #include "engine/store/store_private.h"
 
-enum lost_quorum_asks {
-    LOST_QUORUM_ANSWERED, /* or nobody wants to know */
-    LOST_QUORUM_WANTED,
-    LOST_QUORUM_ASKED,
+enum lost_quorum_query {
+    LOST_QUORUM_IDLE, /* or nobody wants to know */
+    LOST_QUORUM_PENDING,
+    LOST_QUORUM_SENT,
 };
 
 /* Where the archive ends. */
 struct store_lost_quorum {
-    enum lost_quorum_asks asks;
+    enum lost_quorum_query asks;
     bool known;
     uint64_t known_ns; /* since then */
     uint64_t index;    /* 0: nothing is archived */
@@ -31,8 +31,8 @@ struct store_lost_quorum {
 };
 
 /* The next offer is to be this question. */
-bool store__lost_quorum_asks(struct replica *r, Tercet__Pb__SegmentOffer *offer);
+bool store__lost_quorum_fill_offer(struct replica *r, Tercet__Pb__SegmentOffer *offer);
 /* An answer; reply NULL: none came. False: it is not one to this question. */
-bool store__lost_quorum_answered(struct replica *r, const Tercet__Pb__SegmentReply *reply);
+bool store__lost_quorum_response(struct replica *r, const Tercet__Pb__SegmentReply *reply);
 
 #endif

@@ -124,7 +124,7 @@ bool store__offer_pack_entries(struct replica *r, struct tc_buf *out) {
     struct segment g = {0};
     Tercet__Pb__SegmentOffer o;
     uint64_t before = 0;
-    if (!store__archive_chain_at(r, r->archive.archived, &before))
+    if (!store__log_chain_at(r, r->archive.archived, &before))
         return false;
     segment_read(r, &g);
     bool any = g.count > 0;
@@ -138,8 +138,8 @@ bool store__offer_pack_entries(struct replica *r, struct tc_buf *out) {
         o.n_entries = g.count;
         /* A log that a wrong clock dragged ahead was written by now all the same. */
         uint64_t wall_ns = store__wall_ns(r->store);
-        o.first_ms = store__earlier(g.first_ns, wall_ns) / STORE_MS_NS;
-        o.last_ms = store__earlier(g.last_ns, wall_ns) / STORE_MS_NS;
+        o.first_ms = store__min_ns(g.first_ns, wall_ns) / STORE_MS_NS;
+        o.last_ms = store__min_ns(g.last_ns, wall_ns) / STORE_MS_NS;
         o.format_level = store__directory_level(r->store);
         o.awaited = store__offer_is_awaited(r);
         r->archive.is_short = store__offer_has_bundles(r) && g.bytes <= SHORT_BYTES_MAX;
@@ -160,8 +160,8 @@ bool store__offer_pack_verify(struct replica *r, struct tc_buf *out) {
     o.last = r->archive.verify_last;
     r->archive.verify_first = 0;
     if (o.first == 0 || o.last > r->group.committed ||
-        !store__archive_chain_at(r, o.first - 1, &o.chain_before) ||
-        !store__archive_chain_at(r, o.last, &o.chain_after))
+        !store__log_chain_at(r, o.first - 1, &o.chain_before) ||
+        !store__log_chain_at(r, o.last, &o.chain_after))
         return false;
     proto_append(out, &o.base);
     return true;
@@ -176,7 +176,7 @@ bool store__offer_pack_read(struct replica *r, uint64_t now_ns, struct tc_buf *o
     return true;
 }
 
-bool store__offer_pack_question(struct replica *r, struct tc_buf *out) {
+bool store__offer_pack_query(struct replica *r, struct tc_buf *out) {
     Tercet__Pb__SegmentOffer o;
     fill_common(r, &o);
     o.rejected_index = r->archive.rejected.index;

@@ -16,14 +16,14 @@
 /* ---- asking */
 
 /* Why it does not go on, and not again at once. */
-static void wait_for(struct replica *r, const char *why) {
+static void postpone_fetch(struct replica *r, const char *why) {
     (void)snprintf(r->archive.problem, sizeof r->archive.problem,
                    "entries %" PRIu64 " to %" PRIu64 " must come from the archive: %s",
                    r->status.commit + 1, r->archive.restore_index, why);
     r->archive.restore_ns = store__now_ns(r->store) + (uint64_t)RESTORE_PAUSE_MS * STORE_MS_NS;
 }
 
-void store__restore_wanted(struct replica *r, uint64_t index) {
+void store__restore_begin(struct replica *r, uint64_t index) {
     if (r->archive.restore_index == index || TC_MUTANT("never-fetch-archived-entries"))
         return; /* it goes on */
     TC_PROBE("store: archived entries are wanted");
@@ -33,11 +33,11 @@ void store__restore_wanted(struct replica *r, uint64_t index) {
     r->archive.restore_ns = 0;
     r->archive.next_ns = 0;
     if (!r->store->options.archive_required)
-        wait_for(r, "this node keeps none");
+        postpone_fetch(r, "this node keeps none");
 }
 
 /* Somebody leads, or all of it came: the core takes no more. */
-static bool is_over(struct replica *r) {
+static bool end_fetch_if_done(struct replica *r) {
     bool over = r->status.leader != 0 || r->status.commit >= r->archive.restore_index;
     if (over && r->archive.restore_index != 0) {
         r->archive.restore_index = 0;
@@ -47,12 +47,12 @@ static bool is_over(struct replica *r) {
 }
 
 bool store__restore_offer(struct replica *r, uint64_t now_ns, Tercet__Pb__SegmentOffer *offer) {
-    if (store__lost_quorum_asks(r, offer))
+    if (store__lost_quorum_fill_offer(r, offer))
         return true;
-    if (r->archive.restore_index == 0 || is_over(r) || now_ns < r->archive.restore_ns)
+    if (r->archive.restore_index == 0 || end_fetch_if_done(r) || now_ns < r->archive.restore_ns)
         return false;
     if (!store__log_has_room(r->store)) {
-        wait_for(r, "the log has no room for them");
+        postpone_fetch(r, "the log has no room for them");
         return false;
     }
     offer->read_first = r->archive.restore_from;
@@ -63,7 +63,7 @@ bool store__restore_offer(struct replica *r, uint64_t now_ns, Tercet__Pb__Segmen
 
 /* ---- what comes */
 
-static bool is_sound(const Tercet__Pb__LogEntry *e) {
+static bool entry_is_valid(const Tercet__Pb__LogEntry *e) {
     return e->type >= 1 && e->type <= PAXOS_ENTRY_TYPE_MAX && e->body_len == e->body.len &&
            e->body.len <= PAXOS_BODY_BYTES_MAX &&
            tc_crc32c(0, e->body.data, e->body.len) == e->body_crc;
@@ -74,13 +74,13 @@ tc_err store__restore_check(const Tercet__Pb__SegmentReply *reply, uint64_t firs
         return TC_ECORRUPT;
     for (size_t i = 0; i < reply->n_entries; i++) {
         const Tercet__Pb__LogEntry *e = reply->entries[i];
-        if (e->index != first + i || e->index > last || !is_sound(e))
+        if (e->index != first + i || e->index > last || !entry_is_valid(e))
             return TC_ECORRUPT;
     }
     return TC_OK;
 }
 
-static tc_err give(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
+static tc_err pass_entries_to_paxos(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
     struct paxos_entry *entries = calloc(reply->n_entries, sizeof *entries);
     TC_ASSERT(entries != NULL);
     for (size_t i = 0; i < reply->n_entries; i++) {
@@ -103,37 +103,37 @@ static tc_err give(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
     return err;
 }
 
-static void take_page(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
+static void process_page(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
     uint64_t first = r->archive.restore_from, last = r->archive.restore_index;
     if (store__restore_check(reply, first, last) != TC_OK) {
         TC_PROBE("store: a damaged page of the archive was dropped");
-        wait_for(r, "what it gives is damaged");
-    } else if (give(r, reply) != TC_OK) {
+        postpone_fetch(r, "what it gives is damaged");
+    } else if (pass_entries_to_paxos(r, reply) != TC_OK) {
         TC_PROBE("store: a page of the archive did not continue the log");
         if (++r->archive.rejected_pages % RESTORE_REFUSED_MAX == 0)
             r->archive.restore_from = r->status.commit + 1;
-        wait_for(r, "what it gives does not continue this group's log");
+        postpone_fetch(r, "what it gives does not continue this group's log");
     } else {
         TC_PROBE("store: a page of the archive was taken");
         r->store->counters.restored += reply->n_entries;
         r->archive.restore_from = first + reply->n_entries;
         r->archive.rejected_pages = 0;
         r->archive.next_ns = 0; /* the next one at once */
-        store__due_touch(r, store__now_ns(r->store));
-        (void)is_over(r);
+        store__schedule_touch(r, store__now_ns(r->store));
+        (void)end_fetch_if_done(r);
     }
 }
 
-void store__restore_answered(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
+void store__restore_response(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
     r->archive.reading = false;
-    if (store__lost_quorum_answered(r, reply) || is_over(r))
+    if (store__lost_quorum_response(r, reply) || end_fetch_if_done(r))
         return;
     if (reply == NULL)
-        wait_for(r, "the archiver does not answer");
+        postpone_fetch(r, "the archiver does not answer");
     else if (reply->n_entries == 0 && reply->problem[0])
-        wait_for(r, reply->problem);
+        postpone_fetch(r, reply->problem);
     else if (reply->n_entries == 0)
-        wait_for(r, "the archiver gives no entries back (an older version?)");
+        postpone_fetch(r, "the archiver gives no entries back (an older version?)");
     else
-        take_page(r, reply);
+        process_page(r, reply);
 }

@@ -24,11 +24,11 @@ enum {
 };
 
 /* The core wants the entries up to index. */
-void store__restore_wanted(struct replica *r, uint64_t index);
+void store__restore_begin(struct replica *r, uint64_t index);
 /* They are wanted still, or where the archive ends (lost_quorum.h): true if offer asks for it. */
 bool store__restore_offer(struct replica *r, uint64_t now_ns, Tercet__Pb__SegmentOffer *offer);
 /* The answer to that; NULL: none came. */
-void store__restore_answered(struct replica *r, const Tercet__Pb__SegmentReply *reply);
+void store__restore_response(struct replica *r, const Tercet__Pb__SegmentReply *reply);
 /* Entries of a page that begins at first and ends at last at the latest: dense, and each as its
  * header says.
  *   Errors   TC_ECORRUPT  what is wrong is in no entry before */

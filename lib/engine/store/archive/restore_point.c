@@ -6,11 +6,11 @@
 #include "engine/store/group/log.h"
 
 enum {
-    ON_ITS_WAY_MS = 200, /* entries that a leader has just made and this node has not received */
-    UNDATED_MS = 2000,   /* the same, of such as do not say their time, since they were noticed */
+    IN_FLIGHT_MS = 200, /* entries that a leader has just made and this node has not received */
+    UNDATED_MS = 2000,  /* the same, of such as do not say their time, since they were noticed */
 };
 
-static uint64_t time_of(struct replica *r, const struct paxos_entry *e) {
+static uint64_t entry_time_ms(struct replica *r, const struct paxos_entry *e) {
     struct tc_blob *body = NULL;
     if ((e->flags & PAXOS_FAULTY) || store__log_body(r, e, &body) != TC_OK)
         return 0;
@@ -19,12 +19,12 @@ static uint64_t time_of(struct replica *r, const struct paxos_entry *e) {
     return hlc_ns / STORE_MS_NS;
 }
 
-static bool changes_something(const struct paxos_entry *e) {
+static bool entry_changes_data(const struct paxos_entry *e) {
     return e == NULL || e->type == PAXOS_WRITE || paxos_entry_seals(e->type);
 }
 
 /* Of a group that has just begun the archive must know, also while nothing was written to it. */
-static bool begins(const struct replica *r, uint64_t archived) {
+static bool is_new_group(const struct replica *r, uint64_t archived) {
     return archived <= r->desc->base_index && r->status.last.index > r->desc->base_index;
 }
 
@@ -32,19 +32,19 @@ static bool begins(const struct replica *r, uint64_t archived) {
 static uint64_t first_waiting(const struct replica *r) {
     uint64_t archived =
         r->archive.archived > r->status.archived ? r->archive.archived : r->status.archived;
-    if (begins(r, archived))
+    if (is_new_group(r, archived))
         return r->desc->base_index + 1;
     uint64_t at = archived + 1;
-    while (at <= r->status.last.index && !changes_something(paxos_entry_at(r->paxos, at)))
+    while (at <= r->status.last.index && !entry_changes_data(paxos_entry_at(r->paxos, at)))
         at++;
     return at <= r->status.last.index ? at : 0;
 }
 
-static uint64_t until_ms(struct replica *r, uint64_t now_ms) {
+static uint64_t replica_restore_point_ms(struct replica *r, uint64_t now_ms) {
     uint64_t first = first_waiting(r);
     if (first == 0 || first != r->archive.pending_index) {
         const struct paxos_entry *e = first ? paxos_entry_at(r->paxos, first) : NULL;
-        uint64_t ms = e && changes_something(e) ? time_of(r, e) : 0;
+        uint64_t ms = e && entry_changes_data(e) ? entry_time_ms(r, e) : 0;
         r->archive.pending_index = first;
         r->archive.pending_ms = ms ? ms - 1 : now_ms - UNDATED_MS;
     }
@@ -55,10 +55,10 @@ uint64_t store_archived_until_ms(struct store *s) {
     uint64_t now_ms = store__wall_ns(s) / STORE_MS_NS;
     if (!s->options.archive_required || !store__clock_known(s) || now_ms < UNDATED_MS)
         return 0;
-    uint64_t least_ms = now_ms - ON_ITS_WAY_MS;
+    uint64_t least_ms = now_ms - IN_FLIGHT_MS;
     for (size_t i = 0; i < s->replica_count; i++) {
         struct replica *r = s->replicas[i];
-        uint64_t ms = r->paxos ? until_ms(r, now_ms) : 0;
+        uint64_t ms = r->paxos ? replica_restore_point_ms(r, now_ms) : 0;
         least_ms = ms < least_ms ? ms : least_ms;
     }
     return least_ms;

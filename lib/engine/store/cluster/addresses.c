@@ -15,7 +15,7 @@ static TC_MUST_USE tc_err addresses_save(struct store *s);
 /* What became of an address that was heard or told. */
 static void addresses_note(struct store *s, enum addrbook_verdict verdict);
 /* Two processes say to be one store: people must hear of it, now and then. */
-static void addresses_report_twins(struct store *s, const char *believed, const char *refused);
+static void report_duplicate_store(struct store *s, const char *believed, const char *refused);
 
 enum {
     ADDRESSES_VERSION = 1,
@@ -35,14 +35,14 @@ static tc_err addresses_save(struct store *s) {
     return err;
 }
 
-static Tercet__Pb__AddressBook *decode(struct tc_slice content) {
+static Tercet__Pb__AddressBook *decode_address_book(struct tc_slice content) {
     if (content.len < 1 || content.data[0] != ADDRESSES_VERSION)
         return NULL;
     return tercet__pb__address_book__unpack(NULL, content.len - 1, content.data + 1);
 }
 
 /* What it says of others is told; where this store itself was last goes to elsewhere. */
-static void take_file(struct store *s, const Tercet__Pb__AddressBook *book) {
+static void merge_saved_addresses(struct store *s, const Tercet__Pb__AddressBook *book) {
     struct store_addresses *a = s->cluster.addresses;
     struct addrbook_place p;
     for (size_t i = 0; i < book->n_stores; i++) {
@@ -58,13 +58,13 @@ static void take_file(struct store *s, const Tercet__Pb__AddressBook *book) {
 }
 
 /* A damaged file is as good as none: others know what was in it. */
-static tc_err load(struct store *s) {
+static tc_err load_addresses(struct store *s) {
     struct tc_buf b = {0};
     tc_err err = store__file_load(s->env.fs, s->dir, ADDRESSES_FILE, &b);
-    Tercet__Pb__AddressBook *book = err == TC_OK ? decode(tc_buf_slice(&b)) : NULL;
+    Tercet__Pb__AddressBook *book = err == TC_OK ? decode_address_book(tc_buf_slice(&b)) : NULL;
     tc_buf_deinit(&b);
     if (book) {
-        take_file(s, book);
+        merge_saved_addresses(s, book);
         tercet__pb__address_book__free_unpacked(book, NULL);
     }
     return err == TC_ENOTFOUND || err == TC_ECORRUPT ? TC_OK : err;
@@ -77,7 +77,7 @@ tc_err store__addresses_open(struct store *s) {
     addrbook_init(&a->book, s->options.lease_ms * STORE_MS_NS);
     if (!addrbook_place_set(&a->self, tc_slice(s->uuid, sizeof s->uuid), s->addr, 0))
         return TC_OK; /* it has none, and asks nobody */
-    TC_TRY(load(s));
+    TC_TRY(load_addresses(s));
     bool known = a->self.since != 0;
     if (!known)
         a->self.since = s->boot;
@@ -112,7 +112,7 @@ void store__addresses_learn(struct store *s, struct tc_slice uuid, const char *a
         addresses_note(s, addrbook_reported(&s->cluster.addresses->book, &p, 0, store__now_ns(s)));
 }
 
-bool store__addresses_heard(struct store *s, const Tercet__Pb__NodeBeat *beat) {
+bool store__addresses_accept_heartbeat(struct store *s, const Tercet__Pb__NodeBeat *beat) {
     struct addrbook *book = &s->cluster.addresses->book;
     struct addrbook_place p;
     uint64_t since = beat->addr_since <= beat->boot ? beat->addr_since : 0;
@@ -121,7 +121,7 @@ bool store__addresses_heard(struct store *s, const Tercet__Pb__NodeBeat *beat) {
     enum addrbook_verdict verdict = addrbook_heard(book, &p, store__now_ns(s));
     addresses_note(s, verdict);
     if (verdict == ADDRBOOK_TWINS)
-        addresses_report_twins(s, addrbook_find(book, proto_slice(beat->from_store))->place.addr,
+        report_duplicate_store(s, addrbook_find(book, proto_slice(beat->from_store))->place.addr,
                                p.addr);
     return verdict == ADDRBOOK_KNOWN || verdict == ADDRBOOK_NEWS;
 }
@@ -140,7 +140,7 @@ void store__addresses_correct(const struct store *s, ProtobufCBinaryData uuid, c
 
 /* Every node that knows the same addresses of the same members comes to the same number, and to a
  * higher one with each move. */
-static uint64_t moves_of(const struct store *s, const Tercet__Pb__Partition *p) {
+static uint64_t count_moves(const struct store *s, const Tercet__Pb__Partition *p) {
     uint64_t moves = 0;
     for (size_t i = 0; i < p->n_members; i++) {
         const struct addrbook_entry *e =
@@ -154,7 +154,7 @@ void store__addresses_correct_partition(const struct store *s, Tercet__Pb__Parti
     struct tc_buf moves = {0};
     for (size_t i = 0; i < p->n_members; i++)
         store__addresses_correct(s, p->members[i]->store_uuid, &p->members[i]->addr);
-    uint64_t count = moves_of(s, p);
+    uint64_t count = count_moves(s, p);
     if (count > 0)
         tc_buf_append_u64be(&moves, count);
     free(p->moves.data);
@@ -175,20 +175,20 @@ void store__addresses_list(struct store *s) {
 /* ---- Questions to others: who is where, and whether somebody else is this store. */
 
 enum {
-    ASK_SOON_MS = 100, /* a store that has just started may know nobody any more */
-    ASK_SOON_FOR_MS = 10000,
-    ASK_MS = 1000,
+    QUERY_STARTUP_MS = 100, /* a store that has just started may know nobody any more */
+    STARTUP_MS = 10000,
+    QUERY_MS = 1000,
     SAVE_MS = 1000,
-    TELL_MS = 10000,
+    LOG_EVERY_MS = 10000,
 };
 
 /* ---- twins */
 
-static void addresses_report_twins(struct store *s, const char *here, const char *there) {
+static void report_duplicate_store(struct store *s, const char *here, const char *there) {
     uint64_t now_ns = store__now_ns(s);
     if (now_ns < s->cluster.addresses->report_ns)
         return;
-    s->cluster.addresses->report_ns = now_ns + (uint64_t)TELL_MS * STORE_MS_NS;
+    s->cluster.addresses->report_ns = now_ns + (uint64_t)LOG_EVERY_MS * STORE_MS_NS;
     char text[2 * STORE_ADDR_BYTES_MAX + 160];
     TC_PROBE("store: two processes say to be one store");
     (void)snprintf(text, sizeof text,
@@ -211,7 +211,7 @@ static const char *next_target(struct store *s) {
     return e && !store__addresses_own(s, &e->place) ? e->place.addr : "";
 }
 
-static void ask_addresses(struct store *s) {
+static void query_addresses(struct store *s) {
     struct addrbook_place self = s->cluster.addresses->self;
     struct store_call call = {.kind = STORE_CALL_ADDRESSES};
     Tercet__Pb__AddressBook book = TERCET__PB__ADDRESS_BOOK__INIT;
@@ -225,9 +225,9 @@ static void ask_addresses(struct store *s) {
     TC_IGNORE(store__call(s, &call, next_target(s), &book.base, &id)); /* the next one is asked */
 }
 
-static void ask_elsewhere(struct store *s, uint64_t now_ns) {
+static void probe_duplicate(struct store *s, uint64_t now_ns) {
     struct store_addresses *a = s->cluster.addresses;
-    struct store_call call = {.kind = STORE_CALL_TWIN};
+    struct store_call call = {.kind = STORE_CALL_DUPLICATE};
     Tercet__Pb__NodeInfoRequest req = TERCET__PB__NODE_INFO_REQUEST__INIT;
     uint64_t id;
     a->asked_ns = now_ns;
@@ -238,7 +238,7 @@ static void ask_elsewhere(struct store *s, uint64_t now_ns) {
 
 /* Somebody says where this store lives. Who restored its folder from a copy counts on from there.
  */
-static void take_own(struct store *s, const struct addrbook_place *p, bool live) {
+static void process_own_address(struct store *s, const struct addrbook_place *p, bool live) {
     struct store_addresses *a = s->cluster.addresses;
     if (strcmp(p->addr, a->self.addr) == 0)
         return;
@@ -251,7 +251,7 @@ static void take_own(struct store *s, const struct addrbook_place *p, bool live)
     }
 }
 
-static void take_answer(struct store *s, struct tc_slice payload) {
+static void process_address_response(struct store *s, struct tc_slice payload) {
     Tercet__Pb__AddressBook *book =
         tercet__pb__address_book__unpack(NULL, payload.len, payload.data);
     struct addrbook_place p;
@@ -262,7 +262,7 @@ static void take_answer(struct store *s, struct tc_slice payload) {
         if (!addrbook_place_of(book->stores[i], &p))
             continue;
         if (store__addresses_own(s, &p))
-            take_own(s, &p, book->stores[i]->live);
+            process_own_address(s, &p, book->stores[i]->live);
         else
             addresses_note(s,
                            addrbook_reported(&s->cluster.addresses->book, &p,
@@ -273,7 +273,7 @@ static void take_answer(struct store *s, struct tc_slice payload) {
 
 /* This very process may have been asked, by another name of its address: it is as old as this one
  * was in the meantime. */
-static void take_twin(struct store *s, const Tercet__Pb__NodeInfoReply *info) {
+static void process_duplicate_probe(struct store *s, const Tercet__Pb__NodeInfoReply *info) {
     uint64_t now_ns = store__now_ns(s), asked_ns = s->cluster.addresses->asked_ns;
     uint64_t age_ms = (now_ns - s->opened_ns) / STORE_MS_NS + 1;
     uint64_t asked_ms = asked_ns > s->opened_ns ? (asked_ns - s->opened_ns) / STORE_MS_NS : 0;
@@ -284,22 +284,22 @@ static void take_twin(struct store *s, const Tercet__Pb__NodeInfoReply *info) {
         store__fail(s, "another process is this store already, so this one uses a copy of its "
                        "folder: delete the copy");
     else
-        addresses_report_twins(s, s->addr, s->cluster.addresses->asked);
+        report_duplicate_store(s, s->addr, s->cluster.addresses->asked);
 }
 
-void store__addresses_called(struct store *s, const struct store_call *c, tc_err err,
-                             struct tc_slice payload) {
+void store__addresses_call_done(struct store *s, const struct store_call *c, tc_err err,
+                                struct tc_slice payload) {
     if (err != TC_OK)
         return; /* nobody there, or one that does not know the question */
     if (c->kind == STORE_CALL_ADDRESSES) {
-        take_answer(s, payload);
+        process_address_response(s, payload);
         return;
     }
     Tercet__Pb__NodeInfoReply *info =
         tercet__pb__node_info_reply__unpack(NULL, payload.len, payload.data);
     if (info == NULL)
         return;
-    take_twin(s, info);
+    process_duplicate_probe(s, info);
     tercet__pb__node_info_reply__free_unpacked(info, NULL);
 }
 
@@ -312,7 +312,7 @@ void store_addresses(struct store *s, const Tercet__Pb__AddressBook *asked, stru
     bool own = asked->n_stores > 0 && addrbook_place_of(asked->stores[0], &p) &&
                store__addresses_own(s, &p);
     if (own) {
-        take_own(s, &p, /* live= */ true);
+        process_own_address(s, &p, /* live= */ true);
         addrbook_pack(&a->book, now_ns, out);
         return;
     }
@@ -327,16 +327,16 @@ void store__addresses_tick(struct store *s, uint64_t now_ns) {
     struct store_addresses *a = s->cluster.addresses;
 
     if (a->elsewhere[0])
-        ask_elsewhere(s, now_ns);
+        probe_duplicate(s, now_ns);
     if (a->dirty && now_ns >= a->save_ns) {
         a->dirty = addresses_save(s) != TC_OK;
         a->save_ns = now_ns + (uint64_t)SAVE_MS * STORE_MS_NS;
     }
     if (now_ns < a->ask_ns || a->self.addr[0] == '\0')
         return;
-    bool young = now_ns < s->opened_ns + (uint64_t)ASK_SOON_FOR_MS * STORE_MS_NS;
-    a->ask_ns = now_ns + (uint64_t)(young ? ASK_SOON_MS : ASK_MS) * STORE_MS_NS;
-    ask_addresses(s);
+    bool young = now_ns < s->opened_ns + (uint64_t)STARTUP_MS * STORE_MS_NS;
+    a->ask_ns = now_ns + (uint64_t)(young ? QUERY_STARTUP_MS : QUERY_MS) * STORE_MS_NS;
+    query_addresses(s);
 }
 
 uint64_t store__addresses_deadline_ns(const struct store *s) {

@@ -46,7 +46,7 @@ const char *store__addresses_find(const struct store *s, struct tc_slice uuid);
 /* A record says so; newer: what was known from records before is out of date. */
 void store__addresses_learn(struct store *s, struct tc_slice uuid, const char *addr, bool newer);
 /* A beat. False: it is not the store that it says to be, or of an earlier life of it. */
-bool store__addresses_heard(struct store *s, const Tercet__Pb__NodeBeat *beat);
+bool store__addresses_accept_heartbeat(struct store *s, const Tercet__Pb__NodeBeat *beat);
 /* What names an address beside a store gets the newest one; the text is the message's own. */
 void store__addresses_correct(const struct store *s, ProtobufCBinaryData uuid, char **addr);
 void store__addresses_correct_partition(const struct store *s, Tercet__Pb__Partition *p);
@@ -57,8 +57,8 @@ static inline bool store__addresses_own(const struct store *s, const struct addr
 }
 
 /* The answer to a question of this store's. */
-void store__addresses_called(struct store *s, const struct store_call *c, tc_err err,
-                             struct tc_slice payload);
+void store__addresses_call_done(struct store *s, const struct store_call *c, tc_err err,
+                                struct tc_slice payload);
 void store__addresses_tick(struct store *s, uint64_t now_ns);
 uint64_t store__addresses_deadline_ns(const struct store *s);
 

@@ -13,7 +13,7 @@
 
 enum {
     WAIT_MS = 2000, /* after a start, for clocks that could settle a disagreement */
-    TELL_EVERY_S = 600,
+    LOG_EVERY_S = 600,
     TEXT_MAX = 32,
 };
 
@@ -51,8 +51,8 @@ static void update_known(struct store *s) {
                              TC_MUTANT("trust-first-clock");
 }
 
-void store__clock_hear(struct store *s, const uint8_t *peer, uint64_t sent_ns,
-                       const Tercet__Pb__NodeBeatAck *ack) {
+void store__clock_record_ack(struct store *s, const uint8_t *peer, uint64_t sent_ns,
+                             const Tercet__Pb__NodeBeatAck *ack) {
     if (memcmp(peer, s->uuid, sizeof s->uuid) == 0)
         return; /* a group may have had this store beat itself */
     uint32_t slot = support_find(s->support, peer);
@@ -77,7 +77,7 @@ struct store_clock store_clock(const struct store *s) {
     return (struct store_clock){.state = v.state, .off_ns = v.off_ns};
 }
 
-uint64_t store__clock_told_ms(const struct store *s) {
+uint64_t store__clock_agreed_ms(const struct store *s) {
     return has_majority(s) ? store__wall_ns(s) / STORE_MS_NS : 0;
 }
 
@@ -90,7 +90,7 @@ static void time_text(uint64_t wall_ns, char to[TEXT_MAX]) {
         (void)snprintf(to, TEXT_MAX, "%" PRIu64, wall_ns / STORE_SECOND_NS);
 }
 
-static void notice_clock(const struct store *s, const char *what) {
+static void log_clock_state(const struct store *s, const char *what) {
     char text[320], own[TEXT_MAX], others[TEXT_MAX];
     time_text(store__own_wall_ns(s), own);
     time_text(store__wall_ns(s), others);
@@ -99,7 +99,7 @@ static void notice_clock(const struct store *s, const char *what) {
     store__notify(s, text);
 }
 
-static bool is_bad(enum clocks_state state) {
+static bool clock_is_bad(enum clocks_state state) {
     return state == CLOCKS_WRONG || state == CLOCKS_APART;
 }
 
@@ -111,12 +111,12 @@ void store__clock_tick(struct store *s, uint64_t now_ns) {
     s->cluster.clock_tick_ns = now_ns + STORE_SECOND_NS;
     enum clocks_state before = s->cluster.clock_state, is = store_clock(s).state;
     s->cluster.clock_state = is;
-    if (is_bad(before) && !is_bad(is))
-        notice_clock(s, "the clock of this node is right again");
-    if (!is_bad(is) || (is == before && now_ns < s->cluster.clock_report_ns))
+    if (clock_is_bad(before) && !clock_is_bad(is))
+        log_clock_state(s, "the clock of this node is right again");
+    if (!clock_is_bad(is) || (is == before && now_ns < s->cluster.clock_report_ns))
         return;
-    s->cluster.clock_report_ns = now_ns + (uint64_t)TELL_EVERY_S * STORE_SECOND_NS;
-    notice_clock(
+    s->cluster.clock_report_ns = now_ns + (uint64_t)LOG_EVERY_S * STORE_SECOND_NS;
+    log_clock_state(
         s, is == CLOCKS_WRONG
                ? "the clock of this node is wrong, the other nodes' time counts: look at its NTP "
                  "service (chronyc tracking)"
@@ -126,6 +126,6 @@ void store__clock_tick(struct store *s, uint64_t now_ns) {
 
 void store__push(struct store *s, const Tercet__Pb__PushRequest *msg) {
     Tercet__Pb__PushRequest timed = *msg;
-    timed.wall_ms = store__clock_told_ms(s);
+    timed.wall_ms = store__clock_agreed_ms(s);
     store__push_send(s, &timed);
 }

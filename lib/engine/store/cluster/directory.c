@@ -17,17 +17,17 @@ enum {
 
 /* ---- bytes */
 
-static bool node_sound(const Tercet__Pb__DirectoryNode *n) {
+static bool node_is_valid(const Tercet__Pb__DirectoryNode *n) {
     bool uuid = n->store_uuid.len == 0 || n->store_uuid.len == STORE_UUID_BYTES;
     return uuid && strlen(n->node) < STORE_NAME_BYTES_MAX &&
            strlen(n->zone) <= QUORUM_ZONE_BYTES_MAX && strlen(n->addr) < STORE_ADDR_BYTES_MAX;
 }
 
-static bool sound(const Tercet__Pb__Directory *d) {
+static bool directory_is_valid(const Tercet__Pb__Directory *d) {
     if (d->n_nodes > HEAL_STORES_MAX)
         return false;
     for (size_t i = 0; i < d->n_nodes; i++)
-        if (!node_sound(d->nodes[i]))
+        if (!node_is_valid(d->nodes[i]))
             return false;
     return true;
 }
@@ -38,7 +38,7 @@ tc_err store__directory_decode(struct tc_slice bytes, Tercet__Pb__Directory **re
     Tercet__Pb__Directory *d = tercet__pb__directory__unpack(NULL, bytes.len - 1, bytes.data + 1);
     if (d == NULL)
         return TC_ECORRUPT;
-    if (!sound(d)) {
+    if (!directory_is_valid(d)) {
         tercet__pb__directory__free_unpacked(d, NULL);
         return TC_ECORRUPT;
     }
@@ -46,7 +46,7 @@ tc_err store__directory_decode(struct tc_slice bytes, Tercet__Pb__Directory **re
     return TC_OK;
 }
 
-static tc_err save(struct store *s, const Tercet__Pb__Directory *d) {
+static tc_err save_directory(struct store *s, const Tercet__Pb__Directory *d) {
     struct tc_buf b = {0};
     tc_buf_append_u8(&b, DIRECTORY_VERSION);
     proto_append(&b, &d->base);
@@ -84,7 +84,7 @@ static size_t find_node(const struct store_directory *d, struct tc_slice uuid) {
     return d->pb && at < d->pb->n_nodes ? at : SIZE_MAX;
 }
 
-static void clear(struct store_directory *d) {
+static void clear_directory(struct store_directory *d) {
     if (d->pb)
         tercet__pb__directory__free_unpacked(d->pb, NULL);
     free(d->stores);
@@ -92,12 +92,12 @@ static void clear(struct store_directory *d) {
     *d = (struct store_directory){0};
 }
 
-static void learn(struct store *s, Tercet__Pb__DirectoryNode *n) {
+static void learn_node_address(struct store *s, Tercet__Pb__DirectoryNode *n) {
     store__addresses_learn(s, proto_slice(n->store_uuid), n->addr, /* newer= */ true);
     store__addresses_correct(s, n->store_uuid, &n->addr);
 }
 
-static void adopt(struct store *s, Tercet__Pb__Directory *pb_take) {
+static void adopt_directory(struct store *s, Tercet__Pb__Directory *pb_take) {
     size_t count = pb_take->n_nodes;
     struct store_directory next = {.pb = pb_take,
                                    .stores = calloc(count + 1, sizeof *next.stores),
@@ -118,8 +118,8 @@ static void adopt(struct store *s, Tercet__Pb__Directory *pb_take) {
     }
     for (size_t i = 0; i < count; i++)
         if (pb_take->nodes[i]->store_uuid.len == STORE_UUID_BYTES)
-            learn(s, pb_take->nodes[i]);
-    clear(s->cluster.directory);
+            learn_node_address(s, pb_take->nodes[i]);
+    clear_directory(s->cluster.directory);
     *s->cluster.directory = next;
     store__addresses_list(s);
 }
@@ -145,7 +145,7 @@ tc_err store__directory_load(struct store *s, struct tc_buf *diag) {
     if (err == TC_OK && (err = check_level(d, diag)) != TC_OK)
         tercet__pb__directory__free_unpacked(d, NULL);
     else if (err == TC_OK)
-        adopt(s, d);
+        adopt_directory(s, d);
     else if (err == TC_ECORRUPT && s->env.notice)
         s->env.notice(s->env.user, "what=\"the file directory is damaged: waiting for a new one\"");
     return err == TC_ENOTFOUND || err == TC_ECORRUPT ? TC_OK : err;
@@ -154,14 +154,14 @@ tc_err store__directory_load(struct store *s, struct tc_buf *diag) {
 void store__directory_free(struct store *s) {
     if (s->cluster.directory == NULL)
         return;
-    clear(s->cluster.directory);
+    clear_directory(s->cluster.directory);
     free(s->cluster.directory);
     s->cluster.directory = NULL;
 }
 
 tc_err store_set_directory(struct store *s, const Tercet__Pb__Directory *d) {
     const Tercet__Pb__Directory *known = s->cluster.directory->pb;
-    if (!sound(d))
+    if (!directory_is_valid(d))
         return TC_EINVAL;
     if (known && d->version < known->version)
         return TC_ESTALE;
@@ -173,9 +173,9 @@ tc_err store_set_directory(struct store *s, const Tercet__Pb__Directory *d) {
         next->format_level = known->format_level;
     if (known && next->cluster_id == 0)
         next->cluster_id = known->cluster_id;
-    tc_err err = save(s, next);
+    tc_err err = save_directory(s, next);
     if (err == TC_OK)
-        adopt(s, next);
+        adopt_directory(s, next);
     else
         tercet__pb__directory__free_unpacked(next, NULL);
     return err;
@@ -183,8 +183,8 @@ tc_err store_set_directory(struct store *s, const Tercet__Pb__Directory *d) {
 
 /* ---- questions */
 
-const struct heal_store *store__directory_look(struct store *s, uint64_t now_ns,
-                                               size_t *ret_count) {
+const struct heal_store *store__directory_stores(struct store *s, uint64_t now_ns,
+                                                 size_t *ret_count) {
     struct store_directory *d = s->cluster.directory;
     *ret_count = d->pb ? d->pb->n_nodes : 0;
     for (size_t i = 0; i < *ret_count; i++)
@@ -230,7 +230,7 @@ uint32_t store__directory_level(const struct store *s) {
                : 1;
 }
 
-uint32_t store__directory_copies_max(const struct store *s) {
+uint32_t store__directory_snapshots_max(const struct store *s) {
     uint32_t wanted = s->cluster.directory->pb ? s->cluster.directory->pb->heals_per_node : 0;
     if (wanted == 0)
         return COPIES_MAX_DEFAULT;

@@ -26,7 +26,8 @@ void store__directory_free(struct store *s);
  *   Errors   TC_ECORRUPT */
 TC_MUST_USE tc_err store__directory_decode(struct tc_slice bytes, Tercet__Pb__Directory **ret);
 /* The stores as they are to be seen now. */
-const struct heal_store *store__directory_look(struct store *s, uint64_t now_ns, size_t *ret_count);
+const struct heal_store *store__directory_stores(struct store *s, uint64_t now_ns,
+                                                 size_t *ret_count);
 /* The node with this store; NULL: none. */
 const Tercet__Pb__DirectoryNode *store__directory_find(const struct store *s,
                                                        struct tc_slice store_uuid);
@@ -43,6 +44,6 @@ uint64_t store__directory_cluster_id(const struct store *s);
 /* It has come; a new disk waits for it. */
 bool store__directory_known(const struct store *s);
 /* Whole copies that one store takes at a time. */
-uint32_t store__directory_copies_max(const struct store *s);
+uint32_t store__directory_snapshots_max(const struct store *s);
 
 #endif

@@ -28,7 +28,7 @@ void store__group_announce(struct replica *r) {
     if (!store__group_announces(r))
         return;
     Tercet__Pb__Partition *partitions[2] = {store__group_partition(r)};
-    struct replica *twin = store__split_twin(r);
+    struct replica *twin = store__split_sibling(r);
     Tercet__Pb__PushRequest push = TERCET__PB__PUSH_REQUEST__INIT;
     push.partitions = partitions;
     push.n_partitions = 1;
@@ -43,7 +43,8 @@ void store__group_announce(struct replica *r) {
 
 /* ---- all of them */
 
-static void push(struct store *s, Tercet__Pb__Partition **partitions, size_t count) {
+static void push_partition_batch(struct store *s, Tercet__Pb__Partition **partitions,
+                                 size_t count) {
     Tercet__Pb__PushRequest request = TERCET__PB__PUSH_REQUEST__INIT;
     request.partitions = partitions;
     request.n_partitions = count;
@@ -79,11 +80,11 @@ static void push_partitions(struct store *s, size_t replicas) {
             told[count] = &leaderless[count];
         }
         if (++count == PUSH_PARTITIONS_MAX) {
-            push(s, told, count);
+            push_partition_batch(s, told, count);
             count = 0;
         }
     }
-    push(s, told, count);
+    push_partition_batch(s, told, count);
 }
 
 void store_push_all(struct store *s) {

@@ -89,7 +89,7 @@ static tc_err apply_entry(struct replica *r, const struct paxos_entry *e) {
 
 /* The entry could not be applied. Lack of memory is cured by a checkpoint; anything else means that
  * this copy cannot follow its log any more and must come from another replica. */
-static void cannot_apply(struct replica *r, tc_err err) {
+static void handle_apply_error(struct replica *r, tc_err err) {
     if (r->store->runtime.failed) {
         r->data.stalled = true; /* the disk failed, this copy did not */
         return;
@@ -126,7 +126,7 @@ void store__apply(struct replica *r) {
         }
         tc_err err = apply_entry(r, e);
         if (err != TC_OK) {
-            cannot_apply(r, err);
+            handle_apply_error(r, err);
             return;
         }
         r->data.applied = (struct paxos_mark){e->index, e->ballot, e->chain};
@@ -134,7 +134,7 @@ void store__apply(struct replica *r) {
     }
 }
 
-void store__apply_expect(struct replica *r, uint64_t index, struct tc_blob *body) {
+void store__apply_add_pending(struct replica *r, uint64_t index, struct tc_blob *body) {
     struct entry_write w;
     tc_err err = entry_write_decode(tc_blob_slice(body), &w);
     TC_ASSERT(err == TC_OK);
@@ -143,7 +143,7 @@ void store__apply_expect(struct replica *r, uint64_t index, struct tc_blob *body
         store_overlay_put(&r->data.overlay, m.key, index, body, m.item);
 }
 
-static void note(struct replica *r, const struct paxos_entry *e) {
+static void load_request_id(struct replica *r, const struct paxos_entry *e) {
     struct tc_blob *body = NULL;
     struct entry_write w;
     if (e->type != PAXOS_WRITE || (e->flags & PAXOS_FAULTY) ||
@@ -151,12 +151,12 @@ static void note(struct replica *r, const struct paxos_entry *e) {
         return;
     if (entry_write_decode(tc_blob_slice(body), &w) == TC_OK) {
         store_dedup_add(&r->data.dedup, w.request_id, e->index, store__now_ns(r->store));
-        store__apply_learn_time(r, w.hlc_ns);
+        store__hybrid_time_advance(r, w.hlc_ns);
     }
     tc_blob_unref(body);
 }
 
-void store__apply_note(struct replica *r) {
+void store__apply_load_request_ids(struct replica *r) {
     uint64_t last =
         r->group.committed < r->data.applied.index ? r->group.committed : r->data.applied.index;
     if (r->group.ids_loaded < r->status.base.index)
@@ -165,7 +165,7 @@ void store__apply_note(struct replica *r) {
         const struct paxos_entry *e = paxos_entry_at(r->paxos, r->group.ids_loaded + 1);
         if (e == NULL)
             return; /* the tail behind a snapshot is still on its way */
-        note(r, e);
+        load_request_id(r, e);
         r->group.ids_loaded++;
     }
 }

@@ -41,7 +41,7 @@ struct paxos_options store__group_timers(const struct store *s) {
 /* ---- one step and what follows */
 
 /* A term of this replica began or ended. */
-static void follow_role(struct replica *r) {
+static void handle_role_change(struct replica *r) {
     bool leads = r->status.role == PAXOS_LEADER;
     uint64_t term = leads ? r->status.ballot : 0;
     if (term != r->group.term_ballot) {
@@ -78,8 +78,8 @@ static tc_err step_paxos(struct replica *r, struct paxos_event *ev, struct paxos
     TC_DASSERT(paxos_check(r->paxos));
     r->status = paxos_status(r->paxos);
     r->schedule.deadline_ns = out->deadline_ns;
-    store__due_set(r);
-    store__due_touch(r, ev->now_ns);
+    store__schedule_set(r);
+    store__schedule_touch(r, ev->now_ns);
     if (out->apply_index > r->group.committed)
         r->group.committed = out->apply_index;
     store__members_logged(r, out->appends, out->append_count);
@@ -95,7 +95,7 @@ static tc_err step_paxos(struct replica *r, struct paxos_event *ev, struct paxos
     if (out->role_changed)
         note_campaign(r);
     if (out->role_changed || r->group.term_ballot != 0)
-        follow_role(r);
+        handle_role_change(r);
     return err;
 }
 
@@ -106,12 +106,12 @@ static void report_index(struct replica *r, enum paxos_event_type type, uint64_t
 }
 
 /* Apply what is committed and tell paxos; a tick goes on with what is left. */
-static void settle(struct replica *r) {
+static void apply_and_report(struct replica *r) {
     store__learner_follow(r);
     if (r->status.tree_astray)
         store__replica_damaged(r, "members were given up, and the others lack what it holds");
     for (int round = 0; round < SETTLE_ROUNDS_MAX; round++) {
-        store__apply_note(r);
+        store__apply_load_request_ids(r);
         store__apply(r);
         uint64_t known =
             r->data.applied.index < r->group.committed ? r->data.applied.index : r->group.committed;
@@ -134,14 +134,14 @@ tc_err store__group_step(struct replica *r, struct paxos_event *ev) {
     struct paxos_out out;
     store__group_flush(r);
     tc_err err = step_paxos(r, ev, &out);
-    settle(r);
+    apply_and_report(r);
     return err;
 }
 
 void store__group_continue(struct replica *r) {
     bool applies = r->state == REPLICA_OK && !r->data.stalled;
     if ((applies || r->status.log_only) && r->data.applied.index < r->group.committed)
-        settle(r);
+        apply_and_report(r);
 }
 
 void store__group_durable(struct replica *r) {
@@ -156,7 +156,7 @@ void store__group_durable(struct replica *r) {
 
 /* Paxos refused what was promised a place: nothing of it happened. Keys in the overlay may now name
  * entries that never will be, so nothing is evaluated until all that is pending is applied. */
-static void proposals_refused(struct replica *r) {
+static void handle_rejected_proposals(struct replica *r) {
     TC_PROBE("store: proposals refused after they had an index");
     uint64_t first = r->status.last.index + 1;
     r->store->hooks->proposals_rejected(r, first);
@@ -188,8 +188,8 @@ void store__group_flush(struct replica *r) {
     TC_ASSERT(TC_IMPLIES(err == TC_OK, out.first_index == first));
     store__group_drop_proposals(r);
     if (err != TC_OK)
-        proposals_refused(r);
-    settle(r);
+        handle_rejected_proposals(r);
+    apply_and_report(r);
 }
 
 static bool pipeline_full(const struct replica *r) {

@@ -11,9 +11,9 @@
 #include <stdio.h>
 
 enum {
-    AHEAD_MS = 1000,      /* of the own clock: more is a wrong clock, whose times must not spread */
-    KEEP_EVERY_MS = 20,   /* a file written and synced each time */
-    STAMP_TIME_LEVEL = 3, /* the format level from which stamps hold the time */
+    AHEAD_MS = 1000, /* of the own clock: more is a wrong clock, whose times must not spread */
+    PERSIST_EVERY_MS = 20, /* a file written and synced each time */
+    STAMP_TIME_LEVEL = 3,  /* the format level from which stamps hold the time */
 };
 
 static bool has_time(uint16_t type) {
@@ -92,7 +92,7 @@ void store__hybrid_time_applied(struct replica *r, const struct paxos_entry *e,
 
 void store__hybrid_time_reset(struct replica *r, uint64_t applied_time_ns) {
     r->group.time.applied_ns = applied_time_ns;
-    store__apply_learn_time(r, applied_time_ns);
+    store__hybrid_time_advance(r, applied_time_ns);
 }
 
 /* ---- stamps and snapshots */
@@ -128,7 +128,7 @@ tc_err store__hybrid_time_inherit(struct replica *r, const Tercet__Pb__SnapshotC
     r->desc->hlc_ns = first->hlc_ns;
     tc_err err = store__replica_desc_save(r->store, r->desc);
     if (err == TC_OK)
-        store__apply_learn_time(r, first->hlc_ns);
+        store__hybrid_time_advance(r, first->hlc_ns);
     else
         r->desc->hlc_ns = kept_ns;
     return err;
@@ -143,24 +143,24 @@ void store__hybrid_time_persist(struct replica *r, uint64_t now_ns) {
         r->group.time.hlc_ns <= store__wall_ns(s) + STORE_SECOND_NS)
         return;
     TC_PROBE("store: a log that was dragged ahead is remembered as such");
-    s->group.persist_time_ns = now_ns + (uint64_t)KEEP_EVERY_MS * STORE_MS_NS;
+    s->group.persist_time_ns = now_ns + (uint64_t)PERSIST_EVERY_MS * STORE_MS_NS;
     r->desc->hlc_ns = r->group.time.hlc_ns + STORE_SECOND_NS;
     if (store__replica_desc_save(s, r->desc) != TC_OK)
         r->desc->hlc_ns = kept_ns;
 }
 
-void store__apply_learn_time(struct replica *r, uint64_t hlc_ns) {
+void store__hybrid_time_advance(struct replica *r, uint64_t hlc_ns) {
     if (hlc_ns > r->group.time.hlc_ns)
         r->group.time.hlc_ns = hlc_ns;
 }
 
-void store__apply_hear_time(struct replica *r, uint64_t hlc_ns) {
+void store__hybrid_time_observe(struct replica *r, uint64_t hlc_ns) {
     uint64_t wall_ns = store__hybrid_time_now(r);
     if (hlc_ns <= wall_ns + AHEAD_MS * (uint64_t)STORE_MS_NS)
-        store__apply_learn_time(r, hlc_ns);
+        store__hybrid_time_advance(r, hlc_ns);
 }
 
-uint64_t store__apply_hlc_ns(struct replica *r) {
+uint64_t store__hybrid_time_next(struct replica *r) {
     uint64_t wall_ns = store__hybrid_time_now(r);
     r->group.time.hlc_ns = wall_ns > r->group.time.hlc_ns || TC_MUTANT("entry-ignores-log-time")
                                ? wall_ns

@@ -20,7 +20,7 @@ uint64_t store__hybrid_time_of(uint16_t type, struct tc_slice body);
 /* Return true if the leader may propose an entry of this type now. An entry with a time must wait
  * until the store knows the cluster's time. */
 bool store__hybrid_time_allows(const struct replica *r, uint16_t type);
-/* Return the cluster's time for a new entry (store__apply_hlc_ns), or 0 while it is unknown. */
+/* Return the cluster's time for a new entry (store__hybrid_time_next), or 0 while it is unknown. */
 uint64_t store__hybrid_time_now(const struct replica *r);
 /* Record that the entry was applied. A time that does not rise is counted and logged but is not an
  * error, because logs written by earlier releases contain such entries. */
@@ -41,11 +41,11 @@ TC_MUST_USE tc_err store__hybrid_time_inherit(struct replica *r,
  * of that time any more: the descriptor keeps it. */
 void store__hybrid_time_persist(struct replica *r, uint64_t now_ns);
 /* Time in this log goes on above hlc_ns. */
-void store__apply_learn_time(struct replica *r, uint64_t hlc_ns);
+void store__hybrid_time_advance(struct replica *r, uint64_t hlc_ns);
 /* The same, of a time that another group told; one that is far ahead of the clocks is not believed.
  * So what follows from an entry of another group has a later time. */
-void store__apply_hear_time(struct replica *r, uint64_t hlc_ns);
+void store__hybrid_time_observe(struct replica *r, uint64_t hlc_ns);
 /* Hybrid logical time for a new entry: wall time, but above everything in the log so far. */
-uint64_t store__apply_hlc_ns(struct replica *r);
+uint64_t store__hybrid_time_next(struct replica *r);
 
 #endif

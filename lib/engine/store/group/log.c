@@ -27,7 +27,8 @@ enum {
 
 /* Everything here is urgent: the store refuses requests and messages long before the log is full,
  * so what paxos already decided always finds room. */
-static uint64_t append(struct replica *r, const struct wal_record *rec, struct tc_blob *body) {
+static uint64_t append_record(struct replica *r, const struct wal_record *rec,
+                              struct tc_blob *body) {
     struct store *s = r->store;
     uint64_t lsn = s->runtime.durable_lsn;
     tc_err err = wal_append(s->wal, rec, body, /* urgent= */ true, &lsn);
@@ -48,7 +49,7 @@ static uint64_t append_entry(struct replica *r, const struct paxos_entry *e, uin
                              .body_crc = e->body_crc,
                              .type = e->type,
                              .flags = flags};
-    return append(r, &rec, e->body);
+    return append_record(r, &rec, e->body);
 }
 
 static uint64_t append_state(struct replica *r, enum wal_type type, struct tc_slice bytes) {
@@ -56,7 +57,7 @@ static uint64_t append_state(struct replica *r, enum wal_type type, struct tc_sl
     struct wal_record rec = {.group_id = r->group_id,
                              .body_crc = tc_crc32c(0, bytes.data, bytes.len),
                              .type = (uint16_t)type};
-    uint64_t lsn = append(r, &rec, body);
+    uint64_t lsn = append_record(r, &rec, body);
     tc_blob_unref(body);
     return lsn;
 }
@@ -229,14 +230,14 @@ static bool load_entries(struct replica *r, const struct paxos_msg *msg, struct 
 /* Where members change, a receiver may lag behind the change that made this one a member, and must
  * know where to answer. Acknowledgements go to who is known, and entries too as long as every
  * member answers: one that was away while all others were replaced has heard of none of them. */
-static bool introduces(const struct replica *r, const struct paxos_msg *msg) {
+static bool must_introduce_sender(const struct replica *r, const struct paxos_msg *msg) {
     bool busy = msg->type == PAXOS_ACCEPTED || (msg->entry_count > 0 && !r->group.degraded);
     return !busy && paxos_config(r->paxos)->version > 1;
 }
 
 /* With all that a message may have, by itself. */
-static void send_alone(const struct replica *r, const struct paxos_msg *msg,
-                       const Tercet__Pb__Member *to, uint64_t after_lsn, bool introduced) {
+static void send_unpacked(const struct replica *r, const struct paxos_msg *msg,
+                          const Tercet__Pb__Member *to, uint64_t after_lsn, bool introduced) {
     struct store *s = r->store;
     Tercet__Pb__Member self;
     struct store_wire_ends ends = {
@@ -250,7 +251,8 @@ static void send_alone(const struct replica *r, const struct paxos_msg *msg,
     store__wire_out_deinit(s->group.wire_out);
 }
 
-static void send(struct replica *r, const struct paxos_send *out, const Tercet__Pb__Member *to) {
+static void send_message(struct replica *r, const struct paxos_send *out,
+                         const Tercet__Pb__Member *to) {
     struct store *s = r->store;
     struct paxos_msg msg = out->msg;
     TC_ASSERT(msg.entry_count <= PAXOS_MSG_ENTRIES_MAX);
@@ -258,12 +260,12 @@ static void send(struct replica *r, const struct paxos_send *out, const Tercet__
         return; /* paxos sends again; a damaged entry is repaired from elsewhere meanwhile */
     msg.entries = s->group.wire_entries;
     uint64_t after_lsn = lsn_of(r, out->after_seq);
-    bool introduced = introduces(r, &msg);
+    bool introduced = must_introduce_sender(r, &msg);
     struct store_link *link = store__link_find(s, to->store_uuid.data);
     if (link && !introduced && msg.config == NULL)
         store__link_send(s, link, to->addr, after_lsn, r->group_id, &msg);
     else
-        send_alone(r, &msg, to, after_lsn, introduced);
+        send_unpacked(r, &msg, to, after_lsn, introduced);
     for (size_t i = 0; i < msg.entry_count; i++)
         tc_blob_unref(s->group.wire_entries[i].body);
 }
@@ -272,7 +274,7 @@ void store__log_sends(struct replica *r, const struct paxos_out *out) {
     for (size_t i = 0; i < out->send_count && r->fence == FENCE_NONE; i++) {
         const Tercet__Pb__Member *to = store__members_find(r, out->sends[i].msg.to);
         if (to && to->store_uuid.len == STORE_UUID_BYTES)
-            send(r, &out->sends[i], to);
+            send_message(r, &out->sends[i], to);
     }
 }
 
@@ -295,7 +297,7 @@ static void note_unreadable(struct replica *r, const struct paxos_entry *e, tc_e
     r->group.log.hand_over = true; /* another replica can read what this one cannot */
     if (err == TC_ECORRUPT && !(e->flags & PAXOS_FAULTY))
         r->group.log.unreadable_index = e->index;
-    store__due_touch(r, store__now_ns(r->store));
+    store__schedule_touch(r, store__now_ns(r->store));
 }
 
 tc_err store__log_body(struct replica *r, const struct paxos_entry *e, struct tc_blob **ret_body) {
@@ -313,7 +315,7 @@ tc_err store__log_body(struct replica *r, const struct paxos_entry *e, struct tc
     return err;
 }
 
-void store__log_unread(struct replica *r) {
+void store__log_repair_unreadable(struct replica *r) {
     uint64_t index = r->group.log.unreadable_index;
     if (index == 0)
         return;
@@ -328,7 +330,7 @@ void store__log_unread(struct replica *r) {
     (void)store__group_step(r, &ev);
 }
 
-void store__log_find_unread(struct replica *r) {
+void store__log_find_unreadable(struct replica *r) {
     struct wal_group g;
     struct wal_entry e;
     if (r->paxos == NULL || !wal_group(r->store->wal, r->group_id, &g) || g.faulty_count == 0)
@@ -338,13 +340,13 @@ void store__log_find_unread(struct replica *r) {
         if (known && !(known->flags & PAXOS_FAULTY) &&
             wal_entry(r->store->wal, r->group_id, i, &e) && e.faulty) {
             r->group.log.unreadable_index = i;
-            store__due_touch(r, store__now_ns(r->store));
+            store__schedule_touch(r, store__now_ns(r->store));
             return;
         }
     }
 }
 
-bool store__archive_chain_at(const struct replica *r, uint64_t index, uint64_t *ret_chain) {
+bool store__log_chain_at(const struct replica *r, uint64_t index, uint64_t *ret_chain) {
     const struct paxos_entry *e = paxos_entry_at(r->paxos, index);
     if (e == NULL && index != r->status.base.index)
         return false;

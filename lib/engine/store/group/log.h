@@ -39,14 +39,15 @@ void store__log_sends(struct replica *r, const struct paxos_out *out);
 
 /* The body of a committed entry, one reference. A failure makes a leader hand over: it could
  * neither archive nor pass on the entry, while an intact copy can; and the entry is repaired in
- * place by the next ticks (store__log_unread). Errors   TC_ENOTFOUND, TC_ECORRUPT, TC_EIO */
+ * place by the next ticks (store__log_repair_unreadable). Errors   TC_ENOTFOUND, TC_ECORRUPT,
+ * TC_EIO */
 TC_MUST_USE tc_err store__log_body(struct replica *r, const struct paxos_entry *e,
                                    struct tc_blob **ret_body);
 /* Tell paxos of the entry that could not be read, so that it is fetched and repaired in place. */
-void store__log_unread(struct replica *r);
+void store__log_repair_unreadable(struct replica *r);
 /* Look for an entry that the log found damaged by itself. */
-void store__log_find_unread(struct replica *r);
+void store__log_find_unreadable(struct replica *r);
 /* The chain hash at index, if this log still knows it. */
-bool store__archive_chain_at(const struct replica *r, uint64_t index, uint64_t *ret_chain);
+bool store__log_chain_at(const struct replica *r, uint64_t index, uint64_t *ret_chain);
 
 #endif

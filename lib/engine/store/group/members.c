@@ -39,16 +39,16 @@ const Tercet__Pb__Member *store__members_find(const struct replica *r, uint32_t 
     return at < r->group.members.count ? r->group.members.items[at] : NULL;
 }
 
-bool store__members_sound(const Tercet__Pb__Member *m) {
+bool store__members_valid(const Tercet__Pb__Member *m) {
     return m->replica_id != 0 && m->replica_id < QUORUM_RID_MAX &&
            m->store_uuid.len == STORE_UUID_BYTES && strlen(m->addr) < STORE_ADDR_BYTES_MAX &&
            strlen(m->node) < STORE_NAME_BYTES_MAX && strlen(m->zone) <= QUORUM_ZONE_BYTES_MAX;
 }
 
-bool store__members_all_sound(const Tercet__Pb__Partition *p, uint64_t group_id) {
+bool store__members_all_valid(const Tercet__Pb__Partition *p, uint64_t group_id) {
     bool sound = p->group_id == group_id && p->n_members > 0 && p->n_members <= QUORUM_VOTERS_MAX;
     for (size_t i = 0; i < p->n_members && sound; i++)
-        sound = store__members_sound(p->members[i]);
+        sound = store__members_valid(p->members[i]);
     return sound;
 }
 
@@ -71,7 +71,7 @@ static void make_room(struct replica *r) {
 void store__members_learn(struct replica *r, const Tercet__Pb__Member *m, bool logged) {
     struct store_members *l = &r->group.members;
     size_t at = find_index(r, m->replica_id);
-    if (!store__members_sound(m) || (at < l->count && !logged))
+    if (!store__members_valid(m) || (at < l->count && !logged))
         return;
     store__addresses_learn(r->store, proto_slice(m->store_uuid), m->addr, /* newer= */ logged);
     if (at < l->count) {
@@ -135,7 +135,7 @@ void store__members_logged(struct replica *r, const struct paxos_entry *entries,
     }
 }
 
-void store__members_driver(const struct replica *r, const struct quorum_config *c,
+void store__members_encode(const struct replica *r, const struct quorum_config *c,
                            struct tc_slice schema, struct tc_buf *out) {
     Tercet__Pb__Member *members[QUORUM_VOTERS_MAX];
     Tercet__Pb__Partition p = TERCET__PB__PARTITION__INIT;

@@ -24,15 +24,15 @@ void store__members_deinit(struct replica *r);
 /* Borrowed until the next input; NULL: not known. */
 const Tercet__Pb__Member *store__members_find(const struct replica *r, uint32_t replica_id);
 /* m has a replica_id, a store and an address of bounded length. */
-bool store__members_sound(const Tercet__Pb__Member *m);
+bool store__members_valid(const Tercet__Pb__Member *m);
 /* ... and so has everybody in p, which is of group group_id. */
-bool store__members_all_sound(const Tercet__Pb__Partition *p, uint64_t group_id);
+bool store__members_all_valid(const Tercet__Pb__Partition *p, uint64_t group_id);
 /* Remember m; in a logged change it replaces what was known of its replica_id. */
 void store__members_learn(struct replica *r, const Tercet__Pb__Member *m, bool logged);
 /* CONF entries that a step appended or repaired. */
 void store__members_logged(struct replica *r, const struct paxos_entry *entries, size_t count);
 /* Append the driver bytes of a configuration: its members, and the schema from then on. */
-void store__members_driver(const struct replica *r, const struct quorum_config *c,
+void store__members_encode(const struct replica *r, const struct quorum_config *c,
                            struct tc_slice schema, struct tc_buf *out);
 /* Fill in this replica as others shall know it; borrows from the store. */
 void store__members_self(const struct replica *r, Tercet__Pb__Member *m);

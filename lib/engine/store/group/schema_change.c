@@ -5,7 +5,7 @@
 
 #include <inttypes.h>
 
-static tc_err propose(struct replica *r, struct tc_slice schema) {
+static tc_err propose_schema(struct replica *r, struct tc_slice schema) {
     const struct quorum_config *now = paxos_config(r->paxos);
     struct quorum_config next = *now;
     struct tc_buf driver = {0};
@@ -13,7 +13,7 @@ static tc_err propose(struct replica *r, struct tc_slice schema) {
     if (!r->status.config_settled)
         return TC_EBUSY;
     next.version++;
-    store__members_driver(r, &next, schema, &driver);
+    store__members_encode(r, &next, schema, &driver);
     ev.configure.config = &next;
     ev.configure.driver = tc_buf_slice(&driver);
     tc_err err = store__group_step(r, &ev);
@@ -34,7 +34,7 @@ tc_err store__schema_raise(struct replica *r, struct tc_slice schema) {
         return TC_OK;
     if (r->status.seal_index)
         return TC_EMOVED;
-    TC_TRY(propose(r, schema));
+    TC_TRY(propose_schema(r, schema));
     return version_of(r) >= index_schema_version(schema) ? TC_OK : TC_EBUSY;
 }
 
@@ -45,7 +45,7 @@ tc_err store_set_schema(struct store *s, const Tercet__Pb__SetSchemaRequest *req
     struct tc_slice schema = proto_slice(req->schema);
     if (r == NULL || r->paxos == NULL)
         return TC_ENOTFOUND;
-    if (schema.len == 0 || !store__schema_sound(schema))
+    if (schema.len == 0 || !store__schema_valid(schema))
         return TC_EINVAL;
     tc_err err = store__schema_raise(r, schema);
     if (err != TC_OK && err != TC_ENOTLEADER)

@@ -57,7 +57,7 @@ struct replica *store__seal_target(struct replica *r, struct tc_slice key, bool 
     return store__find(r->store, r->group.seal->group_ids[right ? 1 : 0]);
 }
 
-struct replica *store__split_twin(const struct replica *r) {
+struct replica *store__split_sibling(const struct replica *r) {
     const struct replica *parent =
         r->desc->parent_group_id ? store__find(r->store, r->desc->parent_group_id) : NULL;
     if (parent == NULL || parent->group.seal == NULL || parent->group.seal->type != PAXOS_SPLIT)

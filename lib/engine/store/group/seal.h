@@ -36,6 +36,6 @@ TC_MUST_USE tc_err store__seal_admit(const struct replica *r);
 struct replica *store__seal_target(struct replica *r, struct tc_slice key, bool before);
 /* The other half of the group that this one is a half of, while the parent is here; NULL: none.
  * Both are told to memds at once: a map with one half would have a hole where the other half is. */
-struct replica *store__split_twin(const struct replica *r);
+struct replica *store__split_sibling(const struct replica *r);
 
 #endif

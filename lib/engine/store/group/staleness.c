@@ -29,7 +29,7 @@ static bool held_lease_since(const struct replica *r, uint64_t since_ns) {
            (paxos_knows_leader(r->paxos, since_ns) || TC_MUTANT("expired-leader-serves-reads"));
 }
 
-bool store__is_current(const struct replica *r) {
+bool store__staleness_allows_reads(const struct replica *r) {
     if (r->state != REPLICA_OK || r->fence != FENCE_NONE ||
         !quorum_may_serve(paxos_config(r->paxos), r->replica_id))
         return false;

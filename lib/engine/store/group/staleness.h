@@ -1,4 +1,4 @@
-/* store__is_current: how old the applied state of a replica may be, for eventual reads.
+/* store__staleness_allows_reads: how old the applied state of a replica may be, for eventual reads.
  *
  * An ACCEPT names a commit index; once that is applied, reads are as fresh as the ACCEPT was. A new
  * leader may know of fewer commits than the one before it told, until its own LEAD is committed: so
@@ -15,6 +15,6 @@ void store__staleness_heard(struct replica *r, uint64_t commit);
 /* Something was applied, or a leader's ballot is known. */
 void store__staleness_note(struct replica *r);
 /* The applied state is at most about a second behind the group's. */
-bool store__is_current(const struct replica *r);
+bool store__staleness_allows_reads(const struct replica *r);
 
 #endif

@@ -5,7 +5,7 @@
 #include "engine/store/group/members.h"
 #include "engine/store/heal/heal.h"
 
-static void answer(struct tc_buf *out, const Tercet__Pb__ChangeReplicaReply *reply) {
+static void append_response(struct tc_buf *out, const Tercet__Pb__ChangeReplicaReply *reply) {
     proto_append(out, &reply->base);
 }
 
@@ -21,7 +21,7 @@ static tc_err find_leader(struct store *s, uint64_t group_id, struct tc_buf *out
         return TC_OK;
     }
     reply.moved = store__group_partition(r);
-    answer(out, &reply);
+    append_response(out, &reply);
     return TC_ENOTLEADER;
 }
 
@@ -45,14 +45,14 @@ static tc_err check_change(const Tercet__Pb__ChangeReplicaRequest *req) {
     m.zone = req->add->zone;
     m.addr = req->add->addr;
     m.store_uuid = req->add->store_uuid;
-    return store__members_sound(&m) ? TC_OK : TC_EINVAL;
+    return store__members_valid(&m) ? TC_OK : TC_EINVAL;
 }
 
 /* A place that puts two members in one process, or in one zone although a free zone is usable. */
-static bool crowds(struct replica *r, const Tercet__Pb__ChangeReplicaRequest *req) {
+static bool violates_placement(struct replica *r, const Tercet__Pb__ChangeReplicaRequest *req) {
     size_t count = 0, at = 0;
     const struct heal_store *stores =
-        store__directory_look(r->store, store__now_ns(r->store), &count);
+        store__directory_stores(r->store, store__now_ns(r->store), &count);
     struct tc_slice uuid = proto_slice(req->add->store_uuid);
     while (at < count && !tc_slice_eq(tc_slice(stores[at].uuid, STORE_UUID_BYTES), uuid))
         at++;
@@ -61,7 +61,7 @@ static bool crowds(struct replica *r, const Tercet__Pb__ChangeReplicaRequest *re
 }
 
 /* Another voter is silent: its replacement comes first. */
-static bool another_is_silent(const struct replica *r, uint32_t remove_replica_id) {
+static bool another_is_unreachable(const struct replica *r, uint32_t remove_replica_id) {
     struct heal_peer peers[QUORUM_VOTERS_MAX + PAXOS_LEARNERS_MAX];
     size_t count = store__heal_peers(r, store__now_ns(r->store), peers);
     uint64_t dead_ns = r->store->options.dead_ms * STORE_MS_NS;
@@ -75,8 +75,8 @@ static bool another_is_silent(const struct replica *r, uint32_t remove_replica_i
 /* Nothing of the kind goes on: may it begin? */
 static tc_err begin_change(struct replica *r, const Tercet__Pb__ChangeReplicaRequest *req) {
     const struct quorum_config *c = paxos_config(r->paxos);
-    if (!r->status.config_settled || (r->heal.work && r->heal.work->newcomer) ||
-        another_is_silent(r, req->remove_replica_id))
+    if (!r->status.config_settled || (r->heal.work && r->heal.work->new_member) ||
+        another_is_unreachable(r, req->remove_replica_id))
         return TC_EBUSY;
     if (req->remove_replica_id != 0 && !quorum_find(c, req->remove_replica_id))
         return TC_ENOTFOUND;
@@ -86,9 +86,9 @@ static tc_err begin_change(struct replica *r, const Tercet__Pb__ChangeReplicaReq
         if (c->sets[0].members[i].role == QUORUM_LOG &&
             c->sets[0].members[i].replica_id != req->remove_replica_id)
             return TC_EBUSY; /* never two of a group without a B-tree because of a move */
-    if (crowds(r, req))
+    if (violates_placement(r, req))
         return TC_EINVAL;
-    return store__heal_begin(r, req->add, req->remove_replica_id, /* wished= */ true);
+    return store__heal_begin(r, req->add, req->remove_replica_id, /* requested= */ true);
 }
 
 tc_err store_change_replica(struct store *s, const Tercet__Pb__ChangeReplicaRequest *req,
@@ -99,7 +99,7 @@ tc_err store_change_replica(struct store *s, const Tercet__Pb__ChangeReplicaRequ
     TC_TRY(find_leader(s, req->group_id, out, &r));
     struct tc_slice uuid = proto_slice(req->add->store_uuid);
     const struct store_heal *h = r->heal.work;
-    bool same = h && h->newcomer && tc_slice_eq(proto_slice(h->newcomer->store_uuid), uuid);
+    bool same = h && h->new_member && tc_slice_eq(proto_slice(h->new_member->store_uuid), uuid);
     const struct quorum_member *m = same ? NULL : member_on(paxos_config(r->paxos), uuid);
     if (m && m->role == QUORUM_STORAGE && r->status.config_settled) {
         reply.replica_id = m->replica_id;
@@ -110,7 +110,7 @@ tc_err store_change_replica(struct store *s, const Tercet__Pb__ChangeReplicaRequ
         TC_TRY(begin_change(r, req));
         store__heal_progress(r, &reply);
     }
-    answer(out, &reply);
+    append_response(out, &reply);
     return TC_OK;
 }
 
@@ -130,7 +130,7 @@ tc_err store_heal_replica(struct store *s, const Tercet__Pb__HealReplicaRequest 
     else
         reply.state = TERCET__PB__CHANGE_STATE__CHANGE_DONE;
     reply.replica_id = req->replica_id;
-    answer(out, &reply);
+    append_response(out, &reply);
     return TC_OK;
 }
 
@@ -143,6 +143,6 @@ tc_err store_transfer(struct store *s, const Tercet__Pb__TransferRequest *req, s
     struct paxos_event ev = {.type = PAXOS_EV_RESIGN, .resign.target = req->replica_id};
     TC_TRY(store__group_step(r, &ev));
     reply.replica_id = req->replica_id;
-    answer(out, &reply);
+    append_response(out, &reply);
     return TC_OK;
 }

@@ -21,19 +21,19 @@ static uint64_t heal_after_ms(const struct replica *r, uint64_t ms);
 /* The change is over, for this leader. */
 static void heal_forget(struct store_heal *h);
 /* The learner, if there is one, is not wanted any more; avoid: nor is its store, for a while. */
-static void heal_give_up(struct replica *r, bool avoid);
+static void abandon_learner(struct replica *r, bool avoid);
 
-static void heal_confirm(struct replica *r, uint32_t replica_id, uint32_t via);
+static void request_second_opinion(struct replica *r, uint32_t replica_id, uint32_t via);
 
 static void heal_join(struct replica *r);
 static void heal_promote(struct replica *r, uint32_t replica_id);
 /* If the newcomer of the change is a member of a settled configuration, the change is over. */
 static void heal_note_joined(struct replica *r);
-static void heal_ship(struct replica *r, uint32_t replica_id, uint64_t now_ns);
+static void send_heal_snapshot(struct replica *r, uint32_t replica_id, uint64_t now_ns);
 
 enum {
-    PATIENCE_MS = 10000, /* silence after which a learner is given up */
-    RESTIVE_MS = 5000,   /* silence after which the sweep is enough */
+    LEARNER_TIMEOUT_MS = 10000, /* silence after which a learner is given up */
+    SUSPECT_MS = 5000,          /* silence after which the sweep is enough */
 };
 
 static uint64_t heal_after_ms(const struct replica *r, uint64_t ms) {
@@ -49,7 +49,7 @@ static struct store_heal *heal_of(struct replica *r) {
     return r->heal.work;
 }
 
-static void note_short(struct replica *r, bool is_short) {
+static void set_degraded(struct replica *r, bool is_short) {
     if (is_short && !r->group.degraded)
         r->store->schedule.degraded_count++;
     if (!is_short && r->group.degraded)
@@ -57,12 +57,12 @@ static void note_short(struct replica *r, bool is_short) {
     r->group.degraded = is_short;
 }
 
-bool store__heal_is_calm(const struct replica *r) {
-    return !r->heal.suspecting && (r->heal.work == NULL || r->heal.work->newcomer == NULL);
+bool store__heal_is_idle(const struct replica *r) {
+    return !r->heal.suspecting && (r->heal.work == NULL || r->heal.work->new_member == NULL);
 }
 
 void store__heal_reset(struct replica *r) {
-    note_short(r, false);
+    set_degraded(r, false);
     r->heal.suspecting = false;
     if (r->heal.work == NULL)
         return;
@@ -98,28 +98,28 @@ static void count_copies(const struct replica *r, struct heal_peer *peers, size_
 
 /* ---- one look */
 
-static void carry_out(struct replica *r, const struct heal_action *a, uint64_t now_ns) {
+static void perform_heal_action(struct replica *r, const struct heal_action *a, uint64_t now_ns) {
     const struct heal_change *c = &heal_of(r)->change;
     switch (a->type) {
     case HEAL_NOTHING:
         break;
     case HEAL_CONFIRM:
-        heal_confirm(r, a->replica_id, a->via);
+        request_second_opinion(r, a->replica_id, a->via);
         break;
     case HEAL_LEARN:
         TC_IGNORE(store__heal_begin(r, r->store->cluster.directory->pb->nodes[a->store],
                                     a->replica_id,
-                                    /* wished= */ false)); /* the next look tries again */
+                                    /* requested= */ false)); /* the next look tries again */
         break;
     case HEAL_JOINT:
         heal_join(r);
         break;
     case HEAL_UNLEARN:
         TC_PROBE("store: a learner is not wanted any more");
-        heal_give_up(r, /* avoid= */ c->created);
+        abandon_learner(r, /* avoid= */ c->created);
         break;
     case HEAL_SHIP:
-        heal_ship(r, a->replica_id, now_ns);
+        send_heal_snapshot(r, a->replica_id, now_ns);
         break;
     case HEAL_PROMOTE:
         heal_promote(r, a->replica_id);
@@ -130,7 +130,7 @@ static void carry_out(struct replica *r, const struct heal_action *a, uint64_t n
 static struct heal_input heal_view(struct replica *r, struct heal_peer peers[HEAL_PEERS_MAX],
                                    uint64_t now_ns) {
     size_t peer_count = store__heal_peers(r, now_ns, peers), store_count = 0;
-    const struct heal_store *stores = store__directory_look(r->store, now_ns, &store_count);
+    const struct heal_store *stores = store__directory_stores(r->store, now_ns, &store_count);
     count_copies(r, peers, peer_count);
     uint64_t dead_ms = r->store->options.dead_ms; /* 0: silence alone replaces nobody */
     return (struct heal_input){
@@ -143,9 +143,9 @@ static struct heal_input heal_view(struct replica *r, struct heal_peer peers[HEA
         .stores = stores,
         .store_count = (uint32_t)store_count,
         .change = r->heal.work ? r->heal.work->change : (struct heal_change){0},
-        .copies_max = store__directory_copies_max(r->store),
+        .copies_max = store__directory_snapshots_max(r->store),
         .dead_ns = dead_ms > 0 ? dead_ms * STORE_MS_NS : UINT64_MAX,
-        .patience_ns = (uint64_t)PATIENCE_MS * STORE_MS_NS,
+        .patience_ns = (uint64_t)LEARNER_TIMEOUT_MS * STORE_MS_NS,
     };
 }
 
@@ -159,8 +159,8 @@ static void note_members(struct replica *r, const struct heal_input *in) {
     for (uint32_t i = 0; i < in->config->sets[0].count; i++)
         whole = whole && in->config->sets[0].members[i].role != QUORUM_LOG;
     r->heal.suspecting = silent_ns > r->store->options.lease_ms * STORE_MS_NS / 2 &&
-                         silent_ns < in->dead_ns + (uint64_t)RESTIVE_MS * STORE_MS_NS;
-    note_short(r, !whole);
+                         silent_ns < in->dead_ns + (uint64_t)SUSPECT_MS * STORE_MS_NS;
+    set_degraded(r, !whole);
 }
 
 void store__heal_tick(struct replica *r, uint64_t now_ns) {
@@ -177,7 +177,7 @@ void store__heal_tick(struct replica *r, uint64_t now_ns) {
     if (a.type != HEAL_NOTHING)
         TC_TRACE(&r->store->env.trace, "g%llu heal: %s (%u)", (unsigned long long)r->group_id,
                  a.why, a.replica_id);
-    carry_out(r, &a, now_ns);
+    perform_heal_action(r, &a, now_ns);
 }
 
 /* ---- A newcomer: its store is asked to make it, it is fed, and taken back if nobody wants it any
@@ -188,15 +188,15 @@ enum {
 };
 
 static void heal_forget(struct store_heal *h) {
-    if (h->newcomer)
-        tercet__pb__member__free_unpacked(h->newcomer, NULL);
-    h->newcomer = NULL;
+    if (h->new_member)
+        tercet__pb__member__free_unpacked(h->new_member, NULL);
+    h->new_member = NULL;
     h->change = (struct heal_change){0};
     h->create_call = 0;
 }
 
-static tc_err ask_create(struct replica *r, const Tercet__Pb__DirectoryNode *node,
-                         uint32_t replica_id) {
+static tc_err request_learner(struct replica *r, const Tercet__Pb__DirectoryNode *node,
+                              uint32_t replica_id) {
     struct paxos_mark base = store__snapshot_base(r, r->status.commit);
     const struct quorum_config *config = paxos_config_at(r->paxos, base.index);
     struct tc_buf encoded = {0};
@@ -232,15 +232,15 @@ static uint32_t replica_id_highest(const struct replica *r) {
 }
 
 tc_err store__heal_begin(struct replica *r, const Tercet__Pb__DirectoryNode *node,
-                         uint32_t remove_replica_id, bool wished) {
+                         uint32_t remove_replica_id, bool requested) {
     struct store *s = r->store;
     struct store_heal *h = heal_of(r);
     uint32_t replica_id = 0;
-    if (h->newcomer || !r->status.config_settled)
+    if (h->new_member || !r->status.config_settled)
         return TC_EBUSY;
     TC_TRY(heal_replica_id(paxos_config(r->paxos), replica_id_highest(r),
                            s->env.random(s->env.user), &replica_id));
-    TC_TRY(ask_create(r, node, replica_id));
+    TC_TRY(request_learner(r, node, replica_id));
     Tercet__Pb__Member m = TERCET__PB__MEMBER__INIT;
     m.replica_id = h->replica_id_highest = replica_id;
     m.node = node->node;
@@ -248,16 +248,16 @@ tc_err store__heal_begin(struct replica *r, const Tercet__Pb__DirectoryNode *nod
     m.addr = node->addr;
     m.role = TERCET__PB__MEMBER_ROLE__MEMBER_LOG;
     m.store_uuid = node->store_uuid;
-    h->newcomer = (Tercet__Pb__Member *)proto_dup(&m.base);
+    h->new_member = (Tercet__Pb__Member *)proto_dup(&m.base);
     h->change = (struct heal_change){
-        .replica_id = replica_id, .remove_replica_id = remove_replica_id, .wished = wished};
+        .replica_id = replica_id, .remove_replica_id = remove_replica_id, .wished = requested};
     store__directory_placed(s, proto_slice(node->store_uuid));
     TC_TRACE(&s->env.trace, "replica %u on %s in the place of %u -> asked for", replica_id,
              node->node, remove_replica_id);
     return TC_OK;
 }
 
-static void take_back(struct store *s, uint64_t group_id, const Tercet__Pb__Member *m) {
+static void delete_learner(struct store *s, uint64_t group_id, const Tercet__Pb__Member *m) {
     Tercet__Pb__DeleteReplicaRequest req = TERCET__PB__DELETE_REPLICA_REQUEST__INIT;
     struct store_call call = {
         .kind = STORE_CALL_DELETE, .group_id = group_id, .replica_id = m->replica_id};
@@ -270,28 +270,28 @@ static void take_back(struct store *s, uint64_t group_id, const Tercet__Pb__Memb
 }
 
 /* The learner, if there is one, is not wanted any more. */
-static void heal_give_up(struct replica *r, bool avoid) {
+static void abandon_learner(struct replica *r, bool avoid) {
     struct store_heal *h = r->heal.work;
     struct paxos_event ev = {.type = PAXOS_EV_UNLEARN, .target = h->change.replica_id};
     TC_IGNORE(store__group_step(r, &ev)); /* who does not lead any more feeds nobody */
-    if (h->newcomer == NULL)
+    if (h->new_member == NULL)
         return; /* the step ended the term */
-    take_back(r->store, r->group_id, h->newcomer);
+    delete_learner(r->store, r->group_id, h->new_member);
     if (avoid)
-        store__directory_avoid(r->store, proto_slice(h->newcomer->store_uuid),
+        store__directory_avoid(r->store, proto_slice(h->new_member->store_uuid),
                                heal_after_ms(r, AVOID_MS));
     heal_forget(h);
 }
 
 void store__heal_abandon(struct replica *r) {
-    if (r->heal.work && r->heal.work->newcomer && r->status.config_settled)
-        heal_give_up(r, /* avoid= */ false);
+    if (r->heal.work && r->heal.work->new_member && r->status.config_settled)
+        abandon_learner(r, /* avoid= */ false);
 }
 
-static tc_err learn(struct replica *r) {
+static tc_err add_learner(struct replica *r) {
     struct store_heal *h = r->heal.work;
     struct paxos_event ev = {.type = PAXOS_EV_LEARN, .target = h->change.replica_id};
-    store__members_learn(r, h->newcomer, /* logged= */ true);
+    store__members_learn(r, h->new_member, /* logged= */ true);
     h->change.created = true;
     return store__group_step(r, &ev);
 }
@@ -304,26 +304,26 @@ void store__heal_created(struct store *s, struct replica *r, const struct store_
         return; /* of a term that ended: what was made deletes itself */
     h->create_call = 0;
     if (err == TC_OK)
-        err = learn(r);
-    if (err == TC_OK || h->newcomer == NULL)
+        err = add_learner(r);
+    if (err == TC_OK || h->new_member == NULL)
         return;
     TC_PROBE("store: a learner could not be made");
     TC_TRACE(&r->store->env.trace, "replica %u cannot be made on %s: %s -> another store",
-             c->replica_id, h->newcomer->node, tc_err_name(err));
-    heal_give_up(r, /* avoid= */ true);
+             c->replica_id, h->new_member->node, tc_err_name(err));
+    abandon_learner(r, /* avoid= */ true);
 }
 
 /* ---- Who counts: newcomers join, log replicas become storage replicas where they stand, and for
  * that get their copies. */
 
 enum {
-    SHIP_AGAIN_MS = 1000,
+    SNAPSHOT_RETRY_MS = 1000,
 };
 
-static void configure(struct replica *r, const struct quorum_config *next) {
+static void propose_configuration(struct replica *r, const struct quorum_config *next) {
     struct tc_buf driver = {0};
     struct paxos_event ev = {.type = PAXOS_EV_CONFIGURE};
-    store__members_driver(r, next, proto_slice(r->desc->partition->schema), &driver);
+    store__members_encode(r, next, proto_slice(r->desc->partition->schema), &driver);
     ev.configure.config = next;
     ev.configure.driver = tc_buf_slice(&driver);
     tc_err err = store__group_step(r, &ev);
@@ -337,14 +337,14 @@ static void heal_join(struct replica *r) {
     const struct store_heal *h = r->heal.work;
     struct quorum_config next;
     struct quorum_member m = {.replica_id = h->change.replica_id, .role = QUORUM_LOG};
-    TC_ASSERT(h->newcomer && h->newcomer->store_uuid.len == sizeof m.store);
-    memcpy(m.store, h->newcomer->store_uuid.data, sizeof m.store);
-    size_t zone = strlen(h->newcomer->zone);
-    memcpy(m.zone, h->newcomer->zone, zone < sizeof m.zone ? zone : sizeof m.zone - 1);
+    TC_ASSERT(h->new_member && h->new_member->store_uuid.len == sizeof m.store);
+    memcpy(m.store, h->new_member->store_uuid.data, sizeof m.store);
+    size_t zone = strlen(h->new_member->zone);
+    memcpy(m.zone, h->new_member->zone, zone < sizeof m.zone ? zone : sizeof m.zone - 1);
     if (heal_joint(paxos_config(r->paxos), h->change.remove_replica_id, &m, &next) == TC_OK)
-        configure(r, &next);
+        propose_configuration(r, &next);
     else
-        heal_give_up(r, /* avoid= */ false);
+        abandon_learner(r, /* avoid= */ false);
 }
 
 static void heal_promote(struct replica *r, uint32_t replica_id) {
@@ -352,7 +352,7 @@ static void heal_promote(struct replica *r, uint32_t replica_id) {
     if (heal_promoted(paxos_config(r->paxos), replica_id, &next) != TC_OK)
         return;
     uint64_t before = r->status.last.index;
-    configure(r, &next);
+    propose_configuration(r, &next);
     if (r->status.last.index > before)
         r->store->counters.heals_done++;
 }
@@ -360,7 +360,7 @@ static void heal_promote(struct replica *r, uint32_t replica_id) {
 /* The newcomer of the change is a member of a settled configuration. */
 static void heal_note_joined(struct replica *r) {
     struct store_heal *h = r->heal.work;
-    if (h == NULL || h->newcomer == NULL || !r->status.config_settled ||
+    if (h == NULL || h->new_member == NULL || !r->status.config_settled ||
         !quorum_find(paxos_config(r->paxos), h->change.replica_id))
         return;
     TC_PROBE("store: a log replica joined");
@@ -383,34 +383,34 @@ void store__heal_below_base(struct replica *r, uint32_t replica_id) {
     }
 }
 
-static void heal_ship(struct replica *r, uint32_t replica_id, uint64_t now_ns) {
+static void send_heal_snapshot(struct replica *r, uint32_t replica_id, uint64_t now_ns) {
     struct store_heal *h = heal_of(r);
-    if (now_ns < h->ship_ns)
+    if (now_ns < h->snapshot_ns)
         return;
-    h->ship_ns = now_ns + (uint64_t)SHIP_AGAIN_MS * STORE_MS_NS / 4;
+    h->snapshot_ns = now_ns + (uint64_t)SNAPSHOT_RETRY_MS * STORE_MS_NS / 4;
     store__snapshot_send(r, replica_id);
 }
 
-void store__heal_copy_refused(struct replica *r) {
+void store__heal_snapshot_rejected(struct replica *r) {
     TC_PROBE("store: a store took enough copies already");
-    heal_of(r)->ship_ns = heal_after_ms(r, SHIP_AGAIN_MS);
+    heal_of(r)->snapshot_ns = heal_after_ms(r, SNAPSHOT_RETRY_MS);
 }
 
 /* ---- A second opinion: whoever is silent here may answer another member, or its store may say
  * that it holds no such replica. */
 
 enum {
-    ASK_AGAIN_MS = 500,
+    OPINION_RETRY_MS = 500,
     CONFIRMED_MS = 5000, /* so long it counts that somebody is lost */
 };
 
-static void heal_confirm(struct replica *r, uint32_t replica_id, uint32_t via) {
+static void request_second_opinion(struct replica *r, uint32_t replica_id, uint32_t via) {
     struct store_heal *h = heal_of(r);
     const Tercet__Pb__Member *about = store__members_find(r, replica_id);
     const Tercet__Pb__Member *other = store__members_find(r, via);
     h->asked_replica_id = replica_id;
     h->opinion = HEAL_ASKED;
-    h->opinion_until_ns = heal_after_ms(r, ASK_AGAIN_MS);
+    h->opinion_until_ns = heal_after_ms(r, OPINION_RETRY_MS);
     if (about == NULL || other == NULL)
         return;
     Tercet__Pb__ReplicaAliveRequest req = TERCET__PB__REPLICA_ALIVE_REQUEST__INIT;

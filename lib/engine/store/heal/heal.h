@@ -14,20 +14,20 @@ enum {
 
 struct store_heal {
     struct heal_change change;
-    Tercet__Pb__Member *newcomer; /* of the change; owned; NULL: none goes on */
-    uint64_t base_index;          /* where its log begins */
-    uint64_t create_call;         /* outstanding; 0: none */
-    uint32_t replica_id_highest;  /* ever given away in this term, or refused: it may be there after
-                                     all */
-    uint32_t asked_replica_id;    /* another member is, or was, asked about it ... */
-    enum heal_opinion opinion;    /* ... and said this ... */
-    uint64_t opinion_until_ns;    /* ... which counts until then */
-    uint64_t ship_ns;             /* no copy is begun before */
+    Tercet__Pb__Member *new_member; /* of the change; owned; NULL: none goes on */
+    uint64_t base_index;            /* where its log begins */
+    uint64_t create_call;           /* outstanding; 0: none */
+    uint32_t replica_id_highest; /* ever given away in this term, or refused: it may be there after
+                                    all */
+    uint32_t asked_replica_id;   /* another member is, or was, asked about it ... */
+    enum heal_opinion opinion;   /* ... and said this ... */
+    uint64_t opinion_until_ns;   /* ... which counts until then */
+    uint64_t snapshot_ns;        /* no copy is begun before */
 };
 
 void store__heal_tick(struct replica *r, uint64_t now_ns);
 /* Nothing is under way that a leader must look at in each tick. */
-bool store__heal_is_calm(const struct replica *r);
+bool store__heal_is_idle(const struct replica *r);
 /* The term is over, or the replica goes. */
 void store__heal_reset(struct replica *r);
 void store__heal_free(struct replica *r);
@@ -39,12 +39,12 @@ void store__heal_confirmed(struct replica *r, const struct store_call *c, tc_err
 /* A follower or learner lies below the log's base: send it what it needs. */
 void store__heal_below_base(struct replica *r, uint32_t replica_id);
 /* The receiver of a copy refused it. */
-void store__heal_copy_refused(struct replica *r);
+void store__heal_snapshot_rejected(struct replica *r);
 
 /* Put a replica on a node, in the place of remove_replica_id (0: nobody's).
  *   Errors   TC_EBUSY  another change goes on; TC_ELIMIT  replica_ids are used up */
 TC_MUST_USE tc_err store__heal_begin(struct replica *r, const Tercet__Pb__DirectoryNode *node,
-                                     uint32_t remove_replica_id, bool wished);
+                                     uint32_t remove_replica_id, bool requested);
 /* Give a change up that has not altered the configuration yet, if there is one. */
 void store__heal_abandon(struct replica *r);
 /* How far the change is; NONE: there is none. */

@@ -28,7 +28,7 @@ size_t store__heal_peers(const struct replica *r, uint64_t now_ns,
 void store__heal_progress(const struct replica *r, Tercet__Pb__ChangeReplicaReply *ret) {
     const struct store_heal *h = r->heal.work;
     const struct quorum_config *c = paxos_config(r->paxos);
-    if (h && h->newcomer) {
+    if (h && h->new_member) {
         struct paxos_peer_status status[HEAL_PEERS_MAX];
         size_t count = paxos_peers(r->paxos, status, HEAL_PEERS_MAX);
         ret->replica_id = h->change.replica_id;

@@ -22,7 +22,7 @@ enum {
 static struct backfill_task *backfill_current(struct store_outbox *o);
 /* Propose a row of progress that changes nothing: when it is applied, so is all that was decided
  * before. Sets mark_index. Errors: those of store__outbox_propose. */
-static TC_MUST_USE tc_err backfill_mark(struct store_outbox *o, const struct backfill_task *t);
+static TC_MUST_USE tc_err propose_barrier(struct store_outbox *o, const struct backfill_task *t);
 /* The walk stands at backfill.next now; written down every STORE_BACKFILL_SAVE_BATCHES batches and
  * at the end. */
 static void backfill_advance(struct store_outbox *o, struct backfill_task *t);
@@ -37,17 +37,17 @@ static TC_MUST_USE tc_err backfill_advance_with(struct store_outbox *o, struct b
 static TC_MUST_USE tc_err backfill_step(struct store_outbox *o, struct backfill_task *t);
 
 /* The entry after which the walk may begin. */
-static bool is_marked(struct store_outbox *o, const struct backfill_task *t) {
+static bool barrier_is_applied(struct store_outbox *o, const struct backfill_task *t) {
     struct store_backfill *b = &o->backfill;
     if (TC_MUTANT("backfill-before-apply") &&
         o->r->group.time.last_write_ns > 0) /* before what is under way is applied */
         return true;
-    if (b->mark_index == 0 && backfill_mark(o, t) != TC_OK)
+    if (b->mark_index == 0 && propose_barrier(o, t) != TC_OK)
         return false;
     return o->r->data.applied.index >= b->mark_index;
 }
 
-static void pause(struct store_outbox *o) {
+static void pause_backfill(struct store_outbox *o) {
     struct store_backfill *b = &o->backfill;
     uint64_t now_ns = store__now_ns(o->r->store), took_ns = now_ns - b->began_ns;
     uint64_t least_ns = STORE_BACKFILL_PAUSE_MIN_MS * STORE_MS_NS;
@@ -76,7 +76,7 @@ uint64_t store__backfill_serve(struct store_outbox *o, uint64_t now_ns) {
     if (b->wait_ns > now_ns)
         return b->wait_ns;
     if (t->end_index > 0 || !store__delivery_may_start(o->r->store) ||
-        store__group_may_read(o->r) != TC_OK || !is_marked(o, t))
+        store__group_may_read(o->r) != TC_OK || !barrier_is_applied(o, t))
         return again_ns;
     b->began_ns = now_ns;
     if (backfill_step(o, t) != TC_OK) {
@@ -85,7 +85,7 @@ uint64_t store__backfill_serve(struct store_outbox *o, uint64_t now_ns) {
     }
     if (b->out)
         return UINT64_MAX;
-    pause(o);
+    pause_backfill(o);
     return b->wait_ns;
 }
 
@@ -106,7 +106,7 @@ void store__backfill_delivered(struct replica *r, const struct delivery *d) {
         b->wait_ns = store__now_ns(s) + store__outbox_backoff_ns(s, b->refusals - 1);
     } else {
         backfill_advance(o, t);
-        pause(o);
+        pause_backfill(o);
     }
     store__outbox_wake(s);
 }
@@ -115,7 +115,7 @@ void store__backfill_delivered(struct replica *r, const struct delivery *d) {
 
 /* ---- what is to be done */
 
-static void load(const struct replica *r, struct backfill_task *t) {
+static void load_progress(const struct replica *r, struct backfill_task *t) {
     struct tc_buf key = {0};
     struct tc_slice value;
     struct index_backfill b;
@@ -136,7 +136,7 @@ static void add_task(struct store_outbox *o, uint8_t id, uint64_t tag) {
     struct store_backfill *b = &o->backfill;
     struct backfill_task *t = &b->tasks[b->task_count++];
     *t = (struct backfill_task){.id = id, .tag = tag};
-    load(o->r, t);
+    load_progress(o->r, t);
 }
 
 /* Rows that were written when times with a fraction counted as none are not complete: what they say
@@ -180,7 +180,7 @@ bool store__backfill_busy(const struct store_outbox *o) {
     return first_open(&o->backfill) < o->backfill.task_count;
 }
 
-bool store__backfill_unmarked(const struct store_outbox *o) {
+bool store__backfill_awaits_barrier(const struct store_outbox *o) {
     const struct store_backfill *b = &o->backfill;
     bool open = false;
     for (size_t i = 0; i < b->task_count; i++)
@@ -202,8 +202,8 @@ uint64_t store__backfill_done_bits(const struct store_outbox *o) {
 
 /* ---- progress */
 
-static struct entry_mutation progress(const struct backfill_task *t, bool done, struct tc_buf *key,
-                                      struct tc_buf *value) {
+static struct entry_mutation encode_progress(const struct backfill_task *t, bool done,
+                                             struct tc_buf *key, struct tc_buf *value) {
     struct index_backfill b = {
         .done = done, .tag = t->tag, .items = t->items, .after = tc_buf_slice(&t->after)};
     index_backfill_key(t->id, key);
@@ -213,10 +213,10 @@ static struct entry_mutation progress(const struct backfill_task *t, bool done, 
 }
 
 /* Write how far it is, behind the other mutations. */
-static tc_err save(struct store_outbox *o, const struct backfill_task *t, bool done,
-                   struct entry_mutation *mutations, size_t count, uint64_t *ret_index) {
+static tc_err save_progress(struct store_outbox *o, const struct backfill_task *t, bool done,
+                            struct entry_mutation *mutations, size_t count, uint64_t *ret_index) {
     struct tc_buf key = {0}, value = {0};
-    mutations[count] = progress(t, done, &key, &value);
+    mutations[count] = encode_progress(t, done, &key, &value);
     tc_err err = store__outbox_propose(o->r, mutations, count + 1, ret_index);
     if (err == TC_OK)
         o->backfill.unsaved = 0;
@@ -226,7 +226,7 @@ static tc_err save(struct store_outbox *o, const struct backfill_task *t, bool d
 }
 
 /* The walk stands at next. */
-static void advance(struct store_outbox *o, struct backfill_task *t) {
+static void advance_task(struct store_outbox *o, struct backfill_task *t) {
     struct store_backfill *b = &o->backfill;
     tc_buf_clear(&t->after);
     tc_buf_append_slice(&t->after, tc_buf_slice(&b->next));
@@ -234,9 +234,9 @@ static void advance(struct store_outbox *o, struct backfill_task *t) {
     b->unsaved++;
 }
 
-static tc_err backfill_mark(struct store_outbox *o, const struct backfill_task *t) {
+static tc_err propose_barrier(struct store_outbox *o, const struct backfill_task *t) {
     struct entry_mutation mutation[1];
-    return save(o, t, /* done= */ false, mutation, 0, &o->backfill.mark_index);
+    return save_progress(o, t, /* done= */ false, mutation, 0, &o->backfill.mark_index);
 }
 
 /* If the end cannot be written now, it is met again by the next step. */
@@ -244,7 +244,7 @@ static tc_err save_step(struct store_outbox *o, struct backfill_task *t,
                         struct entry_mutation *mutations, size_t count) {
     uint64_t index = 0;
     bool end = o->backfill.next_end;
-    TC_TRY(save(o, t, end, mutations, count, &index));
+    TC_TRY(save_progress(o, t, end, mutations, count, &index));
     if (end)
         t->end_index = index;
     return TC_OK;
@@ -252,14 +252,14 @@ static tc_err save_step(struct store_outbox *o, struct backfill_task *t,
 
 static void backfill_advance(struct store_outbox *o, struct backfill_task *t) {
     struct entry_mutation mutation[1];
-    advance(o, t);
+    advance_task(o, t);
     if (o->backfill.next_end || o->backfill.unsaved >= STORE_BACKFILL_SAVE_BATCHES)
         (void)save_step(o, t, mutation, 0);
 }
 
 static tc_err backfill_advance_with(struct store_outbox *o, struct backfill_task *t,
                                     struct entry_mutation *mutations, size_t count) {
-    advance(o, t);
+    advance_task(o, t);
     return save_step(o, t, mutations, count);
 }
 
@@ -275,8 +275,8 @@ enum {
 typedef bool visit_fn(struct store_outbox *o, const struct backfill_task *t, struct tc_slice key,
                       struct tc_slice item, void *user);
 
-static tc_err walk(struct store_outbox *o, const struct backfill_task *t, visit_fn *visit,
-                   void *user) {
+static tc_err scan_items(struct store_outbox *o, const struct backfill_task *t, visit_fn *visit,
+                         void *user) {
     struct store_backfill *b = &o->backfill;
     struct btree_cursor c;
     struct store_span span = {.after = tc_buf_slice(&t->after)};
@@ -319,7 +319,7 @@ static bool visit_index(struct store_outbox *o, const struct backfill_task *t, s
 static tc_err step_index(struct store_outbox *o, struct backfill_task *t) {
     struct delivery *d = store__delivery_new(o->r, DELIVERY_BACKFILL);
     store__delivery_own(d, TC_SLICE_EMPTY, 0);
-    tc_err err = walk(o, t, visit_index, d);
+    tc_err err = scan_items(o, t, visit_index, d);
     if (err == TC_OK && d->row_count > 0) {
         o->backfill.out = d;
         store__delivery_start(o->r->store, d);
@@ -365,7 +365,7 @@ static void drop_present(struct replica *r, struct expiries *e) {
     for (size_t i = 0; i < e->count; i++) {
         struct tc_slice row = tc_slice(e->bytes.data + at, e->ends[i] - at);
         at = e->ends[i];
-        if (store__newest(r, row, &value, &pending) == TC_OK && value.len > 0)
+        if (store__read_latest(r, row, &value, &pending) == TC_OK && value.len > 0)
             continue;
         tc_buf_append_slice(&bytes, row);
         e->ends[count++] = bytes.len;
@@ -399,7 +399,7 @@ static tc_err step_expiry(struct store_outbox *o, struct backfill_task *t) {
     struct tc_buf before = {0};
     uint64_t items = t->items;
     tc_buf_append_slice(&before, tc_buf_slice(&t->after));
-    tc_err err = walk(o, t, visit_expiry, &e);
+    tc_err err = scan_items(o, t, visit_expiry, &e);
     if (err == TC_OK)
         drop_present(o->r, &e);
     if (err == TC_OK && write_expiries(o, t, &e) != TC_OK) {

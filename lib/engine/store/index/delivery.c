@@ -35,7 +35,7 @@ void store__delivery_free(struct delivery *d) {
 }
 
 /* Append a zeroed element to an array that grows. */
-static void *grow(void *at, size_t size, size_t *count, size_t *cap) {
+static void *grow_array(void *at, size_t size, size_t *count, size_t *cap) {
     if (*count == *cap) {
         *cap = *cap ? 2 * *cap : 16;
         at = realloc(at, *cap * size);
@@ -46,16 +46,16 @@ static void *grow(void *at, size_t size, size_t *count, size_t *cap) {
     return at;
 }
 
-static size_t keep(struct delivery *d, struct tc_slice bytes) {
+static size_t store_bytes(struct delivery *d, struct tc_slice bytes) {
     size_t at = d->bytes.len;
     tc_buf_append_slice(&d->bytes, bytes);
     return at;
 }
 
 void store__delivery_own(struct delivery *d, struct tc_slice key, uint64_t hlc_ns) {
-    d->owners = grow(d->owners, sizeof *d->owners, &d->owner_count, &d->owner_cap);
+    d->owners = grow_array(d->owners, sizeof *d->owners, &d->owner_count, &d->owner_cap);
     struct delivery_owner *o = &d->owners[d->owner_count - 1];
-    o->key_at = keep(d, key);
+    o->key_at = store_bytes(d, key);
     o->key_len = key.len;
     o->hlc_ns = hlc_ns;
 }
@@ -63,12 +63,12 @@ void store__delivery_own(struct delivery *d, struct tc_slice key, uint64_t hlc_n
 void store__delivery_add(struct delivery *d, uint64_t table_id, struct tc_slice key,
                          struct tc_slice item, uint64_t version) {
     TC_ASSERT(d->owner_count > 0);
-    d->rows = grow(d->rows, sizeof *d->rows, &d->row_count, &d->row_cap);
+    d->rows = grow_array(d->rows, sizeof *d->rows, &d->row_count, &d->row_cap);
     struct delivery_row *row = &d->rows[d->row_count - 1];
     row->table_id = table_id;
-    row->key_at = keep(d, key);
+    row->key_at = store_bytes(d, key);
     row->key.len = key.len;
-    row->item_at = keep(d, item);
+    row->item_at = store_bytes(d, item);
     row->item.len = item.len;
     row->version = version;
     row->owner = (uint32_t)(d->owner_count - 1);
@@ -89,19 +89,19 @@ bool store__delivery_may_start(const struct store *s) {
            s->index.delivery_bytes < STORE_DELIVERY_BYTES_OUT;
 }
 
-static int compare(const void *a, const void *b) {
+static int compare_rows(const void *a, const void *b) {
     const struct delivery_row *x = a, *y = b;
     if (x->table_id != y->table_id)
         return x->table_id < y->table_id ? -1 : 1;
     return tc_slice_cmp(x->key, y->key);
 }
 
-static void order(struct delivery *d) {
+static void sort_rows(struct delivery *d) {
     for (size_t i = 0; i < d->row_count; i++) {
         d->rows[i].key.data = d->bytes.data + d->rows[i].key_at;
         d->rows[i].item.data = d->bytes.data + d->rows[i].item_at;
     }
-    qsort(d->rows, d->row_count, sizeof *d->rows, compare);
+    qsort(d->rows, d->row_count, sizeof *d->rows, compare_rows);
 }
 
 /* Rows from first on that fit in one request. */
@@ -118,7 +118,7 @@ static uint32_t run_length(const struct delivery *d, size_t first) {
     return count;
 }
 
-static void send(struct store *s, const struct delivery *d, size_t call) {
+static void send_rows(struct store *s, const struct delivery *d, size_t call) {
     Tercet__Pb__IndexRow rows[STORE_INDEX_ROWS_MAX], *list[STORE_INDEX_ROWS_MAX];
     Tercet__Pb__IndexRequest req = TERCET__PB__INDEX_REQUEST__INIT;
     const struct delivery_call *c = &d->calls[call];
@@ -137,7 +137,7 @@ static void send(struct store *s, const struct delivery *d, size_t call) {
 
 void store__delivery_start(struct store *s, struct delivery *d) {
     TC_ASSERT(d->row_count > 0);
-    order(d);
+    sort_rows(d);
     d->id = ++s->index.next_delivery;
     tc_list_push_back(&s->index.deliveries, &d->link);
     s->index.delivery_count++;
@@ -153,7 +153,7 @@ void store__delivery_start(struct store *s, struct delivery *d) {
         d->owners[d->rows[i].owner].failed = true;
     d->calls_out = d->call_count;
     for (size_t i = 0; i < d->call_count; i++)
-        send(s, d, i);
+        send_rows(s, d, i);
 }
 
 /* ---- answers */
@@ -167,8 +167,8 @@ static struct delivery *find_delivery(const struct store *s, uint64_t id) {
     return NULL;
 }
 
-static void note(struct delivery *d, const struct delivery_call *c, const tc_err *errs,
-                 size_t count) {
+static void record_row_results(struct delivery *d, const struct delivery_call *c,
+                               const tc_err *errs, size_t count) {
     for (uint32_t i = 0; i < c->count; i++) {
         tc_err err = i < count ? errs[i] : TC_EUNKNOWN;
         if (err == TC_OK)
@@ -179,15 +179,15 @@ static void note(struct delivery *d, const struct delivery_call *c, const tc_err
     }
 }
 
-static void take_out(struct store *s, struct delivery *d) {
+static void unregister_delivery(struct store *s, struct delivery *d) {
     tc_list_remove(&d->link);
     s->index.delivery_count--;
     s->index.delivery_bytes -= d->bytes.len;
 }
 
-static void conclude(struct store *s, struct delivery *d) {
+static void finish_delivery(struct store *s, struct delivery *d) {
     struct replica *r = store__find(s, d->group_id);
-    take_out(s, d);
+    unregister_delivery(s, d);
     if (r && d->kind == DELIVERY_OUTBOX)
         store__outbox_delivered(r, d);
     else if (r)
@@ -199,7 +199,7 @@ void store_index_time(struct store *s, uint64_t token, uint64_t hlc_ns) {
     const struct delivery *d = find_delivery(s, token >> CALL_BITS);
     struct replica *r = d ? store__find(s, d->group_id) : NULL;
     if (r)
-        store__apply_hear_time(r, hlc_ns);
+        store__hybrid_time_observe(r, hlc_ns);
 }
 
 void store_index_done(struct store *s, uint64_t token, const tc_err *errs, size_t count) {
@@ -208,11 +208,11 @@ void store_index_done(struct store *s, uint64_t token, const tc_err *errs, size_
     if (d == NULL || call >= d->call_count || d->calls[call].answered)
         return;
     d->calls[call].answered = true;
-    note(d, &d->calls[call], errs, count);
+    record_row_results(d, &d->calls[call], errs, count);
     TC_ASSERT(d->calls_out > 0);
     if (--d->calls_out > 0)
         return;
-    conclude(s, d);
+    finish_delivery(s, d);
     store__outbox_tick(s, store__now_ns(s));
 }
 

@@ -16,8 +16,8 @@
 
 /* ---- one row */
 
-static tc_err propose(struct replica *r, const struct entry_mutation *m, size_t count,
-                      uint64_t hlc_ns) {
+static tc_err propose_deletes(struct replica *r, const struct entry_mutation *m, size_t count,
+                              uint64_t hlc_ns) {
     uint64_t index = 0;
     return store__leader_write(r, m, count, hlc_ns, /* if_room= */ false, &index);
 }
@@ -27,13 +27,13 @@ static tc_err delete_item(struct replica *r, struct store_derivation *d, struct 
                           struct tc_slice item) {
     struct entry_mutation m[1 + INDEX_MUTATIONS_MAX];
     struct tc_buf message = {0};
-    uint64_t hlc_ns = store__apply_hlc_ns(r);
+    uint64_t hlc_ns = store__hybrid_time_next(r);
     tc_err err = store__derive(r, d, /* updated= */ false, item, TC_SLICE_EMPTY, hlc_ns, &message);
     tc_buf_deinit(&message);
     TC_TRY(err);
     m[0] = (struct entry_mutation){.op = ENTRY_DELETE, .key = key};
     memcpy(&m[1], d->derived.mutations, d->derived.count * sizeof m[0]);
-    TC_TRY(propose(r, m, 1 + d->derived.count, hlc_ns));
+    TC_TRY(propose_deletes(r, m, 1 + d->derived.count, hlc_ns));
     r->store->counters.expired++;
     return TC_OK;
 }
@@ -42,18 +42,18 @@ static tc_err delete_item(struct replica *r, struct store_derivation *d, struct 
 static tc_err drop_tombstone(struct replica *r, struct tc_slice row_key, struct tc_slice key) {
     struct tc_slice row = TC_SLICE_EMPTY, value = TC_SLICE_EMPTY;
     uint64_t gone = 0, version = 0, pending = 0;
-    TC_TRY(store__newest(r, row_key, &value, &pending));
+    TC_TRY(store__read_latest(r, row_key, &value, &pending));
     bool known = store__tombstone_decode(value, &gone) == TC_OK;
-    TC_TRY(store__newest(r, key, &row, &pending));
+    TC_TRY(store__read_latest(r, key, &row, &pending));
     bool same = known && row.len > 0 && index_version_is_tombstone(row) &&
                 index_version_take(row, &version) && version == gone;
     struct entry_mutation m[2] = {{.op = ENTRY_DELETE, .key = row_key},
                                   {.op = ENTRY_DELETE, .key = key}};
-    return propose(r, m, same ? 2 : 1, store__apply_hlc_ns(r));
+    return propose_deletes(r, m, same ? 2 : 1, store__hybrid_time_next(r));
 }
 
-static tc_err expire(struct replica *r, struct tc_slice row_key, struct tc_slice key,
-                     uint64_t seconds) {
+static tc_err expire_item(struct replica *r, struct tc_slice row_key, struct tc_slice key,
+                          uint64_t seconds) {
     struct store_derivation *d = NULL;
     struct tc_slice item = TC_SLICE_EMPTY;
     uint64_t at_s = 0, pending = 0;
@@ -61,19 +61,19 @@ static tc_err expire(struct replica *r, struct tc_slice row_key, struct tc_slice
     if (store__txn_is_locked(r, key))
         return TC_OK; /* at the next look */
     TC_TRY(store__derive_read(r, key, &d));
-    TC_TRY(store__newest(r, key, &item, &pending));
+    TC_TRY(store__read_latest(r, key, &item, &pending));
     bool due = index_expiry_of(r->data.schema, item, &at_s) && at_s == seconds;
     if (d && due)
         return delete_item(r, d, key, item);
     struct entry_mutation m = {.op = ENTRY_DELETE, .key = row_key};
-    return propose(r, &m, 1, store__apply_hlc_ns(r));
+    return propose_deletes(r, &m, 1, store__hybrid_time_next(r));
 }
 
 /* More is left, or it was refused: not before a moment has passed. */
-static void pause(struct replica *r, uint64_t now_ns, tc_err err) {
+static void pause_expiry(struct replica *r, uint64_t now_ns, tc_err err) {
     uint64_t pause_ms = err == TC_OK ? STORE_EXPIRE_PAUSE_MS : STORE_EXPIRE_REFUSED_MS;
     r->index.expire.retry_ns = now_ns + pause_ms * STORE_MS_NS;
-    store__due_touch(r, now_ns);
+    store__schedule_touch(r, now_ns);
 }
 
 /* ---- a batch */
@@ -104,7 +104,7 @@ static tc_err expire_row(struct batch *b, const struct btree_cursor *c) {
         return TC_EEND;
     if (store_overlay_deletes(&b->r->data.overlay, row_key))
         return TC_OK; /* it is going already */
-    return b->gone ? drop_tombstone(b->r, row_key, key) : expire(b->r, row_key, key, seconds);
+    return b->gone ? drop_tombstone(b->r, row_key, key) : expire_item(b->r, row_key, key, seconds);
 }
 
 static tc_err expire_batch(struct batch *b) {
@@ -134,7 +134,7 @@ struct sweep {
 };
 
 /* All rows 0x14 in order, as long as the batch has room. */
-static tc_err collect(struct replica *r, struct sweep *w) {
+static tc_err collect_expiry_rows(struct replica *r, struct sweep *w) {
     struct btree_cursor c;
     struct tc_buf from = {0};
     index_expiry_key(0, TC_SLICE_EMPTY, &from);
@@ -155,15 +155,15 @@ static tc_err collect(struct replica *r, struct sweep *w) {
     return err == TC_EEND ? TC_OK : err;
 }
 
-static tc_err sweep(struct replica *r, bool *ret_more) {
+static tc_err delete_expiry_rows(struct replica *r, bool *ret_more) {
     struct entry_mutation m[STORE_EXPIRE_BATCH];
     struct sweep w = {0};
-    tc_err err = collect(r, &w);
+    tc_err err = collect_expiry_rows(r, &w);
     for (size_t i = 0, at = 0; i < w.count; at = w.ends[i++])
         m[i] = (struct entry_mutation){.op = ENTRY_DELETE,
                                        .key = tc_slice(w.keys.data + at, w.ends[i] - at)};
     if (err == TC_OK && w.count > 0)
-        err = propose(r, m, w.count, store__apply_hlc_ns(r));
+        err = propose_deletes(r, m, w.count, store__hybrid_time_next(r));
     tc_buf_deinit(&w.keys);
     *ret_more = w.more;
     return err;
@@ -180,12 +180,12 @@ static void tick_sweep(struct replica *r, uint64_t now_ns) {
     bool more = false;
     tc_err err = r->data.aux.count > 0 ? store__admit_write(r, /* deletes= */ true) : TC_OK;
     if (err == TC_OK && r->data.aux.count > 0)
-        err = sweep(r, &more);
+        err = delete_expiry_rows(r, &more);
     if (err == TC_OK && !more) {
         r->index.expire.next_s = UINT64_MAX;
         return;
     }
-    pause(r, now_ns, err);
+    pause_expiry(r, now_ns, err);
 }
 
 /* ---- when */
@@ -202,7 +202,7 @@ static void set_mark(struct replica *r, uint64_t now_ns) {
     /* A clock dragged this log ahead, and its time stands still since: a new second begins, so that
      * what is gone from now on is told from what was before. */
     if (r->group.time.hlc_ns > store__wall_ns(r->store))
-        store__apply_learn_time(r, (r->index.expire.mark_s + 1) * STORE_SECOND_NS);
+        store__hybrid_time_advance(r, (r->index.expire.mark_s + 1) * STORE_SECOND_NS);
 }
 
 /* What was gone in a second before the mark's is due now. */
@@ -229,7 +229,7 @@ static void tick_tombstones(struct replica *r, uint64_t now_ns) {
         set_mark(r, now_ns);
         return;
     }
-    pause(r, now_ns, err);
+    pause_expiry(r, now_ns, err);
 }
 
 static void tick_items(struct replica *r, uint64_t now_ns) {
@@ -241,7 +241,7 @@ static void tick_items(struct replica *r, uint64_t now_ns) {
     if (err == TC_OK && !b.more)
         r->index.expire.next_s = b.next_s;
     else
-        pause(r, now_ns, err);
+        pause_expiry(r, now_ns, err);
 }
 
 void store__expire_tick(struct replica *r, uint64_t now_ns) {

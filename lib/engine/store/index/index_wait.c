@@ -9,7 +9,7 @@
 
 #include <stdlib.h>
 
-struct answer {
+struct held_response {
     struct tc_list link;
     struct store_wait *wait;
     struct tc_slice key; /* of the outbox row, in the wait's body */
@@ -17,8 +17,8 @@ struct answer {
     uint64_t until_ns;
 };
 
-static struct answer *of(struct tc_list *node) {
-    return TC_CONTAINER(node, struct answer, link);
+static struct held_response *response_of(struct tc_list *node) {
+    return TC_CONTAINER(node, struct held_response, link);
 }
 
 void store__index_waits_init(struct store_index_waits *waits) {
@@ -26,11 +26,12 @@ void store__index_waits_init(struct store_index_waits *waits) {
     tc_list_init(&waits->queue);
 }
 
-static void give(struct store *s, struct store_index_waits *waits, struct answer *a) {
+static void send_response(struct store *s, struct store_index_waits *waits,
+                          struct held_response *a) {
     struct store_wait *wait = a->wait;
     tc_list_remove(&a->link);
     waits->count--;
-    store__answer_write(s, wait->token, wait->index, tc_blob_slice(wait->body), wait->want);
+    store__respond_write(s, wait->token, wait->index, tc_blob_slice(wait->body), wait->want);
     store_wait_free(wait);
     free(a);
 }
@@ -59,9 +60,9 @@ bool store__index_waits_add(struct replica *r, struct store_wait *wait) {
         return false;
     if (entry_write_decode(tc_blob_slice(wait->body), &w) != TC_OK || !find_row(&w, &key))
         return false;
-    struct answer *a = calloc(1, sizeof *a);
+    struct held_response *a = calloc(1, sizeof *a);
     TC_ASSERT(a != NULL);
-    *a = (struct answer){.wait = wait, .key = key, .hlc_ns = w.hlc_ns};
+    *a = (struct held_response){.wait = wait, .key = key, .hlc_ns = w.hlc_ns};
     a->until_ns = store__now_ns(s) + s->options.index_wait_ms * STORE_MS_NS;
     tc_list_push_back(&waits->queue, &a->link);
     waits->count++;
@@ -87,9 +88,9 @@ void store__index_waits_delivered(struct store *s, struct store_index_waits *wai
     bool is_all = d->owner_count < STORE_OUTBOX_ITEMS_MAX && !store__delivery_full(d);
     for (struct tc_list *at = waits->queue.next, *next; at != &waits->queue; at = next) {
         next = at->next;
-        const struct delivery_owner *paid = find_owner(d, of(at)->key);
-        if (paid && paid->hlc_ns >= of(at)->hlc_ns)
-            give(s, waits, of(at));
+        const struct delivery_owner *paid = find_owner(d, response_of(at)->key);
+        if (paid && paid->hlc_ns >= response_of(at)->hlc_ns)
+            send_response(s, waits, response_of(at));
     }
     if (d->err != TC_OK)
         store__index_waits_end(s, waits);
@@ -98,14 +99,14 @@ void store__index_waits_delivered(struct store *s, struct store_index_waits *wai
 
 uint64_t store__index_waits_tick(struct store *s, struct store_index_waits *waits,
                                  uint64_t now_ns) {
-    while (!tc_list_empty(&waits->queue) && of(waits->queue.next)->until_ns <= now_ns) {
+    while (!tc_list_empty(&waits->queue) && response_of(waits->queue.next)->until_ns <= now_ns) {
         waits->behind = true;
-        give(s, waits, of(waits->queue.next));
+        send_response(s, waits, response_of(waits->queue.next));
     }
-    return tc_list_empty(&waits->queue) ? UINT64_MAX : of(waits->queue.next)->until_ns;
+    return tc_list_empty(&waits->queue) ? UINT64_MAX : response_of(waits->queue.next)->until_ns;
 }
 
 void store__index_waits_end(struct store *s, struct store_index_waits *waits) {
     while (!tc_list_empty(&waits->queue))
-        give(s, waits, of(waits->queue.next));
+        send_response(s, waits, response_of(waits->queue.next));
 }

@@ -22,7 +22,7 @@ static bool outbox_leads(const struct store_outbox *o);
 /* Send one batch of this group, if it is its time. Returns when it wants to be asked again. */
 static uint64_t outbox_serve(struct store_outbox *o, uint64_t now_ns);
 /* Delete the outbox rows of a batch that are paid and that no write has changed since. */
-static void outbox_delete_paid(struct replica *r, const struct delivery *d);
+static void delete_delivered_rows(struct replica *r, const struct delivery *d);
 
 /* ---- terms */
 
@@ -35,7 +35,7 @@ void store__outbox_wake(struct store *s) {
     sleep_until(s, store__now_ns(s));
 }
 
-static void enlist(struct store_outbox *o) {
+static void schedule_outbox(struct store_outbox *o) {
     struct store *s = o->r->store;
     if (tc_list_empty(&o->link))
         tc_list_push_back(&s->index.outboxes, &o->link);
@@ -69,7 +69,7 @@ static void begin_term(struct store_outbox *o) {
     tc_buf_clear(&o->after);
     store__backfill_begin(o);
     if (has_work(o))
-        enlist(o);
+        schedule_outbox(o);
 }
 
 static bool outbox_leads(const struct store_outbox *o) {
@@ -82,7 +82,7 @@ static bool knows_schema(const struct store_outbox *o) {
     return o->r->data.schema && o->schema_version == o->r->data.schema->version;
 }
 
-static bool is_wanted(const struct replica *r) {
+static bool needs_outbox(const struct replica *r) {
     const struct index_schema *schema = r->data.schema;
     return schema && schema->kind == INDEX_TABLE &&
            (index_schema_has_global(schema) || schema->ttl.len > 0);
@@ -90,7 +90,7 @@ static bool is_wanted(const struct replica *r) {
 
 void store__outbox_upkeep(struct replica *r) {
     struct store_outbox *o = r->index.outbox;
-    bool wanted = store__group_leads(r) && !r->group.seal && is_wanted(r);
+    bool wanted = store__group_leads(r) && !r->group.seal && needs_outbox(r);
     if (!wanted) {
         if (o)
             store__outbox_free(r);
@@ -123,22 +123,22 @@ void store__outbox_applied(struct replica *r) {
         return;
     if (o->refusals == 0)
         o->wait_ns = 0; /* what waited for rows that are leaving goes with the new one */
-    enlist(o);
+    schedule_outbox(o);
 }
 
 /* ---- taking turns */
 
 /* Returns when this group wants to be asked again. */
-static uint64_t take_turn(struct store_outbox *o, uint64_t now_ns) {
+static uint64_t serve_group(struct store_outbox *o, uint64_t now_ns) {
     struct store *s = o->r->store;
     uint64_t next_ns = store__index_waits_tick(s, &o->waits, now_ns);
     tc_list_push_back(&s->index.outboxes, &o->link);
     if (!knows_schema(o))
-        return store__earlier(next_ns, now_ns + STORE_OUTBOX_AGAIN_MS * STORE_MS_NS);
+        return store__min_ns(next_ns, now_ns + STORE_OUTBOX_AGAIN_MS * STORE_MS_NS);
     if (o->r->data.aux.outbox_count > 0)
-        next_ns = store__earlier(next_ns, outbox_serve(o, now_ns));
+        next_ns = store__min_ns(next_ns, outbox_serve(o, now_ns));
     if (outbox_leads(o) && store__backfill_busy(o))
-        next_ns = store__earlier(next_ns, store__backfill_serve(o, now_ns));
+        next_ns = store__min_ns(next_ns, store__backfill_serve(o, now_ns));
     return next_ns;
 }
 
@@ -153,7 +153,7 @@ void store__outbox_tick(struct store *s, uint64_t now_ns) {
         struct tc_list *at = tc_list_pop_front(&s->index.outboxes);
         struct store_outbox *o = TC_CONTAINER(at, struct store_outbox, link);
         if (outbox_leads(o) && has_work(o))
-            next_ns = store__earlier(next_ns, take_turn(o, now_ns));
+            next_ns = store__min_ns(next_ns, serve_group(o, now_ns));
         else
             store__index_waits_end(s,
                                    &o->waits); /* comes again with an outbox row, or with a term */
@@ -215,7 +215,8 @@ static void add_index(struct delivery *d, const struct index_schema *schema,
     tc_buf_deinit(&key);
 }
 
-static void note_strangers(const struct index_schema *schema, const struct index_outbox *pending) {
+static void probe_deleted_indexes(const struct index_schema *schema,
+                                  const struct index_outbox *pending) {
     for (size_t i = 0; i < pending->count; i++)
         if (index_schema_find(schema, pending->refs[i].id) == NULL)
             TC_PROBE("index: an outbox row names an index that is no more");
@@ -231,8 +232,8 @@ static tc_err add_pending(struct store_outbox *o, struct delivery *d, struct tc_
     tc_buf_append_slice(copy, value);
     TC_TRY(index_outbox_key_decode(key, &base_key));
     TC_TRY(index_outbox_decode(tc_buf_slice(copy), &pending));
-    note_strangers(schema, &pending);
-    TC_TRY(store__newest_applied(o->r, base_key, &item));
+    probe_deleted_indexes(schema, &pending);
+    TC_TRY(store__read_applied(o->r, base_key, &item));
     store__delivery_own(d, key, pending.hlc_ns);
     if (o->round_ns == 0 || pending.hlc_ns < o->round_ns)
         o->round_ns = pending.hlc_ns;
@@ -254,7 +255,7 @@ static tc_err add_at(struct store_outbox *o, struct delivery *d, struct btree_cu
 }
 
 /* As many as fit. */
-static tc_err collect(struct store_outbox *o, struct delivery *d) {
+static tc_err collect_batch(struct store_outbox *o, struct delivery *d) {
     struct btree_cursor c;
     struct tc_buf start = {0}, end = {0}, copy = {0};
     index_kind_range(INDEX_KIND_OUTBOX, &start, &end);
@@ -289,7 +290,7 @@ static uint64_t written_ns(struct store_outbox *o, uint64_t hlc_ns) {
 }
 
 /* The round is over: what it met first is the oldest that is known. */
-static void wrap(struct store_outbox *o) {
+static void restart_scan(struct store_outbox *o) {
     o->oldest_ns = written_ns(o, o->round_ns);
     o->round_ns = 0;
     tc_buf_clear(&o->after);
@@ -298,11 +299,11 @@ static void wrap(struct store_outbox *o) {
 /* What is pending, from the first row on again behind the last one. */
 static tc_err collect_round(struct store_outbox *o, struct delivery *d) {
     bool at_start = o->after.len == 0;
-    TC_TRY(collect(o, d));
+    TC_TRY(collect_batch(o, d));
     if (d->owner_count > 0)
         return TC_OK;
-    wrap(o);
-    return at_start ? TC_OK : collect(o, d);
+    restart_scan(o);
+    return at_start ? TC_OK : collect_batch(o, d);
 }
 
 static void send_batch(struct store_outbox *o, uint64_t now_ns) {
@@ -324,7 +325,7 @@ static void send_batch(struct store_outbox *o, uint64_t now_ns) {
         store__delivery_start(o->r->store, d);
         return;
     }
-    outbox_delete_paid(o->r, d); /* of indexes that are no more */
+    delete_delivered_rows(o->r, d); /* of indexes that are no more */
     store__delivery_free(d);
 }
 
@@ -335,7 +336,7 @@ static uint64_t outbox_serve(struct store_outbox *o, uint64_t now_ns) {
     if (o->wait_ns > now_ns)
         return o->wait_ns;
     if (!store__delivery_may_start(o->r->store) || store__group_may_read(o->r) != TC_OK ||
-        store__backfill_unmarked(o))
+        store__backfill_awaits_barrier(o))
         return again_ns;
     send_batch(o, now_ns);
     return o->out ? UINT64_MAX : o->wait_ns > now_ns ? o->wait_ns : again_ns;
@@ -353,7 +354,7 @@ uint64_t store__outbox_backoff_ns(const struct store *s, uint32_t refusals) {
 
 tc_err store__outbox_propose(struct replica *r, const struct entry_mutation *mutations,
                              size_t count, uint64_t *ret_index) {
-    return store__leader_write(r, mutations, count, store__apply_hlc_ns(r), /* if_room= */ true,
+    return store__leader_write(r, mutations, count, store__hybrid_time_next(r), /* if_room= */ true,
                                ret_index);
 }
 
@@ -374,7 +375,7 @@ static bool is_unchanged(struct replica *r, struct tc_slice key, uint64_t hlc_ns
     return same;
 }
 
-static void outbox_delete_paid(struct replica *r, const struct delivery *d) {
+static void delete_delivered_rows(struct replica *r, const struct delivery *d) {
     struct entry_mutation mutations[STORE_OUTBOX_ITEMS_MAX];
     uint64_t index = 0;
     size_t count = 0;
@@ -403,7 +404,7 @@ void store__outbox_delivered(struct replica *r, const struct delivery *d) {
         o->wait_ns = store__now_ns(s) + store__outbox_backoff_ns(s, o->refusals - 1);
     }
     if (outbox_leads(o))
-        outbox_delete_paid(r, d);
+        delete_delivered_rows(r, d);
     store__index_waits_delivered(s, &o->waits, d);
     store__outbox_wake(s);
 }

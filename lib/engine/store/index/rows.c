@@ -63,7 +63,7 @@ static bool is_row_item(struct tc_slice item) {
            item_iter(item).left > 0 && !item_get(item, TC_SLICE_EMPTY, &unused);
 }
 
-static bool is_sound(const Tercet__Pb__IndexRow *row) {
+static bool row_is_valid(const Tercet__Pb__IndexRow *row) {
     struct tc_slice key = proto_slice(row->key), item = proto_slice(row->item);
     return row->version > 0 && key.len > 8 && key.len <= INDEX_KEY_BYTES_MAX &&
            !index_key_is_auxiliary(key) && (item.len == 0 || is_row_item(item));
@@ -79,12 +79,12 @@ tc_err store__rows_check(const Tercet__Pb__IndexRequest *req) {
         req->request_id.len != ENTRY_REQUEST_ID_BYTES)
         return TC_EINVAL;
     for (size_t i = 0; i < req->n_rows; i++)
-        if (!is_sound(req->rows[i]) || !is_in_order(req, i))
+        if (!row_is_valid(req->rows[i]) || !is_in_order(req, i))
             return TC_EINVAL;
     return TC_OK;
 }
 
-static tc_err admit(struct replica *r, const Tercet__Pb__IndexRequest *req) {
+static tc_err admit_rows(struct replica *r, const Tercet__Pb__IndexRequest *req) {
     TC_TRY(store__admit_route(r, req->epoch, proto_slice(req->rows[0]->key)));
     TC_TRY(store__admit_route(r, req->epoch, proto_slice(req->rows[req->n_rows - 1]->key)));
     if (r->data.schema == NULL || r->data.schema->kind != INDEX_GLOBAL)
@@ -97,13 +97,14 @@ static tc_err admit(struct replica *r, const Tercet__Pb__IndexRequest *req) {
 
 /* ---- one row */
 
-static void add(struct rows_op *op, enum entry_op how, struct tc_slice key, struct tc_slice item) {
+static void add_mutation(struct rows_op *op, enum entry_op how, struct tc_slice key,
+                         struct tc_slice item) {
     TC_ASSERT(op->count < ENTRY_MUTATIONS_MAX);
     op->mutations[op->count++] = (struct entry_mutation){.op = how, .key = key, .item = item};
 }
 
 /* What stands in buf, kept in the store's scratch memory. */
-static tc_err keep(struct rows_op *op, struct tc_buf *buf, struct tc_slice *ret) {
+static tc_err copy_to_scratch(struct rows_op *op, struct tc_buf *buf, struct tc_slice *ret) {
     *ret = tc_arena_dup(&op->r->store->scratch, tc_buf_slice(buf));
     tc_buf_clear(buf);
     return ret->data ? TC_OK : TC_ENOMEM;
@@ -111,13 +112,14 @@ static tc_err keep(struct rows_op *op, struct tc_buf *buf, struct tc_slice *ret)
 
 /* The row 0x14 of a row that is gone. One that an earlier such state left stays and does nothing
  * when its time has come, for its version is another one. */
-static tc_err add_gone(struct rows_op *op, const Tercet__Pb__IndexRow *row, struct tc_buf *buf) {
+static tc_err add_tombstone_expiry(struct rows_op *op, const Tercet__Pb__IndexRow *row,
+                                   struct tc_buf *buf) {
     struct tc_slice key, value;
     index_expiry_key(op->hlc_ns / STORE_SECOND_NS, proto_slice(row->key), buf);
-    TC_TRY(keep(op, buf, &key));
+    TC_TRY(copy_to_scratch(op, buf, &key));
     store__tombstone_encode(row->version, buf);
-    TC_TRY(keep(op, buf, &value));
-    add(op, ENTRY_PUT, key, value);
+    TC_TRY(copy_to_scratch(op, buf, &value));
+    add_mutation(op, ENTRY_PUT, key, value);
     return TC_OK;
 }
 
@@ -128,32 +130,32 @@ static void count_size(struct rows_op *op, struct tc_slice old, struct tc_slice 
 }
 
 /* old: what stands there; empty: nothing, not even a version. */
-static tc_err change(struct rows_op *op, const Tercet__Pb__IndexRow *row, struct tc_slice old,
-                     struct tc_buf *buf) {
+static tc_err write_row(struct rows_op *op, const Tercet__Pb__IndexRow *row, struct tc_slice old,
+                        struct tc_buf *buf) {
     struct tc_slice key = proto_slice(row->key), item = proto_slice(row->item), value;
     count_size(op, old, item);
     tc_buf_clear(buf);
     index_version_put(item, row->version, buf);
-    TC_TRY(keep(op, buf, &value));
+    TC_TRY(copy_to_scratch(op, buf, &value));
     if (TC_MUTANT("index-drops-tombstone") &&
         item.len == 0) { /* nothing is left that knows of a newer state */
-        add(op, ENTRY_DELETE, key, TC_SLICE_EMPTY);
+        add_mutation(op, ENTRY_DELETE, key, TC_SLICE_EMPTY);
         return TC_OK;
     }
-    add(op, ENTRY_PUT, key, value);
-    return item.len == 0 ? add_gone(op, row, buf) : TC_OK;
+    add_mutation(op, ENTRY_PUT, key, value);
+    return item.len == 0 ? add_tombstone_expiry(op, row, buf) : TC_OK;
 }
 
-static tc_err take_row(struct rows_op *op, const Tercet__Pb__IndexRow *row, struct tc_buf *buf) {
+static tc_err process_row(struct rows_op *op, const Tercet__Pb__IndexRow *row, struct tc_buf *buf) {
     struct tc_slice old;
     uint64_t old_version = 0, index = 0;
-    TC_TRY(store__newest(op->r, proto_slice(row->key), &old, &index));
+    TC_TRY(store__read_latest(op->r, proto_slice(row->key), &old, &index));
     if (old.len > 0 && !index_version_take(old, &old_version))
         return TC_ECORRUPT;
     bool is_newer = row->version > old_version ||
                     TC_MUTANT("index-accepts-old-version"); /* whatever comes is taken */
     if (is_newer)
-        return change(op, row, old, buf);
+        return write_row(op, row, old, buf);
     if (row->version == old_version)
         TC_PROBE("index: rows reached an index twice");
     else
@@ -165,12 +167,12 @@ static tc_err take_row(struct rows_op *op, const Tercet__Pb__IndexRow *row, stru
 
 /* ---- all of them */
 
-static void charge(struct rows_op *op) {
+static void charge_rows(struct rows_op *op) {
     for (size_t i = 0; i < op->size_count; i++)
         store__admit_charge_write(op->r, op->sizes[i]);
 }
 
-static void propose(struct rows_op *op, uint64_t token) {
+static void propose_rows(struct rows_op *op, uint64_t token) {
     struct store *s = op->r->store;
     struct entry_write w = {.hlc_ns = op->hlc_ns};
     struct tc_buf bytes = {0};
@@ -181,11 +183,11 @@ static void propose(struct rows_op *op, uint64_t token) {
     tc_err err = store__group_propose(op->r, PAXOS_WRITE, body, &index);
     if (err == TC_OK) {
         s->counters.index_rows_taken += op->size_count;
-        charge(op);
-        store__answer_later_rows(op->r, token, index);
-        store__apply_expect(op->r, index, body);
+        charge_rows(op);
+        store__defer_rows_response(op->r, token, index);
+        store__apply_add_pending(op->r, index, body);
     } else {
-        store__answer_moved_rows(s, token, err, op->r);
+        store__respond_rows_redirect(s, token, err, op->r);
     }
     tc_blob_unref(body);
     tc_buf_deinit(&bytes);
@@ -193,10 +195,10 @@ static void propose(struct rows_op *op, uint64_t token) {
 
 /* All rows are old. If what makes one old is not certain yet, neither is the answer: the entry may
  * still be lost, and the sender would then have forgotten the row. */
-static void answer_old(struct rows_op *op, uint64_t token) {
+static void respond_all_stale(struct rows_op *op, uint64_t token) {
     if (op->seen_index > op->r->data.applied.index) {
         TC_PROBE("index: an answer waited for what made its rows old");
-        store__answer_later_rows(op->r, token, op->seen_index);
+        store__defer_rows_response(op->r, token, op->seen_index);
         return;
     }
     Tercet__Pb__IndexReply reply = TERCET__PB__INDEX_REPLY__INIT;
@@ -204,23 +206,23 @@ static void answer_old(struct rows_op *op, uint64_t token) {
     store__reply(op->r->store, token, TC_OK, &reply.base);
 }
 
-static void take_rows(struct rows_op *op, uint64_t token) {
+static void process_rows(struct rows_op *op, uint64_t token) {
     struct store *s = op->r->store;
     struct tc_buf buf = {0};
     tc_err err = TC_OK;
     tc_arena_reset(&s->scratch);
     for (size_t i = 0; i < op->req->n_rows; i++)
-        store__apply_hear_time(op->r, op->req->rows[i]->version);
-    op->hlc_ns = store__apply_hlc_ns(op->r);
+        store__hybrid_time_observe(op->r, op->req->rows[i]->version);
+    op->hlc_ns = store__hybrid_time_next(op->r);
     for (size_t i = 0; i < op->req->n_rows && err == TC_OK; i++)
-        err = take_row(op, op->req->rows[i], &buf);
+        err = process_row(op, op->req->rows[i], &buf);
     tc_buf_deinit(&buf);
     if (err != TC_OK)
-        store__answer_moved_rows(s, token, TC_EUNAVAILABLE, op->r);
+        store__respond_rows_redirect(s, token, TC_EUNAVAILABLE, op->r);
     else if (op->count > 0)
-        propose(op, token);
+        propose_rows(op, token);
     else
-        answer_old(op, token);
+        respond_all_stale(op, token);
 }
 
 void store_index_request(struct store *s, uint64_t token, const Tercet__Pb__IndexRequest *req) {
@@ -230,13 +232,13 @@ void store_index_request(struct store *s, uint64_t token, const Tercet__Pb__Inde
         return;
     }
     struct replica *r = store__find(s, req->group_id);
-    err = admit(r, req);
+    err = admit_rows(r, req);
     if (err != TC_OK) {
-        store__answer_moved_rows(
+        store__respond_rows_redirect(
             s, token, err,
             store__seal_target(r, proto_slice(req->rows[0]->key), /* before= */ false));
         return;
     }
     struct rows_op op = {.r = r, .req = req};
-    take_rows(&op, token);
+    process_rows(&op, token);
 }

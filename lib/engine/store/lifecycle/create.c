@@ -12,7 +12,7 @@
 #include "engine/store/snapshot/learner.h"
 #include "env/fs.h"
 
-static void take_out(struct store *s, const struct replica *r) {
+static void unregister_replica(struct store *s, const struct replica *r) {
     size_t at = 0;
     while (s->replicas[at] != r)
         at++;
@@ -23,13 +23,13 @@ static void take_out(struct store *s, const struct replica *r) {
 }
 
 static tc_err check_create(struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
-    if (req->partition == NULL || !store__replica_desc_sound(req, req->partition->group_id))
+    if (req->partition == NULL || !store__replica_desc_valid(req, req->partition->group_id))
         return TC_EINVAL;
     if (store__find(s, req->partition->group_id))
         return TC_EEXISTS;
     if (s->replica_count >= s->options.replicas_max)
         return TC_ELIMIT;
-    if (!store__schema_sound(proto_slice(req->partition->schema)))
+    if (!store__schema_valid(proto_slice(req->partition->schema)))
         return TC_EINVAL;
     if (req->learner)
         return store__learner_check(s, req);
@@ -45,7 +45,7 @@ static tc_err check_create(struct store *s, const Tercet__Pb__CreateReplicaReque
 }
 
 /* A replica that was here before under the same or a newer replica_id must not come back empty. */
-static tc_err check_gone(struct store *s, uint64_t group_id, uint32_t replica_id) {
+static tc_err check_not_deleted(struct store *s, uint64_t group_id, uint32_t replica_id) {
     bool live = false;
     Tercet__Pb__CreateReplicaRequest *before = NULL;
     tc_err err = store__replica_desc_load(s, group_id, &live, &before);
@@ -89,7 +89,7 @@ static tc_err make_tree(struct replica *r) {
 }
 
 /* A repeated request for a learner that is there already. */
-static bool is_repeat(const struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
+static bool is_retry(const struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
     const struct replica *r =
         req->learner && req->partition ? store__find(s, req->partition->group_id) : NULL;
     return r && r->fence == FENCE_NONE && r->replica_id == req->replica_id && r->desc->learner &&
@@ -109,13 +109,13 @@ static tc_err replace_rolled_back(struct store *s, const Tercet__Pb__CreateRepli
     return store_delete_replica(s, r->group_id);
 }
 
-static tc_err create(struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
-    if (is_repeat(s, req))
+static tc_err create_replica(struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
+    if (is_retry(s, req))
         return TC_OK;
     TC_TRY(replace_rolled_back(s, req));
     TC_TRY(check_create(s, req));
     TC_TRY(store__disk_admit_replica(s));
-    TC_TRY(check_gone(s, req->partition->group_id, req->replica_id));
+    TC_TRY(check_not_deleted(s, req->partition->group_id, req->replica_id));
     struct replica *r =
         store__replica_new(s, (Tercet__Pb__CreateReplicaRequest *)proto_dup(&req->base));
     struct btree_stamp stamp = {0};
@@ -136,7 +136,7 @@ static tc_err create(struct store *s, const Tercet__Pb__CreateReplicaRequest *re
 
 /* A disk that does not take this takes nothing else either. A store without groups writes nothing,
  * and would go on telling everybody that it is well. */
-static tc_err checked(struct store *s, tc_err err, const char *what) {
+static tc_err fail_store_on_io_error(struct store *s, tc_err err, const char *what) {
     if (err != TC_EIO)
         return err;
     store__fail_write(s, what);
@@ -144,7 +144,7 @@ static tc_err checked(struct store *s, tc_err err, const char *what) {
 }
 
 tc_err store_create_replica(struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
-    return checked(s, create(s, req), "a new replica could not be written");
+    return fail_store_on_io_error(s, create_replica(s, req), "a new replica could not be written");
 }
 
 /* The leader was the last to vouch for the partition; a replica that merely moved away was not. */
@@ -167,15 +167,15 @@ tc_err store_delete_replica(struct store *s, uint64_t group_id) {
     r->data.delete_pending = r->jobs_out > 0;
     if (r->data.delete_pending)
         return TC_EBUSY;
-    TC_TRY(checked(s, store__replica_desc_bury(s, r->desc),
-                   "the descriptor of a deleted replica could not be written"));
+    TC_TRY(fail_store_on_io_error(s, store__replica_desc_mark_deleted(s, r->desc),
+                                  "the descriptor of a deleted replica could not be written"));
     push_removed(r);
-    store__answer_term_ended(r);
+    store__complete_term_ended(r);
     uint64_t lsn = 0;
     tc_err err = wal_forget(s->wal, group_id, &lsn);
     char path[TC_FS_PATH_MAX];
     store__replica_tree_path(r->store, r->group_id, path, sizeof path);
-    take_out(s, r);
+    unregister_replica(s, r);
     store__replica_free(r);
     tc_err unlinked = tc_fs_unlink(s->env.fs, path);
     if (unlinked != TC_OK && unlinked != TC_ENOTFOUND)

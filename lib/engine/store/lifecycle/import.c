@@ -73,7 +73,7 @@ static void set_member(const struct store *s, Tercet__Pb__Member *m, uint32_t re
     m->store_uuid = proto_bytes(tc_slice(s->uuid, STORE_UUID_BYTES));
 }
 
-static tc_err save(struct store *s, const struct store_import *in, uint32_t replica_id) {
+static tc_err write_replica(struct store *s, const struct store_import *in, uint32_t replica_id) {
     Tercet__Pb__CreateReplicaRequest desc = TERCET__PB__CREATE_REPLICA_REQUEST__INIT;
     Tercet__Pb__Partition p = *in->partition;
     Tercet__Pb__Member self, *members[1] = {&self};
@@ -114,7 +114,7 @@ tc_err store_import(struct store *s, const struct store_import *in) {
     uint32_t replica_id = 0;
     bool live = false;
     Tercet__Pb__CreateReplicaRequest *before = NULL;
-    if (in->partition->group_id == 0 || !store__schema_sound(proto_slice(in->partition->schema)))
+    if (in->partition->group_id == 0 || !store__schema_valid(proto_slice(in->partition->schema)))
         return TC_EINVAL;
     tc_err err = store__replica_desc_load(s, in->partition->group_id, &live, &before);
     if (err == TC_OK)
@@ -122,5 +122,5 @@ tc_err store_import(struct store *s, const struct store_import *in) {
     if (err != TC_ENOTFOUND)
         return err == TC_OK ? TC_EEXISTS : err;
     TC_TRY(new_replica_id(s, in, &replica_id));
-    return save(s, in, replica_id);
+    return write_replica(s, in, replica_id);
 }

@@ -22,10 +22,10 @@ void store__replica_free(struct replica *r);
 TC_MUST_USE tc_err store__replica_start(struct replica *r, struct btree_stamp stamp);
 
 /* A packed Partition, as another node has applied it. */
-void store__learner_looked_up(struct replica *r, struct tc_slice partition);
+void store__orphan_lookup_done(struct replica *r, struct tc_slice partition);
 /* Delete the replica if nobody needs it any more: r may be gone afterwards. A removed replica hears
  * so. One that hears no leader for long asks the nodes of the directory: who removed it may be gone
  * by now, and a learner is forgotten once a leader says that its log does not name it. */
-void store__learner_sweep(struct replica *r, uint64_t now_ns);
+void store__orphan_sweep(struct replica *r, uint64_t now_ns);
 
 #endif

@@ -12,7 +12,7 @@ enum {
     LOOKUPS_EVERY_MS = 20,  /* of all */
 };
 
-static bool is_alone(const struct replica *r, uint64_t now_ns) {
+static bool has_no_leader(const struct replica *r, uint64_t now_ns) {
     return now_ns > r->group.leader_heard_ns + r->store->options.learner_orphan_ms * STORE_MS_NS;
 }
 
@@ -31,7 +31,7 @@ tc_err store_get_partition(struct store *s, uint64_t group_id, struct tc_buf *ou
 
 /* The replica_id alone does not tell: one that was never logged may be given to another store
  * later. */
-static bool is_me(const struct replica *r, const Tercet__Pb__Member *m) {
+static bool is_this_replica(const struct replica *r, const Tercet__Pb__Member *m) {
     return m->replica_id == r->replica_id &&
            tc_slice_eq(proto_slice(m->store_uuid), tc_slice(r->store->uuid, STORE_UUID_BYTES));
 }
@@ -39,23 +39,23 @@ static bool is_me(const struct replica *r, const Tercet__Pb__Member *m) {
 /* What another node has applied is committed, and a replica_id never comes back. Whether a learner
  * is named by a change that may still be committed, in its own log or in another one's, only a
  * leader knows: silence alone is no reason to go, for such a change may need this very replica. */
-void store__learner_looked_up(struct replica *r, struct tc_slice partition) {
+void store__orphan_lookup_done(struct replica *r, struct tc_slice partition) {
     Tercet__Pb__Partition *p = tercet__pb__partition__unpack(NULL, partition.len, partition.data);
     if (p == NULL)
         return;
     uint64_t epoch = r->desc->partition->epoch;
-    bool learner = r->state == REPLICA_LOG && is_alone(r, store__now_ns(r->store));
-    bool named = !store__members_all_sound(p, r->group_id) || p->epoch < epoch ||
+    bool learner = r->state == REPLICA_LOG && has_no_leader(r, store__now_ns(r->store));
+    bool named = !store__members_all_valid(p, r->group_id) || p->epoch < epoch ||
                  (p->epoch == epoch && !(learner && p->leader_replica_id != 0));
     for (size_t i = 0; i < p->n_members; i++)
-        named = named || is_me(r, p->members[i]);
+        named = named || is_this_replica(r, p->members[i]);
     if (!named && learner)
         TC_PROBE("store: a forgotten learner deletes itself");
     r->group.excluded = r->group.excluded || !named;
     tercet__pb__partition__free_unpacked(p, NULL);
 }
 
-static void look_up(struct replica *r, uint64_t now_ns) {
+static void look_up_members(struct replica *r, uint64_t now_ns) {
     struct store *s = r->store;
     const Tercet__Pb__Directory *d = s->cluster.directory->pb;
     Tercet__Pb__GetPartitionRequest req = TERCET__PB__GET_PARTITION_REQUEST__INIT;
@@ -74,16 +74,16 @@ static void look_up(struct replica *r, uint64_t now_ns) {
         TC_IGNORE(store__call(s, &call, n->addr, &req.base, &id)); /* the next one is asked later */
 }
 
-static bool is_over(struct replica *r, uint64_t now_ns) {
+static bool is_removed(struct replica *r, uint64_t now_ns) {
     uint64_t quiet_ns = r->paxos ? paxos_fresh_ns(r->paxos) : 0;
     if (r->paxos && r->status.role == PAXOS_LEADER)
         r->group.leader_heard_ns = now_ns;
     if (quiet_ns > r->group.leader_heard_ns)
         r->group.leader_heard_ns = quiet_ns; /* its leader's node spoke for it */
-    if (store__election_is_ahead(r))
+    if (store__election_is_pending(r))
         r->group.leader_heard_ns = now_ns; /* it has not looked for a leader yet */
-    if (is_alone(r, now_ns))
-        look_up(r, now_ns);
+    if (has_no_leader(r, now_ns))
+        look_up_members(r, now_ns);
     if (r->jobs_out > 0)
         return false;
     if (r->group.excluded || (r->paxos && r->status.role == PAXOS_EXCLUDED)) {
@@ -93,9 +93,9 @@ static bool is_over(struct replica *r, uint64_t now_ns) {
     return false;
 }
 
-void store__learner_sweep(struct replica *r, uint64_t now_ns) {
+void store__orphan_sweep(struct replica *r, uint64_t now_ns) {
     struct store *s = r->store;
-    if (!is_over(r, now_ns))
+    if (!is_removed(r, now_ns))
         return;
     uint64_t group_id = r->group_id;
     uint32_t replica_id = r->replica_id;

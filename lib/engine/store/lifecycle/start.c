@@ -125,7 +125,7 @@ static tc_err find_base(struct replica *r, struct btree_stamp stamp, struct stor
     return TC_OK;
 }
 
-static tc_err start(struct replica *r, struct btree_stamp stamp) {
+static tc_err start_replica(struct replica *r, struct btree_stamp stamp) {
     struct store_base base;
     uint64_t promised = 0;
     struct paxos_entry *entries = NULL;
@@ -163,7 +163,7 @@ static tc_err start(struct replica *r, struct btree_stamp stamp) {
 tc_err store__replica_start(struct replica *r, struct btree_stamp stamp) {
     struct wal_group g;
     bool lost = wal_group(r->store->wal, r->group_id, &g) && g.state_lost;
-    tc_err err = lost ? TC_ECORRUPT : start(r, stamp);
+    tc_err err = lost ? TC_ECORRUPT : start_replica(r, stamp);
     if (err == TC_ECORRUPT) {
         TC_PROBE("store: replica lost its promises");
         paxos_free(r->paxos);

@@ -27,7 +27,7 @@ static enum heal_opinion opinion_of(tc_err err, struct tc_slice payload) {
     return opinion;
 }
 
-static void answer_alive(struct store *s, uint64_t token, enum heal_opinion opinion) {
+static void respond_alive(struct store *s, uint64_t token, enum heal_opinion opinion) {
     Tercet__Pb__ReplicaAliveReply reply = TERCET__PB__REPLICA_ALIVE_REPLY__INIT;
     reply.alive = opinion == HEAL_REACHED;
     reply.absent = opinion == HEAL_ABSENT;
@@ -36,7 +36,8 @@ static void answer_alive(struct store *s, uint64_t token, enum heal_opinion opin
 }
 
 /* What this node itself can say of a replica of its own. */
-static enum heal_opinion here(struct store *s, const Tercet__Pb__ReplicaAliveRequest *req) {
+static enum heal_opinion local_opinion(struct store *s,
+                                       const Tercet__Pb__ReplicaAliveRequest *req) {
     const struct replica *r = store__find(s, req->group_id);
     if (!tc_slice_eq(proto_slice(req->store_uuid), tc_slice(s->uuid, STORE_UUID_BYTES)))
         return HEAL_LOST;
@@ -54,7 +55,7 @@ static enum heal_opinion here(struct store *s, const Tercet__Pb__ReplicaAliveReq
 void store_replica_alive(struct store *s, uint64_t token,
                          const Tercet__Pb__ReplicaAliveRequest *req) {
     if (req->addr[0] == 0) {
-        answer_alive(s, token, here(s, req));
+        respond_alive(s, token, local_opinion(s, req));
         return;
     }
     char none[1] = "";
@@ -83,22 +84,22 @@ void store_call_done(struct store *s, uint64_t id, tc_err err, struct tc_slice p
             store__heal_confirmed(r, c, err, opinion_of(err, payload));
         break;
     case STORE_CALL_RELAY:
-        answer_alive(s, c->token, opinion_of(err, payload));
+        respond_alive(s, c->token, opinion_of(err, payload));
         break;
     case STORE_CALL_HOLDS:
         if (r && err == TC_OK)
-            store__rollback_member_answered(r, c->replica_id, payload);
+            store__rollback_member_responded(r, c->replica_id, payload);
         break;
     case STORE_CALL_LOOKUP:
         if (r && r->replica_id == c->replica_id && err == TC_OK)
-            store__learner_looked_up(r, payload);
+            store__orphan_lookup_done(r, payload);
         break;
     case STORE_CALL_ADDRESSES:
-    case STORE_CALL_TWIN:
-        store__addresses_called(s, c, err, payload);
+    case STORE_CALL_DUPLICATE:
+        store__addresses_call_done(s, c, err, payload);
         break;
-    case STORE_CALL_HALVES:
-        store__ahead_answered(r, c, err);
+    case STORE_CALL_PRESPLIT:
+        store__presplit_call_done(r, c, err);
         break;
     case STORE_CALL_DELETE:
         break;

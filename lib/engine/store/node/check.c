@@ -58,7 +58,7 @@ static const char *check_pipeline(const struct replica *r) {
 static const char *check_schedule(const struct replica *r) {
     const struct replica_schedule *own = &r->schedule;
     const struct store_schedule *all = &r->store->schedule;
-    bool queued = own->election == ELECTION_WAITS || own->election == ELECTION_LOOKS;
+    bool queued = own->election == ELECTION_WAITING || own->election == ELECTION_SEARCHING;
     STORE_REQUIRE(queued == !tc_list_empty(&own->election_link));
     STORE_REQUIRE(TC_IMPLIES(r->group.log.unit_count > 0, !tc_list_empty(&own->active_link)));
     STORE_REQUIRE(own->heap_at <= all->count);
@@ -86,7 +86,7 @@ static const char *check_totals(const struct store *s) {
         proposed_bytes += r->group.proposals ? r->group.proposals->bytes : 0;
         digest_sum += r->report.digest;
         degraded_count += r->group.degraded;
-        searching_count += r->schedule.election == ELECTION_LOOKS;
+        searching_count += r->schedule.election == ELECTION_SEARCHING;
     }
     STORE_REQUIRE(s->by_group_id.count == s->replica_count);
     STORE_REQUIRE(s->runtime.proposed_bytes == proposed_bytes);

@@ -6,7 +6,7 @@
 
 /* It leads, or has handed over a moment ago and hears nobody yet who took over: the resignation may
  * still be on its way, and this replica's promise may be what the successor needs. */
-static bool is_needed(const struct replica *r) {
+static bool is_needed_by_group(const struct replica *r) {
     uint64_t lease_ns = r->store->options.lease_ms * STORE_MS_NS;
     if (r->status.role == PAXOS_LEADER)
         return true;
@@ -18,26 +18,26 @@ bool store_drain(struct store *s) {
     for (size_t i = 0; i < s->replica_count; i++) {
         store__group_flush(s->replicas[i]);
         (void)store__group_resign(s->replicas[i], /* leaves= */ false);
-        needed = needed || is_needed(s->replicas[i]);
+        needed = needed || is_needed_by_group(s->replicas[i]);
     }
     return !needed;
 }
 
 enum {
-    GIVE_COUNT_MAX = 256, /* leaderships transferred per tick */
+    TRANSFER_COUNT_MAX = 256, /* leaderships transferred per tick */
 };
 
 /* A leadership that comes back at once had no better place: it stays this long. */
-#define DISK_GIVE_PAUSE_NS UINT64_C(60000000000)
+#define TRANSFER_PAUSE_NS UINT64_C(60000000000)
 
-static bool give_away(struct replica *r, uint64_t now_ns) {
+static bool transfer_leadership(struct replica *r, uint64_t now_ns) {
     if (r->paxos == NULL || r->status.role != PAXOS_LEADER || now_ns < r->drain.disk_stay_ns)
         return false;
     store__group_flush(r);
     if (!store__group_resign(r, /* leaves= */ false))
         return false;
     TC_PROBE("store: a leadership is given away because of the disk");
-    r->drain.disk_stay_ns = now_ns + DISK_GIVE_PAUSE_NS;
+    r->drain.disk_stay_ns = now_ns + TRANSFER_PAUSE_NS;
     r->store->counters.disk_leaders_given++;
     return true;
 }
@@ -46,11 +46,11 @@ static bool give_away(struct replica *r, uint64_t now_ns) {
 void store__drain_bad_disk(struct store *s, uint64_t now_ns) {
     size_t given = 0;
     struct tc_list *at = s->schedule.active.next;
-    while (at != &s->schedule.active && given < GIVE_COUNT_MAX) {
+    while (at != &s->schedule.active && given < TRANSFER_COUNT_MAX) {
         struct replica *r = TC_CONTAINER(at, struct replica, schedule.active_link);
         at = at->next;
-        given += give_away(r, now_ns);
+        given += transfer_leadership(r, now_ns);
     }
-    for (size_t i = 0; i < s->replica_count && given < GIVE_COUNT_MAX; i++)
-        given += give_away(s->replicas[i], now_ns);
+    for (size_t i = 0; i < s->replica_count && given < TRANSFER_COUNT_MAX; i++)
+        given += transfer_leadership(s->replicas[i], now_ns);
 }

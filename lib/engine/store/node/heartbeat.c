@@ -15,7 +15,7 @@
 
 /* ---- life */
 
-tc_err store__beat_open(struct store *s) {
+tc_err store__heartbeat_open(struct store *s) {
     struct paxos_options timers = store__group_timers(s);
     struct support_params params = {
         .boot = s->boot,
@@ -28,7 +28,7 @@ tc_err store__beat_open(struct store *s) {
     return support_new(&params, &s->support);
 }
 
-void store__beat_close(struct store *s) {
+void store__heartbeat_close(struct store *s) {
     clocks_deinit(&s->clocks);
     support_free(s->support);
     s->support = NULL;
@@ -47,7 +47,7 @@ static uint32_t crc_ends(uint32_t crc, ProtobufCBinaryData from, ProtobufCBinary
     return tc_crc32c(tc_crc32c(crc, from.data, from.len), to.data, to.len);
 }
 
-uint32_t store__beat_crc(const Tercet__Pb__NodeBeat *b) {
+uint32_t store__heartbeat_crc(const Tercet__Pb__NodeBeat *b) {
     uint32_t crc = crc_number(crc_number(0, b->boot), b->sent_ns);
     crc = crc_number(crc_number(crc, b->partial ? 1 : 0), b->n_group_ids);
     crc = crc_ends(crc, b->from_store, b->to_store);
@@ -59,17 +59,17 @@ uint32_t store__beat_crc(const Tercet__Pb__NodeBeat *b) {
     return crc;
 }
 
-uint32_t store__beat_ack_crc(const Tercet__Pb__NodeBeatAck *a) {
+uint32_t store__heartbeat_ack_crc(const Tercet__Pb__NodeBeatAck *a) {
     uint32_t crc = crc_number(crc_number(0, a->boot), a->epoch);
     crc = crc_number(crc_number(crc, a->to_boot), a->echo_ns);
     return crc_ends(crc, a->from_store, a->to_store);
 }
 
-uint32_t store__beat_ack_wall_crc(const Tercet__Pb__NodeBeatAck *a) {
+uint32_t store__heartbeat_ack_wall_crc(const Tercet__Pb__NodeBeatAck *a) {
     return crc_number(crc_number(0, a->crc), a->wall_ns);
 }
 
-static bool ends_sound(ProtobufCBinaryData from, ProtobufCBinaryData to) {
+static bool uuids_are_valid(ProtobufCBinaryData from, ProtobufCBinaryData to) {
     return from.len == SUPPORT_UUID_BYTES && to.len == SUPPORT_UUID_BYTES;
 }
 
@@ -86,7 +86,7 @@ static void list_wakes(struct store *s, const struct support_beat *b, Tercet__Pb
     }
 }
 
-static void send_beat(struct store *s, const struct support_beat *b) {
+static void send_heartbeat(struct store *s, const struct support_beat *b) {
     const char *addr = store__addresses_find(s, tc_slice(b->to, sizeof b->to));
     if (addr == NULL)
         return;
@@ -99,10 +99,10 @@ static void send_beat(struct store *s, const struct support_beat *b) {
     m.addr = s->addr;
     m.addr_since = s->cluster.addresses->self.since;
     m.understands = STORE_UNDERSTANDS_PACKED;
-    m.histories = store__witness_pack(s, b->to);
+    m.histories = store__peer_history_pack(s, b->to);
     tc_arena_reset(&s->scratch);
     list_wakes(s, b, &m);
-    m.crc = store__beat_crc(&m);
+    m.crc = store__heartbeat_crc(&m);
     s->counters.beats_out++;
     store__send(s, STORE_SEND_BEAT, addr, 0, &m.base);
 }
@@ -118,18 +118,18 @@ static void send_ack(struct store *s, const struct support_ack *a) {
     m.epoch = a->epoch;
     m.to_boot = a->to_boot;
     m.echo_ns = a->echo_ns;
-    m.crc = store__beat_ack_crc(&m);
+    m.crc = store__heartbeat_ack_crc(&m);
     m.wall_ns = store__own_wall_ns(s);
-    m.wall_crc = store__beat_ack_wall_crc(&m);
-    m.share = store__crowd_share(s);
+    m.wall_crc = store__heartbeat_ack_wall_crc(&m);
+    m.share = store__overload_share(s);
     m.clock_id = s->cluster.clock_id;
-    m.histories = store__witness_pack(s, a->to);
+    m.histories = store__peer_history_pack(s, a->to);
     store__send(s, STORE_SEND_BEAT_ACK, addr, 0, &m.base);
 }
 
 /* ---- in */
 
-static void hand_out_wakes(struct store *s, uint32_t slot, const Tercet__Pb__NodeBeat *m) {
+static void dispatch_wakes(struct store *s, uint32_t slot, const Tercet__Pb__NodeBeat *m) {
     for (size_t i = 0; i < m->n_group_ids; i++) {
         struct replica *r = store__find(s, m->group_ids[i]);
         struct paxos_event ev = {.type = PAXOS_EV_WOKEN,
@@ -139,10 +139,10 @@ static void hand_out_wakes(struct store *s, uint32_t slot, const Tercet__Pb__Nod
     }
 }
 
-tc_err store__beat_decode(const Tercet__Pb__NodeBeat *m, struct support_beat *ret_beat) {
-    if (!ends_sound(m->from_store, m->to_store) || m->n_group_ids != m->n_numbers ||
+tc_err store__heartbeat_decode(const Tercet__Pb__NodeBeat *m, struct support_beat *ret_beat) {
+    if (!uuids_are_valid(m->from_store, m->to_store) || m->n_group_ids != m->n_numbers ||
         m->n_group_ids > SUPPORT_WAKES_MAX || strlen(m->addr) >= STORE_ADDR_BYTES_MAX ||
-        store__beat_crc(m) != m->crc)
+        store__heartbeat_crc(m) != m->crc)
         return TC_ECORRUPT;
     *ret_beat =
         (struct support_beat){.boot = m->boot, .sent_ns = m->sent_ns, .partial = m->partial != 0};
@@ -151,8 +151,8 @@ tc_err store__beat_decode(const Tercet__Pb__NodeBeat *m, struct support_beat *re
     return TC_OK;
 }
 
-tc_err store__beat_ack_decode(const Tercet__Pb__NodeBeatAck *m, struct support_ack *ret_ack) {
-    if (!ends_sound(m->from_store, m->to_store) || store__beat_ack_crc(m) != m->crc)
+tc_err store__heartbeat_ack_decode(const Tercet__Pb__NodeBeatAck *m, struct support_ack *ret_ack) {
+    if (!uuids_are_valid(m->from_store, m->to_store) || store__heartbeat_ack_crc(m) != m->crc)
         return TC_ECORRUPT;
     *ret_ack = (struct support_ack){
         .boot = m->boot, .epoch = m->epoch, .to_boot = m->to_boot, .echo_ns = m->echo_ns};
@@ -166,11 +166,11 @@ tc_err store__beat_ack_decode(const Tercet__Pb__NodeBeatAck *m, struct support_a
 void store_receive_beat(struct store *s, const Tercet__Pb__NodeBeat *m) {
     struct support_beat b;
     struct support_ack ack;
-    tc_err err = store__beat_decode(m, &b);
-    if (err == TC_OK && !store__addresses_heard(s, m))
+    tc_err err = store__heartbeat_decode(m, &b);
+    if (err == TC_OK && !store__addresses_accept_heartbeat(s, m))
         err = TC_ESTALE;
     if (err == TC_OK && memcmp(b.to, s->uuid, sizeof b.to) == 0)
-        store__witness_receive(s, b.from, proto_slice(m->histories));
+        store__peer_history_receive(s, b.from, proto_slice(m->histories));
     if (err == TC_OK)
         err = support_recv_beat(s->support, store__now_ns(s), &b, &ack);
     if (err != TC_OK) {
@@ -179,22 +179,22 @@ void store_receive_beat(struct store *s, const Tercet__Pb__NodeBeat *m) {
     }
     s->counters.beats_in++;
     store__link_heard(s, m);
-    hand_out_wakes(s, support_find(s->support, b.from), m);
+    dispatch_wakes(s, support_find(s->support, b.from), m);
     send_ack(s, &ack);
 }
 
 void store_receive_beat_ack(struct store *s, const Tercet__Pb__NodeBeatAck *m) {
     struct support_ack a;
-    if (store__beat_ack_decode(m, &a) != TC_OK ||
-        (m->wall_ns != 0 && m->wall_crc != store__beat_ack_wall_crc(m))) {
+    if (store__heartbeat_ack_decode(m, &a) != TC_OK ||
+        (m->wall_ns != 0 && m->wall_crc != store__heartbeat_ack_wall_crc(m))) {
         s->counters.messages_dropped++;
         return;
     }
     if (a.to_boot == s->boot && memcmp(a.to, s->uuid, sizeof a.to) == 0)
-        store__witness_receive(s, a.from, proto_slice(m->histories));
+        store__peer_history_receive(s, a.from, proto_slice(m->histories));
     support_recv_ack(s->support, store__now_ns(s), &a);
     if (a.to_boot == s->boot)
-        store__clock_hear(s, a.from, a.echo_ns, m);
+        store__clock_record_ack(s, a.from, a.echo_ns, m);
     struct store_link *link = store__link_find(s, a.from);
     if (link && m->share > 0 && m->share <= FAIR_ALL) {
         link->share = m->share;
@@ -204,20 +204,20 @@ void store_receive_beat_ack(struct store *s, const Tercet__Pb__NodeBeatAck *m) {
 
 /* ---- time */
 
-void store__beat_listen(struct store *s, uint64_t now_ns) {
+void store__heartbeat_check_peers(struct store *s, uint64_t now_ns) {
     support_tick(s->support, now_ns);
     store__clock_tick(s, now_ns);
     if (support_take_changed(s->support))
-        store__due_all(s);
+        store__schedule_recheck_all(s);
 }
 
-void store__beat_speak(struct store *s, uint64_t now_ns) {
+void store__heartbeat_send(struct store *s, uint64_t now_ns) {
     struct support_beat b;
     /* A leader whose disk hangs must lose its leases, of quiet groups too. */
     while (!store__disk_hangs(s, now_ns) && support_next_beat(s->support, now_ns, &b))
-        send_beat(s, &b);
+        send_heartbeat(s, &b);
 }
 
-uint64_t store__beat_deadline_ns(const struct store *s) {
+uint64_t store__heartbeat_deadline_ns(const struct store *s) {
     return support_deadline_ns(s->support);
 }

@@ -16,25 +16,26 @@
 
 /* After the store's identity is known, before the first replica.
  *   Errors   TC_EINVAL  the lease is not possible */
-TC_MUST_USE tc_err store__beat_open(struct store *s);
+TC_MUST_USE tc_err store__heartbeat_open(struct store *s);
 /* After the last replica. */
-void store__beat_close(struct store *s);
+void store__heartbeat_close(struct store *s);
 /* Note who fell silent, or spoke again: before the groups are looked at. */
-void store__beat_listen(struct store *s, uint64_t now_ns);
+void store__heartbeat_check_peers(struct store *s, uint64_t now_ns);
 /* Send what is due, after the groups were looked at: a group that woke just now is listed, and a
  * QUIET of the same instant comes before the beat, which would refute it. */
-void store__beat_speak(struct store *s, uint64_t now_ns);
+void store__heartbeat_send(struct store *s, uint64_t now_ns);
 /* When one of them has something to do. */
-uint64_t store__beat_deadline_ns(const struct store *s);
+uint64_t store__heartbeat_deadline_ns(const struct store *s);
 
 /* Checked and converted; a beat without its wakes.
  *   Errors   TC_ECORRUPT  a checksum or bound does not hold */
-TC_MUST_USE tc_err store__beat_decode(const Tercet__Pb__NodeBeat *m, struct support_beat *ret_beat);
-TC_MUST_USE tc_err store__beat_ack_decode(const Tercet__Pb__NodeBeatAck *m,
-                                          struct support_ack *ret_ack);
+TC_MUST_USE tc_err store__heartbeat_decode(const Tercet__Pb__NodeBeat *m,
+                                           struct support_beat *ret_beat);
+TC_MUST_USE tc_err store__heartbeat_ack_decode(const Tercet__Pb__NodeBeatAck *m,
+                                               struct support_ack *ret_ack);
 /* The checksums that crc must hold. */
-uint32_t store__beat_crc(const Tercet__Pb__NodeBeat *b);
-uint32_t store__beat_ack_crc(const Tercet__Pb__NodeBeatAck *a);
-uint32_t store__beat_ack_wall_crc(const Tercet__Pb__NodeBeatAck *a);
+uint32_t store__heartbeat_crc(const Tercet__Pb__NodeBeat *b);
+uint32_t store__heartbeat_ack_crc(const Tercet__Pb__NodeBeatAck *a);
+uint32_t store__heartbeat_ack_wall_crc(const Tercet__Pb__NodeBeatAck *a);
 
 #endif

@@ -18,12 +18,12 @@ static void on_log_gap_found(struct replica *r, const struct paxos_out *out) {
     for (size_t i = 0; i < out->snapshot_count; i++)
         store__heal_below_base(r, out->snapshots[i]);
     if (out->restore_index != 0)
-        store__restore_wanted(r, out->restore_index);
+        store__restore_begin(r, out->restore_index);
 }
 
 static void on_term_changing(struct replica *r) {
     if (r->group.term_ballot != 0)
-        store__answer_term_ended(r);
+        store__complete_term_ended(r);
     store__heal_reset(r);
     store__expire_reset(r);
     r->archive.end_known = false;
@@ -34,7 +34,7 @@ static void on_mutation_applied(struct replica *r, const struct entry_mutation *
     if (store__aux_concerns(r, m->key))
         store__expire_applied(r, m);
     if (r->reshape.presplit)
-        store__ahead_applied(r, m);
+        store__presplit_applied(r, m);
 }
 
 static void on_write_applied(struct replica *r, const struct entry_write *w, uint64_t index) {
@@ -65,15 +65,15 @@ static void on_load_changed(struct replica *r) {
 
 const struct store_hooks *store__hooks(void) {
     static const struct store_hooks hooks = {
-        .tree_invalidated = store__ahead_drop,
+        .tree_invalidated = store__presplit_drop,
         .before_step = store__rollback_before_step,
         .log_gap_found = on_log_gap_found,
         .term_changing = on_term_changing,
-        .proposals_rejected = store__answer_refused_from,
+        .proposals_rejected = store__complete_rejected,
         .mutation_applied = on_mutation_applied,
         .write_applied = on_write_applied,
         .apply_control_entry = apply_control_entry,
-        .apply_finished = store__answer_applied,
+        .apply_finished = store__complete_applied,
         .create_child = store__replica_make_child,
         .load_changed = on_load_changed,
     };

@@ -19,7 +19,7 @@ void store__memory_tick(struct store *s, uint64_t now_ns) {
         TC_PROBE("store: a checkpoint for want of memory");
         asked += bytes;
         r->data.checkpoint.wanted = true;
-        store__due_touch(r, now_ns);
+        store__schedule_touch(r, now_ns);
     }
 }
 

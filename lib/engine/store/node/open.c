@@ -117,7 +117,7 @@ static struct store *store_new(const struct store_env *env, const struct store_o
     tc_list_init(&s->index.deliveries);
     s->index.outbox_ns = UINT64_MAX;
     fair_init(&s->request.overload.fair);
-    store__due_init(s);
+    store__schedule_init(s);
     s->trees = btree_pool_new(
         &(struct btree_pool_opts){.memory_bytes = o->cache_bytes, .files_max = o->files_max});
     store__election_init(s);
@@ -133,20 +133,20 @@ static struct store *store_new(const struct store_env *env, const struct store_o
     return s;
 }
 
-static tc_err recover(struct store *s, struct tc_buf *diag) {
+static tc_err recover_store(struct store *s, struct tc_buf *diag) {
     char wal_dir[TC_FS_PATH_MAX];
     int len = snprintf(wal_dir, sizeof wal_dir, "%s/wal", s->dir);
     if (len < 0 || (size_t)len >= sizeof wal_dir)
         return TC_EINVAL;
     TC_TRY(store__identity_load(s, wal_dir));
     s->cluster.clock_id = s->options.clock_id ? s->options.clock_id : store__clock_id_of(s->uuid);
-    TC_TRY(store__beat_open(s));
+    TC_TRY(store__heartbeat_open(s));
     TC_TRY(store__addresses_open(s));
     store__disk_open(s);
     TC_TRY(store__directory_load(s, diag));
     TC_TRY(open_log(s, wal_dir, diag));
     TC_TRY(store__replica_recover_all(s, diag));
-    TC_TRY(store__witness_open(s));
+    TC_TRY(store__peer_history_open(s));
     TC_TRY(store__rollback_open(s));
     return s->runtime.failed ? TC_EIO : TC_OK;
 }
@@ -159,7 +159,7 @@ tc_err store_open(const struct store_env *env, const char *dir, const struct sto
         return TC_EINVAL;
     }
     struct store *s = store_new(env, options, dir);
-    tc_err err = recover(s, diag);
+    tc_err err = recover_store(s, diag);
     if (err != TC_OK) {
         if (diag && diag->len == 0)
             tc_buf_append_str(diag, tc_err_text(err));
@@ -176,24 +176,24 @@ void store_close(struct store *s) {
     TC_ASSERT(s->runtime.batch == NULL || s->runtime.batch->wal == NULL);
     store__jobs_cancel(s);
     for (size_t i = 0; i < s->replica_count; i++) {
-        store__answer_term_ended(s->replicas[i]);
+        store__complete_term_ended(s->replicas[i]);
         store__replica_free(s->replicas[i]);
     }
     free((void *)s->replicas);
     btree_pool_free(s->trees);
-    store__due_deinit(s);
+    store__schedule_deinit(s);
     tc_buf_deinit(&s->group.tables_at);
-    store__beat_close(s);
+    store__heartbeat_close(s);
     paxos_room_free(s->group.room);
     store__addresses_close(s);
-    store__witness_close(s);
+    store__peer_history_close(s);
     store__rollback_close(s);
     tc_map_deinit(&s->by_group_id);
     store__effects_deinit(s);
     store__links_free(s);
     tc_buf_deinit(&s->serve.body);
     store__calls_deinit(s);
-    store__txn_asks_deinit(s);
+    store__txn_queries_deinit(s);
     store__deliveries_deinit(s);
     store__directory_free(s);
     tc_arena_deinit(&s->scratch);

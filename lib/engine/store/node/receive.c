@@ -20,7 +20,7 @@ struct ends {
     struct tc_slice to_store;
 };
 
-static bool addressed(const struct replica *r, const struct ends *e) {
+static bool is_addressed_to(const struct replica *r, const struct ends *e) {
     const Tercet__Pb__Member *from = store__members_find(r, e->from);
     return from && e->to == r->replica_id &&
            tc_slice_eq(e->to_store, tc_slice(r->store->uuid, STORE_UUID_BYTES)) &&
@@ -36,7 +36,8 @@ static struct replica *find_member(const struct store *s, uint64_t group_id) {
 /* ---- messages of the protocol */
 
 /* A member that this replica's configuration does not name yet introduces itself. */
-static void meet(const struct store *s, struct replica *r, const Tercet__Pb__PaxosMessage *m) {
+static void learn_sender(const struct store *s, struct replica *r,
+                         const Tercet__Pb__PaxosMessage *m) {
     if (m->sender == NULL || m->sender->replica_id != m->from || store__members_find(r, m->from) ||
         !tc_slice_eq(proto_slice(m->to_store), tc_slice(s->uuid, STORE_UUID_BYTES)) ||
         !tc_slice_eq(proto_slice(m->from_store), proto_slice(m->sender->store_uuid)) ||
@@ -56,7 +57,7 @@ static bool has_room(const struct store *s, uint32_t type, size_t entry_count, s
            wal_fits_urgent(s->wal, first_bytes + WAL_STATE_BYTES_MAX);
 }
 
-static void receive(struct replica *r, const struct paxos_msg *msg) {
+static void deliver_message(struct replica *r, const struct paxos_msg *msg) {
     struct paxos_event ev = {.type = PAXOS_EV_RECEIVE, .msg = msg};
     tc_err err = store__group_step(r, &ev);
     if (err != TC_OK || msg->type != PAXOS_ACCEPT || msg->ballot != r->status.ballot)
@@ -72,11 +73,11 @@ static tc_err receive_packed(struct store *s, struct tc_slice bytes, uint32_t en
     struct replica *r = find_member(s, p.head.group_id);
     stores->from = p.head.from;
     stores->to = p.head.to;
-    if (r == NULL || !addressed(r, stores) ||
+    if (r == NULL || !is_addressed_to(r, stores) ||
         !has_room(s, p.head.type, p.head.entry_count, bytes.len))
         return TC_ENOTFOUND;
     TC_TRY(store__pack_take(&p, s->group.wire_in));
-    receive(r, &s->group.wire_in->msg);
+    deliver_message(r, &s->group.wire_in->msg);
     store__wire_in_deinit(s->group.wire_in);
     return TC_OK;
 }
@@ -97,7 +98,7 @@ static void receive_all(struct store *s, const Tercet__Pb__PaxosMessage *msg) {
 }
 
 void store_receive(struct store *s, const Tercet__Pb__PaxosMessage *msg) {
-    if (!store__witness_admits(s, proto_slice(msg->from_store))) {
+    if (!store__peer_history_admits(s, proto_slice(msg->from_store))) {
         s->counters.messages_dropped += msg->n_packed > 0 ? msg->n_packed : 1;
         return;
     }
@@ -110,14 +111,15 @@ void store_receive(struct store *s, const Tercet__Pb__PaxosMessage *msg) {
                         proto_slice(msg->to_store)};
     size_t first_bytes = msg->n_entries > 0 ? msg->entries[0]->body.len : 0;
     if (r)
-        meet(s, r, msg);
-    if (r == NULL || !addressed(r, &ends) || !has_room(s, msg->type, msg->n_entries, first_bytes) ||
+        learn_sender(s, r, msg);
+    if (r == NULL || !is_addressed_to(r, &ends) ||
+        !has_room(s, msg->type, msg->n_entries, first_bytes) ||
         store__wire_in_init(s->group.wire_in, msg) != TC_OK) {
         s->counters.messages_dropped++;
         return;
     }
     s->counters.messages_in++;
-    receive(r, &s->group.wire_in->msg);
+    deliver_message(r, &s->group.wire_in->msg);
     store__wire_in_deinit(s->group.wire_in);
 }
 
@@ -127,18 +129,18 @@ static void receive_ack(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
     if (c->snapshot_id == 0)
         store__snapshot_send_from(r, c->from, c->index);
     else if (store__snapshot_acked(r, c))
-        store__heal_copy_refused(r);
+        store__heal_snapshot_rejected(r);
 }
 
 void store_receive_chunk(struct store *s, const Tercet__Pb__SnapshotChunk *c) {
     struct replica *r = find_member(s, c->group_id);
     struct ends ends = {c->from, c->to, proto_slice(c->from_store), proto_slice(c->to_store)};
-    if (r == NULL || !addressed(r, &ends) || !store__witness_admits(s, ends.from_store))
+    if (r == NULL || !is_addressed_to(r, &ends) || !store__peer_history_admits(s, ends.from_store))
         s->counters.messages_dropped++;
     else if (c->ack)
         receive_ack(r, c);
     else if (c->log_only)
-        store__learner_take_base(r, c);
+        store__learner_receive_base(r, c);
     else
-        store__snapshot_taken(r, c);
+        store__snapshot_receive(r, c);
 }

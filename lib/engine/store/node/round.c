@@ -27,8 +27,8 @@ static void correct_replica(struct replica *r) {
     store__addresses_correct_partition(r->store, r->desc->partition);
     for (size_t i = 0; i < r->group.members.count; i++)
         correct_member(r->store, r->group.members.items[i]);
-    if (r->heal.work && r->heal.work->newcomer)
-        correct_member(r->store, r->heal.work->newcomer);
+    if (r->heal.work && r->heal.work->new_member)
+        correct_member(r->store, r->heal.work->new_member);
 }
 
 /* A store has moved: update every address in memory and push the led partitions to memds again. */
@@ -46,16 +46,16 @@ void store_tick(struct store *s) {
     store__check_clocks(s);
     uint64_t now_ns = store__now_ns(s);
     store__flush(s);
-    store__beat_listen(s, now_ns);
+    store__heartbeat_check_peers(s, now_ns);
     store__tick_replicas(s, now_ns);
     store__outbox_tick(s, now_ns);
     if (s->cluster.addresses->moved)
         correct_addresses(s);
     store__addresses_tick(s, now_ns);
     store__rollback_tick(s, now_ns);
-    store__witness_tick(s, now_ns);
-    store__beat_speak(s, now_ns);
-    store__crowd_tick(s, now_ns);
+    store__peer_history_tick(s, now_ns);
+    store__heartbeat_send(s, now_ns);
+    store__overload_tick(s, now_ns);
     store__upkeep(s, now_ns);
 }
 
@@ -66,10 +66,10 @@ void store_end_round(struct store *s) {
 }
 
 uint64_t store_deadline_ns(const struct store *s) {
-    uint64_t at = store__earlier(s->upkeep.next_ns, store__beat_deadline_ns(s));
-    at = store__earlier(at, store__addresses_deadline_ns(s));
-    at = store__earlier(at, s->index.outbox_ns);
-    return store__earlier(at, store__due_deadline_ns(s));
+    uint64_t at = store__min_ns(s->upkeep.next_ns, store__heartbeat_deadline_ns(s));
+    at = store__min_ns(at, store__addresses_deadline_ns(s));
+    at = store__min_ns(at, s->index.outbox_ns);
+    return store__min_ns(at, store__schedule_deadline_ns(s));
 }
 
 bool store_behind(const struct store *s) {

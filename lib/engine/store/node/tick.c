@@ -22,35 +22,35 @@ static bool is_settled(const struct replica *r) {
     return still && r->group.log.unit_count == 0 && r->data.applied.index >= r->group.committed &&
            r->group.log.unreadable_index == 0 && !r->group.log.hand_over && r->jobs_out == 0 &&
            r->snapshot.incoming == NULL && r->snapshot.sends == NULL &&
-           r->group.log.trim.index == 0 && store__heal_is_calm(r) && r->reshape.presplit == NULL &&
+           r->group.log.trim.index == 0 && store__heal_is_idle(r) && r->reshape.presplit == NULL &&
            (r->group.seal == NULL || r->group.seal->done) && !store__txn_has_locks(r);
 }
 
-static void run_due(struct replica *r, uint64_t now_ns) {
+static void tick_replica(struct replica *r, uint64_t now_ns) {
     if (r->paxos == NULL)
         return;
-    if (r->schedule.deadline_ns <= now_ns && r->schedule.election != ELECTION_WAITS) {
+    if (r->schedule.deadline_ns <= now_ns && r->schedule.election != ELECTION_WAITING) {
         struct paxos_event ev = {.type = PAXOS_EV_TICK};
         (void)store__group_step(r, &ev);
     }
     store__group_continue(r);
-    store__log_unread(r);
+    store__log_repair_unreadable(r);
     if (r->state != REPLICA_OK)
         (void)store__group_resign(r, /* leaves= */ true);
     store__group_hand_over(r, now_ns);
     store__snapshot_tick(r, now_ns);
-    store__ahead_tick(r, now_ns);
+    store__presplit_tick(r, now_ns);
     store__seal_tick(r, now_ns);
-    store__archive_look(r, now_ns);
+    store__archive_schedule(r, now_ns);
 }
 
-static void look_at_active(struct store *s, uint64_t now_ns, bool upkeep) {
+static void tick_active(struct store *s, uint64_t now_ns, bool upkeep) {
     struct store_schedule *d = &s->schedule;
     struct tc_list *at = d->active.next;
     d->busy = d->behind = false;
     while (at != &d->active) {
         struct replica *r = TC_CONTAINER(at, struct replica, schedule.active_link);
-        run_due(r, now_ns);
+        tick_replica(r, now_ns);
         if (upkeep)
             store__upkeep_replica(r, now_ns);
         at = r->schedule.active_link.next;
@@ -65,10 +65,10 @@ static void look_at_active(struct store *s, uint64_t now_ns, bool upkeep) {
 }
 
 static uint64_t sweep_round_ms(const struct store *s) {
-    bool in_haste = s->schedule.degraded_count > 0 && store__due_has_time(s);
-    uint64_t least_ms = in_haste ? DUE_SWEEP_SHORT_MS : DUE_SWEEP_MS;
+    bool in_haste = s->schedule.degraded_count > 0 && store__schedule_has_spare_time(s);
+    uint64_t least_ms = in_haste ? SCHEDULE_SWEEP_DEGRADED_MS : SCHEDULE_SWEEP_MS;
     uint64_t paced_ms =
-        s->replica_count * 1000 / (in_haste ? DUE_SWEEP_SHORT_PER_S : DUE_SWEEP_PER_S);
+        s->replica_count * 1000 / (in_haste ? SCHEDULE_SWEEP_DEGRADED_PER_S : SCHEDULE_SWEEP_PER_S);
     return paced_ms > least_ms ? paced_ms : least_ms;
 }
 
@@ -86,30 +86,30 @@ static size_t sweep_count(struct store *s, uint64_t now_ns) {
 }
 
 /* Its quorum's nodes have been silent for long: others may lead, or nobody can. */
-static void leave_in_vain(struct replica *r, uint64_t now_ns) {
+static void tick_isolated_leader(struct replica *r, uint64_t now_ns) {
     struct paxos_event ev = {.type = PAXOS_EV_TICK};
     if (r->paxos && r->status.role == PAXOS_LEADER && r->schedule.deadline_ns == UINT64_MAX &&
         !paxos_rests(r->paxos, now_ns))
         (void)store__group_step(r, &ev);
 }
 
-static void sweep(struct store *s, uint64_t now_ns) {
+static void sweep_replicas(struct store *s, uint64_t now_ns) {
     struct store_schedule *d = &s->schedule;
     for (size_t n = sweep_count(s, now_ns); n > 0 && s->replica_count > 0; n--) {
         struct replica *r = s->replicas[d->sweep_at++ % s->replica_count];
-        leave_in_vain(r, now_ns);
-        run_due(r, now_ns);
+        tick_isolated_leader(r, now_ns);
+        tick_replica(r, now_ns);
         store__upkeep_replica(r, now_ns);
         store__digest_note(r, now_ns);
-        store__learner_sweep(r, now_ns); /* may delete it */
+        store__orphan_sweep(r, now_ns); /* may delete it */
     }
 }
 
 /* Support changed: what each group must do about it, its own step decides. */
-static void hurry(struct store *s, uint64_t now_ns) {
+static void recheck_replicas(struct store *s, uint64_t now_ns) {
     struct store_schedule *d = &s->schedule;
-    size_t n =
-        s->replica_count / 8 > DUE_HURRY_COUNT_MIN ? s->replica_count / 8 : DUE_HURRY_COUNT_MIN;
+    size_t n = s->replica_count / 8 > SCHEDULE_RECHECK_COUNT_MIN ? s->replica_count / 8
+                                                                 : SCHEDULE_RECHECK_COUNT_MIN;
     for (; n > 0 && d->recheck_count > 0 && s->replica_count > 0; n--, d->recheck_count--) {
         struct replica *r = s->replicas[d->recheck_at++ % s->replica_count];
         if (r->paxos == NULL || paxos_rests(r->paxos, now_ns))
@@ -125,20 +125,20 @@ static void hurry(struct store *s, uint64_t now_ns) {
 void store__tick_replicas(struct store *s, uint64_t now_ns) {
     struct store_schedule *d = &s->schedule;
     d->ticked_ns = now_ns;
-    store__due_measure_cpu(s, now_ns);
-    hurry(s, now_ns);
+    store__schedule_measure_cpu(s, now_ns);
+    recheck_replicas(s, now_ns);
     while (d->count > 0 && d->heap[1]->schedule.deadline_ns <= now_ns) {
         struct replica *r = d->heap[1];
-        store__due_heap_remove(d, r);
-        if (r->status.role == PAXOS_FOLLOWER && r->schedule.election != ELECTION_LOOKS)
+        store__schedule_heap_remove(d, r);
+        if (r->status.role == PAXOS_FOLLOWER && r->schedule.election != ELECTION_SEARCHING)
             store__election_wait(r);
         else
-            store__due_touch(r, now_ns);
+            store__schedule_touch(r, now_ns);
     }
     store__election_tick(s, now_ns);
     bool upkeep = now_ns >= d->upkeep_ns;
     if (upkeep)
         d->upkeep_ns = now_ns + (uint64_t)UPKEEP_EVERY_MS * STORE_MS_NS;
-    look_at_active(s, now_ns, upkeep);
-    sweep(s, now_ns);
+    tick_active(s, now_ns, upkeep);
+    sweep_replicas(s, now_ns);
 }

@@ -22,7 +22,7 @@
 enum {
     TRIM_ENTRIES_MIN = 256, /* a trim costs a record of its own */
     COPY_FORWARD_BYTES = 4 << 20,
-    RELIEVE_EVERY_MS = 200,
+    RECLAIM_EVERY_MS = 200,
     PREPARE_AGAIN_MS = 1000, /* after a log segment found no space */
     SAMPLES_MAX = 32,
     OLDEST_GROUPS_MAX = 16,
@@ -30,7 +30,7 @@ enum {
 
 /* ---- trimming */
 
-static uint64_t lower(uint64_t a, uint64_t b) {
+static uint64_t min_index(uint64_t a, uint64_t b) {
     return a < b ? a : b;
 }
 
@@ -39,13 +39,13 @@ static uint64_t lower(uint64_t a, uint64_t b) {
 static uint64_t trim_target(const struct replica *r) {
     uint64_t at = paxos_trim_max(r->paxos);
     if (!r->status.log_only)
-        at = lower(at, r->data.checkpoint.durable);
+        at = min_index(at, r->data.checkpoint.durable);
     uint64_t oldest = store_dedup_oldest_index(&r->data.dedup);
-    at = lower(at, oldest > 0 ? oldest - 1 : 0);
-    return lower(at, store__snapshot_log_floor(r));
+    at = min_index(at, oldest > 0 ? oldest - 1 : 0);
+    return min_index(at, store__snapshot_log_floor(r));
 }
 
-static void trim(struct replica *r, bool pressure) {
+static void trim_log(struct replica *r, bool pressure) {
     uint64_t target = trim_target(r);
     uint64_t least = pressure ? 1 : TRIM_ENTRIES_MIN;
     if (r->group.log.trim.index || target < r->status.base.index + least)
@@ -56,7 +56,7 @@ static void trim(struct replica *r, bool pressure) {
 
 /* Without an archive the applied log counts as archived. */
 static void assume_archived(struct replica *r) {
-    uint64_t known = lower(r->group.reported, r->status.commit);
+    uint64_t known = min_index(r->group.reported, r->status.commit);
     bool archive = r->store->options.archive_required && !TC_MUTANT("trim-on-local-checkpoint");
     if (archive || known <= r->status.archived)
         return;
@@ -72,7 +72,7 @@ void store__upkeep_replica(struct replica *r, uint64_t now_ns) {
     store__checkpoint_report(r);
     assume_archived(r);
     store__log_trimmed(r);
-    trim(r, wal_space(r->store->wal).pressure);
+    trim_log(r, wal_space(r->store->wal).pressure);
     store__heal_tick(r, now_ns);
     store__expire_tick(r, now_ns);
     store__outbox_upkeep(r);
@@ -142,10 +142,10 @@ static bool mostly_dead(const struct store *s) {
 
 /* The log runs full: have the groups in its oldest segment checkpoint, and carry what they must
  * keep there forward. */
-static void relieve(struct store *s, uint64_t now_ns) {
+static void reclaim_log_space(struct store *s, uint64_t now_ns) {
     if (now_ns < s->upkeep.reclaim_ns)
         return;
-    s->upkeep.reclaim_ns = now_ns + (uint64_t)RELIEVE_EVERY_MS * STORE_MS_NS;
+    s->upkeep.reclaim_ns = now_ns + (uint64_t)RECLAIM_EVERY_MS * STORE_MS_NS;
     uint64_t group_ids[OLDEST_GROUPS_MAX];
     size_t count = wal_oldest_groups(s->wal, group_ids, OLDEST_GROUPS_MAX);
     for (size_t i = 0; i < count; i++) {
@@ -155,20 +155,20 @@ static void relieve(struct store *s, uint64_t now_ns) {
         if (r->state == REPLICA_LOST)
             store__log_release_lost(r);
         r->data.checkpoint.wanted = true;
-        store__due_touch(r, now_ns);
+        store__schedule_touch(r, now_ns);
     }
     if (!mostly_dead(s))
         return;
     tc_err err = wal_copy_forward(s->wal, COPY_FORWARD_BYTES);
     for (size_t i = 0; err == TC_ECORRUPT && i < s->replica_count; i++)
-        store__log_find_unread(s->replicas[i]);
+        store__log_find_unreadable(s->replicas[i]);
     if (err == TC_EIO)
         store__fail(s, "the log cannot be carried forward");
 }
 
 /* ---- memory of idle replicas */
 
-static void rest(struct replica *r) {
+static void release_idle_memory(struct replica *r) {
     if (r->group.proposals && r->group.proposals->count == 0) {
         free(r->group.proposals);
         r->group.proposals = NULL;
@@ -184,10 +184,10 @@ static void rest(struct replica *r) {
 
 /* A node holds thousands of replicas of which few are busy. Each is visited now and then, a few at
  * a time, and gives back what it did not use since. */
-static void rest_some(struct store *s, uint64_t now_ns) {
+static void release_some_idle_memory(struct store *s, uint64_t now_ns) {
     size_t count = s->replica_count;
     for (size_t i = 0; i < count && s->upkeep.release_ns <= now_ns; i++) {
-        rest(s->replicas[s->upkeep.release_at++ % count]);
+        release_idle_memory(s->replicas[s->upkeep.release_at++ % count]);
         s->upkeep.release_ns += s->options.rest_ms * STORE_MS_NS / count;
     }
     if (s->upkeep.release_ns < now_ns)
@@ -198,12 +198,12 @@ void store__upkeep(struct store *s, uint64_t now_ns) {
     if (now_ns < s->upkeep.next_ns)
         return;
     s->upkeep.next_ns = now_ns + (uint64_t)UPKEEP_EVERY_MS * STORE_MS_NS;
-    rest_some(s, now_ns);
+    release_some_idle_memory(s, now_ns);
     store__memory_tick(s, now_ns);
     prepare_segment(s);
     store__jobs_tick(s);
     if (store__disk_tick(s, now_ns))
         store__drain_bad_disk(s, now_ns);
     if (wal_space(s->wal).pressure)
-        relieve(s, now_ns);
+        reclaim_log_space(s, now_ns);
 }

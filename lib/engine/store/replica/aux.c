@@ -8,7 +8,7 @@ bool store__aux_is_global(const struct replica *r) {
     return r->data.schema && r->data.schema->kind == INDEX_GLOBAL;
 }
 
-static bool counts(bool global, struct tc_slice key, struct tc_slice value) {
+static bool is_counted_row(bool global, struct tc_slice key, struct tc_slice value) {
     return index_key_is_auxiliary(key) || (global && index_version_is_tombstone(value));
 }
 
@@ -37,7 +37,7 @@ static void count_local(struct store_aux *a, struct tc_slice key, size_t value_b
 }
 
 void store__aux_add(struct store_aux *a, bool global, struct tc_slice key, struct tc_slice value) {
-    if (!counts(global, key, value))
+    if (!is_counted_row(global, key, value))
         return;
     a->count++;
     a->bytes += key.len + value.len;
@@ -83,7 +83,7 @@ tc_err store__aux_apply_to(struct btree *tree, struct store_aux *aux, bool globa
         err = btree_get(tree, m->key, &before);
     if (err != TC_OK && err != TC_ENOTFOUND)
         return err;
-    const bool counted = before.len > 0 && counts(global, m->key, before);
+    const bool counted = before.len > 0 && is_counted_row(global, m->key, before);
     const size_t before_bytes = before.len;
     if (m->op == ENTRY_PUT)
         err = btree_put(tree, m->key, m->item);

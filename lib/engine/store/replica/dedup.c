@@ -69,23 +69,23 @@ void store_dedup_deinit(struct store_dedup *d) {
     *d = (struct store_dedup){0};
 }
 
-static void push(struct store_dedup *d, const struct dedup_slot *slot);
+static void push_slot(struct store_dedup *d, const struct dedup_slot *slot);
 
-static void resize(struct store_dedup *d, uint32_t cap) {
+static void resize_ring(struct store_dedup *d, uint32_t cap) {
     struct store_dedup to = {.cap = cap};
     to.ring = malloc(cap * sizeof *to.ring);
     to.cells = calloc((size_t)cap * CELLS_PER_SLOT, sizeof *to.cells);
     TC_ASSERT(to.ring != NULL && to.cells != NULL);
     for (uint32_t i = 0; i < d->count; i++)
-        push(&to, slot_at(d, i));
+        push_slot(&to, slot_at(d, i));
     store_dedup_deinit(d);
     *d = to;
 }
 
 /* The newest one; its id is known by it from now on. */
-static void push(struct store_dedup *d, const struct dedup_slot *slot) {
+static void push_slot(struct store_dedup *d, const struct dedup_slot *slot) {
     if (d->count == d->cap)
-        resize(d, d->cap ? d->cap * 2 : CAP_MIN);
+        resize_ring(d, d->cap ? d->cap * 2 : CAP_MIN);
     struct dedup_slot *to = slot_at(d, d->count++);
     *to = *slot;
     uint32_t hash = hash_of(slot->id);
@@ -103,7 +103,7 @@ static void drop_oldest(struct store_dedup *d) {
     if (d->count == 0)
         store_dedup_deinit(d);
     else if (d->cap > CAP_MIN && d->count < d->cap / 8)
-        resize(d, d->cap / 2);
+        resize_ring(d, d->cap / 2);
 }
 
 /* ---- */
@@ -114,7 +114,7 @@ void store_dedup_add(struct store_dedup *d, const uint8_t id[ENTRY_REQUEST_ID_BY
         return;
     struct dedup_slot slot = {.index = index, .added_ns = now_ns};
     memcpy(slot.id, id, sizeof slot.id);
-    push(d, &slot);
+    push_slot(d, &slot);
 }
 
 void store_dedup_copy(const struct store_dedup *from, uint64_t limit, uint64_t group_id,
@@ -122,7 +122,7 @@ void store_dedup_copy(const struct store_dedup *from, uint64_t limit, uint64_t g
     for (uint32_t i = 0; i < from->count && slot_at(from, i)->index <= limit; i++) {
         struct dedup_slot slot = *slot_at(from, i);
         slot.group_id = slot.group_id ? slot.group_id : group_id;
-        push(to, &slot);
+        push_slot(to, &slot);
     }
 }
 
@@ -132,7 +132,7 @@ void store_dedup_unite_take(struct store_dedup *a, struct store_dedup *b) {
     while (left < a->count || right < b->count) {
         bool from_left = right == b->count ||
                          (left < a->count && slot_at(a, left)->index <= slot_at(b, right)->index);
-        push(&both, from_left ? slot_at(a, left++) : slot_at(b, right++));
+        push_slot(&both, from_left ? slot_at(a, left++) : slot_at(b, right++));
     }
     store_dedup_deinit(a);
     store_dedup_deinit(b);
@@ -144,7 +144,7 @@ void store_dedup_prepend_take(struct store_dedup *d, struct store_dedup *older) 
         return;
     TC_ASSERT(d->count == 0 || slot_at(older, older->count - 1)->index < slot_at(d, 0)->index);
     for (uint32_t i = 0; i < d->count; i++)
-        push(older, slot_at(d, i));
+        push_slot(older, slot_at(d, i));
     store_dedup_deinit(d);
     *d = *older;
     *older = (struct store_dedup){0};

@@ -3,7 +3,7 @@
 #include "engine/store/replica/overlay.h"
 #include "engine/store/replica/replica.h"
 
-tc_err store__newest_applied(struct replica *r, struct tc_slice key, struct tc_slice *ret_value) {
+tc_err store__read_applied(struct replica *r, struct tc_slice key, struct tc_slice *ret_value) {
     tc_err err = btree_get(r->tree, key, ret_value);
     if (err == TC_ENOTFOUND) {
         *ret_value = TC_SLICE_EMPTY;
@@ -13,11 +13,11 @@ tc_err store__newest_applied(struct replica *r, struct tc_slice key, struct tc_s
     return err;
 }
 
-tc_err store__newest(struct replica *r, struct tc_slice key, struct tc_slice *ret_value,
-                     uint64_t *ret_index) {
+tc_err store__read_latest(struct replica *r, struct tc_slice key, struct tc_slice *ret_value,
+                          uint64_t *ret_index) {
     struct store_overlay_hit hit;
     if (!store_overlay_get(&r->data.overlay, key, &hit))
-        return store__newest_applied(r, key, ret_value);
+        return store__read_applied(r, key, ret_value);
     if (hit.index > *ret_index)
         *ret_index = hit.index;
     *ret_value = hit.item;

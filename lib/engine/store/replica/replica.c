@@ -52,25 +52,26 @@ void store__replica_notice(const struct replica *r, const char *why,
     tc_buf_deinit(&text);
 }
 
-static void want_copy(struct replica *r, const char *why, const struct btree_damage *bad) {
+static void mark_needs_snapshot(struct replica *r, const char *why,
+                                const struct btree_damage *bad) {
     (void)snprintf(r->data.damage, sizeof r->data.damage, "%s%s%s", why, bad ? ": " : "",
                    bad ? bad->what : "");
     r->state = REPLICA_DAMAGED;
     r->store->hooks->tree_invalidated(r);
-    store__due_touch(r, store__now_ns(r->store));
+    store__schedule_touch(r, store__now_ns(r->store));
     TC_TRACE(&r->store->env.trace, "g%" PRIu64 " %s -> stops serving, wants a snapshot",
              r->group_id, r->data.damage);
 }
 
-void store__replica_wants_copy(struct replica *r, const char *why) {
-    want_copy(r, why, /* bad= */ NULL);
+void store__replica_request_snapshot(struct replica *r, const char *why) {
+    mark_needs_snapshot(r, why, /* bad= */ NULL);
 }
 
 void store__replica_damaged(struct replica *r, const char *why) {
     if (r->state != REPLICA_OK)
         return;
     const struct btree_damage *bad = r->tree ? btree_last_damage(r->tree) : NULL;
-    want_copy(r, why, bad);
+    mark_needs_snapshot(r, why, bad);
     r->store->counters.damage_found++;
     store__replica_notice(r, why, bad);
 }

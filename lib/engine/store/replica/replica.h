@@ -23,14 +23,14 @@ bool store__replica_is_free(struct store *s, uint64_t group_id);
 TC_MUST_USE tc_err store__replica_desc_save(struct store *s,
                                             const Tercet__Pb__CreateReplicaRequest *desc);
 /* ... of one that is deleted and must not come back empty. */
-TC_MUST_USE tc_err store__replica_desc_bury(struct store *s,
-                                            const Tercet__Pb__CreateReplicaRequest *desc);
-bool store__replica_desc_sound(const Tercet__Pb__CreateReplicaRequest *desc, uint64_t group_id);
+TC_MUST_USE tc_err store__replica_desc_mark_deleted(struct store *s,
+                                                    const Tercet__Pb__CreateReplicaRequest *desc);
+bool store__replica_desc_valid(const Tercet__Pb__CreateReplicaRequest *desc, uint64_t group_id);
 /* The configuration at the place where its log began. Errors: TC_EINVAL, TC_ECORRUPT. */
 TC_MUST_USE tc_err store__replica_first_config(const Tercet__Pb__CreateReplicaRequest *desc,
                                                struct quorum_config *ret_config);
 /* There is no B-tree yet, as is to be expected: ask for a snapshot. */
-void store__replica_wants_copy(struct replica *r, const char *why);
+void store__replica_request_snapshot(struct replica *r, const char *why);
 /* The B-tree is not to be trusted any more: stop serving and leading, and ask for a snapshot. */
 void store__replica_damaged(struct replica *r, const char *why);
 /* What a read of its B-tree answered: a page that is damaged or not given makes it a damaged one.
@@ -55,6 +55,6 @@ TC_MUST_USE tc_err store__replica_blob_decode(struct tc_slice blob, struct paxos
 void store__replica_tree_path(const struct store *s, uint64_t group_id, char *path, size_t cap);
 struct btree_opts store__replica_tree_opts(const struct replica *r, bool create);
 /* Replace a heap-allocated bytes field of a descriptor with a copy of `from`. */
-void store__split_set_bytes(ProtobufCBinaryData *to, struct tc_slice from);
+void store__set_bytes(ProtobufCBinaryData *to, struct tc_slice from);
 
 #endif

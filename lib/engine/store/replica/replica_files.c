@@ -57,11 +57,12 @@ tc_err store__replica_desc_save(struct store *s, const Tercet__Pb__CreateReplica
     return desc_save(s, desc, DESC_LIVE);
 }
 
-tc_err store__replica_desc_bury(struct store *s, const Tercet__Pb__CreateReplicaRequest *desc) {
+tc_err store__replica_desc_mark_deleted(struct store *s,
+                                        const Tercet__Pb__CreateReplicaRequest *desc) {
     return desc_save(s, desc, DESC_GONE);
 }
 
-bool store__replica_desc_sound(const Tercet__Pb__CreateReplicaRequest *d, uint64_t group_id) {
+bool store__replica_desc_valid(const Tercet__Pb__CreateReplicaRequest *d, uint64_t group_id) {
     return d->partition && d->partition->group_id == group_id && group_id != 0 &&
            d->replica_id != 0 && d->partition->n_members > 0 &&
            d->partition->n_members <= QUORUM_VOTERS_MAX;
@@ -78,7 +79,7 @@ tc_err store__replica_desc_load(struct store *s, uint64_t group_id, bool *ret_li
     Tercet__Pb__CreateReplicaRequest *desc = NULL;
     if (err == TC_OK)
         desc = tercet__pb__create_replica_request__unpack(NULL, b.len - 1, b.data + 1);
-    if (err == TC_OK && (desc == NULL || !store__replica_desc_sound(desc, group_id)))
+    if (err == TC_OK && (desc == NULL || !store__replica_desc_valid(desc, group_id)))
         err = TC_ECORRUPT;
     if (err == TC_OK) {
         *ret_live = b.data[0] == DESC_LIVE;
@@ -208,7 +209,7 @@ tc_err store__replica_first_config(const Tercet__Pb__CreateReplicaRequest *desc,
     return config_of(desc->partition, ret_config);
 }
 
-void store__split_set_bytes(ProtobufCBinaryData *to, struct tc_slice from) {
+void store__set_bytes(ProtobufCBinaryData *to, struct tc_slice from) {
     free(to->data);
     *to = (ProtobufCBinaryData){.len = from.len};
     if (from.len == 0)

@@ -26,7 +26,7 @@ void store__schema_load(struct replica *r) {
         true; /* a newer version's: writes must wait for one that can read it */
 }
 
-bool store__schema_sound(struct tc_slice schema) {
+bool store__schema_valid(struct tc_slice schema) {
     if (schema.len == 0)
         return true;
     struct index_schema *s = malloc(sizeof *s);
@@ -38,7 +38,7 @@ bool store__schema_sound(struct tc_slice schema) {
 
 void store__schema_keep_newer(Tercet__Pb__Partition *to, struct tc_slice schema) {
     if (index_schema_version(schema) > index_schema_version(proto_slice(to->schema)))
-        store__split_set_bytes(&to->schema, schema);
+        store__set_bytes(&to->schema, schema);
 }
 
 bool store__schema_splits_at_hashes(const struct replica *r) {

@@ -15,7 +15,7 @@
 void store__schema_load(struct replica *r);
 void store__schema_free(struct replica *r);
 /* A schema that may be put in force: empty, or one that this version can read. */
-bool store__schema_sound(struct tc_slice schema);
+bool store__schema_valid(struct tc_slice schema);
 /* Give to the newer one of both schemas. */
 void store__schema_keep_newer(Tercet__Pb__Partition *to, struct tc_slice schema);
 /* The group may be split at key only between two hashes. */

@@ -95,7 +95,7 @@ static bool past_others(struct store_span *s, struct tc_slice key) {
 }
 
 /* From where the cursor is to a row that is meant. */
-static tc_err settle(struct store_span *s, struct btree_cursor *c) {
+static tc_err skip_to_match(struct store_span *s, struct btree_cursor *c) {
     for (;;) {
         const struct tc_slice key = tc_buf_slice(&c->key);
         if (!key_in_range(key, s->start, s->end))
@@ -126,10 +126,10 @@ static tc_err seek_first(const struct store_span *s, struct btree_cursor *c) {
 
 tc_err store__span_first(struct store_span *s, struct btree_cursor *c) {
     TC_TRY(seek_first(s, c));
-    return settle(s, c);
+    return skip_to_match(s, c);
 }
 
 tc_err store__span_next(struct store_span *s, struct btree_cursor *c) {
     TC_TRY(s->reverse ? btree_cursor_prev(c) : btree_cursor_next(c));
-    return settle(s, c);
+    return skip_to_match(s, c);
 }

@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-static struct store_wait *of(struct tc_list *node) {
+static struct store_wait *wait_of(struct tc_list *node) {
     return TC_CONTAINER(node, struct store_wait, link);
 }
 
@@ -25,7 +25,7 @@ void store_waits_deinit(struct store_waits *w) {
 void store_waits_add_take(struct store_waits *w, struct store_wait *wait) {
     TC_ASSERT(wait->index > 0);
     struct tc_list *before = w->queue.prev;
-    while (before != &w->queue && of(before)->index > wait->index)
+    while (before != &w->queue && wait_of(before)->index > wait->index)
         before = before->prev;
     tc_list_push_front(before, &wait->link);
     w->count++;
@@ -48,15 +48,15 @@ static struct store_wait *remove_wait(struct store_waits *w, struct store_wait *
 }
 
 struct store_wait *store_waits_pop(struct store_waits *w, uint64_t applied) {
-    if (tc_list_empty(&w->queue) || of(w->queue.next)->index > applied)
+    if (tc_list_empty(&w->queue) || wait_of(w->queue.next)->index > applied)
         return NULL;
-    return remove_wait(w, of(w->queue.next));
+    return remove_wait(w, wait_of(w->queue.next));
 }
 
 struct store_wait *store_waits_pop_last(struct store_waits *w, uint64_t first) {
-    if (tc_list_empty(&w->queue) || of(w->queue.prev)->index < first)
+    if (tc_list_empty(&w->queue) || wait_of(w->queue.prev)->index < first)
         return NULL;
-    return remove_wait(w, of(w->queue.prev));
+    return remove_wait(w, wait_of(w->queue.prev));
 }
 
 void store_wait_free(struct store_wait *wait) {

@@ -13,7 +13,7 @@ enum {
     YOUNG_S = 10,    /* whoever plans treats a process that has just started with care */
 };
 
-static uint64_t mix(uint64_t digest, const uint64_t *words, size_t count) {
+static uint64_t mix_words(uint64_t digest, const uint64_t *words, size_t count) {
     return tc_hash64(tc_slice((const uint8_t *)words, count * sizeof *words), digest);
 }
 
@@ -23,7 +23,7 @@ static uint64_t mix_peers(uint64_t digest, const struct replica *r, uint64_t now
     for (size_t i = 0; i < count; i++) {
         const uint64_t words[] = {peers[i].replica_id, peers[i].learner, peers[i].has_tree,
                                   peers[i].silent_ns / (1000 * (uint64_t)STORE_MS_NS)};
-        digest = mix(digest, words, sizeof words / sizeof words[0]);
+        digest = mix_words(digest, words, sizeof words / sizeof words[0]);
     }
     return digest;
 }
@@ -33,7 +33,7 @@ static uint64_t mix_leader(uint64_t digest, const struct replica *r, uint64_t no
     store__heal_progress(r, &change);
     const uint64_t words[] = {change.replica_id, (uint64_t)change.state, change.done, change.total,
                               r->index.outbox ? store__backfill_done_bits(r->index.outbox) : 0};
-    return mix_peers(mix(digest, words, sizeof words / sizeof words[0]), r, now_ns);
+    return mix_peers(mix_words(digest, words, sizeof words / sizeof words[0]), r, now_ns);
 }
 
 static uint64_t digest_replica(const struct replica *r, uint64_t now_ns) {
@@ -49,7 +49,7 @@ static uint64_t digest_replica(const struct replica *r, uint64_t now_ns) {
         r->request.over_rate && !store__load_is_rising(r),
         (uint64_t)store__load_point(r).kind << 1 | store__load_is_hot(r),
         store__load_steady(r) / LOAD_STEP};
-    uint64_t digest = mix(0, words, sizeof words / sizeof words[0]);
+    uint64_t digest = mix_words(0, words, sizeof words / sizeof words[0]);
     return r->paxos && store__group_leads(r) ? mix_leader(digest, r, now_ns) : digest;
 }
 
@@ -79,6 +79,6 @@ uint64_t store__digest(struct store *s) {
                               up_s < YOUNG_S ? up_s : YOUNG_S,
                               s->report.digest_sum};
     uint64_t digest = tc_hash64(tc_slice(s->uuid, sizeof s->uuid), 0);
-    digest = mix(digest, words, sizeof words / sizeof words[0]);
+    digest = mix_words(digest, words, sizeof words / sizeof words[0]);
     return digest ? digest : 1;
 }

@@ -138,7 +138,7 @@ static void fill_items(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
     }
 }
 
-static ProtobufCBinaryData binary(struct tc_slice s) {
+static ProtobufCBinaryData to_binary_data(struct tc_slice s) {
     return (ProtobufCBinaryData){.len = s.len, .data = (uint8_t *)(uintptr_t)s.data};
 }
 
@@ -148,12 +148,12 @@ static void fill_load(const struct replica *r, Tercet__Pb__ReplicaInfo *info) {
     info->steady_permille = store__load_steady(r);
     if (point.kind != HEAT_FEW && store__load_is_hot(r)) {
         info->split_kind = 1 + (uint32_t)point.kind;
-        info->split_key = binary(point.key);
+        info->split_key = to_binary_data(point.key);
     } else if (point.kind == HEAT_SPLITS) {
-        info->room_key = binary(point.key);
+        info->room_key = to_binary_data(point.key);
     }
     if (top.kind != HEAT_FEW) {
-        info->top_key = binary(top.key);
+        info->top_key = to_binary_data(top.key);
         info->top_permille = top.permille;
     }
     uint64_t now_ns = store__now_ns(r->store);
@@ -193,14 +193,14 @@ enum {
     INFO_PAUSE_MS = 10000,     /* between two whole answers of a busy node to whoever has one */
 };
 
-static void pack(struct replica *r, bool tells_keys, struct tc_buf *out) {
+static void pack_replica(struct replica *r, bool tells_keys, struct tc_buf *out) {
     Tercet__Pb__ReplicaInfo info;
     struct store_insight_info keys = {0};
     struct info_parts parts = {0};
     struct leader_info *leader = NULL;
     fill_replica(r, &info, &parts);
     if (tells_keys)
-        store__insight_fill(r, &info, &keys);
+        store__insights_fill(r, &info, &keys);
     if (r->paxos && store__group_leads(r)) {
         leader = calloc(1, sizeof *leader);
         TC_ASSERT(leader != NULL);
@@ -210,12 +210,12 @@ static void pack(struct replica *r, bool tells_keys, struct tc_buf *out) {
     tc_buf_append_varint(out, protobuf_c_message_get_packed_size(&info.base));
     proto_append(out, &info.base);
     tc_buf_deinit(&parts.state);
-    store__insight_info_free(&keys);
+    store__insights_info_free(&keys);
     free(leader);
 }
 
 /* Nothing that is told of it changes without an event, and that would make it active. */
-static bool is_still(const struct replica *r) {
+static bool is_idle(const struct replica *r) {
     return tc_list_empty(&r->schedule.active_link) && r->state == REPLICA_OK &&
            r->group.seal == NULL && r->index.outbox == NULL && r->jobs_out == 0 &&
            !store__archive_waits(r);
@@ -223,17 +223,17 @@ static bool is_still(const struct replica *r) {
 
 /* Of thousands of groups few change from one question to the next: the others are packed once. */
 static void append_replica(struct replica *r, bool tells_keys, struct tc_buf *out) {
-    store__load_settle(r);
-    store__insight_settle(r);
-    if (!is_still(r) || r->request.load || tells_keys) {
-        pack(r, tells_keys, out);
+    store__load_expire(r);
+    store__insights_expire(r);
+    if (!is_idle(r) || r->request.load || tells_keys) {
+        pack_replica(r, tells_keys, out);
         return;
     }
     uint64_t use_mu = r->request.use.read_mu + r->request.use.write_mu;
     if (r->report.info.len == 0 || r->schedule.touched ||
         r->report.info_digest != r->report.digest || r->report.info_use_mu != use_mu) {
         tc_buf_clear(&r->report.info);
-        pack(r, /* tells_keys= */ false, &r->report.info);
+        pack_replica(r, /* tells_keys= */ false, &r->report.info);
         r->schedule.touched = false;
         r->report.info_digest = r->report.digest;
         r->report.info_use_mu = use_mu;
@@ -271,8 +271,8 @@ static void fill_node(struct store *s, Tercet__Pb__NodeInfoReply *reply) {
 }
 
 /* Whoever plans may do so by what it knows for a while, when this node has better things to do. */
-static bool must_wait(struct store *s, uint64_t known_digest, uint64_t now_ns) {
-    if (known_digest == 0 || store__due_has_time(s))
+static bool defers_full_info(struct store *s, uint64_t known_digest, uint64_t now_ns) {
+    if (known_digest == 0 || store__schedule_has_spare_time(s))
         return false;
     if (now_ns >= s->report.info_ns + (uint64_t)INFO_PAUSE_MS * STORE_MS_NS) {
         s->report.info_ns = now_ns;
@@ -281,7 +281,7 @@ static bool must_wait(struct store *s, uint64_t known_digest, uint64_t now_ns) {
     return true;
 }
 
-static bool tells_keys(const struct replica *r, const Tercet__Pb__NodeInfoRequest *req) {
+static bool reports_keys(const struct replica *r, const Tercet__Pb__NodeInfoRequest *req) {
     for (size_t i = 0; i < req->n_keys_of; i++)
         if (req->keys_of[i] == r->desc->partition->table_id)
             return true;
@@ -298,11 +298,11 @@ void store_node_info_request(struct store *s, const Tercet__Pb__NodeInfoRequest 
         proto_append(out, &reply.base);
         return;
     }
-    reply.digest = must_wait(s, known, store__now_ns(s)) ? known : store__digest(s);
+    reply.digest = defers_full_info(s, known, store__now_ns(s)) ? known : store__digest(s);
     reply.unchanged = reply.digest == known;
     proto_append(out, &reply.base);
     for (size_t i = 0; i < s->replica_count && !reply.unchanged; i++)
-        append_replica(s->replicas[i], tells_keys(s->replicas[i], req), out);
+        append_replica(s->replicas[i], reports_keys(s->replicas[i], req), out);
 }
 
 void store_node_info(struct store *s, uint64_t known_digest, struct tc_buf *out) {

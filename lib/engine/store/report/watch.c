@@ -11,7 +11,7 @@ enum {
     WATCH_PAUSE_MS = 5000, /* on a busy machine */
 };
 
-static void note(struct store_change *c, const struct replica *r) {
+static void record_change(struct store_change *c, const struct replica *r) {
     if (c->count++ < STORE_CHANGE_EXAMPLES)
         tc_buf_printf(&c->examples, "%s%" PRIu64 " %s", c->examples.len ? ", " : "", r->group_id,
                       r->desc->table_name);
@@ -32,7 +32,7 @@ static void watch_leader(struct replica *r, uint64_t now_ns, struct store_watch 
     uint64_t after_ns = r->store->options.lease_ms * STORE_MS_NS * LEADERLESS_LEASES;
     if (!misses_leader(r, now_ns)) {
         if (r->report.reported_leaderless)
-            note(&w->found, r);
+            record_change(&w->found, r);
         r->report.reported_leaderless = false;
         r->report.leaderless_ns = 0;
         r->report.had_leader = true;
@@ -42,7 +42,7 @@ static void watch_leader(struct replica *r, uint64_t now_ns, struct store_watch 
         r->report.leaderless_ns = now_ns;
     uint64_t for_ns = now_ns - r->report.leaderless_ns;
     if (for_ns >= after_ns && !r->report.reported_leaderless) {
-        note(&w->lost, r);
+        record_change(&w->lost, r);
         r->report.reported_leaderless = true;
     }
     if (r->report.had_leader && !r->report.reported_leaderless)
@@ -55,13 +55,13 @@ static void watch_leader(struct replica *r, uint64_t now_ns, struct store_watch 
 static void watch_term(struct replica *r, struct store_watch *w) {
     bool leads = store__group_leads(r);
     if (leads != r->report.reported_leads)
-        note(leads ? &w->taken : &w->ended, r);
+        record_change(leads ? &w->taken : &w->ended, r);
     r->report.reported_leads = leads;
 }
 
 void store_watch(struct store *s, struct store_watch *w) {
     uint64_t now_ns = store__now_ns(s);
-    if (!store__due_has_time(s) &&
+    if (!store__schedule_has_spare_time(s) &&
         now_ns < s->report.watched_ns + (uint64_t)WATCH_PAUSE_MS * STORE_MS_NS)
         return;
     s->report.watched_ns = now_ns;

@@ -40,7 +40,7 @@ enum {
     OVER_RATE_S = BURST_S / 10, /* of the reserve: gone, the partition is one that needs help */
 };
 
-static struct bucket_config limits(uint64_t units_per_s) {
+static struct bucket_config bucket_limits(uint64_t units_per_s) {
     uint64_t rate_mu = units_per_s * CAPACITY_UNIT_MU;
     return (struct bucket_config){.rate_mu_per_s = rate_mu,
                                   .burst_mu = rate_mu * BURST_S *
@@ -52,7 +52,8 @@ void store__admit_init(struct replica *r) {
     const struct store_options *o = &r->store->options;
     bool system = r->group_id == STORE_SYSTEM_GID;
     uint64_t now_ns = store__now_ns(r->store);
-    struct bucket_config reads = limits(o->read_units), writes = limits(o->write_units);
+    struct bucket_config reads = bucket_limits(o->read_units),
+                         writes = bucket_limits(o->write_units);
     r->request.limits_reads = o->read_units > 0 && !system;
     r->request.limits_writes = o->write_units > 0 && !system;
     bucket_init(&r->request.reads, &reads, now_ns);
@@ -79,7 +80,7 @@ void store__admit_charge_read(struct replica *r, uint64_t bytes, bool consistent
     r->request.use.read_mu += mu;
     if (r->request.limits_reads)
         bucket_debit(&r->request.reads, mu, store__now_ns(r->store));
-    store__crowd_charge(r, mu, /* write= */ false);
+    store__overload_charge(r, mu, /* write= */ false);
     note_rate(r);
 }
 
@@ -88,14 +89,14 @@ void store__admit_charge_write(struct replica *r, uint64_t bytes) {
     r->request.use.write_mu += mu;
     if (r->request.limits_writes)
         bucket_debit(&r->request.writes, mu, store__now_ns(r->store));
-    store__crowd_charge(r, mu, /* write= */ true);
+    store__overload_charge(r, mu, /* write= */ true);
     note_rate(r);
 }
 
 /* Admitted while any tokens are left; the exact cost is known afterwards only. */
 static tc_err check_bucket(struct replica *r, bool limited, struct bucket *b) {
     bool open = !limited || bucket_open(b, store__now_ns(r->store));
-    if (open && store__crowd_admits(r))
+    if (open && store__overload_admits(r))
         return TC_OK;
     r->store->counters.throttled += !open;
     r->request.use.throttled_by_node += open;
@@ -111,7 +112,7 @@ tc_err store__admit_read(struct replica *r, bool consistent) {
         return TC_ENOTLEADER;
     if (consistent)
         TC_TRY(store__group_may_read(r));
-    else if (!store__is_current(r))
+    else if (!store__staleness_allows_reads(r))
         return TC_EUNAVAILABLE;
     return check_bucket(r, r->request.limits_reads, &r->request.reads);
 }
@@ -143,7 +144,7 @@ tc_err store__admit_write(struct replica *r, bool deletes) {
 void store__admit_note(struct replica *r, const Tercet__Pb__ItemRequest *req, bool write,
                        tc_err admitted) {
     store__load_note(r, proto_slice(req->key), admitted);
-    store__crowd_promise(r, req->promised, write);
-    store__insight_note(r, req->insight, proto_slice(req->key), admitted);
-    store__insight_told(r, req->refused);
+    store__overload_set_provisioned(r, req->promised, write);
+    store__insights_note(r, req->insight, proto_slice(req->key), admitted);
+    store__insights_add_throttled(r, req->refused);
 }

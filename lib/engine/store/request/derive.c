@@ -12,8 +12,8 @@ static tc_err read_collection(struct replica *r, struct tc_slice key, struct sto
     struct tc_slice value = TC_SLICE_EMPTY;
     index_collection_key(key, &at);
     tc_err err = TC_MUTANT("collection-size-ignores-pending")
-                     ? store__newest_applied(r, tc_buf_slice(&at), &value)
-                     : store__newest(r, tc_buf_slice(&at), &value, &d->seen_index);
+                     ? store__read_applied(r, tc_buf_slice(&at), &value)
+                     : store__read_latest(r, tc_buf_slice(&at), &value, &d->seen_index);
     if (err == TC_OK && value.len > 0)
         err = index_collection_decode(value, &d->write.collection_bytes);
     tc_buf_deinit(&at);
@@ -24,7 +24,7 @@ static tc_err read_outbox(struct replica *r, struct tc_slice key, struct store_d
     struct tc_buf at = {0};
     struct tc_slice value = TC_SLICE_EMPTY;
     index_outbox_key(key, &at);
-    tc_err err = store__newest(r, tc_buf_slice(&at), &value, &d->seen_index);
+    tc_err err = store__read_latest(r, tc_buf_slice(&at), &value, &d->seen_index);
     if (err == TC_OK && value.len > 0) {
         d->write.outbox = tc_arena_dup(&r->store->scratch, value);
         err = d->write.outbox.data ? TC_OK : TC_ENOMEM;
@@ -52,7 +52,7 @@ tc_err store__derive_read(struct replica *r, struct tc_slice key, struct store_d
     return TC_OK;
 }
 
-static void say_why(const struct store_derivation *d, tc_err err, struct tc_buf *message) {
+static void describe_error(const struct store_derivation *d, tc_err err, struct tc_buf *message) {
     tc_buf_clear(message);
     if (err == TC_EINVAL)
         index_fault_text(&d->derived.fault, d->write.updated, message);
@@ -69,7 +69,7 @@ tc_err store__derive(struct replica *r, struct store_derivation *d, bool updated
     d->write.hlc_ns = hlc_ns;
     tc_err err = index_derive(r->data.schema, &d->write, &r->store->scratch, &d->derived);
     if (err != TC_OK)
-        say_why(d, err, message);
+        describe_error(d, err, message);
     return err;
 }
 

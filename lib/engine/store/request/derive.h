@@ -20,7 +20,7 @@ struct store_derivation {
 };
 
 /* Read the auxiliary rows of key, before the item itself. NULL with TC_OK: nothing follows.
- *   Errors   TC_ENOMEM, those of store__newest */
+ *   Errors   TC_ENOMEM, those of store__read_latest */
 TC_MUST_USE tc_err store__derive_read(struct replica *r, struct tc_slice key,
                                       struct store_derivation **ret);
 /* What follows from the change of the item; hlc_ns is the entry's.

@@ -23,28 +23,28 @@ static uint32_t now_s(const struct store *s) {
 
 /* ---- rings: as many as there may be */
 
-static void drop(struct store *s, struct heat_watch **watch) {
+static void free_ring(struct store *s, struct heat_watch **watch) {
     s->request.insight_rings -= *watch != NULL;
     free(*watch);
     *watch = NULL;
 }
 
-void store__insight_free(struct replica *r) {
+void store__insights_free(struct replica *r) {
     for (int i = 0; r->request.insights && i < 2; i++)
-        drop(r->store, &r->request.insights->watch[i]);
+        free_ring(r->store, &r->request.insights->watch[i]);
     free(r->request.insights);
     r->request.insights = NULL;
 }
 
-void store__insight_settle(struct replica *r) {
+void store__insights_expire(struct replica *r) {
     uint32_t now = now_s(r->store);
     for (int i = 0; r->request.insights && i < 2; i++)
         if (r->request.insights->watch[i] &&
             now - r->request.insights->watch[i]->now_s > HEAT_WATCH_AGE_S)
-            drop(r->store, &r->request.insights->watch[i]);
+            free_ring(r->store, &r->request.insights->watch[i]);
     if (r->request.insights && r->request.insights->watch[SERVED] == NULL &&
         r->request.insights->watch[REFUSED] == NULL)
-        store__insight_free(r);
+        store__insights_free(r);
 }
 
 /* Looks at all replicas once a minute at most. */
@@ -56,7 +56,7 @@ static bool has_room(struct store *s) {
         return false;
     s->request.insight_sweep_ns = now_ns + 60 * (uint64_t)STORE_SECOND_NS;
     for (size_t i = 0; i < s->replica_count; i++)
-        store__insight_settle(s->replicas[i]);
+        store__insights_expire(s->replicas[i]);
     return s->request.insight_rings < STORE_INSIGHT_RINGS_MAX;
 }
 
@@ -76,24 +76,25 @@ static struct heat_watch *watch_of(struct replica *r, int kind) {
     return w;
 }
 
-static void note(struct replica *r, int kind, struct tc_slice key, uint32_t requests) {
+static void sample_key(struct replica *r, int kind, struct tc_slice key, uint32_t requests) {
     struct heat_watch *w = key.len ? watch_of(r, kind) : NULL;
     if (w)
         heat_watch_note(w, key, requests, now_s(r->store));
 }
 
-void store__insight_take(struct replica *r, uint32_t mode, struct tc_slice key, tc_err admitted) {
+void store__insights_sample(struct replica *r, uint32_t mode, struct tc_slice key,
+                            tc_err admitted) {
     if (admitted == TC_ETHROTTLED)
-        note(r, REFUSED, key, 1);
+        sample_key(r, REFUSED, key, 1);
     else if (admitted == TC_OK && mode != TERCET__PB__INSIGHTS_MODE__INSIGHTS_THROTTLED)
-        note(r, SERVED, key, 1);
+        sample_key(r, SERVED, key, 1);
 }
 
-void store__insight_told(struct replica *r, const Tercet__Pb__RefusedKey *refused) {
+void store__insights_add_throttled(struct replica *r, const Tercet__Pb__RefusedKey *refused) {
     if (refused == NULL)
         return;
     r->request.use.throttled_by_table += refused->requests;
-    note(r, REFUSED, proto_slice(refused->key), refused->requests);
+    sample_key(r, REFUSED, proto_slice(refused->key), refused->requests);
 }
 
 /* ---- what is told */
@@ -118,7 +119,7 @@ static size_t item_part(struct tc_slice key) {
 }
 
 /* Requests to a global index name its partition key alone, which may be of several values. */
-static size_t whole(struct tc_slice key) {
+static size_t whole_key(struct tc_slice key) {
     return key.len;
 }
 
@@ -143,7 +144,7 @@ static Tercet__Pb__KeysInfo *fill_kind(const struct replica *r, int kind,
     if (w == NULL)
         return NULL;
     tercet__pb__keys_info__init(info);
-    heat_watch_top(w, now_s(r->store), index ? whole : partition_part, &top);
+    heat_watch_top(w, now_s(r->store), index ? whole_key : partition_part, &top);
     info->seconds = top.seconds;
     info->requests = top.requests;
     info->partition_keys = l->pointers[kind][0];
@@ -156,8 +157,8 @@ static Tercet__Pb__KeysInfo *fill_kind(const struct replica *r, int kind,
     return info;
 }
 
-void store__insight_fill(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
-                         struct store_insight_info *parts) {
+void store__insights_fill(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
+                          struct store_insight_info *parts) {
     if (r->request.insights == NULL)
         return;
     parts->lists = calloc(1, sizeof *parts->lists);
@@ -166,7 +167,7 @@ void store__insight_fill(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
     info->refused_keys = fill_kind(r, REFUSED, parts);
 }
 
-void store__insight_info_free(struct store_insight_info *parts) {
+void store__insights_info_free(struct store_insight_info *parts) {
     free(parts->lists);
     parts->lists = NULL;
 }

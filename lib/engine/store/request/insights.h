@@ -22,25 +22,25 @@ enum {
 /* A request for key was admitted (TC_OK) or refused (TC_ETHROTTLED; other errors say nothing).
  *   mode   what came with it, enum InsightsMode; 0 is a no-op
  *   key    storage key of an item, or its partition key's part of it; empty: of no key */
-void store__insight_take(struct replica *r, uint32_t mode, struct tc_slice key, tc_err admitted);
-static inline void store__insight_note(struct replica *r, uint32_t mode, struct tc_slice key,
-                                       tc_err admitted) {
+void store__insights_sample(struct replica *r, uint32_t mode, struct tc_slice key, tc_err admitted);
+static inline void store__insights_note(struct replica *r, uint32_t mode, struct tc_slice key,
+                                        tc_err admitted) {
     if (mode)
-        store__insight_take(r, mode, key, admitted);
+        store__insights_sample(r, mode, key, admitted);
 }
 /* What a router refused; NULL is a no-op. */
-void store__insight_told(struct replica *r, const Tercet__Pb__RefusedKey *refused);
+void store__insights_add_throttled(struct replica *r, const Tercet__Pb__RefusedKey *refused);
 /* Forget what is too old to be told. */
-void store__insight_settle(struct replica *r);
-void store__insight_free(struct replica *r);
+void store__insights_expire(struct replica *r);
+void store__insights_free(struct replica *r);
 
-/* What ReplicaInfo points to; to be zeroed, and freed with store__insight_info_free. */
+/* What ReplicaInfo points to; to be zeroed, and freed with store__insights_info_free. */
 struct store_insight_info {
     Tercet__Pb__KeysInfo keys[2]; /* served, refused */
     struct store_insight_lists *lists;
 };
-void store__insight_fill(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
-                         struct store_insight_info *parts);
-void store__insight_info_free(struct store_insight_info *parts);
+void store__insights_fill(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
+                          struct store_insight_info *parts);
+void store__insights_info_free(struct store_insight_info *parts);
 
 #endif

@@ -15,7 +15,7 @@ tc_err store__leader_write(struct replica *r, const struct entry_mutation *mutat
     if (err == TC_OK)
         err = store__group_propose(r, PAXOS_WRITE, body, ret_index);
     if (err == TC_OK)
-        store__apply_expect(r, *ret_index, body);
+        store__apply_add_pending(r, *ret_index, body);
     tc_blob_unref(body);
     tc_buf_deinit(&bytes);
     return err;

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 enum {
-    LOOK_MS = 1000,
+    SAMPLE_MS = 1000,
     SMOOTH_MS = 5000,
     STEADY_MS = 60000,
     WINDOW_S = 10,     /* that the samples are of */
@@ -30,21 +30,22 @@ struct store_load {
 
 /* ---- load */
 
-static uint32_t permille(uint64_t mu, uint64_t ms, const struct bucket *b) {
+static uint32_t load_permille(uint64_t mu, uint64_t ms, const struct bucket *b) {
     uint64_t rate_mu = ms ? mu * 1000 / ms : 0;
     return b->rate_mu_per_s ? (uint32_t)(rate_mu * 1000 / b->rate_mu_per_s) : 0;
 }
 
 /* What was asked for since the last look. */
-static uint32_t asked(struct replica *r, uint64_t ms) {
+static uint32_t measure_demand(struct replica *r, uint64_t ms) {
     struct replica_demand *a = &r->request.demand;
     uint64_t refused_mu = TC_MUTANT("throttled-not-counted") ? 0 : CAPACITY_UNIT_MU;
     uint64_t read_mu = r->request.use.read_mu + r->request.use.throttled_reads * refused_mu;
     uint64_t write_mu = r->request.use.write_mu + r->request.use.throttled_writes * refused_mu;
     uint32_t reads =
-        r->request.limits_reads ? permille(read_mu - a->read_mu, ms, &r->request.reads) : 0;
-    uint32_t writes =
-        r->request.limits_writes ? permille(write_mu - a->write_mu, ms, &r->request.writes) : 0;
+        r->request.limits_reads ? load_permille(read_mu - a->read_mu, ms, &r->request.reads) : 0;
+    uint32_t writes = r->request.limits_writes
+                          ? load_permille(write_mu - a->write_mu, ms, &r->request.writes)
+                          : 0;
     a->read_mu = read_mu;
     a->write_mu = write_mu;
     return reads > writes ? reads : writes;
@@ -66,20 +67,20 @@ uint32_t store__load_steady(const struct replica *r) {
 
 /* ---- the split point */
 
-static struct heat_point keep(struct store_load *l, struct heat_point p) {
+static struct heat_point copy_split_point(struct store_load *l, struct heat_point p) {
     if (p.key.len)
         memcpy(l->key, p.key.data, p.key.len);
     p.key.data = l->key;
     return p;
 }
 
-static void look_for_point(struct replica *r, uint64_t now_ns) {
+static void find_split_point(struct replica *r, uint64_t now_ns) {
     struct store_load *l = r->request.load;
     if (now_ns < l->next_ns)
         return;
-    l->point = keep(l, heat_split_point(&l->heat));
+    l->point = copy_split_point(l, heat_split_point(&l->heat));
     bool refused = l->point.kind != HEAT_SPLITS && l->point.kind != HEAT_FEW;
-    uint64_t pause_ms = refused ? (uint64_t)REPEAT_MS << l->refusals : LOOK_MS;
+    uint64_t pause_ms = refused ? (uint64_t)REPEAT_MS << l->refusals : SAMPLE_MS;
     l->refusals += refused && l->refusals < REPEAT_MAX;
     l->next_ns = now_ns + pause_ms * STORE_MS_NS;
     r->store->hooks->load_changed(r);
@@ -91,7 +92,7 @@ static bool has_lasted(uint64_t *since_ns, bool holds, uint64_t ms, uint64_t now
     return holds && now_ns >= *since_ns + ms * STORE_MS_NS;
 }
 
-static void follow(struct replica *r, uint32_t load, uint64_t now_ns) {
+static void track_load(struct replica *r, uint32_t load, uint64_t now_ns) {
     if (r->request.load == NULL && load >= STORE_LOAD_HALF) {
         r->request.load = calloc(1, sizeof *r->request.load);
         TC_ASSERT(r->request.load != NULL);
@@ -108,7 +109,7 @@ static void follow(struct replica *r, uint32_t load, uint64_t now_ns) {
         l->next_ns = 0; /* it may be another load than the one that was judged */
     l->hot = hot;
     if (hot || (half && !TC_MUTANT("no-early-capacity-request"))) {
-        look_for_point(r, now_ns);
+        find_split_point(r, now_ns);
         return;
     }
     bool told = l->point.kind != HEAT_FEW;
@@ -119,14 +120,14 @@ static void follow(struct replica *r, uint32_t load, uint64_t now_ns) {
         r->store->hooks->load_changed(r);
 }
 
-static void note(struct replica *r, struct tc_slice key, uint64_t now_ns) {
+static void record_request(struct replica *r, struct tc_slice key, uint64_t now_ns) {
     uint64_t ms = (now_ns - r->request.demand.sampled_ns) / STORE_MS_NS;
     r->request.demand.requests++;
     if (r->request.load && key.len)
         heat_note(&r->request.load->heat, key);
-    if (ms < LOOK_MS)
+    if (ms < SAMPLE_MS)
         return;
-    uint32_t load = asked(r, ms);
+    uint32_t load = measure_demand(r, ms);
     if (ms < STALE_MS) { /* else there is nothing to smooth */
         int64_t step = ((int64_t)load - r->request.demand.load) * (int64_t)ms / SMOOTH_MS;
         load = (uint32_t)(r->request.demand.load + step);
@@ -139,24 +140,24 @@ static void note(struct replica *r, struct tc_slice key, uint64_t now_ns) {
         r->request.demand.warm_ns = now_ns;
     r->request.demand.sampled_ns = now_ns;
     r->request.demand.load = load;
-    follow(r, load, now_ns);
+    track_load(r, load, now_ns);
     r->request.demand.requests = 0;
 }
 
-static bool counts(tc_err admitted) {
+static bool counts_as_demand(tc_err admitted) {
     return admitted == TC_OK || (admitted == TC_ETHROTTLED && !TC_MUTANT("throttled-not-sampled"));
 }
 
 void store__load_note(struct replica *r, struct tc_slice key, tc_err admitted) {
-    if (!counts(admitted) || r->group_id == STORE_SYSTEM_GID)
+    if (!counts_as_demand(admitted) || r->group_id == STORE_SYSTEM_GID)
         return;
     r->store->request.last_client_ns = store__now_ns(r->store);
-    note(r, key, r->store->request.last_client_ns);
+    record_request(r, key, r->store->request.last_client_ns);
 }
 
 void store__load_note_row(struct replica *r, struct tc_slice key, tc_err admitted) {
-    if (counts(admitted))
-        note(r, key, store__now_ns(r->store));
+    if (counts_as_demand(admitted))
+        record_request(r, key, store__now_ns(r->store));
 }
 
 bool store__load_is_hot(const struct replica *r) {
@@ -176,7 +177,7 @@ struct heat_point store__load_top(const struct replica *r) {
                            : (struct heat_point){.kind = HEAT_FEW};
 }
 
-void store__load_settle(struct replica *r) {
+void store__load_expire(struct replica *r) {
     if (r->request.load == NULL || store__load_now(r) > 0)
         return;
     store__load_free(r);

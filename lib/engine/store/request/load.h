@@ -39,7 +39,7 @@ struct heat_point store__load_point(const struct replica *r);
 /* What is asked for most often; HEAT_FEW: not known. */
 struct heat_point store__load_top(const struct replica *r);
 /* Forget a load that is over; a request notices by itself. */
-void store__load_settle(struct replica *r);
+void store__load_expire(struct replica *r);
 void store__load_free(struct replica *r);
 
 #endif

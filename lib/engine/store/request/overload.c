@@ -8,14 +8,14 @@
 #include <stdlib.h>
 
 enum {
-    WRITE_COST = 3,  /* reads */
-    TOLD_MS = 2000,  /* a follower's node said so within that time */
-    BUSY_MS = 60000, /* over which a node's use is taken */
+    WRITE_COST = 3,        /* reads */
+    SHARE_VALID_MS = 2000, /* a follower's node said so within that time */
+    BUSY_MS = 60000,       /* over which a node's use is taken */
 };
 
 /* ---- admission */
 
-bool store__crowd_admits(struct replica *r) {
+bool store__overload_admits(struct replica *r) {
     if (__builtin_expect(r->request.meter == NULL, 1) ||
         fair_meter_open(r->request.meter, store__now_ns(r->store)))
         return true;
@@ -23,12 +23,12 @@ bool store__crowd_admits(struct replica *r) {
     return false;
 }
 
-void store__crowd_charge(struct replica *r, uint64_t mu, bool write) {
+void store__overload_charge(struct replica *r, uint64_t mu, bool write) {
     if (r->request.meter)
         fair_meter_charge(r->request.meter, write ? mu * WRITE_COST : mu, store__now_ns(r->store));
 }
 
-void store__crowd_free(struct replica *r) {
+void store__overload_free(struct replica *r) {
     free(r->request.meter);
     r->request.meter = NULL;
 }
@@ -36,16 +36,16 @@ void store__crowd_free(struct replica *r) {
 /* ---- how long requests wait */
 
 void store_still_waiting(struct store *s, uint64_t ns) {
-    struct store_crowd *c = &s->request.overload;
+    struct store_overload *c = &s->request.overload;
     c->busy_ns += ns > c->round_ns ? ns - c->round_ns : 0;
     c->round_ns = ns;
 }
 
 void store_waited(struct store *s, uint64_t ns) {
-    struct store_crowd *c = &s->request.overload;
+    struct store_overload *c = &s->request.overload;
     store_still_waiting(s, ns);
     c->round_ns = 0;
-    c->waited_ns = store__earlier(c->waited_ns, ns);
+    c->waited_ns = store__min_ns(c->waited_ns, ns);
 }
 
 struct store_room store_room(const struct store *s) {
@@ -54,19 +54,19 @@ struct store_room store_room(const struct store *s) {
                                .busy = (uint32_t)(s->request.overload.busy / 1000)};
 }
 
-uint32_t store__crowd_share(const struct store *s) {
+uint32_t store__overload_share(const struct store *s) {
     return s->request.overload.fair.share;
 }
 
 /* ---- the division */
 
-static uint64_t asked_mu(const struct replica *r) {
+static uint64_t demand_mu(const struct replica *r) {
     return r->request.use.read_mu + r->request.use.throttled_reads * CAPACITY_UNIT_MU +
            (r->request.use.write_mu + r->request.use.throttled_writes * CAPACITY_UNIT_MU) *
                WRITE_COST;
 }
 
-static uint64_t promised_mu(const struct replica *r) {
+static uint64_t provisioned_mu(const struct replica *r) {
     return (r->request.provisioned_reads + (uint64_t)r->request.provisioned_writes * WRITE_COST) *
            CAPACITY_UNIT_MU;
 }
@@ -80,7 +80,8 @@ static uint32_t followers_share(const struct replica *r, uint64_t now_ns) {
         const struct store_link *l = m->store_uuid.len == STORE_UUID_BYTES
                                          ? store__link_find(r->store, m->store_uuid.data)
                                          : NULL;
-        bool counts = l && l->share_ns && now_ns < l->share_ns + TOLD_MS * (uint64_t)STORE_MS_NS;
+        bool counts =
+            l && l->share_ns && now_ns < l->share_ns + SHARE_VALID_MS * (uint64_t)STORE_MS_NS;
         if (counts && l->share < share)
             share = l->share;
     }
@@ -89,7 +90,7 @@ static uint32_t followers_share(const struct replica *r, uint64_t now_ns) {
 
 /* Nobody asks for it: 0. */
 static uint64_t rate_mu(struct replica *r, uint64_t passed_ms) {
-    uint64_t mu = asked_mu(r);
+    uint64_t mu = demand_mu(r);
     if (mu == 0 || r->group_id == STORE_SYSTEM_GID)
         return 0;
     if (r->request.meter == NULL)
@@ -108,7 +109,7 @@ static uint32_t owner_of(struct tc_map *owners, uint64_t table_id) {
     return (uint32_t)(number - 1);
 }
 
-static void divide(struct store *s, uint64_t passed_ms, uint64_t now_ns) {
+static void divide_capacity(struct store *s, uint64_t passed_ms, uint64_t now_ns) {
     struct fair_part *parts = calloc(s->replica_count + 1, sizeof *parts);
     struct replica **of = calloc(s->replica_count + 1, sizeof(struct replica *));
     struct tc_map tables = {0};
@@ -124,7 +125,7 @@ static void divide(struct store *s, uint64_t passed_ms, uint64_t now_ns) {
             .owner = owner_of(&tables, r->desc->partition->table_id),
             .share = r->request.use.write_mu ? followers_share(r, now_ns) : FAIR_ALL,
             .asked = asked,
-            .promised = promised_mu(r)};
+            .promised = provisioned_mu(r)};
     }
     struct fair_owner *owners = calloc(tables.count + 1, sizeof *owners);
     TC_ASSERT(owners != NULL);
@@ -139,20 +140,20 @@ static void divide(struct store *s, uint64_t passed_ms, uint64_t now_ns) {
 
 /* ---- the step */
 
-static bool a_follower_is_short(const struct store *s, uint64_t now_ns) {
+static bool any_follower_overloaded(const struct store *s, uint64_t now_ns) {
     size_t at = 0;
     struct tc_slice key;
     void *value;
     while (tc_map_next(&s->runtime.links, &at, &key, &value)) {
         const struct store_link *l = value;
         if (l->share < FAIR_ALL && l->share_ns &&
-            now_ns < l->share_ns + TOLD_MS * (uint64_t)STORE_MS_NS)
+            now_ns < l->share_ns + SHARE_VALID_MS * (uint64_t)STORE_MS_NS)
             return true;
     }
     return false;
 }
 
-static void note_use(struct store_crowd *c, uint64_t passed_ms) {
+static void note_use(struct store_overload *c, uint64_t passed_ms) {
     uint64_t permille = c->busy_ns / STORE_MS_NS * 1000 / passed_ms;
     uint64_t weight = passed_ms < BUSY_MS ? passed_ms : BUSY_MS;
     permille = permille < 1000 ? permille : 1000;
@@ -160,8 +161,8 @@ static void note_use(struct store_crowd *c, uint64_t passed_ms) {
     c->busy_ns = 0;
 }
 
-void store__crowd_tick(struct store *s, uint64_t now_ns) {
-    struct store_crowd *c = &s->request.overload;
+void store__overload_tick(struct store *s, uint64_t now_ns) {
+    struct store_overload *c = &s->request.overload;
     uint64_t passed_ms = (now_ns - c->at_ns) / STORE_MS_NS;
     if (passed_ms < FAIR_STEP_MS)
         return;
@@ -172,9 +173,9 @@ void store__crowd_tick(struct store *s, uint64_t now_ns) {
     note_use(c, passed_ms);
     fair_adjust(&c->fair, waited_ms);
     bool was_short = c->limiting;
-    c->limiting = fair_is_short(&c->fair) || a_follower_is_short(s, now_ns);
+    c->limiting = fair_is_short(&c->fair) || any_follower_overloaded(s, now_ns);
     if (c->limiting)
-        divide(s, passed_ms, now_ns);
+        divide_capacity(s, passed_ms, now_ns);
     for (size_t i = 0; was_short && !c->limiting && i < s->replica_count; i++)
-        store__crowd_free(s->replicas[i]);
+        store__overload_free(s->replicas[i]);
 }

@@ -12,18 +12,18 @@
 
 /* The router says what the partition's even part of its table's provisioned throughput is; 0: none
  * is promised. */
-static inline void store__crowd_promise(struct replica *r, uint32_t units, bool write) {
+static inline void store__overload_set_provisioned(struct replica *r, uint32_t units, bool write) {
     if (write)
         r->request.provisioned_writes = units;
     else
         r->request.provisioned_reads = units;
 }
 /* May it be served? Cheap while the node is not crowded. */
-bool store__crowd_admits(struct replica *r);
-void store__crowd_charge(struct replica *r, uint64_t mu, bool write);
+bool store__overload_admits(struct replica *r);
+void store__overload_charge(struct replica *r, uint64_t mu, bool write);
 /* What this node takes of writes beyond promises, in permille, for the leaders that it follows. */
-uint32_t store__crowd_share(const struct store *s);
-void store__crowd_tick(struct store *s, uint64_t now_ns);
-void store__crowd_free(struct replica *r);
+uint32_t store__overload_share(const struct store *s);
+void store__overload_tick(struct store *s, uint64_t now_ns);
+void store__overload_free(struct replica *r);
 
 #endif

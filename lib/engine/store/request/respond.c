@@ -32,8 +32,8 @@ static void fill_index(struct tc_slice bytes, struct units_reply *u, Tercet__Pb_
     reply->n_index_units = a.unit_count;
 }
 
-void store__answer_write(struct store *s, uint64_t token, uint64_t index, struct tc_slice body,
-                         uint32_t want) {
+void store__respond_write(struct store *s, uint64_t token, uint64_t index, struct tc_slice body,
+                          uint32_t want) {
     struct entry_write w;
     struct entry_mutation m;
     if (entry_write_decode(body, &w) != TC_OK) {
@@ -58,11 +58,11 @@ void store__answer_write(struct store *s, uint64_t token, uint64_t index, struct
     store__reply(s, token, TC_OK, &reply.base);
 }
 
-void store__answer_moved(struct store *s, uint64_t token, tc_err err, struct replica *r,
-                         bool is_range) {
+void store__respond_redirect(struct store *s, uint64_t token, tc_err err, struct replica *r,
+                             bool is_range) {
     Tercet__Pb__Partition *moved = NULL;
     if (r)
-        store__election_wanted(r);
+        store__election_prioritize(r);
     if (r)
         moved = (Tercet__Pb__Partition *)(uintptr_t)store__group_partition(r);
     Tercet__Pb__ItemReply item = TERCET__PB__ITEM_REPLY__INIT;
@@ -71,7 +71,7 @@ void store__answer_moved(struct store *s, uint64_t token, tc_err err, struct rep
     store__reply(s, token, err, is_range ? &range.base : &item.base);
 }
 
-void store__answer_error(struct store *s, uint64_t token, tc_err err, struct tc_slice message) {
+void store__respond_error(struct store *s, uint64_t token, tc_err err, struct tc_slice message) {
     Tercet__Pb__ItemReply reply = TERCET__PB__ITEM_REPLY__INIT;
     struct tc_buf text = {0};
     tc_buf_append_slice(&text, message);
@@ -90,9 +90,9 @@ static struct store_wait *wait_new(enum store_wait_kind kind, uint64_t token, ui
     return wait;
 }
 
-void store__answer_later_write(struct replica *r, uint64_t token,
-                               const Tercet__Pb__ItemRequest *req, uint64_t index,
-                               struct tc_blob *body) {
+void store__defer_write_response(struct replica *r, uint64_t token,
+                                 const Tercet__Pb__ItemRequest *req, uint64_t index,
+                                 struct tc_blob *body) {
     TC_ASSERT(req->request_id.len == ENTRY_REQUEST_ID_BYTES);
     struct store_wait *wait = wait_new(STORE_WAIT_WRITE, token, index);
     wait->want = req->want;
@@ -101,16 +101,16 @@ void store__answer_later_write(struct replica *r, uint64_t token,
     store_waits_add_take(&r->data.waits, wait);
 }
 
-void store__answer_later_read(struct replica *r, uint64_t token, uint64_t index, tc_err err,
-                              const Tercet__Pb__ItemReply *reply) {
+void store__defer_rejection(struct replica *r, uint64_t token, uint64_t index, tc_err err,
+                            const Tercet__Pb__ItemReply *reply) {
     struct store_wait *wait = wait_new(STORE_WAIT_READ, token, index);
     wait->err = err;
     proto_append(&wait->answer, &reply->base);
     store_waits_add_take(&r->data.waits, wait);
 }
 
-void store__answer_at(struct replica *r, uint64_t token, uint64_t index, bool proposed,
-                      const ProtobufCMessage *msg) {
+void store__respond_when_applied(struct replica *r, uint64_t token, uint64_t index, bool proposed,
+                                 const ProtobufCMessage *msg) {
     if (index <= r->data.applied.index) {
         store__reply(r->store, token, TC_OK, msg);
         return;
@@ -121,23 +121,23 @@ void store__answer_at(struct replica *r, uint64_t token, uint64_t index, bool pr
     store_waits_add_take(&r->data.waits, wait);
 }
 
-void store__answer_later_index(struct replica *r, uint64_t token, uint64_t index) {
+void store__defer_scrub_response(struct replica *r, uint64_t token, uint64_t index) {
     store_waits_add_take(&r->data.waits, wait_new(STORE_WAIT_INDEX, token, index));
 }
 
-void store__answer_later_rows(struct replica *r, uint64_t token, uint64_t index) {
+void store__defer_rows_response(struct replica *r, uint64_t token, uint64_t index) {
     store_waits_add_take(&r->data.waits, wait_new(STORE_WAIT_ROWS, token, index));
 }
 
-void store__answer_moved_rows(struct store *s, uint64_t token, tc_err err, struct replica *r) {
+void store__respond_rows_redirect(struct store *s, uint64_t token, tc_err err, struct replica *r) {
     Tercet__Pb__IndexReply reply = TERCET__PB__INDEX_REPLY__INIT;
     if (r)
         reply.moved = store__group_partition(r);
     store__reply(s, token, err, &reply.base);
 }
 
-void store__answer_read_again(struct replica *r, uint64_t token, uint64_t index, bool is_range,
-                              void *read_take) {
+void store__defer_read(struct replica *r, uint64_t token, uint64_t index, bool is_range,
+                       void *read_take) {
     struct store_wait *wait = wait_new(STORE_WAIT_AGAIN, token, index);
     wait->again = read_take;
     wait->is_range = is_range;

@@ -42,7 +42,7 @@ struct replica_request {
 };
 
 /* See overload.h. */
-struct store_crowd {
+struct store_overload {
     struct fair fair;
     uint64_t at_ns;     /* time of the last adjustment */
     uint64_t waited_ns; /* shortest queueing delay since then; UINT64_MAX: no request */
@@ -53,7 +53,7 @@ struct store_crowd {
 };
 
 struct store_request {
-    struct store_crowd overload;
+    struct store_overload overload;
     uint64_t last_client_ns; /* time of the latest client request */
     size_t insight_rings;    /* allocated sample rings; see insights.h */
     uint64_t insight_sweep_ns;

@@ -59,7 +59,7 @@ static Tercet__Pb__CreateReplicaRequest *merged_desc(struct replica *r, const st
     if (TC_MUTANT("merge-ignores-right-index"))
         base.index = e->index; /* above the left one's log alone */
     Tercet__Pb__CreateReplicaRequest *d = store__split_child_desc(r, e, m->merged_group_id, &base);
-    store__split_set_bytes(&d->partition->end, m->end);
+    store__set_bytes(&d->partition->end, m->end);
     d->partition->epoch = m->epoch;
     d->hlc_ns = m->hlc_ns;
     d->parent_index = e->index;
@@ -106,7 +106,7 @@ static struct replica *right_ready(const struct replica *r) {
     return right;
 }
 
-static void build(struct replica *r, struct replica *merged) {
+static void build_merged(struct replica *r, struct replica *merged) {
     struct replica *right = right_ready(r);
     if (right == NULL || !is_saved(r, r->group.seal->at.index))
         return;
@@ -122,7 +122,7 @@ tc_err store__merge_apply(struct replica *r, const struct paxos_entry *e, struct
         TC_TRY(make_merged(r, e, &m));
     struct replica *merged = store__find(r->store, m.merged_group_id);
     if (merged && merged->state == REPLICA_BUILDING) {
-        build(r, merged);
+        build_merged(r, merged);
         return TC_EBUSY;
     }
     struct replica *right = right_ready(r);
@@ -142,7 +142,7 @@ void store__merge_tick(struct replica *left, uint64_t now_ns) {
         now_ns < merged->data.opened_ns + STORE_DEDUP_KEEP_NS)
         return;
     TC_PROBE("store: a merged group's replica without the right side takes a copy");
-    store__replica_wants_copy(merged, "the right one of the merge is not on this store");
+    store__replica_request_snapshot(merged, "the right one of the merge is not on this store");
 }
 
 /* ---- The control that asks for a merge: first the right one is sealed, then the left one takes it
@@ -150,8 +150,8 @@ void store__merge_tick(struct replica *left, uint64_t now_ns) {
 
 /* ---- what both check */
 
-static bool are_possible(uint64_t left_group_id, uint64_t right_group_id,
-                         uint64_t merged_group_id) {
+static bool group_ids_are_valid(uint64_t left_group_id, uint64_t right_group_id,
+                                uint64_t merged_group_id) {
     return left_group_id && right_group_id && merged_group_id && left_group_id != right_group_id &&
            merged_group_id != left_group_id && merged_group_id != right_group_id &&
            left_group_id != STORE_SYSTEM_GID && right_group_id != STORE_SYSTEM_GID;
@@ -198,7 +198,7 @@ bool store__merge_fill_seal(const struct replica *r, Tercet__Pb__SealReply *repl
  * before, as far as this node can see it. */
 static tc_err check_seal(struct replica *r, const Tercet__Pb__SealRequest *req) {
     const struct replica *left = store__find(r->store, req->left_group_id);
-    if (!are_possible(req->left_group_id, req->group_id, req->merged_group_id))
+    if (!group_ids_are_valid(req->left_group_id, req->group_id, req->merged_group_id))
         return TC_EINVAL;
     TC_TRY(store__seal_group_id_free(r->store, req->merged_group_id));
     if (left == NULL || left->paxos == NULL)
@@ -215,7 +215,7 @@ static tc_err check_seal(struct replica *r, const Tercet__Pb__SealRequest *req) 
     return same ? TC_OK : TC_ENOTALIGNED;
 }
 
-static tc_err seal(struct replica *r, const Tercet__Pb__SealRequest *req) {
+static tc_err begin_seal(struct replica *r, const Tercet__Pb__SealRequest *req) {
     if (r->status.seal_index && store__seal_type(r) != PAXOS_SEAL)
         return TC_EEXISTS;
     if (r->group.seal)
@@ -224,7 +224,7 @@ static tc_err seal(struct replica *r, const Tercet__Pb__SealRequest *req) {
     if (r->status.seal_index)
         return TC_OK;
     TC_TRY(check_seal(r, req));
-    struct entry_seal entry = {.hlc_ns = store__apply_hlc_ns(r),
+    struct entry_seal entry = {.hlc_ns = store__hybrid_time_next(r),
                                .left_group_id = req->left_group_id,
                                .merged_group_id = req->merged_group_id};
     struct tc_buf body = {0};
@@ -239,7 +239,7 @@ tc_err store_seal(struct store *s, const Tercet__Pb__SealRequest *req, struct tc
     Tercet__Pb__SealReply reply;
     if (r == NULL || r->paxos == NULL)
         return TC_ENOTFOUND;
-    tc_err err = seal(r, req);
+    tc_err err = begin_seal(r, req);
     if (err != TC_OK && err != TC_ENOTLEADER)
         return err;
     (void)store__merge_fill_seal(r, &reply);
@@ -278,7 +278,7 @@ bool store__merge_fill(const struct replica *r, Tercet__Pb__MergeReply *reply) {
  * the left one has a store that can make the merged group. */
 static tc_err check_merge(struct replica *r, const Tercet__Pb__MergeRequest *req,
                           const struct replica *right) {
-    if (!are_possible(req->group_id, req->right_group_id, req->merged_group_id))
+    if (!group_ids_are_valid(req->group_id, req->right_group_id, req->merged_group_id))
         return TC_EINVAL;
     TC_TRY(store__seal_group_id_free(r->store, req->merged_group_id));
     if (right == NULL || right->paxos == NULL)
@@ -296,8 +296,8 @@ static tc_err check_merge(struct replica *r, const Tercet__Pb__MergeRequest *req
     return 2 * shared > ours->sets[0].count ? TC_OK : TC_ENOTALIGNED;
 }
 
-static tc_err propose(struct replica *r, const Tercet__Pb__MergeRequest *req,
-                      const struct replica *right) {
+static tc_err propose_merge(struct replica *r, const Tercet__Pb__MergeRequest *req,
+                            const struct replica *right) {
     const Tercet__Pb__Partition *a = r->desc->partition, *b = right->desc->partition;
     struct entry_merge m = {.merged_group_id = req->merged_group_id,
                             .epoch = (a->epoch > b->epoch ? a->epoch : b->epoch) + 1,
@@ -306,15 +306,15 @@ static tc_err propose(struct replica *r, const Tercet__Pb__MergeRequest *req,
                             .right_chain = right->group.seal->at.chain,
                             .end = proto_slice(b->end)};
     struct tc_buf body = {0};
-    store__apply_learn_time(r, right->group.time.hlc_ns);
-    m.hlc_ns = store__apply_hlc_ns(r);
+    store__hybrid_time_advance(r, right->group.time.hlc_ns);
+    m.hlc_ns = store__hybrid_time_next(r);
     entry_merge_encode(&m, &body);
     tc_err err = store__seal_propose(r, PAXOS_MERGE, tc_buf_slice(&body));
     tc_buf_deinit(&body);
     return err;
 }
 
-static tc_err merge(struct replica *r, const Tercet__Pb__MergeRequest *req) {
+static tc_err begin_merge(struct replica *r, const Tercet__Pb__MergeRequest *req) {
     const struct replica *right = store__find(r->store, req->right_group_id);
     if (r->status.seal_index && store__seal_type(r) != PAXOS_MERGE)
         return TC_EEXISTS;
@@ -330,7 +330,7 @@ static tc_err merge(struct replica *r, const Tercet__Pb__MergeRequest *req) {
     /* The right one serves nobody until this is done: a replica that is being moved stays where it
      * is. */
     store__heal_abandon(r);
-    return propose(r, req, right);
+    return propose_merge(r, req, right);
 }
 
 tc_err store_merge(struct store *s, const Tercet__Pb__MergeRequest *req, struct tc_buf *out) {
@@ -338,7 +338,7 @@ tc_err store_merge(struct store *s, const Tercet__Pb__MergeRequest *req, struct 
     Tercet__Pb__MergeReply reply;
     if (r == NULL || r->paxos == NULL)
         return TC_ENOTFOUND;
-    tc_err err = merge(r, req);
+    tc_err err = begin_merge(r, req);
     if (err != TC_OK && err != TC_ENOTLEADER)
         return err;
     (void)store__merge_fill(r, &reply);

@@ -21,17 +21,17 @@
 
 enum {
     CHANGED_BYTES_MAX = 64 << 20, /* keys to be repeated; with more the copy begins anew */
-    REPEAT_COUNT = 2000,          /* keys repeated in one tick */
+    REPLAY_COUNT = 2000,          /* keys repeated in one tick */
     DIRTY_BYTES_MAX = 8 << 20,    /* of a half, above which it is written */
     FORGET_MS = 30000,            /* nobody has asked for it since */
-    ASK_MS = 250,                 /* between two questions to the same member */
-    ENOUGH_MS = 3000,             /* members behind the majority are waited for */
+    REQUEST_MS = 250,             /* between two questions to the same member */
+    STRAGGLER_WAIT_MS = 3000,     /* members behind the majority are waited for */
 };
 
-enum ahead_state {
-    AHEAD_SAVING,  /* waits for a checkpoint that is new enough to copy */
-    AHEAD_COPYING, /* the halves are at the worker */
-    AHEAD_FOLLOWS, /* what changed meanwhile is repeated; then every change is */
+enum presplit_state {
+    PRESPLIT_AWAITING_CHECKPOINT, /* waits for a checkpoint that is new enough to copy */
+    PRESPLIT_COPYING,             /* the halves are at the worker */
+    PRESPLIT_FOLLOWING,           /* what changed meanwhile is repeated; then every change is */
 };
 
 struct half {
@@ -50,11 +50,11 @@ struct member {
     bool ready;
 };
 
-struct store_ahead {
+struct store_presplit {
     struct store *store;
     struct replica *r;
     bool ending; /* as soon as its jobs are done: until then its files may still be written */
-    enum ahead_state state;
+    enum presplit_state state;
     struct half halves[2];
     struct tc_buf key;     /* the first one of the right half */
     struct tc_buf changed; /* keys since the copied checkpoint, each with its length in front */
@@ -69,7 +69,7 @@ struct store_ahead {
 
 /* ---- its end */
 
-static void remove_file(const struct store_ahead *a, const struct half *h) {
+static void remove_file(const struct store_presplit *a, const struct half *h) {
     char path[TC_FS_PATH_MAX];
     store__replica_tree_path(a->store, h->group_id, path, sizeof path);
     tc_err err = tc_fs_unlink(a->store->env.fs, path);
@@ -77,7 +77,7 @@ static void remove_file(const struct store_ahead *a, const struct half *h) {
         TC_TRACE(&a->store->env.trace, "half of a split that was not made stays: %s", path);
 }
 
-static void end_when_idle(struct store_ahead *a) {
+static void end_when_idle(struct store_presplit *a) {
     if (!a->ending || a->jobs > 0)
         return;
     a->r->reshape.presplit = NULL;
@@ -91,8 +91,8 @@ static void end_when_idle(struct store_ahead *a) {
     free(a);
 }
 
-void store__ahead_drop(struct replica *r) {
-    struct store_ahead *a = r->reshape.presplit;
+void store__presplit_drop(struct replica *r) {
+    struct store_presplit *a = r->reshape.presplit;
     if (a == NULL)
         return;
     for (size_t i = 0; i < 2; i++)
@@ -103,18 +103,18 @@ void store__ahead_drop(struct replica *r) {
     end_when_idle(a);
 }
 
-static void give_up(struct store_ahead *a, const char *why) {
+static void abandon_presplit(struct store_presplit *a, const char *why) {
     TC_PROBE("store: halves of a split were given up before it");
     TC_TRACE(&a->store->env.trace, "g%lu halves are dropped: %s", (unsigned long)a->r->group_id,
              why);
-    store__ahead_drop(a->r);
+    store__presplit_drop(a->r);
 }
 
 /* ---- following */
 
 /* Rows without a home of their own go where their item is; how far a backfill is, both halves know.
  */
-static bool belongs(const struct store_ahead *a, size_t side, struct tc_slice key) {
+static bool belongs_to_half(const struct store_presplit *a, size_t side, struct tc_slice key) {
     if (store__split_loses(key))
         return false;
     if (tc_slice_cmp(key, index_key_after_homeless()) < 0)
@@ -122,17 +122,17 @@ static bool belongs(const struct store_ahead *a, size_t side, struct tc_slice ke
     return key.len == 0 || (tc_slice_cmp(key, tc_buf_slice(&a->key)) < 0) == (side == 0);
 }
 
-static tc_err repeat(struct store_ahead *a, const struct entry_mutation *m) {
+static tc_err replay_mutation(struct store_presplit *a, const struct entry_mutation *m) {
     for (size_t i = 0; i < 2; i++) {
         struct half *h = &a->halves[i];
-        if (h->tree && belongs(a, i, m->key))
+        if (h->tree && belongs_to_half(a, i, m->key))
             TC_TRY(store__aux_apply_to(h->tree, &h->aux, a->global, m));
     }
     return TC_OK;
 }
 
 /* What the key has now: whatever happened to it since then is in that. */
-static tc_err repeat_key(struct store_ahead *a, struct tc_slice key) {
+static tc_err replay_key(struct store_presplit *a, struct tc_slice key) {
     struct tc_slice value = TC_SLICE_EMPTY;
     struct tc_buf copy = {0}; /* a slice of one tree does not outlive the use of another */
     tc_err err = btree_get(a->r->tree, key, &value);
@@ -140,18 +140,18 @@ static tc_err repeat_key(struct store_ahead *a, struct tc_slice key) {
         return err;
     tc_buf_append_slice(&copy, value);
     struct entry_mutation m = {err == TC_OK ? ENTRY_PUT : ENTRY_DELETE, key, tc_buf_slice(&copy)};
-    err = repeat(a, &m);
+    err = replay_mutation(a, &m);
     tc_buf_deinit(&copy);
     return err;
 }
 
-static tc_err repeat_some(struct store_ahead *a, size_t count) {
+static tc_err replay_some_keys(struct store_presplit *a, size_t count) {
     for (size_t i = 0; i < count && a->repeated < a->changed.len; i++) {
         struct tc_reader r =
             tc_reader(tc_slice(a->changed.data + a->repeated, a->changed.len - a->repeated));
         struct tc_slice key = tc_reader_lenbytes(&r);
         TC_ASSERT(tc_reader_ok(&r));
-        TC_TRY(repeat_key(a, key));
+        TC_TRY(replay_key(a, key));
         a->repeated = a->changed.len - r.rest.len;
     }
     if (a->repeated == a->changed.len) {
@@ -161,29 +161,29 @@ static tc_err repeat_some(struct store_ahead *a, size_t count) {
     return TC_OK;
 }
 
-void store__ahead_applied(struct replica *r, const struct entry_mutation *m) {
-    struct store_ahead *a = r->reshape.presplit;
+void store__presplit_applied(struct replica *r, const struct entry_mutation *m) {
+    struct store_presplit *a = r->reshape.presplit;
     if (a->ending)
         return;
-    if (a->state == AHEAD_FOLLOWS && a->changed.len == 0) {
-        if (TC_MUTANT("presplit-misses-later-writes") || repeat(a, m) == TC_OK)
+    if (a->state == PRESPLIT_FOLLOWING && a->changed.len == 0) {
+        if (TC_MUTANT("presplit-misses-later-writes") || replay_mutation(a, m) == TC_OK)
             return;
-        give_up(a, "a change could not be repeated");
+        abandon_presplit(a, "a change could not be repeated");
         return;
     }
-    if (TC_MUTANT("presplit-misses-concurrent-writes") && a->state == AHEAD_COPYING)
+    if (TC_MUTANT("presplit-misses-concurrent-writes") && a->state == PRESPLIT_COPYING)
         return;
     tc_buf_append_varint(&a->changed, m->key.len);
     tc_buf_append_slice(&a->changed, m->key);
     if (a->changed.len > CHANGED_BYTES_MAX)
-        give_up(a, "more changes than can be repeated");
+        abandon_presplit(a, "more changes than can be repeated");
 }
 
 /* ---- the copy */
 
-static void copied(struct store *s, struct store_job *j) {
+static void copy_done(struct store *s, struct store_job *j) {
     struct split_rows *b = TC_CONTAINER(j, struct split_rows, job);
-    struct store_ahead *a = b->user;
+    struct store_presplit *a = b->user;
     struct half *h = &a->halves[b->side];
     bool lives = !a->ending && !j->cancelled;
     if (lives && b->err == TC_OK && !b->ended) {
@@ -204,12 +204,12 @@ static void copied(struct store *s, struct store_job *j) {
     if (lives && err == TC_EIO)
         store__fail_write(s, "half of a partition could not be written");
     else if (lives && err != TC_OK)
-        give_up(a, tc_err_text(err));
+        abandon_presplit(a, tc_err_text(err));
     else
         end_when_idle(a);
 }
 
-static void copy(struct store_ahead *a, size_t side) {
+static void start_copy(struct store_presplit *a, size_t side) {
     struct replica *r = a->r;
     const Tercet__Pb__Partition *p = r->desc->partition;
     struct split_rows_to to = {.group_id = a->halves[side].group_id,
@@ -220,12 +220,12 @@ static void copy(struct store_ahead *a, size_t side) {
     to.opts.group_id = to.group_id;
     struct split_rows *b = store__split_rows_new(a->store, &to, r, NULL);
     if (b == NULL) {
-        give_up(a, "too many snapshots are in use");
+        abandon_presplit(a, "too many snapshots are in use");
         return;
     }
     b->user = a;
     b->side = side;
-    b->job.done = copied;
+    b->job.done = copy_done;
     a->jobs++;
     store__job_add(a->store, r, &b->job);
 }
@@ -234,7 +234,7 @@ static void copy(struct store_ahead *a, size_t side) {
 
 struct half_job {
     struct store_job job; /* first: the job is freed through it */
-    struct store_ahead *ahead;
+    struct store_presplit *ahead;
     size_t side;
     bool last; /* with the child's own stamp */
     tc_err err;
@@ -245,7 +245,7 @@ static void save_run(struct store_job *j) {
     h->err = btree_checkpoint_write(h->ahead->halves[h->side].saving);
 }
 
-static void give(struct half *h) {
+static void hand_half_to_child(struct half *h) {
     struct replica *c = h->child;
     btree_set_user(h->tree, c);
     c->tree = h->tree;
@@ -257,9 +257,9 @@ static void give(struct half *h) {
     store__split_child_ready(c);
 }
 
-static void saved(struct store *s, struct store_job *j) {
+static void save_done(struct store *s, struct store_job *j) {
     struct half_job *job = TC_CONTAINER(j, struct half_job, job);
-    struct store_ahead *a = job->ahead;
+    struct store_presplit *a = job->ahead;
     struct half *h = &a->halves[job->side];
     bool lives = !a->ending && !j->cancelled, last = job->last;
     tc_err err = btree_checkpoint_end(h->tree, h->saving, j->cancelled ? TC_EIO : job->err);
@@ -269,16 +269,16 @@ static void saved(struct store *s, struct store_job *j) {
     if (lives && err == TC_EIO) {
         store__fail_write(s, "half of a partition could not be written");
     } else if (lives && err != TC_OK) {
-        give_up(a, tc_err_text(err));
+        abandon_presplit(a, tc_err_text(err));
     } else if (lives && last && h->child) {
-        give(h);
+        hand_half_to_child(h);
     } else {
         end_when_idle(a);
     }
 }
 
 /* child: it gets the half as it is then; its log begins right behind. */
-static void save(struct store_ahead *a, size_t side, const struct replica *child) {
+static void checkpoint_half(struct store_presplit *a, size_t side, const struct replica *child) {
     struct half *h = &a->halves[side];
     struct tc_buf blob = {0};
     struct paxos_mark none = {0};
@@ -294,37 +294,37 @@ static void save(struct store_ahead *a, size_t side, const struct replica *child
     tc_err err = btree_checkpoint_begin(h->tree, &stamp, &h->saving);
     tc_buf_deinit(&blob);
     if (err != TC_OK) {
-        give_up(a, tc_err_text(err));
+        abandon_presplit(a, tc_err_text(err));
         return;
     }
     struct half_job *job = calloc(1, sizeof *job);
     TC_ASSERT(job != NULL);
     *job = (struct half_job){.ahead = a, .side = side, .last = child != NULL};
     job->job.run = save_run;
-    job->job.done = saved;
+    job->job.done = save_done;
     a->jobs++;
     store__job_add(a->store, a->r, &job->job);
 }
 
-static bool is_light(const struct half *h) {
+static bool has_few_dirty_pages(const struct half *h) {
     return h->tree && btree_stats(h->tree).dirty_bytes <= 2 * DIRTY_BYTES_MAX;
 }
 
-bool store__ahead_is_ready(const struct replica *r) {
-    const struct store_ahead *a = r->reshape.presplit;
-    return a && !a->ending && a->state == AHEAD_FOLLOWS && a->changed.len == 0 &&
-           is_light(&a->halves[0]) && is_light(&a->halves[1]);
+bool store__presplit_is_ready(const struct replica *r) {
+    const struct store_presplit *a = r->reshape.presplit;
+    return a && !a->ending && a->state == PRESPLIT_FOLLOWING && a->changed.len == 0 &&
+           has_few_dirty_pages(&a->halves[0]) && has_few_dirty_pages(&a->halves[1]);
 }
 
 /* ---- in turns */
 
-static void look_after_halves(struct replica *r) {
+static void checkpoint_halves(struct replica *r) {
     for (size_t i = 0; r->reshape.presplit && !r->reshape.presplit->ending && i < 2; i++) {
         struct half *h = &r->reshape.presplit->halves[i];
         if (h->tree == NULL || h->saving)
             continue;
         if (h->child || btree_stats(h->tree).dirty_bytes > DIRTY_BYTES_MAX)
-            save(r->reshape.presplit, i, h->child);
+            checkpoint_half(r->reshape.presplit, i, h->child);
     }
 }
 
@@ -333,13 +333,13 @@ static void begin_copy(struct replica *r) {
         r->data.checkpoint.wanted || r->data.checkpoint.durable < r->reshape.presplit->from_index;
     if (r->data.checkpoint.durable < r->reshape.presplit->from_index)
         return;
-    r->reshape.presplit->state = AHEAD_COPYING;
+    r->reshape.presplit->state = PRESPLIT_COPYING;
     for (size_t i = 0; r->reshape.presplit && !r->reshape.presplit->ending && i < 2; i++)
-        copy(r->reshape.presplit, i);
+        start_copy(r->reshape.presplit, i);
 }
 
 /* Its children have them, or made their own; or nobody wants them any more. */
-static bool is_over(const struct store_ahead *a, uint64_t now_ns) {
+static bool is_obsolete(const struct store_presplit *a, uint64_t now_ns) {
     const struct replica *r = a->r;
     if (r->data.delete_pending)
         return true;
@@ -348,31 +348,32 @@ static bool is_over(const struct store_ahead *a, uint64_t now_ns) {
     return r->group.seal && (r->group.seal->done || r->group.seal->type != PAXOS_SPLIT);
 }
 
-void store__ahead_tick(struct replica *r, uint64_t now_ns) {
-    struct store_ahead *a = r->reshape.presplit;
+void store__presplit_tick(struct replica *r, uint64_t now_ns) {
+    struct store_presplit *a = r->reshape.presplit;
     if (a == NULL || a->ending)
         return;
-    if (is_over(a, now_ns)) {
-        store__ahead_drop(r);
+    if (is_obsolete(a, now_ns)) {
+        store__presplit_drop(r);
         return;
     }
-    if (a->state == AHEAD_SAVING)
+    if (a->state == PRESPLIT_AWAITING_CHECKPOINT)
         begin_copy(r);
-    else if (a->state == AHEAD_COPYING && a->halves[0].tree && a->halves[1].tree)
-        a->state = AHEAD_FOLLOWS;
-    else if (a->state == AHEAD_FOLLOWS && repeat_some(a, REPEAT_COUNT) != TC_OK)
-        give_up(a, "a change could not be repeated");
-    if (r->reshape.presplit && r->reshape.presplit->state == AHEAD_FOLLOWS && a->changed.len == 0)
-        look_after_halves(r);
+    else if (a->state == PRESPLIT_COPYING && a->halves[0].tree && a->halves[1].tree)
+        a->state = PRESPLIT_FOLLOWING;
+    else if (a->state == PRESPLIT_FOLLOWING && replay_some_keys(a, REPLAY_COUNT) != TC_OK)
+        abandon_presplit(a, "a change could not be repeated");
+    if (r->reshape.presplit && r->reshape.presplit->state == PRESPLIT_FOLLOWING &&
+        a->changed.len == 0)
+        checkpoint_halves(r);
 }
 
-bool store__ahead_give(struct replica *r, struct replica *child) {
-    struct store_ahead *a = r->reshape.presplit;
+bool store__presplit_give(struct replica *r, struct replica *child) {
+    struct store_presplit *a = r->reshape.presplit;
     if (a == NULL)
         return false;
     size_t side = a->halves[0].group_id == child->group_id ? 0 : 1;
-    if (a->halves[side].group_id != child->group_id || a->state == AHEAD_SAVING)
-        store__ahead_drop(r);
+    if (a->halves[side].group_id != child->group_id || a->state == PRESPLIT_AWAITING_CHECKPOINT)
+        store__presplit_drop(r);
     if (r->reshape.presplit == NULL)
         return false;
     if (a->ending) /* the child's file may still be written */
@@ -385,35 +386,36 @@ bool store__ahead_give(struct replica *r, struct replica *child) {
 
 /* ---- its begin */
 
-tc_err store__ahead_prepare(struct replica *r, struct tc_slice key, const uint64_t group_ids[2]) {
-    struct store_ahead *a = r->reshape.presplit;
+tc_err store__presplit_prepare(struct replica *r, struct tc_slice key,
+                               const uint64_t group_ids[2]) {
+    struct store_presplit *a = r->reshape.presplit;
     if (r->state != REPLICA_OK || r->status.seal_index != 0 || (a && a->ending))
         return TC_EBUSY;
     if (a && (a->halves[0].group_id != group_ids[0] || a->halves[1].group_id != group_ids[1] ||
               !tc_slice_eq(tc_buf_slice(&a->key), key))) {
-        store__ahead_drop(r); /* another order took the first one's place */
+        store__presplit_drop(r); /* another order took the first one's place */
         return TC_EBUSY;
     }
     if (a == NULL) {
         a = calloc(1, sizeof *a);
         TC_ASSERT(a != NULL);
-        *a =
-            (struct store_ahead){.store = r->store,
-                                 .r = r,
-                                 .halves = {{.group_id = group_ids[0]}, {.group_id = group_ids[1]}},
-                                 .from_index = r->data.applied.index,
-                                 .global = store__aux_is_global(r)};
+        *a = (struct store_presplit){
+            .store = r->store,
+            .r = r,
+            .halves = {{.group_id = group_ids[0]}, {.group_id = group_ids[1]}},
+            .from_index = r->data.applied.index,
+            .global = store__aux_is_global(r)};
         tc_buf_append_slice(&a->key, key);
         r->reshape.presplit = a;
     }
     a->wanted_ns = store__now_ns(r->store);
-    store__due_touch(r, a->wanted_ns);
-    return store__ahead_is_ready(r) ? TC_OK : TC_EBUSY;
+    store__schedule_touch(r, a->wanted_ns);
+    return store__presplit_is_ready(r) ? TC_OK : TC_EBUSY;
 }
 
 /* ---- the other members */
 
-static struct member *member_of(struct store_ahead *a, uint32_t replica_id) {
+static struct member *member_of(struct store_presplit *a, uint32_t replica_id) {
     size_t free_at = 0;
     for (size_t i = 0; i < QUORUM_MEMBERS_MAX; i++) {
         if (a->members[i].replica_id == replica_id)
@@ -425,15 +427,15 @@ static struct member *member_of(struct store_ahead *a, uint32_t replica_id) {
     return &a->members[free_at];
 }
 
-static void ask(struct replica *r, struct member *m, uint64_t now_ns) {
+static void request_presplit(struct replica *r, struct member *m, uint64_t now_ns) {
     const Tercet__Pb__Member *to = store__members_find(r, m->replica_id);
-    const struct store_ahead *a = r->reshape.presplit;
-    if (to == NULL || now_ns < m->asked_ns + (uint64_t)ASK_MS * STORE_MS_NS)
+    const struct store_presplit *a = r->reshape.presplit;
+    if (to == NULL || now_ns < m->asked_ns + (uint64_t)REQUEST_MS * STORE_MS_NS)
         return;
     m->asked_ns = now_ns;
     Tercet__Pb__SplitRequest req = TERCET__PB__SPLIT_REQUEST__INIT;
     struct store_call call = {
-        .kind = STORE_CALL_HALVES, .group_id = r->group_id, .replica_id = m->replica_id};
+        .kind = STORE_CALL_PRESPLIT, .group_id = r->group_id, .replica_id = m->replica_id};
     uint64_t id = 0;
     req.group_id = r->group_id;
     req.key = proto_bytes(tc_buf_slice(&a->key));
@@ -444,7 +446,7 @@ static void ask(struct replica *r, struct member *m, uint64_t now_ns) {
 }
 
 /* A member that knows nothing of halves, or cannot make any, copies after the SPLIT. */
-void store__ahead_answered(struct replica *r, const struct store_call *c, tc_err err) {
+void store__presplit_call_done(struct replica *r, const struct store_call *c, tc_err err) {
     if (r == NULL || r->reshape.presplit == NULL || r->reshape.presplit->ending)
         return;
     struct member *m = member_of(r->reshape.presplit, c->replica_id);
@@ -452,10 +454,11 @@ void store__ahead_answered(struct replica *r, const struct store_call *c, tc_err
     m->answered = err != TC_EBUSY && err != TC_ETIMEOUT && err != TC_EUNAVAILABLE;
 }
 
-tc_err store__ahead_gather(struct replica *r, struct tc_slice key, const uint64_t group_ids[2]) {
+tc_err store__presplit_prepare_all(struct replica *r, struct tc_slice key,
+                                   const uint64_t group_ids[2]) {
     const struct quorum_config *config = paxos_config(r->paxos);
     uint64_t now_ns = store__now_ns(r->store);
-    bool ready = store__ahead_prepare(r, key, group_ids) == TC_OK;
+    bool ready = store__presplit_prepare(r, key, group_ids) == TC_OK;
     if (r->reshape.presplit == NULL || r->reshape.presplit->ending)
         return TC_EBUSY;
     uint32_t count = ready, answered = 1;
@@ -467,7 +470,7 @@ tc_err store__ahead_gather(struct replica *r, struct tc_slice key, const uint64_
         count += m->ready;
         answered += m->answered;
         if (!m->ready)
-            ask(r, m, now_ns);
+            request_presplit(r, m, now_ns);
     }
     if (!ready)
         return TC_EBUSY;
@@ -476,7 +479,7 @@ tc_err store__ahead_gather(struct replica *r, struct tc_slice key, const uint64_
         r->reshape.presplit->enough_ns = 0;
     else if (r->reshape.presplit->enough_ns == 0)
         r->reshape.presplit->enough_ns = now_ns;
-    bool waited =
-        enough && now_ns >= r->reshape.presplit->enough_ns + (uint64_t)ENOUGH_MS * STORE_MS_NS;
+    bool waited = enough && now_ns >= r->reshape.presplit->enough_ns +
+                                          (uint64_t)STRAGGLER_WAIT_MS * STORE_MS_NS;
     return answered == config->sets[0].count || waited ? TC_OK : TC_EBUSY;
 }

@@ -18,21 +18,21 @@
 
 /* Make the halves here, and keep them while this is asked again now and then.
  *   Errors   TC_EBUSY  not ready yet */
-TC_MUST_USE tc_err store__ahead_prepare(struct replica *r, struct tc_slice key,
-                                        const uint64_t group_ids[2]);
+TC_MUST_USE tc_err store__presplit_prepare(struct replica *r, struct tc_slice key,
+                                           const uint64_t group_ids[2]);
 /* The same, and at the other members too: TC_OK: the SPLIT may be proposed. */
-TC_MUST_USE tc_err store__ahead_gather(struct replica *r, struct tc_slice key,
-                                       const uint64_t group_ids[2]);
-void store__ahead_answered(struct replica *r, const struct store_call *c, tc_err err);
+TC_MUST_USE tc_err store__presplit_prepare_all(struct replica *r, struct tc_slice key,
+                                               const uint64_t group_ids[2]);
+void store__presplit_call_done(struct replica *r, const struct store_call *c, tc_err err);
 /* A mutation was applied to the partition; r->ahead is not NULL. */
-void store__ahead_applied(struct replica *r, const struct entry_mutation *m);
+void store__presplit_applied(struct replica *r, const struct entry_mutation *m);
 /* The SPLIT is applied: let the child have its half as soon as it is complete. False: there is none
  * for it. */
-bool store__ahead_give(struct replica *r, struct replica *child);
-void store__ahead_tick(struct replica *r, uint64_t now_ns);
+bool store__presplit_give(struct replica *r, struct replica *child);
+void store__presplit_tick(struct replica *r, uint64_t now_ns);
 /* It has halves with little to write: a SPLIT now stops it for a moment. */
-bool store__ahead_is_ready(const struct replica *r);
+bool store__presplit_is_ready(const struct replica *r);
 /* The partition's B-tree is another one, or goes. */
-void store__ahead_drop(struct replica *r);
+void store__presplit_drop(struct replica *r);
 
 #endif

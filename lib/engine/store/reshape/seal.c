@@ -141,7 +141,7 @@ tc_err store__seal_propose(struct replica *r, enum paxos_entry_type type, struct
     if (!store__hybrid_time_allows(r, (uint16_t)type))
         return TC_EBUSY;
     bool saved = r->data.checkpoint.log_bytes <= UNSAVED_BYTES_MAX && !r->data.checkpoint.running;
-    if (r->data.stalled || !(saved || store__ahead_is_ready(r))) {
+    if (r->data.stalled || !(saved || store__presplit_is_ready(r))) {
         r->data.checkpoint.wanted = true;
         return TC_EBUSY;
     }

@@ -20,7 +20,7 @@ static Tercet__Pb__CreateReplicaRequest *half_desc(struct replica *r, const stru
     struct paxos_mark base = paxos_child_base(&at, split->group_ids[side]);
     Tercet__Pb__CreateReplicaRequest *d =
         store__split_child_desc(r, e, split->group_ids[side], &base);
-    store__split_set_bytes(side == 0 ? &d->partition->end : &d->partition->start, split->key);
+    store__set_bytes(side == 0 ? &d->partition->end : &d->partition->start, split->key);
     d->hlc_ns = split->hlc_ns;
     return d;
 }
@@ -65,13 +65,14 @@ static bool is_built(const struct replica *r, int side) {
 }
 
 /* From its half, if that was made ahead, else from the checkpoint right below the SPLIT. */
-static void build(struct replica *r) {
+static void build_children(struct replica *r) {
     bool reached = r->data.checkpoint.durable + 1 == r->group.seal->at.index ||
                    (TC_MUTANT("split-from-old-checkpoint") &&
                     r->data.checkpoint.durable > 0); /* an older one will do */
     for (int side = 0; side < 2; side++) {
         struct replica *child = store__find(r->store, r->group.seal->group_ids[side]);
-        if (is_built(r, side) || child->reshape.building || store__ahead_give(r, child) || !reached)
+        if (is_built(r, side) || child->reshape.building || store__presplit_give(r, child) ||
+            !reached)
             continue;
         r->group.seal->retry_ns = store__now_ns(r->store) + STORE_BUILD_RETRY_NS;
         store__split_build(child, r, NULL);
@@ -84,7 +85,7 @@ tc_err store__split_apply(struct replica *r, const struct paxos_entry *e, struct
     if (r->group.seal == NULL)
         TC_TRY(make_children(r, e, &split));
     if (!is_built(r, 0) || !is_built(r, 1)) {
-        build(r);
+        build_children(r);
         return TC_EBUSY;
     }
     TC_TRACE(&r->store->env.trace, "g%" PRIu64 " both children are durable here", r->group_id);
@@ -122,14 +123,14 @@ bool store__split_fill(struct replica *r, Tercet__Pb__SplitReply *reply,
 
 /* Where it is split when key is asked for. An item collection stays whole, for its local rows and
  * its size are one: the whole hash goes to one side. */
-static struct tc_slice cut_of(const struct replica *r, struct tc_slice key) {
+static struct tc_slice split_point(const struct replica *r, struct tc_slice key) {
     bool whole = store__schema_splits_at_hashes(r) && key.len > STORE_KEY_HASH_BYTES;
     return whole ? tc_slice(key.data, STORE_KEY_HASH_BYTES) : key;
 }
 
-static tc_err check(struct replica *r, const Tercet__Pb__SplitRequest *req) {
+static tc_err check_split(struct replica *r, const Tercet__Pb__SplitRequest *req) {
     const Tercet__Pb__Partition *p = r->desc->partition;
-    struct tc_slice key = cut_of(r, proto_slice(req->key));
+    struct tc_slice key = split_point(r, proto_slice(req->key));
     bool group_ids =
         req->left_group_id && req->right_group_id && req->left_group_id != req->right_group_id;
     if (!group_ids || key.len == 0 || key.len > KEY_BYTES_MAX ||
@@ -141,12 +142,12 @@ static tc_err check(struct replica *r, const Tercet__Pb__SplitRequest *req) {
     return store__seal_group_id_free(r->store, req->right_group_id);
 }
 
-static tc_err propose(struct replica *r, const Tercet__Pb__SplitRequest *req) {
+static tc_err propose_split(struct replica *r, const Tercet__Pb__SplitRequest *req) {
     const uint64_t group_ids[2] = {req->left_group_id, req->right_group_id};
-    TC_TRY(store__ahead_gather(r, cut_of(r, proto_slice(req->key)), group_ids));
-    struct entry_split split = {.hlc_ns = store__apply_hlc_ns(r),
+    TC_TRY(store__presplit_prepare_all(r, split_point(r, proto_slice(req->key)), group_ids));
+    struct entry_split split = {.hlc_ns = store__hybrid_time_next(r),
                                 .group_ids = {req->left_group_id, req->right_group_id},
-                                .key = cut_of(r, proto_slice(req->key))};
+                                .key = split_point(r, proto_slice(req->key))};
     struct tc_buf body = {0};
     entry_split_encode(&split, &body);
     tc_err err = store__seal_propose(r, PAXOS_SPLIT, tc_buf_slice(&body));
@@ -154,7 +155,7 @@ static tc_err propose(struct replica *r, const Tercet__Pb__SplitRequest *req) {
     return err;
 }
 
-static tc_err split(struct replica *r, const Tercet__Pb__SplitRequest *req) {
+static tc_err begin_split(struct replica *r, const Tercet__Pb__SplitRequest *req) {
     if (r->status.seal_index && store__seal_type(r) != PAXOS_SPLIT)
         return TC_EEXISTS;
     if (r->group.seal) {
@@ -165,15 +166,15 @@ static tc_err split(struct replica *r, const Tercet__Pb__SplitRequest *req) {
     TC_TRY(store__seal_may_begin(r));
     if (r->status.seal_index)
         return TC_OK;
-    TC_TRY(check(r, req));
-    return propose(r, req);
+    TC_TRY(check_split(r, req));
+    return propose_split(r, req);
 }
 
 /* The leader will propose it. */
-static tc_err prepare(struct replica *r, const Tercet__Pb__SplitRequest *req) {
+static tc_err prepare_split(struct replica *r, const Tercet__Pb__SplitRequest *req) {
     const uint64_t group_ids[2] = {req->left_group_id, req->right_group_id};
-    TC_TRY(check(r, req));
-    return store__ahead_prepare(r, cut_of(r, proto_slice(req->key)), group_ids);
+    TC_TRY(check_split(r, req));
+    return store__presplit_prepare(r, split_point(r, proto_slice(req->key)), group_ids);
 }
 
 tc_err store_split(struct store *s, const Tercet__Pb__SplitRequest *req, struct tc_buf *out) {
@@ -183,8 +184,8 @@ tc_err store_split(struct store *s, const Tercet__Pb__SplitRequest *req, struct 
     if (r == NULL || r->paxos == NULL)
         return TC_ENOTFOUND;
     if (req->ahead)
-        return prepare(r, req);
-    tc_err err = split(r, req);
+        return prepare_split(r, req);
+    tc_err err = begin_split(r, req);
     if (err != TC_OK && err != TC_ENOTLEADER)
         return err;
     (void)store__split_fill(r, &reply, children);

@@ -43,7 +43,7 @@ void store__split_child_ready(struct replica *c) {
 }
 
 /* parent: the one that was read when it failed. */
-static void failed(struct replica *c, struct replica *parent, tc_err err) {
+static void handle_build_error(struct replica *c, struct replica *parent, tc_err err) {
     TC_PROBE("store: a child's B-tree could not be made");
     if (err == TC_EIO) {
         store__fail_write(c->store, "a child's B-tree could not be written");
@@ -54,7 +54,7 @@ static void failed(struct replica *c, struct replica *parent, tc_err err) {
     } /* otherwise the disk is full: tried again */
 }
 
-static tc_err take_tree(struct replica *c, const struct split_rows *b) {
+static tc_err open_built_tree(struct replica *c, const struct split_rows *b) {
     struct btree_opts opts = store__replica_tree_opts(c, /* create= */ false);
     TC_TRY(btree_open(b->fs, b->path, &opts, &c->tree));
     c->data.aux = b->aux;
@@ -63,7 +63,7 @@ static tc_err take_tree(struct replica *c, const struct split_rows *b) {
     return TC_OK;
 }
 
-static void done(struct store *s, struct store_job *j) {
+static void build_done(struct store *s, struct store_job *j) {
     struct split_rows *b = TC_CONTAINER(j, struct split_rows, job);
     bool cancelled = j->cancelled;
     if (!cancelled && b->err == TC_OK && !b->ended) {
@@ -74,7 +74,7 @@ static void done(struct store *s, struct store_job *j) {
     struct replica *c = j->r, *parent = b->sources[at].parent;
     tc_err err = b->err;
     if (!cancelled && err == TC_OK)
-        err = take_tree(c, b);
+        err = open_built_tree(c, b);
     store__split_rows_free(b);
     c->reshape.building = false;
     if (cancelled)
@@ -82,7 +82,7 @@ static void done(struct store *s, struct store_job *j) {
     if (err == TC_OK)
         store__split_child_ready(c);
     else
-        failed(c, parent, err);
+        handle_build_error(c, parent, err);
 }
 
 /* ---- its begin */
@@ -104,7 +104,7 @@ void store__split_build(struct replica *child, struct replica *left, struct repl
     struct split_rows *b = store__split_rows_new(child->store, &to, left, right);
     if (b == NULL)
         return;
-    b->job.done = done;
+    b->job.done = build_done;
     child->reshape.building = true;
     store__job_add(child->store, child, &b->job);
 }

@@ -57,7 +57,7 @@ Tercet__Pb__CreateReplicaRequest *store__split_child_desc(struct replica *parent
     d->base_ballot = base->ballot;
     d->base_chain = base->chain;
     d->begin_ballot = paxos_child_ballot(e->ballot);
-    store__split_set_bytes(&d->base_config, tc_buf_slice(&encoded));
+    store__set_bytes(&d->base_config, tc_buf_slice(&encoded));
     tc_buf_deinit(&encoded);
     return d;
 }
@@ -129,7 +129,8 @@ static uint64_t first_recent(struct replica *parent, uint64_t last) {
 }
 
 /* Everything that a repeated request may ask of the parent's log, and of its own parents'. */
-static void collect(const struct replica *child, struct replica *parent, struct store_dedup *ids) {
+static void collect_request_ids(const struct replica *child, struct replica *parent,
+                                struct store_dedup *ids) {
     struct store_dedup own = {0};
     uint64_t last = end_of(child, parent);
     if (parent->desc->parent_group_id)
@@ -141,18 +142,18 @@ static void collect(const struct replica *child, struct replica *parent, struct 
 }
 
 /* False: its tail was not durable; applying the entry that seals it again brings the ids. */
-static bool is_whole(const struct replica *child, const struct replica *parent) {
+static bool parent_log_is_complete(const struct replica *child, const struct replica *parent) {
     return parent && parent->paxos && end_of(child, parent) <= parent->status.last.index;
 }
 
 static void inherit_from_log(struct replica *child, struct replica *left, struct replica *right) {
     struct store_dedup older = {0}, others = {0};
-    bool waits = right && child->state == REPLICA_BUILDING && !is_whole(child, right);
-    if (has_inherited(child) || !is_whole(child, left) || waits)
+    bool waits = right && child->state == REPLICA_BUILDING && !parent_log_is_complete(child, right);
+    if (has_inherited(child) || !parent_log_is_complete(child, left) || waits)
         return;
-    collect(child, left, &older);
-    if (is_whole(child, right) && !TC_MUTANT("merge-drops-request-ids"))
-        collect(child, right, &others);
+    collect_request_ids(child, left, &older);
+    if (parent_log_is_complete(child, right) && !TC_MUTANT("merge-drops-request-ids"))
+        collect_request_ids(child, right, &others);
     store_dedup_unite_take(&older, &others);
     store_dedup_prepend_take(&child->data.dedup, &older);
 }

@@ -17,7 +17,7 @@ enum {
     SLICE_BYTES = 8 << 20, /* copied by one job */
 };
 
-static void finish(struct split_rows *b) {
+static void finish_copy(struct split_rows *b) {
     struct tc_buf blob = {0};
     struct paxos_mark none = {0};
     struct btree_stamp stamp = {.index = b->base.index, .chain = b->base.chain};
@@ -31,30 +31,30 @@ static void finish(struct split_rows *b) {
     tc_buf_deinit(&blob);
 }
 
-static tc_err advance(struct split_source *from) {
+static tc_err advance_source(struct split_source *from) {
     tc_err err = btree_snapshot_next(from->snap, &from->key, &from->value);
     if (err == TC_EEND)
         from->key = TC_SLICE_EMPTY;
     return err == TC_EEND ? TC_OK : err;
 }
 
-static tc_err load(struct split_rows *b, struct tc_slice key, struct tc_slice value) {
+static tc_err add_row(struct split_rows *b, struct tc_slice key, struct tc_slice value) {
     store__aux_add(&b->aux, b->global, key, value);
     return btree_load_add(b->load, key, value);
 }
 
 /* ---- rows with hash zero */
 
-static bool is_homeless(const struct split_source *from) {
+static bool at_hash_zero_row(const struct split_source *from) {
     return from->key.len > 0 && tc_slice_cmp(from->key, index_key_after_homeless()) < 0;
 }
 
 /* The source whose next row is the lowest; NULL: all such rows are through. */
-static struct split_source *lowest(struct split_rows *b) {
+static struct split_source *lowest_source(struct split_rows *b) {
     struct split_source *found = NULL;
     for (size_t i = 0; i < b->source_count; i++) {
         struct split_source *from = &b->sources[i];
-        if (is_homeless(from) && (found == NULL || tc_slice_cmp(from->key, found->key) < 0))
+        if (at_hash_zero_row(from) && (found == NULL || tc_slice_cmp(from->key, found->key) < 0))
             found = from;
     }
     return found;
@@ -68,64 +68,64 @@ static tc_err load_backfill(struct split_rows *b, struct split_source *from) {
         b->source_count == 2 && from == &b->sources[0] && tc_slice_eq(from->key, right->key);
     tc_err err = TC_OK;
     if (b->source_count == 1)
-        return load(b, from->key, from->value);
+        return add_row(b, from->key, from->value);
     if (!both)
         return TC_OK; /* one of them has not begun */
     tc_buf_clear(&b->united);
     index_backfill_unite(from->value, right->value, &b->united);
     if (b->united.len > 0)
-        err = load(b, from->key, tc_buf_slice(&b->united));
-    return err == TC_OK ? advance(right) : err;
+        err = add_row(b, from->key, tc_buf_slice(&b->united));
+    return err == TC_OK ? advance_source(right) : err;
 }
 
-static tc_err load_homeless(struct split_rows *b, struct split_source *from) {
+static tc_err load_hash_zero_row(struct split_rows *b, struct split_source *from) {
     struct tc_slice home = index_key_home(from->key);
     tc_err err = TC_OK;
     if (home.len == 0)
         err = load_backfill(b, from);
     else if (store__split_loses(from->key))
-        return advance(from);
+        return advance_source(from);
     else if (key_in_range(home, tc_buf_slice(&b->start), tc_buf_slice(&b->end)) ||
              TC_MUTANT("split-copies-hash-zero-rows"))
-        err = load(b, from->key, from->value);
-    return err == TC_OK ? advance(from) : err;
+        err = add_row(b, from->key, from->value);
+    return err == TC_OK ? advance_source(from) : err;
 }
 
 /* ---- all others */
 
 /* Go to where the child's range begins in this source. */
-static tc_err seek(struct split_rows *b, struct split_source *from) {
+static tc_err seek_range_start(struct split_rows *b, struct split_source *from) {
     struct tc_slice start = tc_buf_slice(&b->start);
     if (tc_slice_cmp(start, index_key_after_homeless()) < 0)
         start = index_key_after_homeless();
     TC_TRY(btree_snapshot_seek(from->snap, start));
-    return advance(from);
+    return advance_source(from);
 }
 
 /* This source holds no more of the child's range. */
 static void next_source(struct split_rows *b) {
     if (++b->source_at == b->source_count || TC_MUTANT("merge-left-tree-only"))
-        finish(b);
+        finish_copy(b);
     else
-        b->err = seek(b, &b->sources[b->source_at]);
+        b->err = seek_range_start(b, &b->sources[b->source_at]);
 }
 
 /* Load one row, or get past what has none; returns its bytes. */
 static size_t load_row(struct split_rows *b) {
-    struct split_source *from = b->homeless ? lowest(b) : &b->sources[b->source_at];
+    struct split_source *from = b->homeless ? lowest_source(b) : &b->sources[b->source_at];
     if (from == NULL) {
         b->homeless = false;
-        b->err = seek(b, &b->sources[0]);
+        b->err = seek_range_start(b, &b->sources[0]);
         return 0;
     }
     size_t bytes = from->key.len + from->value.len;
     if (b->homeless) {
-        b->err = load_homeless(b, from);
+        b->err = load_hash_zero_row(b, from);
     } else if (from->key.len > 0 &&
                key_in_range(from->key, tc_buf_slice(&b->start), tc_buf_slice(&b->end))) {
-        b->err = load(b, from->key, from->value);
+        b->err = add_row(b, from->key, from->value);
         if (b->err == TC_OK)
-            b->err = advance(from);
+            b->err = advance_source(from);
     } else {
         next_source(b);
     }
@@ -136,20 +136,20 @@ static size_t load_row(struct split_rows *b) {
 
 /* ---- a slice of them */
 
-static tc_err begin(struct split_rows *b) {
+static tc_err begin_copy(struct split_rows *b) {
     TC_TRY(btree_load_begin(b->fs, b->path, &b->opts, &b->load));
     b->homeless = true;
     for (size_t i = 0; i < b->source_count; i++) {
         TC_TRY(btree_snapshot_seek(b->sources[i].snap, TC_SLICE_EMPTY));
-        TC_TRY(advance(&b->sources[i]));
+        TC_TRY(advance_source(&b->sources[i]));
     }
     return TC_OK;
 }
 
-static void run(struct store_job *j) {
+static void copy_run(struct store_job *j) {
     struct split_rows *b = TC_CONTAINER(j, struct split_rows, job);
     if (b->load == NULL)
-        b->err = begin(b);
+        b->err = begin_copy(b);
     for (size_t copied = 0; b->err == TC_OK && !b->ended && copied < SLICE_BYTES;)
         copied += load_row(b);
 }
@@ -174,7 +174,7 @@ struct split_rows *store__split_rows_new(struct store *s, const struct split_row
         store__split_rows_free(b);
         return NULL;
     }
-    b->job.run = run;
+    b->job.run = copy_run;
     b->fs = s->env.fs;
     b->opts = to->opts;
     b->global = to->global;

@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 struct replica_reshape {
-    struct store_ahead *presplit; /* halves built before a split; NULL: none */
+    struct store_presplit *presplit; /* halves built before a split; NULL: none */
     uint64_t seal_index; /* index and ballot of a sealing entry that this process proposed */
     uint64_t seal_ballot;
     bool building;  /* child only: the worker is building its B-tree */

@@ -32,7 +32,7 @@ struct peer_history {
     size_t turn;       /* index of the history that is passed on to it next */
 };
 
-struct store_witness {
+struct store_peer_histories {
     struct tc_buf peers; /* struct peer_history[] */
     struct tc_buf field;
     bool dirty;
@@ -40,15 +40,15 @@ struct store_witness {
     uint64_t save_ns; /* no save starts before */
 };
 
-static size_t peer_count(const struct store_witness *w) {
+static size_t peer_count(const struct store_peer_histories *w) {
     return w->peers.len / sizeof(struct peer_history);
 }
 
-static struct peer_history *peer_at(const struct store_witness *w, size_t i) {
+static struct peer_history *peer_at(const struct store_peer_histories *w, size_t i) {
     return (struct peer_history *)(void *)w->peers.data + i;
 }
 
-static struct peer_history *find_peer(const struct store_witness *w, const uint8_t *store) {
+static struct peer_history *find_peer(const struct store_peer_histories *w, const uint8_t *store) {
     for (size_t i = 0; i < peer_count(w); i++)
         if (memcmp(peer_at(w, i)->history.store, store, HISTORY_UUID_BYTES) == 0)
             return peer_at(w, i);
@@ -57,7 +57,7 @@ static struct peer_history *find_peer(const struct store_witness *w, const uint8
 
 /* A full table drops the store that was heard least recently. Valid until the next call. */
 static struct peer_history *add_peer(struct store *s, const uint8_t *store) {
-    struct store_witness *w = s->rollback.peers;
+    struct store_peer_histories *w = s->rollback.peers;
     struct peer_history *p = find_peer(w, store);
     if (p)
         return p;
@@ -77,7 +77,7 @@ static struct peer_history *add_peer(struct store *s, const uint8_t *store) {
 
 /* ---- the file */
 
-tc_err store__witness_open(struct store *s) {
+tc_err store__peer_history_open(struct store *s) {
     struct tc_buf content = {0};
     struct history h;
     s->rollback.peers = calloc(1, sizeof *s->rollback.peers);
@@ -92,7 +92,7 @@ tc_err store__witness_open(struct store *s) {
     return err == TC_ENOTFOUND || err == TC_ECORRUPT ? TC_OK : err;
 }
 
-void store__witness_close(struct store *s) {
+void store__peer_history_close(struct store *s) {
     if (s->rollback.peers == NULL)
         return;
     tc_buf_deinit(&s->rollback.peers->peers);
@@ -122,8 +122,8 @@ static void save_done(struct store *s, struct store_job *job) {
     free(j);
 }
 
-void store__witness_tick(struct store *s, uint64_t now_ns) {
-    struct store_witness *w = s->rollback.peers;
+void store__peer_history_tick(struct store *s, uint64_t now_ns) {
+    struct store_peer_histories *w = s->rollback.peers;
     if (!w->dirty || w->saving || now_ns < w->save_ns)
         return;
     struct save_job *j = calloc(1, sizeof *j);
@@ -141,7 +141,7 @@ void store__witness_tick(struct store *s, uint64_t now_ns) {
 
 /* ---- the exchange */
 
-static bool is_silent(const struct store *s, const struct peer_history *p) {
+static bool is_unreachable(const struct store *s, const struct peer_history *p) {
     uint64_t limit_ns = s->options.lease_ms * STORE_MS_NS * SILENCE_LEASES;
     return p->heard_ns != 0 && store__now_ns(s) > p->heard_ns + limit_ns;
 }
@@ -150,19 +150,19 @@ static bool is_unresolved(const struct history *h) {
     return h->diverged > h->resolved;
 }
 
-bool store__witness_admits(const struct store *s, struct tc_slice from) {
+bool store__peer_history_admits(const struct store *s, struct tc_slice from) {
     if (from.len != HISTORY_UUID_BYTES)
         return false;
     const struct peer_history *p = find_peer(s->rollback.peers, from.data);
     if (p == NULL)
         return s->boot == 1;
-    return (p->has_all || p->trusted) && !is_silent(s, p);
+    return (p->has_all || p->trusted) && !is_unreachable(s, p);
 }
 
-ProtobufCBinaryData store__witness_pack(struct store *s, const uint8_t *to) {
-    struct store_witness *w = s->rollback.peers;
+ProtobufCBinaryData store__peer_history_pack(struct store *s, const uint8_t *to) {
+    struct store_peer_histories *w = s->rollback.peers;
     struct peer_history *receiver = add_peer(s, to);
-    bool all = receiver->wants_all, wants = !receiver->has_all || is_silent(s, receiver);
+    bool all = receiver->wants_all, wants = !receiver->has_all || is_unreachable(s, receiver);
     size_t turn = receiver->turn++ % peer_count(w);
     receiver->wants_all = false;
     tc_buf_clear(&w->field);
@@ -179,7 +179,7 @@ ProtobufCBinaryData store__witness_pack(struct store *s, const uint8_t *to) {
     return proto_bytes(tc_buf_slice(&w->field));
 }
 
-static void take_history(struct store *s, const struct history *h) {
+static void merge_history(struct store *s, const struct history *h) {
     if (memcmp(h->store, s->uuid, sizeof h->store) == 0) {
         store__rollback_check(s, h);
         return;
@@ -193,7 +193,7 @@ static void take_history(struct store *s, const struct history *h) {
 }
 
 /* Returns false if the field is invalid. Histories before an invalid one still count. */
-static bool take_field(struct store *s, struct tc_slice field, uint8_t *ret_flags) {
+static bool process_field(struct store *s, struct tc_slice field, uint8_t *ret_flags) {
     struct history h;
     if (field.len <= CRC_BYTES)
         return false;
@@ -206,33 +206,33 @@ static bool take_field(struct store *s, struct tc_slice field, uint8_t *ret_flag
     while (!tc_reader_at_end(&r)) {
         if (!store__history_decode(&r, &h))
             return false;
-        take_history(s, &h);
+        merge_history(s, &h);
     }
     return true;
 }
 
-void store__witness_receive(struct store *s, const uint8_t *from, struct tc_slice field) {
+void store__peer_history_receive(struct store *s, const uint8_t *from, struct tc_slice field) {
     uint8_t flags = FLAG_ALL; /* an older release knows no histories */
-    if (field.len > 0 && !take_field(s, field, &flags))
+    if (field.len > 0 && !process_field(s, field, &flags))
         return;
     struct peer_history *p = add_peer(s, from);
-    if (is_silent(s, p))
+    if (is_unreachable(s, p))
         p->has_all = p->trusted = false;
     p->heard_ns = store__now_ns(s);
     p->has_all = p->has_all || (flags & FLAG_ALL);
     p->wants_all = flags & FLAG_WANTS_ALL;
 }
 
-bool store__witness_saw_divergence(const struct store *s) {
-    struct store_witness *w = s->rollback.peers;
+bool store__peer_history_saw_divergence(const struct store *s) {
+    struct store_peer_histories *w = s->rollback.peers;
     for (size_t i = 0; i < peer_count(w); i++)
         if (peer_at(w, i)->history.diverged != 0)
             return true;
     return false;
 }
 
-void store__witness_resolve(struct store *s) {
-    struct store_witness *w = s->rollback.peers;
+void store__peer_history_resolve(struct store *s) {
+    struct store_peer_histories *w = s->rollback.peers;
     for (size_t i = 0; i < peer_count(w); i++)
         peer_at(w, i)->history.resolved = peer_at(w, i)->history.diverged;
     w->dirty = true;

@@ -16,20 +16,20 @@
 
 /* Load the file. A damaged file counts as empty, because the peers have its content.
  *   Errors   TC_EIO */
-TC_MUST_USE tc_err store__witness_open(struct store *s);
-void store__witness_close(struct store *s);
-void store__witness_tick(struct store *s, uint64_t now_ns);
+TC_MUST_USE tc_err store__peer_history_open(struct store *s);
+void store__peer_history_close(struct store *s);
+void store__peer_history_tick(struct store *s, uint64_t now_ns);
 
 /* The histories field of a message to this store; valid until the next call. */
-ProtobufCBinaryData store__witness_pack(struct store *s, const uint8_t *to);
+ProtobufCBinaryData store__peer_history_pack(struct store *s, const uint8_t *to);
 /* Process that field of a message from this store. It is empty if the sender's release has no
  * histories; an invalid field is ignored. May fence replicas and change the boot number. */
-void store__witness_receive(struct store *s, const uint8_t *from, struct tc_slice field);
+void store__peer_history_receive(struct store *s, const uint8_t *from, struct tc_slice field);
 /* Return true if replication messages from this store may be processed. */
-bool store__witness_admits(const struct store *s, struct tc_slice from);
+bool store__peer_history_admits(const struct store *s, struct tc_slice from);
 /* Mark every known divergence as resolved, so that it fences no further store. */
-void store__witness_resolve(struct store *s);
+void store__peer_history_resolve(struct store *s);
 /* Return true if the history of any other store records a divergence, resolved or not. */
-bool store__witness_saw_divergence(const struct store *s);
+bool store__peer_history_saw_divergence(const struct store *s);
 
 #endif

@@ -45,12 +45,12 @@ struct store_rollback {
 };
 
 static bool saw_divergence(const struct store *s) {
-    return s->rollback.own->history.diverged != 0 || store__witness_saw_divergence(s);
+    return s->rollback.own->history.diverged != 0 || store__peer_history_saw_divergence(s);
 }
 
 /* ---- the file */
 
-static tc_err save(struct store *s, const struct history *h, bool running) {
+static tc_err save_history(struct store *s, const struct history *h, bool running) {
     struct tc_buf b = {0};
     tc_buf_append_u8(&b, HISTORY_VERSION);
     tc_buf_append_u8(&b, running);
@@ -87,7 +87,7 @@ static void load_fences(struct store *s, struct tc_reader *reader) {
 
 /* The previous process's run ends where the log ends. No run ends beyond that, even if the log
  * alone was replaced by an old copy. */
-static void load(struct store *s, struct tc_slice content) {
+static void load_history(struct store *s, struct tc_slice content) {
     struct store_rollback *b = s->rollback.own;
     struct tc_reader reader = tc_reader(content);
     struct history h;
@@ -114,7 +114,7 @@ tc_err store__rollback_open(struct store *s) {
     s->rollback.own->start_lsn = s->runtime.durable_lsn;
     tc_err err = store__file_load(s->env.fs, s->dir, HISTORY_FILE, &content);
     if (err == TC_OK)
-        load(s, tc_buf_slice(&content));
+        load_history(s, tc_buf_slice(&content));
     tc_buf_deinit(&content);
     if (s->rollback.own->asking)
         store__notify(s, "what=\"replicas are still fenced after a rollback\"" RUNBOOK);
@@ -146,7 +146,7 @@ static void save_runs(struct store *s, uint64_t now_ns) {
     struct history next = *store__rollback_history(s);
     if (begins)
         store__history_begin_run(&next, s->env.random(s->env.user), b->start_lsn);
-    if (save(s, &next, b->running || begins) != TC_OK) {
+    if (save_history(s, &next, b->running || begins) != TC_OK) {
         b->save_ns = now_ns + (uint64_t)SAVE_RETRY_MS * STORE_MS_NS;
         return;
     }
@@ -164,7 +164,7 @@ static void set_fence(struct replica *r, enum replica_fence fence) {
     r->rollback.unproven_index = 0;
     if (r->paxos == NULL)
         return;
-    store__due_touch(r, store__now_ns(r->store));
+    store__schedule_touch(r, store__now_ns(r->store));
     if (fence != FENCE_NONE)
         (void)store__group_resign(r, /* leaves= */ true);
 }
@@ -172,7 +172,7 @@ static void set_fence(struct replica *r, enum replica_fence fence) {
 /* The new boot number ends the leases of quiet groups in both directions, and makes peers accept
  * the heartbeats of a store whose boot number went back. */
 static tc_err commit_fences(struct store *s, uint64_t boot_seen) {
-    tc_err err = save(s, store__rollback_history(s), s->rollback.own->running);
+    tc_err err = save_history(s, store__rollback_history(s), s->rollback.own->running);
     if (err == TC_OK)
         err = store__raise_boot(s, boot_seen);
     if (err != TC_OK)
@@ -260,7 +260,7 @@ tc_err store__rollback_accept(struct store *s) {
     if (!any)
         return TC_OK;
     s->rollback.own->history.resolved = s->rollback.own->history.diverged;
-    store__witness_resolve(s);
+    store__peer_history_resolve(s);
     store__notify(s,
                   "what=\"an operator has accepted this store's data: its replicas vote again\"");
     return commit_fences(s, 0);
@@ -279,7 +279,7 @@ bool store__rollback_pending(const struct store *s) {
 
 /* ---- groups that were deleted, split or merged after the copy was made */
 
-static void ask_member(struct replica *r, uint32_t round) {
+static void query_member(struct replica *r, uint32_t round) {
     const Tercet__Pb__Partition *p = r->desc->partition;
     const Tercet__Pb__Member *m = p->n_members > 0 ? p->members[round % p->n_members] : NULL;
     if (m == NULL || m->replica_id == r->replica_id)
@@ -294,14 +294,14 @@ static void ask_member(struct replica *r, uint32_t round) {
     TC_IGNORE(store__call(r->store, &call, m->addr, &req.base, &id)); /* asked again later */
 }
 
-static void ask_members(struct store *s, uint64_t now_ns) {
+static void query_members(struct store *s, uint64_t now_ns) {
     struct store_rollback *b = s->rollback.own;
     if (!b->asking || now_ns < b->ask_ns)
         return;
     while (b->ask_at < s->replica_count && s->replicas[b->ask_at]->fence != FENCE_ROLLED_BACK)
         b->ask_at++;
     if (b->ask_at < s->replica_count) {
-        ask_member(s->replicas[b->ask_at++], b->ask_round);
+        query_member(s->replicas[b->ask_at++], b->ask_round);
         b->ask_ns = now_ns + (uint64_t)ASK_EVERY_MS * STORE_MS_NS;
         return;
     }
@@ -311,8 +311,8 @@ static void ask_members(struct store *s, uint64_t now_ns) {
     b->ask_ns = now_ns + (uint64_t)ASK_ROUND_PAUSE_MS * STORE_MS_NS;
 }
 
-void store__rollback_member_answered(struct replica *r, uint32_t replica_id,
-                                     struct tc_slice reply) {
+void store__rollback_member_responded(struct replica *r, uint32_t replica_id,
+                                      struct tc_slice reply) {
     Tercet__Pb__ReplicaAliveReply *m =
         tercet__pb__replica_alive_reply__unpack(NULL, reply.len, reply.data);
     bool absent = m && m->absent && !m->rolled_back, all = true;
@@ -371,7 +371,7 @@ void store__rollback_before_step(struct replica *r) {
 
 void store__rollback_tick(struct store *s, uint64_t now_ns) {
     save_runs(s, now_ns);
-    ask_members(s, now_ns);
+    query_members(s, now_ns);
     update_hold(s, now_ns);
 }
 
@@ -393,9 +393,8 @@ void store__rollback_archive_end(struct replica *r, const Tercet__Pb__SegmentRep
     if (reply->problem[0] != 0)
         return;
     paxos_set_archive_end(r->paxos, TC_MUTANT("elect-below-archive") ? 0 : reply->archived);
-    bool held =
-        reply->archived <= r->status.base.index ||
-        (store__archive_chain_at(r, reply->archived, &chain) && chain == reply->archived_chain);
+    bool held = reply->archived <= r->status.base.index ||
+                (store__log_chain_at(r, reply->archived, &chain) && chain == reply->archived_chain);
     r->rollback.lacks_archived =
         !held && paxos_forced(r->paxos).index == 0 && store__group_may_read(r) == TC_OK;
 }

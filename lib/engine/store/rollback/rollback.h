@@ -37,7 +37,8 @@ bool store__rollback_pending(const struct store *s);
 
 /* Another member's store has answered whether it holds the group of the rolled-back replica r.
  * When no other member does, the group was deleted or has moved, and r is deleted too. */
-void store__rollback_member_answered(struct replica *r, uint32_t replica_id, struct tc_slice reply);
+void store__rollback_member_responded(struct replica *r, uint32_t replica_id,
+                                      struct tc_slice reply);
 /* The archiver has reported where the archive of r's group ends. */
 void store__rollback_archive_end(struct replica *r, const Tercet__Pb__SegmentReply *reply);
 /* Call before each step of r: holds its campaigns back while another group of this store waits for

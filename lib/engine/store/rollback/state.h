@@ -16,8 +16,8 @@ struct replica_rollback {
 };
 
 struct store_histories {
-    struct store_rollback *own;  /* see rollback.h */
-    struct store_witness *peers; /* see peer_history.h */
+    struct store_rollback *own;         /* see rollback.h */
+    struct store_peer_histories *peers; /* see peer_history.h */
 };
 
 #endif

@@ -26,9 +26,9 @@ static const char *method_of(enum store_call_kind kind) {
         return "/tercet.Storage/GetPartition";
     case STORE_CALL_ADDRESSES:
         return ADDRBOOK_METHOD;
-    case STORE_CALL_TWIN:
+    case STORE_CALL_DUPLICATE:
         return "/tercet.Storage/NodeInfo";
-    case STORE_CALL_HALVES:
+    case STORE_CALL_PRESPLIT:
         return "/tercet.Storage/Split";
     }
     return "";

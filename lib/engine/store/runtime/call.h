@@ -22,8 +22,9 @@ enum store_call_kind {
     STORE_CALL_LOOKUP,    /* a replica that is alone asks who belongs to its group: group_id,
                              replica_id */
     STORE_CALL_ADDRESSES, /* who is where */
-    STORE_CALL_TWIN,      /* ... and who is at an address that was this store's */
-    STORE_CALL_HALVES, /* a leader has a member make the halves of a split: group_id, replica_id */
+    STORE_CALL_DUPLICATE, /* ... and who is at an address that was this store's */
+    STORE_CALL_PRESPLIT,  /* a leader has a member make the halves of a split: group_id, replica_id
+                           */
 };
 
 struct store_call {

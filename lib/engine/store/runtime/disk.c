@@ -101,7 +101,7 @@ void store__disk_write_ended(struct store *s) {
 
 /* ---- verdict */
 
-static void look_at_space(struct store *s) {
+static void check_free_space(struct store *s) {
     struct tc_fs_space space = {0};
     enum disk_fill before = s->runtime.disk.fill;
     if (tc_fs_space(s->env.fs, s->dir, &space) != TC_OK)
@@ -129,7 +129,7 @@ bool store__disk_tick(struct store *s, uint64_t now_ns) {
         return false;
     s->runtime.disk_tick_ns = now_ns + (uint64_t)DISK_EVERY_MS * STORE_MS_NS;
     bool slow = s->runtime.disk.slow;
-    look_at_space(s);
+    check_free_space(s);
     disk_tick(&s->runtime.disk, now_ns, starved_ns(s, now_ns));
     if (slow != s->runtime.disk.slow)
         store__notify(s, slow ? "the disk is quick again"

@@ -22,7 +22,7 @@ void store_effect_free(struct store_effect *e) {
     free(e);
 }
 
-static void enqueue(struct store *s, struct store_effect *e) {
+static void enqueue_effect(struct store *s, struct store_effect *e) {
     bool ready = e->after_lsn <= s->runtime.durable_lsn;
     tc_list_push_back(ready ? &s->runtime.effects_ready : &s->runtime.effects_held, &e->link);
 }
@@ -33,7 +33,7 @@ void store__reply(struct store *s, uint64_t token, tc_err err, const ProtobufCMe
     e->err = err;
     if (msg)
         proto_append(&e->payload, msg);
-    enqueue(s, e);
+    enqueue_effect(s, e);
 }
 
 void store__reply_packed(struct store *s, uint64_t token, tc_err err, struct tc_slice payload) {
@@ -41,7 +41,7 @@ void store__reply_packed(struct store *s, uint64_t token, tc_err err, struct tc_
     e->token = token;
     e->err = err;
     tc_buf_append_slice(&e->payload, payload);
-    enqueue(s, e);
+    enqueue_effect(s, e);
 }
 
 void store__send(struct store *s, enum store_effect_type type, const char *addr, uint64_t after_lsn,
@@ -52,7 +52,7 @@ void store__send(struct store *s, enum store_effect_type type, const char *addr,
     e->after_lsn = after_lsn;
     proto_append(&e->payload, msg);
     s->counters.messages_out++;
-    enqueue(s, e);
+    enqueue_effect(s, e);
 }
 
 struct store_effect *store__send_begin(struct store *s, const char *addr, uint64_t after_lsn) {
@@ -60,14 +60,14 @@ struct store_effect *store__send_begin(struct store *s, const char *addr, uint64
     size_t len = strnlen(addr, sizeof e->addr - 1);
     memcpy(e->addr, addr, len);
     e->after_lsn = after_lsn;
-    enqueue(s, e);
+    enqueue_effect(s, e);
     return e;
 }
 
 void store__push_send(struct store *s, const Tercet__Pb__PushRequest *msg) {
     struct store_effect *e = effect_new(STORE_PUSH);
     proto_append(&e->payload, &msg->base);
-    enqueue(s, e);
+    enqueue_effect(s, e);
 }
 
 void store__index_send(struct store *s, uint64_t token, uint64_t table_id,
@@ -76,7 +76,7 @@ void store__index_send(struct store *s, uint64_t token, uint64_t table_id,
     e->token = token;
     e->table_id = table_id;
     proto_append(&e->payload, &msg->base);
-    enqueue(s, e);
+    enqueue_effect(s, e);
 }
 
 void store__txn_send(struct store *s, uint64_t token, uint64_t table_id,
@@ -85,7 +85,7 @@ void store__txn_send(struct store *s, uint64_t token, uint64_t table_id,
     e->token = token;
     e->table_id = table_id;
     proto_append(&e->payload, &msg->base);
-    enqueue(s, e);
+    enqueue_effect(s, e);
 }
 
 void store__call_send(struct store *s, const struct store_effect *call) {
@@ -93,7 +93,7 @@ void store__call_send(struct store *s, const struct store_effect *call) {
     *e = *call;
     e->type = STORE_CALL;
     tc_list_init(&e->link);
-    enqueue(s, e);
+    enqueue_effect(s, e);
 }
 
 void store__effects_release(struct store *s) {

@@ -12,7 +12,8 @@ enum {
     FILE_HEADER_BYTES = 12,
 };
 
-static tc_err join(char *path, size_t cap, const char *dir, const char *name, const char *suffix) {
+static tc_err join_path(char *path, size_t cap, const char *dir, const char *name,
+                        const char *suffix) {
     int len = snprintf(path, cap, "%s/%s%s", dir, name, suffix);
     return len > 0 && (size_t)len < cap ? TC_OK : TC_EINVAL;
 }
@@ -33,8 +34,8 @@ tc_err store__file_save(struct tc_fs *fs, const char *dir, const char *name,
                         struct tc_slice content) {
     TC_ASSERT(content.len <= STORE_FILE_BYTES_MAX);
     char path[TC_FS_PATH_MAX], beside[TC_FS_PATH_MAX];
-    TC_TRY(join(path, sizeof path, dir, name, ""));
-    TC_TRY(join(beside, sizeof beside, dir, name, ".new"));
+    TC_TRY(join_path(path, sizeof path, dir, name, ""));
+    TC_TRY(join_path(beside, sizeof beside, dir, name, ".new"));
     struct tc_buf b = {0};
     tc_buf_append_u32(&b, FILE_MAGIC);
     tc_buf_append_u32(&b, tc_crc32c(0, content.data, content.len));
@@ -59,7 +60,7 @@ static tc_err read_whole(struct tc_file *f, struct tc_buf *out) {
 tc_err store__file_load(struct tc_fs *fs, const char *dir, const char *name,
                         struct tc_buf *ret_content) {
     char path[TC_FS_PATH_MAX];
-    TC_TRY(join(path, sizeof path, dir, name, ""));
+    TC_TRY(join_path(path, sizeof path, dir, name, ""));
     struct tc_file *f = NULL;
     TC_TRY(tc_fs_open(fs, path, TC_FS_READ_ONLY, &f));
     struct tc_buf b = {0};
@@ -79,7 +80,7 @@ tc_err store__file_load(struct tc_fs *fs, const char *dir, const char *name,
 
 tc_err store__file_remove(struct tc_fs *fs, const char *dir, const char *name) {
     char path[TC_FS_PATH_MAX];
-    TC_TRY(join(path, sizeof path, dir, name, ""));
+    TC_TRY(join_path(path, sizeof path, dir, name, ""));
     tc_err err = tc_fs_unlink(fs, path);
     if (err == TC_ENOTFOUND)
         return TC_OK;

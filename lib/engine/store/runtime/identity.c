@@ -47,7 +47,7 @@ static void count_name(void *user, const char *name) {
 
 /* A new uuid is made for a directory without a log only: a log whose store file is gone belongs to
  * a store that nobody can vouch for any more. */
-static tc_err format(struct store *s, const char *wal_dir) {
+static tc_err format_store(struct store *s, const char *wal_dir) {
     tc_err err = tc_fs_mkdir(s->env.fs, wal_dir);
     if (err == TC_EEXISTS) {
         size_t names = 0;
@@ -65,7 +65,7 @@ tc_err store__identity_load(struct store *s, const char *wal_dir) {
     if (err == TC_OK)
         err = decode_identity(s, tc_buf_slice(&content));
     else if (err == TC_ENOTFOUND)
-        err = format(s, wal_dir);
+        err = format_store(s, wal_dir);
     tc_buf_deinit(&content);
     TC_TRY(err);
     s->boot++;

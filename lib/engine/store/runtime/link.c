@@ -50,8 +50,8 @@ void store__links_free(struct store *s) {
 
 /* ---- joining */
 
-static bool joins(const struct store *s, const struct store_effect *e, const char *addr,
-                  uint64_t after_lsn) {
+static bool can_join(const struct store *s, const struct store_effect *e, const char *addr,
+                     uint64_t after_lsn) {
     if (e == NULL || e->payload.len >= JOINED_BYTES_MAX || strcmp(e->addr, addr) != 0)
         return false;
     bool waits = after_lsn > s->runtime.durable_lsn;
@@ -61,7 +61,7 @@ static bool joins(const struct store *s, const struct store_effect *e, const cha
 static struct store_effect *effect_for(struct store *s, struct store_link *l, const char *addr,
                                        uint64_t after_lsn) {
     struct store_effect **at = after_lsn > s->runtime.durable_lsn ? &l->waits : &l->open;
-    if (joins(s, *at, addr, after_lsn))
+    if (can_join(s, *at, addr, after_lsn))
         return *at;
     *at = store__send_begin(s, addr, after_lsn);
     (*at)->peer = l;

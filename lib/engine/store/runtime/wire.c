@@ -107,13 +107,13 @@ void store__wire_out_deinit(struct store_wire_out *out) {
 
 /* ---- in */
 
-static bool fields_sound(const Tercet__Pb__PaxosMessage *pb) {
+static bool fields_are_valid(const Tercet__Pb__PaxosMessage *pb) {
     return pb->from_store.len == WIRE_UUID_BYTES && pb->to_store.len == WIRE_UUID_BYTES &&
            pb->n_entries <= PAXOS_MSG_ENTRIES_MAX && pb->type >= 1 &&
            pb->type <= PAXOS_MSG_TYPE_MAX && store__wire_crc(pb) == pb->crc;
 }
 
-static bool entry_sound(const Tercet__Pb__LogEntry *e) {
+static bool entry_is_valid(const Tercet__Pb__LogEntry *e) {
     if (e->type == 0 || e->type > PAXOS_ENTRY_TYPE_MAX || e->flags > UINT16_MAX ||
         e->body_len > PAXOS_BODY_BYTES_MAX)
         return false;
@@ -122,7 +122,7 @@ static bool entry_sound(const Tercet__Pb__LogEntry *e) {
     return e->body.len == e->body_len && tc_crc32c(0, e->body.data, e->body.len) == e->body_crc;
 }
 
-static struct paxos_entry take_entry(const Tercet__Pb__LogEntry *e) {
+static struct paxos_entry decode_entry(const Tercet__Pb__LogEntry *e) {
     struct paxos_entry to = {.index = e->index,
                              .ballot = e->ballot,
                              .chain = e->chain,
@@ -135,7 +135,7 @@ static struct paxos_entry take_entry(const Tercet__Pb__LogEntry *e) {
     return to;
 }
 
-static void take_fields(struct paxos_msg *m, const Tercet__Pb__PaxosMessage *pb) {
+static void decode_fields(struct paxos_msg *m, const Tercet__Pb__PaxosMessage *pb) {
     *m = (struct paxos_msg){
         .type = (enum paxos_msg_type)pb->type,
         .from = pb->from,
@@ -152,18 +152,18 @@ static void take_fields(struct paxos_msg *m, const Tercet__Pb__PaxosMessage *pb)
 }
 
 tc_err store__wire_in_init(struct store_wire_in *in, const Tercet__Pb__PaxosMessage *pb) {
-    if (!fields_sound(pb))
+    if (!fields_are_valid(pb))
         return TC_ECORRUPT;
     for (size_t i = 0; i < pb->n_entries; i++)
-        if (!entry_sound(pb->entries[i]))
+        if (!entry_is_valid(pb->entries[i]))
             return TC_ECORRUPT;
-    take_fields(&in->msg, pb);
+    decode_fields(&in->msg, pb);
     if (pb->config.len) {
         TC_TRY(quorum_decode(tc_slice(pb->config.data, pb->config.len), &in->config));
         in->msg.config = &in->config;
     }
     for (size_t i = 0; i < pb->n_entries; i++)
-        in->entries[i] = take_entry(pb->entries[i]);
+        in->entries[i] = decode_entry(pb->entries[i]);
     in->msg.entries = in->entries;
     in->msg.entry_count = pb->n_entries;
     return TC_OK;

@@ -9,14 +9,14 @@
 void store__election_init(struct store *s) {
     tc_list_init(&s->schedule.elections.waiting);
     tc_list_init(&s->schedule.elections.searching);
-    s->schedule.elections.slots = ELECTION_SEATS_FIRST;
+    s->schedule.elections.slots = ELECTION_SLOTS_INITIAL;
 }
 
 /* ---- one replica */
 
-static void take_place(struct replica *r, bool first) {
+static void enqueue_replica(struct replica *r, bool first) {
     struct store_elections *e = &r->store->schedule.elections;
-    r->schedule.election = ELECTION_WAITS;
+    r->schedule.election = ELECTION_WAITING;
     r->schedule.election_urgent = first;
     if (first)
         tc_list_push_front(&e->waiting, &r->schedule.election_link);
@@ -26,7 +26,7 @@ static void take_place(struct replica *r, bool first) {
 
 void store__election_wait(struct replica *r) {
     store__election_leave(r);
-    take_place(r, /* first= */ false);
+    enqueue_replica(r, /* first= */ false);
 }
 
 void store__election_pause(struct replica *r, uint64_t now_ns) {
@@ -35,68 +35,68 @@ void store__election_pause(struct replica *r, uint64_t now_ns) {
     uint64_t lease_ns = r->store->options.lease_ms * STORE_MS_NS;
     uint64_t spread =
         (r->group_id + r->replica_id) * 0x9e3779b97f4a7c15u % (lease_ns / 4); /* else all vie */
-    r->schedule.election = ELECTION_PAUSES;
+    r->schedule.election = ELECTION_PAUSED;
     r->schedule.election_ns = now_ns + lease_ns + spread;
     r->schedule.deadline_ns = 0; /* as its machine will say */
-    store__due_set(r);
+    store__schedule_set(r);
 }
 
 void store__election_leave(struct replica *r) {
-    if (r->schedule.election == ELECTION_LOOKS)
+    if (r->schedule.election == ELECTION_SEARCHING)
         r->store->schedule.elections.searching_count--;
     r->schedule.election = ELECTION_NONE;
     tc_list_remove(&r->schedule.election_link);
 }
 
-void store__election_wanted(struct replica *r) {
-    bool behind = r->schedule.election == ELECTION_WAITS && !r->schedule.election_urgent;
-    if (r->schedule.election != ELECTION_PAUSES && !behind)
+void store__election_prioritize(struct replica *r) {
+    bool behind = r->schedule.election == ELECTION_WAITING && !r->schedule.election_urgent;
+    if (r->schedule.election != ELECTION_PAUSED && !behind)
         return;
     TC_PROBE("store: a group that is asked for looks for its leader first");
     if (r->schedule.heap_at)
-        store__due_heap_remove(&r->store->schedule, r);
+        store__schedule_heap_remove(&r->store->schedule, r);
     store__election_leave(r);
-    take_place(r, /* first= */ true);
+    enqueue_replica(r, /* first= */ true);
 }
 
 /* ---- turns */
 
-static uint64_t patience_ns(const struct store *s) {
+static uint64_t search_timeout_ns(const struct store *s) {
     return 3 * s->options.lease_ms * STORE_MS_NS / 2;
 }
 
 /* It leads, or hears who does, or has no say any more. */
-static bool found(const struct replica *r, uint64_t now_ns) {
+static bool search_is_over(const struct replica *r, uint64_t now_ns) {
     if (r->status.role == PAXOS_FOLLOWER)
         return r->status.leader != 0 && r->schedule.deadline_ns > now_ns;
     return r->status.role == PAXOS_EXCLUDED || r->status.serving;
 }
 
-static void end_turns(struct store *s, uint64_t now_ns) {
+static void end_searches(struct store *s, uint64_t now_ns) {
     struct store_elections *e = &s->schedule.elections;
     struct tc_list *at = e->searching.next;
     while (at != &e->searching) {
         struct replica *r = TC_CONTAINER(at, struct replica, schedule.election_link);
         at = at->next;
-        bool late = now_ns >= r->schedule.election_ns + patience_ns(s);
-        if (found(r, now_ns)) {
+        bool late = now_ns >= r->schedule.election_ns + search_timeout_ns(s);
+        if (search_is_over(r, now_ns)) {
             store__election_leave(r);
             r->schedule.election_lost = false;
-            e->slots += e->slots < ELECTION_SEATS_MAX;
+            e->slots += e->slots < ELECTION_SLOTS_MAX;
         } else if (late) {
             store__election_leave(r);
             r->schedule.election_lost = true;
-            if (e->slowed_ns + patience_ns(s) > now_ns)
+            if (e->slowed_ns + search_timeout_ns(s) > now_ns)
                 continue;
             TC_PROBE("store: elections take long, fewer go on at a time");
             e->slowed_ns = now_ns;
-            e->slots = e->slots / 2 > ELECTION_SEATS_MIN ? e->slots / 2 : ELECTION_SEATS_MIN;
+            e->slots = e->slots / 2 > ELECTION_SLOTS_MIN ? e->slots / 2 : ELECTION_SLOTS_MIN;
         }
     }
 }
 
 /* Not one whose beats were heard and ended. */
-static bool may_answer(const struct store *s, const uint8_t *store, uint64_t now_ns) {
+static bool may_respond(const struct store *s, const uint8_t *store, uint64_t now_ns) {
     uint32_t slot = support_find(s->support, store);
     uint64_t boot = slot ? support_boot(s->support, slot) : 0;
     return boot == 0 || support_hears(s->support, slot, boot, now_ns);
@@ -110,14 +110,14 @@ static bool may_succeed(const struct replica *r, uint64_t now_ns) {
     for (size_t set = 0; set < 2; set++)
         for (uint32_t i = 0; i < c->sets[set].count && count < QUORUM_VOTERS_MAX; i++) {
             const struct quorum_member *m = &c->sets[set].members[i];
-            if (m->replica_id == r->replica_id || may_answer(r->store, m->store, now_ns))
+            if (m->replica_id == r->replica_id || may_respond(r->store, m->store, now_ns))
                 replica_ids[count++] = m->replica_id;
         }
     return quorum_has(c, replica_ids, count);
 }
 
 /* Its turn has come: it takes a seat, if it still needs one. */
-static void begin(struct replica *r, uint64_t now_ns) {
+static void begin_search(struct replica *r, uint64_t now_ns) {
     struct store_elections *e = &r->store->schedule.elections;
     store__election_leave(r);
     if (paxos_rests(r->paxos, now_ns)) {
@@ -127,27 +127,27 @@ static void begin(struct replica *r, uint64_t now_ns) {
     }
     if (!may_succeed(r, now_ns)) {
         r->schedule.deadline_ns = now_ns + (uint64_t)ELECTION_AGAIN_MS * STORE_MS_NS;
-        store__due_set(r);
+        store__schedule_set(r);
         return;
     }
-    r->schedule.election = ELECTION_LOOKS;
+    r->schedule.election = ELECTION_SEARCHING;
     r->schedule.election_ns = r->schedule.deadline_ns = now_ns;
     tc_list_push_back(&e->searching, &r->schedule.election_link);
     e->searching_count++;
-    store__due_touch(r, now_ns);
+    store__schedule_touch(r, now_ns);
 }
 
 void store__election_tick(struct store *s, uint64_t now_ns) {
     struct store_elections *e = &s->schedule.elections;
-    end_turns(s, now_ns);
-    size_t seats = store__due_has_time(s) ? e->slots : ELECTION_SEATS_MIN;
-    size_t turns = ELECTION_SEATS_MAX;
+    end_searches(s, now_ns);
+    size_t seats = store__schedule_has_spare_time(s) ? e->slots : ELECTION_SLOTS_MIN;
+    size_t turns = ELECTION_SLOTS_MAX;
     if (TC_MUTANT("leader-search-unpaced"))
         seats = turns = s->replica_count; /* all at once */
     for (size_t n = 0; n < turns && !tc_list_empty(&e->waiting); n++) {
         struct replica *r = TC_CONTAINER(e->waiting.next, struct replica, schedule.election_link);
-        if (e->searching_count >= seats + (r->schedule.election_urgent ? ELECTION_SEATS_WANTED : 0))
+        if (e->searching_count >= seats + (r->schedule.election_urgent ? ELECTION_SLOTS_URGENT : 0))
             return;
-        begin(r, now_ns);
+        begin_search(r, now_ns);
     }
 }

@@ -19,10 +19,10 @@
 #include "engine/store/store_private.h"
 
 enum {
-    ELECTION_SEATS_MIN = 4,
-    ELECTION_SEATS_FIRST = 16,
-    ELECTION_SEATS_MAX = 32,
-    ELECTION_SEATS_WANTED = 32, /* beside these, for groups that are asked for */
+    ELECTION_SLOTS_MIN = 4,
+    ELECTION_SLOTS_INITIAL = 16,
+    ELECTION_SLOTS_MAX = 32,
+    ELECTION_SLOTS_URGENT = 32, /* beside these, for groups that are asked for */
     ELECTION_AGAIN_MS = 1000,   /* one whose members' nodes are silent looks again */
 };
 
@@ -32,12 +32,12 @@ void store__election_wait(struct replica *r);
 /* The node of its leader fell silent while nothing went on in the group: it waits for the node. */
 void store__election_pause(struct replica *r, uint64_t now_ns);
 /* Somebody asked this replica for its group, and does not find the leader: it goes first. */
-void store__election_wanted(struct replica *r);
+void store__election_prioritize(struct replica *r);
 /* Its machine wants no tick any more, or it goes. */
 void store__election_leave(struct replica *r);
 /* It still has to look for a leader, and has not done so in vain. */
-static inline bool store__election_is_ahead(const struct replica *r) {
-    return (r->schedule.election == ELECTION_PAUSES || r->schedule.election == ELECTION_WAITS) &&
+static inline bool store__election_is_pending(const struct replica *r) {
+    return (r->schedule.election == ELECTION_PAUSED || r->schedule.election == ELECTION_WAITING) &&
            !r->schedule.election_lost;
 }
 /* Give the turns that are free. */

@@ -19,35 +19,36 @@
 #include "engine/store/store_private.h"
 
 enum {
-    DUE_TICK_MS = 9,          /* between two ticks while something goes on */
-    DUE_ACTIVE_MS = 300,      /* after the last event */
-    DUE_SWEEP_MS = 1000,      /* a round over all replicas, at least ... */
-    DUE_SWEEP_PER_S = 1000,   /* ... and no more of them per second */
-    DUE_SWEEP_SHORT_MS = 250, /* the same while a group lacks a member */
-    DUE_SWEEP_SHORT_PER_S = 20000,
-    DUE_HURRY_COUNT_MIN = 256, /* replicas looked at per tick in a hurry, at least */
-    DUE_JUDGE_MS = 200,
-    DUE_STARVED_PERCENT = 30, /* of its time a starving store waits for a CPU, or more */
+    SCHEDULE_TICK_MS = 9,             /* between two ticks while something goes on */
+    SCHEDULE_ACTIVE_MS = 300,         /* after the last event */
+    SCHEDULE_SWEEP_MS = 1000,         /* a round over all replicas, at least ... */
+    SCHEDULE_SWEEP_PER_S = 1000,      /* ... and no more of them per second */
+    SCHEDULE_SWEEP_DEGRADED_MS = 250, /* the same while a group lacks a member */
+    SCHEDULE_SWEEP_DEGRADED_PER_S = 20000,
+    SCHEDULE_RECHECK_COUNT_MIN = 256, /* replicas looked at per tick in a hurry, at least */
+    SCHEDULE_MEASURE_MS = 200,
+    SCHEDULE_STARVED_PERCENT = 30, /* of its time a starving store waits for a CPU, or more */
 };
 
-void store__due_init(struct store *s);
-void store__due_deinit(struct store *s);
+void store__schedule_init(struct store *s);
+void store__schedule_deinit(struct store *s);
 /* Something happened to it. */
-void store__due_touch(struct replica *r, uint64_t now_ns);
+void store__schedule_touch(struct replica *r, uint64_t now_ns);
 /* It goes. */
-void store__due_drop(struct replica *r);
+void store__schedule_drop(struct replica *r);
 /* Every replica must look again soon (PAXOS_EV_TICK). */
-void store__due_all(struct store *s);
+void store__schedule_recheck_all(struct store *s);
 /* False on a busy machine, or with a backlog: work for groups that nobody uses must wait. */
-bool store__due_has_time(const struct store *s);
+bool store__schedule_has_spare_time(const struct store *s);
 /* When somebody is. */
-uint64_t store__due_deadline_ns(const struct store *s);
+uint64_t store__schedule_deadline_ns(const struct store *s);
 
 /* The replica's machine named its deadline: r->deadline_ns. UINT64_MAX: it waits for nothing. */
-void store__due_set(struct replica *r);
+void store__schedule_set(struct replica *r);
 /* Take it out; it is in the heap. */
-void store__due_heap_remove(struct store_schedule *d, struct replica *r);
-/* Measure how long the store waited for a CPU, for store__due_has_time. Call it in every tick. */
-void store__due_measure_cpu(struct store *s, uint64_t now_ns);
+void store__schedule_heap_remove(struct store_schedule *d, struct replica *r);
+/* Measure how long the store waited for a CPU, for store__schedule_has_spare_time. Call it in every
+ * tick. */
+void store__schedule_measure_cpu(struct store *s, uint64_t now_ns);
 
 #endif

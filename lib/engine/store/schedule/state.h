@@ -8,11 +8,11 @@
 #include <stdint.h>
 
 /* Where a follower is in its search for a leader; see election.h. */
-enum election_turn {
+enum election_phase {
     ELECTION_NONE,
-    ELECTION_PAUSES, /* the leader's node may come back: no tick before election_ns */
-    ELECTION_WAITS,  /* waiting for an election slot: no tick */
-    ELECTION_LOOKS,  /* holds a slot and searches for a leader */
+    ELECTION_PAUSED,    /* the leader's node may come back: no tick before election_ns */
+    ELECTION_WAITING,   /* waiting for an election slot: no tick */
+    ELECTION_SEARCHING, /* holds a slot and searches for a leader */
 };
 
 struct replica_schedule {
@@ -21,7 +21,7 @@ struct replica_schedule {
     struct tc_list active_link; /* in store_schedule.active */
     uint64_t active_until_ns;
     bool touched; /* set by every event; cleared when report/info.c has cached the replica's info */
-    enum election_turn election;
+    enum election_phase election;
     bool election_urgent; /* a request is waiting for the group */
     bool election_lost;   /* the previous search found no leader */
     uint64_t election_ns; /* end of the pause, or start of the search */

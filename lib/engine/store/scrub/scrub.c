@@ -86,11 +86,11 @@ void store_scrub_mark(struct store *s, uint64_t token, uint64_t group_id) {
     }
     struct tc_buf body = {0};
     uint64_t index = 0;
-    entry_scrub_encode(store__apply_hlc_ns(r), &body);
+    entry_scrub_encode(store__hybrid_time_next(r), &body);
     struct tc_blob *blob = tc_blob_dup(tc_buf_slice(&body));
     tc_err err = store__group_propose(r, PAXOS_SCRUB, blob, &index);
     if (err == TC_OK)
-        store__answer_later_index(r, token, index);
+        store__defer_scrub_response(r, token, index);
     else
         store__reply(s, token, err, NULL);
     tc_blob_unref(blob);

@@ -27,7 +27,7 @@ struct sums {
     size_t count;
 };
 
-static void add(struct sums *s, struct tc_slice key, struct tc_slice row) {
+static void add_row(struct sums *s, struct tc_slice key, struct tc_slice row) {
     struct btree_item_hash h = btree_item_hash(key, row);
     s->sums[h.bucket] += h.lo;
     s->rows++;
@@ -44,7 +44,7 @@ static void add_item(struct sums *s, const struct index_schema *schema, const st
     struct tc_buf row_key = {0}, row = {0};
     if (index_row_key(def, item, key, &row_key)) {
         index_row_item(schema, def, item, &row);
-        add(s, tc_buf_slice(&row_key), tc_buf_slice(&row));
+        add_row(s, tc_buf_slice(&row_key), tc_buf_slice(&row));
     }
     tc_buf_deinit(&row_key);
     tc_buf_deinit(&row);
@@ -54,14 +54,14 @@ static void add_stored(struct sums *s, struct tc_slice key, struct tc_slice stor
     struct tc_buf row = {0};
     if (!index_version_is_tombstone(stored)) {
         index_version_strip(stored, &row);
-        add(s, key, tc_buf_slice(&row));
+        add_row(s, key, tc_buf_slice(&row));
     }
     tc_buf_deinit(&row);
 }
 
 /* One page. ret_next: the last key looked at, if more may follow. */
-static tc_err walk(struct replica *r, const struct index_def *def, struct tc_slice after,
-                   struct sums *s, struct tc_buf *ret_next) {
+static tc_err scan_page(struct replica *r, const struct index_def *def, struct tc_slice after,
+                        struct sums *s, struct tc_buf *ret_next) {
     struct btree_cursor c;
     struct store_span span = {.after = after};
     struct tc_slice value;
@@ -88,8 +88,8 @@ static tc_err walk(struct replica *r, const struct index_def *def, struct tc_sli
     return err == TC_EEND ? TC_OK : err;
 }
 
-static void pack(const struct replica *r, struct sums *s, const struct tc_buf *next,
-                 struct tc_buf *out) {
+static void pack_response(const struct replica *r, struct sums *s, const struct tc_buf *next,
+                          struct tc_buf *out) {
     Tercet__Pb__ScrubIndexReply reply = TERCET__PB__SCRUB_INDEX_REPLY__INIT;
     uint8_t *key = s->keys.data;
     for (size_t i = 0; i < s->count; key += s->at[i++].len)
@@ -108,8 +108,8 @@ static void pack(const struct replica *r, struct sums *s, const struct tc_buf *n
     proto_append(out, &reply.base);
 }
 
-static tc_err admit(struct replica *r, const Tercet__Pb__ScrubIndexRequest *req,
-                    const struct index_def **ret_def) {
+static tc_err admit_index_scrub(struct replica *r, const Tercet__Pb__ScrubIndexRequest *req,
+                                const struct index_def **ret_def) {
     if (r == NULL)
         return TC_ENOTFOUND;
     if (store__group_may_read(r) != TC_OK || r->group.seal)
@@ -127,14 +127,14 @@ tc_err store_scrub_index(struct store *s, const Tercet__Pb__ScrubIndexRequest *r
                          struct tc_buf *out) {
     struct replica *r = store__find(s, req->group_id);
     const struct index_def *def;
-    TC_TRY(admit(r, req, &def));
+    TC_TRY(admit_index_scrub(r, req, &def));
     struct sums *sums = calloc(1, sizeof *sums);
     TC_ASSERT(sums != NULL);
     struct tc_buf next = {0};
     sums->bucket = req->bucket;
-    tc_err err = walk(r, def, proto_slice(req->after), sums, &next);
+    tc_err err = scan_page(r, def, proto_slice(req->after), sums, &next);
     if (err == TC_OK)
-        pack(r, sums, &next, out);
+        pack_response(r, sums, &next, out);
     else if (err == TC_ECORRUPT || err == TC_EIO)
         store__replica_damaged(r, "an item or its page is damaged");
     tc_buf_deinit(&next);

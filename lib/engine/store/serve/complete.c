@@ -12,13 +12,13 @@
 #include "engine/store/txn/query.h"
 #include "proto/bytes.h"
 
-static void complete(struct replica *r, const struct store_wait *wait) {
+static void complete_wait(struct replica *r, const struct store_wait *wait) {
     struct store *s = r->store;
     Tercet__Pb__ScrubMarkReply mark = TERCET__PB__SCRUB_MARK_REPLY__INIT;
     Tercet__Pb__IndexReply rows = TERCET__PB__INDEX_REPLY__INIT;
     switch (wait->kind) {
     case STORE_WAIT_WRITE:
-        store__answer_write(s, wait->token, wait->index, tc_blob_slice(wait->body), wait->want);
+        store__respond_write(s, wait->token, wait->index, tc_blob_slice(wait->body), wait->want);
         break;
     case STORE_WAIT_READ:
         store__reply_packed(s, wait->token, wait->err, tc_buf_slice(&wait->answer));
@@ -38,30 +38,30 @@ static void complete(struct replica *r, const struct store_wait *wait) {
     }
 }
 
-void store__answer_applied(struct replica *r) {
+void store__complete_applied(struct replica *r) {
     struct store_wait *wait;
     while ((wait = store_waits_pop(&r->data.waits, r->data.applied.index)) != NULL) {
         if (wait->kind == STORE_WAIT_WRITE && store__index_waits_add(r, wait))
             continue;
-        complete(r, wait);
+        complete_wait(r, wait);
         store_wait_free(wait);
     }
 }
 
-void store__answer_refused_from(struct replica *r, uint64_t first) {
+void store__complete_rejected(struct replica *r, uint64_t first) {
     struct store_wait *wait;
     while ((wait = store_waits_pop_last(&r->data.waits, first)) != NULL) {
-        store__answer_moved(r->store, wait->token, TC_EBUSY, r, wait->is_range);
+        store__respond_redirect(r->store, wait->token, TC_EBUSY, r, wait->is_range);
         store__txn_query_free(wait->again);
         store_wait_free(wait);
     }
 }
 
-void store__answer_term_ended(struct replica *r) {
+void store__complete_term_ended(struct replica *r) {
     struct store_wait *wait;
     while ((wait = store_waits_pop(&r->data.waits, UINT64_MAX)) != NULL) {
         if ((wait->kind == STORE_WAIT_READ && !wait->proposed) || wait->kind == STORE_WAIT_AGAIN)
-            store__answer_moved(r->store, wait->token, TC_ENOTLEADER, r, wait->is_range);
+            store__respond_redirect(r->store, wait->token, TC_ENOTLEADER, r, wait->is_range);
         else
             store__reply(r->store, wait->token, TC_EUNKNOWN, NULL);
         store__txn_query_free(wait->again);

@@ -5,10 +5,10 @@
 #include "engine/store/store_private.h"
 
 /* Complete every wait that the applied index has reached. */
-void store__answer_applied(struct replica *r);
+void store__complete_applied(struct replica *r);
 /* What would have stood at first or above was never proposed. */
-void store__answer_refused_from(struct replica *r, uint64_t first);
+void store__complete_rejected(struct replica *r, uint64_t first);
 /* The term ended: writes may have happened, reads did not. */
-void store__answer_term_ended(struct replica *r);
+void store__complete_term_ended(struct replica *r);
 
 #endif

@@ -17,7 +17,7 @@
 
 enum {
     OUTBOX_ROWS_MAX = 10000,        /* its indexes are behind: more has time */
-    CROWDED_RATE = 5000000,         /* bytes a second that a node takes while it refuses clients */
+    OVERLOADED_RATE = 5000000,      /* bytes a second that a node takes while it refuses clients */
     SERVING_RATE = 4000000,         /* ... while clients ask it, who are not to notice */
     BUSY_RATE = 20000000,           /* ... while its threads wait for a CPU */
     SERVING_MS = 50,                /* since the last one of them asked */
@@ -32,26 +32,27 @@ static bool is_serving(const struct store *s) {
 }
 
 /* However busy the node is, a small table is there at once, and a large one some time. */
-static bool has_turn(const struct replica *r, size_t count) {
+static bool may_fill_now(const struct replica *r, size_t count) {
     const struct store *s = r->store;
     if (r->data.aux.outbox_count > OUTBOX_ROWS_MAX || (is_serving(s) && count > STORE_FILL_SERVING))
         return false;
-    return (store__crowd_share(s) == FAIR_ALL && store__due_has_time(s) && !is_serving(s)) ||
+    return (store__overload_share(s) == FAIR_ALL && store__schedule_has_spare_time(s) &&
+            !is_serving(s)) ||
            store__now_ns(s) >= s->serve.fill_ns;
 }
 
 /* The next ones may come when these were paid for. */
-static void charge(struct store *s, const Tercet__Pb__FillRequest *req) {
+static void charge_fill(struct store *s, const Tercet__Pb__FillRequest *req) {
     uint64_t bytes = 0;
     for (size_t i = 0; i < req->n_items; i++)
         bytes += req->keys[i].len + req->items[i].len + ITEM_COST;
-    uint64_t rate = store__crowd_share(s) < FAIR_ALL ? CROWDED_RATE : BUSY_RATE;
+    uint64_t rate = store__overload_share(s) < FAIR_ALL ? OVERLOADED_RATE : BUSY_RATE;
     if (is_serving(s) && rate > SERVING_RATE)
         rate = SERVING_RATE;
     s->serve.fill_ns = store__now_ns(s) + bytes * 1000 * STORE_MS_NS / rate;
 }
 
-static tc_err admit(struct replica *r, const Tercet__Pb__FillRequest *req) {
+static tc_err admit_fill(struct replica *r, const Tercet__Pb__FillRequest *req) {
     const Tercet__Pb__Partition *p = r->desc->partition;
     if (req->n_keys != req->n_items || req->n_keys == 0 || req->n_keys > STORE_FILL_MAX ||
         r->group_id == STORE_SYSTEM_GID)
@@ -63,7 +64,7 @@ static tc_err admit(struct replica *r, const Tercet__Pb__FillRequest *req) {
             return TC_EINVAL;
     }
     TC_TRY(store__admit_room(r, /* deletes= */ false));
-    return has_turn(r, req->n_keys) ? TC_OK : TC_EBUSY;
+    return may_fill_now(r, req->n_keys) ? TC_OK : TC_EBUSY;
 }
 
 /* The source table may hold items that a client could not write now: an index was added after them,
@@ -117,7 +118,7 @@ void store_fill(struct store *s, uint64_t token, const Tercet__Pb__FillRequest *
     if (err == TC_OK)
         err = check_ticket(r, req->ticket);
     if (err == TC_OK)
-        err = admit(r, req);
+        err = admit_fill(r, req);
     if (err == TC_OK)
         err = store__txn_entry(r, &e);
     if (err == TC_OK)
@@ -125,9 +126,9 @@ void store_fill(struct store *s, uint64_t token, const Tercet__Pb__FillRequest *
     if (err == TC_OK && e.count > 0)
         err = store__txn_entry_propose(&e, &index);
     if (err == TC_OK)
-        charge(s, req);
+        charge_fill(s, req);
     if (err == TC_OK)
-        store__answer_at(r, token, index, /* proposed= */ true, &reply.base);
+        store__respond_when_applied(r, token, index, /* proposed= */ true, &reply.base);
     else
         store__reply(s, token, err, NULL);
 }

@@ -31,11 +31,11 @@ struct write_op {
     uint64_t hlc_ns;
 };
 
-static void answer_get(struct store *s, struct replica *r, uint64_t token,
-                       const Tercet__Pb__ItemRequest *req) {
+static void respond_get(struct store *s, struct replica *r, uint64_t token,
+                        const Tercet__Pb__ItemRequest *req) {
     struct tc_slice item;
-    if (store__newest_applied(r, proto_slice(req->key), &item) != TC_OK) {
-        store__answer_moved(s, token, TC_EUNAVAILABLE, r, /* is_range= */ false);
+    if (store__read_applied(r, proto_slice(req->key), &item) != TC_OK) {
+        store__respond_redirect(s, token, TC_EUNAVAILABLE, r, /* is_range= */ false);
         return;
     }
     Tercet__Pb__ItemReply reply = TERCET__PB__ITEM_REPLY__INIT;
@@ -56,25 +56,25 @@ static void answer_get(struct store *s, struct replica *r, uint64_t token,
     tc_buf_deinit(&projected);
 }
 
-static void get(struct store *s, struct replica *r, uint64_t token,
-                const Tercet__Pb__ItemRequest *req) {
+static void get_item(struct store *s, struct replica *r, uint64_t token,
+                     const Tercet__Pb__ItemRequest *req) {
     tc_err err = store__admit_read(r, req->consistent);
     store__admit_note(r, req, /* write= */ false, err);
     if (err != TC_OK) {
-        store__answer_moved(s, token, err, r, /* is_range= */ false);
+        store__respond_redirect(s, token, err, r, /* is_range= */ false);
         return;
     }
-    if (req->consistent && store__txn_may_lock(r) && store__txn_defers_item(r, token, req))
+    if (req->consistent && store__txn_may_have_locks(r) && store__txn_defers_item(r, token, req))
         return;
-    answer_get(s, r, token, req);
+    respond_get(s, r, token, req);
 }
 
 /* A request id that was seen before is answered from its entry, or joins it while it is pending. */
-static bool repeated(struct write_op *op) {
+static bool handle_retry(struct write_op *op) {
     const struct store_wait *pending =
         store_waits_find(&op->r->data.waits, op->req->request_id.data);
     if (pending) {
-        store__answer_later_write(op->r, op->token, op->req, pending->index, pending->body);
+        store__defer_write_response(op->r, op->token, op->req, pending->index, pending->body);
         op->s->counters.repeats++;
         return true;
     }
@@ -87,7 +87,7 @@ static bool repeated(struct write_op *op) {
     if (wal_read(op->s->wal, group_id ? group_id : op->r->group_id, index, &body) != TC_OK)
         store__reply(op->s, op->token, TC_EUNKNOWN, NULL);
     else
-        store__answer_write(op->s, op->token, index, tc_blob_slice(body), op->req->want);
+        store__respond_write(op->s, op->token, index, tc_blob_slice(body), op->req->want);
     tc_blob_unref(body);
     return true;
 }
@@ -101,12 +101,12 @@ static tc_err find_old(struct write_op *op) {
         TC_TRY(store__txn_reserve(op->r, NULL, op->derivation));
         op->seen_index = op->derivation->seen_index;
     }
-    return store__newest(op->r, key, &op->old, &op->seen_index);
+    return store__read_latest(op->r, key, &op->old, &op->seen_index);
 }
 
 /* The write does not happen. If the reason lies in an entry that is still pending, the answer waits
  * until that entry is certain. */
-static void refuse_write(struct write_op *op, tc_err err) {
+static void reject_write(struct write_op *op, tc_err err) {
     Tercet__Pb__ItemReply reply = TERCET__PB__ITEM_REPLY__INIT;
     reply.found = op->old.len > 0;
     if (reply.found)
@@ -119,7 +119,7 @@ static void refuse_write(struct write_op *op, tc_err err) {
     reply.message = (char *)op->decision.message.data;
     op->s->counters.conditions_failed += err == TC_ECONDITION;
     if (op->seen_index > op->r->data.applied.index)
-        store__answer_later_read(op->r, op->token, op->seen_index, err, &reply);
+        store__defer_rejection(op->r, op->token, op->seen_index, err, &reply);
     else
         store__reply(op->s, op->token, err, &reply.base);
 }
@@ -147,7 +147,7 @@ static struct tc_blob *encode_derived(const struct write_op *op, struct entry_wr
     return blob;
 }
 
-static struct tc_blob *encode(const struct write_op *op) {
+static struct tc_blob *encode_write(const struct write_op *op) {
     struct entry_write w = {.hlc_ns = op->hlc_ns};
     memcpy(w.request_id, op->req->request_id.data, sizeof w.request_id);
     w.old_bytes = op->old.len ? item_size_bytes(op->old) : 0;
@@ -173,29 +173,29 @@ static void charge_local(const struct write_op *op) {
         store__admit_charge_write(op->r, bytes);
 }
 
-static void propose(struct write_op *op) {
-    struct tc_blob *body = encode(op);
+static void propose_write(struct write_op *op) {
+    struct tc_blob *body = encode_write(op);
     uint64_t bytes = larger_bytes(op); /* before proposing: old is borrowed from the B-tree */
     uint64_t index = 0;
     tc_err err = store__group_propose(op->r, PAXOS_WRITE, body, &index);
     if (err == TC_ELIMIT) { /* the item with all rows that follow from it */
-        store__answer_error(op->s, op->token, err,
-                            TC_SLICE_LIT("Item size has exceeded the maximum allowed size"));
+        store__respond_error(op->s, op->token, err,
+                             TC_SLICE_LIT("Item size has exceeded the maximum allowed size"));
     } else if (err != TC_OK) {
-        store__answer_moved(op->s, op->token, err, op->r, /* is_range= */ false);
+        store__respond_redirect(op->s, op->token, err, op->r, /* is_range= */ false);
     } else {
         op->s->counters.writes++;
         store__admit_charge_write(op->r, bytes);
         if (op->derivation)
             charge_local(op);
-        store__answer_later_write(op->r, op->token, op->req, index, body);
-        store__apply_expect(op->r, index, body);
+        store__defer_write_response(op->r, op->token, op->req, index, body);
+        store__apply_add_pending(op->r, index, body);
     }
     tc_blob_unref(body);
 }
 
-static tc_err derive(struct write_op *op) {
-    op->hlc_ns = store__apply_hlc_ns(op->r);
+static tc_err derive_rows(struct write_op *op) {
+    op->hlc_ns = store__hybrid_time_next(op->r);
     if (op->derivation == NULL)
         return TC_OK;
     bool updated = op->req->op == TERCET__PB__ITEM_OP__ITEM_UPDATE;
@@ -204,48 +204,49 @@ static tc_err derive(struct write_op *op) {
 }
 
 /* False: it was answered. */
-static bool admit(const struct write_op *op) {
+static bool admit_write(const struct write_op *op) {
     tc_err err = store__admit_write(op->r, op->req->op == TERCET__PB__ITEM_OP__ITEM_DELETE);
     store__admit_note(op->r, op->req, /* write= */ true, err);
     if (err != TC_OK) {
-        store__answer_moved(op->s, op->token, err, op->r, /* is_range= */ false);
+        store__respond_redirect(op->s, op->token, err, op->r, /* is_range= */ false);
         return false;
     }
     if (store__aux_is_global(op->r)) { /* its rows come as IndexRequest alone */
-        store__answer_error(op->s, op->token, TC_EINVAL, TC_SLICE_EMPTY);
+        store__respond_error(op->s, op->token, TC_EINVAL, TC_SLICE_EMPTY);
         return false;
     }
     return true;
 }
 
 static void write_op_run(struct write_op *op) {
-    if (!admit(op) || repeated(op))
+    if (!admit_write(op) || handle_retry(op))
         return;
-    if (store__txn_may_lock(op->r) && store__txn_is_locked(op->r, proto_slice(op->req->key))) {
-        store__answer_moved(op->s, op->token, TC_ECONFLICT, op->r, /* is_range= */ false);
+    if (store__txn_may_have_locks(op->r) &&
+        store__txn_is_locked(op->r, proto_slice(op->req->key))) {
+        store__respond_redirect(op->s, op->token, TC_ECONFLICT, op->r, /* is_range= */ false);
         return;
     }
     tc_arena_reset(&op->s->scratch);
     tc_err err = find_old(op);
     if (err != TC_OK) {
         tc_err why = err == TC_EINVAL || err == TC_ENOMEM ? err : TC_EUNAVAILABLE;
-        store__answer_moved(op->s, op->token, why, op->r, /* is_range= */ false);
+        store__respond_redirect(op->s, op->token, why, op->r, /* is_range= */ false);
         return;
     }
     err = store__decide(op->req, op->old, &op->s->scratch, &op->decision);
     if (err == TC_OK)
-        err = derive(op);
+        err = derive_rows(op);
     if (err != TC_OK)
-        refuse_write(op, err);
+        reject_write(op, err);
     else
-        propose(op);
+        propose_write(op);
 }
 
 void store_item_request(struct store *s, uint64_t token, const Tercet__Pb__ItemRequest *req) {
     struct tc_buf message = {0};
     tc_err err = store__decide_check(req, &message);
     if (err != TC_OK) {
-        store__answer_error(s, token, err, tc_buf_slice(&message));
+        store__respond_error(s, token, err, tc_buf_slice(&message));
         tc_buf_deinit(&message);
         return;
     }
@@ -253,9 +254,9 @@ void store_item_request(struct store *s, uint64_t token, const Tercet__Pb__ItemR
     err = store__admit_route(r, req->epoch, proto_slice(req->key));
     if (err != TC_OK) {
         r = store__seal_target(r, proto_slice(req->key), /* before= */ false);
-        store__answer_moved(s, token, err, r, /* is_range= */ false);
+        store__respond_redirect(s, token, err, r, /* is_range= */ false);
     } else if (req->op == TERCET__PB__ITEM_OP__ITEM_GET) {
-        get(s, r, token, req);
+        get_item(s, r, token, req);
     } else {
         struct write_op op = {.s = s, .r = r, .token = token, .req = req};
         write_op_run(&op);

@@ -17,7 +17,7 @@ enum {
 
 /* A transaction that was not committed when the read came may be told as if it was not there. */
 static bool is_ignored(struct replica *r, struct tc_slice key, const struct txn_lock *lock) {
-    const struct txn_ask *a = r->store->serve.retried_read;
+    const struct txn_query *a = r->store->serve.retried_read;
     const struct txn_recovery_lock *note = tc_map_get(&r->txn.leader->locks, key);
     if (a == NULL)
         return false;
@@ -29,31 +29,31 @@ static bool is_ignored(struct replica *r, struct tc_slice key, const struct txn_
     return false;
 }
 
-static uint64_t newest_proposed(const struct replica *r) {
+static uint64_t last_proposed_index(const struct replica *r) {
     return r->status.last.index + (r->group.proposals ? r->group.proposals->count : 0);
 }
 
 /* What a read met. */
-struct sight {
-    enum txn_sight sight;
+struct visibility {
+    enum txn_visibility visibility;
     struct tc_slice key;
     struct txn_lock lock;
     uint64_t index;
 };
 
 /* The read, to be served later. NULL: it was refused. */
-static struct txn_ask *keep_read(struct replica *r, uint64_t token, const ProtobufCMessage *req,
-                                 bool is_range) {
+static struct txn_query *keep_read(struct replica *r, uint64_t token, const ProtobufCMessage *req,
+                                   bool is_range) {
     struct store *s = r->store;
-    const struct txn_ask *before = s->serve.retried_read;
-    struct txn_ask *a = store__txn_query_new(r, TXN_QUERY_READ);
+    const struct txn_query *before = s->serve.retried_read;
+    struct txn_query *a = store__txn_query_new(r, TXN_QUERY_READ);
     if (a == NULL) {
-        store__answer_moved(s, token, TC_EBUSY, r, is_range);
+        store__respond_redirect(s, token, TC_EBUSY, r, is_range);
         return NULL;
     }
     a->token = token;
     a->is_range = is_range;
-    a->seen_index = before ? before->seen_index : newest_proposed(r);
+    a->seen_index = before ? before->seen_index : last_proposed_index(r);
     a->until_ns = before ? before->until_ns : store__now_ns(s) + READ_MS * (uint64_t)STORE_MS_NS;
     proto_append(&a->request, req);
     if (before) {
@@ -63,57 +63,58 @@ static struct txn_ask *keep_read(struct replica *r, uint64_t token, const Protob
     return a;
 }
 
-static void defer(struct replica *r, const struct sight *met, uint64_t token,
-                  const ProtobufCMessage *req, bool is_range) {
-    if (met->sight == TXN_SIGHT_UNKNOWN) {
-        store__answer_moved(r->store, token, TC_EUNAVAILABLE, r, is_range);
+static void defer_read(struct replica *r, const struct visibility *met, uint64_t token,
+                       const ProtobufCMessage *req, bool is_range) {
+    if (met->visibility == TXN_ITEM_UNKNOWN) {
+        store__respond_redirect(r->store, token, TC_EUNAVAILABLE, r, is_range);
         return;
     }
-    struct txn_ask *a = keep_read(r, token, req, is_range);
+    struct txn_query *a = keep_read(r, token, req, is_range);
     if (a == NULL)
         return;
     tc_buf_append_slice(&a->key, met->key);
-    if (met->sight == TXN_SIGHT_LOCKED) {
+    if (met->visibility == TXN_ITEM_LOCKED) {
         TC_PROBE("txn: a read waits to hear what became of a transaction");
         store__txn_query_primary(r, a, &met->lock, TERCET__PB__TXN_STEP__TXN_STATUS);
         return;
     }
     TC_PROBE("txn: a read waits for a committed item to be applied");
     store__txn_query_remove(r->store, a);
-    store__answer_read_again(r, token, a->seen_index, is_range, a);
+    store__defer_read(r, token, a->seen_index, is_range, a);
 }
 
 /* While a page waited for one of its items, others may have been put in place by entries that are
  * not applied yet. */
-static bool settle(struct replica *r, uint64_t token, const Tercet__Pb__RangeRequest *req) {
-    const struct txn_ask *before = r->store->serve.retried_read;
-    uint64_t index = newest_proposed(r);
+static bool wait_for_pending_entries(struct replica *r, uint64_t token,
+                                     const Tercet__Pb__RangeRequest *req) {
+    const struct txn_query *before = r->store->serve.retried_read;
+    uint64_t index = last_proposed_index(r);
     if (before == NULL || before->settled || index <= r->data.applied.index ||
         TC_MUTANT("page-waits-for-one-lock"))
         return false;
-    struct txn_ask *a = keep_read(r, token, &req->base, /* is_range= */ true);
+    struct txn_query *a = keep_read(r, token, &req->base, /* is_range= */ true);
     if (a == NULL)
         return true;
     a->seen_index = index;
     a->settled = true;
     store__txn_query_remove(r->store, a);
-    store__answer_read_again(r, token, index, /* is_range= */ true, a);
+    store__defer_read(r, token, index, /* is_range= */ true, a);
     return true;
 }
 
-static bool look(struct replica *r, struct tc_slice key, struct sight *met) {
-    met->sight = store__txn_look(r, key, &met->lock, &met->index);
+static bool lock_blocks_read(struct replica *r, struct tc_slice key, struct visibility *met) {
+    met->visibility = store__txn_visibility(r, key, &met->lock, &met->index);
     met->key = key;
-    return met->sight == TXN_SIGHT_UNKNOWN ||
-           (met->sight == TXN_SIGHT_PENDING && r->store->serve.retried_read == NULL) ||
-           (met->sight == TXN_SIGHT_LOCKED && !is_ignored(r, key, &met->lock));
+    return met->visibility == TXN_ITEM_UNKNOWN ||
+           (met->visibility == TXN_ITEM_PENDING && r->store->serve.retried_read == NULL) ||
+           (met->visibility == TXN_ITEM_LOCKED && !is_ignored(r, key, &met->lock));
 }
 
 bool store__txn_defers_item(struct replica *r, uint64_t token, const Tercet__Pb__ItemRequest *req) {
-    struct sight met;
-    if (!look(r, proto_slice(req->key), &met) || TC_MUTANT("strong-read-ignores-locks"))
+    struct visibility met;
+    if (!lock_blocks_read(r, proto_slice(req->key), &met) || TC_MUTANT("strong-read-ignores-locks"))
         return false;
-    defer(r, &met, token, &req->base, /* is_range= */ false);
+    defer_read(r, &met, token, &req->base, /* is_range= */ false);
     return true;
 }
 
@@ -133,7 +134,7 @@ bool store__txn_defers_range(struct replica *r, uint64_t token,
                              const Tercet__Pb__RangeRequest *req) {
     const struct store_txn *t = store__txn_state(r);
     struct tc_buf own = {0};
-    struct sight met = {.sight = TXN_SIGHT_UNKNOWN};
+    struct visibility met = {.visibility = TXN_ITEM_UNKNOWN};
     size_t at = 0;
     struct tc_slice key;
     void *value;
@@ -143,16 +144,16 @@ bool store__txn_defers_range(struct replica *r, uint64_t token,
             continue;
         tc_buf_clear(&own);
         tc_buf_append_slice(&own, key); /* the map may forget it */
-        found = look(r, tc_buf_slice(&own), &met);
+        found = lock_blocks_read(r, tc_buf_slice(&own), &met);
     }
     if (found)
-        defer(r, &met, token, &req->base, /* is_range= */ true);
+        defer_read(r, &met, token, &req->base, /* is_range= */ true);
     tc_buf_deinit(&own);
-    return found || settle(r, token, req);
+    return found || wait_for_pending_entries(r, token, req);
 }
 
 /* The request comes again, as if it had just arrived. */
-void store__txn_read_again(struct store *s, struct txn_ask *a) {
+void store__txn_read_again(struct store *s, struct txn_query *a) {
     s->serve.retried_read = a;
     if (a->is_range) {
         Tercet__Pb__RangeRequest *m =
@@ -171,17 +172,17 @@ void store__txn_read_again(struct store *s, struct txn_ask *a) {
     store__txn_query_free(a);
 }
 
-static void refuse_read(struct store *s, struct txn_ask *a, struct replica *r, tc_err err) {
-    store__answer_moved(s, a->token, err, r, a->is_range);
+static void reject_read(struct store *s, struct txn_query *a, struct replica *r, tc_err err) {
+    store__respond_redirect(s, a->token, err, r, a->is_range);
     store__txn_query_free(a);
 }
 
 /* Committed: the item is put in place first. Not: it is as if the lock was not there. */
-static void read_answered(struct store *s, struct replica *r, struct txn_ask *a, tc_err err,
-                          const Tercet__Pb__TxnReply *reply) {
+static void on_status_response(struct store *s, struct replica *r, struct txn_query *a, tc_err err,
+                               const Tercet__Pb__TxnReply *reply) {
     uint64_t index = 0;
     if (err != TC_OK || reply == NULL) {
-        refuse_read(s, a, r, TC_EUNAVAILABLE);
+        reject_read(s, a, r, TC_EUNAVAILABLE);
         return;
     }
     bool committed = reply->outcome == TERCET__PB__TXN_OUTCOME__TXN_COMMITTED;
@@ -189,7 +190,7 @@ static void read_answered(struct store *s, struct replica *r, struct txn_ask *a,
         err = store__txn_query_resolve(r, a, /* commit= */ true, &index);
     if (err != TC_OK || store__now_ns(s) > a->until_ns ||
         (!committed && a->ignored_count == TXN_QUERY_IGNORED_MAX)) {
-        refuse_read(s, a, r, TC_EBUSY);
+        reject_read(s, a, r, TC_EBUSY);
         return;
     }
     if (!committed)
@@ -197,27 +198,27 @@ static void read_answered(struct store *s, struct replica *r, struct txn_ask *a,
     if (index < a->seen_index)
         index = a->seen_index;
     if (index > r->data.applied.index)
-        store__answer_read_again(r, a->token, index, a->is_range, a);
+        store__defer_read(r, a->token, index, a->is_range, a);
     else
         store__txn_read_again(s, a);
 }
 
 void store_txn_done(struct store *s, uint64_t token, tc_err err,
                     const Tercet__Pb__TxnReply *reply) {
-    struct txn_ask *a = store__txn_query_find(s, token);
+    struct txn_query *a = store__txn_query_find(s, token);
     if (a == NULL)
         return;
     struct replica *r = store__find(s, a->group_id);
     bool leads = r && r->txn.leader && store__group_leads(r) && r->group.term_ballot == a->term;
     if (leads && reply)
-        store__apply_hear_time(r, reply->hlc_ns);
+        store__hybrid_time_observe(r, reply->hlc_ns);
     if (a->kind != TXN_QUERY_READ) {
         store__txn_recovery_response(s, leads ? r : NULL, a, err, reply);
         return;
     }
     store__txn_query_remove(s, a);
     if (leads)
-        read_answered(s, r, a, err, reply);
+        on_status_response(s, r, a, err, reply);
     else
-        refuse_read(s, a, r, TC_ENOTLEADER);
+        reject_read(s, a, r, TC_ENOTLEADER);
 }

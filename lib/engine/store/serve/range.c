@@ -97,7 +97,7 @@ static bool add_fetched(struct walk *w, struct tc_slice key, struct tc_slice row
     return page_add(w->page, key, size_bytes, item);
 }
 
-static bool add(struct walk *w, struct tc_slice key, struct tc_slice value, tc_err *ret_err) {
+static bool add_row(struct walk *w, struct tc_slice key, struct tc_slice value, tc_err *ret_err) {
     if (store__aux_is_global(w->r))
         return add_global(w, key, value);
     if (w->page->req->auxiliary && w->page->req->fetch)
@@ -114,7 +114,7 @@ static tc_err walk_rows(struct walk *w, struct store_span *span) {
         err = btree_cursor_value(&c, &value);
         if (err != TC_OK)
             break;
-        bool full = !add(w, tc_buf_slice(&c.key), value, &err);
+        bool full = !add_row(w, tc_buf_slice(&c.key), value, &err);
         if (full && (err != TC_OK || !w->page->req->tell_end))
             break;
         err = store__span_next(span, &c);
@@ -126,7 +126,7 @@ static tc_err walk_rows(struct walk *w, struct store_span *span) {
     return err == TC_EEND ? TC_OK : err;
 }
 
-static tc_err walk(struct replica *r, struct store_span *span, struct store_page *page) {
+static tc_err scan_range(struct replica *r, struct store_span *span, struct store_page *page) {
     struct walk w = {.r = r, .page = page};
     tc_err err = walk_rows(&w, span);
     tc_buf_deinit(&w.row);
@@ -148,8 +148,8 @@ static void fill_last(const struct replica *r, const struct store_page *page,
     reply->last_item = proto_bytes(last_item);
 }
 
-static void answer(struct store *s, struct replica *r, uint64_t token,
-                   const struct store_page *page) {
+static void respond_page(struct store *s, struct replica *r, uint64_t token,
+                         const struct store_page *page) {
     Tercet__Pb__RangeReply reply = TERCET__PB__RANGE_REPLY__INIT;
     struct tc_buf stripped = {0};
     reply.items = proto_bytes(tc_buf_slice(&page->items));
@@ -169,7 +169,7 @@ static void answer(struct store *s, struct replica *r, uint64_t token,
 }
 
 /* An index that is asked for is a local one of this table. */
-static bool is_sound(const struct replica *r, const Tercet__Pb__RangeRequest *req) {
+static bool index_is_valid(const struct replica *r, const Tercet__Pb__RangeRequest *req) {
     if (!req->auxiliary)
         return true;
     const struct index_def *def = r->data.schema && req->index_id <= UINT8_MAX
@@ -178,21 +178,21 @@ static bool is_sound(const struct replica *r, const Tercet__Pb__RangeRequest *re
     return def != NULL && !def->global;
 }
 
-static void serve(struct store *s, struct replica *r, uint64_t token,
-                  const Tercet__Pb__RangeRequest *req) {
+static void serve_range(struct store *s, struct replica *r, uint64_t token,
+                        const Tercet__Pb__RangeRequest *req) {
     struct store_page page;
-    if (!is_sound(r, req) || page_init(&page, req) != TC_OK) {
+    if (!index_is_valid(r, req) || page_init(&page, req) != TC_OK) {
         store__reply(s, token, TC_EINVAL, NULL);
         return;
     }
     struct store_span span = span_of(r, req);
-    tc_err err = walk(r, &span, &page);
+    tc_err err = scan_range(r, &span, &page);
     store__span_deinit(&span);
     if (err == TC_OK) {
-        answer(s, r, token, &page);
+        respond_page(s, r, token, &page);
     } else {
         store__replica_note_read(r, err);
-        store__answer_moved(s, token, TC_EUNAVAILABLE, r, /* is_range= */ true);
+        store__respond_redirect(s, token, TC_EUNAVAILABLE, r, /* is_range= */ true);
     }
     page_deinit(&page);
 }
@@ -210,15 +210,16 @@ void store_range_request(struct store *s, uint64_t token, const Tercet__Pb__Rang
     if (err == TC_OK) {
         err = store__admit_read(r, req->consistent);
         store__load_note(r, first_key(req), err);
-        store__crowd_promise(r, req->promised, /* write= */ false);
-        store__insight_note(r, req->insight, proto_slice(req->insight_key), err);
-        store__insight_told(r, req->refused);
+        store__overload_set_provisioned(r, req->promised, /* write= */ false);
+        store__insights_note(r, req->insight, proto_slice(req->insight_key), err);
+        store__insights_add_throttled(r, req->refused);
     }
     if (err != TC_OK)
-        store__answer_moved(s, token, err, store__seal_target(r, first_key(req), req->reverse),
-                            /* is_range= */ true);
-    else if (!req->consistent || !store__txn_may_lock(r) || !store__txn_defers_range(r, token, req))
-        serve(s, r, token, req);
+        store__respond_redirect(s, token, err, store__seal_target(r, first_key(req), req->reverse),
+                                /* is_range= */ true);
+    else if (!req->consistent || !store__txn_may_have_locks(r) ||
+             !store__txn_defers_range(r, token, req))
+        serve_range(s, r, token, req);
 }
 
 /* ---- page */

@@ -40,7 +40,7 @@ void store__checkpoint_report(struct replica *r) {
     (void)store__group_step(r, &ev);
 }
 
-static void done(struct store *s, struct store_job *j) {
+static void checkpoint_done(struct store *s, struct store_job *j) {
     struct checkpoint_job *c = TC_CONTAINER(j, struct checkpoint_job, job);
     struct replica *r = j->r;
     tc_err err = btree_checkpoint_end(r->tree, c->checkpoint, j->cancelled ? TC_EIO : c->err);
@@ -60,7 +60,7 @@ static void done(struct store *s, struct store_job *j) {
     free(c);
 }
 
-static tc_err begin(struct replica *r, struct checkpoint_job *c) {
+static tc_err begin_checkpoint(struct replica *r, struct checkpoint_job *c) {
     struct tc_buf blob = {0};
     const struct quorum_config *config = paxos_config_at(r->paxos, r->data.applied.index);
     struct paxos_mark none = {0};
@@ -89,7 +89,8 @@ static bool checkpoint_is_due(const struct replica *r, uint64_t now_ns) {
     /* A replica whose log ends in an entry or two gains next to nothing. After a start there may be
      * thousands of them, so they take turns. */
     return r->data.checkpoint.log_bytes >= o->checkpoint_bytes / FEW_BYTES_SHARE ||
-           (now_ns >= r->store->snapshot.small_checkpoint_ns && store__due_has_time(r->store));
+           (now_ns >= r->store->snapshot.small_checkpoint_ns &&
+            store__schedule_has_spare_time(r->store));
 }
 
 /* A checkpoint at the very entry that could not be applied is there, so memory was not what it
@@ -116,8 +117,8 @@ void store__checkpoint_maybe(struct replica *r, uint64_t now_ns) {
     struct checkpoint_job *c = calloc(1, sizeof *c);
     TC_ASSERT(c != NULL);
     c->job.run = write_checkpoint;
-    c->job.done = done;
-    tc_err err = begin(r, c);
+    c->job.done = checkpoint_done;
+    tc_err err = begin_checkpoint(r, c);
     if (err != TC_OK) {
         free(c);
         if (err == TC_EIO)

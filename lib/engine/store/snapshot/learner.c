@@ -47,15 +47,15 @@ void store__learner_send_base(struct replica *r, uint32_t to) {
     tc_buf_deinit(&encoded);
 }
 
-static bool holds(const struct replica *r, const struct paxos_mark *at) {
+static bool log_holds(const struct replica *r, const struct paxos_mark *at) {
     const struct paxos_entry *e = paxos_entry_at(r->paxos, at->index);
     return e != NULL && e->chain == at->chain && e->ballot == at->ballot;
 }
 
 /* Whatever it held up to there is archived and committed, and beyond it nothing continued it: the
  * promises stay, the entries go. */
-static void begin_anew(struct replica *r, const struct paxos_mark *base,
-                       const struct quorum_config *config, uint64_t archived) {
+static void restart_log(struct replica *r, const struct paxos_mark *base,
+                        const struct quorum_config *config, uint64_t archived) {
     TC_PROBE("store: a log replica's log begins anew");
     r->group.log.restarting = true;
     store__log_restart(r, base, config);
@@ -74,17 +74,17 @@ static void begin_anew(struct replica *r, const struct paxos_mark *base,
         store__fail(r->store, "paxos refused a log's new base");
 }
 
-void store__learner_take_base(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
+void store__learner_receive_base(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
     struct quorum_config config;
     struct paxos_mark base = {c->base_index, c->base_ballot, c->base_chain};
-    if (r->state != REPLICA_LOG || base.index <= r->status.base.index || holds(r, &base) ||
+    if (r->state != REPLICA_LOG || base.index <= r->status.base.index || log_holds(r, &base) ||
         base.index <= r->status.commit || c->archived < base.index ||
         quorum_decode(proto_slice(c->config), &config) != TC_OK)
         return;
-    if (c->partition && (!store__members_all_sound(c->partition, r->group_id) ||
+    if (c->partition && (!store__members_all_valid(c->partition, r->group_id) ||
                          store__members_installed(r, c->partition, c->config_version) != TC_OK))
         return; /* the leader sends it again */
-    begin_anew(r, &base, &config, c->archived);
+    restart_log(r, &base, &config, c->archived);
 }
 
 tc_err store__learner_done(struct replica *r) {

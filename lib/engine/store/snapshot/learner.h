@@ -17,7 +17,7 @@ TC_MUST_USE tc_err store__learner_check(const struct store *s,
 /* To a log replica or learner whose log ends below this one's base: begin anew from there. */
 void store__learner_send_base(struct replica *r, uint32_t to);
 /* Such a message arrived. */
-void store__learner_take_base(struct replica *r, const Tercet__Pb__SnapshotChunk *c);
+void store__learner_receive_base(struct replica *r, const Tercet__Pb__SnapshotChunk *c);
 /* A B-tree is in place now: from here on it is expected.
  *   Errors   TC_EIO, TC_EFULL: the descriptor was not changed */
 TC_MUST_USE tc_err store__learner_done(struct replica *r);

@@ -16,9 +16,9 @@
 #include "engine/store/store_private.h"
 
 enum {
-    SNAPSHOT_SENDS_MAX = 2,      /* copies of one replica at a time */
-    SNAPSHOT_PATIENCE_MS = 4000, /* without progress a copy is given up */
-    SNAPSHOT_ASK_MS = 2000,
+    SNAPSHOT_SENDS_MAX = 2,     /* copies of one replica at a time */
+    SNAPSHOT_TIMEOUT_MS = 4000, /* without progress a copy is given up */
+    SNAPSHOT_REQUEST_MS = 2000,
 };
 
 /* Start a copy to a member, unless one is under way. */
@@ -43,14 +43,14 @@ uint64_t store__snapshot_log_floor(const struct replica *r);
 void store__snapshot_tick(struct replica *r, uint64_t now_ns);
 void store__snapshot_sends_tick(struct replica *r, uint64_t now_ns);
 /* Where a copy that comes in goes on; UINT64_MAX: none does. */
-uint64_t store__snapshot_take_floor(const struct replica *r);
+uint64_t store__snapshot_incoming_floor(const struct replica *r);
 /* The log behind the snapshot that was installed (status.tail_missing) is lost for good: it begins
  * where the B-tree ends. Without an archive only, which would never have what lies between. */
 void store__snapshot_cut_off(struct replica *r);
 /* A data chunk arrived. */
-void store__snapshot_taken(struct replica *r, const Tercet__Pb__SnapshotChunk *chunk);
+void store__snapshot_receive(struct replica *r, const Tercet__Pb__SnapshotChunk *chunk);
 /* Free everything; no job may be out. */
-void store__snapshot_forget(struct replica *r);
+void store__snapshot_free(struct replica *r);
 void store__snapshot_sends_drop(struct replica *r);
 /* Fill in the ends of a chunk to member to and queue it. */
 void store__snapshot_post(struct replica *r, uint32_t to, Tercet__Pb__SnapshotChunk *chunk);

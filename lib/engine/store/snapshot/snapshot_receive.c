@@ -21,9 +21,9 @@
 
 #include <stdlib.h>
 
-static void snapshot_take_tick(struct replica *r, uint64_t now_ns);
+static void incoming_tick(struct replica *r, uint64_t now_ns);
 
-struct snapshot_take {
+struct snapshot_incoming {
     uint64_t id;
     uint32_t from;
     uint32_t next_seq;
@@ -47,9 +47,9 @@ struct snapshot_take {
 };
 
 /* One chunk into the load; for the last one also the swap, in a second run. */
-struct take_job {
+struct load_job {
     struct store_job job;
-    struct snapshot_take *take;
+    struct snapshot_incoming *take;
     struct tc_fs *fs;
     char path[TC_FS_PATH_MAX];
     struct btree_opts opts;
@@ -62,31 +62,32 @@ struct take_job {
 
 /* Begin with the copy whose first chunk this is.
  *   Errors   TC_ECORRUPT, TC_EIO, TC_EFULL, and those of quorum_decode: nothing was begun */
-static TC_MUST_USE tc_err take_begin(struct replica *r, const Tercet__Pb__SnapshotChunk *first);
-static void take_free(struct replica *r);
+static TC_MUST_USE tc_err begin_incoming(struct replica *r, const Tercet__Pb__SnapshotChunk *first);
+static void free_incoming(struct replica *r);
 /* Give this copy up; the old B-tree, if there is a good one, serves again, and a log replica is one
  * still. */
-static void take_give_up(struct replica *r, const char *why);
+static void abandon_incoming(struct replica *r, const char *why);
 /* The next chunk goes to the worker; when it is loaded, its sender hears so. */
-static void take_load(struct replica *r, const Tercet__Pb__SnapshotChunk *c);
+static void load_chunk(struct replica *r, const Tercet__Pb__SnapshotChunk *c);
 /* A job for this copy, which counts as out. */
-static struct take_job *take_job_new(struct replica *r);
-static void take_job_free(struct take_job *t);
+static struct load_job *load_job_new(struct replica *r);
+static void load_job_free(struct load_job *t);
 /* Tell the sender of a copy what became of a chunk. */
-static void take_answer(struct replica *r, uint32_t to, uint64_t id, uint32_t seq, tc_err err);
+static void acknowledge_chunk(struct replica *r, uint32_t to, uint64_t id, uint32_t seq,
+                              tc_err err);
 
 /* Swap the B-trees once the copy is whole and no job holds the old one. */
-static void take_swap(struct replica *r);
+static void swap_trees(struct replica *r);
 /* The copy brings nothing that is not here, but this log ends below where the sender's begins by
  * now (what lay between came by a copy too, and was trimmed there before it came as entries), or
  * cannot be read there. */
-static bool take_lacks_log(const struct replica *r, const Tercet__Pb__SnapshotChunk *c);
+static bool needs_only_new_base(const struct replica *r, const Tercet__Pb__SnapshotChunk *c);
 /* Then the B-tree stays, and the log begins where the sender's does. */
-static void take_base(struct replica *r, const Tercet__Pb__SnapshotChunk *c);
+static void adopt_log_base(struct replica *r, const Tercet__Pb__SnapshotChunk *c);
 
 /* ---- chunks */
 
-static bool wanted(const struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
+static bool needs_snapshot(const struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
     bool behind = c->index > r->data.applied.index && c->index > r->status.last.index;
     struct paxos_mark at = {c->index, c->ballot, c->chain};
     return r->paxos && c->index >= r->status.base.index && c->base_index <= c->index &&
@@ -96,19 +97,19 @@ static bool wanted(const struct replica *r, const Tercet__Pb__SnapshotChunk *c) 
 }
 
 /* This store takes enough copies already. */
-static bool busy(const struct store *s) {
+static bool too_many_incoming(const struct store *s) {
     uint32_t count = 0;
     for (size_t i = 0; i < s->replica_count; i++)
         count += s->replicas[i]->snapshot.incoming != NULL;
-    return count >= store__directory_copies_max(s);
+    return count >= store__directory_snapshots_max(s);
 }
 
-static void refuse_chunk(struct replica *r, const Tercet__Pb__SnapshotChunk *c, tc_err err) {
-    take_answer(r, c->from, c->snapshot_id, c->seq, err);
+static void reject_chunk(struct replica *r, const Tercet__Pb__SnapshotChunk *c, tc_err err) {
+    acknowledge_chunk(r, c->from, c->snapshot_id, c->seq, err);
 }
 
 /* index says how far back the own log reaches. */
-static void ask_snapshot(struct replica *r, uint32_t whom) {
+static void request_snapshot(struct replica *r, uint32_t whom) {
     if (whom == 0 || whom == r->replica_id)
         return;
     Tercet__Pb__SnapshotChunk chunk = TERCET__PB__SNAPSHOT_CHUNK__INIT;
@@ -118,63 +119,63 @@ static void ask_snapshot(struct replica *r, uint32_t whom) {
 }
 
 static bool may_begin(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
-    if (take_lacks_log(r, c)) {
-        take_base(r, c);
-        refuse_chunk(r, c, TC_EEXISTS);
+    if (needs_only_new_base(r, c)) {
+        adopt_log_base(r, c);
+        reject_chunk(r, c, TC_EEXISTS);
         return false;
     }
-    if (!wanted(r, c)) {
+    if (!needs_snapshot(r, c)) {
         if (r->state == REPLICA_LOG && c->index < r->status.base.index)
-            ask_snapshot(r, c->from); /* a newer one: this log does not reach back so far */
+            request_snapshot(r, c->from); /* a newer one: this log does not reach back so far */
         return false;
     }
-    if (busy(r->store)) {
-        refuse_chunk(r, c, TC_EBUSY);
+    if (too_many_incoming(r->store)) {
+        reject_chunk(r, c, TC_EBUSY);
         return false;
     }
-    return take_begin(r, c) == TC_OK;
+    return begin_incoming(r, c) == TC_OK;
 }
 
-void store__snapshot_taken(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
+void store__snapshot_receive(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
     if (tc_crc32c(0, c->data.data, c->data.len) != c->crc)
         return;
     if (c->seq == 0 && r->snapshot.incoming == NULL && !may_begin(r, c))
         return;
-    const struct snapshot_take *take = r->snapshot.incoming;
+    const struct snapshot_incoming *take = r->snapshot.incoming;
     if (take == NULL || take->id != c->snapshot_id || take->next_seq != c->seq || take->full ||
         take->failed || take->jobs_out >= STORE_SEND_WINDOW_COUNT)
         return; /* the sender's patience ends and it starts over */
-    take_load(r, c);
+    load_chunk(r, c);
 }
 
 /* ---- time */
 
-uint64_t store__snapshot_take_floor(const struct replica *r) {
+uint64_t store__snapshot_incoming_floor(const struct replica *r) {
     return r->snapshot.incoming ? r->snapshot.incoming->at.index : UINT64_MAX;
 }
 
-static void snapshot_take_tick(struct replica *r, uint64_t now_ns) {
+static void incoming_tick(struct replica *r, uint64_t now_ns) {
     if (r->snapshot.incoming == NULL && r->state == REPLICA_DAMAGED &&
         now_ns >= r->snapshot.request_ns) {
-        r->snapshot.request_ns = now_ns + (uint64_t)SNAPSHOT_ASK_MS * STORE_MS_NS;
-        ask_snapshot(r, r->status.leader);
+        r->snapshot.request_ns = now_ns + (uint64_t)SNAPSHOT_REQUEST_MS * STORE_MS_NS;
+        request_snapshot(r, r->status.leader);
     }
     if (r->snapshot.incoming == NULL)
         return;
-    take_swap(r);
+    swap_trees(r);
     if (r->snapshot.incoming->jobs_out == 0 && !r->snapshot.incoming->full &&
-        now_ns > r->snapshot.incoming->progress_ns + (uint64_t)SNAPSHOT_PATIENCE_MS * STORE_MS_NS)
-        take_give_up(r, "no more chunks came");
+        now_ns > r->snapshot.incoming->progress_ns + (uint64_t)SNAPSHOT_TIMEOUT_MS * STORE_MS_NS)
+        abandon_incoming(r, "no more chunks came");
 }
 
 void store__snapshot_tick(struct replica *r, uint64_t now_ns) {
     store__snapshot_sends_tick(r, now_ns);
-    snapshot_take_tick(r, now_ns);
+    incoming_tick(r, now_ns);
 }
 
-void store__snapshot_forget(struct replica *r) {
+void store__snapshot_free(struct replica *r) {
     store__snapshot_sends_drop(r);
-    take_free(r);
+    free_incoming(r);
 }
 
 /* ---- A copy coming in: its chunks become a new B-tree beside the old one, in order, at the
@@ -182,13 +183,13 @@ void store__snapshot_forget(struct replica *r) {
 
 /* ---- its life */
 
-static tc_err take_begin(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
+static tc_err begin_incoming(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
     struct quorum_config config;
     TC_TRY(quorum_decode(tc_slice(c->config.data, c->config.len), &config));
-    if (c->partition && !store__members_all_sound(c->partition, r->group_id))
+    if (c->partition && !store__members_all_valid(c->partition, r->group_id))
         return TC_ECORRUPT;
     TC_TRY(store__hybrid_time_inherit(r, c));
-    struct snapshot_take *take = calloc(1, sizeof *take);
+    struct snapshot_incoming *take = calloc(1, sizeof *take);
     TC_ASSERT(take != NULL);
     take->id = c->snapshot_id;
     take->from = c->from;
@@ -211,7 +212,7 @@ static tc_err take_begin(struct replica *r, const Tercet__Pb__SnapshotChunk *c) 
     return TC_OK;
 }
 
-static void take_free(struct replica *r) {
+static void free_incoming(struct replica *r) {
     if (r->snapshot.incoming && r->snapshot.incoming->load)
         btree_load_abort(r->snapshot.incoming->load);
     if (r->snapshot.incoming && r->snapshot.incoming->partition)
@@ -220,21 +221,21 @@ static void take_free(struct replica *r) {
     r->snapshot.incoming = NULL;
 }
 
-static void take_give_up(struct replica *r, const char *why) {
+static void abandon_incoming(struct replica *r, const char *why) {
     TC_TRACE(&r->store->env.trace, "snapshot coming in: %s -> given up", why);
     TC_PROBE("store: snapshot given up by its receiver");
     r->snapshot.incoming->failed = true;
     if (r->snapshot.incoming->jobs_out > 0)
         return; /* the last job that comes back ends it */
     enum replica_state was = r->snapshot.incoming->was;
-    take_free(r);
+    free_incoming(r);
     r->state = was == REPLICA_OK && r->tree == NULL ? REPLICA_DAMAGED : was;
 }
 
 /* ---- chunks at the worker */
 
-static struct take_job *take_job_new(struct replica *r) {
-    struct take_job *t = calloc(1, sizeof *t);
+static struct load_job *load_job_new(struct replica *r) {
+    struct load_job *t = calloc(1, sizeof *t);
     TC_ASSERT(t != NULL);
     t->take = r->snapshot.incoming;
     t->fs = r->store->env.fs;
@@ -244,12 +245,12 @@ static struct take_job *take_job_new(struct replica *r) {
     return t;
 }
 
-static void take_job_free(struct take_job *t) {
+static void load_job_free(struct load_job *t) {
     tc_buf_deinit(&t->data);
     free(t);
 }
 
-static tc_err load_items(struct snapshot_take *take, struct tc_slice data) {
+static tc_err load_items(struct snapshot_incoming *take, struct tc_slice data) {
     struct tc_reader r = tc_reader(data);
     while (!tc_reader_at_end(&r)) {
         struct tc_slice key = tc_reader_lenbytes(&r);
@@ -262,25 +263,26 @@ static tc_err load_items(struct snapshot_take *take, struct tc_slice data) {
     return TC_OK;
 }
 
-static tc_err check_sums(const struct btree_load *load, uint64_t wanted) {
+static tc_err verify_checksums(const struct btree_load *load, uint64_t wanted) {
     struct btree_sums sums;
     btree_load_sums(load, &sums);
     return tc_hash64(tc_slice(&sums, sizeof sums), 0) == wanted ? TC_OK : TC_ECORRUPT;
 }
 
 static void add_run(struct store_job *j) {
-    struct take_job *t = TC_CONTAINER(j, struct take_job, job);
+    struct load_job *t = TC_CONTAINER(j, struct load_job, job);
     t->err = t->take->worker_err;
     if (t->err == TC_OK && t->take->load == NULL)
         t->err = btree_load_begin(t->fs, t->path, &t->opts, &t->take->load);
     if (t->err == TC_OK)
         t->err = load_items(t->take, tc_buf_slice(&t->data));
     if (t->err == TC_OK && t->last)
-        t->err = check_sums(t->take->load, t->sums_hash);
+        t->err = verify_checksums(t->take->load, t->sums_hash);
     t->take->worker_err = t->err;
 }
 
-static void take_answer(struct replica *r, uint32_t to, uint64_t id, uint32_t seq, tc_err err) {
+static void acknowledge_chunk(struct replica *r, uint32_t to, uint64_t id, uint32_t seq,
+                              tc_err err) {
     Tercet__Pb__SnapshotChunk chunk = TERCET__PB__SNAPSHOT_CHUNK__INIT;
     chunk.ack = true;
     chunk.snapshot_id = id;
@@ -290,26 +292,26 @@ static void take_answer(struct replica *r, uint32_t to, uint64_t id, uint32_t se
 }
 
 static void add_done(struct store *s, struct store_job *j) {
-    struct take_job *t = TC_CONTAINER(j, struct take_job, job);
+    struct load_job *t = TC_CONTAINER(j, struct load_job, job);
     struct replica *r = j->r;
-    struct snapshot_take *take = r->snapshot.incoming;
+    struct snapshot_incoming *take = r->snapshot.incoming;
     (void)s;
     take->jobs_out--;
     if (j->cancelled || take->failed || t->err != TC_OK) {
-        take_give_up(r, t->err == TC_OK ? "no longer wanted" : tc_err_name(t->err));
+        abandon_incoming(r, t->err == TC_OK ? "no longer wanted" : tc_err_name(t->err));
     } else {
         take->full = t->last;
         take->progress_ns = store__now_ns(r->store);
-        take_answer(r, take->from, take->id, t->seq, TC_OK);
-        take_swap(r);
+        acknowledge_chunk(r, take->from, take->id, t->seq, TC_OK);
+        swap_trees(r);
     }
-    take_job_free(t);
+    load_job_free(t);
 }
 
-static void take_load(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
+static void load_chunk(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
     r->snapshot.incoming->next_seq++;
     r->snapshot.incoming->progress_ns = store__now_ns(r->store);
-    struct take_job *t = take_job_new(r);
+    struct load_job *t = load_job_new(r);
     t->job.run = add_run;
     t->job.done = add_done;
     t->seq = c->seq;
@@ -326,7 +328,7 @@ static void take_load(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
 /* ---- where the log begins */
 
 /* This log holds exactly that entry. */
-static bool holds(const struct replica *r, const struct paxos_mark *at) {
+static bool log_holds(const struct replica *r, const struct paxos_mark *at) {
     if (at->index == r->status.base.index)
         return at->chain == r->status.base.chain;
     const struct paxos_entry *e = paxos_entry_at(r->paxos, at->index);
@@ -336,7 +338,7 @@ static bool holds(const struct replica *r, const struct paxos_mark *at) {
 /* The log begins at base, under a B-tree that is durable up to checkpoint.reported. */
 static void begin_log(struct replica *r, const struct paxos_mark *base,
                       const struct quorum_config *config, uint64_t archived) {
-    r->group.log.restarting = base->index > r->status.base.index && !holds(r, base);
+    r->group.log.restarting = base->index > r->status.base.index && !log_holds(r, base);
     if (r->group.log.restarting)
         store__log_restart(r, base, config);
     struct btree_stamp tree = btree_durable_stamp(r->tree);
@@ -355,20 +357,20 @@ static void begin_log(struct replica *r, const struct paxos_mark *base,
 /* Where the log begins from now on. If it holds the very entry at which the snapshot was taken,
  * then all of it is as good as before and stays; else it begins at the sender's base, and if it
  * does not hold that either, it begins anew and its tail is sent. */
-static void report_paxos(struct replica *r, const struct snapshot_take *take) {
-    struct paxos_mark base = holds(r, &take->at) ? r->status.base : take->base;
+static void report_paxos(struct replica *r, const struct snapshot_incoming *take) {
+    struct paxos_mark base = log_holds(r, &take->at) ? r->status.base : take->base;
     r->group.reported = r->data.checkpoint.reported = take->at.index;
     begin_log(r, &base, &take->config, take->archived);
 }
 
-static bool take_lacks_log(const struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
+static bool needs_only_new_base(const struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
     return r->paxos && r->state == REPLICA_OK && c->index <= r->data.applied.index &&
            c->base_index <= c->index && c->base_index <= c->archived &&
            (c->base_index > r->status.last.index ||
             (r->status.faulty_count > 0 && c->base_index > r->status.base.index));
 }
 
-static void take_base(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
+static void adopt_log_base(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
     struct quorum_config config;
     struct paxos_mark base = {c->base_index, c->base_ballot, c->base_chain};
     if (base.index > r->data.checkpoint.durable) {
@@ -376,7 +378,7 @@ static void take_base(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
         return;
     }
     if ((base.index == r->data.applied.index && base.chain != r->data.applied.chain) ||
-        (base.index <= r->status.commit && !holds(r, &base)) ||
+        (base.index <= r->status.commit && !log_holds(r, &base)) ||
         quorum_decode(tc_slice(c->config.data, c->config.len), &config) != TC_OK)
         return;
     TC_PROBE("store: a log was given a new base under its B-tree");
@@ -395,7 +397,7 @@ void store__snapshot_cut_off(struct replica *r) {
 /* ---- a new B-tree is in place and durable */
 
 /* Who belongs to the group by now, and that a B-tree is here: on disk before paxos hears of it. */
-static void keep_members(struct replica *r, const struct snapshot_take *take) {
+static void save_members(struct replica *r, const struct snapshot_incoming *take) {
     tc_err err = store__learner_done(r);
     if (err == TC_OK && take->partition)
         err = store__members_installed(r, take->partition, take->config_version);
@@ -403,10 +405,10 @@ static void keep_members(struct replica *r, const struct snapshot_take *take) {
         store__fail(r->store, "the descriptor of an installed copy could not be kept");
 }
 
-static void installed(struct replica *r) {
-    struct snapshot_take take = *r->snapshot.incoming;
-    keep_members(r, &take);
-    take_free(r);
+static void finish_install(struct replica *r) {
+    struct snapshot_incoming take = *r->snapshot.incoming;
+    save_members(r, &take);
+    free_incoming(r);
     r->state = REPLICA_OK;
     r->data.damage[0] = 0;
     r->data.stalled = false;
@@ -428,7 +430,7 @@ static void installed(struct replica *r) {
 /* ---- the swap */
 
 static void swap_run(struct store_job *j) {
-    struct take_job *t = TC_CONTAINER(j, struct take_job, job);
+    struct load_job *t = TC_CONTAINER(j, struct load_job, job);
     struct tc_buf blob = {0};
     store__replica_blob(&blob, &t->take->base, &t->take->config, &t->take->aux,
                         t->take->stamp_time_ns);
@@ -442,21 +444,21 @@ static void swap_run(struct store_job *j) {
 }
 
 static void swap_done(struct store *s, struct store_job *j) {
-    struct take_job *t = TC_CONTAINER(j, struct take_job, job);
+    struct load_job *t = TC_CONTAINER(j, struct load_job, job);
     struct replica *r = j->r;
     r->snapshot.incoming->jobs_out--;
     tc_err err = j->cancelled ? TC_ECLOSED : t->err;
     struct btree_opts opts = store__replica_tree_opts(r, /* create= */ false);
     if (!j->cancelled && err == TC_OK)
         err = btree_open(s->env.fs, t->path, &opts, &r->tree);
-    take_job_free(t);
+    load_job_free(t);
     if (err == TC_OK)
-        installed(r);
+        finish_install(r);
     else
-        take_give_up(r, "the new B-tree cannot be put in place");
+        abandon_incoming(r, "the new B-tree cannot be put in place");
 }
 
-static void take_swap(struct replica *r) {
+static void swap_trees(struct replica *r) {
     if (!r->snapshot.incoming || !r->snapshot.incoming->full)
         return;
     store__snapshot_sends_drop(r);
@@ -464,7 +466,7 @@ static void take_swap(struct replica *r) {
         return;
     btree_close(r->tree);
     r->tree = NULL;
-    struct take_job *t = take_job_new(r);
+    struct load_job *t = load_job_new(r);
     t->job.run = swap_run;
     t->job.done = swap_done;
     store__job_add(r->store, r, &t->job);

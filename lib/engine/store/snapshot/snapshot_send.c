@@ -69,7 +69,7 @@ void store__snapshot_sends_drop(struct replica *r) {
 }
 
 uint64_t store__snapshot_log_floor(const struct replica *r) {
-    uint64_t floor = store__snapshot_take_floor(r);
+    uint64_t floor = store__snapshot_incoming_floor(r);
     for (const struct snapshot_send *send = r->snapshot.sends; send; send = send->next)
         if (send->base.index < floor)
             floor = send->base.index;
@@ -89,7 +89,7 @@ struct paxos_mark store__snapshot_base(const struct replica *r, uint64_t index) 
     return e ? (struct paxos_mark){e->index, e->ballot, e->chain} : r->status.base;
 }
 
-static void start(struct replica *r, uint32_t to) {
+static void begin_snapshot_send(struct replica *r, uint32_t to) {
     struct btree_snapshot *snap = NULL;
     if (btree_snapshot_pin(r->tree, &snap) != TC_OK)
         return;
@@ -136,7 +136,7 @@ void store__snapshot_send_from(struct replica *r, uint32_t to, uint64_t index) {
     if (r->data.checkpoint.durable == 0 || r->data.checkpoint.durable < floor)
         r->data.checkpoint.wanted = true; /* asked again soon, by paxos or by the receiver */
     else
-        start(r, to);
+        begin_snapshot_send(r, to);
 }
 
 void store__snapshot_send(struct replica *r, uint32_t to) {
@@ -169,7 +169,7 @@ bool store__snapshot_acked(struct replica *r, const Tercet__Pb__SnapshotChunk *a
 void store__snapshot_sends_tick(struct replica *r, uint64_t now_ns) {
     for (struct snapshot_send *send = r->snapshot.sends, *next; send; send = next) {
         next = send->next;
-        if (now_ns > send->progress_ns + (uint64_t)SNAPSHOT_PATIENCE_MS * STORE_MS_NS)
+        if (now_ns > send->progress_ns + (uint64_t)SNAPSHOT_TIMEOUT_MS * STORE_MS_NS)
             sending_drop(send);
     }
 }

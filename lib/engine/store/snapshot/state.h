@@ -5,9 +5,9 @@
 #include <stdint.h>
 
 struct replica_snapshot {
-    struct snapshot_send *sends;    /* linked list, one per receiving replica */
-    struct snapshot_take *incoming; /* NULL unless a snapshot is being received */
-    uint64_t request_ns;            /* when a damaged replica next requests a snapshot */
+    struct snapshot_send *sends;        /* linked list, one per receiving replica */
+    struct snapshot_incoming *incoming; /* NULL unless a snapshot is being received */
+    uint64_t request_ns;                /* when a damaged replica next requests a snapshot */
 };
 
 struct store_snapshot {

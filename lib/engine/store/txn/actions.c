@@ -13,8 +13,8 @@
 
 /* ---- one action */
 
-static bool refuse(struct txn_op *op, size_t i, tc_err err, struct tc_buf *message,
-                   struct tc_slice old) {
+static bool reject_action(struct txn_op *op, size_t i, tc_err err, struct tc_buf *message,
+                          struct tc_slice old) {
     struct tc_arena *a = &op->r->store->scratch;
     Tercet__Pb__TxnReason *reason = &op->reasons[i];
     tc_buf_append_u8(message, 0);
@@ -30,11 +30,11 @@ static bool refuse(struct txn_op *op, size_t i, tc_err err, struct tc_buf *messa
 
 /* What the action makes of the item; false: it was refused. ret_item lives in the scratch memory,
  * or in the request. */
-static bool decide(struct txn_op *op, size_t i, struct tc_slice *ret_item) {
+static bool evaluate_action(struct txn_op *op, size_t i, struct tc_slice *ret_item) {
     const Tercet__Pb__ItemRequest *a = op->req->actions[i];
     struct store_decision d = {0};
     struct tc_slice old = TC_SLICE_EMPTY;
-    tc_err err = store__newest(op->r, proto_slice(a->key), &old, &op->entry.seen_index);
+    tc_err err = store__read_latest(op->r, proto_slice(a->key), &old, &op->entry.seen_index);
     if (err != TC_OK) {
         op->failure = err;
         return false;
@@ -44,7 +44,7 @@ static bool decide(struct txn_op *op, size_t i, struct tc_slice *ret_item) {
         err = expr_match(proto_slice(a->condition), old) ? TC_OK : TC_ECONDITION;
     else
         err = store__decide(a, old, &op->r->store->scratch, &d);
-    bool fine = err == TC_OK || refuse(op, i, err, &d.message, old);
+    bool fine = err == TC_OK || reject_action(op, i, err, &d.message, old);
     if (fine && d.op == ENTRY_PUT) {
         op->sizes[i].new_bytes = (uint32_t)item_size_bytes(d.new_item);
         *ret_item = tc_arena_dup(&op->r->store->scratch, d.new_item);
@@ -53,7 +53,7 @@ static bool decide(struct txn_op *op, size_t i, struct tc_slice *ret_item) {
     return fine;
 }
 
-static bool conflicts(struct txn_op *op, size_t i, struct txn_lock *lock, bool *ret_own) {
+static bool conflicts_with_lock(struct txn_op *op, size_t i, struct txn_lock *lock, bool *ret_own) {
     struct tc_buf message = {0};
     *ret_own = false;
     tc_err err =
@@ -66,7 +66,7 @@ static bool conflicts(struct txn_op *op, size_t i, struct txn_lock *lock, bool *
     *ret_own = memcmp(lock->txid, op->req->txid.data, TXN_ID_BYTES) == 0;
     if (*ret_own)
         return false;
-    (void)refuse(op, i, TC_ECONFLICT, &message, TC_SLICE_EMPTY);
+    (void)reject_action(op, i, TC_ECONFLICT, &message, TC_SLICE_EMPTY);
     tc_buf_deinit(&message);
     return true;
 }
@@ -94,7 +94,7 @@ static tc_err note_indexes(struct txn_op *op, size_t i) {
     return TC_OK;
 }
 
-static void charge(const struct txn_op *op) {
+static void charge_actions(const struct txn_op *op) {
     for (size_t i = 0; i < op->req->n_actions; i++) {
         uint32_t before = op->sizes[i].old_bytes, after = op->sizes[i].new_bytes;
         for (int twice = 0; twice < 2; twice++)
@@ -105,23 +105,23 @@ static void charge(const struct txn_op *op) {
 }
 
 /* Propose the entry and answer when it is applied. */
-static void propose(struct txn_op *op, Tercet__Pb__TxnOutcome outcome) {
+static void propose_actions(struct txn_op *op, Tercet__Pb__TxnOutcome outcome) {
     uint64_t index = 0;
     tc_err err = op->entry.count ? store__txn_entry_propose(&op->entry, &index) : TC_OK;
     if (err != TC_OK) {
-        store__txn_answer_err(op, err);
+        store__txn_respond_error(op, err);
         return;
     }
-    charge(op);
+    charge_actions(op);
     op->r->store->counters.writes++;
     op->reply.n_items = op->req->n_actions;
-    store__txn_answer(op, outcome, index);
+    store__txn_respond(op, outcome, index);
 }
 
-static void answer_refused(struct txn_op *op) {
+static void respond_rejected(struct txn_op *op) {
     op->reply.n_reasons = op->req->n_actions;
     op->r->store->counters.conditions_failed++;
-    store__txn_answer(op, TERCET__PB__TXN_OUTCOME__TXN_REFUSED, 0);
+    store__txn_respond(op, TERCET__PB__TXN_OUTCOME__TXN_REFUSED, 0);
 }
 
 /* ---- PREPARE */
@@ -162,7 +162,7 @@ static tc_err try_write(struct txn_op *op, size_t i, struct tc_slice item) {
     if (err == TC_OK)
         err = note_indexes(op, i);
     if (err == TC_EINVAL || err == TC_ELIMIT || err == TC_ETHROTTLED) {
-        (void)refuse(op, i, err, &message, TC_SLICE_EMPTY);
+        (void)reject_action(op, i, err, &message, TC_SLICE_EMPTY);
         err = TC_OK;
     }
     tc_buf_deinit(&message);
@@ -175,13 +175,13 @@ static tc_err prepare_one(struct txn_op *op, size_t i, Tercet__Pb__TxnPart *part
     bool own;
     part->key = op->req->actions[i]->key;
     part->table_id = op->r->desc->partition->table_id;
-    if (conflicts(op, i, &lock, &own))
+    if (conflicts_with_lock(op, i, &lock, &own))
         return op->failure;
     if (own) { /* asked before: the answer was lost */
         part->lock = lock.lock;
         return TC_OK;
     }
-    if (!decide(op, i, &item))
+    if (!evaluate_action(op, i, &item))
         return op->failure;
     TC_TRY(try_write(op, i, item));
     return op->reasons[i].err ? TC_OK : add_lock(op, i, item, part);
@@ -193,7 +193,7 @@ void store__txn_prepare(struct txn_op *op) {
     Tercet__Pb__TxnPart *parts = err == TC_OK ? store__txn_scratch(op, n, sizeof *parts) : NULL;
     op->reply.parts = parts ? store__txn_scratch(op, n, sizeof(void *)) : NULL;
     if (op->reply.parts == NULL) {
-        store__txn_answer_err(op, TC_ENOMEM);
+        store__txn_respond_error(op, TC_ENOMEM);
         return;
     }
     for (size_t i = 0; i < n && err == TC_OK; i++) {
@@ -202,15 +202,15 @@ void store__txn_prepare(struct txn_op *op) {
         err = prepare_one(op, i, &parts[i]);
     }
     if (err != TC_OK) {
-        store__txn_answer_err(op, err);
+        store__txn_respond_error(op, err);
         return;
     }
     if (op->refused) {
-        answer_refused(op);
+        respond_rejected(op);
         return;
     }
     op->reply.n_parts = n;
-    propose(op, TERCET__PB__TXN_OUTCOME__TXN_DONE);
+    propose_actions(op, TERCET__PB__TXN_OUTCOME__TXN_DONE);
 }
 
 /* ---- DECIDE */
@@ -221,9 +221,9 @@ static tc_err write_one(struct txn_op *op, size_t i) {
     struct tc_slice item = TC_SLICE_EMPTY;
     struct tc_buf message = {0};
     bool own;
-    if (conflicts(op, i, &lock, &own))
+    if (conflicts_with_lock(op, i, &lock, &own))
         return op->failure;
-    if (!decide(op, i, &item))
+    if (!evaluate_action(op, i, &item))
         return op->failure;
     if (a->op == TERCET__PB__ITEM_OP__ITEM_GET)
         return TC_OK;
@@ -234,7 +234,7 @@ static tc_err write_one(struct txn_op *op, size_t i) {
     if (err == TC_OK)
         err = note_indexes(op, i);
     if ((err == TC_EINVAL || err == TC_ELIMIT || err == TC_ETHROTTLED) && !limit) {
-        (void)refuse(op, i, err, &message, TC_SLICE_EMPTY);
+        (void)reject_action(op, i, err, &message, TC_SLICE_EMPTY);
         err = TC_OK;
     }
     tc_buf_deinit(&message);
@@ -249,11 +249,11 @@ void store__txn_decide(struct txn_op *op) {
         pass =
             (struct txn_pass){op->req->pass->group_id, op->req->pass->term, op->req->pass->number};
     tc_err err = store__txn_begin_actions(op);
-    if (err == TC_OK && store__txn_answer_by_outcome(op))
+    if (err == TC_OK && store__txn_respond_if_decided(op))
         return;
     if (err == TC_OK && !txn_passes_valid(passes, &pass, op->req->token.data) &&
         !TC_MUTANT("decide-with-fenced-token")) {
-        store__txn_answer(op, TERCET__PB__TXN_OUTCOME__TXN_FENCED, 0);
+        store__txn_respond(op, TERCET__PB__TXN_OUTCOME__TXN_FENCED, 0);
         return;
     }
     for (size_t i = 0; i < op->req->n_actions && err == TC_OK; i++)
@@ -261,15 +261,15 @@ void store__txn_decide(struct txn_op *op) {
     if (err == TC_OK && !op->refused)
         err = store__txn_add_outcome(op);
     if (err != TC_OK) {
-        store__txn_answer_err(op, err);
+        store__txn_respond_error(op, err);
         return;
     }
     if (!op->refused) {
-        propose(op, TERCET__PB__TXN_OUTCOME__TXN_COMMITTED);
+        propose_actions(op, TERCET__PB__TXN_OUTCOME__TXN_COMMITTED);
         return;
     }
     if (!TC_MUTANT("reject-without-fence"))
         txn_passes_fence(passes, op->req->token.data); /* a copy of this message may be under way */
-    store__txn_fill_pass(op);
-    answer_refused(op);
+    store__txn_fill_fencing_token(op);
+    respond_rejected(op);
 }

@@ -8,7 +8,7 @@
 static bool has_lock_query(const struct replica *r, struct tc_slice key) {
     const struct tc_list *queries = &r->store->txn.queries;
     for (const struct tc_list *at = queries->next; at != queries; at = at->next) {
-        const struct txn_ask *a = TC_CONTAINER(at, struct txn_ask, link);
+        const struct txn_query *a = TC_CONTAINER(at, struct txn_query, link);
         if (a->kind == TXN_QUERY_LOCK && a->group_id == r->group_id &&
             a->term == r->group.term_ballot && tc_slice_eq(tc_buf_slice(&a->key), key))
             return true;
@@ -40,7 +40,7 @@ const char *store__txn_check_queries(const struct store *s) {
     uint64_t previous_id = 0;
     size_t count = 0;
     for (const struct tc_list *at = queries->next; at != queries; at = at->next, count++) {
-        const struct txn_ask *a = TC_CONTAINER(at, struct txn_ask, link);
+        const struct txn_query *a = TC_CONTAINER(at, struct txn_query, link);
         STORE_REQUIRE(a->id > previous_id && a->id <= s->txn.last_query_id);
         STORE_REQUIRE((a->kind == TXN_QUERY_OUTCOME) == (a->parts.left > 0));
         STORE_REQUIRE(a->ignored_count <= TXN_QUERY_IGNORED_MAX);

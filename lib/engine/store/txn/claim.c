@@ -36,7 +36,7 @@ void store__txn_claim(struct txn_op *op) {
         err = store__txn_find_outcome(op, &claim);
     bool found = err == TC_OK;
     if (found && memcmp(claim.hash, op->req->hash.data, TXN_HASH_BYTES) != 0) {
-        store__txn_answer(op, TERCET__PB__TXN_OUTCOME__TXN_BEFORE, 0);
+        store__txn_respond(op, TERCET__PB__TXN_OUTCOME__TXN_BEFORE, 0);
         return;
     }
     if (err == TC_ENOTFOUND)
@@ -45,7 +45,7 @@ void store__txn_claim(struct txn_op *op) {
     if (err == TC_OK && op->req->commit && !(found && TC_MUTANT("retry-keeps-old-claim")))
         err = write_claim(op, &claim, &index);
     if (err == TC_OK)
-        store__txn_answer(op, TERCET__PB__TXN_OUTCOME__TXN_DONE, index);
+        store__txn_respond(op, TERCET__PB__TXN_OUTCOME__TXN_DONE, index);
     else
-        store__txn_answer_err(op, err);
+        store__txn_respond_error(op, err);
 }

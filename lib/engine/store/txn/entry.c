@@ -9,13 +9,13 @@
 
 tc_err store__txn_entry(struct replica *r, struct txn_entry *ret_entry) {
     tc_arena_reset(&r->store->scratch);
-    *ret_entry = (struct txn_entry){.r = r, .hlc_ns = store__apply_hlc_ns(r)};
+    *ret_entry = (struct txn_entry){.r = r, .hlc_ns = store__hybrid_time_next(r)};
     ret_entry->m = tc_arena_calloc(&r->store->scratch, ENTRY_MUTATIONS_MAX, sizeof *ret_entry->m);
     return ret_entry->m ? TC_OK : TC_ENOMEM;
 }
 
-static tc_err add(struct txn_entry *e, enum entry_op op, struct tc_slice key,
-                  struct tc_slice value) {
+static tc_err add_mutation(struct txn_entry *e, enum entry_op op, struct tc_slice key,
+                           struct tc_slice value) {
     if (e->count == ENTRY_MUTATIONS_MAX)
         return TC_ELIMIT;
     e->m[e->count++] = (struct entry_mutation){.op = op, .key = key, .item = value};
@@ -33,12 +33,12 @@ tc_err store__txn_entry_row(struct txn_entry *e, enum entry_op op, struct tc_buf
         tc_buf_clear(value);
     if (k.data == NULL || (op == ENTRY_PUT && v.data == NULL))
         return TC_ENOMEM;
-    return add(e, op, k, v);
+    return add_mutation(e, op, k, v);
 }
 
 /* An item before this one in the entry may be of the same collection. */
-static void see_earlier(const struct txn_entry *e, struct store_derivation *d,
-                        struct tc_slice key) {
+static void use_pending_collection_size(const struct txn_entry *e, struct store_derivation *d,
+                                        struct tc_slice key) {
     struct tc_buf at = {0};
     if (!index_schema_has_local(e->r->data.schema))
         return;
@@ -52,10 +52,10 @@ static void see_earlier(const struct txn_entry *e, struct store_derivation *d,
     tc_buf_deinit(&at);
 }
 
-static tc_err derive(struct txn_entry *e, struct store_derivation *d, struct tc_slice key,
-                     struct tc_slice old, struct tc_slice item, bool updated, bool forced,
-                     struct tc_buf *message) {
-    see_earlier(e, d, key);
+static tc_err derive_rows(struct txn_entry *e, struct store_derivation *d, struct tc_slice key,
+                          struct tc_slice old, struct tc_slice item, bool updated, bool forced,
+                          struct tc_buf *message) {
+    use_pending_collection_size(e, d, key);
     d->write.allow_violations = e->allow_violations;
     if (forced) {
         d->write.collection_bytes_max = UINT64_MAX;
@@ -63,8 +63,8 @@ static tc_err derive(struct txn_entry *e, struct store_derivation *d, struct tc_
     }
     TC_TRY(store__derive(e->r, d, updated, old, item, e->hlc_ns, message));
     for (size_t i = 0; i < d->derived.count; i++)
-        TC_TRY(add(e, d->derived.mutations[i].op, d->derived.mutations[i].key,
-                   d->derived.mutations[i].item));
+        TC_TRY(add_mutation(e, d->derived.mutations[i].op, d->derived.mutations[i].key,
+                            d->derived.mutations[i].item));
     return TC_OK;
 }
 
@@ -79,10 +79,10 @@ tc_err store__txn_entry_item(struct txn_entry *e, struct tc_slice key, struct tc
         TC_TRY(store__txn_reserve(e->r, e, d));
     if (d && d->seen_index > e->seen_index)
         e->seen_index = d->seen_index;
-    TC_TRY(store__newest(e->r, key, &old, &e->seen_index));
+    TC_TRY(store__read_latest(e->r, key, &old, &e->seen_index));
     size_t at = e->count;
-    TC_TRY(add(e, item.len ? ENTRY_PUT : ENTRY_DELETE, key, item));
-    tc_err err = d ? derive(e, d, key, old, item, updated, forced, message) : TC_OK;
+    TC_TRY(add_mutation(e, item.len ? ENTRY_PUT : ENTRY_DELETE, key, item));
+    tc_err err = d ? derive_rows(e, d, key, old, item, updated, forced, message) : TC_OK;
     if (err != TC_OK)
         e->count = at;
     e->derivation = err == TC_OK ? d : NULL;
@@ -97,7 +97,7 @@ tc_err store__txn_entry_propose(struct txn_entry *e, uint64_t *ret_index) {
     struct tc_blob *body = tc_blob_dup(tc_buf_slice(&bytes));
     tc_err err = store__group_propose(e->r, PAXOS_WRITE, body, ret_index);
     if (err == TC_OK)
-        store__apply_expect(e->r, *ret_index, body);
+        store__apply_add_pending(e->r, *ret_index, body);
     tc_blob_unref(body);
     tc_buf_deinit(&bytes);
     return err;

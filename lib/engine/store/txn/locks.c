@@ -86,7 +86,7 @@ tc_err store__txn_find(struct replica *r, struct tc_slice key, struct txn_lock *
     if (t->locks.count == 0 || tc_map_get(&t->locks, key) == NULL)
         return TC_ENOTFOUND;
     index_lock_key(key, &at);
-    tc_err err = store__newest(r, tc_buf_slice(&at), &value, &index);
+    tc_err err = store__read_latest(r, tc_buf_slice(&at), &value, &index);
     tc_buf_deinit(&at);
     if (index > *ret_index)
         *ret_index = index;
@@ -104,18 +104,18 @@ bool store__txn_is_locked(struct replica *r, struct tc_slice key) {
            !TC_MUTANT("write-ignores-locks");
 }
 
-enum txn_sight store__txn_look(struct replica *r, struct tc_slice key, struct txn_lock *ret_lock,
-                               uint64_t *ret_index) {
+enum txn_visibility store__txn_visibility(struct replica *r, struct tc_slice key,
+                                          struct txn_lock *ret_lock, uint64_t *ret_index) {
     *ret_index = 0;
     tc_err err = store__txn_find(r, key, ret_lock, ret_index);
     if (err == TC_EUNAVAILABLE)
-        return TXN_SIGHT_UNKNOWN;
+        return TXN_ITEM_UNKNOWN;
     if (err == TC_OK && ret_lock->writes)
-        return TXN_SIGHT_LOCKED;
+        return TXN_ITEM_LOCKED;
     /* Also when somebody only checks the item now: a lock before that one may have written it. */
     return *ret_index > r->data.applied.index && !TC_MUTANT("read-before-resolve-applied")
-               ? TXN_SIGHT_PENDING
-               : TXN_SIGHT_CLEAR;
+               ? TXN_ITEM_PENDING
+               : TXN_ITEM_CLEAR;
 }
 
 void store__txn_applied(struct replica *r, const struct entry_mutation *m, uint64_t index) {

@@ -11,7 +11,7 @@ tc_err store__txn_find_outcome(struct txn_op *op, struct txn_outcome *ret) {
     struct tc_buf key = {0};
     struct tc_slice value = TC_SLICE_EMPTY;
     index_outcome_key(op->req->token.data, proto_slice(op->req->home_key), &key);
-    tc_err err = store__newest(op->r, tc_buf_slice(&key), &value, &op->entry.seen_index);
+    tc_err err = store__read_latest(op->r, tc_buf_slice(&key), &value, &op->entry.seen_index);
     tc_buf_deinit(&key);
     if (err != TC_OK)
         return err;
@@ -43,7 +43,7 @@ static tc_err find_token(struct txn_op *op, struct txn_outcome *ret) {
 
 /* This token was committed: by this attempt, or by another one, whose copies must not come after
  * the outcome is forgotten. */
-static void answer_outcome(struct txn_op *op, const struct txn_outcome *o) {
+static void respond_with_outcome(struct txn_op *op, const struct txn_outcome *o) {
     bool own = memcmp(o->txid, op->req->txid.data, TXN_ID_BYTES) == 0;
     Tercet__Pb__TxnPart parts[TXN_PARTS_MAX], *list[TXN_PARTS_MAX];
     for (size_t i = 0; i < o->part_count; i++) {
@@ -59,11 +59,11 @@ static void answer_outcome(struct txn_op *op, const struct txn_outcome *o) {
     op->reply.hash = (ProtobufCBinaryData){TXN_HASH_BYTES, (uint8_t *)(uintptr_t)o->hash};
     if (!own && !TC_MUTANT("replayed-outcome-not-fenced"))
         txn_passes_fence(&store__txn_state(op->r)->passes, op->req->token.data);
-    store__txn_answer(
+    store__txn_respond(
         op, own ? TERCET__PB__TXN_OUTCOME__TXN_COMMITTED : TERCET__PB__TXN_OUTCOME__TXN_BEFORE, 0);
 }
 
-bool store__txn_answer_by_outcome(struct txn_op *op) {
+bool store__txn_respond_if_decided(struct txn_op *op) {
     static _Thread_local struct txn_outcome o;
     tc_err err = store__txn_find_outcome(op, &o);
     if (err == TC_ENOTFOUND)
@@ -71,9 +71,9 @@ bool store__txn_answer_by_outcome(struct txn_op *op) {
     if (err == TC_ENOTFOUND || (err != TC_OK && TC_MUTANT("unreadable-outcome-is-absent")))
         return false;
     if (err == TC_OK)
-        answer_outcome(op, &o);
+        respond_with_outcome(op, &o);
     else
-        store__txn_answer_err(op, TC_EUNAVAILABLE);
+        store__txn_respond_error(op, TC_EUNAVAILABLE);
     return true;
 }
 
@@ -96,20 +96,20 @@ tc_err store__txn_add_outcome(struct txn_op *op) {
 }
 
 void store__txn_fence(struct txn_op *op) {
-    if (store__txn_answer_by_outcome(op))
+    if (store__txn_respond_if_decided(op))
         return;
     if (!TC_MUTANT("lock-query-without-fence") ||
         op->req->n_parts == 0) /* whoever holds a lock leaves none */
         txn_passes_fence(&store__txn_state(op->r)->passes, op->req->token.data);
-    store__txn_fill_pass(op);
-    store__txn_answer(op, TERCET__PB__TXN_OUTCOME__TXN_FENCED, 0);
+    store__txn_fill_fencing_token(op);
+    store__txn_respond(op, TERCET__PB__TXN_OUTCOME__TXN_FENCED, 0);
 }
 
 void store__txn_status(struct txn_op *op) {
     static _Thread_local struct txn_outcome o;
     tc_err err = store__txn_find_outcome(op, &o);
     if (err != TC_OK && err != TC_ENOTFOUND) {
-        store__txn_answer_err(op, TC_EUNAVAILABLE);
+        store__txn_respond_error(op, TC_EUNAVAILABLE);
         return;
     }
     bool committed = err == TC_OK && memcmp(o.txid, op->req->txid.data, TXN_ID_BYTES) == 0;
@@ -117,8 +117,8 @@ void store__txn_status(struct txn_op *op) {
         const Tercet__Pb__TxnPart *p = op->req->parts[i];
         committed = txn_outcome_names(&o, p->table_id, proto_slice(p->key), p->lock);
     }
-    store__txn_answer(op,
-                      committed ? TERCET__PB__TXN_OUTCOME__TXN_COMMITTED
-                                : TERCET__PB__TXN_OUTCOME__TXN_FENCED,
-                      0);
+    store__txn_respond(op,
+                       committed ? TERCET__PB__TXN_OUTCOME__TXN_COMMITTED
+                                 : TERCET__PB__TXN_OUTCOME__TXN_FENCED,
+                       0);
 }

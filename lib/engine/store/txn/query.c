@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-void store__txn_query_free(struct txn_ask *a) {
+void store__txn_query_free(struct txn_query *a) {
     if (a == NULL)
         return;
     tc_buf_deinit(&a->key);
@@ -15,11 +15,11 @@ void store__txn_query_free(struct txn_ask *a) {
     free(a);
 }
 
-struct txn_ask *store__txn_query_new(struct replica *r, enum txn_query_kind kind) {
+struct txn_query *store__txn_query_new(struct replica *r, enum txn_query_kind kind) {
     struct store *s = r->store;
     if (s->txn.query_count >= TXN_QUERIES_MAX)
         return NULL;
-    struct txn_ask *a = calloc(1, sizeof *a);
+    struct txn_query *a = calloc(1, sizeof *a);
     TC_ASSERT(a != NULL);
     a->id = ++s->txn.last_query_id;
     a->kind = kind;
@@ -30,29 +30,29 @@ struct txn_ask *store__txn_query_new(struct replica *r, enum txn_query_kind kind
     return a;
 }
 
-void store__txn_query_remove(struct store *s, struct txn_ask *a) {
+void store__txn_query_remove(struct store *s, struct txn_query *a) {
     tc_list_remove(&a->link);
     s->txn.query_count--;
 }
 
-void store__txn_asks_deinit(struct store *s) {
+void store__txn_queries_deinit(struct store *s) {
     while (!tc_list_empty(&s->txn.queries)) {
-        struct txn_ask *a = TC_CONTAINER(s->txn.queries.next, struct txn_ask, link);
+        struct txn_query *a = TC_CONTAINER(s->txn.queries.next, struct txn_query, link);
         store__txn_query_remove(s, a);
         store__txn_query_free(a);
     }
 }
 
-struct txn_ask *store__txn_query_find(const struct store *s, uint64_t id) {
+struct txn_query *store__txn_query_find(const struct store *s, uint64_t id) {
     for (struct tc_list *at = s->txn.queries.next; at != &s->txn.queries; at = at->next) {
-        struct txn_ask *a = TC_CONTAINER(at, struct txn_ask, link);
+        struct txn_query *a = TC_CONTAINER(at, struct txn_query, link);
         if (a->id == id)
             return a;
     }
     return NULL;
 }
 
-void store__txn_query_primary(struct replica *r, struct txn_ask *a, const struct txn_lock *lock,
+void store__txn_query_primary(struct replica *r, struct txn_query *a, const struct txn_lock *lock,
                               Tercet__Pb__TxnStep step) {
     Tercet__Pb__TxnRequest req = TERCET__PB__TXN_REQUEST__INIT;
     Tercet__Pb__TxnPart part = TERCET__PB__TXN_PART__INIT, *list = &part;
@@ -71,7 +71,7 @@ void store__txn_query_primary(struct replica *r, struct txn_ask *a, const struct
     store__txn_send(r->store, a->id, lock->home_table_id, &req);
 }
 
-tc_err store__txn_query_resolve(struct replica *r, const struct txn_ask *a, bool commit,
+tc_err store__txn_query_resolve(struct replica *r, const struct txn_query *a, bool commit,
                                 uint64_t *ret_index) {
     const struct txn_part part = {r->desc->partition->table_id, tc_buf_slice(&a->key), a->lock};
     return store__txn_finish(r, a->txid, &part, commit, ret_index);

@@ -17,7 +17,7 @@ enum txn_query_kind {
     TXN_QUERY_OUTCOME, /* recovery: finish all parts of an expired outcome */
 };
 
-struct txn_ask {
+struct txn_query {
     struct tc_list link;
     uint64_t id; /* token of the effect */
     enum txn_query_kind kind;
@@ -41,20 +41,20 @@ struct txn_ask {
 };
 
 /* Register a query for the replica's current term. Returns NULL if too many are outstanding. */
-struct txn_ask *store__txn_query_new(struct replica *r, enum txn_query_kind kind);
+struct txn_query *store__txn_query_new(struct replica *r, enum txn_query_kind kind);
 /* Return the outstanding query with this id, or NULL. */
-struct txn_ask *store__txn_query_find(const struct store *s, uint64_t id);
+struct txn_query *store__txn_query_find(const struct store *s, uint64_t id);
 /* Unregister a query without freeing it. */
-void store__txn_query_remove(struct store *s, struct txn_ask *a);
+void store__txn_query_remove(struct store *s, struct txn_query *a);
 /* Free an unregistered query. NULL is a no-op. */
-void store__txn_query_free(struct txn_ask *a);
-void store__txn_asks_deinit(struct store *s);
+void store__txn_query_free(struct txn_query *a);
+void store__txn_queries_deinit(struct store *s);
 
 /* Send a FENCE or STATUS step about the lock on a->key to the transaction's primary partition. */
-void store__txn_query_primary(struct replica *r, struct txn_ask *a, const struct txn_lock *lock,
+void store__txn_query_primary(struct replica *r, struct txn_query *a, const struct txn_lock *lock,
                               Tercet__Pb__TxnStep step);
 /* Resolve the lock that the query is about; see store__txn_finish. */
-TC_MUST_USE tc_err store__txn_query_resolve(struct replica *r, const struct txn_ask *a, bool commit,
-                                            uint64_t *ret_index);
+TC_MUST_USE tc_err store__txn_query_resolve(struct replica *r, const struct txn_query *a,
+                                            bool commit, uint64_t *ret_index);
 
 #endif

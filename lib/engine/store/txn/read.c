@@ -11,11 +11,11 @@
 static bool is_written(struct txn_op *op, struct tc_slice key) {
     struct txn_lock lock;
     uint64_t index = 0;
-    return store__txn_look(op->r, key, &lock, &index) != TXN_SIGHT_CLEAR &&
+    return store__txn_visibility(op->r, key, &lock, &index) != TXN_ITEM_CLEAR &&
            !TC_MUTANT("multi-get-ignores-locks");
 }
 
-static tc_err project(struct txn_op *op, size_t i, struct tc_slice item) {
+static tc_err project_item(struct txn_op *op, size_t i, struct tc_slice item) {
     struct tc_slice program = proto_slice(op->req->actions[i]->projection);
     struct tc_buf projected = {0};
     if (program.len > 0) {
@@ -40,32 +40,32 @@ void store__txn_read(struct txn_op *op) {
     for (size_t i = 0; i < op->req->n_actions && err == TC_OK; i++) {
         struct tc_slice key = proto_slice(op->req->actions[i]->key), item = TC_SLICE_EMPTY;
         locked = locked || is_written(op, key);
-        err = store__newest_applied(op->r, key, &item);
+        err = store__read_applied(op->r, key, &item);
         op->sizes[i].found = err == TC_OK && item.len > 0;
         op->sizes[i].new_bytes = item.len ? (uint32_t)item_size_bytes(item) : 0;
         bytes += op->sizes[i].new_bytes;
         if (bytes > TXN_BYTES_MAX)
             err = TC_ELIMIT;
         else if (item.len > 0)
-            err = project(op, i, item);
+            err = project_item(op, i, item);
         if (op->sizes[i].found)
             store__admit_charge_read(op->r, item_size_bytes(item), /* consistent= */ true);
     }
     if (err != TC_OK) {
-        store__txn_answer_err(op, err);
+        store__txn_respond_error(op, err);
         return;
     }
     op->entry.seen_index = 0; /* it read what is applied */
     op->reply.index = op->r->data.applied.index;
-    store__txn_fill_pass(op);
+    store__txn_fill_fencing_token(op);
     op->reply.n_items = op->req->n_actions;
-    store__txn_answer(
+    store__txn_respond(
         op, locked ? TERCET__PB__TXN_OUTCOME__TXN_REFUSED : TERCET__PB__TXN_OUTCOME__TXN_DONE, 0);
 }
 
 /* Nothing was applied to any of these items since that index; another term or group does not know.
  */
-void store__txn_same(struct txn_op *op) {
+void store__txn_validate_read(struct txn_op *op) {
     const struct store_txn *t = store__txn_state(op->r);
     const struct txn_watch *w = &t->watch;
     const Tercet__Pb__TxnPass *pass = op->req->pass;
@@ -79,6 +79,6 @@ void store__txn_same(struct txn_op *op) {
         changed = changed || key.len < 8 || w->last[key.data[7]] > since ||
                   (is_written(op, key) && !TC_MUTANT("validation-ignores-locks"));
     }
-    store__txn_answer(
+    store__txn_respond(
         op, changed ? TERCET__PB__TXN_OUTCOME__TXN_REFUSED : TERCET__PB__TXN_OUTCOME__TXN_DONE, 0);
 }

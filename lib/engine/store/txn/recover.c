@@ -22,7 +22,7 @@ static enum txn_recovery_action step_recovery(struct replica *r, struct txn_reco
 static bool query_lock(struct replica *r, struct tc_slice key, struct txn_recovery_lock *state) {
     struct txn_lock lock;
     uint64_t index = 0;
-    struct txn_ask *a = store__txn_query_new(r, TXN_QUERY_LOCK);
+    struct txn_query *a = store__txn_query_new(r, TXN_QUERY_LOCK);
     if (a == NULL)
         return false;
     tc_buf_append_slice(&a->key, key); /* store__txn_find may remove the key from the map */
@@ -52,7 +52,7 @@ static void visit_locks(struct replica *r, uint64_t now_ns) {
     }
 }
 
-static void on_lock_response(struct replica *r, const struct txn_ask *a, tc_err err,
+static void on_lock_response(struct replica *r, const struct txn_query *a, tc_err err,
                              const Tercet__Pb__TxnReply *reply) {
     struct txn_part parts[TXN_PARTS_MAX];
     struct tc_slice key = tc_buf_slice(&a->key);
@@ -83,7 +83,7 @@ static void on_lock_response(struct replica *r, const struct txn_ask *a, tc_err 
 static void finish_parts(struct replica *r, struct tc_slice row_key, const struct txn_outcome *o) {
     bool busy = r->store->txn.query_count >=
                 TXN_QUERIES_MAX / 2; /* the other half is for locks and reads */
-    struct txn_ask *a = busy ? NULL : store__txn_query_new(r, TXN_QUERY_OUTCOME);
+    struct txn_query *a = busy ? NULL : store__txn_query_new(r, TXN_QUERY_OUTCOME);
     if (a == NULL)
         return;
     tc_buf_append_slice(&a->key, row_key);
@@ -148,13 +148,13 @@ static void delete_outcomes(struct replica *r) {
         struct tc_slice value, key = tc_reader_bytes(&keys, tc_reader_u32(&keys));
         uint64_t pending = 0;
         /* The row may have been rewritten since it was queued, even by a pending entry. */
-        if (store__newest(r, key, &value, &pending) == TC_OK &&
+        if (store__read_latest(r, key, &value, &pending) == TC_OK &&
             txn_outcome_decode(value, &o) == TC_OK && txn_recovery_expired(recovery, &o))
             m[count++] = (struct entry_mutation){.op = ENTRY_DELETE, .key = key};
     }
     if (count > 0)
-        TC_IGNORE(
-            store__leader_write(r, m, count, store__apply_hlc_ns(r), /* if_room= */ true, &index));
+        TC_IGNORE(store__leader_write(r, m, count, store__hybrid_time_next(r), /* if_room= */ true,
+                                      &index));
 }
 
 /* ---- inputs */
@@ -207,8 +207,8 @@ void store__txn_tick(struct replica *r, uint64_t now_ns) {
     }
 }
 
-void store__txn_recovery_response(struct store *s, struct replica *r, struct txn_ask *a, tc_err err,
-                                  const Tercet__Pb__TxnReply *reply) {
+void store__txn_recovery_response(struct store *s, struct replica *r, struct txn_query *a,
+                                  tc_err err, const Tercet__Pb__TxnReply *reply) {
     struct txn_recovery_event ev = {.type = TXN_RECOVERY_EV_PART_RESPONSE,
                                     .key = tc_buf_slice(&a->key),
                                     .parts = &a->parts,

@@ -26,8 +26,8 @@ void store_txn_counts(const struct store *s, struct store_txn_counts *ret) {
 }
 
 /* The oldest first; the youngest one falls out where there are too many. */
-static void insert(Tercet__Pb__TxnLockInfo *rows, size_t *count, struct tc_slice key,
-                   uint64_t age_ms) {
+static void insert_by_age(Tercet__Pb__TxnLockInfo *rows, size_t *count, struct tc_slice key,
+                          uint64_t age_ms) {
     size_t at = *count;
     while (at > 0 && rows[at - 1].age_ms < age_ms)
         at--;
@@ -49,8 +49,8 @@ void store__txn_fill(const struct replica *r, struct txn_report *report,
         return;
     uint64_t now_ns = store__now_ns(r->store);
     while (tc_map_next(&r->txn.leader->locks, &at, &key, &value))
-        insert(report->rows, &count, key,
-               (now_ns - ((const struct txn_recovery_lock *)value)->since_ns) / STORE_MS_NS);
+        insert_by_age(report->rows, &count, key,
+                      (now_ns - ((const struct txn_recovery_lock *)value)->since_ns) / STORE_MS_NS);
     for (size_t i = 0; i < count; i++)
         report->list[i] = &report->rows[i];
     info->txn_lock_count = (uint32_t)r->txn.leader->locks.count;

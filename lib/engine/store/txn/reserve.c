@@ -15,7 +15,7 @@ static tc_err read_lock(struct replica *r, const struct txn_entry *e, struct tc_
                         struct tc_slice *ret_value, uint64_t *ret_index) {
     struct tc_buf row = {0};
     index_lock_key(key, &row);
-    tc_err err = store__newest(r, tc_buf_slice(&row), ret_value, ret_index);
+    tc_err err = store__read_latest(r, tc_buf_slice(&row), ret_value, ret_index);
     for (size_t i = 0; e && i < e->count; i++)
         if (tc_slice_eq(e->m[i].key, tc_buf_slice(&row)))
             *ret_value = e->m[i].item;
@@ -38,7 +38,7 @@ static tc_err reserve_item(struct replica *r, const struct txn_entry *e, struct 
         return TC_OK;
     TC_TRY(txn_lock_decode(tc_arena_dup(memory, value), &lock));
     w.new_item = lock.item;
-    TC_TRY(store__newest(r, key, &w.old_item, &d->seen_index));
+    TC_TRY(store__read_latest(r, key, &w.old_item, &d->seen_index));
     if (!lock.writes || index_derive(r->data.schema, &w, memory, &after) != TC_OK ||
         after.collection_bytes <= w.collection_bytes)
         return TC_OK;

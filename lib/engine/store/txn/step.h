@@ -22,10 +22,10 @@ struct txn_op {
 /* ---- steps.c */
 void *store__txn_scratch(const struct txn_op *op, size_t count, size_t size);
 /* The leader's present pass goes with the answer. */
-void store__txn_fill_pass(struct txn_op *op);
+void store__txn_fill_fencing_token(struct txn_op *op);
 /* Nothing that is not certain is told: what was read may come from a pending entry. */
-void store__txn_answer(struct txn_op *op, Tercet__Pb__TxnOutcome outcome, uint64_t index);
-void store__txn_answer_err(struct txn_op *op, tc_err err);
+void store__txn_respond(struct txn_op *op, Tercet__Pb__TxnOutcome outcome, uint64_t index);
+void store__txn_respond_error(struct txn_op *op, tc_err err);
 /* Room for what is said of each action; the entry begins. */
 TC_MUST_USE tc_err store__txn_begin_actions(struct txn_op *op);
 
@@ -41,13 +41,13 @@ void store__txn_claim(struct txn_op *op);
 /* Read the newest outcome row of the request's token and home key. TC_ENOTFOUND: there is none. */
 TC_MUST_USE tc_err store__txn_find_outcome(struct txn_op *op, struct txn_outcome *ret);
 /* True: it was answered, for something was committed under its token, or that is not known. */
-bool store__txn_answer_by_outcome(struct txn_op *op);
+bool store__txn_respond_if_decided(struct txn_op *op);
 TC_MUST_USE tc_err store__txn_add_outcome(struct txn_op *op);
 void store__txn_fence(struct txn_op *op);
 void store__txn_status(struct txn_op *op);
 
 /* ---- read.c */
 void store__txn_read(struct txn_op *op);
-void store__txn_same(struct txn_op *op);
+void store__txn_validate_read(struct txn_op *op);
 
 #endif

@@ -18,7 +18,7 @@ void *store__txn_scratch(const struct txn_op *op, size_t count, size_t size) {
     return tc_arena_calloc(&op->r->store->scratch, count + 1, size);
 }
 
-void store__txn_fill_pass(struct txn_op *op) {
+void store__txn_fill_fencing_token(struct txn_op *op) {
     struct txn_pass p = txn_passes_give(&store__txn_state(op->r)->passes);
     tercet__pb__txn_pass__init(&op->pass);
     op->pass.group_id = p.group_id;
@@ -29,22 +29,23 @@ void store__txn_fill_pass(struct txn_op *op) {
 }
 
 /* Nothing that is not certain is told: what was read may come from a pending entry. */
-void store__txn_answer(struct txn_op *op, Tercet__Pb__TxnOutcome outcome, uint64_t index) {
+void store__txn_respond(struct txn_op *op, Tercet__Pb__TxnOutcome outcome, uint64_t index) {
     op->reply.outcome = outcome;
     if (op->entry.hlc_ns)
         op->reply.hlc_ns = op->entry.hlc_ns;
     if (index < op->entry.seen_index && !TC_MUTANT("txn-reports-uncommitted"))
         index = op->entry.seen_index;
     bool proposed = op->entry.count > 0 && outcome != TERCET__PB__TXN_OUTCOME__TXN_REFUSED;
-    store__answer_at(op->r, op->token, TC_MUTANT("txn-responds-before-apply") ? 0 : index, proposed,
-                     &op->reply.base);
+    store__respond_when_applied(op->r, op->token,
+                                TC_MUTANT("txn-responds-before-apply") ? 0 : index, proposed,
+                                &op->reply.base);
 }
 
-void store__txn_answer_err(struct txn_op *op, tc_err err) {
+void store__txn_respond_error(struct txn_op *op, tc_err err) {
     if (err == TC_ECORRUPT || err == TC_EIO) /* of this replica: the next leader can read it */
         err = TC_EUNAVAILABLE;
-    store__answer_moved(op->r->store, op->token, err == TC_OK ? TC_EINTERNAL : err, op->r,
-                        /* is_range= */ false);
+    store__respond_redirect(op->r->store, op->token, err == TC_OK ? TC_EINTERNAL : err, op->r,
+                            /* is_range= */ false);
 }
 
 tc_err store__txn_begin_actions(struct txn_op *op) {
@@ -68,7 +69,7 @@ tc_err store__txn_begin_actions(struct txn_op *op) {
 
 /* ---- FINISH */
 
-static void finish(struct txn_op *op) {
+static void finish_locks(struct txn_op *op) {
     uint64_t last = 0;
     for (size_t i = 0; i < op->req->n_parts; i++) {
         const Tercet__Pb__TxnPart *p = op->req->parts[i];
@@ -76,17 +77,17 @@ static void finish(struct txn_op *op) {
         uint64_t index = 0;
         tc_err err = store__txn_finish(op->r, op->req->txid.data, &part, op->req->commit, &index);
         if (err != TC_OK) {
-            store__txn_answer_err(op, err);
+            store__txn_respond_error(op, err);
             return;
         }
         last = index > last ? index : last;
     }
-    store__txn_answer(op, TERCET__PB__TXN_OUTCOME__TXN_DONE, last);
+    store__txn_respond(op, TERCET__PB__TXN_OUTCOME__TXN_DONE, last);
 }
 
 /* ---- which */
 
-static bool is_sound(const Tercet__Pb__TxnRequest *req) {
+static bool request_is_valid(const Tercet__Pb__TxnRequest *req) {
     struct tc_buf message = {0};
     bool reads =
         req->step == TERCET__PB__TXN_STEP__TXN_READ || req->step == TERCET__PB__TXN_STEP__TXN_SAME;
@@ -127,7 +128,7 @@ static tc_err admit_keys(const struct replica *r, const Tercet__Pb__TxnRequest *
     return TC_OK;
 }
 
-static tc_err admit(struct replica *r, const Tercet__Pb__TxnRequest *req) {
+static tc_err admit_step(struct replica *r, const Tercet__Pb__TxnRequest *req) {
     bool writes = req->step == TERCET__PB__TXN_STEP__TXN_PREPARE ||
                   req->step == TERCET__PB__TXN_STEP__TXN_DECIDE;
     bool reads = req->step == TERCET__PB__TXN_STEP__TXN_READ;
@@ -142,20 +143,20 @@ static tc_err admit(struct replica *r, const Tercet__Pb__TxnRequest *req) {
     return err;
 }
 
-static void run(struct txn_op *op) {
+static void run_step(struct txn_op *op) {
     switch (op->req->step) {
     case TERCET__PB__TXN_STEP__TXN_PREPARE:
         store__txn_prepare(op);
         return;
     case TERCET__PB__TXN_STEP__TXN_DECIDE:
-        store__txn_fill_pass(op);
+        store__txn_fill_fencing_token(op);
         store__txn_decide(op);
         return;
     case TERCET__PB__TXN_STEP__TXN_FENCE:
         store__txn_fence(op);
         return;
     case TERCET__PB__TXN_STEP__TXN_FINISH:
-        finish(op);
+        finish_locks(op);
         return;
     case TERCET__PB__TXN_STEP__TXN_STATUS:
         store__txn_status(op);
@@ -164,42 +165,42 @@ static void run(struct txn_op *op) {
         store__txn_read(op);
         return;
     case TERCET__PB__TXN_STEP__TXN_SAME:
-        store__txn_same(op);
+        store__txn_validate_read(op);
         return;
     case TERCET__PB__TXN_STEP__TXN_CLAIM:
         store__txn_claim(op);
         return;
     case TERCET__PB__TXN_STEP__TXN_BEGIN:
     case _TERCET__PB__TXN_STEP_IS_INT_SIZE:
-        store__txn_fill_pass(op);
+        store__txn_fill_fencing_token(op);
         if (op->req->token.len == TXN_ID_BYTES)
             op->reply.unfenced_ms =
                 txn_passes_unfenced_ns(&store__txn_state(op->r)->passes, op->req->token.data,
                                        store__now_ns(op->r->store)) /
                 STORE_MS_NS;
-        store__txn_answer(op, TERCET__PB__TXN_OUTCOME__TXN_DONE, 0);
+        store__txn_respond(op, TERCET__PB__TXN_OUTCOME__TXN_DONE, 0);
         return;
     }
-    store__txn_answer_err(op, TC_EINVAL);
+    store__txn_respond_error(op, TC_EINVAL);
 }
 
 void store_txn_request(struct store *s, uint64_t token, const Tercet__Pb__TxnRequest *req) {
     struct replica *r = store__find(s, req->group_id);
     struct tc_slice key = TC_SLICE_EMPTY;
-    tc_err err = is_sound(req) ? TC_OK : TC_EINVAL;
+    tc_err err = request_is_valid(req) ? TC_OK : TC_EINVAL;
     if (err == TC_OK && store__directory_level(s) < STORE_TXN_LEVEL)
         err = store__directory_known(s) ? TC_EUNSUPPORTED : TC_EUNAVAILABLE;
     if (err == TC_OK && (err = admit_keys(r, req, &key)) != TC_OK)
         r = store__seal_target(r, key, /* before= */ false);
     if (err == TC_OK)
-        err = admit(r, req);
+        err = admit_step(r, req);
     if (err != TC_OK) {
-        store__answer_moved(s, token, err, r, /* is_range= */ false);
+        store__respond_redirect(s, token, err, r, /* is_range= */ false);
         return;
     }
     struct txn_op op = {.r = r, .token = token, .req = req};
     tercet__pb__txn_reply__init(&op.reply);
-    store__apply_hear_time(r, req->hlc_ns);
+    store__hybrid_time_observe(r, req->hlc_ns);
     tc_arena_reset(&s->scratch);
-    run(&op);
+    run_step(&op);
 }

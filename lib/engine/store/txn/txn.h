@@ -41,24 +41,24 @@ struct store_txn *store__txn_state(struct replica *r);
 void store__txn_free(struct replica *r);
 /* A lock was proposed. */
 void store__txn_lock(struct replica *r, struct tc_slice key);
-/* The newest lock of an item; ret_index as in store__newest.
+/* The newest lock of an item; ret_index as in store__read_latest.
  *   Errors   TC_ENOTFOUND  it has none; TC_EUNAVAILABLE  that is not known */
 TC_MUST_USE tc_err store__txn_find(struct replica *r, struct tc_slice key,
                                    struct txn_lock *ret_lock, uint64_t *ret_index);
 /* The key is locked by a transaction, or may be: for every write that is none. Cheap. */
-static inline bool store__txn_may_lock(const struct replica *r) {
+static inline bool store__txn_may_have_locks(const struct replica *r) {
     return __builtin_expect(r->txn.leader != NULL || r->data.aux.count > 0, 0);
 }
 bool store__txn_is_locked(struct replica *r, struct tc_slice key);
 /* What a read meets that must see every answered write. */
-enum txn_sight {
-    TXN_SIGHT_CLEAR,
-    TXN_SIGHT_LOCKED,  /* the item may have been written: its home knows */
-    TXN_SIGHT_PENDING, /* the lock was resolved, by an entry that is not applied yet */
-    TXN_SIGHT_UNKNOWN, /* the lock cannot be read */
+enum txn_visibility {
+    TXN_ITEM_CLEAR,
+    TXN_ITEM_LOCKED,  /* the item may have been written: its home knows */
+    TXN_ITEM_PENDING, /* the lock was resolved, by an entry that is not applied yet */
+    TXN_ITEM_UNKNOWN, /* the lock cannot be read */
 };
-enum txn_sight store__txn_look(struct replica *r, struct tc_slice key, struct txn_lock *ret_lock,
-                               uint64_t *ret_index);
+enum txn_visibility store__txn_visibility(struct replica *r, struct tc_slice key,
+                                          struct txn_lock *ret_lock, uint64_t *ret_index);
 /* A mutation was applied; r->txn is not NULL. */
 void store__txn_applied(struct replica *r, const struct entry_mutation *m, uint64_t index);
 
@@ -94,7 +94,7 @@ TC_MUST_USE tc_err store__txn_entry_propose(struct txn_entry *e, uint64_t *ret_i
 
 /* Lower the bound of d's item collection by what its prepared items will grow by. After
  * store__derive_read, before the item is read. e: locks that are not proposed yet; may be NULL.
- *   Errors   those of store__newest */
+ *   Errors   those of store__read_latest */
 TC_MUST_USE tc_err store__txn_reserve(struct replica *r, const struct txn_entry *e,
                                       struct store_derivation *d);
 
@@ -119,13 +119,13 @@ void store__txn_fill(const struct replica *r, struct txn_report *report,
 
 /* ---- recover.c: the driver of the recovery state machine (core/txn/recovery.h) */
 
-struct txn_ask;
+struct txn_query;
 /* Query old locks and delete expired outcomes, if the replica leads. */
 void store__txn_tick(struct replica *r, uint64_t now_ns);
 /* Process a response to a recovery query, and free the query after its last response. `r` is NULL
  * if the term that sent the query has ended. */
-void store__txn_recovery_response(struct store *s, struct replica *r, struct txn_ask *a, tc_err err,
-                                  const Tercet__Pb__TxnReply *reply);
+void store__txn_recovery_response(struct store *s, struct replica *r, struct txn_query *a,
+                                  tc_err err, const Tercet__Pb__TxnReply *reply);
 
 /* ---- check.c: each returns the violated invariant, or NULL */
 

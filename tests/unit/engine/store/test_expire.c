@@ -129,7 +129,8 @@ static void rows_of_an_older_version_are_completed(void **state) {
         {.op = ENTRY_DELETE, .key = tc_buf_slice(&cursor.key)},
         {.op = ENTRY_PUT, .key = tc_buf_slice(&key), .item = tc_buf_slice(&value)}};
     assert_int_equal(
-        store__leader_write(r, m, 2, store__apply_hlc_ns(r), /* if_room= */ false, &index), TC_OK);
+        store__leader_write(r, m, 2, store__hybrid_time_next(r), /* if_room= */ false, &index),
+        TC_OK);
     btree_cursor_deinit(&cursor);
     cluster_run(c, 2000);
     assert_int_equal(count_rows(c), 1);

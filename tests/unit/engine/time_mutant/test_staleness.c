@@ -88,7 +88,7 @@ static bool child_without_leader_is_current(const char *mutant) {
     assert_true(child->state == REPLICA_OK && child->status.ballot == 0);
     assert_int_equal(child->data.applied.index, child->desc->base_index);
     store__staleness_heard(child, child->data.applied.index);
-    bool current = store__is_current(child);
+    bool current = store__staleness_allows_reads(child);
     cluster_deinit(c);
     return current;
 }

@@ -151,7 +151,7 @@ static void add_index(void) {
 static struct tc_slice row_at(struct tc_buf *key) {
     struct replica *r = store__find(cluster.nodes[leader()].store, GID);
     struct tc_slice value = TC_SLICE_EMPTY;
-    assert_int_equal(store__newest_applied(r, tc_buf_slice(key), &value), TC_OK);
+    assert_int_equal(store__read_applied(r, tc_buf_slice(key), &value), TC_OK);
     tc_buf_deinit(key);
     return value;
 }
