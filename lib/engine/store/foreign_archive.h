@@ -1,7 +1,8 @@
-/* What a store does when the archiver reports that its archive belongs to another cluster.
+/* Handles the archiver's report that its archive belongs to another cluster.
  *
- * The archiver answers a node that does not know its cluster's identity yet, so a replica may have
- * learned the end of another cluster's group. That end is no evidence of a rollback. */
+ * The archiver responds to nodes that do not know their cluster id yet, so a replica may have
+ * learned the archive end of another cluster's group. Such an end is no evidence of a rollback.
+ */
 #ifndef TC_ENGINE_STORE_FOREIGN_ARCHIVE_H
 #define TC_ENGINE_STORE_FOREIGN_ARCHIVE_H
 

@@ -1,7 +1,7 @@
-/* store, controlled: what the control plane and other nodes ask of it, besides items.
+/* The store's control interface: requests from the control plane and from other nodes.
  *
- * Part of store.h, whose rules hold: one owner thread, inputs are borrowed, answers that come later
- * are effects STORE_REPLY. Requests are checked; every one may be repeated.
+ * Included by store.h, whose rules apply: one owner thread, borrowed inputs, and STORE_REPLY
+ * effects for delayed responses. All requests are validated and may be retried.
  */
 #ifndef TC_ENGINE_STORE_CONTROL_H
 #define TC_ENGINE_STORE_CONTROL_H
@@ -15,35 +15,38 @@
 
 struct store;
 
-/* ---- replicas come and go */
+/* ---- creating and deleting replicas */
 
-/* Become a member of a new group, or of an old one as a learner. Durable when TC_OK.
- *   Errors   TC_EEXISTS   this group_id already lives here
- *            TC_EINVAL    replica_id is not a member, or the member is not this store
- *            TC_ELIMIT    too many replicas; TC_EFULL
- *            TC_EIO       the disk has failed, and the store with it: end the process
- */
+/* Durably create a replica, as a member of a new group or as a learner of an existing one.
+ *   Errors   TC_EEXISTS  the group is already on this store
+ *            TC_EINVAL   replica_id is not a member, or that member is on another store
+ *            TC_ELIMIT   too many replicas
+ *            TC_EFULL
+ *            TC_EIO      the disk has failed, and the process must exit */
 TC_MUST_USE tc_err store_create_replica(struct store *s,
                                         const Tercet__Pb__CreateReplicaRequest *req);
-/* The same with replica_id and store as asked for: a leader takes back a learner. A retired group
- * is kept (TC_EBUSY) until the archive has its log. Errors   TC_ESTALE  another replica_id or store
- * is meant; those of store_delete_replica */
+/* Like store_delete_replica, but first check the replica id and store UUID in the request. A
+ * retired group is kept (TC_EBUSY) until its log is archived.
+ *   Errors   TC_ESTALE (the id or UUID does not match), and those of store_delete_replica */
 TC_MUST_USE tc_err store_delete_request(struct store *s,
                                         const Tercet__Pb__DeleteReplicaRequest *req);
-/*   Errors   TC_ENOTFOUND, TC_EBUSY (a job of it runs: try again), TC_EIO */
+/* Delete a replica and its files.
+ *   Errors   TC_ENOTFOUND, TC_EBUSY (still in use: retry), TC_EIO */
 TC_MUST_USE tc_err store_delete_replica(struct store *s, uint64_t group_id);
-/* Drop the B-tree of a replica and take it again from another one; log and promises stay.
+/* Replace the replica's B-tree with a snapshot from another replica. The log and promises are
+ * kept.
  *   Errors   TC_ENOTFOUND, TC_EBUSY */
 TC_MUST_USE tc_err store_reinstall(struct store *s, uint64_t group_id);
-/* Keep the directory of nodes. Durable when TC_OK.
- *   Errors   TC_ESTALE  a newer one is kept; TC_EINVAL; TC_EIO, TC_EFULL */
+/* Durably save the directory of nodes.
+ *   Errors   TC_ESTALE (the saved one is newer), TC_EINVAL, TC_EIO, TC_EFULL */
 TC_MUST_USE tc_err store_set_directory(struct store *s, const Tercet__Pb__Directory *directory);
 /* ---- members of a group */
 
-/* Asked of a leader; each appends a packed ChangeReplicaReply, also with TC_ENOTLEADER (moved).
+/* Move a replica, heal a log replica, or transfer the leadership. Each must be sent to the
+ * leader, and appends a packed ChangeReplicaReply, also with TC_ENOTLEADER.
  *   Errors   TC_ENOTLEADER, TC_ENOTFOUND (group or member), TC_EINVAL
- *            TC_EBUSY   change: another change of this group goes on, or a member is silent
- *            TC_ELIMIT  change: too many members, or replica_ids are used up */
+ *            TC_EBUSY   move: another change is in progress, or a member is unreachable
+ *            TC_ELIMIT  move: too many members, or the replica ids are exhausted */
 TC_MUST_USE tc_err store_change_replica(struct store *s,
                                         const Tercet__Pb__ChangeReplicaRequest *req,
                                         struct tc_buf *out);
@@ -51,42 +54,46 @@ TC_MUST_USE tc_err store_heal_replica(struct store *s, const Tercet__Pb__HealRep
                                       struct tc_buf *out);
 TC_MUST_USE tc_err store_transfer(struct store *s, const Tercet__Pb__TransferRequest *req,
                                   struct tc_buf *out);
-/* The reply (packed ReplicaAliveReply) is an effect with this token, now or later. */
+/* Check whether a replica is alive. The response (a packed ReplicaAliveReply) is an effect with
+ * this token, queued now or later. */
 void store_replica_alive(struct store *s, uint64_t token,
                          const Tercet__Pb__ReplicaAliveRequest *req);
-/* Append the packed Partition of a group as its replica here has applied it.
+/* Append the packed Partition of a group, as applied by the local replica.
  *   Errors   TC_ENOTFOUND */
 TC_MUST_USE tc_err store_get_partition(struct store *s, uint64_t group_id, struct tc_buf *out);
-/* A quorum of this group is lost for good: say what is left of it here, and, if req names lost
- * members, go on without them (docs/internals/protocols/recover.md). Repeatable; appends the packed
- * RecoverReply with TC_OK. With accept_rollback, remove all fences instead (members/rollback.h).
- *   Errors   TC_ENOTFOUND; those of proto/storage.proto */
+/* Recover a group that has permanently lost its quorum (docs/internals/protocols/recover.md).
+ * Reports what the local replica holds and, if `req` lists lost members, continues without them.
+ * With accept_rollback, it removes all fences instead (rollback/rollback.h). Idempotent. Appends
+ * the packed RecoverReply with TC_OK.
+ *   Errors   TC_ENOTFOUND, and those listed in proto/storage.proto */
 TC_MUST_USE tc_err store_recover(struct store *s, const Tercet__Pb__RecoverRequest *req,
                                  struct tc_buf *out);
-/* The answer to the effect STORE_CALL with this token, or why there is none. */
+/* Report the response or error for the STORE_CALL effect with this token. */
 void store_call_done(struct store *s, uint64_t token, tc_err err, struct tc_slice payload);
-/* ---- what this node tells */
+/* ---- information about this node */
 
-/* Where stores answer: the asker, if it is one, is heard. Appends the packed AddressBook. */
+/* Append the packed AddressBook of all known stores. If the caller is a store, learn its
+ * address. */
 void store_addresses(struct store *s, const Tercet__Pb__AddressBook *asked, struct tc_buf *out);
 
-/* Append the packed NodeInfoReply; without the replicas if their digest is the known one (0: none
- * is known). */
+/* Append the packed NodeInfoReply. The replicas are omitted if their digest equals the caller's
+ * known digest (0: none). */
 void store_node_info_request(struct store *s, const Tercet__Pb__NodeInfoRequest *req,
                              struct tc_buf *out);
 void store_node_info(struct store *s, uint64_t known_digest, struct tc_buf *out);
 /* Append a JSON object with the node and its replicas, for the admin endpoint. */
 void store_status_json(struct store *s, struct tc_buf *out);
 
-/* ---- scrubs */
+/* ---- scrubs and bulk loads */
 
-/* Log a SCRUB entry; the reply (packed ScrubMarkReply) is an effect with this token. */
+/* Log a scrub marker. The response is an effect with this token (a packed ScrubMarkReply). */
 void store_scrub_mark(struct store *s, uint64_t token, uint64_t group_id);
-/* Write the first items of a table, at most STORE_FILL_MAX in an entry; the answer is a FillReply.
- * Every item is stored, even beyond the item collection limit. An item that is not valid for an
- * index is left out of that index.
- *   Errors   TC_EBUSY  this node has better things to do; TC_ELIMIT  too much for one entry
- *            TC_ENOTFOUND, TC_EINVAL, and those of a write but TC_ETHROTTLED */
+/* Bulk-load at most STORE_FILL_MAX items of a new table in one entry. The response is a
+ * FillReply. Every item is stored, even beyond the item collection limit. An item that is not
+ * valid for an index is left out of that index.
+ *   Errors   TC_EBUSY   the node is busy with other work
+ *            TC_ELIMIT  too large for one entry
+ *            TC_ENOTFOUND, TC_EINVAL, and those of a write except TC_ETHROTTLED */
 void store_fill(struct store *s, uint64_t token, const Tercet__Pb__FillRequest *req);
 /* Append the packed FillChecksumReply for one page of the group's items.
  *   Errors   TC_ENOTFOUND; TC_EMOVED  the log is sealed; those of a strongly consistent read */
@@ -97,7 +104,7 @@ TC_MUST_USE tc_err store_fill_checksum(struct store *s, const Tercet__Pb__FillCh
  *            TC_EBUSY      not applied up to index yet */
 TC_MUST_USE tc_err store_scrub_vector(struct store *s, uint64_t group_id, uint64_t index,
                                       struct tc_buf *out);
-/* Read and check every live page, as a job; the reply (packed ScrubPagesReply) is an effect. */
+/* Verify every live page in a worker job. The response is an effect (a packed ScrubPagesReply). */
 void store_scrub_pages(struct store *s, uint64_t token, uint64_t group_id);
 /* Append the packed ScrubBucketReply. Errors: TC_ENOTFOUND, TC_EINVAL (bucket), TC_ECORRUPT. */
 TC_MUST_USE tc_err store_scrub_bucket(struct store *s, uint64_t group_id, uint32_t bucket,
@@ -106,35 +113,36 @@ TC_MUST_USE tc_err store_scrub_bucket(struct store *s, uint64_t group_id, uint32
 TC_MUST_USE tc_err store_scrub_rows(struct store *s, uint64_t group_id, struct tc_slice after,
                                     struct tc_buf *out);
 
-/* One page of what a table's items should be in a global index, or of what a group of the index
- * holds; appends the packed ScrubIndexReply.
- *   Errors   TC_ENOTFOUND; TC_EINVAL (no such index, no schema)
+/* Append the packed ScrubIndexReply for one page. A table's group returns the checksums of the
+ * rows that a global index should have; an index's group returns those of the rows that it has.
+ *   Errors   TC_ENOTFOUND; TC_EINVAL (no such index, or no schema)
  *            TC_EBUSY  not the leader, or the log is sealed */
 TC_MUST_USE tc_err store_scrub_index(struct store *s, const Tercet__Pb__ScrubIndexRequest *req,
                                      struct tc_buf *out);
 
-/* ---- groups are split and merged */
+/* ---- splits and merges */
 
-/* Split a group that this node leads. Idempotent; appends the packed
- * SplitReply with TC_OK and TC_ENOTLEADER.
- *   Errors   TC_ENOTFOUND   no such group here
- *            TC_ENOTLEADER  reply.moved says who may lead
- *            TC_EINVAL      key is not inside the group's range, or the group_ids are not possible
- *            TC_EEXISTS     it is split otherwise already, or a child's group_id was used before
- *            TC_EBUSY       not now: members are being changed, or what is in memory goes to disk
- *                           first, so that the pause will be short
- */
+/* Split a group that this node leads. Idempotent. Appends the packed SplitReply with TC_OK and
+ * TC_ENOTLEADER.
+ *   Errors   TC_ENOTFOUND   the group is not on this store
+ *            TC_ENOTLEADER  reply.moved has a leader hint
+ *            TC_EINVAL      the key is outside the group's range, or the group ids are invalid
+ *            TC_EEXISTS     the group is already split differently, or a child's id was used
+ *            TC_EBUSY       retry later: members are changing, or the split is being prepared */
 TC_MUST_USE tc_err store_split(struct store *s, const Tercet__Pb__SplitRequest *req,
                                struct tc_buf *out);
 
-/* Make one group of two neighbours (docs/internals/protocols/merge.md): seal the right one, then
- * merge the left one with it. Both idempotent; each appends its packed reply with TC_OK and
- * TC_ENOTLEADER. Errors   TC_ENOTFOUND     no such group here TC_ENOTLEADER    reply.moved says who
- * may lead TC_EINVAL        not neighbours, or the group_ids are not possible TC_EEXISTS       it
- * was split, sealed or merged otherwise, or merged_group_id was used TC_EBUSY         not now:
- * members are being changed, a log replica is a member, what is in memory goes to disk first, or
- * the right one is not sealed yet TC_ENOTALIGNED   the stores of both groups are not the same: move
- * one, or transfer */
+/* Merge two adjacent groups (docs/internals/protocols/merge.md): call store_seal for the right
+ * one, then store_merge for the left one. Both are idempotent, and append their packed reply
+ * with TC_OK and TC_ENOTLEADER.
+ *   Errors   TC_ENOTFOUND    the group is not on this store
+ *            TC_ENOTLEADER   reply.moved has a leader hint
+ *            TC_EINVAL       the groups are not adjacent, or the group ids are invalid
+ *            TC_EEXISTS      already split, sealed or merged differently, or merged_group_id was
+ *              used
+ *            TC_EBUSY        retry later: members are changing, a member is a log replica, a
+ *              checkpoint is needed first, or the right group is not sealed yet
+ *            TC_ENOTALIGNED  the groups are on different stores: move a replica or a leadership */
 TC_MUST_USE tc_err store_seal(struct store *s, const Tercet__Pb__SealRequest *req,
                               struct tc_buf *out);
 TC_MUST_USE tc_err store_merge(struct store *s, const Tercet__Pb__MergeRequest *req,
@@ -142,22 +150,22 @@ TC_MUST_USE tc_err store_merge(struct store *s, const Tercet__Pb__MergeRequest *
 
 /* ---- a table's schema */
 
-/* Put a schema in force in a group that this node leads: what it keeps besides items
- * (docs/internals/protocols/index.md). Idempotent; appends the packed SetSchemaReply with TC_OK and
+/* Activate a schema, which defines the indexes and TTL (docs/internals/protocols/index.md), in a
+ * group that this node leads. Idempotent. Appends the packed SetSchemaReply with TC_OK and
  * TC_ENOTLEADER.
- *   Errors   TC_ENOTFOUND   no such group here
- *            TC_ENOTLEADER  reply.moved says who may lead
- *            TC_EINVAL      not a schema
- *            TC_EBUSY       proposed, not in force yet; or members are being changed: ask again
- *            TC_EMOVED      the log is sealed: ask the children */
+ *   Errors   TC_ENOTFOUND   the group is not on this store
+ *            TC_ENOTLEADER  reply.moved has a leader hint
+ *            TC_EINVAL      the schema is invalid
+ *            TC_EBUSY       retry later: it is proposed but not active, or members are changing
+ *            TC_EMOVED      the log is sealed: send the request to the children */
 TC_MUST_USE tc_err store_set_schema(struct store *s, const Tercet__Pb__SetSchemaRequest *req,
                                     struct tc_buf *out);
 
-/* ---- this node is emptied */
+/* ---- draining */
 
-/* Give leadership of every group to another replica that answers; true when none is led any more
- * and who took over has been heard (or a lease has passed: it needs this node's promise no more).
- * Call again after later ticks until true or until patience ends. */
+/* Transfer all leaderships to reachable replicas. Returns true when this node leads no group,
+ * and each successor has either been heard or has had one lease to take over. Call it again
+ * after later ticks until it returns true or the caller times out. */
 bool store_drain(struct store *s);
 
 #endif

@@ -1,4 +1,4 @@
-/* store, in figures: what it counts, for metrics; and how its disk does. Part of store.h. */
+/* The store's counters and gauges, for metrics and health checks. Included by store.h. */
 #ifndef TC_ENGINE_STORE_FIGURES_H
 #define TC_ENGINE_STORE_FIGURES_H
 
@@ -60,44 +60,44 @@ struct store_counters {
 
 const struct store_counters *store_counters(const struct store *s);
 
-/* ---- levels */
+/* ---- gauges */
 
 struct store_heal_counts {
-    size_t short_groups; /* led here, with fewer than STORE_DURABLE_LOGS members that answer */
-    size_t running;      /* led here, with a change of members or a log replica to be healed */
+    size_t short_groups; /* led here, with fewer than STORE_DURABLE_LOGS reachable members */
+    size_t running;      /* led here, with a membership change or heal in progress */
     size_t log_replicas; /* on this node */
 };
 void store_heal_counts(const struct store *s, struct store_heal_counts *ret);
-/* What groups led here owe to global indexes. */
+/* Outbox rows of the groups led here that have not been delivered to global indexes. */
 struct store_outbox_counts {
     uint64_t rows;
-    uint64_t age_ms; /* of the oldest that is known */
+    uint64_t age_ms; /* of the oldest known row */
 };
 void store_outbox_counts(const struct store *s, struct store_outbox_counts *ret);
 /* Items of groups led here that are locked by transactions. */
 struct store_txn_counts {
     uint64_t locks;
-    uint64_t age_ns; /* of the oldest */
+    uint64_t age_ns; /* of the oldest lock */
 };
 void store_txn_counts(const struct store *s, struct store_txn_counts *ret);
-/* How long the oldest committed entry of a group led here waits for the archive. */
+/* Return how long the oldest unarchived committed entry of any group led here has been waiting. */
 uint64_t store_archive_late_ns(const struct store *s);
-/* Whatever this node's logs hold of writes up to then, led here or not, acknowledged or not yet, is
- * in the archive: wall time in ms, 0: not known. Of a group's three replicas two know of every
- * acknowledged write. */
+/* Return the wall time in ms up to which every write in this node's logs is archived, or 0 if it
+ * is unknown. This covers followers and unacknowledged writes too. Every acknowledged write is
+ * in the logs of two of a group's three replicas. */
 uint64_t store_archived_until_ms(struct store *s);
-/* Replicas that this node leads, of all it has. */
+/* Count the replicas that lead, and all replicas. */
 void store_replica_counts(const struct store *s, size_t *ret_led, size_t *ret_all);
-/* Replicas of quiet groups, which send nothing, for the nodes' beats stand for them; and replicas
- * that are looked at in every tick. */
+/* Count the replicas of quiet groups, which rely on node heartbeats and send nothing themselves,
+ * and the active replicas, which are visited in every tick. */
 void store_quiet_counts(const struct store *s, size_t *ret_quiet, size_t *ret_active);
 
-/* ---- what the node can take (core/fair) */
+/* ---- overload control (core/fair) */
 
 struct store_room {
-    uint32_t share; /* of what is asked beyond tables' throughput; 1000: all of it */
-    uint32_t kept;  /* of tables' provisioned throughput */
-    uint32_t busy;  /* part of the time that the store worked, over a minute, in permille */
+    uint32_t share; /* admitted permille of the demand above provisioned throughput */
+    uint32_t kept;  /* admitted permille of provisioned throughput */
+    uint32_t busy;  /* utilization over a minute, in permille */
 };
 struct store_room store_room(const struct store *s);
 
@@ -106,21 +106,21 @@ struct store_room store_room(const struct store *s);
 struct store_memory {
     uint64_t budget_bytes; /* for B-tree pages */
     uint64_t page_bytes;   /* in use */
-    uint64_t dirty_bytes;  /* ... by pages that no checkpoint holds yet */
-    uint64_t log_bytes;    /* of log entries kept, and on their way to the disk */
+    uint64_t dirty_bytes;  /* in pages that are not in a checkpoint yet */
+    uint64_t log_bytes;    /* of log entries that are cached or queued for the disk */
     uint32_t open_trees;   /* B-tree files open now */
 };
 struct store_memory store_memory(const struct store *s);
 
 /* ---- the clock */
 
-/* What the other nodes' clocks say of this one's (core/clocks, docs/runbooks). */
+/* How this node's clock compares with the other nodes' clocks (core/clocks). */
 struct store_clock {
     enum clocks_state state;
-    int64_t off_ns; /* ahead of the others by this, at least; negative: behind */
+    int64_t off_ns; /* lower bound of the offset; positive: ahead of the others */
 };
 struct store_clock store_clock(const struct store *s);
-/* For store_options of the other stores of a process. */
+/* Return the value for store_options.clock_id of the other stores in this process. */
 uint32_t store_clock_id(const struct store *s);
 
 /* ---- leaders */
@@ -129,39 +129,40 @@ enum {
     STORE_CHANGE_EXAMPLES = 5,
 };
 
-/* Groups to which something happened since the last clear. */
+/* The groups that had one kind of event since the last store_change_clear. */
 struct store_change {
     size_t count;
-    struct tc_buf examples; /* the first of them: "104 music, 105 songs" */
+    struct tc_buf examples; /* the first few of them: "104 music, 105 songs" */
 };
 
-/* Counted by each replica for itself, so that it holds when nobody leads. */
+/* Leadership statistics. Every replica contributes, so they are available when a group has no
+ * leader. */
 struct store_watch {
-    size_t leaderless; /* replicas here whose groups have no leader for three leases, or since the
-                          start */
-    uint64_t leaderless_ms;    /* the longest of them */
+    size_t leaderless;         /* replicas without a leader for three leases, or since the start */
+    uint64_t leaderless_ms;    /* the longest such duration */
     size_t rolled_back;        /* replicas that are fenced until their leaders replace them */
     size_t diverged;           /* replicas that are fenced until an operator decides */
     size_t behind_archive;     /* replicas whose groups lack entries that the archive has */
-    struct store_change lost;  /* became one of them */
-    struct store_change found; /* have a leader again */
-    struct store_change taken; /* this node leads them now */
-    struct store_change ended; /* it leads them no more */
+    struct store_change lost;  /* groups that became leaderless */
+    struct store_change found; /* groups that have a leader again */
+    struct store_change taken; /* groups that this node started to lead */
+    struct store_change ended; /* groups that this node stopped leading */
 };
-/* Look at all replicas: levels are set, changes are added to. Zeroed before the first look. */
+/* Scan all replicas, set the gauges in `w` and add to its changes. Zero `w` before the first
+ * call. */
 void store_watch(struct store *s, struct store_watch *w);
 void store_change_clear(struct store_change *c);
 
 /* ---- the disk */
 
-/* How the disk does, and what follows (core/disk, docs/runbooks). */
+/* The health of the disk (core/disk). */
 struct store_disk {
     enum disk_fill fill;
     uint64_t used_permille;
     bool slow;
-    uint64_t outstanding_ns; /* the log write that is out began so long ago; 0: none */
+    uint64_t outstanding_ns; /* age of the log write in flight; 0: none */
     size_t errors;           /* failed writes and syncs within a day */
-    const char *drain;       /* not NULL: this store had better be emptied, and why */
+    const char *drain;       /* why this store should be drained, or NULL */
 };
 struct store_disk store_disk(const struct store *s);
 

@@ -1,8 +1,9 @@
-/* store_import: a group that no store has any more comes back from what the archive holds, into a
- * store that serves nobody yet (docs/internals/protocols/recover.md).
+/* Recreates a lost group from archived data, in a store that is not serving
+ * (docs/internals/protocols/recover.md).
  *
- * It begins with one member, this store, in a new generation, where the archive ends: the store is
- * closed afterwards, and the storage node that opens it leads the group and heals it. Owner thread.
+ * The group starts where the archive ends, in a new generation, with this store as its only
+ * member. The caller then closes the store. The storage node that opens it next leads the group
+ * and heals it. Call from the owner thread only.
  */
 #ifndef TC_ENGINE_STORE_IMPORT_H
 #define TC_ENGINE_STORE_IMPORT_H
@@ -10,23 +11,26 @@
 #include "core/paxos/paxos.h"
 #include "engine/store/store.h"
 
-/* A folder in the store's own, there while not all groups are back: no storage node may open it. */
+/* A subdirectory that exists while a restore is incomplete. No storage node may open the store
+ * then. */
 #define STORE_IMPORT_FOLDER "restoring"
 
 struct store_import {
-    const Tercet__Pb__Partition *partition; /* of before: range, table, schema, members, epoch */
+    const Tercet__Pb__Partition *partition; /* the lost group's last partition record */
     const char *table;
-    struct paxos_mark at; /* the state is that at this place of its log */
+    struct paxos_mark at; /* the log position that the rows correspond to */
     uint64_t hlc_ns;      /* new entries get a later hybrid time */
-    /* The next row in order of key, borrowed until the next call; TC_EEND: that was all. */
+    /* Returns the next row in key order, valid until the next call, or TC_EEND after the last
+     * row. */
     tc_err (*next)(void *user, struct tc_slice *ret_key, struct tc_slice *ret_value);
     void *user;
 };
 
-/* Durable when TC_OK; otherwise what was written is replaced by another try.
- *   Errors   TC_EEXISTS  the group is, or was, on this store; TC_EINVAL  no such partition
- *            TC_ELIMIT   its numbers are used up
- *            those of next, TC_EFULL, TC_EIO */
+/* Durably import the group. After a failure, a retry overwrites the partial result.
+ *   Errors   TC_EEXISTS  the group is or was on this store
+ *            TC_EINVAL   the partition is invalid
+ *            TC_ELIMIT   the group's replica ids or generations are exhausted
+ *            TC_EFULL, TC_EIO, and the errors of `next` */
 TC_MUST_USE tc_err store_import(struct store *s, const struct store_import *in);
 
 #endif

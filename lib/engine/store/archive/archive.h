@@ -1,21 +1,22 @@
-/* store__archive: what this node offers to the archiver, group by group.
+/* Decides what this node offers to the archiver for each group.
  *
- * A leader offers its committed entries above the archive's end when they are old or many enough;
- * the others offer chain hashes of ranges that the archiver wants compared. Everybody asks first
- * where the archive ends, because the manifest and not the replica knows.
+ * A leader offers its committed entries beyond the archive's end once they are old or large
+ * enough. The other replicas offer the chain hashes of ranges that the archiver wants to verify.
+ * Every replica first queries where the archive ends, because only the archive's manifest knows
+ * that.
  */
 #ifndef TC_ENGINE_STORE_ARCHIVE_ARCHIVE_H
 #define TC_ENGINE_STORE_ARCHIVE_ARCHIVE_H
 
 #include "engine/store/store_private.h"
 
-/* The replica may have something to offer: store_segment_next looks at it. */
+/* Queue the replica so that store_segment_next checks whether it has something to offer. */
 void store__archive_schedule(struct replica *r, uint64_t now_ns);
-/* This leader has committed writes that are not in the archive yet, or cannot rule that out because
- * it is taking over or handing over. */
+/* Return true if this leader has committed writes that are not archived yet, or cannot rule that
+ * out because a leadership change is in progress. */
 bool store__archive_waits(const struct replica *r);
-/* Fill in what shows which archive is this cluster's: its identity, and an archived position of
- * the system group's log. */
+/* Fill in the fields that identify this cluster's archive: the cluster id, and an archived
+ * position in the system group's log. */
 void store__archive_identify(const struct store *s, Tercet__Pb__NodeInfoReply *reply);
 
 #endif

@@ -1,9 +1,10 @@
-/* store__lost_quorum: what is left here of a group of which a quorum is lost for good, and an
- * operator's order to go on with that (docs/internals/protocols/recover.md).
+/* Recovery of a group that has permanently lost its quorum
+ * (docs/internals/protocols/recover.md): reports what this replica holds, and continues without
+ * the lost members if an operator requests it.
  *
- * The archive is asked where it ends, through the same offers that ask for entries (restore.h), for
- * what it has belongs to what is left. Everything is volatile but what the core writes: an order
- * that a restart cut short is given again.
+ * Archived entries count as surviving data, so the replica queries where the archive ends. It
+ * uses the same offers that fetch entries (restore.h). Only what Paxos logs is durable: a
+ * request that a restart interrupts must be sent again.
  */
 #ifndef TC_ENGINE_STORE_ARCHIVE_LOST_QUORUM_H
 #define TC_ENGINE_STORE_ARCHIVE_LOST_QUORUM_H
@@ -11,28 +12,30 @@
 #include "engine/store/store_private.h"
 
 enum lost_quorum_query {
-    LOST_QUORUM_IDLE, /* or nobody wants to know */
+    LOST_QUORUM_IDLE, /* no query is needed or in flight */
     LOST_QUORUM_PENDING,
     LOST_QUORUM_SENT,
 };
 
-/* Where the archive ends. */
+/* What the replica has learned about the end of the group's archive. */
 struct store_lost_quorum {
     enum lost_quorum_query asks;
     bool known;
-    uint64_t known_ns; /* since then */
+    uint64_t known_ns; /* when the last response arrived */
     uint64_t index;    /* 0: nothing is archived */
     uint64_t chain;
-    uint64_t wall_ms; /* of its newest write; 0: not known */
-    /* After a divergence, a longer archive is also asked for its entry at the end of this log. */
-    struct paxos_mark compared; /* that end, while the question is open; index 0 otherwise */
-    bool differs;               /* the archive has another entry there */
+    uint64_t wall_ms; /* time of the last archived write; 0: unknown */
+    /* After a divergence, if the archive is longer than this log, the replica also fetches the
+     * archived entry at the log's last index to compare it. */
+    struct paxos_mark compared; /* the log's end while that fetch is open; otherwise index 0 */
+    bool differs;               /* the archived entry differs from the log's */
     char problem[128];
 };
 
-/* The next offer is to be this question. */
+/* If a query is pending, turn `offer` into that query and return true. */
 bool store__lost_quorum_fill_offer(struct replica *r, Tercet__Pb__SegmentOffer *offer);
-/* An answer; reply NULL: none came. False: it is not one to this question. */
+/* Process the archiver's response (NULL if there was none). Returns false if no recovery query
+ * was in flight. */
 bool store__lost_quorum_response(struct replica *r, const Tercet__Pb__SegmentReply *reply);
 
 #endif

@@ -5,13 +5,13 @@
 
 #include "engine/store/store_private.h"
 
-/* A leader's committed entries above the archive's end, as many as an offer holds. */
+/* Offer a leader's committed entries beyond the archive's end, as many as fit. */
 bool store__offer_pack_entries(struct replica *r, struct tc_buf *out);
-/* Chain hashes of the range that the archiver wants compared; it is not wanted any more then. */
+/* Offer the chain hashes of the range that the archiver wants to verify, and clear that request. */
 bool store__offer_pack_verify(struct replica *r, struct tc_buf *out);
-/* The wish for entries that only the archive has. */
+/* Request entries that only the archive still has. */
 bool store__offer_pack_read(struct replica *r, uint64_t now_ns, struct tc_buf *out);
-/* The question where the archive ends. */
+/* Query where the archive ends. */
 bool store__offer_pack_query(struct replica *r, struct tc_buf *out);
 
 /* Return true if the format level lets the archiver bundle the entries of many groups. */

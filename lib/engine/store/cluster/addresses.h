@@ -1,19 +1,18 @@
-/* store__addresses: where this store and the others answer (core/addrbook).
+/* Tracks the network address of this store and of all others (core/addrbook).
  *
- * Members, directories and partitions name an address beside each store. In memory these are always
- * the newest that this store knows: who is told of a move corrects them all, and pushes what it
- * leads to memds again, with a higher number of moves.
+ * Members, directories and partitions each carry a store's address. The copies in memory always
+ * hold the latest known address. When a store learns that another has moved, it updates all
+ * copies and pushes the partitions that it leads to memds again, with a higher move count.
  *
- * News travel in beats, and by a question (engine/addrbook/exchange.h) that goes to the seeds and
- * to every known store in turn: often at first, then once a second. So stores that all moved find
- * each other as soon as they have one seed in common.
+ * New addresses spread through heartbeats and through a query (engine/addrbook/exchange.h) that
+ * is sent to the seeds and to each known store in rotation: frequently after a start, then once
+ * per second. Stores that have all moved therefore find each other if they share one seed.
  *
- * The file `addresses` keeps the book: a file of file.h with u8 version = 1 and a packed
- * AddressBook. See docs/internals/formats/addresses.md.
+ * The address book is saved in the file `addresses` (docs/internals/formats/addresses.md).
  *
- * Twins: a store that finds itself at another address than before, or is told that it lives
- * elsewhere, asks there. If the same store answers, somebody uses a copy of its folder, and the
- * process that began later ends.
+ * If a store starts at a new address, or is told that it is running elsewhere, it probes the
+ * other address. If the same store responds there, one process is using a copy of the data
+ * directory, and the process that started later exits.
  */
 #ifndef TC_ENGINE_STORE_CLUSTER_ADDRESSES_H
 #define TC_ENGINE_STORE_CLUSTER_ADDRESSES_H
@@ -23,40 +22,43 @@
 #include "engine/store/store_private.h"
 
 struct store_addresses {
-    struct addrbook book; /* this store's own place is in it */
+    struct addrbook book; /* includes this store's own address */
     struct addrbook_place self;
-    char elsewhere[STORE_ADDR_BYTES_MAX]; /* where this store is said to live too; "": nowhere */
-    char asked[STORE_ADDR_BYTES_MAX];     /* where that was asked, and when */
+    char elsewhere[STORE_ADDR_BYTES_MAX]; /* another address reported for this store, or "" */
+    char asked[STORE_ADDR_BYTES_MAX];     /* address and time of the last duplicate probe */
     uint64_t asked_ns;
-    uint64_t ask_ns; /* the next question */
+    uint64_t ask_ns; /* time of the next address query */
     size_t turn;
-    uint64_t save_ns;   /* not before */
-    uint64_t report_ns; /* of twins, not before */
-    bool moved;         /* somebody: what names addresses is to be corrected */
-    bool dirty;         /* the file lacks something */
+    uint64_t save_ns;   /* earliest time for the next save */
+    uint64_t report_ns; /* earliest time to log a duplicate store again */
+    bool moved;         /* a store has moved: the addresses in memory must be updated */
+    bool dirty;         /* the file is out of date */
 };
 
-/* After the store's identity is known; before anything that names an address is read.
+/* Load the address book. Call it after loading the store's identity, and before loading anything
+ * that contains an address.
  *   Errors   TC_EIO, TC_EFULL */
 TC_MUST_USE tc_err store__addresses_open(struct store *s);
 void store__addresses_close(struct store *s);
 
-/* NULL: not known. */
+/* Return the address of a store, or NULL if it is unknown. */
 const char *store__addresses_find(const struct store *s, struct tc_slice uuid);
-/* A record says so; newer: what was known from records before is out of date. */
+/* Learn an address from a member or directory record. If `newer` is set, it replaces an address
+ * learned from earlier records. */
 void store__addresses_learn(struct store *s, struct tc_slice uuid, const char *addr, bool newer);
-/* A beat. False: it is not the store that it says to be, or of an earlier life of it. */
+/* Learn the sender's address from a heartbeat. Returns false if the heartbeat must be dropped
+ * because it comes from a duplicate or an earlier incarnation of that store. */
 bool store__addresses_accept_heartbeat(struct store *s, const Tercet__Pb__NodeBeat *beat);
-/* What names an address beside a store gets the newest one; the text is the message's own. */
+/* Replace a heap-allocated address string with the store's latest known address. */
 void store__addresses_correct(const struct store *s, ProtobufCBinaryData uuid, char **addr);
 void store__addresses_correct_partition(const struct store *s, Tercet__Pb__Partition *p);
-/* The directory of nodes is another one: whom it names belongs to the cluster. */
+/* Mark the stores of the node directory as cluster members. Call it when the directory changes. */
 void store__addresses_list(struct store *s);
 static inline bool store__addresses_own(const struct store *s, const struct addrbook_place *p) {
     return memcmp(p->store, s->uuid, sizeof s->uuid) == 0;
 }
 
-/* The answer to a question of this store's. */
+/* Process the response to an address query or a duplicate probe. */
 void store__addresses_call_done(struct store *s, const struct store_call *c, tc_err err,
                                 struct tc_slice payload);
 void store__addresses_tick(struct store *s, uint64_t now_ns);

@@ -1,19 +1,20 @@
-/* store__clock: what time it is for this store, whatever its own clock of the wall says
- * (core/clocks, docs/internals/protocols/beats.md).
+/* The cluster time, which does not depend on this node's wall clock being right (core/clocks,
+ * docs/internals/protocols/beats.md).
  *
- * Acknowledgements of beats bring the peers' clocks. Everything that needs to know the time asks
- * store__wall_ns (store_private.h): the median of all clocks. A store whose own clock is far from
- * that says so and goes on by the others'.
+ * Heartbeat acknowledgments carry the peers' clock readings. All code that needs the time calls
+ * store__wall_ns, which returns the median of all clocks. If the local clock is far from the
+ * median, the store logs that and keeps using the cluster time.
  */
 #ifndef TC_ENGINE_STORE_CLUSTER_CLOCK_H
 #define TC_ENGINE_STORE_CLUSTER_CLOCK_H
 
 #include "engine/store/store_private.h"
 
-/* A peer acknowledged what was sent at sent_ns, and told its clock, or did not. */
+/* Record a peer's acknowledgment of the heartbeat sent at sent_ns, and its clock reading if it
+ * has one. */
 void store__clock_record_ack(struct store *s, const uint8_t *peer, uint64_t sent_ns,
                              const Tercet__Pb__NodeBeatAck *ack);
-/* Of a store that has a clock to itself. */
+/* Return the clock id for a store that does not share its clock with other stores. */
 uint32_t store__clock_id_of(const uint8_t *uuid);
 /* Return true if the time is known: most clocks heard since the start agree, every peer has
  * answered, the first answer of another process is two seconds old, or the store has no peers.
@@ -21,11 +22,12 @@ uint32_t store__clock_id_of(const uint8_t *uuid);
 bool store__clock_known(const struct store *s);
 /* Return true if the two seconds for which a store waits for other clocks have passed. */
 bool store__clock_waited_since(const struct store *s, uint64_t since_ns);
-/* The time for others to go by, ms since 1970. 0: no other store has told his, as after a start on
- * an empty disk, or just one has and says another time: an earlier one would do here, but not
- * everywhere. */
+/* Return the cluster time for other daemons to use, in ms since 1970. Returns 0 if no majority
+ * of clocks agrees: either no peer has reported its time, as after a start on an empty disk, or
+ * only one has and it disagrees. The store itself uses the earlier clock then, but that is not
+ * safe for every recipient. */
 uint64_t store__clock_agreed_ms(const struct store *s);
-/* Tell when the own clock turned out to be wrong, and when it is right again. */
+/* Log when the local clock is found to be wrong, and when it is correct again. */
 void store__clock_tick(struct store *s, uint64_t now_ns);
 /* Queue a push to memds, stamped with the cluster time. */
 void store__push(struct store *s, const Tercet__Pb__PushRequest *msg);

@@ -1,9 +1,8 @@
-/* store__directory: which nodes there are, so that a leader finds a lost member's successor at once
- * with or without a control plane. The newest one ever sent is kept in the store's directory.
+/* The directory of the cluster's nodes. It lets a leader choose a replacement for a lost member
+ * immediately, even without the control plane.
  *
- * The file `directory` is a file of file.h with u8 version = 1 and a packed Directory. A damaged
- * one is reported and forgotten: the next one sent replaces it. See
- * docs/internals/formats/directory.md.
+ * The latest version is saved in the file `directory` (docs/internals/formats/directory.md). A
+ * damaged file is logged and ignored; the next directory that arrives replaces it.
  */
 #ifndef TC_ENGINE_STORE_CLUSTER_DIRECTORY_H
 #define TC_ENGINE_STORE_CLUSTER_DIRECTORY_H
@@ -12,38 +11,39 @@
 #include "engine/store/store_private.h"
 
 struct store_directory {
-    Tercet__Pb__Directory *pb; /* NULL: none yet */
-    struct heal_store *stores; /* of pb->nodes, in their order; zones borrow from it */
-    uint64_t *avoid_until_ns;  /* of each */
+    Tercet__Pb__Directory *pb; /* NULL until the first directory arrives */
+    struct heal_store *stores; /* one per element of pb->nodes; the zones borrow from pb */
+    uint64_t *avoid_until_ns;  /* one per element of pb->nodes */
 };
 
-/* Read what is kept, if anything.
+/* Load the saved directory, if there is one.
  *   Errors   TC_EIO
- *            TC_EUNSUPPORTED  a newer version may have written here: diag says so */
+ *            TC_EUNSUPPORTED  a newer release may have written this store; `diag` has the
+ *              details */
 TC_MUST_USE tc_err store__directory_load(struct store *s, struct tc_buf *diag);
 void store__directory_free(struct store *s);
-/* Bytes from disk or wire as a sound Directory; free with free_unpacked.
+/* Decode and validate a Directory. The caller frees it with free_unpacked.
  *   Errors   TC_ECORRUPT */
 TC_MUST_USE tc_err store__directory_decode(struct tc_slice bytes, Tercet__Pb__Directory **ret);
-/* The stores as they are to be seen now. */
+/* Return the stores as placement candidates, with their `avoid` flags set for now_ns. */
 const struct heal_store *store__directory_stores(struct store *s, uint64_t now_ns,
                                                  size_t *ret_count);
-/* The node with this store; NULL: none. */
+/* Return the node that has this store, or NULL. */
 const Tercet__Pb__DirectoryNode *store__directory_find(const struct store *s,
                                                        struct tc_slice store_uuid);
 /* Return true if the directory lists that store in the same process as this one. */
 bool store__directory_is_local(const struct store *s, struct tc_slice store_uuid);
-/* Choose it no more for a while. */
+/* Place no new replica on the store before until_ns. */
 void store__directory_avoid(struct store *s, struct tc_slice store_uuid, uint64_t until_ns);
-/* One more replica was put there. */
+/* Record that one more replica was placed on the store. */
 void store__directory_placed(struct store *s, struct tc_slice store_uuid);
-/* Formats up to this level may be written (docs/internals/formats/README.md). */
+/* Return the highest format level that may be written (docs/internals/formats/README.md). */
 uint32_t store__directory_level(const struct store *s);
-/* The cluster's identity; 0: not known. */
+/* Return the cluster id, or 0 if it is unknown. */
 uint64_t store__directory_cluster_id(const struct store *s);
-/* It has come; a new disk waits for it. */
+/* Return true once a directory is available. A store on a new disk has none at first. */
 bool store__directory_known(const struct store *s);
-/* Whole copies that one store takes at a time. */
+/* Return how many snapshots one store may receive concurrently. */
 uint32_t store__directory_snapshots_max(const struct store *s);
 
 #endif

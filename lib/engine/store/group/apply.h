@@ -1,4 +1,4 @@
-/* store__apply: from committed log entries to the B-tree. */
+/* Applies committed log entries to the B-tree. */
 #ifndef TC_ENGINE_STORE_GROUP_APPLY_H
 #define TC_ENGINE_STORE_GROUP_APPLY_H
 
@@ -8,17 +8,19 @@ enum {
     STORE_APPLY_COUNT_MAX = 1024,
 };
 
-/* Apply what is committed and durable here, at most STORE_APPLY_COUNT_MAX entries: after a restart
- * there may be many, and the store must hear its peers meanwhile; a tick goes on. Stops early when
- * the B-tree must be written out first (r->stalled) or turns out damaged. */
+/* Apply the entries that are committed and locally durable. One call applies at most
+ * STORE_APPLY_COUNT_MAX, so that the store stays responsive after a restart; the next tick
+ * continues. Stops early if a checkpoint must be written first (r->data.stalled) or the B-tree
+ * is damaged. */
 void store__apply(struct replica *r);
-/* The leader proposed body at index: its keys are to be read through the overlay from now on. */
+/* Add the keys of a WRITE entry that the leader has just proposed at `index` to the overlay. */
 void store__apply_add_pending(struct replica *r, uint64_t index, struct tc_blob *body);
-/* What an installed snapshot holds was never applied here, but before this replica leads it must
- * know the request ids and the time of those entries: take them from the log, in order, as they are
- * known to be committed. */
+/* Load the request ids and hybrid times of committed entries that came in a snapshot, by reading
+ * them from the log. The replica never applied those entries, but must know both before it
+ * leads. */
 void store__apply_load_request_ids(struct replica *r);
-/* Follow what is committed; does nothing where a B-tree is. */
+/* Advance a replica that has no B-tree over its committed entries. Does nothing for other
+ * replicas. */
 void store__learner_follow(struct replica *r);
 
 #endif

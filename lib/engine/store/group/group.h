@@ -1,42 +1,46 @@
-/* store__group: one replica's place in its group, that is the driver of its paxos machine.
+/* Drives the Paxos state machine of one replica.
  *
- * Each step's output is performed at once: units are queued to the log, messages become effects
- * that wait for their units, committed entries are applied, and paxos hears of all that.
+ * The output of each step is performed immediately: log records are queued, messages become
+ * effects that wait for those records, committed entries are applied, and the results are
+ * reported back to Paxos.
  */
 #ifndef TC_ENGINE_STORE_GROUP_GROUP_H
 #define TC_ENGINE_STORE_GROUP_GROUP_H
 
 #include "engine/store/store_private.h"
 
-/* The timers of every group of this store. */
+/* Return the Paxos timeouts and limits that all groups of this store use. */
 struct paxos_options store__group_timers(const struct store *s);
-/* One event (its now_ns is filled in here) and everything that follows from it.
- *   Errors   those of paxos_step; the output was performed all the same */
+/* Pass one event to Paxos and perform the output. Sets ev->now_ns.
+ *   Errors   those of paxos_step; the output is performed even then */
 tc_err store__group_step(struct replica *r, struct paxos_event *ev);
-/* Go on applying what was left over. */
+/* Continue applying committed entries that an earlier call left over. */
 void store__group_continue(struct replica *r);
-/* The log is durable up to store.durable_lsn. */
+/* Report to Paxos the records that are durable up to the store's durable_lsn. */
 void store__group_durable(struct replica *r);
-/* Hand queued proposals to paxos. */
+/* Pass the queued proposals to Paxos. */
 void store__group_flush(struct replica *r);
-/* Forget them: the replica ends. */
+/* Discard the queued proposals. */
 void store__group_drop_proposals(struct replica *r);
 
-/* This replica leads and has applied the entry that began its term: it knows every write that was
- * ever answered. */
+/* Return true if the replica leads and has applied the first entry of its term. It then has
+ * every acknowledged write. */
 bool store__group_leads(const struct replica *r);
-/* ... and nobody else leads at this moment; reads the clock.
+/* Like store__group_leads, but also check against the clock that the leader's lease is valid.
  *   Errors   TC_ENOTLEADER, TC_EUNAVAILABLE (no lease) */
 TC_MUST_USE tc_err store__group_may_read(struct replica *r);
-/* Queue an entry of this leader's ballot and give it its index; takes a reference on body.
- *   Errors   TC_ENOTLEADER, TC_EBUSY (pipeline full, or its state is not known),
- *            TC_EMOVED (the log is sealed), TC_ELIMIT (longer than an entry may be) */
+/* Queue an entry for proposal and assign its log index. Takes a reference on `body`.
+ *   Errors   TC_ENOTLEADER
+ *            TC_EBUSY   the pipeline is full, or its state is unknown
+ *            TC_EMOVED  the log is sealed
+ *            TC_ELIMIT  the entry is too large */
 TC_MUST_USE tc_err store__group_propose(struct replica *r, enum paxos_entry_type type,
                                         struct tc_blob *body, uint64_t *ret_index);
-/* Resign if an entry could not be read here; call between steps. */
+/* Transfer the leadership if a log entry was unreadable. Call it between steps. */
 void store__group_hand_over(struct replica *r, uint64_t now_ns);
-/* Hand over to a member that answers and can take it; without one: lead on, or, if this replica
- * leaves, step down. False: it does not lead, or nobody can be asked now. */
+/* Transfer the leadership to a reachable member that can take it. If there is none, step down if
+ * `leaves` is set, and otherwise keep leading. Returns false if the replica does not lead or
+ * cannot start a transfer now. */
 bool store__group_resign(struct replica *r, bool leaves);
 
 /* Pass the queued proposals of every group to Paxos. */
@@ -47,18 +51,19 @@ void store__check_clocks(struct store *s);
 
 /* ---- announce.c */
 
-/* The newest partition, with the leader hint filled in; borrowed until the next input. */
+/* Return the latest partition record with the leader hint filled in. Valid until the next input. */
 Tercet__Pb__Partition *store__group_partition(struct replica *r);
-/* This replica is the one that tells memds about the partition. */
+/* Return true if this replica is responsible for pushing the partition to memds. */
 bool store__group_announces(const struct replica *r);
-/* Tell memds, if this replica leads. */
+/* Push the partition to memds if this replica is responsible for it. */
 void store__group_announce(struct replica *r);
 
 /* ---- schema_change.c */
 
-/* Put it in force unless a newer one is.
- *   Errors  TC_EBUSY       proposed, or another change of the group goes on: ask again
- *           TC_ENOTLEADER; TC_EMOVED  sealed */
+/* Activate the schema unless the same or a newer version is active.
+ *   Errors   TC_EBUSY   the change was proposed, or another one is in progress: retry
+ *            TC_EMOVED  the log is sealed
+ *            TC_ENOTLEADER */
 TC_MUST_USE tc_err store__schema_raise(struct replica *r, struct tc_slice schema);
 
 #endif

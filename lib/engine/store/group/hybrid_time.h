@@ -37,15 +37,17 @@ uint64_t store__hybrid_time_for_stamp(const struct store *s, uint64_t time_ns);
  *   Errors   TC_EIO, TC_EFULL */
 TC_MUST_USE tc_err store__hybrid_time_inherit(struct replica *r,
                                               const Tercet__Pb__SnapshotChunk *first);
-/* A log that a wrong clock dragged ahead goes on above that, also after a start that finds no entry
- * of that time any more: the descriptor keeps it. */
+/* If a wrong clock has pushed the log's time into the future, save that time in the descriptor.
+ * New entries then stay later than it after a restart, even if the old entries have been
+ * trimmed. */
 void store__hybrid_time_persist(struct replica *r, uint64_t now_ns);
-/* Time in this log goes on above hlc_ns. */
+/* Ensure that new entries get a time later than hlc_ns. */
 void store__hybrid_time_advance(struct replica *r, uint64_t hlc_ns);
-/* The same, of a time that another group told; one that is far ahead of the clocks is not believed.
- * So what follows from an entry of another group has a later time. */
+/* Like store__hybrid_time_advance, for a time received from another group, so that effects are
+ * later than their causes. A time that is far ahead of the cluster time is ignored. */
 void store__hybrid_time_observe(struct replica *r, uint64_t hlc_ns);
-/* Hybrid logical time for a new entry: wall time, but above everything in the log so far. */
+/* Return the time for a new entry: the cluster time, or later if needed to exceed all earlier
+ * entries. */
 uint64_t store__hybrid_time_next(struct replica *r);
 
 #endif

@@ -1,17 +1,18 @@
-/* store__log: between paxos and the write-ahead log, for one replica. */
+/* Connects one replica's Paxos state machine to the write-ahead log. */
 #ifndef TC_ENGINE_STORE_GROUP_LOG_H
 #define TC_ENGINE_STORE_GROUP_LOG_H
 
 #include "engine/store/store_private.h"
 
-/* Queue the unit of a step. A refusal of the log ends the store (store__fail). */
+/* Queue the log records of one step (a unit). If the log rejects them, the store fails. */
 void store__log_unit(struct replica *r, const struct paxos_out *out);
-/* The newest unit that store.durable_lsn covers, taken off the list; 0: none. */
+/* Remove the units that have become durable, and return the sequence number of the last one, or
+ * 0. */
 uint64_t store__log_durable_seq(struct replica *r);
 
-/* Where a group's log begins, as a WAL_BASE record says it: u8 version = 1 | index, ballot, chain |
- * u64 cut_lsn | configuration. cut_lsn is not 0 when the log was started anew above a snapshot:
- * entries with an lsn up to it are leftovers of the log before. */
+/* The start of a group's log, as stored in a WAL_BASE record: u8 version = 1 | index, ballot,
+ * chain | u64 cut_lsn | configuration. cut_lsn is nonzero if a snapshot restarted the log:
+ * entries with an LSN up to it are left over from the previous log. */
 struct store_base {
     struct paxos_mark mark;
     uint64_t cut_lsn;
@@ -19,11 +20,11 @@ struct store_base {
 };
 TC_MUST_USE tc_err store__log_base_decode(struct tc_slice body, struct store_base *ret_base);
 
-/* Paxos forgot entries up to its base: log the base. */
+/* Log the new base after Paxos has dropped the entries up to it. */
 void store__log_base(struct replica *r);
-/* ... and when that is durable, drop them. */
+/* Trim the log up to the new base once the base record is durable. */
 void store__log_trimmed(struct replica *r);
-/* A snapshot replaced everything: the log begins anew at mark. Call before paxos hears of it. */
+/* Discard the log and restart it at `mark`, after a snapshot. Call it before notifying Paxos. */
 void store__log_restart(struct replica *r, const struct paxos_mark *mark,
                         const struct quorum_config *config);
 
@@ -37,17 +38,17 @@ void store__log_trim_released(struct replica *r);
 /* Turn a step's messages into effects that wait for their units. */
 void store__log_sends(struct replica *r, const struct paxos_out *out);
 
-/* The body of a committed entry, one reference. A failure makes a leader hand over: it could
- * neither archive nor pass on the entry, while an intact copy can; and the entry is repaired in
- * place by the next ticks (store__log_repair_unreadable). Errors   TC_ENOTFOUND, TC_ECORRUPT,
- * TC_EIO */
+/* Read the body of a committed entry and return one reference to it. After a failure, the next
+ * ticks repair the entry from a peer (store__log_repair_unreadable). A leader also transfers its
+ * leadership, because it can neither archive nor replicate the entry.
+ *   Errors   TC_ENOTFOUND, TC_ECORRUPT, TC_EIO */
 TC_MUST_USE tc_err store__log_body(struct replica *r, const struct paxos_entry *e,
                                    struct tc_blob **ret_body);
-/* Tell paxos of the entry that could not be read, so that it is fetched and repaired in place. */
+/* Report an unreadable entry to Paxos, which fetches it from a peer and repairs it in place. */
 void store__log_repair_unreadable(struct replica *r);
-/* Look for an entry that the log found damaged by itself. */
+/* Schedule the repair of an entry that the write-ahead log has found to be damaged. */
 void store__log_find_unreadable(struct replica *r);
-/* The chain hash at index, if this log still knows it. */
+/* Get the chain hash at `index`. Returns false if that index is outside the log. */
 bool store__log_chain_at(const struct replica *r, uint64_t index, uint64_t *ret_chain);
 
 #endif

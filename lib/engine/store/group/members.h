@@ -1,13 +1,14 @@
-/* store__members: who is who in a group, and what a CONF entry changes.
+/* The members of a group, and the effect of CONF entries on them.
  *
- * The configuration (core/quorum) knows replica_ids, stores, zones and roles. Where a member is
- * reached travels beside it: a CONF entry's driver bytes are a packed Partition that names the
- * members of both sets. Everybody ever named stays known here by replica_id, since messages of a
- * change come before the change is committed, and a replica_id is bound to one store for ever.
+ * A configuration (core/quorum) has replica ids, stores, zones and roles, but no addresses.
+ * Those are in the CONF entry's driver bytes: a packed Partition with the members of both the
+ * old and the new set. The replica remembers each member by its replica id, because messages
+ * from a new member can arrive before the change is committed. A replica id belongs to one store
+ * forever.
  *
- * A committed configuration is applied to the descriptor, durably, before the B-tree's next
- * checkpoint can hold it: members, roles, and an epoch that rises with every configuration, so that
- * a router that knows an older one is corrected in one hop.
+ * A committed configuration is written to the descriptor before a checkpoint can include it.
+ * Each configuration raises the partition's epoch, so a router with an older epoch is corrected
+ * in one round trip.
  */
 #ifndef TC_ENGINE_STORE_GROUP_MEMBERS_H
 #define TC_ENGINE_STORE_GROUP_MEMBERS_H
@@ -15,37 +16,37 @@
 #include "engine/store/store_private.h"
 
 enum {
-    MEMBERS_MAX = 64, /* known at a time; who is of no configuration goes first */
+    MEMBERS_MAX = 64, /* remembered per group; former members are evicted first */
 };
 
-/* Everybody the descriptor names. */
+/* Load the members listed in the descriptor. */
 void store__members_init(struct replica *r);
 void store__members_deinit(struct replica *r);
-/* Borrowed until the next input; NULL: not known. */
+/* Return the member, or NULL if it is unknown. Valid until the next input. */
 const Tercet__Pb__Member *store__members_find(const struct replica *r, uint32_t replica_id);
-/* m has a replica_id, a store and an address of bounded length. */
+/* Return true if the member has a valid replica id and store UUID, and names of bounded length. */
 bool store__members_valid(const Tercet__Pb__Member *m);
-/* ... and so has everybody in p, which is of group group_id. */
+/* Return true if the partition belongs to the group and all its members are valid. */
 bool store__members_all_valid(const Tercet__Pb__Partition *p, uint64_t group_id);
-/* Remember m; in a logged change it replaces what was known of its replica_id. */
+/* Remember a member. If it comes from the log (`logged`), it replaces the existing record. */
 void store__members_learn(struct replica *r, const Tercet__Pb__Member *m, bool logged);
-/* CONF entries that a step appended or repaired. */
+/* Remember the members of the CONF entries among those that a step appended or repaired. */
 void store__members_logged(struct replica *r, const struct paxos_entry *entries, size_t count);
-/* Append the driver bytes of a configuration: its members, and the schema from then on. */
+/* Append the driver bytes for a CONF entry: the configuration's members and the schema. */
 void store__members_encode(const struct replica *r, const struct quorum_config *c,
                            struct tc_slice schema, struct tc_buf *out);
-/* Fill in this replica as others shall know it; borrows from the store. */
+/* Fill in this replica's member record. The strings are borrowed from the store. */
 void store__members_self(const struct replica *r, Tercet__Pb__Member *m);
 
-/* A committed CONF entry's body.
- *   Errors   TC_ECORRUPT  it is none
- *            TC_EIO (the store has failed), TC_EFULL: the descriptor was not changed */
+/* Apply a committed CONF entry.
+ *   Errors   TC_ECORRUPT  the body is invalid
+ *            TC_EIO (the store has failed), TC_EFULL: the descriptor is unchanged */
 TC_MUST_USE tc_err store__members_apply(struct replica *r, struct tc_slice body);
-/* A copy was installed that holds everything up to this configuration.
- *   Errors   TC_EIO, TC_EFULL: as above */
+/* Adopt the members and schema that came with a snapshot, if their configuration is newer.
+ *   Errors   TC_EIO, TC_EFULL: as for store__members_apply */
 TC_MUST_USE tc_err store__members_installed(struct replica *r, const Tercet__Pb__Partition *p,
                                             uint64_t config_version);
-/* Of which configuration the descriptor's members are. */
+/* Return the version of the configuration in the descriptor. */
 uint64_t store__members_version(const struct replica *r);
 
 #endif

@@ -5,37 +5,40 @@
 
 #include "engine/store/store_private.h"
 
-/* What a replica knows of the entry that sealed it, from the moment it began to apply it. */
+/* The entry that sealed a replica's log. Allocated when the replica starts to apply it. */
 struct store_seal {
     enum paxos_entry_type type; /* SPLIT, SEAL, MERGE */
     struct paxos_mark at;
     uint64_t hlc_ns;         /* SPLIT and MERGE: the entry's hybrid time */
-    uint64_t group_ids[2];   /* SPLIT: left, right; SEAL and MERGE: the merged group, 0 */
-    struct tc_buf key;       /* SPLIT: the first of the right child */
+    uint64_t group_ids[2];   /* SPLIT: left and right child; SEAL, MERGE: the merged group and 0 */
+    struct tc_buf key;       /* SPLIT: first key of the right child */
     uint64_t right_group_id; /* MERGE */
     uint64_t right_index;
     uint64_t right_chain;
     bool done;
     uint64_t done_ns;
-    uint64_t retry_ns; /* a build that failed is tried again then */
+    uint64_t retry_ns; /* when a failed build is retried */
 };
 
-/* The entry that seals this replica's log, applied or not; 0: none. */
+/* Return the type of the entry that seals the log, whether or not it is applied, or 0. */
 uint16_t store__seal_type(const struct replica *r);
-/* It is applied: the checkpoint stays where it is. */
+/* Return true if the sealing entry is fully applied. The replica then writes no more
+ * checkpoints. */
 bool store__seal_done(const struct replica *r);
-/* Members must not change: the log is sealed, or it is a child in which requests may be repeated
- * whose ids stand in a parent's log alone, which a newcomer would not have, or whose log the
- * archive has not begun. */
+/* Return true if the group's members must not change. That holds for a sealed group. It also
+ * holds for a child until its log has reached the archive, and while a retry may still need
+ * request ids from the parent's log, which a new member would not have. */
 bool store__seal_keeps_members(const struct replica *r);
-/*   Errors   TC_EMOVED  the children serve
- *            TC_EBUSY   sealed, and what follows is not known here */
+/* Check that the group is not sealed.
+ *   Errors   TC_EMOVED  its children serve the requests
+ *            TC_EBUSY   it is being sealed, and its successor is not known here yet */
 TC_MUST_USE tc_err store__seal_admit(const struct replica *r);
-/* Who is to be named in a refusal: of a sealed group the child that holds key (before: what stands
- * right before key, empty: the end); NULL when that is not here. r may be NULL. */
+/* Return the replica to redirect a request to. For a sealed group, that is the child that holds
+ * `key`, or NULL if the child is not on this store. If `before` is set, it is the child with the
+ * keys just before `key` (empty: the last child). For other groups it is `r`, which may be NULL. */
 struct replica *store__seal_target(struct replica *r, struct tc_slice key, bool before);
-/* The other half of the group that this one is a half of, while the parent is here; NULL: none.
- * Both are told to memds at once: a map with one half would have a hole where the other half is. */
+/* Return the other child of the split that created `r`, or NULL if it or the parent is not on
+ * this store. Both children are pushed to memds together, so that the partition map has no hole. */
 struct replica *store__split_sibling(const struct replica *r);
 
 #endif

@@ -1,20 +1,21 @@
-/* store__staleness_allows_reads: how old the applied state of a replica may be, for eventual reads.
+/* Bounds how stale a replica's data may be for eventually consistent reads.
  *
- * An ACCEPT names a commit index; once that is applied, reads are as fresh as the ACCEPT was. A new
- * leader may know of fewer commits than the one before it told, until its own LEAD is committed: so
- * an entry of its ballot must be applied too. Of a quiet group the nodes' beats say it
- * (core/paxos). A leader is as fresh as the end of its lease.
+ * Each ACCEPT carries a commit index. Once that index is applied, the replica is as fresh as the
+ * ACCEPT. A new leader may report a lower commit index than its predecessor until its LEAD entry
+ * is committed, so the replica must also have applied an entry of the current ballot. In a quiet
+ * group, the node heartbeats prove freshness (core/paxos). A leader is fresh until its lease
+ * ends.
  */
 #ifndef TC_ENGINE_STORE_GROUP_STALENESS_H
 #define TC_ENGINE_STORE_GROUP_STALENESS_H
 
 #include "engine/store/store_private.h"
 
-/* The leader's ACCEPT named this commit index just now. */
+/* Record the commit index of an ACCEPT that has just arrived from the leader. */
 void store__staleness_heard(struct replica *r, uint64_t commit);
-/* Something was applied, or a leader's ballot is known. */
+/* Update the freshness after entries were applied or the leader's ballot became known. */
 void store__staleness_note(struct replica *r);
-/* The applied state is at most about a second behind the group's. */
+/* Return true if the applied state is at most about one second behind the group. */
 bool store__staleness_allows_reads(const struct replica *r);
 
 #endif

@@ -1,14 +1,13 @@
-/* store__tables: the leader of the system group tells memds about tables
- * (docs/internals/contracts.md). */
+/* The leader of the system group pushes table records to memds (docs/internals/contracts.md). */
 #ifndef TC_ENGINE_STORE_GROUP_TABLES_H
 #define TC_ENGINE_STORE_GROUP_TABLES_H
 
 #include "engine/store/store_private.h"
 
-/* The mutation is about to be applied to the system group. */
+/* Push the table record that a mutation of the system group changes. Call it before applying. */
 void store__tables_changing(struct replica *r, const struct entry_mutation *m);
-/* Push the next count table records in turn, if this replica leads the system group; at the end the
- * turn begins anew. */
+/* If the replica leads the system group, push the next `count` table records. After the last
+ * table, the next call starts again at the first. */
 void store__tables_push(struct replica *r, size_t count);
 
 #endif

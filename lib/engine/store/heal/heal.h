@@ -1,6 +1,8 @@
-/* store__heal: a leader makes its group whole (core/heal decides, this carries it out), and moves
- * replicas when asked. What is kept here is the leader's of one term; a later leader begins anew, a
- * joint configuration that is logged is finished by whoever leads then.
+/* A leader replaces lost members and moves replicas on request. core/heal decides what to do,
+ * and this module performs it.
+ *
+ * The state here lasts for one term, and the next leader starts over. If a joint configuration
+ * is already in the log, the next leader completes it.
  */
 #ifndef TC_ENGINE_STORE_HEAL_HEAL_H
 #define TC_ENGINE_STORE_HEAL_HEAL_H
@@ -14,42 +16,44 @@ enum {
 
 struct store_heal {
     struct heal_change change;
-    Tercet__Pb__Member *new_member; /* of the change; owned; NULL: none goes on */
-    uint64_t base_index;            /* where its log begins */
-    uint64_t create_call;           /* outstanding; 0: none */
-    uint32_t replica_id_highest; /* ever given away in this term, or refused: it may be there after
-                                    all */
-    uint32_t asked_replica_id;   /* another member is, or was, asked about it ... */
-    enum heal_opinion opinion;   /* ... and said this ... */
-    uint64_t opinion_until_ns;   /* ... which counts until then */
-    uint64_t snapshot_ns;        /* no copy is begun before */
+    Tercet__Pb__Member *new_member; /* owned; NULL if no change is in progress */
+    uint64_t base_index;            /* index at which the new member's log begins */
+    uint64_t create_call;           /* id of the outstanding CreateReplica call; 0: none */
+    /* Highest id issued in this term; even a failed creation may have used it. */
+    uint32_t replica_id_highest;
+    uint32_t asked_replica_id; /* the member about which a second opinion was requested */
+    enum heal_opinion opinion; /* that second opinion */
+    uint64_t opinion_until_ns; /* when the opinion expires */
+    uint64_t snapshot_ns;      /* earliest time to start a snapshot */
 };
 
 void store__heal_tick(struct replica *r, uint64_t now_ns);
-/* Nothing is under way that a leader must look at in each tick. */
+/* Return true if there is no membership work that needs attention in every tick. */
 bool store__heal_is_idle(const struct replica *r);
-/* The term is over, or the replica goes. */
+/* Discard the state at the end of a term, or before the replica is freed. */
 void store__heal_reset(struct replica *r);
 void store__heal_free(struct replica *r);
-/* Answers to calls; r may be NULL. */
+/* Process the responses to CreateReplica and ReplicaAlive calls. For the former, `r` may be
+ * NULL. */
 void store__heal_created(struct store *s, struct replica *r, const struct store_call *c,
                          tc_err err);
 void store__heal_confirmed(struct replica *r, const struct store_call *c, tc_err err,
                            enum heal_opinion opinion);
-/* A follower or learner lies below the log's base: send it what it needs. */
+/* Send a snapshot or a new log base to a member that is behind the start of the leader's log. */
 void store__heal_below_base(struct replica *r, uint32_t replica_id);
-/* The receiver of a copy refused it. */
+/* Delay the next snapshot, because the receiver rejected this one. */
 void store__heal_snapshot_rejected(struct replica *r);
 
-/* Put a replica on a node, in the place of remove_replica_id (0: nobody's).
- *   Errors   TC_EBUSY  another change goes on; TC_ELIMIT  replica_ids are used up */
+/* Start adding a replica on `node` that replaces remove_replica_id (0: replaces none).
+ *   Errors   TC_EBUSY   another change is in progress
+ *            TC_ELIMIT  the replica ids are exhausted */
 TC_MUST_USE tc_err store__heal_begin(struct replica *r, const Tercet__Pb__DirectoryNode *node,
                                      uint32_t remove_replica_id, bool requested);
-/* Give a change up that has not altered the configuration yet, if there is one. */
+/* Abandon the change in progress, unless it has already altered the configuration. */
 void store__heal_abandon(struct replica *r);
-/* How far the change is; NONE: there is none. */
+/* Report the progress of the membership change. Leaves `ret` unchanged if there is none. */
 void store__heal_progress(const struct replica *r, Tercet__Pb__ChangeReplicaReply *ret);
-/* What the leader knows of the others, for core/heal and for people. */
+/* Fill in the leader's view of the other members, and return their number. */
 size_t store__heal_peers(const struct replica *r, uint64_t now_ns,
                          struct heal_peer peers[HEAL_PEERS_MAX]);
 

@@ -1,15 +1,16 @@
-/* store__backfill: an index that came to a table with items, filled by the table's groups.
+/* Backfills a global index that was added to a table with existing items.
  *
- * Each group's leader walks its items in order and sends the rows that follow from them
- * (delivery.h); for expiry times (id 0) it writes the rows into its own group. How far it is stands
- * in rows 0x13, so another leader, or a part of the group, goes on from there.
+ * The leader of each group scans its items in key order and sends the derived index rows
+ * (delivery.h). For TTL (task id 0), it writes expiry rows into its own group instead. Progress
+ * is stored in rows of kind 0x13, so a new leader or a child of a split can resume the scan.
  *
- * A walk begins after an entry that this term proposed with the schema in force is applied. Then
- * every write that was decided without the index is applied too, and is seen by the walk; every
- * other one has an outbox row of its own, and a newer time than the walk's rows: their version is
- * the hybrid time of the newest write applied when the item was read.
+ * The scan starts only after a barrier entry, proposed in this term under the new schema, is
+ * applied. Every write that was evaluated without the index is then visible to the scan. Every
+ * later write has its own outbox row, with a later version than the scanned rows, whose version
+ * is the hybrid time of the last write applied when the item was read.
  *
- * It stands behind requests: one batch at a time, with a pause as long as the batch took.
+ * To leave room for requests, it runs one batch at a time and then pauses for as long as the
+ * batch took.
  */
 #ifndef TC_ENGINE_STORE_INDEX_BACKFILL_H
 #define TC_ENGINE_STORE_INDEX_BACKFILL_H
@@ -19,49 +20,49 @@
 
 enum {
     STORE_BACKFILL_TASKS_MAX = INDEX_DEFS_MAX + 1,
-    STORE_BACKFILL_LOOKS_MAX = 256, /* rows of the B-tree looked at for one batch */
+    STORE_BACKFILL_LOOKS_MAX = 256, /* B-tree rows scanned per batch */
     STORE_BACKFILL_SAVE_BATCHES = 16,
     STORE_BACKFILL_PAUSE_MIN_MS = 2,
-    STORE_BACKFILL_SETTLE_MS = 1500, /* eventual reads lag by a second; see staleness.h */
+    STORE_BACKFILL_SETTLE_MS = 1500, /* eventually consistent reads lag by up to 1 s */
 };
 
 struct store_outbox;
 
 struct backfill_task {
     uint8_t id;
-    uint64_t tag; /* whose progress it is: core/index/index_aux.h */
+    uint64_t tag; /* identifies the index or TTL setting (core/index/index_aux.h) */
     bool done;
     uint64_t items;
     struct tc_buf after;
-    uint64_t end_index;  /* of the entry that says that it is done; 0: not proposed */
-    uint64_t settled_ns; /* it counts as done from then on; 0: that entry is not applied */
+    uint64_t end_index;  /* index of the entry that records completion; 0: not proposed */
+    uint64_t settled_ns; /* when the task counts as done; 0: that entry is not applied yet */
 };
 
 struct store_backfill {
     struct backfill_task tasks[STORE_BACKFILL_TASKS_MAX];
     size_t task_count;
-    uint64_t mark_index; /* the walk waits for it; 0: not proposed */
+    uint64_t mark_index; /* index of the barrier entry; 0: not proposed */
     struct delivery *out;
-    struct tc_buf next; /* where the walk stands once it is there */
+    struct tc_buf next; /* scan position once the batch in flight is delivered */
     uint64_t next_items;
     bool next_end;
-    uint32_t unsaved; /* batches since the progress was written */
+    uint32_t unsaved; /* batches since the progress was last saved */
     uint64_t began_ns;
     uint64_t wait_ns;
     uint32_t refusals;
 };
 
-/* A term began, or the schema changed. */
+/* Load the backfill tasks, at the start of a term or after a schema change. */
 void store__backfill_begin(struct store_outbox *o);
 void store__backfill_end(struct store_outbox *o);
-/* Something is left to be done. */
+/* Return true if any task is unfinished. */
 bool store__backfill_busy(const struct store_outbox *o);
-/* A global index is being filled, and what was decided without it may not all be applied: no row of
- * it may leave yet, for the next write of its item may not know that it is there. */
+/* Return true if an index is being backfilled and the barrier entry is not applied yet. No index
+ * row may be sent until then, because a pending write of its item may not know about the row. */
 bool store__backfill_awaits_barrier(const struct store_outbox *o);
-/* Which tasks there are and which are done, as a number: what is planned by. */
+/* Return a number that encodes which tasks exist and which are done, for the digest. */
 uint64_t store__backfill_done_bits(const struct store_outbox *o);
-/* The next step, if it is its time. Returns when it wants to be asked again. */
+/* Run the next batch if it is due. Returns the time of the next call. */
 uint64_t store__backfill_serve(struct store_outbox *o, uint64_t now_ns);
 void store__backfill_delivered(struct replica *r, const struct delivery *d);
 

@@ -1,12 +1,13 @@
-/* store__delivery: rows of global indexes on their way from a group of their table.
+/* Sends global index rows from a group of the base table to the groups of the indexes.
  *
- * A delivery is one batch: rows for one or more indexes, each of which follows from an owner (an
- * outbox row, or the walk of a backfill). It leaves as effects STORE_INDEX, each with rows of one
- * index in order of key; each is answered once, row by row. Then whoever began it is told which
- * owners have all their rows there. It may be gone by then: a delivery knows its group by number
- * and its leader's term, and is forgotten where that is over.
+ * A delivery is one batch of rows for one or more indexes. Each row belongs to an owner: an
+ * outbox row, or a backfill scan. The batch is sent as STORE_INDEX effects, each with rows of
+ * one index in key order, and each effect gets one result per row. The sender then learns which
+ * owners were delivered completely. A delivery refers to its group by id and term, and is
+ * discarded if that term has ended.
  *
- * Bounded: STORE_DELIVERIES_MAX at a time and STORE_DELIVERY_BYTES_OUT bytes of rows in this store.
+ * A store has at most STORE_DELIVERIES_MAX deliveries and STORE_DELIVERY_BYTES_OUT bytes in
+ * flight.
  */
 #ifndef TC_ENGINE_STORE_INDEX_DELIVERY_H
 #define TC_ENGINE_STORE_INDEX_DELIVERY_H
@@ -15,10 +16,10 @@
 
 enum {
     STORE_DELIVERIES_MAX = 256,
-    STORE_DELIVERY_BYTES_OUT = 16 << 20, /* beyond, nothing new leaves */
-    STORE_DELIVERY_ROWS_MAX = 256,       /* then a batch is full */
+    STORE_DELIVERY_BYTES_OUT = 16 << 20, /* no new delivery starts above this */
+    STORE_DELIVERY_ROWS_MAX = 256,       /* per delivery */
     STORE_DELIVERY_BYTES_MAX = 256 << 10,
-    STORE_DELIVERY_CALLS_MAX = 128, /* effects of one */
+    STORE_DELIVERY_CALLS_MAX = 128, /* effects per delivery */
 };
 
 enum delivery_kind {
@@ -29,14 +30,14 @@ enum delivery_kind {
 struct delivery_row {
     uint64_t table_id; /* of the index */
     struct tc_slice key;
-    struct tc_slice item; /* empty: no row */
+    struct tc_slice item; /* empty: delete the row */
     uint64_t version;
     uint32_t owner;
-    size_t key_at, item_at; /* in bytes, until it starts */
+    size_t key_at, item_at; /* offsets into delivery.bytes, used until the delivery starts */
 };
 
 struct delivery_owner {
-    size_t key_at; /* in bytes */
+    size_t key_at; /* offset into delivery.bytes */
     size_t key_len;
     uint64_t hlc_ns;
     bool failed;
@@ -49,7 +50,7 @@ struct delivery_call {
 };
 
 struct delivery {
-    struct tc_list link; /* in store.deliveries once it started */
+    struct tc_list link; /* in store_index.deliveries once started */
     uint64_t id;
     uint64_t group_id;
     uint64_t term;
@@ -62,23 +63,23 @@ struct delivery {
     struct delivery_call calls[STORE_DELIVERY_CALLS_MAX];
     size_t call_count;
     size_t calls_out;
-    tc_err err; /* the worst answer: TC_OK, or one that some row got */
+    tc_err err; /* TC_OK, or the error of one of the rows */
 };
 
 struct delivery *store__delivery_new(const struct replica *r, enum delivery_kind kind);
 void store__delivery_free(struct delivery *d);
-/* The next owner; key is copied. Rows added from now on are its own. */
+/* Add an owner, to which all rows added from now on belong. Copies the key. */
 void store__delivery_own(struct delivery *d, struct tc_slice key, uint64_t hlc_ns);
-/* Copies. The rows of one delivery have different keys within each index. */
+/* Add a copy of a row. Within one delivery, the keys of each index must be distinct. */
 void store__delivery_add(struct delivery *d, uint64_t table_id, struct tc_slice key,
                          struct tc_slice item, uint64_t version);
-/* No more owners fit. */
+/* Return true if no further owner should be added. */
 bool store__delivery_full(const struct delivery *d);
 struct tc_slice store__delivery_owner_key(const struct delivery *d, size_t owner);
-/* This store may let another one go now. */
+/* Return true if the store's limits allow another delivery. */
 bool store__delivery_may_start(const struct store *s);
-/* Send it (it has rows); from now on the store owns it, and hands it to store__outbox_delivered or
- * store__backfill_delivered before it frees it. */
+/* Send a delivery that has at least one row. The store takes ownership, and frees it after
+ * passing it to store__outbox_delivered or store__backfill_delivered. */
 void store__delivery_start(struct store *s, struct delivery *d);
 void store__deliveries_deinit(struct store *s);
 

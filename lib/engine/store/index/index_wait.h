@@ -1,18 +1,16 @@
-/* store__index_waits: answers to writes that wait for the rows they owe to global indexes.
+/* Delays the response to a write until its global index rows are committed.
  *
- * An index follows its table some time later, and nothing here changes that: the write is committed
- * and stays so whatever its rows do. But a client that reads the index as soon as it has its answer
- * should find what it wrote, and an index that keeps up has the rows after a millisecond or two. So
- * the leader answers a write that changes a row of a global index when its rows are committed
- * there, or after options.index_wait_ms, whichever comes first.
+ * Global indexes remain eventually consistent: the write is committed regardless of its index
+ * rows. But a client that queries the index right after a write should normally see it, and a
+ * healthy index has the rows within a millisecond or two. The leader therefore responds when the
+ * rows are committed in the index or after options.index_wait_ms, whichever comes first.
  *
- * A group is behind when a batch was refused or an answer had to go without its rows. It answers at
- * once then, until a batch takes all that is pending: an index in trouble costs the writes of its
- * table one wait, not one each.
+ * A group is "behind" after a batch was rejected or a wait timed out. It then responds
+ * immediately until one batch delivers everything that is pending. A slow index therefore delays
+ * its table's writes once, not once per write.
  *
- * One owner (store_outbox), one thread. Memory: heap, at most STORE_INDEX_WAITS_MAX answers.
- * Invariant: every answer that was taken is given exactly once, at the end of the term at the
- * latest.
+ * Owned by store_outbox; single-threaded. Holds at most STORE_INDEX_WAITS_MAX responses.
+ * Invariant: each held response is sent exactly once, at the latest when the term ends.
  */
 #ifndef TC_ENGINE_STORE_INDEX_INDEX_WAIT_H
 #define TC_ENGINE_STORE_INDEX_INDEX_WAIT_H
@@ -21,25 +19,25 @@
 #include "engine/store/replica/wait.h"
 
 enum {
-    STORE_INDEX_WAITS_MAX = 256, /* answers of one group; beyond, they are given at once */
+    STORE_INDEX_WAITS_MAX = 256, /* per group; further responses are sent immediately */
 };
 
 struct store_index_waits {
-    struct tc_list queue; /* by the time at which they are given anyhow */
+    struct tc_list queue; /* ordered by deadline */
     size_t count;
     bool behind;
 };
 
 void store__index_waits_init(struct store_index_waits *waits);
-/* Keep the answer to a write (STORE_WAIT_WRITE) that was applied a moment ago.
- *   Returns  true: wait is consumed. false: it is the caller's still, to be answered now */
+/* Try to hold the response to a write (STORE_WAIT_WRITE) that was just applied. Returns true if
+ * it took ownership of `wait`. Otherwise the caller must respond now. */
 bool store__index_waits_add(struct replica *r, struct store_wait *wait);
-/* All answers to a batch are there: give those whose rows it brought. */
+/* Send the responses whose index rows the finished delivery has committed. */
 void store__index_waits_delivered(struct store *s, struct store_index_waits *waits,
                                   const struct delivery *d);
-/* Give what has waited long enough. Returns when it wants to be asked again; UINT64_MAX: never. */
+/* Send the responses that have timed out. Returns the next deadline, or UINT64_MAX. */
 uint64_t store__index_waits_tick(struct store *s, struct store_index_waits *waits, uint64_t now_ns);
-/* Give everything: the term ended, or nothing is pending any more. */
+/* Send all held responses, because the term has ended or no rows are pending. */
 void store__index_waits_end(struct store *s, struct store_index_waits *waits);
 
 #endif

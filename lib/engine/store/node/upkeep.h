@@ -1,4 +1,5 @@
-/* store__upkeep: what keeps the log short: checkpoints, trims, segments made and emptied. */
+/* Periodic maintenance that keeps the log short: checkpoints, trimming, and creating and
+ * reclaiming log segments. */
 #ifndef TC_ENGINE_STORE_NODE_UPKEEP_H
 #define TC_ENGINE_STORE_NODE_UPKEEP_H
 
@@ -8,9 +9,10 @@ enum {
     UPKEEP_EVERY_MS = 50,
 };
 
-/* Of the store: segments, the disk, a log that runs full. */
+/* Run the store-wide maintenance: log segments, memory and disk checks. */
 void store__upkeep(struct store *s, uint64_t now_ns);
-/* Of one replica: checkpoint, trim, request ids, members. */
+/* Run one replica's maintenance: checkpoints, trimming, healing, expiry and transaction
+ * recovery. */
 void store__upkeep_replica(struct replica *r, uint64_t now_ns);
 
 #endif

@@ -1,28 +1,29 @@
-/* store__aux: how many rows of a replica's B-tree are none of a client's items.
+/* Counts the rows of a replica's B-tree that are not client items.
  *
- * Auxiliary rows, and in a group of a global index rows that are gone. Counted as they are applied
- * or loaded, kept in the checkpoint's stamp, so that no start has to read the B-tree.
+ * These are the auxiliary rows and, in a group of a global index, the tombstones. They are
+ * counted as they are applied or loaded. The counts are saved in the checkpoint's stamp, so a
+ * restart does not need to scan the B-tree.
  */
 #ifndef TC_ENGINE_STORE_REPLICA_AUX_H
 #define TC_ENGINE_STORE_REPLICA_AUX_H
 
 #include "engine/store/store_private.h"
 
-/* One more row. global: of a group of a global index. */
+/* Count one added row. Set `global` for a group of a global index. */
 void store__aux_add(struct store_aux *a, bool global, struct tc_slice key, struct tc_slice value);
 bool store__aux_is_global(const struct replica *r);
-/* A mutation may change the count: cheap, for every mutation. */
+/* Return true if a mutation of the key may change the counts. Cheap enough for every mutation. */
 static inline bool store__aux_concerns(const struct replica *r, struct tc_slice key) {
     return __builtin_expect((key.len > 8 && key.data[8] >= 0x10) || r->data.schema != NULL, 0);
 }
-/* Count the rows of local indexes anew, by reading the whole B-tree: once, for a stamp of an older
- * version that does not say. Errors: those of reading; the counts are then too small. */
+/* Recount the rows of local indexes by scanning the B-tree. Needed once for a stamp of an older
+ * release, which lacks these counts. After a read error, the counts are too low. */
 TC_MUST_USE tc_err store__aux_recount(struct replica *r);
-/* Apply it to a B-tree and count; errors of btree_put and btree_delete, but what is absent is
- * deleted. */
+/* Apply a mutation to a B-tree and update the counts. Returns the errors of btree_put and
+ * btree_delete, except that deleting a missing key succeeds. */
 TC_MUST_USE tc_err store__aux_apply_to(struct btree *tree, struct store_aux *aux, bool global,
                                        const struct entry_mutation *m);
-/* ... to the replica's. */
+/* Like store__aux_apply_to, for the replica's own B-tree. */
 TC_MUST_USE tc_err store__aux_apply(struct replica *r, const struct entry_mutation *m);
 
 #endif

@@ -1,18 +1,18 @@
-/* store__read_latest: the newest state of a key at a leader, its own pipeline included.
+/* Reads one key of a replica, with or without the leader's pending writes.
  *
- * Slices are borrowed until the pipeline or the B-tree is touched again.
+ * The returned slices are valid until the overlay or the B-tree is next used.
  */
 #ifndef TC_ENGINE_STORE_REPLICA_READ_H
 #define TC_ENGINE_STORE_REPLICA_READ_H
 
 #include "engine/store/store_private.h"
 
-/* What the B-tree holds; empty with TC_OK: nothing. A page that cannot be read makes the replica a
- * damaged one. */
+/* Read the key from the B-tree. A missing key gives TC_OK and an empty value. An unreadable page
+ * marks the replica as damaged. */
 TC_MUST_USE tc_err store__read_applied(struct replica *r, struct tc_slice key,
                                        struct tc_slice *ret_value);
-/* ret_index: of the pending entry that the state comes from, if that is higher than what stands
- * there; untouched for an applied state. */
+/* Read the key including pending writes. If the value comes from a pending entry, *ret_index is
+ * raised to that entry's index; otherwise it is unchanged. */
 TC_MUST_USE tc_err store__read_latest(struct replica *r, struct tc_slice key,
                                       struct tc_slice *ret_value, uint64_t *ret_index);
 

@@ -1,8 +1,9 @@
-/* store__replica: life of one replica, from its descriptor on disk to its removal.
+/* A replica's files on disk, and the handling of a damaged B-tree.
  *
- * Files in the store's directory, by group id in hex: replica-<group_id>.desc (u8 state: 1 live, 2
- * gone; then a packed CreateReplicaRequest) and replica-<group_id>.tree. A descriptor of a gone
- * replica stays, because a replica_id must never come back without the promises it made.
+ * Each replica has two files in the store's directory, named by the group id in hex:
+ * replica-<group_id>.desc, the descriptor (u8 state: 1 live, 2 deleted; then a packed
+ * CreateReplicaRequest), and replica-<group_id>.tree. The descriptor of a deleted replica is
+ * kept, because a replica id must never be reused without its Paxos promises.
  */
 #ifndef TC_ENGINE_STORE_REPLICA_REPLICA_H
 #define TC_ENGINE_STORE_REPLICA_REPLICA_H
@@ -13,32 +14,33 @@ enum {
     STORE_SYSTEM_GID = 1,
 };
 
-/* The descriptor of a group, live or gone.
+/* Load the descriptor of a live or deleted replica.
  *   Errors   TC_ENOTFOUND, TC_ECORRUPT, TC_EIO */
 TC_MUST_USE tc_err store__replica_desc_load(struct store *s, uint64_t group_id, bool *ret_live,
                                             Tercet__Pb__CreateReplicaRequest **ret_desc);
-/* No replica of the group is on disk here, as far as anybody can tell. */
+/* Return true if the disk certainly holds no live replica of the group. */
 bool store__replica_is_free(struct store *s, uint64_t group_id);
-/* Write a live replica's descriptor. Errors: TC_EIO, TC_EFULL: the old or the new one is there. */
+/* Write a live replica's descriptor.
+ *   Errors   TC_EIO, TC_EFULL: the file holds the old or the new descriptor */
 TC_MUST_USE tc_err store__replica_desc_save(struct store *s,
                                             const Tercet__Pb__CreateReplicaRequest *desc);
-/* ... of one that is deleted and must not come back empty. */
+/* Write the descriptor as deleted, so that the replica cannot be recreated empty. */
 TC_MUST_USE tc_err store__replica_desc_mark_deleted(struct store *s,
                                                     const Tercet__Pb__CreateReplicaRequest *desc);
 bool store__replica_desc_valid(const Tercet__Pb__CreateReplicaRequest *desc, uint64_t group_id);
-/* The configuration at the place where its log began. Errors: TC_EINVAL, TC_ECORRUPT. */
+/* Get the configuration at the start of the replica's log.
+ *   Errors   TC_EINVAL, TC_ECORRUPT */
 TC_MUST_USE tc_err store__replica_first_config(const Tercet__Pb__CreateReplicaRequest *desc,
                                                struct quorum_config *ret_config);
-/* There is no B-tree yet, as is to be expected: ask for a snapshot. */
+/* Request a snapshot for a replica that has no B-tree yet. This is not counted as damage. */
 void store__replica_request_snapshot(struct replica *r, const char *why);
-/* The B-tree is not to be trusted any more: stop serving and leading, and ask for a snapshot. */
+/* Mark the B-tree as damaged. The replica stops serving and leading, and requests a snapshot. */
 void store__replica_damaged(struct replica *r, const char *why);
-/* What a read of its B-tree answered: a page that is damaged or not given makes it a damaged one.
- */
+/* Mark the replica as damaged if a read of its B-tree failed with TC_ECORRUPT or TC_EIO. */
 void store__replica_note_read(struct replica *r, tc_err err);
-/* How it is, for people. */
+/* Return a description of the replica's state for operators. */
 const char *store__replica_state_text(const struct replica *r);
-/* One line for the operator, through store_env.notice; bad may be NULL. */
+/* Log one line about the replica through store_env.notice. `bad` may be NULL. */
 void store__replica_notice(const struct replica *r, const char *why,
                            const struct btree_damage *bad);
 /* Encode the blob of a B-tree's stamp (docs/internals/formats/store.md): where an installed

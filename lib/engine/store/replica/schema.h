@@ -1,9 +1,9 @@
-/* store__schema: what a group keeps besides items, as its replicas have applied it.
+/* A replica's applied schema, which defines the indexes and TTL rows that its group maintains.
  *
- * The bytes stand in the descriptor's Partition. A CONF entry's driver bytes carry them beside the
- * members, so a change of members repeats them, and a change of them (SetSchema) is a CONF entry
- * with the members as they are. The higher version wins everywhere; a driver without a schema says
- * nothing about it.
+ * The encoded schema is stored in the descriptor's Partition. Every CONF entry carries it in its
+ * driver bytes: a membership change repeats the schema, and a schema change (SetSchema) is a
+ * CONF entry with unchanged members. The higher version always wins, and an entry without a
+ * schema leaves it unchanged.
  */
 #ifndef TC_ENGINE_STORE_REPLICA_SCHEMA_H
 #define TC_ENGINE_STORE_REPLICA_SCHEMA_H
@@ -11,14 +11,15 @@
 #include "core/index/index.h"
 #include "engine/store/store_private.h"
 
-/* Take what the descriptor says into r->schema; call whenever the descriptor is another one. */
+/* Decode the descriptor's schema into r->data.schema. Call it whenever the descriptor is
+ * replaced. */
 void store__schema_load(struct replica *r);
 void store__schema_free(struct replica *r);
-/* A schema that may be put in force: empty, or one that this version can read. */
+/* Return true if the schema is empty or this release can decode it. */
 bool store__schema_valid(struct tc_slice schema);
-/* Give to the newer one of both schemas. */
+/* Replace the partition's schema if `schema` has a higher version. */
 void store__schema_keep_newer(Tercet__Pb__Partition *to, struct tc_slice schema);
-/* The group may be split at key only between two hashes. */
+/* Return true if the group may only be split between two partition key hashes. */
 bool store__schema_splits_at_hashes(const struct replica *r);
 
 #endif

@@ -1,11 +1,10 @@
-/* store_waits: answers of one group that wait until a log index is applied.
+/* The responses of one group that wait until a log index is applied.
  *
- * A write waits for its own entry. An answer that is a read of the leader's pipeline (a failed
- * condition, a refused update) waits for the newest pending write it saw, because before that is
- * committed it may never have happened.
+ * A write waits for its own entry. A response that depends on pending writes, such as a failed
+ * condition, waits for the latest write that it saw, because that write may never be committed.
  *
- * One owner, one thread. Memory: heap; bodies are referenced.
- * Invariant: ordered by index, so that completion takes from the front.
+ * Single-threaded. Waits are heap-allocated and hold references to entry bodies.
+ * Invariant: the queue is ordered by index.
  */
 #ifndef TC_ENGINE_STORE_REPLICA_WAIT_H
 #define TC_ENGINE_STORE_REPLICA_WAIT_H
@@ -18,11 +17,11 @@
 #include "core/entry/entry.h"
 
 enum store_wait_kind {
-    STORE_WAIT_WRITE, /* answered from its entry's body */
-    STORE_WAIT_READ,  /* the answer is already made */
-    STORE_WAIT_INDEX, /* answered with the index alone: a mark of a scrub */
-    STORE_WAIT_ROWS,  /* ... rows of a global index */
-    STORE_WAIT_AGAIN, /* a read that comes again then */
+    STORE_WAIT_WRITE, /* the response is built from the entry's body */
+    STORE_WAIT_READ,  /* the response is already packed */
+    STORE_WAIT_INDEX, /* responds with the index of a scrub marker */
+    STORE_WAIT_ROWS,  /* responds with the index of a batch of global index rows */
+    STORE_WAIT_AGAIN, /* a deferred read that runs again */
 };
 
 struct store_wait {
@@ -31,32 +30,32 @@ struct store_wait {
     uint64_t index;
     uint64_t token;
     uint32_t want;        /* WRITE: bits of ItemRequest.want */
-    struct tc_blob *body; /* WRITE: the entry's */
+    struct tc_blob *body; /* WRITE: the entry's body */
     uint8_t id[ENTRY_REQUEST_ID_BYTES];
     tc_err err;           /* READ */
     struct tc_buf answer; /* READ: packed reply */
-    bool proposed;        /* READ: it tells of an entry of its own, which may be committed yet */
-    void *again;          /* AGAIN: the read; its own until it is taken */
+    bool proposed;        /* READ: the request proposed an entry, which may still be committed */
+    void *again;          /* AGAIN: the deferred read (struct txn_query); owned */
     bool is_range;        /* AGAIN */
 };
 
 struct store_waits {
     struct tc_list queue;
     size_t count;
-    struct tc_map writes; /* request id -> struct store_wait, the first of that id */
+    struct tc_map writes; /* request id -> the first struct store_wait with that id */
 };
 
 void store_waits_init(struct store_waits *w);
-/* Nothing may be waiting. */
+/* The queue must be empty. */
 void store_waits_deinit(struct store_waits *w);
-/* Enter a wait (heap, consumed) at its place by index. */
+/* Insert a heap-allocated wait in index order, taking ownership. */
 void store_waits_add_take(struct store_waits *w, struct store_wait *wait);
-/* The pending write with this request id, or NULL. */
+/* Return the pending write with this request id, or NULL. */
 const struct store_wait *store_waits_find(const struct store_waits *w,
                                           const uint8_t id[ENTRY_REQUEST_ID_BYTES]);
-/* The first wait with index <= applied, taken out; NULL: none. The caller frees it. */
+/* Remove and return the first wait with index <= applied, or NULL. The caller frees it. */
 struct store_wait *store_waits_pop(struct store_waits *w, uint64_t applied);
-/* The last wait with index >= first, taken out; NULL: none. */
+/* Remove and return the last wait with index >= first, or NULL. */
 struct store_wait *store_waits_pop_last(struct store_waits *w, uint64_t first);
 void store_wait_free(struct store_wait *wait);
 

@@ -1,17 +1,19 @@
-/* store__digest: all that a planner reads of this node's replicas as one number, so that it can ask
- * every few seconds and be told "as before" by a node that holds thousands of idle ones. */
+/* A hash of everything that the control plane's planner reads about this node's replicas. The
+ * planner polls every few seconds, and a node with thousands of idle replicas can respond
+ * "unchanged". */
 #ifndef TC_ENGINE_STORE_REPORT_DIGEST_H
 #define TC_ENGINE_STORE_REPORT_DIGEST_H
 
 #include "engine/store/store_private.h"
 
-/* Never 0. Equal numbers: the same store in the same boot with the same replicas, epochs, roles,
- * leaders, states, changes and silences (in whole seconds), as of the last look at each replica
- * (due.h). What grows all the time (indices, items, bytes) is not in it. O(active replicas). */
+/* Return the digest, which is never 0. It covers the store's UUID and boot number, and each
+ * replica's epoch, role, leader, state, membership change and unreachable time (in whole
+ * seconds), as of the replica's last tick. It leaves out values that grow constantly, such as
+ * indexes and sizes. Takes O(active replicas). */
 uint64_t store__digest(struct store *s);
-/* The replica was looked at: what it adds to the digest is taken anew. */
+/* Recompute the replica's contribution to the digest. */
 void store__digest_note(struct replica *r, uint64_t now_ns);
-/* It goes. */
+/* Remove the contribution of a replica that is being freed. */
 void store__digest_drop(struct replica *r);
 
 #endif

@@ -1,8 +1,8 @@
-/* store__decide: what a write request does to the item it meets.
+/* Evaluates a write request against the current item.
  *
- * A function of the request and the old item alone, so the leader may evaluate it against state
- * that is still in its pipeline. Requests come off the network: every program and item is checked
- * here before it is walked.
+ * The result depends only on the request and the old item, so the leader can evaluate it against
+ * pending writes. Requests come from the network, so every expression program and item is
+ * validated here before use.
  */
 #ifndef TC_ENGINE_STORE_REQUEST_DECIDE_H
 #define TC_ENGINE_STORE_REQUEST_DECIDE_H
@@ -15,25 +15,23 @@
 
 struct store_decision {
     enum entry_op op;
-    struct tc_slice
-        new_item;          /* after the write; empty for a delete. The request's own, or in made */
-    struct tc_buf made;    /* by an UPDATE. Owned */
-    struct tc_buf message; /* validation text for the client on TC_EINVAL, TC_ELIMIT. Owned */
+    struct tc_slice new_item; /* empty for a delete; points into the request or into `made` */
+    struct tc_buf made;       /* the result of an UPDATE; owned */
+    struct tc_buf message;    /* client error text for TC_EINVAL and TC_ELIMIT; owned */
 };
 
 void store__decision_deinit(struct store_decision *d);
 
-/* Structure of a request's untrusted parts, whatever its operation.
- *   Errors   TC_EINVAL  d->message says what is wrong, if a client can cause it */
+/* Validate the untrusted parts of a request of any operation.
+ *   Errors   TC_EINVAL  `message` describes the problem */
 TC_MUST_USE tc_err store__decide_check(const Tercet__Pb__ItemRequest *req, struct tc_buf *message);
 
-/* Evaluate a PUT, UPDATE or DELETE that passed store__decide_check. An UPDATE that only takes away,
- * of no item, becomes a delete.
- *   old       the item before, empty: none
- *   scratch   reset by the caller, any time after the call
- *   Errors    TC_ECONDITION           the condition is false
- *             TC_EINVAL, TC_ELIMIT    with a message
- *             TC_ENOMEM               scratch is too small */
+/* Evaluate a PUT, UPDATE or DELETE that passed store__decide_check. `old` is the current item,
+ * or empty. An UPDATE of a missing item that only removes attributes becomes a delete. The
+ * caller may reset `scratch` after the call.
+ *   Errors   TC_ECONDITION         the condition is false
+ *            TC_EINVAL, TC_ELIMIT  d->message describes the problem
+ *            TC_ENOMEM             `scratch` is too small */
 TC_MUST_USE tc_err store__decide(const Tercet__Pb__ItemRequest *req, struct tc_slice old,
                                  struct tc_arena *scratch, struct store_decision *d);
 

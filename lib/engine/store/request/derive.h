@@ -1,6 +1,7 @@
-/* store__derive: the auxiliary rows of one write (core/index), by the schema in force here.
+/* Derives the auxiliary rows of one write (core/index) from the replica's schema.
  *
- * Everything lives in the store's scratch arena, which the caller resets before read.
+ * All memory comes from the store's scratch arena, which the caller resets before
+ * store__derive_read.
  */
 #ifndef TC_ENGINE_STORE_REQUEST_DERIVE_H
 #define TC_ENGINE_STORE_REQUEST_DERIVE_H
@@ -8,7 +9,8 @@
 #include "core/index/index_derive.h"
 #include "engine/store/store_private.h"
 
-/* The group derives rows. */
+/* Return true if the group belongs to a table with a schema, so that writes may have derived
+ * rows. */
 static inline bool store__derives(const struct replica *r) {
     return __builtin_expect(r->data.schema != NULL, 0) && r->data.schema->kind == INDEX_TABLE;
 }
@@ -19,16 +21,17 @@ struct store_derivation {
     uint64_t seen_index; /* pending entry that an auxiliary row comes from; 0: none */
 };
 
-/* Read the auxiliary rows of key, before the item itself. NULL with TC_OK: nothing follows.
+/* Read the key's auxiliary rows. Call it before reading the item itself. Sets *ret to NULL if
+ * the schema derives no rows.
  *   Errors   TC_ENOMEM, those of store__read_latest */
 TC_MUST_USE tc_err store__derive_read(struct replica *r, struct tc_slice key,
                                       struct store_derivation **ret);
-/* What follows from the change of the item; hlc_ns is the entry's.
- *   Errors   those of index_derive; message: the service's text with TC_EINVAL and TC_ELIMIT */
+/* Compute the derived mutations for a change of the item. hlc_ns is the time of the entry.
+ *   Errors   those of index_derive; for TC_EINVAL and TC_ELIMIT, `message` has DynamoDB's text */
 TC_MUST_USE tc_err store__derive(struct replica *r, struct store_derivation *d, bool updated,
                                  struct tc_slice old_item, struct tc_slice new_item,
                                  uint64_t hlc_ns, struct tc_buf *message);
-/* Bytes that the local rows cost of the partition's capacity, each rounded up to units. */
+/* Return the bytes to charge for the local index rows, each rounded up to whole write units. */
 uint64_t store__derive_local_bytes(const struct replica *r, const struct store_derivation *d);
 
 #endif

@@ -1,14 +1,14 @@
-/* store__ahead: both halves of a partition, made before its SPLIT is proposed.
+/* Builds both halves of a partition before its SPLIT is proposed.
  *
- * Copying a partition takes as long as it is large, and nobody is to wait for that. So each replica
- * copies its newest checkpoint into two B-trees while it goes on serving, repeats there what has
- * changed since, and from then on every change. When the SPLIT is applied the halves lack a last
- * checkpoint, and become the children's B-trees.
+ * Copying a partition takes time in proportion to its size, and requests should not wait for
+ * that. Each replica therefore copies its latest checkpoint into two B-trees while it keeps
+ * serving. It then replays the changes made since, and mirrors every further change. When the
+ * SPLIT is applied, each half gets a final checkpoint and becomes the B-tree of a child.
  *
- * The leader begins, asks the others for the same, and proposes when enough have it. A replica that
- * has not copies its checkpoint after the SPLIT (split_rows.h): its children join later.
- * The files have the children's names and a stamp of index 0: no child's own B-tree has that, so a
- * start throws away what was not finished.
+ * The leader starts, tells the other members to do the same, and proposes the SPLIT when enough
+ * are ready. A replica without halves copies its checkpoint after the SPLIT (split_rows.h), so
+ * its children join later. The files have the children's names but a stamp with index 0. A
+ * finished child never has that stamp, so a restart can discard unfinished halves.
  */
 #ifndef TC_ENGINE_STORE_RESHAPE_PRESPLIT_H
 #define TC_ENGINE_STORE_RESHAPE_PRESPLIT_H
@@ -16,23 +16,24 @@
 #include "engine/store/runtime/call.h"
 #include "engine/store/store_private.h"
 
-/* Make the halves here, and keep them while this is asked again now and then.
+/* Start or continue building the halves. They are dropped unless this is called periodically.
  *   Errors   TC_EBUSY  not ready yet */
 TC_MUST_USE tc_err store__presplit_prepare(struct replica *r, struct tc_slice key,
                                            const uint64_t group_ids[2]);
-/* The same, and at the other members too: TC_OK: the SPLIT may be proposed. */
+/* Like store__presplit_prepare, on all members. TC_OK means that the SPLIT may be proposed. */
 TC_MUST_USE tc_err store__presplit_prepare_all(struct replica *r, struct tc_slice key,
                                                const uint64_t group_ids[2]);
 void store__presplit_call_done(struct replica *r, const struct store_call *c, tc_err err);
-/* A mutation was applied to the partition; r->ahead is not NULL. */
+/* Mirror a mutation that was applied to the parent. r->reshape.presplit must not be NULL. */
 void store__presplit_applied(struct replica *r, const struct entry_mutation *m);
-/* The SPLIT is applied: let the child have its half as soon as it is complete. False: there is none
- * for it. */
+/* When the SPLIT is applied, give the child its half as soon as that is complete. Returns false
+ * if there is no half for the child. */
 bool store__presplit_give(struct replica *r, struct replica *child);
 void store__presplit_tick(struct replica *r, uint64_t now_ns);
-/* It has halves with little to write: a SPLIT now stops it for a moment. */
+/* Return true if both halves are up to date and have few dirty pages, so that a SPLIT pauses the
+ * group only briefly. */
 bool store__presplit_is_ready(const struct replica *r);
-/* The partition's B-tree is another one, or goes. */
+/* Discard the halves, for example because the parent's B-tree is replaced or deleted. */
 void store__presplit_drop(struct replica *r);
 
 #endif

@@ -1,14 +1,15 @@
-/* store__split: one group becomes two, or two become one (docs/internals/protocols/split.md and
+/* Splits one group into two, or merges two into one (docs/internals/protocols/split.md and
  * merge.md).
  *
- * An entry seals a group's log: nothing that means anything follows it. SPLIT at s makes two
- * children, MERGE makes one of the left one of two neighbours and of the right one, which a SEAL
- * sealed before. Every replica that applies a SPLIT or MERGE makes the children on its own store:
- * their logs begin there, their B-trees are made from the parents' last checkpoints by the worker,
- * and until then a child accepts and promises as a log replica does. The entry counts as applied
- * when the B-trees are durable (a SEAL: when the checkpoint right below it is), and a sealed
- * replica takes no checkpoint beyond, so every start meets the entry again and finishes what a
- * crash cut short.
+ * A SPLIT, SEAL or MERGE entry seals a group's log: no further data follows it. SPLIT creates
+ * two children. A merge first seals the right group with SEAL, and then MERGE in the left group
+ * creates the merged child.
+ *
+ * Each replica that applies a SPLIT or MERGE creates the children on its own store. The worker
+ * builds their B-trees from the parents' last checkpoints, and until then a child votes like a
+ * log replica. The entry counts as applied once those B-trees are durable; a SEAL counts once
+ * the checkpoint just before it is. A sealed replica writes no later checkpoint, so every
+ * restart applies the entry again and finishes any work that a crash interrupted.
  */
 #ifndef TC_ENGINE_STORE_RESHAPE_SPLIT_H
 #define TC_ENGINE_STORE_RESHAPE_SPLIT_H
@@ -16,43 +17,42 @@
 #include "engine/store/group/log.h"
 #include "engine/store/store_private.h"
 
-#define STORE_BUILD_RETRY_NS 1000000000u /* a child's B-tree that could not be made */
+#define STORE_BUILD_RETRY_NS 1000000000u /* delay before retrying a failed B-tree build */
 
-/* ---- seal.c: what all three have in common */
+/* ---- seal.c: shared by SPLIT, SEAL and MERGE */
 
 struct store_seal *store__seal_new(enum paxos_entry_type type, const struct paxos_entry *e);
 void store__seal_free(struct replica *r);
-/* The replica must not be deleted yet: children are made from it, or repeated requests may still
- * have to be answered from its log. */
+/* Return true if the replica must not be deleted yet, because children are still built from it
+ * or retries may need its log. */
 bool store__seal_needed(const struct replica *r);
-/* Its log up to that entry, which its children's lines begin with, is not known to be in the
- * archive.
- */
+/* Return true if the log up to the sealing entry, on which the children's timelines build, is
+ * not known to be archived. */
 bool store__seal_unarchived(const struct replica *r);
-/* Unstall a parent whose build is to be tried again. */
+/* Resume a stalled parent when a build is due for a retry. */
 void store__seal_tick(struct replica *r, uint64_t now_ns);
-/* ... whose children are ready, or what they are made of; r may be NULL. */
+/* Resume a stalled parent because its children or their inputs are ready. `r` may be NULL. */
 void store__seal_wake(struct replica *r);
-/* left ends where right begins, in one table. */
+/* Return true if both groups belong to one table and `left` ends where `right` begins. */
 bool store__seal_neighbours(const struct replica *left, const struct replica *right);
-/* Apply the entry that seals, or go on applying it.
- *   Errors   TC_EBUSY    not finished: a checkpoint or B-tree is on its way, or the other side of a
- *                        merge is; the caller stalls and comes again
+/* Start or continue applying the entry that seals the log.
+ *   Errors   TC_EBUSY  waiting for a checkpoint, a B-tree or the other side of a merge; the
+ *              caller stalls and retries
  *            TC_ECORRUPT, TC_EIO, TC_EFULL */
 TC_MUST_USE tc_err store__seal_apply(struct replica *r, const struct paxos_entry *e,
                                      struct tc_slice body);
-/* No group of that number is, or was, on this store.
- *   Errors   TC_EEXISTS; TC_EBUSY: it cannot be told now */
+/* Check that no group with this id is or was on this store.
+ *   Errors   TC_EEXISTS; TC_EBUSY (the descriptor cannot be read now) */
 TC_MUST_USE tc_err store__seal_group_id_free(struct store *s, uint64_t group_id);
-/* A leader under its lease.
- *   Errors   TC_ENOTLEADER; TC_EBUSY (leads, and waits for its lease) */
+/* Check that the replica leads and holds a lease.
+ *   Errors   TC_ENOTLEADER; TC_EBUSY (it leads but has no lease yet) */
 TC_MUST_USE tc_err store__seal_may_begin(struct replica *r);
-/* Propose an entry that seals; this process may let the children begin. What is in memory is
- * written first, so that the pause is short.
- *   Errors   TC_EBUSY (that, or members are being changed), those of paxos */
+/* Propose an entry that seals the log, which entitles this process to lead the children first.
+ * To keep the pause short, a large backlog of dirty pages is checkpointed before.
+ *   Errors   TC_EBUSY (that checkpoint or a membership change is in progress), those of Paxos */
 TC_MUST_USE tc_err store__seal_propose(struct replica *r, enum paxos_entry_type type,
                                        struct tc_slice body);
-/* This very process proposed it, and nobody has used the children's first ballot yet. */
+/* Return true if this process proposed the entry, so that the children's first ballot is unused. */
 bool store__seal_is_live(const struct replica *r, const struct paxos_entry *e);
 
 /* ---- split.c, merge.c: the entries */
@@ -63,44 +63,46 @@ TC_MUST_USE tc_err store__merge_apply_seal(struct replica *r, const struct paxos
                                            struct tc_slice body);
 TC_MUST_USE tc_err store__merge_apply(struct replica *r, const struct paxos_entry *e,
                                       struct tc_slice body);
-/* The merged group's replica has waited so long for the right side that it takes a copy instead. */
+/* Make the merged replica request a snapshot if it has waited too long for the right group. */
 void store__merge_tick(struct replica *left, uint64_t now_ns);
 
 /* ---- split_child.c: what a child inherits */
 
-/* Where the log of a child begins and what it promised, from its descriptor; nothing for others.
+/* For a child, get the base of its log and its initial promise from the descriptor. For other
+ * replicas, both are left unchanged.
  *   Errors   TC_ECORRUPT */
 TC_MUST_USE tc_err store__split_child_base(struct replica *r, struct store_base *ret_base,
                                            uint64_t *ret_promised);
-/* The descriptor of a child as this parent's replica makes it from the entry e: the parent's range
- * and members under the child's group_id, an epoch higher. The caller sets what differs, and frees
- * it.
- */
+/* Create a child's descriptor from the sealing entry: the parent's range and members, with the
+ * child's group id and the next epoch. The caller adjusts the rest and owns the result. */
 Tercet__Pb__CreateReplicaRequest *store__split_child_desc(struct replica *parent,
                                                           const struct paxos_entry *e,
                                                           uint64_t group_id,
                                                           const struct paxos_mark *base);
-/* A store never makes a child twice: a descriptor of it, live or gone, is the record.
- *   ret_child   NULL: it was here, and is no more
- *   Errors      TC_ENOTFOUND  it never was here; TC_EIO, TC_ECORRUPT */
+/* Check whether the child was already created on this store, which must never happen twice. A
+ * live or deleted descriptor is the proof. *ret_child is NULL if the child has been deleted
+ * since.
+ *   Errors   TC_ENOTFOUND (never created), TC_EIO, TC_ECORRUPT */
 TC_MUST_USE tc_err store__split_child_known(struct store *s, uint64_t group_id,
                                             struct replica **ret_child);
-/* Request ids of the parents' logs, live and at start. right: NULL for a split. */
+/* Give a child the request ids of its parents; `right` is NULL for a split.
+ * store__split_recovered does so for all children after a restart. */
 void store__split_inherit(struct replica *child, const struct replica *left,
                           const struct replica *right);
 void store__split_recovered(struct store *s);
 
 /* ---- split_build.c: a child's B-tree */
 
-/* Begin, unless it is under way. The durable checkpoints of the parents are those right below the
- * entries that sealed them. right: NULL for a split. */
+/* Start building the child's B-tree unless that is in progress. Each parent's durable checkpoint
+ * must be just before its sealing entry. `right` is NULL for a split. */
 void store__split_build(struct replica *child, struct replica *left, struct replica *right);
-/* It has its B-tree: from here on it may lead and serve. */
+/* Let a child whose B-tree is complete lead and serve. */
 void store__split_child_ready(struct replica *c);
 
-/* ---- split_serve.c, merge_serve.c: control */
+/* ---- status for NodeInfo and control responses */
 
-/* What NodeInfo tells of it; false: nothing. Its children point into replicas. */
+/* Fill in the state of the group's split, seal or merge. Returns false if there is none. The
+ * partitions in the reply point into replicas. */
 bool store__split_fill(struct replica *r, Tercet__Pb__SplitReply *reply,
                        Tercet__Pb__Partition *children[2]);
 bool store__merge_fill_seal(const struct replica *r, Tercet__Pb__SealReply *reply);

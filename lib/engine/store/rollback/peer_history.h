@@ -20,12 +20,13 @@ TC_MUST_USE tc_err store__peer_history_open(struct store *s);
 void store__peer_history_close(struct store *s);
 void store__peer_history_tick(struct store *s, uint64_t now_ns);
 
-/* The histories field of a message to this store; valid until the next call. */
+/* Build the `histories` field of a message to the store `to`. Valid until the next call. */
 ProtobufCBinaryData store__peer_history_pack(struct store *s, const uint8_t *to);
-/* Process that field of a message from this store. It is empty if the sender's release has no
- * histories; an invalid field is ignored. May fence replicas and change the boot number. */
+/* Process the `histories` field of a message from the store `from`. It is empty if the sender's
+ * release has no histories; an invalid field is ignored. May fence replicas and change the boot
+ * number. */
 void store__peer_history_receive(struct store *s, const uint8_t *from, struct tc_slice field);
-/* Return true if replication messages from this store may be processed. */
+/* Return true if replication messages from the store `from` may be processed. */
 bool store__peer_history_admits(const struct store *s, struct tc_slice from);
 /* Mark every known divergence as resolved, so that it fences no further store. */
 void store__peer_history_resolve(struct store *s);

@@ -1,8 +1,8 @@
-/* store__call: unary control calls from this node to others, as effects.
+/* Unary control calls from this node to other nodes.
  *
- * A call goes out as STORE_CALL with its number as token and comes back once, by store_call_done,
- * with an answer or an error; calls that have no answer within the shell's deadline come back as
- * TC_ETIMEOUT. Whoever asked is found by group_id again, since it may be gone by then.
+ * A call is sent as a STORE_CALL effect with its id as the token. It completes exactly once,
+ * through store_call_done, with a response or an error (TC_ETIMEOUT after the deadline). The
+ * calling replica may be deleted by then, so it is looked up again by group id.
  */
 #ifndef TC_ENGINE_STORE_RUNTIME_CALL_H
 #define TC_ENGINE_STORE_RUNTIME_CALL_H
@@ -14,17 +14,15 @@ enum {
 };
 
 enum store_call_kind {
-    STORE_CALL_CREATE,    /* a leader has a learner made: group_id, replica_id */
-    STORE_CALL_DELETE,    /* ... and taken back; nobody waits */
-    STORE_CALL_ALIVE,     /* a leader asks a member about another one: group_id, replica_id */
-    STORE_CALL_RELAY,     /* the member asks the other one: token */
-    STORE_CALL_HOLDS,     /* does the store of this member still hold the group? */
-    STORE_CALL_LOOKUP,    /* a replica that is alone asks who belongs to its group: group_id,
-                             replica_id */
-    STORE_CALL_ADDRESSES, /* who is where */
-    STORE_CALL_DUPLICATE, /* ... and who is at an address that was this store's */
-    STORE_CALL_PRESPLIT,  /* a leader has a member make the halves of a split: group_id, replica_id
-                           */
+    STORE_CALL_CREATE, /* a leader creates a learner: group_id, replica_id */
+    STORE_CALL_DELETE, /* a leader deletes a learner; the response is ignored */
+    STORE_CALL_ALIVE,  /* a leader requests a second opinion: group_id, replica_id */
+    STORE_CALL_RELAY,  /* a member probes another on the leader's behalf: token */
+    STORE_CALL_HOLDS,  /* checks whether a member's store still holds the group */
+    STORE_CALL_LOOKUP, /* a replica without a leader looks up the members: group_id, replica_id */
+    STORE_CALL_ADDRESSES, /* queries the addresses of all stores */
+    STORE_CALL_DUPLICATE, /* probes another address that is reported for this store */
+    STORE_CALL_PRESPLIT,  /* a leader tells a member to prepare a split: group_id, replica_id */
 };
 
 struct store_call {
@@ -36,8 +34,8 @@ struct store_call {
     uint64_t token;
 };
 
-/* Send msg to addr; what is filled in of call comes back. Returns the call's number.
- *   Errors   TC_EBUSY  too many are out */
+/* Send `msg` to `addr`. A copy of `call` is kept for the response. Sets ret_id to the call's id.
+ *   Errors   TC_EBUSY  too many calls are outstanding, or the address is empty */
 TC_MUST_USE tc_err store__call(struct store *s, const struct store_call *call, const char *addr,
                                const ProtobufCMessage *msg, uint64_t *ret_id);
 void store__calls_deinit(struct store *s);

@@ -1,29 +1,29 @@
-/* store__disk: watches the disk under a store and carries out what core/disk decides.
+/* Monitors the store's disk and acts on the decisions of core/disk.
  *
- * A failed write or sync is noted in a mark, a small file (file.h) with the record of core/disk. It
- * goes into options.suspect_dir, which should be on another disk, under the name
- * suspect-<uuid of the store>; and beside the data as `suspect`, because that is the only place
- * there is when no other was given, and because the other may be lost first. Either may fail to be
- * written: whichever is readable at the next start counts, and both together are not two errors.
+ * A failed write or sync is recorded in two marker files (file.h). One is `suspect-<store UUID>`
+ * in options.suspect_dir, which should be on another disk. The other is `suspect` in the data
+ * directory, in case suspect_dir is not set or is lost first. Writing either may fail. The next
+ * start reads both, and an error that appears in both counts once.
  */
 #ifndef TC_ENGINE_STORE_RUNTIME_DISK_H
 #define TC_ENGINE_STORE_RUNTIME_DISK_H
 
 #include "engine/store/store_private.h"
 
-/* Read the marks. A damaged mark counts as one error now: somebody wrote there for a reason. */
+/* Load the marker files. A damaged marker counts as one error now, because it was written for a
+ * reason. */
 void store__disk_open(struct store *s);
-/* One write of the log is out at a time. */
+/* Time a log write. Only one is in flight at a time. */
 void store__disk_write_began(struct store *s);
 void store__disk_write_ended(struct store *s);
-/* The disk failed a write or sync: remember it where the next start finds it. Whatever else
- * fails before the process has exited belongs to the same failure. */
+/* Record a failed write or sync for the next start. Further failures before the process exits
+ * count as the same one. */
 void store__disk_failed(struct store *s, const char *what);
-/* A log write has been out for longer than a leader may wait for one. */
+/* Return true if a log write has been in flight for longer than a leader may wait. */
 bool store__disk_hangs(const struct store *s, uint64_t now_ns);
-/* TC_EFULL when no replica may be added. */
+/* Return TC_EFULL if the disk's state does not allow new replicas. */
 TC_MUST_USE tc_err store__disk_admit_replica(struct store *s);
-/* TC_EFULL when a write that can make the store grow is refused. */
+/* Return TC_EFULL if the disk is too full for a write that can grow the store. */
 TC_MUST_USE tc_err store__disk_admit_write(struct store *s, bool deletes);
 /* Check free space and latency, about once per second. Returns true if the check found that this
  * store should transfer its leaderships. */

@@ -1,8 +1,8 @@
-/* store__file: small checksummed files that are replaced as a whole.
+/* Small checksummed files that are replaced atomically.
  *
- * A file is u32 magic | u32 CRC32C of the rest | u32 length | content. It is written beside its
- * name, synced and renamed, so that after a crash the name holds the old or the new content.
- * Limits: STORE_FILE_BYTES_MAX of content.
+ * The layout is u32 magic | u32 CRC32C of the content | u32 length | content, with at most
+ * STORE_FILE_BYTES_MAX of content. A file is written under a temporary name, synced and renamed,
+ * so after a crash it holds either the old or the new content.
  */
 #ifndef TC_ENGINE_STORE_RUNTIME_FILE_H
 #define TC_ENGINE_STORE_RUNTIME_FILE_H
@@ -16,7 +16,8 @@ enum {
     STORE_FILE_BYTES_MAX = 1 << 20,
 };
 
-/* Durable when TC_OK. Errors: TC_EIO, TC_EFULL: the name holds the old or the new content. */
+/* Durably replace the file.
+ *   Errors   TC_EIO, TC_EFULL: the file holds the old or the new content */
 TC_MUST_USE tc_err store__file_save(struct tc_fs *fs, const char *dir, const char *name,
                                     struct tc_slice content);
 /* Append the content to ret_content.
@@ -24,7 +25,7 @@ TC_MUST_USE tc_err store__file_save(struct tc_fs *fs, const char *dir, const cha
  *            TC_ECORRUPT   not what was written; TC_EIO */
 TC_MUST_USE tc_err store__file_load(struct tc_fs *fs, const char *dir, const char *name,
                                     struct tc_buf *ret_content);
-/* Remove and make it durable; a missing file is TC_OK. */
+/* Durably remove the file. A missing file is not an error. */
 TC_MUST_USE tc_err store__file_remove(struct tc_fs *fs, const char *dir, const char *name);
 
 #endif

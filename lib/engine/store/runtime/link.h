@@ -1,10 +1,10 @@
-/* store__link: messages of all groups to one other store, joined into few.
+/* Batches the replication messages of all groups to one peer store.
  *
- * What may leave now joins the newest message to that store which the shell has not taken yet; what
- * waits for the log joins those that wait for the same write of it, and when that is durable, more
- * may join on the way out. So a round of the shell sends each store one message, and
- * acknowledgements ride with entries. Stores of a version that does not understand this (NodeBeat
- * tells) get each message by itself.
+ * A message that can be sent now is appended to the latest effect for that peer that the shell
+ * has not taken yet. A message that waits for the log is batched with the others that wait for
+ * the same log write, and more can be appended once that write is durable. Each round therefore
+ * sends one message per peer, with acknowledgments piggybacked on entries. Peers whose
+ * heartbeats do not advertise support get each message separately.
  */
 #ifndef TC_ENGINE_STORE_RUNTIME_LINK_H
 #define TC_ENGINE_STORE_RUNTIME_LINK_H
@@ -17,26 +17,27 @@ enum {
 
 struct store_link {
     uint8_t store[STORE_UUID_BYTES];
-    bool understands;           /* as its newest beat said */
+    bool understands;           /* the peer's latest heartbeat advertised packed messages */
     uint32_t ends;              /* store__pack_ends */
-    uint32_t share;             /* of writes beyond promises that it takes, as it said ... */
-    uint64_t share_ns;          /* ... then; 0: never */
-    struct store_effect *open;  /* ready, and more may join it; NULL: none */
-    struct store_effect *waits; /* held for the log, likewise */
-    size_t usual_bytes;         /* of the last one that left: room for the next */
+    uint32_t share;             /* the peer's store__overload_share */
+    uint64_t share_ns;          /* when the peer last reported it; 0: never */
+    struct store_effect *open;  /* a ready effect that accepts more messages, or NULL */
+    struct store_effect *waits; /* likewise, an effect that waits for the log */
+    size_t usual_bytes;         /* size of the last effect sent; preallocated for the next */
 };
 
-/* A beat of that store, which was found sound. */
+/* Update the link from a validated heartbeat. */
 void store__link_heard(struct store *s, const Tercet__Pb__NodeBeat *beat);
-/* NULL: it does not understand packed messages, as far as is known. */
+/* Return the link, or NULL if the peer is not known to support packed messages. */
 struct store_link *store__link_find(const struct store *s, const uint8_t *uuid);
 /* Send msg, which has no configuration, once the log is durable up to after_lsn. */
 void store__link_send(struct store *s, struct store_link *l, const char *addr, uint64_t after_lsn,
                       uint64_t group_id, const struct paxos_msg *msg);
-/* An effect of a link became ready; or it leaves, and nothing may join it any more. */
+/* Notify the link that its effect has become ready, or that the shell has taken it and nothing
+ * more may be appended. */
 void store__link_ready(struct store_effect *e);
 void store__link_leaves(struct store_effect *e);
-/* After the last effect is gone. */
+/* Call after all effects have been freed. */
 void store__links_free(struct store *s);
 
 #endif

@@ -7,10 +7,10 @@
 
 struct store_job {
     struct tc_list link;
-    struct replica *r; /* NULL: of the store */
-    bool cancelled;    /* never ran: release what it holds, nothing else */
+    struct replica *r; /* NULL for a job of the store as a whole */
+    bool cancelled;    /* the job never ran: `done` must only release its resources */
     void (*run)(struct store_job *j);
-    void (*done)(struct store *s, struct store_job *j); /* frees it */
+    void (*done)(struct store *s, struct store_job *j); /* must free the job */
 };
 
 /* ---- effect.c */
@@ -21,12 +21,12 @@ void store__send(struct store *s, enum store_effect_type type, const char *addr,
 /* Queue an empty STORE_SEND; the caller appends to its payload. */
 struct store_effect *store__send_begin(struct store *s, const char *addr, uint64_t after_lsn);
 void store__push_send(struct store *s, const Tercet__Pb__PushRequest *msg);
-/* Rows of one index on their way to its groups. */
+/* Queue rows of one global index for delivery to its groups. */
 void store__index_send(struct store *s, uint64_t token, uint64_t table_id,
                        const Tercet__Pb__IndexRequest *msg);
 void store__txn_send(struct store *s, uint64_t token, uint64_t table_id,
                      const Tercet__Pb__TxnRequest *msg);
-/* Takes the payload. */
+/* Queue a STORE_CALL effect, taking ownership of its payload. */
 void store__call_send(struct store *s, const struct store_effect *call);
 void store__effects_release(struct store *s);
 void store__effects_deinit(struct store *s);
@@ -34,7 +34,7 @@ void store__effects_deinit(struct store *s);
 /* ---- job.c */
 /* Queue a job whose struct starts with store_job. */
 void store__job_add(struct store *s, struct replica *r, struct store_job *j);
-/* The same for a part of long work that has time: one of them goes to the worker at each upkeep. */
+/* Queue a step of low-priority work. One such job is passed to the worker per upkeep interval. */
 void store__job_add_slow(struct store *s, struct replica *r, struct store_job *j);
 void store__jobs_tick(struct store *s);
 void store__jobs_cancel(struct store *s);

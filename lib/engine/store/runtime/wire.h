@@ -1,12 +1,12 @@
-/* store__wire: PaxosMessage on the wire <-> struct paxos_msg.
+/* Converts between the PaxosMessage protobuf and struct paxos_msg.
  *
- * A message is bound to its group and to both stores (so that a replica that came back on another
- * disk is refused), and carries a CRC32C of all its fields: the fixed ones as little-endian numbers
- * in field order, then per entry its numbers (the body enters by its own CRC), then the encoded
- * configuration, then the sender's packed Member if there is one. Bodies are checked against their
- * CRC too, because the chain hash builds on it.
+ * A message names its group and both stores, so a replica that reappears on another disk is
+ * rejected. Its CRC32C covers the fixed fields as little-endian numbers in field order, the
+ * numbers of each entry (including the body's CRC), the encoded configuration, and the sender's
+ * packed Member if present. Bodies are checked against their CRC too, because the chain hash
+ * depends on it.
  *
- * Every function here works on bytes that a peer made up: it answers, it never asserts.
+ * The decoding functions handle untrusted bytes: they return errors and never assert.
  */
 #ifndef TC_ENGINE_STORE_RUNTIME_WIRE_H
 #define TC_ENGINE_STORE_RUNTIME_WIRE_H
@@ -25,10 +25,10 @@ struct store_wire_ends {
     uint64_t group_id;
     const uint8_t *from_store; /* WIRE_UUID_BYTES each */
     const uint8_t *to_store;
-    const Tercet__Pb__Member *sender; /* NULL: the receiver knows who this is */
+    const Tercet__Pb__Member *sender; /* NULL if the receiver already knows the sender */
 };
 
-/* A received message: views into the protobuf and bodies of its own. */
+/* A received message. It owns copies of the entry bodies. */
 struct store_wire_in {
     struct paxos_msg msg; /* entries and config point into this struct */
     struct paxos_entry entries[PAXOS_MSG_ENTRIES_MAX];
@@ -49,11 +49,11 @@ void store__wire_out_init(struct store_wire_out *out, const struct store_wire_en
                           const struct paxos_msg *msg);
 void store__wire_out_deinit(struct store_wire_out *out);
 
-/* The checksum that a message's crc field must hold. */
+/* Compute the value of a message's crc field. */
 uint32_t store__wire_crc(const Tercet__Pb__PaxosMessage *pb);
 
-/* Check and convert. in must be released with store__wire_in_deinit after TC_OK only.
- *   Errors   TC_ECORRUPT  a checksum or bound does not hold */
+/* Validate and convert a message. After TC_OK, release `in` with store__wire_in_deinit.
+ *   Errors   TC_ECORRUPT  a checksum or bound is violated */
 TC_MUST_USE tc_err store__wire_in_init(struct store_wire_in *in,
                                        const Tercet__Pb__PaxosMessage *pb);
 void store__wire_in_deinit(struct store_wire_in *in);

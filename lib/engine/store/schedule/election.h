@@ -1,17 +1,15 @@
-/* store__election: whose turn it is to look for a leader.
+/* Limits how many of a node's replicas search for a leader concurrently.
  *
- * A node may hold thousands of groups. When another node falls silent, or all of them start, every
- * group misses its leader in the same moment. Would all of them ask and campaign at once, no answer
- * would come in time, the nodes' beats would drown too, and nothing would ever be elected. So only
- * so many followers of a node look for a leader at a time, and the next one begins when one is
- * done: the pace is what the nodes bear, however little that is. How many may look at a time is
- * learnt as a sender learns how much a network bears: one more for each that found a leader in
- * time, half as many when one did not.
+ * A node may hold thousands of groups. When another node fails, or the whole cluster starts,
+ * they all lose their leader at the same time. If they all campaigned at once, responses and
+ * heartbeats would time out and no election would finish. A follower therefore needs a slot to
+ * search. The number of slots adapts like a TCP congestion window: it grows by one for each
+ * search that succeeds in time, and is halved when one does not.
  *
- * Groups that somebody asks for go first. Those that nobody uses give a silent node a lease to come
- * back: it may only have been slow, and then nothing needs to change.
+ * Groups with waiting requests go first. Idle groups give an unreachable node one lease to come
+ * back, because it may only have been slow.
  *
- * A late tick does a follower's machine no harm (core/paxos), so waiting is always safe.
+ * Delaying a follower's tick is always safe (core/paxos).
  */
 #ifndef TC_ENGINE_STORE_SCHEDULE_ELECTION_H
 #define TC_ENGINE_STORE_SCHEDULE_ELECTION_H
@@ -22,25 +20,26 @@ enum {
     ELECTION_SLOTS_MIN = 4,
     ELECTION_SLOTS_INITIAL = 16,
     ELECTION_SLOTS_MAX = 32,
-    ELECTION_SLOTS_URGENT = 32, /* beside these, for groups that are asked for */
-    ELECTION_AGAIN_MS = 1000,   /* one whose members' nodes are silent looks again */
+    ELECTION_SLOTS_URGENT = 32, /* extra slots for groups with waiting requests */
+    ELECTION_AGAIN_MS = 1000,   /* retry interval while a quorum is unreachable */
 };
 
 void store__election_init(struct store *s);
-/* The machine of this follower wants a tick that may begin an election: it waits for its turn. */
+/* Queue a follower whose next tick may start an election, until a slot is free. */
 void store__election_wait(struct replica *r);
-/* The node of its leader fell silent while nothing went on in the group: it waits for the node. */
+/* Let an idle follower wait for its leader's unreachable node to come back. */
 void store__election_pause(struct replica *r, uint64_t now_ns);
-/* Somebody asked this replica for its group, and does not find the leader: it goes first. */
+/* Move the replica to the front of the queue, because a request needs its group's leader. */
 void store__election_prioritize(struct replica *r);
-/* Its machine wants no tick any more, or it goes. */
+/* Remove the replica from the queue, or release its slot. */
 void store__election_leave(struct replica *r);
-/* It still has to look for a leader, and has not done so in vain. */
+/* Return true if the replica is waiting to search for a leader and its last search has not
+ * failed. */
 static inline bool store__election_is_pending(const struct replica *r) {
     return (r->schedule.election == ELECTION_PAUSED || r->schedule.election == ELECTION_WAITING) &&
            !r->schedule.election_lost;
 }
-/* Give the turns that are free. */
+/* End the finished searches and assign the free slots. */
 void store__election_tick(struct store *s, uint64_t now_ns);
 
 #endif

@@ -6,9 +6,11 @@
 
 /* Complete every wait that the applied index has reached. */
 void store__complete_applied(struct replica *r);
-/* What would have stood at first or above was never proposed. */
+/* Reject the requests that wait for index `first` or higher, because those entries were never
+ * logged. */
 void store__complete_rejected(struct replica *r, uint64_t first);
-/* The term ended: writes may have happened, reads did not. */
+/* Fail all waiting requests at the end of a term. The outcome of writes is unknown; reads are
+ * redirected. */
 void store__complete_term_ended(struct replica *r);
 
 #endif

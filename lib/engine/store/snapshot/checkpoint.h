@@ -1,12 +1,12 @@
-/* store__checkpoint: B-tree checkpoints as jobs of the worker. */
+/* Writes B-tree checkpoints as worker jobs. */
 #ifndef TC_ENGINE_STORE_SNAPSHOT_CHECKPOINT_H
 #define TC_ENGINE_STORE_SNAPSHOT_CHECKPOINT_H
 
 #include "engine/store/store_private.h"
 
-/* Begin one if it is due by bytes, by time or by wish and nothing stands in its way. */
+/* Start a checkpoint if one was requested or is due by size or age, and none is running. */
 void store__checkpoint_maybe(struct replica *r, uint64_t now_ns);
-/* Tell paxos how far the durable B-tree reaches. */
+/* Report the index of the durable checkpoint to Paxos. */
 void store__checkpoint_report(struct replica *r);
 
 #endif

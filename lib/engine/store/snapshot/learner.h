@@ -1,25 +1,26 @@
-/* store__learner: replicas that hold a log and no B-tree.
+/* Replicas that hold a log but no B-tree.
  *
- * A learner is made from the leader's word where its log begins, is fed like any follower and
- * counted nowhere until a configuration names it; from then on it is a log replica. It promises and
- * acknowledges, follows what is committed (members and request ids, no items), and becomes a
- * storage replica where it stands when a whole copy is installed. Until then its descriptor says
- * learner = true, and a B-tree file may be missing.
+ * The leader creates a learner with a given log base and replicates to it like any follower. A
+ * learner does not vote. Once a configuration lists it, it is a log replica: it votes and tracks
+ * committed membership changes, but applies no items. Installing a snapshot turns it into a
+ * storage replica in place. Until then its descriptor has learner = true, and it may have no
+ * B-tree file.
  */
 #ifndef TC_ENGINE_STORE_SNAPSHOT_LEARNER_H
 #define TC_ENGINE_STORE_SNAPSHOT_LEARNER_H
 
 #include "engine/store/store_private.h"
 
-/* A request to create a learner, checked. Errors: TC_EINVAL. */
+/* Validate a request to create a learner.
+ *   Errors   TC_EINVAL */
 TC_MUST_USE tc_err store__learner_check(const struct store *s,
                                         const Tercet__Pb__CreateReplicaRequest *req);
-/* To a log replica or learner whose log ends below this one's base: begin anew from there. */
+/* Send a new log base to a log replica or learner whose log ends before the start of this one. */
 void store__learner_send_base(struct replica *r, uint32_t to);
-/* Such a message arrived. */
+/* Process a message from store__learner_send_base. */
 void store__learner_receive_base(struct replica *r, const Tercet__Pb__SnapshotChunk *c);
-/* A B-tree is in place now: from here on it is expected.
- *   Errors   TC_EIO, TC_EFULL: the descriptor was not changed */
+/* Record in the descriptor that the replica has a B-tree from now on.
+ *   Errors   TC_EIO, TC_EFULL: the descriptor is unchanged */
 TC_MUST_USE tc_err store__learner_done(struct replica *r);
 
 #endif

@@ -1,10 +1,10 @@
-/* One step of a transaction at a group's leader: what the files that carry it out share. */
+/* Shared by the files that execute one transaction step on a group's leader. */
 #ifndef TC_ENGINE_STORE_TXN_STEP_H
 #define TC_ENGINE_STORE_TXN_STEP_H
 
 #include "engine/store/txn/txn.h"
 
-/* One request on its way; what it points to lives in the scratch memory. */
+/* One request in progress. Everything that it points to is in the store's scratch arena. */
 struct txn_op {
     struct replica *r;
     uint64_t token;
@@ -14,24 +14,24 @@ struct txn_op {
     Tercet__Pb__TxnPass pass;
     Tercet__Pb__TxnReason *reasons;
     Tercet__Pb__ItemReply *sizes;
-    uint64_t local_bytes; /* that local indexes grow by */
+    uint64_t local_bytes; /* capacity to charge for local index rows */
     bool refused;
     tc_err failure; /* an item or its lock could not be read */
 };
 
 /* ---- steps.c */
 void *store__txn_scratch(const struct txn_op *op, size_t count, size_t size);
-/* The leader's present pass goes with the answer. */
+/* Add the leader's current fencing token to the response. */
 void store__txn_fill_fencing_token(struct txn_op *op);
-/* Nothing that is not certain is told: what was read may come from a pending entry. */
+/* Respond once `index` and every pending entry that the step has read are applied. */
 void store__txn_respond(struct txn_op *op, Tercet__Pb__TxnOutcome outcome, uint64_t index);
 void store__txn_respond_error(struct txn_op *op, tc_err err);
-/* Room for what is said of each action; the entry begins. */
+/* Start the entry and allocate the per-action results. */
 TC_MUST_USE tc_err store__txn_begin_actions(struct txn_op *op);
 
 /* ---- actions.c */
 void store__txn_prepare(struct txn_op *op);
-/* The commit point: one entry with the home's items and the outcome. */
+/* The commit point: one entry with the primary partition's items and the outcome. */
 void store__txn_decide(struct txn_op *op);
 
 /* ---- claim.c */
@@ -40,7 +40,7 @@ void store__txn_claim(struct txn_op *op);
 /* ---- outcome.c */
 /* Read the newest outcome row of the request's token and home key. TC_ENOTFOUND: there is none. */
 TC_MUST_USE tc_err store__txn_find_outcome(struct txn_op *op, struct txn_outcome *ret);
-/* True: it was answered, for something was committed under its token, or that is not known. */
+/* If the token has a committed outcome, or that cannot be determined, respond and return true. */
 bool store__txn_respond_if_decided(struct txn_op *op);
 TC_MUST_USE tc_err store__txn_add_outcome(struct txn_op *op);
 void store__txn_fence(struct txn_op *op);
