@@ -1,4 +1,4 @@
-/* When this node offers something to the archiver, group by group, and what answers change. */
+/* Decides when each group sends an offer to the archiver, and processes the responses. */
 #include "engine/store/archive/archive.h"
 
 #include "base/assert.h"
@@ -12,26 +12,26 @@
 
 #include <stdio.h>
 
-/* The archive's end is not in this log. If that is because members were given up, the next offer
- * begins at the last place that both are known to share, and says so. */
+/* If the archive's end is not in this log because of a forced recovery, make the next offer
+ * start at the last shared index and flag it as a new timeline. */
 static void detect_abandoned_timeline(struct replica *r, const Tercet__Pb__SegmentReply *reply);
 enum {
-    OFFER_PAUSE_MS = 200, /* between two looks at one group */
-    LOST_DOUBLINGS = 6,   /* of that pause while offers fail: 12.8 s */
+    OFFER_PAUSE_MS = 200, /* minimum interval between a group's offers */
+    LOST_DOUBLINGS = 6,   /* backoff while offers fail, up to 12.8 s */
     QUERY_RETRY_MS = 1000,
-    QUERY_PAUSE_MS = 5000,    /* between two questions of a follower */
-    QUERY_BUNDLED_MS = 30000, /* ... when bundles let the archive grow every few seconds */
-    QUERY_SPREAD_S = 64,      /* seconds over which many groups' rare questions are spread */
-    QUERY_IDLE_MS = 600000,   /* ... when the last answer had nothing to compare */
+    QUERY_PAUSE_MS = 5000,    /* interval between a follower's queries */
+    QUERY_BUNDLED_MS = 30000, /* the same with bundles, which grow the archive every few seconds */
+    QUERY_SPREAD_S = 64,      /* spreads the rare queries of many groups */
+    QUERY_IDLE_MS = 600000,   /* the interval when there was nothing to verify */
     LEADS_MAX = 64,
 };
 
-/* ---- what is due */
+/* ---- scheduling offers */
 
-/* All that is not archived only says who led: that can wait for the next write. After a start it is
- * all that thousands of groups have to say. */
+/* Return true if only LEAD entries are unarchived. They can wait for the next write, which saves
+ * thousands of offers after a restart. */
 static bool only_lead_entries_pending(const struct replica *r) {
-    bool begins = r->archive.archived <= r->desc->base_index; /* the archive must know of it */
+    bool begins = r->archive.archived <= r->desc->base_index; /* a new group must be registered */
     if (begins || r->group.committed > r->archive.archived + LEADS_MAX)
         return r->group.committed <= r->archive.archived;
     for (uint64_t at = r->archive.archived + 1; at <= r->group.committed; at++) {
@@ -54,7 +54,7 @@ static uint64_t offer_age_ns(const struct replica *r) {
     return (bundles ? o->bundle_age_ms : o->segment_age_ms) * STORE_MS_NS;
 }
 
-/* Old enough, many enough, or awaited by a scrub. */
+/* Return true if the unarchived entries are old or large enough, or are needed urgently. */
 static bool segment_due(struct replica *r, uint64_t now_ns) {
     const struct store_options *o = &r->store->options;
     if (r->archive.archived >= r->archive.urgent_index && only_lead_entries_pending(r)) {
@@ -75,7 +75,8 @@ static bool segment_due(struct replica *r, uint64_t now_ns) {
     return false;
 }
 
-/* A follower asks what it is to compare: soon after the archive grew, rarely otherwise. */
+/* A follower queries for a range to verify soon after the archive has grown, and rarely
+ * otherwise. */
 static bool query_due(struct replica *r, uint64_t now_ns) {
     uint64_t soon_ms = store__offer_has_bundles(r) ? QUERY_BUNDLED_MS : QUERY_PAUSE_MS;
     uint64_t soon_ns = now_ns + soon_ms * STORE_MS_NS;
@@ -91,7 +92,7 @@ static bool build_next_offer(struct replica *r, uint64_t now_ns, struct tc_buf *
     r->archive.is_short = false;
     bool leads = r->status.role == PAXOS_LEADER;
     if (store__offer_pack_read(r, now_ns,
-                               out)) /* the group waits for it, however busy the store is */
+                               out)) /* the group is blocked on this, so load does not matter */
         return true;
     if (!store__schedule_has_spare_time(r->store) && (!leads || only_lead_entries_pending(r)))
         return false;
@@ -105,8 +106,8 @@ static bool build_next_offer(struct replica *r, uint64_t now_ns, struct tc_buf *
     return store__offer_pack_query(r, out);
 }
 
-/* An entry that was committed by late_ns stands for all that wait: once it is archived, the newest
- * one takes its place. So the age is that of an entry which truly waits. */
+/* Track one unarchived entry and when it was committed. Once it is archived, the latest entry
+ * takes its place. The reported lag is thus always the age of an entry that is still waiting. */
 static void update_archive_lag(struct replica *r, uint64_t now_ns) {
     bool waits = store__group_leads(r) && !only_lead_entries_pending(r);
     if (!waits)
@@ -152,9 +153,9 @@ bool store_segment_is_short(const struct store *s, uint64_t group_id) {
     return r != NULL && r->archive.offered && r->archive.is_short;
 }
 
-/* ---- answers */
+/* ---- responses */
 
-/* The archive must continue this very log before anything may be trimmed because of it. */
+/* Return true if the archive's end is an entry of this log. Nothing may be trimmed otherwise. */
 static bool same_log(const struct replica *r, const Tercet__Pb__SegmentReply *reply) {
     uint64_t chain = 0;
     if (reply->archived == 0 && r->desc->parent_group_id == 0)
@@ -172,17 +173,16 @@ static void note_problem(struct replica *r, const Tercet__Pb__SegmentReply *repl
     (void)snprintf(r->archive.problem, sizeof r->archive.problem, "%s", text);
 }
 
-/* How far the archive has this log by now. */
 static void record_archive_end(struct replica *r, uint64_t archived, uint64_t now_ns) {
     if (archived > r->archive.archived) {
         r->archive.since_ns = now_ns;
-        r->archive.next_ns = 0; /* there may be more: the next offer need not pause */
+        r->archive.next_ns = 0; /* more entries may be waiting, so skip the pause */
         store__schedule_touch(r, now_ns);
     }
     r->archive.archived = archived;
 }
 
-/* What it wants compared; without anything, the next question has time. */
+/* Record the range that the archiver wants to verify. If there is none, postpone the next query. */
 static void record_verify_request(struct replica *r, const Tercet__Pb__SegmentReply *reply,
                                   uint64_t now_ns) {
     if (reply->n_verify > 0) {
@@ -195,7 +195,7 @@ static void record_verify_request(struct replica *r, const Tercet__Pb__SegmentRe
     }
 }
 
-/* Report an end that is not in this log with the next question, so that the archiver reloads the
+/* Report an end that is not in this log with the next query, so that the archiver reloads the
  * group and, if the end stays, becomes not ready. An end above the commit index proves nothing
  * unless this replica still holds the lease. */
 static void reject_end(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
@@ -213,7 +213,7 @@ static void process_response(struct replica *r, const Tercet__Pb__SegmentReply *
     r->archive.end_known = same;
     note_problem(r, reply, same);
     if (!same) {
-        /* Often only ahead of what this replica knows to be committed: ask again. */
+        /* Often the archive is merely ahead of this replica's commit index, so query again. */
         TC_PROBE("store: the archive's end is not in this log");
         r->archive.next_ns = now_ns + (uint64_t)QUERY_RETRY_MS * STORE_MS_NS;
         detect_abandoned_timeline(r, reply);
@@ -240,7 +240,8 @@ void store_archived(struct store *s, uint64_t group_id, const Tercet__Pb__Segmen
         process_response(r, reply);
 }
 
-/* Thousands of groups that offer the same again and again would keep an archiver from its feet. */
+/* Back off, because constant retries from thousands of groups would keep the archiver from
+ * recovering. */
 static uint64_t lost_pause_ns(struct replica *r) {
     uint32_t doublings = r->archive.lost_count;
     r->archive.lost_count += doublings < LOST_DOUBLINGS;
@@ -258,10 +259,10 @@ void store_archive_lost(struct store *s, uint64_t group_id) {
     r->archive.next_ns = store__now_ns(s) + lost_pause_ns(r);
 }
 
-/* ---- the archive has gone on with what members that were given up alone had */
+/* ---- abandoned timelines */
 
-/* Only who leads for certain speaks for the group: one that was replaced may lack what is archived.
- * The archiver looks too, for an offer may arrive late. */
+/* This requires a lease, because a deposed leader may simply lack archived entries. The archiver
+ * checks as well, since an offer may arrive late. */
 static void detect_abandoned_timeline(struct replica *r, const Tercet__Pb__SegmentReply *reply) {
     struct paxos_mark forced = paxos_forced(r->paxos);
     if (forced.index == 0 || forced.index > r->group.committed ||

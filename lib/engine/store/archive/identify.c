@@ -1,4 +1,4 @@
-/* What a node reports so that other daemons can tell whether an archive is its cluster's. */
+/* Reports the fields that let other daemons check that an archive belongs to this cluster. */
 #include "engine/store/archive/archive.h"
 #include "engine/store/cluster/directory.h"
 #include "engine/store/group/log.h"

@@ -16,10 +16,10 @@
 #include <stdlib.h>
 
 enum {
-    ARCHIVE_FRESH_MS = 30000, /* nobody archives while nobody leads; but an answer may be old */
+    ARCHIVE_FRESH_MS = 30000, /* how long the archive's reported end is trusted */
 };
 
-/* ---- where the archive ends */
+/* ---- the end of the archive */
 
 static void query_archive_end(struct replica *r) {
     struct store_lost_quorum *q = r->archive.lost_quorum;
@@ -96,7 +96,7 @@ static bool conflicts_with_archive(const struct replica *r) {
                           q->index > r->status.base.index);
 }
 
-/* The archive has entries that this log lacks, or other ones in their place. */
+/* Return true if the archive has entries that this log lacks or contradicts. */
 static bool archive_is_ahead(const struct replica *r) {
     const struct store_lost_quorum *q = r->archive.lost_quorum;
     uint64_t chain = 0;
@@ -105,14 +105,15 @@ static bool archive_is_ahead(const struct replica *r) {
     return !store__log_chain_at(r, q->index, &chain) || chain != q->chain;
 }
 
-/* The others were lost before the log behind a snapshot had come, and the archive lacks it too: its
- * own end is the newest place at which the group is whole. */
+/* Return true if the other members were lost before the log following a snapshot had arrived,
+ * and the archive lacks that log too. The archive's end is then the group's last consistent
+ * state. */
 static bool is_cut_off(const struct replica *r) {
     const struct store_lost_quorum *q = r->archive.lost_quorum;
     return r->status.tail_missing && q->known && q->index < r->data.applied.index;
 }
 
-/* ---- what is here */
+/* ---- what this replica holds */
 
 static uint64_t write_ns(struct replica *r, const struct paxos_entry *e) {
     struct tc_blob *body = NULL;
@@ -126,7 +127,7 @@ static uint64_t write_ns(struct replica *r, const struct paxos_entry *e) {
     return w.hlc_ns;
 }
 
-/* Hybrid time rises along a log, so what is missing is newer than the newest write that is here. */
+/* Hybrid time increases along the log, so all missing writes are later than the returned time. */
 static uint64_t last_write_ns(struct replica *r) {
     for (uint64_t at = r->status.last.index; at > r->status.base.index; at--) {
         uint64_t hlc_ns = write_ns(r, paxos_entry_at(r->paxos, at));
@@ -136,7 +137,7 @@ static uint64_t last_write_ns(struct replica *r) {
     return r->group.time.hlc_ns;
 }
 
-/* Of a quiet group its leader's node said with every beat that there is nothing newer. */
+/* In a quiet group, each heartbeat from the leader's node confirmed that no newer entry existed. */
 static uint64_t quiet_ms(const struct replica *r, uint64_t now_ms) {
     uint64_t said_ns = paxos_complete_ns(r->paxos), now_ns = store__now_ns(r->store);
     if (said_ns == 0 || said_ns > now_ns)
@@ -149,14 +150,15 @@ static uint64_t complete_ms(struct replica *r) {
     const struct store_lost_quorum *q = r->archive.lost_quorum;
     uint64_t now_ms = store__wall_ns(r->store) / STORE_MS_NS;
     uint64_t said_ms = quiet_ms(r, now_ms);
-    uint64_t ms =
-        archive_is_ahead(r) ? 0 : last_write_ns(r) / STORE_MS_NS; /* else it may be void */
+    uint64_t ms = archive_is_ahead(r)
+                      ? 0
+                      : last_write_ns(r) / STORE_MS_NS; /* the log's tail may be invalid */
     ms = q->known && !conflicts_with_archive(r) && q->wall_ms > ms ? q->wall_ms : ms;
-    ms = ms < now_ms ? ms : now_ms; /* of a clock that ran ahead nothing is known */
+    ms = ms < now_ms ? ms : now_ms; /* ignore times from a clock that ran ahead */
     return ms > said_ms ? ms : said_ms;
 }
 
-/* ---- the order */
+/* ---- forcing a new configuration */
 
 static void set_wait_reason(Tercet__Pb__RecoverReply *reply, struct tc_buf *text, const char *why) {
     tc_buf_clear(text);
@@ -165,7 +167,7 @@ static void set_wait_reason(Tercet__Pb__RecoverReply *reply, struct tc_buf *text
     reply->waits = (char *)text->data;
 }
 
-/* The newest configuration still counts on one of them. */
+/* Return true if a lost member is still a voter in the latest configuration. */
 static bool needs_lost_member(const struct replica *r, const Tercet__Pb__RecoverRequest *req) {
     for (size_t i = 0; i < req->n_lost; i++)
         if (quorum_may_vote(paxos_config(r->paxos), req->lost[i]))
@@ -173,7 +175,8 @@ static bool needs_lost_member(const struct replica *r, const Tercet__Pb__Recover
     return false;
 }
 
-/* Those who are left have gone on, and the configuration without the lost ones is on disk. */
+/* Return true if the survivors have a leader and the configuration without the lost members is
+ * durable. */
 static bool recovery_is_done(const struct replica *r, const Tercet__Pb__RecoverRequest *req) {
     return !needs_lost_member(r, req) && store__group_leads(r) && r->status.config_settled &&
            store__members_version(r) == paxos_config(r->paxos)->version;
@@ -216,8 +219,8 @@ static tc_err run_recovery(struct replica *r, const Tercet__Pb__RecoverRequest *
                         q->problem[0] ? q->problem : "the archive is asked where it ends");
         return TC_OK;
     }
-    bool waits =
-        r->status.role != PAXOS_FOLLOWER || !needs_lost_member(r, req); /* it elects by itself */
+    bool waits = r->status.role != PAXOS_FOLLOWER ||
+                 !needs_lost_member(r, req); /* an ordinary election will do */
     tc_err err = waits ? TC_EBUSY : force_configuration(r, req);
     if (r->archive.restore_index != 0)
         set_wait_reason(reply, text,
@@ -228,7 +231,7 @@ static tc_err run_recovery(struct replica *r, const Tercet__Pb__RecoverRequest *
     return err == TC_EBUSY ? TC_OK : err;
 }
 
-/* ---- control */
+/* ---- the Recover request */
 
 static struct store_lost_quorum *get_recovery_state(struct replica *r) {
     if (r->archive.lost_quorum == NULL)
@@ -237,7 +240,7 @@ static struct store_lost_quorum *get_recovery_state(struct replica *r) {
     return r->archive.lost_quorum;
 }
 
-/* To be freed by the caller. */
+/* The caller frees the result. */
 static Tercet__Pb__Partition *voters_of(const struct replica *r) {
     struct tc_buf b = {0};
     store__members_encode(r, paxos_config(r->paxos), TC_SLICE_EMPTY, &b);

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 enum {
-    BUNDLES_LEVEL = 2, /* of formats: the archiver may store runs of many groups together */
+    BUNDLES_LEVEL = 2, /* format level from which the archiver writes bundles */
     SHORT_BYTES_MAX = 64 * 1024,
     OFFER_ENTRIES_MAX = 8192,
 };
@@ -26,8 +26,8 @@ static void fill_common(const struct replica *r, Tercet__Pb__SegmentOffer *o) {
     o->cluster_id = store__directory_cluster_id(r->store);
     o->start = r->desc->partition->start;
     o->end = r->desc->partition->end;
-    /* Without an archive the applied log counted as archived, and nothing is known of one. Nor is
-     * it from where a log begins: of a child that is in its parents' archive. */
+    /* Without an archive, applied entries merely count as archived. The base of a child's log
+     * proves nothing either, because it is in the parents' archive. */
     bool known = r->store->options.archive_required && r->status.archived > r->desc->base_index;
     o->known_archived = known ? r->status.archived : 0;
     o->parent_group_id = r->desc->parent_group_id;
@@ -104,7 +104,7 @@ static void segment_read(struct replica *r, struct segment *g) {
     }
 }
 
-/* Deliberate fault 55: what was sent counts as archived. */
+/* Mutant: entries count as archived as soon as they are sent. */
 static void count_unverified(struct replica *r, uint64_t last) {
     struct paxos_event ev = {.type = PAXOS_EV_ARCHIVED, .index = last};
     if (TC_MUTANT("archived-before-verified"))
@@ -136,7 +136,7 @@ bool store__offer_pack_entries(struct replica *r, struct tc_buf *out) {
         o.chain_after = g.entries[g.count - 1].chain;
         o.entries = g.pointers;
         o.n_entries = g.count;
-        /* A log that a wrong clock dragged ahead was written by now all the same. */
+        /* A wrong clock may have put entry times in the future, so cap them at the current time. */
         uint64_t wall_ns = store__wall_ns(r->store);
         o.first_ms = store__min_ns(g.first_ns, wall_ns) / STORE_MS_NS;
         o.last_ms = store__min_ns(g.last_ns, wall_ns) / STORE_MS_NS;
@@ -151,7 +151,7 @@ bool store__offer_pack_entries(struct replica *r, struct tc_buf *out) {
     return any;
 }
 
-/* ---- chain hashes, entries that are wanted back, and the question where the archive ends */
+/* ---- verification, fetches and queries */
 
 bool store__offer_pack_verify(struct replica *r, struct tc_buf *out) {
     Tercet__Pb__SegmentOffer o;

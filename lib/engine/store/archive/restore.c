@@ -13,9 +13,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* ---- asking */
+/* ---- requests */
 
-/* Why it does not go on, and not again at once. */
+/* Record why the fetch is stuck, and delay the next attempt. */
 static void postpone_fetch(struct replica *r, const char *why) {
     (void)snprintf(r->archive.problem, sizeof r->archive.problem,
                    "entries %" PRIu64 " to %" PRIu64 " must come from the archive: %s",
@@ -25,7 +25,7 @@ static void postpone_fetch(struct replica *r, const char *why) {
 
 void store__restore_begin(struct replica *r, uint64_t index) {
     if (r->archive.restore_index == index || TC_MUTANT("never-fetch-archived-entries"))
-        return; /* it goes on */
+        return; /* already in progress */
     TC_PROBE("store: archived entries are wanted");
     r->archive.restore_index = index;
     r->archive.restore_from = r->status.commit + 1;
@@ -36,7 +36,7 @@ void store__restore_begin(struct replica *r, uint64_t index) {
         postpone_fetch(r, "this node keeps none");
 }
 
-/* Somebody leads, or all of it came: the core takes no more. */
+/* The fetch ends when the group has a leader or all entries have arrived. */
 static bool end_fetch_if_done(struct replica *r) {
     bool over = r->status.leader != 0 || r->status.commit >= r->archive.restore_index;
     if (over && r->archive.restore_index != 0) {
@@ -61,7 +61,7 @@ bool store__restore_offer(struct replica *r, uint64_t now_ns, Tercet__Pb__Segmen
     return true;
 }
 
-/* ---- what comes */
+/* ---- responses */
 
 static bool entry_is_valid(const Tercet__Pb__LogEntry *e) {
     return e->type >= 1 && e->type <= PAXOS_ENTRY_TYPE_MAX && e->body_len == e->body.len &&
@@ -118,7 +118,7 @@ static void process_page(struct replica *r, const Tercet__Pb__SegmentReply *repl
         r->store->counters.restored += reply->n_entries;
         r->archive.restore_from = first + reply->n_entries;
         r->archive.rejected_pages = 0;
-        r->archive.next_ns = 0; /* the next one at once */
+        r->archive.next_ns = 0; /* fetch the next page immediately */
         store__schedule_touch(r, store__now_ns(r->store));
         (void)end_fetch_if_done(r);
     }

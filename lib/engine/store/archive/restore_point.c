@@ -6,8 +6,8 @@
 #include "engine/store/group/log.h"
 
 enum {
-    IN_FLIGHT_MS = 200, /* entries that a leader has just made and this node has not received */
-    UNDATED_MS = 2000,  /* the same, of such as do not say their time, since they were noticed */
+    IN_FLIGHT_MS = 200, /* margin for entries that this node has not received yet */
+    UNDATED_MS = 2000,  /* assumed age of an entry without a time when it is first seen */
 };
 
 static uint64_t entry_time_ms(struct replica *r, const struct paxos_entry *e) {
@@ -23,12 +23,13 @@ static bool entry_changes_data(const struct paxos_entry *e) {
     return e == NULL || e->type == PAXOS_WRITE || paxos_entry_seals(e->type);
 }
 
-/* Of a group that has just begun the archive must know, also while nothing was written to it. */
+/* Return true if the archive does not know the group yet. It must, even if the group has no
+ * writes. */
 static bool is_new_group(const struct replica *r, uint64_t archived) {
     return archived <= r->desc->base_index && r->status.last.index > r->desc->base_index;
 }
 
-/* The first entry that waits for the archive; 0: none does. */
+/* Return the index of the first entry that still needs archiving, or 0. */
 static uint64_t first_waiting(const struct replica *r) {
     uint64_t archived =
         r->archive.archived > r->status.archived ? r->archive.archived : r->status.archived;

@@ -12,9 +12,9 @@
 #include <stdlib.h>
 
 static TC_MUST_USE tc_err addresses_save(struct store *s);
-/* What became of an address that was heard or told. */
+/* Schedule a save and an update of all addresses in memory if the address was new. */
 static void addresses_note(struct store *s, enum addrbook_verdict verdict);
-/* Two processes say to be one store: people must hear of it, now and then. */
+/* Log, with a rate limit, that two processes claim to be the same store. */
 static void report_duplicate_store(struct store *s, const char *believed, const char *refused);
 
 enum {
@@ -29,7 +29,7 @@ static tc_err addresses_save(struct store *s) {
     struct tc_buf b = {0};
     tc_buf_append_u8(&b, ADDRESSES_VERSION);
     addrbook_pack(&s->cluster.addresses->book, /* now_ns= */ UINT64_MAX,
-                  &b); /* nobody is live on a disk */
+                  &b); /* liveness is not saved */
     tc_err err = store__file_save(s->env.fs, s->dir, ADDRESSES_FILE, tc_buf_slice(&b));
     tc_buf_deinit(&b);
     return err;
@@ -41,7 +41,8 @@ static Tercet__Pb__AddressBook *decode_address_book(struct tc_slice content) {
     return tercet__pb__address_book__unpack(NULL, content.len - 1, content.data + 1);
 }
 
-/* What it says of others is told; where this store itself was last goes to elsewhere. */
+/* Load the other stores' addresses. If this store's own address has changed, remember the old
+ * one so that it is probed. */
 static void merge_saved_addresses(struct store *s, const Tercet__Pb__AddressBook *book) {
     struct store_addresses *a = s->cluster.addresses;
     struct addrbook_place p;
@@ -57,7 +58,7 @@ static void merge_saved_addresses(struct store *s, const Tercet__Pb__AddressBook
     }
 }
 
-/* A damaged file is as good as none: others know what was in it. */
+/* A damaged file is ignored, because other stores know its content. */
 static tc_err load_addresses(struct store *s) {
     struct tc_buf b = {0};
     tc_err err = store__file_load(s->env.fs, s->dir, ADDRESSES_FILE, &b);
@@ -76,7 +77,7 @@ tc_err store__addresses_open(struct store *s) {
     s->cluster.addresses = a;
     addrbook_init(&a->book, s->options.lease_ms * STORE_MS_NS);
     if (!addrbook_place_set(&a->self, tc_slice(s->uuid, sizeof s->uuid), s->addr, 0))
-        return TC_OK; /* it has none, and asks nobody */
+        return TC_OK; /* a store without an address sends no queries */
     TC_TRY(load_addresses(s));
     bool known = a->self.since != 0;
     if (!known)
@@ -93,7 +94,7 @@ void store__addresses_close(struct store *s) {
     s->cluster.addresses = NULL;
 }
 
-/* ---- who is where */
+/* ---- lookups */
 
 const char *store__addresses_find(const struct store *s, struct tc_slice uuid) {
     const struct addrbook_entry *e = addrbook_find(&s->cluster.addresses->book, uuid);
@@ -117,7 +118,7 @@ bool store__addresses_accept_heartbeat(struct store *s, const Tercet__Pb__NodeBe
     struct addrbook_place p;
     uint64_t since = beat->addr_since <= beat->boot ? beat->addr_since : 0;
     if (!addrbook_place_set(&p, proto_slice(beat->from_store), beat->addr, since))
-        return true; /* it does not say where it is */
+        return true; /* the heartbeat has no address */
     enum addrbook_verdict verdict = addrbook_heard(book, &p, store__now_ns(s));
     addresses_note(s, verdict);
     if (verdict == ADDRBOOK_TWINS)
@@ -126,7 +127,7 @@ bool store__addresses_accept_heartbeat(struct store *s, const Tercet__Pb__NodeBe
     return verdict == ADDRBOOK_KNOWN || verdict == ADDRBOOK_NEWS;
 }
 
-/* ---- what names addresses */
+/* ---- updating records that contain addresses */
 
 void store__addresses_correct(const struct store *s, ProtobufCBinaryData uuid, char **addr) {
     const char *known = store__addresses_find(s, proto_slice(uuid));
@@ -138,8 +139,7 @@ void store__addresses_correct(const struct store *s, ProtobufCBinaryData uuid, c
     TC_ASSERT(*addr != NULL);
 }
 
-/* Every node that knows the same addresses of the same members comes to the same number, and to a
- * higher one with each move. */
+/* All nodes that know the same member addresses compute the same count, and each move raises it. */
 static uint64_t count_moves(const struct store *s, const Tercet__Pb__Partition *p) {
     uint64_t moves = 0;
     for (size_t i = 0; i < p->n_members; i++) {
@@ -172,17 +172,15 @@ void store__addresses_list(struct store *s) {
         addrbook_list(book, proto_slice(d->nodes[i]->store_uuid), true);
 }
 
-/* ---- Questions to others: who is where, and whether somebody else is this store. */
+/* ---- address queries and duplicate stores */
 
 enum {
-    QUERY_STARTUP_MS = 100, /* a store that has just started may know nobody any more */
+    QUERY_STARTUP_MS = 100, /* after a start, all saved addresses may be stale */
     STARTUP_MS = 10000,
     QUERY_MS = 1000,
     SAVE_MS = 1000,
     LOG_EVERY_MS = 10000,
 };
-
-/* ---- twins */
 
 static void report_duplicate_store(struct store *s, const char *here, const char *there) {
     uint64_t now_ns = store__now_ns(s);
@@ -199,9 +197,7 @@ static void report_duplicate_store(struct store *s, const char *here, const char
         s->env.notice(s->env.user, text);
 }
 
-/* ---- questions */
-
-/* Seeds and known stores in turn, so that many of these do not keep it from those. */
+/* Alternate between seeds and known stores, so that neither list starves the other. */
 static const char *next_target(struct store *s) {
     struct store_addresses *a = s->cluster.addresses;
     size_t seeds = s->options.seed_count, known = addrbook_count(&a->book), turn = a->turn++;
@@ -222,7 +218,8 @@ static void query_addresses(struct store *s) {
     store.since = self.since;
     book.stores = &one;
     book.n_stores = 1;
-    TC_IGNORE(store__call(s, &call, next_target(s), &book.base, &id)); /* the next one is asked */
+    /* The next query goes elsewhere. */
+    TC_IGNORE(store__call(s, &call, next_target(s), &book.base, &id));
 }
 
 static void probe_duplicate(struct store *s, uint64_t now_ns) {
@@ -231,13 +228,14 @@ static void probe_duplicate(struct store *s, uint64_t now_ns) {
     Tercet__Pb__NodeInfoRequest req = TERCET__PB__NODE_INFO_REQUEST__INIT;
     uint64_t id;
     a->asked_ns = now_ns;
-    TC_IGNORE(store__call(s, &call, a->elsewhere, &req.base, &id)); /* it will be told again */
+    /* The address will be reported again. */
+    TC_IGNORE(store__call(s, &call, a->elsewhere, &req.base, &id));
     memcpy(a->asked, a->elsewhere, sizeof a->asked);
     a->elsewhere[0] = '\0';
 }
 
-/* Somebody says where this store lives. Who restored its folder from a copy counts on from there.
- */
+/* Process another store's record of this store's address. A store that was restored from a copy
+ * continues from that record's `since` value. */
 static void process_own_address(struct store *s, const struct addrbook_place *p, bool live) {
     struct store_addresses *a = s->cluster.addresses;
     if (strcmp(p->addr, a->self.addr) == 0)
@@ -271,8 +269,8 @@ static void process_address_response(struct store *s, struct tc_slice payload) {
     tercet__pb__address_book__free_unpacked(book, NULL);
 }
 
-/* This very process may have been asked, by another name of its address: it is as old as this one
- * was in the meantime. */
+/* The probe may have reached this very process under another address. In that case, the reported
+ * uptime lies between this process's uptime at the request and at the response. */
 static void process_duplicate_probe(struct store *s, const Tercet__Pb__NodeInfoReply *info) {
     uint64_t now_ns = store__now_ns(s), asked_ns = s->cluster.addresses->asked_ns;
     uint64_t age_ms = (now_ns - s->opened_ns) / STORE_MS_NS + 1;
@@ -290,7 +288,7 @@ static void process_duplicate_probe(struct store *s, const Tercet__Pb__NodeInfoR
 void store__addresses_call_done(struct store *s, const struct store_call *c, tc_err err,
                                 struct tc_slice payload) {
     if (err != TC_OK)
-        return; /* nobody there, or one that does not know the question */
+        return; /* unreachable, or a release without this method */
     if (c->kind == STORE_CALL_ADDRESSES) {
         process_address_response(s, payload);
         return;
@@ -321,7 +319,7 @@ void store_addresses(struct store *s, const Tercet__Pb__AddressBook *asked, stru
     addrbook_pack(&a->book, now_ns, out);
 }
 
-/* ---- time */
+/* ---- timers */
 
 void store__addresses_tick(struct store *s, uint64_t now_ns) {
     struct store_addresses *a = s->cluster.addresses;

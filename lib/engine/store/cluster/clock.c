@@ -12,15 +12,15 @@
 #include <time.h>
 
 enum {
-    WAIT_MS = 2000, /* after a start, for clocks that could settle a disagreement */
+    WAIT_MS = 2000, /* wait after a start for clocks that could break a tie */
     LOG_EVERY_S = 600,
     TEXT_MAX = 32,
 };
 
-#define CLOCK_ID 0x80000000 /* no slot of a peer is so high */
+#define CLOCK_ID 0x80000000 /* distinguishes clock ids from peer slots */
 
-/* The stores of a process read one clock, and it counts once. The number stays when the process
- * starts again, or its clock would count twice for a while. */
+/* The stores of one process share a clock, which must count once. The id is stable across
+ * restarts, because otherwise the clock would count twice for a while. */
 uint32_t store_clock_id(const struct store *s) {
     return s->cluster.clock_id;
 }
@@ -36,8 +36,8 @@ static bool has_majority(const struct store *s) {
     return state == CLOCKS_AGREED || state == CLOCKS_WRONG;
 }
 
-/* Only ticks and acknowledgements change the answer, so it cannot change between the choice of an
- * entry's time and its proposal. */
+/* Only ticks and acknowledgments change the result, so it cannot change between choosing an
+ * entry's time and proposing the entry. */
 bool store__clock_waited_since(const struct store *s, uint64_t since_ns) {
     return s->cluster.clock_now_ns >= since_ns + (uint64_t)WAIT_MS * STORE_MS_NS;
 }
@@ -54,7 +54,7 @@ static void update_known(struct store *s) {
 void store__clock_record_ack(struct store *s, const uint8_t *peer, uint64_t sent_ns,
                              const Tercet__Pb__NodeBeatAck *ack) {
     if (memcmp(peer, s->uuid, sizeof s->uuid) == 0)
-        return; /* a group may have had this store beat itself */
+        return; /* a group may make the store send heartbeats to itself */
     uint32_t slot = support_find(s->support, peer);
     if (slot == 0)
         return;
@@ -81,7 +81,7 @@ uint64_t store__clock_agreed_ms(const struct store *s) {
     return has_majority(s) ? store__wall_ns(s) / STORE_MS_NS : 0;
 }
 
-/* ---- telling */
+/* ---- logging */
 
 static void time_text(uint64_t wall_ns, char to[TEXT_MAX]) {
     time_t seconds = (time_t)(wall_ns / STORE_SECOND_NS);

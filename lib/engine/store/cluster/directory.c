@@ -15,7 +15,7 @@ enum {
 
 #define DIRECTORY_FILE "directory"
 
-/* ---- bytes */
+/* ---- encoding */
 
 static bool node_is_valid(const Tercet__Pb__DirectoryNode *n) {
     bool uuid = n->store_uuid.len == 0 || n->store_uuid.len == STORE_UUID_BYTES;
@@ -169,7 +169,7 @@ tc_err store_set_directory(struct store *s, const Tercet__Pb__Directory *d) {
         return TC_OK;
     TC_TRY(check_level(d, NULL));
     Tercet__Pb__Directory *next = (Tercet__Pb__Directory *)proto_dup(&d->base);
-    if (known && next->format_level < known->format_level) /* an older autoadmin knows of none */
+    if (known && next->format_level < known->format_level) /* an older autoadmin sends no level */
         next->format_level = known->format_level;
     if (known && next->cluster_id == 0)
         next->cluster_id = known->cluster_id;
@@ -181,7 +181,7 @@ tc_err store_set_directory(struct store *s, const Tercet__Pb__Directory *d) {
     return err;
 }
 
-/* ---- questions */
+/* ---- queries */
 
 const struct heal_store *store__directory_stores(struct store *s, uint64_t now_ns,
                                                  size_t *ret_count) {

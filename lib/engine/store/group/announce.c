@@ -1,4 +1,4 @@
-/* What memds is told unasked: partitions that this node leads or nobody does, and tables. */
+/* Pushes to memds the partitions that this node leads or that have no leader, and the tables. */
 #include "engine/store/cluster/clock.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/seal.h"
@@ -23,7 +23,8 @@ bool store__group_announces(const struct replica *r) {
     return store__group_leads(r) && !r->group.seal;
 }
 
-/* What belongs together is told together: its twin, and the right one in whose place it is now. */
+/* Related changes go into one push: the sibling after a split, and the removal of the right
+ * group after a merge. */
 void store__group_announce(struct replica *r) {
     if (!store__group_announces(r))
         return;
@@ -41,7 +42,7 @@ void store__group_announce(struct replica *r) {
     store__push(r->store, &push);
 }
 
-/* ---- all of them */
+/* ---- all groups */
 
 static void push_partition_batch(struct store *s, Tercet__Pb__Partition **partitions,
                                  size_t count) {
@@ -52,15 +53,15 @@ static void push_partition_batch(struct store *s, Tercet__Pb__Partition **partit
         store__push(s, &request);
 }
 
-/* After a start of everything memds knows only groups that were led since, and nobody would ask for
- * the others: those that are asked for look for a leader first (election.h). So each member tells
- * where the group is. Round 0: whatever a leader said or will say is newer. */
+/* After a cluster restart, memds knows only the groups that have had a leader since. No request
+ * could reach the others, and requests are what prioritizes an election (schedule/election.h).
+ * Every member therefore pushes a leaderless group, with round 0 so that any push from a leader
+ * wins. */
 static bool is_leaderless(const struct replica *r) {
     return r->paxos && !r->group.seal && r->status.role == PAXOS_FOLLOWER && r->status.leader == 0;
 }
 
-/* The partitions that this node leads among the next replicas, and those that nobody leads, many in
- * one message. */
+/* Visit the next `replicas` replicas and push those that lead or have no leader, in batches. */
 static void push_partitions(struct store *s, size_t replicas) {
     Tercet__Pb__Partition *told[PUSH_PARTITIONS_MAX], leaderless[PUSH_PARTITIONS_MAX];
     size_t count = 0;
@@ -70,7 +71,7 @@ static void push_partitions(struct store *s, size_t replicas) {
         if (!led && !is_leaderless(r))
             continue;
         if (led && (r->desc->parent_group_id || r->desc->right_group_id)) {
-            store__group_announce(r); /* what must be told together with it goes with it */
+            store__group_announce(r); /* includes the related partitions */
             continue;
         }
         told[count] = store__group_partition(r);

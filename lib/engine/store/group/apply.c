@@ -13,7 +13,7 @@
 #include "engine/store/replica/replica.h"
 
 enum {
-    SMALL_BYTES = 64 * BTREE_PAGE_BYTES, /* of one replica: it never waits with less */
+    SMALL_BYTES = 64 * BTREE_PAGE_BYTES, /* a replica with fewer dirty bytes never waits */
 };
 
 static tc_err change_tree(struct replica *r, const struct entry_mutation *m) {
@@ -33,8 +33,8 @@ static tc_err apply_mutation(struct replica *r, const struct entry_mutation *m) 
     return TC_OK;
 }
 
-/* A mutation that was done before a refusal is simply done again: puts and deletes are idempotent
- * and nothing reads between. */
+/* After a failure, the entry is applied again from its first mutation. That is safe because puts
+ * and deletes are idempotent and nothing reads in between. */
 static tc_err apply_write(struct replica *r, const struct paxos_entry *e, struct tc_slice body) {
     struct entry_write w;
     TC_TRY(entry_write_decode(body, &w));
@@ -70,13 +70,13 @@ static tc_err apply_body(struct replica *r, const struct paxos_entry *e, struct 
     case PAXOS_TXN_CANCEL:
         break;
     }
-    return TC_ECORRUPT; /* nothing proposes these yet: a newer version's log */
+    return TC_ECORRUPT; /* only a newer release could have written these */
 }
 
 static tc_err apply_entry(struct replica *r, const struct paxos_entry *e) {
     struct tc_blob *body = NULL;
     if (store__log_body(r, e, &body) != TC_OK)
-        return TC_EUNAVAILABLE; /* repaired in place by a peer; then it is applied */
+        return TC_EUNAVAILABLE; /* applied after it is repaired from a peer */
     tc_err err = apply_body(r, e, tc_blob_slice(body));
     if (err == TC_OK) {
         store__hybrid_time_applied(r, e, tc_blob_slice(body));
@@ -87,11 +87,11 @@ static tc_err apply_entry(struct replica *r, const struct paxos_entry *e) {
     return err;
 }
 
-/* The entry could not be applied. Lack of memory is cured by a checkpoint; anything else means that
- * this copy cannot follow its log any more and must come from another replica. */
+/* A lack of memory is resolved by a checkpoint. After any other error the B-tree cannot follow
+ * the log, and must be replaced by a snapshot. */
 static void handle_apply_error(struct replica *r, tc_err err) {
     if (r->store->runtime.failed) {
-        r->data.stalled = true; /* the disk failed, this copy did not */
+        r->data.stalled = true; /* the disk has failed; the B-tree is not damaged */
         return;
     }
     if (err == TC_EUNAVAILABLE)
@@ -164,7 +164,7 @@ void store__apply_load_request_ids(struct replica *r) {
     while (r->group.ids_loaded < last) {
         const struct paxos_entry *e = paxos_entry_at(r->paxos, r->group.ids_loaded + 1);
         if (e == NULL)
-            return; /* the tail behind a snapshot is still on its way */
+            return; /* the log after a snapshot has not arrived yet */
         load_request_id(r, e);
         r->group.ids_loaded++;
     }
@@ -188,7 +188,7 @@ void store__learner_follow(struct replica *r) {
     for (int i = 0; i < STORE_APPLY_COUNT_MAX && r->data.applied.index < r->group.committed; i++) {
         const struct paxos_entry *e = paxos_entry_at(r->paxos, r->data.applied.index + 1);
         if (e == NULL || (e->flags & PAXOS_FAULTY))
-            return; /* repaired first, or its log is to begin anew */
+            return; /* wait for a repair or a new log base */
         follow_entry(r, e, &stop);
         if (stop)
             return;

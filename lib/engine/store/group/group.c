@@ -17,13 +17,13 @@
 
 enum {
     SETTLE_ROUNDS_MAX = 2,
-    MESSAGE_BYTES_MAX = 1 << 20, /* bodies of one ACCEPT; a larger entry goes alone */
-    /* Paxos keeps no body that is applied: a slower follower is sent what the log's cache holds,
-     * which has one budget for all groups. (0 would ask for the default.) */
+    MESSAGE_BYTES_MAX = 1 << 20, /* entry bodies per ACCEPT; a larger entry is sent alone */
+    /* Paxos keeps no applied bodies. Slow followers are served from the log's cache, which has
+     * one budget for all groups. The value is not 0 because that selects the default. */
     TAIL_BYTES_MAX = 1,
 };
 
-#define HAND_OVER_PAUSE_NS 5000000000u /* if every copy is damaged, they must not play ball */
+#define HAND_OVER_PAUSE_NS 5000000000u /* prevents ping-pong if all replicas are damaged */
 
 struct paxos_options store__group_timers(const struct store *s) {
     uint64_t lease_ns = s->options.lease_ms * STORE_MS_NS;
@@ -33,14 +33,14 @@ struct paxos_options store__group_timers(const struct store *s) {
     return (struct paxos_options){.lease_ns = lease_ns,
                                   .beat_ns = lease_ns * 15 / 100,
                                   .suspect_ns = lease_ns / 2,
-                                  .stall_ns = 3 * lease_ns, /* disk.h judges sooner */
+                                  .stall_ns = 3 * lease_ns, /* runtime/disk.h reacts sooner */
                                   .batch_bytes_max = (uint32_t)batch_bytes,
                                   .tail_bytes_max = TAIL_BYTES_MAX};
 }
 
-/* ---- one step and what follows */
+/* ---- one step and its effects */
 
-/* A term of this replica began or ended. */
+/* Handle the start or end of this replica's term. */
 static void handle_role_change(struct replica *r) {
     bool leads = r->status.role == PAXOS_LEADER;
     uint64_t term = leads ? r->status.ballot : 0;
@@ -59,7 +59,7 @@ static void handle_role_change(struct replica *r) {
     }
 }
 
-/* A ballot of its own that it had not used before: who should lead was asked anew. */
+/* Count an election the first time that the replica uses a new ballot of its own. */
 static void note_campaign(struct replica *r) {
     bool own = r->status.role == PAXOS_CANDIDATE || r->status.role == PAXOS_LEADER;
     if (!own || r->status.ballot <= r->group.campaign_ballot)
@@ -105,7 +105,8 @@ static void report_index(struct replica *r, enum paxos_event_type type, uint64_t
     (void)step_paxos(r, &ev, &out);
 }
 
-/* Apply what is committed and tell paxos; a tick goes on with what is left. */
+/* Apply committed entries and report them to Paxos. The next tick continues with any that
+ * remain. */
 static void apply_and_report(struct replica *r) {
     store__learner_follow(r);
     if (r->status.tree_astray)
@@ -154,8 +155,8 @@ void store__group_durable(struct replica *r) {
 
 /* ---- proposals */
 
-/* Paxos refused what was promised a place: nothing of it happened. Keys in the overlay may now name
- * entries that never will be, so nothing is evaluated until all that is pending is applied. */
+/* Paxos rejected proposals that already had indexes. The overlay may now refer to entries that
+ * will never exist, so no write is evaluated until all pending entries are applied. */
 static void handle_rejected_proposals(struct replica *r) {
     TC_PROBE("store: proposals refused after they had an index");
     uint64_t first = r->status.last.index + 1;
@@ -206,7 +207,7 @@ tc_err store__group_propose(struct replica *r, enum paxos_entry_type type, struc
     if (r->status.seal_index)
         return TC_EMOVED;
     if (body->len > PAXOS_BODY_BYTES_MAX)
-        return TC_ELIMIT; /* alone: paxos would refuse all that it came with */
+        return TC_ELIMIT; /* checked here, or Paxos would reject the whole batch */
     if (r->group.blocked || pipeline_full(r) || !store__hybrid_time_allows(r, (uint16_t)type))
         return TC_EBUSY;
     if (r->group.proposals && r->group.proposals->count == PAXOS_PROPOSALS_MAX) {
@@ -228,7 +229,7 @@ tc_err store__group_propose(struct replica *r, enum paxos_entry_type type, struc
     return TC_OK;
 }
 
-/* ---- questions */
+/* ---- leadership */
 
 bool store__group_leads(const struct replica *r) {
     return r->state == REPLICA_OK && r->status.serving && r->fence == FENCE_NONE;

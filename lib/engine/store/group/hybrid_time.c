@@ -11,8 +11,8 @@
 #include <stdio.h>
 
 enum {
-    AHEAD_MS = 1000, /* of the own clock: more is a wrong clock, whose times must not spread */
-    PERSIST_EVERY_MS = 20, /* a file written and synced each time */
+    AHEAD_MS = 1000,       /* a time further ahead comes from a wrong clock and must not spread */
+    PERSIST_EVERY_MS = 20, /* each save writes and syncs a file */
     STAMP_TIME_LEVEL = 3,  /* the format level from which stamps hold the time */
 };
 
@@ -134,7 +134,8 @@ tc_err store__hybrid_time_inherit(struct replica *r, const Tercet__Pb__SnapshotC
     return err;
 }
 
-/* Far enough for a billion writes that take the smallest step. */
+/* The saved time has a margin of one second, which covers a billion writes of one nanosecond
+ * each. */
 void store__hybrid_time_persist(struct replica *r, uint64_t now_ns) {
     struct store *s = r->store;
     uint64_t kept_ns = r->desc->hlc_ns;

@@ -1,4 +1,4 @@
-/* store__hybrid_time: the timestamps of a group's log entries.
+/* The timestamps of a group's log entries.
  *
  * WRITE, SCRUB, SPLIT, SEAL and MERGE entries carry a hybrid time: the cluster's time (clock.h), or
  * one nanosecond more than the previous entry's if that is later. It rises strictly along a log and

@@ -25,8 +25,8 @@ enum {
 
 /* ---- records */
 
-/* Everything here is urgent: the store refuses requests and messages long before the log is full,
- * so what paxos already decided always finds room. */
+/* All records are urgent. The store rejects requests and messages long before the log is full,
+ * so there is always room for what Paxos has already decided. */
 static uint64_t append_record(struct replica *r, const struct wal_record *rec,
                               struct tc_blob *body) {
     struct store *s = r->store;
@@ -34,7 +34,7 @@ static uint64_t append_record(struct replica *r, const struct wal_record *rec,
     tc_err err = wal_append(s->wal, rec, body, /* urgent= */ true, &lsn);
     if (err != TC_OK) {
         store__fail(s, "the log refused a record");
-        return UINT64_MAX; /* never durable: whatever waits for it is never said */
+        return UINT64_MAX; /* never durable, so dependent messages are never sent */
     }
     return lsn;
 }
@@ -200,9 +200,9 @@ void store__log_release_lost(struct replica *r) {
     store__log_trim_released(r);
 }
 
-/* ---- A step's messages leave: with the bodies of their entries, and once the log covers them. */
+/* ---- sending messages */
 
-/* The lsn that covers every unit up to seq; 0 when all of them are durable. */
+/* Return the LSN that covers all units up to `seq`, or 0 if they are already durable. */
 static uint64_t lsn_of(const struct replica *r, uint64_t seq) {
     for (size_t i = r->group.log.unit_count; i > 0; i--)
         if (r->group.log.units[i - 1].seq <= seq)
@@ -210,7 +210,7 @@ static uint64_t lsn_of(const struct replica *r, uint64_t seq) {
     return 0;
 }
 
-/* Copy the entries of a message with their bodies; false if one cannot be read here. */
+/* Copy a message's entries and load their bodies. Returns false if a body is unreadable. */
 static bool load_entries(struct replica *r, const struct paxos_msg *msg, struct paxos_entry *to) {
     for (size_t i = 0; i < msg->entry_count; i++) {
         to[i] = msg->entries[i];
@@ -227,15 +227,15 @@ static bool load_entries(struct replica *r, const struct paxos_msg *msg, struct 
     return true;
 }
 
-/* Where members change, a receiver may lag behind the change that made this one a member, and must
- * know where to answer. Acknowledgements go to who is known, and entries too as long as every
- * member answers: one that was away while all others were replaced has heard of none of them. */
+/* After a membership change, the receiver may not know the sender yet and needs its address to
+ * respond. Acknowledgments never need this, and entries only while a member is missing: a member
+ * that was down while all others were replaced knows none of them. */
 static bool must_introduce_sender(const struct replica *r, const struct paxos_msg *msg) {
     bool busy = msg->type == PAXOS_ACCEPTED || (msg->entry_count > 0 && !r->group.degraded);
     return !busy && paxos_config(r->paxos)->version > 1;
 }
 
-/* With all that a message may have, by itself. */
+/* Send the message in its own PaxosMessage, which can carry all optional fields. */
 static void send_unpacked(const struct replica *r, const struct paxos_msg *msg,
                           const Tercet__Pb__Member *to, uint64_t after_lsn, bool introduced) {
     struct store *s = r->store;
@@ -257,7 +257,7 @@ static void send_message(struct replica *r, const struct paxos_send *out,
     struct paxos_msg msg = out->msg;
     TC_ASSERT(msg.entry_count <= PAXOS_MSG_ENTRIES_MAX);
     if (!load_entries(r, &out->msg, s->group.wire_entries))
-        return; /* paxos sends again; a damaged entry is repaired from elsewhere meanwhile */
+        return; /* Paxos retries, and the entry is repaired meanwhile */
     msg.entries = s->group.wire_entries;
     uint64_t after_lsn = lsn_of(r, out->after_seq);
     bool introduced = must_introduce_sender(r, &msg);
@@ -278,8 +278,7 @@ void store__log_sends(struct replica *r, const struct paxos_out *out) {
     }
 }
 
-/* ---- Bodies of entries that paxos does not hold in memory, and what follows when one is
- * unreadable. */
+/* ---- reading entry bodies from the log */
 
 static tc_err read_body(const struct replica *r, const struct paxos_entry *e,
                         struct tc_blob **ret_body) {
@@ -294,7 +293,7 @@ static tc_err read_body(const struct replica *r, const struct paxos_entry *e,
 }
 
 static void note_unreadable(struct replica *r, const struct paxos_entry *e, tc_err err) {
-    r->group.log.hand_over = true; /* another replica can read what this one cannot */
+    r->group.log.hand_over = true; /* another replica can read the entry */
     if (err == TC_ECORRUPT && !(e->flags & PAXOS_FAULTY))
         r->group.log.unreadable_index = e->index;
     store__schedule_touch(r, store__now_ns(r->store));

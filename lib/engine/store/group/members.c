@@ -11,12 +11,12 @@
 #include <stdlib.h>
 
 static void members_learn_all(struct replica *r, const Tercet__Pb__Partition *p, bool logged);
-/* The driver bytes of a CONF entry; what cannot be read is not judged here. */
+/* Learn the members in a CONF entry's driver bytes. Undecodable bytes are ignored. */
 static void members_learn_driver(struct replica *r, struct tc_slice driver);
 
-/* ---- who is known */
+/* ---- known members */
 
-/* A copy with the newest address. */
+/* Copy a member, with its latest known address. */
 static Tercet__Pb__Member *member_dup(const struct store *s, const Tercet__Pb__Member *m) {
     Tercet__Pb__Member *copy = (Tercet__Pb__Member *)proto_dup(&m->base);
     store__addresses_correct(s, copy->store_uuid, &copy->addr);
@@ -58,7 +58,7 @@ static void forget_at(struct store_members *l, size_t at) {
     l->count--;
 }
 
-/* Too many: the oldest one that no configuration in force names. */
+/* Evict the oldest member that is not a voter in the current configuration. */
 static void make_room(struct replica *r) {
     const struct quorum_config *c = r->paxos ? paxos_config(r->paxos) : NULL;
     size_t at = 0;
@@ -115,12 +115,12 @@ void store__members_self(const struct replica *r, Tercet__Pb__Member *m) {
     m->store_uuid = proto_bytes(tc_slice(s->uuid, STORE_UUID_BYTES));
 }
 
-/* ---- what a CONF entry says beside its configuration */
+/* ---- the driver bytes of CONF entries */
 
 static void members_learn_driver(struct replica *r, struct tc_slice driver) {
     Tercet__Pb__Partition *p = tercet__pb__partition__unpack(NULL, driver.len, driver.data);
     if (p == NULL)
-        return; /* not ours to judge: the entry is what was agreed on */
+        return; /* the entry was agreed on, so it cannot be rejected here */
     members_learn_all(r, p, /* logged= */ true);
     tercet__pb__partition__free_unpacked(p, NULL);
 }
@@ -151,15 +151,13 @@ void store__members_encode(const struct replica *r, const struct quorum_config *
     proto_append(out, &p.base);
 }
 
-/* ---- A committed configuration changes the descriptor, on disk first: members, roles, epoch. */
+/* ---- applying a committed configuration */
 
 uint64_t store__members_version(const struct replica *r) {
     return r->desc->config_version ? r->desc->config_version : 1;
 }
 
-/* ---- its members */
-
-/* The member as this configuration has it; its address as far as it is known. */
+/* Build a member record from the configuration, with the address if it is known. */
 static Tercet__Pb__Member *member_of(const struct replica *r, const struct quorum_member *q) {
     Tercet__Pb__Member m = TERCET__PB__MEMBER__INIT;
     const Tercet__Pb__Member *known = store__members_find(r, q->replica_id);
@@ -210,8 +208,7 @@ static void copy_members(const struct replica *r, Tercet__Pb__Partition *to,
 
 /* ---- the descriptor */
 
-/* The new descriptor in the place of the old one, on disk first. A disk that fails here fails the
- * store, and not this replica alone. */
+/* Replace the descriptor, on disk first. An I/O error fails the whole store. */
 static tc_err desc_replace(struct replica *r, Tercet__Pb__CreateReplicaRequest *desc_take) {
     tc_err err = store__replica_desc_save(r->store, desc_take);
     Tercet__Pb__CreateReplicaRequest *old = err == TC_OK ? r->desc : desc_take;
@@ -220,12 +217,12 @@ static tc_err desc_replace(struct replica *r, Tercet__Pb__CreateReplicaRequest *
     if (err == TC_OK)
         r->desc = desc_take;
     tercet__pb__create_replica_request__free_unpacked(old, NULL);
-    store__schema_load(r); /* it borrows from the descriptor */
+    store__schema_load(r); /* the schema borrows from the descriptor */
     return err;
 }
 
-/* A copy to be changed. A group's log began with the configuration that its first descriptor named,
- * and until the first trim nothing else says so: the copy keeps it. */
+/* Copy the descriptor for modification. Until the first trim, only the original member list
+ * records the log's initial configuration, so the copy saves it in base_config. */
 static Tercet__Pb__CreateReplicaRequest *desc_copy(const struct replica *r) {
     Tercet__Pb__CreateReplicaRequest *desc =
         (Tercet__Pb__CreateReplicaRequest *)proto_dup(&r->desc->base);
@@ -238,7 +235,7 @@ static Tercet__Pb__CreateReplicaRequest *desc_copy(const struct replica *r) {
     return desc;
 }
 
-/* ---- a configuration is in force */
+/* ---- CONF entries and snapshots */
 
 static void take_schema(Tercet__Pb__Partition *to, struct tc_slice driver) {
     Tercet__Pb__Partition *p = tercet__pb__partition__unpack(NULL, driver.len, driver.data);

@@ -15,8 +15,8 @@ bool store__seal_done(const struct replica *r) {
     return r->group.seal && r->group.seal->done && r->data.applied.index >= r->group.seal->at.index;
 }
 
-/* A newcomer could lead, and does not know whose child the group is: the archive would not take its
- * log from it, unless it has the beginning. */
+/* A new member does not know the group's parents. If it became leader, the archiver would reject
+ * its entries unless the start of the log is already archived. */
 static bool lineage_unknown(const struct replica *r) {
     return r->desc->parent_group_id != 0 && r->store->options.archive_required &&
            r->status.archived <= r->desc->base_index;
@@ -28,7 +28,8 @@ bool store__seal_keeps_members(const struct replica *r) {
     return r->status.seal_index != 0 || inherited || lineage_unknown(r);
 }
 
-/* The right one of a merge serves nobody: what comes after it may write already. */
+/* The right group of a merge serves no requests, because the merged group may already accept
+ * writes. */
 static tc_err admit_right(const struct replica *r) {
     if (TC_MUTANT("serve-after-seal"))
         return TC_OK;
@@ -44,7 +45,7 @@ tc_err store__seal_admit(const struct replica *r) {
     return leads && r->status.seal_index ? TC_EBUSY : TC_OK;
 }
 
-/* The child left of key: key itself, or everything below it, belongs to the left one. */
+/* Return true if the key (or, with `before`, the keys just before it) belongs to the left child. */
 static bool is_left(const struct store_seal *split, struct tc_slice key, bool before) {
     int order = tc_slice_cmp(key, tc_buf_slice(&split->key));
     return before ? key.len > 0 && order <= 0 : order < 0;

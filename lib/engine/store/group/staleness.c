@@ -2,7 +2,7 @@
 
 #include "base/mutant.h"
 
-#define FRESH_NS 1000000000u /* eventual reads lag at most this much */
+#define FRESH_NS 1000000000u /* maximum staleness of eventually consistent reads */
 
 void store__staleness_note(struct replica *r) {
     /* A new child of a split has applied ballot 0, which is also the ballot of "no leader". */

@@ -22,7 +22,7 @@ static void push_record(struct store *s, struct tc_slice item, bool deleted) {
     struct system_record record;
     char name[SYSTEM_NAME_BYTES_MAX + 1];
     if (item_check(item) != TC_OK || system_decode(item, &record) != TC_OK)
-        return; /* not written by autoadmin: nothing that memds could use */
+        return; /* not a record of autoadmin, so memds cannot use it */
     Tercet__Pb__TableDescriptor *d =
         tercet__pb__table_descriptor__unpack(NULL, record.data.len, record.data.data);
     if (d == NULL)

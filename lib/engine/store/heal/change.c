@@ -1,5 +1,5 @@
-/* What the control plane asks of a group's leader: moves, heals, transfers. Every call may be
- * repeated: it begins what it names, or says how far that is. */
+/* Control plane requests to a group's leader: move, heal and transfer. Each is idempotent: it
+ * starts the operation or reports its progress. */
 #include "engine/store/cluster/directory.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/members.h"
@@ -9,7 +9,7 @@ static void append_response(struct tc_buf *out, const Tercet__Pb__ChangeReplicaR
     proto_append(out, &reply->base);
 }
 
-/* The replica, if it leads; else the answer that says who does. */
+/* Find the replica if it leads. Otherwise append a response with a leader hint. */
 static tc_err find_leader(struct store *s, uint64_t group_id, struct tc_buf *out,
                           struct replica **ret) {
     Tercet__Pb__ChangeReplicaReply reply = TERCET__PB__CHANGE_REPLICA_REPLY__INIT;
@@ -25,7 +25,7 @@ static tc_err find_leader(struct store *s, uint64_t group_id, struct tc_buf *out
     return TC_ENOTLEADER;
 }
 
-/* The member that lives on this store. */
+/* Return the member on the given store, or NULL. */
 static const struct quorum_member *member_on(const struct quorum_config *c, struct tc_slice uuid) {
     struct quorum_replica_ids replica_ids = quorum_voters(c);
     for (uint32_t i = 0; i < replica_ids.count; i++) {
@@ -48,7 +48,8 @@ static tc_err check_change(const Tercet__Pb__ChangeReplicaRequest *req) {
     return store__members_valid(&m) ? TC_OK : TC_EINVAL;
 }
 
-/* A place that puts two members in one process, or in one zone although a free zone is usable. */
+/* Return true if the move puts two members in one process, or in one zone although another zone
+ * is available. */
 static bool violates_placement(struct replica *r, const Tercet__Pb__ChangeReplicaRequest *req) {
     size_t count = 0, at = 0;
     const struct heal_store *stores =
@@ -60,7 +61,7 @@ static bool violates_placement(struct replica *r, const Tercet__Pb__ChangeReplic
                        (uint32_t)at);
 }
 
-/* Another voter is silent: its replacement comes first. */
+/* Return true if another voter is unreachable. Replacing it takes priority over a move. */
 static bool another_is_unreachable(const struct replica *r, uint32_t remove_replica_id) {
     struct heal_peer peers[QUORUM_VOTERS_MAX + PAXOS_LEARNERS_MAX];
     size_t count = store__heal_peers(r, store__now_ns(r->store), peers);
@@ -72,7 +73,7 @@ static bool another_is_unreachable(const struct replica *r, uint32_t remove_repl
     return false;
 }
 
-/* Nothing of the kind goes on: may it begin? */
+/* Check the preconditions of a move and start it. */
 static tc_err begin_change(struct replica *r, const Tercet__Pb__ChangeReplicaRequest *req) {
     const struct quorum_config *c = paxos_config(r->paxos);
     if (!r->status.config_settled || (r->heal.work && r->heal.work->new_member) ||
@@ -85,7 +86,7 @@ static tc_err begin_change(struct replica *r, const Tercet__Pb__ChangeReplicaReq
     for (uint32_t i = 0; i < c->sets[0].count; i++)
         if (c->sets[0].members[i].role == QUORUM_LOG &&
             c->sets[0].members[i].replica_id != req->remove_replica_id)
-            return TC_EBUSY; /* never two of a group without a B-tree because of a move */
+            return TC_EBUSY; /* a move must never leave two members without a B-tree */
     if (violates_placement(r, req))
         return TC_EINVAL;
     return store__heal_begin(r, req->add, req->remove_replica_id, /* requested= */ true);

@@ -1,5 +1,5 @@
-/* A leader looks at its group and carries out what core/heal says: it brings newcomers, asks others
- * about a silent member, and changes who counts. */
+/* Performs the actions that core/heal chooses for a leader: adding learners, getting second
+ * opinions on unreachable members, and changing the configuration. */
 #include "engine/store/heal/heal.h"
 
 #include "base/assert.h"
@@ -14,33 +14,33 @@
 
 #include <stdlib.h>
 
-/* Of this replica; made when it is first asked for. */
+/* Return the replica's heal state, allocating it on first use. */
 static struct store_heal *heal_of(struct replica *r);
 static uint64_t heal_after_ms(const struct replica *r, uint64_t ms);
 
-/* The change is over, for this leader. */
+/* Clear the state of the current change. */
 static void heal_forget(struct store_heal *h);
-/* The learner, if there is one, is not wanted any more; avoid: nor is its store, for a while. */
+/* Delete the learner, if there is one. If `avoid` is set, also avoid its store for a while. */
 static void abandon_learner(struct replica *r, bool avoid);
 
 static void request_second_opinion(struct replica *r, uint32_t replica_id, uint32_t via);
 
 static void heal_join(struct replica *r);
 static void heal_promote(struct replica *r, uint32_t replica_id);
-/* If the newcomer of the change is a member of a settled configuration, the change is over. */
+/* End the change if its new member is part of a committed, non-joint configuration. */
 static void heal_note_joined(struct replica *r);
 static void send_heal_snapshot(struct replica *r, uint32_t replica_id, uint64_t now_ns);
 
 enum {
-    LEARNER_TIMEOUT_MS = 10000, /* silence after which a learner is given up */
-    SUSPECT_MS = 5000,          /* silence after which the sweep is enough */
+    LEARNER_TIMEOUT_MS = 10000, /* an unreachable learner is abandoned after this */
+    SUSPECT_MS = 5000,          /* after dead_ms plus this, the periodic sweep is enough */
 };
 
 static uint64_t heal_after_ms(const struct replica *r, uint64_t ms) {
     return store__now_ns(r->store) + ms * STORE_MS_NS;
 }
 
-/* ---- life */
+/* ---- lifecycle */
 
 static struct store_heal *heal_of(struct replica *r) {
     if (r->heal.work == NULL)
@@ -76,9 +76,9 @@ void store__heal_free(struct replica *r) {
     r->heal.work = NULL;
 }
 
-/* ---- what the leader knows */
+/* ---- the leader's view */
 
-/* Whole copies that this node sends into one store, over all its groups. */
+/* Count the snapshots that all groups of this node are sending to one store. */
 static uint32_t copies_into(const struct store *s, struct tc_slice uuid) {
     uint32_t count = 0;
     for (size_t i = 0; i < s->replica_count; i++)
@@ -86,7 +86,7 @@ static uint32_t copies_into(const struct store *s, struct tc_slice uuid) {
     return count;
 }
 
-/* Only where it matters: walking all groups for each group would be dear. */
+/* Counting visits all replicas, so it is done only for members that need a snapshot. */
 static void count_copies(const struct replica *r, struct heal_peer *peers, size_t count) {
     const struct quorum_config *c = paxos_config(r->paxos);
     for (size_t i = 0; i < count; i++) {
@@ -96,7 +96,7 @@ static void count_copies(const struct replica *r, struct heal_peer *peers, size_
     }
 }
 
-/* ---- one look */
+/* ---- the tick */
 
 static void perform_heal_action(struct replica *r, const struct heal_action *a, uint64_t now_ns) {
     const struct heal_change *c = &heal_of(r)->change;
@@ -109,7 +109,7 @@ static void perform_heal_action(struct replica *r, const struct heal_action *a, 
     case HEAL_LEARN:
         TC_IGNORE(store__heal_begin(r, r->store->cluster.directory->pb->nodes[a->store],
                                     a->replica_id,
-                                    /* requested= */ false)); /* the next look tries again */
+                                    /* requested= */ false)); /* the next tick retries */
         break;
     case HEAL_JOINT:
         heal_join(r);
@@ -132,7 +132,7 @@ static struct heal_input heal_view(struct replica *r, struct heal_peer peers[HEA
     size_t peer_count = store__heal_peers(r, now_ns, peers), store_count = 0;
     const struct heal_store *stores = store__directory_stores(r->store, now_ns, &store_count);
     count_copies(r, peers, peer_count);
-    uint64_t dead_ms = r->store->options.dead_ms; /* 0: silence alone replaces nobody */
+    uint64_t dead_ms = r->store->options.dead_ms; /* 0: never replace unreachable members */
     return (struct heal_input){
         .config = paxos_config(r->paxos),
         .settled = r->status.config_settled,
@@ -149,7 +149,8 @@ static struct heal_input heal_view(struct replica *r, struct heal_peer peers[HEA
     };
 }
 
-/* While it is open whether a silent member comes back, a second too late counts. */
+/* Keep the replica active while a member is suspected, so that its replacement is not delayed
+ * until the next sweep. */
 static void note_members(struct replica *r, const struct heal_input *in) {
     uint64_t silent_ns = 0;
     bool whole = r->heal.live_logs >= STORE_DURABLE_LOGS && in->settled;
@@ -180,11 +181,10 @@ void store__heal_tick(struct replica *r, uint64_t now_ns) {
     perform_heal_action(r, &a, now_ns);
 }
 
-/* ---- A newcomer: its store is asked to make it, it is fed, and taken back if nobody wants it any
- * more. */
+/* ---- creating and deleting learners */
 
 enum {
-    AVOID_MS = 5000, /* a store that failed gets no newcomer */
+    AVOID_MS = 5000, /* a store that failed gets no learner for this long */
 };
 
 static void heal_forget(struct store_heal *h) {
@@ -265,15 +265,14 @@ static void delete_learner(struct store *s, uint64_t group_id, const Tercet__Pb_
     req.group_id = group_id;
     req.replica_id = m->replica_id;
     req.store_uuid = m->store_uuid;
-    /* If it cannot be told now, it deletes itself when nobody feeds it. */
+    /* If the call cannot be sent, the learner later deletes itself as an orphan. */
     TC_IGNORE(store__call(s, &call, m->addr, &req.base, &id));
 }
 
-/* The learner, if there is one, is not wanted any more. */
 static void abandon_learner(struct replica *r, bool avoid) {
     struct store_heal *h = r->heal.work;
     struct paxos_event ev = {.type = PAXOS_EV_UNLEARN, .target = h->change.replica_id};
-    TC_IGNORE(store__group_step(r, &ev)); /* who does not lead any more feeds nobody */
+    TC_IGNORE(store__group_step(r, &ev)); /* a former leader has no learners anyway */
     if (h->new_member == NULL)
         return; /* the step ended the term */
     delete_learner(r->store, r->group_id, h->new_member);
@@ -301,7 +300,7 @@ void store__heal_created(struct store *s, struct replica *r, const struct store_
     struct store_heal *h = r ? r->heal.work : NULL;
     (void)s;
     if (h == NULL || h->create_call != c->id || h->change.replica_id != c->replica_id)
-        return; /* of a term that ended: what was made deletes itself */
+        return; /* from an earlier term; the learner deletes itself */
     h->create_call = 0;
     if (err == TC_OK)
         err = add_learner(r);
@@ -313,8 +312,7 @@ void store__heal_created(struct store *s, struct replica *r, const struct store_
     abandon_learner(r, /* avoid= */ true);
 }
 
-/* ---- Who counts: newcomers join, log replicas become storage replicas where they stand, and for
- * that get their copies. */
+/* ---- adding members and promoting log replicas */
 
 enum {
     SNAPSHOT_RETRY_MS = 1000,
@@ -357,7 +355,6 @@ static void heal_promote(struct replica *r, uint32_t replica_id) {
         r->store->counters.heals_done++;
 }
 
-/* The newcomer of the change is a member of a settled configuration. */
 static void heal_note_joined(struct replica *r) {
     struct store_heal *h = r->heal.work;
     if (h == NULL || h->new_member == NULL || !r->status.config_settled ||
@@ -368,7 +365,7 @@ static void heal_note_joined(struct replica *r) {
     heal_forget(h);
 }
 
-/* ---- copies */
+/* ---- snapshots */
 
 void store__heal_below_base(struct replica *r, uint32_t replica_id) {
     struct paxos_peer_status status[HEAL_PEERS_MAX];
@@ -396,12 +393,11 @@ void store__heal_snapshot_rejected(struct replica *r) {
     heal_of(r)->snapshot_ns = heal_after_ms(r, SNAPSHOT_RETRY_MS);
 }
 
-/* ---- A second opinion: whoever is silent here may answer another member, or its store may say
- * that it holds no such replica. */
+/* ---- second opinions on unreachable members */
 
 enum {
     OPINION_RETRY_MS = 500,
-    CONFIRMED_MS = 5000, /* so long it counts that somebody is lost */
+    CONFIRMED_MS = 5000, /* how long a confirmed loss remains valid */
 };
 
 static void request_second_opinion(struct replica *r, uint32_t replica_id, uint32_t via) {
@@ -421,7 +417,7 @@ static void request_second_opinion(struct replica *r, uint32_t replica_id, uint3
     req.replica_id = replica_id;
     req.store_uuid = about->store_uuid;
     req.addr = about->addr;
-    TC_IGNORE(store__call(r->store, &call, other->addr, &req.base, &id)); /* asked again */
+    TC_IGNORE(store__call(r->store, &call, other->addr, &req.base, &id)); /* retried later */
 }
 
 void store__heal_confirmed(struct replica *r, const struct store_call *c, tc_err err,

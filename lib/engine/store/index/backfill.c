@@ -15,32 +15,33 @@
 #include "engine/store/replica/span.h"
 
 enum {
-    STORE_BACKFILL_EXPIRY = 0, /* the id of the task that writes expiry rows; others: of an index */
+    STORE_BACKFILL_EXPIRY = 0, /* id of the TTL task; all other ids are index ids */
 };
 
-/* The first task that is not done; NULL: all are. */
+/* Return the first unfinished task, or NULL. */
 static struct backfill_task *backfill_current(struct store_outbox *o);
-/* Propose a row of progress that changes nothing: when it is applied, so is all that was decided
- * before. Sets mark_index. Errors: those of store__outbox_propose. */
+/* Propose the barrier: an entry that rewrites the progress row unchanged. Once it is applied, so
+ * are all earlier writes. Sets mark_index.
+ *   Errors   those of store__outbox_propose */
 static TC_MUST_USE tc_err propose_barrier(struct store_outbox *o, const struct backfill_task *t);
-/* The walk stands at backfill.next now; written down every STORE_BACKFILL_SAVE_BATCHES batches and
- * at the end. */
+/* Move the task to backfill.next. Progress is saved every STORE_BACKFILL_SAVE_BATCHES batches
+ * and at the end. */
 static void backfill_advance(struct store_outbox *o, struct backfill_task *t);
-/* The same with the walk's own mutations, of which there is room for one more, in one entry: always
- * written.
- *   Errors   those of store__outbox_propose; the task stands at next all the same */
+/* Move the task to backfill.next, and propose `mutations` together with the progress row. The
+ * array needs room for one more element.
+ *   Errors   those of store__outbox_propose; the task advances even then */
 static TC_MUST_USE tc_err backfill_advance_with(struct store_outbox *o, struct backfill_task *t,
                                                 struct entry_mutation *mutations, size_t count);
 
-/* The next batch: it is on its way (backfill.out), or all there was to do is done.
- *   Errors   TC_ECORRUPT, TC_EIO: an item or its page */
+/* Process the next batch. Afterwards it is either in flight (backfill.out) or complete.
+ *   Errors   TC_ECORRUPT, TC_EIO: an item or its page is unreadable */
 static TC_MUST_USE tc_err backfill_step(struct store_outbox *o, struct backfill_task *t);
 
-/* The entry after which the walk may begin. */
+/* Propose the barrier if necessary, and return true once it is applied. */
 static bool barrier_is_applied(struct store_outbox *o, const struct backfill_task *t) {
     struct store_backfill *b = &o->backfill;
     if (TC_MUTANT("backfill-before-apply") &&
-        o->r->group.time.last_write_ns > 0) /* before what is under way is applied */
+        o->r->group.time.last_write_ns > 0) /* start before pending writes are applied */
         return true;
     if (b->mark_index == 0 && propose_barrier(o, t) != TC_OK)
         return false;
@@ -54,7 +55,8 @@ static void pause_backfill(struct store_outbox *o) {
     b->wait_ns = now_ns + (took_ns > least_ns ? took_ns : least_ns);
 }
 
-/* An index whose backfill is done is read by clients: by then its followers have the rows, too. */
+/* Clients may read an index as soon as its backfill is done, so first let its followers catch
+ * up. */
 static uint64_t settle_ns(const struct backfill_task *t) {
     bool has_rows = t->id != STORE_BACKFILL_EXPIRY && t->items > 0;
     return has_rows ? STORE_BACKFILL_SETTLE_MS * STORE_MS_NS : 0;
@@ -101,7 +103,7 @@ void store__backfill_delivered(struct replica *r, const struct delivery *d) {
     s->counters.index_rows_sent += d->row_count;
     b->refusals = d->owners[0].failed ? b->refusals + 1 : 0;
     if (d->owners[0].failed &&
-        !TC_MUTANT("backfill-ignores-rejection")) { /* else on, whatever the index said */
+        !TC_MUTANT("backfill-ignores-rejection")) { /* mutant: continue anyway */
         s->counters.index_refused++;
         b->wait_ns = store__now_ns(s) + store__outbox_backoff_ns(s, b->refusals - 1);
     } else {
@@ -111,9 +113,7 @@ void store__backfill_delivered(struct replica *r, const struct delivery *d) {
     store__outbox_wake(s);
 }
 
-/* ---- What is to be filled in this term, and how far it is: rows 0x13 of the group say so. */
-
-/* ---- what is to be done */
+/* ---- tasks, and their progress in rows of kind 0x13 */
 
 static void load_progress(const struct replica *r, struct backfill_task *t) {
     struct tc_buf key = {0};
@@ -139,8 +139,8 @@ static void add_task(struct store_outbox *o, uint8_t id, uint64_t tag) {
     load_progress(o->r, t);
 }
 
-/* Rows that were written when times with a fraction counted as none are not complete: what they say
- * to be done is not done under this tag. */
+/* Earlier releases ignored TTL values with a fraction, so their backfills are incomplete.
+ * Setting the top bit of the tag invalidates their progress rows. */
 static uint64_t expiry_tag(const struct index_schema *schema) {
     return schema->ttl_tag | UINT64_C(1) << 63;
 }
@@ -159,10 +159,10 @@ void store__backfill_end(struct store_outbox *o) {
     for (size_t i = 0; i < b->task_count; i++)
         tc_buf_deinit(&b->tasks[i].after);
     tc_buf_deinit(&b->next);
-    *b = (struct store_backfill){0}; /* the answer of what is out finds that nobody waits */
+    *b = (struct store_backfill){0}; /* the result of a batch in flight will be ignored */
 }
 
-/* ---- questions */
+/* ---- queries */
 
 static size_t first_open(const struct store_backfill *b) {
     size_t i = 0;
@@ -185,7 +185,7 @@ bool store__backfill_awaits_barrier(const struct store_outbox *o) {
     bool open = false;
     for (size_t i = 0; i < b->task_count; i++)
         open = open || (b->tasks[i].id != STORE_BACKFILL_EXPIRY && !b->tasks[i].done);
-    if (TC_MUTANT("backfill-before-apply")) /* they leave */
+    if (TC_MUTANT("backfill-before-apply"))
         return false;
     open = open && (b->mark_index == 0 || o->r->data.applied.index < b->mark_index);
     if (open)
@@ -212,7 +212,7 @@ static struct entry_mutation encode_progress(const struct backfill_task *t, bool
         .op = ENTRY_PUT, .key = tc_buf_slice(key), .item = tc_buf_slice(value)};
 }
 
-/* Write how far it is, behind the other mutations. */
+/* Propose the mutations followed by the progress row. */
 static tc_err save_progress(struct store_outbox *o, const struct backfill_task *t, bool done,
                             struct entry_mutation *mutations, size_t count, uint64_t *ret_index) {
     struct tc_buf key = {0}, value = {0};
@@ -225,7 +225,6 @@ static tc_err save_progress(struct store_outbox *o, const struct backfill_task *
     return err;
 }
 
-/* The walk stands at next. */
 static void advance_task(struct store_outbox *o, struct backfill_task *t) {
     struct store_backfill *b = &o->backfill;
     tc_buf_clear(&t->after);
@@ -239,7 +238,7 @@ static tc_err propose_barrier(struct store_outbox *o, const struct backfill_task
     return save_progress(o, t, /* done= */ false, mutation, 0, &o->backfill.mark_index);
 }
 
-/* If the end cannot be written now, it is met again by the next step. */
+/* If completion cannot be saved now, the next step reaches the end again and retries. */
 static tc_err save_step(struct store_outbox *o, struct backfill_task *t,
                         struct entry_mutation *mutations, size_t count) {
     uint64_t index = 0;
@@ -263,15 +262,13 @@ static tc_err backfill_advance_with(struct store_outbox *o, struct backfill_task
     return save_step(o, t, mutations, count);
 }
 
-/* ---- A backfill's walk over the items of a group, and what follows from each of them. */
+/* ---- scanning items */
 
 enum {
-    EXPIRY_ROWS_MAX = 64, /* of one entry */
+    EXPIRY_ROWS_MAX = 64, /* per entry */
 };
 
-/* ---- the walk */
-
-/* What a walk does with an item; false: the batch is full. */
+/* Called for each scanned item. Returns false when the batch is full. */
 typedef bool visit_fn(struct store_outbox *o, const struct backfill_task *t, struct tc_slice key,
                       struct tc_slice item, void *user);
 
@@ -309,7 +306,7 @@ static bool visit_index(struct store_outbox *o, const struct backfill_task *t, s
     struct tc_buf row_key = {0};
     const struct index_def *def = index_schema_find(o->r->data.schema, t->id);
     uint64_t version = o->r->group.time.last_write_ns;
-    if (TC_MUTANT("backfill-before-apply")) /* ... as if it were, too */
+    if (TC_MUTANT("backfill-before-apply")) /* use the time of pending writes */
         version = o->r->group.time.hlc_ns;
     store__outbox_add_row(d, o->r->data.schema, def, item, key, version, &row_key);
     tc_buf_deinit(&row_key);
@@ -331,7 +328,7 @@ static tc_err step_index(struct store_outbox *o, struct backfill_task *t) {
     return err;
 }
 
-/* ---- expiry times, in the group itself */
+/* ---- TTL: expiry rows in the group itself */
 
 struct expiries {
     struct tc_buf bytes;
@@ -339,8 +336,8 @@ struct expiries {
     size_t count;
 };
 
-/* The item as the writes under way leave it, for the row is written behind them. They make none
- * where the time stays the same: to them it is there. */
+/* Use the item as the pending writes leave it, because the row is written after them. Those
+ * writes create no expiry row if the TTL value is unchanged, since they assume that it exists. */
 static bool visit_expiry(struct store_outbox *o, const struct backfill_task *t, struct tc_slice key,
                          struct tc_slice item, void *user) {
     struct expiries *e = user;
@@ -356,7 +353,7 @@ static bool visit_expiry(struct store_outbox *o, const struct backfill_task *t, 
     return e->count < EXPIRY_ROWS_MAX;
 }
 
-/* Rows that are there, and that no write under way deletes, are not written again. */
+/* Skip the rows that already exist and that no pending write deletes. */
 static void drop_present(struct replica *r, struct expiries *e) {
     struct tc_buf bytes = {0};
     struct tc_slice value;
@@ -393,7 +390,7 @@ static tc_err write_expiries(struct store_outbox *o, struct backfill_task *t,
     return err;
 }
 
-/* What could not be written is walked again. */
+/* If the rows cannot be proposed, the same items are scanned again. */
 static tc_err step_expiry(struct store_outbox *o, struct backfill_task *t) {
     struct expiries e = {0};
     struct tc_buf before = {0};

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 enum {
-    CALL_BITS = 8, /* of a token; the rest is the delivery's number */
+    CALL_BITS = 8, /* low bits of a token; the rest is the delivery's id */
 };
 
 _Static_assert(STORE_DELIVERY_CALLS_MAX <= 1 << CALL_BITS, "a call's number fits in a token");
@@ -82,7 +82,7 @@ struct tc_slice store__delivery_owner_key(const struct delivery *d, size_t owner
     return tc_slice(d->bytes.data + d->owners[owner].key_at, d->owners[owner].key_len);
 }
 
-/* ---- leaving */
+/* ---- sending */
 
 bool store__delivery_may_start(const struct store *s) {
     return s->index.delivery_count < STORE_DELIVERIES_MAX &&
@@ -104,7 +104,7 @@ static void sort_rows(struct delivery *d) {
     qsort(d->rows, d->row_count, sizeof *d->rows, compare_rows);
 }
 
-/* Rows from first on that fit in one request. */
+/* Return how many rows, starting at `first`, fit in one request. */
 static uint32_t run_length(const struct delivery *d, size_t first) {
     uint32_t count = 0;
     uint64_t bytes = 0;
@@ -147,7 +147,7 @@ void store__delivery_start(struct store *s, struct delivery *d) {
         d->calls[d->call_count++] = (struct delivery_call){.first = (uint32_t)at, .count = count};
         at += count;
     }
-    /* What found no place is not there for anybody who asks: it leaves with the next batch. */
+    /* Rows beyond the last call count as failed, so a later batch sends them. */
     const struct delivery_call *last = &d->calls[d->call_count - 1];
     for (size_t i = last->first + last->count; i < d->row_count; i++)
         d->owners[d->rows[i].owner].failed = true;
@@ -156,7 +156,7 @@ void store__delivery_start(struct store *s, struct delivery *d) {
         send_rows(s, d, i);
 }
 
-/* ---- answers */
+/* ---- results */
 
 static struct delivery *find_delivery(const struct store *s, uint64_t id) {
     for (struct tc_list *at = s->index.deliveries.next; at != &s->index.deliveries; at = at->next) {

@@ -22,7 +22,7 @@ static tc_err propose_deletes(struct replica *r, const struct entry_mutation *m,
     return store__leader_write(r, m, count, hlc_ns, /* if_room= */ false, &index);
 }
 
-/* The item, and all rows that follow from it: this one too. */
+/* Delete the item and all its derived rows, including the expiry row. */
 static tc_err delete_item(struct replica *r, struct store_derivation *d, struct tc_slice key,
                           struct tc_slice item) {
     struct entry_mutation m[1 + INDEX_MUTATIONS_MAX];
@@ -38,7 +38,8 @@ static tc_err delete_item(struct replica *r, struct store_derivation *d, struct 
     return TC_OK;
 }
 
-/* A row that is gone since long. If it changed since, another row 0x14 is about it. */
+/* Drop an old tombstone and its expiry row. If the index row has changed since, only the expiry
+ * row is dropped. */
 static tc_err drop_tombstone(struct replica *r, struct tc_slice row_key, struct tc_slice key) {
     struct tc_slice row = TC_SLICE_EMPTY, value = TC_SLICE_EMPTY;
     uint64_t gone = 0, version = 0, pending = 0;
@@ -59,7 +60,7 @@ static tc_err expire_item(struct replica *r, struct tc_slice row_key, struct tc_
     uint64_t at_s = 0, pending = 0;
     tc_arena_reset(&r->store->scratch);
     if (store__txn_is_locked(r, key))
-        return TC_OK; /* at the next look */
+        return TC_OK; /* a later batch retries */
     TC_TRY(store__derive_read(r, key, &d));
     TC_TRY(store__read_latest(r, key, &item, &pending));
     bool due = index_expiry_of(r->data.schema, item, &at_s) && at_s == seconds;
@@ -69,7 +70,7 @@ static tc_err expire_item(struct replica *r, struct tc_slice row_key, struct tc_
     return propose_deletes(r, &m, 1, store__hybrid_time_next(r));
 }
 
-/* More is left, or it was refused: not before a moment has passed. */
+/* Delay the next batch, for longer after a rejection. */
 static void pause_expiry(struct replica *r, uint64_t now_ns, tc_err err) {
     uint64_t pause_ms = err == TC_OK ? STORE_EXPIRE_PAUSE_MS : STORE_EXPIRE_REFUSED_MS;
     r->index.expire.retry_ns = now_ns + pause_ms * STORE_MS_NS;
@@ -81,20 +82,20 @@ static void pause_expiry(struct replica *r, uint64_t now_ns, tc_err err) {
 struct batch {
     struct replica *r;
     uint64_t now_s;
-    uint64_t next_s; /* the first row that is not due; UINT64_MAX: none */
+    uint64_t next_s; /* time of the first row that is not due; UINT64_MAX: none */
     size_t looked;
-    bool more; /* rows are left, or on their way out */
-    bool gone; /* rows of a global index that are gone */
+    bool more; /* rows remain, or their deletion is pending */
+    bool gone; /* drop tombstones instead of items */
 };
 
-/* The row under the cursor; TC_EEND: no more for now. */
+/* Process the row under the cursor. Returns TC_EEND at the end of the batch. */
 static tc_err expire_row(struct batch *b, const struct btree_cursor *c) {
     struct tc_slice row_key = tc_buf_slice(&c->key), key;
     uint64_t seconds = 0;
     if (index_key_kind(row_key) != INDEX_KIND_EXPIRY)
         return TC_EEND;
     if (index_expiry_key_decode(row_key, &seconds, &key) != TC_OK)
-        return TC_OK; /* none that this code writes: it stays */
+        return TC_OK; /* unknown layout: keep the row */
     if (seconds > b->now_s) {
         b->next_s = seconds;
         return TC_EEND;
@@ -103,7 +104,7 @@ static tc_err expire_row(struct batch *b, const struct btree_cursor *c) {
     if (b->looked++ == STORE_EXPIRE_BATCH)
         return TC_EEND;
     if (store_overlay_deletes(&b->r->data.overlay, row_key))
-        return TC_OK; /* it is going already */
+        return TC_OK; /* its deletion is already pending */
     return b->gone ? drop_tombstone(b->r, row_key, key) : expire_item(b->r, row_key, key, seconds);
 }
 
@@ -124,16 +125,16 @@ static tc_err expire_batch(struct batch *b) {
     return err == TC_EEND ? TC_OK : err;
 }
 
-/* ---- rows that say nothing any more: expiry times were disabled */
+/* ---- deleting expiry rows after TTL was disabled */
 
 struct sweep {
     struct tc_buf keys;
     size_t ends[STORE_EXPIRE_BATCH];
     size_t count;
-    bool more; /* rows are left, or on their way out */
+    bool more; /* rows remain, or their deletion is pending */
 };
 
-/* All rows 0x14 in order, as long as the batch has room. */
+/* Collect one batch of expiry rows, starting at the first. */
 static tc_err collect_expiry_rows(struct replica *r, struct sweep *w) {
     struct btree_cursor c;
     struct tc_buf from = {0};
@@ -175,7 +176,7 @@ static bool may_sweep(const struct replica *r, uint64_t now_ns) {
            store__group_leads(r);
 }
 
-/* A write that was decided before may leave one more row: applying it makes next_s finite again. */
+/* A write that was evaluated earlier may add another row. Applying it lowers next_s again. */
 static void tick_sweep(struct replica *r, uint64_t now_ns) {
     bool more = false;
     tc_err err = r->data.aux.count > 0 ? store__admit_write(r, /* deletes= */ true) : TC_OK;
@@ -188,7 +189,7 @@ static void tick_sweep(struct replica *r, uint64_t now_ns) {
     pause_expiry(r, now_ns, err);
 }
 
-/* ---- when */
+/* ---- scheduling */
 
 static bool may_expire(struct replica *r, uint64_t now_ns) {
     return store__derives(r) && r->data.schema->ttl.len > 0 && now_ns >= r->index.expire.retry_ns &&
@@ -199,13 +200,13 @@ static bool may_expire(struct replica *r, uint64_t now_ns) {
 static void set_mark(struct replica *r, uint64_t now_ns) {
     r->index.expire.mark_ns = now_ns;
     r->index.expire.mark_s = r->group.time.hlc_ns / STORE_SECOND_NS;
-    /* A clock dragged this log ahead, and its time stands still since: a new second begins, so that
-     * what is gone from now on is told from what was before. */
+    /* If a wrong clock pushed the log's time ahead, that time barely advances. Start a new
+     * second so that later tombstones can be distinguished from earlier ones. */
     if (r->group.time.hlc_ns > store__wall_ns(r->store))
         store__hybrid_time_advance(r, (r->index.expire.mark_s + 1) * STORE_SECOND_NS);
 }
 
-/* What was gone in a second before the mark's is due now. */
+/* Return true if the tombstones from before the marked second are old enough to drop. */
 static bool may_drop_tombstones(struct replica *r, uint64_t now_ns) {
     uint64_t gone_ns = r->store->options.tombstone_ms * STORE_MS_NS;
     if (r->data.schema == NULL || r->data.schema->kind != INDEX_GLOBAL ||
@@ -218,7 +219,7 @@ static bool may_drop_tombstones(struct replica *r, uint64_t now_ns) {
 
 static void tick_tombstones(struct replica *r, uint64_t now_ns) {
     struct batch b = {.r = r, .next_s = UINT64_MAX, .gone = true};
-    /* A group that had no write when it was marked: nothing was gone before that. */
+    /* If the group had no writes when it was marked, there are no tombstones from before. */
     bool any = r->data.aux.count > 0 && r->index.expire.mark_s > 0;
     if (any)
         b.now_s = r->index.expire.mark_s - 1;

@@ -36,7 +36,7 @@ static void send_response(struct store *s, struct store_index_waits *waits,
     free(a);
 }
 
-/* The outbox row that the write put, if any. */
+/* Find the outbox row that the write created, if any. */
 static bool find_row(const struct entry_write *w, struct tc_slice *ret_key) {
     struct entry_mutation m;
     struct tc_slice base_key;
@@ -69,7 +69,7 @@ bool store__index_waits_add(struct replica *r, struct store_wait *wait) {
     return true;
 }
 
-/* The outbox row of this key that the batch paid; owners stand in order of their keys. */
+/* Return the owner with this key if it was delivered successfully. Owners are sorted by key. */
 static const struct delivery_owner *find_owner(const struct delivery *d, struct tc_slice key) {
     size_t low = 0, high = d->owner_count;
     while (low < high) {

@@ -17,11 +17,11 @@
 
 #include <stdlib.h>
 
-/* This leader's term is the one that the outbox is about. */
+/* Return true if the replica still leads in the outbox's term. */
 static bool outbox_leads(const struct store_outbox *o);
-/* Send one batch of this group, if it is its time. Returns when it wants to be asked again. */
+/* Send the group's next batch if it is due. Returns the time of the next call. */
 static uint64_t outbox_serve(struct store_outbox *o, uint64_t now_ns);
-/* Delete the outbox rows of a batch that are paid and that no write has changed since. */
+/* Delete the batch's outbox rows that were delivered and have not changed since. */
 static void delete_delivered_rows(struct replica *r, const struct delivery *d);
 
 /* ---- terms */
@@ -51,7 +51,7 @@ static void end_term(struct store_outbox *o) {
         TC_PROBE("index: a term or a schema ended while rows were on their way");
     tc_list_remove(&o->link);
     o->term = 0;
-    o->out = NULL; /* its answer finds that nobody waits */
+    o->out = NULL; /* its result will be ignored */
     store__backfill_end(o);
     store__index_waits_end(o->r->store, &o->waits);
 }
@@ -76,8 +76,7 @@ static bool outbox_leads(const struct store_outbox *o) {
     return o->term != 0 && o->term == o->r->group.term_ballot && store__group_leads(o->r);
 }
 
-/* The term was begun with the schema that is in force: else what is to be filled is not known yet.
- */
+/* Return true if the backfill tasks were loaded for the current schema. */
 static bool knows_schema(const struct store_outbox *o) {
     return o->r->data.schema && o->schema_version == o->r->data.schema->version;
 }
@@ -122,13 +121,13 @@ void store__outbox_applied(struct replica *r) {
     if (o->term == 0 || !has_work(o))
         return;
     if (o->refusals == 0)
-        o->wait_ns = 0; /* what waited for rows that are leaving goes with the new one */
+        o->wait_ns = 0; /* send the new row without waiting for pending deletions */
     schedule_outbox(o);
 }
 
-/* ---- taking turns */
+/* ---- serving groups in rotation */
 
-/* Returns when this group wants to be asked again. */
+/* Returns the time of the group's next turn. */
 static uint64_t serve_group(struct store_outbox *o, uint64_t now_ns) {
     struct store *s = o->r->store;
     uint64_t next_ns = store__index_waits_tick(s, &o->waits, now_ns);
@@ -155,13 +154,12 @@ void store__outbox_tick(struct store *s, uint64_t now_ns) {
         if (outbox_leads(o) && has_work(o))
             next_ns = store__min_ns(next_ns, serve_group(o, now_ns));
         else
-            store__index_waits_end(s,
-                                   &o->waits); /* comes again with an outbox row, or with a term */
+            store__index_waits_end(s, &o->waits); /* a new outbox row or term schedules it again */
     }
     s->index.outbox_ns = next_ns;
 }
 
-/* ---- how much it is */
+/* ---- statistics */
 
 void store_outbox_counts(const struct store *s, struct store_outbox_counts *ret) {
     uint64_t oldest_ns = 0, wall_ns = store__wall_ns(s);
@@ -184,10 +182,7 @@ uint64_t store__outbox_oldest_ns(const struct store_outbox *o) {
     return o->oldest_ns ? o->oldest_ns : o->round_ns;
 }
 
-/* ---- What leaves: the next outbox rows in order, and the index rows that follow from their items.
- */
-
-/* ---- one outbox row */
+/* ---- building batches */
 
 void store__outbox_add_row(struct delivery *d, const struct index_schema *schema,
                            const struct index_def *def, struct tc_slice item,
@@ -201,7 +196,8 @@ void store__outbox_add_row(struct delivery *d, const struct index_schema *schema
     tc_buf_deinit(&row);
 }
 
-/* The row that should be there, and nothing under the other keys where one may stand. */
+/* Add the item's current index row, and deletions for the other keys under which it may be
+ * stored. */
 static void add_index(struct delivery *d, const struct index_schema *schema,
                       const struct index_def *def, const struct index_outbox *pending,
                       struct tc_slice item, struct tc_slice base_key) {
@@ -222,7 +218,7 @@ static void probe_deleted_indexes(const struct index_schema *schema,
             TC_PROBE("index: an outbox row names an index that is no more");
 }
 
-/* One outbox row. value is copied: reading the item ends the cursor's loan. */
+/* Add one outbox row. `value` is copied first, because reading the item invalidates it. */
 static tc_err add_pending(struct store_outbox *o, struct delivery *d, struct tc_slice key,
                           struct tc_slice value, struct tc_buf *copy) {
     const struct index_schema *schema = o->r->data.schema;
@@ -243,18 +239,16 @@ static tc_err add_pending(struct store_outbox *o, struct delivery *d, struct tc_
     return TC_OK;
 }
 
-/* ---- a batch */
-
 static tc_err add_at(struct store_outbox *o, struct delivery *d, struct btree_cursor *c,
                      struct tc_buf *copy) {
     struct tc_slice key = tc_buf_slice(&c->key), value;
     if (store_overlay_deletes(&o->r->data.overlay, key))
-        return TC_OK; /* it was paid, and is on its way out */
+        return TC_OK; /* delivered; its deletion is pending */
     TC_TRY(btree_cursor_value(c, &value));
     return add_pending(o, d, key, value, copy);
 }
 
-/* As many as fit. */
+/* Add outbox rows until the batch is full. */
 static tc_err collect_batch(struct store_outbox *o, struct delivery *d) {
     struct btree_cursor c;
     struct tc_buf start = {0}, end = {0}, copy = {0};
@@ -276,8 +270,8 @@ static tc_err collect_batch(struct store_outbox *o, struct delivery *d) {
     return err == TC_EEND ? TC_OK : err;
 }
 
-/* Of a log that a clock dragged ahead it is not known when the row was written, but that it is
- * there. */
+/* Return when a row was written. If a wrong clock put its time in the future, use the time at
+ * which it was first seen. */
 static uint64_t written_ns(struct store_outbox *o, uint64_t hlc_ns) {
     uint64_t wall_ns = store__wall_ns(o->r->store);
     if (hlc_ns <= wall_ns)
@@ -289,14 +283,14 @@ static uint64_t written_ns(struct store_outbox *o, uint64_t hlc_ns) {
     return o->ahead_since_ns;
 }
 
-/* The round is over: what it met first is the oldest that is known. */
+/* A scan of the outbox has finished: publish the oldest time that it found. */
 static void restart_scan(struct store_outbox *o) {
     o->oldest_ns = written_ns(o, o->round_ns);
     o->round_ns = 0;
     tc_buf_clear(&o->after);
 }
 
-/* What is pending, from the first row on again behind the last one. */
+/* Collect the next rows, wrapping around to the first row after the last. */
 static tc_err collect_round(struct store_outbox *o, struct delivery *d) {
     bool at_start = o->after.len == 0;
     TC_TRY(collect_batch(o, d));
@@ -314,7 +308,7 @@ static void send_batch(struct store_outbox *o, uint64_t now_ns) {
         store__replica_damaged(o->r, "an outbox row, an item or their page is damaged");
         return;
     }
-    if (d->owner_count == 0) { /* all that is left is leaving already */
+    if (d->owner_count == 0) { /* all remaining rows have pending deletions */
         o->wait_ns = now_ns + STORE_OUTBOX_AGAIN_MS * STORE_MS_NS;
     } else {
         tc_buf_clear(&o->after);
@@ -325,7 +319,7 @@ static void send_batch(struct store_outbox *o, uint64_t now_ns) {
         store__delivery_start(o->r->store, d);
         return;
     }
-    delete_delivered_rows(o->r, d); /* of indexes that are no more */
+    delete_delivered_rows(o->r, d); /* their indexes have been deleted */
     store__delivery_free(d);
 }
 
@@ -342,7 +336,7 @@ static uint64_t outbox_serve(struct store_outbox *o, uint64_t now_ns) {
     return o->out ? UINT64_MAX : o->wait_ns > now_ns ? o->wait_ns : again_ns;
 }
 
-/* ---- What was answered: outbox rows whose index rows are all there are deleted, others wait. */
+/* ---- processing results */
 
 uint64_t store__outbox_backoff_ns(const struct store *s, uint32_t refusals) {
     uint64_t wait_ms = (uint64_t)STORE_OUTBOX_WAIT_MIN_MS << (refusals < 8 ? refusals : 8);
@@ -358,14 +352,12 @@ tc_err store__outbox_propose(struct replica *r, const struct entry_mutation *mut
                                ret_index);
 }
 
-/* ---- what was paid is deleted */
-
-/* No write has changed the row since it was read: neither an applied one nor one under way. */
+/* Return true if no applied or pending write has changed the row since it was read. */
 static bool is_unchanged(struct replica *r, struct tc_slice key, uint64_t hlc_ns) {
     struct store_overlay_hit hit;
     struct tc_slice value;
     struct index_outbox pending;
-    if (TC_MUTANT("outbox-deletes-changed-row")) /* whatever stands there is deleted */
+    if (TC_MUTANT("outbox-deletes-changed-row"))
         return true;
     bool same = !store_overlay_get(&r->data.overlay, key, &hit) &&
                 btree_get(r->tree, key, &value) == TC_OK &&
@@ -381,8 +373,7 @@ static void delete_delivered_rows(struct replica *r, const struct delivery *d) {
     size_t count = 0;
     for (size_t i = 0; i < d->owner_count; i++) {
         struct tc_slice key = store__delivery_owner_key(d, i);
-        bool paid = !d->owners[i].failed ||
-                    TC_MUTANT("outbox-deletes-rejected-row"); /* whatever the index said */
+        bool paid = !d->owners[i].failed || TC_MUTANT("outbox-deletes-rejected-row");
         if (paid && is_unchanged(r, key, d->owners[i].hlc_ns))
             mutations[count++] = (struct entry_mutation){.op = ENTRY_DELETE, .key = key};
     }

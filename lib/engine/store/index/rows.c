@@ -20,22 +20,22 @@
 #include "proto/bytes.h"
 
 enum {
-    MUTATIONS_PER_ROW = 2, /* the row, and when it may be dropped */
+    MUTATIONS_PER_ROW = 2, /* the row and its tombstone expiry row */
     TOMBSTONE_LAYOUT = 2,
 };
 
 _Static_assert(STORE_INDEX_ROWS_MAX *MUTATIONS_PER_ROW <= ENTRY_MUTATIONS_MAX,
                "all rows of a request fit in one entry");
 
-/* One request on its way through; lives for the call. */
+/* The state of one request, for the duration of the call. */
 struct rows_op {
     struct replica *r;
     const Tercet__Pb__IndexRequest *req;
     uint64_t hlc_ns; /* of the entry */
     struct entry_mutation mutations[ENTRY_MUTATIONS_MAX];
     size_t count;
-    uint64_t seen_index; /* newest pending entry that makes a row of the request an old one */
-    uint64_t sizes[STORE_INDEX_ROWS_MAX]; /* of the rows that change, for the bucket */
+    uint64_t seen_index; /* latest pending entry that makes one of the rows stale */
+    uint64_t sizes[STORE_INDEX_ROWS_MAX]; /* of the changed rows, for charging capacity */
     size_t size_count;
 };
 
@@ -56,7 +56,7 @@ tc_err store__tombstone_decode(struct tc_slice value, uint64_t *ret_version) {
 
 /* ---- checks */
 
-/* The empty name is the version's, which is put in here. */
+/* The empty attribute name is reserved for the version, which the receiver adds. */
 static bool is_row_item(struct tc_slice item) {
     struct item_value unused;
     return item.len <= ITEM_ENCODED_BYTES_MAX && item_check(item) == TC_OK &&
@@ -103,15 +103,15 @@ static void add_mutation(struct rows_op *op, enum entry_op how, struct tc_slice 
     op->mutations[op->count++] = (struct entry_mutation){.op = how, .key = key, .item = item};
 }
 
-/* What stands in buf, kept in the store's scratch memory. */
+/* Move the content of `buf` to the store's scratch arena. */
 static tc_err copy_to_scratch(struct rows_op *op, struct tc_buf *buf, struct tc_slice *ret) {
     *ret = tc_arena_dup(&op->r->store->scratch, tc_buf_slice(buf));
     tc_buf_clear(buf);
     return ret->data ? TC_OK : TC_ENOMEM;
 }
 
-/* The row 0x14 of a row that is gone. One that an earlier such state left stays and does nothing
- * when its time has come, for its version is another one. */
+/* Add the expiry row of a tombstone. An expiry row of an earlier tombstone remains, but has no
+ * effect because its version differs. */
 static tc_err add_tombstone_expiry(struct rows_op *op, const Tercet__Pb__IndexRow *row,
                                    struct tc_buf *buf) {
     struct tc_slice key, value;
@@ -129,7 +129,7 @@ static void count_size(struct rows_op *op, struct tc_slice old, struct tc_slice 
     op->sizes[op->size_count++] = before > after ? before : after;
 }
 
-/* old: what stands there; empty: nothing, not even a version. */
+/* `old` is the stored value, or empty if there is not even a tombstone. */
 static tc_err write_row(struct rows_op *op, const Tercet__Pb__IndexRow *row, struct tc_slice old,
                         struct tc_buf *buf) {
     struct tc_slice key = proto_slice(row->key), item = proto_slice(row->item), value;
@@ -137,8 +137,7 @@ static tc_err write_row(struct rows_op *op, const Tercet__Pb__IndexRow *row, str
     tc_buf_clear(buf);
     index_version_put(item, row->version, buf);
     TC_TRY(copy_to_scratch(op, buf, &value));
-    if (TC_MUTANT("index-drops-tombstone") &&
-        item.len == 0) { /* nothing is left that knows of a newer state */
+    if (TC_MUTANT("index-drops-tombstone") && item.len == 0) {
         add_mutation(op, ENTRY_DELETE, key, TC_SLICE_EMPTY);
         return TC_OK;
     }
@@ -152,8 +151,7 @@ static tc_err process_row(struct rows_op *op, const Tercet__Pb__IndexRow *row, s
     TC_TRY(store__read_latest(op->r, proto_slice(row->key), &old, &index));
     if (old.len > 0 && !index_version_take(old, &old_version))
         return TC_ECORRUPT;
-    bool is_newer = row->version > old_version ||
-                    TC_MUTANT("index-accepts-old-version"); /* whatever comes is taken */
+    bool is_newer = row->version > old_version || TC_MUTANT("index-accepts-old-version");
     if (is_newer)
         return write_row(op, row, old, buf);
     if (row->version == old_version)
@@ -165,7 +163,7 @@ static tc_err process_row(struct rows_op *op, const Tercet__Pb__IndexRow *row, s
     return TC_OK;
 }
 
-/* ---- all of them */
+/* ---- the whole request */
 
 static void charge_rows(struct rows_op *op) {
     for (size_t i = 0; i < op->size_count; i++)
@@ -193,8 +191,8 @@ static void propose_rows(struct rows_op *op, uint64_t token) {
     tc_buf_deinit(&bytes);
 }
 
-/* All rows are old. If what makes one old is not certain yet, neither is the answer: the entry may
- * still be lost, and the sender would then have forgotten the row. */
+/* All rows are stale. If a pending entry makes one stale, wait for it: the entry could still be
+ * lost, and the sender would no longer have the row. */
 static void respond_all_stale(struct rows_op *op, uint64_t token) {
     if (op->seen_index > op->r->data.applied.index) {
         TC_PROBE("index: an answer waited for what made its rows old");

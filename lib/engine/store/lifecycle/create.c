@@ -1,4 +1,4 @@
-/* Replicas come and go: created by the control plane or a split, deleted, asked for again. */
+/* Creates and deletes replicas on behalf of the control plane, a leader, or a split or merge. */
 #include "engine/store/cluster/clock.h"
 #include "engine/store/group/group.h"
 #include "engine/store/lifecycle/lifecycle.h"
@@ -44,7 +44,8 @@ static tc_err check_create(struct store *s, const Tercet__Pb__CreateReplicaReque
     return TC_OK;
 }
 
-/* A replica that was here before under the same or a newer replica_id must not come back empty. */
+/* A replica id that was already used here, or a lower one, must not be recreated without its
+ * promises. */
 static tc_err check_not_deleted(struct store *s, uint64_t group_id, uint32_t replica_id) {
     bool live = false;
     Tercet__Pb__CreateReplicaRequest *before = NULL;
@@ -77,7 +78,7 @@ tc_err store__replica_make_child(struct store *s, Tercet__Pb__CreateReplicaReque
 static tc_err make_tree(struct replica *r) {
     char path[TC_FS_PATH_MAX];
     store__replica_tree_path(r->store, r->group_id, path, sizeof path);
-    tc_err err = tc_fs_unlink(r->store->env.fs, path); /* of a creation that a crash cut short */
+    tc_err err = tc_fs_unlink(r->store->env.fs, path); /* left by an interrupted creation */
     if (err != TC_OK && err != TC_ENOTFOUND)
         return err;
     if (r->desc->learner) {
@@ -88,7 +89,7 @@ static tc_err make_tree(struct replica *r) {
     return btree_open(r->store->env.fs, path, &opts, &r->tree);
 }
 
-/* A repeated request for a learner that is there already. */
+/* Return true if the request is a retry for a learner that already exists. */
 static bool is_retry(const struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
     const struct replica *r =
         req->learner && req->partition ? store__find(s, req->partition->group_id) : NULL;
@@ -134,8 +135,8 @@ static tc_err create_replica(struct store *s, const Tercet__Pb__CreateReplicaReq
     return TC_OK;
 }
 
-/* A disk that does not take this takes nothing else either. A store without groups writes nothing,
- * and would go on telling everybody that it is well. */
+/* An I/O error here fails the whole store. Otherwise a store without groups, which writes
+ * nothing else, would keep reporting that it is healthy. */
 static tc_err fail_store_on_io_error(struct store *s, tc_err err, const char *what) {
     if (err != TC_EIO)
         return err;
@@ -147,7 +148,8 @@ tc_err store_create_replica(struct store *s, const Tercet__Pb__CreateReplicaRequ
     return fail_store_on_io_error(s, create_replica(s, req), "a new replica could not be written");
 }
 
-/* The leader was the last to vouch for the partition; a replica that merely moved away was not. */
+/* Only deleting the leader removes the partition from memds. Another replica may merely have
+ * moved. */
 static void push_removed(struct replica *r) {
     if (!store__group_leads(r))
         return;

@@ -6,7 +6,7 @@
 #include "engine/store/store_import.h"
 #include "env/fs.h"
 
-/* Above all that the lost replicas were called. */
+/* Choose a replica id above all ids that the lost replicas had. */
 static tc_err new_replica_id(const struct store *s, const struct store_import *in,
                              uint32_t *ret_replica_id) {
     uint32_t highest = paxos_ballot_replica_id(in->at.ballot);
@@ -62,7 +62,7 @@ static tc_err make_tree(struct replica *r, const struct store_import *in,
     return err;
 }
 
-/* ---- its descriptor */
+/* ---- the descriptor */
 
 static void set_member(const struct store *s, Tercet__Pb__Member *m, uint32_t replica_id) {
     tercet__pb__member__init(m);

@@ -8,16 +8,16 @@
 #include "engine/store/schedule/election.h"
 
 enum {
-    LOOKUP_EVERY_MS = 1000, /* of one replica */
-    LOOKUPS_EVERY_MS = 20,  /* of all */
+    LOOKUP_EVERY_MS = 1000, /* per replica */
+    LOOKUPS_EVERY_MS = 20,  /* per store */
 };
 
 static bool has_no_leader(const struct replica *r, uint64_t now_ns) {
     return now_ns > r->group.leader_heard_ns + r->store->options.learner_orphan_ms * STORE_MS_NS;
 }
 
-/* With leader_replica_id only from a leader under its lease, whose log holds no change on its way:
- * what it does not name will never be. */
+/* leader_replica_id is set only by a leader that holds its lease and has no configuration change
+ * in progress. A replica missing from such a response will never become a member. */
 tc_err store_get_partition(struct store *s, uint64_t group_id, struct tc_buf *out) {
     struct replica *r = store__find(s, group_id);
     if (r == NULL)
@@ -29,16 +29,17 @@ tc_err store_get_partition(struct store *s, uint64_t group_id, struct tc_buf *ou
     return TC_OK;
 }
 
-/* The replica_id alone does not tell: one that was never logged may be given to another store
- * later. */
+/* The replica id is not enough, because an id that was never logged may be reissued to another
+ * store. */
 static bool is_this_replica(const struct replica *r, const Tercet__Pb__Member *m) {
     return m->replica_id == r->replica_id &&
            tc_slice_eq(proto_slice(m->store_uuid), tc_slice(r->store->uuid, STORE_UUID_BYTES));
 }
 
-/* What another node has applied is committed, and a replica_id never comes back. Whether a learner
- * is named by a change that may still be committed, in its own log or in another one's, only a
- * leader knows: silence alone is no reason to go, for such a change may need this very replica. */
+/* A configuration that another node has applied is committed, and replica ids are never reused,
+ * so a newer configuration without this replica is final. Only a leader knows whether a change
+ * that may still commit lists a learner. A learner therefore never leaves merely because it
+ * hears nothing. */
 void store__orphan_lookup_done(struct replica *r, struct tc_slice partition) {
     Tercet__Pb__Partition *p = tercet__pb__partition__unpack(NULL, partition.len, partition.data);
     if (p == NULL)
@@ -71,7 +72,8 @@ static void look_up_members(struct replica *r, uint64_t now_ns) {
         d->nodes[(r->group_id + r->lifecycle.lookups++) % d->n_nodes];
     req.group_id = r->group_id;
     if (strcmp(n->addr, s->addr) != 0)
-        TC_IGNORE(store__call(s, &call, n->addr, &req.base, &id)); /* the next one is asked later */
+        TC_IGNORE(
+            store__call(s, &call, n->addr, &req.base, &id)); /* the next node is queried later */
 }
 
 static bool is_removed(struct replica *r, uint64_t now_ns) {
@@ -79,9 +81,9 @@ static bool is_removed(struct replica *r, uint64_t now_ns) {
     if (r->paxos && r->status.role == PAXOS_LEADER)
         r->group.leader_heard_ns = now_ns;
     if (quiet_ns > r->group.leader_heard_ns)
-        r->group.leader_heard_ns = quiet_ns; /* its leader's node spoke for it */
+        r->group.leader_heard_ns = quiet_ns; /* a node heartbeat stood in for the leader */
     if (store__election_is_pending(r))
-        r->group.leader_heard_ns = now_ns; /* it has not looked for a leader yet */
+        r->group.leader_heard_ns = now_ns; /* it has not searched for a leader yet */
     if (has_no_leader(r, now_ns))
         look_up_members(r, now_ns);
     if (r->jobs_out > 0)

@@ -1,4 +1,4 @@
-/* A store starts: every replica that a descriptor names. */
+/* Recovers all replicas from their descriptors when the store is opened. */
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "base/probe.h"
@@ -25,7 +25,7 @@ static void group_id_list_add(struct group_id_list *list, uint64_t group_id) {
     list->group_ids[list->count++] = group_id;
 }
 
-/* ---- replicas that descriptors name */
+/* ---- replicas that have a descriptor */
 
 static void visit_name(void *user, const char *name) {
     uint64_t group_id = 0;
@@ -36,7 +36,8 @@ static void visit_name(void *user, const char *name) {
     group_id_list_add(user, group_id);
 }
 
-/* A half that was made ahead of a split and is not finished: no child's own B-tree stands there. */
+/* Return true if the B-tree is an unfinished half from a presplit, and not the child's final
+ * B-tree. */
 static bool is_unfinished(const struct replica *r) {
     return r->tree && r->desc->parent_group_id != 0 &&
            btree_durable_stamp(r->tree).index < r->desc->base_index;
@@ -54,9 +55,9 @@ static void open_tree(struct replica *r) {
         err = tc_fs_unlink(r->store->env.fs, path) == TC_OK ? TC_ENOTFOUND : TC_EIO;
     }
     if (r->desc->learner && err != TC_OK)
-        r->state = REPLICA_LOG; /* no copy was put in place yet, or it is sent once more */
+        r->state = REPLICA_LOG; /* no snapshot was installed yet, or it will be resent */
     else if (err == TC_ENOTFOUND && r->desc->parent_group_id != 0)
-        r->state = REPLICA_BUILDING; /* a crash came before it was made from its parent's */
+        r->state = REPLICA_BUILDING; /* a crash interrupted the build from the parent */
     else if (err != TC_OK)
         store__replica_damaged(r, err == TC_ENOTFOUND ? "the B-tree file is missing"
                                                       : "the B-tree file cannot be opened");
@@ -71,23 +72,22 @@ static tc_err recover_one(struct store *s, uint64_t group_id) {
         return TC_OK;
     }
     struct replica *r = store__replica_new(s, desc);
-    r->reshape.may_begin = TC_MUTANT(
-        "child-reuses-first-ballot"); /* a start takes the first ballot of a child once more */
+    r->reshape.may_begin = TC_MUTANT("child-reuses-first-ballot");
     open_tree(r);
     struct btree_stamp stamp = {0};
     if (r->tree)
         stamp = btree_durable_stamp(r->tree);
     store__replica_insert(s, r);
     if (r->tree)
-        TC_TRY(store__learner_done(r)); /* the crash came after the swap */
+        TC_TRY(store__learner_done(r)); /* in case of a crash right after installing a snapshot */
     return store__replica_start(r, stamp);
 }
 
-/* ---- B-trees that no descriptor names: halves of a split that never was */
+/* ---- B-trees without a descriptor, left by an abandoned split */
 
 static void visit_tree(void *user, const char *name) {
     uint64_t group_id = 0;
-    int used = 0; /* ".tree.load" too */
+    int used = 0; /* also matches ".tree.load" */
     if (sscanf(name, "replica-%16" SCNx64 ".tree%n", &group_id, &used) == 1 && used > 0)
         group_id_list_add(user, group_id);
 }
@@ -112,13 +112,13 @@ static void remove_stray_trees(struct store *s) {
             continue;
         store__replica_tree_path(s, list.group_ids[i], path, sizeof path);
         (void)snprintf(load, sizeof load, "%s.load", path);
-        TC_IGNORE(tc_fs_unlink(s->env.fs, path)); /* at the next start again */
+        TC_IGNORE(tc_fs_unlink(s->env.fs, path)); /* retried at the next start */
         TC_IGNORE(tc_fs_unlink(s->env.fs, load));
     }
     free(list.group_ids);
 }
 
-/* ---- groups in the log that no descriptor names: a deletion that a crash cut short */
+/* ---- log records without a descriptor, left by an interrupted deletion */
 
 static void note_orphan(void *user, const struct wal_group *g) {
     group_id_list_add(user, g->group_id);
@@ -135,7 +135,7 @@ static void forget_orphans(struct store *s) {
     free(list.group_ids);
 }
 
-/* ---- all of them */
+/* ---- the whole store */
 
 tc_err store__replica_recover_all(struct store *s, struct tc_buf *diag) {
     struct group_id_list list = {0};

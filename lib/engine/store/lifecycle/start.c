@@ -1,4 +1,4 @@
-/* One replica starts: paxos over what its log and its B-tree hold. */
+/* Starts one replica: initializes Paxos from its log and its B-tree. */
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "base/probe.h"
@@ -17,18 +17,18 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* All entries above base, without bodies but those of configurations; unreadable ones are marked
- * PAXOS_FAULTY, and the operator hears of them. ret_entries NULL: there are none.
- *   Errors   TC_ECORRUPT  the log has a hole, or more entries than can be
+/* Read all entries above `base`, with bodies only for CONF entries. Unreadable ones are marked
+ * PAXOS_FAULTY and logged. *ret_entries is NULL if there are none.
+ *   Errors   TC_ECORRUPT  the log has a gap or too many entries
  *            TC_EIO */
 static TC_MUST_USE tc_err recover_entries(const struct replica *r, uint64_t base,
                                           struct paxos_entry **ret_entries, size_t *ret_count);
 static void recover_entries_free(struct paxos_entry *entries, size_t count);
-/* Request ids of entries that the B-tree already holds (up to r->noted), as far back as somebody
- * may still repeat one; and the highest hybrid time among them. */
+/* Load the request ids of applied entries that may still be retried, and their highest hybrid
+ * time. */
 static void recover_ids(struct replica *r, const struct paxos_entry *entries, size_t count);
 
-/* ---- where its log begins */
+/* ---- the base of the log */
 
 static tc_err read_states(const struct replica *r, struct store_base *base, uint64_t *promised) {
     struct wal *w = r->store->wal;
@@ -44,7 +44,8 @@ static tc_err read_states(const struct replica *r, struct store_base *base, uint
     return TC_OK;
 }
 
-/* Entries from before a restart of the log, and entries that were trimmed but not forgotten yet. */
+/* Drop entries from before a restart of the log, and entries whose trimming had not taken
+ * effect. */
 static void drop_leftovers(const struct replica *r, const struct store_base *base) {
     struct wal *w = r->store->wal;
     struct wal_group g;
@@ -67,7 +68,7 @@ static void count_locals(struct replica *r) {
         store__replica_damaged(r, "a page of rows that are counted is damaged");
 }
 
-/* The crash came after a snapshot was installed and before the log was restarted above it. */
+/* Load the stamp, and restart the log if a crash followed the installation of a snapshot. */
 static void finish_install(struct replica *r, struct btree_stamp stamp, struct store_base *base) {
     struct paxos_mark mark;
     struct quorum_config config;
@@ -76,7 +77,7 @@ static void finish_install(struct replica *r, struct btree_stamp stamp, struct s
         return;
     if (r->data.aux.outbox_count > 0)
         TC_PROBE("index: a start found rows that are pending in its checkpoint");
-    if (TC_MUTANT("restart-forgets-outbox")) /* and nobody tells that there are any */
+    if (TC_MUTANT("restart-forgets-outbox"))
         r->data.aux.outbox_count = 0;
     count_locals(r);
     if (mark.index <= base->mark.index || log_holds(r, &mark))
@@ -104,7 +105,7 @@ static tc_err make_paxos(struct replica *r, const struct paxos_recovery *recover
     return paxos_new(&params, &r->paxos);
 }
 
-/* What the log says of it: where it begins, in which configuration, and what was promised. */
+/* Determine the base of the log, the configuration there, and the promised ballot. */
 static tc_err find_base(struct replica *r, struct btree_stamp stamp, struct store_base *ret_base,
                         uint64_t *ret_promised) {
     const Tercet__Pb__CreateReplicaRequest *d = r->desc;
@@ -146,8 +147,8 @@ static tc_err start_replica(struct replica *r, struct btree_stamp stamp) {
     store__members_logged(r, entries, count);
     tc_err err = make_paxos(r, &recovery);
     if (err == TC_OK) {
-        /* Not beyond what is certain: a log that does not hold its checkpoint's place may end in
-         * entries that were never chosen. */
+        /* Use only the certain commit index. A log that lacks the checkpoint's entry may end in
+         * entries that were never committed. */
         r->group.committed = r->group.ids_loaded = paxos_status(r->paxos).commit;
         recover_ids(r, entries, count);
         store__hybrid_time_recover(r, entries, count);
@@ -158,8 +159,8 @@ static tc_err start_replica(struct replica *r, struct btree_stamp stamp) {
     return err;
 }
 
-/* A replica that cannot vouch for what it promised is lost: it stays as a tombstone that says so,
- * and the others replace it. The other replicas of the store go on. */
+/* A replica whose promises are unreadable is marked as lost, and stays so until its group
+ * replaces it. The store's other replicas are not affected. */
 tc_err store__replica_start(struct replica *r, struct btree_stamp stamp) {
     struct wal_group g;
     bool lost = wal_group(r->store->wal, r->group_id, &g) && g.state_lost;
@@ -196,7 +197,7 @@ static tc_err read_entry(const struct replica *r, uint64_t idx, struct paxos_ent
                                 .flags = e.faulty ? PAXOS_FAULTY : 0};
     if (e.type == PAXOS_CONF && !e.faulty && e.body_len > 0)
         err = wal_read(r->store->wal, r->group_id, idx, &ret->body);
-    if (err == TC_ECORRUPT) /* it rotted since the log was scanned */
+    if (err == TC_ECORRUPT) /* damaged since the log was scanned */
         ret->flags = PAXOS_FAULTY;
     return err == TC_ECORRUPT ? TC_OK : err;
 }
@@ -274,7 +275,7 @@ static bool read_id(const struct replica *r, const struct paxos_entry *e, struct
     return ok;
 }
 
-/* Newest first until they are too old to be repeated by anyone, then entered oldest first. */
+/* Scan backward until the entries are too old to be retried, then add the ids oldest first. */
 static void recover_ids(struct replica *r, const struct paxos_entry *entries, size_t count) {
     struct recent_id *recent = calloc(count ? count : 1, sizeof *recent);
     TC_ASSERT(recent != NULL);

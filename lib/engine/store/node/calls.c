@@ -11,7 +11,7 @@
 
 #include <stdlib.h>
 
-/* Whoever cannot be reached, or answers in riddles, is lost. */
+/* A node that is unreachable or sends an invalid response counts as lost. */
 static enum heal_opinion opinion_of(tc_err err, struct tc_slice payload) {
     enum heal_opinion opinion = HEAL_LOST;
     if (err != TC_OK)
@@ -35,7 +35,7 @@ static void respond_alive(struct store *s, uint64_t token, enum heal_opinion opi
     store__reply(s, token, TC_OK, &reply.base);
 }
 
-/* What this node itself can say of a replica of its own. */
+/* Report the state of a replica on this store. */
 static enum heal_opinion local_opinion(struct store *s,
                                        const Tercet__Pb__ReplicaAliveRequest *req) {
     const struct replica *r = store__find(s, req->group_id);

@@ -1,11 +1,11 @@
-/* The node is to stop: its leaderships go to others first. */
+/* Transfers leaderships to other nodes, before a shutdown or because of a bad disk. */
 #include "base/assert.h"
 #include "base/probe.h"
 #include "engine/store/group/group.h"
 #include "engine/store/node/node.h"
 
-/* It leads, or has handed over a moment ago and hears nobody yet who took over: the resignation may
- * still be on its way, and this replica's promise may be what the successor needs. */
+/* Return true if the replica leads, or has just resigned and not yet heard its successor. The
+ * resignation may still be in flight, and the successor may need this replica's promise. */
 static bool is_needed_by_group(const struct replica *r) {
     uint64_t lease_ns = r->store->options.lease_ms * STORE_MS_NS;
     if (r->status.role == PAXOS_LEADER)
@@ -27,7 +27,8 @@ enum {
     TRANSFER_COUNT_MAX = 256, /* leaderships transferred per tick */
 };
 
-/* A leadership that comes back at once had no better place: it stays this long. */
+/* A leadership that returns right after a transfer has no better place, so it stays for this
+ * long. */
 #define TRANSFER_PAUSE_NS UINT64_C(60000000000)
 
 static bool transfer_leadership(struct replica *r, uint64_t now_ns) {
@@ -42,7 +43,8 @@ static bool transfer_leadership(struct replica *r, uint64_t now_ns) {
     return true;
 }
 
-/* Thousands of elections at once would do more harm than the disk: busy groups go first. */
+/* Thousands of simultaneous elections would do more harm than the disk, so limit the number and
+ * start with the active groups. */
 void store__drain_bad_disk(struct store *s, uint64_t now_ns) {
     size_t given = 0;
     struct tc_list *at = s->schedule.active.next;

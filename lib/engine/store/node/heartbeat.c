@@ -13,7 +13,7 @@
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
 
-/* ---- life */
+/* ---- lifecycle */
 
 tc_err store__heartbeat_open(struct store *s) {
     struct paxos_options timers = store__group_timers(s);
@@ -34,7 +34,7 @@ void store__heartbeat_close(struct store *s) {
     s->support = NULL;
 }
 
-/* ---- on the wire */
+/* ---- checksums */
 
 static uint32_t crc_number(uint32_t crc, uint64_t number) {
     uint8_t le[8];
@@ -73,7 +73,7 @@ static bool uuids_are_valid(ProtobufCBinaryData from, ProtobufCBinaryData to) {
     return from.len == SUPPORT_UUID_BYTES && to.len == SUPPORT_UUID_BYTES;
 }
 
-/* ---- out */
+/* ---- sending */
 
 static void list_wakes(struct store *s, const struct support_beat *b, Tercet__Pb__NodeBeat *to) {
     to->group_ids = tc_arena_calloc(&s->scratch, b->wake_count + 1, sizeof *to->group_ids);
@@ -127,7 +127,7 @@ static void send_ack(struct store *s, const struct support_ack *a) {
     store__send(s, STORE_SEND_BEAT_ACK, addr, 0, &m.base);
 }
 
-/* ---- in */
+/* ---- receiving */
 
 static void dispatch_wakes(struct store *s, uint32_t slot, const Tercet__Pb__NodeBeat *m) {
     for (size_t i = 0; i < m->n_group_ids; i++) {
@@ -161,8 +161,8 @@ tc_err store__heartbeat_ack_decode(const Tercet__Pb__NodeBeatAck *m, struct supp
     return TC_OK;
 }
 
-/* The wakes reach their groups before the acknowledgement leaves: from then on the beats to come
- * vouch for every group that they do not list. */
+/* The woken groups are notified before the acknowledgment is sent, because later heartbeats then
+ * count for every group that they do not list. */
 void store_receive_beat(struct store *s, const Tercet__Pb__NodeBeat *m) {
     struct support_beat b;
     struct support_ack ack;
@@ -202,7 +202,7 @@ void store_receive_beat_ack(struct store *s, const Tercet__Pb__NodeBeatAck *m) {
     }
 }
 
-/* ---- time */
+/* ---- timers */
 
 void store__heartbeat_check_peers(struct store *s, uint64_t now_ns) {
     support_tick(s->support, now_ns);
@@ -213,7 +213,7 @@ void store__heartbeat_check_peers(struct store *s, uint64_t now_ns) {
 
 void store__heartbeat_send(struct store *s, uint64_t now_ns) {
     struct support_beat b;
-    /* A leader whose disk hangs must lose its leases, of quiet groups too. */
+    /* A leader whose disk hangs must lose its leases, including those of quiet groups. */
     while (!store__disk_hangs(s, now_ns) && support_next_beat(s->support, now_ns, &b))
         send_heartbeat(s, &b);
 }

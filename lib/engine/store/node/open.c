@@ -1,4 +1,4 @@
-/* The life of a store: from options and a directory to a running one, and its end. */
+/* Opens and closes a store. */
 #include "base/assert.h"
 #include "core/index/index_derive.h"
 #include "engine/btree/pool.h"

@@ -1,5 +1,5 @@
-/* What comes from other nodes about one group: only what a member sent from its store, to this
- * replica on this store, is taken in. */
+/* Receives replication messages and snapshot chunks. A message is accepted only if a member sent
+ * it from its own store and addressed it to this replica on this store. */
 #include "base/probe.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/members.h"
@@ -12,7 +12,7 @@
 #include "engine/store/snapshot/learner.h"
 #include "engine/store/snapshot/snapshot.h"
 
-/* The ends of a message, as its sender wrote them. */
+/* The sender and receiver that a message claims. */
 struct ends {
     uint32_t from;
     uint32_t to;
@@ -27,15 +27,15 @@ static bool is_addressed_to(const struct replica *r, const struct ends *e) {
            tc_slice_eq(e->from_store, proto_slice(from->store_uuid));
 }
 
-/* The replica that is meant, if it takes messages at all. */
+/* Return the group's replica if it accepts messages, otherwise NULL. */
 static struct replica *find_member(const struct store *s, uint64_t group_id) {
     struct replica *r = store__find(s, group_id);
     return r && r->paxos && r->fence == FENCE_NONE ? r : NULL;
 }
 
-/* ---- messages of the protocol */
+/* ---- Paxos messages */
 
-/* A member that this replica's configuration does not name yet introduces itself. */
+/* Learn the address of a sender that this replica's configuration does not list yet. */
 static void learn_sender(const struct store *s, struct replica *r,
                          const Tercet__Pb__PaxosMessage *m) {
     if (m->sender == NULL || m->sender->replica_id != m->from || store__members_find(r, m->from) ||
@@ -47,9 +47,9 @@ static void learn_sender(const struct store *s, struct replica *r,
     store__members_learn(r, m->sender, /* logged= */ false);
 }
 
-/* What finds no room is sent again. The copy of a damaged entry may use the log's reserve, one at a
- * time, because the damaged entry pins its segment until it is repaired. It leaves room for a state
- * record. first_bytes is at least the size of the first entry's body. */
+/* A message without room is dropped and will be resent. The repair of a damaged entry may use
+ * the log's reserve, one at a time, because that entry pins its segment until it is repaired. It
+ * leaves room for a state record. first_bytes is at least the size of the first entry's body. */
 static bool has_room(const struct store *s, uint32_t type, size_t entry_count, size_t first_bytes) {
     if (entry_count == 0 || store__log_has_room(s))
         return true;
@@ -82,7 +82,7 @@ static tc_err receive_packed(struct store *s, struct tc_slice bytes, uint32_t en
     return TC_OK;
 }
 
-/* One that is damaged or of no use takes no other one with it. */
+/* A damaged or misdirected message does not affect the others in the same batch. */
 static void receive_all(struct store *s, const Tercet__Pb__PaxosMessage *msg) {
     struct ends stores = {0, 0, proto_slice(msg->from_store), proto_slice(msg->to_store)};
     if (stores.from_store.len != WIRE_UUID_BYTES || stores.to_store.len != WIRE_UUID_BYTES) {
@@ -123,7 +123,7 @@ void store_receive(struct store *s, const Tercet__Pb__PaxosMessage *msg) {
     store__wire_in_deinit(s->group.wire_in);
 }
 
-/* ---- chunks of whole copies, and what their receivers answer */
+/* ---- snapshot chunks and their acknowledgments */
 
 static void receive_ack(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
     if (c->snapshot_id == 0)

@@ -1,5 +1,4 @@
-/* A running store, round by round: its clocks are watched, what waits for time is looked at, and
- * the log gets its batches and says what has become durable. */
+/* The steps of a round: the tick, the end of the inputs, and taking and completing log batches. */
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "engine/store/cluster/addresses.h"
@@ -17,7 +16,7 @@
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
 
-/* ---- time */
+/* ---- ticks */
 
 static void correct_member(const struct store *s, Tercet__Pb__Member *m) {
     store__addresses_correct(s, m->store_uuid, &m->addr);
@@ -96,7 +95,7 @@ struct store_batch *store_batch_take(struct store *s) {
     if (s->runtime.batch->wal || s->runtime.failed)
         return NULL;
     s->runtime.batch->wal = wal_batch_take(s->wal);
-    if (TC_MUTANT("ack-before-sync")) /* the batch counts as synced before it is */
+    if (TC_MUTANT("ack-before-sync")) /* mutant: count the batch as durable before it is */
         became_durable(s, wal_last_lsn(s->wal));
     if (s->runtime.batch->wal == NULL)
         return NULL;

@@ -16,7 +16,7 @@
 #include "engine/store/snapshot/snapshot.h"
 #include "engine/store/txn/txn.h"
 
-/* Nothing is under way that the next tick could bring on. */
+/* Return true if the replica has no work in progress that another tick could advance. */
 static bool is_settled(const struct replica *r) {
     bool still = r->state == REPLICA_OK || r->state == REPLICA_LOG || r->state == REPLICA_LOST;
     return still && r->group.log.unit_count == 0 && r->data.applied.index >= r->group.committed &&
@@ -56,7 +56,7 @@ static void tick_active(struct store *s, uint64_t now_ns, bool upkeep) {
         at = r->schedule.active_link.next;
         bool settled = is_settled(r);
         if (settled && now_ns >= r->schedule.active_until_ns) {
-            store__digest_note(r, now_ns); /* while it is active, whoever asks notes it */
+            store__digest_note(r, now_ns); /* for active replicas, store__digest does this */
             tc_list_remove(&r->schedule.active_link);
         }
         d->busy = d->busy || !settled;
@@ -72,7 +72,7 @@ static uint64_t sweep_round_ms(const struct store *s) {
     return paced_ms > least_ms ? paced_ms : least_ms;
 }
 
-/* How many replicas this tick sweeps: a share of the round, by the time since the last tick. */
+/* Return how many replicas to sweep, in proportion to the time since the last sweep. */
 static size_t sweep_count(struct store *s, uint64_t now_ns) {
     struct store_schedule *d = &s->schedule;
     uint64_t round_ms = sweep_round_ms(s);
@@ -85,7 +85,7 @@ static size_t sweep_count(struct store *s, uint64_t now_ns) {
     return (size_t)share;
 }
 
-/* Its quorum's nodes have been silent for long: others may lead, or nobody can. */
+/* Tick a quiet leader whose quorum has long been unreachable, because it may no longer lead. */
 static void tick_isolated_leader(struct replica *r, uint64_t now_ns) {
     struct paxos_event ev = {.type = PAXOS_EV_TICK};
     if (r->paxos && r->status.role == PAXOS_LEADER && r->schedule.deadline_ns == UINT64_MAX &&
@@ -101,11 +101,11 @@ static void sweep_replicas(struct store *s, uint64_t now_ns) {
         tick_replica(r, now_ns);
         store__upkeep_replica(r, now_ns);
         store__digest_note(r, now_ns);
-        store__orphan_sweep(r, now_ns); /* may delete it */
+        store__orphan_sweep(r, now_ns); /* may free the replica */
     }
 }
 
-/* Support changed: what each group must do about it, its own step decides. */
+/* A node has become reachable or unreachable, so let each affected group react. */
 static void recheck_replicas(struct store *s, uint64_t now_ns) {
     struct store_schedule *d = &s->schedule;
     size_t n = s->replica_count / 8 > SCHEDULE_RECHECK_COUNT_MIN ? s->replica_count / 8

@@ -20,10 +20,10 @@
 #include <stdlib.h>
 
 enum {
-    TRIM_ENTRIES_MIN = 256, /* a trim costs a record of its own */
+    TRIM_ENTRIES_MIN = 256, /* each trim writes a log record */
     COPY_FORWARD_BYTES = 4 << 20,
     RECLAIM_EVERY_MS = 200,
-    PREPARE_AGAIN_MS = 1000, /* after a log segment found no space */
+    PREPARE_AGAIN_MS = 1000, /* retry delay after creating a segment failed */
     SAMPLES_MAX = 32,
     OLDEST_GROUPS_MAX = 16,
 };
@@ -34,8 +34,8 @@ static uint64_t min_index(uint64_t a, uint64_t b) {
     return a < b ? a : b;
 }
 
-/* Highest index that nobody needs in this log: the B-tree and the archive have it, no follower or
- * running copy waits for it, and no request in it can be repeated any more. */
+/* Return the highest index that can be trimmed: it is checkpointed and archived, no follower or
+ * snapshot needs it, and its request can no longer be retried. */
 static uint64_t trim_target(const struct replica *r) {
     uint64_t at = paxos_trim_max(r->paxos);
     if (!r->status.log_only)
@@ -93,7 +93,7 @@ static void prepare_run(struct store_job *j) {
 static void prepare_done(struct store *s, struct store_job *j) {
     struct prepare_job *p = TC_CONTAINER(j, struct prepare_job, job);
     if (j->cancelled)
-        wal_prepare_run(p->prepare); /* the log wants it back complete */
+        wal_prepare_run(p->prepare); /* the log requires the work to be completed */
     tc_err err = wal_prepare_done(s->wal, p->prepare);
     s->upkeep.preparing = false;
     if (err == TC_EIO && !j->cancelled)
@@ -117,7 +117,7 @@ static void prepare_segment(struct store *s) {
     store__job_add(s, NULL, &p->job);
 }
 
-/* Bytes of one group's retained log, estimated from a few of its entries. */
+/* Estimate the size of one group's retained log from a sample of its entries. */
 static uint64_t live_bytes(const struct replica *r) {
     if (r->paxos == NULL)
         return 0;
@@ -131,8 +131,8 @@ static uint64_t live_bytes(const struct replica *r) {
     return samples ? bytes / samples * count : 0;
 }
 
-/* Carrying entries forward frees a segment only by writing another one: it pays while most of the
- * log is dead, and would only churn when the log is full of what the archive does not have yet. */
+/* Copying entries forward frees one segment by writing to another. That helps only if most of
+ * the log is garbage, and not if it is full of unarchived entries. */
 static bool mostly_dead(const struct store *s) {
     uint64_t live = 0;
     for (size_t i = 0; i < s->replica_count; i++)
@@ -140,8 +140,8 @@ static bool mostly_dead(const struct store *s) {
     return live < wal_space(s->wal).used_bytes / 2;
 }
 
-/* The log runs full: have the groups in its oldest segment checkpoint, and carry what they must
- * keep there forward. */
+/* When the log is filling up, request checkpoints from the groups in its oldest segment, and
+ * copy their live entries forward. */
 static void reclaim_log_space(struct store *s, uint64_t now_ns) {
     if (now_ns < s->upkeep.reclaim_ns)
         return;
@@ -182,8 +182,8 @@ static void release_idle_memory(struct replica *r) {
         btree_rest(r->tree);
 }
 
-/* A node holds thousands of replicas of which few are busy. Each is visited now and then, a few at
- * a time, and gives back what it did not use since. */
+/* Most of a node's replicas are idle. Visit a few per call and free the memory that they have
+ * not used since the last visit. */
 static void release_some_idle_memory(struct store *s, uint64_t now_ns) {
     size_t count = s->replica_count;
     for (size_t i = 0; i < count && s->upkeep.release_ns <= now_ns; i++) {

@@ -12,7 +12,8 @@ static bool is_counted_row(bool global, struct tc_slice key, struct tc_slice val
     return index_key_is_auxiliary(key) || (global && index_version_is_tombstone(value));
 }
 
-/* NULL: not a row of a local index, or of one too many. */
+/* Return the counts of the key's local index, or NULL if it is no local index row or there are
+ * too many indexes. */
 static struct store_aux_local *local_of(struct store_aux *a, struct tc_slice key) {
     size_t head_bytes = 0;
     uint8_t id = 0;

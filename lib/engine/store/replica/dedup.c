@@ -13,15 +13,15 @@ struct dedup_slot {
     uint8_t id[ENTRY_REQUEST_ID_BYTES];
     uint64_t index;
     uint64_t added_ns;
-    uint64_t group_id; /* of the log its entry stands in; 0: the owner's */
+    uint64_t group_id; /* the group whose log has the entry; 0: this group */
 };
 
 struct dedup_cell {
     uint32_t hash;
-    uint32_t at; /* place in the ring, plus 1; 0: free */
+    uint32_t at; /* position in the ring plus 1; 0: free */
 };
 
-/* ---- ids to slots */
+/* ---- the hash table */
 
 static uint32_t hash_of(const uint8_t *id) {
     uint64_t halves[2];
@@ -34,7 +34,7 @@ static uint32_t cell_mask(const struct store_dedup *d) {
     return d->cap * CELLS_PER_SLOT - 1;
 }
 
-/* The cell of this id, or the free one where it would stand. */
+/* Return the cell of this id, or the free cell where it would be inserted. */
 static struct dedup_cell *find_cell(const struct store_dedup *d, const uint8_t *id, uint32_t hash) {
     for (uint32_t i = hash & cell_mask(d);; i = (i + 1) & cell_mask(d)) {
         struct dedup_cell *c = &d->cells[i];
@@ -44,7 +44,7 @@ static struct dedup_cell *find_cell(const struct store_dedup *d, const uint8_t *
     }
 }
 
-/* Free a cell; those behind it that it kept from their place move up. */
+/* Free a cell, and shift back the following cells that it had displaced. */
 static void free_cell(const struct store_dedup *d, struct dedup_cell *c) {
     uint32_t mask = cell_mask(d), hole = (uint32_t)(c - d->cells);
     for (uint32_t i = (hole + 1) & mask; d->cells[i].at != 0; i = (i + 1) & mask) {
@@ -82,7 +82,7 @@ static void resize_ring(struct store_dedup *d, uint32_t cap) {
     *d = to;
 }
 
-/* The newest one; its id is known by it from now on. */
+/* Append a slot and point its id's cell at it. */
 static void push_slot(struct store_dedup *d, const struct dedup_slot *slot) {
     if (d->count == d->cap)
         resize_ring(d, d->cap ? d->cap * 2 : CAP_MIN);
@@ -96,7 +96,7 @@ static void drop_oldest(struct store_dedup *d) {
     TC_ASSERT(d->count > 0);
     const struct dedup_slot *slot = slot_at(d, 0);
     struct dedup_cell *c = find_cell(d, slot->id, hash_of(slot->id));
-    if (c->at == d->first + 1) /* else a newer entry with the same id has it */
+    if (c->at == d->first + 1) /* otherwise a newer entry with the same id owns the cell */
         free_cell(d, c);
     d->first = (d->first + 1) & (d->cap - 1);
     d->count--;
@@ -106,7 +106,7 @@ static void drop_oldest(struct store_dedup *d) {
         resize_ring(d, d->cap / 2);
 }
 
-/* ---- */
+/* ---- the interface */
 
 void store_dedup_add(struct store_dedup *d, const uint8_t id[ENTRY_REQUEST_ID_BYTES],
                      uint64_t index, uint64_t now_ns) {

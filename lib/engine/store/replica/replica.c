@@ -1,4 +1,4 @@
-/* A replica in memory, and what becomes of it when its B-tree is damaged. */
+/* A replica's state as reported to operators, and the handling of a damaged B-tree. */
 #include "engine/store/replica/replica.h"
 
 #include "engine/store/schedule/schedule.h"

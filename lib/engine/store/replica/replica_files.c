@@ -1,4 +1,4 @@
-/* What a replica keeps in files of its own: its descriptor, its B-tree and the stamp's blob. */
+/* A replica's files: the descriptor, the B-tree's path and options, and the blob in its stamp. */
 #include "base/assert.h"
 #include "base/reader.h"
 #include "core/quorum/quorum.h"
@@ -13,11 +13,11 @@ enum {
     DESC_LIVE = 1,
     DESC_GONE = 2,
     BLOB_VERSION = 1,
-    BLOB_VERSION_AUX = 2,    /* with auxiliary rows */
-    BLOB_VERSION_LOCALS = 3, /* ... and those of each local index apart */
-    BLOB_VERSION_TIME = 4,   /* as 3, with the hybrid time */
-    DIRTY_CHECKPOINTS = 4,   /* dirty pages may pile up to so many checkpoints' worth of log ... */
-    DIRTY_BYTES_MIN = 64 << 20, /* ... and so much in any case; then applying waits */
+    BLOB_VERSION_AUX = 2,       /* with auxiliary rows */
+    BLOB_VERSION_LOCALS = 3,    /* as 2, with counts per local index */
+    BLOB_VERSION_TIME = 4,      /* as 3, with the hybrid time */
+    DIRTY_CHECKPOINTS = 4,      /* limit of dirty pages, as a multiple of checkpoint_bytes */
+    DIRTY_BYTES_MIN = 64 << 20, /* lower bound of that limit; applying waits above the limit */
 };
 
 static void desc_name(char *name, size_t cap, uint64_t group_id) {

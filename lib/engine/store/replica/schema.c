@@ -22,8 +22,7 @@ void store__schema_load(struct replica *r) {
     if (index_schema_decode(bytes, r->data.schema) == TC_OK)
         return;
     store__schema_free(r);
-    r->data.schema_unknown =
-        true; /* a newer version's: writes must wait for one that can read it */
+    r->data.schema_unknown = true; /* from a newer release; writes are rejected until an upgrade */
 }
 
 bool store__schema_valid(struct tc_slice schema) {

@@ -7,7 +7,7 @@ void store__span_deinit(struct store_span *s) {
     tc_buf_deinit(&s->jump);
 }
 
-/* ---- jumps: forwards to the first key >= jump, backwards to the last one below it */
+/* ---- seek targets: forward to the first key >= jump, backward to the last key < jump */
 
 static void jump_to_kind(struct store_span *s, struct tc_slice key, uint8_t kind) {
     tc_buf_clear(&s->jump);
@@ -16,24 +16,24 @@ static void jump_to_kind(struct store_span *s, struct tc_slice key, uint8_t kind
         tc_buf_append_u8(&s->jump, kind);
 }
 
-/* Nothing has a higher hash: jump stays empty, which no seek can be about. */
+/* After the highest hash, `jump` stays empty, which ends the scan. */
 static void jump_behind_hash(struct store_span *s, struct tc_slice key) {
     tc_buf_clear(&s->jump);
     key_append_prefix_end(&s->jump, tc_slice(key.data, STORE_KEY_HASH_BYTES));
 }
 
-/* Past auxiliary rows; false: this is an item. */
+/* Set the jump past an auxiliary row. Returns false if the key is an item. */
 static bool past_auxiliary(struct store_span *s, struct tc_slice key) {
     if (!index_key_is_auxiliary(key))
         return false;
     if (s->reverse)
-        jump_to_kind(s, key, INDEX_KIND_COLLECTION); /* the first kind there is */
+        jump_to_kind(s, key, INDEX_KIND_COLLECTION); /* the lowest auxiliary kind */
     else
         jump_behind_hash(s, key);
     return true;
 }
 
-/* Local rows of one partition key: all of index 1, then all of index 2, and so on. */
+/* The local index rows of one partition key are ordered by index id. */
 static void past_other_index(struct store_span *s, struct tc_slice head, uint8_t id) {
     tc_buf_clear(&s->jump);
     if (id < s->index_id) {
@@ -43,13 +43,13 @@ static void past_other_index(struct store_span *s, struct tc_slice head, uint8_t
     } else if (s->reverse) {
         tc_buf_append_slice(&s->jump, head);
         tc_buf_append_u8(&s->jump, s->index_id);
-        s->jump.data[s->jump.len - 1]++; /* id is higher, so there is a higher one */
+        s->jump.data[s->jump.len - 1]++; /* cannot overflow, because `id` is higher */
     } else {
         key_append_prefix_end(&s->jump, head);
     }
 }
 
-/* Past a key that is of no local index, or damaged. */
+/* Skip a key that is damaged or is not a local index row. */
 static void past_foreign(struct store_span *s, struct tc_slice key) {
     if (!s->reverse) {
         jump_behind_hash(s, key);
@@ -59,7 +59,7 @@ static void past_foreign(struct store_span *s, struct tc_slice key) {
     tc_buf_append_slice(&s->jump, key);
 }
 
-/* Past a key that no item of a table with a schema has. */
+/* Skip a key that is too short to have a hash. */
 static void past_hashless(struct store_span *s, struct tc_slice key) {
     tc_buf_clear(&s->jump);
     tc_buf_append_slice(&s->jump, key);
@@ -67,7 +67,7 @@ static void past_hashless(struct store_span *s, struct tc_slice key) {
         tc_buf_append_u8(&s->jump, 0);
 }
 
-/* Past everything else; false: this is a row of the index. */
+/* Set the jump past a row that is not in the local index. Returns false if the row is in it. */
 static bool past_others(struct store_span *s, struct tc_slice key) {
     size_t head_bytes = 0;
     uint8_t id = 0;
@@ -81,7 +81,7 @@ static bool past_others(struct store_span *s, struct tc_slice key) {
         return true;
     }
     if (kind > INDEX_KIND_LOCAL && s->reverse) {
-        jump_to_kind(s, key, INDEX_KIND_OUTBOX); /* the first kind above */
+        jump_to_kind(s, key, INDEX_KIND_OUTBOX); /* the next kind after local rows */
         return true;
     }
     if (index_local_key_decode(key, &head_bytes, &id) != TC_OK) {
@@ -94,7 +94,7 @@ static bool past_others(struct store_span *s, struct tc_slice key) {
     return true;
 }
 
-/* From where the cursor is to a row that is meant. */
+/* Advance the cursor until it is on a matching row. */
 static tc_err skip_to_match(struct store_span *s, struct btree_cursor *c) {
     for (;;) {
         const struct tc_slice key = tc_buf_slice(&c->key);

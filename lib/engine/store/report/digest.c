@@ -9,8 +9,8 @@
 #include "engine/store/request/load.h"
 
 enum {
-    LOAD_STEP = 100, /* permille: less is no news */
-    YOUNG_S = 10,    /* whoever plans treats a process that has just started with care */
+    LOAD_STEP = 100, /* permille; smaller changes do not alter the digest */
+    YOUNG_S = 10,    /* the planner treats a newly started process with caution */
 };
 
 static uint64_t mix_words(uint64_t digest, const uint64_t *words, size_t count) {

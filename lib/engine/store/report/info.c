@@ -1,4 +1,4 @@
-/* What this node tells about itself when it is asked: NodeInfo. */
+/* Builds the response to NodeInfo requests. */
 #include "base/assert.h"
 #include "core/index/index.h"
 #include "engine/store/archive/archive.h"
@@ -19,7 +19,7 @@
 
 #include <stdlib.h>
 
-/* What a leader adds: the change that goes on, and what it knows of the others. */
+/* Backing memory for the fields that only a leader reports. */
 struct leader_info {
     Tercet__Pb__ChangeReplicaReply change;
     Tercet__Pb__PeerInfo peers[HEAL_PEERS_MAX];
@@ -71,7 +71,7 @@ static void fill_leader(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
     store__txn_fill(r, &l->txn, info);
 }
 
-/* What a replica's info points to. */
+/* Backing memory for a ReplicaInfo. */
 struct info_parts {
     struct tc_buf state;
     Tercet__Pb__SplitReply split;
@@ -113,7 +113,7 @@ static void fill_state(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
     info->checkpoint = r->data.checkpoint.durable;
 }
 
-/* What a split or merge made of it, and what it was made of. */
+/* Fill in the group's parents and the state of its split or merge. */
 static void fill_reshape(struct replica *r, Tercet__Pb__ReplicaInfo *info,
                          struct info_parts *parts) {
     info->parent_group_id = r->desc->parent_group_id;
@@ -172,7 +172,8 @@ static void fill_replica(struct replica *r, Tercet__Pb__ReplicaInfo *info,
     tercet__pb__replica_info__init(info);
     info->partition = store__group_partition(r);
     info->replica_id = r->replica_id;
-    info->over_rate = r->request.over_rate && !store__load_is_rising(r); /* no blind split before */
+    /* Wait for a split point. */
+    info->over_rate = r->request.over_rate && !store__load_is_rising(r);
     info->read_mu = r->request.use.read_mu;
     info->write_mu = r->request.use.write_mu;
     info->throttled = r->request.use.throttled_reads + r->request.use.throttled_writes;
@@ -190,7 +191,7 @@ static void fill_replica(struct replica *r, Tercet__Pb__ReplicaInfo *info,
 
 enum {
     REPLICAS_TAG = 5 << 3 | 2, /* NodeInfoReply.replicas, length delimited */
-    INFO_PAUSE_MS = 10000,     /* between two whole answers of a busy node to whoever has one */
+    INFO_PAUSE_MS = 10000,     /* minimum interval between a busy node's full responses */
 };
 
 static void pack_replica(struct replica *r, bool tells_keys, struct tc_buf *out) {
@@ -214,14 +215,14 @@ static void pack_replica(struct replica *r, bool tells_keys, struct tc_buf *out)
     free(leader);
 }
 
-/* Nothing that is told of it changes without an event, and that would make it active. */
+/* Return true if the replica's info cannot change without an event, which would make it active. */
 static bool is_idle(const struct replica *r) {
     return tc_list_empty(&r->schedule.active_link) && r->state == REPLICA_OK &&
            r->group.seal == NULL && r->index.outbox == NULL && r->jobs_out == 0 &&
            !store__archive_waits(r);
 }
 
-/* Of thousands of groups few change from one question to the next: the others are packed once. */
+/* Few groups change between two requests, so the packed info of idle ones is cached. */
 static void append_replica(struct replica *r, bool tells_keys, struct tc_buf *out) {
     store__load_expire(r);
     store__insights_expire(r);
@@ -270,7 +271,7 @@ static void fill_node(struct store *s, Tercet__Pb__NodeInfoReply *reply) {
     reply->share_permille = room.share;
 }
 
-/* Whoever plans may do so by what it knows for a while, when this node has better things to do. */
+/* A busy node may respond "unchanged", because the planner can work with older data for a while. */
 static bool defers_full_info(struct store *s, uint64_t known_digest, uint64_t now_ns) {
     if (known_digest == 0 || store__schedule_has_spare_time(s))
         return false;

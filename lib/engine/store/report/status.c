@@ -1,4 +1,4 @@
-/* The admin page: this node and its replicas as JSON, for people and tools. */
+/* The node's status page: this store and its replicas as JSON. */
 #include "engine/store/cluster/directory.h"
 #include "engine/store/group/group.h"
 #include "engine/store/heal/heal.h"
@@ -32,7 +32,7 @@ static void append_change_json(const struct replica *r, struct tc_buf *out) {
                       c.replica_id, change_text(c.state), c.done, c.total);
 }
 
-/* Who it is, and how it stands in its group. */
+/* Append the replica's identity and role. */
 static void append_role_json(const struct replica *r, struct tc_buf *out) {
     const char *role = r->paxos ? paxos_role_name(r->status.role) : "none";
     tc_buf_printf(out, "{\"gid\":%" PRIu64 ",\"table_id\":%" PRIu64 ",\"table\":", r->group_id,

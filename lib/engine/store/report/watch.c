@@ -1,14 +1,14 @@
-/* Which groups have no leader, counted where no leader is needed for it. */
+/* Counts the groups without a leader. Every replica takes part, so no leader is needed. */
 #include "engine/store/group/group.h"
 #include "engine/store/rollback/rollback.h"
 #include "engine/store/schedule/schedule.h"
 
 #include <inttypes.h>
 
-/* Elections take about a lease and a half; what lasts longer is told. */
+/* An election takes about one and a half leases, so only longer outages are reported. */
 enum {
     LEADERLESS_LEASES = 3,
-    WATCH_PAUSE_MS = 5000, /* on a busy machine */
+    WATCH_PAUSE_MS = 5000, /* scan interval while the node is busy */
 };
 
 static void record_change(struct store_change *c, const struct replica *r) {
@@ -17,8 +17,8 @@ static void record_change(struct store_change *c, const struct replica *r) {
                       r->desc->table_name);
 }
 
-/* Members only: a learner counts for nothing yet, and who was removed waits for nobody. Nor does a
- * group whose log is sealed: others serve in its place, and its replicas go one by one. */
+/* Only voters count, not learners or removed replicas. Sealed groups do not count either,
+ * because their children serve the data while their replicas are deleted one by one. */
 static bool misses_leader(const struct replica *r, uint64_t now_ns) {
     bool sealed = r->status.seal_index != 0 && r->status.commit >= r->status.seal_index;
     return r->paxos && r->fence != FENCE_ROLLED_BACK && r->status.role != PAXOS_EXCLUDED &&
@@ -27,7 +27,8 @@ static bool misses_leader(const struct replica *r, uint64_t now_ns) {
            !paxos_knows_leader(r->paxos, now_ns);
 }
 
-/* One that has known none since this process began counts at once, but is not told so soon. */
+/* A replica that has had no leader since the process started is counted immediately, but
+ * reported as an event only after the usual delay. */
 static void watch_leader(struct replica *r, uint64_t now_ns, struct store_watch *w) {
     uint64_t after_ns = r->store->options.lease_ms * STORE_MS_NS * LEADERLESS_LEASES;
     if (!misses_leader(r, now_ns)) {

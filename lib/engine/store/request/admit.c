@@ -15,7 +15,7 @@
 #include "engine/store/runtime/runtime.h"
 
 enum {
-    LOG_RESERVE_SEGMENTS = 2, /* for what is decided already, and for trimming */
+    LOG_RESERVE_SEGMENTS = 2, /* reserved for decided entries and for trimming */
 };
 
 tc_err store__admit_route(const struct replica *r, uint64_t epoch, struct tc_slice key) {
@@ -37,7 +37,8 @@ tc_err store__admit_route(const struct replica *r, uint64_t epoch, struct tc_sli
 enum {
     BURST_S = 300, /* seconds of unused capacity that are kept */
     DEBT_S = 2,
-    OVER_RATE_S = BURST_S / 10, /* of the reserve: gone, the partition is one that needs help */
+    /* Using this much of the reserve marks the partition as over its rate. */
+    OVER_RATE_S = BURST_S / 10,
 };
 
 static struct bucket_config bucket_limits(uint64_t units_per_s) {
@@ -60,8 +61,8 @@ void store__admit_init(struct replica *r) {
     bucket_init(&r->request.writes, &writes, now_ns);
 }
 
-/* Told to whoever plans, who may split it. Looked at when it is charged: a partition that is left
- * alone stays what it was. */
+/* Update the flag that tells the planner to consider a split. It changes only when capacity is
+ * charged, so an idle partition keeps its value. */
 static void note_rate(struct replica *r) {
     const struct bucket *both[] = {&r->request.reads, &r->request.writes};
     bool over = false;
@@ -93,7 +94,7 @@ void store__admit_charge_write(struct replica *r, uint64_t bytes) {
     note_rate(r);
 }
 
-/* Admitted while any tokens are left; the exact cost is known afterwards only. */
+/* A request is admitted while any tokens are left, because its cost is known only afterwards. */
 static tc_err check_bucket(struct replica *r, bool limited, struct bucket *b) {
     bool open = !limited || bucket_open(b, store__now_ns(r->store));
     if (open && store__overload_admits(r))
@@ -123,7 +124,7 @@ tc_err store__admit_room(struct replica *r, bool deletes) {
     if (r->group.blocked || r->data.stalled || r->data.waits.count >= STORE_WAITING_COUNT_MAX ||
         store_dedup_full(&r->data.dedup))
         return TC_EBUSY;
-    bool system = r->group_id == STORE_SYSTEM_GID; /* what it holds is needed to make room */
+    bool system = r->group_id == STORE_SYSTEM_GID; /* its writes are needed to free space */
     TC_TRY(store__disk_admit_write(s, deletes || system));
     if (r->data.schema_unknown)
         return TC_EUNAVAILABLE;

@@ -58,7 +58,7 @@ static tc_err decide_update(const Tercet__Pb__ItemRequest *req, struct tc_slice 
     TC_TRY(expr_update(proto_slice(req->update), old, proto_slice(req->item), scratch, &d->made,
                        &d->message));
     d->new_item = tc_buf_slice(&d->made);
-    if (d->new_item.len == 0) { /* nothing was there to take away from: no item comes to be */
+    if (d->new_item.len == 0) { /* removing attributes from a missing item creates no item */
         d->op = ENTRY_DELETE;
         return TC_OK;
     }

@@ -14,14 +14,14 @@ enum {
 };
 
 struct store_insight {
-    struct heat_watch *watch[2]; /* served, refused; NULL: there were none */
+    struct heat_watch *watch[2]; /* served, throttled; NULL if there were none */
 };
 
 static uint32_t now_s(const struct store *s) {
     return (uint32_t)(store__now_ns(s) / STORE_SECOND_NS);
 }
 
-/* ---- rings: as many as there may be */
+/* ---- allocating rings */
 
 static void free_ring(struct store *s, struct heat_watch **watch) {
     s->request.insight_rings -= *watch != NULL;
@@ -47,7 +47,7 @@ void store__insights_expire(struct replica *r) {
         store__insights_free(r);
 }
 
-/* Looks at all replicas once a minute at most. */
+/* Return true if another ring may be allocated. Scans for old rings at most once per minute. */
 static bool has_room(struct store *s) {
     uint64_t now_ns = store__now_ns(s);
     if (s->request.insight_rings < STORE_INSIGHT_RINGS_MAX)
@@ -97,20 +97,20 @@ void store__insights_add_throttled(struct replica *r, const Tercet__Pb__RefusedK
     sample_key(r, REFUSED, proto_slice(refused->key), refused->requests);
 }
 
-/* ---- what is told */
+/* ---- reporting */
 
 struct store_insight_lists {
     Tercet__Pb__KeyCount keys[2][2][HEAT_WATCH_TOP_MAX]; /* by kind; partition keys, items */
     Tercet__Pb__KeyCount *pointers[2][2][HEAT_WATCH_TOP_MAX];
 };
 
-/* Where the sort key of an item begins; the key's end if it was cut before that. */
+/* Return the offset of an item's sort key, or the key's length if it was truncated before that. */
 static size_t partition_part(struct tc_slice key) {
     for (size_t at = 9; at + 1 < key.len; at++)
         if (key.data[at] == 0 && key.data[at + 1] == 0)
             return at + 2;
         else
-            at += key.data[at] == 0; /* 00 ff stands for 00 */
+            at += key.data[at] == 0; /* 00 ff encodes 00 */
     return key.len;
 }
 
@@ -118,7 +118,7 @@ static size_t item_part(struct tc_slice key) {
     return partition_part(key) < key.len ? key.len : 0;
 }
 
-/* Requests to a global index name its partition key alone, which may be of several values. */
+/* A request to a global index has only a partition key, which may consist of several values. */
 static size_t whole_key(struct tc_slice key) {
     return key.len;
 }

@@ -11,20 +11,20 @@ enum {
     SAMPLE_MS = 1000,
     SMOOTH_MS = 5000,
     STEADY_MS = 60000,
-    WINDOW_S = 10,     /* that the samples are of */
-    STALE_MS = 3000,   /* nobody asks any more */
-    REPEAT_MS = 60000, /* a load that cannot be split may change; each time twice as long */
-    REPEAT_MAX = 6,    /* ... up to an hour */
+    WINDOW_S = 10,     /* time span of the samples */
+    STALE_MS = 3000,   /* without requests for this long, the load is 0 */
+    REPEAT_MS = 60000, /* first delay before rechecking a load that cannot be split */
+    REPEAT_MAX = 6,    /* the delay doubles this many times, to about an hour */
 };
 
 struct store_load {
     struct heat heat;
     struct heat_point point;
-    uint8_t key[HEAT_KEY_BYTES_MAX]; /* of point */
-    uint64_t half_ns;                /* above STORE_LOAD_HALF since; 0: it is not */
-    uint64_t hot_ns;                 /* the same of STORE_LOAD_HOT */
-    bool hot;                        /* ... for long enough */
-    uint64_t next_ns;                /* no look for a split point before */
+    uint8_t key[HEAT_KEY_BYTES_MAX]; /* storage for point.key */
+    uint64_t half_ns; /* since when the load is above STORE_LOAD_HALF; 0: it is not */
+    uint64_t hot_ns;  /* the same for STORE_LOAD_HOT */
+    bool hot;         /* above STORE_LOAD_HOT for STORE_LOAD_HOT_MS */
+    uint64_t next_ns; /* earliest time to compute the split point again */
     uint32_t refusals;
 };
 
@@ -35,7 +35,7 @@ static uint32_t load_permille(uint64_t mu, uint64_t ms, const struct bucket *b) 
     return b->rate_mu_per_s ? (uint32_t)(rate_mu * 1000 / b->rate_mu_per_s) : 0;
 }
 
-/* What was asked for since the last look. */
+/* Return the load since the previous sample. */
 static uint32_t measure_demand(struct replica *r, uint64_t ms) {
     struct replica_demand *a = &r->request.demand;
     uint64_t refused_mu = TC_MUTANT("throttled-not-counted") ? 0 : CAPACITY_UNIT_MU;
@@ -106,7 +106,7 @@ static void track_load(struct replica *r, uint32_t load, uint64_t now_ns) {
     bool half = has_lasted(&l->half_ns, load >= STORE_LOAD_HALF, STORE_LOAD_HALF_MS, now_ns);
     bool hot = has_lasted(&l->hot_ns, load >= STORE_LOAD_HOT, STORE_LOAD_HOT_MS, now_ns);
     if (hot != l->hot)
-        l->next_ns = 0; /* it may be another load than the one that was judged */
+        l->next_ns = 0; /* the access pattern may have changed */
     l->hot = hot;
     if (hot || (half && !TC_MUTANT("no-early-capacity-request"))) {
         find_split_point(r, now_ns);
@@ -128,11 +128,11 @@ static void record_request(struct replica *r, struct tc_slice key, uint64_t now_
     if (ms < SAMPLE_MS)
         return;
     uint32_t load = measure_demand(r, ms);
-    if (ms < STALE_MS) { /* else there is nothing to smooth */
+    if (ms < STALE_MS) { /* after an idle period there is nothing to smooth */
         int64_t step = ((int64_t)load - r->request.demand.load) * (int64_t)ms / SMOOTH_MS;
         load = (uint32_t)(r->request.demand.load + step);
     }
-    uint32_t steady = store__load_steady(r); /* also of the time when nobody asked */
+    uint32_t steady = store__load_steady(r); /* includes the decay while idle */
     r->request.demand.steady =
         ms < STALE_MS ? steady + (uint32_t)(((int64_t)load - steady) * (int64_t)ms / STEADY_MS)
                       : steady;

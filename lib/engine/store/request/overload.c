@@ -8,9 +8,9 @@
 #include <stdlib.h>
 
 enum {
-    WRITE_COST = 3,        /* reads */
-    SHARE_VALID_MS = 2000, /* a follower's node said so within that time */
-    BUSY_MS = 60000,       /* over which a node's use is taken */
+    WRITE_COST = 3,        /* in reads */
+    SHARE_VALID_MS = 2000, /* how long a follower's reported share is valid */
+    BUSY_MS = 60000,       /* averaging period of the utilization */
 };
 
 /* ---- admission */
@@ -33,7 +33,7 @@ void store__overload_free(struct replica *r) {
     r->request.meter = NULL;
 }
 
-/* ---- how long requests wait */
+/* ---- queueing delay */
 
 void store_still_waiting(struct store *s, uint64_t ns) {
     struct store_overload *c = &s->request.overload;
@@ -58,7 +58,7 @@ uint32_t store__overload_share(const struct store *s) {
     return s->request.overload.fair.share;
 }
 
-/* ---- the division */
+/* ---- dividing capacity */
 
 static uint64_t demand_mu(const struct replica *r) {
     return r->request.use.read_mu + r->request.use.throttled_reads * CAPACITY_UNIT_MU +
@@ -71,7 +71,7 @@ static uint64_t provisioned_mu(const struct replica *r) {
            CAPACITY_UNIT_MU;
 }
 
-/* The most crowded node that follows this group's writes. */
+/* Return the share of the most overloaded node among the group's members. */
 static uint32_t followers_share(const struct replica *r, uint64_t now_ns) {
     const Tercet__Pb__Partition *p = r->desc->partition;
     uint32_t share = FAIR_ALL;
@@ -88,7 +88,7 @@ static uint32_t followers_share(const struct replica *r, uint64_t now_ns) {
     return share;
 }
 
-/* Nobody asks for it: 0. */
+/* Return the partition's recent demand, or 0 if it has had no requests. */
 static uint64_t rate_mu(struct replica *r, uint64_t passed_ms) {
     uint64_t mu = demand_mu(r);
     if (mu == 0 || r->group_id == STORE_SYSTEM_GID)
@@ -99,7 +99,7 @@ static uint64_t rate_mu(struct replica *r, uint64_t passed_ms) {
     return fair_meter_follow(r->request.meter, mu, passed_ms);
 }
 
-/* The tables of the partitions at hand, numbered. */
+/* Map a table id to a dense index. */
 static uint32_t owner_of(struct tc_map *owners, uint64_t table_id) {
     uintptr_t number = (uintptr_t)tc_map_get(owners, tc_map_u64_key(&table_id));
     if (number == 0) {
@@ -138,7 +138,7 @@ static void divide_capacity(struct store *s, uint64_t passed_ms, uint64_t now_ns
     free(parts);
 }
 
-/* ---- the step */
+/* ---- the tick */
 
 static bool any_follower_overloaded(const struct store *s, uint64_t now_ns) {
     size_t at = 0;

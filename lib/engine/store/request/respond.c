@@ -11,7 +11,7 @@
 
 #include <stdlib.h>
 
-/* What a reply points to. */
+/* Backing memory for a response's index units. */
 struct units_reply {
     Tercet__Pb__IndexUnits units[INDEX_DEFS_MAX];
     Tercet__Pb__IndexUnits *pointers[INDEX_DEFS_MAX];

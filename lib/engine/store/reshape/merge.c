@@ -1,4 +1,4 @@
-/* SEAL and MERGE: two neighbours become one group on this store. */
+/* Merges two adjacent groups: applies SEAL and MERGE entries, and serves the requests for them. */
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "core/entry/entry.h"
@@ -14,15 +14,14 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* ---- the right one */
+/* ---- the right group */
 
 static bool is_saved(const struct replica *r, uint64_t index) {
     return r->data.checkpoint.durable + 1 == index ||
-           (TC_MUTANT("merge-from-old-checkpoint") &&
-            r->data.checkpoint.durable > 0); /* an older one will do */
+           (TC_MUTANT("merge-from-old-checkpoint") && r->data.checkpoint.durable > 0);
 }
 
-/* A left one may wait for this with its MERGE. */
+/* Wake the left group, whose MERGE may be waiting for this SEAL. */
 static void wake_left(const struct replica *r) {
     const struct store *s = r->store;
     for (size_t i = 0; i < s->replica_count; i++) {
@@ -49,7 +48,7 @@ tc_err store__merge_apply_seal(struct replica *r, const struct paxos_entry *e,
     return TC_OK;
 }
 
-/* ---- the left one */
+/* ---- the left group */
 
 static Tercet__Pb__CreateReplicaRequest *merged_desc(struct replica *r, const struct paxos_entry *e,
                                                      const struct entry_merge *m) {
@@ -57,7 +56,7 @@ static Tercet__Pb__CreateReplicaRequest *merged_desc(struct replica *r, const st
     struct paxos_mark seal = {.index = m->right_index, .chain = m->right_chain};
     struct paxos_mark base = paxos_merged_base(&at, &seal, m->merged_group_id);
     if (TC_MUTANT("merge-ignores-right-index"))
-        base.index = e->index; /* above the left one's log alone */
+        base.index = e->index;
     Tercet__Pb__CreateReplicaRequest *d = store__split_child_desc(r, e, m->merged_group_id, &base);
     store__set_bytes(&d->partition->end, m->end);
     d->partition->epoch = m->epoch;
@@ -93,8 +92,7 @@ static tc_err make_merged(struct replica *r, const struct paxos_entry *e,
     return TC_OK;
 }
 
-/* The right one's copy here, when everything that was in it when it was sealed is in its
- * checkpoint. */
+/* Return the local replica of the right group if its checkpoint has everything up to its SEAL. */
 static struct replica *right_ready(const struct replica *r) {
     struct replica *right = store__find(r->store, r->group.seal->right_group_id);
     if (right == NULL || right->state != REPLICA_OK || !store__seal_done(right) ||
@@ -132,8 +130,8 @@ tc_err store__merge_apply(struct replica *r, const struct paxos_entry *e, struct
     return TC_OK;
 }
 
-/* Without the right one's log here its request ids are not known; once they are too old to be
- * repeated, a copy from another replica is as good as one made here. */
+/* Without the right group's log, its request ids are unknown here. Once they are too old to be
+ * retried, a snapshot from another replica is as good as a local build. */
 void store__merge_tick(struct replica *left, uint64_t now_ns) {
     struct replica *merged = left->group.seal->type == PAXOS_MERGE
                                  ? store__find(left->store, left->group.seal->group_ids[0])
@@ -145,10 +143,7 @@ void store__merge_tick(struct replica *left, uint64_t now_ns) {
     store__replica_request_snapshot(merged, "the right one of the merge is not on this store");
 }
 
-/* ---- The control that asks for a merge: first the right one is sealed, then the left one takes it
- * in. */
-
-/* ---- what both check */
+/* ---- requests: first the right group is sealed, then the left group merges with it */
 
 static bool group_ids_are_valid(uint64_t left_group_id, uint64_t right_group_id,
                                 uint64_t merged_group_id) {
@@ -164,7 +159,7 @@ static bool has_store(const struct quorum_config *c, const struct quorum_member 
     return false;
 }
 
-/* Members of c whose stores hold a member of other too. */
+/* Count the members of `c` whose stores also hold a member of `other`. */
 static uint32_t shared_count(const struct quorum_config *c, const struct quorum_config *other) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < c->sets[0].count; i++)
@@ -194,8 +189,8 @@ bool store__merge_fill_seal(const struct replica *r, Tercet__Pb__SealReply *repl
     return true;
 }
 
-/* It serves nobody from its seal to the merge: what would keep the merge waiting is looked for
- * before, as far as this node can see it. */
+/* A sealed group serves no requests until it is merged, so first check everything visible from
+ * this node that could delay the merge. */
 static tc_err check_seal(struct replica *r, const Tercet__Pb__SealRequest *req) {
     const struct replica *left = store__find(r->store, req->left_group_id);
     if (!group_ids_are_valid(req->left_group_id, req->group_id, req->merged_group_id))
@@ -274,8 +269,8 @@ bool store__merge_fill(const struct replica *r, Tercet__Pb__MergeReply *reply) {
     return true;
 }
 
-/* The right one is sealed for this merge, and enough stores hold both: then whoever has a quorum of
- * the left one has a store that can make the merged group. */
+/* The right group must be sealed for this merge, and a majority of the stores must hold both
+ * groups. Every quorum of the left group then includes a store that can build the merged group. */
 static tc_err check_merge(struct replica *r, const Tercet__Pb__MergeRequest *req,
                           const struct replica *right) {
     if (!group_ids_are_valid(req->group_id, req->right_group_id, req->merged_group_id))
@@ -324,11 +319,10 @@ static tc_err begin_merge(struct replica *r, const Tercet__Pb__MergeRequest *req
     if (r->status.seal_index)
         return TC_OK;
     TC_TRY(check_merge(r, req, right));
-    /* The merged group has this one's schema: with an older one than the right one's, writes to its
-     * items would leave rows of indexes behind. */
+    /* The merged group inherits the left group's schema. If that were older than the right
+     * group's, writes to the right group's items would leave stale index rows. */
     TC_TRY(store__schema_raise(r, proto_slice(right->desc->partition->schema)));
-    /* The right one serves nobody until this is done: a replica that is being moved stays where it
-     * is. */
+    /* The right group is unavailable until the merge is done, so cancel any replica move. */
     store__heal_abandon(r);
     return propose_merge(r, req, right);
 }

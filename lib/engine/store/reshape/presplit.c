@@ -20,54 +20,54 @@
 #include <stdlib.h>
 
 enum {
-    CHANGED_BYTES_MAX = 64 << 20, /* keys to be repeated; with more the copy begins anew */
-    REPLAY_COUNT = 2000,          /* keys repeated in one tick */
-    DIRTY_BYTES_MAX = 8 << 20,    /* of a half, above which it is written */
-    FORGET_MS = 30000,            /* nobody has asked for it since */
-    REQUEST_MS = 250,             /* between two questions to the same member */
-    STRAGGLER_WAIT_MS = 3000,     /* members behind the majority are waited for */
+    CHANGED_BYTES_MAX = 64 << 20, /* maximum backlog of keys to replay before starting over */
+    REPLAY_COUNT = 2000,          /* keys replayed per tick */
+    DIRTY_BYTES_MAX = 8 << 20,    /* a half with more dirty bytes is checkpointed */
+    FORGET_MS = 30000,            /* the halves are dropped this long after the last request */
+    REQUEST_MS = 250,             /* interval between requests to one member */
+    STRAGGLER_WAIT_MS = 3000,     /* wait for the remaining members once a majority is ready */
 };
 
 enum presplit_state {
-    PRESPLIT_AWAITING_CHECKPOINT, /* waits for a checkpoint that is new enough to copy */
-    PRESPLIT_COPYING,             /* the halves are at the worker */
-    PRESPLIT_FOLLOWING,           /* what changed meanwhile is repeated; then every change is */
+    PRESPLIT_AWAITING_CHECKPOINT,
+    PRESPLIT_COPYING,   /* the worker is copying the halves */
+    PRESPLIT_FOLLOWING, /* replaying the backlog, then mirroring each change */
 };
 
 struct half {
     uint64_t group_id;
-    struct btree *tree; /* NULL: not copied yet, or given */
+    struct btree *tree; /* NULL before the copy ends and after the handover */
     struct store_aux aux;
     struct btree_checkpoint *saving;
-    struct replica *child; /* it waits for this half */
+    struct replica *child; /* the child that waits for this half */
     bool given;
 };
 
 struct member {
     uint32_t replica_id;
     uint64_t asked_ns;
-    bool answered; /* it is ready, or never will be */
+    bool answered; /* the member is ready, or never will be */
     bool ready;
 };
 
 struct store_presplit {
     struct store *store;
     struct replica *r;
-    bool ending; /* as soon as its jobs are done: until then its files may still be written */
+    bool ending; /* freed when its jobs end; they may still write its files */
     enum presplit_state state;
     struct half halves[2];
-    struct tc_buf key;     /* the first one of the right half */
-    struct tc_buf changed; /* keys since the copied checkpoint, each with its length in front */
-    size_t repeated;       /* bytes of it */
+    struct tc_buf key;     /* first key of the right half */
+    struct tc_buf changed; /* length-prefixed keys changed since the checkpoint */
+    size_t repeated;       /* bytes of `changed` that were replayed */
     uint64_t from_index;
     uint64_t wanted_ns;
     size_t jobs;
     bool global;
-    struct member members[QUORUM_MEMBERS_MAX]; /* a leader's */
+    struct member members[QUORUM_MEMBERS_MAX]; /* used by the leader only */
     uint64_t enough_ns;
 };
 
-/* ---- its end */
+/* ---- teardown */
 
 static void remove_file(const struct store_presplit *a, const struct half *h) {
     char path[TC_FS_PATH_MAX];
@@ -97,7 +97,7 @@ void store__presplit_drop(struct replica *r) {
         return;
     for (size_t i = 0; i < 2; i++)
         if (a->halves[i].child)
-            a->halves[i].child->reshape.building = false; /* it is made from a checkpoint */
+            a->halves[i].child->reshape.building = false; /* it will be built from a checkpoint */
     a->halves[0].child = a->halves[1].child = NULL;
     a->ending = true;
     end_when_idle(a);
@@ -110,10 +110,9 @@ static void abandon_presplit(struct store_presplit *a, const char *why) {
     store__presplit_drop(a->r);
 }
 
-/* ---- following */
+/* ---- mirroring changes */
 
-/* Rows without a home of their own go where their item is; how far a backfill is, both halves know.
- */
+/* Rows with hash zero follow their item. Backfill progress rows go to both halves. */
 static bool belongs_to_half(const struct store_presplit *a, size_t side, struct tc_slice key) {
     if (store__split_loses(key))
         return false;
@@ -131,10 +130,10 @@ static tc_err replay_mutation(struct store_presplit *a, const struct entry_mutat
     return TC_OK;
 }
 
-/* What the key has now: whatever happened to it since then is in that. */
+/* Copy the key's current value, which reflects all its changes. */
 static tc_err replay_key(struct store_presplit *a, struct tc_slice key) {
     struct tc_slice value = TC_SLICE_EMPTY;
-    struct tc_buf copy = {0}; /* a slice of one tree does not outlive the use of another */
+    struct tc_buf copy = {0}; /* using another tree invalidates `value` */
     tc_err err = btree_get(a->r->tree, key, &value);
     if (err != TC_OK && err != TC_ENOTFOUND)
         return err;
@@ -233,10 +232,10 @@ static void start_copy(struct store_presplit *a, size_t side) {
 /* ---- checkpoints of the halves */
 
 struct half_job {
-    struct store_job job; /* first: the job is freed through it */
+    struct store_job job; /* must be first */
     struct store_presplit *ahead;
     size_t side;
-    bool last; /* with the child's own stamp */
+    bool last; /* the final checkpoint, with the child's stamp */
     tc_err err;
 };
 
@@ -277,7 +276,7 @@ static void save_done(struct store *s, struct store_job *j) {
     }
 }
 
-/* child: it gets the half as it is then; its log begins right behind. */
+/* If `child` is set, this is the final checkpoint, stamped with the base of the child's log. */
 static void checkpoint_half(struct store_presplit *a, size_t side, const struct replica *child) {
     struct half *h = &a->halves[side];
     struct tc_buf blob = {0};
@@ -316,7 +315,7 @@ bool store__presplit_is_ready(const struct replica *r) {
            has_few_dirty_pages(&a->halves[0]) && has_few_dirty_pages(&a->halves[1]);
 }
 
-/* ---- in turns */
+/* ---- the tick */
 
 static void checkpoint_halves(struct replica *r) {
     for (size_t i = 0; r->reshape.presplit && !r->reshape.presplit->ending && i < 2; i++) {
@@ -338,7 +337,7 @@ static void begin_copy(struct replica *r) {
         start_copy(r->reshape.presplit, i);
 }
 
-/* Its children have them, or made their own; or nobody wants them any more. */
+/* Return true if the children have their B-trees, or the split is no longer requested. */
 static bool is_obsolete(const struct store_presplit *a, uint64_t now_ns) {
     const struct replica *r = a->r;
     if (r->data.delete_pending)
@@ -384,7 +383,7 @@ bool store__presplit_give(struct replica *r, struct replica *child) {
     return true;
 }
 
-/* ---- its begin */
+/* ---- starting */
 
 tc_err store__presplit_prepare(struct replica *r, struct tc_slice key,
                                const uint64_t group_ids[2]) {
@@ -393,7 +392,7 @@ tc_err store__presplit_prepare(struct replica *r, struct tc_slice key,
         return TC_EBUSY;
     if (a && (a->halves[0].group_id != group_ids[0] || a->halves[1].group_id != group_ids[1] ||
               !tc_slice_eq(tc_buf_slice(&a->key), key))) {
-        store__presplit_drop(r); /* another order took the first one's place */
+        store__presplit_drop(r); /* a different split was requested */
         return TC_EBUSY;
     }
     if (a == NULL) {
@@ -442,10 +441,10 @@ static void request_presplit(struct replica *r, struct member *m, uint64_t now_n
     req.left_group_id = a->halves[0].group_id;
     req.right_group_id = a->halves[1].group_id;
     req.ahead = true;
-    TC_IGNORE(store__call(r->store, &call, to->addr, &req.base, &id)); /* asked again */
+    TC_IGNORE(store__call(r->store, &call, to->addr, &req.base, &id)); /* retried later */
 }
 
-/* A member that knows nothing of halves, or cannot make any, copies after the SPLIT. */
+/* A member that does not support presplits, or cannot build the halves, copies after the SPLIT. */
 void store__presplit_call_done(struct replica *r, const struct store_call *c, tc_err err) {
     if (r == NULL || r->reshape.presplit == NULL || r->reshape.presplit->ending)
         return;

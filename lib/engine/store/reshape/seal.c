@@ -1,4 +1,4 @@
-/* What SPLIT, SEAL and MERGE have in common: they end a group's log. */
+/* Code shared by SPLIT, SEAL and MERGE entries, all of which end a group's log. */
 #include "engine/store/group/seal.h"
 #include "base/assert.h"
 #include "base/crc32c.h"
@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 enum {
-    UNSAVED_BYTES_MAX = 4 << 20, /* applied since the last checkpoint when it is proposed */
+    UNSAVED_BYTES_MAX = 4 << 20, /* more log since the last checkpoint delays the proposal */
 };
 
 struct store_seal *store__seal_new(enum paxos_entry_type type, const struct paxos_entry *e) {
@@ -29,7 +29,7 @@ void store__seal_free(struct replica *r) {
     r->group.seal = NULL;
 }
 
-/* ---- who still needs it */
+/* ---- retention of sealed replicas */
 
 bool store__seal_neighbours(const struct replica *left, const struct replica *right) {
     const Tercet__Pb__Partition *a = left->desc->partition, *b = right->desc->partition;
@@ -37,7 +37,7 @@ bool store__seal_neighbours(const struct replica *left, const struct replica *ri
            tc_slice_eq(proto_slice(a->end), proto_slice(b->start));
 }
 
-/* Some left neighbour here may still make the merged group from it. */
+/* Return true if a left neighbor on this store may still build the merged group from `r`. */
 static bool may_be_merged(const struct replica *r) {
     const struct store *s = r->store;
     for (size_t i = 0; i < s->replica_count; i++) {
@@ -57,7 +57,7 @@ static bool right_needed(const struct replica *r) {
     struct replica *merged = NULL;
     if (store__split_child_known(r->store, r->group.seal->group_ids[0], &merged) == TC_ENOTFOUND)
         return may_be_merged(r);
-    if (merged == NULL) /* it was here, and is retired itself by now */
+    if (merged == NULL) /* it has been deleted since */
         return false;
     return merged->state == REPLICA_BUILDING || is_recent(r, merged->data.opened_ns);
 }
@@ -70,7 +70,8 @@ bool store__seal_needed(const struct replica *r) {
     return !r->group.seal->done || is_recent(r, r->group.seal->done_ns);
 }
 
-/* After a start the entry is in the log, and not applied before others say that it was chosen. */
+/* After a restart, the sealing entry is in the log but is not applied until it is known to be
+ * committed. */
 bool store__seal_unarchived(const struct replica *r) {
     if (r->group.seal == NULL)
         return r->status.seal_index != 0;
@@ -99,7 +100,8 @@ static bool waits_for_children(const struct replica *r) {
     return false;
 }
 
-/* The next tick applies the entry again. A right one waits for nothing but its checkpoint. */
+/* The next tick applies the entry again. A SEAL waits only for its checkpoint and needs no
+ * wakeup. */
 void store__seal_wake(struct replica *r) {
     if (r && r->group.seal && r->group.seal->type != PAXOS_SEAL && !r->group.seal->done)
         r->data.stalled = false;
@@ -123,7 +125,7 @@ tc_err store__seal_group_id_free(struct store *s, uint64_t group_id) {
     tc_err err = store__split_child_known(s, group_id, &child);
     if (err == TC_ENOTFOUND)
         return TC_OK;
-    return err == TC_OK ? TC_EEXISTS : TC_EBUSY; /* a disk that cannot be read says neither */
+    return err == TC_OK ? TC_EEXISTS : TC_EBUSY; /* the descriptor is unreadable */
 }
 
 tc_err store__seal_may_begin(struct replica *r) {
@@ -135,8 +137,7 @@ bool store__seal_is_live(const struct replica *r, const struct paxos_entry *e) {
     return r->reshape.seal_index == e->index && r->reshape.seal_ballot == e->ballot;
 }
 
-/* The entry may be committed and applied before this returns: who proposed it must be known
- * before. */
+/* The entry may be applied before the step returns, so record the proposer first. */
 tc_err store__seal_propose(struct replica *r, enum paxos_entry_type type, struct tc_slice body) {
     if (!store__hybrid_time_allows(r, (uint16_t)type))
         return TC_EBUSY;

@@ -1,4 +1,4 @@
-/* SPLIT: both halves are made from this replica. */
+/* Splits a group: applies SPLIT entries, and serves the requests for them. */
 #include "engine/store/reshape/split.h"
 
 #include "base/mutant.h"
@@ -58,17 +58,17 @@ static tc_err make_children(struct replica *r, const struct paxos_entry *e,
     return TC_OK;
 }
 
-/* A child that is not here (any more) is no concern of this store. */
+/* A child that is not on this store counts as built. */
 static bool is_built(const struct replica *r, int side) {
     const struct replica *child = store__find(r->store, r->group.seal->group_ids[side]);
     return child == NULL || child->state != REPLICA_BUILDING;
 }
 
-/* From its half, if that was made ahead, else from the checkpoint right below the SPLIT. */
+/* Give each child its presplit half if there is one, or build it from the checkpoint just before
+ * the SPLIT. */
 static void build_children(struct replica *r) {
     bool reached = r->data.checkpoint.durable + 1 == r->group.seal->at.index ||
-                   (TC_MUTANT("split-from-old-checkpoint") &&
-                    r->data.checkpoint.durable > 0); /* an older one will do */
+                   (TC_MUTANT("split-from-old-checkpoint") && r->data.checkpoint.durable > 0);
     for (int side = 0; side < 2; side++) {
         struct replica *child = store__find(r->store, r->group.seal->group_ids[side]);
         if (is_built(r, side) || child->reshape.building || store__presplit_give(r, child) ||
@@ -92,9 +92,7 @@ tc_err store__split_apply(struct replica *r, const struct paxos_entry *e, struct
     return TC_OK;
 }
 
-/* ---- The control that asks for a split. */
-
-/* ---- control */
+/* ---- requests */
 
 static Tercet__Pb__SplitState state_of(const struct replica *r) {
     if (store__seal_type(r) != PAXOS_SPLIT)
@@ -121,8 +119,8 @@ bool store__split_fill(struct replica *r, Tercet__Pb__SplitReply *reply,
     return true;
 }
 
-/* Where it is split when key is asked for. An item collection stays whole, for its local rows and
- * its size are one: the whole hash goes to one side. */
+/* Return the actual split key for a requested one. An item collection must stay together with
+ * its local index rows and its size row, so such a table is split only between hashes. */
 static struct tc_slice split_point(const struct replica *r, struct tc_slice key) {
     bool whole = store__schema_splits_at_hashes(r) && key.len > STORE_KEY_HASH_BYTES;
     return whole ? tc_slice(key.data, STORE_KEY_HASH_BYTES) : key;
@@ -170,7 +168,7 @@ static tc_err begin_split(struct replica *r, const Tercet__Pb__SplitRequest *req
     return propose_split(r, req);
 }
 
-/* The leader will propose it. */
+/* Prepare a split that the leader is about to propose. */
 static tc_err prepare_split(struct replica *r, const Tercet__Pb__SplitRequest *req) {
     const uint64_t group_ids[2] = {req->left_group_id, req->right_group_id};
     TC_TRY(check_split(r, req));

@@ -1,4 +1,5 @@
-/* A child's B-tree is made from its parents' checkpoints by the worker; then the child may lead. */
+/* Builds a child's B-tree from its parents' checkpoints in a worker job, and then activates the
+ * child. */
 #include "base/assert.h"
 #include "base/probe.h"
 #include "engine/store/group/group.h"
@@ -10,10 +11,10 @@
 #include "engine/store/reshape/split_rows.h"
 #include "engine/store/runtime/runtime.h"
 
-/* ---- its end */
+/* ---- finishing */
 
-/* From here on the child may lead and serve; the process that proposed the entry leads it at once,
- * at the ballot that all replicas promised when they made it. */
+/* The process that proposed the entry leads the child immediately, with the ballot that all
+ * replicas promised when they created it. */
 void store__split_child_ready(struct replica *c) {
     const Tercet__Pb__CreateReplicaRequest *d = c->desc;
     const struct quorum_config *config = paxos_config_at(c->paxos, c->status.base.index);
@@ -29,7 +30,7 @@ void store__split_child_ready(struct replica *c) {
     store__hybrid_time_reset(c, parent && parent->group.seal ? parent->group.seal->hlc_ns : 0);
     c->group.reported = c->data.checkpoint.reported = c->data.checkpoint.durable = d->base_index;
     c->archive.urgent_index =
-        d->base_index + 1; /* so that the archive knows soon whose child it is */
+        d->base_index + 1; /* registers the child's parents with the archive soon */
     tc_err err = store__group_step(c, &ev);
     if (err != TC_OK)
         store__replica_damaged(c, "paxos refused the B-tree made from its parents");
@@ -42,7 +43,7 @@ void store__split_child_ready(struct replica *c) {
     store__seal_wake(store__find(c->store, d->parent_group_id));
 }
 
-/* parent: the one that was read when it failed. */
+/* `parent` is the one that was being read when the build failed. */
 static void handle_build_error(struct replica *c, struct replica *parent, tc_err err) {
     TC_PROBE("store: a child's B-tree could not be made");
     if (err == TC_EIO) {
@@ -51,7 +52,7 @@ static void handle_build_error(struct replica *c, struct replica *parent, tc_err
         store__replica_damaged(parent, "its checkpoint cannot be read for its child");
         c->state = REPLICA_OK;
         store__replica_damaged(c, "its parent's B-tree is damaged");
-    } /* otherwise the disk is full: tried again */
+    } /* otherwise the disk is full, and the build is retried */
 }
 
 static tc_err open_built_tree(struct replica *c, const struct split_rows *b) {
@@ -85,7 +86,7 @@ static void build_done(struct store *s, struct store_job *j) {
         handle_build_error(c, parent, err);
 }
 
-/* ---- its begin */
+/* ---- starting */
 
 void store__split_build(struct replica *child, struct replica *left, struct replica *right) {
     const Tercet__Pb__Partition *p = child->desc->partition;

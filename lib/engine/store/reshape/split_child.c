@@ -34,8 +34,8 @@ static Tercet__Pb__CreateReplicaRequest *desc_copy(const struct replica *r) {
     return copy;
 }
 
-/* The same members on the same stores under the same replica_ids: a child is a group of its own, so
- * the replica_ids are new in it. */
+/* The child has the same members, stores and replica ids. That is safe because it is a new
+ * group. */
 Tercet__Pb__CreateReplicaRequest *store__split_child_desc(struct replica *parent,
                                                           const struct paxos_entry *e,
                                                           uint64_t group_id,
@@ -78,7 +78,7 @@ static bool has_inherited(const struct replica *child) {
     return store_dedup_oldest_index(&child->data.dedup) <= child->desc->base_index;
 }
 
-/* Where the parent's log ends for its child. */
+/* Return the index at which the parent's log ends for this child. */
 static uint64_t end_of(const struct replica *child, const struct replica *parent) {
     const Tercet__Pb__CreateReplicaRequest *d = child->desc;
     if (parent->group_id == d->right_group_id)
@@ -86,7 +86,7 @@ static uint64_t end_of(const struct replica *child, const struct replica *parent
     return d->parent_index ? d->parent_index : d->base_index;
 }
 
-/* Ids of all keys go to every child: one that belongs to another is never asked for here. */
+/* Each child gets all request ids. Those of the other child's keys are never looked up. */
 void store__split_inherit(struct replica *child, const struct replica *left,
                           const struct replica *right) {
     struct store_dedup older = {0}, others = {0};
@@ -99,10 +99,10 @@ void store__split_inherit(struct replica *child, const struct replica *left,
     store_dedup_prepend_take(&child->data.dedup, &older);
 }
 
-/* ---- at start */
+/* ---- after a restart */
 
-/* Everything below the SPLIT is committed, for this store applied it once: the child is the proof.
- * Returns the entry's time; 0: it is no write that can be read. */
+/* Return the time of a WRITE entry, or 0 if it is not a readable WRITE, and add its request id
+ * to `ids`. All entries before the SPLIT are committed: the child's existence proves it. */
 static uint64_t read_entry(struct replica *parent, const struct paxos_entry *e,
                            struct store_dedup *ids) {
     struct tc_blob *body = NULL;
@@ -116,7 +116,7 @@ static uint64_t read_entry(struct replica *parent, const struct paxos_entry *e,
     return w.hlc_ns;
 }
 
-/* The first entry whose id may still be repeated. */
+/* Return the first index whose request may still be retried. */
 static uint64_t first_recent(struct replica *parent, uint64_t last) {
     struct entry_lookback back = {0};
     uint64_t at = last;
@@ -128,7 +128,7 @@ static uint64_t first_recent(struct replica *parent, uint64_t last) {
     return at + 1;
 }
 
-/* Everything that a repeated request may ask of the parent's log, and of its own parents'. */
+/* Collect the request ids that may be retried, from the parent's log and from its own parents. */
 static void collect_request_ids(const struct replica *child, struct replica *parent,
                                 struct store_dedup *ids) {
     struct store_dedup own = {0};
@@ -141,7 +141,8 @@ static void collect_request_ids(const struct replica *child, struct replica *par
     store_dedup_deinit(&own);
 }
 
-/* False: its tail was not durable; applying the entry that seals it again brings the ids. */
+/* Returns false if the end of the parent's log was not durable. Applying the sealing entry again
+ * then supplies the ids. */
 static bool parent_log_is_complete(const struct replica *child, const struct replica *parent) {
     return parent && parent->paxos && end_of(child, parent) <= parent->status.last.index;
 }
@@ -158,7 +159,7 @@ static void inherit_from_log(struct replica *child, struct replica *left, struct
     store_dedup_prepend_take(&child->data.dedup, &older);
 }
 
-/* Deliberate fault 40: a start takes the first ballot of a child once more. */
+/* Mutant: a restart uses a child's first ballot again. */
 static void begin_again(struct replica *child) {
     struct paxos_event ev = {.type = PAXOS_EV_BEGIN};
     if (child->reshape.may_begin && child->state == REPLICA_OK)
@@ -184,7 +185,7 @@ static int by_base(const void *a, const void *b) {
     return i < j ? -1 : i > j;
 }
 
-/* Parents first: along every line of descent the log's base rises. */
+/* Sorting by log base puts parents before their children. */
 void store__split_recovered(struct store *s) {
     struct replica **children = calloc(s->replica_count + 1, sizeof(struct replica *));
     size_t count = 0;

@@ -1,6 +1,6 @@
-/* First come the rows with hash zero, by their home (core/index); of two parents they are merged in
- * order. All others lie where they belong, and all keys of the left one of two parents are below
- * those of the right one. */
+/* Rows with hash zero come first and are assigned by their item's key (core/index); with two
+ * parents they are merged in key order. All other rows are copied by key range, and all keys of
+ * the left parent precede those of the right one. */
 #include "engine/store/reshape/split_rows.h"
 
 #include "base/assert.h"
@@ -49,7 +49,7 @@ static bool at_hash_zero_row(const struct split_source *from) {
     return from->key.len > 0 && tc_slice_cmp(from->key, index_key_after_homeless()) < 0;
 }
 
-/* The source whose next row is the lowest; NULL: all such rows are through. */
+/* Return the source with the lowest hash-zero row, or NULL if no such rows remain. */
 static struct split_source *lowest_source(struct split_rows *b) {
     struct split_source *found = NULL;
     for (size_t i = 0; i < b->source_count; i++) {
@@ -60,8 +60,8 @@ static struct split_source *lowest_source(struct split_rows *b) {
     return found;
 }
 
-/* How far a backfill is: both halves of a split are as far as the whole was. Of two parents, it is
- * as far as both are. */
+/* Copy a backfill progress row. Both children of a split inherit the parent's progress. A merged
+ * group gets only the progress that both parents have made. */
 static tc_err load_backfill(struct split_rows *b, struct split_source *from) {
     struct split_source *right = &b->sources[1];
     bool both =
@@ -70,7 +70,7 @@ static tc_err load_backfill(struct split_rows *b, struct split_source *from) {
     if (b->source_count == 1)
         return add_row(b, from->key, from->value);
     if (!both)
-        return TC_OK; /* one of them has not begun */
+        return TC_OK; /* one parent has not started the backfill */
     tc_buf_clear(&b->united);
     index_backfill_unite(from->value, right->value, &b->united);
     if (b->united.len > 0)
@@ -91,7 +91,7 @@ static tc_err load_hash_zero_row(struct split_rows *b, struct split_source *from
     return err == TC_OK ? advance_source(from) : err;
 }
 
-/* ---- all others */
+/* ---- all other rows */
 
 /* Go to where the child's range begins in this source. */
 static tc_err seek_range_start(struct split_rows *b, struct split_source *from) {
@@ -102,7 +102,7 @@ static tc_err seek_range_start(struct split_rows *b, struct split_source *from) 
     return advance_source(from);
 }
 
-/* This source holds no more of the child's range. */
+/* The current source has no more rows in the child's range. */
 static void next_source(struct split_rows *b) {
     if (++b->source_at == b->source_count || TC_MUTANT("merge-left-tree-only"))
         finish_copy(b);
@@ -110,7 +110,7 @@ static void next_source(struct split_rows *b) {
         b->err = seek_range_start(b, &b->sources[b->source_at]);
 }
 
-/* Load one row, or get past what has none; returns its bytes. */
+/* Copy or skip one row, and return its size. */
 static size_t load_row(struct split_rows *b) {
     struct split_source *from = b->homeless ? lowest_source(b) : &b->sources[b->source_at];
     if (from == NULL) {
@@ -130,11 +130,11 @@ static size_t load_row(struct split_rows *b) {
         next_source(b);
     }
     if (b->err != TC_OK && b->homeless)
-        b->source_at = (size_t)(from - b->sources); /* whose fault it is */
+        b->source_at = (size_t)(from - b->sources); /* identifies the damaged parent */
     return bytes;
 }
 
-/* ---- a slice of them */
+/* ---- one job */
 
 static tc_err begin_copy(struct split_rows *b) {
     TC_TRY(btree_load_begin(b->fs, b->path, &b->opts, &b->load));
@@ -154,7 +154,7 @@ static void copy_run(struct store_job *j) {
         copied += load_row(b);
 }
 
-/* ---- its life */
+/* ---- lifecycle */
 
 static bool add_source(struct split_rows *b, struct replica *parent) {
     struct split_source *to = &b->sources[b->source_count];

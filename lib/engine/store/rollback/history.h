@@ -1,4 +1,4 @@
-/* store__history: how far one store has written its log, in a form that tells two copies of its
+/* How far one store has written its log, in a form that tells two copies of its
  * data directory apart (docs/internals/protocols/rollback.md).
  *
  * A history is a list of runs. A run is one process of the store that appended log entries: a

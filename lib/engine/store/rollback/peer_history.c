@@ -26,7 +26,7 @@ enum {
 struct peer_history {
     struct history history;
     uint64_t heard_ns; /* of its newest heartbeat or acknowledgement; 0: none in this process */
-    bool has_all;      /* it has sent all its histories since it was last silent */
+    bool has_all;      /* it has sent all its histories since it was last unreachable */
     bool wants_all;    /* it requested all of this store's */
     bool trusted;      /* admitted without them: a store in its first boot has no older copy */
     size_t turn;       /* index of the history that is passed on to it next */

@@ -1,4 +1,4 @@
-/* store__witness: what this store knows of the histories of other stores, and their exchange in
+/* What this store knows of the histories of other stores, and their exchange in
  * heartbeats (docs/internals/protocols/rollback.md).
  *
  * Every heartbeat and acknowledgement carries the histories of its sender, of its receiver and of

@@ -23,7 +23,7 @@ enum {
     SAVE_RETRY_MS = 1000,
     HOLD_LEASES = 3, /* after a start, groups that lag the archive elect first for so long */
     HOLD_CHECK_MS = 50,
-    ASK_EVERY_MS = 20,        /* of all replicas */
+    ASK_EVERY_MS = 20,        /* per store */
     ASK_ROUND_PAUSE_MS = 500, /* after each pass over all replicas */
 };
 
@@ -329,7 +329,7 @@ void store__rollback_member_responded(struct replica *r, uint32_t replica_id,
     r->group.excluded = r->group.excluded || all;
 }
 
-/* ---- the archive as a witness */
+/* ---- the archive as evidence of a rollback */
 
 /* A group that is behind the archive shows that this store or a peer is an old copy. An election in
  * any other group would make that copy diverge, and an operator would have to step in. */

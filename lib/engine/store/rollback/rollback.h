@@ -1,4 +1,4 @@
-/* store__rollback: this store's own history, and the fence around replicas that must not vote
+/* This store's own history, and the fence around replicas that must not vote
  * because a data directory was replaced by an old copy (docs/internals/protocols/rollback.md).
  *
  * A fenced replica sends and receives no replication messages and serves no requests. A replica

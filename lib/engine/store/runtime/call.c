@@ -34,7 +34,7 @@ static const char *method_of(enum store_call_kind kind) {
     return "";
 }
 
-/* Who asks about a third node waits for longer than that one is given to answer. */
+/* A relayed probe must time out before the call that requested it. */
 static uint32_t deadline_ms_of(enum store_call_kind kind) {
     return kind == STORE_CALL_RELAY ? RELAY_DEADLINE_MS : CALL_DEADLINE_MS;
 }

@@ -16,7 +16,7 @@ enum {
 
 #define MARK_BESIDE "suspect"
 
-/* ---- marks */
+/* ---- marker files */
 
 static void mark_name(const struct store *s, char *to, size_t cap) {
     int at = snprintf(to, cap, "suspect-");
@@ -71,9 +71,10 @@ void store__disk_failed(struct store *s, const char *what) {
     store__notify(s, text);
 }
 
-/* ---- time */
+/* ---- latency */
 
-/* Known to STARVED_EVERY_MS at the begin of a write, so that short ones cost no look. */
+/* The CPU wait time is sampled at most every STARVED_EVERY_MS, so that short writes do not pay
+ * for it. */
 void store__disk_write_began(struct store *s) {
     uint64_t now_ns = store__now_ns(s);
     disk_write_began(&s->runtime.disk, now_ns);
@@ -99,7 +100,7 @@ void store__disk_write_ended(struct store *s) {
     disk_write_ended(&s->runtime.disk, now_ns, starved_ns(s, now_ns));
 }
 
-/* ---- verdict */
+/* ---- decisions */
 
 static void check_free_space(struct store *s) {
     struct tc_fs_space space = {0};
@@ -107,7 +108,7 @@ static void check_free_space(struct store *s) {
     if (tc_fs_space(s->env.fs, s->dir, &space) != TC_OK)
         return;
     if (TC_MUTANT("disk-stays-full") && before == DISK_NO_WRITES)
-        return; /* a full disk is full for ever */
+        return; /* mutant: a full disk never recovers */
     disk_space(&s->runtime.disk, space.total_bytes, space.free_bytes);
     if (s->runtime.disk.fill == before)
         return;

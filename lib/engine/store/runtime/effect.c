@@ -1,4 +1,4 @@
-/* Effects on their way out: held until the log covers them, then ready in the order they came. */
+/* The effect queue. An effect is held until the log is durable up to its after_lsn. */
 #include "base/assert.h"
 #include "engine/store/runtime/link.h"
 #include "engine/store/runtime/runtime.h"
@@ -112,7 +112,7 @@ void store__effects_release(struct store *s) {
 
 struct store_effect *store_effect_next(struct store *s) {
     if (s->runtime.failed)
-        return NULL; /* it cannot vouch for anything any more */
+        return NULL; /* a failed store must not send anything */
     struct tc_list *node = tc_list_pop_front(&s->runtime.effects_ready);
     if (node == NULL)
         return NULL;

@@ -45,8 +45,8 @@ static void count_name(void *user, const char *name) {
     (*(size_t *)user)++;
 }
 
-/* A new uuid is made for a directory without a log only: a log whose store file is gone belongs to
- * a store that nobody can vouch for any more. */
+/* Only a directory without a log gets a new UUID. A log without its store file has an unknown
+ * owner. */
 static tc_err format_store(struct store *s, const char *wal_dir) {
     tc_err err = tc_fs_mkdir(s->env.fs, wal_dir);
     if (err == TC_EEXISTS) {

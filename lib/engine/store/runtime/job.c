@@ -1,4 +1,4 @@
-/* Work for the shell's worker thread. */
+/* The queue of jobs for the shell's worker thread. */
 #include "base/assert.h"
 #include "engine/store/runtime/runtime.h"
 

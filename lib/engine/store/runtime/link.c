@@ -7,8 +7,8 @@
 #include <stdlib.h>
 
 enum {
-    LINKS_MAX = 4096,             /* stores remembered; more get single messages */
-    JOINED_BYTES_MAX = 256 << 10, /* nothing joins a longer one */
+    LINKS_MAX = 4096,             /* further peers get unbatched messages */
+    JOINED_BYTES_MAX = 256 << 10, /* nothing is appended to a larger effect */
     USUAL_BYTES_MAX = 16 << 10,
 };
 
@@ -16,7 +16,7 @@ static struct tc_slice key_of(const uint8_t *uuid) {
     return tc_slice(uuid, STORE_UUID_BYTES);
 }
 
-/* ---- who understands it */
+/* ---- peers that support batching */
 
 void store__link_heard(struct store *s, const Tercet__Pb__NodeBeat *beat) {
     const uint8_t *uuid = beat->from_store.data;
@@ -48,7 +48,7 @@ void store__links_free(struct store *s) {
     tc_map_deinit(&s->runtime.links);
 }
 
-/* ---- joining */
+/* ---- batching */
 
 static bool can_join(const struct store *s, const struct store_effect *e, const char *addr,
                      uint64_t after_lsn) {

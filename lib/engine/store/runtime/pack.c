@@ -10,13 +10,13 @@ _Static_assert(sizeof(struct store_pack_head) == 120, "no padding");
 _Static_assert(sizeof(struct store_pack_entry) == 40, "no padding");
 
 enum {
-    CRC_BYTES = sizeof(uint32_t), /* at the start of a head, not covered by itself */
+    CRC_BYTES = sizeof(uint32_t), /* the checksum at the start of a header does not cover itself */
     TAG_FROM_STORE = 5 << 3 | 2,  /* fields of PaxosMessage, all of them bytes */
     TAG_TO_STORE = 6 << 3 | 2,
     TAG_PACKED = 23 << 3 | 2,
 };
 
-/* ---- out */
+/* ---- encoding */
 
 static void put_uuid(struct tc_buf *out, uint64_t tag, const uint8_t *uuid) {
     tc_buf_append_varint(out, tag);
@@ -92,7 +92,7 @@ void store__pack_append(struct tc_buf *out, uint32_t ends, uint64_t group_id,
     }
 }
 
-/* ---- in */
+/* ---- decoding */
 
 tc_err store__pack_open(struct tc_slice bytes, uint32_t ends, struct store_packed *ret_packed) {
     struct store_packed p;
@@ -122,7 +122,7 @@ static struct paxos_entry entry_at(const struct store_packed *p, size_t i) {
                                 .flags = h.flags};
 }
 
-/* The entry's body, taken off the front of what is left of them. */
+/* Take the entry's body from the front of the remaining bytes. */
 static tc_err take_body(struct paxos_entry *e, struct tc_slice *rest) {
     size_t len = e->flags & PAXOS_FAULTY ? 0 : e->body_len;
     if (e->type == 0 || e->type > PAXOS_ENTRY_TYPE_MAX || e->body_len > PAXOS_BODY_BYTES_MAX ||

@@ -44,7 +44,7 @@ uint32_t store__wire_crc(const Tercet__Pb__PaxosMessage *m) {
     return crc_sender(tc_crc32c(crc, m->config.data, m->config.len), m->sender);
 }
 
-/* ---- out */
+/* ---- encoding */
 
 static void put_entry(Tercet__Pb__LogEntry *to, const struct paxos_entry *e) {
     *to = (Tercet__Pb__LogEntry)TERCET__PB__LOG_ENTRY__INIT;
@@ -105,7 +105,7 @@ void store__wire_out_deinit(struct store_wire_out *out) {
     tc_buf_deinit(&out->config);
 }
 
-/* ---- in */
+/* ---- decoding */
 
 static bool fields_are_valid(const Tercet__Pb__PaxosMessage *pb) {
     return pb->from_store.len == WIRE_UUID_BYTES && pb->to_store.len == WIRE_UUID_BYTES &&

@@ -33,11 +33,11 @@ void store__election_pause(struct replica *r, uint64_t now_ns) {
     if (r->schedule.election != ELECTION_NONE)
         return;
     uint64_t lease_ns = r->store->options.lease_ms * STORE_MS_NS;
-    uint64_t spread =
-        (r->group_id + r->replica_id) * 0x9e3779b97f4a7c15u % (lease_ns / 4); /* else all vie */
+    uint64_t spread = (r->group_id + r->replica_id) * 0x9e3779b97f4a7c15u %
+                      (lease_ns / 4); /* avoids simultaneous campaigns */
     r->schedule.election = ELECTION_PAUSED;
     r->schedule.election_ns = now_ns + lease_ns + spread;
-    r->schedule.deadline_ns = 0; /* as its machine will say */
+    r->schedule.deadline_ns = 0; /* replaced by election_ns below */
     store__schedule_set(r);
 }
 
@@ -59,13 +59,13 @@ void store__election_prioritize(struct replica *r) {
     enqueue_replica(r, /* first= */ true);
 }
 
-/* ---- turns */
+/* ---- slots */
 
 static uint64_t search_timeout_ns(const struct store *s) {
     return 3 * s->options.lease_ms * STORE_MS_NS / 2;
 }
 
-/* It leads, or hears who does, or has no say any more. */
+/* Return true if the replica leads, knows the leader, or is no longer a member. */
 static bool search_is_over(const struct replica *r, uint64_t now_ns) {
     if (r->status.role == PAXOS_FOLLOWER)
         return r->status.leader != 0 && r->schedule.deadline_ns > now_ns;
@@ -95,14 +95,14 @@ static void end_searches(struct store *s, uint64_t now_ns) {
     }
 }
 
-/* Not one whose beats were heard and ended. */
+/* Return false only for a store whose heartbeats were received and have stopped. */
 static bool may_respond(const struct store *s, const uint8_t *store, uint64_t now_ns) {
     uint32_t slot = support_find(s->support, store);
     uint64_t boot = slot ? support_boot(s->support, slot) : 0;
     return boot == 0 || support_hears(s->support, slot, boot, now_ns);
 }
 
-/* Enough members could answer; without them it would only sit there. */
+/* Return true if a quorum may be reachable. Otherwise a search would only block a slot. */
 static bool may_succeed(const struct replica *r, uint64_t now_ns) {
     const struct quorum_config *c = paxos_config(r->paxos);
     uint32_t replica_ids[QUORUM_VOTERS_MAX];
@@ -116,7 +116,7 @@ static bool may_succeed(const struct replica *r, uint64_t now_ns) {
     return quorum_has(c, replica_ids, count);
 }
 
-/* Its turn has come: it takes a seat, if it still needs one. */
+/* Give the replica a slot if it still needs one. */
 static void begin_search(struct replica *r, uint64_t now_ns) {
     struct store_elections *e = &r->store->schedule.elections;
     store__election_leave(r);
@@ -143,7 +143,7 @@ void store__election_tick(struct store *s, uint64_t now_ns) {
     size_t seats = store__schedule_has_spare_time(s) ? e->slots : ELECTION_SLOTS_MIN;
     size_t turns = ELECTION_SLOTS_MAX;
     if (TC_MUTANT("leader-search-unpaced"))
-        seats = turns = s->replica_count; /* all at once */
+        seats = turns = s->replica_count;
     for (size_t n = 0; n < turns && !tc_list_empty(&e->waiting); n++) {
         struct replica *r = TC_CONTAINER(e->waiting.next, struct replica, schedule.election_link);
         if (e->searching_count >= seats + (r->schedule.election_urgent ? ELECTION_SLOTS_URGENT : 0))

@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-/* ---- life */
+/* ---- lifecycle */
 
 void store__schedule_init(struct store *s) {
     tc_list_init(&s->schedule.active);
@@ -41,10 +41,10 @@ void store_press(struct store *s, bool pressed) {
     s->schedule.backlogged = pressed;
 }
 
-/* ---- whether there is time for work that can wait */
+/* ---- spare CPU time */
 
-/* A thread that waits for a CPU for a good part of its time has more to do than this machine lets
- * it. Whatever it saves now comes to those who wait for an answer. */
+/* A thread that often waits for a CPU has more work than the machine allows. Postponing
+ * background work then shortens the response times. */
 void store__schedule_measure_cpu(struct store *s, uint64_t now_ns) {
     struct store_schedule *d = &s->schedule;
     uint64_t passed_ns = now_ns - d->measured_ns;
@@ -73,7 +73,7 @@ uint64_t store__schedule_deadline_ns(const struct store *s) {
                                                                  : at;
 }
 
-/* ---- The heap of replicas by deadline; each knows its place (1 is the top, 0 nowhere). */
+/* ---- the deadline heap (position 1 is the top) */
 
 static void heap_place(struct store_schedule *d, size_t at, struct replica *r) {
     d->heap[at] = r;
@@ -126,7 +126,7 @@ void store__schedule_set(struct replica *r) {
     struct store_schedule *d = &r->store->schedule;
     if (r->schedule.election == ELECTION_PAUSED || r->schedule.election == ELECTION_WAITING) {
         if (r->schedule.deadline_ns > d->ticked_ns)
-            store__election_leave(r); /* it heard its leader, or gave somebody its word */
+            store__election_leave(r); /* it heard its leader or promised a candidate */
         else if (r->schedule.election == ELECTION_WAITING)
             return;
         else

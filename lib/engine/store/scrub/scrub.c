@@ -12,21 +12,21 @@
 
 enum {
     VERIFY_PAGES_PER_STEP = 64,
-    BAD_PAGES_MAX = 64, /* told one by one; more are counted only */
+    BAD_PAGES_MAX = 64, /* listed individually; further ones are only counted */
     BUCKET_ITEMS_PER_STEP = 4096,
-    BUCKET_KEYS_MAX = 100000, /* of one reply */
+    BUCKET_KEYS_MAX = 100000, /* per response */
     PAGE_ROWS_MAX = 1024,
-    PAGE_BYTES = 256 << 10, /* the row that passes it is the page's last */
+    PAGE_BYTES = 256 << 10, /* the row that exceeds this is the last of its page */
 };
 
-/* ---- marks */
+/* ---- scrub markers */
 
 enum {
     SUM_COUNT = 2 * BTREE_BUCKET_COUNT,
     KEPT_SUM_BYTES = 10,
 };
 
-/* Most groups of a node hold few items, in few buckets. */
+/* Store only the nonzero checksums, because most groups have items in few buckets. */
 static void keep_sums(struct scrub_mark *mark, const struct btree_sums *sums) {
     size_t count = 0;
     for (size_t i = 0; i < SUM_COUNT; i++)
@@ -115,7 +115,7 @@ tc_err store_scrub_vector(struct store *s, uint64_t group_id, uint64_t index, st
     struct btree_sums sums;
     kept_sums(mark, &sums);
     if (TC_MUTANT("scrub-at-different-indexes") &&
-        btree_wake(r->tree) == TC_OK) /* of whatever is applied now */
+        btree_wake(r->tree) == TC_OK) /* mutant: use the current state */
         btree_sums(r->tree, &sums);
     reply.sums = (uint64_t *)(uintptr_t)sums.sum;
     reply.n_sums = (size_t)2 * BTREE_BUCKET_COUNT;
@@ -187,7 +187,7 @@ static void notice_bad(const struct replica *r, const Tercet__Pb__ScrubPagesRepl
     }
 }
 
-/* A step at a time, with rests: the disk and its thread are there for clients. */
+/* Verify in small steps with pauses, to leave the disk and the worker to client traffic. */
 static void pages_done(struct store *s, struct store_job *j) {
     struct pages_job *p = TC_CONTAINER(j, struct pages_job, job);
     if (p->err == TC_OK && !j->cancelled && j->r->state == REPLICA_OK &&
@@ -234,7 +234,7 @@ void store_scrub_pages(struct store *s, uint64_t token, uint64_t group_id) {
 /* ---- bucket */
 
 struct bucket_keys {
-    struct tc_buf keys;   /* lengths and bytes, one after another */
+    struct tc_buf keys;   /* length-prefixed keys */
     struct tc_buf hashes; /* u64 pairs */
     size_t count;
 };

@@ -1,5 +1,5 @@
-/* What a table's items should be in a global index, and what the index holds, as sums that add up
- * over groups: a row counts by its key and what it shows, not by its version. */
+/* Computes checksums of the rows that a global index should have and of those that it has. The
+ * checksums add up across groups, and cover a row's key and attributes but not its version. */
 #include "base/assert.h"
 #include "core/index/index.h"
 #include "core/index/index_aux.h"
@@ -12,17 +12,17 @@
 #include <stdlib.h>
 
 enum {
-    LOOKS_MAX = 2000, /* items or rows of one page ... */
+    LOOKS_MAX = 2000, /* items or rows per page */
     BYTES_MAX = 4 << 20,
-    KEYS_MAX = 2000, /* of the bucket that was asked for */
+    KEYS_MAX = 2000, /* listed keys of the requested bucket */
 };
 
 struct sums {
     uint64_t sums[BTREE_BUCKET_COUNT];
     uint64_t rows;
-    uint32_t bucket; /* whose keys are wanted, plus 1 */
+    uint32_t bucket; /* 1 + the bucket whose keys are listed; 0: none */
     struct tc_buf keys;
-    ProtobufCBinaryData at[KEYS_MAX]; /* offsets until they are packed */
+    ProtobufCBinaryData at[KEYS_MAX]; /* only the lengths are set until packing */
     uint64_t hashes[KEYS_MAX];
     size_t count;
 };
@@ -38,7 +38,7 @@ static void add_row(struct sums *s, struct tc_slice key, struct tc_slice row) {
     tc_buf_append_slice(&s->keys, key);
 }
 
-/* The row that should follow from an item of the table. */
+/* Add the index row that should be derived from a table item. */
 static void add_item(struct sums *s, const struct index_schema *schema, const struct index_def *def,
                      struct tc_slice key, struct tc_slice item) {
     struct tc_buf row_key = {0}, row = {0};
@@ -59,7 +59,7 @@ static void add_stored(struct sums *s, struct tc_slice key, struct tc_slice stor
     tc_buf_deinit(&row);
 }
 
-/* One page. ret_next: the last key looked at, if more may follow. */
+/* Scan one page. ret_next gets the last key if more rows may follow. */
 static tc_err scan_page(struct replica *r, const struct index_def *def, struct tc_slice after,
                         struct sums *s, struct tc_buf *ret_next) {
     struct btree_cursor c;

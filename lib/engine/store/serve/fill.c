@@ -1,5 +1,5 @@
-/* Items that a table begins with, many in one entry: of a restore or an import, whose table serves
- * nobody yet. They cost no capacity, and wait whenever this node has better things to do. */
+/* Bulk load for restores and imports: many items per entry, into a table that is not serving
+ * yet. It consumes no provisioned capacity and yields to other work on the node. */
 #include "base/hash.h"
 #include "base/mutant.h"
 #include "core/item/item.h"
@@ -16,13 +16,13 @@
 #include "proto/bytes.h"
 
 enum {
-    OUTBOX_ROWS_MAX = 10000,        /* its indexes are behind: more has time */
-    OVERLOADED_RATE = 5000000,      /* bytes a second that a node takes while it refuses clients */
-    SERVING_RATE = 4000000,         /* ... while clients ask it, who are not to notice */
-    BUSY_RATE = 20000000,           /* ... while its threads wait for a CPU */
-    SERVING_MS = 50,                /* since the last one of them asked */
-    ITEM_COST = 1000,               /* bytes that an item counts for, besides its own */
-    PAGE_BYTES = 2 << 20,           /* of items, with their ITEM_COST, in one page of a checksum */
+    OUTBOX_ROWS_MAX = 10000,        /* wait while the indexes are this far behind */
+    OVERLOADED_RATE = 5000000,      /* bytes per second while the node throttles clients */
+    SERVING_RATE = 4000000,         /* bytes per second while the node serves clients */
+    BUSY_RATE = 20000000,           /* bytes per second while its threads wait for a CPU */
+    SERVING_MS = 50,                /* the node counts as serving for this long after a request */
+    ITEM_COST = 1000,               /* overhead in bytes charged per item */
+    PAGE_BYTES = 2 << 20,           /* per checksum page, including ITEM_COST */
     SERVING_PAGE_BYTES = 128 << 10, /* the same while clients send requests to this node */
 };
 
@@ -31,7 +31,7 @@ static bool is_serving(const struct store *s) {
            store__now_ns(s) < s->request.last_client_ns + SERVING_MS * (uint64_t)STORE_MS_NS;
 }
 
-/* However busy the node is, a small table is there at once, and a large one some time. */
+/* Even on a busy node, a small table loads immediately and a large one makes progress. */
 static bool may_fill_now(const struct replica *r, size_t count) {
     const struct store *s = r->store;
     if (r->data.aux.outbox_count > OUTBOX_ROWS_MAX || (is_serving(s) && count > STORE_FILL_SERVING))
@@ -41,7 +41,7 @@ static bool may_fill_now(const struct replica *r, size_t count) {
            store__now_ns(s) >= s->serve.fill_ns;
 }
 
-/* The next ones may come when these were paid for. */
+/* Delay the next batch according to the size of this one. */
 static void charge_fill(struct store *s, const Tercet__Pb__FillRequest *req) {
     uint64_t bytes = 0;
     for (size_t i = 0; i < req->n_items; i++)

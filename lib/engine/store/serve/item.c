@@ -1,4 +1,4 @@
-/* Requests on one item: reads at once, writes into the leader's pipeline. */
+/* Requests for one item. Reads are served immediately, and writes enter the leader's pipeline. */
 #include "core/item/item.h"
 #include "core/expr/expr.h"
 #include "engine/store/group/apply.h"
@@ -18,16 +18,16 @@
 #include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
 
-/* One write on its way through the checks; lives for the call. */
+/* The state of one write, for the duration of the call. */
 struct write_op {
     struct store *s;
     struct replica *r;
     uint64_t token;
     const Tercet__Pb__ItemRequest *req;
-    struct tc_slice old; /* the item the request meets; empty: none */
-    uint64_t seen_index; /* pending entry that old comes from; 0: applied state */
+    struct tc_slice old; /* the current item; empty: none */
+    uint64_t seen_index; /* pending entry that `old` comes from; 0: none */
     struct store_decision decision;
-    struct store_derivation *derivation; /* in scratch; NULL: no rows follow from the item */
+    struct store_derivation *derivation; /* in scratch; NULL: no derived rows */
     uint64_t hlc_ns;
 };
 
@@ -69,7 +69,7 @@ static void get_item(struct store *s, struct replica *r, uint64_t token,
     respond_get(s, r, token, req);
 }
 
-/* A request id that was seen before is answered from its entry, or joins it while it is pending. */
+/* If the request id is known, respond from its entry, or wait for that entry if it is pending. */
 static bool handle_retry(struct write_op *op) {
     const struct store_wait *pending =
         store_waits_find(&op->r->data.waits, op->req->request_id.data);
@@ -92,7 +92,8 @@ static bool handle_retry(struct write_op *op) {
     return true;
 }
 
-/* What the request meets; auxiliary rows first, for the item is borrowed from the B-tree. */
+/* Read the current item. Auxiliary rows are read first, because the item is borrowed from the
+ * B-tree. */
 static tc_err find_old(struct write_op *op) {
     struct tc_slice key = proto_slice(op->req->key);
     if (store__derives(op->r))
@@ -104,8 +105,7 @@ static tc_err find_old(struct write_op *op) {
     return store__read_latest(op->r, key, &op->old, &op->seen_index);
 }
 
-/* The write does not happen. If the reason lies in an entry that is still pending, the answer waits
- * until that entry is certain. */
+/* Reject the write. If the reason depends on a pending entry, wait until that entry is applied. */
 static void reject_write(struct write_op *op, tc_err err) {
     Tercet__Pb__ItemReply reply = TERCET__PB__ITEM_REPLY__INIT;
     reply.found = op->old.len > 0;
@@ -131,7 +131,7 @@ static struct tc_blob *encode_with(struct store *s, const struct entry_write *w,
     return tc_blob_dup(tc_buf_slice(&s->serve.body));
 }
 
-/* The item's own mutation, then those that follow from it. */
+/* Encode the item's own mutation followed by the derived ones. */
 static struct tc_blob *encode_derived(const struct write_op *op, struct entry_write *w,
                                       const struct entry_mutation *own) {
     const struct index_derived *d = &op->derivation->derived;
@@ -158,7 +158,7 @@ static struct tc_blob *encode_write(const struct write_op *op) {
     return op->derivation ? encode_derived(op, &w, &m) : encode_with(op->s, &w, &m, 1);
 }
 
-/* A write costs by the larger of the item before and after. */
+/* A write is charged for the larger of the old and the new item. */
 static uint64_t larger_bytes(const struct write_op *op) {
     uint64_t old_bytes = op->old.len ? item_size_bytes(op->old) : 0;
     uint64_t new_bytes = 0;
@@ -175,10 +175,10 @@ static void charge_local(const struct write_op *op) {
 
 static void propose_write(struct write_op *op) {
     struct tc_blob *body = encode_write(op);
-    uint64_t bytes = larger_bytes(op); /* before proposing: old is borrowed from the B-tree */
+    uint64_t bytes = larger_bytes(op); /* proposing invalidates `old` */
     uint64_t index = 0;
     tc_err err = store__group_propose(op->r, PAXOS_WRITE, body, &index);
-    if (err == TC_ELIMIT) { /* the item with all rows that follow from it */
+    if (err == TC_ELIMIT) { /* the item and its derived rows exceed one entry */
         store__respond_error(op->s, op->token, err,
                              TC_SLICE_LIT("Item size has exceeded the maximum allowed size"));
     } else if (err != TC_OK) {
@@ -203,7 +203,7 @@ static tc_err derive_rows(struct write_op *op) {
                          &op->decision.message);
 }
 
-/* False: it was answered. */
+/* Returns false if the write was rejected. */
 static bool admit_write(const struct write_op *op) {
     tc_err err = store__admit_write(op->r, op->req->op == TERCET__PB__ITEM_OP__ITEM_DELETE);
     store__admit_note(op->r, op->req, /* write= */ true, err);
@@ -211,7 +211,7 @@ static bool admit_write(const struct write_op *op) {
         store__respond_redirect(op->s, op->token, err, op->r, /* is_range= */ false);
         return false;
     }
-    if (store__aux_is_global(op->r)) { /* its rows come as IndexRequest alone */
+    if (store__aux_is_global(op->r)) { /* an index is written only by IndexRequest */
         store__respond_error(op->s, op->token, TC_EINVAL, TC_SLICE_EMPTY);
         return false;
     }

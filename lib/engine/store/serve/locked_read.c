@@ -15,7 +15,7 @@ enum {
     READ_MS = 2000, /* maximum time that a read waits for locks */
 };
 
-/* A transaction that was not committed when the read came may be told as if it was not there. */
+/* A read may ignore a transaction that was not committed when the read arrived. */
 static bool is_ignored(struct replica *r, struct tc_slice key, const struct txn_lock *lock) {
     const struct txn_query *a = r->store->serve.retried_read;
     const struct txn_recovery_lock *note = tc_map_get(&r->txn.leader->locks, key);
@@ -33,7 +33,7 @@ static uint64_t last_proposed_index(const struct replica *r) {
     return r->status.last.index + (r->group.proposals ? r->group.proposals->count : 0);
 }
 
-/* What a read met. */
+/* The lock that a read encountered. */
 struct visibility {
     enum txn_visibility visibility;
     struct tc_slice key;
@@ -41,7 +41,7 @@ struct visibility {
     uint64_t index;
 };
 
-/* The read, to be served later. NULL: it was refused. */
+/* Save the read so that it can run again. Returns NULL if it had to be rejected. */
 static struct txn_query *keep_read(struct replica *r, uint64_t token, const ProtobufCMessage *req,
                                    bool is_range) {
     struct store *s = r->store;
@@ -83,8 +83,8 @@ static void defer_read(struct replica *r, const struct visibility *met, uint64_t
     store__defer_read(r, token, a->seen_index, is_range, a);
 }
 
-/* While a page waited for one of its items, others may have been put in place by entries that are
- * not applied yet. */
+/* While a range read waited for one lock, others may have been resolved by entries that are not
+ * applied yet. Wait for those too. */
 static bool wait_for_pending_entries(struct replica *r, uint64_t token,
                                      const Tercet__Pb__RangeRequest *req) {
     const struct txn_query *before = r->store->serve.retried_read;
@@ -143,7 +143,7 @@ bool store__txn_defers_range(struct replica *r, uint64_t token,
         if (!affects_range(key, req))
             continue;
         tc_buf_clear(&own);
-        tc_buf_append_slice(&own, key); /* the map may forget it */
+        tc_buf_append_slice(&own, key); /* the lookup may remove the key from the map */
         found = lock_blocks_read(r, tc_buf_slice(&own), &met);
     }
     if (found)
@@ -152,7 +152,6 @@ bool store__txn_defers_range(struct replica *r, uint64_t token,
     return found || wait_for_pending_entries(r, token, req);
 }
 
-/* The request comes again, as if it had just arrived. */
 void store__txn_read_again(struct store *s, struct txn_query *a) {
     s->serve.retried_read = a;
     if (a->is_range) {
@@ -177,7 +176,7 @@ static void reject_read(struct store *s, struct txn_query *a, struct replica *r,
     store__txn_query_free(a);
 }
 
-/* Committed: the item is put in place first. Not: it is as if the lock was not there. */
+/* If the transaction has committed, write its item before reading. Otherwise ignore the lock. */
 static void on_status_response(struct store *s, struct replica *r, struct txn_query *a, tc_err err,
                                const Tercet__Pb__TxnReply *reply) {
     uint64_t index = 0;

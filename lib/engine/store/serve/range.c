@@ -1,5 +1,5 @@
-/* Range requests: a walk over the applied state between two storage keys, in either direction: over
- * items of a table, rows of one of its local indexes, or rows of a global index. */
+/* Range requests: a forward or backward scan of the applied state between two storage keys, over
+ * a table's items or the rows of a local or global index. */
 #include "base/assert.h"
 #include "base/buf.h"
 #include "base/err.h"
@@ -38,15 +38,14 @@ struct store_page {
 /* Errors: TC_EINVAL: a program in req is not well formed. */
 static TC_MUST_USE tc_err page_init(struct store_page *p, const Tercet__Pb__RangeRequest *req);
 static void page_deinit(struct store_page *p);
-/* Evaluate the next item, which counts size_bytes; false: the page is full and the walk must stop.
- * The item passed with the call that returns false may or may not be part of the page: last_key
- * tells. */
+/* Evaluate the next item, which counts as size_bytes. Returns false if the page is full.
+ * last_key is the key of the last item that belongs to the page. */
 static bool page_add(struct store_page *p, struct tc_slice key, uint64_t size_bytes,
                      struct tc_slice item);
-/* The item of the next row was taken from elsewhere: that costs by its own size. */
+/* Charge for fetching the table item of a local index row. */
 static void page_fetched(struct store_page *p, struct tc_slice item);
 
-/* The request's bounds, cut to the group's range. */
+/* Return the request's bounds, clamped to the group's range. */
 static struct store_span span_of(const struct replica *r, const Tercet__Pb__RangeRequest *req) {
     const Tercet__Pb__Partition *p = r->desc->partition;
     struct store_span span = {.start = proto_slice(req->start),
@@ -62,15 +61,15 @@ static struct store_span span_of(const struct replica *r, const Tercet__Pb__Rang
     return span;
 }
 
-/* What a walk needs besides the B-tree. */
+/* The state of one scan. */
 struct walk {
     struct replica *r;
     struct store_page *page;
-    struct tc_buf row;  /* of a global index, as clients see it */
-    struct tc_buf base; /* key of the item that a row is of */
+    struct tc_buf row;  /* a global index row without its version */
+    struct tc_buf base; /* key of the item that a local index row refers to */
 };
 
-/* A row of a global index; one that is gone is none. */
+/* Add a global index row, unless it is a tombstone. */
 static bool add_global(struct walk *w, struct tc_slice key, struct tc_slice value) {
     if (index_version_is_tombstone(value))
         return true;
@@ -80,12 +79,12 @@ static bool add_global(struct walk *w, struct tc_slice key, struct tc_slice valu
     return page_add(w->page, key, item_size_bytes(row), row);
 }
 
-/* A row of a local index, answered with the item that it is of. */
+/* Add the table item that a local index row refers to. */
 static bool add_fetched(struct walk *w, struct tc_slice key, struct tc_slice row, tc_err *ret_err) {
     struct tc_slice item;
     uint64_t size_bytes = item_size_bytes(row);
     tc_buf_clear(&w->base);
-    *ret_err = TC_ECORRUPT; /* they stand in one entry: where there is a row, there is an item */
+    *ret_err = TC_ECORRUPT; /* a row and its item are written in one entry */
     if (!index_base_key(w->r->data.schema, row, &w->base))
         return false;
     *ret_err = btree_get(w->r->tree, tc_buf_slice(&w->base), &item);
@@ -134,7 +133,8 @@ static tc_err scan_range(struct replica *r, struct store_span *span, struct stor
     return err;
 }
 
-/* Where the page ends, although this group may have no more. stripped: holds a row's item. */
+/* Set the page's last key and item, even if the group has no more rows. `stripped` is backing
+ * memory for a global index row. */
 static void fill_last(const struct replica *r, const struct store_page *page,
                       Tercet__Pb__RangeReply *reply, struct tc_buf *stripped) {
     struct tc_slice last_item;
@@ -168,7 +168,7 @@ static void respond_page(struct store *s, struct replica *r, uint64_t token,
     tc_buf_deinit(&stripped);
 }
 
-/* An index that is asked for is a local one of this table. */
+/* A requested index must be a local index of this table. */
 static bool index_is_valid(const struct replica *r, const Tercet__Pb__RangeRequest *req) {
     if (!req->auxiliary)
         return true;
@@ -197,7 +197,8 @@ static void serve_range(struct store *s, struct replica *r, uint64_t token,
     page_deinit(&page);
 }
 
-/* Where the walk begins: at this key, or right before it (backwards; empty: at the end). */
+/* Return the key at which the scan starts. A backward scan starts just before it, or at the end
+ * if it is empty. */
 static struct tc_slice first_key(const Tercet__Pb__RangeRequest *req) {
     if (req->after.len)
         return proto_slice(req->after);

@@ -13,13 +13,13 @@
 #include <stdlib.h>
 
 enum {
-    FULL_PAUSE_MS = 1000, /* a full disk is not asked again sooner */
+    FULL_PAUSE_MS = 1000, /* retry delay after the disk was full */
     FEW_BYTES_SHARE = 1024,
     FEW_EVERY_MS = 100,
 };
 
 struct checkpoint_job {
-    struct store_job job; /* first: the job is freed through it */
+    struct store_job job; /* must be first */
     struct btree_checkpoint *checkpoint;
     uint64_t index;
     tc_err err;
@@ -79,24 +79,24 @@ static tc_err begin_checkpoint(struct replica *r, struct checkpoint_job *c) {
 static bool checkpoint_is_due(const struct replica *r, uint64_t now_ns) {
     const struct store_options *o = &r->store->options;
     if (store__seal_done(r))
-        return false; /* it stays right below the entry that seals, so that every start meets it */
+        return false; /* stay just before the sealing entry, so that every restart applies it */
     if (r->data.applied.index == r->data.checkpoint.durable || now_ns < r->data.checkpoint.retry_ns)
         return false;
     if (r->data.checkpoint.wanted || r->data.checkpoint.log_bytes >= o->checkpoint_bytes)
         return true;
     if (now_ns < r->data.checkpoint.last_ns + o->checkpoint_ms * STORE_MS_NS)
         return false;
-    /* A replica whose log ends in an entry or two gains next to nothing. After a start there may be
-     * thousands of them, so they take turns. */
+    /* A checkpoint of one or two entries gains little, and after a restart thousands of replicas
+     * may be due for one, so they are rate-limited. */
     return r->data.checkpoint.log_bytes >= o->checkpoint_bytes / FEW_BYTES_SHARE ||
            (now_ns >= r->store->snapshot.small_checkpoint_ns &&
             store__schedule_has_spare_time(r->store));
 }
 
-/* A checkpoint at the very entry that could not be applied is there, so memory was not what it
- * lacked: it wanted room on the disk, and there may be some by now. */
+/* If applying is still stalled after a checkpoint of the whole applied state, the entry lacked
+ * disk space and not memory. Space may have been freed since, so retry. */
 static void apply_again(struct replica *r, uint64_t now_ns) {
-    bool seals = r->group.seal != NULL; /* it has clocks of its own */
+    bool seals = r->group.seal != NULL; /* a sealing entry has its own retry timer */
     if (!r->data.stalled || seals || r->store->runtime.failed || r->data.checkpoint.running ||
         r->data.applied.index != r->data.checkpoint.durable || now_ns < r->data.checkpoint.retry_ns)
         return;

@@ -8,7 +8,7 @@
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/snapshot/snapshot.h"
 
-/* ---- made */
+/* ---- creation */
 
 tc_err store__learner_check(const struct store *s, const Tercet__Pb__CreateReplicaRequest *req) {
     struct quorum_config config;
@@ -23,7 +23,7 @@ tc_err store__learner_check(const struct store *s, const Tercet__Pb__CreateRepli
     return TC_OK;
 }
 
-/* ---- a log that begins anew */
+/* ---- restarting the log */
 
 void store__learner_send_base(struct replica *r, uint32_t to) {
     struct paxos_mark base = store__snapshot_base(r, r->status.commit);
@@ -52,8 +52,8 @@ static bool log_holds(const struct replica *r, const struct paxos_mark *at) {
     return e != NULL && e->chain == at->chain && e->ballot == at->ballot;
 }
 
-/* Whatever it held up to there is archived and committed, and beyond it nothing continued it: the
- * promises stay, the entries go. */
+/* Everything up to the new base is committed and archived, and the old log does not continue it.
+ * Discard the entries but keep the promises. */
 static void restart_log(struct replica *r, const struct paxos_mark *base,
                         const struct quorum_config *config, uint64_t archived) {
     TC_PROBE("store: a log replica's log begins anew");
@@ -83,7 +83,7 @@ void store__learner_receive_base(struct replica *r, const Tercet__Pb__SnapshotCh
         return;
     if (c->partition && (!store__members_all_valid(c->partition, r->group_id) ||
                          store__members_installed(r, c->partition, c->config_version) != TC_OK))
-        return; /* the leader sends it again */
+        return; /* the leader will resend it */
     restart_log(r, &base, &config, c->archived);
 }
 

@@ -1,4 +1,4 @@
-/* Receiving whole copies: which of them is taken, and when one is given up or asked for. */
+/* Requests, receives and installs snapshots. */
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/hash.h"
@@ -27,26 +27,26 @@ struct snapshot_incoming {
     uint64_t id;
     uint32_t from;
     uint32_t next_seq;
-    enum replica_state was; /* goes on being that if this copy fails */
-    bool full;              /* the last chunk is in; the swap waits for other jobs of the replica */
+    enum replica_state was; /* restored if the transfer fails */
+    bool full;              /* all chunks are loaded; the swap waits for other jobs */
     bool failed;
-    uint32_t jobs_out; /* chunks at the worker, taken in order */
-    tc_err worker_err; /* the worker's own: after a failure the rest is skipped */
+    uint32_t jobs_out; /* chunks queued for the worker, which runs them in order */
+    tc_err worker_err; /* worker only: after a failure, later chunks are skipped */
     struct btree_load *load;
-    struct store_aux aux; /* of what is loaded */
-    bool global;          /* the group is one of a global index */
+    struct store_aux aux; /* counts of the loaded rows */
+    bool global;          /* the group belongs to a global index */
     struct paxos_mark at;
-    uint64_t time_ns; /* hybrid time there; 0: unknown */
+    uint64_t time_ns; /* hybrid time at `at`; 0: unknown */
     uint64_t stamp_time_ns;
     struct paxos_mark base;
     struct quorum_config config;
     uint64_t archived;
-    Tercet__Pb__Partition *partition; /* owned; NULL: an older sender's copy */
+    Tercet__Pb__Partition *partition; /* owned; NULL if an older release sent the snapshot */
     uint64_t config_version;
     uint64_t progress_ns;
 };
 
-/* One chunk into the load; for the last one also the swap, in a second run. */
+/* A job that loads one chunk, or finishes the new B-tree. */
 struct load_job {
     struct store_job job;
     struct snapshot_incoming *take;
@@ -60,29 +60,28 @@ struct load_job {
     tc_err err;
 };
 
-/* Begin with the copy whose first chunk this is.
- *   Errors   TC_ECORRUPT, TC_EIO, TC_EFULL, and those of quorum_decode: nothing was begun */
+/* Start receiving a snapshot, given its first chunk.
+ *   Errors   TC_ECORRUPT, TC_EIO, TC_EFULL, those of quorum_decode; nothing was started */
 static TC_MUST_USE tc_err begin_incoming(struct replica *r, const Tercet__Pb__SnapshotChunk *first);
 static void free_incoming(struct replica *r);
-/* Give this copy up; the old B-tree, if there is a good one, serves again, and a log replica is one
- * still. */
+/* Abandon the transfer. The replica returns to its previous state. */
 static void abandon_incoming(struct replica *r, const char *why);
-/* The next chunk goes to the worker; when it is loaded, its sender hears so. */
+/* Queue a chunk for the worker. It is acknowledged once it is loaded. */
 static void load_chunk(struct replica *r, const Tercet__Pb__SnapshotChunk *c);
-/* A job for this copy, which counts as out. */
+/* Create a job for the transfer and count it as outstanding. */
 static struct load_job *load_job_new(struct replica *r);
 static void load_job_free(struct load_job *t);
-/* Tell the sender of a copy what became of a chunk. */
+/* Send the result of a chunk to the sender. */
 static void acknowledge_chunk(struct replica *r, uint32_t to, uint64_t id, uint32_t seq,
                               tc_err err);
 
-/* Swap the B-trees once the copy is whole and no job holds the old one. */
+/* Swap the B-trees once the snapshot is complete and no job uses the old one. */
 static void swap_trees(struct replica *r);
-/* The copy brings nothing that is not here, but this log ends below where the sender's begins by
- * now (what lay between came by a copy too, and was trimmed there before it came as entries), or
- * cannot be read there. */
+/* Return true if the snapshot has no new data, but this log ends before the sender's base or has
+ * unreadable entries. The gap arises when an earlier snapshot covered entries that the sender
+ * trimmed before replicating them. */
 static bool needs_only_new_base(const struct replica *r, const Tercet__Pb__SnapshotChunk *c);
-/* Then the B-tree stays, and the log begins where the sender's does. */
+/* Keep the B-tree and restart the log at the sender's base. */
 static void adopt_log_base(struct replica *r, const Tercet__Pb__SnapshotChunk *c);
 
 /* ---- chunks */
@@ -96,7 +95,6 @@ static bool needs_snapshot(const struct replica *r, const Tercet__Pb__SnapshotCh
             (r->state == REPLICA_OK && behind));
 }
 
-/* This store takes enough copies already. */
 static bool too_many_incoming(const struct store *s) {
     uint32_t count = 0;
     for (size_t i = 0; i < s->replica_count; i++)
@@ -108,7 +106,7 @@ static void reject_chunk(struct replica *r, const Tercet__Pb__SnapshotChunk *c, 
     acknowledge_chunk(r, c->from, c->snapshot_id, c->seq, err);
 }
 
-/* index says how far back the own log reaches. */
+/* The request's index is the base of this log, which the snapshot must reach. */
 static void request_snapshot(struct replica *r, uint32_t whom) {
     if (whom == 0 || whom == r->replica_id)
         return;
@@ -126,7 +124,7 @@ static bool may_begin(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
     }
     if (!needs_snapshot(r, c)) {
         if (r->state == REPLICA_LOG && c->index < r->status.base.index)
-            request_snapshot(r, c->from); /* a newer one: this log does not reach back so far */
+            request_snapshot(r, c->from); /* this snapshot is older than the log's base */
         return false;
     }
     if (too_many_incoming(r->store)) {
@@ -144,11 +142,11 @@ void store__snapshot_receive(struct replica *r, const Tercet__Pb__SnapshotChunk 
     const struct snapshot_incoming *take = r->snapshot.incoming;
     if (take == NULL || take->id != c->snapshot_id || take->next_seq != c->seq || take->full ||
         take->failed || take->jobs_out >= STORE_SEND_WINDOW_COUNT)
-        return; /* the sender's patience ends and it starts over */
+        return; /* the sender times out and starts over */
     load_chunk(r, c);
 }
 
-/* ---- time */
+/* ---- timers */
 
 uint64_t store__snapshot_incoming_floor(const struct replica *r) {
     return r->snapshot.incoming ? r->snapshot.incoming->at.index : UINT64_MAX;
@@ -178,10 +176,7 @@ void store__snapshot_free(struct replica *r) {
     free_incoming(r);
 }
 
-/* ---- A copy coming in: its chunks become a new B-tree beside the old one, in order, at the
- * worker. */
-
-/* ---- its life */
+/* ---- loading chunks into a new B-tree */
 
 static tc_err begin_incoming(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
     struct quorum_config config;
@@ -207,8 +202,7 @@ static tc_err begin_incoming(struct replica *r, const Tercet__Pb__SnapshotChunk 
     r->snapshot.incoming = take;
     r->state = REPLICA_INSTALLING;
     if (!TC_MUTANT("presplit-survives-snapshot"))
-        r->store->hooks->tree_invalidated(
-            r); /* they follow what is applied, and lack what this copy brings */
+        r->store->hooks->tree_invalidated(r); /* presplit halves would miss the snapshot's data */
     return TC_OK;
 }
 
@@ -226,13 +220,13 @@ static void abandon_incoming(struct replica *r, const char *why) {
     TC_PROBE("store: snapshot given up by its receiver");
     r->snapshot.incoming->failed = true;
     if (r->snapshot.incoming->jobs_out > 0)
-        return; /* the last job that comes back ends it */
+        return; /* the last job to finish cleans up */
     enum replica_state was = r->snapshot.incoming->was;
     free_incoming(r);
     r->state = was == REPLICA_OK && r->tree == NULL ? REPLICA_DAMAGED : was;
 }
 
-/* ---- chunks at the worker */
+/* ---- worker jobs */
 
 static struct load_job *load_job_new(struct replica *r) {
     struct load_job *t = calloc(1, sizeof *t);
@@ -322,12 +316,9 @@ static void load_chunk(struct replica *r, const Tercet__Pb__SnapshotChunk *c) {
     store__job_add(r->store, r, &t->job);
 }
 
-/* ---- A copy that is whole: its B-tree takes the old one's place, and the log begins where it
- * says. */
+/* ---- installing a complete snapshot */
 
-/* ---- where the log begins */
-
-/* This log holds exactly that entry. */
+/* Return true if the log has exactly this entry. */
 static bool log_holds(const struct replica *r, const struct paxos_mark *at) {
     if (at->index == r->status.base.index)
         return at->chain == r->status.base.chain;
@@ -335,7 +326,7 @@ static bool log_holds(const struct replica *r, const struct paxos_mark *at) {
     return e != NULL && e->chain == at->chain && e->ballot == at->ballot;
 }
 
-/* The log begins at base, under a B-tree that is durable up to checkpoint.reported. */
+/* Set the log's base. The B-tree is durable up to checkpoint.reported. */
 static void begin_log(struct replica *r, const struct paxos_mark *base,
                       const struct quorum_config *config, uint64_t archived) {
     r->group.log.restarting = base->index > r->status.base.index && !log_holds(r, base);
@@ -354,9 +345,9 @@ static void begin_log(struct replica *r, const struct paxos_mark *base,
         store__replica_damaged(r, "paxos refused the snapshot");
 }
 
-/* Where the log begins from now on. If it holds the very entry at which the snapshot was taken,
- * then all of it is as good as before and stays; else it begins at the sender's base, and if it
- * does not hold that either, it begins anew and its tail is sent. */
+/* If the log has the entry at which the snapshot was taken, it is kept unchanged. Otherwise it
+ * starts at the sender's base; if it lacks that entry too, it is discarded and the leader
+ * resends it. */
 static void report_paxos(struct replica *r, const struct snapshot_incoming *take) {
     struct paxos_mark base = log_holds(r, &take->at) ? r->status.base : take->base;
     r->group.reported = r->data.checkpoint.reported = take->at.index;
@@ -374,7 +365,7 @@ static void adopt_log_base(struct replica *r, const Tercet__Pb__SnapshotChunk *c
     struct quorum_config config;
     struct paxos_mark base = {c->base_index, c->base_ballot, c->base_chain};
     if (base.index > r->data.checkpoint.durable) {
-        r->data.checkpoint.wanted = true; /* the copy is offered again */
+        r->data.checkpoint.wanted = true; /* the sender offers the snapshot again */
         return;
     }
     if ((base.index == r->data.applied.index && base.chain != r->data.applied.chain) ||
@@ -394,9 +385,9 @@ void store__snapshot_cut_off(struct replica *r) {
     begin_log(r, &end, &config, /* archived= */ end.index);
 }
 
-/* ---- a new B-tree is in place and durable */
+/* ---- after the new B-tree is durable */
 
-/* Who belongs to the group by now, and that a B-tree is here: on disk before paxos hears of it. */
+/* Save the members, and the fact that a B-tree exists, before Paxos learns of the snapshot. */
 static void save_members(struct replica *r, const struct snapshot_incoming *take) {
     tc_err err = store__learner_done(r);
     if (err == TC_OK && take->partition)
@@ -439,7 +430,7 @@ static void swap_run(struct store_job *j) {
                                 .chain = t->take->at.chain,
                                 .blob = tc_buf_slice(&blob)};
     t->err = btree_load_finish(t->take->load, &stamp);
-    t->take->load = NULL; /* finish frees it either way */
+    t->take->load = NULL; /* btree_load_finish always frees it */
     tc_buf_deinit(&blob);
 }
 

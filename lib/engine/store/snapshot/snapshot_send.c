@@ -1,4 +1,4 @@
-/* Sending whole copies: which of them run, from where, and when one ends. */
+/* Sends snapshots. */
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/hash.h"
@@ -21,17 +21,17 @@ struct snapshot_send {
     struct paxos_mark base;
     struct tc_buf config;
     uint64_t archived;
-    uint64_t item_count; /* sent */
+    uint64_t item_count; /* items sent so far */
     uint64_t item_total;
     uint32_t next_seq;
     uint32_t acked_count;
     bool filling; /* a job reads the next chunk */
     bool ended;   /* the last chunk was sent */
-    bool dropped; /* free it when the job comes back */
+    bool dropped; /* free it when the job finishes */
     uint64_t progress_ns;
 };
 
-/* Take it off the list; freed now, or when its job comes back. */
+/* Unlink the transfer, and free it now or when its job finishes. */
 static void sending_drop(struct snapshot_send *send);
 static void sending_free(struct snapshot_send *send);
 
@@ -113,9 +113,9 @@ static void begin_snapshot_send(struct replica *r, uint32_t to) {
     sending_fill(send);
 }
 
-/* The receiver's log begins above what the copy under way would bring: it takes none of it. Were
- * that copy left to its patience, the next one would be the same again, for the receiver's wish
- * would always find one under way. */
+/* Drop a transfer that is older than the base of the receiver's log, because the receiver
+ * ignores it. Otherwise each request for a newer snapshot would find a transfer in progress, and
+ * the same old snapshot would be retried forever. */
 static void drop_useless(struct replica *r, uint32_t to, uint64_t index) {
     struct snapshot_send *send = find_send(r, to);
     if (send == NULL || btree_snapshot_stamp(send->snap).index >= index)
@@ -134,7 +134,7 @@ void store__snapshot_send_from(struct replica *r, uint32_t to, uint64_t index) {
         return;
     uint64_t floor = index > r->status.base.index ? index : r->status.base.index;
     if (r->data.checkpoint.durable == 0 || r->data.checkpoint.durable < floor)
-        r->data.checkpoint.wanted = true; /* asked again soon, by paxos or by the receiver */
+        r->data.checkpoint.wanted = true; /* Paxos or the receiver will ask again */
     else
         begin_snapshot_send(r, to);
 }
@@ -174,7 +174,7 @@ void store__snapshot_sends_tick(struct replica *r, uint64_t now_ns) {
     }
 }
 
-/* ---- questions */
+/* ---- queries */
 
 bool store__snapshot_sends_to(const struct replica *r, uint32_t to) {
     return find_send(r, to) != NULL;
@@ -199,11 +199,10 @@ bool store__snapshot_progress(const struct replica *r, uint32_t to, uint64_t *re
     return true;
 }
 
-/* ---- A copy going out: chunks of its pinned checkpoint are read at the worker and sent in order.
- */
+/* ---- reading chunks in the worker and sending them */
 
 enum {
-    CHUNK_FILL_BYTES = 192 * 1024, /* then the chunk is closed; one item may carry it further */
+    CHUNK_FILL_BYTES = 192 * 1024, /* the item that exceeds this is the last of its chunk */
 };
 
 struct fill_job {

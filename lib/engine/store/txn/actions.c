@@ -1,5 +1,5 @@
-/* What the actions of a transaction do to a group's items: locked until the home has decided, or
- * written with the decision. */
+/* PREPARE and DECIDE: evaluates a transaction's actions, and either locks their items or writes
+ * them together with the decision. */
 #include "base/mutant.h"
 #include "core/expr/expr.h"
 #include "core/item/item.h"
@@ -28,8 +28,7 @@ static bool reject_action(struct txn_op *op, size_t i, tc_err err, struct tc_buf
     return false;
 }
 
-/* What the action makes of the item; false: it was refused. ret_item lives in the scratch memory,
- * or in the request. */
+/* Evaluate one action. Returns false if it was rejected. ret_item points into the scratch arena. */
 static bool evaluate_action(struct txn_op *op, size_t i, struct tc_slice *ret_item) {
     const Tercet__Pb__ItemRequest *a = op->req->actions[i];
     struct store_decision d = {0};
@@ -71,7 +70,7 @@ static bool conflicts_with_lock(struct txn_op *op, size_t i, struct txn_lock *lo
     return true;
 }
 
-/* What the action costs the indexes. */
+/* Record the index capacity that the action consumes. */
 static tc_err note_indexes(struct txn_op *op, size_t i) {
     const struct store_derivation *d = op->entry.derivation;
     Tercet__Pb__ItemReply *reply = &op->sizes[i];
@@ -104,7 +103,7 @@ static void charge_actions(const struct txn_op *op) {
         store__admit_charge_write(op->r, op->local_bytes);
 }
 
-/* Propose the entry and answer when it is applied. */
+/* Propose the entry and respond when it is applied. */
 static void propose_actions(struct txn_op *op, Tercet__Pb__TxnOutcome outcome) {
     uint64_t index = 0;
     tc_err err = op->entry.count ? store__txn_entry_propose(&op->entry, &index) : TC_OK;
@@ -144,11 +143,11 @@ static tc_err add_lock(struct txn_op *op, size_t i, struct tc_slice item,
     tc_buf_deinit(&value);
     part->lock = lock.lock;
     if (err == TC_OK)
-        store__txn_lock(op->r, proto_slice(a->key)); /* a note too many does no harm */
+        store__txn_lock(op->r, proto_slice(a->key)); /* harmless if the entry is not proposed */
     return err;
 }
 
-/* Would it be refused as a write? Then now, for nothing may refuse it later. */
+/* Check now everything that could reject the write, because the commit cannot fail. */
 static tc_err try_write(struct txn_op *op, size_t i, struct tc_slice item) {
     const Tercet__Pb__ItemRequest *a = op->req->actions[i];
     size_t at = op->entry.count;
@@ -177,7 +176,7 @@ static tc_err prepare_one(struct txn_op *op, size_t i, Tercet__Pb__TxnPart *part
     part->table_id = op->r->desc->partition->table_id;
     if (conflicts_with_lock(op, i, &lock, &own))
         return op->failure;
-    if (own) { /* asked before: the answer was lost */
+    if (own) { /* a retry after a lost response */
         part->lock = lock.lock;
         return TC_OK;
     }
@@ -230,7 +229,7 @@ static tc_err write_one(struct txn_op *op, size_t i) {
     tc_err err = store__txn_entry_item(&op->entry, proto_slice(a->key), item,
                                        a->op == TERCET__PB__ITEM_OP__ITEM_UPDATE,
                                        /* forced= */ false, &message);
-    bool limit = err == TC_ELIMIT && message.len == 0; /* of the entry */
+    bool limit = err == TC_ELIMIT && message.len == 0; /* the entry is too large */
     if (err == TC_OK)
         err = note_indexes(op, i);
     if ((err == TC_EINVAL || err == TC_ELIMIT || err == TC_ETHROTTLED) && !limit) {
@@ -241,7 +240,6 @@ static tc_err write_one(struct txn_op *op, size_t i) {
     return err;
 }
 
-/* The commit point: one entry with the home's items and the outcome. */
 void store__txn_decide(struct txn_op *op) {
     struct txn_passes *passes = &store__txn_state(op->r)->passes;
     struct txn_pass pass = {0};
@@ -269,7 +267,8 @@ void store__txn_decide(struct txn_op *op) {
         return;
     }
     if (!TC_MUTANT("reject-without-fence"))
-        txn_passes_fence(passes, op->req->token.data); /* a copy of this message may be under way */
+        txn_passes_fence(passes,
+                         op->req->token.data); /* a duplicate of this request may be in flight */
     store__txn_fill_fencing_token(op);
     respond_rejected(op);
 }

@@ -1,4 +1,4 @@
-/* One entry with the items of a transaction, and the rows that follow from them. */
+/* Builds one log entry with several items and their derived rows. */
 #include "core/item/item.h"
 #include "engine/store/group/apply.h"
 #include "engine/store/group/group.h"
@@ -22,7 +22,7 @@ static tc_err add_mutation(struct txn_entry *e, enum entry_op op, struct tc_slic
     return TC_OK;
 }
 
-/* Both are copied, and empty afterwards. */
+/* Copies and clears both buffers. */
 tc_err store__txn_entry_row(struct txn_entry *e, enum entry_op op, struct tc_buf *key,
                             struct tc_buf *value) {
     struct tc_arena *a = &e->r->store->scratch;
@@ -36,7 +36,7 @@ tc_err store__txn_entry_row(struct txn_entry *e, enum entry_op op, struct tc_buf
     return add_mutation(e, op, k, v);
 }
 
-/* An item before this one in the entry may be of the same collection. */
+/* An earlier item of this entry may have changed the size of the same item collection. */
 static void use_pending_collection_size(const struct txn_entry *e, struct store_derivation *d,
                                         struct tc_slice key) {
     struct tc_buf at = {0};
@@ -46,7 +46,7 @@ static void use_pending_collection_size(const struct txn_entry *e, struct store_
     for (size_t i = e->count; i > 0; i--)
         if (tc_slice_eq(e->m[i - 1].key, tc_buf_slice(&at))) {
             if (index_collection_decode(e->m[i - 1].item, &d->write.collection_bytes) != TC_OK)
-                d->write.collection_bytes = 0; /* deleted: it is empty */
+                d->write.collection_bytes = 0; /* the size row was deleted */
             break;
         }
     tc_buf_deinit(&at);

@@ -32,7 +32,7 @@ tc_err store__txn_finish(struct replica *r, const uint8_t txid[TXN_ID_BYTES],
     if (err == TC_ENOTFOUND || memcmp(lock.txid, txid, TXN_ID_BYTES) != 0 ||
         (!any && lock.lock != part->lock)) {
         *ret_index = e.seen_index > r->data.applied.index ? e.seen_index : 0;
-        return TC_OK; /* resolved already, or another one's */
+        return TC_OK; /* already resolved, or locked by another transaction */
     }
     struct tc_slice item = tc_arena_dup(&r->store->scratch, lock.item);
     if (lock.item.len > 0 && item.data == NULL)

@@ -22,7 +22,8 @@ void store__txn_lock(struct replica *r, struct tc_slice key) {
     free(tc_map_put(&r->txn.leader->locks, key, note));
 }
 
-/* All rows of this kind that are applied: a leader serves only when everything before it is. */
+/* Load all lock rows. The B-tree suffices, because a leader serves only after applying all
+ * earlier entries. */
 static bool load_locks(struct replica *r) {
     struct btree_cursor c;
     struct tc_buf from = {0}, to = {0};
@@ -112,7 +113,8 @@ enum txn_visibility store__txn_visibility(struct replica *r, struct tc_slice key
         return TXN_ITEM_UNKNOWN;
     if (err == TC_OK && ret_lock->writes)
         return TXN_ITEM_LOCKED;
-    /* Also when somebody only checks the item now: a lock before that one may have written it. */
+    /* This also applies if the current lock is only a condition check, because an earlier lock
+     * may have written the item. */
     return *ret_index > r->data.applied.index && !TC_MUTANT("read-before-resolve-applied")
                ? TXN_ITEM_PENDING
                : TXN_ITEM_CLEAR;
@@ -124,7 +126,7 @@ void store__txn_applied(struct replica *r, const struct entry_mutation *m, uint6
         struct tc_slice key = index_key_home(m->key);
         struct txn_lock lock;
         uint64_t newest = 0;
-        if (m->op == ENTRY_DELETE) /* it is forgotten, if no newer one is there */
+        if (m->op == ENTRY_DELETE) /* drops the key from the map unless it is locked again */
             TC_IGNORE(store__txn_find(r, key, &lock, &newest));
         else if (tc_map_get(&t->locks, key) == NULL)
             store__txn_lock(r, key);

@@ -1,4 +1,5 @@
-/* What the home keeps of transactions that were committed, for those who ask. */
+/* The outcome rows that a primary partition keeps for committed transactions, and queries about
+ * them. */
 #include "base/mutant.h"
 #include "core/item/item.h"
 #include "engine/store/replica/read.h"
@@ -41,8 +42,8 @@ static tc_err find_token(struct txn_op *op, struct txn_outcome *ret) {
     return err;
 }
 
-/* This token was committed: by this attempt, or by another one, whose copies must not come after
- * the outcome is forgotten. */
+/* The token was committed, by this attempt or by another. In the latter case, fence the token so
+ * that a delayed duplicate cannot commit after the outcome has been deleted. */
 static void respond_with_outcome(struct txn_op *op, const struct txn_outcome *o) {
     bool own = memcmp(o->txid, op->req->txid.data, TXN_ID_BYTES) == 0;
     Tercet__Pb__TxnPart parts[TXN_PARTS_MAX], *list[TXN_PARTS_MAX];
@@ -98,8 +99,7 @@ tc_err store__txn_add_outcome(struct txn_op *op) {
 void store__txn_fence(struct txn_op *op) {
     if (store__txn_respond_if_decided(op))
         return;
-    if (!TC_MUTANT("lock-query-without-fence") ||
-        op->req->n_parts == 0) /* whoever holds a lock leaves none */
+    if (!TC_MUTANT("lock-query-without-fence") || op->req->n_parts == 0)
         txn_passes_fence(&store__txn_state(op->r)->passes, op->req->token.data);
     store__txn_fill_fencing_token(op);
     store__txn_respond(op, TERCET__PB__TXN_OUTCOME__TXN_FENCED, 0);

@@ -1,4 +1,5 @@
-/* Reads of several items at one moment. */
+/* READ and SAME: read several items at one point in time, and validate that they have not
+ * changed. */
 #include "engine/store/replica/read.h"
 #include "base/mutant.h"
 #include "core/expr/expr.h"
@@ -55,7 +56,7 @@ void store__txn_read(struct txn_op *op) {
         store__txn_respond_error(op, err);
         return;
     }
-    op->entry.seen_index = 0; /* it read what is applied */
+    op->entry.seen_index = 0; /* only applied state was read */
     op->reply.index = op->r->data.applied.index;
     store__txn_fill_fencing_token(op);
     op->reply.n_items = op->req->n_actions;
@@ -63,8 +64,8 @@ void store__txn_read(struct txn_op *op) {
         op, locked ? TERCET__PB__TXN_OUTCOME__TXN_REFUSED : TERCET__PB__TXN_OUTCOME__TXN_DONE, 0);
 }
 
-/* Nothing was applied to any of these items since that index; another term or group does not know.
- */
+/* Succeed if no item was changed after the read's index. Only the same group in the same term
+ * can tell. */
 void store__txn_validate_read(struct txn_op *op) {
     const struct store_txn *t = store__txn_state(op->r);
     const struct txn_watch *w = &t->watch;
@@ -72,7 +73,7 @@ void store__txn_validate_read(struct txn_op *op) {
     uint64_t since = op->req->since;
     bool changed = !w->on || w->floor > since || pass == NULL || pass->term != t->term ||
                    pass->group_id != op->r->group_id;
-    if (TC_MUTANT("validation-trusts-old-leader")) /* nothing did before this leader began */
+    if (TC_MUTANT("validation-trusts-old-leader"))
         changed = false;
     for (size_t i = 0; i < op->req->n_actions; i++) {
         struct tc_slice key = proto_slice(op->req->actions[i]->key);

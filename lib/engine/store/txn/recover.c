@@ -159,7 +159,7 @@ static void delete_outcomes(struct replica *r) {
 
 /* ---- inputs */
 
-/* Locks and outcomes that a new leader inherits; in doubt there are some. */
+/* Return true if the B-tree has lock or outcome rows, or cannot be read. */
 static bool has_rows(struct replica *r) {
     struct btree_cursor c;
     struct tc_buf from = {0}, to = {0}, unused = {0};

@@ -1,4 +1,4 @@
-/* What is told of transactions: how many items are locked here, and which for longest. */
+/* Reports how many items are locked, and the oldest locks. */
 #include "engine/store/group/group.h"
 #include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
@@ -25,7 +25,7 @@ void store_txn_counts(const struct store *s, struct store_txn_counts *ret) {
     }
 }
 
-/* The oldest first; the youngest one falls out where there are too many. */
+/* Keep the oldest STORE_TXN_SHOWN_MAX locks, oldest first. */
 static void insert_by_age(Tercet__Pb__TxnLockInfo *rows, size_t *count, struct tc_slice key,
                           uint64_t age_ms) {
     size_t at = *count;

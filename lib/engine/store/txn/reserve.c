@@ -1,5 +1,5 @@
-/* Room in an item collection for its prepared items, which nothing may refuse any more. It is
- * worked out from the locks, and only for a collection that is nearly full. */
+/* Reserves room in an item collection for its prepared items, whose commit cannot be rejected.
+ * The reservation is computed from the locks, and only for collections that are nearly full. */
 #include "base/mutant.h"
 #include "core/key/key.h"
 #include "engine/store/replica/read.h"
@@ -10,7 +10,7 @@ enum {
     GROWTH_BYTES_MAX = (1 + INDEX_LOCAL_MAX) * (512 << 10), /* of an item with its local rows */
 };
 
-/* The value of the key's lock row; empty: there is none. */
+/* Read the key's lock row. The value is empty if there is none. */
 static tc_err read_lock(struct replica *r, const struct txn_entry *e, struct tc_slice key,
                         struct tc_slice *ret_value, uint64_t *ret_index) {
     struct tc_buf row = {0};
@@ -23,7 +23,7 @@ static tc_err read_lock(struct replica *r, const struct txn_entry *e, struct tc_
     return err;
 }
 
-/* An item that will shrink gives nothing back before it does. */
+/* An item that will shrink frees no room until it is committed. */
 static tc_err reserve_item(struct replica *r, const struct txn_entry *e, struct tc_slice key,
                            struct tc_arena *memory, struct store_derivation *d) {
     struct index_write w = {.key = key,

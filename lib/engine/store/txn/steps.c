@@ -1,4 +1,4 @@
-/* The steps of a transaction, as a group's leader is asked for them. */
+/* Validates, admits and dispatches the transaction steps that a leader receives. */
 #include "base/mutant.h"
 #include "core/item/item.h"
 #include "engine/store/cluster/directory.h"
@@ -12,7 +12,7 @@
 #include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
 
-/* ---- answers */
+/* ---- responses */
 
 void *store__txn_scratch(const struct txn_op *op, size_t count, size_t size) {
     return tc_arena_calloc(&op->r->store->scratch, count + 1, size);
@@ -28,7 +28,6 @@ void store__txn_fill_fencing_token(struct txn_op *op) {
     op->reply.pass = &op->pass;
 }
 
-/* Nothing that is not certain is told: what was read may come from a pending entry. */
 void store__txn_respond(struct txn_op *op, Tercet__Pb__TxnOutcome outcome, uint64_t index) {
     op->reply.outcome = outcome;
     if (op->entry.hlc_ns)
@@ -42,7 +41,7 @@ void store__txn_respond(struct txn_op *op, Tercet__Pb__TxnOutcome outcome, uint6
 }
 
 void store__txn_respond_error(struct txn_op *op, tc_err err) {
-    if (err == TC_ECORRUPT || err == TC_EIO) /* of this replica: the next leader can read it */
+    if (err == TC_ECORRUPT || err == TC_EIO) /* local damage: the next leader can serve it */
         err = TC_EUNAVAILABLE;
     store__respond_redirect(op->r->store, op->token, err == TC_OK ? TC_EINTERNAL : err, op->r,
                             /* is_range= */ false);
@@ -85,7 +84,7 @@ static void finish_locks(struct txn_op *op) {
     store__txn_respond(op, TERCET__PB__TXN_OUTCOME__TXN_DONE, last);
 }
 
-/* ---- which */
+/* ---- dispatch */
 
 static bool request_is_valid(const Tercet__Pb__TxnRequest *req) {
     struct tc_buf message = {0};
@@ -107,7 +106,8 @@ static bool request_is_valid(const Tercet__Pb__TxnRequest *req) {
     return sound;
 }
 
-/* Every key that the step is about here; ret_key: the one that is not. */
+/* Check that all keys of the step belong to this group. On failure, ret_key is the one that does
+ * not. */
 static tc_err admit_keys(const struct replica *r, const Tercet__Pb__TxnRequest *req,
                          struct tc_slice *ret_key) {
     bool at_home = req->step != TERCET__PB__TXN_STEP__TXN_PREPARE &&
