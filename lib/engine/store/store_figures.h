@@ -15,42 +15,42 @@ struct store;
 /* ---- counters */
 
 #define STORE_COUNTERS(X)                                                                          \
-    X(gets, "item reads answered")                                                                 \
+    X(gets, "item reads served")                                                                   \
     X(writes, "writes proposed")                                                                   \
     X(applied, "log entries applied")                                                              \
-    X(expired, "items deleted because their expiry time had come")                                 \
-    X(conditions_failed, "writes refused by their condition")                                      \
-    X(repeats, "request ids answered from the log")                                                \
-    X(ranges, "range requests answered")                                                           \
-    X(throttled, "requests refused by a partition bucket")                                         \
-    X(throttled_node, "requests refused because this node or a follower's is asked for too much")  \
-    X(refused_full, "writes refused for lack of log space")                                        \
-    X(refused_disk, "writes refused because the disk is full")                                     \
-    X(disk_leaders_given, "leaderships given away because the disk is full, slow or failing")      \
-    X(messages_in, "messages from peers taken")                                                    \
+    X(expired, "items deleted by TTL expiry")                                                      \
+    X(conditions_failed, "writes rejected because their condition failed")                         \
+    X(repeats, "retried writes that were answered from the log without running again")             \
+    X(ranges, "range requests served")                                                             \
+    X(throttled, "requests throttled by a partition's throughput limit")                           \
+    X(throttled_node, "requests throttled because this node or a follower's node is overloaded")   \
+    X(refused_full, "writes rejected because the log is full")                                     \
+    X(refused_disk, "writes rejected because the disk is full")                                    \
+    X(disk_leaders_given, "leaderships transferred because the disk is full, slow or failing")     \
+    X(messages_in, "messages accepted from peers")                                                 \
     X(messages_dropped, "messages from peers that failed a check")                                 \
-    X(messages_out, "messages to peers sent")                                                      \
-    X(beats_in, "beats of other stores taken")                                                     \
-    X(beats_out, "beats sent to other stores")                                                     \
+    X(messages_out, "messages sent to peers")                                                      \
+    X(beats_in, "heartbeats received from other stores")                                           \
+    X(beats_out, "heartbeats sent to other stores")                                                \
     X(batches, "log batches written")                                                              \
     X(checkpoints, "checkpoints completed")                                                        \
-    X(snapshots_sent, "snapshots sent whole")                                                      \
+    X(snapshots_sent, "snapshots sent completely")                                                 \
     X(snapshots_installed, "snapshots installed")                                                  \
-    X(copy_bytes_out, "bytes of whole copies sent")                                                \
-    X(copy_bytes_in, "bytes of whole copies taken")                                                \
-    X(log_replicas_added, "log replicas taken into a group led here")                              \
-    X(heals_done, "log replicas made storage replicas in a group led here")                        \
-    X(replicas_left, "replicas that deleted themselves: removed, or not wanted any more")          \
-    X(restored, "log entries taken back from the archive")                                         \
+    X(copy_bytes_out, "snapshot bytes sent")                                                       \
+    X(copy_bytes_in, "snapshot bytes received")                                                    \
+    X(log_replicas_added, "log replicas added to groups that this node leads")                     \
+    X(heals_done, "log replicas promoted to storage replicas in groups that this node leads")      \
+    X(replicas_left, "replicas deleted because they no longer belong to their group")              \
+    X(restored, "log entries fetched from the archive")                                            \
     X(log_rot, "log entries found unreadable")                                                     \
     X(damage_found, "replicas found damaged")                                                      \
     X(time_regressions, "applied entries whose hybrid time was not above the previous one")        \
-    X(index_rows_sent, "rows of global indexes sent to their groups")                              \
-    X(index_rows_taken, "rows of global indexes written here as leader")                           \
-    X(index_refused, "batches of rows of which an index took some not")                            \
-    X(outbox_paid, "outbox rows deleted: their items' index rows are there")                       \
-    X(elections, "campaigns begun here because no leader was heard")                               \
-    X(elections_by_choice, "campaigns begun here on a leader's resignation, or at a split")
+    X(index_rows_sent, "global index rows sent to the partitions of their indexes")                \
+    X(index_rows_taken, "global index rows written by this node as leader")                        \
+    X(index_refused, "batches of global index rows in which at least one row was rejected")        \
+    X(outbox_paid, "outbox rows deleted after their index rows were committed")                    \
+    X(elections, "elections started by this node because no leader was heard")                     \
+    X(elections_by_choice, "elections started by this node for a leadership transfer or a split")
 
 struct store_counters {
 #define X(name, text) uint64_t name;

@@ -216,7 +216,7 @@ static tc_err run_recovery(struct replica *r, const Tercet__Pb__RecoverRequest *
         return TC_EINVAL;
     if (!q->known && r->store->options.archive_required && !req->without_archive) {
         set_wait_reason(reply, text,
-                        q->problem[0] ? q->problem : "the archive is asked where it ends");
+                        q->problem[0] ? q->problem : "querying the archive for its last entry");
         return TC_OK;
     }
     bool waits = r->status.role != PAXOS_FOLLOWER ||
@@ -225,9 +225,10 @@ static tc_err run_recovery(struct replica *r, const Tercet__Pb__RecoverRequest *
     if (r->archive.restore_index != 0)
         set_wait_reason(reply, text,
                         r->archive.problem[0] ? r->archive.problem
-                                              : "entries are read from the archive");
+                                              : "reading entries from the archive");
     else if (err == TC_EBUSY)
-        set_wait_reason(reply, text, "a leader was heard, or this replica has just started");
+        set_wait_reason(reply, text,
+                        "a leader was heard recently, or this replica has just started");
     return err == TC_EBUSY ? TC_OK : err;
 }
 

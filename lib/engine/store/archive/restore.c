@@ -33,7 +33,7 @@ void store__restore_begin(struct replica *r, uint64_t index) {
     r->archive.restore_ns = 0;
     r->archive.next_ns = 0;
     if (!r->store->options.archive_required)
-        postpone_fetch(r, "this node keeps none");
+        postpone_fetch(r, "archiving is disabled on this node");
 }
 
 /* The fetch ends when the group has a leader or all entries have arrived. */
@@ -107,12 +107,12 @@ static void process_page(struct replica *r, const Tercet__Pb__SegmentReply *repl
     uint64_t first = r->archive.restore_from, last = r->archive.restore_index;
     if (store__restore_check(reply, first, last) != TC_OK) {
         TC_PROBE("store: a damaged page of the archive was dropped");
-        postpone_fetch(r, "what it gives is damaged");
+        postpone_fetch(r, "the entries it returned are damaged");
     } else if (pass_entries_to_paxos(r, reply) != TC_OK) {
         TC_PROBE("store: a page of the archive did not continue the log");
         if (++r->archive.rejected_pages % RESTORE_REFUSED_MAX == 0)
             r->archive.restore_from = r->status.commit + 1;
-        postpone_fetch(r, "what it gives does not continue this group's log");
+        postpone_fetch(r, "the entries it returned do not continue this group's log");
     } else {
         TC_PROBE("store: a page of the archive was taken");
         r->store->counters.restored += reply->n_entries;
@@ -133,7 +133,7 @@ void store__restore_response(struct replica *r, const Tercet__Pb__SegmentReply *
     else if (reply->n_entries == 0 && reply->problem[0])
         postpone_fetch(r, reply->problem);
     else if (reply->n_entries == 0)
-        postpone_fetch(r, "the archiver gives no entries back (an older version?)");
+        postpone_fetch(r, "the archiver returned no entries (is it an older version?)");
     else
         process_page(r, reply);
 }

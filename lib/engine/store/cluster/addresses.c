@@ -190,7 +190,8 @@ static void report_duplicate_store(struct store *s, const char *here, const char
     char text[2 * STORE_ADDR_BYTES_MAX + 160];
     TC_PROBE("store: two processes say to be one store");
     (void)snprintf(text, sizeof text,
-                   "what=\"two processes say to be one store: one uses a copy of its folder; stop "
+                   "what=\"two processes claim to be the same store: one uses a copy of the data "
+                   "directory; stop "
                    "that one and delete the copy\" believed=%s refused=%s",
                    here, there);
     if (s->env.notice)
@@ -279,8 +280,9 @@ static void process_duplicate_probe(struct store *s, const Tercet__Pb__NodeInfoR
         (info->uptime_ms >= asked_ms && info->uptime_ms <= age_ms))
         return;
     if (info->uptime_ms > age_ms)
-        store__fail(s, "another process is this store already, so this one uses a copy of its "
-                       "folder: delete the copy");
+        store__fail(s,
+                    "another process is already running this store, so this one uses a copy of its "
+                    "data directory: delete the copy");
     else
         report_duplicate_store(s, s->addr, s->cluster.addresses->asked);
 }

@@ -112,15 +112,15 @@ void store__clock_tick(struct store *s, uint64_t now_ns) {
     enum clocks_state before = s->cluster.clock_state, is = store_clock(s).state;
     s->cluster.clock_state = is;
     if (clock_is_bad(before) && !clock_is_bad(is))
-        log_clock_state(s, "the clock of this node is right again");
+        log_clock_state(s, "the clock of this node is correct again");
     if (!clock_is_bad(is) || (is == before && now_ns < s->cluster.clock_report_ns))
         return;
     s->cluster.clock_report_ns = now_ns + (uint64_t)LOG_EVERY_S * STORE_SECOND_NS;
     log_clock_state(
         s, is == CLOCKS_WRONG
-               ? "the clock of this node is wrong, the other nodes' time counts: look at its NTP "
+               ? "the clock of this node is wrong; using the other nodes' time. Check its NTP "
                  "service (chronyc tracking)"
-               : "this node's clock and the other one's differ, the earlier one counts: look at "
+               : "the clocks of this node and its peer differ; using the earlier one. Check "
                  "the NTP service of both (chronyc tracking)");
 }
 

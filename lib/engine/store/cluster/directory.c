@@ -129,8 +129,8 @@ static tc_err check_level(const Tercet__Pb__Directory *d, struct tc_buf *diag) {
         return TC_OK;
     if (diag)
         tc_buf_printf(diag,
-                      "formats of level %u are in force in this cluster and this version reads "
-                      "them up to %u: start a newer version",
+                      "the cluster uses format level %u, but this version supports levels "
+                      "up to %u: start a newer version",
                       d->format_level, SYSTEM_FORMAT_LEVEL);
     return TC_EUNSUPPORTED;
 }
@@ -147,7 +147,8 @@ tc_err store__directory_load(struct store *s, struct tc_buf *diag) {
     else if (err == TC_OK)
         adopt_directory(s, d);
     else if (err == TC_ECORRUPT && s->env.notice)
-        s->env.notice(s->env.user, "what=\"the file directory is damaged: waiting for a new one\"");
+        s->env.notice(s->env.user,
+                      "what=\"the saved node directory is damaged; waiting for a new one\"");
     return err == TC_ENOTFOUND || err == TC_ECORRUPT ? TC_OK : err;
 }
 

@@ -121,7 +121,8 @@ void store__apply(struct replica *r) {
             return;
         const struct paxos_entry *e = paxos_entry_at(r->paxos, r->data.applied.index + 1);
         if (e == NULL) {
-            store__replica_damaged(r, "the log does not reach back to the B-tree");
+            store__replica_damaged(r,
+                                   "the log lacks the entries that follow the B-tree's last one");
             return;
         }
         tc_err err = apply_entry(r, e);

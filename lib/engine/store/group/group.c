@@ -110,7 +110,8 @@ static void report_index(struct replica *r, enum paxos_event_type type, uint64_t
 static void apply_and_report(struct replica *r) {
     store__learner_follow(r);
     if (r->status.tree_astray)
-        store__replica_damaged(r, "members were given up, and the others lack what it holds");
+        store__replica_damaged(
+            r, "the B-tree has entries that a forced recovery of the group discarded");
     for (int round = 0; round < SETTLE_ROUNDS_MAX; round++) {
         store__apply_load_request_ids(r);
         store__apply(r);

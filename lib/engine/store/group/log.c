@@ -33,7 +33,7 @@ static uint64_t append_record(struct replica *r, const struct wal_record *rec,
     uint64_t lsn = s->runtime.durable_lsn;
     tc_err err = wal_append(s->wal, rec, body, /* urgent= */ true, &lsn);
     if (err != TC_OK) {
-        store__fail(s, "the log refused a record");
+        store__fail(s, "a record could not be appended to the log");
         return UINT64_MAX; /* never durable, so dependent messages are never sent */
     }
     return lsn;
@@ -322,8 +322,8 @@ void store__log_repair_unreadable(struct replica *r) {
     r->group.log.unreadable_index = 0;
     r->store->counters.log_rot++;
     char text[96];
-    (void)snprintf(text, sizeof text, "log entry %" PRIu64 " is unreadable; peers are asked for it",
-                   index);
+    (void)snprintf(text, sizeof text,
+                   "log entry %" PRIu64 " is unreadable; fetching it from a peer", index);
     store__replica_notice(r, text, /* bad= */ NULL);
     struct paxos_event ev = {.type = PAXOS_EV_FAULTY, .index = index};
     (void)store__group_step(r, &ev);

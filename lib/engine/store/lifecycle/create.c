@@ -203,6 +203,6 @@ tc_err store_reinstall(struct store *s, uint64_t group_id) {
         return TC_ENOTFOUND;
     if (r->state != REPLICA_OK)
         return TC_EBUSY;
-    store__replica_damaged(r, "reinstall was asked for");
+    store__replica_damaged(r, "a reinstall was requested");
     return TC_OK;
 }

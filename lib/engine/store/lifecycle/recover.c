@@ -131,7 +131,7 @@ static void forget_orphans(struct store *s) {
     for (size_t i = 0; i < list.count; i++)
         if (store__find(s, list.group_ids[i]) == NULL &&
             wal_forget(s->wal, list.group_ids[i], &lsn) != TC_OK)
-            store__fail(s, "the log refused to forget a group");
+            store__fail(s, "the log records of a deleted group could not be dropped");
     free(list.group_ids);
 }
 

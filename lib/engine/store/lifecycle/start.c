@@ -65,7 +65,7 @@ static bool log_holds(const struct replica *r, const struct paxos_mark *at) {
 
 static void count_locals(struct replica *r) {
     if (r->tree && r->data.aux.uncounted && store__aux_recount(r) != TC_OK)
-        store__replica_damaged(r, "a page of rows that are counted is damaged");
+        store__replica_damaged(r, "a damaged page was found while counting local index rows");
 }
 
 /* Load the stamp, and restart the log if a crash followed the installation of a snapshot. */
@@ -219,7 +219,7 @@ static void notice_faulty(const struct replica *r, const struct paxos_entry *ent
     char text[128];
     (void)snprintf(text, sizeof text,
                    "%" PRIu64 " log entries are unreadable, the first is %" PRIu64
-                   "; peers are asked for them",
+                   "; fetching them from peers",
                    faulty, first);
     r->store->counters.log_rot += faulty;
     if (faulty)

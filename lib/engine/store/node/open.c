@@ -83,7 +83,8 @@ static tc_err open_log(struct store *s, const char *wal_dir, struct tc_buf *diag
     const struct wal_report *report = wal_report(s->wal);
     s->runtime.durable_lsn = report->durable_lsn;
     if (report->identity_lost && diag)
-        tc_buf_append_str(diag, "the log is damaged where its records cannot be named");
+        tc_buf_append_str(
+            diag, "the log is damaged, and the groups of the damaged records cannot be identified");
     return report->identity_lost ? TC_ECORRUPT : TC_OK;
 }
 

@@ -97,7 +97,7 @@ static void prepare_done(struct store *s, struct store_job *j) {
     tc_err err = wal_prepare_done(s->wal, p->prepare);
     s->upkeep.preparing = false;
     if (err == TC_EIO && !j->cancelled)
-        store__fail_write(s, "a log segment could not be made");
+        store__fail_write(s, "a log segment could not be created");
     if (err != TC_OK)
         s->upkeep.prepare_ns = store__now_ns(s) + (uint64_t)PREPARE_AGAIN_MS * STORE_MS_NS;
     free(p);
@@ -163,7 +163,7 @@ static void reclaim_log_space(struct store *s, uint64_t now_ns) {
     for (size_t i = 0; err == TC_ECORRUPT && i < s->replica_count; i++)
         store__log_find_unreadable(s->replicas[i]);
     if (err == TC_EIO)
-        store__fail(s, "the log cannot be carried forward");
+        store__fail(s, "live log entries could not be copied out of the oldest segment");
 }
 
 /* ---- memory of idle replicas */

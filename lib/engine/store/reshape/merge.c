@@ -76,7 +76,7 @@ static tc_err make_merged(struct replica *r, const struct paxos_entry *e,
         err = r->store->hooks->create_child(r->store, merged_desc(r, e, m),
                                             store__seal_is_live(r, e), &merged);
     if (err == TC_EIO)
-        store__fail_write(r->store, "a merged group could not be made");
+        store__fail_write(r->store, "a merged group could not be created");
     TC_TRY(err);
     r->group.seal = store__seal_new(PAXOS_MERGE, e);
     r->group.seal->hlc_ns = m->hlc_ns;
@@ -140,7 +140,8 @@ void store__merge_tick(struct replica *left, uint64_t now_ns) {
         now_ns < merged->data.opened_ns + STORE_DEDUP_KEEP_NS)
         return;
     TC_PROBE("store: a merged group's replica without the right side takes a copy");
-    store__replica_request_snapshot(merged, "the right one of the merge is not on this store");
+    store__replica_request_snapshot(merged,
+                                    "the right-hand group of the merge is not on this store");
 }
 
 /* ---- requests: first the right group is sealed, then the left group merges with it */

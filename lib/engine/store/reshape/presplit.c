@@ -167,7 +167,7 @@ void store__presplit_applied(struct replica *r, const struct entry_mutation *m) 
     if (a->state == PRESPLIT_FOLLOWING && a->changed.len == 0) {
         if (TC_MUTANT("presplit-misses-later-writes") || replay_mutation(a, m) == TC_OK)
             return;
-        abandon_presplit(a, "a change could not be repeated");
+        abandon_presplit(a, "a change could not be replayed");
         return;
     }
     if (TC_MUTANT("presplit-misses-concurrent-writes") && a->state == PRESPLIT_COPYING)
@@ -175,7 +175,7 @@ void store__presplit_applied(struct replica *r, const struct entry_mutation *m) 
     tc_buf_append_varint(&a->changed, m->key.len);
     tc_buf_append_slice(&a->changed, m->key);
     if (a->changed.len > CHANGED_BYTES_MAX)
-        abandon_presplit(a, "more changes than can be repeated");
+        abandon_presplit(a, "too many changes to replay");
 }
 
 /* ---- the copy */
@@ -201,7 +201,7 @@ static void copy_done(struct store *s, struct store_job *j) {
     store__split_rows_free(b);
     a->jobs--;
     if (lives && err == TC_EIO)
-        store__fail_write(s, "half of a partition could not be written");
+        store__fail_write(s, "a B-tree for a split could not be written");
     else if (lives && err != TC_OK)
         abandon_presplit(a, tc_err_text(err));
     else
@@ -266,7 +266,7 @@ static void save_done(struct store *s, struct store_job *j) {
     free(job);
     a->jobs--;
     if (lives && err == TC_EIO) {
-        store__fail_write(s, "half of a partition could not be written");
+        store__fail_write(s, "a B-tree for a split could not be written");
     } else if (lives && err != TC_OK) {
         abandon_presplit(a, tc_err_text(err));
     } else if (lives && last && h->child) {
@@ -360,7 +360,7 @@ void store__presplit_tick(struct replica *r, uint64_t now_ns) {
     else if (a->state == PRESPLIT_COPYING && a->halves[0].tree && a->halves[1].tree)
         a->state = PRESPLIT_FOLLOWING;
     else if (a->state == PRESPLIT_FOLLOWING && replay_some_keys(a, REPLAY_COUNT) != TC_OK)
-        abandon_presplit(a, "a change could not be repeated");
+        abandon_presplit(a, "a change could not be replayed");
     if (r->reshape.presplit && r->reshape.presplit->state == PRESPLIT_FOLLOWING &&
         a->changed.len == 0)
         checkpoint_halves(r);

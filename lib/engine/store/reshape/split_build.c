@@ -33,7 +33,7 @@ void store__split_child_ready(struct replica *c) {
         d->base_index + 1; /* registers the child's parents with the archive soon */
     tc_err err = store__group_step(c, &ev);
     if (err != TC_OK)
-        store__replica_damaged(c, "paxos refused the B-tree made from its parents");
+        store__replica_damaged(c, "Paxos rejected the B-tree built from the parent groups");
     ev = (struct paxos_event){.type = PAXOS_EV_BEGIN};
     if (c->reshape.may_begin && c->state == REPLICA_OK && store__group_step(c, &ev) != TC_OK)
         TC_PROBE("store: another replica of a child was faster");

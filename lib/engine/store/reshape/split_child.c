@@ -174,7 +174,8 @@ static void recover_child(struct replica *child) {
     inherit_from_log(child, left, right);
     if (child->state == REPLICA_BUILDING && (left == NULL || left->paxos == NULL)) {
         child->state = REPLICA_OK;
-        store__replica_damaged(child, "the B-tree was never made, and the parent is gone");
+        store__replica_damaged(
+            child, "the B-tree was never built, and the parent replica no longer exists");
     }
     begin_again(child);
 }

@@ -47,7 +47,7 @@ void store__disk_open(struct store *s) {
     TC_PROBE("store: opened on a suspect disk");
     char text[128];
     (void)snprintf(text, sizeof text,
-                   "the disk failed %zu times within a day: the whole log is read and verified",
+                   "the disk failed %zu times in the last 24 hours; verifying the entire log",
                    errors);
     store__notify(s, text);
 }
@@ -133,8 +133,8 @@ bool store__disk_tick(struct store *s, uint64_t now_ns) {
     check_free_space(s);
     disk_tick(&s->runtime.disk, now_ns, starved_ns(s, now_ns));
     if (slow != s->runtime.disk.slow)
-        store__notify(s, slow ? "the disk is quick again"
-                              : "the disk is slow: leaderships are given away");
+        store__notify(s, slow ? "the disk is no longer slow"
+                              : "the disk is slow: transferring leaderships to other nodes");
     return !disk_may_lead(&s->runtime.disk, now_ns, store__wall_ns(s)) ||
            store__disk_hangs(s, now_ns);
 }

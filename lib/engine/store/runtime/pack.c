@@ -5,7 +5,7 @@
 #include "engine/store/runtime/wire.h"
 
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,
-               "messages are sent as they lie in memory");
+               "messages are sent in their in-memory layout");
 _Static_assert(sizeof(struct store_pack_head) == 120, "no padding");
 _Static_assert(sizeof(struct store_pack_entry) == 40, "no padding");
 

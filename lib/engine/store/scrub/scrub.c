@@ -183,7 +183,7 @@ static void notice_bad(const struct replica *r, const Tercet__Pb__ScrubPagesRepl
             .start = {.data = page->start.data, .len = page->start.len},
             .end = {.data = page->end.data, .len = page->end.len},
         };
-        store__replica_notice(r, "the page scrub read it", &bad);
+        store__replica_notice(r, "the page scrub found a damaged page", &bad);
     }
 }
 

@@ -163,7 +163,7 @@ static void incoming_tick(struct replica *r, uint64_t now_ns) {
     swap_trees(r);
     if (r->snapshot.incoming->jobs_out == 0 && !r->snapshot.incoming->full &&
         now_ns > r->snapshot.incoming->progress_ns + (uint64_t)SNAPSHOT_TIMEOUT_MS * STORE_MS_NS)
-        abandon_incoming(r, "no more chunks came");
+        abandon_incoming(r, "timed out waiting for the next chunk");
 }
 
 void store__snapshot_tick(struct replica *r, uint64_t now_ns) {
@@ -342,7 +342,7 @@ static void begin_log(struct replica *r, const struct paxos_mark *base,
     tc_err err = store__group_step(r, &ev);
     r->group.log.restarting = false;
     if (err != TC_OK)
-        store__replica_damaged(r, "paxos refused the snapshot");
+        store__replica_damaged(r, "Paxos rejected the snapshot");
 }
 
 /* If the log has the entry at which the snapshot was taken, it is kept unchanged. Otherwise it
@@ -393,7 +393,7 @@ static void save_members(struct replica *r, const struct snapshot_incoming *take
     if (err == TC_OK && take->partition)
         err = store__members_installed(r, take->partition, take->config_version);
     if (err != TC_OK)
-        store__fail(r->store, "the descriptor of an installed copy could not be kept");
+        store__fail(r->store, "the descriptor could not be saved after installing a snapshot");
 }
 
 static void finish_install(struct replica *r) {
@@ -446,7 +446,7 @@ static void swap_done(struct store *s, struct store_job *j) {
     if (err == TC_OK)
         finish_install(r);
     else
-        abandon_incoming(r, "the new B-tree cannot be put in place");
+        abandon_incoming(r, "the new B-tree could not be installed");
 }
 
 static void swap_trees(struct replica *r) {
